@@ -114,7 +114,7 @@ environments:
 # Source: alpaca/trading in github.com/alpacahq/alpaca-py.
 account:
   interval: 10s # an account may send 200 requests in a minute, and as many for prices
-  lag: 2m
+  lag: 1m # assumed; a sale can go short, so lost sales use up the allowance for doubt until the lag has passed
   selectors: status symbols side after until direction nested limit before_order_id after_order_id
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '422'), eq(status, '429'))
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/message')))
