@@ -2,9 +2,9 @@ package risk
 
 import (
 	"context"
-	"errors"
 	"slices"
 
+	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
@@ -12,7 +12,7 @@ import (
 )
 
 // ErrNoPriceBound means that the gateway cannot turn an order into one with a limit price.
-var ErrNoPriceBound = errors.New("Warder cannot add one to this kind of order; give the order a limit price, or list the symbol")
+var ErrNoPriceBound = problem.Internal("Warder cannot add one to this kind of order; give the order a limit price, or list the symbol")
 
 // BoundsEntryPrices reports whether every entry that an element of Symbols allows has a bound on its price. Otherwise one market order can
 // cost all free cash.

@@ -24,7 +24,7 @@ var ErrNoSpotSymbol = problem.Public(problem.InvalidArgument, "cannot assign the
 // Assign sets a bot's own coins of a symbol, and returns them with their quantity before. The change is neither a gain nor a loss.
 func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identity.Principal, name string, qty money.Amount) (now book.Coins, before money.Amount, err error) {
 	r := l.replica(of)
-	if err := r.flush(ctx); err != nil {
+	if err := r.reload(ctx); err != nil {
 		return now, before, err
 	}
 	noSymbol := func(err error) error { return fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, name, err.Error()) }
