@@ -276,8 +276,12 @@ func haltsOf(halts []risk.Halt, limits []risk.Limit) []botstate.Halt {
 		coversAll := slices.ContainsFunc(limits, func(l risk.Limit) bool {
 			return !l.Observe && slices.ContainsFunc(l.Symbols, h.Scope.HasSymbol) && !slices.ContainsFunc(l.Symbols, isFree)
 		})
+		resume := "warder resume" + flagsOf(h.Scope)
+		if h.ByDrawdown {
+			resume += " --reset-peak"
+		}
 		return botstate.Halt{
-			Scope: h.Scope.String(), Reason: h.Reason, Resume: "warder resume" + flagsOf(h.Scope), At: h.At, ReduceOnly: h.ReduceOnly, IsPartial: h.Scope.Symbol != "" && !coversAll,
+			Scope: h.Scope.String(), Reason: h.Reason, Resume: resume, At: h.At, ReduceOnly: h.ReduceOnly, IsPartial: h.Scope.Symbol != "" && !coversAll,
 		}
 	})
 }

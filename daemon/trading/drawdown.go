@@ -18,7 +18,7 @@ var errMayNotResetPeak = problem.Public(problem.PermissionDenied, "--reset-peak 
 func (s riskService) resetPeak(ctx context.Context, scope risk.Scope) error {
 	of := credential.Handle{Namespace: scope.Namespace, Name: scope.Credential}
 	if scope.Credential.IsZero() || scope != (risk.Scope{Namespace: of.Namespace, Credential: of.Name}) {
-		return fmt.Errorf("%w: a peak belongs to one credential, so --reset-peak needs --credential, and no symbol, exchange or identity", rpc.ErrField)
+		return fmt.Errorf("%w: a peak belongs to one credential, so --reset-peak needs --credential with its full name, and no symbol, exchange or identity", rpc.ErrField)
 	}
 	if !rpc.IsLocalCall(ctx) && !rpc.Permits(ctx, policy.LimitWrite, rpc.AuthorizedResource(ctx)) {
 		return errMayNotResetPeak

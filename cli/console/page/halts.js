@@ -21,8 +21,9 @@ export const author = (halt) => principalText(halt.haltedBy) || (halt.byAlert &&
 
 /** Says what a resume does to the loss that has caused a halt. @param {Halt} halt */
 export function lossCaution({ scope, byLossLimit, byDrawdown }) {
-  if (!byDrawdown) return byLossLimit && "The loss is counted anew, so the whole limit can be lost again today.";
-  return `Entries stay refused while the drawdown is at its limit. To count it anew, run: warder resume --credential ${scope?.namespace}/${scope?.credential} --reset-peak`;
+  const daily = "The loss is counted anew, so the whole limit can be lost again today.";
+  if (!byDrawdown) return byLossLimit && daily;
+  return `${daily} Entries stay refused while the drawdown is at its limit. To count it anew, run: warder resume --credential ${scope?.namespace}/${scope?.credential} --reset-peak`;
 }
 
 /** @param {Halt} halt */

@@ -99,7 +99,7 @@ Warder counts the coins that a bot buys and sells through it. Use this command f
 that you have sold or withdrawn yourself. The quantity replaces the present one, which "warder limit show" prints. The command also
 clears the symbol's unconfirmed value. It moves no coins, and does not check that the account has them.
 
-With --orders, the bot also gets open spot orders that it has not placed through Warder. Their further fills change its coins. It must
+With --orders instead of coins, the bot gets open spot orders that it has not placed through Warder. Their further fills change its coins. It must
 have the coins that these orders sell, unless the account is dedicated. Orders of other bots stay theirs.`,
 		Example: `  warder limit assign trading/main --identity workload:trading/bot BTCUSDT=0.25 ETHUSDT=0
   warder limit assign trading/main --identity workload:trading/bot --orders all`,
@@ -119,6 +119,9 @@ have the coins that these orders sell, unless the account is dedicated. Orders o
 			selected := splitWords(strings.Join(orders, ","))
 			if len(requests)+len(selected) == 0 {
 				return failure.New("write it as in BTCUSDT=0.25, or add --orders", "the argument SYMBOL=QUANTITY is missing or empty")
+			}
+			if len(requests) > 0 && len(selected) > 0 { // the coins would stay assigned if the orders were refused
+				return failure.New("assign the coins first, and then the orders", "nothing was assigned, because one command takes either coins or --orders")
 			}
 			return withLimitScope(sess, args[0], identities, func(c *session.Client, owner *warderv1.GetLimitRequest) error {
 				for _, request := range requests {

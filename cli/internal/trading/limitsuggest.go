@@ -231,6 +231,8 @@ func (h *orderHistory) bounds(present *warderv1.TradingLimit, isForIdentity bool
 	addAmount("--value-per-day", busiest, withRoom(busiest))
 	if !isForIdentity { // a loss from fees alone would halt the bot at the first small move
 		addAmount("--max-daily-loss", h.loss, withRoom(max(h.loss, h.position/10)))
+	}
+	if !isForIdentity && h.position > 0 { // the drawdown is also known without --observe, but may be mere fees
 		addAmount("--max-drawdown", h.drawdown, withRoom(max(h.drawdown, h.loss, h.position/3)))
 	}
 	addAmount("--max-leverage", h.leverage, h.leverage)

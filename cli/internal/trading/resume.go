@@ -27,7 +27,7 @@ With BOT, it ends the halts of "warder halt BOT" and "warder close BOT".
 --namespace only completes names. For the halt of a namespace, write --credential 'NAMESPACE/*'.
 
 "warder halt list" shows all halts. If several halts apply to an order, all of them must end before the order can pass. The command
-names those that still apply. After a halt by the daily loss limit, the loss is counted from 0 again.
+names those that still apply. After a halt by the daily loss limit or the drawdown, the day's loss is counted from 0 again.
 
 The drawdown goes on counting, so a credential at its --max-drawdown is halted again. --reset-peak makes its present result the peak from
 which the drawdown counts, and ends its halt. The flag needs one credential or BOT, and also the action limit.write.
@@ -161,7 +161,7 @@ func showResumed(c *session.Client, replies []*warderv1.ResumeTradingResponse, e
 			if reply.GetPeakReset() {
 				t.Row("drawdown", "is counted from the present result, so the bots can lose the whole limit again")
 			}
-			if reply.GetHalt().GetByLossLimit() && !reply.GetHalt().GetByDrawdown() && !exitsOnly {
+			if reply.GetHalt().GetByLossLimit() && !exitsOnly {
 				t.Row("daily loss", "is counted anew, so the bots can lose the whole limit again today")
 			}
 			for _, h := range reply.GetRemaining() {
