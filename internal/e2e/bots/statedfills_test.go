@@ -26,7 +26,7 @@ func followsOrders(m *twinMarket) bool { return m.exchange.profile.Account.Follo
 // failOwnReads lets Warder's own reads of the account fail, so that it learns only from the bot's answers.
 func (w *twin) failOwnReads() {
 	w.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
-		isPublic := strings.Contains(strings.ToLower(r.RequestURI()+string(r.Body)), "meta")
+		isPublic := strings.Contains(strings.ToLower(r.RequestURI()+r.Body), "meta")
 		if r.Endpoint() != stubexchange.Reads || r.Header.Get("User-Agent") == botUserAgent || isPublic {
 			return nil
 		}
