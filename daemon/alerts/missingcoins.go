@@ -40,11 +40,12 @@ func (w *watcher) reportMissing(ctx context.Context, of credential.Handle, a *fo
 	if err != nil {
 		return err
 	}
-	causes := []detect.Kind{detect.ForeignOrder, detect.ForeignTransfer, detect.Outflow, detect.Liquidation}
+	causes := []detect.Kind{detect.ForeignTransfer, detect.Outflow, detect.Liquidation}
 	for _, m := range a.unexplained {
 		if slices.ContainsFunc(alerts, func(other watch.Alert) bool {
 			isNear := other.LastSeen.After(m.At.Add(-explanationLead))
-			return slices.Contains(causes, other.Kind) && other.Credential == of.String() && isNear && strings.Contains(other.Summary, m.Asset)
+			isCause := slices.Contains(causes, other.Kind) || detect.NamesOrder(other.Kind, other.Summary)
+			return isCause && other.Credential == of.String() && isNear && strings.Contains(other.Summary, m.Asset)
 		}) {
 			continue
 		}
@@ -62,7 +63,7 @@ func (w *watcher) mayRaiseSoon(of credential.Handle) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, f := range w.unraised {
-		if f.Kind == detect.ForeignOrder && f.Credential == of.String() {
+		if detect.NamesOrder(f.Kind, f.Summary) && f.Credential == of.String() {
 			return true
 		}
 	}

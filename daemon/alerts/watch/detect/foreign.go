@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -313,7 +314,7 @@ func (d *Detector) judge(a *Account, now time.Time) {
 		if g.doubt == "" {
 			f.Summary += ", which did not come through Warder; usually all its orders do."
 		} else {
-			f.Kind, f.Summary = Blind, fmt.Sprintf(`%s. Warder cannot tell whether it has sent that, because %s. Compare with "warder orders search --credential %s".`, f.Summary, g.doubt, a.Credential)
+			f.Kind, f.Summary = Blind, fmt.Sprintf(`%s. %s, because %s. Compare with "warder orders search --credential %s".`, f.Summary, unknownSender, g.doubt, a.Credential)
 		}
 		d.findings = append(d.findings, f)
 	}
@@ -351,4 +352,11 @@ func (s *accounts) forget(now time.Time) {
 			delete(s.byNamespace, namespace)
 		}
 	}
+}
+
+const unknownSender = "Warder cannot tell whether it has sent that"
+
+// NamesOrder reports whether a finding or an alert names an order that Warder has not sent, or may not have sent.
+func NamesOrder(kind Kind, summary string) bool {
+	return kind == ForeignOrder || kind == Blind && strings.Contains(summary, unknownSender)
 }
