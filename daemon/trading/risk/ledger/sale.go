@@ -166,6 +166,9 @@ const maxWaitingLookups = 128
 
 // askForExit is [replica.await] for a lookup that an exit waits for.
 func (r *replica) askForExit(ctx context.Context, ask func(context.Context) error) error {
+	if errors.Is(ctx.Err(), context.Canceled) { // the bot has given up
+		return ctx.Err()
+	}
 	if r.waitingLookups.Add(1) > maxWaitingLookups {
 		r.waitingLookups.Add(-1)
 		return reader.ErrBusy
