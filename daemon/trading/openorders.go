@@ -151,7 +151,7 @@ func (s riskService) selectOrders(ctx context.Context, of credential.Handle, own
 	for _, l := range limits {
 		filter.Symbols = append(filter.Symbols, l.Symbols...)
 	}
-	open, err := patiently(ctx, func(ctx context.Context) ([]trade.ListedOrder, error) { return opened.OpenOrders(ctx, filter) })
+	open, err := patiently(ctx, 3, func(ctx context.Context) ([]trade.ListedOrder, error) { return opened.OpenOrders(ctx, filter) })
 	if err != nil {
 		return nil, bot.Unreadable("the open orders", err)
 	}
@@ -171,8 +171,8 @@ func (s riskService) selectOrders(ctx context.Context, of credential.Handle, own
 }
 
 // patiently repeats a failed read after a pause. The checks of "warder bot add" may just have used up the exchange's rate limit.
-func patiently[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
-	const attempts, pause = 3, 2500 * time.Millisecond
+func patiently[T any](ctx context.Context, attempts int, read func(context.Context) (T, error)) (T, error) {
+	const pause = 2500 * time.Millisecond
 	for attempt := 1; ; attempt++ {
 		answer, err := read(ctx)
 		if err == nil || attempt == attempts {
