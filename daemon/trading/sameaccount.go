@@ -237,7 +237,7 @@ func (s *SameAccounts) checkLimit(ctx context.Context, l risk.Limit, profile *br
 	asking, cancel := context.WithTimeout(ctx, maxIdentifying)
 	defer cancel()
 	name, err := patiently(asking, 2, identify) // a client waits five seconds for a plan
-	if err != nil { // a limit must be changeable while the exchange is down
+	if err != nil {                             // a limit must be changeable while the exchange is down
 		return []string{fmt.Sprintf(`Warder cannot read which account the key belongs to (%s); if another credential has the same one, "warder status" will say so`,
 			strings.ToValidUTF8(err.Error(), "?"))}, nil
 	}
