@@ -67,8 +67,11 @@ type Fault struct {
 	Path      string        // if set, only paths that contain this text are affected
 	Delay     time.Duration // of the answer
 	Failure   Failure       // 0 means that the request succeeds
-	For       time.Duration // 0 means no time limit
-	Count     int           // of affected requests; 0 means all
+	// Error, if set, is the answer. With Executes, the exchange executes the request all the same, as it may after an unclear error.
+	Error    *PublishedError
+	Executes bool
+	For      time.Duration // 0 means no time limit
+	Count    int           // of affected requests; 0 means all
 }
 
 type activeFault struct {

@@ -289,6 +289,11 @@ func (s *Server) answer(host string, request *http.Request) (response *http.Resp
 	fault, header := s.faultFor(&got), http.Header{}
 	switch name := s.exchangeForHost(host).name; {
 	case fault.Failure == Disconnected:
+	case fault.Error != nil:
+		if fault.Executes {
+			s.serve(&got)
+		}
+		answer = fault.Error.Response
 	case fault.Failure == Busy:
 		answer = busyAnswer(name)
 	case fault.Failure == RateLimited, !s.Weights.charge(s, &got, header):

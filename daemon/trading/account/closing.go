@@ -15,7 +15,6 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
-	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 )
@@ -205,36 +204,6 @@ func (c ClosingClient) hasMode(mode string) bool {
 		modes = partial.read
 	}
 	return slices.Contains(modes, mode)
-}
-
-// Lot returns the sizes that an order for a position can have. It is zero if the profile states none.
-func (c ClosingClient) Lot(ctx context.Context, h Held) (accountspec.Lot, error) {
-	s := syntax.Find(c.Profile.Account.Closing.Lots, func(s *accountspec.LotSpec) bool {
-		return h.Market != nil && slices.Contains(s.Markets, h.Market.Name) && s.Request.ExistsIn(c.environment())
-	})
-	if s == nil {
-		return accountspec.Lot{}, nil
-	}
-	page, err := c.readLots(ctx, s, accountspec.Arguments{Symbol: h.Symbol, Now: c.Clock(), Symbols: c.lookup(ctx)})
-	if err != nil {
-		return accountspec.Lot{}, fmt.Errorf("read the lot size: %w", err)
-	}
-	return s.Read(page.Rows)
-}
-
-func (c ClosingClient) readLots(ctx context.Context, s *accountspec.LotSpec, a accountspec.Arguments) (accountspec.Page, error) {
-	if s.NeedsKey {
-		return c.readPage(ctx, &s.Request, a)
-	}
-	request, err := s.Request.Build(c.environment(), a)
-	if err != nil {
-		return accountspec.Page{}, err
-	}
-	status, body, err := c.Fetch(ctx, request)
-	if err != nil {
-		return accountspec.Page{}, err
-	}
-	return s.Request.Parse(c.environment(), a, status, body)
 }
 
 var errNoClosingOrder = errors.New("Warder knows no order that can only reduce this position; close it at the exchange")

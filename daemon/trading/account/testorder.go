@@ -38,8 +38,8 @@ func (t TestOrder) Is(o trade.ListedOrder) bool {
 	return strings.Contains(strings.ReplaceAll(o.ClientID, "-", ""), t.ClientID[:18])
 }
 
-// TestOrder returns the smallest bid that the broker accepts, 5 % below the last price. unitValue is what one unit of quantity is worth at that
-// last price.
+// TestOrder returns the smallest bid that the broker accepts, 5 % below the last price, or less if the market's band is narrower.
+// unitValue is what one unit of quantity is worth at the last price.
 func (c ClosingClient) TestOrder(ctx context.Context, market *trade.Market, name string, last, unitValue money.Amount) (t TestOrder, err error) {
 	lot, err := c.Lot(ctx, c.Coins(ctx, market, name))
 	if err != nil {
@@ -48,8 +48,12 @@ func (c ClosingClient) TestOrder(ctx context.Context, market *trade.Market, name
 	if c.Profile.IsShare(name) {
 		lot.Step, lot.Tick = cmp.Or(lot.Step, money.Int(1)), cmp.Or(lot.Tick, money.FromUnits(0.01e8))
 	}
-	if t.Price = slippedPrice(last, "sell", lot.Tick); lot.Step.IsZero() || lot.Tick.IsZero() || t.Price.Sign() <= 0 || unitValue.Sign() <= 0 {
-		return t, fmt.Errorf("the exchange does not state the steps of quantities and prices for %s, or no price is below the market", name)
+	t.Price = lot.InBand("buy", slippedPrice(last, "sell", lot.Tick), last)
+	if lot.Step.IsZero() || lot.Tick.IsZero() || t.Price.Sign() <= 0 || !t.Price.Less(last) || unitValue.Sign() <= 0 {
+		return t, fmt.Errorf("the exchange does not state the steps of quantities and prices for %s, or allows no price below the market", name)
+	}
+	if err := lot.Status.Check(accountspec.Candidate{Price: t.Price, IsPostOnly: true}); err != nil {
+		return t, fmt.Errorf("%s: %w; choose another symbol with --symbol, or repeat the command later", name, err)
 	}
 	const reserve = 1.01e8 // brokers compare a rounded value with their minimum
 	least := money.Max(lot.MinQty, money.Max(lot.MinValue, lot.MinBuyValue).Mul(money.FromUnits(reserve)).Mul(last).Div(unitValue.Mul(t.Price), money.Up))

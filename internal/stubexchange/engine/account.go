@@ -26,6 +26,7 @@ type Account struct {
 	wallets   map[string]map[string]float64 // by wallet and asset
 	positions []*Position
 	leverage  map[Instrument]float64
+	rules     map[Instrument]Rules
 	settings  map[string]string
 	orders    []*Order // the index is the ID minus one
 	open      []*Order
@@ -45,7 +46,7 @@ type Account struct {
 // Until [Account.SetStrict], the account accepts any symbol and checks no balance. A limit order for a symbol without a price fills at once.
 func (m *Market) NewAccount(instruments []Instrument, onFill func(Fill)) *Account {
 	a := &Account{
-		market: m, onFill: onFill, fillShare: 1,
+		market: m, onFill: onFill, fillShare: 1, rules: map[Instrument]Rules{},
 		wallets: map[string]map[string]float64{}, leverage: map[Instrument]float64{}, settings: map[string]string{}, timers: map[timerKey]timer{},
 	}
 	a.instruments.Store(&instruments)

@@ -24,7 +24,7 @@ func (a *Account) followPrices() {
 		o := a.open[i]
 		price := a.market.price(o.Instrument)
 		switch {
-		case price == 0 || !o.IsOpen():
+		case price == 0 || !o.IsOpen() || a.rules[o.Instrument].Status >= OnlyPost:
 		case o.Status == Resting && o.fillsAt(price):
 			o.hasRested = true
 			a.fill(o, o.Price, o.Price)

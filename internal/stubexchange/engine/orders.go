@@ -193,12 +193,15 @@ func (a *Account) prepare(o *Order, price float64) {
 func (a *Account) check(o *Order, price float64) error {
 	isActive := o.Status == Resting
 	sum := o.Qty + o.Money + o.Price + o.Trigger
+	broken := a.rules[o.Instrument].brokenBy(o, price)
 	switch {
 	case o.Side != Buy && o.Side != Sell, min(o.Qty, o.Money, o.Price, o.Trigger) < 0, math.IsNaN(sum), math.IsInf(sum, 0),
 		o.Qty <= o.Filled && o.Money == 0 && (!o.ClosePosition || o.Kind == Spot):
 		return ErrInvalid
 	case o.Kind != Spot && a.hedge != (o.PositionSide != ""):
 		return ErrPositionMode
+	case broken != 0:
+		return RuleError{broken, a.rules[o.Instrument].Status, *o}
 	case isActive && o.Reduces() && a.reducible(o) == 0 && a.strict:
 		return ErrNothingToReduce
 	case isActive && o.TimeInForce == PostOnly && price > 0 && price != o.Price && o.fillsAt(price):
