@@ -1364,8 +1364,10 @@ type SetLimitRequest struct {
 	Limit *TradingLimit          `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
 	// If set, the request fails with CONFLICT unless the stored limit has this revision. 0 means that it must not exist yet.
 	ExpectedRevision *uint64 `protobuf:"varint,2,opt,name=expected_revision,json=expectedRevision,proto3,oneof" json:"expected_revision,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// If set, the request fails with ILLEGAL_STATE if the limit would newly refuse the exit of an open position. Nodes before 0.4.0 ignore it.
+	KeepExits     bool `protobuf:"varint,3,opt,name=keep_exits,json=keepExits,proto3" json:"keep_exits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetLimitRequest) Reset() {
@@ -1410,6 +1412,13 @@ func (x *SetLimitRequest) GetExpectedRevision() uint64 {
 		return *x.ExpectedRevision
 	}
 	return 0
+}
+
+func (x *SetLimitRequest) GetKeepExits() bool {
+	if x != nil {
+		return x.KeepExits
+	}
+	return false
 }
 
 type SetLimitResponse struct {
@@ -2826,10 +2835,12 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.warder.v1.TradingRateKindB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\x04kind\x12\x1d\n" +
 	"\x05limit\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\x05limit\x12\x1b\n" +
-	"\x04used\x18\x03 \x01(\tB\a\xbaH\x04r\x02( R\x04used\"\x90\x01\n" +
+	"\x04used\x18\x03 \x01(\tB\a\xbaH\x04r\x02( R\x04used\"\xaf\x01\n" +
 	"\x0fSetLimitRequest\x125\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitB\x06\xbaH\x03\xc8\x01\x01R\x05limit\x120\n" +
-	"\x11expected_revision\x18\x02 \x01(\x04H\x00R\x10expectedRevision\x88\x01\x01B\x14\n" +
+	"\x11expected_revision\x18\x02 \x01(\x04H\x00R\x10expectedRevision\x88\x01\x01\x12\x1d\n" +
+	"\n" +
+	"keep_exits\x18\x03 \x01(\bR\tkeepExitsB\x14\n" +
 	"\x12_expected_revision\"~\n" +
 	"\x10SetLimitResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12\x1a\n" +
