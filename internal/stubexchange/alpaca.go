@@ -46,12 +46,7 @@ func serveAlpaca(s *Server, key Key, r *Request) Response {
 	case "GET /v2/stocks/trades/latest":
 		return alpacaLatestTrades(a.Tickers("shares"), r)
 	case "GET /v2/assets":
-		return Response{http.StatusOK, describeAll(a.Instruments("crypto"), func(i engine.Instrument) object {
-			return object{
-				"id": i.Symbol, "class": "crypto", "symbol": i.Symbol, "status": "active", "tradable": true,
-				"min_order_size": "0.00001", "min_trade_increment": "0.000000001", "price_increment": "0.1",
-			}
-		})}
+		return Response{http.StatusOK, describeAll(a.Instruments("crypto"), withRules(a, alpacaAsset, addAlpacaRules))}
 	case "GET /v2/account":
 		return Response{http.StatusOK, alpacaAccount(a)}
 	case "GET /v2/account/activities":
@@ -75,6 +70,9 @@ func serveAlpaca(s *Server, key Key, r *Request) Response {
 	case "PATCH /v2/account/configurations":
 		return Response{http.StatusOK, r.bodyFields()}
 	}
+	if i, err := a.Instrument("shares", strings.TrimPrefix(r.Path, "/v2/assets/")); err == nil && strings.HasPrefix(r.Path, "/v2/assets/") {
+		return Response{http.StatusOK, withRules(a, alpacaAsset, addAlpacaRules)(i)}
+	}
 	if id, isOrder := strings.CutPrefix(r.Path, "/v2/orders/"); isOrder {
 		return serveAlpacaOrder(a, parseID(id), r)
 	}
@@ -85,6 +83,14 @@ func serveAlpaca(s *Server, key Key, r *Request) Response {
 		return Response{http.StatusOK, object{"id": "1", "name": r.bodyFields().text("name")}}
 	}
 	return notFound(r)
+}
+
+func alpacaAsset(i engine.Instrument) object {
+	asset := object{"id": i.Symbol, "class": "us_equity", "symbol": i.Symbol, "status": "active", "tradable": true}
+	if i.Market == "crypto" {
+		asset["class"], asset["min_order_size"], asset["min_trade_increment"], asset["price_increment"] = "crypto", "0.00001", "0.000000001", "0.1"
+	}
+	return asset
 }
 
 func alpacaLatestTrades(prices map[string]float64, r *Request) Response {
@@ -200,6 +206,9 @@ func alpacaInstrument(a *engine.Account, symbol string) (engine.Instrument, erro
 
 // alpacaAnswer describes a new order, or why it was refused.
 func alpacaAnswer(o engine.Order, err error) Response {
+	if broken, isRule := brokenRule(err); isRule {
+		return alpacaRuleError(broken)
+	}
 	switch {
 	case err == nil:
 		return Response{http.StatusOK, alpacaOrder(o)}

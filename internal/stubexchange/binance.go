@@ -111,6 +111,9 @@ func binanceNotRequired(name string) error {
 
 // refusal translates an error of the engine.
 func (c binanceCall) refusal(err error) (refusal binanceError) {
+	if broken, isRule := brokenRule(err); isRule {
+		return binanceRuleError(broken)
+	}
 	isFutures := c.isFutures()
 	switch {
 	case errors.As(err, &refusal):
@@ -221,7 +224,12 @@ func (c binanceCall) servePublic() any {
 	case "GET time":
 		return object{"serverTime": time.Now().UnixMilli()}
 	case "GET exchangeInfo":
-		return object{"timezone": "UTC", "serverTime": time.Now().UnixMilli(), "rateLimits": list{}, "symbols": describeAll(c.Instruments(c.market), binanceMarket)}
+		listed := c.Instruments(c.market)
+		if i, err := c.instrument(); err == nil && c.market == "spot" {
+			listed = []engine.Instrument{i}
+		}
+		symbols := describeAll(listed, withRules(c.Account, binanceMarket, addBinanceRules))
+		return object{"timezone": "UTC", "serverTime": time.Now().UnixMilli(), "rateLimits": list{}, "symbols": symbols}
 	case "GET equity/market/exchangeInfo": // ccxt asks for it whenever it loads the markets
 		return object{"symbols": list{}}
 	case "GET ticker/price":

@@ -89,9 +89,9 @@ func (c bitgetCall) marketData() list {
 	case "/api/v2/spot/public/coins", "/api/v2/margin/currencies":
 		return list{}
 	case "/api/v2/spot/public/symbols":
-		return describeAll(c.account.Instruments("SPOT"), bitgetInstrument)
+		return describeAll(c.account.Instruments("SPOT"), withRules(c.account, bitgetInstrument, addBitgetRules))
 	case "/api/v2/mix/market/contracts":
-		return describeAll(c.account.Instruments(c.market()), bitgetInstrument)
+		return describeAll(c.account.Instruments(c.market()), withRules(c.account, bitgetInstrument, addBitgetRules))
 	case "/api/v3/market/instruments":
 		return describeAll(c.account.Instruments(c.market()), func(i engine.Instrument) object {
 			row := bitgetInstrument(i)
@@ -318,6 +318,9 @@ func bitgetStatus(o engine.Order) string {
 func bitgetTime(t time.Time) string { return strconv.FormatInt(t.UnixMilli(), 10) }
 
 func bitgetOutcome(o engine.Order, err error) Response {
+	if broken, isRule := brokenRule(err); isRule {
+		return bitgetError(bitgetRuleCode(broken), broken.Error())
+	}
 	switch {
 	case err == nil:
 		return bitgetData(bitgetIDs(o))

@@ -90,6 +90,12 @@ func (a bybitAccount) handler(endpoint string) bybitHandler {
 		return always(object{"timeSecond": strconv.FormatInt(time.Now().Unix(), 10)})
 	case "GET /v5/market/instruments-info":
 		return a.instruments
+	case "GET /v5/market/price-limit":
+		return func(f fields) (object, error) {
+			i, err := a.Instrument(cmp.Or(f.text("category"), "linear"), f.text("symbol"))
+			highest, lowest := priceLimits(a.Account, i)
+			return object{"symbol": i.Symbol, "buyLmt": highest, "sellLmt": lowest, "ts": bybitTime(time.Now())}, err
+		}
 	case "GET /v5/user/query-api":
 		wallet := strings.Fields(a.Setting("wallet_permissions", "AccountTransfer"))
 		return always(object{
@@ -160,7 +166,7 @@ func (a bybitAccount) instruments(f fields) (object, error) {
 	if f.text("status") == "PreLaunch" {
 		listed = nil
 	}
-	return object{"category": f.text("category"), "nextPageCursor": "", "list": describeAll(listed, func(i engine.Instrument) object {
+	return object{"category": f.text("category"), "nextPageCursor": "", "list": describeAll(listedAtBybit(a.Account, listed), func(i engine.Instrument) object {
 		info := object{"symbol": i.Symbol, "baseCoin": i.Base, "quoteCoin": i.Quote, "status": "Trading", "priceFilter": object{"tickSize": decimal(tenthTick(i))}}
 		switch i.Kind {
 		case engine.Spot:
@@ -173,6 +179,7 @@ func (a bybitAccount) instruments(f fields) (object, error) {
 		if i.Kind != engine.Spot {
 			info["leverageFilter"], info["fundingInterval"] = object{"minLeverage": "1", "maxLeverage": "100.00", "leverageStep": "0.01"}, fundingInterval.Minutes()
 		}
+		addBybitRules(info, i, a.ListedRules(i))
 		return info
 	})}, nil
 }
@@ -277,6 +284,9 @@ func (e bybitError) Error() string { return e.message }
 
 // bybitStatus returns the code and the message for an error, or for success.
 func bybitStatus(err error) (code int, message string) {
+	if broken, isRule := brokenRule(err); isRule {
+		return bybitRuleCode(broken), broken.Error()
+	}
 	var own bybitError
 	switch {
 	case err == nil:

@@ -7,6 +7,7 @@
 // Binance, Bybit and OKX also publish books, candles, tickers, leverage tiers and funding rates, which is enough for freqtrade. Prices stand
 // still unless a test sets them, or [Server.MovePrices] runs.
 //
+// [Server.SetRules] gives a symbol a status, a band and bounds on sizes. [PublishedErrors] lists the errors that a fault can answer with.
 // [Server.AddFault] makes endpoints slow or lets them fail. [Server.Weights] charges the published weights. In virtual time, clients use
 // [Server.RoundTrip] or [Server.Dial] instead of the proxy.
 package stubexchange

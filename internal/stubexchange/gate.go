@@ -128,15 +128,15 @@ func (c *gateCall) public(product, endpoint string) (any, error) {
 	case "spot GET time":
 		return object{"server_time": time.Now().UnixMilli()}, nil
 	case "spot GET currency_pairs":
-		return describeAll(c.Instruments("spot"), gatePair), nil
+		return describeAll(c.Instruments("spot"), withRules(c.Account, gatePair, addGateRules)), nil
 	case "spot GET currency_pairs/*":
 		i, err := c.Instrument("spot", c.name)
-		return gatePair(i), err
+		return withRules(c.Account, gatePair, addGateRules)(i), err
 	case "futures GET contracts":
-		return describeAll(c.Instruments(c.market), c.contract), nil
+		return describeAll(c.Instruments(c.market), withRules(c.Account, c.contract, addGateRules)), nil
 	case "futures GET contracts/*":
 		i, err := c.Instrument(c.market, c.name)
-		return c.contract(i), err
+		return withRules(c.Account, c.contract, addGateRules)(i), err
 	case "spot GET tickers", "futures GET tickers":
 		return c.tickers()
 	case "spot GET currencies", "margin GET currency_pairs", "margin GET uni/currency_pairs", "delivery GET contracts", "options GET underlyings":
@@ -276,6 +276,9 @@ func gateProblem(err error) object {
 		if errors.Is(err, known) {
 			own.label = label
 		}
+	}
+	if broken, isRule := brokenRule(err); isRule {
+		own.label = gateRuleLabel(broken)
 	}
 	errors.As(err, &own)
 	return object{"label": own.label, "message": own.message}

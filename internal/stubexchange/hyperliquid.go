@@ -98,7 +98,7 @@ func hyperliquidMarketData(a *engine.Account, kind string) any {
 			pairs, pairPrices = append(pairs, object{"name": asset.coin, "index": len(tokens), "tokens": list{len(tokens), 0}}), append(pairPrices, prices)
 			tokens = append(tokens, object{"name": hyperliquidToken(asset.Base), "index": len(tokens), "szDecimals": 5, "weiDecimals": 10})
 		} else {
-			perpetuals, perpetualPrices = append(perpetuals, object{"name": asset.coin, "szDecimals": 5, "maxLeverage": 40}), append(perpetualPrices, prices)
+			perpetuals, perpetualPrices = append(perpetuals, hyperliquidPerpetual(asset.coin, a.ListedRules(asset.Instrument))), append(perpetualPrices, prices)
 		}
 	}
 	meta, spotMeta := object{"universe": perpetuals}, object{"universe": pairs, "tokens": tokens}

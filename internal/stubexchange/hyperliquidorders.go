@@ -145,6 +145,9 @@ func hyperliquidPlaceAll(a *engine.Account, action fields) list {
 
 func hyperliquidPlace(a *engine.Account, o engine.Order) object {
 	o, err := a.Place(o)
+	if broken, isRule := brokenRule(err); isRule {
+		return object{"error": hyperliquidRuleError(broken)}
+	}
 	switch {
 	case errors.Is(err, engine.ErrNothingToReduce):
 		return object{"error": "Reduce only order would increase position."}

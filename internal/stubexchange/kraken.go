@@ -96,6 +96,9 @@ func serveKraken(s *Server, key Key, r *Request) Response {
 	case "EditOrder":
 		return krakenAmend(a, f, "volume", "price", "")
 	case "CancelOrder":
+		if o, found := a.Find(engine.Filter{ID: parseID(f.text("txid")), ClientID: f.text("cl_ord_id")}); found && a.Rules(o.Instrument).Status == engine.Halted {
+			return krakenError("EService:Unavailable")
+		}
 		if canceled := krakenCancel(a, f.text("txid"), f.text("cl_ord_id")); canceled > 0 {
 			return krakenResult(object{"count": canceled})
 		}
@@ -145,7 +148,10 @@ func serveKrakenPublic(a *engine.Account, name string, r *Request) Response {
 				"altname": i.Symbol, "wsname": i.Symbol[:3] + "/" + i.Symbol[3:], "base": krakenAssetID(i.Base), "quote": krakenAssetID(i.Quote), "status": "online",
 				"pair_decimals": decimals, "lot_decimals": 8, "ordermin": "0.00005", "leverage_buy": list{2, 3, 4, 5}, "leverage_sell": list{2, 3, 4, 5},
 			}
+			addKrakenRules(result[krakenPairID(i.Symbol)].(object), a.ListedRules(i))
 		}
+	case "SystemStatus":
+		result["status"] = "online"
 	case "Ticker":
 		prices := a.Tickers("spot")
 		if pairs := r.queryFields().text("pair"); pairs != "" {

@@ -43,7 +43,12 @@ func serveKrakenFutures(s *Server, key Key, r *Request) Response {
 	case "GET tickers":
 		tickers := list{}
 		for symbol, price := range a.Tickers("futures") {
-			tickers = append(tickers, object{"symbol": symbol, "last": krakenNumber(price), "markPrice": krakenNumber(price)})
+			i, _ := a.Instrument("futures", symbol) // it has a price, so it exists
+			status := a.ListedRules(i).Status
+			tickers = append(tickers, object{
+				"symbol": symbol, "last": krakenNumber(price), "markPrice": krakenNumber(price),
+				"suspended": status == engine.Halted, "postOnly": status == engine.OnlyPost,
+			})
 		}
 		return krakenFuturesResult("tickers", tickers)
 	case "GET instruments":
@@ -204,6 +209,9 @@ func krakenFuturesCancel(a *engine.Account, f fields) object {
 }
 
 func krakenFuturesProblem(err error) string {
+	if broken, isRule := brokenRule(err); isRule {
+		return krakenFuturesRuleStatus(broken)
+	}
 	switch {
 	case errors.Is(err, engine.ErrNothingToReduce):
 		return "wouldNotReducePosition"

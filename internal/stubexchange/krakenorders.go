@@ -168,6 +168,9 @@ func krakenCancel(a *engine.Account, id, clientID string) int {
 }
 
 func krakenProblem(err error) string {
+	if broken, isRule := brokenRule(err); isRule {
+		return krakenRuleError(broken)
+	}
 	switch {
 	case errors.Is(err, engine.ErrUnknownSymbol):
 		return "EQuery:Unknown asset pair"

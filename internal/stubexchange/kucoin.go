@@ -77,13 +77,13 @@ func serveKuCoin(s *Server, key Key, r *Request) Response {
 func (a kucoinAccount) servePublic(c kucoinCall) (any, error) {
 	if symbol, isOne := strings.CutPrefix(c.route, "GET v2/symbols/"); isOne {
 		i, err := a.Instrument("spot", symbol)
-		return describeKuCoinPair(i), err
+		return withRules(a.Account, describeKuCoinPair, a.addRules)(i), err
 	}
 	switch c.route {
 	case "GET v2/symbols":
-		return describeAll(a.Instruments("spot"), describeKuCoinPair), nil
+		return describeAll(a.Instruments("spot"), withRules(a.Account, describeKuCoinPair, a.addRules)), nil
 	case "GET v1/contracts/active":
-		return describeAll(a.Instruments("futures"), describeKuCoinContract), nil
+		return describeAll(a.Instruments("futures"), withRules(a.Account, describeKuCoinContract, a.addRules)), nil
 	case "GET v3/currencies", "GET ua/v1/asset/currencies":
 		return list{}, nil
 	case "GET ua/v1/market/instrument":
@@ -195,6 +195,9 @@ var (
 
 // toKuCoinError translates an error of the engine.
 func toKuCoinError(err error) (translated kucoinError) {
+	if broken, isRule := brokenRule(err); isRule {
+		return kucoinRuleError(broken)
+	}
 	if errors.As(err, &translated) {
 		return translated
 	}

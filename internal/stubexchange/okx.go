@@ -54,6 +54,10 @@ func serveOKX(s *Server, key Key, r *Request) Response {
 	switch path {
 	case "public/instruments":
 		return okxData(a.describeInstruments(r.Param("instType"))...)
+	case "public/price-limit":
+		i, err := a.instrument(r.Param("instId"), false)
+		highest, lowest := priceLimits(a.Account, i)
+		return okxAnswer(r, list{object{"instId": i.Symbol, "buyLmt": highest, "sellLmt": lowest, "enabled": highest != ""}}, err)
 	case "public/underlying":
 		return okxData()
 	}
@@ -78,9 +82,7 @@ func serveOKX(s *Server, key Key, r *Request) Response {
 }
 
 func (a okxAccount) describeInstruments(instType string) (rows list) {
-	for _, i := range a.Instruments(instType) {
-		rows = append(rows, okxInstrument(i))
-	}
+	rows = describeAll(a.Instruments(instType), withRules(a.Account, okxInstrument, addOKXRules))
 	for symbol := range a.Tickers(instType) { // a test can add a contract by setting its price
 		i, err := a.Instrument(instType, symbol)
 		if err == nil && instType == "SWAP" && strings.HasSuffix(symbol, "-SWAP") && !slices.Contains(a.Instruments(), i) {
@@ -138,6 +140,9 @@ func okxBadParameter(name string) okxError { return okxError{"51000", "Parameter
 
 // toOKXError translates an error of the engine.
 func toOKXError(err error) (translated okxError) {
+	if broken, isRule := brokenRule(err); isRule {
+		return okxError{okxRuleCode(broken), broken.Error()}
+	}
 	if errors.As(err, &translated) {
 		return translated
 	}

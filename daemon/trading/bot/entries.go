@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"warder/daemon/core/identity"
@@ -146,15 +147,15 @@ func valueDecimals(value money.Amount) int32 {
 
 // fetchingOnce reuses answers, because some brokers have one long list for the lot sizes of all symbols. It is not safe for concurrent use.
 func fetchingOnce(send PublicSender) PublicSender {
-	answers := map[sentRequest][]byte{}
+	var answers sync.Map // a []byte for each sentRequest; one reading of a market's rules sends several at once
 	return func(ctx context.Context, r wire.Request) (int, []byte, error) {
 		key := sentRequest{r.URL, string(r.Body)}
-		if body, isKnown := answers[key]; isKnown {
-			return http.StatusOK, body, nil
+		if body, isKnown := answers.Load(key); isKnown {
+			return http.StatusOK, body.([]byte), nil
 		}
 		status, body, err := send(ctx, r)
 		if status == http.StatusOK && err == nil {
-			answers[key] = body
+			answers.Store(key, body)
 		}
 		return status, body, err
 	}

@@ -235,6 +235,17 @@ func TestTestOrderIsTheSmallestThatIsAccepted(t *testing.T) {
 	})
 }
 
+func TestTestOrderInANarrowBand(t *testing.T) {
+	forClosingMarkets(t, titled("gate-futures"), func(t *testing.T, w *twin) {
+		for _, i := range w.account.Instruments(w.Market) {
+			w.stub.SetRules(w.exchange.name, i, engine.Rules{Band: 0.03})
+		}
+		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		time.Sleep(time.Minute)
+		w.testOrder(orderCancelled, "cancellation OK", 0)
+	})
+}
+
 func TestTestOrderInOtherModes(t *testing.T) {
 	forClosingMarkets(t, func(m *twinMarket) bool {
 		return hasTestOrder(m) && m.isFutures() && m.exchange.name != "hyperliquid" || slices.Contains([]string{"okx", "kucoin", "bitget"}, m.exchange.name)

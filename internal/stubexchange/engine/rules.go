@@ -20,7 +20,7 @@ func (s MarketStatus) String() string {
 }
 
 // Rules say which orders an instrument accepts. A number is 0 if there is no such rule. Values are in the quote currency.
-// The band and the largest sizes do not apply to an order that waits for a trigger. MinValue does not apply to one that reduces a position.
+// The band and the largest sizes do not apply to an order that waits for a trigger. MinValue does not apply to one that reduces futures.
 type Rules struct {
 	Status MarketStatus
 	Band   float64 // how far a limit price may be from the market's, as a share of that
@@ -30,6 +30,8 @@ type Rules struct {
 	MinQty, MinValue             float64
 	MaxMarketQty, MaxMarketValue float64
 	MaxLimitQty, MaxLimitValue   float64
+	// CountsCoins means that the quantities of an inverse contract's rules are coins, and not contracts.
+	CountsCoins bool
 
 	// IsUnlisted means that the exchange's list of symbols does not show the rules yet.
 	IsUnlisted bool
@@ -87,6 +89,9 @@ func (r Rules) brokenBy(o *Order, market float64) Rule {
 	isLimit, price := o.Price > 0, cmp.Or(o.Price, o.Trigger, market)
 	qty := o.Filled + o.Left(price)
 	value := round(o.Value(qty, price))
+	if r.CountsCoins && price > 0 {
+		qty = round(value / price)
+	}
 	maxQty, maxValue := r.MaxMarketQty, r.MaxMarketValue
 	if isLimit {
 		maxQty, maxValue = r.MaxLimitQty, r.MaxLimitValue
@@ -97,7 +102,7 @@ func (r Rules) brokenBy(o *Order, market float64) Rule {
 	case o.ClosePosition:
 	case qty < r.MinQty:
 		return MinQtyRule
-	case value < r.MinValue && !o.Reduces():
+	case value < r.MinValue && (!o.Reduces() || o.Borrow):
 		return MinValueRule
 	case o.Status == Waiting:
 	case maxQty > 0 && qty > maxQty:

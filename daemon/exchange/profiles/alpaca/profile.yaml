@@ -149,10 +149,14 @@ account:
         request: {url: "https://api.alpaca.markets/v2/assets?asset_class=crypto"}
         needs_key: true
         skip: not(eq(field('/symbol'), symbol))
+        status: &asset_status if(any(is('/tradable', 'false'), is('/status', 'inactive')), 'halted', '')
+        max_value: &most_dollars if(contains('/symbol', '/USD'), '200000', '') # the list of assets does not state it
+        max_limit_value: *most_dollars
         step: field('/min_trade_increment')
         min_qty: field('/min_order_size')
         min_buy_value: if(ends_with(field('/symbol'), '/USD'), '10', '') # the list of assets does not state it
         tick: field('/price_increment')
+      - {markets: [shares], request: {url: "https://api.alpaca.markets/v2/assets/{symbol}"}, needs_key: true, status: *asset_status}
   orders:
     - name: orders
       open: {url: "https://api.alpaca.markets/v2/orders?status=open&limit=500", limit: 500, next_page: {cursor: "last('/id')", param: before_order_id}}

@@ -1131,7 +1131,8 @@ account:
   # With the codes -1000, -1001, -1006 and -1007 the outcome is unknown. With the status 409, a part of the request was executed.
   rejected: >-
     all(any(eq(status, '400'), eq(status, '401'), eq(status, '418'), eq(status, '429'), all(eq(status, '409'), has('/data/newOrderResponse/code'))),
-    not(is('/code', '', '-1000', '-1001', '-1006', '-1007')), not(is('/data/newOrderResponse/code', '-1000', '-1001', '-1006', '-1007')),
+    not(is('/code', '', '-1000', '-1001', '-1004', '-1006', '-1007', '-3000', '-3044')),
+    not(is('/data/newOrderResponse/code', '-1000', '-1001', '-1006', '-1007')),
     not(has('/data/newOrderResponse/orderId')))
   # developers.binance.com, derivatives, "General Info": these two answers with the status 503 are failures. Other ones leave the outcome unknown.
   # For spot, "HTTP Return Codes" calls the outcome of every status 5xx unknown.
@@ -1213,12 +1214,23 @@ account:
         method: POST
         url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&quantity={qty}&stopPrice={trigger}&price={price}&newClientOrderId={client_id}
     lots:
-      - markets: [spot]
-        request: {url: "https://api.binance.com/api/v3/exchangeInfo?symbol={symbol}", rows: /symbols/*/filters}
+      - markets: [spot, margin]
+        request: {url: "https://api.binance.com/api/v3/exchangeInfo?symbol={symbol}", rows: /symbols, children: /filters}
+        status: >-
+          if(is('/status', '', 'TRADING'), if(all(has('/orderTypes'), not(contains('/orderTypes', 'MARKET'))), 'limit_only', ''),
+          if(is('/status', 'CANCEL_ONLY'), 'cancel_only', 'halted'))
         step: if(is('/filterType', 'LOT_SIZE'), field('/stepSize'), '')
         min_qty: if(is('/filterType', 'LOT_SIZE'), field('/minQty'), '')
         max_qty: if(is('/filterType', 'MARKET_LOT_SIZE'), field('/maxQty'), '')
+        max_limit_qty: if(is('/filterType', 'LOT_SIZE'), field('/maxQty'), '')
         min_value: field('/minNotional')
+        max_value: if(on('/applyMaxToMarket'), field('/maxNotional'), '')
+        max_limit_value: field('/maxNotional')
+        band:
+          lowest_buy: field('/bidMultiplierDown', '/multiplierDown')
+          highest_buy: field('/bidMultiplierUp', '/multiplierUp')
+          lowest_sell: field('/askMultiplierDown', '/multiplierDown')
+          highest_sell: field('/askMultiplierUp', '/multiplierUp')
         tick: field('/tickSize')
         base: find('/symbols', '/symbol', symbol, '/baseAsset')
         quote: find('/symbols', '/symbol', symbol, '/quoteAsset')
@@ -1227,6 +1239,13 @@ account:
         request: {url: "https://fapi.binance.com/fapi/v1/exchangeInfo", rows: /symbols}
         skip: not(eq(field('/symbol'), symbol))
         max_qty: if(is('/filters/2/filterType', 'MARKET_LOT_SIZE'), field('/filters/2/maxQty'), '')
+        max_limit_qty: field('/filters/1/maxQty')
+        status: >-
+          lookup(field('/status', '/contractStatus'), '', 'PRE_DELIVERING', 'reduce_only', 'PRE_SETTLE', 'reduce_only',
+          'PENDING_TRADING', 'halted', 'DELIVERING', 'halted', 'DELIVERED', 'halted', 'SETTLING', 'halted', 'CLOSE', 'halted')
+        band:
+          highest_buy: field('/filters/4/multiplierUp', '/filters/5/multiplierUp', '/filters/6/multiplierUp')
+          lowest_sell: field('/filters/4/multiplierDown', '/filters/5/multiplierDown', '/filters/6/multiplierDown')
         tick: field('/filters/0/tickSize')
         step: field('/filters/1/stepSize')
         min_qty: field('/filters/1/minQty')

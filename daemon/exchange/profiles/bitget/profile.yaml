@@ -619,7 +619,11 @@ account:
   spacing: 1s # an address may send 6,000 requests in a minute
   ok: is('/code', '00000')
   no_access: is('/code', '40014', '40084', '40085')
-  rejected: all(eq(status, '400'), on('/code'), not(is('/code', '00000', '25000', '25001', '40010', '40015', '40725', '45001', '50031'))) # "Place Order" names the unknown outcomes
+  # After a timeout or an internal error, the order may exist. "Place Order" names some of these codes, and the list of errors the others.
+  rejected: >-
+    all(any(eq(status, '400'), eq(status, '429')), on('/code'), not(is('/code', '00000',
+    '19000', '25000', '25001', '25003', '31027', '40010', '40015', '40200', '40400', '40604', '40725',
+    '40846', '40856', '40910', '43059', '45001', '49040', '50008', '50010', '50031', '59021', '59046', '80002')))
   timers: # only unified accounts have one
     - name: unified
       markets: [spot, margin, USDT-FUTURES, USDC-FUTURES, COIN-FUTURES]
@@ -775,18 +779,35 @@ account:
       - markets: [spot]
         request: {url: "https://api.bitget.com/api/v2/spot/public/symbols?symbol={symbol}", rows: /data}
         skip: not(eq(field('/symbol'), symbol))
+        status: if(is('/status', '', 'online', 'gray'), '', 'halted')
+        band: &band
+          highest_buy: if(on('/buyLimitPriceRatio'), plus('1', field('/buyLimitPriceRatio')), '')
+          lowest_sell: if(on('/sellLimitPriceRatio'), minus('1', field('/sellLimitPriceRatio')), '')
+        max_value: if(is('/quoteCoin', 'USDT', 'USDC'), field('/maxMarketOrderValue'), '')
+        max_limit_value: if(is('/quoteCoin', 'USDT', 'USDC'), field('/maxLimitOrderValue'), '')
         decimals: field('/quantityPrecision')
         min_value: if(is('/quoteCoin', 'USDT', 'USDC'), field('/minTradeUSDT'), '')
         tick_decimals: field('/pricePrecision')
         base: field('/baseCoin')
         quote: field('/quoteCoin')
-      - markets: [USDT-FUTURES]
+      - &futures_lots
+        markets: [USDT-FUTURES]
         request: {url: "https://api.bitget.com/api/v2/mix/market/contracts?productType=USDT-FUTURES&symbol={symbol}", rows: /data}
         skip: not(eq(field('/symbol'), symbol))
+        status: if(is('/symbolStatus', 'listed', 'maintain', 'restrictedAPI', 'off'), 'halted', if(is('/symbolStatus', 'limit_open'), 'reduce_only', ''))
+        band: *band
+        max_qty: field('/maxMarketOrderQty')
+        max_limit_qty: field('/maxOrderQty')
         step: field('/sizeMultiplier')
         min_qty: field('/minTradeNum')
         min_value: field('/minTradeUSDT')
         tick_decimals: if(is('/priceEndStep', '1'), field('/pricePlace'), minus(field('/pricePlace'), '1'))
+      - <<: *futures_lots
+        markets: [USDC-FUTURES]
+        request: {url: "https://api.bitget.com/api/v2/mix/market/contracts?productType=USDC-FUTURES&symbol={symbol}", rows: /data}
+      - <<: *futures_lots
+        markets: [COIN-FUTURES]
+        request: {url: "https://api.bitget.com/api/v2/mix/market/contracts?productType=COIN-FUTURES&symbol={symbol}", rows: /data}
   orders:
     - name: spot
       market: spot
@@ -1134,7 +1155,9 @@ sockets: # www.bitget.com/api-doc, "Websocket API" and "Place Order Channel" of 
     rate_limits: [{content: [none], per: address, limit: 300, window: 5m}]
     incoming: &incoming
       id: field('/arg/0/id', '/arg/id')
-      status: if(is('/code', '25000', '25001', '40010', '40015', '40725', '45001', '50031'), '500', '200') # timeouts and internal errors
+      status: >- # timeouts and internal errors
+        if(is('/code', '19000', '25000', '25001', '25003', '31027', '40010', '40015', '40200', '40400', '40604', '40725',
+        '40846', '40856', '40910', '43059', '45001', '49040', '50008', '50010', '50031', '59021', '59046', '80002'), '500', '200')
       ok: is('/code', '0')
       rejected: all(is('/event', 'error'), on('/code'))
       order_id: [/arg/0/params/orderId]

@@ -397,9 +397,17 @@ account:
   no_access: is('/retCode', '10005')
   # v5/error. The list leaves out timeouts and internal errors.
   rejected: >-
-    is('/retCode', '10001', '10002', '10003', '10004', '10005', '10006', '10010', '10029', '110003', '110004', '110007', '110009', '110012', '110017',
-      '110020', '110044', '110045', '110072', '110092', '110093', '110094', '170121', '170124', '170130', '170131', '170132', '170133', '170134', '170136',
-      '170137', '170140', '170141', '170148', '170193', '170194')
+    is('/retCode',
+      '10001', '10002', '10003', '10004', '10005', '10006', '10007', '10008', '10009', '10010', '10024', '10027', '10028', '10029',
+      '30208', '30209', '30228', '30256', '33004', '110003', '110004', '110006', '110007', '110009', '110011', '110012', '110017',
+      '110020', '110021', '110022', '110023', '110032', '110034', '110039', '110040', '110042', '110044', '110045', '110051',
+      '110052', '110053', '110057', '110058', '110061', '110063', '110066', '110068', '110070', '110072', '110074', '110086',
+      '110090', '110092', '110093', '110094', '110095', '110098', '110099', '110101', '110103', '110118', '110120', '110121',
+      '110123', '110124', '110125', '110131', '110132', '170005', '170031', '170033', '170034', '170036', '170037', '170105',
+      '170115', '170116', '170117', '170121', '170124', '170130', '170131', '170132', '170133', '170134', '170136', '170137',
+      '170140', '170141', '170148', '170151', '170157', '170159', '170192', '170193', '170194', '170197', '170198', '170201',
+      '170202', '170203', '170204', '170206', '170207', '170209', '170210', '170217', '170218', '170222', '170226', '170228',
+      '170229', '170341', '170344', '170371', '170372', '170381', '170382', '170810')
   key_rejected: any(eq(status, '401'), is('/retCode', '10003', '10004', '10005', '10007', '10010', '33004'))
   key:
     request: &key {url: "https://api.bybit.com/v5/user/query-api", row: /result, no_access: not(yes)}
@@ -482,22 +490,33 @@ account:
     lots:
       - markets: [spot]
         request: {url: "https://api.bybit.com/v5/market/instruments-info?category=spot&symbol={symbol}", rows: /result/list}
+        also: [{url: "https://api.bybit.com/v5/market/price-limit?category=spot&symbol={symbol}", row: /result}]
+        band: &band {price: "'1'", highest_buy: "field('/buyLmt')", lowest_sell: "field('/sellLmt')"}
+        status: if(is('/status', '', 'Trading'), '', 'halted')
+        max_limit_qty: field('/lotSizeFilter/maxLimitOrderQty')
         step: field('/lotSizeFilter/basePrecision')
         max_qty: field('/lotSizeFilter/maxMarketOrderQty')
         min_value: field('/lotSizeFilter/minOrderAmt')
         tick: field('/priceFilter/tickSize')
         base: field('/baseCoin')
         quote: field('/quoteCoin')
-      - markets: [linear]
+      - &futures_lots
+        markets: [linear]
         request: {url: "https://api.bybit.com/v5/market/instruments-info?category=linear&symbol={symbol}", rows: /result/list}
+        also: [{url: "https://api.bybit.com/v5/market/price-limit?category=linear&symbol={symbol}", row: /result}]
+        band: *band
+        status: if(is('/status', 'Delivering', 'Closed'), 'halted', '')
+        max_limit_qty: field('/lotSizeFilter/maxOrderQty')
         max_qty: field('/lotSizeFilter/maxMktOrderQty')
         step: field('/lotSizeFilter/qtyStep')
         min_qty: field('/lotSizeFilter/minOrderQty')
         min_value: field('/lotSizeFilter/minNotionalValue')
         tick: field('/priceFilter/tickSize')
-      - markets: [inverse]
+      - <<: *futures_lots
+        markets: [inverse]
         request: {url: "https://api.bybit.com/v5/market/instruments-info?category=inverse&symbol={symbol}", rows: /result/list}
-        max_qty: field('/lotSizeFilter/maxMktOrderQty')
+        also: [{url: "https://api.bybit.com/v5/market/price-limit?category=inverse&symbol={symbol}", row: /result}]
+        min_value: "''" # a quantity counts dollars
   orders: # v5/order/open-order lists all kinds of orders, stops included
     - name: spot
       market: spot

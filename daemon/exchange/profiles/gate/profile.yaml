@@ -315,7 +315,12 @@ account:
     any(contains('/label', 'INVALID_', 'MISSING_REQUIRED_'),
       is('/label', 'REQUEST_EXPIRED', 'AUTHENTICATION_FAILED', 'FORBIDDEN', 'IP_FORBIDDEN', 'READ_ONLY', 'TOO_MANY_REQUESTS', 'TOO_MANY_ORDERS', 'USER_NOT_FOUND', 'CONTRACT_NOT_FOUND',
         'BALANCE_NOT_ENOUGH', 'MARGIN_BALANCE_NOT_ENOUGH', 'INSUFFICIENT_AVAILABLE', 'AMOUNT_TOO_LITTLE', 'AMOUNT_TOO_MUCH', 'SIZE_TOO_SMALL', 'SIZE_TOO_LARGE',
-        'PRICE_TOO_DEVIATED', 'POC_FILL_IMMEDIATELY', 'ORDER_POC_IMMEDIATE', 'INCREASE_POSITION', 'POSITION_EMPTY', 'REDUCE_ONLY_FAIL'))
+        'PRICE_TOO_DEVIATED', 'POC_FILL_IMMEDIATELY', 'ORDER_POC_IMMEDIATE', 'INCREASE_POSITION', 'POSITION_EMPTY', 'REDUCE_ONLY_FAIL',
+        'ACCOUNT_LOCKED', 'BAD_REQUEST', 'QUANTITY_NOT_ENOUGH', 'MARGIN_NOT_SUPPORTED', 'FUTURES_BALANCE_NOT_ENOUGH',
+        'AUTO_BORROW_TOO_MUCH', 'TRADE_RESTRICTED', 'ORDER_EXISTS', 'FOK_NOT_FILL', 'ORDER_FOK', 'PRICE_THRESHOLD_EXCEEDED',
+        'CONTRACT_IN_DELISTING', 'CONTRACT_NO_COUNTER', 'RISK_LIMIT_EXCEEDED', 'LIQUIDATE_IMMEDIATELY', 'POSITION_IN_LIQUIDATION',
+        'POSITION_IN_CLOSE', 'POSITION_NOT_FOUND', 'POSITION_DUAL_MODE', 'PRICE_OVER_LIQUIDATION', 'PRICE_OVER_BANKRUPT',
+        'AUTO_TRIGGER_PRICE_LESS_LAST', 'AUTO_TRIGGER_PRICE_GREATE_LAST'))
   timers:
     - name: spot
       markets: [spot]
@@ -372,13 +377,29 @@ account:
     lots:
       - markets: [spot]
         request: {url: "https://api.gateio.ws/api/v4/spot/currency_pairs/{symbol}"}
+        status: lookup(field('/trade_status'), 'halted', '', '', 'tradable', '', 'sellable', 'reduce_only')
+        band:
+          highest_buy: if(on('/up_rate'), plus('1', field('/up_rate')), '')
+          lowest_sell: if(on('/down_rate'), minus('1', field('/down_rate')), '')
+        max_qty: if(on('/market_order_max_stock'), field('/market_order_max_stock'), field('/max_base_amount'))
+        max_value: if(on('/market_order_max_money'), field('/market_order_max_money'), field('/max_quote_amount'))
+        max_limit_qty: field('/max_base_amount')
+        max_limit_value: field('/max_quote_amount')
         decimals: field('/amount_precision')
         min_qty: field('/min_base_amount')
         min_value: field('/min_quote_amount')
         tick_decimals: field('/precision')
       - markets: [usdt]
         request: {url: "https://api.gateio.ws/api/v4/futures/usdt/contracts/{symbol}"}
-        max_qty: field('/market_order_size_max')
+        status: if(is('/status', 'prelaunch', 'delisted'), 'halted', if(any(on('/in_delisting'), is('/status', 'delisting')), 'reduce_only', ''))
+        band:
+          price: field('/mark_price')
+          lowest_buy: &lowest if(on('/order_price_deviate'), minus('1', field('/order_price_deviate')), '')
+          highest_buy: &highest if(on('/order_price_deviate'), plus('1', field('/order_price_deviate')), '')
+          lowest_sell: *lowest
+          highest_sell: *highest
+        max_qty: if(on('/market_order_size_max'), field('/market_order_size_max'), field('/order_size_max'))
+        max_limit_qty: field('/order_size_max')
         step: if(is('/order_size_min', '0'), '1', field('/order_size_min')) # some contracts can be divided
         tick: field('/order_price_round')
   orders:

@@ -203,12 +203,18 @@ account:
       - markets: [perpetuals]
         request: {method: POST, url: *info, body: '{"type":"meta"}', rows: /universe}
         skip: not(eq(cat(upper(field('/name')), '/USDC:USDC'), symbol))
+        status: if(on('/isDelisted'), 'halted', '')
+        band: &band {lowest_buy: "'0.2'", highest_buy: "'1.8'", lowest_sell: "'0.2'", highest_sell: "'1.8'"}
+        max_limit_value: >- # "Contract specifications"
+          if(positive(minus(field('/maxLeverage'), '24')), '300000000', if(positive(minus(field('/maxLeverage'), '19')), '50000000',
+          if(positive(minus(field('/maxLeverage'), '9')), '20000000', '5000000')))
         price_decimals: minus('6', field('/szDecimals'))
         decimals: field('/szDecimals')
         min_value: "'10'"
       - markets: [spot]
         request: {method: POST, url: *info, body: '{"type":"spotMeta"}', rows: /universe}
         skip: not(eq(upper(opt(cat(find('/tokens', '/index', field('/tokens/0'), '/name'), '/', find('/tokens', '/index', field('/tokens/1'), '/name')))), symbol))
+        band: *band
         decimals: find('/tokens', '/index', field('/tokens/0'), '/szDecimals')
         price_decimals: minus('8', find('/tokens', '/index', field('/tokens/0'), '/szDecimals'))
         min_value: "'10'"

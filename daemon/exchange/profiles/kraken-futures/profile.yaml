@@ -114,10 +114,12 @@ account: # docs.kraken.com/api-reference/account-information
   interval: 6s # above 5s, the ledger is read only when needed; Kraken allows about 33 such requests in 10 minutes
   ok: is('/result', 'success')
   rejected: >-
-    any(is('/error', 'apiLimitExceeded', 'authenticationError', 'invalidArgument', 'requiredArgumentMissing', 'nonceBelowThreshold', 'nonceDuplicate'),
+    any(is('/error', 'apiLimitExceeded', 'authenticationError', 'invalidArgument', 'requiredArgumentMissing', 'nonceBelowThreshold', 'nonceDuplicate',
+    'accountInactive', 'contractNotFound', 'insufficientFunds', 'marketUnavailable'),
     is('/sendStatus/status', 'invalidOrderType', 'invalidSide', 'invalidSize', 'invalidPrice', 'insufficientAvailableFunds', 'tooManySmallOrders',
     'tooManyOrders', 'maxPositionViolation', 'marketSuspended', 'marketInactive', 'clientOrderIdAlreadyExist', 'outsidePriceCollar', 'postWouldExecute',
-    'iocWouldNotExecute', 'wouldCauseLiquidation', 'wouldNotReducePosition'))
+    'iocWouldNotExecute', 'wouldCauseLiquidation', 'wouldNotReducePosition', 'marketIsPostOnly', 'wouldIncreasePriceDislocation',
+    'clientOrderIdTooBig', 'clientOrderIdInvalid', 'fixedLeverageTooHigh'))
   timers:
     - {name: orders, markets: [futures, inverse], arm: {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelallordersafter?timeout={timeout_s}"}}
   key_rejected: is('/error', 'authenticationError')
@@ -127,6 +129,11 @@ account: # docs.kraken.com/api-reference/account-information
       - {markets: [futures, inverse], method: POST, url: "https://futures.kraken.com/derivatives/api/v3/sendorder?orderType=mkt&symbol={symbol}&side={side}&size={qty}&reduceOnly=true"}
     cancel:
       - {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelorder?order_id={id}"}
+    lots:
+      - markets: [futures, inverse]
+        request: {url: "https://futures.kraken.com/derivatives/api/v3/tickers", rows: /tickers}
+        skip: not(eq(upper(field('/symbol')), upper(symbol)))
+        status: if(on('/suspended'), 'halted', if(on('/postOnly'), 'post_only', ''))
   orders:
     - name: orders # with stop orders
       open: {url: "https://futures.kraken.com/derivatives/api/v3/openorders", rows: /openOrders}

@@ -288,8 +288,8 @@ account: # docs.kraken.com/api-reference/account-data
   selectors: otp txid userref cl_ord_id trades start end ofs closetime
   ok: all(has('/result'), not(has('/error/0')))
   rejected: >-
-    any(starts_with(field('/error/0'), 'EOrder:'), starts_with(field('/error/0'), 'EAPI:'), starts_with(field('/error/0'), 'EQuery:'),
-    starts_with(field('/error/0'), 'EGeneral:Invalid arguments'), starts_with(field('/error/0'), 'EGeneral:Permission denied'))
+    single(field('/error/0'),
+    '^(EOrder:|EAPI:|EQuery:|ESession:|EAccount:|EAuth:|ETrade:(User )?Locked|EService:Market in |EGeneral:(Invalid arguments|Permission denied|Temporary lockout|Too many requests))')
   timers: # the timeout must be less than a day
     - name: orders
       markets: [spot, margin]
@@ -344,8 +344,12 @@ account: # docs.kraken.com/api-reference/account-data
         <<: *add_order
         body: nonce={nonce}&pair={symbol}&type=sell&ordertype=stop-loss-limit&volume={qty}&price={trigger}&price2={price}&cl_ord_id={client_id}
     lots:
-      - markets: [spot]
+      - markets: [spot, margin]
         request: {url: "https://api.kraken.com/0/public/AssetPairs?pair={symbol}", rows: /result}
+        also: [{url: "https://api.kraken.com/0/public/SystemStatus", row: /result}]
+        status: >-
+          lookup(field('/status'), 'halted', '', '', 'online', '', 'reduce_only', 'reduce_only', 'limit_only', 'limit_only',
+          'post_only', 'post_only', 'cancel_only', 'cancel_only')
         skip: not(eq(cat(base_of(field('/altname')), quote_of(field('/altname'))), cat(base_of(symbol), quote_of(symbol))))
         decimals: field('/lot_decimals')
         min_qty: field('/ordermin')
@@ -472,9 +476,11 @@ sockets: # docs.kraken.com/exchange/api-reference/spot-websocket-v2 and spot-web
       - {time_unit: iso_ms, body: '{"method":"{json:/method}","req_id":"{json:/req_id}","success":false,"error":"EAccount:Invalid permissions: {message}","time_in":"{time}","time_out":"{time}"}'}
     incoming:
       id: field('/req_id')
-      status: if(contains('/error', 'EService:', 'Internal error'), '500', '200')
+      status: if(all(contains('/error', 'EService:', 'Internal error'), not(contains('/error', 'Market in '))), '500', '200')
       ok: not(any(has('/error'), is('/success', 'false')))
-      rejected: single(field('/error'), '^(EOrder:|EAPI:|EQuery:|ESession:|EAccount:|EGeneral:(Invalid arguments|Permission denied))')
+      rejected: >-
+        single(field('/error'),
+        '^(EOrder:|EAPI:|EQuery:|ESession:|EAccount:|EAuth:|ETrade:(User )?Locked|EService:Market in |EGeneral:(Invalid arguments|Permission denied|Temporary lockout|Too many requests))')
       order_id: [/result/order_id, /result/0/order_id]
       greeting: is('/channel', 'status')
       fill: all(is('/channel', 'executions'), is('/type', 'update'), not(all(is('/data/0/exec_type', 'pending_new', 'new'), not(has('/data/1')))))
@@ -506,9 +512,11 @@ sockets: # docs.kraken.com/exchange/api-reference/spot-websocket-v2 and spot-web
       - {body: '{"event":"error","reqid":"{json:/reqid}","status":"error","errorMessage":"EAccount:Invalid permissions: {message}"}'}
     incoming:
       id: field('/reqid')
-      status: if(contains('/errorMessage', 'EService:', 'Internal error'), '500', '200')
+      status: if(all(contains('/errorMessage', 'EService:', 'Internal error'), not(contains('/errorMessage', 'Market in '))), '500', '200')
       ok: is('/status', 'ok')
-      rejected: single(field('/errorMessage'), '^(EOrder:|EAPI:|EQuery:|ESession:|EAccount:|EGeneral:(Invalid arguments|Permission denied))')
+      rejected: >-
+        single(field('/errorMessage'),
+        '^(EOrder:|EAPI:|EQuery:|ESession:|EAccount:|EAuth:|ETrade:(User )?Locked|EService:Market in |EGeneral:(Invalid arguments|Permission denied|Temporary lockout|Too many requests))')
       order_id: [/txid]
       greeting: is('/event', 'systemStatus')
       fill: is('/1', 'ownTrades')

@@ -354,7 +354,10 @@ account:
   selectors: symbol orderId clientOid status side type startAt endAt limit lastId pageSize
   ok: is('/code', '200000')
   no_access: is('/code', '400007') # the key lacks the permission
-  rejected: all(not(is('/code', '200000')), single(field('/code'), '^(1000|1260|2000|3000|3300|4000|4001|4290|6001)[0-9]{2}$'))
+  rejected: >- # the exceptions among the codes for margin name a failure, but not its cause
+    all(not(is('/code', '200000', '126000', '126034', '126036', '126038', '126039')),
+    any(single(field('/code'), '^(1000|1024|1260|2000|3000|3300|400[0-7]|4290|6001)[0-9]{2}$'),
+    is('/code', '40010', '101030', '103000', '112010', '230003', '411100', '600203', '900001')))
   timers: # kucoin.com/docs-new, spot trading, "Set DCP"
     - name: spot
       markets: [spot]
@@ -475,13 +478,20 @@ account:
     lots:
       - markets: [spot]
         request: {url: "https://api.kucoin.com/api/v2/symbols/{symbol}", row: /data}
+        status: if(is('/enableTrading', 'false'), 'halted', '')
+        max_qty: field('/baseMaxSize')
+        max_limit_qty: field('/baseMaxSize')
         step: field('/baseIncrement')
         min_qty: field('/baseMinSize')
         min_value: field('/minFunds')
         tick: field('/priceIncrement')
-      - markets: [futures]
+      - markets: [futures, inverse]
         request: {url: "https://api-futures.kucoin.com/api/v1/contracts/active", rows: /data}
         skip: not(eq(field('/symbol'), symbol))
+        status: if(is('/status', 'Init', 'BeingSettled', 'Settled', 'Paused', 'Closed'), 'halted', if(is('/status', 'CancelOnly'), 'cancel_only', ''))
+        band: {price: "'1'", highest_buy: "field('/buyLimit')", lowest_sell: "field('/sellLimit')"}
+        max_qty: if(on('/marketMaxOrderQty'), field('/marketMaxOrderQty'), field('/maxOrderQty'))
+        max_limit_qty: field('/maxOrderQty')
         step: field('/lotSize')
         tick: field('/tickSize')
   orders:

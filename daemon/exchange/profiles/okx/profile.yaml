@@ -396,10 +396,12 @@ account:
   lag: 2m
   selectors: instId ordId clOrdId algoId algoClOrdId state after before begin end limit
   ok: is('/code', '0')
-  # 51149 means that the order has timed out. The codes from 50100 are about the key.
+  # 51054, 51149 and 51412 are timeouts. The other codes from 50000 on that are left out are failures of the exchange.
+  # 60011 to 60014 come over WebSockets: no login, an illegal request, invalid arguments, and too many requests.
   rejected: >-
-    any(all(is('/code', '1'), starts_with(field('/data/0/sCode'), '51'), not(is('/data/0/sCode', '51149'))),
-    starts_with(field('/code'), '501'), is('/code', '50011', '50014', '50061', '51000'))
+    all(not(is('/code', '51054', '51149', '51412')), not(is('/data/0/sCode', '51054', '51149', '51412')),
+    single(if(is('/code', '1'), field('/data/0/sCode'), field('/code')),
+    '^(500(0[026-9]|1[0-24-9]|2[0-57-9]|3[0-8]|4[01]|5[12]|6[0-2]|71)|501[0-9]{2}|51[0-9]{3}|540[0-9]{2}|6001[1-4])$'))
   timers: # okx.com/docs-v5, "Cancel All After"
     - name: orders
       markets: [spot, margin, swap, futures]
@@ -479,21 +481,28 @@ account:
         body: >-
           {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"trigger","sz":"{qty}",
           "triggerPx":"{trigger}","orderPx":"{field:/ordPx}","algoClOrdId":"{client_id}"}
-    lots: # maxMktSz counts dollars on spot, and contracts elsewhere
+    lots:
       - markets: [spot]
         request: {url: "https://www.okx.com/api/v5/public/instruments?instType=SPOT&instId={symbol}", rows: /data}
-        skip: &other_symbol not(eq(field('/instId'), symbol))
-        step: field('/lotSz')
-        min_qty: field('/minSz')
-        tick: field('/tickSz')
-      - markets: [swap]
+        status: lookup(field('/state'), 'halted', '', '', 'live', '', 'post_only', 'post_only')
+        # On spot, maxMktSz counts USDT. It and maxMktAmt both apply, so the smaller one counts.
+        max_value: if(contains('/quoteCcy', 'USD'), neg(max(neg(field('/maxMktSz')), neg(field('/maxMktAmt')))), '')
+        max_limit_value: if(contains('/quoteCcy', 'USD'), field('/maxLmtAmt'), '')
+        <<: &lots
+          also: [{url: "https://www.okx.com/api/v5/public/price-limit?instId={symbol}", rows: /data}]
+          skip: not(eq(field('/instId'), symbol))
+          band: {price: "'1'", highest_buy: "field('/buyLmt')", lowest_sell: "field('/sellLmt')"}
+          max_limit_qty: field('/maxLmtSz')
+          step: field('/lotSz')
+          min_qty: field('/minSz')
+          tick: field('/tickSz')
+      - &swap_lots
+        <<: *lots
+        markets: [swap]
         request: {url: "https://www.okx.com/api/v5/public/instruments?instType=SWAP&instId={symbol}", rows: /data}
-        skip: *other_symbol
+        status: if(is('/state', 'suspend', 'preopen', 'rebase'), 'halted', if(is('/state', 'post_only'), 'post_only', ''))
         max_qty: field('/maxMktSz')
-        step: field('/lotSz')
-        min_qty: field('/minSz')
-        tick: field('/tickSz')
-      - {markets: [futures], request: {url: "https://www.okx.com/api/v5/public/instruments?instType=FUTURES&instId={symbol}", rows: /data}, skip: *other_symbol, max_qty: "field('/maxMktSz')"}
+      - {<<: *swap_lots, markets: [futures], request: {url: "https://www.okx.com/api/v5/public/instruments?instType=FUTURES&instId={symbol}", rows: /data}}
   orders:
     - name: orders
       market: spot
@@ -737,10 +746,6 @@ sockets: # okx.com/docs-v5, "WebSocket" and "WS / Place order"
     incoming:
       id: field('/id')
       status: if(any(is('/code', '50001', '50004', '50013', '50026'), is('/data/0/sCode', '50001', '50004', '50013', '50026', '51149')), '500', '200')
-      # The codes from 60011 mean: no login, an illegal request, invalid arguments, and too many requests.
-      rejected: >-
-        any(all(is('/code', '1'), any(starts_with(field('/data/0/sCode'), '51'), is('/data/0/sCode', '50011', '50014', '50061'))),
-        is('/code', '50011', '50014', '50061', '51000', '60011', '60012', '60013', '60014'))
       fill: >-
         all(has('/data'), any(is('/arg/channel', 'fills', 'balance_and_position'), all(is('/arg/channel', 'orders'), not(is('/data/0/state', 'live')))))
 
