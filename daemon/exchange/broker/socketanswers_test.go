@@ -11,13 +11,14 @@ import (
 	"warder/daemon/exchange/wsstream"
 )
 
-// TestOnlyCertainRejectionsOnSockets checks which answers of Gate, Bitget and OKX free what an order has used of a limit.
+// TestOnlyCertainRejectionsOnSockets checks which answers of Gate, Bitget, OKX and Kraken free what an order has used of a limit.
 func TestOnlyCertainRejectionsOnSockets(t *testing.T) {
 	type socket struct{ url, order string }
 	gate := socket{"wss://api.gateio.ws/ws/v4/", `{"channel":"spot.order_place","event":"api","payload":{"req_param":{"currency_pair":"BTC_USDT","side":"buy","amount":"1","price":"1"}}}`}
 	classic := socket{"wss://ws.bitget.com/v2/ws/private", `{"op":"trade","args":[{"instType":"SPOT","instId":"BTCUSDT","channel":"place-order","params":{"side":"buy","size":"1"}}]}`}
 	unified := socket{"wss://ws.bitget.com/v3/ws/private", `{"op":"trade","topic":"place-order","category":"spot","args":[{"symbol":"BTCUSDT","side":"buy","qty":"1"}]}`}
 	okx := socket{"wss://ws.okx.com/ws/v5/private", `{"op":"order","args":[{"instId":"BTC-USDT","side":"buy","sz":"1"}]}`}
+	kraken := socket{"wss://ws-auth.kraken.com/v2", `{"method":"add_order","params":{"order_type":"market","side":"buy","order_qty":1,"symbol":"BTC/USD","token":"t"}}`}
 	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
@@ -44,6 +45,11 @@ func TestOnlyCertainRejectionsOnSockets(t *testing.T) {
 		{okx, `{"id":"7","op":"order","code":"60013","data":[]}`, "rejected"},
 		{okx, `{"id":"7","op":"order","code":"1","data":[{"ordId":"","sCode":"51149"}]}`, "unknown"},
 		{okx, `{"id":"7","op":"order","code":"50004","data":[]}`, "unknown"},
+		{okx, `{"id":"7","op":"order","code":"1","data":[{"ordId":"","sCode":"51054"}]}`, "unknown"},
+		{okx, `{"id":"7","op":"order","code":"1","data":[{"ordId":"","sCode":"54012"}]}`, "rejected"},
+		{classic, `{"event":"error","arg":[{"id":"7"}],"code":40910}`, "unknown"},
+		{kraken, `{"req_id":7,"success":false,"error":"EService:Market in cancel_only mode"}`, "rejected"},
+		{kraken, `{"req_id":7,"success":false,"error":"EService:Unavailable"}`, "unknown"},
 	} {
 		stream, err := wsstream.New(c.url, profiles.All())
 		if err != nil {
@@ -54,7 +60,9 @@ func TestOnlyCertainRejectionsOnSockets(t *testing.T) {
 			t.Fatal(err)
 		}
 		values := map[string][]byte{"api_key": []byte("key"), "secret": []byte("secret")}
-		if c.socket != gate {
+		if c.socket == kraken {
+			values["secret"] = []byte("c2VjcmV0")
+		} else if c.socket != gate {
 			values["passphrase"] = []byte("passphrase")
 		}
 		credential, err := stream.Profile().DecodeFields(values)

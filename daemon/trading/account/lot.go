@@ -18,7 +18,8 @@ const alsoTimeout = 2 * time.Second
 // Lot asks the exchange which orders the market of a position accepts now. The result is zero if the profile states no rules.
 func (c ClosingClient) Lot(ctx context.Context, h Held) (accountspec.Lot, error) {
 	s := syntax.Find(c.Profile.Account.Closing.Lots, func(s *accountspec.LotSpec) bool {
-		return h.Market != nil && slices.Contains(s.Markets, h.Market.Name) && s.Request.ExistsIn(c.environment())
+		return h.Market != nil && slices.Contains(s.Markets, h.Market.Name) && s.Request.ExistsIn(c.environment()) &&
+			(s.Request.InMode == "" || c.hasMode(s.Request.InMode))
 	})
 	if s == nil {
 		return accountspec.Lot{}, nil

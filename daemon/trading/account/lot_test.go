@@ -314,10 +314,21 @@ func TestTestOrderBidsWithinTheBand(t *testing.T) {
 	})
 }
 
+// Bitget lists the sizes of its coin futures in coins, and a unified account counts dollars.
+func TestSizesInAnotherUnitAreLeftOut(t *testing.T) {
+	x := openRuled(t, ruledMarket{exchange: "bitget", market: "COIN-FUTURES", stubMarket: "COIN-FUTURES", symbol: "BTCUSD"})
+	x.books.Set("account", "unified")
+	x.stub.SetRules(x.exchange, x.instrument, engine.Rules{Status: engine.OnlyReduce, MaxMarketQty: 5})
+	if lot, err := x.lot(); err != nil || lot.Status != accountspec.ReduceOnly || !lot.MaxQty.IsZero() {
+		t.Errorf("got %+v, %v", lot, err)
+	}
+}
+
 // Kraken states the status of the whole exchange apart from that of its pairs.
 func TestStatusOfTheWholeExchange(t *testing.T) {
 	x := openRuled(t, ruledMarket{exchange: "kraken", market: "spot", stubMarket: "spot", symbol: "XBTUSD"})
 	x.stub.SetRules(x.exchange, x.instrument, engine.Rules{Status: engine.OnlyLimit})
+	x.symbol = "XXBTZUSD" // as positions name it
 	for status, want := range map[string]accountspec.MarketStatus{
 		"online": accountspec.LimitOnly, "cancel_only": accountspec.CancelOnly, "maintenance": accountspec.Halted, "": accountspec.LimitOnly,
 	} {

@@ -794,7 +794,7 @@ account:
         markets: [USDT-FUTURES]
         request: {url: "https://api.bitget.com/api/v2/mix/market/contracts?productType=USDT-FUTURES&symbol={symbol}", rows: /data}
         skip: not(eq(field('/symbol'), symbol))
-        status: if(is('/symbolStatus', 'listed', 'maintain', 'restrictedAPI', 'off'), 'halted', if(is('/symbolStatus', 'limit_open'), 'reduce_only', ''))
+        status: &futures_status if(is('/symbolStatus', 'listed', 'maintain', 'restrictedAPI', 'off'), 'halted', if(is('/symbolStatus', 'limit_open'), 'reduce_only', ''))
         band: *band
         max_qty: field('/maxMarketOrderQty')
         max_limit_qty: field('/maxOrderQty')
@@ -807,7 +807,13 @@ account:
         request: {url: "https://api.bitget.com/api/v2/mix/market/contracts?productType=USDC-FUTURES&symbol={symbol}", rows: /data}
       - <<: *futures_lots
         markets: [COIN-FUTURES]
-        request: {url: "https://api.bitget.com/api/v2/mix/market/contracts?productType=COIN-FUTURES&symbol={symbol}", rows: /data}
+        request: {url: &coin_contracts "https://api.bitget.com/api/v2/mix/market/contracts?productType=COIN-FUTURES&symbol={symbol}", rows: /data, in_mode: COIN-FUTURES one_way_mode}
+      - {<<: *futures_lots, markets: [COIN-FUTURES], request: {url: *coin_contracts, rows: /data, in_mode: COIN-FUTURES hedge_mode}}
+      - markets: [COIN-FUTURES] # the listed sizes count coins, and the orders of a unified account count dollars
+        request: {url: *coin_contracts, rows: /data}
+        skip: not(eq(field('/symbol'), symbol))
+        status: *futures_status
+        band: *band
   orders:
     - name: spot
       market: spot
