@@ -86,6 +86,20 @@ func TestAChatCanOnlyLowerRisk(t *testing.T) {
 	f.warder("audit search --format json", `(?s)telegram/OldCommand.*RiskService/HaltTrading.*telegram/UnknownCommand.*AlertService/AcknowledgeAlert`, `method=telegram`)
 }
 
+func TestAChatIgnoresTheCommandsOfOtherBots(t *testing.T) {
+	f := newChatFixture(t, "trading")
+	for _, name := range []string{"other_bot", "warder_bot2", "warder"} {
+		f.receivers.Say(listedUser, "/halt@"+name, f.node.clock())
+	}
+	f.say("/help@WARDER_BOT", "/halt@Warder_bot refuses all entries")
+	f.say("/status", "Halts: 0")
+
+	f.receivers.Refuse("name", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
+	f.say("/halt@other_bot", "without the name")
+	f.say("/status", "Halts: 0")
+	f.say("/halt", `Only "warder resume --credential 'trading/\*'" ends that`)
+}
+
 func TestAChatAndTheMetricsShowTheStatesOfBots(t *testing.T) {
 	f := newChatFixture(t, "trading")
 	for _, namespace := range []string{"trading", "other"} {

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
+	"warder/internal/remedy"
 )
 
 const (
@@ -30,13 +31,14 @@ const (
 	maxChatLines, maxChatLine, maxChatReply = 3, 160, 1950
 
 	ownURL   = "https://node.invalid"
-	chatHelp = "/status shows the state.\n/ack NAMESPACE/ID acknowledges an alert.\n/halt refuses all entries, and lets exits pass; " +
-		"/halt NAMESPACE/CREDENTIAL does that for one credential.\nResuming and everything else needs the warder command."
+	chatHelp = "/status%[1]s shows the state.\n/ack%[1]s NAMESPACE/ID acknowledges an alert.\n/halt%[1]s refuses all entries, and lets exits pass; " +
+		"/halt%[1]s NAMESPACE/CREDENTIAL does that for one credential.\nResuming and everything else needs the warder command."
 )
 
 var (
 	errOldCommand     = problem.Public(problem.InvalidArgument, "this command is more than five minutes old; send it again if you still want it")
-	errUnknownCommand = problem.Public(problem.InvalidArgument, "this is no command of Warder.\n"+chatHelp)
+	errUnknownCommand = problem.Public(problem.InvalidArgument, "this is no command of Warder")
+	errUnknownName    = problem.Public(problem.InvalidArgument, "Telegram has not said whether this name is Warder's; send the command again, or without the name")
 	errEndsResponse   = problem.Public(problem.PermissionDenied, "this alert throttles, halts or suspends, so only the warder command can acknowledge it")
 )
 
@@ -73,12 +75,16 @@ func (e chatEvidence) explain(err error) string {
 
 func (c chat) execute(ctx context.Context) (string, error) {
 	words := strings.Fields(c.command.Text)
-	verb, _, _ := strings.Cut(strings.ToLower(words[0]), "@") // in a group, Telegram appends the bot's name
+	verb, addressee := c.command.Verb()
+	// In a group, Telegram delivers a command without a name only to the bot that has written last.
+	help := fmt.Sprintf(chatHelp, strings.TrimSuffix("@"+c.command.Bot, "@"))
 	switch arguments := words[1:]; {
 	case !c.command.IsListed:
 		return "", c.refuse(ctx, "Command", access.ErrUnauthenticated)
 	case c.node.Clock().Sub(c.command.Time) > maxCommandAge:
 		return "", c.refuse(ctx, "OldCommand", errOldCommand)
+	case addressee != "" && c.command.Bot == "":
+		return "", c.refuse(ctx, "UnknownCommand", errUnknownName)
 	case verb == "/status" && len(arguments) == 0:
 		return c.status(ctx), nil
 	case verb == "/ack" && len(arguments) == 1:
@@ -86,9 +92,9 @@ func (c chat) execute(ctx context.Context) (string, error) {
 	case verb == "/halt" && len(arguments) <= 1:
 		return c.halt(ctx, strings.Join(arguments, ""))
 	case verb == "/help" || verb == "/start":
-		return chatHelp, nil
+		return help, nil
 	}
-	return "", c.refuse(ctx, "UnknownCommand", errUnknownCommand)
+	return "", fmt.Errorf("%w.\n%s", c.refuse(ctx, "UnknownCommand", errUnknownCommand), help)
 }
 
 // refuse records a command that is refused without an RPC, and returns the cause.
@@ -211,7 +217,8 @@ func (c chat) halt(ctx context.Context, credential string) (string, error) {
 		scope.Namespace, scope.Credential = c.split(credential)
 	}
 	halted, err := warderv1connect.NewRiskServiceClient(c.rpcs, ownURL).HaltTrading(ctx, &warderv1.HaltTradingRequest{Scope: scope, ReduceOnly: true, Reason: "by " + c.author()})
-	lines := []string{"Halted: " + describeHalt(halted.GetHalt()) + `. Only "warder resume" ends that.`}
+	resume := remedy.Resume(remedy.Scope{Namespace: scope.GetNamespace(), Credential: scope.GetCredential()})
+	lines := []string{"Halted: " + describeHalt(halted.GetHalt()) + fmt.Sprintf(`. Only "%s" ends that.`, resume)}
 	return strings.Join(append(lines, halted.GetWarnings()...), "\n"), err
 }
 

@@ -147,6 +147,10 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		s.serveUpdates(w, r)
 		return
 	}
+	if r.URL.Path == "/bot123:"+Secret+"/getMe" {
+		s.serveName(w, r)
+		return
+	}
 	raw, _ := io.ReadAll(r.Body)
 	var body struct {
 		Title, Text, Content, Topic, Message string

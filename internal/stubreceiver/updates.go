@@ -55,3 +55,15 @@ func (s *Server) serveUpdates(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 }
+
+// serveName is Telegram's getMe. Refuse knows it as the type "name".
+func (s *Server) serveName(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	refuse := s.refusals["name"]
+	s.mu.Unlock()
+	if refuse != nil {
+		refuse(w, r)
+		return
+	}
+	_ = json.NewEncoder(w).Encode(map[string]any{"ok": true, "result": map[string]any{"id": 123, "is_bot": true, "username": "Warder_bot"}})
+}

@@ -25,10 +25,10 @@ const (
 
 // chat is a Telegram chat in which some users may give commands.
 type chat struct {
-	updates url.URL
-	id      string // a number, or @ and a name
-	users   []int64
-	secrets Fields
+	updates, me url.URL // of getUpdates and getMe
+	id          string  // a number, or @ and a name
+	users       []int64
+	secrets     Fields
 }
 
 // parseUsers parses the field command_users.
@@ -51,6 +51,7 @@ type Command struct {
 	IsListed bool // the user is in the field command_users
 	Text     string
 	Time     time.Time // by Telegram's clock
+	Bot      string    // the name of Warder's Telegram bot; "" if Telegram has not said it
 }
 
 // Updates is the result of [Sender.Poll].
@@ -69,10 +70,10 @@ func (s Sender) Poll(ctx context.Context, c *Channel, offset int64) (updates Upd
 	if c.chat == nil {
 		return updates, failure("the credential has no field command_users")
 	}
-	ctx, cancel := context.WithTimeout(ctx, pollTime+Timeout)
+	polling, cancel := context.WithTimeout(ctx, pollTime+Timeout)
 	defer cancel()
-	err = s.connect(ctx, c, func(conn net.Conn, _ *tls.Config) error {
-		request, _, err := newPost(ctx, &c.chat.updates, object{"offset": offset, "timeout": int(pollTime.Seconds())})
+	err = s.connect(polling, c, func(conn net.Conn, _ *tls.Config) error {
+		request, _, err := newPost(polling, &c.chat.updates, object{"offset": offset, "timeout": int(pollTime.Seconds())})
 		if err != nil {
 			return err
 		}
@@ -86,7 +87,46 @@ func (s Sender) Poll(ctx context.Context, c *Channel, offset int64) (updates Upd
 		}
 		return err
 	})
+	if len(updates.Commands) > 0 {
+		updates.Commands = keepOwn(updates.Commands, s.askName(ctx, c))
+	}
 	return updates, err
+}
+
+// Verb returns the command's first word, and the bot that it names after an @. Both are in lower case.
+func (c Command) Verb() (verb, addressee string) {
+	verb, addressee, _ = strings.Cut(strings.ToLower(strings.Fields(c.Text)[0]), "@")
+	return verb, addressee
+}
+
+// keepOwn leaves out the commands for other bots. A bot that administers its group gets these too.
+func keepOwn(commands []Command, name string) (own []Command) {
+	for _, c := range commands {
+		c.Bot = name
+		if _, addressee := c.Verb(); addressee == "" || name == "" || addressee == strings.ToLower(name) {
+			own = append(own, c)
+		}
+	}
+	return own
+}
+
+// askName calls getMe. It returns "" after an error, because a command that names no bot needs no name.
+func (s Sender) askName(ctx context.Context, c *Channel) string {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	var answer struct{ Result struct{ Username string } }
+	_ = s.connect(ctx, c, func(conn net.Conn, _ *tls.Config) error {
+		request, _, err := newPost(ctx, &c.chat.me, object{})
+		if err != nil {
+			return err
+		}
+		response, err := roundTrip(conn, request, maxUpdates) //nolint:bodyclose // see roundTrip
+		if err != nil {
+			return err
+		}
+		return json.NewDecoder(response.Body).Decode(&answer)
+	})
+	return answer.Result.Username
 }
 
 // parseUpdates leaves out edits, other chats, and what a user has only forwarded or sent in the name of a group.

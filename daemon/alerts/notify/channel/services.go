@@ -155,8 +155,8 @@ func newTelegram(fields Fields) (*Channel, error) {
 		}
 	}}.channel()
 	if users := fields.get("command_users"); users != "" {
-		c.chat = &chat{updates: *api, id: chatID, secrets: fields}
-		c.chat.updates.Path = "/bot" + token + "/getUpdates"
+		c.chat = &chat{updates: *api, me: *api, id: chatID, secrets: fields}
+		c.chat.updates.Path, c.chat.me.Path = "/bot"+token+"/getUpdates", "/bot"+token+"/getMe"
 		c.chat.users, err = parseUsers(users)
 	}
 	return c, err
