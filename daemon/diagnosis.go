@@ -37,6 +37,7 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 		diagnose.FromWarnings(warderv1.Check_CHECK_VERSIONS, m.upgrades.Warnings()),
 	)
 	for _, parts := range m.parts {
+		diagnosis.Findings = append(diagnosis.Findings, parts.Attention.Findings(ctx)...)
 		if parts.Diagnose != nil {
 			diagnosis.Findings = append(diagnosis.Findings, parts.Diagnose(ctx)...)
 		}

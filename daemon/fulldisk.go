@@ -13,6 +13,7 @@ import (
 
 // A member stops when its state or its Raft log cannot be written. If the cause is a full disk, and a trading limit grants time without
 // quorum, it only leaves the cluster. It then serves what a node without quorum serves, and starts again when the disk has room.
+// To start on a full disk, it uses the space of its ballast.
 
 // errDiskFreed stops the member so that it starts again, which checks its files.
 var errDiskFreed = errors.New("the node is restarting, because its disk has room again: try again in a moment")
@@ -58,6 +59,6 @@ func (m *member) fullDiskProblem() string {
 	if m.fullDisk.Err() == nil {
 		return ""
 	}
-	return fmt.Sprintf("the disk of %s is full, so the node works as without quorum: make room, but do not restart it; it recovers when %d MiB are free",
+	return fmt.Sprintf("the disk of %s is full, so the node works as without quorum: make room; it recovers when %d MiB are free",
 		m.cfg.DataDir, roomToResume>>20)
 }

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"runtime"
@@ -69,7 +70,7 @@ func (m *member) ready() error {
 }
 
 // warnings returns the conditions that need an operator's attention but do not make the node unready.
-func (m *member) warnings() []string {
+func (m *member) warnings(context.Context) []string {
 	found := append(m.renewalWarnings(), m.upgrades.Warnings()...)
 	if free, low, err := m.audit.FreeDiskSpace(); err != nil {
 		found = append(found, "cannot determine the free space on the audit log's disk: "+err.Error())

@@ -15,6 +15,7 @@ import (
 
 	"warder/api/verify"
 	"warder/cluster"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/listener"
@@ -71,7 +72,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 		Bootstrap: bootstrap, ContinueAlone: saved.RecoveringQuorum, Observer: m.metrics, HandleQuery: m.answerQuery, Describe: m.describe,
 		TLS: cluster.TLS{Admit: m.authorizePeer},
 	}
-	if err := m.storage.open(raft); err != nil {
+	if err := m.openStorage(raft); err != nil {
 		return nil, errors.Join(err, m.close())
 	}
 	log := upgrade.GuardLog(m.raft, m.store, m.holder, version.Current())
@@ -100,9 +101,10 @@ func (m *member) ownParts(n *feature.Node, loops ...func(context.Context) error)
 		Loops: append(loops, m.runStore, m.resumeAfterFullDisk, m.anchorAudit, m.maintainCertificates, m.savePeersLoop, m.runJobs, m.recoverQuorum),
 		Jobs: []feature.Job{
 			{Every: time.Hour, Run: func(context.Context) error { return m.store.RunGC() }},
+			{Every: time.Second, Run: m.keepBallast},
 			{Every: time.Hour, When: n.Leads, Run: m.keeper.DeleteExpiredJoinTokens},
 		},
-		Metrics: m.gauges(), Warnings: m.warnings, Troubles: m.troubles,
+		Metrics: m.gauges(), Attention: attention.Sources{attention.Warnings(attention.Status, m.warnings), {For: attention.Messages, Find: m.troubles}},
 	}
 }
 

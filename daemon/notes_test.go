@@ -17,6 +17,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
@@ -58,7 +59,9 @@ func noteParts(n *feature.Node) feature.Parts {
 		Services: []*rpc.Service{rpc.NewService(newNoteServiceHandler, s, rpc.Rows{"WriteNote": row, "DeleteNote": row})},
 		Jobs:     []feature.Job{{Every: time.Hour, When: n.Leads, Run: s.deleteExpired}},
 		Metrics:  []prometheus.Collector{feature.Gauge("warder_notes", "Stored notes.", func() float64 { return float64(s.count()) })},
-		Warnings: func() []string { return []string{fmt.Sprintf("there are %d notes: read them", s.count())} },
+		Attention: attention.Sources{{For: attention.Status, Find: func(context.Context) ([]attention.Condition, error) {
+			return []attention.Condition{{Problem: fmt.Sprintf("there are %d notes", s.count()), Remedy: "read them"}}, nil
+		}}},
 	}
 }
 

@@ -52,9 +52,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	answer.Hsm = core.HSMStatus(ctx, token, errors.Join(err, m.keeper.HSMError()))
 	answer.Hsm.RootKeyFingerprint = m.keeper.RootFingerprint()
 	for _, parts := range m.parts {
-		if parts.Warnings != nil {
-			answer.Warnings = append(answer.Warnings, parts.Warnings()...)
-		}
+		answer.Warnings = append(answer.Warnings, parts.Attention.Warnings(ctx)...)
 		if parts.Status != nil {
 			parts.Status(ctx, answer)
 		}

@@ -32,6 +32,8 @@ type storage struct {
 	audit    *audit.Log
 	store    *kv.Store
 	raft     *cluster.Node
+
+	stateReserve uint64 // see [kv.StoreConfig.Reserve]
 }
 
 // stateMachine adapts kv.Store to the state machine interface of package cluster.
@@ -89,7 +91,7 @@ func (e *environment) openAudit(saved seal.NodeIdentity) (*audit.Log, error) {
 }
 
 func (s *storage) openState() (*kv.Store, error) {
-	return kv.OpenStore(kv.StoreConfig{Dir: s.dataPath(stateFolder), Logger: s.logger, ConvertBatch: format0.Batch})
+	return kv.OpenStore(kv.StoreConfig{Dir: s.dataPath(stateFolder), Reserve: s.stateReserve, Logger: s.logger, ConvertBatch: format0.Batch})
 }
 
 func (s *storage) openRaft(config cluster.Config) (*cluster.Node, error) {

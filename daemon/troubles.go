@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
@@ -14,17 +15,18 @@ import (
 const catchUpTime = 30 * time.Minute
 
 // troubles returns the members that serve no requests, and the certificates that the cluster has failed to renew.
-func (m *member) troubles(ctx context.Context) (found []feature.Trouble, err error) {
+func (m *member) troubles(ctx context.Context) (found []attention.Condition, err error) {
 	nodes, err := m.upgrades.Nodes(ctx)
 	for _, node := range nodes {
-		t := feature.Trouble{Kind: "node-down", Subject: node.ID, Title: fmt.Sprintf("node %s is down", node.ID), Patience: feature.DownTime}
+		t := attention.Condition{Kind: "node-down", Subject: node.ID, Title: fmt.Sprintf("node %s is down", node.ID), Patience: feature.DownTime}
 		switch {
 		case node.Ready:
 			continue
 		case !node.Answers:
-			t.Text = fmt.Sprintf("the node %s does not answer the leader: start it, or repair the network; warder diagnose shows whether the cluster can lose another node", node.ID)
+			t.Problem = fmt.Sprintf("the node %s does not answer the leader", node.ID)
+			t.Remedy = "start it, or repair the network; warder diagnose shows whether the cluster can lose another node"
 		default:
-			t.Text = fmt.Sprintf("the node %s runs, but refuses requests, for example because it is sealed: warder diagnose says why", node.ID)
+			t.Problem, t.Remedy = fmt.Sprintf("the node %s runs, but refuses requests, for example because it is sealed", node.ID), "warder diagnose says why"
 			if !node.Voter {
 				t.Patience = catchUpTime
 			}
@@ -33,10 +35,10 @@ func (m *member) troubles(ctx context.Context) (found []feature.Trouble, err err
 	}
 	// Another node renews its certificate whenever it is ready.
 	for _, overdue := range m.overdueCertificates() {
-		found = append(found, feature.Trouble{
-			Kind: "certificate-ending", Subject: overdue, Namespace: policy.SystemNamespace(), Title: "a certificate of the cluster was not renewed",
-			Text: fmt.Sprintf("on node %s, %s", m.cfg.Node, overdue), Patience: time.Minute,
-		})
+		t := attention.Parse(fmt.Sprintf("on node %s, %s", m.cfg.Node, overdue))
+		t.Kind, t.Subject, t.Title = "certificate-ending", overdue, "a certificate of the cluster was not renewed"
+		t.Namespace, t.Patience = policy.SystemNamespace(), time.Minute
+		found = append(found, t)
 	}
 	return found, err
 }

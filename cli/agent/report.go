@@ -115,3 +115,10 @@ func (a *Agent) report(ctx context.Context, isDue bool) {
 		r.bypass = ""
 	}
 }
+
+// WasUsed reports whether a bot has sent the agent a request for an exchange, or opened a WebSocket there.
+func (a *Agent) WasUsed() bool {
+	a.reporter.mu.Lock()
+	defer a.reporter.mu.Unlock()
+	return !a.reporter.lastUse.IsZero()
+}

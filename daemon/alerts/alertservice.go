@@ -102,7 +102,7 @@ func readableNamespaces(ctx context.Context) func(identity.Name) bool {
 	}
 }
 
-func (w *watcher) addStatus(ctx context.Context, status *warderv1.GetStatusResponse) {
+func (w *watcher) warnings(ctx context.Context) (warnings []string) {
 	mayRead, count := readableNamespaces(ctx), 0
 	for _, a := range w.alerts.Open() {
 		if a.Response != watch.Record && mayRead(a.Namespace) {
@@ -110,10 +110,9 @@ func (w *watcher) addStatus(ctx context.Context, status *warderv1.GetStatusRespo
 		}
 	}
 	if count > 0 {
-		status.Warnings = append(status.Warnings, fmt.Sprintf("alerts are open (%d): read them with warder alert list, and acknowledge them", count))
+		warnings = append(warnings, fmt.Sprintf("alerts are open (%d): read them with warder alert list, and acknowledge them", count))
 	}
-	status.Warnings = append(status.Warnings, w.blockedBots(ctx)...)
-	w.warnOfUnreviewed(ctx, status)
+	return slices.Concat(warnings, w.blockedBots(ctx), w.unreviewedWarnings(ctx))
 }
 
 func (s alertService) ListAlerts(ctx context.Context, request *warderv1.ListAlertsRequest) (*warderv1.ListAlertsResponse, error) {

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"warder/cluster"
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
@@ -96,22 +96,18 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 		}
 		series.reported, series.unreported = now, nil
 		what := fmt.Sprintf("An exit or cancellation of %s was refused at %s", o.Sender, series.last.UTC().Format(time.RFC3339))
-		advice := remedy(o, halts)
+		advice := remedyOf(o, halts)
 		switch {
 		case key.kind == detect.RefusedExit:
-			advice += fmt.Sprintf(` To close positions without the bot, use "%s".`, closeCommand(o.Sender, o.Credential))
+			advice += wayOut(o)
 		case series.isUsedUp:
 			what = fmt.Sprintf("%s has reached a limit, and its entry was refused at %s", o.Sender, series.last.UTC().Format(time.RFC3339))
 		default:
 			what = fmt.Sprintf("All entries of %s were refused from %s to %s", o.Sender, series.first.UTC().Format(time.RFC3339), series.last.UTC().Format(time.RFC3339))
 		}
-		why := o.Explanation
-		if room := max(0, watch.MaxSummary-len(what+": ... "+advice)); len(why) > room { // the commands must stay whole
-			why = strings.ToValidUTF8(why[:room], "") + ".."
-		}
 		findings = append(findings, detect.Finding{
 			Kind: key.kind, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: series.last,
-			Summary:  fmt.Sprintf("%s: %s. %s", what, why, advice),
+			Summary:  attention.Condition{Problem: what + ": " + o.Explanation, Remedy: advice}.Summary(watch.MaxSummary),
 			Evidence: []detect.Evidence{{Node: node, Request: o.ID, Time: series.last}},
 		})
 	}

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
@@ -71,7 +72,7 @@ func TestAlertOfABlockedBotNamesACommand(t *testing.T) {
 		risk.ErrHalted:   `"warder resume --credential 'trading/*' --exchange binance --exits-only"`,
 		access.ErrDenied: `"warder policy list --namespace trading"`,
 		broker.ErrClock:  `"warder diagnose"`,
-		fmt.Errorf("%w: %s", risk.ErrLimit, strings.Repeat("ä", 1000)): `"warder limit set trading/grid"`,
+		fmt.Errorf("%w: %s", risk.ErrLimit, strings.Repeat("ä", 1000)): `"warder limit show trading/grid"`,
 	} {
 		var b blockades
 		now := time.Unix(1_800_000_000, 0)
@@ -87,7 +88,7 @@ func TestAlertOfABlockedBotNamesACommand(t *testing.T) {
 
 func TestLatestRefusalIsReportedWithoutAFurtherOne(t *testing.T) {
 	start := time.Unix(1_800_000_000, 0)
-	refusals := map[int]error{0: risk.ErrHalted, 5: access.ErrDenied, 10: fmt.Errorf("%w: see warder limit assign", risk.ErrLimit)}
+	refusals := map[int]error{0: risk.ErrHalted, 5: access.ErrDenied, 10: fmt.Errorf("%w: %s", risk.ErrLimit, risk.LacksCoins)}
 	var b blockades
 	var seconds []int
 	var last detect.Finding
@@ -103,7 +104,7 @@ func TestLatestRefusalIsReportedWithoutAFurtherOne(t *testing.T) {
 	if !slices.Equal(seconds, []int{0, 60}) || last.Time.Sub(start) != 10*time.Second {
 		t.Errorf("got findings at the seconds %v, the last about %s; want 0 and 60, about the last refusal", seconds, last.Time)
 	}
-	for _, want := range []string{"SYMBOL=QUANTITY", `"warder close trading/grid --credential trading/grid"`} {
+	for _, want := range []string{"SYMBOL=QUANTITY", `"warder close trading/grid"`} {
 		if !strings.Contains(last.Summary, want) {
 			t.Errorf("got %q, want %s", last.Summary, want)
 		}
@@ -113,7 +114,7 @@ func TestLatestRefusalIsReportedWithoutAFurtherOne(t *testing.T) {
 func TestAlertNamesTheLimitOfTheBot(t *testing.T) {
 	o := observed(gateway.ToEnter, risk.ErrLimit)
 	o.LimitOwner = o.Sender
-	if got, want := remedy(o, nil), `"warder limit set trading/grid --identity workload:trading/grid"`; !strings.Contains(got, want) {
+	if got, want := remedyOf(o, nil), `"warder limit show trading/grid --identity workload:trading/grid"`; !strings.Contains(got, want) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -133,8 +134,16 @@ func TestAdviceFollowsTheHalt(t *testing.T) {
 		{gateway.ToEnter, weak, `End the halt with "warder resume --exchange binance".`},
 		{gateway.ToEnter, nil, "That halt has ended."},
 	} {
-		if got := withCurrentAdvice(detect.BlockedEntries, reason+remedy(observed(c.purpose, risk.ErrHalted), full), c.halts); got != reason+c.want {
+		if got := withCurrentAdvice(detect.BlockedEntries, reason+attention.Sentence(remedyOf(observed(c.purpose, risk.ErrHalted), full)), c.halts); got != reason+c.want {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
+	}
+}
+
+func TestAdviceOfTheLastReleaseFollowsItsHalt(t *testing.T) {
+	const stored = `It was refused. End the halt with "warder resume --identity workload:trading/grid".`
+	halts := []risk.Halt{{Scope: risk.Scope{Identity: observed(0, nil).Sender}}}
+	if got := withCurrentAdvice(detect.BlockedEntries, stored, halts); got != stored {
+		t.Errorf("while the halt is in force: %s", got)
 	}
 }

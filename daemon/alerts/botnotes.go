@@ -10,6 +10,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/botstate"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
@@ -31,7 +32,7 @@ func noteForState(o *gateway.Observed) (r botstate.Request) {
 	}
 	switch {
 	case o.Refusal != nil:
-		r.Refused = &botstate.Failure{Text: watch.OneLine(o.Explanation), Cause: causeOf(o.Refusal), Remedy: remedy(o, nil), LimitRevision: o.LimitRevision}
+		r.Refused = &botstate.Failure{Text: watch.OneLine(o.Explanation), Cause: causeOf(o.Refusal), Remedy: attention.Sentence(remedyOf(o, nil)), LimitRevision: o.LimitRevision}
 	case o.Outcome == protocol.Unsent:
 		r.Failed = &botstate.Failure{Text: "the node cannot connect to the exchange"}
 	case o.Outcome == protocol.Unknown:

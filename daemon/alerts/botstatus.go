@@ -29,6 +29,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
 	"warder/daemon/trading/risk"
+	"warder/internal/remedy"
 )
 
 const (
@@ -229,7 +230,7 @@ func (s botStates) judge(ctx context.Context, who *registry.Identity, of credent
 	}
 	limits := slices.DeleteFunc(s.trading.Risk.LimitsOf(of), func(l risk.Limit) bool { return l.Identity != who.Principal && l.Identity != identity.Principal{} })
 	facts.Credential, facts.KeyStored, facts.LimitRevision = of.String(), stored.Active().Created, s.trading.Risk.LimitRevision(of, who.Principal)
-	facts.Obstacle, facts.Remedy = s.obstacle(who, of, isAdded, exists)
+	facts.Obstacle.Problem, facts.Obstacle.Remedy = s.obstacle(who, of, isAdded, exists)
 	facts.Halts = haltsOf(slices.DeleteFunc(slices.Clone(s.trading.Risk.Halts()), func(h risk.Halt) bool { return !h.Scope.Includes(of, stored.Profile, who.Principal) }), limits)
 	facts.Silence = s.alerts.LastSeen(detect.Finding{Kind: detect.Silence, Identity: facts.Identity})
 	if facts.DeadKey = s.alerts.LastSeen(detect.Finding{Kind: detect.DeadKey, Credential: facts.Credential}); exists && facts.DeadKey.After(facts.KeyStored) {
@@ -246,21 +247,23 @@ func (s botStates) judge(ctx context.Context, who *registry.Identity, of credent
 }
 
 // obstacle says why Warder refuses all requests of a bot, and what helps.
-func (s botStates) obstacle(who *registry.Identity, of credential.Handle, isAdded, hasCredential bool) (why, remedy string) {
+func (s botStates) obstacle(who *registry.Identity, of credential.Handle, isAdded, hasCredential bool) (why, advice string) {
 	const noExits = ", so no request passes, not even an exit."
 	p := who.Principal
+	closeIt := remedy.Close(remedy.ScopeOf(of.String(), p.String()))
 	use := policy.Request{Principal: p, Groups: who.Groups, Action: policy.CredentialUse, Resource: policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name}}
 	switch {
 	case !hasCredential:
 		return fmt.Sprintf("The bot is incomplete: its credential %s does not exist.", of), fmt.Sprintf(`Run "warder bot remove %s/%s", and add the bot again.`, p.Namespace, p.Name)
 	case who.State != registry.Enabled:
-		return "The bot's identity is disabled" + noExits, fmt.Sprintf(`Run "warder identity enable %s", or close its positions with "%s".`, p, closeCommand(p, of))
+		return "The bot's identity is disabled" + noExits, fmt.Sprintf(
+			`Run "warder identity enable %s", and get a new lease with "warder bot connect DIRECTORY". Or close its positions with "%s".`, p, closeIt)
 	case !s.node.Policies.Current().CouldPermit(use) && isAdded:
 		return fmt.Sprintf("The bot is incomplete: no policy lets it use %s.", of), `Repeat "warder bot add".`
 	case !s.node.Policies.Current().CouldPermit(use):
 		return fmt.Sprintf("No policy lets the bot use %s.", of), fmt.Sprintf(`Check the policies with "warder policy list --namespace %s".`, of.Namespace)
 	case isAdded && len(who.Keys) == 0 && who.Epoch > 1:
-		return "The bot's identity was revoked" + noExits, fmt.Sprintf(`To close its positions, run "%s".`, closeCommand(p, of))
+		return "The bot's identity was revoked" + noExits, fmt.Sprintf(`To close its positions, run "%s".`, closeIt)
 	case isAdded && len(who.Keys) == 0:
 		return "The bot is incomplete: it has no certificate.", `Repeat "warder bot add".`
 	}
@@ -276,12 +279,8 @@ func haltsOf(halts []risk.Halt, limits []risk.Limit) []botstate.Halt {
 		coversAll := slices.ContainsFunc(limits, func(l risk.Limit) bool {
 			return !l.Observe && slices.ContainsFunc(l.Symbols, h.Scope.HasSymbol) && !slices.ContainsFunc(l.Symbols, isFree)
 		})
-		resume := "warder resume" + flagsOf(h.Scope)
-		if h.ByDrawdown {
-			resume += " --reset-peak"
-		}
 		return botstate.Halt{
-			Scope: h.Scope.String(), Reason: h.Reason, Resume: resume, At: h.At, ReduceOnly: h.ReduceOnly, IsPartial: h.Scope.Symbol != "" && !coversAll,
+			Scope: h.Scope.String(), Reason: h.Reason, Resume: resumeCommand(&h), At: h.At, ReduceOnly: h.ReduceOnly, IsPartial: h.Scope.Symbol != "" && !coversAll,
 		}
 	})
 }

@@ -1,54 +1,71 @@
 package alerts
 
 import (
+	"cmp"
+	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/core/attention"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk/book"
+	"warder/internal/remedy"
 )
 
 // saleInDoubt returns the finding about a request that has sold coins in doubt.
 func saleInDoubt(o *gateway.Observed, node string, now time.Time) detect.Finding {
-	name := "SYMBOL"
-	for _, order := range o.Call.Orders() {
-		if order.Side == "sell" {
-			name = detect.Shorten(order.Symbol)
-		}
+	of, bot, name := o.Credential.String(), o.Sender.String(), soldSymbol(o)
+	c := attention.Condition{
+		Problem: fmt.Sprintf("%s sent a sale of %s at %s for coins that it does not have for certain, because the state of an earlier order is unknown",
+			bot, name, now.UTC().Format(time.RFC3339)),
+		Remedy: fmt.Sprintf(`see "%s". If the doubt stays, check the account, and run "%s"`,
+			remedy.ShowLimit(of, nameOf(o.LimitOwner)), remedy.Assign(of, bot, name, remedy.Quantity)),
 	}
 	return detect.Finding{
-		Kind: detect.SaleInDoubt, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: now,
-		Summary: fmt.Sprintf(`%s sent a sale of %s at %s for coins that it does not have for certain, because the state of an earlier order is unknown. `+
-			`See "warder limit show %s". If the doubt stays, check the account, and run "warder limit assign %s --identity %[1]s %[2]s=QUANTITY".`,
-			o.Sender, name, now.UTC().Format(time.RFC3339), limitOf(o), o.Credential),
+		Kind: detect.SaleInDoubt, Identity: bot, Credential: of, Time: now, Summary: c.Summary(watch.MaxSummary),
 		Evidence: []detect.Evidence{{Node: node, Request: o.ID, Time: now}},
 	}
 }
 
-// newQuestions returns a finding for each question of the books that this leader has not reported yet.
-func (w *watcher) newQuestions() (findings []detect.Finding) {
+// loadingTime is how long a new leader may take to load the books and their limits. What it finds until then can have its alert already.
+const loadingTime = time.Minute
+
+// newQuestions returns a finding for each question of the books that the owner has not got yet.
+func (w *watcher) newQuestions(ctx context.Context) (findings []detect.Finding) {
+	before := w.questions
 	if !w.node.Leads() {
+		w.questions, w.ledSince = nil, time.Time{}
 		return nil
 	}
-	current := map[string]bool{}
-	for of, questions := range w.trading.Risk.Ledger().Questions() {
+	w.questions, w.ledSince = w.trading.Risk.Ledger().Questions(), cmp.Or(w.ledSince, time.Now())
+	for of, questions := range w.questions {
 		for _, q := range questions {
-			f := detect.Finding{Kind: detect.SaleInDoubt, Identity: q.Owner.String(), Credential: of.String(), Time: w.node.Clock(), Summary: q.Text}
+			if slices.ContainsFunc(before[of], func(other book.Question) bool { return other.Problem == q.Problem }) {
+				continue
+			}
+			f := detect.Finding{Kind: detect.SaleInDoubt, Identity: nameOf(q.Owner), Credential: of.String(), Time: w.node.Clock()}
 			switch q.Topic {
 			case book.Oversold:
-				f.Kind, f.Summary = detect.Oversold, fmt.Sprintf(`%s has sold %s more of %s than its confirmed coins, so its entries are refused. `+
-					`Check the account, and run "warder limit assign %s --identity %[1]s %[3]s=QUANTITY" with what the bot still has.`, q.Owner, q.Qty, q.Symbol, of)
+				f.Kind = detect.Oversold
 			case book.LostBudget:
-				f.Kind, f.Identity, f.Summary = detect.LostBudget, "", fmt.Sprintf("In %s, %s", of, q.Text)
+				f.Kind, q.Problem = detect.LostBudget, fmt.Sprintf("in %s, %s", of, q.Problem)
 			case book.InDoubt:
 			}
-			current[f.Summary] = true
-			if !w.questions[f.Summary] {
+			f.Summary = q.Summary(watch.MaxSummary)
+			if time.Since(w.ledSince) > loadingTime || !w.hasAlert(ctx, of, &f) {
 				findings = append(findings, f)
 			}
 		}
 	}
-	w.questions = current
 	return findings
+}
+
+// hasAlert reports whether a stored alert, open or not, says the same as a finding.
+func (w *watcher) hasAlert(ctx context.Context, of credential.Handle, f *detect.Finding) bool {
+	all, _ := w.alerts.List(ctx, of.Namespace) // a second alert is better than none
+	return slices.ContainsFunc(all, func(a watch.Alert) bool { return a.Subject == f.Subject() && a.Summary == f.Summary })
 }

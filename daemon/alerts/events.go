@@ -49,26 +49,25 @@ func (s sources) events(ctx context.Context) (events []notify.Event, err error) 
 }
 
 func alertEvent(a *watch.Alert) notify.Event {
-	who, _ := a.Identity.MarshalText() // it never fails
 	return notify.Event{Namespaces: []identity.Name{a.Namespace}, Message: channel.Message{
 		ID: notify.EventID(notify.Alert, a.Namespace, a.ID), Event: notify.Alert, Time: a.Raised,
 		Title: fmt.Sprintf("Warder: alert %s in %s", a.Kind, a.Namespace),
 		Text:  fmt.Sprintf("%s\nwarder alert show %s/%s", strings.TrimSpace(a.Summary+" "+a.Outcome), a.Namespace, a.ID),
 		Details: map[string]string{
-			"namespace": a.Namespace.String(), "alert": a.ID, "kind": string(a.Kind), "identity": string(who), "credential": a.Credential, "response": string(a.Response),
+			"namespace": a.Namespace.String(), "alert": a.ID, "kind": string(a.Kind), "identity": nameOf(a.Identity), "credential": a.Credential, "response": string(a.Response),
 		},
 	}}
 }
 
 func haltEvent(h *risk.Halt) notify.Event {
 	event, title, allowed := notify.Halt, "Warder: trading is halted", "Bots can only cancel."
-	if h.ByLossLimit {
-		event, title = notify.LossLimit, "Warder: the daily loss limit is reached"
-	}
 	var next string
+	if h.ByLossLimit {
+		event, title, next = notify.LossLimit, "Warder: the daily loss limit is reached", "\nTo trade on, and count the day's loss anew: "+resumeCommand(h)
+	}
 	if h.ByDrawdown {
 		title = "Warder: the drawdown limit is reached"
-		next = fmt.Sprintf("\nTo trade on from the present result: warder resume --credential %s/%s --reset-peak", h.Scope.Namespace, h.Scope.Credential)
+		next = "\nTo trade on from the present result: " + resumeCommand(h)
 	}
 	if h.ReduceOnly {
 		allowed = "Bots can cancel, and reduce positions."

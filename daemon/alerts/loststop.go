@@ -6,7 +6,7 @@ import (
 
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/trading/closing"
-	"warder/daemon/trading/risk"
+	"warder/internal/remedy"
 )
 
 // SawLostStop implements [trading.Watcher].
@@ -15,10 +15,9 @@ func (w *Observer) SawLostStop(s closing.LostStop) {
 	if s.IsRetried {
 		retry = "The node keeps trying for some minutes."
 	}
-	owner, _ := s.Owner.MarshalText() // it never fails
 	w.queue(detect.Finding{
-		Kind: detect.LostStop, Identity: string(owner), Credential: s.Credential.String(), Symbol: s.Symbol, Time: now,
-		Summary: fmt.Sprintf(`A position in %s of %s may have no stop: closing has cancelled it, and could not put it back by %s. %s Check the account, and run "%s%s".`,
-			s.Symbol, s.Credential, now.UTC().Format(time.RFC3339), retry, closeCommand(s.Owner, s.Credential), flagsOf(risk.Scope{Symbol: s.Symbol})),
+		Kind: detect.LostStop, Identity: nameOf(s.Owner), Credential: s.Credential.String(), Symbol: s.Symbol, Time: now,
+		Summary: fmt.Sprintf(`A position in %s of %s may have no stop: closing has cancelled it, and could not put it back by %s. %s Check the account, and run "%s".`,
+			s.Symbol, s.Credential, now.UTC().Format(time.RFC3339), retry, remedy.Close(remedy.ScopeOf(s.Credential.String(), nameOf(s.Owner)).In(s.Symbol))),
 	})
 }

@@ -8,13 +8,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	warderv1 "warder/api/warder/v1"
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/watch"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/config"
-	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
@@ -39,9 +38,7 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 		},
 	})
 	troubles := &troubleReporter{node: n, member: member, notifier: notifier}
-	warnings := func(ctx context.Context) []string {
-		return append(receiverWarnings(ctx, notifier), unheardWarnings(ctx, n, observer, trade.Risk)...)
-	}
+	const shown = attention.Status | attention.Diagnosis
 	return feature.Parts{
 		Name:           "notifications",
 		Services:       []*rpc.Service{newNotificationService(notifier, sender)},
@@ -52,13 +49,10 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 			{Every: troubleInterval, Slow: true, Run: troubles.step},
 			{Every: notify.PingInterval, When: func() bool { return n.Leads() && member.Ready() == nil }, Slow: true, Run: notifier.Ping},
 		},
-		Troubles: func(ctx context.Context) ([]feature.Trouble, error) { return receiverTroubles(ctx, notifier) },
-		Metrics:  []prometheus.Collector{attempts},
-		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
-			status.Warnings = append(status.Warnings, warnings(ctx)...)
-		},
-		Diagnose: func(ctx context.Context) diagnose.Findings {
-			return diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, warnings(ctx))
+		Metrics: []prometheus.Collector{attempts},
+		Attention: attention.Sources{
+			{For: shown | attention.Messages, Find: func(ctx context.Context) ([]attention.Condition, error) { return receiverTroubles(ctx, notifier) }},
+			attention.Warnings(shown, func(ctx context.Context) []string { return unheardWarnings(ctx, n, observer, trade.Risk) }),
 		},
 	}
 }
@@ -102,42 +96,32 @@ func sendNotifications(ctx context.Context, n *feature.Node, notifier *notify.No
 	}
 }
 
-func receiverWarnings(ctx context.Context, notifier *notify.Notifier) (warnings []string) {
-	receivers, _ := notifier.List(ctx, identity.Name{}) // a sealed node has other warnings
-	for _, r := range receivers {
-		if !mayReadReceivers(ctx, r.Namespace) {
-			continue
-		}
-		if problem := notifier.Problem(ctx, &r); problem != "" {
-			warnings = append(warnings, fmt.Sprintf("the receiver %s/%s misses notifications (%s): repair it, and run warder notify test %[1]s/%[2]s", r.Namespace, r.Name, problem))
-		}
-		if warning := r.CommandsWarning(); warning != "" {
-			warnings = append(warnings, warning)
-		}
-	}
-	return warnings
-}
-
 // receiverPatience is how long a heartbeat or the polling for commands may fail before a message.
 const receiverPatience = 5 * time.Minute
 
-// receiverTroubles returns the chats that get no commands, and the heartbeats that fail. A service that has lost a check raises no alarm for it.
-func receiverTroubles(ctx context.Context, notifier *notify.Notifier) (troubles []feature.Trouble, err error) {
+// receiverTroubles returns the receivers that miss messages or commands. A failing heartbeat causes a message, because a service that has
+// lost a check raises no alarm for it.
+func receiverTroubles(ctx context.Context, notifier *notify.Notifier) (troubles []attention.Condition, err error) {
 	receivers, err := notifier.List(ctx, identity.Name{})
 	for _, r := range receivers {
 		name := r.Namespace.String() + "/" + r.Name.String()
-		if warning := r.CommandsWarning(); warning != "" {
-			t := feature.Trouble{Kind: "commands-failing", Subject: name, Namespace: r.Namespace, Title: name + " gets no commands", Text: warning, Patience: receiverPatience}
+		add := func(t attention.Condition) {
+			t.Subject, t.Namespace, t.IsShownTo = name, r.Namespace, func(ctx context.Context) bool { return mayReadReceivers(ctx, r.Namespace) }
+			troubles = append(troubles, t)
+		}
+		if problem := notifier.Problem(ctx, &r); problem != "" {
+			t := attention.Condition{Problem: fmt.Sprintf("the receiver %s misses notifications (%s)", name, problem), Remedy: "repair it, and run warder notify test " + name}
+			if r.Type == channel.Heartbeat && r.Failure != "" {
+				t.Kind, t.Title, t.Patience = "heartbeat-failing", "the heartbeat "+name+" fails", receiverPatience
+			}
+			add(t)
+		}
+		if t := attention.Parse(r.CommandsWarning()); t.Problem != "" {
+			t.Kind, t.Title, t.Patience = "commands-failing", name+" gets no commands", receiverPatience
 			if r.Commands.IsStopped {
 				t.Kind, t.Patience = "commands-stopped", 0
 			}
-			troubles = append(troubles, t)
-		}
-		if r.Type == channel.Heartbeat && r.Failure != "" {
-			troubles = append(troubles, feature.Trouble{
-				Kind: "heartbeat-failing", Subject: name, Namespace: r.Namespace, Title: "the heartbeat " + name + " fails", Patience: receiverPatience,
-				Text: fmt.Sprintf("the heartbeat %s gets no pings (%s): repair it, and run warder notify test %[1]s", name, r.Failure),
-			})
+			add(t)
 		}
 	}
 	return troubles, err

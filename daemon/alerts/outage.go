@@ -46,7 +46,7 @@ func (r *outageReporter) events(now time.Time) (events []notify.Event) {
 	name, namespaces := r.node.Self.Node, map[identity.Name]bool{}
 	problem, remedy := "has no quorum", "Start the other nodes, or repair the network."
 	if r.node.Cluster.Err() != nil { // a member outlasts no other failure
-		problem, remedy = "has a full disk", "Free some space. Do not restart the node before that."
+		problem, remedy = "has a full disk", "Free some space."
 	}
 	for of := range r.trading.Risk.TimesWithoutQuorum() {
 		namespaces[of.Namespace] = true

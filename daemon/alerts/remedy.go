@@ -11,29 +11,61 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
+	"warder/internal/remedy"
 )
 
-// remedy names the command that helps against a refusal.
-func remedy(o *gateway.Observed, halts []risk.Halt) string {
+// These match the explanations of refusals whose remedy is more than a look at the limit.
+var (
+	namesAssignment = regexp.MustCompile(`warder limit assign \S+ --identity \S+ [\w./:-]+=`)
+	exceedsLeverage = regexp.MustCompile(`the leverage may be at most \S+, and the request sets ([0-9.]+)`)
+	lacksSymbol     = regexp.MustCompile(`the symbol \S+ is not allowed`)
+)
+
+// maxNamedHalts keeps a remedy within the length of an alert.
+const maxNamedHalts = 3
+
+// remedyOf says what helps against a refusal.
+func remedyOf(o *gateway.Observed, halts []risk.Halt) string {
+	of, owner := o.Credential.String(), nameOf(o.LimitOwner)
+	assignment, leverage := namesAssignment.FindString(o.Explanation), exceedsLeverage.FindStringSubmatch(o.Explanation)
 	switch {
-	case strings.Contains(o.Explanation, "warder limit assign"): // the bot is not told the command's arguments
-		return fmt.Sprintf(`If the coins are the bot's, run "warder limit assign %s --identity %s SYMBOL=QUANTITY".`, o.Credential, o.Sender)
+	case strings.Contains(o.Explanation, risk.ClosedByWarder):
+		return risk.ClosedByWarder
+	case strings.Contains(o.Explanation, risk.LacksCoins):
+		return fmt.Sprintf(`if the trade was closed or its coins were sold, delete it in the bot; only if the bot has bought them without Warder, run "%s"`,
+			remedy.Assign(of, o.Sender.String(), soldSymbol(o), remedy.Quantity))
 	case errors.Is(o.Refusal, risk.ErrHalted):
-		if at := slices.IndexFunc(halts, func(h risk.Halt) bool { return isStoppedBy(o, &h) }); at >= 0 && o.Purpose == gateway.ToExit {
-			return fmt.Sprintf(`Let exits pass with "warder resume%s --exits-only".`, flagsOf(halts[at].Scope))
-		} else if at >= 0 {
-			return fmt.Sprintf(`End the halt with "warder resume%s".`, flagsOf(halts[at].Scope))
-		}
-		return `See "warder halt list".`
+		return remedyOfHalts(o, halts)
+	case assignment != "": // a stored remedy has no quantity, because the bot may sell coins before somebody reads it
+		return fmt.Sprintf(`check the account, and run "%s" with what the bot still has`, assignment+remedy.Quantity)
+	case leverage != nil:
+		return fmt.Sprintf(`lower the bot's leverage, or allow it with "%s"`, remedy.SetLimit(of, owner, "--max-leverage", leverage[1]))
 	case errors.Is(o.Refusal, risk.ErrLimit):
-		return fmt.Sprintf(`See "warder limit show %s", and change the limit with "warder limit set %[1]s".`, limitOf(o))
+		return fmt.Sprintf(`see "%s", and change the bot's settings or that limit`, remedy.ShowLimit(of, owner))
 	case errors.Is(o.Refusal, access.ErrDenied):
-		return fmt.Sprintf(`Check the policies with "warder policy list --namespace %s".`, o.Credential.Namespace)
+		return fmt.Sprintf(`check the policies with "warder policy list --namespace %s"`, o.Credential.Namespace)
 	}
-	return `Check the node with "warder diagnose".`
+	return `check the node with "warder diagnose"`
+}
+
+// remedyOfHalts names each halt that refuses a request, because the request passes only after all of them.
+func remedyOfHalts(o *gateway.Observed, halts []risk.Halt) string {
+	advice, command := "end the halt", resumeCommand
+	if o.Purpose == gateway.ToExit {
+		advice, command = "let exits pass", allowExitsCommand
+	}
+	var commands []string
+	for _, h := range halts {
+		if isStoppedBy(o, &h) && !slices.Contains(commands, command(&h)) {
+			commands = append(commands, command(&h))
+		}
+	}
+	if len(commands) == 0 || len(commands) > maxNamedHalts {
+		return `see "warder halt list"`
+	}
+	return fmt.Sprintf(`%s with "%s"`, advice, strings.Join(commands, `" and "`))
 }
 
 // isStoppedBy reports whether a halt applies to a request that some halt has refused.
@@ -45,67 +77,87 @@ func isStoppedBy(o *gateway.Observed, h *risk.Halt) bool {
 		slices.ContainsFunc(o.Call.Orders(), func(order trade.OrderFacts) bool { return order.Symbol == "" || h.Scope.HasSymbol(order.Symbol) })
 }
 
-// flagsOf returns the flags of "warder resume" that select a scope, each after a space.
-func flagsOf(s risk.Scope) (flags string) {
+// wayOut says how to close the position of a refused exit. It returns "" if the bot has no coins to sell.
+func wayOut(o *gateway.Observed) string {
+	scope := remedy.ScopeOf(o.Credential.String(), o.Sender.String())
 	switch {
-	case !s.Credential.IsZero():
-		flags = fmt.Sprintf(" --credential %s/%s", s.Namespace, s.Credential)
-	case !s.Namespace.IsZero():
-		flags = fmt.Sprintf(" --credential '%s/*'", s.Namespace)
+	case strings.Contains(o.Explanation, risk.ClosedByWarder):
+		return ""
+	case lacksSymbol.MatchString(o.Explanation) && o.Call != nil && len(o.Call.Orders()) == 1: // only a named symbol is closed outside the limit
+		scope.Symbol = detect.Shorten(o.Call.Orders()[0].Symbol)
 	}
-	if s.Broker != "" {
-		flags += " --exchange " + s.Broker
-	}
-	if strings.Contains(s.Symbol, " ") {
-		flags += " --symbol '" + s.Symbol + "'"
-	} else if s.Symbol != "" {
-		flags += " --symbol " + s.Symbol
-	}
-	if s.Identity != (identity.Principal{}) {
-		flags += " --identity " + s.Identity.String()
-	}
-	return flags
+	return fmt.Sprintf(`. To close positions without the bot, use "%s"`, remedy.Close(scope))
 }
 
-// limitOf returns the arguments of "warder limit show" and "warder limit set" for the limit that has decided about a request.
-func limitOf(o *gateway.Observed) string {
-	if o.LimitOwner == (identity.Principal{}) {
-		return o.Credential.String()
+// soldSymbol returns the symbol of a request's sales, or a placeholder unless it has exactly one.
+func soldSymbol(o *gateway.Observed) string {
+	var names []string
+	if o.Call != nil {
+		for _, order := range o.Call.Orders() {
+			if order.Side == "sell" {
+				names = append(names, detect.Shorten(order.Symbol))
+			}
+		}
 	}
-	return fmt.Sprintf("%s --identity %s", o.Credential, o.LimitOwner)
+	if names = slices.Compact(names); len(names) != 1 {
+		return "SYMBOL"
+	}
+	return names[0]
 }
 
-// closeCommand returns the command that closes a bot's positions. For any other identity, it selects the whole credential.
-func closeCommand(who identity.Principal, of credential.Handle) string {
-	if who.Kind != identity.Workload {
-		return "warder close --credential " + of.String()
-	}
-	return fmt.Sprintf("warder close %s/%s --credential %s", who.Namespace, who.Name, of)
+// nameOf returns "" for the zero identity.
+func nameOf(who identity.Principal) string {
+	text, _ := who.MarshalText() // it never fails
+	return string(text)
 }
+
+func scopeOf(s risk.Scope) remedy.Scope {
+	return remedy.Scope{Namespace: s.Namespace.String(), Credential: s.Credential.String(), Exchange: s.Broker, Symbol: s.Symbol, Identity: nameOf(s.Identity)}
+}
+
+// resumeCommand returns the command that ends a halt for good.
+func resumeCommand(h *risk.Halt) string {
+	if h.ByDrawdown {
+		return remedy.ResetPeak(h.Scope.Namespace.String() + "/" + h.Scope.Credential.String())
+	}
+	return remedy.Resume(scopeOf(h.Scope))
+}
+
+func allowExitsCommand(h *risk.Halt) string { return remedy.AllowExits(scopeOf(h.Scope)) }
 
 func addAdviceOnSilence(f *detect.Finding) {
-	var who identity.Principal
-	if of, err := parseHandle(f.Credential); f.Kind == detect.Silence && err == nil && who.UnmarshalText([]byte(f.Identity)) == nil {
-		f.Summary += fmt.Sprintf(` Start the bot again, or close its positions with "%s".`, closeCommand(who, of))
+	if f.Kind == detect.Silence {
+		f.Summary += fmt.Sprintf(` Start the bot again, or close its positions with "%s".`, remedy.Close(remedy.ScopeOf(f.Credential, f.Identity)))
 	}
 }
 
-// resumeAdvice matches what remedy says about a halt, at the end of a summary.
-var resumeAdvice = regexp.MustCompile(`(?:End the halt|Let exits pass) with "warder resume([^"]*?)( --exits-only)?"\.( To close [^"]*"[^"]*"\.)?$`)
+// resumeAdvice matches what remedyOfHalts says, at the end of a summary.
+var resumeAdvice = regexp.MustCompile(`(End the halt|Let exits pass) with "(warder resume[^"]*(?:" and "[^"]*)*)"\.( To close [^"]*"[^"]*"\.)?$`)
 
-// withCurrentAdvice replaces a stored summary's advice about a halt if somebody has already followed it.
+// withCurrentAdvice leaves the commands out of a stored summary that somebody has already followed.
 func withCurrentAdvice(kind detect.Kind, summary string, halts []risk.Halt) string {
 	match := resumeAdvice.FindStringSubmatch(summary)
 	if match == nil || !kind.IsRefusal() {
 		return summary
 	}
-	before, flags, isForExits, after := strings.TrimSuffix(summary, match[0]), match[1], match[2] != "", match[3]
-	same := slices.DeleteFunc(slices.Clone(halts), func(h risk.Halt) bool { return flagsOf(h.Scope) != flags })
-	switch {
-	case len(same) == 0:
-		return before + "That halt has ended." + after
-	case isForExits && !slices.ContainsFunc(same, func(h risk.Halt) bool { return !h.ReduceOnly }):
-		return before + "That halt now lets exits pass." + after
+	advice := "That halt has ended."
+	var needed []string
+	for command := range strings.SplitSeq(match[2], `" and "`) {
+		ending, isForExits := strings.CutSuffix(command, " --exits-only")
+		for _, h := range halts {
+			scope := scopeOf(h.Scope)
+			spellings := []string{resumeCommand(&h), remedy.Resume(scope), "warder resume" + scope.Flags()} // the last is that of release 0.3.0
+			switch {
+			case !slices.Contains(spellings, ending):
+			case isForExits && h.ReduceOnly:
+				advice = "That halt now lets exits pass."
+			default:
+				needed = append(needed, command)
+			}
+		}
 	}
-	return summary
+	if len(needed) > 0 {
+		advice = fmt.Sprintf(`%s with "%s".`, match[1], strings.Join(slices.Compact(needed), `" and "`))
+	}
+	return strings.TrimSuffix(summary, match[0]) + advice + match[3]
 }

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
+	"warder/internal/remedy"
 )
 
 // respond carries out halts and suspensions. Each is safe to repeat, because the leader may change before it has stored the outcome.
@@ -76,7 +77,7 @@ func (w *watcher) halt(ctx context.Context, a *watch.Alert) (outcome string, err
 		return "", err
 	}
 	a.Halted = &scope
-	return fmt.Sprintf(`Trading is halted as reduce-only until "warder resume%s", except in markets where Warder recognizes no exit.`, flagsOf(scope)), nil
+	return fmt.Sprintf(`Trading is halted as reduce-only until "%s", except in markets where Warder recognizes no exit.`, remedy.Resume(scopeOf(scope))), nil
 }
 
 // suspend disables an identity, unless that could lock the administrators out or take a bot's exit away.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	warderv1 "warder/api/warder/v1"
 	"warder/daemon/alerts/watch/review"
 	"warder/daemon/secrets/credential"
 )
@@ -73,16 +72,16 @@ func (w *watcher) countUnreviewed() float64 {
 	return float64(len(failures))
 }
 
-func (w *watcher) warnOfUnreviewed(ctx context.Context, status *warderv1.GetStatusResponse) {
+func (w *watcher) unreviewedWarnings(ctx context.Context) (warnings []string) {
 	failures, _ := w.reviewer.Unreviewed(ctx) // as in countUnreviewed
 	mayRead := readableNamespaces(ctx)
 	failures = slices.DeleteFunc(failures, func(f review.Failure) bool { return !mayRead(f.Credential.Namespace) })
 	for i, f := range failures {
 		if i == maxUnreviewedWarnings {
-			status.Warnings = append(status.Warnings, fmt.Sprintf("the reviews of %d more accounts fail: mend the first ones to see them", len(failures)-i))
-			break
+			return append(warnings, fmt.Sprintf("the reviews of %d more accounts fail: mend the first ones to see them", len(failures)-i))
 		}
-		status.Warnings = append(status.Warnings, fmt.Sprintf("the review of the account of %s fails (%s), so a takeover can go unnoticed: "+
+		warnings = append(warnings, fmt.Sprintf("the review of the account of %s fails (%s), so a takeover can go unnoticed: "+
 			"check the key's right to read, and the leader's connection to the exchange", f.Credential, f.Problem))
 	}
+	return warnings
 }

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/uptime"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
@@ -40,16 +42,14 @@ func (r *troubleReporter) step(ctx context.Context) (failures error) {
 		return err
 	}
 	for _, parts := range r.member.Features() {
-		if parts.Troubles == nil {
-			continue
-		}
-		var found []feature.Trouble
+		var found []notify.Trouble
 		var err error
+		sources := slices.DeleteFunc(slices.Clone(parts.Attention), func(s attention.Source) bool { return s.For&attention.Messages == 0 })
 		if len(receivers) > 0 {
-			found, err = parts.Troubles(ctx)
+			found, err = findTroubles(ctx, sources)
 		}
-		if err == nil {
-			r.seen[parts.Name], err = r.notifier.NoteTroubles(ctx, parts.Name, toTroubles(found), before[parts.Name])
+		if err == nil && len(sources) > 0 {
+			r.seen[parts.Name], err = r.notifier.NoteTroubles(ctx, parts.Name, found, before[parts.Name])
 		}
 		if err != nil {
 			failures = errors.Join(failures, fmt.Errorf("look for troubles of the feature %q: %w", parts.Name, err))
@@ -58,17 +58,21 @@ func (r *troubleReporter) step(ctx context.Context) (failures error) {
 	return failures
 }
 
-func toTroubles(found []feature.Trouble) (troubles []notify.Trouble) {
-	for _, t := range found {
-		event := notify.Event{Message: channel.Message{
-			ID: notify.EventID(t.Kind, t.Subject), Event: notify.Alert, Title: "Warder: " + t.Title, Text: t.Text, Details: map[string]string{"kind": t.Kind},
-		}}
-		if !t.Namespace.IsZero() {
-			event.Namespaces, event.Details["namespace"] = []identity.Name{t.Namespace}, t.Namespace.String()
+func findTroubles(ctx context.Context, sources attention.Sources) (troubles []notify.Trouble, failures error) {
+	for _, s := range sources {
+		found, err := s.Find(ctx)
+		failures = errors.Join(failures, err)
+		for _, c := range slices.DeleteFunc(found, func(c attention.Condition) bool { return c.Kind == "" }) {
+			event := notify.Event{Message: channel.Message{
+				ID: notify.EventID(c.Kind, c.Subject), Event: notify.Alert, Title: "Warder: " + c.Title, Text: c.Warning(), Details: map[string]string{"kind": c.Kind},
+			}}
+			if !c.Namespace.IsZero() {
+				event.Namespaces, event.Details["namespace"] = []identity.Name{c.Namespace}, c.Namespace.String()
+			}
+			troubles = append(troubles, notify.Trouble{Event: event, Patience: c.Patience})
 		}
-		troubles = append(troubles, notify.Trouble{Event: event, Patience: t.Patience})
 	}
-	return troubles
+	return troubles, failures
 }
 
 func (r *troubleReporter) trackUptime(ctx context.Context) error {

@@ -15,12 +15,14 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/alerts/watch/review"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
+	"warder/daemon/trading/risk/book"
 	"warder/keystore/keyring"
 )
 
@@ -41,10 +43,11 @@ type watcher struct {
 	raised      *prometheus.CounterVec
 	reviewer    *review.Reviewer
 	reviewFails bool
-	analysedAt  atomic.Int64             // Unix time of the last analysis as the leader
-	questions   map[string]bool          // the summaries of those that were reported
-	misused     map[string]bool          // the lease misuses that were reported
-	audited     map[string]policy.Action // the responses that are recorded and have no outcome yet, by the alert's ID
+	analysedAt  atomic.Int64                          // Unix time of the last analysis as the leader
+	questions   map[credential.Handle][]book.Question // at the last look
+	ledSince    time.Time                             // of the first look as the leader
+	misused     map[string]bool                       // the lease misuses that were reported
+	audited     map[string]policy.Action              // the responses that are recorded and have no outcome yet, by the alert's ID
 
 	followed       map[credential.Handle]*followedAccount
 	followingFails bool
@@ -79,8 +82,8 @@ func watchParts(n *feature.Node, observer *Observer, credentials *credential.Sto
 			prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "warder_watch_dropped_total", Help: "Requests that this node has not watched, because too many identities were active."},
 				func() float64 { return float64(w.collector.Dropped()) }),
 		},
-		Status: w.addStatus,
-		Close:  w.alerts.Close,
+		Attention: attention.Sources{attention.Warnings(attention.Status, w.warnings)},
+		Close:     w.alerts.Close,
 	}
 }
 
@@ -160,7 +163,7 @@ func (w *watcher) raiseAndRespond(ctx context.Context) error {
 		case <-tick.C:
 			w.queue(w.feeds.Step(w.node.Clock())...)
 			w.queue(w.newLeaseMisuses()...)
-			w.queue(w.newQuestions()...)
+			w.queue(w.newQuestions(ctx)...)
 			w.queue(w.blockades.findings(w.node.Clock(), w.nodeName, w.trading.Risk.Halts())...)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 )
@@ -17,10 +18,10 @@ const breakGlassWarningPeriod = 24 * time.Hour
 // approvalParts lets operators vote on the requests for which policies demand that.
 func approvalParts(n *feature.Node) feature.Parts {
 	return feature.Parts{
-		Name:     "approvals",
-		Services: []*rpc.Service{NewApprovalService(n.Approvals)},
-		Jobs:     []feature.Job{{Every: time.Hour, When: n.Leads, Run: n.Approvals.DeleteExpired}},
-		Warnings: func() []string { return breakGlassWarnings(n) },
+		Name:      "approvals",
+		Services:  []*rpc.Service{NewApprovalService(n.Approvals)},
+		Jobs:      []feature.Job{{Every: time.Hour, When: n.Leads, Run: n.Approvals.DeleteExpired}},
+		Attention: attention.Sources{attention.Warnings(attention.Status, func(ctx context.Context) []string { return breakGlassWarnings(ctx, n) })},
 		Metrics: []prometheus.Collector{feature.Gauge("warder_break_glass_timestamp_seconds",
 			"When an operator last skipped approvals; 0 if nobody has; NaN while the node is sealed.", func() float64 {
 				last, err := n.Approvals.LastBreakGlass(context.Background())
@@ -33,11 +34,11 @@ func approvalParts(n *feature.Node) feature.Parts {
 }
 
 // breakGlassWarnings warns of a recent use of break-glass. The warning names nobody, because callers of all namespaces read it.
-func breakGlassWarnings(n *feature.Node) []string {
+func breakGlassWarnings(ctx context.Context, n *feature.Node) []string {
 	if n.Keeper.Sealed() {
 		return nil
 	}
-	switch last, err := n.Approvals.LastBreakGlass(context.Background()); {
+	switch last, err := n.Approvals.LastBreakGlass(ctx); {
 	case err != nil:
 		return []string{"cannot read when break-glass was last used: " + err.Error()}
 	case n.Clock().Sub(last) < breakGlassWarningPeriod:

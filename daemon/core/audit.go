@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/audit/ship"
 	"warder/daemon/core/config"
@@ -66,11 +67,11 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 			counter("warder_audit_own_records_total", "Requests that have a separate audit record.", func() uint64 { own, _ := n.Audit.RequestCounts(); return own }),
 			counter("warder_audit_unknown_callers_total", "Refused requests of unknown callers. They share audit records.", func() uint64 { _, shared := n.Audit.RequestCounts(); return shared }),
 		},
-		Warnings: func() (warnings []string) {
+		Attention: attention.Sources{attention.Warnings(attention.Status, func(context.Context) (warnings []string) {
 			for _, loss := range n.Anchors.LostLogs() {
 				warnings = append(warnings, fmt.Sprintf("an earlier audit log of this node is lost: %s, which had at least %d entries; run warder audit verify", loss.Last.Origin, loss.Last.Size))
 			}
 			return append(warnings, delays()...)
-		},
+		})},
 	}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	archivestorage "warder/api/archive/storage"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
@@ -36,11 +37,11 @@ func openBackups(n *feature.Node, wrap func(archivestorage.Store) archivestorage
 
 // backupParts makes, schedules and verifies backups.
 func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
-	warnings := func() []string {
+	warnings := func(ctx context.Context) []string {
 		if n.Config.Dev && n.Config.Backup.Destination == "" { // nobody expects backups there
 			return nil
 		}
-		return backups.Warnings(context.Background())
+		return backups.Warnings(ctx)
 	}
 	// The gauges are NaN on a sealed node, so that it triggers no alerts about backups.
 	gauge := func(name, help string, value func(backup.Status) float64) prometheus.Collector {
@@ -56,11 +57,10 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 		Name:     "backups",
 		Services: []*rpc.Service{NewBackupService(backups), NewRestoreService()},
 		Loops:    []func(context.Context) error{backups.Run},
-		Warnings: warnings,
-		Troubles: func(ctx context.Context) ([]feature.Trouble, error) {
+		Attention: attention.Sources{attention.Warnings(attention.Status, warnings), {For: attention.Messages, Find: func(ctx context.Context) ([]attention.Condition, error) {
 			status, err := backups.Status(ctx)
 			return backupTroubles(status, n.Clock()), err
-		},
+		}}},
 		Metrics: []prometheus.Collector{
 			gauge("warder_backup_verified_age_seconds", "Age of the newest backup that was restored into a sandbox; +Inf if there is none.", func(s backup.Status) float64 {
 				if s.Verified.ID == "" {
@@ -76,7 +76,7 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 				return nil
 			}
 			status, err := backups.Status(ctx)
-			state := diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.Failure != nil, Warnings: warnings()}
+			state := diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.Failure != nil, Warnings: warnings(ctx)}
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // the other findings must not wait for a destination that is down
 			defer cancel()
 			if missing := backups.CheckDestination(ctx); missing != nil && err == nil {
@@ -91,13 +91,16 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 const overduePatience = 30 * time.Minute
 
 // backupTroubles returns one trouble until a backup succeeds, however many attempts fail.
-func backupTroubles(status backup.Status, now time.Time) []feature.Trouble {
-	t := feature.Trouble{Kind: "backup-failed", Namespace: policy.SystemNamespace(), Title: "backups are overdue", Text: status.OverdueWarning(now), Patience: overduePatience}
+func backupTroubles(status backup.Status, now time.Time) []attention.Condition {
+	t := attention.Parse(status.OverdueWarning(now))
+	t.Title, t.Patience = "backups are overdue", overduePatience
 	if status.Failure != nil {
-		t.Title, t.Text, t.Patience = "a backup has failed", status.Failure.Warning(), 0
+		t = attention.Parse(status.Failure.Warning())
+		t.Title = "a backup has failed"
 	}
-	if t.Text == "" {
+	if t.Problem == "" {
 		return nil
 	}
-	return []feature.Trouble{t}
+	t.Kind, t.Namespace = "backup-failed", policy.SystemNamespace()
+	return []attention.Condition{t}
 }

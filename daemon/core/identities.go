@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
@@ -24,9 +25,9 @@ func identityParts(n *feature.Node, endSession EndSessionFunc, unreached Unreach
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			AddIdentityNotices(n.Access, rpc.CallerOf(ctx), status)
 		},
-		Troubles: func(context.Context) ([]feature.Trouble, error) {
+		Attention: attention.Sources{{For: attention.Messages, Find: func(context.Context) ([]attention.Condition, error) {
 			return certificateTroubles(n.Identities.ExpiringSoon(n.Clock()), n.Clock()), nil
-		},
+		}}},
 	}
 	for _, kind := range []identity.Kind{identity.Operator, identity.Workload, identity.Device} {
 		parts.Metrics = append(parts.Metrics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
@@ -42,28 +43,30 @@ func identityParts(n *feature.Node, endSession EndSessionFunc, unreached Unreach
 
 // certificateTroubles returns a trouble for each certificate that was not renewed, and another once it has expired. The devices of a namespace
 // have one for each day of expiry, and come last, because there can be thousands.
-func certificateTroubles(ending []registry.Identity, now time.Time) (troubles []feature.Trouble) {
-	var ofDevices []feature.Trouble
+func certificateTroubles(ending []registry.Identity, now time.Time) (troubles []attention.Condition) {
+	var ofDevices []attention.Condition
 	hasDevices := map[string]bool{}
 	for _, one := range ending {
 		key, _ := one.NewestKey()
 		who, ends := one.Principal, key.Ends.UTC().Format(time.RFC3339)
-		t := feature.Trouble{Kind: "certificate-ending", Subject: who.String() + " " + ends, Namespace: who.Namespace}
+		t := attention.Condition{Kind: "certificate-ending", Subject: who.String() + " " + ends, Namespace: who.Namespace}
 		switch {
 		case who.Kind == identity.Device:
 			day := key.Ends.UTC().Format(time.DateOnly)
 			if t.Subject = who.Namespace.String() + " " + day; !hasDevices[t.Subject] {
 				t.Title = fmt.Sprintf("devices in %s have not renewed their certificates", who.Namespace)
-				t.Text = fmt.Sprintf("certificates of devices end on %s, such as that of %s: warder status names them; check that they reach the cluster", day, who)
+				t.Problem = fmt.Sprintf("certificates of devices end on %s, such as that of %s", day, who)
+				t.Remedy = "warder status names them; check that they reach the cluster"
 				hasDevices[t.Subject], ofDevices = true, append(ofDevices, t)
 			}
 			continue
 		case now.Before(key.Ends):
 			t.Title = fmt.Sprintf("the certificate of %s ends soon", who)
-			t.Text = fmt.Sprintf("the certificate of %s was not renewed, and ends at %s: run warder identity renew as that identity, or disable it if nobody uses it", who, ends)
+			t.Problem = fmt.Sprintf("the certificate of %s was not renewed, and ends at %s", who, ends)
+			t.Remedy = "run warder identity renew as that identity, or disable it if nobody uses it"
 		default:
 			t.Kind, t.Title = "certificate-ended", fmt.Sprintf("the certificate of %s has expired", who)
-			t.Text = fmt.Sprintf("the certificate of %s expired at %s: get a new one with warder identity issue", who, ends)
+			t.Problem, t.Remedy = fmt.Sprintf("the certificate of %s expired at %s", who, ends), "get a new one with warder identity issue"
 		}
 		troubles = append(troubles, t)
 	}

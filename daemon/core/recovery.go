@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/diagnose"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
@@ -37,29 +37,29 @@ func recoveryParts(n *feature.Node) feature.Parts {
 			gauge("warder_recovery_drill_timestamp_seconds", "When the last recovery drill passed; 0 if none has; NaN while the node is sealed.",
 				func(record seal.Recovery) float64 { return float64(max(record.LastDrill.Unix(), 0)) }),
 		},
-		Warnings: func() []string { return recoveryWarnings(context.Background(), n) },
+		Attention: attention.Sources{{
+			For: attention.Status | attention.Diagnosis, Check: warderv1.Check_CHECK_BACKUPS,
+			Find: func(ctx context.Context) ([]attention.Condition, error) { return recoveryConditions(ctx, n), nil },
+		}},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Recovery = VisibleRecovery(ctx, n.Keeper)
-		},
-		Diagnose: func(ctx context.Context) diagnose.Findings {
-			return diagnose.FromWarnings(warderv1.Check_CHECK_BACKUPS, recoveryWarnings(ctx, n))
 		},
 	}
 }
 
-// recoveryWarnings warns if recovery is not set up, or if a drill is overdue.
-func recoveryWarnings(ctx context.Context, n *feature.Node) []string {
+// recoveryConditions warns if recovery is not set up, or if a drill is overdue.
+func recoveryConditions(ctx context.Context, n *feature.Node) []attention.Condition {
 	if n.Config.Dev || n.Keeper.Sealed() {
 		return nil
 	}
 	record, err := n.Keeper.Recovery(ctx)
 	switch {
 	case errors.Is(err, seal.ErrNoRecovery):
-		return []string{"recovery is not set up, so losing all HSMs or all disks loses all data: run warder recovery setup as root on a node"}
+		return []attention.Condition{{Problem: "recovery is not set up, so losing all HSMs or all disks loses all data", Remedy: "run warder recovery setup as root on a node"}}
 	case err != nil:
-		return []string{"cannot read the recovery set-up (" + err.Error() + "): restart the node, and see its log"}
+		return []attention.Condition{{Problem: "cannot read the recovery set-up (" + err.Error() + ")", Remedy: "restart the node, and see its log"}}
 	case record.DrillOverdue(n.Clock()):
-		return []string{"no recovery drill has passed for a year: check the holders' shares with warder recovery drill"}
+		return []attention.Condition{{Problem: "no recovery drill has passed for a year", Remedy: "check the holders' shares with warder recovery drill"}}
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/core/access"
 	"warder/daemon/core/admission"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
@@ -68,7 +69,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 				return errors.Join(tokens.DeleteExpired(ctx), cas.DeleteExpired(ctx), signer.DeleteExpired(ctx))
 			}},
 		},
-		Warnings: ends.warnings, Troubles: ends.troubles,
+		Attention: attention.Sources{attention.Warnings(attention.Status, ends.warnings), {For: attention.Messages, Find: ends.troubles}},
 	}}}
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/devices/ca"
@@ -82,8 +83,8 @@ func (e endings) find(ctx context.Context) (found []ending, _ error) {
 	return found, errors.Join(err, formerErr)
 }
 
-func (e endings) warnings() (warnings []string) {
-	found, _ := e.find(context.Background()) // a sealed node has its own warning
+func (e endings) warnings(ctx context.Context) (warnings []string) {
+	found, _ := e.find(ctx) // a sealed node has its own warning
 	for _, one := range found {
 		if !slices.Contains(warnings, one.warning) {
 			warnings = append(warnings, one.warning)
@@ -92,13 +93,13 @@ func (e endings) warnings() (warnings []string) {
 	return warnings
 }
 
-func (e endings) troubles(ctx context.Context) (troubles []feature.Trouble, _ error) {
+func (e endings) troubles(ctx context.Context) (troubles []attention.Condition, _ error) {
 	found, err := e.find(ctx)
 	for _, one := range found {
-		day := one.at.UTC().Format(time.DateOnly)
-		troubles = append(troubles, feature.Trouble{
+		c, day := attention.Parse(one.warning), one.at.UTC().Format(time.DateOnly)
+		troubles = append(troubles, attention.Condition{
 			Kind: "certificate-ending", Subject: fmt.Sprintln(one.what, one.subject, day, one.at.Sub(e.node.Clock()) < lastNotice), Namespace: one.namespace,
-			Title: fmt.Sprintf("a certificate for %s ends on %s", one.what, day), Text: fmt.Sprintf("%s; this concerns %s", one.warning, one.subject),
+			Title: fmt.Sprintf("a certificate for %s ends on %s", one.what, day), Problem: c.Problem, Remedy: c.Remedy + "; this concerns " + one.subject,
 		})
 	}
 	return troubles, err

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"warder/api/verify"
-	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
@@ -34,12 +34,12 @@ func databaseParts(n *feature.Node) feature.Parts {
 			{Every: time.Second, When: n.Leads, Slow: true, Run: s.store.Sweep},
 			{Every: 30 * time.Second, When: n.Leads, Slow: true, Run: s.store.Check},
 		},
-		Status: s.addWarnings, Troubles: s.troubles,
+		Attention: attention.Sources{{For: attention.Status | attention.Messages, Most: maxConcerns, Find: s.troubles}},
 	}
 }
 
 // troubles returns one trouble for each database that the leader cannot use, or in which it cannot end a user.
-func (s databaseService) troubles(ctx context.Context) (troubles []feature.Trouble, err error) {
+func (s databaseService) troubles(ctx context.Context) (troubles []attention.Condition, err error) {
 	databases, err := s.store.Databases(ctx, identity.Name{})
 	if len(databases) == 0 {
 		return nil, err
@@ -52,29 +52,21 @@ func (s databaseService) troubles(ctx context.Context) (troubles []feature.Troub
 		}
 	}
 	for _, d := range databases {
-		trouble := feature.Trouble{Subject: d.ID.String(), Namespace: d.Namespace, Patience: time.Minute}
+		trouble := attention.Condition{Subject: d.ID.String(), Namespace: d.Namespace, Patience: time.Minute, IsShownTo: func(ctx context.Context) bool {
+			return rpc.Permits(ctx, databaseRead, policy.Resource{Type: policy.Namespace, Namespace: d.Namespace})
+		}}
 		if users := stuck[d.ID]; d.Failure != "" {
 			trouble.Kind, trouble.Title = "database-failing", fmt.Sprintf("Warder can neither renew nor end the users of database %s", d.ID)
-			trouble.Text = fmt.Sprintf("%s (%s): see warder database list --namespace %s", trouble.Title, d.Failure, d.Namespace)
+			trouble.Problem, trouble.Remedy = fmt.Sprintf("%s (%s)", trouble.Title, d.Failure), "see warder database list --namespace "+d.Namespace.String()
 		} else if len(users) > 0 {
 			open := urgentFirst(users, func(u database.User) bool { return u.State != database.Locked })
 			trouble.Kind, trouble.Title = "database-user-stuck", fmt.Sprintf("database %s has users that Warder cannot drop", d.ID)
-			trouble.Text = fmt.Sprintf("%s (%d, of which %d may still have access; %s): see warder database users --namespace %s",
-				trouble.Title, len(users), open, users[0].Failure, d.Namespace)
+			trouble.Problem = fmt.Sprintf("%s (%d, of which %d may still have access; %s)", trouble.Title, len(users), open, users[0].Failure)
+			trouble.Remedy = "see warder database users --namespace " + d.Namespace.String()
 		} else {
 			continue
 		}
 		troubles = append(troubles, trouble)
 	}
 	return troubles, err
-}
-
-func (s databaseService) addWarnings(ctx context.Context, status *warderv1.GetStatusResponse) {
-	troubles, _ := s.troubles(ctx) // a node that cannot read its records reports that as a problem of its own
-	shown := 0
-	for _, trouble := range troubles {
-		if shown < maxConcerns && rpc.Permits(ctx, databaseRead, policy.Resource{Type: policy.Namespace, Namespace: trouble.Namespace}) {
-			status.Warnings, shown = append(status.Warnings, trouble.Text), shown+1
-		}
-	}
 }

@@ -10,7 +10,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
-	"warder/daemon/core/diagnose"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
@@ -45,10 +45,7 @@ func profileParts(credentials *credential.Store, limits Limits, clock func() tim
 			"PutExchangeProfile": change, "DeleteExchangeProfile": change, "ListExchangeProfiles": read, "GetExchangeProfile": read,
 			"SetCredentialProfile": {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: moveTarget},
 		})},
-		Warnings: s.warnings,
-		Diagnose: func(context.Context) diagnose.Findings {
-			return diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, s.warnings())
-		},
+		Attention: attention.Sources{attention.Warnings(attention.Status|attention.Diagnosis, s.warnings)},
 	}
 }
 
@@ -199,7 +196,7 @@ func wantedPin(request *warderv1.SetCredentialProfileRequest) profile.Pin {
 }
 
 // warnings names the versions that this release would not store.
-func (s profileService) warnings() (warnings []string) {
+func (s profileService) warnings(context.Context) (warnings []string) {
 	all, _ := s.profiles.List(context.Background()) // a sealed node has a warning of its own
 	for _, history := range all {
 		for _, v := range history.Versions {

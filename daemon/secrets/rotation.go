@@ -7,6 +7,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
@@ -34,7 +35,8 @@ func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Chec
 			{Every: 24 * time.Hour, When: n.Leads, Run: readers.DeleteOutdated},
 			{Every: 5 * time.Minute, When: n.Leads, Slow: true, Run: func(ctx context.Context) error { return errors.Join(schedules.RotateDue(ctx), checks.CheckDue(ctx)) }},
 		},
-		Status: s.addWarnings, Diagnose: s.diagnose, Troubles: s.endingKeys,
+		Attention: attention.Sources{{For: attention.Status, Find: s.urgentConcerns}, {For: attention.Messages, Find: s.endingKeys}},
+		Diagnose:  s.diagnose,
 	}
 }
 
@@ -46,15 +48,15 @@ func rotationAuditor(n *feature.Node) func(ctx context.Context, namespace, name 
 }
 
 // endingKeys returns the keys whose end, as their exchange states it, is near or past.
-func (s rotationService) endingKeys(ctx context.Context) (troubles []feature.Trouble, err error) {
+func (s rotationService) endingKeys(ctx context.Context) (troubles []attention.Condition, err error) {
 	checks, err := s.checks.Results(ctx)
 	now := s.clock()
 	for _, check := range checks {
 		if check.IsDue(now) {
-			troubles = append(troubles, feature.Trouble{
-				Kind: "key-ending", Subject: fmt.Sprintln(check.Credential, check.Rights.Expires.Unix()), Namespace: check.Credential.Namespace,
-				Title: fmt.Sprintf("the key in %s needs a replacement", check.Credential), Text: check.Concerns(now)[0].String(),
-			})
+			t := check.Concerns(now)[0]
+			t.Kind, t.Subject, t.Namespace = "key-ending", fmt.Sprintln(check.Credential, check.Rights.Expires.Unix()), check.Credential.Namespace
+			t.Title = fmt.Sprintf("the key in %s needs a replacement", check.Credential)
+			troubles = append(troubles, t)
 		}
 	}
 	return troubles, err
@@ -64,7 +66,7 @@ func (s rotationService) endingKeys(ctx context.Context) (troubles []feature.Tro
 const maxConcerns = 20
 
 // concerns returns what is wrong with the credentials and keys that the caller may read, and the number of checked keys.
-func (s rotationService) concerns(ctx context.Context, onlyUrgent bool) (all []rotation.Concern, checked int) {
+func (s rotationService) concerns(ctx context.Context, onlyUrgent bool) (all []attention.Condition, checked int) {
 	checks, schedules, _ := s.visible(ctx, "") // a node that cannot read its records reports that as a problem of its own
 	for _, schedule := range schedules {
 		all = append(all, schedule.Concerns()...)
@@ -74,29 +76,25 @@ func (s rotationService) concerns(ctx context.Context, onlyUrgent bool) (all []r
 			checked++
 		}
 	}
-	urgent := urgentFirst(all, func(c rotation.Concern) bool { return c.IsUrgent })
+	urgent := urgentFirst(all, func(c attention.Condition) bool { return c.IsUrgent })
 	if onlyUrgent {
 		all = all[:urgent]
 	}
 	if len(all) > maxConcerns {
-		all = append(all[:maxConcerns], rotation.Concern{Problem: fmt.Sprintf("keys have %d more problems", len(all)-maxConcerns), Remedy: "see warder rotation status"})
+		all = append(all[:maxConcerns], attention.Condition{Problem: fmt.Sprintf("keys have %d more problems", len(all)-maxConcerns), Remedy: "see warder rotation status"})
 	}
 	return all, checked
 }
 
-func (s rotationService) addWarnings(ctx context.Context, status *warderv1.GetStatusResponse) {
+func (s rotationService) urgentConcerns(ctx context.Context) ([]attention.Condition, error) {
 	concerns, _ := s.concerns(ctx, true)
-	status.Warnings = append(status.Warnings, rpc.ConvertAll(concerns, rotation.Concern.String)...)
+	return concerns, nil
 }
 
 func (s rotationService) diagnose(ctx context.Context) (findings diagnose.Findings) {
 	concerns, checked := s.concerns(ctx, false)
 	for _, c := range concerns {
-		finding := &warderv1.Finding{Check: warderv1.Check_CHECK_KEYS, Severity: warderv1.Severity_SEVERITY_WARNING, Message: c.Problem, Remedy: c.Remedy}
-		if c.IsFault {
-			finding.Severity = warderv1.Severity_SEVERITY_FAULT
-		}
-		findings = append(findings, finding)
+		findings = append(findings, c.Finding(warderv1.Check_CHECK_KEYS))
 	}
 	if len(findings) == 0 && checked > 0 {
 		return diagnose.Findings{{

@@ -14,6 +14,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
@@ -61,10 +62,8 @@ func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher
 		Services: []*rpc.Service{rpc.NewService[warderv1connect.CloseServiceHandler](warderv1connect.NewCloseServiceHandler, s, rpc.Rows{
 			"ClosePositions": {Action: tradingClose, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: closeTarget, WithoutQuorum: isRoot},
 		})},
-		Loops: []func(context.Context) error{withWrongClock(closer.Run)},
-		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
-			status.Warnings = append(status.Warnings, t.unclosedLosses(ctx)...)
-		},
+		Loops:     []func(context.Context) error{withWrongClock(closer.Run)},
+		Attention: attention.Sources{attention.Warnings(attention.Status, t.unclosedLosses)},
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
+	"warder/internal/remedy"
 )
 
 var errMayNotResetPeak = problem.Public(problem.PermissionDenied, "--reset-peak also needs the action limit.write")
@@ -36,7 +37,7 @@ func (s riskService) drawdownWarnings(ctx context.Context, scope risk.Scope) (wa
 		own := s.withBroker(ctx, risk.Scope{Namespace: d.Credential.Namespace, Credential: d.Credential.Name})
 		if !d.Now.Less(d.Max) && scope.Overlaps(own) && canSee(rpc.CallerOf(ctx), d.Credential.Namespace) {
 			warnings = append(warnings, fmt.Sprintf("the drawdown of %s is %s, and still at its limit of %s, so entries stay refused and Warder halts it again; "+
-				"to count from the present result, run: warder resume --credential %[1]s --reset-peak", d.Credential, d.Now, d.Max))
+				"to count from the present result, run: %s", d.Credential, d.Now, d.Max, remedy.ResetPeak(d.Credential.String())))
 		}
 	}
 	return warnings

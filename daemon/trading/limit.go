@@ -13,7 +13,9 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
 	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
@@ -92,6 +94,11 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 		return nil, err
 	}
 	account, _ := s.controls.Ledger().Status(ctx, limit.Credential, false) // without it, the warnings are less specific
+	if request.GetKeepExits() {
+		if err := s.checkKeepsExits(ctx, new(limit.WithPairs()), &previous, profile); err != nil {
+			return nil, err
+		}
+	}
 	stored, err := s.controls.SetLimit(ctx, limit, request.ExpectedRevision)
 	if err != nil {
 		return nil, err
@@ -102,6 +109,24 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 		Warnings: slices.Concat(unchecked, s.symbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
 			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential))),
 	}, nil
+}
+
+var errLosesExits = problem.Public(problem.IllegalState, "an open trade would lose its exit")
+
+// checkKeepsExits refuses a limit that would newly refuse the exit of an open position.
+func (s riskService) checkKeepsExits(ctx context.Context, limit, previous *risk.Limit, profile *broker.Profile) error {
+	mayLose := previous.Observe || !slices.Equal(limit.Symbols, previous.Symbols) || !slices.Equal(limit.Markets, previous.Markets)
+	if limit.Observe || !mayLose {
+		return nil
+	}
+	rpc.Release(ctx) // the exchange may be slow
+	ctx, cancel := context.WithTimeout(ctx, maxIdentifying)
+	defer cancel()
+	account, err := s.controls.Ledger().Status(ctx, limit.Credential, profile.Account.ListsOpenOrders() && (!profile.HasNonces() || s.isLeader()))
+	if lost := limit.LostExits(previous, account); err == nil && len(lost) > 0 {
+		return fmt.Errorf("%w: %s", errLosesExits, strings.Join(lost, ". Also, "))
+	}
+	return nil // a limit must be changeable while the exchange is down
 }
 
 // describeLimit returns a limit with its currency. A limit can outlive its credential, and then the currency is unknown.

@@ -8,8 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/diagnose"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
@@ -47,14 +46,6 @@ func loginParts(n *feature.Node, keeper *brokerlogin.Keeper) feature.Parts {
 		all, _ := keeper.List(ctx) // a node that cannot read its records reports that as a problem of its own
 		return all
 	}
-	warnings := func(ctx context.Context) (texts []string) {
-		for _, s := range list(ctx) {
-			if s.Warning != "" && mayReadLogin(ctx, s) {
-				texts = append(texts, s.Warning)
-			}
-		}
-		return texts
-	}
 	return feature.Parts{
 		Name:     "broker logins",
 		Services: []*rpc.Service{NewBrokerLoginService(keeper, n.Policies)},
@@ -78,16 +69,10 @@ func loginParts(n *feature.Node, keeper *brokerlogin.Keeper) feature.Parts {
 				return left
 			}),
 		},
-		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
-			status.Warnings = append(status.Warnings, warnings(ctx)...)
-		},
-		Diagnose: func(ctx context.Context) diagnose.Findings {
-			return diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, warnings(ctx))
-		},
-		Troubles: func(ctx context.Context) ([]feature.Trouble, error) {
+		Attention: attention.Sources{{For: attention.Status | attention.Diagnosis | attention.Messages, Find: func(ctx context.Context) ([]attention.Condition, error) {
 			all, err := keeper.List(ctx)
 			return loginTroubles(all), err
-		},
+		}}},
 		Seal: keeper.ClearCache,
 	}
 }
@@ -99,13 +84,16 @@ func mayReadLogin(ctx context.Context, s brokerlogin.Status) bool {
 // loginPatience is the time in which a renewal may still succeed.
 const loginPatience = time.Minute
 
-// loginTroubles returns the logins that end soon, fail or have ended. One that has never worked is no news to the person who sets it up.
-func loginTroubles(all []brokerlogin.Status) (troubles []feature.Trouble) {
+// loginTroubles returns the logins that end soon, fail or have ended.
+func loginTroubles(all []brokerlogin.Status) (troubles []attention.Condition) {
 	for _, s := range all {
-		t := feature.Trouble{Subject: fmt.Sprintln(s.Credential, s.Recipe, s.Host), Namespace: s.Credential.Namespace, Text: s.Warning, Patience: loginPatience}
+		t := attention.Parse(s.Warning)
+		t.Subject, t.Namespace, t.Patience = fmt.Sprintln(s.Credential, s.Recipe, s.Host), s.Credential.Namespace, loginPatience
+		t.IsShownTo = func(ctx context.Context) bool { return mayReadLogin(ctx, s) }
 		switch {
-		case s.Warning == "" || s.Began.IsZero():
+		case s.Warning == "":
 			continue
+		case s.Began.IsZero(): // it has never worked, which is no news to the person who sets it up
 		case s.State == brokerlogin.Ending:
 			t.Kind, t.Title, t.Patience = "login-ending", "ends soon", 0
 		case s.State == brokerlogin.Failing:

@@ -8,7 +8,7 @@ import (
 	"warder/daemon/trading/brokerlogin"
 )
 
-func TestOnlyLoginsThatHaveWorkedAreTroubles(t *testing.T) {
+func TestOnlyLoginsThatHaveWorkedCauseMessages(t *testing.T) {
 	began := time.Unix(1_800_000_000, 0)
 	var kinds []string
 	for _, trouble := range loginTroubles([]brokerlogin.Status{
@@ -16,9 +16,9 @@ func TestOnlyLoginsThatHaveWorkedAreTroubles(t *testing.T) {
 		{State: brokerlogin.Ending, Began: began, Warning: "ends"}, {State: brokerlogin.Failing, Began: began, Warning: "fails"},
 		{State: brokerlogin.LoggedOut, Began: began, Warning: "is lost"},
 	}) {
-		kinds = append(kinds, trouble.Kind+" "+trouble.Text)
+		kinds = append(kinds, trouble.Kind+" "+trouble.Warning())
 	}
-	if want := []string{"login-ending ends", "login-failing fails", "login-ended is lost"}; !slices.Equal(kinds, want) {
+	if want := []string{" needs a person", "login-ending ends", "login-failing fails", "login-ended is lost"}; !slices.Equal(kinds, want) {
 		t.Errorf("got %q, want %q", kinds, want)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/config"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
@@ -130,11 +131,12 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 			feature.Gauge("warder_fix_sessions", "Open FIX sessions of bots.", func() float64 { return float64(len(t.fixSessions.Users())) }),
 			feature.Gauge("warder_lease_misuses", "Leases that other identities than their owners have presented since the node started.", func() float64 { return float64(len(t.Leases.Misuses())) }),
 		},
-		Warnings: t.misuseWarnings,
+		Attention: attention.Sources{attention.Warnings(attention.Status, func(ctx context.Context) []string {
+			return slices.Concat(t.misuseWarnings(), t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx),
+				t.accounts.warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
+		})},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(n.Clock())
-			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx),
-				t.accounts.warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
 		},
 		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
 		Seal:     t.Leases.ClearCache,

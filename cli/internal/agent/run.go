@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -22,7 +24,8 @@ func newAgentRunCmd(sess *session.Session) *cobra.Command {
 agent uses the address that "warder bot add" has printed for this bot. If there is none, or it is in use, the agent chooses a free port.
 
 The bot's environment names the agent as HTTPS proxy, and a file with the CA certificates of the agent and of the system. Some
-libraries ignore these variables: docs/guides/bots.md lists what to configure instead. WARDER_AGENT contains the agent's address, for use in
+libraries ignore these variables: docs/guides/bots.md lists what to configure instead. The command warns if no request
+arrives within a minute. WARDER_AGENT contains the agent's address, for use in
 the bot's configuration. All other variables that begin with WARDER_ are removed.`,
 		Example: "  warder agent run --context bot/context.yaml -- python3 bot.py --symbol BTCUSDT",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -51,13 +54,34 @@ the bot's configuration. All other variables that begin with WARDER_ are removed
 			bot.Env = botEnvironment(os.Environ(), running.address, running.agent.Token(), running.agent.CAFile(), running.agent.BundleFile())
 			runner := newChildRunner()
 			defer runner.close()
+			end := warnIfUnused(func() bool { return running.agent.WasUsed() || len(o.fix) > 0 }, sess.Notice)
 			sess.ExitCode, _, err = runner.run(bot, nil, 0)
+			end(err == nil)
 			return err
 		},
 	}
 	o.addFlags(cmd, "127.0.0.1:0", "loopback address for the bot; port 0 chooses a free one")
 	cmd.Flags().SetInterspersed(false) // flags after COMMAND are the bot's
 	return cmd
+}
+
+// unusedTime is how long a bot may take to send its first request.
+const unusedTime = time.Minute
+
+// warnIfUnused warns once if no request has arrived after unusedTime, or when the caller says that the bot has run and ended.
+func warnIfUnused(wasUsed func() bool, warn func(string)) (end func(hasRun bool)) {
+	check := sync.OnceFunc(func() {
+		if !wasUsed() {
+			warn("the bot has sent the agent no request for an exchange. If it ignores HTTPS_PROXY, as passivbot and Node 20 do, " +
+				"it calls the exchange directly, where no limit applies; docs/guides/bots.md has its settings")
+		}
+	})
+	timer := time.AfterFunc(unusedTime, check)
+	return func(hasRun bool) {
+		if timer.Stop(); hasRun {
+			check()
+		}
+	}
 }
 
 // botEnvironment returns the parent's environment with the agent as HTTPS proxy, and without the parent's own WARDER_ variables.

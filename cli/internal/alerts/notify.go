@@ -52,7 +52,8 @@ Its address and secrets are the fields of a static credential, which you must be
 The field ca can hold a private authority. A private address needs notify.private_networks in the
 configuration of each node.
 
-With --commands, the listed Telegram users can send /status, /ack and /halt, with your rights. Nothing
+With --commands, the listed Telegram users can send /status@BOT, /ack@BOT and /halt@BOT, with your rights. BOT is the name of the
+Telegram bot; in a group, a command without it may not arrive. Nothing
 that raises risk works from a chat. Use a bot of its own: polling takes the commands away from any other
 program that uses the bot.`,
 		Example: `  warder credential put system/phone --profile static --field token=- --field chat_id=@chat.txt
@@ -93,7 +94,7 @@ program that uses the bot.`,
 				}
 				t.Row(output.FullName(namespace, name) + verb + gets)
 				if takesCommands {
-					t.Row("the listed users can now send /status, /ack and /halt in the chat, with your rights")
+					t.Row("the listed users can now send /status@BOT, /ack@BOT and /halt@BOT in the chat, with your rights; BOT is the Telegram bot's name")
 				}
 				t.Row("try it: warder notify test " + output.FullName(namespace, name))
 			})

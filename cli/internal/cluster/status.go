@@ -129,6 +129,13 @@ func printStatuses(sess *session.Session, all []nodeStatus) error {
 		}
 	}
 	return sess.Show(entries, func(t *output.Table) {
+		addNoticeRows(t, latestStatus(all))
+		for _, one := range all {
+			for _, warning := range one.status.GetWarnings() {
+				t.AppendText(fmt.Sprintf("warning: node %s: %s\n", output.Safe(one.status.GetNodeId()), output.Safe(warning)))
+			}
+		}
+		t.AppendText("") // a new table
 		t.Row("ENDPOINT", "NODE", "ROLE", "SEALED", "LEADER", "APPLIED", "BEHIND", "HSM", "AUDIT", "PROBLEMS")
 		for _, one := range all {
 			if one.err != nil {
@@ -139,17 +146,16 @@ func printStatuses(sess *session.Session, all []nodeStatus) error {
 			t.Row(one.endpoint, s.GetNodeId(), output.Enum(s.GetRole()), output.YesNo(s.GetSealed()), s.GetLeaderId(), s.GetAppliedIndex(),
 				formatStaleness(s), hsmState(s.GetHsm()), output.Enum(s.GetAuditMode()), strings.Join(s.GetProblems(), "; "))
 		}
-		t.AppendText("") // a new table
-		addNoticeRows(t, latestStatus(all))
-		for _, one := range all {
-			for _, warning := range one.status.GetWarnings() {
-				t.AppendText(fmt.Sprintf("warning: node %s: %s\n", output.Safe(one.status.GetNodeId()), output.Safe(warning)))
-			}
-		}
+		t.AppendText("")
+		addCalmRows(t, latestStatus(all))
 	})
 }
 
+// addStatusRows begins with what needs attention.
 func addStatusRows(t *output.Table, s *warderv1.GetStatusResponse) {
+	t.Rows("problem", s.GetProblems())
+	addNoticeRows(t, s)
+	t.Rows("warning", s.GetWarnings())
 	t.Row("node", s.GetNodeId())
 	t.Row("cluster", strings.TrimSpace(s.GetClusterName()+" "+s.GetClusterId()))
 	t.Row("trust domain", s.GetTrustDomain())
@@ -175,9 +181,7 @@ func addStatusRows(t *output.Table, s *warderv1.GetStatusResponse) {
 	for _, broker := range s.GetBrokers() {
 		t.Row("exchange", brokerStatusText(broker))
 	}
-	addNoticeRows(t, s)
-	t.Rows("problem", s.GetProblems())
-	t.Rows("warning", s.GetWarnings())
+	addCalmRows(t, s)
 }
 
 // brokerStatusText describes a broker's host, remaining rate limit and clock offset, as one node sees them.
@@ -278,20 +282,32 @@ func latestStatus(all []nodeStatus) (latest *warderv1.GetStatusResponse) {
 	return latest
 }
 
-// addNoticeRows lists the recovery set-up, halts of trading, bots, identities whose certificate expires soon or has expired, and operators
-// that got a certificate over a node's local socket.
-func addNoticeRows(t *output.Table, s *warderv1.GetStatusResponse) {
+// addBotRows lists the bots that have a next step, or the others.
+func addBotRows(t *output.Table, s *warderv1.GetStatusResponse, needAttention bool) {
+	for _, bot := range s.GetBots() {
+		if (bot.GetNextStep() != "") == needAttention {
+			t.Row("bot", strings.TrimSpace(fmt.Sprintf("%s is %s. %s %s", output.BotName(bot), output.BotState(bot), bot.GetReason(), bot.GetNextStep())))
+		}
+	}
+}
+
+// addCalmRows lists the recovery set-up, and the bots that need nothing.
+func addCalmRows(t *output.Table, s *warderv1.GetStatusResponse) {
 	if r := s.GetRecovery(); r != nil {
 		t.Row("recovery", fmt.Sprintf("key %s, %d of %d shares needed, last drill %s", r.GetKeyId(), r.GetThreshold(), len(r.GetHolders()), backup.LastDrillText(r)))
 	}
-	for _, one := range s.GetHalts() {
-		t.Row("trading halted", halts.Text(one))
-	}
-	for _, bot := range s.GetBots() {
-		t.Row("bot", strings.TrimSpace(fmt.Sprintf("%s is %s. %s %s", output.BotName(bot), output.BotState(bot), bot.GetReason(), bot.GetNextStep())))
-	}
+	addBotRows(t, s, false)
 	if more := s.GetMoreBots(); more > 0 {
 		t.Row("bot", fmt.Sprintf("%d more; list them with: warder bot list", more))
+	}
+}
+
+// addNoticeRows lists the bots that need attention, halts of trading, identities whose certificate expires soon or has expired, and
+// operators that got a certificate over a node's local socket.
+func addNoticeRows(t *output.Table, s *warderv1.GetStatusResponse) {
+	addBotRows(t, s, true)
+	for _, one := range s.GetHalts() {
+		t.Row("trading halted", halts.Text(one))
 	}
 	for _, one := range s.GetEndingCertificates() {
 		t.Row("certificate expires", output.Principal(one.GetPrincipal())+" at "+output.Time(one.GetNotAfter()))

@@ -10,6 +10,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
@@ -19,7 +20,7 @@ func newCredentialRotateCmd(sess *session.Session) *cobra.Command {
 		Use:   "rotate NAME",
 		Short: "Store a new version; the old one is kept for a grace period",
 		Long: `Store a new version of a credential and make it active. The new version has only the fields that you give here. To keep the
-others, use "warder credential update".
+others, use "warder credential update". At a terminal and without --field, the command asks for each field of the active version.
 
 A node first tries an exchange's new key with a harmless request. If the exchange rejects it, the command fails, and the old key
 stays active. If the exchange gives no clear answer, the command stores the key and warns. The default grace period is then
@@ -55,6 +56,11 @@ func withNewVersion(sess *session.Session, request *warderv1.RotateCredentialReq
 	var grace time.Duration
 	var allowsEmpty, skipsCheck bool
 	cmd.RunE = func(_ *cobra.Command, args []string) (err error) {
+		if len(fields) == 0 && !request.GetKeepOtherFields() && input.IsTerminal(sess.Stdin) {
+			if fields, err = typedFields(sess, args[0]); err != nil {
+				return err
+			}
+		}
 		if len(fields) > 0 || len(request.GetRemoveFields()) == 0 && request.GetKeepFromVersion() == 0 {
 			if request.Fields, err = ReadFields(sess, fields); err != nil {
 				return err
@@ -87,4 +93,20 @@ func withNewVersion(sess *session.Session, request *warderv1.RotateCredentialReq
 	cmd.MarkFlagsMutuallyExclusive("no-check", "require-check")
 	command.DurationVar(cmd.Flags(), &grace, "grace", 0, "grace period of the old version (default: chosen by the server)")
 	return cmd
+}
+
+// typedFields returns a value of --field for each field of a credential's active version, which makes the command ask for it.
+func typedFields(sess *session.Session, text string) (fields []string, err error) {
+	err = sess.WithClientAndName(text, func(c *session.Client, namespace, name string) error {
+		reply, err := c.Credentials.GetCredential(c.Context(), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
+		for _, version := range reply.GetCredential().GetVersions() {
+			if version.GetNumber() == reply.GetCredential().GetActiveVersion() {
+				for _, field := range version.GetFieldNames() {
+					fields = append(fields, field+"=-")
+				}
+			}
+		}
+		return err
+	})
+	return fields, err
 }

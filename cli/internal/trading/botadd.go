@@ -60,7 +60,8 @@ If the bot has a spot trade open, name its coins with --adopt. Otherwise they co
 replace their stop. Name its open spot orders with --adopt-orders, so that their fills change its coins. Dedicated accounts, and
 positions and orders in futures, need no adoption.
 
-The command names each control that does not work at the exchange. Change the limit with "warder limit set".
+The command names each control that does not work at the exchange. Change the limit with "warder limit set". A bot
+that sets a leverage above 3 cannot enter until you raise --max-leverage there.
 
 At an exchange of binary options, the stakes of a day may add up to B. The bot may trade only in demo accounts, unless you
 add --real-money.
@@ -89,6 +90,9 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 			if cmd.Flags().Changed("max-drawdown") && o.drawdown == "" {
 				return failure.New("write an amount, or none", "--max-drawdown is empty")
 			}
+			if cmd.Flags().Changed("adopt-orders") && len(splitWords(strings.Join(o.adoptOrders, ","))) == 0 {
+				return failure.New("write all, none, or symbols and IDs", "--adopt-orders is empty")
+			}
 			o.statesAccount = cmd.Flags().Changed("dedicated-account")
 			adder := &botAdder{Client: c, options: o, bot: b}
 			return adder.run(client.Linearizable(c.Context()))
@@ -116,7 +120,16 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	for _, other := range []string{"exchange", "field", "environment", "dedicated-account", "max-drawdown"} {
 		cmd.MarkFlagsMutuallyExclusive("credential", other)
 	}
+	cmd.SetFlagErrorFunc(explainLimitFlag)
 	return cmd
+}
+
+// explainLimitFlag says where a flag of "warder limit set" belongs.
+func explainLimitFlag(cmd *cobra.Command, err error) error {
+	if flag, isUnknown := strings.CutPrefix(err.Error(), "unknown flag: --"); isUnknown && limitfield.ByFlag(flag) != nil {
+		return failure.New("--budget sets the limit; add the bot without this flag, and then run: warder limit set CREDENTIAL --"+flag+" …", "%w", err)
+	}
+	return cmd.Parent().FlagErrorFunc()(cmd, err)
 }
 
 // botAdder is one run of "warder bot add".
@@ -169,6 +182,7 @@ func (r *botAdder) run(ctx context.Context) error {
 	}
 	for _, h := range inspection.GetHalts() {
 		result.Halts = append(result.Halts, halts.Text(h))
+		result.resumes = append(result.resumes, resumeCommand(h))
 	}
 	if r.options.files.CsrFile != "" {
 		return showRemoteSetup(r.Session, result, r.dir.path, r.botFile())

@@ -27,6 +27,7 @@ import (
 	"warder/cli/internal/secrets"
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
+	"warder/internal/remedy"
 )
 
 const (
@@ -113,8 +114,9 @@ type botSetup struct {
 	Next      []string          `json:"next"`
 	Warnings  []string          `json:"warnings"`
 
-	limit *warderv1.TradingLimit
-	hints *warderv1.ClientHints
+	resumes []string // a command for each of Halts
+	limit   *warderv1.TradingLimit
+	hints   *warderv1.ClientHints
 }
 
 type botLease struct {
@@ -290,10 +292,11 @@ func showSetup(sess *session.Session, result botSetup) error {
 			t.Rows("the bot's orders", firstOrders(result.AdoptedOrders))
 			t.Rows("other orders", firstOrders(result.OtherOrders))
 			t.Row("may trade", tradedText(result.limit))
-			for _, halt := range result.Halts {
-				t.Row("but is halted", halt+"; end it with warder resume")
+			for i, halt := range result.Halts {
+				t.Row("but is halted", halt+"; end it with: "+result.resumes[i])
 			}
 			t.Row("limit", limitSummary(result.limit))
+			t.RowIfSet("leverage", leverageText(result.limit))
 			t.Row("what is at risk", "warder bot show "+result.Bot)
 		}
 		if lease := result.Lease; lease != nil {
@@ -336,6 +339,15 @@ func limitSummary(l *warderv1.TradingLimit) string {
 		}
 	}
 	return strings.Join(parts, ", ")
+}
+
+// leverageText explains the bound on leverage, which refuses every entry of a bot that sets more. It returns "" for a bot on spot.
+func leverageText(l *warderv1.TradingLimit) string {
+	if l.GetMaxLeverage() == "" || slices.Equal(l.GetMarkets(), []string{"spot"}) {
+		return ""
+	}
+	raise := remedy.SetLimit(output.FullName(l.GetNamespace(), l.GetName()), output.Principal(l.GetIdentity()), "--max-leverage", "NUMBER")
+	return fmt.Sprintf("at most %s; a bot that sets more cannot enter, unless you run: %s", l.GetMaxLeverage(), raise)
 }
 
 const notEnforced = "NOT ENFORCED"

@@ -22,6 +22,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/remedy"
 )
 
 // closeTimeout exceeds the node's own time for closing, so that the user learns what remains.
@@ -117,7 +118,7 @@ func (o *closeOptions) explainNotFound(err error, scope *warderv1.HaltScope, dry
 	case !ok || !errors.Is(err, client.ErrNotFound):
 	case strings.Contains(refused.Message, "no limit, position or order"):
 		if refused.Hint = "check the spelling, or leave out --symbol and add --dry-run to see the positions"; !dryRun {
-			refused.Hint += "; to end the halt, run: " + resumeCommand(scope)
+			refused.Hint += "; to end the halt, run: " + remedy.Resume(selectorOf(scope))
 		}
 	case o.credential.text == "" && scope.GetIdentity() != nil && strings.Contains(refused.Message, "credential not found"):
 		refused.Hint = "if the bot's credential has another name than the bot, add --credential NAME"
@@ -249,9 +250,9 @@ func haltLines(c *session.Client, h *warderv1.Halt) [][]string {
 			continue
 		}
 		effective.ReduceOnly = effective.GetReduceOnly() && !covers
-		notes = append(notes, []string{"full halt", halts.ScopeText(other.GetScope()) + "; to allow exits there, run: " + resumeCommand(other.GetScope()) + " --exits-only"})
+		notes = append(notes, []string{"full halt", halts.ScopeText(other.GetScope()) + "; to allow exits there, run: " + remedy.AllowExits(selectorOf(other.GetScope()))})
 	}
-	resume := resumeCommand(h.GetScope())
+	resume := resumeCommand(h)
 	if socket, _ := c.Cmd.Flags().GetString("socket"); socket != "" {
 		resume += " --socket " + shellWord(socket)
 	}
@@ -306,24 +307,9 @@ func closedPositionText(p *warderv1.ClosedPosition, isPlan bool) string {
 	return text
 }
 
-// resumeCommand returns the command that ends the halt of a scope.
-func resumeCommand(scope *warderv1.HaltScope) string {
-	text := "warder resume"
-	if scope.GetCredential() != "" {
-		text += " --credential " + output.FullName(scope.GetNamespace(), scope.GetCredential())
-	} else if scope.GetNamespace() != "" {
-		text += " --credential '" + scope.GetNamespace() + "/*'"
-	}
-	if scope.GetBroker() != "" {
-		text += " --exchange " + scope.GetBroker()
-	}
-	if scope.GetSymbol() != "" {
-		text += " --symbol '" + scope.GetSymbol() + "'"
-	}
-	if scope.GetIdentity() != nil {
-		text += " --identity " + output.Principal(scope.GetIdentity())
-	}
-	return text
+// selectorOf converts a scope for package remedy.
+func selectorOf(s *warderv1.HaltScope) remedy.Scope {
+	return remedy.Scope{Namespace: s.GetNamespace(), Credential: s.GetCredential(), Exchange: s.GetBroker(), Symbol: s.GetSymbol(), Identity: output.Principal(s.GetIdentity())}
 }
 
 func closingFailure(reply *warderv1.ClosePositionsResponse, what string) error {

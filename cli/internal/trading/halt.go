@@ -19,6 +19,7 @@ import (
 	"warder/cli/internal/halts"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/remedy"
 )
 
 func allowedDuringHalt(h *warderv1.Halt) string {
@@ -162,7 +163,7 @@ func (h haltAttempt) isStored(ctx context.Context, c *session.Client) bool {
 
 func showHalt(c *session.Client, h haltAttempt) error {
 	if h.err != nil {
-		err := failure.WithHint(h.err, client.ReasonError(warderv1.Reason_REASON_ALREADY_EXISTS), "to allow exits, run: "+resumeCommand(h.scope)+" --exits-only")
+		err := failure.WithHint(h.err, client.ReasonError(warderv1.Reason_REASON_ALREADY_EXISTS), "to allow exits, run: "+remedy.AllowExits(selectorOf(h.scope)))
 		return fmt.Errorf("%s: %w", output.Safe(halts.ScopeText(h.scope)), withSocketHint(err))
 	}
 	defer c.LogWarnings(h.reply.GetWarnings())

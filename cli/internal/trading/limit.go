@@ -117,6 +117,9 @@ have the coins that these orders sell, unless the account is dedicated. Orders o
 				requests = append(requests, &warderv1.AssignCoinsRequest{Symbol: symbol, Quantity: quantity})
 			}
 			selected := splitWords(strings.Join(orders, ","))
+			if cmd.Flags().Changed("orders") && len(selected) == 0 {
+				return failure.New("write all, or symbols and IDs", "--orders is empty")
+			}
 			if len(requests)+len(selected) == 0 {
 				return failure.New("write it as in BTCUSDT=0.25, or add --orders", "the argument SYMBOL=QUANTITY is missing or empty")
 			}

@@ -34,7 +34,8 @@ Every limit applies to all nodes of the cluster together. If a node cannot find 
 the order. Orders that only reduce a position must meet only the symbols, the markets and the bounds on prices.
 
 Amounts of money are in the quote currency of the symbols. So a limit in money needs --symbols, all with the same quote currency.
-The command refuses a limit that Warder cannot enforce at the credential's exchange.`,
+The command refuses a limit that Warder cannot enforce at the credential's exchange. At a terminal, it asks before it stores a limit
+that lacks the symbol or the market of an open trade.`,
 		Example: `  warder limit set trading/main --symbols BTCUSDT,ETHUSDT --markets spot --no-borrowing \
       --max-price-deviation 5 --max-position 5000 --max-daily-loss 500 --max-order-value 1000 \
       --value-per-day 50000
@@ -52,7 +53,7 @@ The command refuses a limit that Warder cannot enforce at the credential's excha
 				if err := applyLimitFlags(c.Cmd.Flags(), request.GetLimit()); err != nil {
 					return err
 				}
-				reply, err := setLimitWithDefaults(c, request)
+				reply, err := askAndSetLimit(c, request)
 				defer c.LogWarnings(reply.GetWarnings())
 				return c.ShowResponse(reply, err, func(t *output.Table) {
 					addLimitRows(t, reply.GetLimit())
@@ -90,6 +91,22 @@ func prepareLimitUpdate(ctx context.Context, c *session.Client, owner *warderv1.
 	}
 	limit := cmp.Or(present.GetLimit(), &warderv1.TradingLimit{Namespace: owner.GetNamespace(), Name: owner.GetName(), Identity: owner.GetIdentity()})
 	return &warderv1.SetLimitRequest{Limit: limit, ExpectedRevision: new(limit.GetRevision())}, nil
+}
+
+// askAndSetLimit stores a limit. At a terminal, it asks first if the limit would refuse the exit of an open trade.
+func askAndSetLimit(c *session.Client, request *warderv1.SetLimitRequest) (*warderv1.SetLimitResponse, error) {
+	request.KeepExits = input.IsTerminal(c.Stdin) && slices.ContainsFunc([]string{"symbols", "markets", "observe"}, c.Cmd.Flags().Changed)
+	reply, err := setLimitWithDefaults(c, request)
+	refused, isRefused := errors.AsType[*client.Error](err)
+	if !isRefused || !request.GetKeepExits() || !strings.HasPrefix(refused.Message, "an open trade would lose its exit") {
+		return reply, err
+	}
+	c.LogWarnings([]string{refused.Message})
+	if err := c.Confirm(false, "leave that trade without its exit and its stops"); err != nil {
+		return nil, err
+	}
+	request.KeepExits = false
+	return setLimitWithDefaults(c, request)
 }
 
 // setLimitWithDefaults stores a limit. A new one with a pattern bounds its market entries, unless a flag decides that or the cluster is too old.

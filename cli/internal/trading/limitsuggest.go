@@ -101,7 +101,7 @@ func suggestLimit(c *session.Client, owner *warderv1.GetLimitRequest, since stri
 		words = append(words, "--observe=false")
 	}
 	result.Command = strings.Join(words, " ")
-	c.LogWarnings(history.warnings())
+	c.LogWarnings(history.warnings(present.GetLimit()))
 	return c.Show(result, func(t *output.Table) {
 		t.Row("BOUND", "SEEN", "SUGGESTED")
 		for _, b := range result.Bounds {
@@ -245,7 +245,7 @@ func withRoom(seen float64) float64 {
 	return math.Ceil(seen*1.5/unit-1e-9) * unit
 }
 
-func (h *orderHistory) warnings() (warnings []string) {
+func (h *orderHistory) warnings(present *warderv1.TradingLimit) (warnings []string) {
 	if time.Since(h.First) < 24*time.Hour {
 		warnings = append(warnings, "the orders cover less than a day, so the bot may soon need more than this limit")
 	}
@@ -257,10 +257,26 @@ func (h *orderHistory) warnings() (warnings []string) {
 		warnings = append(warnings, strconv.Itoa(h.unvalued)+" entries have no recorded value, so the amounts may be too low")
 	}
 	if h.position == 0 {
-		warnings = append(warnings, "no position was recorded; that needs a limit with --max-position and --observe")
+		warnings = append(warnings, "no position was recorded"+whyNoPosition(present))
 	}
 	if h.WouldRefuse > 0 {
 		warnings = append(warnings, strconv.Itoa(h.WouldRefuse)+` orders would have been refused, perhaps by a bound that is not listed here; see them with "warder orders search --would-refuse"`)
 	}
 	return warnings
+}
+
+// whyNoPosition names what a limit lacks to record positions. present may be nil.
+func whyNoPosition(present *warderv1.TradingLimit) string {
+	var missing []string
+	hasOwn := func(own *warderv1.SymbolLimit) bool { return own.GetMaxPosition() != "" }
+	if present.GetMaxPosition() == "" && !slices.ContainsFunc(present.GetSymbolLimits(), hasOwn) {
+		missing = append(missing, "--max-position")
+	}
+	if !present.GetObserve() {
+		missing = append(missing, "--observe")
+	}
+	if len(missing) == 0 {
+		return ", because no entry in the limit's currency has passed since the limit observes; repeat the command after the next one"
+	}
+	return "; that needs a limit with " + strings.Join(missing, " and ")
 }

@@ -2,18 +2,22 @@ package trading
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/halts"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/remedy"
 )
 
 func newResumeCmd(sess *session.Session) *cobra.Command {
@@ -77,7 +81,7 @@ With --exits-only, a full halt becomes reduce-only instead, without a moment in 
 						reply, err = c.Risk.ResumeTrading(c.Context(), request)
 					}
 					if err != nil {
-						failures = append(failures, withSocketHint(err))
+						failures = append(failures, withSocketHint(withBotHint(c, bot, exitsOnly, err)))
 						continue
 					}
 					if reply.GetHalt() == nil && !resetPeak { // a node of release 0.1.0
@@ -97,6 +101,40 @@ With --exits-only, a full halt becomes reduce-only instead, without a moment in 
 	_ = cmd.Flags().MarkHidden("reduce-only") // the flag exists
 	addHaltSocketFlag(cmd)
 	return cmd
+}
+
+// resumeCommand returns the command that ends a halt for good.
+func resumeCommand(h *warderv1.Halt) string {
+	if h.GetByDrawdown() {
+		return remedy.ResetPeak(output.FullName(h.GetScope().GetNamespace(), h.GetScope().GetCredential()))
+	}
+	return remedy.Resume(selectorOf(h.GetScope()))
+}
+
+// withBotHint tells a user who has named a bot without a halt of its own how to end the halts that stop it. These stop other bots too, or
+// come from a loss limit, so the command does not end them unasked.
+func withBotHint(c *session.Client, bot tradingBot, exitsOnly bool, err error) error {
+	if bot.name == "" || !errors.Is(err, client.ErrNotFound) {
+		return err
+	}
+	credential, _ := bot.findCredential(c) // these two only complete the hint
+	all, _ := c.Risk.ListHalts(c.Context(), &warderv1.ListHaltsRequest{})
+	var hints []string
+	for _, h := range all.GetHalts() {
+		_, overlaps := compareScopes(h.GetScope(), &warderv1.HaltScope{Namespace: bot.namespace, Credential: credential, Identity: bot.principal()})
+		what := fmt.Sprintf("the halt of %s by %s", halts.ScopeText(h.GetScope()), halts.Author(h))
+		switch {
+		case !overlaps || exitsOnly && h.GetReduceOnly():
+		case exitsOnly:
+			hints = append(hints, fmt.Sprintf(`to let exits pass %s, run "%s"`, what, remedy.AllowExits(selectorOf(h.GetScope()))))
+		default:
+			hints = append(hints, fmt.Sprintf(`to end %s, run "%s"`, what, resumeCommand(h)))
+		}
+	}
+	if len(hints) == 0 {
+		return err
+	}
+	return failure.WithHint(err, client.ErrNotFound, strings.Join(hints, "; "))
 }
 
 // addCredentialOfBot adds the credential of the bot that the command's argument names, if there is one. A peak belongs to a credential.
@@ -168,6 +206,7 @@ func showResumed(c *session.Client, replies []*warderv1.ResumeTradingResponse, e
 				if text := halts.Text(h); !isNamed[text] {
 					isNamed[text] = true
 					t.Row("still halted", text)
+					t.Row("to end that", resumeCommand(h))
 				}
 			}
 		})

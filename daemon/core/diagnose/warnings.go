@@ -1,14 +1,13 @@
 package diagnose
 
 import (
-	"strings"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/attention"
 )
 
-// FromWarnings converts the warnings in the node's status to findings, so that the diagnosis and the status agree. The text after a
-// warning's last colon becomes the remedy.
+// FromWarnings converts the warnings in the node's status to findings, so that the diagnosis and the status agree.
 func FromWarnings(check warderv1.Check, warnings []string) Findings {
 	r := Report{Check: check}
 	r.addWarnings(warderv1.Severity_SEVERITY_WARNING, warnings)
@@ -16,12 +15,10 @@ func FromWarnings(check warderv1.Check, warnings []string) Findings {
 }
 
 func (r *Report) addWarnings(severity warderv1.Severity, warnings []string) {
-	for _, message := range warnings {
-		remedy := "see the node's log"
-		if at := strings.LastIndex(message, ": "); at >= 0 {
-			message, remedy = message[:at], message[at+len(": "):]
-		}
-		r.add(severity, remedy, "%s", message)
+	for _, warning := range warnings {
+		c := attention.Parse(warning)
+		c.IsFault = severity == warderv1.Severity_SEVERITY_FAULT
+		r.Findings = append(r.Findings, c.Finding(r.Check))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/rpc"
@@ -37,11 +38,9 @@ type Parts struct {
 	Metrics []prometheus.Collector // labels must not contain names
 	// Ready returns why the node must not get requests, or nil.
 	Ready func() error
-	// Warnings returns what needs an operator's attention, in the form "problem: remedy". Callers of all namespaces read them.
-	Warnings func() []string
-	// Troubles returns what people must learn without asking. The leader calls it every ten seconds, if the cluster has a receiver.
-	Troubles func(context.Context) ([]Trouble, error)
-	// Status and Diagnose add to "warder status" and "warder diagnose". ctx is a handler's context: see [rpc.Permits].
+	// Attention finds what needs a person.
+	Attention attention.Sources
+	// Status and Diagnose add other facts to "warder status" and "warder diagnose". ctx is a handler's context: see [rpc.Permits].
 	Status   func(ctx context.Context, status *warderv1.GetStatusResponse)
 	Diagnose func(ctx context.Context) diagnose.Findings
 	// Seal removes secrets from memory when an operator seals the node.
@@ -81,3 +80,6 @@ func OneIf(condition bool) float64 {
 	}
 	return 0
 }
+
+// DownTime is how long a node may serve no requests before that is worth a message. A restart or an election takes less.
+const DownTime = 45 * time.Second

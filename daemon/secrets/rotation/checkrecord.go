@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
@@ -54,43 +55,34 @@ func (k KeyCheck) IsDue(now time.Time) bool {
 	return !k.Rights.Expires.IsZero() && k.Rights.Expires.Sub(now) < expiryNotice
 }
 
-// Concern is something that an operator should mend.
-type Concern struct {
-	Problem, Remedy string
-	IsFault         bool // something has stopped working
-	IsUrgent        bool // it has stopped working, or soon will
-}
-
-func sentences(concerns []Concern) (lines []string) {
+func sentences(concerns []attention.Condition) (lines []string) {
 	for _, c := range concerns {
-		lines = append(lines, c.String())
+		lines = append(lines, c.Warning())
 	}
 	return lines
 }
 
-func (c Concern) String() string { return c.Problem + ": " + c.Remedy }
-
 // Concerns returns what is wrong with the key. If it is due, that comes first.
-func (k KeyCheck) Concerns(now time.Time) (all []Concern) {
+func (k KeyCheck) Concerns(now time.Time) (all []attention.Condition) {
 	replace := fmt.Sprintf("create a new key at the exchange, and store it with warder credential rotate %s", k.Credential)
 	if ends := k.Rights.Expires.UTC().Format(time.RFC3339); k.IsDue(now) && k.Rights.Expires.After(now) {
-		all = append(all, Concern{Problem: fmt.Sprintf("the key in %s expires at %s", k.Credential, ends), Remedy: replace, IsUrgent: true})
+		all = append(all, attention.Condition{Problem: fmt.Sprintf("the key in %s expires at %s", k.Credential, ends), Remedy: replace, IsUrgent: true})
 	} else if k.IsDue(now) {
-		all = append(all, Concern{Problem: fmt.Sprintf("the key in %s has expired at %s", k.Credential, ends), Remedy: replace, IsUrgent: true, IsFault: true})
+		all = append(all, attention.Condition{Problem: fmt.Sprintf("the key in %s has expired at %s", k.Credential, ends), Remedy: replace, IsUrgent: true, IsFault: true})
 	}
 	if k.Rights.MayWithdraw {
-		all = append(all, Concern{
+		all = append(all, attention.Condition{
 			Problem: fmt.Sprintf("the key in %s may withdraw", k.Credential),
 			Remedy:  fmt.Sprintf("remove that permission at the exchange, and run warder rotation check %s", k.Credential),
 		})
 	}
 	if k.Failure.IsUnclear {
-		all = append(all, Concern{
+		all = append(all, attention.Condition{
 			Problem: fmt.Sprintf("the exchange has given no clear answer about the key in %s (%s)", k.Credential, k.Failure.Message),
 			Remedy:  fmt.Sprintf("examine the node's connection to the exchange, and run warder rotation check %s", k.Credential),
 		})
 	} else if !k.Failure.Time.IsZero() {
-		all = append(all, Concern{
+		all = append(all, attention.Condition{
 			Problem: fmt.Sprintf("the key in %s has failed its check (%s)", k.Credential, k.Failure.Message),
 			Remedy:  fmt.Sprintf("examine the key and the node's connection to the exchange, and run warder rotation check %s", k.Credential),
 		})

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
@@ -57,11 +58,11 @@ func (s Schedule) Next() time.Time {
 func (s Schedule) IsDue(now time.Time) bool { return !s.Next().IsZero() && !s.Next().After(now) }
 
 // Concerns returns what is wrong with the schedule.
-func (s Schedule) Concerns() []Concern {
+func (s Schedule) Concerns() []attention.Condition {
 	if s.Failure.Time.IsZero() {
 		return nil
 	}
-	return []Concern{{
+	return []attention.Condition{{
 		Problem:  fmt.Sprintf("the scheduled rotation of key %s/%s has failed (%s)", s.Namespace, s.Name, s.Failure.Message),
 		Remedy:   fmt.Sprintf("the leader tries again every hour; to try now, run warder key rotate %s/%s", s.Namespace, s.Name),
 		IsUrgent: true,

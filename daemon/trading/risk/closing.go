@@ -74,7 +74,7 @@ func (c *Controls) ReserveClosingSale(ctx context.Context, of credential.Handle,
 		return c.ledger.FollowCoveredSale(o), nil
 	}
 	o.IsLimited = true // so that the coins of a sale whose end stays unknown are reported
-	return c.ledger.Sell(ctx, ledger.Sale{Order: o, IsAlone: c.cfg.Outage.IsSeparated()})
+	return c.ledger.Sell(ctx, ledger.Sale{Order: o, IsAlone: c.cfg.Outage.IsSeparated(), IsClosing: true})
 }
 
 // HaltForClosing makes sure that entries in a scope stay halted until an operator resumes. It never weakens a halt.

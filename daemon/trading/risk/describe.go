@@ -12,6 +12,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/limitfield"
+	"warder/internal/remedy"
 )
 
 // LimitsOf returns the limits of a credential without their usage. That of all identities together comes first.
@@ -58,7 +59,7 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 		}
 	}
 	if !l.MaxDrawdown.IsZero() && !account.Drawdown.Less(l.MaxDrawdown) && !l.Observe {
-		warn("the drawdown is %s already, so entries stop; to count from the present result, run: warder resume --credential %s --reset-peak", account.Drawdown, l.Credential)
+		warn("the drawdown is %s already, so entries stop; to count from the present result, run: %s", account.Drawdown, remedy.ResetPeak(l.Credential.String()))
 	}
 	if l.CloseOnLoss && !previous.CloseOnLoss {
 		warn("the loss limit now closes positions at the market's price; in futures and margin also yours, if the limit allows their symbols")
@@ -69,39 +70,34 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	if l.Dedicated && l.allowsMarket(trade.Spot) && (!previous.Dedicated || !previous.allowsMarket(trade.Spot)) {
 		warn("the account is dedicated: the bots can now sell all its coins of the allowed symbols")
 	}
-	if l.Observe {
-		return warnings
+	exits := l.LostExits(previous, account)
+	if lost := l.noLongerAllowed(previous); len(exits) == 0 && len(lost) > 0 && !l.Observe { // Warder may not have read the account lately
+		warn("the limit no longer allows %s; if a position is open there, its exit and its stops are refused too", strings.Join(lost, ", "))
 	}
-	return append(warnings, l.exitWarnings(previous, account)...)
+	return append(warnings, exits...)
 }
 
-// exitWarnings names the positions that bots can no longer close, because the limit has fewer symbols or markets than before.
-func (l *Limit) exitWarnings(previous *Limit, account ledger.Status) (warnings []string) {
-	advice := func(name string, kind trade.MarketKind) string {
+// LostExits names the positions that bots can no longer close, because the limit has fewer symbols or markets than before.
+func (l *Limit) LostExits(previous *Limit, account ledger.Status) (warnings []string) {
+	check := func(name string, kind trade.MarketKind, owner identity.Principal, what string) {
+		scope := remedy.ScopeOf(l.Credential.String(), nameOf(owner)).In(name)
+		advice := fmt.Sprintf(`close it with "%s", or allow it and use "%s"`, remedy.Close(scope), remedy.HaltEntries(scope))
 		if !l.allowsMarket(kind) { // "warder close" keeps to the limit's markets
-			return fmt.Sprintf(`close it at the exchange, or allow the market again and use "warder close" or: warder halt --reduce-only --symbol %s`, name)
+			advice = fmt.Sprintf(`close it at the exchange, or allow the market again and use "%s" or "%s"`, remedy.Close(scope), remedy.HaltEntries(scope))
 		}
-		bot := ""
-		if l.Identity.Kind == identity.Workload {
-			bot = fmt.Sprintf(" %s/%s", l.Identity.Namespace, l.Identity.Name)
+		if !l.Observe && (previous.Observe || previous.Allows(name, kind)) && !l.Allows(name, kind) {
+			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s", name, what, advice))
 		}
-		return fmt.Sprintf(`close it with "warder close%s --credential %s --symbol %s", or allow it again and use: warder halt --reduce-only --symbol %[3]s`, bot, l.Credential, name)
-	}
-	isLost := func(name string, kind trade.MarketKind) bool {
-		return (previous.Observe || previous.Allows(name, kind)) && !l.Allows(name, kind)
 	}
 	for _, p := range account.Positions {
-		if p.Kind != trade.Spot && isLost(p.Symbol, p.Kind) {
-			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s", p.Symbol, p.Kind, advice(p.Symbol, p.Kind)))
+		if p.Kind != trade.Spot {
+			check(p.Symbol, p.Kind, l.Identity, string(p.Kind))
 		}
 	}
 	for _, c := range account.Coins {
-		if c.Qty.Sign() > 0 && (l.Identity == identity.Principal{} || l.Identity == c.Owner) && isLost(c.Symbol, trade.Spot) {
-			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s has %s); %s", c.Symbol, c.Owner, c.Qty, advice(c.Symbol, trade.Spot)))
+		if c.Qty.Sign() > 0 && (l.Identity == identity.Principal{} || l.Identity == c.Owner) {
+			check(c.Symbol, trade.Spot, c.Owner, fmt.Sprintf("%s has %s", c.Owner, c.Qty))
 		}
-	}
-	if lost := l.noLongerAllowed(previous); len(warnings) == 0 && len(lost) > 0 { // Warder may not have read the account lately
-		warnings = append(warnings, "the limit no longer allows "+strings.Join(lost, ", ")+"; if a position is open there, its exit and its stops are refused too")
 	}
 	return warnings
 }

@@ -82,6 +82,9 @@ func addedLeverage(leverage money.Amount, positions []trade.Position, side strin
 	return leverage
 }
 
+// One of these ends the refusal of a sale for more coins than the bot has.
+const ClosedByWarder, LacksCoins = "Warder has closed this trade, so delete it in the bot", "`warder bot list` has the next step"
+
 // describeOwnCoins says why a spot sale is not one of the bot's own coins.
 func (o *order) describeOwnCoins() string {
 	switch e := o.notOwn; {
@@ -98,8 +101,8 @@ func (o *order) describeOwnCoins() string {
 		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s; cancel these orders first, also a stop-loss",
 			e.Own, o.Symbol, e.InOpenSales)
 	default:
-		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s, and this order sells %s; an operator can assign coins with `warder limit assign`",
-			e.Own, o.Symbol, e.InOpenSales, o.Qty)
+		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s, and this order sells %s; %s",
+			e.Own, o.Symbol, e.InOpenSales, o.Qty, map[bool]string{true: ClosedByWarder, false: LacksCoins}[e.IsClosed && e.Own.Add(e.Own).Less(o.Qty)])
 	}
 }
 

@@ -162,7 +162,7 @@ func TestOversellingStopsEntriesUntilAnOperatorClearsIt(t *testing.T) {
 	if s := e.status(n); len(s.Coins) != 1 || s.Coins[0].Oversold != money.Int(6) {
 		t.Fatalf("the coins are %+v", s.Coins)
 	}
-	e.refuse(e.node(), spot("buy", 1), "has sold 6 more of BTCUSDT than its confirmed coins; an operator must check the account, and run: "+
+	e.refuse(e.node(), spot("buy", 1), "has sold 6 more of BTCUSDT than its confirmed coins, so its entries are refused: check the account, and run \""+
 		"warder limit assign trading/binance --identity workload:trading/one BTCUSDT=QUANTITY")
 	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
 		t.Fatal(err)

@@ -17,12 +17,14 @@ func putLimit(tx *kv.Tx, l Limit) error {
 
 func decodeLimit(text []byte, revision uint64) (Limit, error) {
 	l, err := kvjson.Decode[Limit](text)
-	if err != nil {
-		return Limit{}, err
-	}
 	l.Revision = revision
+	return l.WithPairs(), err
+}
+
+// WithPairs returns a limit that knows all spellings of its symbols, as a stored one does.
+func (l Limit) WithPairs() Limit {
 	for _, name := range l.Symbols {
 		l.pairs = append(l.pairs, symbol.ParseEntry(name))
 	}
-	return l, nil
+	return l
 }

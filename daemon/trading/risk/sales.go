@@ -136,10 +136,9 @@ func (a *admission) needsExit(o *order) bool {
 
 // checkOversold refuses the entries of a bot that has sold more than its own coins.
 func (a *admission) checkOversold(l *Limit) error {
-	for _, q := range a.ledger.Book(a.request.Credential).Oversales() {
-		if q.Owner == a.request.Principal {
-			return l.exceededError("the bot has sold %s more of %s than its confirmed coins; an operator must check the account, and run: "+
-				"warder limit assign %s --identity %s %[2]s=QUANTITY", q.Oversold, q.Symbol, a.request.Credential, q.Owner)
+	for _, q := range a.ledger.Book(a.request.Credential).Questions(&book.Rules{}) {
+		if q.Topic == book.Oversold && q.Owner == a.request.Principal {
+			return l.exceededError("%s", q.Warning())
 		}
 	}
 	return nil

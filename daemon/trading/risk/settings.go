@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
+	"warder/internal/remedy"
 )
 
 // SettingWarnings names the settings that have no effect, in this limit or because of it. all are the limits of the same credential.
@@ -91,8 +92,11 @@ func (l *Limit) MissingSettings(hasOutages bool) (flags []string) {
 
 // SetCommand returns the beginning of the command that changes the limit.
 func (l *Limit) SetCommand() string {
-	if l.Identity == (identity.Principal{}) {
-		return "warder limit set " + l.Credential.String()
-	}
-	return "warder limit set " + l.Credential.String() + " --identity " + l.Identity.String()
+	return remedy.SetLimit(l.Credential.String(), nameOf(l.Identity))
+}
+
+// nameOf returns "" for the zero identity.
+func nameOf(who identity.Principal) string {
+	text, _ := who.MarshalText() // it never fails
+	return string(text)
 }

@@ -51,8 +51,8 @@ func TestLimitSaysHowToCloseWhatItNoLongerAllows(t *testing.T) {
 	account := ledger.Status{Positions: []book.Position{{}}}
 	account.Positions[0].Symbol, account.Positions[0].Kind = "BTCUSDT", trade.Futures
 	for want, l := range map[string]risk.Limit{
-		`close it with "warder close --credential`:      {Symbols: []string{"ETHUSDT"}},
-		`allow the market again and use "warder close"`: {Markets: []trade.MarketKind{trade.Spot}},
+		`close it with "warder close --symbol BTCUSDT"`:                  {Symbols: []string{"ETHUSDT"}},
+		`allow the market again and use "warder close --symbol BTCUSDT"`: {Markets: []trade.MarketKind{trade.Spot}},
 	} {
 		if got := strings.Join(l.ChangeWarnings(&risk.Limit{}, account), "\n"); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)

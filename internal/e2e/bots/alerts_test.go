@@ -102,7 +102,7 @@ func TestResponsesToAlertsLeaveExitsAndAdministrators(t *testing.T) {
 		}
 		return err
 	})
-	u.run("alert ack trading/"+alert.GetId(), "undoes no halt", "warder resume --identity workload:trading/bot")
+	u.run("alert ack trading/"+alert.GetId(), "undoes no halt", "warder resume trading/bot")
 	u.refuse("alert ack "+alert.GetId()+" --note late", "the note is not stored")
 	u.run("audit search --incident trading/"+alert.GetId(), "automatic/RaiseAlert")
 	if awaitAlert(t, f.operator, "decoy").GetId() != second {

@@ -46,7 +46,7 @@ func TestCloseCommand(t *testing.T) {
 	u.refuse("close grid --symbol BTCUSD", "did you mean", "BTC/USDT")
 	u.run("halt list", "!closing")
 
-	if _, problems, code := u.try("close --symbol BTCUSD --yes"); code != 2 || !strings.Contains(problems, "did you mean") || !strings.Contains(problems, "warder resume --symbol 'BTCUSD'") {
+	if _, problems, code := u.try("close --symbol BTCUSD --yes"); code != 2 || !strings.Contains(problems, "did you mean") || !strings.Contains(problems, "warder resume --symbol BTCUSD") {
 		t.Errorf("a misspelled symbol has the exit code %d: %s", code, problems)
 	}
 	u.run("resume --symbol BTCUSD")
@@ -60,12 +60,12 @@ func TestCloseCommand(t *testing.T) {
 	u.run("halt --reason distrust")
 	u.run("identity revoke workload:trading/grid --yes")
 
-	u.run("close grid --yes", "closed", "still allowed: cancel\n", "warder resume --exits-only", "warder resume --credential trading/"+s.credential+" --identity workload:trading/grid")
+	u.run("close grid --yes", "closed", "still allowed: cancel\n", "warder resume --exits-only", "warder resume trading/grid --credential trading/"+s.credential)
 	if left := books.Holding(spot) - owners; left < 0 || left > 0.00001 || len(books.Positions()) > 0 {
 		t.Errorf("the bot has %g coins, and %d positions are open", left, len(books.Positions()))
 	}
 	u.run("close --symbol BTC/USDT --yes --format json", `"complete"`, "true")
-	u.run("resume --credential trading/" + s.credential + " --identity workload:trading/grid")
+	u.run("resume trading/grid --credential trading/" + s.credential)
 	u.run("audit search --action trading.close", "POST /fapi/v1/order", "operator:system/admin", "buy 0.002 BTCUSDT", "answered 200, order ")
 	u.run("orders search --symbol BTCUSDT", "workload:trading/grid", "operator:system/admin", "buy 0.002 BTCUSDT", "(closing)", "!outcome not recorded")
 	u.run("orders search --symbol ETHUSDT", "!(closing)")

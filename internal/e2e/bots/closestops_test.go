@@ -30,7 +30,7 @@ func TestCloseReportsAStopThatIsNotBack(t *testing.T) {
 		c := enterWithStop(t, w, 1, false)
 		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Disconnected})
 		c.close(scopeOfBot(), false, "IN_DOUBT", "IS NOT BACK")
-		c.expectLostStop("keeps trying", `"warder close trading/bot --credential trading/bot --symbol BTCUSDT"`)
+		c.expectLostStop("keeps trying", `"warder close trading/bot --symbol BTCUSDT"`)
 		if !testing.Short() {
 			time.Sleep(6 * time.Minute)
 			c.expectLostStop("does not try again")

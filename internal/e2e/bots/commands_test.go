@@ -193,6 +193,10 @@ func TestBotCommands(t *testing.T) {
 		u.refuse(add+atBinance+" --symbols BTX/USDT", "cannot find the symbol BTX/USDT")
 		u.refuse(add+atBinance+" --symbols BTC/USDT:USDT --markets spot", "futures are not among the markets")
 		u.refuse(add+atBinance+" --environment moon", "production")
+		u.refuse(add+atBinance+" --adopt-orders=", "--adopt-orders is empty")
+		u.refuse(add+atBinance+" --adopt-orders ,", "--adopt-orders is empty")
+		u.refuse(add+atBinance+" --max-daily-loss 50", "warder limit set CREDENTIAL --max-daily-loss")
+		u.refuse(add+atBinance+" --moon", "see warder bot add --help")
 		u.env["secret"] = "not the secret"
 		u.refuse(add+atBinance, "has not accepted the key")
 		u.refuse("credential show wrong", "NOT_FOUND")
@@ -234,7 +238,8 @@ func TestBotCommands(t *testing.T) {
 			when { context.class == "withdraw" && context.method == "POST" };`)
 		u.run("policy put payouts DIR/p.cedar")
 		u.run("bot show shown", "let the bot withdraw", "!let the bot transfer")
-		u.run("bot add trend --out DIR/b --exchange binance --symbols BTC/USDT:USDT --budget 10"+keyFlags, "(futures)")
+		u.run("bot add trend --out DIR/b --exchange binance --symbols BTC/USDT:USDT --budget 10"+keyFlags, "(futures)",
+			"at most 3; a bot that sets more cannot enter", "warder limit set trading/trend --max-leverage NUMBER")
 		u.run("bot show trend", "the whole account", "subaccount")
 		u = f.newUserAt(t, "binance")
 		u.run("bot add alone --out DIR/c --dedicated-account" + atBinance)

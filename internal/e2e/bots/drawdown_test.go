@@ -178,7 +178,7 @@ func TestCommandsForTheDrawdown(t *testing.T) {
 		t.Fatalf("got %+v", a)
 	}
 	u.run("limit show " + s.credential) // reads the account, whose fee is a loss
-	u.run("limit suggest "+s.credential, "--max-drawdown 3")
+	u.run("limit suggest "+s.credential, "--max-drawdown 3", "!no position")
 
 	u.run("limit set "+s.credential+" --observe=false", "so entries stop", "--reset-peak")
 	response, err := http.Get(metrics)

@@ -67,6 +67,9 @@ func TestExitsOnAFullDisk(t *testing.T) {
 		if withTimer.account.ArmedTimers() == 0 {
 			return errors.New("no timer is armed")
 		}
+		if info, err := os.Stat(filepath.Join(node.Data, "spare-start")); err != nil || info.Size() < 64<<20 {
+			return errors.New("the node has no ballast")
+		}
 		_, err := os.Stat(filepath.Join(node.Data, "spare-2"))
 		return err
 	})
@@ -83,6 +86,20 @@ func TestExitsOnAFullDisk(t *testing.T) {
 	}
 	if open := withTimer.account.Open(engine.Filter{}); len(open) != 1 {
 		t.Errorf("%d orders are open while the bot runs", len(open))
+	}
+	for _, end := range []func(){node.Stop, node.Kill, node.Stop} {
+		end()
+		keepFull()
+		node.Start(t)
+		keepFull()
+		stop := spot.account.Open(engine.Filter{})[0]
+		o.await("the restarted node cancels the stop", gateway.Answered, "CANCELED", func() answer {
+			if err := node.Exited(); err != nil {
+				t.Fatalf("%v\n%s", err, node.LogTail())
+			}
+			return order("DELETE", map[string]any{"orderId": strconv.Itoa(stop.ID)})
+		})
+		expectAnswer(t, placeStop(), gateway.Answered, "orderId")
 	}
 	expectAnswer(t, atMarket("SELL", "0.005"), gateway.Answered, "FILLED")
 	expectAnswer(t, atMarket("BUY", "0.001"), gateway.Unsent, "only reads, cancellations and exits pass")

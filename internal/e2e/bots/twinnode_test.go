@@ -32,6 +32,7 @@ import (
 	"warder/cluster"
 	"warder/cluster/clustertest"
 	"warder/daemon/alerts"
+	"warder/daemon/core"
 	"warder/daemon/core/access"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/approval"
@@ -142,11 +143,11 @@ func (v *virtualNode) start() {
 		return quietSocket{conn}, err
 	}
 
-	var services []*rpc.Service
+	services := []*rpc.Service{core.NewPolicyService(n.Policies, n.Identities, nil, n.Clock)} // commands read a bot's policy
 	var features []feature.Parts
 	member := alerts.Member{Ready: n.Access.CheckNodeHealthy, Features: func() []feature.Parts { return features }}
 	ofSecrets := secrets.New(n, stores, trade.Risk, trade.Orders)
-	rotation := feature.Parts{Name: "rotation", Troubles: ofSecrets[2].Troubles}
+	rotation := feature.Parts{Name: "rotation", Attention: ofSecrets[2].Attention}
 	features = slices.Concat(trade.Parts, []feature.Parts{ofSecrets[0], rotation}, alerts.New(n, observer, stores.Credentials, trade, member))
 	for _, parts := range features {
 		services = append(services, parts.Services...)

@@ -133,7 +133,10 @@ func TestStates(t *testing.T) {
 			s.halt(botstate.Halt{IsPartial: true})
 			s.send(3, refused(botstate.Entry, botstate.ByHalt))
 		}, botstate.Blocked, "A halt of"},
-		"disabled and halted": {func(s *scene) { s.halt(botstate.Halt{}); s.Obstacle, s.Remedy = "It is disabled.", "Enable it." }, botstate.Blocked, "disabled"},
+		"disabled and halted": {func(s *scene) {
+			s.halt(botstate.Halt{})
+			s.Obstacle.Problem, s.Obstacle.Remedy = "It is disabled.", "Enable it."
+		}, botstate.Blocked, "disabled"},
 	} {
 		s := newScene()
 		c.play(s)

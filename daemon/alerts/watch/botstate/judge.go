@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"warder/daemon/core/attention"
+	"warder/internal/remedy"
 )
 
 // State is a bot's state, as programs get it.
@@ -53,6 +56,8 @@ type Halt struct {
 	IsPartial     bool // the bot can trade other symbols
 }
 
+func (h Halt) remedy() string { return fmt.Sprintf(`When the cause is gone, run "%s".`, h.Resume) }
+
 // Facts is all that a bot's state depends on.
 type Facts struct {
 	Now        time.Time
@@ -60,13 +65,13 @@ type Facts struct {
 	Credential string  // such as trading/grid
 	Record     *Record // nil if the cluster stores no records yet
 
-	// Obstacle says why Warder refuses all requests of the bot, or is empty. Remedy says what helps.
-	Obstacle, Remedy string
-	Halts            []Halt
-	LimitRevision    uint64
-	PolicyChanged    time.Time
-	KeyStored        time.Time
-	AccountRead      time.Time // when Warder has last read the account with the key
+	// Obstacle says why Warder refuses all requests of the bot, or is empty.
+	Obstacle      attention.Condition
+	Halts         []Halt
+	LimitRevision uint64
+	PolicyChanged time.Time
+	KeyStored     time.Time
+	AccountRead   time.Time // when Warder has last read the account with the key
 	// DeadKey and Silence are the times of the last such alerts about the credential and the bot.
 	DeadKey, Silence time.Time
 }
@@ -80,19 +85,23 @@ type Status struct {
 
 // finding is one thing that applies to a bot. Without a state, it is only a note.
 type finding struct {
-	state            State
-	reason, nextStep string
+	state State
+	attention.Condition
+}
+
+func newFinding(state State, problem, advice string) finding {
+	return finding{state, attention.Condition{Problem: problem, Remedy: advice}}
 }
 
 // Judge returns a bot's state. Of several that apply, the first in this order counts, and the others become notes: an obstacle, a halt,
 // offline, a dead key, and the latest series of failures.
 func Judge(f Facts) Status {
 	var all []finding
-	if f.Obstacle != "" {
-		all = append(all, finding{Blocked, f.Obstacle, f.Remedy})
+	if f.Obstacle.Problem != "" {
+		all = append(all, finding{Blocked, f.Obstacle})
 	}
 	all = append(all, f.halts()...)
-	usual := finding{Unknown, "The cluster does not use the feature bot-states yet.", `See "warder upgrade check".`}
+	usual := newFinding(Unknown, "The cluster does not use the feature bot-states yet.", `See "warder upgrade check".`)
 	if f.Record != nil {
 		use := cmp.Or(f.Record.Uses[f.Credential], &Use{})
 		all = slices.Concat(all, f.offline(), f.deadKey(use), f.failures(use))
@@ -101,13 +110,13 @@ func Judge(f Facts) Status {
 	var status Status
 	for _, one := range all {
 		if one.state != "" && status.State == "" {
-			status.State, status.Reason, status.NextStep = one.state, one.reason, one.nextStep
-		} else if !slices.Contains(status.Notes, one.reason) {
-			status.Notes = append(status.Notes, one.reason)
+			status.State, status.Reason, status.NextStep = one.state, one.Problem, one.Remedy
+		} else if !slices.Contains(status.Notes, one.Problem) {
+			status.Notes = append(status.Notes, one.Problem)
 		}
 	}
 	if status.State == "" {
-		status.State, status.Reason, status.NextStep = usual.state, usual.reason, usual.nextStep
+		status.State, status.Reason, status.NextStep = usual.state, usual.Problem, usual.Remedy
 	}
 	return status
 }
@@ -118,25 +127,25 @@ func (f *Facts) usual(use *Use) finding {
 	accepted := use.Orders.Passed
 	switch {
 	case accepted.IsZero():
-		return finding{Idle, "The bot runs, and has placed no order yet.", ""}
+		return newFinding(Idle, "The bot runs, and has placed no order yet.", "")
 	case f.Now.Sub(accepted) > tradingTime:
-		return finding{Idle, "The bot runs, and has placed no order since " + stamp(accepted) + ".", ""}
+		return newFinding(Idle, "The bot runs, and has placed no order since "+stamp(accepted)+".", "")
 	}
-	return finding{Trading, "The exchange accepted an order at " + stamp(accepted) + ".", ""}
+	return newFinding(Trading, "The exchange accepted an order at "+stamp(accepted)+".", "")
 }
 
 // halts returns the full halts first.
 func (f *Facts) halts() []finding {
 	var full, others []finding
 	for _, h := range f.Halts {
-		one, passes := finding{state: Halted, nextStep: fmt.Sprintf(`When the cause is gone, run "%s".`, h.Resume)}, "only cancellations pass"
+		one, passes := newFinding(Halted, "", h.remedy()), "only cancellations pass"
 		if h.IsPartial {
 			one.state = ""
 		}
 		if h.ReduceOnly {
 			passes = "it is reduce-only, so exits pass"
 		}
-		one.reason = fmt.Sprintf("A halt of %s applies since %s (%s); %s.", h.Scope, stamp(h.At), h.Reason, passes)
+		one.Problem = fmt.Sprintf("A halt of %s applies since %s (%s); %s.", h.Scope, stamp(h.At), h.Reason, passes)
 		if h.ReduceOnly {
 			others = append(others, one)
 		} else {
@@ -147,24 +156,24 @@ func (f *Facts) halts() []finding {
 }
 
 func (f *Facts) offline() []finding {
-	r, name := f.Record, strings.TrimPrefix(f.Identity, "workload:")
+	r := f.Record
 	seen := r.lastSeen()
 	contact := latest(seen, r.Agent)
 	hasAgent := !r.Agent.IsZero() && seen.Sub(r.Agent) < botTimeout // an agent before 0.3.0 sends no reports
-	orClose := fmt.Sprintf(` Its orders and positions stay at the exchange; to close them, run "warder close %s --credential %s".`, name, f.Credential)
+	orClose := fmt.Sprintf(` Its orders and positions stay at the exchange; to close them, run "%s".`, remedy.Close(remedy.ScopeOf(f.Credential, f.Identity)))
 	switch {
 	case contact.IsZero():
-		return []finding{{Offline, "Warder has seen neither the bot nor its agent yet.", `Start "warder agent" with the bot's context, and then the bot.`}}
+		return []finding{newFinding(Offline, "Warder has seen neither the bot nor its agent yet.", `Start "warder agent" with the bot's context, and then the bot.`)}
 	case hasAgent && f.Now.Sub(contact) >= agentTimeout:
-		return []finding{{Offline, "The bot's agent has not called since " + stamp(contact) + ".", "Start the agent, or read in its log why it cannot reach a node." + orClose}}
+		return []finding{newFinding(Offline, "The bot's agent has not called since "+stamp(contact)+".", "Start the agent, or read in its log why it cannot reach a node."+orClose)}
 	case seen.IsZero():
-		return []finding{{Offline, "The agent runs, but no bot has used it yet.", `Start the bot with the settings that "warder bot connect" prints.`}}
+		return []finding{newFinding(Offline, "The agent runs, but no bot has used it yet.", `Start the bot with the settings that "warder bot connect" prints.`)}
 	case f.Now.Sub(seen) < botTimeout && !f.Silence.After(seen):
 		return nil
 	case hasAgent:
-		return []finding{{Offline, "The agent runs, but the bot has not used it since " + stamp(seen) + ".", "Start the bot." + orClose}}
+		return []finding{newFinding(Offline, "The agent runs, but the bot has not used it since "+stamp(seen)+".", "Start the bot."+orClose)}
 	}
-	return []finding{{Offline, "The bot has sent no request since " + stamp(seen) + ".", "Start the agent and the bot." + orClose}}
+	return []finding{newFinding(Offline, "The bot has sent no request since "+stamp(seen)+".", "Start the agent and the bot."+orClose)}
 }
 
 func (f *Facts) keyRemedy() string {
@@ -176,7 +185,7 @@ func (f *Facts) deadKey(use *Use) []finding {
 	if !f.DeadKey.After(latest(f.KeyStored, latest(f.AccountRead, use.Orders.Passed))) {
 		return nil
 	}
-	return []finding{{Failing, fmt.Sprintf("The exchange rejected the key in %s at %s, so the bot can neither enter nor exit.", f.Credential, stamp(f.DeadKey)), f.keyRemedy()}}
+	return []finding{newFinding(Failing, fmt.Sprintf("The exchange rejected the key in %s at %s, so the bot can neither enter nor exit.", f.Credential, stamp(f.DeadKey)), f.keyRemedy())}
 }
 
 // failures returns the latest series of failures at the exchange, and the latest of refusals. The later one comes first.
@@ -192,12 +201,12 @@ func (f *Facts) failures(use *Use) (found []finding) {
 		if s.Count == 0 || !s.Last.After(f.KeyStored) || f.Now.Sub(s.Last) > failureTime && !isUnauthorized {
 			return
 		}
-		one := finding{Failing, s.describe(what, "failed at the exchange"), search + ", and the exchange's answer in the bot's log."}
+		one := newFinding(Failing, s.describe(what, "failed at the exchange"), search+", and the exchange's answer in the bot's log.")
 		switch {
 		case isUnauthorized:
-			one.nextStep = f.keyRemedy()
+			one.Remedy = f.keyRemedy()
 		case s.Latest.Status == 0:
-			one.nextStep = search + `, and check the way to the exchange with "warder diagnose".`
+			one.Remedy = search + `, and check the way to the exchange with "warder diagnose".`
 		}
 		if s.Count < minFailures {
 			one.state = ""
@@ -208,9 +217,9 @@ func (f *Facts) failures(use *Use) (found []finding) {
 		if s.Count == 0 || f.Now.Sub(s.Last) > failureTime || !f.wouldRepeat(&s, use, what == "exit") {
 			return
 		}
-		one := finding{Blocked, s.describe(what, "did not pass Warder"), s.Latest.Remedy}
+		one := newFinding(Blocked, s.describe(what, "did not pass Warder"), s.Latest.Remedy)
 		if s.Latest.Cause == ByReading {
-			one.state, one.nextStep = Failing, fmt.Sprintf(`See why the account cannot be read with "warder limit show %s".`, f.Credential)
+			one.state, one.Remedy = Failing, fmt.Sprintf(`See why the account cannot be read with "warder limit show %s".`, f.Credential)
 		}
 		if !isEnough && s.Count < minFailures && s.Last.Sub(s.First) < time.Minute {
 			one.state = ""
@@ -218,7 +227,7 @@ func (f *Facts) failures(use *Use) (found []finding) {
 		blocked = append(blocked, candidate{s, one})
 	}
 	if lease := f.Record.Lease; lease.Count > 0 {
-		found = append(found, finding{Blocked, lease.describe("request", "had no valid lease"), `Run "warder bot connect DIRECTORY", and give the bot the new key pair.`})
+		found = append(found, newFinding(Blocked, lease.describe("request", "had no valid lease"), `Run "warder bot connect DIRECTORY", and give the bot the new key pair.`))
 	}
 	addFailure(use.Orders, "order")
 	addFailure(use.Answers, "request")

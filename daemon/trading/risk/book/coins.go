@@ -23,6 +23,7 @@ type coins struct {
 	// IsUnpriced means that readings no longer bring Value up to date. What the price does meanwhile is neither a loss nor a gain.
 	IsUnpriced bool       `json:"unpriced,omitempty"`
 	OtherFees  []OtherFee `json:"other_fees,omitempty"` // never changed in place
+	IsClosed   bool       `json:"closed,omitempty"`     // Warder has sent a closing sale since the bot last got coins
 
 	surplus
 	comparison
@@ -82,7 +83,7 @@ func (c *coins) withdraw(qty money.Amount) money.Amount {
 
 // deposit adds coins of some value without a gain or a loss.
 func (c *coins) deposit(qty, value money.Amount) {
-	c.Qty, c.Value, c.Cash = c.Qty.Add(qty), c.Value.Add(value), c.Cash.Sub(value)
+	c.Qty, c.Value, c.Cash, c.IsClosed = c.Qty.Add(qty), c.Value.Add(value), c.Cash.Sub(value), c.IsClosed && qty.IsZero()
 }
 
 // addFills changes the coins of an order's owner by the fills that a state adds.

@@ -58,7 +58,7 @@ func (b *Book) restrict(now time.Time) {
 	if !f.Release040 {
 		for _, q := range b.Questions(&Rules{Dust: largestOld}) { // the owner hears of doubt that cannot be stored
 			if q.Topic == InDoubt {
-				b.notify(now, "%s", q.Text)
+				b.notify(now, "%s", q.Warning())
 			}
 		}
 		b.Total, b.Day.Owners, b.Day.Moved, b.Balances.Cash = Total{}, nil, nil, Cash{}
@@ -77,7 +77,7 @@ func (b *Book) restrict(now time.Time) {
 	}
 	for _, c := range b.Coins {
 		if !f.Release040 {
-			c.Doubted, c.OverdrawnCash, c.Older = zero, zero, olderFills{}
+			c.Doubted, c.OverdrawnCash, c.Older, c.IsClosed = zero, zero, olderFills{}, false
 		}
 		if !f.Balances {
 			c.comparison = comparison{}

@@ -6,9 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/remedy"
 )
 
 const maxNotices = 20
@@ -39,36 +40,37 @@ const (
 	LostBudget              // the bots have lost their budget, and no drawdown stops them
 )
 
-// Question is a state of the account that only its owner can end. Its text stays the same while the state does.
+// Question is a state of the account that only its owner can end. Its Problem stays the same while the state does.
 type Question struct {
-	Topic  Topic
-	Owner  identity.Principal // zero for all bots
-	Symbol string
-	Qty    money.Amount // that is oversold
-	Text   string       // names the command that helps
+	attention.Condition
+	Topic Topic
+	Owner identity.Principal // zero for all bots
 }
 
 // Questions returns what the owner must decide.
 func (b *Book) Questions(r *Rules) (all []Question) {
+	ask := func(topic Topic, owner identity.Principal, advice, format string, args ...any) {
+		all = append(all, Question{attention.Condition{Problem: fmt.Sprintf(format, args...), Remedy: advice}, topic, owner})
+	}
 	for _, c := range b.Coins {
-		ask := func(topic Topic, format string, args ...any) {
-			text := fmt.Sprintf(format, args...) + fmt.Sprintf("; check the account, and run: warder limit assign %s --identity %s %s=QUANTITY", b.Credential, c.Owner, c.Symbol)
-			all = append(all, Question{topic, c.Owner, c.Symbol, c.Oversold, text})
-		}
 		switch {
 		case !c.Oversold.IsZero():
-			ask(Oversold, "%s has sold %s more of %s than its confirmed coins", c.Owner, c.Oversold, c.Symbol)
+			ask(Oversold, c.Owner, b.askForCoins(c, remedy.Quantity), "%s has sold %s more of %s than its confirmed coins, so its entries are refused", c.Owner, c.Oversold, c.Symbol)
 		case !c.Doubted.IsZero():
-			ask(InDoubt, "an order that Warder does not know may have sold the coins of %s in %s, so a further sale may take yours", c.Owner, c.Symbol)
+			ask(InDoubt, c.Owner, b.askForCoins(c, remedy.Quantity), "an order that Warder does not know may have sold the coins of %s in %s, so a further sale may take yours", c.Owner, c.Symbol)
 		case r.Dust.Less(c.Unconfirmed):
-			ask(InDoubt, "Warder cannot find out how an order of %s for %s has ended, so it counts as a position", c.Owner, c.Symbol)
+			ask(InDoubt, c.Owner, b.askForCoins(c, remedy.Quantity), "Warder cannot find out how an order of %s for %s has ended, so it counts as a position", c.Owner, c.Symbol)
 		}
 	}
 	if r.MaxDrawdown.IsZero() && !r.Budget.IsZero() && !b.Total.Drawdown().Less(r.Budget) {
-		all = append(all, Question{Topic: LostBudget, Text: fmt.Sprintf("the bots have lost their budget of %s since their peak, and no drawdown stops them; "+
-			"to stop them, run: warder limit set %s --max-drawdown %[1]s", r.Budget, b.Credential)})
+		ask(LostBudget, identity.Principal{}, fmt.Sprintf(`to stop them, run "%s"`, remedy.SetLimit(b.Credential.String(), "", "--max-drawdown", r.Budget.String())),
+			"the bots have lost their budget of %s since their peak, and no drawdown stops them", r.Budget)
 	}
 	return all
+}
+
+func (b *Book) askForCoins(c *coins, quantity string) string {
+	return fmt.Sprintf(`check the account, and run "%s" with what the bot still has`, remedy.Assign(b.Credential.String(), c.Owner.String(), c.Symbol, quantity))
 }
 
 // Messages returns what stops entries, the questions, and then the recent notices.
@@ -80,7 +82,7 @@ func (b *Book) Messages(r *Rules, now time.Time) (texts []string) {
 		}
 	}
 	for _, q := range b.Questions(r) {
-		texts = append(texts, q.Text)
+		texts = append(texts, q.Warning())
 	}
 	for _, n := range b.Notices {
 		if now.Sub(n.At) <= timing.Day && !slices.Contains(stopping, n.Text) {
@@ -91,8 +93,7 @@ func (b *Book) Messages(r *Rules, now time.Time) (texts []string) {
 }
 
 func (b *Book) describeStop(c *coins) string {
-	return fmt.Sprintf("%s; entries in %s are refused until an operator checks the account, and runs: warder limit assign %s --identity %s %[2]s=%[5]s",
-		c.Stopped, c.Symbol, b.Credential, c.Owner, c.Qty)
+	return fmt.Sprintf("%s, so entries in %s are refused: %s", c.Stopped, c.Symbol, b.askForCoins(c, c.Qty.String()))
 }
 
 // Stopped says why entries in a spot symbol are refused, or returns "".

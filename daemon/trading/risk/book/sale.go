@@ -17,8 +17,8 @@ type Sale struct {
 	// Replaces is the ID of a sale that the exchange cancels for this one, if that has no fill. Amends is the same, whatever it has filled.
 	Replaces, Amends string
 	// Listed is the quantity with which the exchange lists the changed sale, if the bot may take it over from nobody. Otherwise it is 0.
-	Listed     money.Amount
-	IsOnCredit bool
+	Listed                money.Amount
+	IsOnCredit, IsClosing bool
 }
 
 // Leeway says what a sale may take beyond the bot's confirmed coins.
@@ -37,6 +37,7 @@ type Leeway struct {
 // NotOwnError means that a sale is for more coins than the bot has.
 type NotOwnError struct {
 	Own, InOpenSales money.Amount
+	IsClosed         bool // Warder has sold the coins to close the trade
 	// InUnknownSales is the part of InOpenSales that the exchange has not named. Warder searches for these sales for the time UnknownFor.
 	InUnknownSales money.Amount
 	UnknownFor     time.Duration
@@ -79,6 +80,7 @@ func (b *Book) Sell(s *Sale, leeway Leeway, asked *Inquiry, now time.Time) (isIn
 		return false, refusal
 	}
 	c, sale.Sent = b.coinsAt(sale.Place), now
+	c.IsClosed = s.IsClosing
 	isInDoubt = rest(own, b.doubted(c)).Less(needed)
 	if !lacking.IsZero() {
 		c.DoubtPrice = money.Max(c.DoubtPrice, asked.Price)
@@ -106,7 +108,7 @@ func (b *Book) inOpenSales(c *coins) money.Amount {
 
 // describeLack says what a bot has for certain, and what its open sales need.
 func (b *Book) describeLack(c *coins, leeway Leeway, now time.Time) *NotOwnError {
-	e := &NotOwnError{Own: c.Qty, InOpenSales: b.inOpenSales(c)}
+	e := &NotOwnError{Own: c.Qty, InOpenSales: b.inOpenSales(c), IsClosed: c.IsClosed}
 	if leeway.Credit {
 		e.Own = e.Own.Add(c.Credit)
 	}

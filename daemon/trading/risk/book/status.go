@@ -72,14 +72,6 @@ func (b *Book) AllCoins() (all []Coins) {
 	return all
 }
 
-// Oversales returns the coins of which a bot has sold more than it had.
-func (b *Book) Oversales() (all []Coins) {
-	for _, c := range where(b.Coins, func(c *coins) bool { return !c.Oversold.IsZero() }) {
-		all = append(all, b.describe(c))
-	}
-	return all
-}
-
 // IsEmpty reports whether the book has neither orders, positions nor coins.
 func (b *Book) IsEmpty() bool {
 	return len(b.Orders)+len(b.Reading.Exposures) == 0 &&

@@ -22,8 +22,8 @@ type Sale struct {
 	Listed money.Amount
 	// IsOnCredit means that Warder does not follow the order. IsDedicated gives the bot the coins of no bot.
 	IsOnCredit, IsDedicated bool
-	// IsAlone means that the node has no quorum, and stores the sale on its disk.
-	IsAlone bool
+	// IsAlone means that the node has no quorum, and stores the sale on its disk. IsClosing means that Warder sends it itself.
+	IsAlone, IsClosing bool
 
 	price *money.Amount // see priceForDoubt
 }
@@ -97,7 +97,7 @@ func (r *replica) prepareSale(ctx context.Context, sale *book.Order, isDedicated
 
 func (r *replica) storeSale(ctx context.Context, t *Ticket, s *Sale, asked *book.Inquiry) error {
 	var refusal error
-	sale := &book.Sale{Order: t.answer.Order, Replaces: s.Facts.Replaces, Amends: s.Facts.AmendedID, Listed: s.Listed, IsOnCredit: s.IsOnCredit}
+	sale := &book.Sale{Order: t.answer.Order, Replaces: s.Facts.Replaces, Amends: s.Facts.AmendedID, Listed: s.Listed, IsOnCredit: s.IsOnCredit, IsClosing: s.IsClosing}
 	err := r.update(ctx, func(_ *kv.Tx, b *book.Book) error {
 		if s.IsDedicated {
 			b.Claim(&sale.Order)
