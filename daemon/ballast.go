@@ -23,23 +23,28 @@ const (
 	roomToOpen = ballastSize / 2
 )
 
-func (e *environment) freeBytes() int64 {
+// diskRoom returns the free bytes of a directory's disk, and those that this process can use. A file system keeps some for root.
+func diskRoom(dir string) (free, usable int64) {
 	var stat unix.Statfs_t
-	if unix.Statfs(e.cfg.DataDir, &stat) != nil {
-		return 0
+	if unix.Statfs(dir, &stat) != nil {
+		return 0, 0
 	}
-	return int64(stat.Bavail) * int64(stat.Bsize) //nolint:unconvert // Bsize has 32 bits on some machines
+	block := int64(stat.Bsize) //nolint:unconvert // it has 32 bits on some machines
+	if os.Geteuid() == 0 {
+		return int64(stat.Bavail) * block, int64(stat.Bfree) * block
+	}
+	return int64(stat.Bavail) * block, int64(stat.Bavail) * block
 }
 
-// growBallast adds as much of the missing space as leaves some bytes free.
-func (e *environment) growBallast(keepFree int64) error {
+// growBallast adds the missing space, but at most some bytes.
+func (e *environment) growBallast(most int64) error {
 	file, err := os.OpenFile(e.dataPath(ballastFile), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
 	info, err := file.Stat()
 	if err == nil {
-		if more := min(ballastSize-info.Size(), e.freeBytes()-keepFree); more > 0 {
+		if more := min(ballastSize-info.Size(), most); more > 0 {
 			err = unix.Fallocate(int(file.Fd()), 0, info.Size(), more)
 		}
 	}
@@ -49,33 +54,42 @@ func (e *environment) growBallast(keepFree int64) error {
 	return errors.Join(err, file.Close())
 }
 
+func (e *environment) takeAllRoom() error {
+	_, usable := diskRoom(e.cfg.DataDir)
+	return e.growBallast(usable)
+}
+
 // keepBallast is a job. It leaves enough room for a node that has just recovered.
 func (m *member) keepBallast(context.Context) error {
 	if !m.audit.HasReserve() || m.fullDisk.Err() != nil {
 		return nil //nolint:nilerr // a full disk has no space to set aside
 	}
-	return m.growBallast(roomToResume)
+	free, _ := diskRoom(m.cfg.DataDir)
+	return m.growBallast(free - roomToResume)
 }
 
 // openStorage opens the storage. On a full disk, it uses the ballast's space, and the member starts as one that has left its cluster.
 func (m *member) openStorage(raft cluster.Config) error {
-	if m.freeBytes() >= kv.DefaultReserve || os.Truncate(m.dataPath(ballastFile), 0) != nil {
+	if free, _ := diskRoom(m.cfg.DataDir); free >= kv.DefaultReserve || os.Truncate(m.dataPath(ballastFile), 0) != nil {
 		return m.open(raft)
 	}
 	m.noteFullDisk(fmt.Errorf("%w: the node has started with the space of %s", syscall.ENOSPC, m.dataPath(ballastFile)))
-	m.stateReserve = roomToOpen
+	m.stateConfig.Reserve, m.stateConfig.Free = roomToOpen, func(dir string) (uint64, error) {
+		_, usable := diskRoom(dir)
+		return uint64(usable), nil
+	}
 	if err := m.open(raft); err != nil {
 		return err
 	}
 	m.audit.SetReserve(1, time.Hour) // the limits are unknown until the node is unsealed, and another program could take the space meanwhile
-	return m.growBallast(0)
+	return m.takeAllRoom()
 }
 
 // closeFiles gives the ballast the space that the audit log's reserve frees, so that the next start has it.
 func (m *member) closeFiles() error {
 	err := m.storage.closeFiles()
 	if m.fullDisk.Err() != nil {
-		err = errors.Join(err, m.growBallast(0))
+		err = errors.Join(err, m.takeAllRoom())
 	}
 	return err
 }

@@ -33,7 +33,7 @@ type storage struct {
 	store    *kv.Store
 	raft     *cluster.Node
 
-	stateReserve uint64 // see [kv.StoreConfig.Reserve]
+	stateConfig kv.StoreConfig // only what a start on a full disk changes
 }
 
 // stateMachine adapts kv.Store to the state machine interface of package cluster.
@@ -91,7 +91,9 @@ func (e *environment) openAudit(saved seal.NodeIdentity) (*audit.Log, error) {
 }
 
 func (s *storage) openState() (*kv.Store, error) {
-	return kv.OpenStore(kv.StoreConfig{Dir: s.dataPath(stateFolder), Reserve: s.stateReserve, Logger: s.logger, ConvertBatch: format0.Batch})
+	config := s.stateConfig
+	config.Dir, config.Logger, config.ConvertBatch = s.dataPath(stateFolder), s.logger, format0.Batch
+	return kv.OpenStore(config)
 }
 
 func (s *storage) openRaft(config cluster.Config) (*cluster.Node, error) {
