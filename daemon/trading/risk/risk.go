@@ -173,10 +173,10 @@ func (c *Controls) Run(ctx context.Context) error {
 	}
 }
 
-// reloadAndLog calls Reload and logs its error. It does not log that the node is sealed, because that is a normal state.
 // CountsAccount reports whether a limit on positions or losses applies to a credential.
 func (c *Controls) CountsAccount(of credential.Handle) bool { return c.rules.Load().needs[of] != nil }
 
+// reloadAndLog calls Reload and logs its error. It does not log that the node is sealed, because that is a normal state.
 func (c *Controls) reloadAndLog(ctx context.Context) {
 	if err := c.Reload(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, keyring.ErrSealed) {
 		c.cfg.Logger.ErrorContext(ctx, "cannot read the trading halts and limits; every order is refused", "error", err)

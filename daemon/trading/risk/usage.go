@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/timing"
@@ -49,22 +50,18 @@ func readUsage(tx *kv.Tx, key kv.Key) (*usage, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the usage of a limit: %w", err)
 	}
-	u.revision = revision
+	u.revision, u.Reserved, u.Last, u.Held = revision, orEmpty(u.Reserved), orEmpty(u.Last), orEmpty(u.Held)
 	for _, rate := range Rates() {
-		if u.Reserved[rate] == nil {
-			if u.Reserved == nil {
-				u.Reserved = map[Rate]map[int64]money.Amount{}
-			}
-			u.Reserved[rate] = map[int64]money.Amount{}
-		}
-	}
-	if u.Last == nil {
-		u.Last = map[string]string{}
-	}
-	if u.Held == nil {
-		u.Held = map[string]heldQuota{}
+		u.Reserved[rate] = orEmpty(u.Reserved[rate])
 	}
 	return u, nil
+}
+
+func orEmpty[K comparable, V any](m map[K]V) map[K]V {
+	if m == nil {
+		return map[K]V{}
+	}
+	return m
 }
 
 // used returns the quota that is in use in a time window.
@@ -100,69 +97,42 @@ func (u *usage) add(s rateWindow, change money.Amount) {
 	}
 }
 
+// maxSweep is how many counts one transaction deletes.
+const maxSweep = 512
+
 // DeleteExpiredRepeatCounts deletes the expired duplicate-order counters of [SameOrderPerMinute]. One node of the cluster should call it regularly.
 func (c *Controls) DeleteExpiredRepeatCounts(ctx context.Context) error {
-	var old []kv.Key
+	var keys []kv.Key
 	err := c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		for item, err := range tx.Scan(kv.K(repeatPrefix)) {
 			if err != nil {
 				return err
 			}
-			if isOld, err := c.isExpiredRepeatCount(item.Value); err != nil {
-				return err
-			} else if isOld {
-				old = append(old, item.Key)
+			if u, err := kvjson.Decode[usage](item.Value); err != nil || u.hasExpired(c.cfg.Clock()) { // the transaction reports the error
+				keys = append(keys, item.Key)
 			}
 		}
 		return nil
 	})
-	if err != nil {
-		return fmt.Errorf("search old counts of orders: %w", err)
-	}
-	for some := range slices.Chunk(old, maxSweep) {
-		err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	for some := range slices.Chunk(keys, maxSweep) {
+		err = errors.Join(err, c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 			for _, key := range some {
-				if err := c.deleteExpiredRepeatCount(tx, key); err != nil {
+				u, err := readUsage(tx, key)
+				if err != nil {
 					return err
+				}
+				if u.hasExpired(c.cfg.Clock()) { // the order may have been sent again
+					tx.Delete(key)
 				}
 			}
 			return nil
-		})
-		if err != nil {
-			return fmt.Errorf("delete old counts of orders: %w", err)
-		}
-	}
-	return nil
-}
-
-// maxSweep is how many counts one transaction deletes.
-const maxSweep = 512
-
-// deleteExpiredRepeatCount deletes an order's repeat count, unless the order was sent again after DeleteExpiredRepeatCounts found the count.
-func (c *Controls) deleteExpiredRepeatCount(tx *kv.Tx, key kv.Key) error {
-	record, _, err := tx.Get(key)
-	if errors.Is(err, kv.ErrNotFound) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	isOld, err := c.isExpiredRepeatCount(record)
-	if isOld {
-		tx.Delete(key)
+		}))
 	}
 	return err
 }
 
-func (c *Controls) isExpiredRepeatCount(record []byte) (bool, error) {
-	u, err := kvjson.Decode[usage](record)
-	if err != nil {
-		return false, err
-	}
-	for number := range u.Reserved[SameOrderPerMinute] {
-		if c.cfg.Clock().Sub(rateWindow{SameOrderPerMinute, number}.end()) < timing.Repeats {
-			return false, nil
-		}
-	}
-	return true, nil
+func (u *usage) hasExpired(now time.Time) bool {
+	return !slices.ContainsFunc(slices.Collect(maps.Keys(u.Reserved[SameOrderPerMinute])), func(number int64) bool {
+		return now.Sub(rateWindow{SameOrderPerMinute, number}.end()) < timing.Repeats
+	})
 }
