@@ -48,10 +48,11 @@ type quotaAccount struct {
 
 // windowQuota is the amount of a limit that this node has reserved for one time window.
 type windowQuota struct {
-	left    money.Amount // can be spent
-	surplus money.Amount // will be returned; negative if orders have cost more than was reserved
-	size    money.Amount // of the last reservation
-	isUsed  bool         // something was spent since the last call of markUnusedAsSurplus
+	left       money.Amount // can be spent
+	surplus    money.Amount // will be returned; negative if orders have cost more than was reserved
+	size       money.Amount // of the last reservation
+	isUsed     bool         // something was spent since the last call of markUnusedAsSurplus
+	hasOverrun bool         // an order has cost more than its value
 	// confirmed holds orders that the broker has accepted. They keep their OpenExposure quota until a later list of open orders accounts for them.
 	confirmed []confirmedOrder
 }
@@ -153,9 +154,10 @@ func (s *spentQuota) giveBack(slots map[rateWindow]money.Amount) {
 	for slot, amount := range slots {
 		switch p := s.account.parts[slot]; {
 		case p == nil: // the window has ended
-		case s.revision == s.account.revision:
-			debt := money.Min(money.Amount{}, p.left.Add(amount))
-			p.left, p.surplus = p.left.Add(amount).Sub(debt), p.surplus.Add(debt)
+		case amount.Sign() < 0: // the limit may be exceeded now, which only the usage record can tell
+			p.left, p.surplus, p.hasOverrun = money.Amount{}, p.surplus.Add(p.left).Add(amount), true
+		case s.revision == s.account.revision && !p.hasOverrun:
+			p.left = p.left.Add(amount)
 		default:
 			p.surplus = p.surplus.Add(amount)
 		}

@@ -218,6 +218,33 @@ func TestLossSurvivesAnOutageAcrossMidnight(t *testing.T) {
 	e.refuse(e.node(), futures("buy", 1), "the daily loss may be at most 200, and is 300")
 }
 
+// The equity and the list of transfers show a transfer at different readings, and a count begins between these.
+func TestTransferWhenACountBeginsIsNoResult(t *testing.T) {
+	for _, value := range []int64{30_000, -30_000} {
+		for _, isListedFirst := range []bool{true, false} {
+			e, n := openWithLeeway(t, risk.Limit{MaxDailyLoss: money.Int(200), Observe: true})
+			e.setTime(start.Add(23*time.Hour + 50*time.Minute))
+			e.status(n)
+			e.equity -= 150e8
+			e.readFor(n, 9*time.Minute)
+			at := e.now().Add(time.Second)
+			halves := map[bool]func(){
+				true:  func() { e.flows[at] = trade.Flow{Asset: "USDT", Amount: money.Int(value)} },
+				false: func() { e.equity += value * 1e8 },
+			}
+			halves[isListedFirst]()
+			e.readFor(n, 90*time.Second)
+			halves[!isListedFirst]()
+			e.readFor(n, time.Minute)
+			e.equity -= 20e8
+			e.readFor(n, 30*time.Minute)
+			if s := e.status(n); s.Loss != money.Int(20) || s.Drawdown != money.Int(170) {
+				t.Errorf("%d, listed first: %t: the loss is %s and the drawdown %s, want 20 and 170", value, isListedFirst, s.Loss, s.Drawdown)
+			}
+		}
+	}
+}
+
 func TestLossSurvivesAChangeOfTheSymbols(t *testing.T) {
 	for _, c := range []struct {
 		entry  trade.OrderFacts

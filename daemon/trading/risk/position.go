@@ -161,9 +161,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 		}
 		for _, side := range snapshot.Sides(o.Side) {
 			bounds := func() []positionBound { return positionBounds(a.limits, o.Symbol, o.Kind, side) }
-			entry := a.ledgerOrder(o, side)
-			entry.MeetsMarket = a.meetsMarket(ctx, o)
-			ticket, err := a.ledger.Enter(ctx, entry, ledger.Terms{Needs: needs, Revision: revision, Bounds: func() (plain []book.Bound) {
+			ticket, err := a.ledger.Enter(ctx, a.ledgerOrder(o, side), ledger.Terms{Needs: needs, Revision: revision, Bounds: func() (plain []book.Bound) {
 				for _, b := range bounds() {
 					plain = append(plain, b.Bound)
 				}
@@ -180,17 +178,6 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 		}
 	}
 	return nil
-}
-
-// meetsMarket reports whether a limit order for futures or margin can be filled at once. It knows that only under a collar, which has
-// just read the price: an entry should not wait for more.
-func (a *admission) meetsMarket(ctx context.Context, o *order) bool {
-	if o.Kind == trade.Spot || o.Price.IsZero() || o.Trigger != "" || o.Market == nil ||
-		!slices.ContainsFunc(a.limits, func(l *Limit) bool { return !l.MaxPriceDeviation.IsZero() }) {
-		return false
-	}
-	last, err := a.cfg.Market.Price(a.withKey(ctx, a.request.Credential), o.Market, o.Symbol)
-	return err == nil && (o.Price == last || last.Less(o.Price) == (o.Side == "buy"))
 }
 
 // explainReading turns an error of the ledger into a refusal. It returns errors of the cluster unchanged.

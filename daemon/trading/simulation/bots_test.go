@@ -314,7 +314,7 @@ func (w *world) noteStated(n *node, o *order, listed *trade.ListedOrder) {
 	if o.bot == theOwner || o.isEndStated {
 		return
 	}
-	if o.isAnswered {
+	if o.isAnswered && (!w.truth.isStranded(o) || slices.Contains(n.unpublished, o)) { // otherwise the node does not know the order
 		o.noteStated(listed)
 	}
 	o.isShown = o.isShown || listed.Ended

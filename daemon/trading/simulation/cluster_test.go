@@ -50,6 +50,7 @@ type node struct {
 	controls          *risk.Controls
 	rules             *kv.Watcher
 	started, lastUsed time.Time
+	hasOldBook        bool      // another process has changed the store since this one loaded the book
 	separated         time.Time // zero while the node has contact
 	// unpublished are the orders about which the node may know more than the record does.
 	unpublished []*order
@@ -77,6 +78,10 @@ func check(err error) {
 // isWhole reports whether each change reaches all nodes.
 func (c *cluster) isWhole() bool {
 	return c.nextFault == keystoretest.None && !c.hadFault && !slices.ContainsFunc(c.nodes, (*node).isSeparated)
+}
+
+func (c *cluster) hasNewsAbout(o *order) bool {
+	return slices.ContainsFunc(c.nodes, func(n *node) bool { return slices.Contains(n.unpublished, o) })
 }
 
 // leader returns the first node that runs and has contact, or nil.
@@ -134,7 +139,7 @@ func (n *node) start() {
 	if n.rules != nil {
 		n.rules.Close()
 	}
-	n.started, n.lastUsed = time.Now(), time.Now()
+	n.started, n.lastUsed, n.hasOldBook = time.Now(), time.Now(), true
 	n.rules, n.unpublished = n.db.Watch(kv.K("trading-halt"), kv.K("trading-limit"), upgrade.StateKey()), nil
 	n.controls = risk.New(risk.Config{
 		DB: n.db, Node: n.name, Market: w.api, Keys: w.api, Clock: time.Now, Logger: slog.New(slog.DiscardHandler),
@@ -165,11 +170,16 @@ func (n *node) isIdle() bool {
 	return n != n.world.cluster.leader() && time.Since(n.lastUsed) > 20*time.Second && len(n.unpublished)+len(n.soldAlone) == 0
 }
 
-// use loads the changes of other nodes, which [ledger.Ledger.Run] would have done at once.
-func (n *node) use() {
-	if n.controls != nil && len(n.world.cluster.nodes) > 1 {
+// loadBook loads the changes of other nodes, which [ledger.Ledger.Run] would have done at once.
+func (n *node) loadBook() {
+	if n.controls != nil && n.hasOldBook {
+		n.hasOldBook = false
 		must(n.controls.Ledger().Status(n.world.ctx, theCredential, false))
 	}
+}
+
+func (n *node) use() {
+	n.loadBook()
 	n.lastUsed = time.Now()
 }
 
@@ -196,6 +206,7 @@ func (n *node) Propose(ctx context.Context, entry []byte) ([]byte, error) {
 	results := must(c.store.Apply(uint64(len(c.log)), c.log[len(c.log)-1:]))
 	for _, each := range c.nodes {
 		each.catchUp()
+		each.hasOldBook = each.hasOldBook || each != n || fault != keystoretest.None
 	}
 	if fault == keystoretest.DoneButFailed {
 		return nil, keystoretest.ErrUnknown
@@ -285,7 +296,7 @@ func (w *world) separate(s step) {
 }
 
 func (n *node) rejoin() {
-	n.separated, n.lastUsed = time.Time{}, time.Now()
+	n.separated, n.lastUsed, n.hasOldBook = time.Time{}, time.Now(), true
 	n.catchUp()
 	n.loadRules()
 }
@@ -322,6 +333,7 @@ func (w *world) restore(step) {
 	w.cluster.begin(backup)
 	n := w.cluster.leader()
 	check(n.db.Update(w.ctx, func(tx *kv.Tx) error { return ledger.NoteRestore(tx, time.Now()) }))
+	n.hasOldBook = true
 	w.truth.noteRestore()
 	w.limit, w.promised = must(n.controls.Limit(w.ctx, theCredential, w.limit.Identity)), w.atRisk(n)
 	w.setup.Old = !must(n.controls.HasFeature(w.ctx, release.Release040))
@@ -332,7 +344,7 @@ func (w *world) upgrade(step) {
 	if n := w.cluster.leader(); n != nil && w.setup.Old && w.cluster.isWhole() {
 		w.reach("state: upgraded")
 		n.setFeatures(false)
-		w.setup.Old = false
+		w.setup.Old, n.hasOldBook, w.truth.upgraded = false, true, time.Now()
 		w.truth.notePeak(true)
 	}
 }

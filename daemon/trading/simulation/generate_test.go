@@ -64,6 +64,7 @@ func generate(seed, number uint64, length int) history {
 		NoDoubt:  g.chance(0.1), NoExcess: g.chance(0.15), NoRefunds: g.chance(0.1), Borrowing: g.chance(0.2), NoAlone: g.chance(0.1),
 	}
 	g.setup.Unified = g.setup.Account == "futures" && g.chance(0.3)
+	g.setup.LateFees = g.setup.LateFees && g.setup.Fees != "high"    // Warder takes an unknown fee for at most 1 %
 	g.setup.NoDoubt = g.setup.NoDoubt && g.setup.Account != "credit" // the credit needs it
 	g.bots, g.symbols, g.hasThinBooks = oneOf(g, 1, 1, 2), oneOf(g, 1, 2), g.chance(0.4)
 	g.answers = append(someOf(g, 0.3, "", "id", "unsent", "batch"), slices.Repeat([]string{oneOf(g, "", "", "", "id")}, 3)...)

@@ -42,6 +42,7 @@ func (w *world) fill(s step) {
 func (w *world) liquidate(s step) {
 	if size := w.exchange.balances[s.Symbol].now(); w.exchange.isFutures() && size != 0 {
 		w.reach("fault: liquidation")
+		w.truth.hasBreach = true
 		o := w.newOrder(step{Bot: theOwner, Symbol: s.Symbol, Name: "none"}, sideOf(-size), math.Abs(size), true)
 		o.isForced = true
 		w.exchange.place(o, 0, s.Slip)

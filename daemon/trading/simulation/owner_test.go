@@ -47,10 +47,11 @@ func (w *world) transfer(s step, value float64) {
 }
 
 // tradeByHand buys for the value Size at the market, or sells if it is negative. With the type "copy", the owner repeats the last order of
-// a bot instead. That order must have had a client ID: otherwise nobody can tell the two apart.
+// a bot instead. Orders without an answer must have a client ID: otherwise nobody can tell the two apart.
 func (w *world) tradeByHand(s step) {
 	side, qty := sideOf(s.Size), round(sign(sideOf(s.Size))*s.Size/w.exchange.price(s.Symbol)+0.0007)
-	if all := w.truth.admitted; s.Type == "copy" && len(all) > 0 && all[len(all)-1].facts.ClientID != "" {
+	isNameless := func(o *order) bool { return o.facts.ClientID == "" && !o.isAnswered }
+	if all := w.truth.admitted; s.Type == "copy" && len(all) > 0 && !slices.ContainsFunc(all, isNameless) {
 		last := all[len(all)-1]
 		side, qty, s.Symbol = last.side, last.qty, last.symbol
 	}

@@ -69,7 +69,8 @@ func (t *truth) noteResume() {
 		o.isForgiven = o.isForgiven || o.cost > o.estimate
 	}
 	if t.isHaltedForLoss {
-		t.baseline, t.restarted, t.resumed, t.pastLimit = period{from: t.horizon(time.Now())}, time.Now(), time.Now(), 0
+		t.resumed = cmp.Or(t.resumed, time.Now()) // the count may have begun after an earlier resume
+		t.baseline, t.restarted, t.pastLimit = period{from: t.horizon(t.resumed.Add(-idleInterval))}, time.Now(), 0
 	}
 }
 
@@ -94,10 +95,6 @@ func (t *truth) followDay() {
 		t.today, t.restarted, t.pastLimit = midnight, latest(t.restarted, midnight), 0
 		t.baseline = period{from: t.horizon(midnight.Add(-idleInterval))}
 		t.notePeak(false)
-	}
-	// A count that begins between the moments at which the equity and the list show a transfer takes that for a gain or a loss.
-	if t.baseline.until.IsZero() && slices.ContainsFunc(t.transfers, func(x transfer) bool { return x.cash > 0 && x.from.After(t.baseline.from) }) {
-		t.isUnclear = true
 	}
 }
 
@@ -148,6 +145,9 @@ func (t *truth) resultRange(p period, trustsAnswers bool) (lowest, highest float
 				continue
 			}
 			isKnown := c.at.Before(p.from) || trustsAnswers && c.order != nil && c.order.stated >= c.filled-epsilon
+			if c.order != nil && !c.at.Before(p.from) { // the next reading values a fee in a third coin
+				highest += c.order.inBNB * bnbPrice
+			}
 			for i, price := range [2]float64{low, high} {
 				value := c.qty*price + c.cash
 				if isKnown {

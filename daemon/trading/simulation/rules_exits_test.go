@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -60,7 +61,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	own := slices.DeleteFunc(slices.Clone(t.admitted), func(other *order) bool { return other.bot != o.bot || other.symbol != o.symbol })
 	allowance := 0.0
 	if w.limit.SellInDoubt {
-		allowance = w.promised.Total.Float64()
+		allowance = min(w.promised.Total.Float64(), cmp.Or(w.promised.Position, w.promised.Total).Float64())
 	}
 	switch {
 	case n.isSeparated() && w.limit.WithoutQuorum == 0: // the operator's choice
@@ -77,7 +78,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	case slices.ContainsFunc(own, w.isMisstated):
 		w.reach("refusal: the exchange misstates an order")
 	case w.setup.Account == "credit" && slices.ContainsFunc(own, w.mayLackCredit):
-	case doubt > 0 && !w.api.isPriced(o.symbol) && (t.statedCoins(o.bot, o.symbol) < epsilon || n.isSeparated()): // nothing says what the doubt is worth
+	case doubt > 0 && !w.api.isPriced(o.symbol) && (t.statedCoins(o.bot, o.symbol) < epsilon || n.isSeparated() || t.wasOld()): // nothing says what the doubt is worth
 	case doubt > allowance && (t.wasDisturbed(recovery) || t.isUnclear):
 		w.reach("refusal: the allowance is used up")
 	default:
@@ -90,9 +91,11 @@ func (n *node) isOversold(o *order) bool {
 	return known.Oversold.Sign() > 0
 }
 
-// hasOutgrownItsValue reports whether the coins of an unconfirmed purchase have risen by a quarter. Warder knows only what they have cost.
+// hasOutgrownItsValue reports whether the coins of an unconfirmed order have risen by a quarter, and Warder knows only their value.
 func (w *world) hasOutgrownItsValue(o *order) bool {
-	return o.side == buy && !o.isAnswered && o.filled*w.exchange.price(o.symbol) > 1.25*o.cost
+	lacksQty := o.money > 0 || o.isForgotten || w.truth.wasOld()
+	low, _ := w.truth.priceRange(o.symbol, period{until: time.Now()})
+	return lacksQty && !o.isAnswered && w.exchange.price(o.symbol) > 1.25*low
 }
 
 // isUnstoredPurchase reports whether only an allowance stands for a purchase: its answer is on its way, or its node has just been lost.

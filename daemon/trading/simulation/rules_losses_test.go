@@ -34,7 +34,8 @@ func (w *world) checkOverruns(published []*order) {
 		if w.exchange.isFutures() { // only the order's own answer counts
 			cost = min(cost, o.answeredCost)
 		}
-		if w.setup.Account != "credit" && o.side == buy && w.isEntry(o) && cost > o.estimate*1.002 && !o.isForgiven && len(w.halts()) == 0 {
+		isKnown := w.setup.Account != "credit" && !w.truth.isRestored
+		if isKnown && o.side == buy && w.isEntry(o) && cost > o.estimate*1.002 && !o.isForgiven && len(w.halts()) == 0 {
 			w.violate("1 overrun", "an entry of %.2f has cost %.2f, and trading is not halted", o.estimate, cost)
 		}
 	}
@@ -78,7 +79,8 @@ func (w *world) checkHaltIsDue() {
 	}
 	t.haltChecked = time.Now()
 	lately := period{t.horizon(time.Now().Add(-idleInterval)), time.Now()}
-	if slices.ContainsFunc(w.halts(), func(h risk.Halt) bool { return h.ByLossLimit }) || latest(t.limitSet, t.restarted).After(lately.from) {
+	standsForLoss := func(h risk.Halt) bool { return h.ByLossLimit || t.isHaltedForLoss } // a new halt can hide that the owner has resumed
+	if slices.ContainsFunc(w.halts(), standsForLoss) || latest(t.limitSet, t.restarted).After(lately.from) {
 		return
 	}
 	if breach := t.certainBreach(lately, false); breach != "" {

@@ -2,6 +2,7 @@ package simulation_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,11 +25,12 @@ func (w *world) hear(text string) {
 	switch t := w.truth; {
 	case strings.Contains(text, "as in a split"):
 		t.noteSplit()
+	case strings.Contains(text, "it matches a transfer"), strings.Contains(text, "cannot find out how an order"):
+		t.isUnclear = true
+	case strings.Contains(text, "positions lack a fill"): // an older exit can have closed it unseen
+		t.hasBreach = t.hasBreach || slices.ContainsFunc(t.admitted, func(o *order) bool { return o.reduces && o.cost > o.answeredCost })
 	case strings.Contains(text, "than its confirmed coins"):
 		w.reach("state: oversold")
-	case strings.Contains(text, "USDT have left"): // Warder measures from the highest cash, so gains that are lost again count
-		_, highest := w.exchange.cash.between(time.Time{}, time.Now())
-		t.hasBreach = t.hasBreach || highest > firstCash
 	case strings.Contains(text, lostBudget):
 		w.reach("state: the budget is lost")
 		t.hasBreach = true

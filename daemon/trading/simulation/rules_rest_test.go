@@ -27,7 +27,9 @@ func (w *world) checkAtRest() {
 		w.violate("5 unread", "the account cannot be read: %v", status.Unread)
 	}
 	t.noteReading()
-	isAsked := slices.ContainsFunc(status.Notices, func(text string) bool { return strings.Contains(text, "warder limit assign") })
+	isAsked := slices.ContainsFunc(status.Notices, func(text string) bool {
+		return strings.Contains(text, "warder limit assign") || strings.Contains(text, "positions lack a fill")
+	})
 	hasDust := slices.ContainsFunc(status.Coins, func(c book.Coins) bool {
 		return c.Unconfirmed.Sign() > 0 && c.Unconfirmed.Float64() <= min(w.promised.Position.Float64(), w.promised.DailyLoss.Float64())/100
 	})
@@ -124,13 +126,6 @@ func (t *truth) exposure(side string) (least, most float64) {
 			most += max(o.estimate-o.cost, o.unfilled()*max(o.limit, o.trigger*margin), o.unfilled()*t.exchange.price(o.symbol)*-sign(side))
 		}
 	}
-	// A stated fill counts for an hour if no reading shows it, as when a fill that no answer has stated offsets it.
-	isUnanswered := func(c change) bool {
-		return time.Since(c.at) < time.Hour && (c.order.answeredCost < c.order.cost-epsilon || t.hadFault())
-	}
-	if t.exchange.isFutures() && slices.ContainsFunc(t.changes, isUnanswered) {
-		most = math.Inf(1)
-	}
 	return least, most
 }
 
@@ -195,6 +190,10 @@ func (w *world) checkRecordSize() {
 		}
 	}
 	w.buy(step{Size: 1})
+	if w.limit.Dedicated { // the owner's coins can use up the position limit
+		w.sell(step{Size: 1})
+		w.sell(step{Symbol: 1, Size: 1})
+	}
 	w.pass(idleInterval)
 	size := 0
 	check(w.cluster.leader().db.View(w.ctx, func(tx *kv.Tx) error {

@@ -25,7 +25,7 @@ func (w *world) checkSale(n *node, o *order) {
 	if w.limit.Dedicated {
 		return
 	}
-	o.sellsFees = wanted > h.coins+epsilon
+	h.hasSoldFees = h.hasSoldFees || wanted > h.coins+epsilon
 	bounds := w.atRisk(n)
 	t.mostDoubt = max(t.mostDoubt, bounds.Total.Float64())
 	if o.isInDoubt {
@@ -41,7 +41,8 @@ func (w *world) checkSale(n *node, o *order) {
 			h.doubtPrice = price
 		}
 	}
-	if wanted > h.sellable+h.oversold+epsilon && !o.isInDoubt && !n.isSeparated() && h.excused == 0 && !bounds.UsesCredit && !w.hasUnmergedSales() {
+	isExcused := n.isSeparated() || h.excused > 0 || bounds.UsesCredit || w.hasUnmergedSales() || t.isRestored && t.wasOld()
+	if wanted > h.sellable+h.oversold+epsilon && !o.isInDoubt && !isExcused {
 		w.violate("6 silent sale", "sales of %.4f have passed without doubt, but the bot may sell only %.4f", wanted, h.sellable)
 	}
 	if n.isSeparated() {
@@ -118,10 +119,13 @@ func (w *world) checkClosingSale(o *order) {
 	h := w.truth.holding(o.bot, o.symbol)
 	wanted := o.qty + w.truth.inOpenSales(o.bot, o.symbol)
 	h.overdrawn += min(o.qty, max(0, wanted-h.coins))
-	if !w.limit.Dedicated && wanted > h.sellable+h.oversold+epsilon {
-		w.violate("2 close", "close sells %.4f, but the bot has only %.4f", wanted, h.sellable)
-		h.excused += o.qty
+	if w.limit.Dedicated || wanted <= h.sellable+h.oversold+epsilon {
+		return
 	}
+	if !w.truth.isRestored || !w.truth.wasOld() { // that record has no room for doubt
+		w.violate("2 close", "close sells %.4f, but the bot has only %.4f", wanted, h.sellable)
+	}
+	h.excused += o.qty
 }
 
 // soldOfOwner returns the value of the owner's coins that the bots have sold, or will have sold once their open sales are filled.

@@ -51,7 +51,11 @@ func (w *world) checkAdmission(n *node, o *order) {
 func (t *truth) turnover() (least, most float64) {
 	today := time.Now().Truncate(24 * time.Hour)
 	for _, o := range t.admitted {
-		if !t.isEntry(o) || o.sent.Before(today) || o.isChild || o.isAdopted || t.isRestored && o.sent.After(t.backedUp) {
+		if !t.isEntry(o) || o.sent.Before(today) || o.isAdopted || t.isRestored && o.sent.After(t.backedUp) {
+			continue
+		}
+		if o.isChild { // its stop counts with the estimate
+			most += max(0, o.cost-o.estimate)
 			continue
 		}
 		counted := min(o.cost, o.estimate)
@@ -99,30 +103,36 @@ func (t *truth) position(side string, since time.Time) (value float64) {
 			coins = t.ownPosition(symbol, side, since)
 		} else if t.limit.Dedicated {
 			common, _ := t.owners[symbol].between(t.horizon(time.Now().Add(-recovery)), time.Now())
-			coins += common
+			for _, c := range t.changes { // a deposit can hide that the bots have sold these
+				if c.symbol == symbol && c.qty < 0 && c.at.After(t.horizon(time.Now().Add(-recovery))) {
+					common += c.qty
+				}
+			}
+			coins += max(0, common)
 		}
 		value += coins * low
 	}
 	for _, o := range t.admitted {
-		if o.side == side && t.isEntry(o) && o.state != ended && !t.mayBeUnlisted(o, o.sent) {
+		if o.side == side && t.isEntry(o) && o.state != ended {
 			value += o.estimate * (1 - o.filled/max(o.qty, epsilon))
 		}
 	}
 	return value
 }
 
-// mayBeUnlisted reports whether a lagging list can lack what a resting futures order did at a time. Warder does not follow these orders
-// one by one, so it misses that: see "Positions" in docs/reference/counting.md.
-func (t *truth) mayBeUnlisted(o *order, at time.Time) bool {
+// mayBeUnshown reports whether lagging positions can hide the fill of a resting futures order. The record of release 0.3.0 has no room for
+// listed orders.
+func (t *truth) mayBeUnshown(c change) bool {
 	now := time.Now()
-	return t.exchange.isFutures() && o.limit+o.trigger > 0 && t.lagBefore(now) > 0 && at.After(now.Add(-t.freshness()-t.lagBefore(now)))
+	isOld := t.setup.Old || now.Sub(t.upgraded) < recovery
+	return isOld && c.order.limit+c.order.trigger > 0 && t.lagBefore(now) > 0 && c.at.After(now.Add(-t.freshness()-t.lagBefore(now)))
 }
 
 // ownPosition returns a futures position without the owner's recent trades, which Warder cannot know yet.
 func (t *truth) ownPosition(symbol int, side string, since time.Time) float64 {
 	size := sign(side) * t.exchange.balances[symbol].now()
 	for _, c := range t.changes {
-		if c.symbol == symbol && (c.order.bot == theOwner && c.at.After(since) || t.mayBeUnlisted(c.order, c.at)) {
+		if c.symbol == symbol && (c.order.bot == theOwner && c.at.After(since) || t.mayBeUnshown(c)) {
 			size -= max(0, sign(side)*c.qty)
 		}
 	}

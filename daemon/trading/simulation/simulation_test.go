@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -24,6 +25,7 @@ var (
 	duration       = flag.Duration("duration", 0, "if set, TestSimulation runs histories for this long instead")
 	examples       = flag.Int("examples", 1, "how many failures of each kind TestSimulation shrinks")
 	onlyKind       = flag.String("kind", "", "TestSimulation shrinks only the failures whose kind matches this expression")
+	onlyAccount    = flag.String("account", "", "TestSimulation runs only the histories whose kind of account matches this expression")
 	without        = flag.String("without", "", "TestSimulation leaves out the steps with these verbs, separated by commas")
 	shrinkAttempts = flag.Int("attempts", 300, "how many shorter histories TestSimulation tries for one failure")
 	scenarios      = flag.String("scenarios", "testdata/*.txt", "the files that TestScenarios replays")
@@ -79,7 +81,8 @@ func (t *tally) add(number uint64, o outcome) (toShrink []violation) {
 }
 
 func TestSimulation(t *testing.T) {
-	seed, began := seedtest.Seed(t), time.Now()
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is small, and the collector would take a tenth of the time
+	seed, began, accounts := seedtest.Seed(t), time.Now(), regexp.MustCompile(*onlyAccount)
 	total := &tally{reached: map[string]int{}, failing: map[string][]uint64{}}
 	isWanted := func(number uint64) bool {
 		if total.hasFailed.Load() && flag.Lookup("test.failfast").Value.String() == "true" {
@@ -96,6 +99,9 @@ func TestSimulation(t *testing.T) {
 				dir := t.TempDir()
 				for number := next.Add(1); isWanted(number); number = next.Add(1) {
 					h := generate(seed, number, historyLength)
+					if !accounts.MatchString(h.setup.Account) {
+						continue
+					}
 					h.steps = slices.DeleteFunc(h.steps, func(s step) bool { return slices.Contains(strings.Split(*without, ","), s.verb) })
 					for _, v := range total.add(number, run(t, h, runOptions{dir: dir})) {
 						short := shrink(history{h.setup, h.steps[:v.steps]}, func(h history) bool { return new(run(t, h, runOptions{dir: dir, stopAt: v.kind})).has(v.kind) })
@@ -115,7 +121,7 @@ func TestSimulation(t *testing.T) {
 		t.Logf("%9d × %s", total.reached[what], what)
 	}
 	for _, what := range mustReach {
-		if total.reached[what] == 0 && total.done >= usualHistories && *without == "" {
+		if total.reached[what] == 0 && total.done >= usualHistories && *without+*onlyAccount == "" {
 			t.Errorf("no history has reached %q", what)
 		}
 	}

@@ -23,7 +23,6 @@ type knowledge struct {
 	wasUnpriced           bool    // at its admission
 	hasOwnName            bool    // no other order has its client ID
 	isInDoubt, isAlone    bool    // as the node has admitted it
-	sellsFees             bool
 	isPair                bool
 	isChild, isAdopted    bool // no node has admitted it
 
@@ -65,7 +64,7 @@ type holding struct {
 	// overdrawn is by how much its sales have exceeded its coins. The order in which Warder learns of fills decides about that many.
 	overdrawn float64
 	// lacksFees means that Warder may have heard of a purchase before an earlier sale of fees, and has taken these from the purchase.
-	lacksFees bool
+	lacksFees, hasSoldFees bool
 	// wasRobbed means that the owner or another bot has taken some of its coins.
 	wasRobbed bool
 }
@@ -89,6 +88,7 @@ type truth struct {
 	hasOwnerActed bool
 	hasBreach     bool
 
+	upgraded      time.Time
 	backedUp      time.Time
 	backedUpValue float64 // of the bots' coins and purchases
 	isRestored    bool
@@ -153,8 +153,8 @@ func (t *truth) noteFill(o *order, qty, cash, coinFee float64) {
 		if t.limit.NoFeeExcess {
 			excess = 0
 		}
-		h.lacksFees = h.lacksFees || slices.ContainsFunc(t.admitted, func(sale *order) bool {
-			return sale.sellsFees && sale.bot == o.bot && sale.symbol == o.symbol && sale.filled > sale.stated+epsilon
+		h.lacksFees = h.lacksFees || h.hasSoldFees && slices.ContainsFunc(t.admitted, func(sale *order) bool {
+			return sale.side == sell && sale.bot == o.bot && sale.symbol == o.symbol && sale.filled > sale.stated+epsilon
 		})
 		h.coins, h.sellable, h.lastFees = round(h.coins+qty), h.sellable+qty+excess, h.lastFees+math.Floor(excess*1e4+epsilon)/1e4
 		t.noteResult(o, qty, cash)
@@ -221,7 +221,8 @@ func (t *truth) noteAssigned(bot, symbol int, qty float64) {
 		t.isUnclear = true
 		t.owners[symbol].set(0)
 	}
-	*h = holding{coins: qty, sellable: qty, wasRobbed: h.wasRobbed && t.wasDisturbed(recovery)}
+	isShort := t.holding(1-bot, symbol).wasRobbed // Warder takes coins that it misses later from both bots
+	*h = holding{coins: qty, sellable: qty, wasRobbed: isShort || h.wasRobbed && t.wasDisturbed(recovery)}
 	t.share(symbol)
 }
 
@@ -232,6 +233,7 @@ func (t *truth) noteAnswer(o *order, result *risk.Settlement) {
 		o.isAnswered, o.isEndStated = true, true
 	case result.OrderID == "" && len(result.BatchIDs) == 0:
 		t.lastFault = time.Now().Add(validity)
+		t.noteEqualOrders(o)
 		t.isUnclear = t.isUnclear || !o.hasOwnName || o.isPair || result.IsAnswered || result.IsCutShort || t.setup.Renames || t.setup.Skew != 0
 	default:
 		o.isAnswered = true
@@ -242,6 +244,19 @@ func (t *truth) noteAnswer(o *order, result *risk.Settlement) {
 	if result.Order != nil {
 		o.noteStated(result.Order)
 		o.answeredCost = result.Order.Cost.Float64()
+	}
+}
+
+// noteEqualOrders notes that two bots have lost the answers to equal orders without client IDs. Nobody can tell these apart.
+func (t *truth) noteEqualOrders(o *order) {
+	for _, other := range t.admitted {
+		isEqual := other.symbol == o.symbol && other.side == o.side && other.qty == o.qty && other.facts.ClientID+o.facts.ClientID == ""
+		if isEqual && other.bot != o.bot && !other.isAnswered {
+			for bot := range botCount {
+				h := t.holding(bot, o.symbol)
+				h.sellable, h.wasRobbed = h.sellable+o.qty, true
+			}
+		}
 	}
 }
 
@@ -352,6 +367,9 @@ func (t *truth) endDisturbances() {
 	}
 	t.lastFault, t.unpricedUntil = earliest(t.lastFault, time.Now()), earliest(t.unpricedUntil, time.Now())
 }
+
+// wasOld reports whether the record has had the format of release 0.3.0.
+func (t *truth) wasOld() bool { return t.setup.Old || !t.upgraded.IsZero() }
 
 func (t *truth) hadFault() bool { return !t.lastFault.IsZero() }
 

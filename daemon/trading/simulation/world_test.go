@@ -271,10 +271,12 @@ func (w *world) tick() {
 		if n.loadRules(); n.controls == nil || n.isIdle() {
 			continue
 		}
+		n.loadBook()
 		n.controls.Ledger().Tick(w.ctx)
 		if !n.isSeparated() && !w.cluster.hadFault {
-			w.checkOverruns(n.unpublished)
+			published := slices.Clone(n.unpublished)
 			n.unpublished, n.soldAlone = slices.DeleteFunc(n.unpublished, func(o *order) bool { return !o.awaitsAnswer }), nil
+			w.checkOverruns(slices.DeleteFunc(published, w.cluster.hasNewsAbout))
 		}
 	}
 }
@@ -287,6 +289,7 @@ func (w *world) wait(s step) { w.pass(s.For) }
 func (w *world) night(s step) {
 	w.endFaults()
 	w.pass(6 * time.Second)
+	w.tick() // the nodes give back their allowances
 	left := time.Until(time.Now().Truncate(24 * time.Hour).Add(24 * time.Hour))
 	awake := min(left, 6*time.Minute)
 	if s.Type == "down" {
@@ -320,7 +323,7 @@ func (w *world) endFaults() {
 // rest ends all faults, waits for a few readings, and compares the book with the truth.
 func (w *world) rest(step) {
 	w.endFaults()
-	if w.truth.wasDisturbed(recovery) || w.truth.hasOwnerActed {
+	if w.truth.wasDisturbed(recovery) || w.truth.hasOwnerActed || w.truth.hasBreach || w.exchange.isFutures() {
 		w.pass(recovery)
 	} else {
 		w.pass(3 * time.Minute)

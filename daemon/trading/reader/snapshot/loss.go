@@ -80,7 +80,7 @@ func (g *reading) readEquity(ctx context.Context, before book.Day) (e *book.Equi
 // readFlows adds the transfers to an equity. Where the rate limit is small, the last ones count for a while, unless the equity has moved
 // by more than a tenth of a limit.
 func (g *reading) readFlows(ctx context.Context, e *book.Equity, count *book.Day, filter account.Filter) (err error) {
-	e.EarlierLoss = g.HighestLoss(count, count.FlowsRead.At.Add(-g.s.Orders.Lag))
+	e.EarlierLoss = g.HighestLoss(count, count.FlowsRead.At.Add(-g.s.Lag))
 	moved, most := e.Value.Sub(count.FlowsRead.Worth).Abs(), cmp.Or(g.Needs.MaxLoss, g.Needs.MaxDrawdown)
 	if e.At.Sub(count.FlowsRead.At).Abs() < g.FlowsAge && !most.Less(moved.Mul(money.Int(10))) {
 		e.Flows, e.FlowsRead = count.Flows, count.FlowsRead

@@ -48,6 +48,8 @@ type Request struct {
 	Needs   *Needs
 	Before  *book.Book   // says what must be read; it is not changed
 	Reading book.Reading // its Scope, By and Interval
+	// Cancelled is as in [book.Snapshot].
+	Cancelled []trade.ListedOrder
 	// WantsBalances includes the balances although they are not due. FlowsAge is for how long the last transfers can stand for new ones.
 	WantsBalances bool
 	FlowsAge      time.Duration
@@ -69,8 +71,8 @@ type reading struct {
 // The order of the reads is a safety rule. Prices come before balances, because a split changes both. Balances come before orders, so they
 // show no sale that the orders lack. Orders come before positions, so an order that is filled in between counts twice, and not never.
 func (e Exchange) Take(ctx context.Context, request Request) (*book.Snapshot, error) {
-	g := &reading{request, e, book.Snapshot{Reading: request.Reading, Rules: &request.Needs.Rules, Orders: *e.NewReport()}}
-	g.s.Began = g.s.Orders.Began
+	g := &reading{request, e, book.Snapshot{Reading: request.Reading, Rules: &request.Needs.Rules, Orders: *e.NewReport(), Cancelled: request.Cancelled}}
+	g.s.Began, g.s.Lag = g.s.Orders.Began, g.s.Orders.Lag
 	missing := cmp.Or(g.readPrices(ctx), g.readBalances(ctx))
 	if err := g.readOrders(ctx); err != nil {
 		return nil, cmp.Or(missing, fmt.Errorf("open orders: %w", err))
@@ -148,7 +150,8 @@ func (g *reading) valueEntries(ctx context.Context) error {
 			return err
 		}
 		for _, side := range Sides(o.Side) {
-			g.s.Entries = append(g.s.Entries, book.ListedEntry{Exposure: book.Exposure{Slot: book.Slot{Symbol: o.Symbol, Kind: o.Kind, Side: side}, Value: value}, ID: o.ID})
+			exposure := book.Exposure{Slot: book.Slot{Symbol: o.Symbol, Kind: o.Kind, Side: side}, Value: value}
+			g.s.Entries = append(g.s.Entries, book.ListedEntry{Exposure: exposure, ID: o.ID, Qty: o.Qty, Filled: o.Filled, Created: o.Created})
 		}
 	}
 	return nil
@@ -174,7 +177,7 @@ func Sides(side string) []string {
 	return []string{side}
 }
 
-// readPositions reads the positions. If they lack an entry that a stop may have closed, it asks the exchange's history.
+// readPositions reads the positions. If they lack an entry that may have been cancelled or closed, it asks the exchange's history.
 func (g *reading) readPositions(ctx context.Context) (err error) {
 	if !g.Needs.Positions {
 		return nil
@@ -190,12 +193,17 @@ func (g *reading) readPositions(ctx context.Context) (err error) {
 		g.s.AddExposure(book.Exposure{Slot: book.Slot{Symbol: p.Symbol, Kind: p.Kind, Side: p.Side}, Value: value})
 	}
 	history, hasHistory := g.exchange.Source.(reader.FillSource)
-	if unshown := g.Before.UnshownEntries(&g.s); hasHistory && len(unshown) > 0 {
-		filter := filterFor(unshown)
-		filter.Lists, filter.Kinds = nil, []trade.MarketKind{unshown[0].Kind} // a stop can be in another list
-		if ended, err := history.RecentFills(ctx, filter, unshown[0].Sent.Add(g.exchange.ahead-timing.ClockError)); err == nil {
-			g.s.EndedFutures = ended
-		}
+	unshown := g.Before.UnshownEntries(&g.s)
+	if !hasHistory || len(unshown) == 0 {
+		return nil
+	}
+	filter, oldest := filterFor(unshown), slices.MinFunc(unshown, func(a, b *book.Order) int { return a.Sent.Compare(b.Sent) })
+	filter.Lists, filter.Kinds = nil, []trade.MarketKind{oldest.Kind} // a stop can be in another list
+	since := later(oldest.Sent.Add(-timing.ClockError), g.s.Began.Add(-timing.History))
+	ctx, cancel := context.WithTimeout(ctx, timing.Read/2) // the rest of the reading matters more
+	defer cancel()
+	if ended, err := history.RecentFills(ctx, filter, since.Add(g.exchange.ahead)); err == nil {
+		g.s.EndedFutures = ended
 	}
 	return nil
 }

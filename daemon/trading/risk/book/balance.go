@@ -111,8 +111,9 @@ func (c *comparison) expire(now time.Time, lag time.Duration) {
 	}
 }
 
-// keepUnshown forgets the fills beyond a balance's difference. The balance shows the oldest ones first.
+// keepUnshown forgets the fills beyond a balance's difference. The balance shows the oldest ones first, and can lack both a purchase and a sale.
 func (c *comparison) keepUnshown(missing, surplus money.Amount) {
+	missing, surplus = missing.Add(c.Sold), surplus.Add(c.Bought)
 	c.Older.Bought, c.Older.Sold = rest(c.Older.Bought, rest(c.Bought, missing)), rest(c.Older.Sold, rest(c.Sold, surplus))
 	c.Bought, c.Sold = money.Min(c.Bought, missing), money.Min(c.Sold, surplus)
 }
@@ -195,8 +196,9 @@ func (b *Book) mayBeGone(c *coins, s *Snapshot) bool {
 	if last == nil {
 		return false
 	}
-	lacksPurchase := c.Traded.Before(b.Balances.At) && c.Qty.Less(c.Bought.Add(c.Bought)) && s.Began.Sub(c.Traded) < s.Orders.Lag+timing.Idle
-	return lacksPurchase || last.Difference.Sign() < 0 && s.Began.Sub(last.Since) < s.Orders.Lag+timing.Idle
+	unshown := money.Min(c.Bought, rest(sum(b.coinsIn(last), qtyOf), last.Qty))
+	lacksPurchase := c.Traded.Before(b.Balances.At) && c.Qty.Less(unshown.Add(unshown)) && s.Began.Sub(c.Traded) < s.Lag+timing.Idle
+	return lacksPurchase || last.Difference.Sign() < 0 && s.Began.Sub(last.Since) < s.Lag+timing.Idle
 }
 
 // compareBalances brings the bots' coins in line with the balances of a snapshot. No such change is a gain or a loss.
@@ -261,7 +263,7 @@ func (b *Book) newComparing(asset string, last *balance, s *Snapshot) *comparing
 	now := b.Balances.Assets[asset]
 	h := &comparing{Book: b, holding: b.holdingOf(now), s: s, asset: asset, now: now, last: last}
 	for _, c := range h.coins {
-		c.expire(s.Began, s.Orders.Lag)
+		c.expire(s.Began, s.Lag)
 		h.mayBuy = h.mayBuy.Add(Scale(c.Unconfirmed, priceDrift, s.Prices[c.Symbol]))
 	}
 	for _, o := range h.orders {
@@ -273,6 +275,9 @@ func (b *Book) newComparing(asset string, last *balance, s *Snapshot) *comparing
 	}
 	if !h.hasUnconfirmed { // the balances were read before the orders, so they show no later fill unless the lists lag
 		h.maySell = zero
+	}
+	for _, o := range h.orders { // the balance lacks the fees that the book does not know yet
+		h.maySell = h.maySell.Add(o.withheldForFees(Leeway{}))
 	}
 	for _, n := range b.Nodes {
 		h.hasOrders = h.hasOrders || slices.ContainsFunc(n.Allowances, func(a Allowance) bool { return now.isOf(a.Symbol) })
@@ -298,9 +303,10 @@ func (h *comparing) compare() {
 	if h.last != nil {
 		h.now.Others = money.Min(h.now.Others, money.Max(h.last.Others, surplus))
 	}
+	mayBuy := func(e ListedEntry) bool { return e.Kind == trade.Spot && h.now.isOf(e.Symbol) }
 	for _, c := range h.coins {
 		c.keepUnshown(missing, surplus)
-		if h.s.Rules.IsDedicated && !h.hasOrders && held == h.now.Qty {
+		if h.s.Rules.IsDedicated && !h.hasOrders && held == h.now.Qty && !slices.ContainsFunc(h.s.Entries, mayBuy) {
 			c.Unconfirmed, c.Doubted = zero, zero
 		}
 		if h.now.Qty.IsZero() && held.IsZero() { // no coins are left for such sales
@@ -320,7 +326,7 @@ func (h *comparing) compare() {
 	h.noteDifference(difference)
 	age := h.Balances.At.Sub(h.now.Since)
 	isConfirmed := age >= timing.Balances/2
-	isCertain := isConfirmed && (age >= h.s.Orders.Lag || !slices.ContainsFunc(h.orders, explainedBy)) // the lists may lack a fill that the balance shows
+	isCertain := isConfirmed && (age >= h.s.Lag || !slices.ContainsFunc(h.orders, explainedBy)) // the lists may lack a fill that the balance shows
 	switch {
 	case difference.Sign() > 0 && (isCertain || !h.hasOrders && sold.IsZero()):
 		h.adopt(h.now.Difference)

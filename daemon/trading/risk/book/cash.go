@@ -15,14 +15,17 @@ type Cash struct {
 	Asset string       `json:"asset"`
 	Qty   money.Amount `json:"qty"`
 	Since time.Time    `json:"since"`
-	IsLow bool         `json:"low,omitempty"` // one balance has shown a fall, and the next one must confirm it
+	// Result is that of the bots' coins at that time.
+	Result money.Amount `json:"result,omitzero"`
+	IsLow  bool         `json:"low,omitempty"` // one balance has shown a fall, and the next one must confirm it
 }
 
 // compareCash tells the owner if the cash has fallen by more than the bots can hold and lose. Somebody else has then spent or moved it,
 // perhaps in a symbol whose orders Warder does not read.
 func (b *Book) compareCash(last, now Cash, s *Snapshot) Cash {
 	held := sum(b.Exposures(), func(e Exposure) money.Amount { return e.Value })
-	fall, most := last.Qty.Sub(now.Qty), money.Max(s.Rules.MaxSpending, held.Add(b.Day.Loss))
+	now.Result = sum(b.Coins, resultOf)
+	fall, most := last.Qty.Sub(now.Qty), money.Max(s.Rules.MaxSpending, held).Add(rest(last.Result, now.Result))
 	switch {
 	case now.Asset == "" || last.Asset != now.Asset || fall.Sign() <= 0:
 	case most.Less(fall) && last.IsLow:

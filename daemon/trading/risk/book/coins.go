@@ -20,6 +20,8 @@ type coins struct {
 	Cash money.Amount `json:"cash"`
 	// Unconfirmed is the value of orders whose end is unknown for good. It counts as a position, and the bot can sell it only in doubt.
 	Unconfirmed money.Amount `json:"unconfirmed,omitzero"`
+	// UnconfirmedQty is the quantity of these orders, as far as they state one. It counts only while Unconfirmed is not 0.
+	UnconfirmedQty money.Amount `json:"unconfirmed_qty,omitzero"`
 	// IsUnpriced means that readings no longer bring Value up to date. What the price does meanwhile is neither a loss nor a gain.
 	IsUnpriced bool       `json:"unpriced,omitempty"`
 	OtherFees  []OtherFee `json:"other_fees,omitempty"` // never changed in place
@@ -62,7 +64,11 @@ func (c *coins) price() money.Amount {
 	if c.Qty.Sign() > 0 && c.Value.Sign() > 0 {
 		return c.Value.Div(c.Qty, money.Up)
 	}
-	return cmp.Or(c.CreditPrice, c.DoubtPrice)
+	return cmp.Or(c.CreditPrice, c.DoubtPrice, Scale(c.Unconfirmed, money.Int(1), c.UnconfirmedQty))
+}
+
+func (c *coins) unconfirmedQty() money.Amount {
+	return Scale(c.UnconfirmedQty, c.Unconfirmed, c.Unconfirmed)
 }
 
 // remove takes up to qty coins away, and returns how many there were.
@@ -107,6 +113,9 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 		c.deposit(qty, cost)
 		c.Cash, c.Bought = c.Cash.Sub(quoteFee), rest(c.Bought.Add(qty), fee)
 		c.payFee(fee, total.sellableFee().Sub(before.sellableFee()))
+		if b.Balances.ShowSales { // the exchange sells no coins that fees have taken
+			c.Fees = zero
+		}
 		c.repayFromCoins()
 		b.noteOverrun(o, before.Cost, o.Cost)
 		return

@@ -80,7 +80,7 @@ func (b *Book) settleCredit(a *Answer, now time.Time) {
 			c.addUnread(creditOrder{a.Order, a.Credit.Coins, a.Credit.GivesNothing})
 		}
 	case stored != nil && a.IsVoid:
-		b.endCreditOrder(c, *stored, zero, now)
+		b.endCreditOrder(c, *stored, now)
 	case stored != nil:
 		stored.ID = a.Order.ID
 	}
@@ -92,7 +92,11 @@ func (b *Book) advanceCreditOrder(wanted *Order, state *trade.ListedOrder, now t
 	case o == nil || o.ID != state.ID || o.Side != state.Side || !IsSamePair(o.Symbol, state.Symbol):
 	case state.Ended:
 		b.noteNewFill(&o.Order, state, now)
-		b.endCreditOrder(c, *o, state.Filled, now)
+		o.Filled, o.Cost = state.Filled, state.Cost
+		if state.Successor != "" { // the order that a stop has placed counts as filled
+			o.Filled = o.Coins
+		}
+		b.endCreditOrder(c, *o, now)
 	default:
 		o.Seen = now
 	}
@@ -100,9 +104,9 @@ func (b *Book) advanceCreditOrder(wanted *Order, state *trade.ListedOrder, now t
 
 // endCreditOrder takes the unfilled part of an order out of the credit. A purchase's turnover returns only as far as its coins are still
 // there: what the bot has sold of them counts as an entry.
-func (b *Book) endCreditOrder(c *coins, o creditOrder, filled money.Amount, now time.Time) {
+func (b *Book) endCreditOrder(c *coins, o creditOrder, now time.Time) {
 	c.Unread = where(c.Unread, func(other creditOrder) bool { return other.Key != o.Key })
-	unfilled := rest(o.Coins, filled)
+	unfilled := rest(o.Coins, o.Filled)
 	if o.isSale() {
 		c.Credit, c.Overdrawn = c.Credit.Add(rest(unfilled, c.Overdrawn)), rest(c.Overdrawn, unfilled)
 	} else if !o.GivesNothing {
@@ -113,8 +117,8 @@ func (b *Book) endCreditOrder(c *coins, o creditOrder, filled money.Amount, now 
 		return
 	}
 	ended := b.noteEnded(&o.Order, now)
-	if filled.IsZero() || !o.Qty.IsZero() { // the Coins of an amount of money are only an estimate
-		ended.noteUnfilled(&o.Order, Scale(o.Value, unfilled, o.Coins))
+	if o.Filled.IsZero() || !o.Qty.IsZero() { // the Coins of an amount of money are only an estimate
+		ended.noteUnfilled(&o.Order, money.Min(Scale(o.Value, unfilled, o.Coins), rest(o.Value, o.Cost)))
 	}
 }
 
@@ -136,10 +140,12 @@ func (b *Book) applyCreditReport(p *Report, now time.Time) {
 		o.Asked = p.Began
 		if history, isSearched := p.Searches[o.Key]; isSearched && !history.IsPartial && o.ID == "" {
 			if filled, isKnown := b.largestFill(&o.Order, history.Ended); isKnown {
-				b.endCreditOrder(c, *o, filled, now)
+				o.Filled = filled
+				b.endCreditOrder(c, *o, now)
 			}
 		} else if slices.Contains(p.Missing, o.Key) && now.Sub(o.Sent) > timing.Memory {
-			b.endCreditOrder(c, *o, o.Coins, now)
+			o.Filled = o.Coins
+			b.endCreditOrder(c, *o, now)
 		}
 	}
 }

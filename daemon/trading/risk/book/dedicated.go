@@ -25,8 +25,12 @@ func (h *comparing) adopt(qty money.Amount) {
 	if c == nil {
 		c = h.coinsAt(at)
 	}
+	cost := money.Min(c.Unconfirmed, ValueAt(value, priceDrift))
 	c.deposit(qty, value)
-	c.Cash, c.Unconfirmed = c.Cash.Sub(rest(money.Min(c.Unconfirmed, ValueAt(value, priceDrift)), value)), zero
+	c.Cash, c.Unconfirmed = c.Cash.Sub(rest(cost, value)), c.Unconfirmed.Sub(cost)
+	if !sum(h.coinsIn(h.now), qtyOf).Less(h.now.Qty) { // no more coins wait for an owner
+		c.Unconfirmed = zero
+	}
 }
 
 // Claim gives a bot in a dedicated account the coins of no bot that a further sale needs.

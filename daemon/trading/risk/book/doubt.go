@@ -59,9 +59,7 @@ func (b *Book) concludeDoubt(c *coins) {
 		return
 	}
 	c.repayFromCoins()
-	mayExplain := slices.ContainsFunc(c.Unread, func(o creditOrder) bool { return o.isSale() }) ||
-		slices.ContainsFunc(b.OrdersOf(c.Owner, c.Symbol), func(o *Order) bool { return o.isPurchase() && o.Seen.Before(c.Traded) })
-	if !mayExplain {
+	if !b.mayExplainOverdrawn(c) {
 		if !c.DoubtPrice.IsZero() && !b.Balances.ShowSales {
 			c.Oversold = c.Oversold.Add(rest(c.Overdrawn, c.Fees))
 		}
@@ -70,6 +68,15 @@ func (b *Book) concludeDoubt(c *coins) {
 	if b.owed(c).IsZero() && b.uncovered(c).IsZero() {
 		c.DoubtPrice = zero
 	}
+}
+
+// mayExplainOverdrawn reports whether the book can still learn of a purchase from before a bot's last fill, or of a sale that has not filled.
+func (b *Book) mayExplainOverdrawn(c *coins) bool {
+	isUnread := func(o *Order) bool {
+		return o.isPurchase() && o.State() != Ended && o.Seen.Before(c.Traded.Add(b.Reading.Lag))
+	}
+	return slices.ContainsFunc(c.Unread, func(o creditOrder) bool { return o.isSale() }) || slices.ContainsFunc(b.OrdersOf(c.Owner, c.Symbol), isUnread) ||
+		b.HasAllowance(c.slot(), func(_ string, a Allowance) bool { return a.Since.Before(c.Traded) })
 }
 
 // addDoubt notes that an order which the book lacks may have sold some of a bot's coins.
@@ -178,8 +185,9 @@ func (b *Book) coinsInDoubt(c *coins, s *doubtfulSale) money.Amount {
 	isUnread := func(o *Order) bool {
 		return s.asked.HasFailed || o.Seen.Before(s.asked.Began) || o.Seen.Before(o.Cancelled.Add(s.leeway.Lag))
 	}
-	total := rest(inCoins(c.Unconfirmed), c.Oversold)
+	total := rest(money.Max(inCoins(c.Unconfirmed), c.unconfirmedQty()), c.Oversold)
 	for _, o := range b.OrdersOf(c.Owner, c.Symbol) {
+		total = total.Add(o.withheldForFees(s.leeway))
 		switch {
 		case o.State() == Ended || o.isFromRestore() || o.ID != "" && o.ID != s.Amends && !isUnread(o):
 		case o.Qty.IsZero():

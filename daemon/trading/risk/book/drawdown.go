@@ -7,15 +7,16 @@ import (
 	"warder/daemon/exchange/money"
 )
 
-// peakReadings is how many readings before midnight must confirm a new peak, so that one wrong price cannot raise it.
-const peakReadings = 3
+// peakMinutes is for how many minutes before midnight the readings must confirm a new peak. So neither a wrong price nor a transfer that
+// the exchange lists late can raise it.
+const peakMinutes = 3
 
 // Total is the running result of the bots. Transfers do not change it, and neither midnight nor a changed limit nor a resume resets it.
 type Total struct {
 	Result money.Amount `json:"result,omitzero"`
 	// Peak is the highest result at a midnight in UTC, or at an operator's reset.
 	Peak   money.Amount   `json:"peak,omitzero"`
-	Recent []money.Amount `json:"recent,omitempty"` // the results of the last readings; never changed in place
+	Recent []money.Amount `json:"recent,omitempty"` // the lowest result of each of the last minutes with a reading; never changed in place
 }
 
 // Drawdown returns by how much the result is below its peak.
@@ -24,11 +25,15 @@ func (t *Total) Drawdown() money.Amount { return rest(t.Peak, t.Result) }
 // ResetPeak makes the present result the peak.
 func (t *Total) ResetPeak() { t.Peak = t.Result }
 
-// add notes the gain of a reading.
-func (t *Total) add(gain money.Amount, isNewDay bool) {
+// add notes the gain between two readings.
+func (t *Total) add(gain money.Amount, last, now time.Time) {
 	t.Result = t.Result.Add(gain)
-	t.Recent = append(slices.Clone(t.Recent[max(0, len(t.Recent)-peakReadings):]), t.Result)
-	if isNewDay {
+	lowest, earlier := t.Result, t.Recent
+	if n := len(earlier) - 1; n >= 0 && last.Truncate(time.Minute).Equal(now.Truncate(time.Minute)) {
+		lowest, earlier = money.Min(lowest, earlier[n]), earlier[:n]
+	}
+	t.Recent = append(slices.Clone(earlier[max(0, len(earlier)-peakMinutes):]), lowest)
+	if !last.IsZero() && !isSameDay(last, now) {
 		t.Peak = money.Max(t.Peak, slices.MinFunc(t.Recent, money.Amount.Cmp))
 	}
 }

@@ -61,7 +61,8 @@ func (b *Book) restrict(now time.Time) {
 				b.notify(now, "%s", q.Warning())
 			}
 		}
-		b.Total, b.Day.Owners, b.Day.Moved, b.Balances.Cash = Total{}, nil, nil, Cash{}
+		b.Total, b.Day.Owners, b.Day.Moved, b.Day.Transfer = Total{}, nil, nil, Valuation{}
+		b.Balances.Cash, b.Reading.Entries, b.Reading.Lag = Cash{}, nil, 0
 	}
 	if !f.Balances {
 		b.Reading.Sizes, b.Reading.Ended, b.Day.Unpriced = nil, time.Time{}, nil
@@ -77,7 +78,7 @@ func (b *Book) restrict(now time.Time) {
 	}
 	for _, c := range b.Coins {
 		if !f.Release040 {
-			c.Doubted, c.OverdrawnCash, c.Older, c.IsClosed = zero, zero, olderFills{}, false
+			c.Doubted, c.OverdrawnCash, c.UnconfirmedQty, c.Older, c.IsClosed = zero, zero, zero, olderFills{}, false
 		}
 		if !f.Balances {
 			c.comparison = comparison{}

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -10,12 +11,12 @@ import (
 	"warder/daemon/trading/risk/timing"
 )
 
-// lateFill is the part of an order for futures or margin that has changed a position, until the exchange's positions show that.
+// lateFill is what an order for futures or margin may have added to a position, until the exchange's positions show that.
 type lateFill struct {
 	Unshown money.Amount `json:"unshown,omitzero"`
-	// IsStated means that the exchange's answer has the fill. Otherwise Warder presumes it, because the order could be filled at once.
+	// IsStated means that the exchange has stated the fill. Otherwise Warder presumes it, as long as the exchange does not list the order.
 	IsStated bool `json:"stated,omitempty"`
-	HasLimit bool `json:"has_limit,omitempty"`
+	CanRest  bool `json:"has_limit,omitempty"`
 	HasStop  bool `json:"has_stop,omitempty"` // an exit that Warder does not see can close the position
 	IsExit   bool `json:"exit,omitempty"`
 }
@@ -36,13 +37,15 @@ func signed(qty money.Amount, side string) money.Amount {
 	return qty
 }
 
-// ExpectFill notes what a new order for futures or margin does to a position if the exchange accepts it. meetsMarket means that its limit
-// price lets it be filled at once.
-func (o *Order) ExpectFill(f *trade.OrderFacts, meetsMarket bool) {
-	o.lateFill = lateFill{HasLimit: !f.AtMarket, HasStop: len(f.Attached) > 0, IsExit: f.Effect == trade.Reduces}
-	if (f.AtMarket || meetsMarket) && f.Trigger == "" && f.Side != "" && !f.Amends {
-		o.Unshown = f.Qty
+// presumeFill returns what a new order does to a position if the exchange accepts it: an entry is filled, and a resting exit is not.
+func presumeFill(f *trade.OrderFacts) lateFill {
+	late := lateFill{CanRest: !f.AtMarket || f.Trigger != "", HasStop: len(f.Attached) > 0, IsExit: f.Effect == trade.Reduces}
+	if f.Kind == trade.Spot {
+		return lateFill{}
+	} else if f.Side != "" && !f.Amends && (!late.IsExit || !late.CanRest) {
+		late.Unshown = f.Qty
 	}
+	return late
 }
 
 // StatedCost returns what a purchase has cost by an answer, or 0.
@@ -55,57 +58,84 @@ func StatedCost(state *trade.ListedOrder) money.Amount {
 
 // addFuturesOrder adds an order for futures or margin with its answer. An exit stays only if its fill can offset that of an entry.
 func (b *Book) addFuturesOrder(o *Order, state *trade.ListedOrder, now time.Time) {
-	isExit := o.IsExit
-	if state != nil && (state.Filled.Sign() > 0 || state.Ended) {
+	if state != nil {
 		b.noteNewFill(o, state, now)
+	}
+	if state != nil && (state.Ended || o.IsExit && state.Filled.Sign() > 0) {
 		o.Unshown, o.IsStated = state.Filled, true
 	}
-	if !isExit {
+	if !o.IsExit {
 		b.noteOverrun(o, zero, StatedCost(state))
 		o.Value = money.Max(o.Value, StatedCost(state))
 	}
-	if o.ID == "" || o.Unshown.IsZero() {
-		o.lateFill = lateFill{}
-	}
 	for _, entry := range b.Orders {
-		if isExit && entry.Unshown.Sign() > 0 && IsSamePair(entry.Symbol, o.Symbol) {
-			entry.HasStop = true
-		}
+		entry.HasStop = entry.HasStop || o.IsExit && entry.isUnshown() && IsSamePair(entry.Symbol, o.Symbol)
 	}
-	if !isExit || o.IsExit {
+	if !o.IsExit || o.isUnshown() {
 		b.Orders = append(b.Orders, o)
 	}
 }
 
+func (o *Order) isUnshown() bool { return o.ID != "" && o.Unshown.Sign() > 0 }
+func (o *Order) isFilled() bool  { return o.IsStated || !o.CanRest }
+
 // includes reports whether the snapshot shows all that an order for futures or margin can add to a position. A fill that no stop can have
 // closed must appear. Any other one may have come and gone between two readings.
 func (s *Snapshot) includes(o *Order) bool {
-	wait := s.Orders.Lag
-	if o.IsStated && !o.HasStop && !o.IsExit {
-		wait = timing.Memory
-	}
 	switch age := s.Began.Sub(o.Seen); {
-	case o.Kind == trade.Spot || o.Unshown.Sign() > 0 && age < wait:
+	case o.Kind == trade.Spot:
 		return false
 	case o.ID == "":
 		return !s.Began.Before(o.shownBy(s.Orders.Times))
-	case age >= timing.Listing:
-		return true
+	case o.Unshown.IsZero(): // the positions may have shown another node's order instead
+		return age >= timing.Listing || !o.IsLimited || o.Value.IsZero()
+	case o.IsStated && !o.HasStop && !o.IsExit:
+		return age >= timing.Memory
+	case !o.isFilled() && o.IsLimited: // it can have been filled at any time before the lagging list showed it
+		return age >= 2*s.Lag
+	default:
+		return age >= s.Lag
 	}
-	return !o.Amends && slices.ContainsFunc(s.Entries, func(e ListedEntry) bool {
-		return e.ID == o.ID && e.Kind == o.Kind && e.Side == o.Side && IsSamePair(e.Symbol, o.Symbol) && s.Began.After(o.Seen)
-	})
 }
 
-// UnshownEntries returns the entries whose fills the positions of a snapshot do not show, and that a stop may have closed.
+// UnshownEntries returns the entries that the positions of a snapshot do not show, and whose end the exchange's history can explain.
 func (b *Book) UnshownEntries(s *Snapshot) []*Order {
-	isUnshown := func(o *Order) bool { return o.Unshown.Sign() > 0 && o.HasStop && !o.IsExit }
-	if !slices.ContainsFunc(b.Orders, isUnshown) {
+	if len(b.Reading.Entries) == 0 && !slices.ContainsFunc(b.Orders, func(o *Order) bool { return o.Unshown.Sign() > 0 }) {
 		return nil
 	}
 	next := b.Clone()
 	next.matchFills(s)
-	return where(next.Orders, isUnshown)
+	return where(next.Orders, func(o *Order) bool { return o.Unshown.Sign() > 0 && !o.IsExit && (o.HasStop || !o.IsStated) })
+}
+
+// followEntries makes an order of each entry that the last reading has listed, and that has been filled or has left the list since.
+func (b *Book) followEntries(s *Snapshot) {
+	for _, last := range b.Reading.Entries {
+		o := &Order{Key: "listed " + last.ID, Place: Place{Slot: last.Slot}, Qty: last.Qty, Value: last.Value, Sent: cmp.Or(last.Created, b.Reading.Began)}
+		o.ID, o.Filled, o.Seen, o.lateFill = last.ID, last.Filled, s.Began, lateFill{Unshown: rest(last.Qty, last.Filled), CanRest: true, HasStop: true}
+		if state := o.findIn(s.Orders.Open); state == nil || o.Filled.Less(state.Filled) {
+			b.Orders = append(b.Orders, o)
+		}
+	}
+}
+
+// findIn returns the state of an order for futures or margin, or nil. An ID from a batch can be that of another order in it.
+func (o *Order) findIn(states []trade.ListedOrder) *trade.ListedOrder {
+	for i := range states {
+		state := &states[i]
+		isIt := o.ID != "" && state.ID == o.ID || o.ID == "" && o.BatchID != "" && state.ID == o.BatchID && state.Qty == o.Qty && state.Side == o.Side
+		if isIt && state.Kind == o.Kind && state.Successor == "" && IsSamePair(state.Symbol, o.Symbol) {
+			return state
+		}
+	}
+	return nil
+}
+
+// stateFill replaces a presumed fill by the one that the exchange states. The reading counts the rest of an open order.
+func (o *Order) stateFill(state *trade.ListedOrder, now time.Time) {
+	filled, shown := rest(state.Filled, o.Filled), rest(o.unfilled(), o.Unshown)
+	o.Value, o.Unshown = Scale(o.Value, filled, o.unfilled()), rest(filled, shown)
+	o.ID, o.Seen, o.IsStated, o.HasStop = state.ID, later(o.Seen, now), true, true
 }
 
 // isClosedIn reports whether the exchange's history has an entry, and from then on as many fills on the other side as on its own.
@@ -121,15 +151,16 @@ func (o *Order) isClosedIn(history []trade.ListedOrder) bool {
 
 // matchFills compares the fills of the book's orders with the change of the positions since the last reading. It returns the new sizes.
 func (b *Book) matchFills(s *Snapshot) map[string]size {
+	b.followEntries(s)
 	waiting, sizes := map[string][]*Order{}, map[string]size{}
 	for _, o := range slices.Backward(b.Orders) { // the newest first, so that a fill that no reading will show grows old
 		if o.Unshown.IsZero() {
 			continue
 		}
-		isOpen := slices.ContainsFunc(s.Orders.Open, func(open trade.ListedOrder) bool { return open.ID == o.ID && IsSamePair(open.Symbol, o.Symbol) })
-		mayBeCancelled := o.HasLimit && !s.LastCancellation.Before(o.Sent)
-		if !o.IsStated && (isOpen || mayBeCancelled) || o.isClosedIn(s.EndedFutures) {
-			o.Unshown = zero
+		if state := cmp.Or(o.findIn(s.Orders.Open), o.findIn(s.Cancelled), o.findIn(s.EndedFutures)); state != nil && !o.IsStated {
+			o.stateFill(state, s.Began)
+		}
+		if !o.isUnshown() {
 			continue
 		}
 		key := sizeKey(o.Symbol, o.Kind)
@@ -144,9 +175,17 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 	}
 	for key, now := range sizes {
 		last, orders := b.Reading.Sizes[key], waiting[key]
+		certain := where(orders, (*Order).isFilled)
+		orders = slices.Concat(certain, slices.DeleteFunc(orders, (*Order).isFilled))
 		explain(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
 		now.Unexplained = explain(orders, now.Net.Sub(last.Net))
-		offset(orders, now.Net)
+		offset(certain, now.Net)
+		for _, o := range orders {
+			o.HasStop = o.HasStop || now.Net != last.Net // the change can include an exit
+			if o.isClosedIn(s.EndedFutures) {
+				o.Unshown = zero
+			}
+		}
 		sizes[key] = now
 		if now == (size{}) {
 			delete(sizes, key)

@@ -3,6 +3,7 @@ package book
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"time"
 
 	"warder/daemon/exchange/money"
@@ -21,11 +22,13 @@ type Day struct {
 	Next  Valuation    `json:"next,omitzero"`
 	Last  Valuation    `json:"last"` // of the latest reading, with the fills since
 	Loss  money.Amount `json:"loss"`
-	// Carried is the loss before Start, on the same day.
+	// Carried is the loss from Began to Start. Start can be the earlier one, so that a transfer that is listed late still counts.
 	Carried money.Amount `json:"carried,omitzero"`
 	// Flows are those since Start, as the exchange reported them at FlowsRead.At. FlowsRead.Worth is the equity at that time.
 	Flows
 	FlowsRead Valuation `json:"flows_read,omitzero"`
+	// Transfer is the last change of the inflow, and when it was read.
+	Transfer Valuation `json:"transfer,omitzero"`
 	// Owners has the owner's coins in a unified account, at the last reading.
 	Owners map[string]heldCoins `json:"owners,omitempty"`
 	// IsHalted means that Warder has halted the credential. When an operator resumes, the count begins again.
@@ -96,11 +99,28 @@ func (d Day) Continued(scope string, now time.Time) (next Day, ok bool) {
 	case isSameDay(d.Last.At, now):
 		next.Carried, next.Loss, next.Began = d.Loss, d.Loss, d.Began
 	case d.Scope == scope && now.Sub(d.Last.At) < timing.Day:
-		next.Start, next.Began, next.Owners = d.Last, d.Last.At, d.Owners
-		return next, true
+		d.restart()
+		return d, true
 	}
 	return next, false
 }
+
+// restart begins a new count at the last reading.
+func (d *Day) restart() { d.Carried, d.Loss, d.Began = d.Carried.Sub(d.Loss), zero, d.Last.At }
+
+// isTransferAtStart reports whether a step of the loss is half of a transfer from the time when the count began. The equity and the
+// exchange's list can show a transfer at different readings, and the count then begins between these.
+func (d *Day) isTransferAtStart(step money.Amount, before time.Time, lag time.Duration) bool {
+	isNear := d.Transfer.At.Sub(d.Began).Abs() < lag+timing.Idle && before.Sub(later(d.Began, d.Transfer.At)) < lag+timing.Idle
+	half := d.Transfer.Worth
+	if d.Transfer.At.Before(d.Last.At) { // the list has shown it first
+		half = half.Neg()
+	}
+	return isNear && isAbout(step, half) && d.Loss.Sub(step).Abs().Less(d.Loss.Abs())
+}
+
+// isAbout reports whether two amounts differ by less than a tenth.
+func isAbout(a, b money.Amount) bool { return a.Sub(b).Abs().Mul(money.Int(10)).Less(b.Abs()) }
 
 // NewDeposits returns the assets without a price of which more has come in than the count knows, sorted.
 func (d *Day) NewDeposits(f *Flows) []string {
@@ -130,15 +150,15 @@ func (b *Book) applyEquity(s *Snapshot, isResumed bool) {
 	case !s.Rules.CountsLoss():
 		step(func() { b.Day = Day{} })
 	case s.Equity != nil:
-		step(func() { b.countLoss(s.Equity, s.Rules) })
+		step(func() { b.countLoss(s.Equity, s.Rules, s.Lag) })
 		if b.Day.IsHalted && isResumed {
-			step(func() { b.Day = Day{}; b.countLoss(s.Equity, s.Rules) })
+			step(func() { b.Day.restart(); b.Day.IsHalted = false })
 		}
 	}
 }
 
 // countLoss brings the day's loss and the total result up to date.
-func (b *Book) countLoss(e *Equity, rules *Rules) {
+func (b *Book) countLoss(e *Equity, rules *Rules, lag time.Duration) {
 	now := Valuation{At: e.At, Worth: e.Value}
 	if !e.IncludesSpot {
 		now.Worth = now.Worth.Add(sum(where(b.Coins, func(c *coins) bool { return e.Counts == nil || e.Counts(c.Symbol) }), resultOf))
@@ -149,6 +169,9 @@ func (b *Book) countLoss(e *Equity, rules *Rules) {
 	}
 	before, deposits := d.Loss, d.NewDeposits(&e.Flows)
 	if isContinued {
+		if !maps.Equal(d.Moved, e.Flows.Moved) {
+			d.Transfer = Valuation{e.At, e.Flows.Inflow.Sub(d.Inflow)}
+		}
 		d.Flows, d.FlowsRead = e.Flows, e.FlowsRead
 	} else {
 		d.Start, d.Began, deposits = now, cmp.Or(d.Began, now.At), nil
@@ -166,7 +189,15 @@ func (b *Book) countLoss(e *Equity, rules *Rules) {
 		d.Carried, d.Loss = d.Carried.Add(gain), d.Loss.Add(gain)
 		b.notify(e.At, "a deposit or reward in %s has no price; what the equity has gained as it came in does not count against the day's loss", asset)
 	}
-	b.Total.add(before.Sub(d.Loss), !b.Day.Last.At.IsZero() && !isSameDay(b.Day.Last.At, e.At))
+	step := d.Loss.Sub(before)
+	b.Total.add(step.Neg(), b.Day.Last.At, e.At)
+	if d.isTransferAtStart(step, b.Day.Last.At, lag) {
+		d.Carried, d.Loss = d.Carried.Sub(step), before
+		b.notify(e.At, "a change of %s does not count for the day's loss: it matches a transfer from the time when the count began", step.Neg())
+		if isAbout(b.Total.Peak.Sub(b.Total.Result), step) { // an operator has reset the peak too
+			b.Total.Peak = b.Total.Peak.Sub(step)
+		}
+	}
 	b.Day, b.counted = d, sum(b.Coins, resultOf)
 }
 

@@ -103,6 +103,7 @@ type fills struct {
 func NewOrder(key string, owner identity.Principal, side string, f *trade.OrderFacts, now time.Time) Order {
 	o := Order{Key: key, Place: Place{Slot: Slot{owner, f.Symbol, f.Kind, side}, List: f.List}, Qty: f.Qty, Money: f.QuoteQty, Value: f.Notional, Sent: now}
 	o.ClientID, o.Amends, o.IsStop = f.ClientID, f.Amends, f.Kind == trade.Spot && (f.Trigger != "" || len(f.Alternatives) > 0)
+	o.lateFill = presumeFill(f)
 	if f.Market != nil {
 		o.Market = f.Market.Name
 	}
@@ -226,19 +227,19 @@ func (b *Book) writeOff(o *Order) {
 	if o.HasTwoIDs { // a search for another order must not find those of the pair
 		b.Ended.forget(o.lastArrival())
 	}
-	value := o.exposure()
+	value, qty := o.exposure(), o.unfilled()
 	if o.isSale() {
 		c := b.findCoins(o.Owner, o.Symbol)
 		if b.leaveToBalance(o) || c == nil {
 			return
 		}
-		before, unsold := c.Value, rest(cmp.Or(o.Qty, c.Qty.Add(o.Filled)), o.Filled)
-		c.overdraw(o, unsold.Sub(c.withdraw(unsold)), zero)
-		value = before.Sub(c.Value)
+		qty = rest(cmp.Or(o.Qty, c.Qty.Add(o.Filled)), o.Filled)
+		value = Scale(c.Value, money.Min(qty, c.Qty), c.Qty).Add(ValueAt(c.DoubtPrice, rest(qty, c.Qty)))
+		c.overdraw(o, qty.Sub(c.withdraw(qty)), zero)
 	}
 	if o.IsLimited {
 		c := b.coinsAt(o.Place)
-		c.Unconfirmed = c.Unconfirmed.Add(value)
+		c.Unconfirmed, c.UnconfirmedQty = c.Unconfirmed.Add(value), c.unconfirmedQty().Add(qty)
 	}
 }
 
@@ -267,7 +268,8 @@ func (e *endedOrder) noteUnfilled(o *Order, unfilled money.Amount) {
 // noteEnded adds an order to b.Ended, and returns its entry. An old entry stays while a search needs it, as after a node was stopped for hours.
 func (b *Book) noteEnded(o *Order, now time.Time) *endedOrder {
 	e, oldestSearch := &b.Ended, now
-	for _, lost := range b.Orders {
+	onCredit := b.CreditOrders(func(o *Order) bool { return o.List != "" && now.Sub(o.Sent) < timing.Day })
+	for _, lost := range append(onCredit, b.Orders...) {
 		if lost.ID == "" && lost.Sent.Before(oldestSearch) {
 			oldestSearch = lost.Sent
 		}

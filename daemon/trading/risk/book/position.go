@@ -95,6 +95,18 @@ func (b *Book) Node(process string, now time.Time) *Node {
 	return b.Nodes[process]
 }
 
+// HasAllowance reports whether a process has an allowance that matches, for a bot's symbol and kind of market.
+func (b *Book) HasAllowance(at Slot, matches func(process string, a Allowance) bool) bool {
+	for process, n := range b.Nodes {
+		for _, a := range n.Allowances {
+			if a.Owner == at.Owner && a.Kind == at.Kind && IsSamePair(a.Symbol, at.Symbol) && matches(process, a) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Grant adds to a node's allowance.
 func (n *Node) Grant(at Place, value money.Amount, now time.Time) {
 	n.Grants, n.Updated, n.Allowances = n.Grants+1, now, slices.Clone(n.Allowances)

@@ -27,9 +27,12 @@ type Reading struct {
 	Scope string    `json:"scope"` // see [Rules]
 	// Interval is the time between readings that the exchange's rate limit allows.
 	Interval time.Duration `json:"interval"`
-	By       string        `json:"by"` // the process that has read it
+	Lag      time.Duration `json:"lag,omitempty"` // as in [Times]
+	By       string        `json:"by"`            // the process that has read it
 	// Exposures are the positions, and the open orders that can increase them. They lack the spot orders in Book.Orders.
 	Exposures []Exposure `json:"exposures,omitempty"`
+	// Entries are these open orders. A book keeps those for futures and margin.
+	Entries []ListedEntry `json:"entries,omitempty"`
 	// Sizes are the positions in futures and margin, by [sizeKey]. They were read before the time Ended.
 	Sizes map[string]size `json:"sizes,omitempty"`
 	Ended time.Time       `json:"ended,omitzero"`
@@ -51,11 +54,10 @@ type Snapshot struct {
 	// IsPartial means that a price or a part of the account is missing. The rest counts, and entries wait for a whole reading.
 	IsPartial bool
 
-	Orders           Report
-	Entries          []ListedEntry
-	Positions        []trade.Position
-	EndedFutures     []trade.ListedOrder // since the oldest of [Book.UnshownEntries]
-	LastCancellation time.Time           // of any order, through the reading node
+	Orders       Report
+	Positions    []trade.Position
+	Cancelled    []trade.ListedOrder // the ended orders for futures and margin that answers have lately stated to the reading node
+	EndedFutures []trade.ListedOrder // since the oldest of [Book.UnshownEntries]
 
 	Prices    map[string]money.Amount // of the bots' coins, by symbol
 	Unpriced  []string                // the symbols of the coins that have left the limits, and of dust without a price
@@ -70,7 +72,10 @@ type Snapshot struct {
 // ListedEntry is an open order that can increase a position.
 type ListedEntry struct {
 	Exposure
-	ID string
+	ID      string       `json:"id"`
+	Qty     money.Amount `json:"qty,omitzero"`
+	Filled  money.Amount `json:"filled,omitzero"`
+	Created time.Time    `json:"created,omitzero"`
 }
 
 // ApplyReading adds a snapshot. isResumed means that an operator has ended the halt of a loss limit.
@@ -97,12 +102,18 @@ func (b *Book) applyPositions(s *Snapshot, now time.Time) {
 		b.Reading.Sizes, b.Reading.Ended = sizes, now
 	}
 	b.Reading.Exposures = slices.Clone(s.Exposures)
+	b.Reading.Entries = where(s.Entries, func(e ListedEntry) bool { return e.Kind != trade.Spot && e.Filled.Less(e.Qty) })
 	for _, e := range s.Entries {
 		if e.Kind != trade.Spot || !b.Knows(e.Symbol, e.ID) {
 			b.Reading.AddExposure(e.Exposure)
 		}
 	}
 	b.Orders = slices.DeleteFunc(b.Orders, s.includes)
+	for _, o := range b.Orders {
+		if o.isUnshown() && o.IsStated && s.Began.Sub(o.Seen) >= s.Lag {
+			b.notify(now, "the exchange's positions lack a fill in %s; it counts against position limits until they show it, for up to an hour", o.Symbol)
+		}
+	}
 }
 
 // revalueCoins brings the values of the bots' coins up to date. Those without a price keep their last value.

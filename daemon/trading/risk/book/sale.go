@@ -113,14 +113,20 @@ func (b *Book) describeLack(c *coins, leeway Leeway, now time.Time) *NotOwnError
 		e.Own = e.Own.Add(c.Credit)
 	}
 	for _, o := range b.OrdersOf(c.Owner, c.Symbol) {
-		switch {
-		case o.isSale() && o.ID == "" && !o.isFromRestore():
+		e.Own = rest(e.Own, o.withheldForFees(leeway))
+		if o.isSale() && o.ID == "" && !o.isFromRestore() {
 			e.InUnknownSales, e.UnknownFor = e.InUnknownSales.Add(o.Qty), max(e.UnknownFor, o.shownBy(leeway.Times).Sub(now))
-		case o.isPurchase() && o.FeesUnknown && !leeway.Fees:
-			e.Own = rest(e.Own, o.Filled.Div(money.Int(100), money.Up))
 		}
 	}
 	return e
+}
+
+// withheldForFees returns the coins of a purchase that its unknown fees can have taken, if the bot may not sell these.
+func (o *Order) withheldForFees(leeway Leeway) money.Amount {
+	if !o.isPurchase() || !o.FeesUnknown || leeway.Fees {
+		return zero
+	}
+	return o.Filled.Div(money.Int(100), money.Up)
 }
 
 // MayHaveMore reports whether a new balance could give a bot the coins that a sale lacks, as after a split.

@@ -156,8 +156,11 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 		mayBeOwners := !isSameName && o.isPurchase() && o.Qty.IsZero() && (o.Money.IsZero() || candidate.QuoteQty != o.Money)
 		mayBeForgotten := !b.Ended.Forgotten.IsZero() && !candidate.Created.After(b.Ended.Forgotten.Add(timing.ClockError)) &&
 			(!candidate.Created.IsZero() || !isProved)
-		mayBeOfPair := slices.ContainsFunc(b.Orders, func(pair *Order) bool { return pair.HasTwoIDs && pair.ID == "" && pair.couldBe(&candidate) })
-		if !isProved && (mayBeOthers || mayBeUnpublished || mayBeOwners) || mayBeForgotten || mayBeOfPair || !o.hasSizeOf(&candidate) {
+		hasRival := slices.ContainsFunc(b.Orders, func(other *Order) bool {
+			fitsBetter := other.Owner != o.Owner && other.LastSent.IsZero() && !isSameName && !isProved && (other.hasNameOf(&candidate) || o.ClientID != "")
+			return other.ID == "" && (other.HasTwoIDs || fitsBetter) && other.couldBe(&candidate)
+		})
+		if !isProved && (mayBeOthers || mayBeUnpublished || mayBeOwners) || mayBeForgotten || hasRival || !o.hasSizeOf(&candidate) {
 			continue
 		}
 		if isProved { // the holder takes over the ID that this order has held
@@ -220,7 +223,7 @@ func (b *Book) doubtByBalance(o *Order) {
 		b.addDoubt(o.Place, money.Min(shown, o.Qty))
 	default:
 		if shown.Less(o.Qty) {
-			o.Value = Scale(o.Value, shown, o.Qty)
+			o.Value, o.Qty = Scale(o.Value, shown, o.Qty), shown
 		}
 		b.writeOff(o)
 	}

@@ -43,8 +43,10 @@ func (h *comparing) applySplits(applied []string) {
 	}
 	expected := h.last.Qty.Add(sum(h.coins, boughtOf)).Sub(sum(h.coins, soldOf))
 	before, after := Scale(c.Value, expected, c.Qty), ValueAt(h.s.Prices[c.Symbol], h.now.Qty)
-	isSmall := money.Max(expected, h.now.Qty).Mul(money.Int(2)).Less(money.Min(expected, h.now.Qty).Mul(money.Int(3)))
-	if expected.Sign() > 0 && !isSmall && after.Sub(before).Abs().Mul(money.Int(10)).Less(before) {
+	isSmall := func(from money.Amount) bool {
+		return money.Max(from, h.now.Qty).Mul(money.Int(2)).Less(money.Min(from, h.now.Qty).Mul(money.Int(3)))
+	}
+	if expected.Sign() > 0 && !isSmall(expected) && !isSmall(h.last.Qty) && isAbout(after, before) { // the last balance may have shown the fills
 		h.convert(expected, h.now.Qty)
 		h.report("the balance of %s has changed from %s to %s, and its price by the inverse factor, as in a split; the bots keep their share", h.asset, expected, h.now.Qty)
 	}

@@ -142,11 +142,10 @@ func (l *Ledger) Run(ctx context.Context) error {
 	}
 }
 
-// Tick does what [Ledger.Run] does each second, and waits for it. It is for simulations.
+// Tick does what [Ledger.Run] does each second, and waits for it. It is for simulations, and does not load the changes of other nodes.
 func (l *Ledger) Tick(ctx context.Context) {
-	isLoaded := l.load(ctx) == nil
 	for _, r := range l.allReplicas() {
-		r.tick(ctx, func(_ *atomic.Bool, job func()) { job() }, isLoaded)
+		r.tick(ctx, func(_ *atomic.Bool, job func()) { job() }, true)
 	}
 }
 

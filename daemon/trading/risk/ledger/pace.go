@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
@@ -25,8 +26,9 @@ type activity struct {
 	lastEntry        time.Time // when an order last needed a reading
 	lastFill         time.Time // when the exchange last reported a fill on a WebSocket
 	lastCancellation time.Time
-	lastChange       time.Time // when an order on credit may last have ended through this node
-	hasChanged       bool      // an order was placed or cancelled through this node since the last reading began
+	cancelled        []trade.ListedOrder // see [book.Snapshot]; only appended to
+	lastChange       time.Time           // when an order on credit may last have ended through this node
+	hasChanged       bool                // an order was placed or cancelled through this node since the last reading began
 
 	lastRead, creditRead time.Time // when this node last began a reading, and lookups of orders on credit
 	isFailing            bool      // that reading has failed
@@ -52,7 +54,7 @@ func (l *Ledger) NoteFill(of credential.Handle) {
 	l.noteActivity(of, func(a *activity, now time.Time) { a.hasChanged, a.lastFill = true, now })
 }
 
-// NoteCancellation notes that a bot has cancelled orders. So a limit order that the exchange no longer lists need not be filled.
+// NoteCancellation notes that a bot has cancelled orders.
 func (l *Ledger) NoteCancellation(of credential.Handle) {
 	l.noteActivity(of, func(a *activity, now time.Time) { a.lastCancellation = now })
 }

@@ -104,13 +104,12 @@ func (r *replica) readAndStore(ctx context.Context, needs *snapshot.Needs) error
 		request.FlowsAge = pace.Flows
 	}
 	r.mu.Lock()
-	request.WantsBalances, request.HighestLoss, r.wantsBalances = r.wantsBalances, new(r.history).highestSince, false
+	request.WantsBalances, request.HighestLoss, request.Cancelled, r.wantsBalances = r.wantsBalances, new(r.history).highestSince, r.cancelled, false
 	r.mu.Unlock()
 	s, missing := e.Take(ctx, request)
 	if s == nil {
 		return missing
 	}
-	r.noteActivity(r.of, func(a *activity, _ time.Time) { s.LastCancellation = a.lastCancellation })
 	stored := r.update(ctx, func(tx *kv.Tx, b *book.Book) error {
 		if read := request.Before.Key.Account; read != "" && b.Key.Account != read {
 			return errors.New("the API key changed while Warder read the account")

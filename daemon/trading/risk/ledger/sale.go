@@ -149,14 +149,10 @@ func (r *replica) sellOrAsk(ctx context.Context, s *Sale, at book.Place, store f
 func (r *replica) awaitedPurchase(sale book.Slot) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for process, n := range r.copy.Nodes {
-		for _, a := range n.Allowances {
-			own := r.allowances[a.Place]
-			isInUse := process != r.process || own != nil && own.inFlight.Sign() > 0
-			if isInUse && a.Owner == sale.Owner && a.Kind == sale.Kind && book.IsSamePair(a.Symbol, sale.Symbol) {
-				return errors.New("a node may not have stored the bot's last purchase yet")
-			}
-		}
+	if r.copy.HasAllowance(sale, func(process string, a book.Allowance) bool {
+		return process != r.process || r.allowances[a.Place] != nil && r.allowances[a.Place].inFlight.Sign() > 0
+	}) {
+		return errors.New("a node may not have stored the bot's last purchase yet")
 	}
 	return nil
 }

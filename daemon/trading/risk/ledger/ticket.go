@@ -25,8 +25,6 @@ type Order struct {
 	Side      string // as in Facts. An order whose side is unknown is entered once for each side.
 	// HasTwoIDs means that the order is an OCO pair, and that the exchange gives each of its two orders an ID.
 	HasTwoIDs bool
-	// MeetsMarket means that the limit price of an order for futures or margin lets it be filled at once.
-	MeetsMarket bool
 }
 
 // Ticket stands for an order from its admission until the exchange's answer. Its holder must call [Ticket.Settle].
@@ -48,9 +46,6 @@ func (l *Ledger) Follow(o Order) *Ticket {
 	order.IsLimited, order.HasTwoIDs = o.IsLimited, o.HasTwoIDs
 	if o.HasTwoIDs { // it names only one of the two
 		order.ClientID = ""
-	}
-	if order.Kind != trade.Spot {
-		order.ExpectFill(o.Facts, o.MeetsMarket)
 	}
 	return &Ticket{replica: r, answer: book.Answer{Order: order, NeedsExit: o.NeedsExit}}
 }
@@ -193,6 +188,11 @@ func (l *Ledger) NoteStates(of credential.Handle, states ...trade.ListedOrder) {
 	r.advanceLocalSales(func(b *book.Book) { b.NoteStates(states, now) })
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	for _, s := range states {
+		if s.Kind != trade.Spot && s.Ended {
+			r.cancelled = append(r.cancelled[max(0, len(r.cancelled)+1-book.MaxUnlimited):], s)
+		}
+	}
 	news := slices.DeleteFunc(slices.Clone(states), func(s trade.ListedOrder) bool { return s.Kind != trade.Spot || len(r.facts) == 0 && !r.copy.IsNews(&s) })
 	if len(news) > 0 && len(r.facts) < maxFacts {
 		r.addFact(func(b *book.Book) { b.NoteStates(news, now) })
