@@ -185,7 +185,7 @@ func (b *commandBridge) to(w *twin) func(args, dialogue []string) (string, int) 
 				time.Sleep(100 * time.Millisecond) // an operator's requests have a rate limit
 				request := httptest.NewRequestWithContext(w.t.Context(), http.MethodPost, virtualURL+r.path, bytes.NewReader(r.body))
 				request.Header = r.header
-				response, _ := w.ownersClient().Do(request) //nolint:bodyclose // it never fails, and the bridge's server closes the body
+				response, _ := w.ownersClient().Do(request) // it never fails, and the bridge's server closes the body
 				r.answer <- response
 			}
 		}
