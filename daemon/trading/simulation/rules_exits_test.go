@@ -130,7 +130,7 @@ var refusals = []struct {
 	{"no reading", regexp.MustCompile(`no fresh reading`)},
 	{"own coins", regexp.MustCompile(`may sell only its own coins`)},
 	{"oversold", regexp.MustCompile(`than its confirmed coins`)},
-	{"stopped symbol", regexp.MustCompile(`refused until an operator`)},
+	{"stopped symbol", regexp.MustCompile(`so entries in \S+ are refused`)},
 }
 
 func (w *world) checkRefusal(n *node, _ *order, err error) {
