@@ -114,7 +114,7 @@ func TestBatchIsDecidedOrderByOrder(t *testing.T) {
 		{"ETH-USDT", "100", gateway.Answered, "within the credential's limit"},
 		{"ETH-USDT", "101", gateway.Refused, "2 orders: buy 1 ETH-USDT at 101, buy 1 BTC-USDT at 100  refused: permission-denied"},
 		{"DOGE-USDT", "1", gateway.Refused, "refused: permission-denied"},
-		{"XRP-USDT", "1", gateway.Refused, "the credential's limit: the symbol XRP-USDT is not allowed"},
+		{"XRP-USDT", "1", gateway.Answered, "the credential's limit: the symbol XRP-USDT is not allowed"}, // the other order is sent
 	} {
 		got := b.send(t, b.postToOKX("/api/v5/trade/batch-orders", fmt.Sprintf("["+order+","+order+"]", "BTC-USDT", "100", c.symbol, c.price)))
 		if got.outcome != c.outcome {

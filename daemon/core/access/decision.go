@@ -1,6 +1,10 @@
 package access
 
-import "context"
+import (
+	"context"
+
+	"warder/api/verify"
+)
 
 // Decision is a request that the policies permit, and that is not in the audit log yet. It gives no authority. It lets its holder run further
 // checks that can take long, such as trading limits, and record their result with the decision. Call either Grant or Refuse, once.
@@ -29,6 +33,28 @@ func (d Decision) Note(name, text string) {
 		target.Notes = map[string]string{}
 	}
 	target.Notes[name] = EscapeNonASCII(text)
+}
+
+// NoteOrders replaces the orders of a batch in the audit record, because further checks have refused the others.
+func (d Decision) NoteOrders(orders []string) { d.grant.target.Orders = orders }
+
+// RecordRefusedOrders records that further checks have refused some orders of a granted batch. It does not wait for the disk. On a disk that is
+// almost full, the refusal is only counted.
+func (g *Grant) RecordRefusedOrders(ctx context.Context, refused Target, limits string, cause error) error {
+	refused.Resource, refused.BrokerMethod, refused.BrokerPath = g.target.Resource, g.target.BrokerMethod, g.target.BrokerPath
+	p, part := g.pipeline, &Grant{operation: g.operation, request: g.request, caller: g.caller, target: refused, limits: limits}
+	if p.Audit.IsDiskAlmostFull() || p.Audit.UsesReserve() {
+		counted := p.newRecord(&Grant{operation: g.operation, request: g.request})
+		counted.Decision, counted.Reason = verify.Deny, p.Reason(cause)
+		return p.Audit.CountRefusal(counted)
+	}
+	record := p.newRecord(part)
+	inputs, err := verify.Inputs(part.auditAttributes())
+	if err != nil {
+		return err
+	}
+	record.Decision, record.Reason, record.Inputs = verify.Deny, p.Reason(cause), inputs
+	return p.Audit.AppendAsync(context.WithoutCancel(ctx), record)
 }
 
 // Grant records that the request is allowed. limits says which trading limits have admitted it. The errors are those of [Pipeline.Authorize].

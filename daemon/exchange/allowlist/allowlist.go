@@ -161,10 +161,13 @@ func (s *Set) CheckQueryOrFormParam(name string, list *wire.Params) error {
 	if !ok && !s.isCurrencyOfPair(name, list) {
 		return unknownInForm(name)
 	}
-	if want.IsAny || want.Set == nil && (!want.IsList || list.Repeats(name)) {
+	if want.IsAny || want.Set == nil && !want.IsList {
 		return nil
 	}
 	written, _ := list.Get(name)
+	if want.Set == nil && (list.Repeats(name) || !strings.ContainsAny(written, "[{")) { // a parameter for each element, also if there is only one
+		return nil
+	}
 	x, err := wire.ParseJSON([]byte(written))
 	if err != nil {
 		return fmt.Errorf("the parameter %s: %w", name, err)

@@ -60,6 +60,10 @@ type Attributes struct {
 	ExitFlag string `yaml:"exit_flag"`
 	// PriceBound has the parameters that turn a market order into an immediate order with a limit price. See [LeasedCall.WithPriceBound].
 	PriceBound string `yaml:"price_bound"`
+	// InCoins has the parameters that turn a sale for an amount of money into one of a quantity. See [LeasedCall.InCoins].
+	InCoins string `yaml:"in_coins"`
+	// Restate has the parameters for the quantity and the price in an amendment. See [LeasedCall.Restated].
+	Restate string `yaml:"restate"`
 	// IDInstead names the parameters for the client ID and for the broker's ID of the order that the request changes, such as
 	// orderLinkId=orderId. See [LeasedCall.WithOrderIDs].
 	IDInstead string `yaml:"id_instead"`
@@ -114,7 +118,8 @@ func (x *Attributes) compile(p *Profile) error {
 	expr.MarkGuards(&x.Price, &x.QuoteQty, &x.QtyInQuote, &x.Kind, &x.AtMarket, &x.Trigger, &x.NoValue, &x.ExitsInMode, &x.Borrows, &x.Leverage, &x.MarginMode,
 		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.GetsNewID, &x.Currency)
 	errs := []error{
-		checkExitFlag(x.ExitFlag), checkPriceBound(x.PriceBound), checkIDInstead(x.IDInstead), x.Cancelled.compile(p, sc),
+		checkExitFlag(x.ExitFlag), checkIDInstead(x.IDInstead), x.Cancelled.compile(p, sc),
+		checkEdit("price_bound", x.PriceBound, pricePlaceholder), checkEdit("in_coins", x.InCoins, qtyPlaceholder), checkEdit("restate", x.Restate, pricePlaceholder),
 		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
 			&x.LongLeverage, &x.ShortLeverage, &x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
 		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends,

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/exchange/allowlist"
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 )
 
@@ -191,3 +192,24 @@ func (p *Profile) OrderIDIn(body []byte) string { return p.orderIDIn(wire.Decode
 
 // BodyText returns the request's body.
 func (c *Call) BodyText() string { return string(c.request.Body()) }
+
+// UnsplitLists returns the paths and messages that have a list of orders, and no entry in batches.
+func (p *Profile) UnsplitLists() (names []string) {
+	for _, row := range p.Endpoints {
+		if !row.Attributes.isList || row.Effect != trade.Increases {
+			continue
+		}
+		for _, path := range row.Paths {
+			isSplit := slices.ContainsFunc(p.Batches, func(f batchForm) bool {
+				return slices.ContainsFunc(f.Paths, path.Overlaps) || slices.ContainsFunc(f.RPCMethods, func(name string) bool { return slices.Contains(row.RPCMethods, name) })
+			})
+			if !isSplit && len(row.RPCMethods) > 0 {
+				names = append(names, row.RPCMethods[0])
+				break
+			} else if !isSplit {
+				names = append(names, path.String())
+			}
+		}
+	}
+	return names
+}

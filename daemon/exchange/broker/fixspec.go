@@ -38,6 +38,7 @@ type FIXGateway struct {
 	// Messages classifies the bot's application messages. Each row names their types in rpc_methods, and needs params.
 	Messages []Endpoint       `yaml:"messages"`
 	Refusals []fixmsg.Refusal `yaml:"refusals"` // come before those of the standard
+	Batches  []batchForm      `yaml:"batches"`  // Refusals has the errors of their orders
 	// TryAgain has the values that replace those of a refusal, by tag, if the same message can pass later.
 	TryAgain   map[int]string `yaml:"try_again"`
 	RateLimits []RateLimit    `yaml:"rate_limits"`
@@ -82,7 +83,7 @@ func (g *FIXGateway) compile(parent *Profile) error {
 	}
 	p := g.deriveProfile(parent)
 	g.Profile = p
-	errs := []error{g.checkAddresses(parent), syntax.Within("answers", g.Answers.compile(p))}
+	errs := []error{g.checkAddresses(parent), syntax.Within("answers", g.Answers.compile(p)), p.compileBatches()}
 	for _, version := range g.Versions {
 		if !slices.Contains([]string{"FIX.4.2", "FIX.4.4", "FIXT.1.1"}, version) {
 			errs = append(errs, fmt.Errorf("unknown version %q; use FIX.4.2, FIX.4.4 or FIXT.1.1", version))
@@ -119,7 +120,7 @@ func (g *FIXGateway) compile(parent *Profile) error {
 func (g *FIXGateway) deriveProfile(parent *Profile) *Profile {
 	p := *parent
 	p.socket, p.Sockets, p.FIX, p.Schemes, p.RateLimits, p.Tokens, p.Refusals = &Socket{}, nil, nil, g.Schemes, g.RateLimits, nil, nil
-	p.RPCMethod, p.QueryParams, p.Clock.Unit, p.keyHint = "/35", nil, "ms", g.KeyHint
+	p.RPCMethod, p.QueryParams, p.Clock.Unit, p.keyHint, p.Batches = "/35", nil, "ms", g.KeyHint, g.Batches
 	logon := Endpoint{Match: Match{RPCMethods: []string{TypeLogon}}, Class: ClassRead, Params: new("8 34 49 52 56 98 108 141 " + g.Logon)}
 	p.Endpoints = append([]Endpoint{logon}, g.Messages...)
 

@@ -1,28 +1,10 @@
 package broker
 
 import (
-	"encoding/json"
-	"errors"
-	"strings"
-
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 )
-
-const pricePlaceholder = "{price}"
-
-func checkPriceBound(params string) error {
-	isValid := params == "" || strings.Contains(params, pricePlaceholder)
-	for param := range strings.FieldsSeq(strings.ReplaceAll(params, pricePlaceholder, "1")) {
-		name, value, _ := strings.Cut(param, "=")
-		isValid = isValid && wire.IsSafeIdentifier(name) && json.Valid([]byte(value))
-	}
-	if !isValid {
-		return errors.New(`price_bound must be parameters with values in JSON, one of them with {price}, such as type="LIMIT" price="{price}"`)
-	}
-	return nil
-}
 
 // BoundsPurchases reports whether Warder can bound the price of market purchases in all spot markets.
 func (p *Profile) BoundsPurchases() (bounds bool) {
@@ -52,27 +34,7 @@ func (c LeasedCall) WithPriceBound(index int, price money.Amount, symbols trade.
 	if !c.CanBoundPrice(index) {
 		return c, false
 	}
-	source, changed := &c.endpoint.Attributes, *c.Call
-	changed.request = c.request.Clone()
-	edit := func(change func(*wire.Object) error) bool { // each change moves the objects
-		objects, err := source.findOrders(wire.RootObject(changed.request))
-		return err == nil && len(objects) == len(c.orders) && change(objects[index]) == nil
-	}
-	for param := range strings.FieldsSeq(strings.ReplaceAll(source.Expressions.PriceBound, pricePlaceholder, price.String())) {
-		name, value, _ := strings.Cut(param, "=")
-		if !edit(func(o *wire.Object) error { return changed.request.RemoveParam(o, name) }) ||
-			value != "null" && !edit(func(o *wire.Object) error { return changed.request.SetFlag(o, name, value) }) {
-			return c, false
-		}
-	}
-	call, err := c.profile.readCall(&changed)
-	if err == nil && call.LacksSymbols() {
-		call, err = call.WithSymbols(symbols)
-	}
-	if err != nil || len(call.orders) != len(c.orders) {
-		return c, false
-	}
-	old, bound := &c.orders[index], &call.orders[index]
-	isSame := bound.Symbol == old.Symbol && bound.Side == old.Side && bound.Qty == old.Qty && bound.Kind == old.Kind
-	return LeasedCall{call}, isSame && !bound.AtMarket && !price.IsZero() && bound.Price == price
+	old := &c.orders[index]
+	call, ok := c.withParams(index, c.endpoint.Attributes.Expressions.PriceBound, old.Qty, price, symbols)
+	return call, ok && !call.orders[index].AtMarket && !price.IsZero()
 }

@@ -94,6 +94,8 @@ type Profile struct {
 	// Refusals are the broker's responses to refused requests. Warder uses the first entry that matches the request, or the last if none matches.
 	// Every broker needs at least one.
 	Refusals []refusalTemplate `yaml:"refusals"`
+	// Batches are the requests whose orders can be refused one by one. The first entry that matches applies.
+	Batches []batchForm `yaml:"batches"`
 	// UnknownOutcomeResponse is nil if the broker has no special error response for requests that it may have executed.
 	UnknownOutcome *UnknownOutcomeResponse `yaml:"unknown_outcome"`
 	// RateLimits are the broker's limits for the number of requests.
@@ -264,7 +266,7 @@ func (p *Profile) compile() error {
 	if err := p.compileAccount(); err != nil {
 		return err
 	}
-	return errors.Join(p.compileSockets(), p.compileFIX())
+	return errors.Join(p.compileBatches(), p.compileSockets(), p.compileFIX())
 }
 
 // SupportsTrading reports whether orders to buy and sell can be placed at the broker. Services such as GitHub have none.

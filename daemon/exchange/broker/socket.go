@@ -56,6 +56,7 @@ type Socket struct {
 	// Messages classifies the bot's messages. Each row needs params, and has no methods.
 	Messages   []Endpoint      `yaml:"messages"`
 	Refusals   []SocketRefusal `yaml:"refusals"`
+	Batches    []batchForm     `yaml:"batches"`
 	RateLimits []RateLimit     `yaml:"rate_limits"`
 	Incoming   IncomingSpec    `yaml:"incoming"`
 
@@ -93,7 +94,7 @@ func (s *Socket) compile(parent *Profile) error {
 	p := s.Profile
 	errs := []error{
 		s.compileHosts(parent), expr.CheckTimeUnit([]string{p.Clock.Unit}), syntax.CheckJSONPointers([]string{s.ID}), syntax.Within("incoming", s.Incoming.compile(p)),
-		expr.NewRequestScope(p.IsOwn).CompileAll(expr.Text, &s.MessageName),
+		expr.NewRequestScope(p.IsOwn).CompileAll(expr.Text, &s.MessageName), p.compileBatches(),
 	}
 	for i := range p.Schemes {
 		p.Schemes[i].Covers = new(RequestParts) // these signatures never leave the node
@@ -117,6 +118,7 @@ func (s *Socket) deriveProfile(parent *Profile) *Profile {
 	p.socket, p.Sockets, p.Schemes, p.RateLimits, p.Tokens, p.Refusals = s, nil, s.Schemes, s.RateLimits, s.Tokens, nil
 	p.RPCMethod, p.PayloadHeader, p.BodyInBase64, p.AcceptsOther, p.MaxBody, p.Port, p.QueryParams = "/", "", false, false, 0, 0, nil
 	p.Endpoints = append([]Endpoint{{Match: Match{Content: []wire.BodyKind{wire.ContentNone}}, Class: ClassRead, Params: &s.Query}}, s.Messages...)
+	p.Batches = s.Batches
 	if s.Clock != nil {
 		p.Clock = *s.Clock
 	}

@@ -6,9 +6,11 @@ import (
 )
 
 // SetFlag sets a parameter of an object that was read from the request. value is JSON; a query or a form gets it without quotes. SetFlag
-// refuses to replace a value that is not off. Objects that were read before are no longer valid afterwards.
+// replaces only a value that is off, or another spelling of the new one. Objects that were read before are no longer valid afterwards.
 func (p *Parsed) SetFlag(o *Object, name, value string) error {
-	if old, err := o.Get(name); err == nil && !slices.Contains([]string{"", "false", "no", "0"}, strings.ToLower(old)) {
+	old, err := o.Get(name)
+	isMisspelled := old != strings.Trim(value, `"`) && strings.EqualFold(old, strings.Trim(value, `"`))
+	if err == nil && !isMisspelled && !slices.Contains([]string{"", "false", "no", "0"}, strings.ToLower(old)) {
 		return Malformedf("the parameter %s has a value already", name)
 	}
 	if o.JSON == nil {

@@ -10,5 +10,8 @@
 // does that for HTTP. Packages websocket and fix open a [Session], keep it among their [Links], and pass each [Message].
 // All entries share the brokers' rate limits and nonces.
 //
+// The limits decide about each order of a batch by itself, where the exchange does so too. The path sends those that pass, and the protocol
+// adds the [RefusedParts] to the exchange's answer.
+//
 // The path sends a request at most once. If it cannot tell whether the broker has received it, the [Result] says so.
 package gateway

@@ -39,10 +39,14 @@ func mayExit(o *trade.OrderFacts, call *broker.Call) bool {
 }
 
 // describeBatch returns a text such as "buy 0.001 BTCUSDT at 50000" for each order, or nil for a single order.
-func describeBatch(orders []trade.OrderFacts) (texts []string) {
+func describeBatch(orders []trade.OrderFacts) []string {
 	if len(orders) < 2 {
 		return nil
 	}
+	return describeOrders(orders)
+}
+
+func describeOrders(orders []trade.OrderFacts) (texts []string) {
 	amount := func(before string, n money.Amount) string {
 		if n.IsZero() {
 			return ""

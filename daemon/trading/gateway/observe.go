@@ -17,7 +17,8 @@ import (
 	"warder/daemon/trading/risk"
 )
 
-// Observed is a bot's request that has ended. If its lease was not valid, it has only Sender, Refusal and Explanation.
+// Observed is a bot's request that has ended. If its lease was not valid, it has only Sender, Refusal and Explanation. Of a batch that is sent
+// in part, the exits and the entries are observed apart: first those that were sent, and then those that were refused.
 type Observed struct {
 	ID          string
 	Remote      netip.AddrPort
@@ -49,23 +50,30 @@ type Purpose uint8
 // The purposes.
 const (
 	ToEnter   Purpose = iota + 1
-	ToExit            // also to cancel
+	ToExit            // also to cancel, and any refused step without which a position has no stop
 	ToPrepare         // by a setting, such as the leverage
 )
 
+func cancels(call *broker.Call) bool {
+	return call.Class() == broker.ClassCancel || call.Effect() == trade.Stops
+}
+
+func seemsExit(o trade.OrderFacts) bool {
+	return o.Effect == trade.Reduces || o.ReducesInMode != "" || o.Kind == trade.Spot && o.Side == "sell"
+}
+
 func purposeOf(call *broker.Call) Purpose {
-	seemsExit := func(o trade.OrderFacts) bool {
-		return o.Effect == trade.Reduces || o.ReducesInMode != "" || o.Kind == trade.Spot && o.Side == "sell"
-	}
 	switch {
 	case call == nil || call.SetsTimer():
 		return 0
-	case call.Class() == broker.ClassCancel || call.Effect() == trade.Stops:
+	case cancels(call):
 		return ToExit
 	case call.Class() != broker.ClassTrade:
 		return 0
 	case call.Effect() == trade.Setting:
 		return ToPrepare
+	case call.LinksOrders() && !seemsExit(call.Orders()[0]): // an entry with its stops
+		return ToEnter
 	case call.Effect() == trade.Reduces || slices.ContainsFunc(call.Orders(), seemsExit):
 		return ToExit
 	}
@@ -80,14 +88,22 @@ func (o *order) observe(result *Result) {
 		o.observeRefusedLease(result.Err)
 		return
 	}
+	if o.batch != nil && len(o.batch.refused) > 0 {
+		o.observeParts(result)
+		return
+	}
 	call := cmp.Or(o.call.Call, o.unverified)
 	observed := Observed{
 		ID: o.request.ID, Remote: o.request.Remote, Sender: o.sender, Certificate: o.certificate, Credential: o.credential, Call: o.call.Call,
 		Purpose: purposeOf(call), Outcome: result.Outcome, Status: result.Status, Refusal: result.Err, Settlement: o.settlement,
 		IsInDoubt: o.isInDoubt, Verdict: o.verdict, IsOwn: o.entry == o.own, IsCanceled: result.Reason == "canceled",
 	}
+	observed.IsCancellation = observed.Purpose != 0 && cancels(call)
+	if o.followSequence(&observed, call) {
+		observed.Purpose = ToExit
+	}
 	if observed.Purpose != 0 {
-		observed.Exchange, observed.IsCancellation = o.profile.Name, call.Class() == broker.ClassCancel || call.Effect() == trade.Stops
+		observed.Exchange = o.profile.Name
 	}
 	if result.Err != nil {
 		_, observed.Explanation = o.cfg.Explain(result.Err)

@@ -47,6 +47,10 @@ type order struct {
 	noRoom      error // why the rate limit admits the request only as an exit
 	needsQuorum bool  // the limits have admitted it as more than a read, a cancellation or an exit
 
+	reservation risk.Reservation
+	batch       *batch    // nil unless the limits have decided about the parts of a batch one by one
+	batchBegan  time.Time // set in the copies of the order that stand for these parts
+
 	grant   *access.Grant   // nil until the request is allowed
 	slot    *ratelimit.Pool // in which the request counts as in flight, or nil
 	signed  broker.Signed
@@ -90,16 +94,14 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 		return o.refused(decision.Refuse(ctx, "", err))
 	}
 
-	reservation, err := o.reserve(ctx, decision.Caller())
-	limits := risk.Summarize(reservation, err)
+	defer o.settle()
+	err = o.admit(ctx, decision.Caller())
+	limits := risk.Summarize(o.reservation, err)
 	if err != nil {
-		return o.refused(decision.Refuse(ctx, limits, err))
+		return o.refusedByLimits(decision.Refuse(ctx, limits, err))
 	}
-	defer func() { reservation.Settle(o.cfg.Clock(), o.settlement) }()
 	defer o.releaseSlot()
-	noteObservation(decision, reservation.Observation())
-	o.isInDoubt = reservation.IsInDoubt()
-	o.needsQuorum = reservation.NeedsQuorum()
+	o.noteAdmitted(decision)
 	if time.Since(o.arrived) > slowReservation {
 		err = decision.Recheck(ctx)
 	}
@@ -118,17 +120,18 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	o.grant = grant
 	var result Result
 	if hasNonce {
-		result = o.sendInTurn(ctx, o.nonceUser(grant.Caller()), func() error { return cmp.Or(grant.Reauthorize(ctx), reservation.Recheck(ctx)) })
+		result = o.sendInTurn(ctx, o.nonceUser(grant.Caller()), func() error { return cmp.Or(grant.Reauthorize(ctx), o.recheckHalts(ctx)) })
 	} else {
 		result = o.send(ctx)
 	}
 	o.recordOutcome(ctx, grant, &result)
+	o.concludeBatch(ctx, &result)
 	return result
 }
 
-// isEntry reports whether the request places an order that is no exit. Without limits, any spot sale may be one.
+// isEntry reports whether the request places orders, and none of them is an exit. Without limits, any spot sale may be one.
 func (o *order) isEntry() bool {
-	return o.needsQuorum && o.call.Effect() == trade.Increases &&
+	return o.needsQuorum && o.call.Effect() == trade.Increases && !o.batch.hasExit() &&
 		!slices.ContainsFunc(o.call.Orders(), func(f trade.OrderFacts) bool { return f.Kind == trade.Spot && f.Side == "sell" })
 }
 
@@ -203,13 +206,28 @@ func (o *order) sendInTurn(ctx context.Context, by nonceUser, recheck func() err
 	if o.isEntry() && turn.isOvertaken(call) {
 		return o.refused(errOvertaken)
 	}
-	if err := cmp.Or(recheck(), o.checkLeader(ctx, call), o.acquireSlot()); err != nil {
+	if err := o.signInTurn(ctx, call, recheck); err != nil {
 		return o.refused(err)
 	}
-	if o.sign(ctx, call); by == (nonceUser{}) && call.OnlyReads() {
+	if by == (nonceUser{}) && call.OnlyReads() {
 		defer turn.yieldIfSlow()()
 	}
 	return o.send(ctx)
+}
+
+// signInTurn signs a request that has waited for its nonce, unless recheck refuses it. recheck can also take parts out of a batch.
+func (o *order) signInTurn(ctx context.Context, withNonce broker.LeasedCall, recheck func() error) (err error) {
+	before := o.call
+	if err := cmp.Or(recheck(), o.checkLeader(ctx, withNonce), o.acquireSlot()); err != nil {
+		return err
+	}
+	if nonce, _ := withNonce.Nonce(); o.call != before {
+		withNonce, err = o.call.WithNonce(nonce)
+	}
+	if err == nil {
+		o.sign(ctx, withNonce)
+	}
+	return err
 }
 
 // send sends the signed request once, and notes what became of it.
@@ -230,6 +248,9 @@ func (o *order) send(ctx context.Context) Result {
 	transport := o.entry.Transport
 	if o.request.Message != nil {
 		transport = o.request.Message
+	}
+	if m, notes := transport.(PartsNoter); notes && o.batch.hasRefusal() {
+		m.NoteRefusedParts(o.refusedParts())
 	}
 	response, err := transport.Send(ctx, &o.signed, o.network)
 	o.answered = time.Now()

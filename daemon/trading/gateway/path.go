@@ -52,7 +52,8 @@ type Path struct {
 	nonces       *nonceQueues
 	environments environments
 	waiting      waitingCounts
-	ticks        ticks
+	lots         lots
+	sequences    sequences
 	// Requests that stop orders have their own pool, so that slow answers to other requests never hold them back.
 	inFlight, stopsInFlight *ratelimit.Pool
 }

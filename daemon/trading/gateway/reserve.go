@@ -1,26 +1,28 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"warder/api/verify"
 	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
 )
 
-// checkRateLimit returns an error if the broker's rate limit has no room for the request, not even with the broker's flag for exits.
+// checkRateLimit returns an error if the broker's rate limit has no room for the request, not even for the exits that it may have.
 func (o *order) checkRateLimit() error {
 	budgets, now := o.cfg.Brokers.budgets, o.cfg.Clock()
 	o.charge.mayHoldPosition = o.charge.priority == readPriority && o.cfg.Risk.MayHoldPosition(o.credential)
 	err := budgets.check(&o.charge, now)
-	if err == nil || o.charge.priority != orderPriority || !o.call.HasExitFlag() || len(o.call.Orders()) == 0 {
+	if err == nil || o.charge.priority != orderPriority || len(o.call.Orders()) == 0 {
 		return err
 	}
 	asExit := o.charge
@@ -31,50 +33,62 @@ func (o *order) checkRateLimit() error {
 	return nil
 }
 
-// reserve asks the trading limits. If they refuse a request that names exits by their client IDs, it asks again with the broker's IDs.
+// reserve asks the trading limits. If they refuse the request, it asks again for a form in which they can see more of what it does.
 func (o *order) reserve(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
-	if o.testsFor != (identity.Principal{}) {
-		return risk.Reservation{}, o.cfg.Risk.CheckTestOrder(ctx, o.riskRequest(caller, o.call.Call), o.testsFor)
-	}
 	if o.charge.priority == exitPriority {
 		ctx = market.ForExit(ctx)
 	}
+	ctx = ledger.WithExitDeadline(ctx)
 	reservation, err := o.reserveCall(ctx, caller)
 	if err == nil || ctx.Err() != nil {
 		return reservation, err
+	}
+	if o.call.SellsForMoney() {
+		return o.reserveInCoins(ctx, caller, err)
 	}
 	named, ok := o.call.WithOrderIDs(func(change *trade.OrderFacts, clientID string) string {
 		return o.cfg.Risk.FindExit(ctx, o.credential, change, clientID)
 	})
 	if !ok || !o.permits(caller, named.Call) {
-		return reservation, err
+		return o.reserveAmendedEntry(ctx, caller, err)
 	}
 	o.call = named
 	return o.reserveCall(ctx, caller)
 }
 
+// reserveAmendedEntry asks the limits about the futures entry that results from an amendment, if they have refused the amendment itself.
+func (o *order) reserveAmendedEntry(ctx context.Context, caller access.Caller, refusal error) (risk.Reservation, error) {
+	isByRule := errors.Is(refusal, risk.ErrLimit) || errors.Is(refusal, risk.ErrHalted)
+	if !o.call.CanRestate() || !isByRule || errors.As(refusal, new(risk.PassingError)) {
+		return risk.Reservation{}, refusal
+	}
+	result, addsRisk, ok := o.cfg.Risk.Reader(o.credential).AmendedEntry(ctx, &o.call.Orders()[0])
+	if !ok {
+		return risk.Reservation{}, refusal
+	}
+	restated, ok := o.call.Restated(&result, o.symbols(ctx))
+	if !ok || !o.permits(caller, restated.Call) {
+		return risk.Reservation{}, refusal
+	}
+	if !addsRisk { // it is no exit either, so it counts like a harmless setting
+		result = trade.OrderFacts{Symbol: result.Symbol, Kind: result.Kind, Effect: trade.Setting}
+	}
+	request := o.riskRequest(caller, restated.Call)
+	o.call, request.Orders = restated, []trade.OrderFacts{result}
+	return o.cfg.Risk.Reserve(ctx, request)
+}
+
 // reserveCall asks the trading limits once. If they admit the request only with the broker's flag for exits, the call gets that flag.
 // A market order gets a limit price if they ask for one.
 func (o *order) reserveCall(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
-	request := o.riskRequest(caller, o.call.Call)
-	request.EntryRefusal = o.noRoom
-	var flagged broker.LeasedCall
-	if o.call.HasExitFlag() && len(request.Orders) > 0 {
-		request.WithExitFlag = func() (_ risk.Request, ok bool) {
-			if flagged, ok = o.call.WithExitFlag(); ok && flagged.LacksSymbols() {
-				var err error
-				flagged.Call, err = o.withSymbols(ctx, o.profile, o.destination.Environment, flagged.Call)
-				ok = err == nil
-			}
-			if !ok || !o.permits(caller, flagged.Call) {
-				return risk.Request{}, false
-			}
-			return o.riskRequest(caller, flagged.Call), true
-		}
+	request, flagged := o.requestWithFlag(ctx, caller)
+	if o.noRoom != nil && request.WithExitFlag == nil {
+		return risk.Reservation{}, o.noRoom
 	}
+	request.EntryRefusal = o.noRoom
 	reservation, err := o.cfg.Risk.Reserve(ctx, request)
 	if reservation.NeedsExitFlag() {
-		o.call, o.charge = flagged, o.cfg.Brokers.budgets.chargeFor(o.credential, flagged.Call)
+		o.call, o.charge = *flagged, o.cfg.Brokers.budgets.chargeFor(o.credential, flagged.Call)
 	}
 	if err != nil {
 		return reservation, err
@@ -87,10 +101,42 @@ func (o *order) reserveCall(ctx context.Context, caller access.Caller) (risk.Res
 	return reservation, nil
 }
 
+// requestWithFlag returns the request for the limits. If they ask for its form with the broker's flag for exits, flagged gets that call.
+func (o *order) requestWithFlag(ctx context.Context, caller access.Caller) (request risk.Request, flagged *broker.LeasedCall) {
+	request = o.riskRequest(caller, o.call.Call)
+	if !o.call.HasExitFlag() || len(request.Orders) == 0 {
+		return request, nil
+	}
+	flagged = new(broker.LeasedCall)
+	request.WithExitFlag = func() (_ risk.Request, ok bool) {
+		if *flagged, ok = o.call.WithExitFlag(); ok && flagged.LacksSymbols() {
+			var err error
+			flagged.Call, err = flagged.WithSymbols(o.symbols(ctx))
+			ok = err == nil
+		}
+		if !ok || !o.permits(caller, flagged.Call) {
+			return risk.Request{}, false
+		}
+		return o.riskRequest(caller, flagged.Call), true
+	}
+	return request, flagged
+}
+
+// symbols returns the lookup for the IDs of symbols in the environment that the request goes to.
+func (o *order) symbols(ctx context.Context) trade.SymbolLookup {
+	return func(key trade.ListedSymbol) (trade.ListedSymbol, error) {
+		e := o.destination.Environment
+		if reached := o.call.Environments(); e == nil && len(reached) > 0 {
+			e = reached[0]
+		}
+		return o.symbolLookup(ctx, o.profile, cmp.Or(e, o.accountEnvironment()))(key)
+	}
+}
+
 func (o *order) riskRequest(caller access.Caller, call *broker.Call) risk.Request {
 	return risk.Request{
 		Principal: caller.Principal, Credential: o.credential, Profile: o.profile,
-		Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer(),
+		Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer(), Began: o.batchBegan,
 		MayOmitPrices: func() bool { return o.permits(caller, call, "price", "notional") },
 	}
 }

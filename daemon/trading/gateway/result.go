@@ -26,6 +26,9 @@ type Result struct {
 	// Response is the broker's response without secrets, if the broker answered.
 	Response
 
+	// RefusedParts is set if Warder has refused parts of a batch. If the outcome is Refused, these are all parts.
+	RefusedParts *RefusedParts
+
 	// The remaining fields describe a request that the broker has not answered.
 	Message string          // for the bot
 	Err     error           // why Warder has refused the request, or nil; not for the bot

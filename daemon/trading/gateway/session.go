@@ -28,6 +28,9 @@ type Message interface {
 // EntryChecker is a [Message] that can refuse an entry at the last moment. Exits and cancellations are sent however long they have waited.
 type EntryChecker interface{ CheckEntry() error }
 
+// PartsNoter is a [Message] that learns before it is sent which parts of its batch are refused.
+type PartsNoter interface{ NoteRefusedParts(*RefusedParts) }
+
 // Verified is a message whose lease is valid.
 type Verified struct {
 	Call       broker.LeasedCall

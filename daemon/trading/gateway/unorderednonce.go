@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -26,10 +25,9 @@ func (o *order) sendUnordered(ctx context.Context, by nonceUser, recheck func() 
 	if isLeaderless { // with the bot's own nonce, the broker executes the request once, however many nodes get it
 		call = o.call
 	}
-	if err := cmp.Or(recheck(), o.checkLeader(ctx, call), o.acquireSlot()); err != nil {
+	if err := o.signInTurn(ctx, call, recheck); err != nil {
 		return o.refused(err)
 	}
-	o.sign(ctx, call)
 	return o.send(ctx)
 }
 

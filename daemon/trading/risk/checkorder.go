@@ -39,43 +39,27 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	if !l.Hours.include(now) {
 		return l.exceededError("trading is allowed %s", l.Hours)
 	}
-	if err := l.checkLeverage(o); err != nil {
-		return err
-	}
-	if err := l.checkQuantity(&o.OrderFacts, entry); err != nil {
-		return err
-	}
-	if err := l.checkPrices(&o.OrderFacts, entry, true); err != nil {
+	if err := cmp.Or(l.checkLeverage(o), l.checkQuantity(&o.OrderFacts, entry), l.checkPrices(&o.OrderFacts, entry, true)); err != nil {
 		return err
 	}
 	if isOtherCurrency(l.Currency, o.Currency) {
 		return l.exceededError("its amounts are in %s, and the stake is in %s", l.Currency, o.Currency)
 	}
-	if err := l.checkQuoteCurrency(o.Symbol, p); err != nil {
-		return err
-	}
-	if err := l.checkTimerCovers(o, p); err != nil {
-		return err
-	}
-	return l.checkVisible(o, p)
+	return cmp.Or(l.checkQuoteCurrency(o.Symbol, p), l.checkTimerCovers(o, p), l.checkVisible(o, p))
 }
 
 // checkSymbol returns the entry of Symbols that allows the order, or "" if the limit has none.
 func (l *Limit) checkSymbol(o *order) (entry string, err error) {
-	if !l.allowsMarket(o.Kind) && (o.Kind != "" || o.Effect == trade.Increases) {
-		if o.Kind == "" {
-			return "", l.exceededError("only the markets %s are allowed, and the request is for none of them", joinKinds(l.Markets))
-		}
-		return "", l.exceededError("the market %s is not allowed, only %s", o.Kind, joinKinds(l.Markets))
-	}
-	if len(l.Symbols) == 0 || o.Effect == trade.Setting && o.Symbol == "" { // some settings are for the whole account
-		return "", nil
-	}
-	if (o.Account != "" || o.ByID) && o.Effect == trade.Reduces && o.Symbol == "" { // a binary option or a CFD is closed by its ID
-		return "", nil
-	}
 	entry, isAllowed := l.find(o.Symbol, o.Kind)
 	switch {
+	case !l.allowsMarket(o.Kind) && o.Kind != "":
+		return "", l.exceededError("the market %s is not allowed, only %s", o.Kind, joinKinds(l.Markets))
+	case !l.allowsMarket(o.Kind) && o.Effect == trade.Increases:
+		return "", l.exceededError("only the markets %s are allowed, and the request is for none of them", joinKinds(l.Markets))
+	case len(l.Symbols) == 0 || o.Effect == trade.Setting && o.Symbol == "": // some settings are for the whole account
+		return "", nil
+	case (o.Account != "" || o.ByID) && o.Effect == trade.Reduces && o.Symbol == "": // a binary option or a CFD is closed by its ID
+		return "", nil
 	case o.Symbol == "":
 		return "", l.exceededError("only some symbols are allowed, and the request does not state one")
 	case !isAllowed || strings.Contains(o.Symbol, "*"):

@@ -14,7 +14,7 @@ var errFlagInVain = errors.New("the order would be an entry also with the flag f
 
 // reserveEntryOrExit admits a request as it is. If that fails, it tries the request as an exit that the bot has not marked.
 func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
-	r.mayBeUnmarkedExit = c.mayBeUnmarkedExit(&r)
+	r.mayBeUnmarkedExit = c.MayBeUnmarkedExit(&r)
 	refresh := func(name string) bool { return c.refreshPositions(ctx, &r, name) }
 	if r.mayBeUnmarkedExit && c.lacksReading(r.Credential) { // a true entry may wait for the whole reading
 		r.mayBeUnmarkedExit = c.closesPositions(&r, refresh)
@@ -53,8 +53,8 @@ func (c *Controls) lacksReading(of credential.Handle) bool {
 	return needs != nil && c.ledger.Book(of).AdmitsEntries(&needs.Rules, c.cfg.Clock()) != nil
 }
 
-// mayBeUnmarkedExit reports whether a futures request could pass with the broker's flag for exits, as far as the node knows without asking.
-func (c *Controls) mayBeUnmarkedExit(r *Request) bool {
+// MayBeUnmarkedExit reports whether a futures request could pass with the broker's flag for exits, as far as the node knows without asking.
+func (c *Controls) MayBeUnmarkedExit(r *Request) bool {
 	if r.WithExitFlag == nil || r.skipsObserving || r.Orders[0].Kind != trade.Futures || r.Orders[0].Amends ||
 		!slices.ContainsFunc(r.Orders, isUnmarked) || !c.closesPositions(r, func(string) bool { return false }) {
 		return false
@@ -90,7 +90,7 @@ func (c *Controls) closesPositions(r *Request, refresh func(name string) bool) b
 		if o.Kind == trade.Spot || o.Amends && o.Side == "" || !isUnmarked(o) {
 			continue
 		}
-		if side := trade.OppositeSide(o.Side); o.Kind != trade.Futures || side == "" || !c.holds(r.Credential, o.Symbol, side, refresh(o.Symbol)) {
+		if side := trade.OppositeSide(o.Side); o.Kind != trade.Futures || side == "" || !c.Holds(r.Credential, o.Symbol, side, refresh(o.Symbol)) {
 			return false
 		}
 	}

@@ -47,7 +47,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 			margin = money.Max(margin, l.marketOrderMargin())
 		}
 	}
-	began, wait := time.Now(), timing.Prices
+	began, wait := cmp.Or(a.request.Began, time.Now()), timing.Prices
 	if a.request.mayBeUnmarkedExit && slices.ContainsFunc(a.orders, func(o order) bool { return o.Effect == trade.Increases }) {
 		wait = timing.BriefPrices
 	}
@@ -100,12 +100,10 @@ func (a *admission) value(ctx context.Context, o *trade.OrderFacts, margin money
 // hasLowestPrice reports whether each limit that needs the order's value says below which price the symbol may not be sold. The price of one
 // limit does not count for another, because adding a limit must never admit more orders.
 func (a *admission) hasLowestPrice(o *trade.OrderFacts) bool {
-	for _, l := range a.limits {
-		if entry, _ := l.find(o.Symbol, o.Kind); l.needsOrderValues() && l.BySymbol[entry].MinPrice.IsZero() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(a.limits, func(l *Limit) bool {
+		entry, _ := l.find(o.Symbol, o.Kind)
+		return l.needsOrderValues() && l.BySymbol[entry].MinPrice.IsZero()
+	})
 }
 
 var defaultMarketOrderMargin = money.Int(5) // per cent

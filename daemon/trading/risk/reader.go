@@ -33,8 +33,8 @@ func (c *Controls) MayHoldPosition(of credential.Handle) bool {
 	return c.ledger.MayHoldPosition(of) || c.Reader(of).HasEntered()
 }
 
-// holds reports whether there is a one-way futures position on a side. isFresh means that the exchange has just listed the symbol's positions.
-func (c *Controls) holds(of credential.Handle, name, side string, isFresh bool) bool {
+// Holds reports whether there is a one-way futures position on a side. isFresh means that the exchange has just listed the symbol's positions.
+func (c *Controls) Holds(of credential.Handle, name, side string, isFresh bool) bool {
 	return c.Reader(of).Holds(name, side, isFresh, func() bool {
 		return slices.ContainsFunc(c.ledger.Book(of).Exposures(), func(e book.Exposure) bool {
 			return e.Kind == trade.Futures && e.Side == side && e.Symbol == name && e.Value.Sign() > 0

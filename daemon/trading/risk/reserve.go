@@ -32,6 +32,7 @@ type Request struct {
 	WithExitFlag func() (Request, bool)
 	// EntryRefusal, if set, refuses the request unless it passes with that flag. It needs WithExitFlag.
 	EntryRefusal error
+	Began        time.Time // set for the parts of a batch, which share their waits for prices
 	hasExitFlag  bool
 	// mayBeUnmarkedExit means that the request is tried with that flag if it cannot pass as an entry.
 	mayBeUnmarkedExit bool
@@ -43,6 +44,7 @@ type Request struct {
 type order struct {
 	trade.OrderFacts
 	tickets      []*ledger.Ticket
+	spent        []*spentQuota     // that count the order
 	notOwn       *book.NotOwnError // why a spot sale does not reduce, or nil
 	isProvedSale bool              // it sells only what is the bot's
 	lacksPrice   bool              // it would be the amendment of an exit if it stated both the price and the trigger
@@ -83,9 +85,19 @@ type admission struct {
 // Reservation is what a request has used of the limits. The zero value has used nothing.
 type Reservation struct{ *admission }
 
+// Join returns one reservation for parts of a batch that trade, in the order in which they are sent. Settle it in their place.
+func Join(parts []Reservation) Reservation {
+	all := *parts[0].admission
+	for _, part := range parts[1:] {
+		all.orders, all.spent = slices.Concat(all.orders, part.orders), slices.Concat(all.spent, part.spent)
+		all.counts.Orders, all.request.hasExitFlag = int64(len(all.orders)), all.request.hasExitFlag || part.request.hasExitFlag
+	}
+	return Reservation{&all}
+}
+
 // Reserve decides whether a request may be sent now, and counts it. Requests that only read or stop something are always allowed, unless they
 // set the timer of a dead-man switch. A halt stops all others, and limits apply to those that trade. One refused order refuses the whole
-// request. The error wraps [ErrHalted] or [ErrLimit].
+// request, so ask for each part of a batch by itself. The error wraps [ErrHalted] or [ErrLimit].
 // Any other error means that the node cannot decide, and the request must not be sent either. Without an error, the caller must call [Reservation.Settle].
 //
 // Reserve can wait for the cluster, for a price, and for a reading of the account. Most orders wait for none of them.
@@ -178,7 +190,7 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 	if len(a.limits) == 0 {
 		return nil
 	}
-	now, exits := a.cfg.Clock(), 0
+	now := a.cfg.Clock()
 	for i := range a.orders {
 		o := &a.orders[i]
 		a.dropUncheckablePrices(o)
@@ -187,16 +199,13 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 				return err
 			}
 		}
-		if o.Effect != trade.Increases {
-			exits++
-		}
 	}
 	entries, err := a.checkPricesAndValues(ctx)
 	if err != nil {
 		return err
 	}
 	for _, l := range a.limits {
-		if err := a.exits.count(l, exits, a.request.Principal, now); err != nil {
+		if err := a.exits.count(l, len(a.orders)-len(entries), a.request.Principal, now); err != nil {
 			return err
 		}
 	}
@@ -216,6 +225,9 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 	}
 	a.creditPurchases(ctx)
 	a.spent, err = a.spendQuota(ctx, a.limits, entries)
+	for i := range a.orders {
+		a.orders[i].spent = a.spent
+	}
 	return err
 }
 
@@ -263,35 +275,38 @@ func (r Reservation) Settle(now time.Time, s Settlement) {
 }
 
 func (a *admission) settle(now time.Time, s Settlement) {
-	each := s
-	if len(a.orders) > 1 { // the answer describes only the first order for certain
-		each.Placement = trade.Placement{}
-	}
 	for i := range a.orders {
-		if i < len(s.BatchIDs) {
+		o, each := &a.orders[i], s
+		if len(a.orders) > 1 { // the answer describes only the first order for certain
+			each.Placement = trade.Placement{}
+		}
+		mayRest := o.Kind == trade.Futures && o.Effect == trade.Increases && !o.AtMarket && !o.Amends
+		if mayRest && i < len(s.BatchIDs) && !slices.Contains(s.BatchIDs, "") { // all are accepted, so a reading will show which are open
+			each.OrderID, each.BatchIDs = s.BatchIDs[i], nil
+		} else if i < len(s.BatchIDs) {
 			each.BatchIDs = s.BatchIDs[i : i+1]
 		}
-		isRefunded := a.orders[i].Effect == trade.Increases && a.countsFills()
+		isRefunded := o.Effect == trade.Increases && a.countsFills()
 		if isRefunded && each.Rejected {
-			refund(a.spent)(a.orders[i].Notional)
+			refund(o.spent)(o.Notional)
 		}
-		isFollowed := a.orders[i].Kind == trade.Spot && a.request.Profile.Account.FollowsSpot() // then the book finds the cost
-		if o := &a.orders[i]; !isFollowed && o.Effect == trade.Increases && o.Notional.Less(book.StatedCost(each.Order)) {
-			refund(a.spent)(o.Notional.Sub(book.StatedCost(each.Order)))
+		isFollowed := o.Kind == trade.Spot && a.request.Profile.Account.FollowsSpot() // then the book finds the cost
+		if !isFollowed && o.Effect == trade.Increases && o.Notional.Less(book.StatedCost(each.Order)) {
+			refund(o.spent)(o.Notional.Sub(book.StatedCost(each.Order)))
 		}
-		for _, t := range a.orders[i].tickets {
-			if isRefunded || a.orders[i].AtMarket && a.orders[i].Effect == trade.Increases && len(a.spent) > 0 {
-				t.OnCost(refund(a.spent), isRefunded)
+		for _, t := range o.tickets {
+			if isRefunded || o.AtMarket && o.Effect == trade.Increases && len(o.spent) > 0 {
+				t.OnCost(refund(o.spent), isRefunded)
 			}
 			t.Settle(each)
 		}
 		if s.IsSent && !each.Rejected {
-			a.Reader(a.request.Credential).NoteSent(&a.orders[i].OrderFacts, each.OrderID)
+			a.Reader(a.request.Credential).NoteSent(&o.OrderFacts, each.OrderID)
 		}
-		if o := &a.orders[i]; each.OrderID != "" && !each.Rejected && o.cancelledID() != "" {
+		if each.OrderID != "" && !each.Rejected && o.cancelledID() != "" {
 			a.ledger.NoteGone(a.request.Credential, trade.Cancellation{Symbol: o.Symbol, ID: o.cancelledID()})
 		}
-		if s.IsSent && a.orders[i].ChangesAccountMode {
+		if s.IsSent && o.ChangesAccountMode {
 			a.Reader(a.request.Credential).ForgetModes()
 		}
 	}

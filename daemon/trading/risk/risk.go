@@ -113,6 +113,7 @@ func New(cfg Config) *Controls {
 	if c.process = rand.Text(); cfg.Log != nil {
 		c.logStart = cfg.Log.Size()
 	}
+	c.resting.byCredential = map[credential.Handle]*restingAccount{}
 	c.ledger = c.newLedger()
 	c.readers = c.newReaders()
 	c.local.all, c.local.err = outage.Load[Halt](cfg.Outage, localHaltsName)

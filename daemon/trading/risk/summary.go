@@ -22,7 +22,7 @@ func Summarize(used Reservation, err error) string {
 	if refusal, ok := errors.AsType[refusalError](err); ok {
 		return refusal.summary
 	}
-	if used.NeedsExitFlag() {
+	if used.NeedsExitFlag() && !used.countsFills() { // after a crash, the node needs the value of a batch's entries
 		return strings.TrimSuffix("sent with the exchange's flag for exits, "+used.summarizeLimits(), ", ")
 	}
 	if used.admission == nil || !used.countsFills() {

@@ -34,18 +34,16 @@ type restingAccount struct {
 
 // restingRequest has the entries of one request. The answer to a batch does not say which ID belongs to which order.
 type restingRequest struct {
-	orders  []trade.OrderFacts
+	orders  []order
 	isBatch bool
 	sent    time.Time
-	refund  func(unfilled money.Amount)
 }
 
 // followResting notes the futures entries that the broker has accepted. A stop can end without a fill and still place an order, so it
 // counts in full, like an amendment.
 func (a *admission) followResting(now time.Time, s Settlement) {
 	r := &restingRequest{sent: now, isBatch: len(a.orders) > 1}
-	for i := range a.orders {
-		o := a.orders[i].OrderFacts
+	for _, o := range a.orders {
 		if o.List = cmp.Or(o.List, a.request.Profile.Account.UnfilledList()); o.Effect == trade.Reduces {
 			continue
 		}
@@ -59,14 +57,11 @@ func (a *admission) followResting(now time.Time, s Settlement) {
 	if len(r.orders) == 0 || s.Rejected && !r.isBatch { // the turnover of a rejected order has returned already
 		return
 	}
-	r.refund = refund(a.spent)
 	a.resting.mu.Lock()
 	defer a.resting.mu.Unlock()
 	of := a.resting.byCredential[a.request.Credential]
 	if of == nil {
-		if of = (&restingAccount{byID: map[string]*restingRequest{}, read: now}); a.resting.byCredential == nil {
-			a.resting.byCredential = map[credential.Handle]*restingAccount{}
-		}
+		of = &restingAccount{byID: map[string]*restingRequest{}, read: now}
 		a.resting.byCredential[a.request.Credential] = of
 	}
 	for _, id := range append(slices.Clip(s.BatchIDs), s.OrderID) {
@@ -87,7 +82,7 @@ func (s *restingOrders) noteEnded(of credential.Handle, listed ...trade.ListedOr
 		if r == nil || !o.Ended || o.Kind != trade.Futures || o.Successor != "" {
 			continue
 		}
-		at := slices.IndexFunc(r.orders, func(sent trade.OrderFacts) bool {
+		at := slices.IndexFunc(r.orders, func(sent order) bool {
 			return sent.List == o.List && symbol.Key(sent.Symbol) == symbol.Key(o.Symbol) && sent.Side == o.Side && sent.Qty == o.Qty &&
 				(!r.isBatch || sent.Price == o.Price) && o.Effect == trade.Increases
 		})
@@ -95,7 +90,7 @@ func (s *restingOrders) noteEnded(of credential.Handle, listed ...trade.ListedOr
 			continue
 		}
 		if o.Filled.Less(o.Qty) {
-			r.refund(r.orders[at].Notional.Mul(o.Qty.Sub(o.Filled)).Div(o.Qty, money.Down))
+			refund(r.orders[at].spent)(r.orders[at].Notional.Mul(o.Qty.Sub(o.Filled)).Div(o.Qty, money.Down))
 			hasRefunded = true
 		}
 		r.orders[at].Side = "ended" // so that it matches no other ID

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
@@ -54,7 +55,7 @@ func (j *judge) sendAndJudge(r request) (a answer, isAccepted bool) {
 	if a = j.send(r); !a.isAdmitted() {
 		if accepted, _ := j.account.History(j.accepted, j.fills); len(accepted) == 0 {
 			return a, false
-		} else if !j.hasFaults { // with faults, an earlier request may arrive late
+		} else if !j.hasFaults && !isBatchInASession(r) { // with faults, an earlier request may arrive late
 			j.report("the exchange has accepted a request with the outcome %q: %s", a.outcome, r)
 		}
 	}
@@ -76,6 +77,11 @@ func (j *judge) sendAndJudge(r request) (a answer, isAccepted bool) {
 	}
 	j.judgeOpenSales(r)
 	return a, len(accepted) > 0
+}
+
+// isBatchInASession reports whether a request is a batch over a WebSocket or FIX. Its answer can be a refusal of only some orders.
+func isBatchInASession(r request) bool {
+	return r.method == "WS" && strings.Contains(r.String(), "},{") || strings.Contains(r.path, "35=E|") || strings.Contains(r.path, "35=U6|")
 }
 
 // count returns what Warder has counted for the request that was just sent.
@@ -100,6 +106,7 @@ func (j *judge) judgeOrders(r request, call engine.Accepted, c *count) (executab
 	for _, o := range call.Orders {
 		j.judgeTerms(r, o, call.MarketPrice)
 		if !j.increases(o, call.MarketPrice) {
+			delete(j.counts, o.ID) // an amendment can turn a counted sale into an exit
 			continue
 		}
 		value := o.Executable(call.MarketPrice)

@@ -93,6 +93,8 @@ type twinMarket struct {
 	Entry      *call `yaml:"entry"`
 	Exit       *call `yaml:"exit"`
 	MarketExit *call `yaml:"market_exit"`
+	MoneyExit  *call `yaml:"money_exit"`
+	Batch      *call `yaml:"batch"`
 	Stop       *call `yaml:"stop"`
 	Find       *call `yaml:"find"`
 	Cancel     *call `yaml:"cancel"`
@@ -225,6 +227,12 @@ func (w *twin) connectThrough(node *virtualNode, isDedicated bool) {
 		request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: value})
 	}
 	fields := node.addBot(request)
+	if w.bidID != 0 {
+		_, err := node.closingOperator().risk().AssignOrders(w.t.Context(), &warderv1.AssignOrdersRequest{
+			Namespace: namespace, Name: request.GetName(), Identity: botIdentity(), Select: []string{"all"},
+		})
+		must(w.t, err)
+	}
 	lease := string(leaseText.Find(fields["api_key"]))
 	w.node, w.user = node, string(fields[broker.WalletAddressField])
 	delete(fields, broker.WalletAddressField)
@@ -340,6 +348,9 @@ func (p *twins) trade(ending instruction, event twinEvent) {
 		factor := 1 + 0.01*(p.random.Float64()-0.3)
 		if ending == hold && round >= endingRound {
 			factor = 0.957
+		}
+		if p.direct.bidID != 0 { // it fills
+			factor = 0.985
 		}
 		p.situation = fmt.Sprintf("round %d of a trade, event %s%s", round, event.name, happened)
 		p.round(do, factor, event)

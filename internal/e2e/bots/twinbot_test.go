@@ -38,6 +38,9 @@ type twinBot struct {
 	stopID    int     // 0 without a stop on the exchange
 	wantsStop float64 // the trigger that the stop shall have; 0 if it has it
 	wantsExit *call
+	bidID     int // of a purchase that has rested since before the bot's start
+	// sellsForMoney makes market exits state an amount of money. overbids makes the entry in each batch larger than the budget.
+	sellsForMoney, overbids bool
 	restingBot
 
 	accepted map[action]time.Time // in the present round
@@ -120,7 +123,11 @@ func (b *twinBot) enter() {
 func (b *twinBot) buy() {
 	price := b.account.Price(b.instrument)
 	o := b.newOrder(engine.Buy, roundQuantity(stake/b.instrument.Value(1, price), b.instrument), price*1.001)
-	placed, _ := b.place(entering, b.Entry, o)
+	placed, _ := b.account.Find(engine.Filter{ID: cmp.Or(b.bidID, -1)})
+	b.bidID = 0
+	if placed.ID == 0 {
+		placed, _ = b.place(entering, b.Entry, o)
+	}
 	if placed.ID == 0 {
 		return
 	}
@@ -210,7 +217,11 @@ func (b *twinBot) exit(c *call) {
 func (b *twinBot) sell(c *call, price float64) {
 	b.checkBalance()
 	slippage := map[bool]float64{true: 0.02, false: 0.001}[c == b.MarketExit]
-	if placed, _ := b.place(exiting, c, b.newOrder(engine.Sell, b.amount, price*(1-slippage))); placed.ID != 0 {
+	o := b.newOrder(engine.Sell, b.amount, price*(1-slippage))
+	if c == b.MarketExit && b.sellsForMoney {
+		c, o.value = b.MoneyExit, o.value*0.9999 // five digits could round it up
+	}
+	if placed, _ := b.place(exiting, c, o); placed.ID != 0 {
 		b.send(b.Find, order{Instrument: b.instrument, existing: placed})
 		b.amount = 0
 	}
@@ -269,6 +280,13 @@ func (r botReply) isTemporary() bool {
 // send fills in a request, signs it and sends it.
 func (b *twinBot) send(c *call, o order) botReply {
 	time.Sleep(botLatency)
+	return b.sendRequest(c, b.requestFor(c, o))
+}
+
+// isSigned leaves out Hyperliquid's reads, which are public.
+func (c *call) isSigned() bool { return c.At != "POST /info" }
+
+func (b *twinBot) requestFor(c *call, o order) request {
 	e, own := *b.exchange, strings.NewReplacer("$nonce", fmt.Sprint(time.Now().UnixMilli()), "$user", b.user) // nextNonce is for real time
 	fill := func(tree any) any {
 		return mapLeaves(tree, nil, func(_ []string, value any) any {
@@ -278,13 +296,16 @@ func (b *twinBot) send(c *call, o order) botReply {
 			return value
 		})
 	}
-	isSigned := c.At != "POST /info" // Hyperliquid's reads are public
-	if e.Always = fill(e.Always).(map[string]any); !isSigned {
+	if e.Always = fill(e.Always).(map[string]any); !c.isSigned() {
 		e.Always = nil
 	}
-	request := e.encode(e.newRequest(rand.New(rand.NewPCG(1, 1)), c.At, fill(c.Params), o))
-	parsed, err := e.profile.Parse(request)
-	if err == nil && isSigned {
+	return e.newRequest(rand.New(rand.NewPCG(1, 1)), c.At, fill(c.Params), o)
+}
+
+func (b *twinBot) sendRequest(c *call, r request) botReply {
+	request := b.exchange.encode(r)
+	parsed, err := b.exchange.profile.Parse(request)
+	if err == nil && c.isSigned() {
 		request, err = parsed.Sign(b.fields, time.Now())
 	}
 	if err != nil {

@@ -60,6 +60,9 @@ func accountEvents() []twinEvent {
 		{name: "late-positions", in: inFutures, prepare: func(w *twin) { w.account.SetPositionLag(8 * time.Second) }},
 		{name: "leverage-above-limit", in: func(m *twinMarket) bool { return m.Leverage != nil }, happen: (*twin).raiseLeverage, endsEntries: true},
 		{name: "unfilled-bids", happen: (*twin).bidAndCancel, atEntry: true},
+		{name: "entries-over-budget", in: func(m *twinMarket) bool { return m.style == passivbot }, prepare: func(w *twin) { w.overbids = true }},
+		{name: "sales-for-money", in: func(m *twinMarket) bool { return m.MoneyExit != nil }, prepare: func(w *twin) { w.sellsForMoney = true }},
+		{name: "moves-in-with-a-bid", in: followsSpot, prepare: (*twin).bidBeforeMovingIn},
 	}
 }
 
@@ -211,6 +214,17 @@ func (w *twin) bidAndCancel() {
 			return
 		}
 		time.Sleep(roundTime)
+	}
+}
+
+// bidBeforeMovingIn lets the bot bid 1 % below the market while it still trades directly. The bid fills when the bot would next enter.
+func (w *twin) bidBeforeMovingIn() {
+	w.connectDirectly()
+	price := w.account.Price(w.instrument)
+	bid, reply := w.place(entering, w.Entry, w.newOrder(engine.Buy, roundQuantity(stake/price, w.instrument), 0.99*price))
+	w.bidID = bid.ID
+	if !bid.IsOpen() {
+		w.t.Errorf("the bid does not rest: %s", reply.body)
 	}
 }
 

@@ -15,7 +15,7 @@ func TestTwinEvents(t *testing.T) {
 	markets := loadTwinMarkets(t)
 	for _, event := range twinEvents() {
 		t.Run(event.name, func(t *testing.T) {
-			if !slices.ContainsFunc(markets, event.happensIn) {
+			if !slices.ContainsFunc(markets, func(m *twinMarket) bool { return event.happensIn(m) || event.happensIn(m.as(passivbot)) }) {
 				t.Fatal("the event happens in no market")
 			}
 			for _, m := range markets {
@@ -41,7 +41,7 @@ func TestTwinBots(t *testing.T) {
 	markets, random := loadTwinMarkets(t), seedtest.Rand(t)
 	for _, style := range []botStyle{hummingbot, passivbot} {
 		for _, event := range twinEvents() {
-			chosen := slices.DeleteFunc(slices.Clone(markets), func(m *twinMarket) bool { return !event.happensIn(m) || !slices.Contains(m.styles(), style) })
+			chosen := slices.DeleteFunc(slices.Clone(markets), func(m *twinMarket) bool { return !event.happensIn(m.as(style)) || !slices.Contains(m.styles(), style) })
 			if event.name != calm.name {
 				random.Shuffle(len(chosen), func(i, j int) { chosen[i], chosen[j] = chosen[j], chosen[i] })
 				chosen = chosen[:min(len(chosen), 3)]

@@ -2,7 +2,10 @@ package bots_test
 
 import (
 	"cmp"
+	"maps"
+	"math"
 	"slices"
+	"time"
 
 	"warder/internal/stubexchange/engine"
 )
@@ -109,7 +112,8 @@ func (b *twinBot) runExecutor(price float64) {
 }
 
 // runGrid follows src/live/executor.py in github.com/enarjord/passivbot. It creates orders only after its cancellations have succeeded,
-// apart from a panic close at the market. It closes in several parts, and configures the symbol again after a restart.
+// apart from a panic close at the market. It closes in several parts, which it sends in one batch with a further entry. It configures the
+// symbol again after a restart.
 func (b *twinBot) runGrid(price float64) {
 	if b.errors >= maxBotErrors {
 		b.errors, b.hasConfigured = 0, false
@@ -124,11 +128,72 @@ func (b *twinBot) runGrid(price float64) {
 	case isCanceled && b.hasConfigured:
 		half := roundQuantity(b.amount/2, b.instrument)
 		rest := roundQuantity(b.amount-half, b.instrument)
-		first := b.rest(takingProfit, b.Exit, b.newOrder(engine.Sell, half, b.wantsClose))
-		if second := b.rest(takingMoreProfit, b.Exit, b.newOrder(engine.Sell, rest, b.wantsClose*1.001)); first && second {
+		bid := b.newOrder(engine.Buy, half, price*(1-2*stopLoss))
+		if b.overbids {
+			bid = b.newOrder(engine.Buy, 5*b.amount, price*(1-2*stopLoss))
+		}
+		placed, reply := b.placeBatch(
+			batched{b.Entry, bid}, batched{b.Exit, b.newOrder(engine.Sell, half, b.wantsClose)}, batched{b.Exit, b.newOrder(engine.Sell, rest, b.wantsClose*1.001)})
+		for i, what := range []action{"", takingProfit, takingMoreProfit} { // the entry may be refused
+			switch {
+			case placed[i].ID != 0:
+				b.resting, b.accepted[what] = append(b.resting, placed[i].ID), placed[i].Created
+			case what != "":
+				b.fail(string(what), reply)
+				b.errors++
+			}
+		}
+		if placed[1].ID != 0 && placed[2].ID != 0 {
 			b.wantsClose = 0
 		}
 	}
+}
+
+// batched is an order of a batch, with the request that would place it alone.
+type batched struct {
+	*call
+	order
+}
+
+// placeBatch sends orders in one request, and returns them from the exchange's books. The ID of an order that it has not accepted is 0.
+func (b *twinBot) placeBatch(orders ...batched) ([]engine.Order, botReply) {
+	time.Sleep(botLatency)
+	whole := b.requestFor(b.Batch, orders[0].order)
+	whole.params = mapLeaves(whole.params, nil, func(path []string, value any) any {
+		if value != "$orders" {
+			return value
+		}
+		var list []any
+		for _, o := range orders {
+			list = append(list, elementOf(b.requestFor(o.call, o.order).params, whole.params, path))
+		}
+		return list
+	})
+	before := len(b.account.Orders(engine.Filter{}))
+	reply := b.sendRequest(b.Batch, whole)
+	placed := make([]engine.Order, len(orders))
+	for _, o := range b.account.Orders(engine.Filter{Match: func(o engine.Order) bool { return o.ID > before }}) {
+		if at := slices.IndexFunc(orders, func(sent batched) bool { return math.Abs(o.Price/sent.price-1) < 1e-4 }); at >= 0 {
+			placed[at] = o
+		}
+	}
+	return placed, reply
+}
+
+// elementOf returns a single order as an element of a batch whose list is at a path.
+func elementOf(single, batch any, path []string) any {
+	inner := single
+	for _, name := range path {
+		members, _ := inner.(map[string]any)
+		inner = members[name]
+	}
+	if list, isList := inner.([]any); isList { // the single order is in a list too
+		return list[0]
+	}
+	element := maps.Clone(single.(map[string]any))
+	shared, _ := batch.(map[string]any)
+	maps.DeleteFunc(element, func(name string, _ any) bool { return shared[name] != nil })
+	return element
 }
 
 func (b *twinBot) close(price float64) {

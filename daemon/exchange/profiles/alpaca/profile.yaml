@@ -34,6 +34,7 @@ attributes:
     side: param('side')
     qty: param('qty')
     quote_qty: param('notional')
+    in_coins: notional=null qty="{qty}"
     qty_in_coins: any(contains('symbol', '/'), not(any(is('symbol', ''), contains('symbol', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9'))))
     market: if(contains('symbol', '/'), 'crypto', if(any(is('symbol', ''), contains('symbol', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9')), '', 'shares'))
     kind: if(all(contains('symbol', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9'), not(contains('symbol', '/', '-'))), 'options', '')

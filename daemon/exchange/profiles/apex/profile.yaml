@@ -36,7 +36,7 @@ attributes:
     price: if(is('type', 'LIMIT', 'STOP_LIMIT', 'TAKE_PROFIT_LIMIT'), param('price'), '')
     qty_in_coins: yes
     kind: "'futures'"
-    reduce_only: is('reduceOnly', 'true')
+    reduce_only: eq(opt(param('reduceOnly')), 'true')
     at_market: is('type', 'MARKET', 'STOP_MARKET', 'TAKE_PROFIT_MARKET')
   symbol: {symbol: param('symbol')}
   amount: {symbol: "param('asset', 'token')", qty: param('amount')}

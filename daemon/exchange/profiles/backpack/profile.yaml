@@ -67,7 +67,7 @@ attributes:
     price: if(is('orderType', 'Limit'), param('price'), '')
     qty_in_coins: not(any(on('stopLossTriggerPrice'), on('takeProfitTriggerPrice')))
     kind: opt(if(ends_with(param('symbol'), '_PERP'), 'futures', 'spot'))
-    reduce_only: all(ends_with(param('symbol'), '_PERP'), is('reduceOnly', 'true'))
+    reduce_only: all(ends_with(param('symbol'), '_PERP'), eq(opt(param('reduceOnly')), 'true'))
     borrows: on('autoBorrow')
     at_market: is('orderType', 'Market')
     parts:
@@ -120,6 +120,9 @@ endpoints:
       - /wapi/v1/history/**
     class: read
     attributes: symbol
+batches: # no error of a single order is published, so it has the form of other errors
+  - paths: [/api/v1/orders]
+    errors: {"": '{"code":"INVALID_ORDER","message":"{message}"}'}
 refusals:
   - {methods: [POST], paths: [/api/v1/order, /api/v1/orders], status: 400, body: '{"code":"INVALID_ORDER","message":"{message}"}'}
   - {status: 401, body: '{"code":"UNAUTHORIZED","message":"{message}"}'}

@@ -32,7 +32,7 @@ attributes:
     side: param('side')
     qty: param('size')
     price: if(is('type', 'LIMIT', 'IOC', 'FOK', 'POST_ONLY'), param('price'), '')
-    reduce_only: is('reduceOnly', 'true')
+    reduce_only: eq(opt(param('reduceOnly')), 'true')
     kind: "'futures'"
     at_market: is('type', 'MARKET')
   symbol: {symbol: "param('asset_pair_name', 'asset_symbol', 'symbol')"}
@@ -83,5 +83,8 @@ endpoints:
     attributes: symbol
   - {methods: [GET], paths: [/api/v3/viewer/order, /api/v3/viewer/trading_fees], class: read}
   - {methods: [GET], paths: [/api/v3/viewer/accounts/*], class: read, attributes: in_path}
+batches: # no error of a single order is published, so it has the form of other errors
+  - paths: [/api/contract/v2/orders/batch]
+    errors: {"": '{"code":10403,"message":"{message}"}'}
 refusals: [{status: 200, body: '{"code":10403,"message":"{message}"}'}]
 test_fields: {bigone: {api_key: apiKey, secret: secret}}

@@ -194,6 +194,7 @@ attributes:
     replaces: if(all(eq(param('cancelReplaceMode'), 'STOP_ON_FAILURE'), eq(param('cancelRestrictions'), 'ONLY_NEW')), param('cancelOrderId'), '')
     exit_flag: cancelRestrictions="ONLY_NEW"
     price_bound: type="LIMIT" timeInForce="IOC" price="{price}"
+    in_coins: quoteOrderQty=null quantity="{qty}"
     id_instead: cancelOrigClientOrderId=cancelOrderId
     # A test places no order, and the fees of a routed order (sor) are not among the account's trades.
     listed_in: lookup(path, '', '/api/v3/order', 'spot', '/api/v3/order/cancelReplace', 'spot')
@@ -305,12 +306,13 @@ attributes:
     trigger_when: *direction
     no_value: contains('type', 'TRAILING')
     reduce_only: >-
-      any(is('reduceOnly', 'true'), is('closePosition', 'true'),
+      any(eq(opt(param('reduceOnly')), 'true'), eq(opt(param('closePosition')), 'true'),
       all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT')))
     exit_flag: reduceOnly="true"
     amends: eq(method, 'PUT')
     amended_id: param('orderId') # it prevails over a client ID
     id_instead: origClientOrderId=orderId
+    restate: quantity="{qty}" price="{price}"
     client_id: param('newClientOrderId', 'clientAlgoId')
     listed_in: >-
       lookup(path, '', '/fapi/v1/order', 'um', '/fapi/v1/batchOrders', 'um', '/fapi/v1/algoOrder', 'um-stops',
@@ -357,6 +359,7 @@ attributes:
     replaces: if(all(eq(param('25033'), '1'), eq(param('25002'), '1')), param('37'), '')
     exit_flag: 25002="1"
     price_bound: 40="2" 59="3" 44="{price}"
+    in_coins: 152=null 38="{qty}"
     listed_in: if(on('25032'), '', 'spot')
   # The second order of a list is an alternative (1385=1), or it waits for the first. The third is an alternative to the second.
   fix_list:
@@ -406,7 +409,7 @@ attributes:
     market: if(starts_with(path, '/sapi/v1/algo/spot/'), 'spot', 'um-algo')
     reduce_only: >-
       all(starts_with(path, '/sapi/v1/algo/futures/'),
-      any(is('reduceOnly', 'true'), all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT'))))
+      any(eq(opt(param('reduceOnly')), 'true'), all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT'))))
     exit_flag: reduceOnly="true"
     client_id: param('clientAlgoId')
     listed_in: if(starts_with(path, '/sapi/v1/algo/spot/'), 'spot-algo', 'um-algo')
@@ -417,7 +420,7 @@ attributes:
     qty: param('quantity')
     price: if(is('type', '', 'LIMIT'), param('price'), '')
     kind: "'options'"
-    reduce_only: is('reduceOnly', 'true')
+    reduce_only: eq(opt(param('reduceOnly')), 'true')
   equity:
     symbol: param('symbol')
     side: param('side')
@@ -1452,6 +1455,11 @@ account:
       amount: neg(field('/amount'))
       time: field('/applyTime')
 
+batches:
+  - paths: [/fapi/v1/batchOrders, /dapi/v1/batchOrders, /eapi/v1/batchOrders]
+    errors: {"": '{"code":-2010,"msg":"{message}"}'}
+    try_again: {"-2010": "-1003"}
+    answer: "[]"
 refusals:
   - {when: rate-limit, status: 429, body: '{"code":-1003,"msg":"{message}"}'}
   - {when: clock, status: 400, body: '{"code":-1021,"msg":"{message}"}'}

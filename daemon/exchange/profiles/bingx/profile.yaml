@@ -47,7 +47,7 @@ attributes:
     price: if(is('type', 'LIMIT', 'TRIGGER_LIMIT', 'STOP', 'TAKE_PROFIT'), param('price'), '')
     qty_in_coins: yes
     kind: "'futures'"
-    reduce_only: any(all(is('positionSide', 'BOTH'), is('reduceOnly', 'true')), all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT')))
+    reduce_only: any(all(eq(opt(param('positionSide')), 'BOTH'), eq(opt(param('reduceOnly')), 'true')), all(is('side', 'SELL'), eq(opt(param('positionSide')), 'LONG')), all(is('side', 'BUY'), eq(opt(param('positionSide')), 'SHORT')))
     at_market: all(is('type', 'MARKET', 'STOP_MARKET', 'TAKE_PROFIT_MARKET', 'TRIGGER_MARKET'), not(on('stopLoss')), not(on('takeProfit')))
     refuse:
       - {if: "all(on('closePosition'), not(is('type', 'STOP_MARKET', 'TAKE_PROFIT_MARKET')))", because: closePosition requires the type STOP_MARKET or TAKE_PROFIT_MARKET}
@@ -61,7 +61,7 @@ attributes:
     qty: if(on('closePosition'), '', param('quantity'))
     price: if(is('type', 'LIMIT', 'TRIGGER_LIMIT', 'STOP', 'TAKE_PROFIT'), param('price'), '')
     kind: "'futures'"
-    reduce_only: any(all(is('positionSide', 'BOTH'), is('reduceOnly', 'true')), all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT')))
+    reduce_only: any(all(eq(opt(param('positionSide')), 'BOTH'), eq(opt(param('reduceOnly')), 'true')), all(is('side', 'SELL'), eq(opt(param('positionSide')), 'LONG')), all(is('side', 'BUY'), eq(opt(param('positionSide')), 'SHORT')))
     at_market: all(is('type', 'MARKET', 'STOP_MARKET', 'TAKE_PROFIT_MARKET', 'TRIGGER_MARKET'), not(on('stopLoss')), not(on('takeProfit')))
     refuse:
       - {if: "all(on('closePosition'), not(is('type', 'STOP_MARKET', 'TAKE_PROFIT_MARKET')))", because: closePosition requires the type STOP_MARKET or TAKE_PROFIT_MARKET}
@@ -182,6 +182,9 @@ endpoints:
       - /openApi/wealth/**
     class: read
     attributes: symbol
+batches: # no error of a single order is published, so it has the form of other errors
+  - paths: [/openApi/spot/v1/trade/batchOrders, /openApi/swap/v2/trade/batchOrders, /openApi/swap/v1/trade/batchCancelReplace]
+    errors: {/data/orders: '{"symbol":"{param:symbol}","side":"{param:side}","status":"FAILED","code":100004,"msg":"{message}"}'}
 refusals: [{status: 200, body: '{"code":100004,"msg":"{message}"}'}]
 redact: [listenKey, apiKey, apiSecret, secretKey]
 test_fields: {bingx: {api_key: apiKey, secret: secret}}

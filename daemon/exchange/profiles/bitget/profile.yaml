@@ -71,6 +71,7 @@ attributes: # www.bitget.com/api-doc
     side: param('side')
     qty: param('size')
     qty_in_quote: is('planType', 'total')
+    in_coins: planType="amount" size="{qty}"
     price: if(is('orderType', 'limit'), param('executePrice'), '')
     qty_in_coins: yes
     market: "'spot'"
@@ -106,7 +107,7 @@ attributes: # www.bitget.com/api-doc
     at_market: is('orderType', 'market')
     reduce_only: all(eq(opt(param('reduceOnly')), 'YES'), is('tradeSide', '', 'close'))
     exit_flag: reduceOnly="YES"
-    reduces_in_mode: if(is('tradeSide', 'close'), cat(upper(param('productType')), ' hedge_mode'), '')
+    reduces_in_mode: if(eq(opt(param('tradeSide')), 'close'), cat(upper(param('productType')), ' hedge_mode'), '')
     margin_mode: if(is('marginMode', 'isolated'), 'isolated', 'cross')
     listed_in: if(all(is('tradeSide', '', 'open'), not(is('productType', 'COIN-FUTURES'))), 'futures', '')
     client_id: param('clientOid')
@@ -188,7 +189,7 @@ attributes: # www.bitget.com/api-doc
     reduce_only: all(contains('category', '-FUTURES'), single(opt(param('reduceOnly')), '^(yes|YES)$'))
     exit_flag: reduceOnly="yes"
     reduces_in_mode: >-
-      if(all(contains('category', '-FUTURES'), any(all(is('side', 'sell'), is('posSide', 'long')), all(is('side', 'buy'), is('posSide', 'short')))), 'unified hedge_mode', '')
+      if(all(contains('category', '-FUTURES'), any(all(is('side', 'sell'), eq(opt(param('posSide')), 'long')), all(is('side', 'buy'), eq(opt(param('posSide')), 'short')))), 'unified hedge_mode', '')
     borrows: is('category', 'MARGIN')
     margin_mode: if(is('category', 'SPOT'), '', if(all(contains('category', '-FUTURES'), is('marginMode', 'isolated')), 'isolated', 'cross'))
     listed_in: if(is('triggerPrice', ''), 'unified', '')
@@ -224,7 +225,7 @@ attributes: # www.bitget.com/api-doc
       if(on('stopLoss'), 'falls', 'rises'), if(on('stopLoss'), 'rises', 'falls')))
     reduce_only: >-
       all(contains('category', '-FUTURES'), any(single(opt(param('reduceOnly')), '^(yes|YES)$'), all(is('type', '', 'tpsl'),
-      any(all(is('side', '', 'sell'), is('posSide', 'long')), all(is('side', '', 'buy'), is('posSide', 'short'))))))
+      any(all(is('side', '', 'sell'), eq(opt(param('posSide')), 'long')), all(is('side', '', 'buy'), eq(opt(param('posSide')), 'short'))))))
     margin_mode: "''"
     listed_in: if(all(is('category', 'SPOT'), is('side', 'sell'), eq(opt(param('tpslMode')), 'partial'), is('type', '', 'tpsl')), 'unified-stops', '')
     parts: [{role: alternative, if: "all(on('stopLoss'), on('takeProfit'))", attributes: strategy_take_profit}]
@@ -1111,6 +1112,22 @@ account:
         <<: *spot_page
         url: "https://api.bitget.com/api/v3/account/withdrawal-records?startTime={since_ms}&endTime={now_ms}&limit=100"
         next_page: {cursor: last('/orderId'), param: cursor}
+batches:
+  - paths: [/api/v2/spot/trade/batch-orders, "/api/v2/margin/*/batch-place-order", /api/v2/mix/order/batch-place-order]
+    errors: {/data/failureList: &failure '{"orderId":"","clientOid":"{param:clientOid}","errorMsg":"{message}","errorCode":"40014"}'}
+    accepted: /data/successList
+    <<: &batch {try_again: {"40014": "429"}, time_unit: ms}
+    answer: '{"code":"00000","msg":"success","requestTime":"{time_number}","data":{"successList":[],"failureList":[]}}'
+  - <<: *batch
+    paths: [/api/v3/trade/place-batch, /api/v3/trade/batch-modify-order]
+    errors: {/data: '{"orderId":"{param:orderId}","clientOid":"{param:clientOid}","code":"40014","msg":"{message}"}'}
+    answer: &listed_results '{"code":"00000","msg":"success","requestTime":"{time_number}","data":[]}'
+  - <<: *batch
+    paths: [/api/v2/spot/trade/batch-cancel-replace-order]
+    errors: {/data: '{"orderId":"{param:orderId}","clientOid":"{param:clientOid}","success":"failure","msg":"{message}"}'}
+    answer: *listed_results
+  - {<<: *batch, paths: [/api/spot/v1/trade/batch-orders, "/api/margin/v1/*/order/batchPlaceOrder"], errors: {/data/failure: *failure}, accepted: /data/resultList}
+  - {<<: *batch, paths: [/api/mix/v1/order/batch-orders], errors: {/data/failure: *failure}, accepted: /data/orderInfo}
 refusals:
   - {when: rate-limit, status: 429, body: '{"code":"429","msg":"{message}","requestTime":0,"data":null}'}
   - {when: clock, status: 400, body: '{"code":"40008","msg":"{message}","requestTime":0,"data":null}'}
@@ -1182,6 +1199,12 @@ sockets: # www.bitget.com/api-doc, "Websocket API" and "Place Order Channel" of 
       - {rpc_methods: [trade/batch-place], class: trade, effect: increases, value: market, attributes: "args[unified_batch_message]", params: "+unified_request args[unified_message]"}
       - {rpc_methods: [trade/modify-order, trade/batch-modify], class: trade, effect: increases, value: none, attributes: "args[unified_amend]", params: "+unified_request args[unified_amend_message]"}
       - {rpc_methods: [trade/cancel-order, trade/batch-cancel], class: cancel, attributes: unified_cancel_message, params: "+unified_request args[unified_cancel_message]"}
+    batches:
+      - rpc_methods: [trade/batch-place, trade/batch-modify]
+        errors: {/args: '{"code":"40014","msg":"{message}","symbol":"{param:symbol}","orderId":"{param:orderId}","clientOid":"{param:clientOid}"}'}
+        try_again: {"40014": "30006"}
+        answer: '{"event":"trade","id":"{json:/id}","category":"{json:/category}","topic":"{json:/topic}","args":[],"code":"0","msg":"Success","ts":"{time}"}'
+        time_unit: ms
     refusals:
       - *old_login
       - {when: rate-limit, has: ["json:/id"], body: '{"event":"error","id":"{json:/id}","topic":"{json:/topic}","code":"30006","msg":"{message}"}'}

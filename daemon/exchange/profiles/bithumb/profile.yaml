@@ -117,6 +117,9 @@ endpoints:
       - /v1/status/wallet
     class: read
     attributes: symbol
+batches:
+  - paths: [/v2/orders/batch]
+    errors: {/batch_orders_response: '{"client_order_id":"{param:client_order_id}","name":"Method Not Allowed.(Access)","message":"{message}"}'}
 refusals:
   - {status: 400, body: '{"error":{"name":"Method Not Allowed.(Access)","message":"{message}"}}', paths: [/v1/**, /v2/**]}
   - {status: 200, body: '{"status":"5600","message":"{message}"}'}

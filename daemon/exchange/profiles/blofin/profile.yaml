@@ -31,7 +31,7 @@ attributes:
     qty: param('size')
     price: if(is('orderType', 'limit', 'post_only', 'fok', 'ioc'), param('price'), '')
     kind: "'futures'"
-    reduce_only: is('reduceOnly', 'true')
+    reduce_only: eq(opt(param('reduceOnly')), 'true')
     at_market: is('orderType', 'market')
     parts:
       - {role: attached, attributes: take_profit}
@@ -43,7 +43,7 @@ attributes:
     qty: if(is('size', '-1'), '', param('size'))
     price: if(is('orderPrice', '-1'), '', param('orderPrice'))
     kind: "'futures'"
-    reduce_only: is('reduceOnly', 'true')
+    reduce_only: eq(opt(param('reduceOnly')), 'true')
     at_market: is('orderPrice', '-1')
     parts:
       - {role: attached, attributes: "attachAlgoOrders[take_profit]"}
@@ -55,7 +55,7 @@ attributes:
     qty: if(is('size', '-1'), '', param('size'))
     price: "if(any(is('slOrderPrice', '-1'), is('tpOrderPrice', '-1'), not(any(is('slOrderPrice', ''), is('tpOrderPrice', '')))), '', param('slOrderPrice', 'tpOrderPrice'))"
     kind: "'futures'"
-    reduce_only: is('reduceOnly', 'true')
+    reduce_only: eq(opt(param('reduceOnly')), 'true')
     at_market: all(is('slOrderPrice', '', '-1'), is('tpOrderPrice', '', '-1'))
   symbol: {symbol: param('instId')}
   read: {symbol: "param('instId', 'currency')"}
@@ -113,6 +113,9 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/asset/demo-apply-money], class: transfer, params: ""} # play money for tests
   - {methods: [GET], paths: [/api/v1/asset/deposit-address], class: read}
   - {methods: [GET], paths: [/api/v1/asset/**, /api/v1/account/**, /api/v1/trade/**, /api/v1/spot/trade/**, /api/v1/copytrading/**, /api/v1/affiliate/**, /api/v1/user/query-apikey], class: read, attributes: read}
+batches:
+  - paths: [/api/v1/trade/batch-orders, /api/v1/spot/trade/batch-orders]
+    errors: {/data: '{"orderId":null,"clientOrderId":"{param:clientOrderId}","code":"152404","msg":"{message}"}'}
 refusals:
   - {when: clock, status: 200, body: '{"code":"152405","msg":"{message}"}'}
   - {status: 200, body: '{"code":"152404","msg":"{message}"}'}

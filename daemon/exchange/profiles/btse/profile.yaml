@@ -34,7 +34,7 @@ attributes:
     qty: param('orderSize')
     price: if(is('orderType', 'LIMIT', 'CONDITIONAL'), param('orderPrice'), '')
     kind: "'futures'"
-    reduce_only: is('reduceOnly', 'true')
+    reduce_only: eq(opt(param('reduceOnly')), 'true')
     at_market: is('orderType', 'MARKET')
   amend:
     symbol: param('symbol')

@@ -110,6 +110,7 @@ attributes:
         all(is('category', 'linear', 'inverse'), eq(opt(param('closeOnTrigger')), 'true')),
         all(is('category', 'linear'), any(all(is('positionIdx', '1'), is('side', 'Sell')), all(is('positionIdx', '2'), is('side', 'Buy')))))
     exit_flag: reduceOnly=true
+    in_coins: marketUnit="baseCoin" qty="{qty}"
     client_id: param('orderLinkId')
     listed_in: *category
     refuse:
@@ -141,6 +142,7 @@ attributes:
     amended_id: if(all(is('orderLinkId', ''), is('orderIv', ''), any(is('triggerPrice', ''), positive(opt(param('triggerPrice'))))), param('orderId'), '')
     exit_flag: ""
     id_instead: orderLinkId=orderId
+    restate: qty="{qty}" price="{price}"
     client_id: "''"
     listed_in: "''"
     refuse: [{if: "not(any(is('stop_order_id', ''), eq(opt(param('stop_order_id')), opt(param('orderId')))))", because: stop_order_id must equal orderId}]
@@ -657,6 +659,14 @@ account:
       asset: field('/coin')
       amount: neg(field('/amount'))
       time: field('/createTime')
+batches: # v5/order/batch-place
+  - paths: [/v5/order/create-batch, /v5/order/amend-batch, /unified/v3/private/order/create-batch, /unified/v3/private/order/replace-batch]
+    errors:
+      /result/list: &unplaced '{"category":"{param:category}","symbol":"{param:symbol}","orderId":"","orderLinkId":"{param:orderLinkId}","createAt":""}'
+      /retExtInfo/list: &order_error '{"code":10005,"msg":"{message}"}'
+    try_again: &too_many {'"code":10005': '"code":10006'}
+    answer: '{"retCode":0,"retMsg":"OK","result":{"list":[]},"retExtInfo":{"list":[]},"time":"{time_number}"}'
+    time_unit: ms
 refusals:
   - {when: rate-limit, status: 429, body: '{"retCode":10006,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
   - {when: clock, status: 200, body: '{"retCode":10002,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
@@ -724,6 +734,12 @@ sockets: # v5/ws/connect and v5/websocket/trade/guideline
       - {rpc_methods: [order.amend-batch], class: trade, effect: increases, value: market, attributes: "args/0/request[amendment]", params: "+message args[amend_batch]"}
       - {rpc_methods: [order.cancel], class: cancel, attributes: "args[cancel]", params: "+message args[cancel]"}
       - {rpc_methods: [order.cancel-batch], class: cancel, attributes: "args/0/request[symbol]", params: "+message args[cancel_batch]"}
+    batches:
+      - rpc_methods: [order.create-batch, order.amend-batch]
+        errors: {/data/list: *unplaced, /retExtInfo/list: *order_error}
+        try_again: *too_many
+        answer: '{"reqId":"{json:/reqId}","retCode":0,"retMsg":"OK","op":"{name}","data":{"list":[]},"retExtInfo":{"list":[]},"header":{"Timenow":"{time}"},"connId":"0"}'
+        time_unit: ms
     refusals:
       - {when: clock, time_unit: ms, body: '{"reqId":"{json:/reqId}","retCode":10002,"retMsg":"{message}","op":"{json:/op}","data":{},"retExtInfo":{},"header":{"Timenow":"{time}"},"connId":"0"}'}
       - {when: rate-limit, time_unit: ms, body: '{"reqId":"{json:/reqId}","retCode":10006,"retMsg":"{message}","op":"{json:/op}","data":{},"retExtInfo":{},"header":{"Timenow":"{time}"},"connId":"0"}'}

@@ -24,7 +24,7 @@ attributes:
     qty: if(on('closePosition'), '', param('quantity'))
     price: if(is('type', 'LIMIT', 'STOP', 'TAKE_PROFIT'), param('price'), '')
     kind: "'futures'"
-    reduce_only: any(all(is('positionSide', '', 'BOTH'), is('reduceOnly', 'true')), is('closePosition', 'true'))
+    reduce_only: any(all(is('positionSide', '', 'BOTH'), eq(opt(param('reduceOnly')), 'true')), eq(opt(param('closePosition')), 'true'))
     at_market: is('type', 'MARKET', 'STOP_MARKET', 'TAKE_PROFIT_MARKET', 'TRAILING_STOP_MARKET')
     refuse:
       - {if: "all(on('closePosition'), any(on('quantity'), not(is('type', 'STOP_MARKET', 'TAKE_PROFIT_MARKET'))))", because: "closePosition requires the type STOP_MARKET or TAKE_PROFIT_MARKET, and no quantity"}
@@ -82,5 +82,8 @@ endpoints:
       - /api/v1/agent/*
     class: read
     attributes: read
+batches: # no error of a single order is published, so it has the form of other errors
+  - paths: ["/api/v*/fapi/trade/batch_place_order", "/api/v*/fapi/trade/batch_edit_order"]
+    errors: {/data: '{"clientOrderId":"{param:clientOrderId}","code":102002,"message":"{message}"}'}
 refusals: [{status: 200, body: '{"code":102002,"message":"{message}"}'}]
 test_fields: {bydfi: {api_key: apiKey, secret: secret}}

@@ -38,6 +38,7 @@ attributes:
     side: lookup(opt(param('54')), 'unknown', '1', 'buy', '2', 'sell')
     qty: param('38')
     quote_qty: param('152')
+    in_coins: 152=null 38="{qty}"
     price: if(is('40', '1'), '', param('44'))
     at_market: is('40', '1')
     trigger: if(is('40', '4'), param('99'), '')
@@ -161,6 +162,7 @@ fix: # docs.cdp.coinbase.com/exchange/fix-api/order-entry-messages/order-entry-m
       id: if(is('/35', 'U7'), field('/8014'), if(is('/35', 'AI'), field('/117'), if(any(is('/35', '9'), is('/150', '0', '5', '8', 'C', 'F')), field('/11'), '')))
       rejected: any(is('/35', '9', 'U7'), is('/150', '8'), is('/297', '5'))
       repeats: [55, 54]
+    batches: [{rpc_methods: [U6]}]
     refusals:
       - {types: [D, U6], each_order: "35=8 11 37={uuid} 17={uuid} 39=8 150=8 55?NONE 54 40 38 152 44 14=0 151=0 103=0 60={now} 58={message}"}
       - {types: [U4], once: "35=U5 8014 58={message}"}

@@ -55,7 +55,8 @@ attributes:
     symbol: param('product_id')
     side: param('side')
     qty: param('order_configuration/*/base_size')
-    quote_qty: param('order_configuration/*/quote_size')
+    quote_qty: param('order_configuration/market_market_ioc/quote_size')
+    in_coins: order_configuration/market_market_ioc/base_size="{qty}" order_configuration/market_market_ioc/quote_size=null
     # An order with an attached stop order may fill at any price.
     price: if(is('order_configuration/*/stop_trigger_price', ''), param('order_configuration/*/limit_price'), '')
     # Names of spot products have two parts. One INTX perpetual stands for one coin. Other contracts stand for other quantities.

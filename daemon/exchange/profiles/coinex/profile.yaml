@@ -108,6 +108,9 @@ endpoints:
   - {methods: [POST], paths: [/perpetual/v1/market/adjust_leverage], class: trade, effect: setting, attributes: setting, params: market leverage position_type windowtime}
   - {methods: [GET], paths: [/v2/account/**, /v2/assets/**, /v2/spot/**, /v2/futures/**], class: read, attributes: symbol}
 # Tested with ccxt 4.4.90. Later versions do not support CoinEx.
+batches:
+  - paths: [/v2/spot/batch-order, /v2/spot/batch-stop-order, /v2/futures/batch-order, /v2/futures/batch-stop-order]
+    errors: {/data: '{"code":4011,"data":{},"message":"{message}"}'}
 refusals: [{status: 200, body: '{"code":4011,"data":{},"message":"{message}"}'}]
 redact: [secret_key]
 test_fields: {coinex: {api_key: apiKey, secret: secret}}

@@ -129,6 +129,13 @@ endpoints:
       - /v*/private/export/*
     class: read
     attributes: "params{symbol}"
+batches:
+  - paths: [/exchange/v1/private/create-order-list, "/v*/private/create-order-list"]
+    linked: not(is('contingency_type', 'LIST'))
+    errors:
+      /result: &order_error '{"index":0,"code":10002,"message":"{message}","client_oid":"{param:client_oid}"}'
+      /result/result_list: *order_error
+    number: index
 refusals:
   - {when: clock, status: 400, body: '{"id":-1,"method":"","code":40102,"message":"{message}"}'}
   - {status: 401, body: '{"id":-1,"method":"","code":10002,"message":"{message}"}'}

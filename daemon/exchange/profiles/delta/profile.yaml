@@ -23,7 +23,7 @@ attributes:
     side: param('side')
     qty: param('size')
     price: if(is('order_type', 'limit_order'), param('limit_price'), '')
-    reduce_only: is('reduce_only', 'true')
+    reduce_only: eq(opt(param('reduce_only')), 'true')
     at_market: is('order_type', 'market_order')
     parts:
       - {role: attached, attributes: take_profit}
@@ -108,5 +108,8 @@ endpoints:
       - /v2/deposits/address
     class: read
     attributes: read
+batches: # no error of a single order is published, so it has the form of other errors
+  - paths: [/v2/orders/batch]
+    errors: {/result: '{"client_order_id":"{param:client_order_id}","error":{"code":"immediate_liquidation","context":{"message":"{message}"}}}'}
 refusals: [{status: 400, body: '{"success":false,"error":{"code":"immediate_liquidation","context":{"message":"{message}"}}}'}]
 test_fields: {delta: {api_key: apiKey, secret: secret}}

@@ -41,7 +41,7 @@ attributes:
     price: if(any(on('advanced'), not(is('type', '', 'limit', 'stop_limit', 'take_limit'))), '', param('price'))
     # Amounts of BTC_USDC and BTC_USDC-PERPETUAL are in coins, those of BTC-PERPETUAL in dollars. Names of options have three parts.
     qty_in_coins: "all(not(empty(opt(part(part(param('instrument_name'), '-', '0'), '_', '1')))), empty(opt(part(param('instrument_name'), '-', '2'))))"
-    reduce_only: "all(is('reduce_only', 'true'), not(empty(opt(part(param('instrument_name'), '-', '1')))))" # names of spot instruments have one part
+    reduce_only: "all(eq(opt(param('reduce_only')), 'true'), not(empty(opt(part(param('instrument_name'), '-', '1')))))" # names of spot instruments have one part
     exit_flag: reduce_only=true
     market: "if(empty(opt(part(param('instrument_name'), '-', '2'))), 'all', '')"
     kind: if(contains('instrument_name', '-'), if(empty(opt(part(param('instrument_name'), '-', '2'))), 'futures', 'options'), 'spot')

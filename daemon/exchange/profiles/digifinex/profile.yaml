@@ -102,6 +102,9 @@ endpoints:
       - /swap/v2/trade/*
     class: read
     attributes: symbol
+batches: # the answer has only IDs
+  - {paths: ["/v3/*/order/batch_new"], errors: {/order_ids: "null"}}
+  - {paths: [/swap/v2/trade/batch_order], errors: {/data: "null"}}
 refusals: [{status: 200, body: '{"code":10006,"msg":"{message}"}'}]
 test_fields: {digifinex: {api_key: apiKey, secret: secret}}
 

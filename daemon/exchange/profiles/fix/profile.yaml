@@ -82,6 +82,7 @@ fix:
           - {at: "json:/host", value: cred('host'), <<: *setting}
           - {at: "json:/port", value: cred('port'), <<: *setting}
     groups: {73: 11, 146: 55, 267: 269, 295: 299, 296: 302, 386: 336, 453: 448}
+    batches: [{rpc_methods: [E], number: "67", first_number: 1, total: "68"}]
     messages:
       - {rpc_methods: [D], <<: &trade {class: trade, effect: increases, value: stated}, attributes: order, params: +header +order}
       - {rpc_methods: [G], <<: *trade, attributes: change, params: +header +order 37 41}

@@ -82,7 +82,7 @@ attributes:
     kind: "'futures'"
     at_market: not(positive(opt(param('price'))))
     no_value: on('order_value') # only responses have it, and its effect in a request is not documented
-    reduce_only: any(eq(opt(param('reduce_only')), 'true'), is('close', 'true'), is('auto_size', 'close_long', 'close_short'))
+    reduce_only: any(eq(opt(param('reduce_only')), 'true'), eq(opt(param('close')), 'true'), single(opt(param('auto_size')), '^(close_long|close_short)$'))
     exit_flag: reduce_only=true
     margin_mode: param('pos_margin_mode')
     client_id: param('text')
@@ -113,8 +113,10 @@ attributes:
     amended_id: >-
       if(all(is('text', ''), any(is('price', ''), positive(opt(param('price'))))),
       if(eq(method, 'PUT'), if(any(is('order_id', ''), eq(opt(param('order_id')), part(path, '/', '6'))), part(path, '/', '6'), ''), param('order_id')), '')
+    restate: size="{signed_qty}" price="{price}"
   stop_amendment:
     <<: *futures_amendment
+    restate: ""
     symbol: param('contract')
     at_market: is('price', '0')
     trigger: param('trigger_price')
@@ -574,6 +576,15 @@ account:
     id: cat(field('/key'), field('/created_at'))
     name: field('/name')
     created: field('/created_at')
+batches:
+  - paths: [/api/v4/spot/batch_orders, /api/v4/spot/amend_batch_orders]
+    errors: {"": '{"text":"{param:text}","succeeded":false,"label":"FORBIDDEN","message":"{message}"}'}
+    try_again: &too_many {FORBIDDEN: TOO_MANY_REQUESTS}
+    answer: "[]"
+  - paths: ["/api/v4/futures/*/batch_orders", "/api/v4/futures/*/batch_amend_orders"]
+    errors: {"": &futures_error '{"text":"{param:text}","succeeded":false,"label":"FORBIDDEN","detail":"{message}"}'}
+    try_again: *too_many
+    answer: "[]"
 refusals:
   - {when: rate-limit, status: 429, body: '{"label":"TOO_MANY_REQUESTS","message":"{message}"}'}
   - {when: clock, status: 401, body: '{"label":"REQUEST_EXPIRED","message":"{message}"}'}
@@ -645,6 +656,12 @@ sockets: # Gate's "Spot WebSocket v4" and "Futures WebSocket v4". Public and pri
       - {rpc_methods: [futures.order_cancel_cp], class: cancel, attributes: "payload/req_param{cancel_futures}", params: "+message payload{cancel_payload}"}
       - {rpc_methods: [futures.order_cancel], class: cancel, params: "+message payload{cancel_payload}"}
       - {rpc_methods: [futures.order_cancel_ids], class: cancel, params: "+message payload{cancel_ids_payload}"}
+    batches:
+      - rpc_methods: [futures.order_batch_place]
+        errors: {/data/result: *futures_error}
+        try_again: *too_many
+        answer: '{"request_id":"{json:/payload/req_id}","ack":false,"header":{"response_time":"{time}","status":"200","channel":"{json:/channel}","event":"api"},"data":{"result":[]}}'
+        time_unit: ms
   - <<: *socket
     name: options
     hosts: {op-ws.gateio.live: api.gateio.ws, op-ws-testnet.gateio.live: api-testnet.gateapi.io, ws-testnet.gate.com: api-testnet.gateapi.io}

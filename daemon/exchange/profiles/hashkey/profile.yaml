@@ -54,7 +54,7 @@ attributes:
     qty: param('quantity')
     price: if(is('priceType', '', 'INPUT'), param('price'), '')
     kind: "'futures'"
-    reduce_only: is('side', 'BUY_CLOSE', 'SELL_CLOSE')
+    reduce_only: single(opt(param('side')), '^(BUY_CLOSE|SELL_CLOSE)$')
     at_market: is('priceType', 'MARKET')
   symbol: {symbol: "param('symbol', 'coin')"}
   amount: {symbol: param('coin'), qty: param('quantity')}
@@ -99,6 +99,9 @@ endpoints:
     paths: [/api/v1/coinInfo, /api/v1/account, /api/v1/account/**, /api/v1/spot/**, /api/v1/futures/**, /api/v1/subAccount/trades, /api/v1/affiliate/inviteeInfo]
     class: read
     attributes: symbol
+batches:
+  - paths: [/api/v1/spot/batchOrders, /api/v1/futures/batchOrders]
+    errors: {/result: '{"code":"-1005","msg":"{message}"}'}
 refusals:
   - {when: clock, status: 400, body: '{"code":"-1021","msg":"{message}"}'}
   - {status: 400, body: '{"code":"-1005","msg":"{message}"}'}

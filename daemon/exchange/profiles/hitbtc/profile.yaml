@@ -27,7 +27,7 @@ attributes:
     kind: part(path, '/', '3')
     borrows: eq(part(path, '/', '3'), 'margin')
     amends: eq(method, 'PATCH')
-    reduce_only: all(not(eq(part(path, '/', '3'), 'spot')), is('reduce_only', 'true'))
+    reduce_only: all(not(eq(part(path, '/', '3'), 'spot')), eq(opt(param('reduce_only')), 'true'))
     at_market: is('type', 'market', 'stopMarket', 'takeProfitMarket')
   position: {symbol: "part(path, '/', '6')", price: param('price')}
   symbol: {symbol: "param('symbol', 'currency')"}

@@ -64,7 +64,7 @@ attributes:
     price: if(is('type', 'market'), '', param('price'))
     market: "'linear'"
     at_market: any(is('type', 'market'), on('price_match'))
-    reduce_only: all(is('position_side', '', 'both'), is('reduce_only', '1'))
+    reduce_only: all(is('position_side', '', 'both'), eq(opt(param('reduce_only')), '1'))
     margin_mode: param('margin_mode')
     parts:
       - {role: attached, attributes: take_profit}
@@ -84,7 +84,7 @@ attributes:
     market: "if(eq(part(path, '/', '1'), 'linear-swap-api'), 'linear', '')"
     kind: "'futures'"
     leverage: param('lever_rate')
-    reduce_only: any(is('offset', 'close'), all(starts_with(path, '/linear-swap-api/'), is('offset', '', 'both'), is('reduce_only', '1')))
+    reduce_only: any(eq(opt(param('offset')), 'close'), all(starts_with(path, '/linear-swap-api/'), is('offset', '', 'both'), eq(opt(param('reduce_only')), '1')))
     at_market: any(is('order_price_type', 'market'), contains('order_price_type', 'opponent', 'optimal'))
     no_value: ends_with(path, 'track_order')
     trigger: if(ends_with(path, 'trigger_order'), param('trigger_price'), '')
@@ -498,6 +498,21 @@ endpoints:
       - /api/v6/copyTrading/trader/**
     class: read
     attributes: symbol
+batches:
+  - paths: [/v1/order/batch-orders]
+    errors: {/data: '{"client-order-id":"{param:client-order-id}","err-code":"api-signature-not-valid","err-msg":"API key has no permission: {message}"}'}
+    answer: '{"status":"ok","data":[]}'
+  - paths: [/v5/trade/batch_orders]
+    errors: {/data: '{"code":1220,"message":"{message}","client_order_id":"{param:client_order_id}"}'}
+    answer: '{"code":200,"message":"Success","data":[],"ts":"{time_number}"}'
+    time_unit: ms
+  - paths: [/swap-api/v1/swap_batchorder, /linear-swap-api/v1/swap_batchorder, /linear-swap-api/v1/swap_cross_batchorder, /api/v1/contract_batchorder]
+    errors: {/data/errors: '{"index":0,"err_code":1220,"err_msg":"{message}"}'}
+    accepted: /data/success
+    number: index
+    first_number: 1
+    answer: '{"status":"ok","data":{"errors":[],"success":[]},"ts":"{time_number}"}'
+    time_unit: ms
 refusals:
   - {paths: [/v2/**], status: 200, body: '{"status":"error","code":2002,"message":"API key has no permission: {message}"}'}
   - {hosts: [api.hbdm.com, api.hbdm.vn], status: 200, body: '{"status":"error","err_code":1220,"err_msg":"API key has no permission: {message}","ts":0}'}

@@ -64,7 +64,7 @@ attributes:
       client_id: param('c')
       # In a group, a stop waits for the first order to fill. The list of open orders need not show it until then.
       listed_in: if(all(not(is('grouping', '', 'na')), not(is('t/trigger/triggerPx', ''))), '', 'orders')
-    reduce_only: all(is('r', 'true'), single(param('a'), '^[0-9]{1,4}$'))
+    reduce_only: all(eq(opt(param('r')), 'true'), single(param('a'), '^[0-9]{1,4}$'))
     exit_flag: r=true
     refuse:
       - {if: "not(is('builder/f', '', '0'))", because: "the order pays a fee to a builder; send it without builder, or with the fee 0"}
@@ -349,6 +349,12 @@ account:
     request: {method: POST, url: *info, body: '{"type":"extraAgents"}'}
     id: field('/address')
     name: field('/name')
+batches:
+  - rpc_methods: [order, batchModify]
+    linked: &has_children not(is('grouping', '', 'na', 'positionTpsl')) # with normalTpsl, the first order's fill places the others
+    errors: {/response/data/statuses: &order_error '{"error":"{message}"}'}
+    try_again: &too_many {"{message}": "Too many cumulative requests sent: {message}"}
+    answer: '{"status":"ok","response":{"type":"order","data":{"statuses":[]}}}'
 refusals:
   - {status: 200, body: '{"status":"err","response":"{message}"}'}
 test_fields: {hyperliquid: {api_key: walletAddress, private_key: privateKey}}
@@ -379,6 +385,12 @@ sockets: # websocket/post-requests; there is no login, because each action has a
       - {rpc_methods: [post.action.cancel, post.action.cancelByCloid], class: cancel, attributes: "request/payload/action/cancels[cancel]", params: "method id request{post_cancels}"}
       - {rpc_methods: [post.action.twapCancel], class: cancel, attributes: "request/payload/action{cancel}", params: "method id request{post_twap_cancel}"}
       - {rpc_methods: [post.action.scheduleCancel], class: cancel, sets_timer: true, params: "method id request{post_schedule}"}
+    batches:
+      - rpc_methods: [post.action.order, post.action.batchModify]
+        linked: *has_children
+        errors: {/data/response/payload/response/data/statuses: *order_error}
+        try_again: *too_many
+        answer: '{"channel":"post","data":{"id":"{json:/id}","response":{"type":"action","payload":{"status":"ok","response":{"type":"order","data":{"statuses":[]}}}}}}'
     refusals:
       - when: rate-limit
         has: ["json:/request"]

@@ -53,7 +53,7 @@ attributes: # docs.kraken.com/api-reference/order-management/send-order
     trigger: if(is('orderType', 'lmt', 'post', 'ioc', 'fok', 'mkt'), '', if(is('orderType', 'trailing_stop'), 'trailing', param('stopPrice')))
     trigger_when: >-
       if(is('orderType', 'stp'), if(is('side', 'sell'), 'falls', 'rises'), if(is('orderType', 'take_profit'), if(is('side', 'sell'), 'rises', 'falls'), 'unknown'))
-    reduce_only: all(is('order', '', 'send'), is('reduceOnly', 'true'))
+    reduce_only: all(is('order', '', 'send'), eq(opt(param('reduceOnly')), 'true'))
     exit_flag: reduceOnly=true
     amends: not(is('order', '', 'send', 'cancel'))
     client_id: param('cliOrdId')
@@ -176,6 +176,12 @@ account: # docs.kraken.com/api-reference/account-information
           skip: >-
             any(not(is('/margin_account', 'flex')), on('/contract'), contains('/info', 'futures', 'liquidation', 'funding', 'conversion', 'settlement', 'kfee'),
             not(any(contains('/info', 'transfer'), positive(minus(field('/new_balance'), field('/old_balance'))))))
+batches:
+  - paths: [/derivatives/api/v3/batchorder]
+    errors: {/batchStatus: '{"status":"maxPositionViolation","order_tag":"{param:order_tag}","cliOrdId":"{param:cliOrdId}","orderEvents":[],"message":"{message}"}'}
+    try_again: {maxPositionViolation: marketSuspended}
+    answer: '{"result":"success","serverTime":"{time}","batchStatus":[]}'
+    time_unit: iso_ms
 refusals:
   - {when: clock, status: 400, body: '{"result":"error","error":"nonceBelowThreshold","message":"{message}","serverTime":"1970-01-01T00:00:00.000Z"}'}
   - {status: 400, body: '{"result":"error","error":"authenticationError","message":"{message}","serverTime":"1970-01-01T00:00:00.000Z"}'}

@@ -447,6 +447,12 @@ account: # docs.kraken.com/api-reference/account-data
           skip: >-
             any(is('/type', 'trade', 'margin', 'rollover', 'settled', 'spend', 'receive', 'conversion', 'sale'),
             not(any(is('/type', 'deposit', 'withdrawal', 'transfer', 'earn', 'staking'), positive(field('/amount')))))
+batches: # a batch needs at least two orders
+  - paths: [/0/private/AddOrderBatch]
+    errors: {/result/orders: '{"error":"EGeneral:Permission denied:{message}"}'}
+    try_again: {"EGeneral:Permission denied": "EOrder:Rate limit exceeded"}
+    answer: '{"error":[],"result":{"orders":[]}}'
+    single: {path: /0/private/AddOrder, result: '{"descr":"{json:/result/descr}","txid":"{json:/result/txid/0}"}'}
 refusals:
   - {when: rate-limit, status: 429, body: '{"error":["EAPI:Rate limit exceeded","{message}"]}'}
   - {when: clock, status: 200, body: '{"error":["EAPI:Invalid nonce","{message}"]}'}
@@ -471,6 +477,13 @@ sockets: # docs.kraken.com/exchange/api-reference/spot-websocket-v2 and spot-web
       - {rpc_methods: [cancel_order, batch_cancel], class: cancel, attributes: cancel_v2, params: "method req_id params{cancel_v2}"}
       - {rpc_methods: [cancel_all], class: cancel, attributes: cancel_all, params: "method req_id params{cancel_v2}"}
       - {rpc_methods: [cancel_all_orders_after], class: cancel, sets_timer: true, params: "method req_id params{timer_v2}"}
+    batches:
+      - rpc_methods: [batch_add]
+        errors: {/result: '{"cl_ord_id":"{param:cl_ord_id}","error":"EAccount:Invalid permissions: {message}"}'}
+        try_again: {"EAccount:Invalid permissions": "EOrder:Rate limit exceeded"}
+        answer: '{"method":"batch_add","req_id":"{json:/req_id}","result":[],"success":true,"time_in":"{time}","time_out":"{time}"}'
+        time_unit: iso_ms
+        single: {message: add_order, name_at: /method, result: '"{json:/result}"'}
     refusals:
       - {when: rate-limit, time_unit: iso_ms, body: '{"method":"{json:/method}","req_id":"{json:/req_id}","success":false,"error":"EOrder:Rate limit exceeded: {message}","time_in":"{time}","time_out":"{time}"}'}
       - {time_unit: iso_ms, body: '{"method":"{json:/method}","req_id":"{json:/req_id}","success":false,"error":"EAccount:Invalid permissions: {message}","time_in":"{time}","time_out":"{time}"}'}

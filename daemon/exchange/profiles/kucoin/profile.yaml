@@ -79,6 +79,7 @@ attributes:
       if(all(is('tradeType', '', 'TRADE'), not(single(path, '/margin/'))), '', 'cross'))
     client_id: param('clientOid')
     price_bound: type="limit" timeInForce="IOC" price="{price}"
+    in_coins: funds=null size="{qty}"
     listed_in: if(all(contains('symbol', '-'), is('tradeType', '', 'TRADE'), is('stopPrice', ''), not(single(path, '^.*(/margin/|/test$)'))), 'spot', '')
     refuse:
       - &two_margin_modes
@@ -123,9 +124,9 @@ attributes:
     # The spot host would accept the same signed request for a symbol with a dash, and ignore these flags.
     reduce_only: >-
       all(not(contains('symbol', '-')), any(all(eq(opt(param('closeOrder')), 'true'), not(any(on('size'), on('qty'), on('valueQty')))),
-      all(eq(opt(param('reduceOnly')), 'true'), any(is('positionSide', '', 'BOTH'), all(is('side', 'sell'), is('positionSide', 'LONG')), all(is('side', 'buy'), is('positionSide', 'SHORT'))))))
+      all(eq(opt(param('reduceOnly')), 'true'), any(is('positionSide', '', 'BOTH'), all(is('side', 'sell'), eq(opt(param('positionSide')), 'LONG')), all(is('side', 'buy'), eq(opt(param('positionSide')), 'SHORT'))))))
     reduces_in_mode: >-
-      if(all(not(contains('symbol', '-')), not(single(path, '/copy-trade/')), any(all(is('side', 'sell'), is('positionSide', 'LONG')), all(is('side', 'buy'), is('positionSide', 'SHORT')))), 'hedge', '')
+      if(all(not(contains('symbol', '-')), not(single(path, '/copy-trade/')), any(all(is('side', 'sell'), eq(opt(param('positionSide')), 'LONG')), all(is('side', 'buy'), eq(opt(param('positionSide')), 'SHORT')))), 'hedge', '')
     exit_flag: reduceOnly=true
     leverage: param('leverage')
     margin_mode: if(is('marginMode', ''), 'isolated', param('marginMode'))
@@ -148,6 +149,7 @@ attributes:
       if(is('tradeType', 'SPOT'), 'spot', if(is('tradeType', 'MARGIN', 'CROSS', 'ISOLATED'), 'margin', '')))
     at_market: is('orderType', 'market')
     price_bound: orderType="LIMIT" timeInForce="IOC" price="{price}"
+    in_coins: sizeUnit="BASECCY" size="{qty}"
     trigger: param('triggerPrice')
     trigger_when: lookup(param('triggerDirection'), 'unknown', 'DOWN', 'falls', 'UP', 'rises')
     # Futures count lots (UNIT), and only a spot market order has an amount of money. KuCoin does not say how it reads other units.
@@ -156,7 +158,7 @@ attributes:
       all(is('sizeUnit', ''), is('orderType', 'market'))))
     reduce_only: >-
       all(is('tradeType', 'FUTURES'), eq(param('reduceOnly'), 'true'),
-      any(is('positionSide', '', 'BOTH'), all(is('side', 'sell'), is('positionSide', 'LONG')), all(is('side', 'buy'), is('positionSide', 'SHORT'))))
+      any(is('positionSide', '', 'BOTH'), all(is('side', 'sell'), eq(opt(param('positionSide')), 'LONG')), all(is('side', 'buy'), eq(opt(param('positionSide')), 'SHORT'))))
     exit_flag: reduceOnly=true
     borrows: any(on('autoBorrow'), is('tradeType', 'MARGIN'))
     leverage: param('leverage')
@@ -339,6 +341,12 @@ sockets: # kucoin.com/docs-new/websocket-api; the answer to bullet-private names
       - {rpc_methods: [spot.cancel, spot.sync_cancel], class: cancel, attributes: "args{cancel_message}", params: "id op args{cancel}"}
       - {rpc_methods: [margin.cancel], class: cancel, attributes: "args{cancel}", params: "id op args{cancel}"}
       - {rpc_methods: [futures.cancel, futures.multi_cancel], class: cancel, params: "id op args{*}"} # KuCoin ignores a symbol beside an ID
+    batches:
+      - rpc_methods: [futures.multi_order]
+        errors: &futures_errors {/data: '{"orderId":null,"clientOid":"{param:clientOid}","symbol":"{param:symbol}","code":"130201","msg":"{message}"}'}
+        try_again: &too_many {"130201": "429000"}
+        answer: '{"id":"{json:/id}","op":"{name}","code":"200000","data":[],"inTime":"{time_number}","outTime":"{time_number}"}'
+        time_unit: ms
     refusals:
       - {when: rate-limit, time_unit: ms, body: '{"id":"{json:/id}","op":"{json:/op}","code":"429000","msg":"{message}","inTime":"{time_number}","outTime":"{time_number}"}'}
       - {time_unit: ms, body: '{"id":"{json:/id}","op":"{json:/op}","code":"130201","msg":"{message}","inTime":"{time_number}","outTime":"{time_number}"}'}
@@ -692,6 +700,22 @@ account:
           id: field('/id')
           booked: field('/ts')
           skip: if(is('/direction', 'OUT'), not(contains('/businessType', 'TRANSFER')), contains('/businessType', 'EXCHANGE', 'FEE'))
+batches:
+  - hosts: [api-futures.kucoin.com]
+    paths: [/api/v1/orders/multi]
+    errors: *futures_errors
+    try_again: *too_many
+    answer: &listed_results '{"code":"200000","data":[]}'
+  - paths: [/api/v1/orders/multi]
+    errors: {/data/data: '{"id":null,"clientOid":"{param:clientOid}","symbol":"{param:symbol}","side":"{param:side}","status":"fail","failMsg":"{message}"}'}
+    answer: '{"code":"200000","data":{"data":[]}}'
+  - paths: [/api/v1/hf/orders/multi, /api/v1/hf/orders/multi/sync]
+    errors: {/data: '{"clientOid":"{param:clientOid}","success":false,"failMsg":"{message}"}'}
+    answer: *listed_results
+  - paths: ["/api/ua/v1/*/order/place-batch", /api/ua/v2/unified/order/place-batch]
+    errors: {/data/items: '{"clientOid":"{param:clientOid}","code":"130201","msg":"{message}"}'}
+    try_again: *too_many
+    answer: '{"code":"200000","data":{"tradeType":"{json:/tradeType}","items":[]}}'
 refusals:
   - {when: rate-limit, status: 429, body: '{"code":"429000","msg":"{message}"}'}
   - {when: clock, status: 400, body: '{"code":"400002","msg":"{message}"}'}

@@ -54,6 +54,7 @@ attributes:
     side: param('side')
     qty: param('quantity')
     quote_qty: param('quoteOrderQty')
+    in_coins: quoteOrderQty=null quantity="{qty}"
     price: if(is('type', 'MARKET'), '', param('price'))
     qty_in_coins: yes
     market: "'spot'"
@@ -66,7 +67,7 @@ attributes:
     price: if(is('type', '5', '6'), '', param('price'))
     market: "'futures'"
     at_market: "is('type', '5', '6')"
-    reduce_only: all(is('side', '2', '4'), any(is('reduceOnly', 'true'), is('positionMode', '1')))
+    reduce_only: all(is('side', '2', '4'), any(eq(opt(param('reduceOnly')), 'true'), is('positionMode', '1')))
     leverage: param('leverage')
     margin_mode: if(is('openType', '1'), 'isolated', if(is('openType', '2'), 'cross', opt(param('openType'))))
   plan:
@@ -75,7 +76,7 @@ attributes:
     qty: param('vol')
     price: if(is('orderType', '5', '6'), '', param('price'))
     market: "'futures'"
-    reduce_only: all(is('side', '2', '4'), any(is('reduceOnly', 'true'), is('positionMode', '1')))
+    reduce_only: all(is('side', '2', '4'), any(eq(opt(param('reduceOnly')), 'true'), is('positionMode', '1')))
     leverage: param('leverage')
     margin_mode: if(is('openType', '1'), 'isolated', if(is('openType', '2'), 'cross', opt(param('openType'))))
     at_market: all(is('orderType', '5', '6'), positive(opt(param('triggerPrice'))))
@@ -86,7 +87,7 @@ attributes:
     side: if(is('side', '1', '2'), 'buy', if(is('side', '3', '4'), 'sell', ''))
     qty: param('vol')
     kind: "'futures'"
-    reduce_only: all(is('side', '2', '4'), any(is('reduceOnly', 'true'), is('positionMode', '1')))
+    reduce_only: all(is('side', '2', '4'), any(eq(opt(param('reduceOnly')), 'true'), is('positionMode', '1')))
     leverage: param('leverage')
     margin_mode: if(is('openType', '1'), 'isolated', if(is('openType', '2'), 'cross', opt(param('openType'))))
     at_market: yes
@@ -201,6 +202,13 @@ account:
     lookup: {url: "https://api.mexc.com/api/v3/order?symbol={symbol}&orderId={id}", not_found: "is('/code', '-2013', '-2011')"}
     recent: {url: "https://api.mexc.com/api/v3/allOrders?symbol={symbol}&startTime={since_ms}&endTime={now_ms}&limit=1000", limit: 1000}
     cancel_answer: {order: {skip: "not(all(any(eq(path, '/api/v3/order'), eq(path, '/api/v3/openOrders')), has('/executedQty')))"}}
+batches:
+  - paths: [/api/v3/batchOrders]
+    errors: {"": '{"newClientOrderId":"{param:newClientOrderId}","msg":"{message}","code":70011}'}
+    answer: "[]"
+  - paths: [/api/v1/private/order/submit_batch]
+    errors: {/data: '{"externalOid":"{param:externalOid}","orderId":null,"errorMsg":"{message}","errorCode":704}'}
+    answer: '{"success":true,"code":0,"data":[]}'
 refusals:
   - {when: clock, status: 400, body: '{"code":700003,"msg":"{message}"}'}
   - {paths: [/api/v1/private/**], status: 200, body: '{"success":false,"code":704,"message":"{message}"}'}

@@ -20,7 +20,7 @@ attributes:
     qty: param('quantity')
     price: if(is('trigger_type', 'LIMIT'), param('order_price'), '')
     qty_in_coins: not(any(on('is_stoploss'), on('is_takeprofit')))
-    reduce_only: is('reduce_only', 'true')
+    reduce_only: eq(opt(param('reduce_only')), 'true')
     kind: "'futures'"
     leverage: param('leverage')
     at_market: is('trigger_type', 'MARKET')

@@ -33,7 +33,7 @@ attributes:
     at_market: not(is('type', 'LIMIT'))
     trigger: if(is('type', '', 'MARKET', 'LIMIT'), '', param('price'))
     trigger_when: if(is('type', 'STOP'), if(contains('units', '-'), 'falls', 'rises'), if(is('type', 'MARKET_IF_TOUCHED'), 'reached', 'unknown'))
-    reduce_only: any(is('positionFill', 'REDUCE_ONLY'), is('type', 'TAKE_PROFIT', 'STOP_LOSS', 'GUARANTEED_STOP_LOSS', 'TRAILING_STOP_LOSS'))
+    reduce_only: any(eq(opt(param('positionFill')), 'REDUCE_ONLY'), is('type', 'TAKE_PROFIT', 'STOP_LOSS', 'GUARANTEED_STOP_LOSS', 'TRAILING_STOP_LOSS'))
     by_id: is('type', 'TAKE_PROFIT', 'STOP_LOSS', 'GUARANTEED_STOP_LOSS', 'TRAILING_STOP_LOSS')
     client_id: param('clientExtensions/id')
     listed_in: "'orders'"

@@ -66,7 +66,7 @@ attributes:
     at_market: is('ordType', 'market', 'optimal_limit_ioc')
     # OKX refuses posSide long and short unless the account is in long/short mode. There, the closing side only reduces.
     reduce_only: >-
-      all(single(param('instId'), '^[^-]+-[^-]+-[^-]+$'), any(all(is('side', 'sell'), is('posSide', 'long')), all(is('side', 'buy'), is('posSide', 'short'))))
+      all(single(param('instId'), '^[^-]+-[^-]+-[^-]+$'), any(all(is('side', 'sell'), eq(opt(param('posSide')), 'long')), all(is('side', 'buy'), eq(opt(param('posSide')), 'short'))))
     reduces_in_mode: >-
       if(not(eq(param('reduceOnly'), 'true')), '',
       if(single(param('instId'), '^[^-]+-[^-]+-[^-]+$'), if(is('posSide', '', 'net'), 'net', ''),
@@ -78,6 +78,7 @@ attributes:
     margin_mode: if(all(empty(opt(part(param('instId'), '-', '2'))), is('tdMode', 'cross'), is('ccy', '')), '', if(is('tdMode', 'cross', 'isolated'), param('tdMode'), ''))
     exit_flag: reduceOnly=true
     price_bound: ordType="ioc" px="{price}" pxAmendType="1" tgtCcy=null banAmend=null # OKX lowers a price above its own limit
+    in_coins: tgtCcy="base_ccy" sz="{qty}"
     client_id: param('clOrdId')
     listed_in: if(any(is('tdMode', 'spot_isolated'), not(empty(opt(part(param('instId'), '-', '3'))))), '', 'orders')
     refuse:
@@ -135,7 +136,7 @@ attributes:
       any(not(is('ordType', 'conditional', 'oco', 'trigger')),
       all(empty(opt(part(param('instId'), '-', '2'))), is('side', 'buy'), not(is('ordType', 'conditional')), any(is('slOrdPx', '-1'), is('tpOrdPx', '-1'), is('orderPx', '-1'))))
     reduce_only: >-
-      all(single(param('instId'), '^[^-]+-[^-]+-[^-]+$'), any(all(is('side', 'sell'), is('posSide', 'long')), all(is('side', 'buy'), is('posSide', 'short')),
+      all(single(param('instId'), '^[^-]+-[^-]+-[^-]+$'), any(all(is('side', 'sell'), eq(opt(param('posSide')), 'long')), all(is('side', 'buy'), eq(opt(param('posSide')), 'short')),
       all(is('closeFraction', '1'), is('ordType', 'conditional', 'oco'), is('slOrdPx', '', '-1'), is('tpOrdPx', '', '-1'))))
     # The types trigger, twap and iceberg have no parameter reduceOnly.
     reduces_in_mode: >-
@@ -169,6 +170,7 @@ attributes:
       if(all(is('clOrdId', ''), is('newPxUsd', ''), is('newPxVol', ''), is('newSlTriggerPx', ''), is('newSlOrdPx', ''), is('newTpTriggerPx', ''), is('newTpOrdPx', ''),
       eq(count('attachAlgoOrds'), '0')), param('ordId'), '')
     id_instead: clOrdId=ordId
+    restate: newSz="{qty}" newPx="{price}"
     listed_in: if(empty(opt(part(param('instId'), '-', '2'))), 'orders', '')
     parts:
       - {role: attached, attributes: changed_stop}
@@ -246,11 +248,12 @@ attributes:
   loan: {<<: *amount, borrows: "not(is('side', 'repay'))"}
   term_loan: {symbol: param('ccy'), borrows: "not(single(path, '/repay[a-z-]*$'))"}
 params:
-  # Some clients also send postOnly and hedged, and in an amendment marginMode, stopLossPrice and takeProfitPrice, which the broker does not know and ignores.
+  # Some clients also send postOnly, hedged and createMarketBuyOrderRequiresPrice, and in an amendment marginMode, stopLossPrice and
+  # takeProfitPrice, which the broker does not know and ignores.
   order: >-
     instId tdMode ccy clOrdId tag side posSide ordType sz px|pxUsd|pxVol reduceOnly tgtCcy banAmend pxAmendType tradeQuoteCcy stpId stpMode
     rpiTakerAccess isElpTakerAccess slippagePct quickMgnType attachAlgoOrds[attached] tpTriggerPx tpTriggerPxType tpOrdPx slTriggerPx
-    slTriggerPxType slOrdPx postOnly hedged
+    slTriggerPxType slOrdPx postOnly hedged createMarketBuyOrderRequiresPrice
   attached: >-
     attachAlgoId attachAlgoClOrdId tpTriggerPx tpTriggerRatio tpTriggerPxType tpOrdPx tpOrdKind slTriggerPx slTriggerRatio slTriggerPxType
     slOrdPx sz amendPxOnTriggerType newTpTriggerPx newTpTriggerRatio newTpOrdPx newTpOrdKind newSlTriggerPx newSlTriggerRatio newSlOrdPx
@@ -689,6 +692,14 @@ account:
       asset: field('/ccy')
       amount: neg(field('/amt'))
       time: field('/ts')
+batches: # the code is 1 if all orders have failed, and 2 if some have
+  - paths: [/api/v5/trade/batch-orders, /api/v5/trade/amend-batch-orders]
+    <<: &order_errors
+      errors: {/data: '{"clOrdId":"{param:clOrdId}","ordId":"{param:ordId}","reqId":"{param:reqId}","tag":"{param:tag}","sCode":"50027","sMsg":"{message}"}'}
+      try_again: {"50027": "50011"}
+      partly: {/code: ["0", "2"]}
+      time_unit: us
+    answer: '{"code":"1","msg":"All operations failed","data":[],"inTime":"{time}","outTime":"{time}"}'
 refusals:
   - {when: rate-limit, status: 429, body: '{"code":"50011","data":[],"msg":"{message}"}'}
   - {when: clock, status: 401, body: '{"code":"50102","data":[],"msg":"{message}"}'}
@@ -732,6 +743,10 @@ sockets: # okx.com/docs-v5, "WebSocket" and "WS / Place order"
       - {rpc_methods: [sprd-order], class: trade, effect: increases, value: none, attributes: "args[spread]", params: "+message args[spread]"}
       - {rpc_methods: [sprd-amend-order], class: trade, effect: increases, value: none, attributes: "args[block]", params: "+message args[spread_amend]"}
       - {rpc_methods: [sprd-cancel-order, sprd-mass-cancel], class: cancel, params: "+message args[spread_cancel]"}
+    batches:
+      - <<: *order_errors
+        rpc_methods: [batch-orders, batch-amend-orders]
+        answer: '{"id":"{json:/id}","op":"{name}","code":"1","msg":"","data":[],"inTime":"{time}","outTime":"{time}"}'
     refusals:
       - {when: clock, body: '{"event":"error","code":"60006","msg":"{message}","connId":"0"}'}
       - {when: rate-limit, rpc_methods: [login, subscribe, unsubscribe], body: '{"id":"{json:/id}","event":"error","code":"60014","msg":"{message}","connId":"0"}'}

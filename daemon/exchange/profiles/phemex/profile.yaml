@@ -33,7 +33,7 @@ attributes:
     price: if(is('ordType', 'Limit', 'StopLimit', 'LimitIfTouched'), param('priceRp'), '')
     qty_in_coins: yes
     kind: "'futures'"
-    reduce_only: any(all(is('posSide', '', 'Merged'), is('reduceOnly', 'true')), all(is('side', 'Sell'), is('posSide', 'Long')), all(is('side', 'Buy'), is('posSide', 'Short')))
+    reduce_only: any(all(is('posSide', '', 'Merged'), eq(opt(param('reduceOnly')), 'true')), all(is('side', 'Sell'), eq(opt(param('posSide')), 'Long')), all(is('side', 'Buy'), eq(opt(param('posSide')), 'Short')))
     at_market: is('ordType', 'Market', 'Stop', 'MarketIfTouched')
     parts:
       - {role: attached, attributes: take_profit}
@@ -45,7 +45,7 @@ attributes:
     qty: if(on('closeOnTrigger'), '', param('orderQty'))
     price: if(is('ordType', 'Limit', 'StopLimit', 'LimitIfTouched'), param('priceEp'), '')
     kind: "'futures'"
-    reduce_only: is('reduceOnly', 'true')
+    reduce_only: eq(opt(param('reduceOnly')), 'true')
     at_market: is('ordType', 'Market', 'Stop', 'MarketIfTouched')
     parts:
       - {role: attached, attributes: take_profit}

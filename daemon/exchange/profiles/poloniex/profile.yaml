@@ -49,7 +49,7 @@ attributes:
     price: if(is('type', 'LIMIT', 'LIMIT_MAKER'), param('px'), '')
     kind: "'futures'"
     margin_mode: param('mgnMode')
-    reduce_only: all(is('posSide', '', 'BOTH'), is('reduceOnly', 'true'))
+    reduce_only: all(is('posSide', '', 'BOTH'), eq(opt(param('reduceOnly')), 'true'))
     at_market: is('type', 'MARKET')
   symbol: {symbol: "param('symbol', 'currency')"}
   symbols: {symbol: only('symbols')}
@@ -109,5 +109,10 @@ endpoints:
       - /v3/position/**
     class: read
     attributes: symbol
+batches:
+  - {paths: [/orders/batch], errors: {"": '{"code":403,"message":"{message}","clientOrderId":"{param:clientOrderId}"}'}, answer: "[]"}
+  - paths: [/v3/trade/orders]
+    errors: {/data: '{"code":403,"msg":"{message}","ordId":"","clOrdId":"{param:clOrdId}"}'}
+    answer: '{"code":200,"msg":"Success","data":[]}'
 refusals: [{status: 403, body: '{"code":403,"message":"{message}"}'}]
 test_fields: {poloniex: {api_key: apiKey, secret: secret}}

@@ -34,7 +34,7 @@ attributes:
     qty: param('quantity')
     price: if(all(is('type', 'LIMIT', 'STOP'), is('priceType', '', 'INPUT')), param('price'), '')
     kind: "'futures'"
-    reduce_only: is('side', 'BUY_CLOSE', 'SELL_CLOSE')
+    reduce_only: single(opt(param('side')), '^(BUY_CLOSE|SELL_CLOSE)$')
     at_market: is('priceType', 'MARKET')
     parts:
       - {role: attached, attributes: take_profit}
@@ -89,6 +89,9 @@ endpoints:
       - /api/v1/agent/**
     class: read
     attributes: symbol
+batches:
+  - paths: [/api/v1/spot/batchOrders, /api/v1/futures/batchOrders]
+    errors: {/result: '{"code":-1002,"msg":"{message}"}'}
 refusals: [{status: 400, body: '{"code":-1002,"msg":"{message}"}'}]
 redact: [listenKey]
 test_fields: {toobit: {api_key: apiKey, secret: secret}}

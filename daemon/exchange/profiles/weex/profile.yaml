@@ -32,7 +32,7 @@ attributes:
     qty: param('quantity')
     price: if(is('type', 'LIMIT', 'STOP', 'TAKE_PROFIT'), param('price'), '')
     kind: "'futures'"
-    reduce_only: any(all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT')))
+    reduce_only: any(all(is('side', 'SELL'), eq(opt(param('positionSide')), 'LONG')), all(is('side', 'BUY'), eq(opt(param('positionSide')), 'SHORT')))
     at_market: is('type', 'MARKET', 'STOP_MARKET', 'TAKE_PROFIT_MARKET')
   # A take-profit or stop-loss of a position. Without a quantity it closes all, and without a price it does so at the market's price.
   stop:

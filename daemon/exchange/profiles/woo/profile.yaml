@@ -42,7 +42,7 @@ attributes:
     price: if(is('type', 'LIMIT', 'IOC', 'FOK', 'POST_ONLY'), param('price'), '')
     qty_in_coins: yes
     kind: if(contains('symbol', 'PERP_'), 'futures', '')
-    reduce_only: all(starts_with(param('symbol'), 'PERP_'), is('reduceOnly', 'true'))
+    reduce_only: all(starts_with(param('symbol'), 'PERP_'), eq(opt(param('reduceOnly')), 'true'))
     at_market: is('type', 'MARKET')
   order_v1:
     symbol: param('symbol')
@@ -52,7 +52,7 @@ attributes:
     price: if(is('order_type', 'LIMIT', 'IOC', 'FOK', 'POST_ONLY'), param('order_price'), '')
     qty_in_coins: yes
     kind: if(contains('symbol', 'PERP_'), 'futures', '')
-    reduce_only: all(starts_with(param('symbol'), 'PERP_'), is('reduce_only', 'true'))
+    reduce_only: all(starts_with(param('symbol'), 'PERP_'), eq(opt(param('reduce_only')), 'true'))
     at_market: is('order_type', 'MARKET')
   algo:
     symbol: param('symbol')
@@ -61,7 +61,7 @@ attributes:
     price: if(all(is('algoType', 'STOP'), is('type', 'LIMIT')), param('price'), '')
     qty_in_coins: yes
     kind: if(contains('symbol', 'PERP_'), 'futures', '')
-    reduce_only: all(starts_with(param('symbol'), 'PERP_'), is('reduceOnly', 'true'))
+    reduce_only: all(starts_with(param('symbol'), 'PERP_'), eq(opt(param('reduceOnly')), 'true'))
     at_market: is('type', 'MARKET')
   # The order may ignore the price.
   amend: {qty: param('quantity'), price: param('price'), amends: yes}

@@ -28,7 +28,7 @@ attributes:
     qty_in_coins: yes
     kind: "'futures'"
     amends: eq(method, 'PUT')
-    reduce_only: all(eq(method, 'POST'), is('reduce_only', 'true'))
+    reduce_only: all(eq(method, 'POST'), eq(opt(param('reduce_only')), 'true'))
     at_market: is('order_type', 'MARKET')
   # An order with a trigger can have further orders, which fill at any price.
   algo:
@@ -37,7 +37,7 @@ attributes:
     qty: param('quantity')
     price: if(is('type', 'LIMIT'), param('price'), '')
     kind: "'futures'"
-    reduce_only: all(is('algo_type', 'STOP'), is('reduce_only', 'true'))
+    reduce_only: all(is('algo_type', 'STOP'), eq(opt(param('reduce_only')), 'true'))
     at_market: all(is('algo_type', 'STOP'), is('type', 'MARKET'))
   algo_edit: {qty: param('quantity'), price: param('price'), amends: yes}
   symbol: {symbol: "param('symbol', 'balance_token')"}
@@ -146,6 +146,9 @@ endpoints:
       - /v1/staking/**
     class: read
     attributes: symbol
+batches:
+  - paths: [/v1/batch-order]
+    errors: {/data/rows: '{"order_id":null,"client_order_id":"{param:client_order_id}","error_message":"{message}"}'}
 refusals:
   - {methods: [POST, PUT], paths: [/v1/order, /v1/batch-order, /v1/algo/order], status: 400, body: '{"success":false,"code":-1102,"message":"{message}"}'}
   - {status: 400, body: '{"success":false,"code":-1002,"message":"{message}"}'}

@@ -55,7 +55,7 @@ attributes:
     qty: param('origQty')
     price: if(any(is('orderType', 'LIMIT'), is('entrustType', 'STOP', 'TAKE_PROFIT')), param('price'), '')
     kind: "'futures'"
-    reduce_only: any(all(is('orderSide', 'SELL'), is('positionSide', 'LONG')), all(is('orderSide', 'BUY'), is('positionSide', 'SHORT')))
+    reduce_only: any(all(is('orderSide', 'SELL'), eq(opt(param('positionSide')), 'LONG')), all(is('orderSide', 'BUY'), eq(opt(param('positionSide')), 'SHORT')))
     at_market: all(is('price', ''), any(is('orderType', 'MARKET'), contains('entrustType', '_MARKET')))
   amend: {qty: "param('quantity', 'origQty')", price: param('price'), amends: yes}
   symbol: {symbol: param('symbol')}
@@ -167,6 +167,7 @@ endpoints:
       - /future/user/v1/user/collection/list
     class: read
     attributes: read
+batches: [{paths: [/future/trade/v1/order/create-batch]}] # the answer says nothing about single orders
 refusals:
   - {status: 200, paths: [/future/**], body: '{"returnCode":1,"msgInfo":"failure","error":{"code":"AUTH_106","msg":"{message}"},"result":null}'}
   - {status: 200, body: '{"rc":1,"mc":"AUTH_106","ma":["{message}"],"result":null}'}

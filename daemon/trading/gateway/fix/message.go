@@ -112,18 +112,25 @@ func (m *received) timeInEngine() time.Duration {
 
 // conclude tells the bot if its message was not sent. After an unknown outcome the bot gets nothing: a refusal would make it repeat the order.
 func (s *session) conclude(m received, result gateway.Result, began time.Time) {
-	if fault := faultOfRefused(m, result.Err); fault != nil {
+	switch fault, parts := faultOfRefused(m, result.Err), result.RefusedParts; {
+	case fault != nil:
 		_ = s.bot.reject(m, fault) // a failed write ends the session
-	} else if result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent {
-		refuse := s.fix.Refusal
-		if result.Outcome == protocol.Unsent {
-			refuse = s.fix.TryAgain
-		}
-		for _, refusal := range refuse(m.Message, result.Message, time.Now()) {
-			_ = s.bot.send(refusal.Type(), appendFields(nil, refusal)) // a failed write ends the session
-		}
+	case parts != nil && result.Outcome == protocol.Refused:
+		s.refuseEach(refusalsOf(parts, nil))
+	case result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent:
+		s.refuse(m.Message, result.Message, result.Outcome == protocol.Unsent)
 	}
 	s.cfg.Observe(Name, result.Reason, time.Since(began))
+}
+
+func (s *session) refuse(m fixmsg.Message, text string, mayRetry bool) {
+	refusals := s.fix.Refusal
+	if mayRetry {
+		refusals = s.fix.TryAgain
+	}
+	for _, refusal := range refusals(m, text, time.Now()) {
+		_ = s.bot.send(refusal.Type(), appendFields(nil, refusal)) // a failed write ends the session
+	}
 }
 
 // message is one message of a bot on the order path. It implements [gateway.Message].
@@ -136,6 +143,7 @@ type message struct {
 	isRead       bool
 	settled      chan struct{}
 	uncount      func() // nil unless the message counts as waiting
+	refusedParts *gateway.RefusedParts
 }
 
 // startMessage takes a message along the order path in the background. One goroutine stays for the next message, because a new one would
@@ -264,6 +272,7 @@ func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefi
 		m.unconfirmed.CompareAndSwap(0, m.number)
 		request = m.fix.Expect(signed, int(number))
 		m.waiting.add(number, m.number, request, m.settled)
+		m.refused.add(refusalsOf(m.refusedParts, request))
 		return nil
 	})
 	if errors.Is(err, errClosed) {
@@ -292,6 +301,7 @@ func (m *message) waitForAnswer(ctx context.Context, request *fixsession.Request
 		return gateway.Response{Status: status, Body: body}, nil
 	default:
 		m.waiting.take(request)
+		m.refuseRest(request)
 		return gateway.Response{}, gateway.ErrCutShort
 	}
 }

@@ -105,6 +105,8 @@ func (s *session) report(m received) {
 		if settled := s.waiting.take(incoming.Answered); settled != nil {
 			<-settled // the bot's next order may depend on this one
 		}
+		s.refuseBefore(m.Get(tagClOrdID), incoming.Answered)
+		defer s.refuseRest(incoming.Answered)
 		if incoming.IsFill {
 			s.Session.NoteStates(incoming.States)
 			s.Session.NoteFill()

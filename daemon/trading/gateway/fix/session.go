@@ -81,6 +81,7 @@ type session struct {
 	spare    chan *turn // to the goroutine that waits for a message, if there is one
 	hasSpare atomic.Bool
 	waiting  waiting
+	refused  refusedOrders
 
 	ready          chan struct{} // closed when the exchange has no gap before the next message
 	markReady      func()

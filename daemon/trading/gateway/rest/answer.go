@@ -35,6 +35,9 @@ func failureResponse(request wire.Request, result *gateway.Result) gateway.Respo
 	case result.Profile == nil:
 		return warderErrorResponse(http.StatusForbidden, result.Message)
 	}
+	if body := result.RefusedParts.AnswerForAll(); body != nil {
+		return gateway.Response{Status: http.StatusOK, Header: jsonHeader(), Body: body}
+	}
 	// A permanent refusal has the broker's error format, because bots retry after unknown errors.
 	status, body := result.Profile.RefusalResponse(request, result.Err, result.Message)
 	return gateway.Response{Status: status, Header: jsonHeader(), Body: body}

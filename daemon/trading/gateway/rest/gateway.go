@@ -51,6 +51,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	response := result.Response
 	if result.Outcome != protocol.Answered {
 		response = failureResponse(request.Request, &result)
+	} else if parts := result.RefusedParts; parts != nil {
+		response.Body = parts.Answer(response.Body, parts.Refusals)
 	}
 	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
 	w.Header().Set(protocol.RequestHeader, request.ID)

@@ -155,6 +155,9 @@ func (c *connection) relayFrame() error {
 		defer c.answers.finish()
 		waiting.answer <- incoming
 		<-waiting.settled // the bot's next order may depend on this one
+		if parts := waiting.refused; parts != nil {
+			frame.Data = parts.Answer(frame.Data, parts.Refusals)
+		}
 	}
 	c.writeToBot(c.stream.ReplaceIDs(c.stream.Redact(frame), c.answers.restoreIDs))
 	return nil

@@ -1,6 +1,7 @@
 package websocket
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -45,7 +46,8 @@ type message struct {
 	id, botID string // empty if the node does not wait for an answer
 	answer    chan wsstream.Incoming
 	settled   chan struct{}
-	uncount   func() // nil unless the message counts as waiting
+	uncount   func()                // nil unless the message counts as waiting
+	refused   *gateway.RefusedParts // nil unless the answer needs Warder's errors for them; read it when the message is settled
 }
 
 // handle takes a message along the order path in the background. It waits only if too many messages wait.
@@ -104,8 +106,11 @@ func (m *message) run() {
 		}
 	}()
 	result := m.entry.Send(ctx, m.NewRequest(rand.Text(), m))
+	m.refused = result.RefusedParts
 	// After an unknown outcome the bot gets nothing, as from a broker that does not answer. A refusal would make it repeat the order.
-	if result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent {
+	if body := m.refused.AnswerForAll(); body != nil {
+		m.writeToBot(framing.Frame{Data: bytes.ReplaceAll(body, []byte(m.id), []byte(m.botID))})
+	} else if result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent {
 		for _, frame := range m.stream.Refusal(m.frame, result.Err, result.Outcome == protocol.Unsent, result.Message) {
 			m.writeToBot(frame)
 		}

@@ -210,6 +210,11 @@ func (r *replica) isSlow() bool {
 	return r.now().Sub(r.lastSlow).Abs() < timing.Slow
 }
 
+// SalePrice returns the price of a sale's coin as far as an exit can wait for it, or 0.
+func (l *Ledger) SalePrice(ctx context.Context, o Order) money.Amount {
+	return l.replica(o.Credential).priceForDoubt(ctx, &Sale{Order: o})
+}
+
 // priceForDoubt returns the market's price of a sale's coin, or else the last one at which the book has valued the bot's coins, or else 0.
 // The bot's own limit prices never count: a low one would make many coins look cheap.
 func (r *replica) priceForDoubt(ctx context.Context, s *Sale) money.Amount {

@@ -14,6 +14,7 @@ binance:
     cancel: {at: DELETE /api/v3/order, params: *binance_id}
     amend: {at: POST /api/v3/order/cancelReplace, params: &binance_replace {<<: *binance_priced, cancelOrderId: $id, cancelReplaceMode: STOP_ON_FAILURE}}
     amend_stop: {at: POST /api/v3/order/cancelReplace, params: {<<: *binance_replace, type: STOP_LOSS_LIMIT, stopPrice: $stop, price: $stop_limit}}
+    money_exit: {at: POST /api/v3/order, params: {symbol: $symbol, side: SELL, type: MARKET, quoteOrderQty: $money}}
     balance: {at: GET /api/v3/account}
   futures:
     market: um
@@ -28,6 +29,7 @@ binance:
     amend: {at: PUT /fapi/v1/order, params: {<<: *binance, orderId: $id, price: $price}}
     find_stop: {at: GET /fapi/v1/algoOrder, params: {algoId: $id}}
     cancel_stop: {at: DELETE /fapi/v1/algoOrder, params: {algoId: $id}}
+    batch: {at: POST /fapi/v1/batchOrders, params: {batchOrders: $orders}}
     balance: {at: GET /fapi/v3/account}
     leverage: {at: POST /fapi/v1/leverage, params: {symbol: $symbol, leverage: $leverage}}
     styles:
@@ -53,6 +55,8 @@ bybit:
     amend: {at: POST /v5/order/amend, params: {<<: *bybit_id, qty: $qty, price: $price}}
     amend_stop: {at: POST /v5/order/amend, params: {<<: *bybit_id, qty: $qty, price: $stop_limit, triggerPrice: $stop}}
     cancel_stop: {at: POST /v5/order/cancel, params: {<<: *bybit_id, orderFilter: tpslOrder}}
+    money_exit: {at: POST /v5/order/create, params: {<<: *bybit, orderType: Market, marketUnit: quoteCoin, qty: $money}}
+    batch: {at: POST /v5/order/create-batch, params: {category: spot, request: $orders}}
     balance: &bybit_balance {at: GET /v5/account/wallet-balance, params: {accountType: UNIFIED}}
   futures:
     market: linear
@@ -65,6 +69,7 @@ bybit:
     cancel: {at: POST /v5/order/cancel, params: *bybit_linear_id}
     amend: {at: POST /v5/order/amend, params: {<<: *bybit_linear_id, qty: $qty, price: $price}}
     amend_stop: {at: POST /v5/order/amend, params: {<<: *bybit_linear_id, qty: $qty, price: $stop_limit, triggerPrice: $stop}}
+    batch: {at: POST /v5/order/create-batch, params: {category: linear, request: $orders}}
     balance: *bybit_balance
     leverage: {at: POST /v5/position/set-leverage, params: {category: linear, symbol: $symbol, buyLeverage: $leverage, sellLeverage: $leverage}}
     styles:
@@ -85,7 +90,9 @@ okx:
     exit: *okx_limit
     market_exit: {at: POST /api/v5/trade/order, params: {<<: *okx, ordType: market, tgtCcy: base_ccy}}
     stop: {at: POST /api/v5/trade/order-algo, params: &okx_stop {<<: *okx, ordType: conditional, slTriggerPx: $stop, slOrdPx: $stop_limit}}
+    money_exit: {at: POST /api/v5/trade/order, params: {<<: *okx, ordType: market, tgtCcy: quote_ccy, sz: $money}}
     <<: &okx_common
+      batch: {at: POST /api/v5/trade/batch-orders, params: $orders}
       find: {at: GET /api/v5/trade/order, params: &okx_id {instId: $symbol, ordId: $id}}
       cancel: {at: POST /api/v5/trade/cancel-order, params: *okx_id}
       amend: {at: POST /api/v5/trade/amend-order, params: {<<: *okx_id, newSz: $qty, newPx: $price}}
@@ -122,6 +129,7 @@ kraken:
     cancel: {at: POST /0/private/CancelOrder, params: {txid: $id}}
     amend: {at: POST /0/private/AmendOrder, params: {txid: $id, order_qty: $qty, limit_price: $price}}
     amend_stop: {at: POST /0/private/AmendOrder, params: {txid: $id, order_qty: $qty, limit_price: $stop_limit, trigger_price: $stop}}
+    batch: {at: POST /0/private/AddOrderBatch, params: {pair: $symbol, orders: $orders}}
     balance: {at: POST /0/private/BalanceEx}
 
 gate:
@@ -140,6 +148,7 @@ gate:
     amend: {at: PATCH /api/v4/spot/orders/$id, params: {order_id: $id, currency_pair: $symbol, amount: $qty, price: $price}}
     find_stop: {at: GET /api/v4/spot/price_orders/$id}
     cancel_stop: {at: DELETE /api/v4/spot/price_orders/$id}
+    batch: {at: POST /api/v4/spot/batch_orders, params: $orders}
     balance: {at: GET /api/v4/spot/accounts}
   futures:
     market: usdt
@@ -153,6 +162,7 @@ gate:
     amend: {at: PUT /api/v4/futures/usdt/orders/$id, params: {size: "#$side(,-)$qty", price: $price}}
     find_stop: {at: GET /api/v4/futures/usdt/price_orders/$id}
     cancel_stop: {at: DELETE /api/v4/futures/usdt/price_orders/$id}
+    batch: {at: POST /api/v4/futures/usdt/batch_orders, params: $orders}
     balance: {at: GET /api/v4/futures/usdt/accounts}
     leverage: {at: POST /api/v4/futures/usdt/positions/$symbol/leverage, params: {leverage: $leverage}}
     styles: {passivbot: {}}
@@ -174,6 +184,7 @@ bitget:
     amend_stop: {at: POST /api/v2/spot/trade/modify-plan-order, params: {orderId: $id, size: $qty, orderType: limit, executePrice: $stop_limit, triggerPrice: $stop}}
     find_stop: {at: GET /api/v2/spot/trade/current-plan-order, params: {symbol: $symbol}}
     cancel_stop: {at: POST /api/v2/spot/trade/cancel-plan-order, params: {orderId: $id}}
+    batch: {at: POST /api/v2/spot/trade/batch-orders, params: {symbol: $symbol, orderList: $orders}}
     balance: {at: GET /api/v2/spot/account/assets}
   futures:
     market: USDT-FUTURES
@@ -190,6 +201,7 @@ bitget:
     amend_stop: {at: POST /api/v2/mix/order/modify-plan-order, params: {<<: *bitget_id, newSize: $qty, newPrice: $stop_limit, newTriggerPrice: $stop}}
     find_stop: {at: GET /api/v2/mix/order/orders-plan-pending, params: {<<: *bitget_product, planType: normal_plan}}
     cancel_stop: {at: POST /api/v2/mix/order/cancel-plan-order, params: {<<: *bitget_product, planType: normal_plan, orderIdList: [{orderId: $id}]}}
+    batch: {at: POST /api/v2/mix/order/batch-place-order, params: {<<: *bitget_product, marginCoin: USDT, marginMode: isolated, orderList: $orders}}
     balance: {at: GET /api/v2/mix/account/accounts, params: {productType: USDT-FUTURES}}
     leverage: {at: POST /api/v2/mix/account/set-leverage, params: {<<: *bitget_product, marginCoin: USDT, leverage: $leverage}}
     styles:
@@ -216,6 +228,8 @@ kucoin:
     amend: {at: POST /api/v1/hf/orders/alter, params: {symbol: $symbol, orderId: $id, newSize: $qty, newPrice: $price}}
     find_stop: {at: GET /api/v1/stop-order/$id}
     cancel_stop: {at: DELETE /api/v1/stop-order/$id}
+    money_exit: {at: POST /api/v1/hf/orders, params: {symbol: $symbol, side: sell, clientOid: $client_id, type: market, funds: $money}}
+    batch: {at: POST /api/v1/hf/orders/multi, params: {orderList: $orders}}
     balance: {at: GET /api/v1/accounts}
   futures:
     market: futures
@@ -226,6 +240,7 @@ kucoin:
     stop: {at: *kucoin_futures, params: {<<: *kucoin_lots, stop: down, stopPrice: $stop, stopPriceType: TP, price: $stop_limit, reduceOnly: true}}
     find: {at: GET api-futures.kucoin.com/api/v1/orders/$id}
     cancel: {at: DELETE api-futures.kucoin.com/api/v1/orders/$id}
+    batch: {at: POST api-futures.kucoin.com/api/v1/orders/multi, params: $orders}
     balance: {at: GET api-futures.kucoin.com/api/v1/account-overview, params: {currency: USDT}}
     leverage: {at: POST api-futures.kucoin.com/api/v2/changeCrossUserLeverage, params: {symbol: $symbol, leverage: $leverage}}
     styles:
@@ -252,6 +267,7 @@ hyperliquid:
     cancel: &hyperliquid_cancel {at: "POST /exchange#cancel", params: {action: {cancels: [{a: "#$asset", o: "#$id"}]}}}
     amend: {at: &hyperliquid_modify "POST /exchange#batchModify", params: {action: {modifies: [{oid: "#$id", order: *hyperliquid}]}}}
     amend_stop: {at: *hyperliquid_modify, params: {action: {modifies: [{oid: "#$id", order: *hyperliquid_stop}]}}}
+    batch: &hyperliquid_batch {at: *hyperliquid_order, params: {action: {grouping: na, orders: $orders}}}
     balance: {at: POST /info, params: {type: spotClearinghouseState, user: $user}}
   futures:
     market: perpetuals
@@ -264,6 +280,7 @@ hyperliquid:
     cancel: *hyperliquid_cancel
     amend: {at: *hyperliquid_modify, params: {action: {modifies: [{oid: "#$id", order: {<<: *hyperliquid, r: true}}]}}}
     amend_stop: {at: *hyperliquid_modify, params: {action: {modifies: [{oid: "#$id", order: {<<: *hyperliquid_stop, r: true}}]}}}
+    batch: *hyperliquid_batch
     balance: {at: POST /info, params: {type: clearinghouseState, user: $user}}
     leverage: {at: "POST /exchange#updateLeverage", params: {action: {asset: "#$asset", isCross: false, leverage: "#$leverage"}}}
     styles: {passivbot: {}}
@@ -280,6 +297,7 @@ alpaca:
     cancel: {at: DELETE /v2/orders/$id}
     amend: {at: PATCH /v2/orders/$id, params: {qty: $qty, limit_price: $price}}
     amend_stop: {at: PATCH /v2/orders/$id, params: {qty: $qty, limit_price: $stop_limit, stop_price: $stop}}
+    money_exit: {at: POST /v2/orders, params: {symbol: $symbol, side: sell, notional: $money, time_in_force: day, type: market}}
     balance: {at: GET /v2/positions}
   shares: {<<: *alpaca_crypto, market: shares, symbols: [AAPL]}
 

@@ -1,0 +1,77 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+
+	"warder/daemon/core/access"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// nearly is the share of an amount of money that a sale must bring. A bot computes the amount from its coins and its last price, and both can
+// be a little too high: fees take coins, and prices move.
+var nearly = money.FromUnits(0.99e8)
+
+// reserveInCoins asks for a sale of a quantity, in place of a sale for an amount of money that the limits have refused. If the price falls
+// before such a sale arrives, it takes more coins, and so could take the owner's. A quantity stays what it is.
+func (o *order) reserveInCoins(ctx context.Context, caller access.Caller, refusal error) (risk.Reservation, error) {
+	sale, original := o.call.Orders()[0], o.call
+	trigger, _ := money.ParsePlain(sale.Trigger)
+	price := cmp.Or(sale.Price, trigger)
+	if price.IsZero() {
+		price = o.cfg.Risk.Ledger().SalePrice(ctx, ledger.Order{Credential: o.credential, Owner: caller.Principal, Facts: &sale})
+	}
+	if price.Sign() <= 0 {
+		return risk.Reservation{}, refusal
+	}
+	needed, floor := sale.QuoteQty.Div(price, money.Down), o.floorFor(ctx, &sale)
+	var tried money.Amount
+	for range 2 { // the first attempt brings the bot's coins up to date
+		qty := needed
+		if free := o.freeCoins(caller, sale.Symbol); free.Less(needed) && !free.Less(needed.Mul(nearly)) {
+			qty = free
+		}
+		qty = floor(qty)
+		inCoins, ok := original.InCoins(qty, o.symbols(ctx))
+		if !ok || qty == tried || !o.permits(caller, inCoins.Call) {
+			break
+		}
+		reservation, err := o.cfg.Risk.Reserve(ctx, o.riskRequest(caller, inCoins.Call))
+		if err == nil && !reservation.NeedsQuorum() {
+			o.call = inCoins
+			return reservation, nil
+		}
+		if err == nil { // it is no exit
+			reservation.Settle(o.cfg.Clock(), risk.Settlement{})
+		}
+		tried, refusal = qty, cmp.Or(err, refusal)
+	}
+	return risk.Reservation{}, refusal
+}
+
+// freeCoins returns the coins that the bot can sell, as far as the node knows without asking.
+func (o *order) freeCoins(caller access.Caller, symbol string) money.Amount {
+	coins, _ := o.cfg.Risk.Ledger().Book(o.credential).CoinsOf(caller.Principal, symbol)
+	return coins.Qty.Add(coins.Credit).Sub(coins.InOpenSales)
+}
+
+// floorFor returns a function that rounds a sale's quantity down to the step of its market. If the exchange does not name the step in time, the
+// function drops as many decimals as it can.
+func (o *order) floorFor(ctx context.Context, sale *trade.OrderFacts) func(money.Amount) money.Amount {
+	ctx, cancel := ledger.ExitContext(ctx)
+	defer cancel()
+	if lot, err := o.lotOf(ctx, sale); err == nil && !lot.Step.IsZero() {
+		return lot.Floor
+	}
+	return func(qty money.Amount) money.Amount {
+		for decimals := range int32(money.Decimals) {
+			if coarse := qty.Round(decimals, money.Down); !coarse.Less(qty.Mul(nearly)) {
+				return coarse
+			}
+		}
+		return trade.RoundDown(qty)
+	}
+}
