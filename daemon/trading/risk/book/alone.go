@@ -84,7 +84,7 @@ func (b *Book) AdvanceLocalSales(sales []LocalSale, change func(*Book), now time
 		}
 		change(own)
 		s.Unsold, s.HasEnded = money.Max(s.Unsold, rest(c.Qty, own.inOpenSales(c))), len(own.Orders) == 0
-		if o.Filled.IsZero() && o.Qty == s.Order.Qty {
+		if o.Filled.IsZero() && o.Qty == s.Order.Qty && c.Qty == o.Qty { // the first order of a pair may have the fill
 			s.Order = o
 		} else if s.Order.ID == "" {
 			s.Order.ID, s.Order.List = o.ID, o.List

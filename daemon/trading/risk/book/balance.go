@@ -183,7 +183,7 @@ func (b *Book) leastBalance(of *balance) money.Amount { return of.Peak.Add(sum(b
 // HasFallen reports whether a new balance is lower than the book explains.
 func (b *Book) HasFallen(read *Balances) bool {
 	for asset, now := range read.Assets {
-		if last := b.Balances.Assets[asset]; last != nil && last.Peak.Sign() > 0 && now.Qty.Less(b.leastBalance(last)) {
+		if last := b.Balances.Assets[asset]; last != nil && now.Qty.Less(b.leastBalance(last)) {
 			return true
 		}
 	}
@@ -327,10 +327,11 @@ func (h *comparing) compare() {
 	age := h.Balances.At.Sub(h.now.Since)
 	isConfirmed := age >= timing.Balances/2
 	isCertain := isConfirmed && (age >= h.s.Lag || !slices.ContainsFunc(h.orders, explainedBy)) // the lists may lack a fill that the balance shows
+	mayBeMerged := h.s.Balances.Nodes != nil && len(h.s.Balances.Nodes.Unmerged) > 0 && age < timing.Memory
 	switch {
 	case difference.Sign() > 0 && (isCertain || !h.hasOrders && sold.IsZero()):
 		h.adopt(h.now.Difference)
-	case isCertain:
+	case isCertain && !mayBeMerged:
 		h.takeAway(h.now.Difference.Neg())
 	default:
 		if text := h.describeMissing(rest(zero, h.now.Difference)); isConfirmed && text != "" { // the owner should not wait for the lag

@@ -144,6 +144,9 @@ func (f fills) sellableFee() money.Amount {
 // cannot save them up. If the bot has sold the coins before their fee was known, it has sold these fees.
 func (c *coins) payFee(fee, sellable money.Amount) {
 	sold := fee.Sub(c.remove(fee))
+	if c.Overdrawn.Sign() > 0 { // a purchase that the book lacks may have the coins
+		c.Overdrawn = c.Overdrawn.Add(sold)
+	}
 	if c.Fees = c.Fees.Add(rest(sellable, sold)); !c.Fees.IsZero() {
 		c.Fees = money.Min(c.Fees, c.Qty.Div(money.Int(99), money.Up))
 	}

@@ -31,7 +31,7 @@ type surplus struct {
 func (c *coins) overdraw(o *Order, qty, proceeds money.Amount) {
 	beyondCredit := rest(qty, c.Credit)
 	c.Credit = rest(c.Credit, qty)
-	if !o.IsOwnSale || !c.Fees.Less(beyondCredit) { // the next purchase must not repay the excess for fees
+	if !o.IsOwnSale || !c.Fees.Less(beyondCredit) && c.Overdrawn.IsZero() { // the next purchase must not repay the excess for fees
 		c.Fees = rest(c.Fees, beyondCredit)
 		return
 	}

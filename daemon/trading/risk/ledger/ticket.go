@@ -193,12 +193,15 @@ func (l *Ledger) NoteStates(of credential.Handle, states ...trade.ListedOrder) {
 			r.cancelled = append(r.cancelled[max(0, len(r.cancelled)+1-book.MaxUnlimited):], s)
 		}
 	}
-	news := slices.DeleteFunc(slices.Clone(states), func(s trade.ListedOrder) bool { return s.Kind != trade.Spot || len(r.facts) == 0 && !r.copy.IsNews(&s) })
+	news := slices.DeleteFunc(slices.Clone(states), func(s trade.ListedOrder) bool { return s.Kind != trade.Spot || r.isCurrent() && !r.copy.IsNews(&s) })
 	if len(news) > 0 && len(r.facts) < maxFacts {
 		r.addFact(func(b *book.Book) { b.NoteStates(news, now) })
 		r.publishSoon()
 	}
 }
+
+// isCurrent reports whether the copy has all orders that a statement can be about. The caller holds mu.
+func (r *replica) isCurrent() bool { return len(r.facts) == 0 && !r.cfg.Outage.IsSeparated() }
 
 // maxFacts bounds the statements that a node keeps while it cannot publish them. A reading finds the others.
 const maxFacts = 5 * book.MaxOrders
@@ -209,7 +212,7 @@ func (l *Ledger) NoteGone(of credential.Handle, gone ...trade.Cancellation) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	isNews := func(c trade.Cancellation) bool {
-		return len(r.facts) > 0 || slices.ContainsFunc(r.copy.Orders, func(o *book.Order) bool { return o.IsOwnSale && (c.ID == "" || o.ID == c.ID || o.SecondID == c.ID) })
+		return !r.isCurrent() || slices.ContainsFunc(r.copy.Orders, func(o *book.Order) bool { return o.IsOwnSale && (c.ID == "" || o.ID == c.ID || o.SecondID == c.ID) })
 	}
 	if slices.ContainsFunc(gone, isNews) && len(r.facts) < maxFacts {
 		r.addFact(func(b *book.Book) { b.NoteGone(gone) })
