@@ -12,12 +12,17 @@ import (
 // SawLostStop implements [trading.Watcher].
 func (w *Observer) SawLostStop(s closing.LostStop) {
 	now, retry := w.clock(), "The node does not try again."
+	exit := "stop"
+	if s.IsTakeProfit {
+		exit = "take-profit order"
+	}
 	if s.IsRetried {
-		retry = "The node keeps trying for some minutes."
+		retry = "The node keeps trying for some minutes, unless you resume."
 	}
 	w.queue(detect.Finding{
 		Kind: detect.LostStop, Identity: nameOf(s.Owner), Credential: s.Credential.String(), Symbol: s.Symbol, Time: now,
-		Summary: fmt.Sprintf(`A position in %s of %s may have no stop: closing has cancelled it, and could not put it back by %s. %s Check the account, and run "%s".`,
-			s.Symbol, s.Credential, now.UTC().Format(time.RFC3339), retry, remedy.Close(remedy.ScopeOf(s.Credential.String(), nameOf(s.Owner)).In(s.Symbol))),
+		Summary: fmt.Sprintf(`A position in %s of %s may have no %s: closing has sent its cancellation, and has not seen it back by %s. `+
+			`%s Check the account, and run "%s".`,
+			s.Symbol, s.Credential, exit, now.UTC().Format(time.RFC3339), retry, remedy.Close(remedy.ScopeOf(s.Credential.String(), nameOf(s.Owner)).In(s.Symbol))),
 	})
 }

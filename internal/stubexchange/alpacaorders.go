@@ -156,7 +156,7 @@ func alpacaOrder(o engine.Order) object {
 	return object{
 		"id": strconv.Itoa(o.ID), "client_order_id": o.ClientID, "symbol": o.Symbol, "asset_class": class, "side": o.Side, "status": status,
 		"type": orderType, "order_type": orderType, "time_in_force": cmp.Or(o.Extra["time_in_force"], "gtc"),
-		"qty": orNull(o.Qty), "notional": orNull(o.Money), "limit_price": orNull(o.Price), "stop_price": orNull(o.Trigger),
+		"qty": orNull(o.Qty), "notional": orNull(o.Money), "limit_price": orNull(o.Price), "stop_price": orNull(o.Trigger), "trail_price": orNull(o.Trail),
 		"filled_qty": decimal(o.Filled), "filled_avg_price": orNull(o.AveragePrice), "created_at": o.Created.UTC(), "submitted_at": o.Created.UTC(),
 		"updated_at": o.Updated.UTC(),
 	}

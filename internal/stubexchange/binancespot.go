@@ -60,14 +60,14 @@ func (c binanceCall) serveSpot() (any, error) {
 			return object{"asset": b.Asset, "free": decimal(b.Free), "locked": decimal(b.Locked)}
 		})
 		if c.market != "spot" {
-			return object{"tradeEnabled": true, "userAssets": balances}, nil
+			return c.crossMarginAccount(), nil
 		}
 		for _, b := range c.Balances(engine.SavingsWallet) { // no market lists these assets
 			balances = append(balances, object{"asset": "LD" + b.Asset, "free": decimal(b.Total), "locked": "0"})
 		}
 		return object{"canTrade": true, "canWithdraw": true, "accountType": "SPOT", "uid": userID(c.Account), "updateTime": time.Now().UnixMilli(), "balances": balances}, nil
 	case "GET isolated/account":
-		return object{"assets": describeAll(c.Instruments(c.market), func(i engine.Instrument) object { return object{"symbol": i.Symbol} })}, nil
+		return object{"assets": describeAll(c.Instruments(c.market), c.isolatedMarginAccount)}, nil
 	case "GET allPairs", "GET isolated/allPairs":
 		return list{}, nil
 	case "POST max-leverage":
@@ -79,6 +79,33 @@ func (c binanceCall) serveSpot() (any, error) {
 		return object{"success": true, "symbol": c.params.text("symbol")}, nil
 	}
 	return nil, nil
+}
+
+// isolatedSetting names the symbol whose isolated account has the margin wallet. Without it, the cross account has the wallet.
+const isolatedSetting = "isolated"
+
+func (c binanceCall) crossMarginAccount() object {
+	balances := c.Balances(c.market)
+	if c.Setting(isolatedSetting, "") != "" {
+		balances = nil
+	}
+	return object{"tradeEnabled": true, "userAssets": describeAll(balances, binanceMarginAsset)}
+}
+
+func (c binanceCall) isolatedMarginAccount(i engine.Instrument) object {
+	balances := map[string]engine.Balance{i.Base: {Asset: i.Base}, i.Quote: {Asset: i.Quote}}
+	if c.Setting(isolatedSetting, "") == i.Symbol {
+		for _, b := range c.Balances(c.market) {
+			balances[b.Asset] = b
+		}
+	}
+	return object{"symbol": i.Symbol, "baseAsset": binanceMarginAsset(balances[i.Base]), "quoteAsset": binanceMarginAsset(balances[i.Quote])}
+}
+
+func binanceMarginAsset(b engine.Balance) object {
+	return object{
+		"asset": b.Asset, "free": decimal(max(0, b.Free)), "locked": decimal(b.Locked), "borrowed": decimal(max(0, -b.Total)), "interest": "0", "netAsset": decimal(b.Total),
+	}
 }
 
 // spotOrder reads an order. In a list of orders, the names of its parameters have a prefix, as in abovePrice.
@@ -123,6 +150,7 @@ func (c binanceCall) spotOrder(prefix string) (engine.Order, error) {
 		if o.Trigger == 0 && o.Trail == 0 {
 			return o, binanceMissing(name("stopPrice"))
 		}
+		o.Extra["trailingDelta"], o.Extra["stopPrice"] = c.params.text(name("trailingDelta")), decimal(o.Trigger)
 	}
 	if !strings.Contains(orderType, "LIMIT") {
 		return o, nil
@@ -319,12 +347,16 @@ func binanceSpotOrder(o engine.Order) object {
 	if o.Money > 0 {
 		quantity = o.Filled
 	}
-	return object{
+	row := object{
 		"symbol": o.Symbol, "orderId": o.ID, "orderListId": cmp.Or(o.Group, -1), "clientOrderId": o.ClientID, "side": strings.ToUpper(o.Side),
 		"type": binanceType(o), "timeInForce": cmp.Or(o.Extra["timeInForce"], "GTC"), "status": binanceStatus(o),
 		"price": decimal(o.Price), "stopPrice": decimal(o.Trigger), "origQty": decimal(quantity), "origQuoteOrderQty": decimal(o.Money),
 		"executedQty": decimal(o.Filled), "cummulativeQuoteQty": decimal(o.Cost), "time": o.Created.UnixMilli(), "updateTime": o.Updated.UnixMilli(),
 	}
+	if o.Trail > 0 { // the row does not show where the trigger is now
+		row["trailingDelta"], row["trailingTime"], row["stopPrice"] = parseID(o.Extra["trailingDelta"]), o.Created.UnixMilli(), cmp.Or(o.Extra["stopPrice"], "0")
+	}
+	return row
 }
 
 // binanceOrderList describes a list of orders, which has the ID of its first order.

@@ -38,7 +38,12 @@ func (c bitgetCall) serveFutures(route string) Response {
 	case "account/set-margin", "account/set-auto-margin", "account/set-asset-mode":
 		return bitgetData("success")
 	case "position/all-position":
-		return bitgetData(describeAll(c.account.Positions(c.market()), c.describePosition))
+		return bitgetData(describeAll(c.account.Positions(c.market()), func(p engine.Position) object {
+			if p.Kind == engine.Inverse { // the size counts coins
+				p.Qty /= p.MarkPrice
+			}
+			return c.describePosition(p)
+		}))
 	case "order/place-order":
 		return c.place(c.readFuturesOrder())
 	case "order/batch-place-order":
@@ -277,8 +282,11 @@ func bitgetEntrusted(orders []engine.Order) Response {
 func bitgetFuturesOrder(o engine.Order) object {
 	row := bitgetOrder(o, object{
 		"size": decimal(o.Qty), "price": decimal(o.Price), "marginCoin": o.SettlesIn(), "cTime": bitgetTime(o.Created),
-		"posMode": "one_way_mode", "posSide": "net", "tradeSide": o.Side + "_single",
+		"posMode": "one_way_mode", "posSide": "net", "tradeSide": o.Side + "_single", "marginMode": "crossed",
 	})
+	if price := cmp.Or(o.Price, o.AveragePrice, o.Trigger); o.Kind == engine.Inverse && price > 0 { // the size counts coins
+		row["size"] = decimal(o.Qty / price)
+	}
 	if o.PositionSide != "" {
 		row["posMode"], row["posSide"], row["tradeSide"] = "hedge_mode", o.PositionSide, "open"
 		if bitgetHoldSide(o.Side) != o.PositionSide {

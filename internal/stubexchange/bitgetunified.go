@@ -206,7 +206,7 @@ func (c bitgetCall) describeUnifiedOrder(o engine.Order) object {
 		"feeDetail": list{object{"feeCoin": nil, "fee": nil}}, "createdTime": bitgetTime(o.Created),
 	})
 	if o.Kind != engine.Spot {
-		row["holdMode"] = c.positionMode()
+		row["holdMode"], row["marginMode"] = c.positionMode(), "crossed"
 	}
 	if o.Kind != engine.Spot && o.ReduceOnly {
 		row["reduceOnly"] = "YES"

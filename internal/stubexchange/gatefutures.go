@@ -62,6 +62,7 @@ func (c *gateCall) futures(endpoint string) (any, error) {
 	case "POST dual_mode":
 		return object{}, c.SetHedge(c.query.flag("dual_mode"))
 	case "POST set_position_mode":
+		c.Set("position_mode", c.query.text("position_mode"))
 		return object{}, c.SetHedge(c.query.text("position_mode") != "single")
 	case "POST positions/*/margin", "POST positions/*/risk_limit", "POST positions/cross_mode":
 		return object{}, nil // they change no order and no position
@@ -103,7 +104,18 @@ func (c *gateCall) newFuturesOrder(f fields, size float64) (engine.Order, error)
 	return o, err
 }
 
+// positionMode returns single, dual, or dual_plus if the account is in hedge mode and its setting "position_mode" says so.
+func (c *gateCall) positionMode() string {
+	if !c.Hedge() {
+		return "single"
+	}
+	return c.Setting("position_mode", "dual")
+}
+
 func (c *gateCall) placeFutures(f fields) (object, error) {
+	if c.positionMode() == "dual_plus" && f.flag("reduce_only") && f.text("pos_margin_mode") != "isolated" { // all positions are isolated here
+		return nil, engine.ErrNothingToReduce
+	}
 	o, err := c.newFuturesOrder(f, f.number("size"))
 	if strings.HasSuffix(c.request.Path, "/bbo_orders") {
 		o.Price = c.Price(o.Instrument)
@@ -204,7 +216,8 @@ func (c *gateCall) futuresAccount() object {
 		}
 	}
 	return object{
-		"currency": b.Asset, "total": decimal(b.Total), "available": decimal(b.Free), "unrealised_pnl": decimal(b.Unrealized), "in_dual_mode": c.Hedge(), "margin_mode": 0,
+		"currency": b.Asset, "total": decimal(b.Total), "available": decimal(b.Free), "unrealised_pnl": decimal(b.Unrealized), "position_mode": c.positionMode(),
+		"in_dual_mode": c.Hedge(), "margin_mode": 0,
 		"history": object{
 			"dnw": decimal(b.Total - sums[engine.Profit] - sums[engine.Fee]), "pnl": decimal(sums[engine.Profit]), "fee": decimal(sums[engine.Fee]), "refr": "0", "fund": "0",
 		},
@@ -230,7 +243,7 @@ func (c *gateCall) position(p engine.Position) object {
 	return object{
 		"contract": p.Symbol, "size": c.size(p.Qty), "entry_price": decimal(p.EntryPrice), "mark_price": decimal(p.MarkPrice), "value": decimal(p.Value(p.Size(), p.MarkPrice)),
 		"unrealised_pnl": decimal(p.Unrealized), "leverage": decimal(c.Leverage(p.Instrument)), "margin": "0", "maintenance_rate": "0.005",
-		"mode": cmp.Or(map[string]string{engine.Long: "dual_long", engine.Short: "dual_short"}[p.PositionSide], "single"),
+		"mode": cmp.Or(map[string]string{engine.Long: "dual_long", engine.Short: "dual_short"}[p.PositionSide], "single"), "pos_margin_mode": "isolated",
 	}
 }
 
@@ -238,7 +251,7 @@ func (c *gateCall) futuresOrder(o engine.Order) object {
 	row := object{
 		"id": o.ID, "contract": o.Symbol, "text": cmp.Or(o.ClientID, "api"), "status": "open", "create_time": float64(o.Created.UnixMilli()) / 1000,
 		"size": c.size(gateSigned(o, o.Qty)), "left": c.size(gateSigned(o, max(0, o.Qty-o.Filled))), "price": decimal(o.Price), "fill_price": decimal(o.AveragePrice),
-		"is_reduce_only": o.ReduceOnly, "is_close": o.ClosePosition,
+		"is_reduce_only": o.ReduceOnly, "is_close": o.ClosePosition, "pos_margin_mode": "isolated",
 	}
 	if !o.IsOpen() {
 		row["status"], row["finish_as"] = "finished", cmp.Or(map[engine.Status]string{engine.Filled: "filled", engine.Canceled: "cancelled"}[o.Status], "ioc")

@@ -54,6 +54,9 @@ func krakenAddOrders(a *engine.Account, f fields) Response {
 func krakenReadOrder(a *engine.Account, pair string, f fields) (o engine.Order, err error) {
 	flags := strings.Split(strings.ToLower(f.text("oflags")), ",")
 	o = engine.Order{Side: strings.ToLower(f.text("type")), Qty: f.number("volume"), ClientID: f.text("cl_ord_id"), FeeInQuote: !slices.Contains(flags, "fcib")}
+	if id := o.ClientID; len(id) == 32 && a.Setting("uuid_hyphens", "") != "" { // Kraken reads such an ID as a UUID
+		o.ClientID = strings.Join([]string{id[:8], id[8:12], id[12:16], id[16:20], id[20:]}, "-")
+	}
 	market := "spot"
 	if o.Leverage, _ = strconv.ParseFloat(strings.TrimSuffix(f.text("leverage"), ":1"), 64); o.Leverage > 1 { // "none" is 0
 		market, o.Borrow, o.ReduceOnly, o.ClosePosition = "margin", true, f.text("reduce_only") == "true", f.text("volume") == "0"

@@ -356,6 +356,7 @@ func (a okxAccount) describeAlgo(first engine.Order) object {
 		}
 		if row[price], row[trigger] = decimal(cmp.Or(o.Price, -1)), decimal(o.Trigger); o.Trail > 0 {
 			row[price], row[trigger], row["moveTriggerPx"] = "", "", row[trigger]
+			row["callbackRatio"], row["callbackSpread"] = o.Extra["callbackRatio"], o.Extra["callbackSpread"]
 		}
 		if o.Strategy {
 			row[price], row[trigger], row["pxLimit"] = "", "", o.Extra["pxLimit"]

@@ -19,8 +19,48 @@ import (
 type ClosingSpec struct {
 	Orders []ClosingRequest `yaml:"orders"` // close a position or sell coins at the market's price
 	Cancel []ClosingRequest `yaml:"cancel"` // cancel one order, in the lists whose own requests cancel a whole symbol
-	Stops  []ClosingRequest `yaml:"stops"`  // place a cancelled stop again
+	Stops  []ClosingRequest `yaml:"stops"`  // place a cancelled stop or take-profit again
+	Pairs  []PairRequest    `yaml:"pairs"`
 	Lots   []LotSpec        `yaml:"lots"`
+
+	Positions []ClosingPositionSpec `yaml:"positions"`
+}
+
+// PairRequest places a cancelled stop again, together with the limit order that it cancels when it fires.
+type PairRequest struct {
+	ClosingRequest `yaml:",inline"`
+	Link           expr.Expression `yaml:"link"` // yields the same text for the rows of both orders
+}
+
+// Links reports whether two orders are a pair.
+func (r *PairRequest) Links(a, b OrderName) bool {
+	link := a.row.Reader().Text(&r.Link)
+	return link != "" && link == b.row.Reader().Text(&r.Link)
+}
+
+// ClosingPositionSpec lists positions that Warder can close, although limits do not count them.
+type ClosingPositionSpec struct {
+	PositionSpec `yaml:",inline"`
+	// Wallet, if set, means that the rows are the net balances of coins in a margin wallet. It names the list of the wallet's orders.
+	Wallet string `yaml:"wallet"`
+	// Collateral means that the coins of a row may have been deposited, instead of bought on a loan.
+	Collateral expr.Expression `yaml:"collateral"`
+}
+
+// LacksSymbols reports whether the rows name no symbols. Each row is then read once for each symbol that is wanted.
+func (s *ClosingPositionSpec) LacksSymbols() bool {
+	return s.Wallet != "" && s.Position.Symbol.Source == "" && !s.Request.PerSymbol()
+}
+
+// MayBeCollateral evaluates Collateral for a position.
+func (s *ClosingPositionSpec) MayBeCollateral(n OrderName) bool {
+	r := n.row.Reader()
+	return r.IsTrue(&s.Collateral) || r.Err != nil
+}
+
+// IsWallet reports whether the orders of a list trade the coins of a margin wallet.
+func (s *ClosingSpec) IsWallet(list string) bool {
+	return list != "" && syntax.Find(s.Positions, func(p *ClosingPositionSpec) bool { return p.Wallet == list }) != nil
 }
 
 // ClosingRequest is a request of a [ClosingSpec], with the conditions under which it applies. An empty condition holds.
@@ -31,12 +71,15 @@ type ClosingRequest struct {
 	List    string                   `yaml:"list"`    // the name of the order's list
 	If      expr.Expression          `yaml:"if"`      // reads the row of the position or the order
 	InMode  syntax.OneOrMany[string] `yaml:"in_mode"` // the account has one of these modes
+	// RelativePrices means that {field:/pointer} can also be a distance from the market's price, such as +1.5%.
+	RelativePrices bool `yaml:"relative_prices"`
 }
 
 // Terms are the values of an order that Warder places itself.
 type Terms struct {
 	Side       string // buy or sell
 	Qty, Price money.Amount
+	OtherPrice money.Amount // of the limit order in a pair
 	Trigger    string
 	ClientID   string // 32 hexadecimal digits
 }
@@ -66,6 +109,8 @@ func (t Terms) valueOf(name string) string {
 		return choose("", "-") + t.Qty.String()
 	case "price":
 		return trade.EmptyIfZero(t.Price.String())
+	case "other_price":
+		return trade.EmptyIfZero(t.OtherPrice.String())
 	case "trigger":
 		return t.Trigger
 	case "client_id":
@@ -87,6 +132,14 @@ func (s *ClosingSpec) compile(sc *accountScope) error {
 	for i := range s.Stops {
 		errs = append(errs, syntax.Within("stops", s.Stops[i].compile(sc, closes, append(order, "trigger")...)))
 	}
+	for i := range s.Pairs {
+		r := &s.Pairs[i]
+		errs = append(errs, syntax.Within("pairs", r.compile(sc, closes, append(order, "trigger", "other_price")...), sc.Compile(&r.Link, expr.Text)))
+	}
+	for i := range s.Positions {
+		p := &s.Positions[i]
+		errs = append(errs, syntax.Within("positions", p.compile(sc), sc.checkListName(p.Wallet), sc.CompileAll(expr.Bool, &p.Collateral)))
+	}
 	for i := range s.Cancel {
 		r := &s.Cancel[i]
 		if err := r.compile(sc, cancels, "symbol", "symbol_id", "id", "field"); err != nil || !r.PerOrder() {
@@ -101,11 +154,17 @@ func (s *ClosingSpec) compile(sc *accountScope) error {
 }
 
 func (r *ClosingRequest) compile(sc *accountScope, purpose requestPurpose, placeholders ...string) error {
-	if r.List != "" && syntax.Find(sc.profile.Account.Orders, func(l *OrderListSpec) bool { return l.Name == r.List }) == nil {
-		return fmt.Errorf("there is no list of orders %q", r.List)
-	}
 	expr.MarkGuards(&r.If)
-	return errors.Join(sc.profile.checkMarketNames(r.Markets...), r.RequestTemplate.compile(sc.profile, purpose, placeholders...), sc.CompileAll(expr.Bool, &r.If))
+	return errors.Join(sc.checkListName(r.List), sc.profile.checkMarketNames(r.Markets...),
+		r.RequestTemplate.compile(sc.profile, purpose, placeholders...), sc.CompileAll(expr.Bool, &r.If))
+}
+
+// checkListName returns an error if a name is neither empty nor that of a list of orders.
+func (sc *accountScope) checkListName(name string) error {
+	if name != "" && syntax.Find(sc.profile.Account.Orders, func(l *OrderListSpec) bool { return l.Name == name }) == nil {
+		return fmt.Errorf("there is no list of orders %q", name)
+	}
+	return nil
 }
 
 // Closes reports whether Warder can close the positions, or sell the coins, of a market.
@@ -121,13 +180,14 @@ func NameOfCoins(market *trade.Market, symbol string, symbols trade.SymbolLookup
 // Market returns the market of the order or position, or nil if the profile does not say.
 func (n OrderName) Market() *trade.Market { return n.market }
 
-// SelectRequest returns the first request that applies to a position, or to an order in a list, or nil.
-func SelectRequest(requests []ClosingRequest, e *wire.Environment, list string, n OrderName, hasMode func(string) bool) *ClosingRequest {
-	return syntax.Find(requests, func(r *ClosingRequest) bool {
-		return (len(r.Markets) == 0 || n.market != nil && slices.Contains(r.Markets, n.market.Name)) && cmp.Or(r.List, list) == list && r.ExistsIn(e) &&
-			(r.If.Source == "" || n.row.Reader().IsTrue(&r.If)) && (len(r.InMode) == 0 || slices.ContainsFunc(r.InMode, hasMode))
-	})
+// AppliesTo reports whether the request is for a position, or for an order in a list.
+func (r *ClosingRequest) AppliesTo(e *wire.Environment, list string, n OrderName, hasMode func(string) bool) bool {
+	return (len(r.Markets) == 0 || n.market != nil && slices.Contains(r.Markets, n.market.Name)) && cmp.Or(r.List, list) == list && r.ExistsIn(e) &&
+		(r.If.Source == "" || n.row.Reader().IsTrue(&r.If)) && (len(r.InMode) == 0 || slices.ContainsFunc(r.InMode, hasMode))
 }
+
+// StatesSize reports whether the request has a quantity. Otherwise it closes the whole position.
+func (r *ClosingRequest) StatesSize() bool { return r.uses("{qty}") || r.uses("{signed_qty}") }
 
 // NeedsPrice reports whether the request is a limit order.
 func (r *ClosingRequest) NeedsPrice() bool { return r.uses("{price}") }
@@ -135,7 +195,7 @@ func (r *ClosingRequest) NeedsPrice() bool { return r.uses("{price}") }
 // Arguments returns the values for the request's placeholders.
 func (r *ClosingRequest) Arguments(n OrderName, terms Terms, now time.Time) Arguments {
 	a := (&cancelSpec{RequestTemplate: r.RequestTemplate}).arguments(n, now)
-	a.terms = terms
+	a.terms, a.hasRelativePrices = terms, r.RelativePrices
 	return a
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 )
@@ -17,11 +18,29 @@ type BalanceSpec struct {
 	Asset   expr.Expression `yaml:"asset"`
 	Amount  expr.Expression `yaml:"amount"` // with the part that open orders lock
 	Skip    expr.Expression `yaml:"skip"`
+	// Available is the part that an order can sell now. If it yields no number, that is all of Amount.
+	Available expr.Expression `yaml:"available"`
 }
 
 func (s *BalanceSpec) compile(sc *accountScope) error {
 	return errors.Join(s.Request.compile(sc, listOfRows), syntax.Within("asset", sc.Compile(&s.Asset, expr.Text)),
-		syntax.Within("amount", sc.Compile(&s.Amount, expr.Text)), sc.CompileAll(expr.Bool, &s.Skip))
+		syntax.Within("amount", sc.Compile(&s.Amount, expr.Text)), sc.CompileAll(expr.Bool, &s.Skip), sc.CompileAll(expr.Text, &s.Available))
+}
+
+// ReadAvailable returns how much of an asset an order can sell now. Call it for rows that [BalanceSpec.Read] has accepted.
+func (s *BalanceSpec) ReadAvailable(rows []expr.Row, asset string) (sum money.Amount) {
+	for _, row := range rows {
+		r := row.Reader()
+		if strings.ToUpper(r.Text(&s.Asset)) != asset || r.IsTrue(&s.Skip) {
+			continue
+		}
+		available, isStated := money.Parse(r.Text(&s.Available))
+		if !isStated {
+			available = r.Exact("amount", &s.Amount, true)
+		}
+		sum = sum.Add(trade.RoundDown(available))
+	}
+	return sum
 }
 
 // Read returns the balances of some assets, whose names are in upper case. It ignores the rows of other assets, also unreadable ones.

@@ -184,8 +184,11 @@ func (l *OrderListSpec) compile(sc *accountScope) error {
 }
 
 // isReadable reports whether readings of the account include the list.
-func (l *OrderListSpec) isReadable() bool {
-	return !l.CancelOnly && l.Order.Qty.Source+l.Order.QuoteQty.Source+l.Open.Order.Qty.Source != ""
+func (l *OrderListSpec) isReadable() bool { return !l.CancelOnly && l.HasSizes() }
+
+// HasSizes reports whether the profile reads more than the names of the list's orders.
+func (l *OrderListSpec) HasSizes() bool {
+	return l.Order.Qty.Source+l.Order.QuoteQty.Source+l.Open.Order.Qty.Source != ""
 }
 
 // Markets returns the names of the markets whose orders the list can have.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,7 +30,11 @@ type Arguments struct {
 	fields   any    // the row that {field:/pointer} reads
 	orders   string // the text for {orders}
 	terms    Terms
+
+	hasRelativePrices bool // see [ClosingRequest]
 }
+
+var relativePrice = regexp.MustCompile(`^[+-][0-9.]{1,32}%?$`)
 
 // RequestTemplate is a request that Warder makes itself. Its URL has a host of the default environment.
 type RequestTemplate struct {
@@ -174,7 +179,7 @@ func (a Arguments) fill(text string, isJSON bool) (filled string, err error) {
 			return a.orders
 		}
 		value := a.valueOf(name, pointer)
-		if !wire.IsSafeIdentifier(value) {
+		if !wire.IsSafeIdentifier(value) && (!a.hasRelativePrices || !relativePrice.MatchString(value)) {
 			err = fmt.Errorf("the value for %s is empty, too long, or has unusual characters", found)
 		}
 		if isJSON {

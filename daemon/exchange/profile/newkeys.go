@@ -14,6 +14,7 @@ var NewKeys = slices.Concat(keysOf030, keysOf040)
 
 // keysOf040 need the feature [version.Release040].
 var keysOf040 = []string{
+	"account.closing.pairs", "account.closing.positions", "account.closing.*.relative_prices", "account.balances.available",
 	"account.lag", "account.selectors", "account.orders.report", "attributes.*.price_bound", "markets.*.bounds_purchases",
 	"batches", "sockets.batches", "fix.batches", "attributes.*.in_coins", "attributes.*.restate",
 	"account.orders.answer.children", "account.orders.cancel_answer.children", "account.unfilled.cancel_answer.children",

@@ -3,18 +3,14 @@ package account
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
 	"warder/daemon/exchange/accountspec"
-	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/money"
-	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 )
@@ -34,13 +30,18 @@ func (c Client) ForClosing(ctx context.Context, fetch func(context.Context, wire
 // Held is a position, or some coins of a spot symbol.
 type Held struct {
 	trade.Position
+	// Wallet names the list of orders of a margin wallet, if the position is its balance. An order for it can be too large, and reverse it.
+	Wallet string
+	// MayBeCollateral means that the coins in such a wallet may have been deposited.
+	MayBeCollateral bool
+
 	name accountspec.OrderName
 }
 
 // Coins returns the coins of a spot symbol, without a quantity. name is the broker's spelling.
 func (c ClosingClient) Coins(ctx context.Context, market *trade.Market, name string) Held {
 	facts := trade.OrderFacts{Symbol: name, Side: "buy", Kind: trade.Spot, Market: market}
-	return Held{trade.Position{OrderFacts: facts}, accountspec.NameOfCoins(market, name, c.lookup(ctx))}
+	return Held{Position: trade.Position{OrderFacts: facts}, name: accountspec.NameOfCoins(market, name, c.lookup(ctx))}
 }
 
 func (c ClosingClient) lookup(ctx context.Context) trade.SymbolLookup {
@@ -50,29 +51,66 @@ func (c ClosingClient) lookup(ctx context.Context) trade.SymbolLookup {
 	return c.Symbols(ctx, c.Profile, c.environment())
 }
 
+// positionLists returns the profile's lists of positions, with those that only closing reads.
+func (c ClosingClient) positionLists(withWallets bool) []*accountspec.ClosingPositionSpec {
+	lists := where(c.Profile.Account.Closing.Positions, func(s *accountspec.ClosingPositionSpec) bool { return withWallets || s.Wallet == "" })
+	for _, s := range c.Profile.Account.Positions {
+		lists = append(lists, &accountspec.ClosingPositionSpec{PositionSpec: s})
+	}
+	return lists
+}
+
+// ReadsPositions reports whether [ClosingClient.Held] returns the positions in a market.
+func (c ClosingClient) ReadsPositions(market string, withWallets bool) bool {
+	return slices.ContainsFunc(c.positionLists(withWallets), func(s *accountspec.ClosingPositionSpec) bool { return slices.Contains(s.Markets(), market) })
+}
+
 // Held returns the open positions in futures and margin markets. With an error, it returns those that it could read.
-func (c ClosingClient) Held(ctx context.Context, f Filter) ([]Held, error) {
-	specs := where(c.Profile.Account.Positions, func(s *accountspec.PositionSpec) bool {
-		return f.hasKind(s.Kinds()...) && s.Request.ExistsIn(c.environment())
+func (c ClosingClient) Held(ctx context.Context, f Filter, withWallets bool) ([]Held, error) {
+	specs := slices.DeleteFunc(c.positionLists(withWallets), func(s *accountspec.ClosingPositionSpec) bool {
+		return !f.hasKind(s.Kinds()...) || !s.Request.ExistsIn(c.environment())
 	})
-	held, errs := inParallel(specs, len(specs), func(s *accountspec.PositionSpec) (held []Held, err error) {
-		symbols := []string{""}
-		if s.Request.PerSymbol() {
-			if symbols, err = c.spell(f, s.Markets()); err != nil {
-				return nil, err
-			}
-		}
-		rows, readErr := c.readEach(ctx, &s.Request, symbols)
-		names, err := Filter{Kinds: f.Kinds}.names(rows, s.NameOf)
-		for _, name := range names {
-			position, failed := s.Read(name)
-			if err = cmp.Or(err, failed); !position.Qty.IsZero() {
-				held = append(held, Held{position, name})
-			}
-		}
-		return held, cmp.Or(readErr, err)
-	})
+	held, errs := inParallel(specs, len(specs), func(s *accountspec.ClosingPositionSpec) ([]Held, error) { return c.heldIn(ctx, s, f) })
 	return held, firstFailure(errs)
+}
+
+func (c ClosingClient) heldIn(ctx context.Context, s *accountspec.ClosingPositionSpec, f Filter) (held []Held, err error) {
+	symbols := []string{""}
+	if s.Request.PerSymbol() || s.LacksSymbols() {
+		if symbols, err = c.spell(f, s.Markets()); err != nil {
+			return nil, err
+		}
+	}
+	var rows []expr.Row
+	var readErr error
+	if s.LacksSymbols() {
+		rows, readErr = c.read(ctx, &s.Request, accountspec.Arguments{})
+		rows = withSymbols(s, rows, symbols)
+	} else {
+		rows, readErr = c.readEach(ctx, &s.Request, symbols)
+	}
+	names, err := Filter{Kinds: f.Kinds}.names(rows, s.NameOf)
+	for _, name := range names {
+		position, failed := s.Read(name)
+		err = cmp.Or(err, failed)
+		if !position.Qty.IsZero() {
+			held = append(held, Held{position, s.Wallet, position.Side == "buy" && s.MayBeCollateral(name), name})
+		}
+	}
+	return held, cmp.Or(readErr, err)
+}
+
+// withSymbols gives each balance the first symbol for which the profile does not skip it. With two, the same coins would be sold twice.
+func withSymbols(s *accountspec.ClosingPositionSpec, balances []expr.Row, symbols []string) (rows []expr.Row) {
+	for _, row := range balances {
+		for _, row.Symbol = range symbols {
+			if name, _ := s.NameOf(row); !name.IsSkipped { // the caller gets the error
+				rows = append(rows, row)
+				break
+			}
+		}
+	}
+	return rows
 }
 
 // Open is an open order or a running strategy.
@@ -107,7 +145,7 @@ func (c ClosingClient) openOf(ctx context.Context, l *accountspec.OrderListSpec,
 	names, err := c.openIn(ctx, l, f)
 	for _, name := range names {
 		o := Open{list: l, name: name}
-		if !l.CancelOnly {
+		if l.HasSizes() {
 			listed, unread := l.Read(name)
 			o.ListedOrder, o.IsRead = listed, unread == nil
 		}
@@ -195,7 +233,7 @@ func (c ClosingClient) sendCancellation(ctx context.Context, request *accountspe
 }
 
 func (c ClosingClient) selectRequest(requests []accountspec.ClosingRequest, list string, name accountspec.OrderName) *accountspec.ClosingRequest {
-	return accountspec.SelectRequest(requests, c.environment(), list, name, c.hasMode)
+	return syntax.Find(requests, func(r *accountspec.ClosingRequest) bool { return r.AppliesTo(c.environment(), list, name, c.hasMode) })
 }
 
 func (c ClosingClient) hasMode(mode string) bool {
@@ -204,80 +242,4 @@ func (c ClosingClient) hasMode(mode string) bool {
 		modes = partial.read
 	}
 	return slices.Contains(modes, mode)
-}
-
-var errNoClosingOrder = errors.New("Warder knows no order that can only reduce this position; close it at the exchange")
-
-// CanClose returns an error if the profile has no order for a position.
-func (c ClosingClient) CanClose(h Held) error {
-	if c.selectRequest(c.Profile.Account.Closing.Orders, "", h.name) == nil {
-		return errNoClosingOrder
-	}
-	return nil
-}
-
-// ClosingOrder returns the order that closes qty of a position at the market's price. Where the broker has no market orders, it calls price.
-func (c ClosingClient) ClosingOrder(ctx context.Context, h Held, qty money.Amount, lot accountspec.Lot, price func() (money.Amount, error)) (broker.LeasedCall, error) {
-	r := c.selectRequest(c.Profile.Account.Closing.Orders, "", h.name)
-	if r == nil {
-		return broker.LeasedCall{}, errNoClosingOrder
-	}
-	terms := accountspec.Terms{Side: "sell", Qty: qty}
-	if h.Side == "sell" {
-		terms.Side = "buy"
-	}
-	if r.NeedsPrice() {
-		last, err := price()
-		if err != nil {
-			return broker.LeasedCall{}, fmt.Errorf("the closing order needs a price: %w", err)
-		}
-		terms.Price = slippedPrice(last, terms.Side, lot.PriceStep)
-	}
-	return c.build(ctx, r, h.name, terms)
-}
-
-// slippedPrice returns the limit of an order that stands for a market order: 5 % beyond the last price, with at most five digits.
-func slippedPrice(last money.Amount, side string, step money.Amount) money.Amount {
-	price := last.Mul(money.FromUnits(0.95e8))
-	if side == "buy" {
-		price = last.Mul(money.FromUnits(1.05e8))
-	}
-	digits := int32(math.Floor(math.Log10(price.Float64()))) + 1
-	return accountspec.Lot{Step: step}.Floor(price.Round(max(0, 5-digits), money.Down))
-}
-
-// CanPutBack reports whether [ClosingClient.StopOrder] can place an order again.
-func (c ClosingClient) CanPutBack(o Open) bool {
-	return o.Trigger != "" && c.selectRequest(c.Profile.Account.Closing.Stops, o.List, o.name) != nil
-}
-
-// StopOrder returns an order like a cancelled stop, for another quantity.
-func (c ClosingClient) StopOrder(ctx context.Context, o Open, qty money.Amount) (broker.LeasedCall, error) {
-	if !c.CanPutBack(o) {
-		return broker.LeasedCall{}, errors.New("Warder cannot place this kind of stop")
-	}
-	r := c.selectRequest(c.Profile.Account.Closing.Stops, o.List, o.name)
-	return c.build(ctx, r, o.name, accountspec.Terms{Side: o.Side, Qty: qty, Price: o.Price, Trigger: o.Trigger})
-}
-
-// build returns an order, if the profile's own rules for bots confirm that it only reduces the position, or only sells the stated coins.
-func (c ClosingClient) build(ctx context.Context, r *accountspec.ClosingRequest, name accountspec.OrderName, terms accountspec.Terms) (broker.LeasedCall, error) {
-	var id [16]byte
-	_, _ = rand.Read(id[:]) // it never fails
-	terms.ClientID = hex.EncodeToString(id[:])
-	call, err := c.Profile.OwnCall(&r.RequestTemplate, c.environment(), r.Arguments(name, terms, c.Clock()))
-	if err == nil && len(c.Profile.SymbolIDs) > 0 && c.Symbols != nil {
-		call.Call, err = call.WithSymbols(c.lookup(ctx))
-	}
-	if err != nil {
-		return broker.LeasedCall{}, err
-	}
-	if orders := call.Orders(); len(orders) == 1 && (orders[0].ByID || symbol.Key(orders[0].Symbol) == symbol.Key(name.Symbol)) {
-		o := orders[0]
-		if name.Kind == trade.Spot && o.Kind == trade.Spot && o.Side == "sell" && o.Qty == terms.Qty && len(o.Attached)+len(o.Alternatives) == 0 ||
-			name.Kind != trade.Spot && o.Kind != trade.Spot && (o.Effect == trade.Reduces || o.ReducesInMode != "" && c.hasMode(o.ReducesInMode)) {
-			return call, nil
-		}
-	}
-	return broker.LeasedCall{}, fmt.Errorf("Warder cannot prove that %s %s only reduces the position", call.Method(), call.Path())
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 )
@@ -13,24 +14,41 @@ import (
 // Balances returns how much the account has of some assets, which [broker.Profile.AssetOf] names. The amounts include what open orders
 // lock. The error is [ErrUnsupported] if the profile reads no balances, and [ErrNoAccess] if the key may read none.
 func (c Client) Balances(ctx context.Context, assets []string) (map[string]money.Amount, error) {
-	c = c.forOneCall(ctx)
-	specs := where(c.Profile.Account.Balances, func(s *accountspec.BalanceSpec) bool { return s.Request.ExistsIn(c.environment()) })
-	err := c.unsupported("read balances")
-	for _, s := range specs {
-		rows, readErr := c.read(ctx, &s.Request, accountspec.Arguments{})
-		if err = readErr; errors.Is(err, ErrNoAccess) { // the account can be of the kind that a later request reads
-			continue
-		} else if err != nil {
+	s, rows, err := c.forOneCall(ctx).readBalances(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return sumBalances(s, rows, assets)
+}
+
+// Balance returns what [Client.Balances] returns for an asset, and the part that is neither in savings nor locked by orders.
+func (c ClosingClient) Balance(ctx context.Context, asset string) (total, available money.Amount, err error) {
+	s, rows, err := c.readBalances(ctx)
+	if err != nil {
+		return total, available, err
+	}
+	sums, err := sumBalances(s, rows, []string{asset})
+	return sums[asset], s.ReadAvailable(rows, asset), err
+}
+
+// readBalances returns the first list of balances to which the key has access.
+func (c Client) readBalances(ctx context.Context) (s *accountspec.BalanceSpec, rows []expr.Row, err error) {
+	err = c.unsupported("read balances")
+	for _, s = range where(c.Profile.Account.Balances, func(s *accountspec.BalanceSpec) bool { return s.Request.ExistsIn(c.environment()) }) {
+		if rows, err = c.read(ctx, &s.Request, accountspec.Arguments{}); !errors.Is(err, ErrNoAccess) {
 			break
 		}
-		balances, err := s.Read(rows, assets)
-		sums := map[string]money.Amount{}
-		for _, b := range balances {
-			sums[b.Asset] = sums[b.Asset].Add(b.Amount)
-		}
-		return sums, err
 	}
-	return nil, err
+	return s, rows, err
+}
+
+func sumBalances(s *accountspec.BalanceSpec, rows []expr.Row, assets []string) (map[string]money.Amount, error) {
+	balances, err := s.Read(rows, assets)
+	sums := map[string]money.Amount{}
+	for _, b := range balances {
+		sums[b.Asset] = sums[b.Asset].Add(b.Amount)
+	}
+	return sums, err
 }
 
 // Splits returns the splits of the account's shares since a time, the oldest first. It returns none if the broker does not list them.

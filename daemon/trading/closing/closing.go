@@ -1,8 +1,11 @@
 // Package closing cancels the orders of bots and closes their positions, without the bots. The profiles have the requests. Start at
 // [Closer.Close].
 //
-// Closing is safe to repeat. An order for futures or margin can only reduce a position. A sale in a shared account is stored in the ledger
-// before it is sent, and gets only the bot's confirmed coins.
+// Closing is safe to repeat. An order for futures can only reduce a position, and one for a margin wallet cannot borrow. A sale in a shared
+// account is stored in the ledger before it is sent, and gets only the bot's confirmed coins.
+//
+// An exit is a stop or a take-profit. Closing cancels one only if the market's rules allow the closing order, and the exit is in its way.
+// From then on, [exits] follows it until the position is gone, the exit is back, or the owner is told.
 package closing
 
 import (
@@ -14,6 +17,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"warder/cluster"
 	"warder/daemon/core/identity"
@@ -178,6 +183,13 @@ func (r *run) selects(symbol string, kind trade.MarketKind) bool {
 	return r.Scope.HasSymbol(symbol) && (isNamed || r.limits.allowSymbol(symbol, kind))
 }
 
+// closesWallets reports whether the coins in margin wallets count as positions. They may be the owner's, so an operator must have named the market.
+func (r *run) closesWallets() bool { return r.limits.nameMarket(trade.Margin) }
+
+func (r *run) readsPositions(market string) bool {
+	return r.account.ReadsPositions(market, r.closesWallets())
+}
+
 // noteUncovered names the markets in which the bots may have positions that Warder cannot see. That is a problem if a limit names a kind of
 // market in which it sees none.
 func (r *run) noteUncovered(result *Result) {
@@ -188,7 +200,7 @@ func (r *run) noteUncovered(result *Result) {
 		for _, name := range slices.Sorted(maps.Keys(p.Markets)) {
 			switch {
 			case p.Markets[name].Kind != kind || !r.limits.allowMarket(kind):
-			case p.Account.HasPositions(name) || kind == trade.Spot && p.Account.FollowsMarket(name):
+			case r.readsPositions(name) || kind == trade.Spot && p.Account.FollowsMarket(name):
 				isAnyRead = true
 			default:
 				unread = append(unread, name)
@@ -227,6 +239,21 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // isRefused reports whether the broker has certainly not placed an order.
 func isRefused(s risk.Settlement) bool { return !s.IsSent || s.Rejected }
+
+func positive(n money.Amount) money.Amount { return money.Max(money.Amount{}, n) }
+
+// maxAtOnce is for how many positions closing sends requests at the same time.
+const maxAtOnce = 8
+
+// forEach calls do for several positions at a time, and waits for all.
+func forEach[T any](all []T, do func(T)) {
+	var calls errgroup.Group
+	calls.SetLimit(maxAtOnce)
+	for _, one := range all {
+		calls.Go(func() error { do(one); return nil })
+	}
+	_ = calls.Wait() // no call fails
+}
 
 // filter returns the elements that keep selects, in a new slice.
 func filter[T any](all []T, keep func(T) bool) []T {

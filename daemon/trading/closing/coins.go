@@ -7,22 +7,15 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/accountspec"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
-	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
-)
-
-const (
-	maxSales   = 10 // for one bot's coins of a symbol: a market order has a largest size, and can be filled in part
-	maxLookups = 5  // of one order
 )
 
 // coins are one bot's coins of a spot symbol, with its orders.
@@ -37,8 +30,15 @@ type coins struct {
 	orders    []account.Open // open at the broker
 	strangers []account.Open // the symbol's open orders that no bot is known to have sent
 
-	lot   accountspec.Lot
-	price money.Amount // 0 if it is not known
+	market     account.Conditions
+	askedAt    time.Time    // for the conditions
+	noRules    error        // why they are not known
+	firstPrice money.Amount // the price before the orders were listed, or 0
+
+	// available is what the exchange lets an order sell now. stuck is the part of the coins that is in savings, or locked by others' orders.
+	available, stuck money.Amount
+	resting          money.Amount // in a closing order that is still open
+	failure          error        // of the last sale
 	// withheld is the part of the coins that another node may have sold.
 	withheld    money.Amount
 	whyWithheld string
@@ -61,6 +61,7 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 	for _, c := range all {
 		f.Symbols = append(f.Symbols, c.Symbol)
 	}
+	forEach(all, func(c *coins) { c.ask(ctx) })
 	orders, err := r.account.Open(ctx, f)
 	if err != nil && sleep(ctx, rateWindow) { // the plan can have used up the broker's rate
 		orders, err = r.account.Open(ctx, f)
@@ -73,13 +74,19 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 	}
 	for _, c := range all { // purchases first, because they could be filled while other symbols are sold
 		if c.withhold(ctx, unmerged, err); !r.DryRun {
-			c.cancel(ctx, filter(c.orders, func(o account.Open) bool { return o.Side == "buy" }))
+			c.cancelPurchases(ctx)
 		}
 	}
 	for _, c := range all {
-		c.close(ctx)
-		if c.reportExits(&c.Item, &c.exits); c.Outcome != Closed || !c.Qty.IsZero() || c.Orders > 0 {
-			result.Items = append(result.Items, c.Item)
+		c.close(ctx, err)
+		item, again := c.Item, attempt(nil)
+		item.Notes = slices.Clone(c.Notes)
+		if c.mayNeedExits() {
+			again = c.protectAgain
+		}
+		r.finish(ctx, &item, &c.exits, again)
+		if item.Outcome != Closed || !item.Qty.IsZero() || item.Orders > 0 {
+			result.Items = append(result.Items, item)
 		}
 	}
 	return result
@@ -147,16 +154,24 @@ func (r *run) assign(o account.Open, all []*coins) {
 	}
 }
 
-// cancel cancels orders, and returns those that are gone.
-func (c *coins) cancel(ctx context.Context, orders []account.Open) (gone []account.Open) {
-	left, err := c.account.Cancel(ctx, orders)
+// ask reads the market's rules and its price. The price also tells in which direction the triggers of the listed orders wait.
+func (c *coins) ask(ctx context.Context) {
+	var pricing sync.WaitGroup
+	var conditions account.Conditions
+	pricing.Go(func() { c.readPrice(ctx, c.held, &conditions) })
+	lot, err := c.account.Lot(ctx, c.held)
+	pricing.Wait()
+	conditions.Lot, c.noRules = lot, err
+	c.market, c.firstPrice, c.askedAt = conditions, conditions.Last, time.Now()
+}
+
+func (c *coins) cancelPurchases(ctx context.Context) {
+	purchases := filter(c.orders, func(o account.Open) bool { return o.Side == "buy" })
+	left, err := c.account.Cancel(ctx, purchases)
 	if err != nil {
 		c.failf("%v", err)
 	}
-	gone = filter(orders, func(o account.Open) bool { return !slices.ContainsFunc(left, o.Is) })
-	c.orders, c.Orders = filter(c.orders, func(o account.Open) bool { return !slices.ContainsFunc(gone, o.Is) }), c.Orders+len(gone)
-	c.noteCancelled(filter(gone, func(o account.Open) bool { return o.Side != "buy" })...)
-	return gone
+	c.orders, c.Orders = filter(c.orders, func(o account.Open) bool { return o.Side != "buy" }), len(purchases)-len(left)
 }
 
 // refresh brings the holding up to date. It waits a little for the broker to confirm that orders have ended.
@@ -186,11 +201,18 @@ func (c *coins) assetOf(name string) string {
 	return c.account.Profile.AssetIn(name, c.limits.symbols())
 }
 
-// amount returns how many coins are the bot's. The balance bounds them, and in a dedicated account it adds those that no bot is known to have.
-func (c *coins) amount(ctx context.Context) money.Amount {
+// amount returns how many coins are the bot's, and sets available. The balance bounds them, and in a dedicated account it adds those that no bot is
+// known to have.
+func (c *coins) amount(ctx context.Context) (qty money.Amount) {
 	asset := c.assetOf(c.Symbol)
-	balances, err := c.account.Balances(ctx, []string{asset})
-	balance, own := money.Max(money.Amount{}, balances[asset]), money.Max(money.Amount{}, c.holding.Qty.Sub(c.withheld))
+	balance, available, err := c.account.Balance(ctx, asset)
+	balance, own := positive(balance), positive(c.holding.Qty.Sub(c.withheld))
+	defer func() {
+		c.available = positive(available)
+		if err != nil {
+			c.available = qty.Sub(c.stuck)
+		}
+	}()
 	switch {
 	case err != nil && c.isCovered() && !c.Left.IsZero(): // the broker refuses a sale if the last amount is too large
 		return c.Left
@@ -218,99 +240,138 @@ func (c *coins) free(amount money.Amount) money.Amount {
 	case c.isCovered():
 		return amount
 	case c.takesRest:
-		return money.Max(money.Amount{}, amount.Sub(c.holding.InOpenSales))
+		return positive(amount.Sub(c.holding.InOpenSales))
 	}
-	return money.Max(money.Amount{}, money.Min(amount, c.holding.Qty.Sub(c.withheld).Sub(c.holding.InOpenSales)))
+	return positive(money.Min(amount, c.holding.Qty.Sub(c.withheld).Sub(c.holding.InOpenSales)))
 }
 
 // isCovered reports whether the broker itself keeps a sale from taking anything but the bots' coins.
 func (c *coins) isCovered() bool { return c.takesRest && c.account.Profile.SpotNeedsCoins }
 
-func (c *coins) isDust(qty money.Amount) bool { return c.lot.IsDust(qty, c.price) }
+func (c *coins) isDust(qty money.Amount) bool { return c.market.IsDust(qty, c.market.Last) }
 
 // mayHaveMore reports whether the bot may have coins beyond those that amount has counted.
 func (c *coins) mayHaveMore() bool {
 	return c.lacksBalance || c.holding.HasPurchases() || !c.holding.Unconfirmed.IsZero() || !c.isDust(c.withheld)
 }
 
-func isStop(o account.Open) bool { return o.Side == "sell" && o.MayBeStop() }
+// inExits returns how many coins the open sales are for.
+func (c *coins) inExits() (sum money.Amount) {
+	for _, o := range filter(c.orders, func(o account.Open) bool { return o.Side != "buy" }) {
+		rest := o.Qty.Sub(o.Filled)
+		if rest.IsZero() { // its size is unknown
+			rest = c.Qty
+		}
+		sum = sum.Add(rest)
+	}
+	return sum
+}
 
-// close sells the coins. All that can fail beforehand comes before the cancellation of the stops.
-func (c *coins) close(ctx context.Context) {
+// close sells the coins. All that can fail beforehand comes before the cancellation of the exits. unread is why the orders are not all known.
+func (c *coins) close(ctx context.Context, unread error) {
 	if c.Orders > 0 {
 		c.refresh(ctx, 1)
 	}
 	c.Qty = c.amount(ctx)
-	c.Left = c.Qty
+	c.Left, c.stuck = c.Qty, positive(c.Qty.Sub(c.available).Sub(c.inExits()))
+	if unread != nil {
+		c.stuck = money.Amount{}
+	}
 	if err := c.prepare(ctx); err != nil {
 		c.failf("nothing was sold, and the stops stay open: %v", err)
 		return
 	}
 	if c.DryRun {
-		c.plan()
+		c.plan(ctx)
+		return
+	}
+	defer c.judge()
+	if why := c.whyExitsStay(); why != "" {
+		c.notef("the stops stay open, because %s", why)
 		return
 	}
 	ctx, cancel := detach(ctx)
 	defer cancel()
-	if c.mayHaveMore() && c.isDust(c.Qty) && slices.ContainsFunc(c.orders, isStop) {
-		c.cancel(ctx, filter(c.orders, func(o account.Open) bool { return !isStop(o) }))
-		c.notef("the stops stay open, because they may protect coins that Warder cannot confirm")
-		c.judge()
-		return
+	c.known = slices.Concat(c.orders, c.strangers)
+	if err := c.makeWay(ctx, &c.Item, &c.exits, c.orders, c.firstPrice); err != nil {
+		c.failf("%v", err)
 	}
-	stops := filter(c.cancel(ctx, c.orders), isStop)
-	// A stop can be gone although the broker has not confirmed that. The ledger keeps it from being placed twice.
-	stops = append(stops, filter(c.orders, func(o account.Open) bool {
-		return isStop(o) && c.holding.Owns(&o.ListedOrder) && c.account.CanPutBack(o)
-	})...)
-	c.hadStop = c.hadStop || len(stops) > 0
-	if c.holding.HasOrders() || len(stops) > 0 { // they may have been filled meanwhile
-		c.refresh(ctx, maxLookups)
-		c.Qty = c.amount(ctx)
-		c.Left = c.Qty
+	if c.holding.HasOrders() || len(c.all) > 0 { // they may have been filled meanwhile
+		c.recount(ctx)
 	}
-	if left := c.free(c.Left); c.isDust(left) && !c.isDust(c.Left) && c.holding.InDoubt.IsZero() {
-		c.failf("open orders of the bot sell these coins")
+	if c.isDust(c.free(c.Left)) && !c.isDust(c.Left) && c.holding.InDoubt.IsZero() {
+		c.failure = errors.New("open orders of the bot sell these coins")
 	}
-	if len(stops) > 0 && c.mayHaveMore() {
+	if c.mayHaveMore() && c.has(func(x *exit) bool { return x.isStop }) {
+		c.mayLackStop = true
 		c.notef("COINS THAT WARDER CANNOT CONFIRM MAY HAVE NO STOP")
 	}
-	if c.isProtected = c.sell(ctx); !c.isDust(c.Left) && !c.isProtected {
-		c.putBack(ctx, stops)
+	c.sell(ctx, c.Left)
+	if c.isCovered() && !c.InDoubt.IsZero() && c.resting.IsZero() { // the balance shows whether there are coins to protect
+		c.Left = c.amount(ctx)
 	}
-	c.judge()
+	c.protect(ctx, false)
 }
 
-// prepare reads what a sale needs, and returns an error if there can be none.
-func (c *coins) prepare(ctx context.Context) (err error) {
+// whyExitsStay returns why a cancellation of the exits would take protection away for nothing, or "".
+func (c *coins) whyExitsStay() string {
+	isForCoins := func(o account.Open) bool { return !c.Qty.Less(o.Qty.Sub(o.Filled)) }
+	switch {
+	case len(c.orders) == 0 || !c.isDust(c.Qty.Sub(c.stuck)):
+		return ""
+	case c.mayHaveMore():
+		return "they may protect coins that Warder cannot confirm"
+	case !c.Qty.IsZero() && len(filter(c.orders, isForCoins)) == len(c.orders):
+		return "the coins are too few for a sale at the present price"
+	}
+	return ""
+}
+
+// recount counts the coins after the cancellation of their exits. An exchange can need a moment to release them.
+func (c *coins) recount(ctx context.Context) {
+	c.refresh(ctx, maxLookups)
+	for attempt := range 3 {
+		c.Qty = c.amount(ctx)
+		c.Left = c.Qty
+		if c.isDust(c.free(c.Left).Sub(c.stuck).Sub(c.available)) || !pause(ctx, attempt+1) {
+			return
+		}
+	}
+}
+
+// freshRules is how long closing relies on a market's status.
+const freshRules = 3 * time.Second
+
+// prepare returns an error if there can be no sale.
+func (c *coins) prepare(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return errors.New("the time has run out")
 	}
 	if c.Qty.IsZero() && c.withheld.IsZero() && !c.holding.HasOrders() {
 		return nil
 	}
-	if c.lot, err = c.account.Lot(ctx, c.held); err != nil {
-		return err
+	if c.noRules != nil || time.Since(c.askedAt) > freshRules {
+		if err := c.readConditions(ctx, c.held, &c.market); err != nil && c.noRules != nil {
+			return err
+		}
+		c.askedAt = time.Now()
 	}
-	var noPrice error
-	if !c.lot.MinValue.IsZero() || !c.lot.PriceStep.IsZero() {
-		pricing, cancel := context.WithTimeout(ctx, 3*time.Second)
-		defer cancel()
-		c.price, noPrice = c.cfg.Controls.Price(pricing, c.Credential, c.held.Market, c.Symbol)
-	}
-	if c.isDust(c.Qty) {
+	if c.isDust(c.Qty.Sub(c.stuck)) {
 		return nil
 	}
-	_, err = c.account.ClosingOrder(ctx, c.held, c.lot.Floor(c.Qty), c.lot, func() (money.Amount, error) { return c.price, noPrice })
+	_, _, err := c.account.ClosingOrder(ctx, c.held, c.Qty.Sub(c.stuck), c.market)
 	return err
 }
 
-func (c *coins) plan() {
+func (c *coins) plan(ctx context.Context) {
 	c.Orders, c.InDoubt = len(c.orders), c.holding.InDoubt
-	for _, o := range c.orders {
-		if isStop(o) && !c.account.CanPutBack(o) {
+	for _, o := range filter(c.orders, func(o account.Open) bool { return o.Side != "buy" }) {
+		if c.classify(ctx, o, c.firstPrice).isFinal {
 			c.notef("if the sale fails, Warder cannot put the order %s back", o.ID)
 		}
+	}
+	if !c.isDust(c.stuck) {
+		c.failf("%v", stuckError(c.stuck))
 	}
 	c.noteDoubt()
 	switch {
@@ -324,89 +385,6 @@ func (c *coins) plan() {
 	default:
 		c.Outcome = Dust
 	}
-}
-
-// sell sells the free coins, and updates Left. It reports whether its last order is still open.
-func (c *coins) sell(ctx context.Context) (isResting bool) {
-	toSell := c.free(c.Left)
-	for range maxSales {
-		if c.isDust(toSell) {
-			break
-		}
-		qty := c.lot.Floor(money.Min(toSell, cmp.Or(c.lot.MaxQty, toSell)))
-		call, err := c.account.ClosingOrder(ctx, c.held, qty, c.lot, func() (money.Amount, error) { return c.cfg.Controls.Price(ctx, c.Credential, c.held.Market, c.Symbol) })
-		var placed risk.Settlement
-		if err == nil {
-			placed, err = c.place(ctx, call, true)
-		}
-		if placed.Order == nil && !isRefused(placed) {
-			c.InDoubt = qty
-			c.notef("the sale of %s may have been executed: %v", qty, cmp.Or(err, errors.New("the exchange has accepted it, and does not describe it")))
-			break
-		}
-		if err != nil {
-			c.failf("the sale has failed: %v", err)
-			break
-		}
-		sold := placed.Order.Filled.Add(placed.Order.Fee)
-		toSell, c.Left = toSell.Sub(sold), money.Max(money.Amount{}, c.Left.Sub(sold))
-		if isResting = !placed.Order.Ended; isResting {
-			c.InDoubt = qty.Sub(placed.Order.Filled)
-			c.notef("the closing order %s is still open, for example because the market is closed", placed.OrderID)
-			break
-		}
-		if sold.IsZero() {
-			c.failf("the exchange has ended the sale without a fill")
-			break
-		}
-	}
-	c.refresh(ctx, 1)
-	return isResting
-}
-
-// place counts a sale in the ledger, and sends it. With follow, it waits for the order's end, and the result has its state if the broker has
-// described it. After an unclear answer, it searches for the order.
-func (c *coins) place(ctx context.Context, call broker.LeasedCall, follow bool) (s risk.Settlement, err error) {
-	facts, sent := call.Orders()[0], c.cfg.Clock()
-	ticket, err := c.cfg.Controls.ReserveClosingSale(ctx, c.Credential, c.Owner, &facts, c.takesRest)
-	if errors.As(err, new(*book.NotOwnError)) {
-		return s, errors.New("other orders may sell the same coins")
-	} else if err != nil {
-		c.cfg.Logger.ErrorContext(ctx, "cannot store a closing sale", "credential", c.Credential, "error", err)
-		return s, errors.New("the node cannot store the sale; its log has the cause")
-	}
-	defer func() { ticket.Settle(s) }()
-	s, err = c.account.Place(ctx, call)
-	for attempt := range maxLookups {
-		if isRefused(s) || s.OrderID != "" && (!follow || s.Order != nil && s.Order.Ended) || attempt > 0 && !pause(ctx, attempt) {
-			break
-		}
-		if s.OrderID == "" {
-			s.OrderID = c.search(ctx, &facts, sent)
-		}
-		if s.OrderID != "" {
-			err = nil
-			if state, unread := c.account.LookUp(ctx, facts.List, facts.Symbol, s.OrderID); unread == nil {
-				s.Order = &state
-			}
-		}
-	}
-	return s, err
-}
-
-// search returns the ID of an order whose answer was lost, or "". No other order has its client ID, which is random.
-func (c *coins) search(ctx context.Context, facts *trade.OrderFacts, sent time.Time) string {
-	if facts.ClientID == "" {
-		return ""
-	}
-	open, _ := c.account.OpenOrders(ctx, account.Filter{Symbols: []string{facts.Symbol}, Lists: []string{facts.List}}) // the order then stays in doubt
-	ended, _ := c.account.Recent(ctx, facts.List, facts.Symbol, sent.Add(-time.Minute))
-	for _, o := range append(open, ended...) {
-		if o.ClientID == facts.ClientID {
-			return o.ID
-		}
-	}
-	return ""
 }
 
 // noteDoubt describes the bot's orders whose outcome is not known, and reports whether there are any.
@@ -428,12 +406,15 @@ func (c *coins) noteDoubt() bool {
 // judge sets the outcome.
 func (c *coins) judge() {
 	c.InDoubt = money.Max(c.InDoubt, c.holding.InDoubt)
+	if c.failure != nil && !c.isDust(c.Left) {
+		c.failf("%v", c.failure)
+	}
 	hasDoubt := c.noteDoubt() || !c.InDoubt.IsZero()
 	switch {
 	case c.Outcome != 0:
 	case hasDoubt:
 		c.Outcome = InDoubt
-	case c.holding.HasOrders() && (!c.isDust(c.Left) || c.holding.HasPurchases()):
+	case c.holding.HasOrders() && (!c.isDust(c.Left.Sub(c.stuck)) || c.holding.HasPurchases()):
 		c.Outcome = InDoubt
 		c.notef("an order of the bot may still be filled: %v", cmp.Or(c.holding.Unread, errors.New("the exchange has not confirmed its end")))
 	case c.Left.IsZero():
@@ -441,6 +422,10 @@ func (c *coins) judge() {
 	case c.isDust(c.Left):
 		c.Outcome = Dust
 	default:
-		c.failf("%d orders have not sold all coins", maxSales)
+		c.failf("%v", stuckError(c.Left))
 	}
+}
+
+func stuckError(qty money.Amount) error {
+	return fmt.Errorf("%s cannot be sold, because they are in savings or other orders lock them; release them at the exchange, and repeat the command", qty)
 }

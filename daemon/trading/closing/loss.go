@@ -2,6 +2,7 @@ package closing
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,6 +12,9 @@ import (
 
 // The pause after an attempt that has left something open doubles from firstRetry to lastRetry. Each attempt can cancel a stop for a moment.
 const firstRetry, lastRetry = 15 * time.Second, 10 * time.Minute
+
+// doubtRetry is the longest pause while a position only waits for the outcome of an order.
+const doubtRetry = time.Minute
 
 // longestAttempt bounds one attempt to close a credential's positions.
 const longestAttempt = 2 * time.Minute
@@ -58,6 +62,9 @@ func (c *Closer) closeForLoss(ctx context.Context, h risk.Halt) {
 		} else if err := c.cfg.Controls.NoteClosed(ctx, h.Scope, h.At); err == nil {
 			c.cfg.Logger.Warn("the loss limit has closed the positions", "credential", of, "positions", result.Items)
 			return
+		}
+		if slices.ContainsFunc(result.Items, func(i Item) bool { return i.Outcome == InDoubt && i.Orders == 0 }) {
+			wait = min(wait, doubtRetry)
 		}
 		for end := time.Now().Add(wait); time.Now().Before(end) && isDue(); {
 			if !sleep(ctx, time.Second) {

@@ -6,9 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
@@ -20,31 +17,36 @@ const (
 	positionLag = 10 * time.Second
 	// maxFailures is how many closing orders for one position can fail in a row.
 	maxFailures = 3
-	maxAtOnce   = 8 // positions
 )
 
 // position is one side of a symbol in a futures or margin market. A broker can list it in several rows.
 type position struct {
 	Item
 	exits
-	market *trade.Market
-	rows   []account.Held // of the last reading
+	rows []account.Held // of the last reading
+	held account.Held   // a row of any reading
 
-	lot      *accountspec.Lot // nil until it is read
-	sentFor  money.Amount     // the size at the last order that the broker may have placed
-	sentAt   time.Time        // of that order
+	market   account.Conditions
+	noRules  error
+	isAsked  bool         // the conditions were read after the last order
+	sentFor  money.Amount // the size at the last order that the broker may have placed
+	sentAt   time.Time    // of that order
 	failures int
 	failure  error // of the last order, or nil
+	isClear  bool  // the exchange has certainly not placed that order
+	// hasGivenUp means that the exits were put back after a failure.
+	hasGivenUp bool
 }
 
 // positionsRun closes the positions in futures and margin markets. They are the account's, and so are the orders in their symbols.
-// A stop stays until its position is gone, unless the profile says that it must make way.
+// An exit stays until its position is gone, unless it is in the way of the closing order.
 type positionsRun struct {
 	*run
 	Result
 	kinds     []trade.MarketKind
 	positions []*position
-	unread    error // of the last reading of the positions
+	unread    error          // of the last reading of the positions
+	cancelled []account.Open // as entries
 }
 
 func (r *run) closePositions(ctx context.Context) Result {
@@ -55,15 +57,18 @@ func (r *run) closePositions(ctx context.Context) Result {
 		return Result{}
 	}
 	orders, err := w.openOrders(ctx)
-	w.readPositions(ctx)
+	if w.readPositions(ctx); w.unread != nil && pause(ctx, 0) {
+		w.readPositions(ctx)
+	}
+	forEach(filter(w.positions, (*position).isDue), func(p *position) {
+		asking, cancel := context.WithTimeout(ctx, firstAsk)
+		defer cancel()
+		w.ask(asking, p)
+	})
 	if r.DryRun {
 		w.count(orders)
 	} else {
-		// Entries could open the position again, and brokers reserve a position for its open limit orders. The last step repeats what fails here.
-		first := filter(orders, func(o account.Open) bool { return !w.mayProtect(o) })
-		_ = w.cancel(ctx, first)
-		w.closeAll(ctx, orders, len(first) > 0)
-		err = w.cancelRest(ctx)
+		err = w.close(ctx, orders)
 	}
 	if err != nil {
 		w.problemf("orders for futures or margin may be open: %v", err)
@@ -72,12 +77,38 @@ func (r *run) closePositions(ctx context.Context) Result {
 		w.problemf("cannot read the positions, so their stops stay: %v", w.unread)
 	}
 	for _, p := range w.positions {
-		w.judge(p)
-		w.reportExits(&p.Item, &p.exits)
-		w.Items = append(w.Items, p.Item)
+		w.judge(ctx, p)
+		item, again := p.Item, attempt(nil)
+		item.Notes = slices.Clone(p.Notes)
+		if p.mayChange() {
+			again = func(ctx context.Context) bool { return r.protectAgain(ctx, p) }
+		}
+		r.finish(ctx, &item, &p.exits, again)
+		w.Items = append(w.Items, item)
 	}
 	slices.SortStableFunc(w.Items, func(a, b Item) int { return cmp.Or(cmp.Compare(a.Symbol, b.Symbol), cmp.Compare(a.Side, b.Side)) })
 	return w.Result
+}
+
+// firstAsk is how long closing waits for a market's rules before its first order. After a refusal, it waits for longer.
+const firstAsk = 4 * time.Second
+
+// close cancels the entries, closes the positions, and cancels the exits of those that are gone.
+func (w *positionsRun) close(ctx context.Context, orders []account.Open) error {
+	kept := w.possibleExits(ctx, orders)
+	entries := without(orders, kept)
+	_ = w.cancel(ctx, entries) // the last step repeats what fails here
+	w.closeAll(ctx, kept, len(entries) > 0)
+	forEach(w.positions, func(p *position) { w.protect(ctx, p) })
+	err := w.cancelRest(ctx)
+	if slices.ContainsFunc(kept, func(o account.Open) bool { return o.IsRead && o.Effect != trade.Reduces }) && w.unread == nil {
+		w.closeAll(ctx, nil, true) // such an exit opens a position if it is filled after the closing order
+	}
+	return err
+}
+
+func without(all, some []account.Open) []account.Open {
+	return filter(all, func(o account.Open) bool { return !slices.ContainsFunc(some, o.Is) })
 }
 
 // openOrders returns the selected orders that Warder may cancel. It leaves those that could protect a position which it cannot see.
@@ -94,7 +125,7 @@ func (w *positionsRun) openOrders(ctx context.Context) ([]account.Open, error) {
 			return false
 		}
 		isEntry := o.Kind == trade.Futures && o.IsRead && o.Trigger == "" && o.Effect != trade.Reduces
-		isSeen := o.Market != nil && w.account.Profile.Account.HasPositions(o.Market.Name) && o.Market.Kind == o.Kind
+		isSeen := o.Market != nil && w.readsPositions(o.Market.Name) && o.Market.Kind == o.Kind
 		if !isSeen && !isEntry {
 			w.problemf("%s has open orders in a %s market whose positions Warder cannot read; cancel and close them at the exchange", o.Symbol, o.Kind)
 		}
@@ -103,7 +134,11 @@ func (w *positionsRun) openOrders(ctx context.Context) ([]account.Open, error) {
 }
 
 func (w *positionsRun) readPositions(ctx context.Context) {
-	rows, err := w.account.Held(ctx, account.Filter{Kinds: w.kinds, Symbols: w.limits.symbols()})
+	f := account.Filter{Kinds: w.kinds, Symbols: w.limits.symbols()}
+	if w.closesWallets() && w.Scope.Symbol != "" {
+		f.Symbols = []string{w.Scope.Symbol}
+	}
+	rows, err := w.account.Held(ctx, f, w.closesWallets())
 	w.unread = err
 	for _, p := range w.positions {
 		if p.rows = nil; err == nil {
@@ -111,9 +146,9 @@ func (w *positionsRun) readPositions(ctx context.Context) {
 		}
 	}
 	for _, row := range filter(rows, func(row account.Held) bool { return w.Scope.HasSymbol(row.Symbol) }) {
-		at := slices.IndexFunc(w.positions, func(p *position) bool { return p.Symbol == row.Symbol && p.Kind == row.Kind && p.Side == row.Side })
+		at := slices.IndexFunc(w.positions, func(p *position) bool { return p.is(row) })
 		if at < 0 {
-			at, w.positions = len(w.positions), append(w.positions, &position{Item: Item{Symbol: row.Symbol, Kind: row.Kind, Side: row.Side}, market: row.Market})
+			at, w.positions = len(w.positions), append(w.positions, &position{Item: Item{Symbol: row.Symbol, Kind: row.Kind, Side: row.Side}, held: row})
 		}
 		p := w.positions[at]
 		if len(p.rows) == 0 {
@@ -128,96 +163,79 @@ func (w *positionsRun) readPositions(ctx context.Context) {
 	}
 }
 
-func (p *position) has(o account.Open) bool {
-	return p.Kind == o.Kind && symbol.Key(p.Symbol) == symbol.Key(o.Symbol)
+func (p *position) is(row account.Held) bool {
+	return p.Symbol == row.Symbol && p.Kind == row.Kind && p.Side == row.Side && p.held.Wallet == row.Wallet
 }
 
-// isProtectedBy reports whether an order may be a stop of the position.
-func (p *position) isProtectedBy(o account.Open) bool {
-	return p.has(o) && !p.Left.IsZero() && o.MayBeStop() && o.Side != p.Side
+func (p *position) isInWallet() bool { return p.held.Wallet != "" }
+
+// hasOrder reports whether an order is for the position's symbol.
+func (p *position) hasOrder(o account.Open) bool {
+	return p.Kind == o.Kind && symbol.Key(p.Symbol) == symbol.Key(o.Symbol) && cmp.Or(p.held.Wallet, o.List) == o.List
 }
 
-// mayProtect reports whether an order may be a stop, or another exit of a position that Warder cannot close.
-func (w *positionsRun) mayProtect(o account.Open) bool {
-	isEntry := o.IsRead && o.Effect != trade.Reduces && w.unread == nil && !slices.ContainsFunc(w.positions, func(p *position) bool { return p.isProtectedBy(o) })
-	return o.MayBeStop() && !isEntry || slices.ContainsFunc(w.positions, func(p *position) bool { return p.has(o) && p.Outcome == Failed && o.Side != p.Side })
+// exitsOf returns the orders that may close a part of a position. In one-way mode, a plain order of the other side does that too, up to the
+// position's size. The profile can put back only such plain orders.
+func (r *run) exitsOf(ctx context.Context, p *position, orders []account.Open) (found []account.Open) {
+	orders = filter(orders, func(o account.Open) bool { return p.hasOrder(o) && o.Side != p.Side && !p.Left.IsZero() })
+	slices.SortStableFunc(orders, func(a, b account.Open) int { // the nearest one first
+		if p.Side == "sell" {
+			return b.Price.Cmp(a.Price)
+		}
+		return a.Price.Cmp(b.Price)
+	})
+	room := p.Left
+	for _, o := range orders {
+		if o.MayBeStop() || o.Effect == trade.Reduces || p.Outcome == Failed || p.isInWallet() {
+			found = append(found, o)
+		} else if _, err := r.account.Replacement(ctx, o, o.Qty); err == nil && !p.held.IsHedged && room.Sign() > 0 {
+			found, room = append(found, o), room.Sub(o.Qty.Sub(o.Filled))
+		}
+	}
+	return found
+}
+
+// possibleExits returns the exits of the positions, and the orders that may be those of positions which the exchange has not shown.
+func (w *positionsRun) possibleExits(ctx context.Context, orders []account.Open) []account.Open {
+	kept := filter(orders, func(o account.Open) bool {
+		return !o.IsRead || o.Effect == trade.Reduces || w.unread != nil && (o.MayBeStop() || w.account.Profile.Account.Closing.IsWallet(o.List))
+	})
+	for _, p := range w.positions {
+		kept = append(kept, without(w.exitsOf(ctx, p, orders), kept)...)
+	}
+	return kept
 }
 
 // closeAll sends closing orders and reads the positions, until none is left or nothing more can be expected.
 func (w *positionsRun) closeAll(ctx context.Context, orders []account.Open, mayHaveChanged bool) {
 	for attempt, failedReadings := 0, 0; ; attempt++ {
-		var sending errgroup.Group
-		sending.SetLimit(maxAtOnce)
-		for _, p := range w.positions {
-			if p.isDue() {
-				sending.Go(func() error { w.send(ctx, p, orders); return nil })
-			}
-		}
-		_ = sending.Wait() // the errors are in the positions
+		forEach(filter(w.positions, (*position).isDue), func(p *position) { w.send(ctx, p, orders) })
 		if w.unread != nil {
 			failedReadings++
 		}
 		now := w.cfg.Clock()
-		isWaiting := slices.ContainsFunc(w.positions, func(p *position) bool { return p.isDue() || !p.Left.IsZero() && now.Sub(p.sentAt) < positionLag })
-		mayBeLate := slices.ContainsFunc(orders, func(o account.Open) bool { // a new stop may be for a position that the broker does not show yet
-			return o.MayBeStop() && now.Sub(o.Created).Abs() < positionLag && !slices.ContainsFunc(w.positions, func(p *position) bool { return p.has(o) && p.Side != "" })
+		isWaiting := slices.ContainsFunc(w.positions, func(p *position) bool {
+			return p.isDue() || !p.Left.IsZero() && p.Outcome != Dust && now.Sub(p.sentAt) < positionLag
+		})
+		mayBeLate := slices.ContainsFunc(orders, func(o account.Open) bool { // a new exit may be for a position that the broker does not show yet
+			return now.Sub(o.Created).Abs() < positionLag && !slices.ContainsFunc(w.positions, func(p *position) bool { return p.hasOrder(o) && p.Side != "" })
 		})
 		if !isWaiting && !mayBeLate && !mayHaveChanged && (w.unread == nil || failedReadings >= maxFailures) || !pause(ctx, attempt) {
 			return
 		}
 		w.readPositions(ctx)
+		for _, p := range filter(w.positions, func(p *position) bool { return p.Left.IsZero() }) {
+			p.stopAlarm()
+		}
 		mayHaveChanged = false
 	}
 }
 
-// isDue reports whether the position needs an order now. After an accepted one, it waits until the broker shows another size.
+// isDue reports whether the position needs an order now. After one that may have been placed, it waits until the broker shows another size.
+// Only an order that cannot reverse the position is repeated at once after an unclear answer.
 func (p *position) isDue() bool {
-	return len(p.rows) > 0 && p.Outcome == 0 && p.failures < maxFailures && (p.failure != nil || p.sentFor != p.Left)
-}
-
-// send closes the rows of a position. Where the profile can put stops back, they block the closing order, and must make way.
-func (w *positionsRun) send(ctx context.Context, p *position, orders []account.Open) {
-	if p.lot == nil {
-		lot, _ := w.account.Lot(ctx, p.rows[0]) // the size of a position is a valid one, unless it is too large for one order
-		p.lot = &lot
-	}
-	stops := filter(orders, func(o account.Open) bool { return p.sentAt.IsZero() && p.isProtectedBy(o) && w.account.CanPutBack(o) })
-	if len(stops) > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = detach(ctx)
-		defer cancel()
-		left, _ := w.account.Cancel(ctx, stops) // the broker then refuses the closing order
-		stops = filter(stops, func(o account.Open) bool { return !slices.ContainsFunc(left, o.Is) })
-		p.Orders += len(stops)
-		p.noteCancelled(stops...)
-	}
-	p.failure = nil
-	for _, row := range p.rows {
-		qty := money.Min(row.Qty, cmp.Or(p.lot.MaxQty, row.Qty))
-		call, err := w.account.ClosingOrder(ctx, row, qty, *p.lot, func() (money.Amount, error) { return w.cfg.Controls.Price(ctx, w.Credential, p.market, p.Symbol) })
-		if err == nil {
-			settlement, failure := w.account.Place(ctx, call)
-			if err = failure; !isRefused(settlement) {
-				p.sentFor, p.sentAt = p.Left, w.cfg.Clock()
-			}
-		}
-		p.failure = cmp.Or(p.failure, err)
-	}
-	switch {
-	case p.failure == nil:
-		p.failures = 0
-	case len(stops) > 0: // these stops can only reduce, so an unclear answer is no reason to wait
-		p.failures = maxFailures
-		for _, stop := range stops {
-			call, err := w.account.StopOrder(ctx, stop, stop.Qty.Sub(stop.Filled))
-			if err == nil {
-				_, err = w.account.Place(ctx, call)
-			}
-			p.noteStop(&p.Item, stop, err)
-		}
-	default:
-		p.failures++
-	}
+	isRepeated := p.failure != nil && (p.isClear || !p.isInWallet())
+	return len(p.rows) > 0 && p.Outcome == 0 && p.failures < maxFailures && (isRepeated || p.sentFor != p.Left)
 }
 
 // rateWindow is the time in which brokers count the requests for a list.
@@ -229,47 +247,57 @@ func (w *positionsRun) cancelRest(ctx context.Context) error {
 	if err != nil && sleep(ctx, rateWindow) { // the earlier readings can have used up the broker's rate
 		orders, err = w.openOrders(ctx)
 	}
-	kept := func(o account.Open) bool {
-		isKept := w.unread != nil && o.MayBeStop()
-		for _, p := range w.positions {
-			if p.isProtectedBy(o) || p.has(o) && !p.Left.IsZero() && o.Side != p.Side && (p.Outcome == Failed || o.Effect == trade.Reduces) {
-				p.notef("its remaining stops and exits stay open")
-				isKept = true
-			}
-		}
-		return isKept
+	var kept []account.Open
+	if w.unread != nil {
+		kept = w.possibleExits(ctx, orders)
 	}
-	return cmp.Or(w.cancel(ctx, filter(orders, func(o account.Open) bool { return !kept(o) })), err)
+	for _, p := range w.positions {
+		if exits := w.exitsOf(ctx, p, orders); len(exits) > 0 {
+			p.notef("its remaining stops and exits stay open")
+			kept = append(kept, exits...)
+		}
+	}
+	return cmp.Or(w.cancel(ctx, without(orders, kept)), err)
 }
 
 func (w *positionsRun) cancel(ctx context.Context, orders []account.Open) error {
 	left, err := w.account.Cancel(ctx, orders)
-	w.count(filter(orders, func(o account.Open) bool { return !slices.ContainsFunc(left, o.Is) }))
+	cancelled := without(orders, left)
+	w.count(cancelled)
+	w.cancelled = append(w.cancelled, cancelled...)
 	return err
 }
 
 // count adds orders to the positions in their symbols. A symbol without a position gets an entry without a side.
 func (w *positionsRun) count(orders []account.Open) {
 	for _, o := range orders {
-		at := slices.IndexFunc(w.positions, func(p *position) bool { return p.has(o) })
+		at := slices.IndexFunc(w.positions, func(p *position) bool { return p.hasOrder(o) })
 		if at < 0 {
 			at, w.positions = len(w.positions), append(w.positions, &position{Item: Item{Symbol: o.Symbol, Kind: o.Kind}})
 		}
 		w.positions[at].Orders++
-		for _, p := range w.positions {
-			if p.has(o) && p.Side != o.Side {
-				p.noteCancelled(o)
-			}
-		}
 	}
 }
 
 // judge sets the outcome of a position.
-func (w *positionsRun) judge(p *position) {
+func (w *positionsRun) judge(ctx context.Context, p *position) {
+	if w.DryRun && p.isDue() {
+		_, p.failure = w.prepare(ctx, p)
+	}
+	if p.Left.IsZero() || p.Outcome == Dust {
+		p.release()
+	}
+	for _, o := range filter(w.cancelled, func(o account.Open) bool { return p.hasOrder(o) && o.Side != p.Side && !p.Left.IsZero() }) {
+		if !p.has(func(x *exit) bool { return x.Is(o) }) {
+			p.notef("the order %s is cancelled, because it could open a position: %s", o.ID, describe(o))
+		}
+	}
 	switch {
 	case p.Outcome == NotTheBots:
 		p.notef("the limit does not allow this symbol; to close it, name the credential and the symbol")
-	case p.Outcome == Failed && !p.Left.IsZero():
+	case p.Outcome != 0 && !p.Left.IsZero():
+	case w.DryRun && p.failure != nil:
+		p.failf("the position cannot be closed now: %v", p.failure)
 	case w.DryRun:
 		p.Outcome = Planned
 	case p.Left.IsZero():

@@ -65,6 +65,13 @@ func WithNewPrice(ctx context.Context) context.Context {
 	return context.WithValue(ctx, renewKey{}, true)
 }
 
+type latestKey struct{}
+
+// WithoutCache returns a context in which each price is read from the exchange. Only Warder's own orders may use it.
+func WithoutCache(ctx context.Context) context.Context {
+	return context.WithValue(ctx, latestKey{}, true)
+}
+
 type signedFetchKey struct{}
 
 // signedFetch reads prices with a credential.
@@ -171,6 +178,15 @@ func (s *Prices) lookUpSymbol(ctx context.Context, l *trade.Listing, pace refres
 	key, fetch, err := s.sourceOf(ctx, l, symbol)
 	if err != nil {
 		return nil, err
+	}
+	if ctx.Value(latestKey{}) != nil {
+		p := newPage(l, key, pace, fetch)
+		p.hasWaitingExit.Store(IsForExit(ctx))
+		s.fetch(ctx, p)
+		if latest, _ := p.state(); p.isFresh(latest) && latest.rows.find(symbol) != nil {
+			return latest.rows.find(symbol), nil
+		}
+		return nil, fmt.Errorf("%s does not answer, or does not know the symbol", p.host)
 	}
 	p, isNew := s.getOrAddPage(l, key, pace, fetch)
 	if !isNew && ctx.Value(renewKey{}) != nil {

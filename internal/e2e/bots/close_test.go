@@ -93,7 +93,7 @@ func TestCloseEveryMarket(t *testing.T) {
 	accounts := []closingAccount{
 		{"binance", "um cm", "", "", true}, {"bybit", "linear inverse", "", "", true}, {"gate", "usdt", "", "", true},
 		{"okx", "SWAP FUTURES", "acctLv", "2", true}, {"okx", "SWAP", "acctLv", "4", false},
-		{"bitget", "USDT-FUTURES USDC-FUTURES", "account", "classic", true}, {"bitget", "USDT-FUTURES USDC-FUTURES", "account", "unified", true},
+		{"bitget", "USDT-FUTURES USDC-FUTURES COIN-FUTURES", "account", "classic", true}, {"bitget", "USDT-FUTURES USDC-FUTURES COIN-FUTURES", "account", "unified", true},
 		{"kucoin", "futures", "accountMode", "CLASSIC", true}, {"kucoin", "futures", "accountMode", "UNIFIED", true},
 		{"kraken", "margin", "", "", false}, {"kraken-futures", "futures", "", "", false}, {"hyperliquid", "perpetuals", "", "", false},
 		{"oanda", "cfd", "", "", false}, {"ig", "cfd", "", "", false},
@@ -266,7 +266,7 @@ func refuseNextOrder(stub *stubexchange.Server, status int) *atomic.Bool {
 func TestCloseSaysWhereItCannotWork(t *testing.T) {
 	t.Parallel()
 	virtualtime.Test(t, func(t *testing.T) {
-		stub, operator := startClosingNode(t, "deribit", "tradestation", "binance")
+		stub, operator := startClosingNode(t, "deribit", "tradestation", "kucoin")
 		operator.close(&warderv1.HaltScope{Namespace: namespace, Credential: "deribit"}, false, "cannot close positions at Deribit")
 
 		books := stub.Account("tradestation")
@@ -279,9 +279,9 @@ func TestCloseSaysWhereItCannotWork(t *testing.T) {
 			t.Error("a future that Warder cannot close has changed, or has lost its stop")
 		}
 
-		_, err = operator.risk().SetLimit(t.Context(), &warderv1.SetLimitRequest{Limit: &warderv1.TradingLimit{Namespace: namespace, Name: "binance", Markets: []string{"margin"}}})
+		_, err = operator.risk().SetLimit(t.Context(), &warderv1.SetLimitRequest{Limit: &warderv1.TradingLimit{Namespace: namespace, Name: "kucoin", Markets: []string{"margin"}}})
 		must(t, err)
-		operator.close(&warderv1.HaltScope{Namespace: namespace, Credential: "binance"}, false, "in the market margin")
+		operator.close(&warderv1.HaltScope{Namespace: namespace, Credential: "kucoin"}, false, "in the market margin")
 	})
 }
 

@@ -87,7 +87,7 @@ func Kinds() []Description {
 		{BlockedEntries, "a bot reaches a limit, or Warder refuses all its entries for a minute"},
 		{SaleInDoubt, "a bot sells coins that it does not have for certain, or Warder cannot find out which it has"},
 		{Oversold, "a bot has sold more than its own coins"},
-		{LostStop, "closing has cancelled a stop, and the position may still be open"},
+		{LostStop, "closing has cancelled a stop or a take-profit, and the position may still be open"},
 		{LostBudget, "the bots of a credential have lost their budget, and no drawdown stops them"},
 	}
 }

@@ -133,6 +133,9 @@ account:
       - markets: [crypto]
         <<: &place {method: POST, url: "https://api.alpaca.markets/v2/orders"}
         body: '{"symbol":"{symbol}","side":"sell","type":"market","time_in_force":"gtc","qty":"{qty}","client_order_id":"{client_id}"}'
+      - markets: [crypto]
+        <<: *place
+        body: '{"symbol":"{symbol}","side":"sell","type":"limit","limit_price":"{price}","time_in_force":"ioc","qty":"{qty}","client_order_id":"{client_id}"}'
       - markets: [shares]
         <<: *place
         body: '{"symbol":"{symbol}","side":"sell","type":"market","time_in_force":"day","qty":"{qty}","position_intent":"sell_to_close","client_order_id":"{client_id}"}'
@@ -144,6 +147,21 @@ account:
         <<: *place
         body: >-
           {"symbol":"{symbol}","side":"sell","type":"stop_limit","stop_price":"{trigger}","limit_price":"{price}",
+          "time_in_force":"{field:/time_in_force}","qty":"{qty}","client_order_id":"{client_id}"}
+      - if: on('/trail_price')
+        <<: *place
+        body: >-
+          {"symbol":"{symbol}","side":"sell","type":"trailing_stop","trail_price":"{field:/trail_price}",
+          "time_in_force":"{field:/time_in_force}","qty":"{qty}","client_order_id":"{client_id}"}
+      - if: on('/trail_percent')
+        <<: *place
+        body: >-
+          {"symbol":"{symbol}","side":"sell","type":"trailing_stop","trail_percent":"{field:/trail_percent}",
+          "time_in_force":"{field:/time_in_force}","qty":"{qty}","client_order_id":"{client_id}"}
+      - if: is('/type', 'limit')
+        <<: *place
+        body: >-
+          {"symbol":"{symbol}","side":"sell","type":"limit","limit_price":"{price}",
           "time_in_force":"{field:/time_in_force}","qty":"{qty}","client_order_id":"{client_id}"}
     lots:
       - markets: [crypto]
@@ -198,6 +216,7 @@ account:
     - request: {url: "https://api.alpaca.markets/v2/positions"}
       asset: if(is('/asset_class', 'crypto'), capture(field('/symbol'), '^([^/]+?)/?USD$'), field('/symbol'))
       amount: if(is('/side', 'short'), neg(abs(field('/qty'))), field('/qty'))
+      available: field('/qty_available')
   splits:
     request:
       url: "https://api.alpaca.markets/v2/account/activities?category=non_trade_activity&after={since_iso}&direction=asc&page_size=100"

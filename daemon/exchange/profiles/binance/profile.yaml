@@ -1196,6 +1196,17 @@ account:
   closing:
     orders:
       - {markets: [spot], method: POST, url: "https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=MARKET&quantity={qty}&newClientOrderId={client_id}"}
+      - markets: [spot]
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=LIMIT&timeInForce=IOC&quantity={qty}&price={price}&newClientOrderId={client_id}
+      - markets: [margin]
+        list: cross-margin
+        method: POST
+        url: https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&side={side_upper}&sideEffectType=AUTO_REPAY&type=MARKET&quantity={qty}
+      - markets: [margin]
+        list: isolated-margin
+        method: POST
+        url: https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&isIsolated=TRUE&side={side_upper}&sideEffectType=AUTO_REPAY&type=MARKET&quantity={qty}
       - markets: [um, um-btc] # hedge mode refuses reduceOnly
         if: &hedged is('/positionSide', 'LONG', 'SHORT')
         method: POST
@@ -1205,17 +1216,101 @@ account:
       - {markets: [cm], method: POST, url: "https://dapi.binance.com/dapi/v1/order?symbol={symbol}&side={side_upper}&type=MARKET&quantity={qty}&reduceOnly=true"}
     cancel:
       - {list: spot, method: DELETE, url: "https://api.binance.com/api/v3/order?symbol={symbol}&orderId={id}"}
+      - {list: cross-margin, method: DELETE, url: "https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&orderId={id}"}
+      - {list: isolated-margin, method: DELETE, url: "https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&isIsolated=TRUE&orderId={id}"}
+      - {list: um, method: DELETE, url: "https://fapi.binance.com/fapi/v1/order?symbol={symbol}&orderId={id}"}
+      - {list: cm, method: DELETE, url: "https://dapi.binance.com/dapi/v1/order?symbol={symbol}&orderId={id}"}
       - {list: um-stops, method: DELETE, url: "https://fapi.binance.com/fapi/v1/algoOrder?algoId={id}"}
       - {list: cm-stops, method: DELETE, url: "https://dapi.binance.com/dapi/v1/algoOrder?algoId={id}"}
-    stops:
+    stops: # trailingTime is -1 while a trailing stop waits for its stopPrice
+      - list: spot
+        if: all(is('/trailingTime', '-1'), contains('/type', 'LIMIT'))
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type={field:/type}&quantity={qty}&stopPrice={trigger}&trailingDelta={field:/trailingDelta}&timeInForce=GTC&price={price}&newClientOrderId={client_id}
+      - list: spot
+        if: is('/trailingTime', '-1')
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type={field:/type}&quantity={qty}&stopPrice={trigger}&trailingDelta={field:/trailingDelta}&newClientOrderId={client_id}
+      - list: spot
+        if: all(on('/trailingDelta'), contains('/type', 'LIMIT'))
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type={field:/type}&quantity={qty}&trailingDelta={field:/trailingDelta}&timeInForce=GTC&price={price}&newClientOrderId={client_id}
+      - list: spot
+        if: on('/trailingDelta')
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type={field:/type}&quantity={qty}&trailingDelta={field:/trailingDelta}&newClientOrderId={client_id}
+      - list: spot
+        if: &at_market is('/type', 'STOP_LOSS', 'TAKE_PROFIT')
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type={field:/type}&quantity={qty}&stopPrice={trigger}&newClientOrderId={client_id}
+      - list: spot
+        if: &with_limit is('/type', 'STOP_LOSS_LIMIT', 'TAKE_PROFIT_LIMIT')
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type={field:/type}&quantity={qty}&stopPrice={trigger}&timeInForce=GTC&price={price}&newClientOrderId={client_id}
+      - list: spot
+        if: &plain_limit is('/type', 'LIMIT', 'LIMIT_MAKER')
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=LIMIT&quantity={qty}&timeInForce=GTC&price={price}&newClientOrderId={client_id}
+      - list: cross-margin
+        if: *at_market
+        method: POST
+        url: https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&side={side_upper}&sideEffectType=AUTO_REPAY&type={field:/type}&quantity={qty}&stopPrice={trigger}
+      - list: cross-margin
+        if: *with_limit
+        method: POST
+        url: https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&side={side_upper}&sideEffectType=AUTO_REPAY&type={field:/type}&quantity={qty}&stopPrice={trigger}&timeInForce=GTC&price={price}
+      - list: cross-margin
+        if: *plain_limit
+        method: POST
+        url: https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&side={side_upper}&sideEffectType=AUTO_REPAY&type=LIMIT&quantity={qty}&timeInForce=GTC&price={price}
+      - list: isolated-margin
+        if: *at_market
+        method: POST
+        url: https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&isIsolated=TRUE&side={side_upper}&sideEffectType=AUTO_REPAY&type={field:/type}&quantity={qty}&stopPrice={trigger}
+      - list: isolated-margin
+        if: *with_limit
+        method: POST
+        url: https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&isIsolated=TRUE&side={side_upper}&sideEffectType=AUTO_REPAY&type={field:/type}&quantity={qty}&stopPrice={trigger}&timeInForce=GTC&price={price}
+      - list: isolated-margin
+        if: *plain_limit
+        method: POST
+        url: https://api.binance.com/sapi/v1/margin/order?symbol={symbol}&isIsolated=TRUE&side={side_upper}&sideEffectType=AUTO_REPAY&type=LIMIT&quantity={qty}&timeInForce=GTC&price={price}
+      - list: um
+        if: *hedged
+        method: POST
+        url: https://fapi.binance.com/fapi/v1/order?symbol={symbol}&side={side_upper}&type=LIMIT&quantity={qty}&timeInForce=GTC&price={price}&positionSide={field:/positionSide}
+      - list: um
+        method: POST
+        url: https://fapi.binance.com/fapi/v1/order?symbol={symbol}&side={side_upper}&type=LIMIT&quantity={qty}&timeInForce=GTC&price={price}&reduceOnly=true
+      - list: cm
+        if: *hedged
+        method: POST
+        url: https://dapi.binance.com/dapi/v1/order?symbol={symbol}&side={side_upper}&type=LIMIT&quantity={qty}&timeInForce=GTC&price={price}&positionSide={field:/positionSide}
+      - list: cm
+        method: POST
+        url: https://dapi.binance.com/dapi/v1/order?symbol={symbol}&side={side_upper}&type=LIMIT&quantity={qty}&timeInForce=GTC&price={price}&reduceOnly=true
+    pairs:
       - list: spot
         if: all(is('/type', 'STOP_LOSS'), not(on('/trailingDelta')))
+        link: &order_list if(is('/orderListId', '-1'), '', field('/orderListId'))
         method: POST
-        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=STOP_LOSS&quantity={qty}&stopPrice={trigger}&newClientOrderId={client_id}
+        url: https://api.binance.com/api/v3/orderList/oco?symbol={symbol}&side=SELL&quantity={qty}&aboveType=LIMIT_MAKER&abovePrice={other_price}&aboveClientOrderId={client_id}&belowStopPrice={trigger}&belowType=STOP_LOSS
       - list: spot
         if: all(is('/type', 'STOP_LOSS_LIMIT'), not(on('/trailingDelta')))
+        link: *order_list
         method: POST
-        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&quantity={qty}&stopPrice={trigger}&price={price}&newClientOrderId={client_id}
+        url: https://api.binance.com/api/v3/orderList/oco?symbol={symbol}&side=SELL&quantity={qty}&aboveType=LIMIT_MAKER&abovePrice={other_price}&aboveClientOrderId={client_id}&belowStopPrice={trigger}&belowType=STOP_LOSS_LIMIT&belowPrice={price}&belowTimeInForce=GTC
+    positions: # netAsset is the balance minus the loan and its interest
+      - market: margin
+        wallet: cross-margin
+        request: {url: "https://api.binance.com/sapi/v1/margin/account", rows: /userAssets, no_access: &no_margin "is('/code', '-2015', '-1002', '-3003', '-11001')"}
+        position: {qty: field('/netAsset'), skip: "not(eq(field('/asset'), base_of(symbol)))"}
+        collateral: yes
+      - market: margin
+        wallet: isolated-margin
+        request: {url: "https://api.binance.com/sapi/v1/margin/isolated/account", rows: /assets, no_access: *no_margin}
+        position: {symbol: field('/symbol'), qty: field('/baseAsset/netAsset')}
+        collateral: not(positive(number('/quoteAsset/borrowed')))
     lots:
       - markets: [spot, margin]
         request: {url: "https://api.binance.com/api/v3/exchangeInfo?symbol={symbol}", rows: /symbols, children: /filters}
@@ -1274,7 +1369,7 @@ account:
       open: {url: "https://api.binance.com/api/v3/openOrders"}
       open_in_symbol: {url: "https://api.binance.com/api/v3/openOrders?symbol={symbol}", not_found: &no_symbol "is('/code', '-1121')"}
       most_symbols: 13 # each weighs 6, and all together 80
-      order:
+      order: &spot_order
         id: field('/orderId')
         client_id: field('/clientOrderId')
         symbol: field('/symbol')
@@ -1326,15 +1421,17 @@ account:
     - name: cross-margin
       not_counted: margin orders
       market: margin
-      open: {url: "https://api.binance.com/sapi/v1/margin/openOrders", no_access: &no_margin "is('/code', '-2015', '-1002', '-3003', '-11001')"}
-      order: &only_names {id: field('/orderId'), symbol: field('/symbol')}
+      open: {url: "https://api.binance.com/sapi/v1/margin/openOrders", no_access: *no_margin}
+      cancel_only: true
+      order: *spot_order
       cancel: {method: DELETE, url: "https://api.binance.com/sapi/v1/margin/openOrders?symbol={symbol}"}
     - name: isolated-margin
       not_counted: margin orders
       market: margin
       symbols: {url: "https://api.binance.com/sapi/v1/margin/isolated/account", rows: /assets, no_access: *no_margin}
       open: {url: "https://api.binance.com/sapi/v1/margin/openOrders?symbol={symbol}&isIsolated=TRUE", no_access: *no_margin}
-      order: *only_names
+      cancel_only: true
+      order: *spot_order
       cancel: {method: DELETE, url: "https://api.binance.com/sapi/v1/margin/openOrders?symbol={symbol}&isIsolated=TRUE"}
     - name: um-algo
       read_first: true
@@ -1431,6 +1528,7 @@ account:
     - request: {url: *spot_account, rows: /balances, no_access: *no_right}
       asset: if(single(field('/asset'), '^LD..'), capture(field('/asset'), '^LD(.*)'), field('/asset'))
       amount: plus(field('/free'), field('/locked'))
+      available: if(single(field('/asset'), '^LD..'), '0', field('/free'))
   equity:
     - markets: [um]
       request: {url: "https://fapi.binance.com/fapi/v3/account", rows: /assets, no_access: *no_right}

@@ -711,6 +711,14 @@ account:
         method: POST
         url: https://api.bitget.com/api/v2/spot/trade/place-order
         body: '{"symbol":"{symbol}","side":"sell","orderType":"market","force":"gtc","size":"{qty}","clientOid":"{client_id}"}'
+      - markets: [spot]
+        in_mode: [unified one_way_mode, unified hedge_mode]
+        <<: *place_unified
+        body: '{"category":"SPOT","symbol":"{symbol}","side":"sell","orderType":"limit","timeInForce":"ioc","qty":"{qty}","price":"{price}","clientOid":"{client_id}"}'
+      - markets: [spot]
+        method: POST
+        url: https://api.bitget.com/api/v2/spot/trade/place-order
+        body: '{"symbol":"{symbol}","side":"sell","orderType":"limit","force":"ioc","size":"{qty}","price":"{price}","clientOid":"{client_id}"}'
       - markets: [USDT-FUTURES]
         if: &unified_hedged all(starts_with(path, '/api/v3/'), is('/holdMode', 'hedge_mode'))
         <<: *place_unified
@@ -749,11 +757,105 @@ account:
         body: >-
           {"productType":"USDC-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
           "side":"{side}","reduceOnly":"YES","orderType":"market","size":"{qty}"}
+      - markets: [COIN-FUTURES] # this request needs no quantity, whose unit is not that of the lots
+        if: *unified_hedged
+        <<: &close_unified {method: POST, url: "https://api.bitget.com/api/v3/trade/close-positions"}
+        body: '{"category":"COIN-FUTURES","symbol":"{symbol}","posSide":"{field:/posSide}"}'
+      - {markets: [COIN-FUTURES], if: *is_unified, <<: *close_unified, body: '{"category":"COIN-FUTURES","symbol":"{symbol}"}'}
+      - markets: [COIN-FUTURES]
+        if: is('/posMode', 'hedge_mode')
+        <<: *place_classic
+        body: >-
+          {"productType":"COIN-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{other_side}","tradeSide":"close","orderType":"market","size":"{qty}"}
+      - markets: [COIN-FUTURES]
+        <<: *place_classic
+        body: >-
+          {"productType":"COIN-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{side}","reduceOnly":"YES","orderType":"market","size":"{qty}"}
     cancel:
       - {list: spot, method: POST, url: "https://api.bitget.com/api/v2/spot/trade/cancel-order", body: '{"symbol":"{symbol}","orderId":"{id}"}'}
       - {list: spot-plans, method: POST, url: "https://api.bitget.com/api/v2/spot/trade/cancel-plan-order", body: '{"orderId":"{id}"}'}
+      - markets: [USDT-FUTURES]
+        list: futures
+        method: POST
+        url: https://api.bitget.com/api/v2/mix/order/cancel-order
+        body: '{"productType":"USDT-FUTURES","symbol":"{symbol}","orderId":"{id}"}'
+      - markets: [USDC-FUTURES]
+        list: futures
+        method: POST
+        url: https://api.bitget.com/api/v2/mix/order/cancel-order
+        body: '{"productType":"USDC-FUTURES","symbol":"{symbol}","orderId":"{id}"}'
+      - markets: [COIN-FUTURES]
+        list: futures
+        method: POST
+        url: https://api.bitget.com/api/v2/mix/order/cancel-order
+        body: '{"productType":"COIN-FUTURES","symbol":"{symbol}","orderId":"{id}"}'
       - {list: unified, method: POST, url: "https://api.bitget.com/api/v3/trade/cancel-order", body: '{"orderId":"{id}"}'}
     stops: # a stop of a classic account comes back as a plan
+      - list: spot
+        method: POST
+        url: https://api.bitget.com/api/v2/spot/trade/place-order
+        body: '{"symbol":"{symbol}","side":"sell","orderType":"limit","force":"gtc","size":"{qty}","price":"{price}","clientOid":"{client_id}"}'
+      - markets: [spot]
+        list: unified
+        <<: *place_unified
+        body: '{"category":"SPOT","symbol":"{symbol}","side":"sell","orderType":"limit","timeInForce":"gtc","qty":"{qty}","price":"{price}","clientOid":"{client_id}"}'
+      - markets: [USDT-FUTURES, USDC-FUTURES]
+        list: unified
+        if: *unified_hedged
+        <<: *place_unified
+        body: >-
+          {"category":"{field:/category}","symbol":"{symbol}","side":"{side}","marginMode":"{field:/marginMode}",
+          "orderType":"limit","timeInForce":"gtc","qty":"{qty}","price":"{price}","posSide":"{field:/posSide}"}
+      - markets: [USDT-FUTURES, USDC-FUTURES]
+        list: unified
+        <<: *place_unified
+        body: >-
+          {"category":"{field:/category}","symbol":"{symbol}","side":"{side}","marginMode":"{field:/marginMode}",
+          "orderType":"limit","timeInForce":"gtc","qty":"{qty}","price":"{price}","reduceOnly":"yes"}
+      - markets: [USDT-FUTURES]
+        list: futures
+        if: &closes_hedged all(is('/posMode', 'hedge_mode'), is('/tradeSide', 'close'))
+        <<: *place_classic
+        body: >-
+          {"productType":"USDT-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{other_side}","tradeSide":"close","orderType":"limit","force":"gtc","size":"{qty}","price":"{price}"}
+      - markets: [USDT-FUTURES]
+        list: futures
+        if: is('/posMode', 'one_way_mode')
+        <<: *place_classic
+        body: >-
+          {"productType":"USDT-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{side}","reduceOnly":"YES","orderType":"limit","force":"gtc","size":"{qty}","price":"{price}"}
+      - markets: [USDC-FUTURES]
+        list: futures
+        if: *closes_hedged
+        <<: *place_classic
+        body: >-
+          {"productType":"USDC-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{other_side}","tradeSide":"close","orderType":"limit","force":"gtc","size":"{qty}","price":"{price}"}
+      - markets: [USDC-FUTURES]
+        list: futures
+        if: is('/posMode', 'one_way_mode')
+        <<: *place_classic
+        body: >-
+          {"productType":"USDC-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{side}","reduceOnly":"YES","orderType":"limit","force":"gtc","size":"{qty}","price":"{price}"}
+      - markets: [COIN-FUTURES]
+        list: futures
+        if: *closes_hedged
+        <<: *place_classic
+        body: >-
+          {"productType":"COIN-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{other_side}","tradeSide":"close","orderType":"limit","force":"gtc","size":"{qty}","price":"{price}"}
+      - markets: [COIN-FUTURES]
+        list: futures
+        if: is('/posMode', 'one_way_mode')
+        <<: *place_classic
+        body: >-
+          {"productType":"COIN-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{side}","reduceOnly":"YES","orderType":"limit","force":"gtc","size":"{qty}","price":"{price}"}
       - markets: [spot]
         if: all(starts_with(path, '/api/v2/'), is('/orderType', 'market'))
         <<: &place_plan {method: POST, url: "https://api.bitget.com/api/v2/spot/trade/place-plan-order"}
@@ -776,6 +878,24 @@ account:
         body: >-
           {"category":"SPOT","symbol":"{symbol}","type":"tpsl","tpslMode":"partial","side":"sell","qty":"{qty}",
           "stopLoss":"{trigger}","slOrderType":"market","clientOid":"{client_id}"}
+      - list: unified-stops
+        if: is('/tpOrderType', 'limit')
+        <<: *place_strategy
+        body: >-
+          {"category":"SPOT","symbol":"{symbol}","type":"tpsl","tpslMode":"partial","side":"sell","qty":"{qty}",
+          "takeProfit":"{trigger}","tpOrderType":"limit","tpLimitPrice":"{field:/tpLimitPrice}","clientOid":"{client_id}"}
+      - list: unified-stops
+        <<: *place_strategy
+        body: >-
+          {"category":"SPOT","symbol":"{symbol}","type":"tpsl","tpslMode":"partial","side":"sell","qty":"{qty}",
+          "takeProfit":"{trigger}","tpOrderType":"market","clientOid":"{client_id}"}
+    positions: # a classic account counts them in coins, and so do its orders
+      - market: COIN-FUTURES
+        request: {url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=COIN-FUTURES", rows: /data, no_access: "is('/code', '40085')"}
+        position: &position {symbol: upper(field('/symbol')), qty: field('/total'), side: "lookup(field('/holdSide', '/posSide'), 'unknown', 'long', 'buy', 'short', 'sell')"}
+      - market: COIN-FUTURES
+        request: {url: "https://api.bitget.com/api/v3/position/current-position?category=COIN-FUTURES", rows: /data/list, no_access: "is('/code', '40084')"}
+        position: *position
     lots:
       - markets: [spot]
         request: {url: "https://api.bitget.com/api/v2/spot/public/symbols?symbol={symbol}", rows: /data}
@@ -946,14 +1066,16 @@ account:
       not_counted: &coin_orders COIN-FUTURES orders of classic accounts
       open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-pending?productType=COIN-FUTURES&limit=100"}
       history: {<<: *futures_history, url: "https://api.bitget.com/api/v2/mix/order/orders-history?productType=COIN-FUTURES&startTime={since_ms}&endTime={now_ms}&limit=100"}
-      order: *ids
+      cancel_only: true
+      order: *futures_order
       cancel: {method: POST, url: "https://api.bitget.com/api/v2/mix/order/batch-cancel-orders", body: '{"symbol":"{symbol}","productType":"COIN-FUTURES"}'}
     - name: futures-plans
       market: COIN-FUTURES
       not_counted: *coin_orders
       read_first: true
       open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=COIN-FUTURES&planType=normal_plan&limit=100"}
-      order: *ids
+      cancel_only: true
+      order: *futures_order
       cancel: &cancel_coin_plans
         method: POST
         url: "https://api.bitget.com/api/v2/mix/order/cancel-plan-order"
@@ -1045,7 +1167,7 @@ account:
     - market: USDT-FUTURES
       quotes: [USDT]
       request: &classic {url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDT-FUTURES", rows: /data, no_access: "is('/code', '40085')"}
-      position: &position {symbol: upper(field('/symbol')), qty: field('/total'), side: "lookup(field('/holdSide', '/posSide'), 'unknown', 'long', 'buy', 'short', 'sell')"}
+      position: *position
       <<: &position_settings {leverage: field('/leverage'), margin_mode: "lookup(field('/marginMode'), '', 'crossed', 'cross', 'isolated', 'isolated')"}
     - {market: USDC-FUTURES, quotes: [USDC], position: *position, <<: *position_settings, request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDC-FUTURES"}}
     - market: USDT-FUTURES
@@ -1058,6 +1180,7 @@ account:
     - request: {url: "https://api.bitget.com/api/v2/spot/account/assets", rows: /data}
       asset: field('/coin')
       amount: plus(field('/available'), plus(field('/frozen'), field('/locked')))
+      available: field('/available')
     - {request: {url: "https://api.bitget.com/api/v3/account/assets", rows: /data/assets}, asset: "field('/coin')", amount: "field('/balance')"}
   equity:
     - markets: [USDT-FUTURES]

@@ -461,6 +461,9 @@ account:
       - markets: [spot]
         <<: &create {method: POST, url: "https://api.bybit.com/v5/order/create"}
         body: '{"category":"spot","symbol":"{symbol}","side":"Sell","orderType":"Market","qty":"{qty}","marketUnit":"baseCoin","orderLinkId":"{client_id}"}'
+      - markets: [spot]
+        <<: *create
+        body: '{"category":"spot","symbol":"{symbol}","side":"Sell","orderType":"Limit","timeInForce":"IOC","qty":"{qty}","price":"{price}","orderLinkId":"{client_id}"}'
       - markets: [linear]
         <<: *create
         body: '{"category":"linear","symbol":"{symbol}","side":"{side_title}","orderType":"Market","qty":"{qty}","reduceOnly":true,"positionIdx":{field:/positionIdx}}'
@@ -476,15 +479,31 @@ account:
       - {list: spot, if: "is('/stopOrderType', 'tpslOrder')", <<: *cancel_one, body: '{"category":"spot","symbol":"{symbol}","orderId":"{id}","orderFilter":"tpslOrder"}'}
       - {list: linear, <<: *cancel_one, body: '{"category":"linear","symbol":"{symbol}","orderId":"{id}"}'}
       - {list: inverse, <<: *cancel_one, body: '{"category":"inverse","symbol":"{symbol}","orderId":"{id}"}'}
-    stops: # a stop of either kind comes back as a conditional order
+    stops: # a stop of any kind comes back as a conditional order
       - list: spot
-        if: all(is('/stopOrderType', 'Stop', 'tpslOrder'), is('/orderType', 'Limit'))
+        if: all(is('/orderType', 'Limit'), is('/orderStatus', 'New', 'PartiallyFilled'))
+        <<: *create
+        body: '{"category":"spot","symbol":"{symbol}","side":"Sell","orderType":"Limit","timeInForce":"GTC","qty":"{qty}","price":"{price}","orderLinkId":"{client_id}"}'
+      - list: linear
+        if: &closes_position any(is('/positionIdx', '0'), all(is('/positionIdx', '1'), is('/side', 'Sell')), all(is('/positionIdx', '2'), is('/side', 'Buy')))
+        <<: *create
+        body: >-
+          {"category":"linear","symbol":"{symbol}","side":"{side_title}","orderType":"Limit","qty":"{qty}","price":"{price}",
+          "reduceOnly":true,"positionIdx":{field:/positionIdx}}
+      - list: inverse
+        if: *closes_position
+        <<: *create
+        body: >-
+          {"category":"inverse","symbol":"{symbol}","side":"{side_title}","orderType":"Limit","qty":"{qty}","price":"{price}",
+          "reduceOnly":true,"positionIdx":{field:/positionIdx}}
+      - list: spot
+        if: all(is('/stopOrderType', 'Stop', 'tpslOrder', 'BidirectionalTpslOrder'), is('/orderType', 'Limit'))
         <<: *create
         body: >-
           {"category":"spot","symbol":"{symbol}","side":"Sell","orderType":"Limit","qty":"{qty}","price":"{price}",
           "triggerPrice":"{trigger}","orderFilter":"StopOrder","orderLinkId":"{client_id}"}
       - list: spot
-        if: is('/stopOrderType', 'Stop', 'tpslOrder')
+        if: is('/stopOrderType', 'Stop', 'tpslOrder', 'BidirectionalTpslOrder')
         <<: *create
         body: >-
           {"category":"spot","symbol":"{symbol}","side":"Sell","orderType":"Market","qty":"{qty}","marketUnit":"baseCoin",
@@ -634,6 +653,7 @@ account:
     - request: {url: "https://api.bybit.com/v5/account/wallet-balance?accountType=UNIFIED", rows: /result/list/0/coin}
       asset: field('/coin')
       amount: field('/walletBalance')
+      available: minus(field('/walletBalance'), number('/locked'))
   equity:
     - markets: [linear, inverse]
       includes_spot: true

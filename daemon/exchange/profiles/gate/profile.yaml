@@ -337,6 +337,8 @@ account:
     - {request: {url: "https://api.gateio.ws/api/v4/account/detail"}, addresses: "list('/ip_whitelist')", account_id: "field('/user_id')"}
     - request: {url: "https://api.gateio.ws/api/v4/spot/accounts?currency=USDT"}
     - request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}
+  modes: # the documents have two names for the mode with split positions
+    - {request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}, mode: "if(is('/position_mode', 'dual_plus', 'split'), 'dual_plus', '')"}
   quotas: [{limit: 200, window: 10s, per_path: true}]
   test_orders:
     - markets: [spot]
@@ -355,6 +357,16 @@ account:
         method: POST
         url: https://api.gateio.ws/api/v4/spot/orders
         body: '{"currency_pair":"{symbol}","side":"sell","type":"market","time_in_force":"ioc","amount":"{qty}","text":"t-{short_client_id}"}'
+      - markets: [spot]
+        method: POST
+        url: https://api.gateio.ws/api/v4/spot/orders
+        body: '{"currency_pair":"{symbol}","side":"sell","type":"limit","time_in_force":"ioc","amount":"{qty}","price":"{price}","text":"t-{short_client_id}"}'
+      - markets: [usdt] # each side can have an isolated and a cross position
+        if: all(is('/mode', 'dual_long', 'dual_short'), on('/pos_margin_mode'))
+        in_mode: dual_plus
+        method: POST
+        url: https://api.gateio.ws/api/v4/futures/usdt/orders
+        body: '{"contract":"{symbol}","size":"{signed_qty}","price":"0","tif":"ioc","reduce_only":true,"pos_margin_mode":"{field:/pos_margin_mode}"}'
       - markets: [usdt] # in dual mode, reduce_only selects the position that the side closes
         method: POST
         url: https://api.gateio.ws/api/v4/futures/usdt/orders
@@ -362,6 +374,7 @@ account:
     cancel:
       - {list: spot, method: DELETE, url: "https://api.gateio.ws/api/v4/spot/orders/{id}?currency_pair={symbol}"}
       - {list: spot-stops, method: DELETE, url: "https://api.gateio.ws/api/v4/spot/price_orders/{id}"}
+      - {list: usdt, method: DELETE, url: "https://api.gateio.ws/api/v4/futures/usdt/orders/{id}"}
       - {list: usdt-stops, method: DELETE, url: "https://api.gateio.ws/api/v4/futures/usdt/price_orders/{id}"}
     stops:
       - list: spot-stops
@@ -376,6 +389,32 @@ account:
         body: >-
           {"market":"{symbol}","trigger":{"price":"{trigger}","rule":"<=","expiration":{field:/trigger/expiration}},
           "put":{"type":"limit","side":"sell","price":"{price}","amount":"{qty}","account":"{field:/put/account}","time_in_force":"gtc"}}
+      - list: spot-stops
+        if: all(is('/trigger/rule', '>='), is('/put/type', 'market'))
+        <<: *place_stop
+        body: >-
+          {"market":"{symbol}","trigger":{"price":"{trigger}","rule":">=","expiration":{field:/trigger/expiration}},
+          "put":{"type":"market","side":"sell","amount":"{qty}","account":"{field:/put/account}","time_in_force":"ioc"}}
+      - list: spot-stops
+        if: is('/trigger/rule', '>=')
+        <<: *place_stop
+        body: >-
+          {"market":"{symbol}","trigger":{"price":"{trigger}","rule":">=","expiration":{field:/trigger/expiration}},
+          "put":{"type":"limit","side":"sell","price":"{price}","amount":"{qty}","account":"{field:/put/account}","time_in_force":"gtc"}}
+      - list: spot
+        method: POST
+        url: https://api.gateio.ws/api/v4/spot/orders
+        body: '{"currency_pair":"{symbol}","side":"sell","type":"limit","time_in_force":"gtc","amount":"{qty}","price":"{price}","text":"t-{short_client_id}"}'
+      - list: usdt
+        if: on('/pos_margin_mode')
+        in_mode: dual_plus
+        method: POST
+        url: https://api.gateio.ws/api/v4/futures/usdt/orders
+        body: '{"contract":"{symbol}","size":"{signed_qty}","price":"{price}","tif":"gtc","reduce_only":true,"pos_margin_mode":"{field:/pos_margin_mode}"}'
+      - list: usdt
+        method: POST
+        url: https://api.gateio.ws/api/v4/futures/usdt/orders
+        body: '{"contract":"{symbol}","size":"{signed_qty}","price":"{price}","tif":"gtc","reduce_only":true}'
     lots:
       - markets: [spot]
         request: {url: "https://api.gateio.ws/api/v4/spot/currency_pairs/{symbol}"}
@@ -553,7 +592,8 @@ account:
   # The value is the equity minus all transfers since the account was opened, so no flows are needed. Unlike the field total, the sums in history
   # also exist in a unified account.
   balances:
-    - {request: {url: "https://api.gateio.ws/api/v4/spot/accounts"}, asset: "field('/currency')", amount: "plus(field('/available'), field('/locked'))"}
+    - {request: {url: "https://api.gateio.ws/api/v4/spot/accounts"}, asset: "field('/currency')", amount: "plus(field('/available'), field('/locked'))",
+       available: "field('/available')"}
   equity:
     - markets: [usdt]
       request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}

@@ -199,6 +199,30 @@ account:
         body: >-
           {"action":{"type":"order","orders":[{"a":{symbol_id},"b":false,"p":"{price}","s":"{qty}","r":false,
           "t":{"trigger":{"isMarket":false,"triggerPx":"{trigger}","tpsl":"sl"}},"c":"0x{client_id}"}],"grouping":"na"},"nonce":{now_ms}}
+      - markets: [spot]
+        if: is('/orderType', 'Take Profit Market')
+        <<: *place
+        body: >-
+          {"action":{"type":"order","orders":[{"a":{symbol_id},"b":false,"p":"{price}","s":"{qty}","r":false,
+          "t":{"trigger":{"isMarket":true,"triggerPx":"{trigger}","tpsl":"tp"}},"c":"0x{client_id}"}],"grouping":"na"},"nonce":{now_ms}}
+      - markets: [spot]
+        if: is('/orderType', 'Take Profit Limit')
+        <<: *place
+        body: >-
+          {"action":{"type":"order","orders":[{"a":{symbol_id},"b":false,"p":"{price}","s":"{qty}","r":false,
+          "t":{"trigger":{"isMarket":false,"triggerPx":"{trigger}","tpsl":"tp"}},"c":"0x{client_id}"}],"grouping":"na"},"nonce":{now_ms}}
+      - markets: [spot]
+        if: is('/orderType', 'Limit')
+        <<: *place
+        body: >-
+          {"action":{"type":"order","orders":[{"a":{symbol_id},"b":{is_buy},"p":"{price}","s":"{qty}","r":false,"t":{"limit":{"tif":"Gtc"}},
+          "c":"0x{client_id}"}],"grouping":"na"},"nonce":{now_ms}}
+      - markets: [perpetuals]
+        if: is('/orderType', 'Limit')
+        <<: *place
+        body: >-
+          {"action":{"type":"order","orders":[{"a":{symbol_id},"b":{is_buy},"p":"{price}","s":"{qty}","r":true,"t":{"limit":{"tif":"Gtc"}},
+          "c":"0x{client_id}"}],"grouping":"na"},"nonce":{now_ms}}
     lots:
       - markets: [perpetuals]
         request: {method: POST, url: *info, body: '{"type":"meta"}', rows: /universe}
@@ -298,7 +322,8 @@ account:
       leverage: field('/position/leverage/value')
       margin_mode: field('/position/leverage/type')
   balances:
-    - {request: {method: POST, url: *info, body: '{"type":"spotClearinghouseState"}', rows: /balances}, asset: "field('/coin')", amount: "field('/total')"}
+    - {request: {method: POST, url: *info, body: '{"type":"spotClearinghouseState"}', rows: /balances}, asset: "field('/coin')", amount: "field('/total')",
+       available: "minus(field('/total'), number('/hold'))"}
   equity:
     - markets: [perpetuals]
       request: {in_mode: standard, method: POST, url: *info, body: '{"type":"clearinghouseState"}', row: /marginSummary}

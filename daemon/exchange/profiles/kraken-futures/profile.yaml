@@ -127,6 +127,10 @@ account: # docs.kraken.com/api-reference/account-information
   closing:
     orders:
       - {markets: [futures, inverse], method: POST, url: "https://futures.kraken.com/derivatives/api/v3/sendorder?orderType=mkt&symbol={symbol}&side={side}&size={qty}&reduceOnly=true"}
+    stops:
+      - if: is('/orderType', 'lmt')
+        method: POST
+        url: https://futures.kraken.com/derivatives/api/v3/sendorder?orderType=lmt&symbol={symbol}&side={side}&size={qty}&limitPrice={price}&reduceOnly=true
     cancel:
       - {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelorder?order_id={id}"}
     lots:

@@ -334,15 +334,39 @@ account: # docs.kraken.com/api-reference/account-data
         body: nonce={nonce}&pair={symbol}&type=sell&ordertype=market&volume={qty}&cl_ord_id={client_id}
       # The leverage of a closing order need not be that of the position.
       - {markets: [margin], <<: *add_order, body: "nonce={nonce}&pair={symbol}&type={side}&ordertype=market&volume={qty}&leverage=2&reduce_only=true"}
+      - markets: [spot]
+        <<: *add_order
+        body: nonce={nonce}&pair={symbol}&type=sell&volume={qty}&cl_ord_id={client_id}&ordertype=limit&timeinforce=IOC&price={price}
+      - markets: [margin]
+        <<: *add_order
+        body: nonce={nonce}&pair={symbol}&type={side}&ordertype=limit&price={price}&volume={qty}&leverage=2&reduce_only=true&timeinforce=IOC
     stops:
       - markets: [spot]
-        if: is('/descr/ordertype', 'stop-loss')
+        if: is('/descr/ordertype', 'stop-loss', 'take-profit')
         <<: *add_order
-        body: nonce={nonce}&pair={symbol}&type=sell&ordertype=stop-loss&volume={qty}&price={trigger}&cl_ord_id={client_id}
+        body: nonce={nonce}&pair={symbol}&type=sell&volume={qty}&cl_ord_id={client_id}&ordertype={field:/descr/ordertype}&price={trigger}
       - markets: [spot]
-        if: is('/descr/ordertype', 'stop-loss-limit')
+        if: is('/descr/ordertype', 'stop-loss-limit', 'take-profit-limit')
         <<: *add_order
-        body: nonce={nonce}&pair={symbol}&type=sell&ordertype=stop-loss-limit&volume={qty}&price={trigger}&price2={price}&cl_ord_id={client_id}
+        body: nonce={nonce}&pair={symbol}&type=sell&volume={qty}&cl_ord_id={client_id}&ordertype={field:/descr/ordertype}&price={trigger}&price2={price}
+      - markets: [spot]
+        if: is('/descr/ordertype', 'trailing-stop')
+        relative_prices: true
+        <<: *add_order
+        body: nonce={nonce}&pair={symbol}&type=sell&volume={qty}&cl_ord_id={client_id}&ordertype=trailing-stop&price={field:/descr/price}
+      - markets: [spot]
+        if: is('/descr/ordertype', 'trailing-stop-limit')
+        relative_prices: true
+        <<: *add_order
+        body: nonce={nonce}&pair={symbol}&type=sell&volume={qty}&cl_ord_id={client_id}&ordertype=trailing-stop-limit&price={field:/descr/price}&price2={field:/descr/price2}
+      - markets: [spot]
+        if: is('/descr/ordertype', 'limit', 'iceberg')
+        <<: *add_order
+        body: nonce={nonce}&pair={symbol}&type=sell&volume={qty}&cl_ord_id={client_id}&ordertype=limit&price={price}
+      - markets: [margin]
+        if: is('/descr/ordertype', 'limit')
+        <<: *add_order
+        body: nonce={nonce}&pair={symbol}&type={side}&ordertype=limit&price={price}&volume={qty}&leverage=2&reduce_only=true
     lots:
       - markets: [spot, margin]
         request: {url: "https://api.kraken.com/0/public/AssetPairs?pair={symbol}", rows: /result}
@@ -420,6 +444,7 @@ account: # docs.kraken.com/api-reference/account-data
         if(single(key(), '^X?XBT([.]|$)'), 'BTC', if(single(key(), '^X?XDG([.]|$)'), 'DOGE',
         if(single(key(), '^(X(ETH|ETC|LTC|MLN|REP|XLM|XMR|XRP|ZEC)|Z(USD|EUR|GBP|CAD|JPY|AUD))([.]|$)'), capture(key(), '^.(...)'), part(key(), '.', '0'))))
       amount: field('/balance')
+      available: if(single(key(), '[.][^F]'), '0', minus(field('/balance'), number('/hold_trade'))) # an order can sell .F, but not .S, .M or .B
   equity:
     - markets: [margin]
       includes_spot: true

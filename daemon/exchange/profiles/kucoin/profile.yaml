@@ -438,6 +438,16 @@ account:
         method: POST
         url: https://api.kucoin.com/api/v1/hf/orders
         body: '{"symbol":"{symbol}","side":"sell","type":"market","size":"{qty}","clientOid":"{client_id}"}'
+      - markets: [spot]
+        in_mode: unified
+        <<: *place_unified
+        body: >-
+          {"tradeType":"SPOT","symbol":"{symbol}","side":"SELL","orderType":"LIMIT","timeInForce":"IOC","price":"{price}","size":"{qty}",
+          "sizeUnit":"BASECCY","clientOid":"{client_id}"}
+      - markets: [spot]
+        method: POST
+        url: https://api.kucoin.com/api/v1/hf/orders
+        body: '{"symbol":"{symbol}","side":"sell","type":"limit","timeInForce":"IOC","price":"{price}","size":"{qty}","clientOid":"{client_id}"}'
       - markets: [futures, inverse]
         if: all(starts_with(path, '/api/ua/'), is('/positionSide', 'LONG', 'SHORT'))
         <<: *place_unified
@@ -464,25 +474,60 @@ account:
       - {list: futures, if: "starts_with(path, '/api/v1/')", method: DELETE, url: "https://api-futures.kucoin.com/api/v1/orders/{id}"}
     stops:
       - list: spot
-        if: all(is('/stop', 'loss'), contains('/type', 'market'))
+        if: all(starts_with(path, '/api/ua/'), not(is('/status', '0')))
+        <<: *place_unified
+        body: >-
+          {"tradeType":"SPOT","symbol":"{symbol}","side":"SELL","orderType":"LIMIT","timeInForce":"GTC","price":"{price}","size":"{qty}",
+          "sizeUnit":"BASECCY","clientOid":"{client_id}"}
+      - list: spot
+        if: all(starts_with(path, '/api/v1/'), not(eq(path, '/api/v1/stop-order')))
+        method: POST
+        url: https://api.kucoin.com/api/v1/hf/orders
+        body: '{"symbol":"{symbol}","side":"sell","type":"limit","timeInForce":"GTC","price":"{price}","size":"{qty}","clientOid":"{client_id}"}'
+      - list: futures
+        if: all(starts_with(path, '/api/ua/'), is('/positionSide', '', 'BOTH'))
+        <<: *place_unified
+        body: >-
+          {"tradeType":"FUTURES","symbol":"{symbol}","side":"{side_upper}","orderType":"LIMIT","price":"{price}","size":"{qty}",
+          "sizeUnit":"{field:/sizeUnit}","reduceOnly":true,"clientOid":"{client_id}"}
+      - list: futures
+        if: all(starts_with(path, '/api/ua/'), any(all(is('/side', 'sell'), is('/positionSide', 'LONG')), all(is('/side', 'buy'), is('/positionSide', 'SHORT'))))
+        <<: *place_unified
+        body: >-
+          {"tradeType":"FUTURES","symbol":"{symbol}","side":"{side_upper}","orderType":"LIMIT","price":"{price}","size":"{qty}",
+          "sizeUnit":"{field:/sizeUnit}","reduceOnly":true,"positionSide":"{field:/positionSide}","clientOid":"{client_id}"}
+      - list: futures
+        if: is('/positionSide', '', 'BOTH')
+        <<: *place_futures
+        body: >-
+          {"symbol":"{symbol}","side":"{side}","type":"limit","price":"{price}","size":{qty},"reduceOnly":true,
+          "marginMode":"{field:/marginMode}","clientOid":"{client_id}"}
+      - list: futures
+        if: any(all(is('/side', 'sell'), is('/positionSide', 'LONG')), all(is('/side', 'buy'), is('/positionSide', 'SHORT')))
+        <<: *place_futures
+        body: >-
+          {"symbol":"{symbol}","side":"{side}","type":"limit","price":"{price}","size":{qty},"reduceOnly":true,
+          "marginMode":"{field:/marginMode}","positionSide":"{field:/positionSide}","clientOid":"{client_id}"}
+      - list: spot
+        if: all(is('/stop', 'loss', 'entry'), contains('/type', 'market'))
         <<: &place_stop {method: POST, url: "https://api.kucoin.com/api/v1/stop-order"}
-        body: '{"symbol":"{symbol}","side":"sell","type":"market","size":"{qty}","stop":"loss","stopPrice":"{trigger}","clientOid":"{client_id}"}'
+        body: '{"symbol":"{symbol}","side":"sell","type":"market","size":"{qty}","stop":"{field:/stop}","stopPrice":"{trigger}","clientOid":"{client_id}"}'
       - list: spot
-        if: is('/stop', 'loss')
+        if: is('/stop', 'loss', 'entry')
         <<: *place_stop
-        body: '{"symbol":"{symbol}","side":"sell","type":"limit","price":"{price}","size":"{qty}","stop":"loss","stopPrice":"{trigger}","clientOid":"{client_id}"}'
+        body: '{"symbol":"{symbol}","side":"sell","type":"limit","price":"{price}","size":"{qty}","stop":"{field:/stop}","stopPrice":"{trigger}","clientOid":"{client_id}"}'
       - list: spot
-        if: all(is('/triggerDirection', 'DOWN'), is('/orderType', 'MARKET'))
+        if: all(is('/triggerDirection', 'DOWN', 'UP'), is('/orderType', 'MARKET'))
         <<: *place_unified
         body: >-
           {"tradeType":"SPOT","symbol":"{symbol}","side":"SELL","orderType":"MARKET","size":"{qty}","sizeUnit":"BASECCY",
-          "triggerPrice":"{trigger}","triggerDirection":"DOWN","clientOid":"{client_id}"}
+          "triggerPrice":"{trigger}","triggerDirection":"{field:/triggerDirection}","clientOid":"{client_id}"}
       - list: spot
-        if: is('/triggerDirection', 'DOWN')
+        if: is('/triggerDirection', 'DOWN', 'UP')
         <<: *place_unified
         body: >-
           {"tradeType":"SPOT","symbol":"{symbol}","side":"SELL","orderType":"LIMIT","price":"{price}","size":"{qty}","sizeUnit":"BASECCY",
-          "triggerPrice":"{trigger}","triggerDirection":"DOWN","clientOid":"{client_id}"}
+          "triggerPrice":"{trigger}","triggerDirection":"{field:/triggerDirection}","clientOid":"{client_id}"}
     lots:
       - markets: [spot]
         request: {url: "https://api.kucoin.com/api/v2/symbols/{symbol}", row: /data}
@@ -665,10 +710,12 @@ account:
     - request: {url: "https://api.kucoin.com/api/v1/accounts", rows: /data, in_mode: classic}
       asset: field('/currency')
       amount: field('/balance')
+      available: field('/available')
       skip: not(is('/type', 'trade', 'trade_hf'))
     - request: {url: "https://api.kucoin.com/api/ua/v1/unified/account/balance", rows: /data/accounts/*/currencies, in_mode: unified}
       asset: field('/currency')
       amount: field('/balance')
+      available: field('/available')
   equity:
     - markets: [futures]
       request: {url: "https://api-futures.kucoin.com/api/v1/account-overview?currency=USDT", row: /data, in_mode: classic}

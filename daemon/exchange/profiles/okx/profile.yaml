@@ -461,6 +461,13 @@ account:
         <<: &place {method: POST, url: "https://www.okx.com/api/v5/trade/order"}
         body: '{"instId":"{symbol}","tdMode":"cross","side":"sell","ordType":"market","sz":"{qty}","tgtCcy":"base_ccy","clOrdId":"{client_id}"}'
       - {markets: [spot], <<: *place, body: '{"instId":"{symbol}","tdMode":"cash","side":"sell","ordType":"market","sz":"{qty}","tgtCcy":"base_ccy","clOrdId":"{client_id}"}'}
+      - markets: [spot]
+        in_mode: multi-currency
+        <<: *place
+        body: '{"instId":"{symbol}","tdMode":"cross","side":"sell","ordType":"ioc","sz":"{qty}","px":"{price}","clOrdId":"{client_id}"}'
+      - markets: [spot]
+        <<: *place
+        body: '{"instId":"{symbol}","tdMode":"cash","side":"sell","ordType":"ioc","sz":"{qty}","px":"{price}","clOrdId":"{client_id}"}'
       - markets: [swap, futures]
         if: is('/posSide', 'long', 'short')
         <<: *place
@@ -473,17 +480,66 @@ account:
       - {markets: [swap, futures], method: POST, url: "https://www.okx.com/api/v5/trade/close-position", body: '{"instId":"{symbol}","mgnMode":"{field:/mgnMode}"}'}
     stops:
       - markets: [spot]
-        if: all(is('/ordType', 'conditional', 'oco'), on('/slTriggerPx'))
+        if: is('/ordType', 'oco')
         <<: &place_algo {method: POST, url: "https://www.okx.com/api/v5/trade/order-algo"}
         body: >-
-          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"conditional","sz":"{qty}",
-          "slTriggerPx":"{field:/slTriggerPx}","slOrdPx":"{field:/slOrdPx}","algoClOrdId":"{client_id}"}
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"oco","sz":"{qty}","algoClOrdId":"{client_id}",
+          "slTriggerPx":"{field:/slTriggerPx}","slOrdPx":"{field:/slOrdPx}","tpTriggerPx":"{field:/tpTriggerPx}","tpOrdPx":"{field:/tpOrdPx}"}
+      - markets: [spot]
+        if: all(is('/ordType', 'conditional'), on('/slTriggerPx'))
+        <<: *place_algo
+        body: >-
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"conditional","sz":"{qty}","algoClOrdId":"{client_id}",
+          "slTriggerPx":"{field:/slTriggerPx}","slOrdPx":"{field:/slOrdPx}"}
+      - markets: [spot]
+        if: is('/ordType', 'conditional')
+        <<: *place_algo
+        body: >-
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"conditional","sz":"{qty}","algoClOrdId":"{client_id}",
+          "tpTriggerPx":"{field:/tpTriggerPx}","tpOrdPx":"{field:/tpOrdPx}"}
       - markets: [spot]
         if: is('/ordType', 'trigger')
         <<: *place_algo
         body: >-
-          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"trigger","sz":"{qty}",
-          "triggerPx":"{trigger}","orderPx":"{field:/ordPx}","algoClOrdId":"{client_id}"}
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"trigger","sz":"{qty}","algoClOrdId":"{client_id}",
+          "triggerPx":"{trigger}","orderPx":"{field:/ordPx}"}
+      - markets: [spot]
+        if: all(on('/callbackRatio'), on('/activePx'), not(on('/moveTriggerPx')))
+        <<: *place_algo
+        body: >-
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"move_order_stop","sz":"{qty}","algoClOrdId":"{client_id}",
+          "callbackRatio":"{field:/callbackRatio}","activePx":"{field:/activePx}"}
+      - markets: [spot]
+        if: all(on('/callbackSpread'), on('/activePx'), not(on('/moveTriggerPx')))
+        <<: *place_algo
+        body: >-
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"move_order_stop","sz":"{qty}","algoClOrdId":"{client_id}",
+          "callbackSpread":"{field:/callbackSpread}","activePx":"{field:/activePx}"}
+      - markets: [spot]
+        if: on('/callbackRatio')
+        <<: *place_algo
+        body: >-
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"move_order_stop","sz":"{qty}","algoClOrdId":"{client_id}",
+          "callbackRatio":"{field:/callbackRatio}"}
+      - markets: [spot]
+        if: on('/callbackSpread')
+        <<: *place_algo
+        body: >-
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"move_order_stop","sz":"{qty}","algoClOrdId":"{client_id}",
+          "callbackSpread":"{field:/callbackSpread}"}
+      - markets: [spot]
+        list: orders
+        <<: *place
+        body: '{"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"limit","sz":"{qty}","px":"{price}","clOrdId":"{client_id}"}'
+      - markets: [swap, futures]
+        list: orders
+        if: is('/posSide', 'long', 'short')
+        <<: *place
+        body: '{"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"{side}","ordType":"limit","sz":"{qty}","px":"{price}","posSide":"{field:/posSide}"}'
+      - markets: [swap, futures]
+        list: orders
+        <<: *place
+        body: '{"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"{side}","ordType":"limit","sz":"{qty}","px":"{price}","reduceOnly":true}'
     lots:
       - markets: [spot]
         request: {url: "https://www.okx.com/api/v5/public/instruments?instType=SPOT&instId={symbol}", rows: /data}
@@ -673,7 +729,8 @@ account:
       leverage: field('/lever')
       margin_mode: field('/mgnMode')
   balances:
-    - {request: {url: "https://www.okx.com/api/v5/account/balance", rows: /data/0/details}, asset: "field('/ccy')", amount: "field('/cashBal')"}
+    - {request: {url: "https://www.okx.com/api/v5/account/balance", rows: /data/0/details}, asset: "field('/ccy')", amount: "field('/cashBal')",
+       available: "field('/availBal')"}
   equity:
     - markets: [margin, swap, futures]
       request: {url: "https://www.okx.com/api/v5/account/balance", rows: /data}

@@ -144,6 +144,11 @@ account:
         body: >-
           {"orderType":"STOP","stopPrice":"{trigger}","session":"NORMAL","duration":"GOOD_TILL_CANCEL","orderStrategyType":"SINGLE",
           "orderLegCollection":[{"instruction":"{field:/orderLegCollection/0/instruction}","quantity":{qty},"instrument":{"symbol":"{symbol}","assetType":"EQUITY"}}]}
+      - if: is('/orderType', 'LIMIT')
+        <<: *place
+        body: >-
+          {"orderType":"LIMIT","price":"{price}","session":"NORMAL","duration":"GOOD_TILL_CANCEL","orderStrategyType":"SINGLE",
+          "orderLegCollection":[{"instruction":"{field:/orderLegCollection/0/instruction}","quantity":{qty},"instrument":{"symbol":"{symbol}","assetType":"EQUITY"}}]}
       - if: is('/orderType', 'STOP_LIMIT')
         <<: *place
         body: >-

@@ -153,6 +153,14 @@ account:
         body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"BUYTOCOVER","OrderType":"Market","TimeInForce":{"Duration":"DAY"}}'
     stops: # also of short positions, whose shares a stop blocks
       - markets: [shares]
+        if: is('/OrderType', 'Limit')
+        <<: *place
+        body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"SELL","OrderType":"Limit","LimitPrice":"{price}","TimeInForce":{"Duration":"GTC"}}'
+      - markets: [short]
+        if: is('/OrderType', 'Limit')
+        <<: *place
+        body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"BUYTOCOVER","OrderType":"Limit","LimitPrice":"{price}","TimeInForce":{"Duration":"GTC"}}'
+      - markets: [shares]
         if: is('/OrderType', 'StopMarket')
         <<: *place
         body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"SELL","OrderType":"StopMarket","StopPrice":"{trigger}","TimeInForce":{"Duration":"GTC"}}'

@@ -118,11 +118,11 @@ func (o *Order) couldBe(listed *trade.ListedOrder) bool {
 }
 
 func (o *Order) hasNameOf(listed *trade.ListedOrder) bool {
-	return o.ClientID != "" && listed.ClientID == o.ClientID
+	return o.ClientID != "" && trade.IsSameClientID(listed.ClientID, o.ClientID)
 }
 
 func (o *Order) hasOtherNameThan(listed *trade.ListedOrder) bool {
-	return o.ClientID != "" && listed.ClientID != "" && listed.ClientID != o.ClientID
+	return o.ClientID != "" && listed.ClientID != "" && !o.hasNameOf(listed)
 }
 
 // hasSizeOf reports whether a listed order has this order's size, apart from rounding. A client ID proves nothing: a bot can repeat or copy it.
