@@ -226,6 +226,10 @@ func (b *protectedBot) falseReports(result *warderv1.CloseResult, hasBlindSpots 
 	held, open := b.held(), b.account.Open(engine.Filter{})
 	check(!result.GetComplete() || b.isDust(held), "complete, but the position is open")
 	for _, p := range result.GetPositions() {
+		if p.GetSymbol() != b.instrument.Symbol { // a dedicated account has a line for each symbol whose balance is unknown
+			check(p.GetQuantity() == "0", "a position in "+p.GetSymbol())
+			continue
+		}
 		notes, remaining, inDoubt := strings.Join(p.GetNotes(), "; "), parseNumber(p.GetRemaining()), parseNumber(p.GetInDoubt())
 		says := func(texts ...string) bool {
 			return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(notes, text) })
@@ -266,7 +270,7 @@ func (b *protectedBot) brokenPromises() (broken []string) {
 			broken = append(broken, fmt.Sprintf("the open order %d is like none of the exits", o.ID))
 		}
 	}
-	if b.isFutures() && b.held() > 0 { // the bot's own plain exit could reverse the position before closing too
+	if b.isFutures() { // the bot's own plain exit can reverse a position; falseReports checks that a complete result has left none
 		b.account.Cancel(engine.Filter{Match: func(o engine.Order) bool { return o.ID <= b.placed && !o.Reduces() }})
 	}
 	b.setRules(engine.Rules{})
