@@ -15,6 +15,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/hours"
 	"warder/daemon/trading/risk"
 	"warder/internal/limitfield"
 )
@@ -61,8 +62,10 @@ func toField(stored, wire any) (err error) {
 	case nil:
 	case *money.Amount:
 		*to, err = risk.ParseAmount(*wire.(*string))
-	case *risk.Hours:
-		*to, err = risk.ParseHours(*wire.(*string))
+	case *hours.Hours:
+		if *to, err = hours.Parse(*wire.(*string)); err != nil {
+			err = fmt.Errorf("%w: trading hours: %s", risk.ErrInvalid, err.Error())
+		}
 	case *time.Duration:
 		*to = (*wire.(**durationpb.Duration)).AsDuration()
 	case *[]trade.MarketKind:
@@ -81,7 +84,7 @@ func fromField(stored, wire any) {
 	case nil:
 	case *money.Amount:
 		*wire.(*string) = fromAmount(*from)
-	case *risk.Hours:
+	case *hours.Hours:
 		*wire.(*string) = from.String()
 	case *time.Duration:
 		if *from != 0 {

@@ -36,7 +36,7 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 		}
 		return l.checkPrices(&o.OrderFacts, entry, false)
 	}
-	if !l.Hours.include(now) {
+	if !l.Hours.Include(now) {
 		return l.exceededError("trading is allowed %s", l.Hours)
 	}
 	if err := cmp.Or(l.checkLeverage(o), l.checkQuantity(&o.OrderFacts, entry), l.checkPrices(&o.OrderFacts, entry, true)); err != nil {

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/hours"
 	"warder/daemon/trading/risk"
 )
 
@@ -17,9 +18,9 @@ import (
 func TestExitsAlwaysPass(t *testing.T) {
 	for name, stopEntries := range map[string]func(*exchange, *risk.Controls){
 		"a used limit": func(e *exchange, n *risk.Controls) {
-			hours, _ := risk.ParseHours("sun 00:00-01:00 UTC")
+			allowed, _ := hours.Parse("sun 00:00-01:00 UTC")
 			e.limit(n, risk.Limit{
-				MaxValue: money.Int(1), MaxPriceDeviation: money.Int(5), Hours: hours, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.FromUnits(1), MinPrice: money.Int(1)}},
+				MaxValue: money.Int(1), MaxPriceDeviation: money.Int(5), Hours: allowed, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.FromUnits(1), MinPrice: money.Int(1)}},
 				Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1), risk.OrdersPerMinute: money.Int(1), risk.SameOrderPerMinute: money.Int(1), risk.OpenExposure: money.Int(1)},
 			})
 			e.clockSkew = time.Minute

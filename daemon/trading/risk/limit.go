@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/hours"
 	"warder/internal/limitfield"
 	"warder/keystore/kv"
 )
@@ -37,7 +38,7 @@ type Limit struct {
 	MarketOrderMargin money.Amount `json:"market_order_margin,omitzero"`
 	// MaxPriceDeviation is how many per cent worse than the last price a limit price may be.
 	MaxPriceDeviation money.Amount          `json:"max_price_deviation,omitzero"`
-	Hours             Hours                 `json:"hours,omitzero"`
+	Hours             hours.Hours           `json:"hours,omitzero"`
 	Rates             map[Rate]money.Amount `json:"rates,omitempty"` // of all orders in a window of time together
 	// MaxCancelRatio is how many per cent of the orders in ten minutes may be cancelled. Above it, orders are refused, but never cancellations.
 	MaxCancelRatio money.Amount `json:"max_cancel_ratio,omitzero"`

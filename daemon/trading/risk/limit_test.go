@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/hours"
 	"warder/daemon/trading/risk"
 	"warder/keystore/kv"
 )
@@ -18,7 +19,7 @@ import (
 // TestLimitsOfOneOrder checks each part of a limit that does not depend on other orders.
 func TestLimitsOfOneOrder(t *testing.T) {
 	symbols := []string{"BTCUSDT", "ETHUSDT"}
-	hours, err := risk.ParseHours("mon-fri 09:00-17:00 UTC")
+	allowed, err := hours.Parse("mon-fri 09:00-17:00 UTC")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +54,7 @@ func TestLimitsOfOneOrder(t *testing.T) {
 		{"a market order for money", risk.Limit{Symbols: symbols, MaxValue: money.Int(5)}, forMoney, ""},
 		{"a market order", risk.Limit{NoMarketOrders: true}, market, "market orders are not allowed"},
 		{"a limit order", risk.Limit{NoMarketOrders: true}, order(money.Int(1)), ""},
-		{"during the trading hours", risk.Limit{Hours: hours}, order(money.Int(1)), ""},
+		{"during the trading hours", risk.Limit{Hours: allowed}, order(money.Int(1)), ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n := openNode(t)
@@ -105,8 +106,8 @@ func TestTradingHoursAsPeopleWriteThem(t *testing.T) {
 		" Tuesday – Saturday, 22:00 - 6:00 utc ":       "tue-sat 22:00-06:00 UTC",
 		"WEDNESDAY 19:00-24:00 America/Port-au-Prince": "wed 19:00-24:00 America/Port-au-Prince",
 	} {
-		if hours, err := risk.ParseHours(text); err != nil || hours.String() != want {
-			t.Errorf("%q: got %q, %v, want %q", text, hours, err, want)
+		if allowed, err := hours.Parse(text); err != nil || allowed.String() != want {
+			t.Errorf("%q: got %q, %v, want %q", text, allowed, err, want)
 		}
 	}
 }
@@ -131,11 +132,11 @@ func TestTradingHours(t *testing.T) {
 		{"sat-mon 00:00-24:00 UTC", "2026-03-03T00:00:00Z", false},
 	} {
 		n := openNode(t)
-		hours, err := risk.ParseHours(c.hours)
+		allowed, err := hours.Parse(c.hours)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Hours: hours}, nil); err != nil {
+		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Hours: allowed}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if n.now, err = time.Parse(time.RFC3339, c.at); err != nil {
@@ -146,7 +147,7 @@ func TestTradingHours(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"always", "mon 09:00 UTC", "mon 09:00-25:00 UTC", "mon 24:00-09:00 UTC", "mon 9:0-10:00 UTC", "mon-xyz 09:00-10:00 UTC", "mon 09:00-10:00 Local", "mon 09:00-10:00 ../etc"} {
-		if _, err := risk.ParseHours(bad); !errors.Is(err, risk.ErrInvalid) {
+		if _, err := hours.Parse(bad); err == nil {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}

@@ -12,9 +12,11 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
 	"warder/internal/version"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // SetLimit stores a limit, and replaces an existing one with the same credential and identity. If expected is not nil, the stored limit must
@@ -175,4 +177,26 @@ func readLimits(tx *kv.Tx, prefix kv.Key) iter.Seq2[Limit, error] {
 			}
 		}
 	}
+}
+
+// Reverts returns the functions that convert this package's records back to earlier formats. No format of this release is reversible.
+func Reverts() map[string]upgrade.Revert { return nil }
+
+// putLimit writes a limit's record.
+func putLimit(tx *kv.Tx, l Limit) error {
+	return kvjson.Put(tx, l.limitScope().key(limitPrefix), l)
+}
+
+func decodeLimit(text []byte, revision uint64) (Limit, error) {
+	l, err := kvjson.Decode[Limit](text)
+	l.Revision = revision
+	return l.WithPairs(), err
+}
+
+// WithPairs returns a limit that knows all spellings of its symbols, as a stored one does.
+func (l Limit) WithPairs() Limit {
+	for _, name := range l.Symbols {
+		l.pairs = append(l.pairs, symbol.ParseEntry(name))
+	}
+	return l
 }

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/daemon/trading/hours"
 	"warder/daemon/trading/risk"
 )
 
@@ -265,8 +266,8 @@ func TestEntryWithoutAnExitIsRefused(t *testing.T) {
 		okxOrder + `"instId":"ETH-USDT","tdMode":"cash","side":"sell"}`, // opens nothing
 		alpacaOrder + `"symbol":"ETH/USD","side":"sell"}`,
 	}
-	hours, _ := risk.ParseHours("mon 09:00-17:00 UTC")
-	for _, l := range []risk.Limit{{MaxValue: money.Int(1000)}, {Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(9000)}}, {Hours: hours}, {MaxCancelRatio: money.Int(90)}} {
+	allowed, _ := hours.Parse("mon 09:00-17:00 UTC")
+	for _, l := range []risk.Limit{{MaxValue: money.Int(1000)}, {Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(9000)}}, {Hours: allowed}, {MaxCancelRatio: money.Int(90)}} {
 		e, _ := openExchange(t)
 		n := e.node()
 		l.Symbols = []string{"BTCUSDT", "ETHUSDT", "ETH/USD", "AAPL"}

@@ -1,4 +1,5 @@
-package risk
+// Package hours parses the hours of a week, as people write them, and says whether they include a time.
+package hours
 
 import (
 	"fmt"
@@ -27,13 +28,13 @@ var (
 	shortHour = regexp.MustCompile(`\b(\d:)`)
 )
 
-// ParseHours parses hours. "" is the zero value, which allows every time.
-func ParseHours(text string) (Hours, error) {
+// Parse parses hours. "" is the zero value, which allows every time.
+func Parse(text string) (Hours, error) {
 	if text == "" {
 		return Hours{}, nil
 	}
 	invalid := func(what string) (Hours, error) {
-		return Hours{}, fmt.Errorf("%w: trading hours: %s; write them like mon-fri 09:00-17:30 Europe/Berlin", ErrInvalid, what)
+		return Hours{}, fmt.Errorf("%s; write them like mon-fri 09:00-17:30 Europe/Berlin", what)
 	}
 	fields := strings.Fields(dash.ReplaceAllString(text, "-"))
 	if len(fields) != 3 || len(text) > 128 {
@@ -87,8 +88,8 @@ func parseMinutes(text string) (minutes int, ok bool) {
 	return at.Hour()*60 + at.Minute(), err == nil && len(text) == len("15:04")
 }
 
-// include reports whether a time is within the hours.
-func (h Hours) include(now time.Time) bool {
+// Include reports whether a time is within the hours.
+func (h Hours) Include(now time.Time) bool {
 	if h.zone == nil {
 		return true
 	}
@@ -107,8 +108,8 @@ func (h Hours) String() string { return h.text }
 // MarshalText returns the same text as String.
 func (h Hours) MarshalText() ([]byte, error) { return []byte(h.text), nil }
 
-// UnmarshalText parses hours like ParseHours.
+// UnmarshalText parses hours like Parse.
 func (h *Hours) UnmarshalText(text []byte) (err error) {
-	*h, err = ParseHours(string(text))
+	*h, err = Parse(string(text))
 	return err
 }
