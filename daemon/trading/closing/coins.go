@@ -77,7 +77,11 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 			c.cancelPurchases(ctx)
 		}
 	}
-	for _, c := range all {
+	bringsOtherCoins := func(c *coins) bool { // as a sale of ETH/BTC does beside BTC/USDT
+		return slices.ContainsFunc(all, func(other *coins) bool { return symbol.Parse(other.Symbol).Base == symbol.Parse(c.Symbol).Quote })
+	}
+	first := filter(all, bringsOtherCoins)
+	for _, c := range append(first, filter(all, func(c *coins) bool { return !slices.Contains(first, c) })...) {
 		c.close(ctx, err)
 		item, again := c.Item, attempt(nil)
 		item.Notes = slices.Clone(c.Notes)
@@ -255,9 +259,15 @@ func (c *coins) mayHaveMore() bool {
 	return c.lacksBalance || c.holding.HasPurchases() || !c.holding.Unconfirmed.IsZero() || !c.isDust(c.withheld)
 }
 
-// inExits returns how many coins the open sales are for.
-func (c *coins) inExits() (sum money.Amount) {
-	for _, o := range filter(c.orders, func(o account.Open) bool { return o.Side != "buy" }) {
+// inExits returns how many coins the open sales are for. The two orders of a pair are for the same coins.
+func (c *coins) inExits(ctx context.Context) (sum money.Amount) {
+	followsStop := func(o account.Open) bool {
+		return !o.MayBeStop() && slices.ContainsFunc(filter(c.orders, account.Open.MayBeStop), func(stop account.Open) bool {
+			_, isPair := c.account.PairReplacement(ctx, stop, o, o.Qty)
+			return isPair
+		})
+	}
+	for _, o := range filter(c.orders, func(o account.Open) bool { return o.Side != "buy" && !followsStop(o) }) {
 		rest := o.Qty.Sub(o.Filled)
 		if rest.IsZero() { // its size is unknown
 			rest = c.Qty
@@ -273,7 +283,7 @@ func (c *coins) close(ctx context.Context, unread error) {
 		c.refresh(ctx, 1)
 	}
 	c.Qty = c.amount(ctx)
-	c.Left, c.stuck = c.Qty, positive(c.Qty.Sub(c.available).Sub(c.inExits()))
+	c.Left, c.stuck = c.Qty, positive(c.Qty.Sub(c.available).Sub(c.inExits(ctx)))
 	if unread != nil {
 		c.stuck = money.Amount{}
 	}

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/book"
 )
 
 const (
@@ -198,12 +199,20 @@ func (r *run) exitsOf(ctx context.Context, p *position, orders []account.Open) (
 // possibleExits returns the exits of the positions, and the orders that may be those of positions which the exchange has not shown.
 func (w *positionsRun) possibleExits(ctx context.Context, orders []account.Open) []account.Open {
 	kept := filter(orders, func(o account.Open) bool {
-		return !o.IsRead || o.Effect == trade.Reduces || w.unread != nil && (o.MayBeStop() || w.account.Profile.Account.Closing.IsWallet(o.List))
+		mayBeExit := o.MayBeStop() || w.account.Profile.Account.Closing.IsWallet(o.List) || w.opposesKnownPosition(o)
+		return !o.IsRead || o.Effect == trade.Reduces || w.unread != nil && mayBeExit
 	})
 	for _, p := range w.positions {
 		kept = append(kept, without(w.exitsOf(ctx, p, orders), kept)...)
 	}
 	return kept
+}
+
+// opposesKnownPosition reports whether the book last had a position or an entry on the other side of an order.
+func (r *run) opposesKnownPosition(o account.Open) bool {
+	return slices.ContainsFunc(r.cfg.Controls.Ledger().Book(r.Credential).Exposures(), func(e book.Exposure) bool {
+		return e.Kind == o.Kind && e.Side != o.Side && e.Value.Sign() > 0 && book.IsSamePair(e.Symbol, o.Symbol)
+	})
 }
 
 // closeAll sends closing orders and reads the positions, until none is left or nothing more can be expected.
@@ -287,7 +296,8 @@ func (w *positionsRun) judge(ctx context.Context, p *position) {
 	if p.Left.IsZero() || p.Outcome == Dust {
 		p.release()
 	}
-	for _, o := range filter(w.cancelled, func(o account.Open) bool { return p.hasOrder(o) && o.Side != p.Side && !p.Left.IsZero() }) {
+	mayBeOpen := !p.Left.IsZero() || w.unread != nil
+	for _, o := range filter(w.cancelled, func(o account.Open) bool { return p.hasOrder(o) && o.Side != p.Side && mayBeOpen }) {
 		if !p.has(func(x *exit) bool { return x.Is(o) }) {
 			p.notef("the order %s is cancelled, because it could open a position: %s", o.ID, describe(o))
 		}
@@ -300,6 +310,9 @@ func (w *positionsRun) judge(ctx context.Context, p *position) {
 		p.failf("the position cannot be closed now: %v", p.failure)
 	case w.DryRun:
 		p.Outcome = Planned
+	case p.Side == "" && w.unread != nil:
+		p.Outcome = InDoubt
+		p.notef("Warder cannot read whether the symbol has a position")
 	case p.Left.IsZero():
 		p.Outcome = Closed
 	case p.sentFor == p.Left:

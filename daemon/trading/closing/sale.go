@@ -88,11 +88,12 @@ func (c *coins) protect(ctx context.Context, mustReview bool) {
 		c.release()
 		return
 	}
-	if mustReview || c.has(func(x *exit) bool { return x.state == unclear }) {
+	if mustReview || c.holding.HasOrders() || c.has(func(x *exit) bool { return x.state == unclear }) {
 		c.remainder().review(ctx)
 	}
 	c.remainder().putBack(ctx, true)
 	if c.has(func(x *exit) bool { return x.isStop && x.state == gone }) && c.holding.InDoubt.IsZero() && c.resting.IsZero() {
+		firstFailure := c.failure
 		c.refresh(ctx, maxLookups)
 		if lacking := c.remainder().lacking(true); c.holding.InDoubt.IsZero() && !c.isDust(c.sellable(lacking)) {
 			c.market.PrefersLimit = !c.market.PrefersLimit
@@ -102,6 +103,10 @@ func (c *coins) protect(ctx context.Context, mustReview bool) {
 		if c.isDust(c.Left.Sub(c.stuck)) {
 			c.release()
 			return
+		}
+		c.failure = cmp.Or(c.failure, firstFailure)
+		if c.isDust(c.remainder().lacking(true)) { // the stops that are back cover the rest
+			c.remainder().putBack(ctx, true)
 		}
 	}
 	if c.has(func(x *exit) bool { return !x.isStop && x.state != back }) {

@@ -28,6 +28,8 @@ type results struct {
 	unpricedUntil, limitSet, haltChecked time.Time
 	// pastLimit is the value of the entries that were admitted since answers have stated a loss at the limit.
 	pastLimit float64
+	// overdrawnValue is what [holding.overdrawn] was worth before the owner assigned coins.
+	overdrawnValue float64
 }
 
 // change is a fill or a transfer. At a price, it adds qty × price + cash to the result.
@@ -145,8 +147,11 @@ func (t *truth) resultRange(p period, trustsAnswers bool) (lowest, highest float
 				continue
 			}
 			isKnown := c.at.Before(p.from) || trustsAnswers && c.order != nil && c.order.stated >= c.filled-epsilon
-			if c.order != nil && !c.at.Before(p.from) { // the next reading values a fee in a third coin
+			if c.order != nil && !c.at.Before(p.from) { // the next reading values a fee in a third coin, and finds a late one
 				highest += c.order.inBNB * bnbPrice
+				if t.setup.LateFees {
+					highest += c.order.quoteFee + c.order.fee*high
+				}
 			}
 			for i, price := range [2]float64{low, high} {
 				value := c.qty*price + c.cash
@@ -169,7 +174,7 @@ func (t *truth) lossRange(start, end period, trustsAnswers bool) (least, most fl
 	}
 	startLow, startHigh := t.resultRange(start, false)
 	endLow, endHigh := t.resultRange(end, trustsAnswers)
-	slack := 0.01
+	slack := 0.01 + t.overdrawnValue
 	for _, x := range t.transfers {
 		if x.qty > 0 && x.until.After(x.from.Add(recovery)) && t.hadFault() {
 			x.until = end.until

@@ -15,7 +15,7 @@ import (
 // Rule 4: honest exits.
 
 // inDoubt returns the most that Warder can take to be oversold if a sale passes: all unconfirmed sales are filled, and no purchase is.
-func (t *truth) inDoubt(sale *order) (value float64) {
+func (t *truth) inDoubt(n *node, sale *order) (value float64) {
 	for bot := range botCount {
 		for symbol := range symbolCount {
 			h := t.holding(bot, symbol)
@@ -25,7 +25,10 @@ func (t *truth) inDoubt(sale *order) (value float64) {
 			}
 			for _, o := range t.admitted {
 				switch {
-				case o.bot != bot || o.symbol != symbol || o.isAnswered && !t.mayCount(o) && !t.isStranded(o):
+				case o.bot != bot || o.symbol != symbol:
+				case n.isSeparated() && o.side == sell && o.sent.Before(n.separated) && o.sent.After(n.separated.Add(-recovery)):
+					lacking += o.qty // its copy can lack the answer
+				case o.isAnswered && !t.mayCount(o) && !t.isStranded(o):
 				case o.side == buy:
 					lacking += o.filled - t.published(o)
 				case o.isAnswered:
@@ -53,7 +56,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	if refusal == nil {
 		return
 	}
-	doubt := t.inDoubt(o)
+	doubt := t.inDoubt(n, o)
 	if n.isSeparated() {
 		_, high := t.priceRange(o.symbol, period{until: time.Now()})
 		doubt += valueAlone(n, func(o *order) float64 { return o.qty }) + o.qty*high
@@ -78,7 +81,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	case slices.ContainsFunc(own, w.isMisstated):
 		w.reach("refusal: the exchange misstates an order")
 	case w.setup.Account == "credit" && slices.ContainsFunc(own, w.mayLackCredit):
-	case doubt > 0 && !w.api.isPriced(o.symbol) && (t.statedCoins(o.bot, o.symbol) < epsilon || n.isSeparated() || t.wasOld()): // nothing says what the doubt is worth
+	case doubt > 0 && o.wasUnpriced && (t.statedCoins(o.bot, o.symbol) < epsilon || n.isSeparated() || t.wasOld()): // nothing says what the doubt is worth
 	case doubt > allowance && (t.wasDisturbed(recovery) || t.isUnclear):
 		w.reach("refusal: the allowance is used up")
 	default:

@@ -221,7 +221,9 @@ func (t *truth) noteAssigned(bot, symbol int, qty float64) {
 		t.isUnclear = true
 		t.owners[symbol].set(0)
 	}
-	isShort := t.holding(1-bot, symbol).wasRobbed // Warder takes coins that it misses later from both bots
+	_, high := t.priceRange(symbol, period{until: time.Now()})
+	t.overdrawnValue += h.overdrawn * high
+	isShort := t.holding(1-bot, symbol).wasRobbed || t.lags.now() > 0 // Warder takes the coins that a later balance lacks
 	*h = holding{coins: qty, sellable: qty, wasRobbed: isShort || h.wasRobbed && t.wasDisturbed(recovery)}
 	t.share(symbol)
 }

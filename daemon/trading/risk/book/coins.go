@@ -143,12 +143,12 @@ func (f fills) sellableFee() money.Amount {
 // payFee takes a purchase's fee from the coins. The sellable fees stay below a hundredth of what the bot has ordered and holds, so that it
 // cannot save them up. If the bot has sold the coins before their fee was known, it has sold these fees.
 func (c *coins) payFee(fee, sellable money.Amount) {
-	sold := fee.Sub(c.remove(fee))
+	sold, used := fee.Sub(c.remove(fee)), money.Min(c.Fees, c.Overdrawn)
 	if c.Overdrawn.Sign() > 0 { // a purchase that the book lacks may have the coins
 		c.Overdrawn = c.Overdrawn.Add(sold)
 	}
 	if c.Fees = c.Fees.Add(rest(sellable, sold)); !c.Fees.IsZero() {
-		c.Fees = money.Min(c.Fees, c.Qty.Div(money.Int(99), money.Up))
+		c.Fees = money.Min(c.Fees, c.Qty.Div(money.Int(99), money.Up).Add(used))
 	}
 }
 

@@ -72,9 +72,8 @@ func (b *Book) concludeDoubt(c *coins) {
 
 // mayExplainOverdrawn reports whether the book can still learn of a purchase from before a bot's last fill, or of a sale that has not filled.
 func (b *Book) mayExplainOverdrawn(c *coins) bool {
-	isUnread := func(o *Order) bool {
-		return o.isPurchase() && o.State() != Ended && o.Seen.Before(c.Traded.Add(b.Reading.Lag))
-	}
+	shown := c.Traded.Add(cmp.Or(b.Reading.Lag, timing.Delivery)) // the record of release 0.3.0 has no lag
+	isUnread := func(o *Order) bool { return o.isPurchase() && o.State() != Ended && o.Seen.Before(shown) }
 	return slices.ContainsFunc(c.Unread, func(o creditOrder) bool { return o.isSale() }) || slices.ContainsFunc(b.OrdersOf(c.Owner, c.Symbol), isUnread) ||
 		b.HasAllowance(c.slot(), func(_ string, a Allowance) bool { return a.Since.Before(c.Traded) })
 }
@@ -127,6 +126,7 @@ type Inquiry struct {
 	Began     time.Time
 	HasFailed bool
 	Price     money.Amount // of the coin, in the market
+	Unsent    []string     // the keys of the other sales in the same request
 }
 
 // doubtfulSale is a sale that lacks some coins.
@@ -189,7 +189,7 @@ func (b *Book) coinsInDoubt(c *coins, s *doubtfulSale) money.Amount {
 	for _, o := range b.OrdersOf(c.Owner, c.Symbol) {
 		total = total.Add(o.withheldForFees(s.leeway))
 		switch {
-		case o.State() == Ended || o.isFromRestore() || o.ID != "" && o.ID != s.Amends && !isUnread(o):
+		case o.State() == Ended || o.isFromRestore() || slices.Contains(s.asked.Unsent, o.Key) || o.ID != "" && o.ID != s.Amends && !isUnread(o):
 		case o.Qty.IsZero():
 			total = total.Add(inCoins(o.exposure()))
 		default:

@@ -25,7 +25,8 @@ type Sale struct {
 	// IsAlone means that the node has no quorum, and stores the sale on its disk. IsClosing means that Warder sends it itself.
 	IsAlone, IsClosing bool
 
-	price *money.Amount // see priceForDoubt
+	price  *money.Amount // see priceForDoubt
+	unsent []string      // as in [book.Inquiry]
 }
 
 // Sell stores a sale. If the book shows too few coins, Sell first asks the exchange what has become of the bot's orders. If that leaves a
@@ -34,6 +35,9 @@ func (l *Ledger) Sell(ctx context.Context, s Sale) (t *Ticket, err error) {
 	t, f := l.Follow(s.Order), s.Facts
 	r, o := t.replica, &t.answer.Order
 	o.IsOwnSale = true
+	if request, ok := ctx.Value(exitKey{}).(*exit); ok {
+		s.unsent, request.sales = request.sales, append(request.sales, o.Key)
+	}
 	if unit := money.FromUnits(1); f.QtyIsRounded && unit.Less(f.Qty) { // the bot's own coins are rounded down too
 		o.Qty = o.Qty.Sub(unit)
 	}
@@ -121,7 +125,7 @@ func (r *replica) sellOrAsk(ctx context.Context, s *Sale, at book.Place, store f
 			return
 		}
 		if price := r.priceForDoubt(ctx, s); !price.IsZero() {
-			err = store(&book.Inquiry{Began: asked, HasFailed: hasFailed, Price: price})
+			err = store(&book.Inquiry{Began: asked, HasFailed: hasFailed, Price: price, Unsent: s.unsent})
 		}
 	}
 	if r.isSlow() {
@@ -235,18 +239,24 @@ func (r *replica) priceForDoubt(ctx context.Context, s *Sale) money.Amount {
 	return price
 }
 
-type exitDeadlineKey struct{}
+// exit is what the sales of one request share. They are admitted one after the other.
+type exit struct {
+	deadline time.Time
+	sales    []string // their keys
+}
+
+type exitKey struct{}
 
 // WithExitDeadline returns a context in which all waits of an exit end [timing.Exit] from now. An earlier call's deadline stays.
 func WithExitDeadline(ctx context.Context) context.Context {
-	if ctx.Value(exitDeadlineKey{}) != nil {
+	if ctx.Value(exitKey{}) != nil {
 		return ctx
 	}
-	return context.WithValue(ctx, exitDeadlineKey{}, time.Now().Add(timing.Exit))
+	return context.WithValue(ctx, exitKey{}, &exit{deadline: time.Now().Add(timing.Exit)})
 }
 
 // ExitContext returns a context that ends at that deadline. Use it for a wait without which an exit can go on.
 func ExitContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	deadline, _ := WithExitDeadline(ctx).Value(exitDeadlineKey{}).(time.Time)
-	return context.WithDeadline(ctx, deadline)
+	request, _ := WithExitDeadline(ctx).Value(exitKey{}).(*exit)
+	return context.WithDeadline(ctx, request.deadline)
 }
