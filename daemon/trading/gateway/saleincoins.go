@@ -7,6 +7,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 )
@@ -22,7 +23,7 @@ func (o *order) reserveInCoins(ctx context.Context, caller access.Caller, refusa
 	trigger, _ := money.ParsePlain(sale.Trigger)
 	price := cmp.Or(sale.Price, trigger)
 	if price.IsZero() {
-		price = o.cfg.Risk.Ledger().SalePrice(ctx, ledger.Order{Credential: o.credential, Owner: caller.Principal, Facts: &sale})
+		price = o.cfg.Risk.Ledger().SalePrice(market.WithNewPrice(ctx), ledger.Order{Credential: o.credential, Owner: caller.Principal, Facts: &sale})
 	}
 	if price.Sign() <= 0 {
 		return risk.Reservation{}, refusal
@@ -31,8 +32,11 @@ func (o *order) reserveInCoins(ctx context.Context, caller access.Caller, refusa
 	var tried money.Amount
 	for range 2 { // the first attempt brings the bot's coins up to date
 		qty := needed
-		if free := o.freeCoins(caller, sale.Symbol); free.Less(needed) && !free.Less(needed.Mul(nearly)) {
-			qty = free
+		all, free := o.ownCoins(caller, sale.Symbol)
+		for _, own := range []money.Amount{all, free} { // the bot may just have cancelled its other sales
+			if isJustBelow(own, needed) {
+				qty = own
+			}
 		}
 		qty = floor(qty)
 		inCoins, ok := original.InCoins(qty, o.symbols(ctx))
@@ -40,11 +44,14 @@ func (o *order) reserveInCoins(ctx context.Context, caller access.Caller, refusa
 			break
 		}
 		reservation, err := o.cfg.Risk.Reserve(ctx, o.riskRequest(caller, inCoins.Call))
-		if err == nil && !reservation.NeedsQuorum() {
+		_, left := o.ownCoins(caller, sale.Symbol)
+		if err == nil && tried.IsZero() && isJustBelow(qty.Add(left), qty) { // the account may lack the excess for fees
+			needed = qty.Add(left)
+		} else if err == nil && !reservation.NeedsQuorum() {
 			o.call = inCoins
 			return reservation, nil
 		}
-		if err == nil { // it is no exit
+		if err == nil {
 			reservation.Settle(o.cfg.Clock(), risk.Settlement{})
 		}
 		tried, refusal = qty, cmp.Or(err, refusal)
@@ -52,10 +59,13 @@ func (o *order) reserveInCoins(ctx context.Context, caller access.Caller, refusa
 	return risk.Reservation{}, refusal
 }
 
-// freeCoins returns the coins that the bot can sell, as far as the node knows without asking.
-func (o *order) freeCoins(caller access.Caller, symbol string) money.Amount {
+func isJustBelow(a, b money.Amount) bool { return a.Less(b) && !a.Less(b.Mul(nearly)) }
+
+// ownCoins returns the bot's coins and the part that is in no open sale, as far as the node knows without asking.
+func (o *order) ownCoins(caller access.Caller, symbol string) (all, free money.Amount) {
 	coins, _ := o.cfg.Risk.Ledger().Book(o.credential).CoinsOf(caller.Principal, symbol)
-	return coins.Qty.Add(coins.Credit).Sub(coins.InOpenSales)
+	all = coins.Qty.Add(coins.Credit)
+	return all, all.Sub(coins.InOpenSales)
 }
 
 // floorFor returns a function that rounds a sale's quantity down to the step of its market. If the exchange does not name the step in time, the

@@ -297,7 +297,7 @@ func (b *sourceBot) kucoinOrders() {
 	const spot, futures = `{"symbol":"BTC-USDT","side":"buy","type":"limit","price":"49500","size":`, `{"symbol":"XBTUSDTM","side":"buy","leverage":1,"price":"49500","size":`
 	const accepted, refused = "200000", "130201"
 	ask("spot.order", spot+`"1"}`, refused)
-	ask("futures.multi_order", "["+futures+"2},"+futures+"1000}]", refused)
+	ask("futures.multi_order", "["+futures+"2000},"+futures+"1000}]", refused)
 	ask("margin.order", spot+`"0.002"}`, refused) // the limit permits only spot and futures
 	ask("spot.order", spot+`"0.002"}`, accepted)
 	existing := fmt.Sprintf(`{"symbol":"BTC-USDT","orderId":"%d"`, b.onlyOpenOrder())

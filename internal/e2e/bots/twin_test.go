@@ -295,6 +295,9 @@ func (p *twins) runSession(events []twinEvent) {
 // the lease and all that the node has stored remain.
 func (p *twins) startNextDay() {
 	const day = 24 * time.Hour
+	if !p.guarded.exchange.profile.Account.FollowsSpot() { // the search for a lost sale begins after two minutes, and ends after a day
+		time.Sleep(4 * time.Minute)
+	}
 	p.guarded.node.stop()
 	time.Sleep(time.Until(time.Now().Truncate(day).Add(2*day)) - timeUntilMidnight(p.random))
 	p.guarded.node.start()
