@@ -110,7 +110,7 @@ func (w *watcher) warnings(ctx context.Context) (warnings []string) {
 		}
 	}
 	if count > 0 {
-		warnings = append(warnings, fmt.Sprintf("alerts are open (%d): read them with warder alert list, and acknowledge them", count))
+		warnings = append(warnings, fmt.Sprintf("alerts are open (%d): read them with warder alert list, and acknowledge each with warder alert ack", count))
 	}
 	return slices.Concat(warnings, w.blockedBots(ctx), w.unreviewedWarnings(ctx))
 }

@@ -107,7 +107,7 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 		}
 		findings = append(findings, detect.Finding{
 			Kind: key.kind, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: series.last,
-			Summary:  attention.Condition{Problem: what + ": " + o.Explanation, Remedy: advice}.Summary(watch.MaxSummary),
+			Summary:  attention.Condition{Problem: what + ": " + problemOf(o, advice), Remedy: advice}.Summary(watch.MaxSummary),
 			Evidence: []detect.Evidence{{Node: node, Request: o.ID, Time: series.last}},
 		})
 	}

@@ -32,7 +32,8 @@ func noteForState(o *gateway.Observed) (r botstate.Request) {
 	}
 	switch {
 	case o.Refusal != nil:
-		r.Refused = &botstate.Failure{Text: watch.OneLine(o.Explanation), Cause: causeOf(o.Refusal), Remedy: attention.Sentence(remedyOf(o, nil)), LimitRevision: o.LimitRevision}
+		advice := remedyOf(o, nil)
+		r.Refused = &botstate.Failure{Text: watch.OneLine(problemOf(o, advice)), Cause: causeOf(o.Refusal), Remedy: attention.Sentence(advice), LimitRevision: o.LimitRevision}
 	case o.Outcome == protocol.Unsent:
 		r.Failed = &botstate.Failure{Text: "the node cannot connect to the exchange"}
 	case o.Outcome == protocol.Unknown:

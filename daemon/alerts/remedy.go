@@ -26,6 +26,11 @@ var (
 // maxNamedHalts keeps a remedy within the length of an alert.
 const maxNamedHalts = 3
 
+// problemOf returns the explanation of a refusal, without the advice that follows it anyway.
+func problemOf(o *gateway.Observed, advice string) string {
+	return strings.TrimSuffix(o.Explanation, "; "+advice)
+}
+
 // remedyOf says what helps against a refusal.
 func remedyOf(o *gateway.Observed, halts []risk.Halt) string {
 	of, owner := o.Credential.String(), nameOf(o.LimitOwner)

@@ -341,13 +341,13 @@ func limitSummary(l *warderv1.TradingLimit) string {
 	return strings.Join(parts, ", ")
 }
 
-// leverageText explains the bound on leverage, which refuses every entry of a bot that sets more. It returns "" for a bot on spot.
+// leverageText explains the bound on leverage, which stops the entries of some bots that set more. It returns "" for a bot on spot.
 func leverageText(l *warderv1.TradingLimit) string {
 	if l.GetMaxLeverage() == "" || slices.Equal(l.GetMarkets(), []string{"spot"}) {
 		return ""
 	}
 	raise := remedy.SetLimit(output.FullName(l.GetNamespace(), l.GetName()), output.Principal(l.GetIdentity()), "--max-leverage", "NUMBER")
-	return fmt.Sprintf("at most %s; a bot that sets more cannot enter, unless you run: %s", l.GetMaxLeverage(), raise)
+	return fmt.Sprintf("at most %s; a request for more is refused, unless you run: %s", l.GetMaxLeverage(), raise)
 }
 
 const notEnforced = "NOT ENFORCED"

@@ -287,6 +287,9 @@ func batchText(r *warderv1.AuditRecord) string {
 	if size == "" || audit.Attribute(r, "class") != "trade" {
 		return ""
 	}
+	if size == "1" {
+		return "1 order of a batch: " + strings.Join(ordersInBatch(r), ", ")
+	}
 	return size + " orders: " + strings.Join(ordersInBatch(r), ", ")
 }
 

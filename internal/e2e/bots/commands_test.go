@@ -239,7 +239,7 @@ func TestBotCommands(t *testing.T) {
 		u.run("policy put payouts DIR/p.cedar")
 		u.run("bot show shown", "let the bot withdraw", "!let the bot transfer")
 		u.run("bot add trend --out DIR/b --exchange binance --symbols BTC/USDT:USDT --budget 10"+keyFlags, "(futures)",
-			"at most 3; a bot that sets more cannot enter", "warder limit set trading/trend --max-leverage NUMBER")
+			"at most 3; a request for more is refused", "warder limit set trading/trend --max-leverage NUMBER")
 		u.run("bot show trend", "the whole account", "subaccount")
 		u = f.newUserAt(t, "binance")
 		u.run("bot add alone --out DIR/c --dedicated-account" + atBinance)
