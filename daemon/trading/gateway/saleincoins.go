@@ -12,9 +12,9 @@ import (
 	"warder/daemon/trading/risk/ledger"
 )
 
-// nearly is the share of an amount of money that a sale must bring. A bot computes the amount from its coins and its last price, and both can
-// be a little too high: fees take coins, and prices move.
-var nearly = money.FromUnits(0.99e8)
+// nearly is the share of an amount of money that the bot's coins must bring. A bot computes the amount from its coins and its last price, but
+// fees take coins, and Warder's price can be older. roundsTo is the share of a quantity that rounding must leave.
+var nearly, roundsTo = money.FromUnits(0.95e8), money.FromUnits(0.99e8)
 
 // reserveInCoins asks for a sale of a quantity, in place of a sale for an amount of money that the limits have refused. If the price falls
 // before such a sale arrives, it takes more coins, and so could take the owner's. A quantity stays what it is.
@@ -78,7 +78,7 @@ func (o *order) floorFor(ctx context.Context, sale *trade.OrderFacts) func(money
 	}
 	return func(qty money.Amount) money.Amount {
 		for decimals := range int32(money.Decimals) {
-			if coarse := qty.Round(decimals, money.Down); !coarse.Less(qty.Mul(nearly)) {
+			if coarse := qty.Round(decimals, money.Down); !coarse.Less(qty.Mul(roundsTo)) {
 				return coarse
 			}
 		}
