@@ -155,7 +155,8 @@ func (b *Book) largestFill(o *Order, listed []trade.ListedOrder) (filled money.A
 	for i := range listed {
 		other := &listed[i]
 		isInTime := other.Created.IsZero() || other.Created.Sub(o.Sent).Abs() < 2*timing.Delivery
-		if other.Side != o.Side || !isInTime || b.Knows(other.Symbol, other.ID) ||
+		isLarger := !o.Qty.IsZero() && !isWithinHundredth(rest(money.Max(other.Qty, other.Filled), o.Qty), o.Qty)
+		if other.Side != o.Side || !isInTime || isLarger || b.Knows(other.Symbol, other.ID) ||
 			len(b.CreditOrders(func(known *Order) bool { return known.HasID(other.Symbol, other.ID) })) > 0 {
 			continue
 		}
