@@ -113,8 +113,8 @@ func TestTestOrderNeverBlocksAnExit(t *testing.T) {
 	})
 }
 
+// It runs alone: beside the tests in virtual time, which never wait, its last request can exceed the node's timeout.
 func TestSetUpThatCannotEnterIsNamed(t *testing.T) {
-	t.Parallel()
 	f := newFixture(t)
 	f.startNode(t)
 	const tooLarge, tooMany, uncompared = "the smallest order for BTC/USDT:USDT is worth 50, and the limit allows only 20", "coins are worth 30000", "could not compare"
