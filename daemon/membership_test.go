@@ -154,6 +154,9 @@ func TestSealedNodeFollowsTheCluster(t *testing.T) {
 // TestRestartedNodeFollowsUnknownLeader starts a member again after another node has joined and become the leader. The restarted member
 // does not know that node yet, but must follow it.
 func TestRestartedNodeFollowsUnknownLeader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("Raft hands the lead to the new member only by chance, which can take a minute")
+	}
 	t.Parallel()
 	one, two, three, four := newMember(t, "one").startCluster(t), newMember(t, "two"), newMember(t, "three"), newMember(t, "four")
 	runs := map[string]*running{}
