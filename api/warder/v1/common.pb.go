@@ -146,6 +146,58 @@ func (VersionState) EnumDescriptor() ([]byte, []int) {
 	return file_warder_v1_common_proto_rawDescGZIP(), []int{1}
 }
 
+// EffectKind says why an effect of a change deserves attention.
+type EffectKind int32
+
+const (
+	EffectKind_EFFECT_KIND_UNSPECIFIED EffectKind = 0
+	// Somebody may do or risk more than before, or less is noticed.
+	EffectKind_EFFECT_KIND_LOOSENS EffectKind = 1
+	// Something that works now stops working, or Warder will sell.
+	EffectKind_EFFECT_KIND_INTERRUPTS EffectKind = 2
+)
+
+// Enum value maps for EffectKind.
+var (
+	EffectKind_name = map[int32]string{
+		0: "EFFECT_KIND_UNSPECIFIED",
+		1: "EFFECT_KIND_LOOSENS",
+		2: "EFFECT_KIND_INTERRUPTS",
+	}
+	EffectKind_value = map[string]int32{
+		"EFFECT_KIND_UNSPECIFIED": 0,
+		"EFFECT_KIND_LOOSENS":     1,
+		"EFFECT_KIND_INTERRUPTS":  2,
+	}
+)
+
+func (x EffectKind) Enum() *EffectKind {
+	p := new(EffectKind)
+	*p = x
+	return p
+}
+
+func (x EffectKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (EffectKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_warder_v1_common_proto_enumTypes[2].Descriptor()
+}
+
+func (EffectKind) Type() protoreflect.EnumType {
+	return &file_warder_v1_common_proto_enumTypes[2]
+}
+
+func (x EffectKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use EffectKind.Descriptor instead.
+func (EffectKind) EnumDescriptor() ([]byte, []int) {
+	return file_warder_v1_common_proto_rawDescGZIP(), []int{2}
+}
+
 // Principal is the name of a caller. Upper-case letters are refused, not converted.
 type Principal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -272,6 +324,69 @@ func (x *Resource) GetName() string {
 	return ""
 }
 
+// Effect is one thing that a change does, as the node judges it.
+type Effect struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  EffectKind             `protobuf:"varint,1,opt,name=kind,proto3,enum=warder.v1.EffectKind" json:"kind,omitempty"`
+	// For people, such as "raises max position from 1000 to 50000".
+	Text string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	// A wrong or old file easily has this effect, so "warder apply" needs --accept-risks.
+	NeedsAcceptance bool `protobuf:"varint,3,opt,name=needs_acceptance,json=needsAcceptance,proto3" json:"needs_acceptance,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Effect) Reset() {
+	*x = Effect{}
+	mi := &file_warder_v1_common_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Effect) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Effect) ProtoMessage() {}
+
+func (x *Effect) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_common_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Effect.ProtoReflect.Descriptor instead.
+func (*Effect) Descriptor() ([]byte, []int) {
+	return file_warder_v1_common_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Effect) GetKind() EffectKind {
+	if x != nil {
+		return x.Kind
+	}
+	return EffectKind_EFFECT_KIND_UNSPECIFIED
+}
+
+func (x *Effect) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Effect) GetNeedsAcceptance() bool {
+	if x != nil {
+		return x.NeedsAcceptance
+	}
+	return false
+}
+
 var File_warder_v1_common_proto protoreflect.FileDescriptor
 
 const file_warder_v1_common_proto_rawDesc = "" +
@@ -285,7 +400,11 @@ const file_warder_v1_common_proto_rawDesc = "" +
 	"\bResource\x125\n" +
 	"\x04type\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04type\x12B\n" +
 	"\tnamespace\x18\x02 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x128\n" +
-	"\x04name\x18\x03 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name*\x9d\x01\n" +
+	"\x04name\x18\x03 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"r\n" +
+	"\x06Effect\x12)\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x15.warder.v1.EffectKindR\x04kind\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12)\n" +
+	"\x10needs_acceptance\x18\x03 \x01(\bR\x0fneedsAcceptance*\x9d\x01\n" +
 	"\rPrincipalKind\x12\x1e\n" +
 	"\x1aPRINCIPAL_KIND_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17PRINCIPAL_KIND_OPERATOR\x10\x01\x12\x1b\n" +
@@ -297,7 +416,12 @@ const file_warder_v1_common_proto_rawDesc = "" +
 	"\x15VERSION_STATE_PENDING\x10\x01\x1a\x02\b\x01\x12\x18\n" +
 	"\x14VERSION_STATE_ACTIVE\x10\x02\x12\x19\n" +
 	"\x15VERSION_STATE_RETIRED\x10\x03\x12\x1b\n" +
-	"\x17VERSION_STATE_DESTROYED\x10\x04B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\x17VERSION_STATE_DESTROYED\x10\x04*^\n" +
+	"\n" +
+	"EffectKind\x12\x1b\n" +
+	"\x17EFFECT_KIND_UNSPECIFIED\x10\x00\x12\x17\n" +
+	"\x13EFFECT_KIND_LOOSENS\x10\x01\x12\x1a\n" +
+	"\x16EFFECT_KIND_INTERRUPTS\x10\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_common_proto_rawDescOnce sync.Once
@@ -311,21 +435,24 @@ func file_warder_v1_common_proto_rawDescGZIP() []byte {
 	return file_warder_v1_common_proto_rawDescData
 }
 
-var file_warder_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_warder_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_warder_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_warder_v1_common_proto_goTypes = []any{
 	(PrincipalKind)(0), // 0: warder.v1.PrincipalKind
 	(VersionState)(0),  // 1: warder.v1.VersionState
-	(*Principal)(nil),  // 2: warder.v1.Principal
-	(*Resource)(nil),   // 3: warder.v1.Resource
+	(EffectKind)(0),    // 2: warder.v1.EffectKind
+	(*Principal)(nil),  // 3: warder.v1.Principal
+	(*Resource)(nil),   // 4: warder.v1.Resource
+	(*Effect)(nil),     // 5: warder.v1.Effect
 }
 var file_warder_v1_common_proto_depIdxs = []int32{
 	0, // 0: warder.v1.Principal.kind:type_name -> warder.v1.PrincipalKind
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	2, // 1: warder.v1.Effect.kind:type_name -> warder.v1.EffectKind
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_common_proto_init() }
@@ -338,8 +465,8 @@ func file_warder_v1_common_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_common_proto_rawDesc), len(file_warder_v1_common_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   2,
+			NumEnums:      3,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

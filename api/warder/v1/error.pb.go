@@ -316,7 +316,11 @@ type ErrorInfo struct {
 	// With APPROVAL_REQUIRED: the hash of the request, for ApprovalService.
 	Approval string `protobuf:"bytes,7,opt,name=approval,proto3" json:"approval,omitempty"`
 	// For SignInWithFactor without a proof: the nonce for the FactorProof of a security key.
-	Nonce         []byte `protobuf:"bytes,8,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	Nonce []byte `protobuf:"bytes,8,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	// With SECOND_FACTOR_REQUIRED: what the request would do. Show it before you ask for the factor.
+	Effects []*Effect `protobuf:"bytes,9,rep,name=effects,proto3" json:"effects,omitempty"`
+	// With SECOND_FACTOR_REQUIRED, if a policy demands a factor for each change: the ID for ProveFactorRequest.changes.
+	Change        string `protobuf:"bytes,10,opt,name=change,proto3" json:"change,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -407,11 +411,25 @@ func (x *ErrorInfo) GetNonce() []byte {
 	return nil
 }
 
+func (x *ErrorInfo) GetEffects() []*Effect {
+	if x != nil {
+		return x.Effects
+	}
+	return nil
+}
+
+func (x *ErrorInfo) GetChange() string {
+	if x != nil {
+		return x.Change
+	}
+	return ""
+}
+
 var File_warder_v1_error_proto protoreflect.FileDescriptor
 
 const file_warder_v1_error_proto_rawDesc = "" +
 	"\n" +
-	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\"\x8b\x02\n" +
+	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\"\xd0\x02\n" +
 	"\tErrorInfo\x12)\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x11.warder.v1.ReasonR\x06reason\x12\x1f\n" +
 	"\vincident_id\x18\x02 \x01(\tR\n" +
@@ -422,7 +440,10 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\bpolicies\x18\x05 \x03(\tR\bpolicies\x12\x14\n" +
 	"\x05field\x18\x06 \x01(\tR\x05field\x12\x1a\n" +
 	"\bapproval\x18\a \x01(\tR\bapproval\x12\x14\n" +
-	"\x05nonce\x18\b \x01(\fR\x05nonce*\xb0\f\n" +
+	"\x05nonce\x18\b \x01(\fR\x05nonce\x12+\n" +
+	"\aeffects\x18\t \x03(\v2\x11.warder.v1.EffectR\aeffects\x12\x16\n" +
+	"\x06change\x18\n" +
+	" \x01(\tR\x06change*\xb0\f\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REASON_UNAUTHENTICATED\x10\x01\x12\x1e\n" +
@@ -502,15 +523,17 @@ var file_warder_v1_error_proto_goTypes = []any{
 	(Reason)(0),                 // 0: warder.v1.Reason
 	(*ErrorInfo)(nil),           // 1: warder.v1.ErrorInfo
 	(*durationpb.Duration)(nil), // 2: google.protobuf.Duration
+	(*Effect)(nil),              // 3: warder.v1.Effect
 }
 var file_warder_v1_error_proto_depIdxs = []int32{
 	0, // 0: warder.v1.ErrorInfo.reason:type_name -> warder.v1.Reason
 	2, // 1: warder.v1.ErrorInfo.retry_after:type_name -> google.protobuf.Duration
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	3, // 2: warder.v1.ErrorInfo.effects:type_name -> warder.v1.Effect
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_error_proto_init() }
@@ -518,6 +541,7 @@ func file_warder_v1_error_proto_init() {
 	if File_warder_v1_error_proto != nil {
 		return
 	}
+	file_warder_v1_common_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

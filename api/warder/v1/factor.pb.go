@@ -1190,8 +1190,11 @@ func (x *SignInWithFactorResponse) GetCertificate() *Certificate {
 }
 
 type ProveFactorRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Proof         *FactorProof           `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Proof *FactorProof           `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
+	// The changes that the person has seen, from ErrorInfo.change or CheckChangeResponse.change. The caller can then make each of
+	// them once, within five minutes.
+	Changes       []string `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1229,6 +1232,13 @@ func (*ProveFactorRequest) Descriptor() ([]byte, []int) {
 func (x *ProveFactorRequest) GetProof() *FactorProof {
 	if x != nil {
 		return x.Proof
+	}
+	return nil
+}
+
+func (x *ProveFactorRequest) GetChanges() []string {
+	if x != nil {
+		return x.Changes
 	}
 	return nil
 }
@@ -1340,9 +1350,10 @@ const file_warder_v1_factor_proto_rawDesc = "" +
 	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"\x88\x01\n" +
 	"\x18SignInWithFactorResponse\x122\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\tprincipal\x128\n" +
-	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\"J\n" +
+	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\"t\n" +
 	"\x12ProveFactorRequest\x124\n" +
-	"\x05proof\x18\x01 \x01(\v2\x16.warder.v1.FactorProofB\x06\xbaH\x03\xc8\x01\x01R\x05proof\"\x15\n" +
+	"\x05proof\x18\x01 \x01(\v2\x16.warder.v1.FactorProofB\x06\xbaH\x03\xc8\x01\x01R\x05proof\x12(\n" +
+	"\achanges\x18\x02 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10@\"\x04r\x02\x18@R\achanges\"\x15\n" +
 	"\x13ProveFactorResponse*]\n" +
 	"\n" +
 	"FactorKind\x12\x1b\n" +

@@ -34,7 +34,7 @@ type Receiver struct {
 	Type string `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`
 	// The name of the credential, in the same namespace, that holds the address and the secrets.
 	Credential string `protobuf:"bytes,4,opt,name=credential,proto3" json:"credential,omitempty"`
-	// Some of "alert", "halt", "loss-limit" and "approval"; none for a heartbeat. "command" means that a Telegram receiver takes commands.
+	// Some of "alert", "halt", "loss-limit", "approval" and "change"; none for a heartbeat. "command" means that a Telegram receiver takes commands.
 	Events []string `protobuf:"bytes,5,rep,name=events,proto3" json:"events,omitempty"`
 	// The number of messages that wait for their first or next attempt.
 	Waiting    uint32                 `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
