@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// maxDepth limits how deeply a request's messages are nested. The deepest request of warder.v1 has four levels.
+// maxDepth limits how deeply a request's messages are nested. The deepest request of warder.v1 has five levels.
 const maxDepth = 16
 
 // HandlerOptions returns the options for every handler of warder.v1: strict codecs for requests of up to maxBytes, and no
@@ -60,7 +60,7 @@ func (c binaryCodec) Unmarshal(data []byte, message any) error {
 	if err != nil {
 		return err
 	}
-	if len(data) > c.maxBytes || tooManyFields(data, m.ProtoReflect().Descriptor()) {
+	if len(data) > c.maxBytes || tooManyFields(data, m.ProtoReflect().Descriptor(), partsFor(c.maxBytes)) {
 		storeDecodeError(m, tooLarge, "")
 		return nil
 	}
@@ -92,7 +92,7 @@ func (c jsonCodec) Unmarshal(data []byte, message any) error {
 	if err != nil {
 		return err
 	}
-	if len(data) > c.maxBytes || tooManyJSONFields(data) {
+	if len(data) > c.maxBytes || tooManyJSONFields(data, partsFor(c.maxBytes)) {
 		storeDecodeError(m, tooLarge, "")
 		return nil
 	}

@@ -7,14 +7,17 @@ import (
 
 // maxParts limits the number of fields and list elements in a request, nested messages included. An element of two bytes
 // takes about a hundred bytes in memory once it is decoded, and requests are decoded before the caller is authenticated.
-// Valid requests have less than a tenth of this number.
+// Valid requests have less than a tenth of this number, except for plans.
 const maxParts = 4096
 
-// tooManyFields reports whether a message in protobuf's binary format has more than maxParts fields and list elements. If the data is
+// partsFor returns how many parts a request of up to maxBytes may have. Once decoded, they need no more memory than the request itself.
+func partsFor(maxBytes int) int { return max(maxParts, maxBytes/128) }
+
+// tooManyFields reports whether a message in protobuf's binary format has more than limit fields and list elements. If the data is
 // malformed, only the parts before the error count.
-func tooManyFields(data []byte, message protoreflect.MessageDescriptor) bool {
+func tooManyFields(data []byte, message protoreflect.MessageDescriptor, limit int) bool {
 	const smallestPart = 2 // bytes
-	return len(data) > smallestPart*maxParts && remainingFieldBudget(data, message, maxParts, maxDepth) < 0
+	return len(data) > smallestPart*limit && remainingFieldBudget(data, message, limit, maxDepth) < 0
 }
 
 // remainingFieldBudget subtracts the number of fields and list elements in data from limit. It stops counting once the result is negative.
@@ -46,9 +49,9 @@ func remainingFieldBudget(data []byte, message protoreflect.MessageDescriptor, l
 	return limit
 }
 
-// tooManyJSONFields reports whether a message in JSON has more than maxParts fields and list elements.
-func tooManyJSONFields(data []byte) bool {
-	return len(data) > maxParts && countJSONFields(data) > maxParts
+// tooManyJSONFields reports whether a message in JSON has more than limit fields and list elements.
+func tooManyJSONFields(data []byte, limit int) bool {
+	return len(data) > limit && countJSONFields(data) > limit
 }
 
 // countJSONFields counts the characters outside strings that start an object or a list or separate their elements. The
