@@ -39,29 +39,31 @@ type leaseService struct {
 func NewLeaseService(leases *lease.Service, credentials *credential.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry, unreached core.UnreachedFunc) *rpc.Service {
 	s := leaseService{leases, credentials, profiles, policies, tokens, identities, unreached}
 	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
-		"CreateLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: s.createLeaseTarget},
+		"CreateLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(policies, credentials)},
 		"RenewLease":  {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
 		"RevokeLease": {Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token)},
 		"ListBrokers": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
 	})
 }
 
-// createLeaseTarget finds the profile of the credential that a lease is for. A lease itself permits nothing: the policies decide about
-// each request that is signed with it. So a caller gets a lease if the policies could permit at least one request with the credential.
-func (s leaseService) createLeaseTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	resource, err := rpc.NamedResource(policy.Credential, message)
-	target := access.Target{Resource: resource}
-	switch {
-	case err != nil:
-		return access.Target{}, err
-	case resource.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != policy.SystemNamespace():
-		return target, access.ErrForeign
-	case !s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialUse, resource, nil)):
-		return target, access.ErrDenied
+// usableCredentialTarget finds the profile of a credential, if the policies could permit the caller at least one request with it.
+// That is enough for a lease, which permits nothing itself: the policies decide about each request that is signed with it.
+func usableCredentialTarget(policies *policy.Store, credentials *credential.Store) rpc.TargetResolver {
+	return func(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+		resource, err := rpc.NamedResource(policy.Credential, message)
+		target := access.Target{Resource: resource}
+		switch {
+		case err != nil:
+			return access.Target{}, err
+		case resource.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != policy.SystemNamespace():
+			return target, access.ErrForeign
+		case !policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialUse, resource, nil)):
+			return target, access.ErrDenied
+		}
+		target.Object, err = credentials.Profile(ctx, credential.Handle{Namespace: resource.Namespace, Name: resource.Name})
+		target.MayKnowError = func(access.Caller) bool { return true } // the policies name the caller and the credential
+		return target, err
 	}
-	target.Object, err = s.credentials.Profile(ctx, credential.Handle{Namespace: resource.Namespace, Name: resource.Name})
-	target.MayKnowError = func(access.Caller) bool { return true } // the policies name the caller and the credential
-	return target, err
 }
 
 func (s leaseService) CreateLease(ctx context.Context, request *warderv1.CreateLeaseRequest) (*warderv1.CreateLeaseResponse, error) {
@@ -94,6 +96,7 @@ func (s leaseService) CreateLease(ctx context.Context, request *warderv1.CreateL
 	response := &warderv1.CreateLeaseResponse{Id: claims.ID.String(), ExpiresAt: timestamppb.New(time.Unix(claims.Expires, 0)), Profile: profile.Name, ProfileVersion: profile.Version}
 	hints := profile.Clients
 	response.ClientHints = &warderv1.ClientHints{NoCcxt: hints.NoCCXT, CcxtFuturesClass: hints.CCXTFuturesClass, FreqtradeSpot: hints.FreqtradeSpot}
+	response.ClientHints.McpServer = hints.MCPServer
 	for _, lines := range hints.Lines {
 		response.ClientHints.Lines = append(response.ClientHints.Lines, &warderv1.ClientLines{Name: lines.Name, Title: lines.Title, Text: lines.Text})
 	}

@@ -33,11 +33,6 @@ type tradingCredential struct {
 	profile *broker.Profile
 }
 
-// countsAsExchange reports whether halts list a profile's credentials. In a profile of one's own, the class trade may mean any change.
-func countsAsExchange(p *broker.Profile) bool {
-	return p.SupportsTrading() || p.Version > 0 && !p.ExtendsBuiltin()
-}
-
 // resolveScope returns the credentials of a scope that can place orders, sorted by name. It returns an error with the nearest name if the
 // scope's namespace, credential, broker or identity does not exist, or if they match no such credential together.
 func (s riskService) resolveScope(ctx context.Context, scope risk.Scope) (found []tradingCredential, err error) {
@@ -67,7 +62,7 @@ func (s riskService) resolveScope(ctx context.Context, scope risk.Scope) (found 
 		inNamespace := scope.Namespace.IsZero() || scope.Namespace == c.Handle.Namespace
 		switch {
 		case !inNamespace || scope.Broker != "" && scope.Broker != c.Profile.Name || !canReach(scope.Identity, c.Handle.Namespace):
-		case countsAsExchange(c.Profile):
+		case !c.Profile.IsService():
 			found = append(found, tradingCredential{c.Handle, c.Profile})
 		default:
 			noMatch = errOnlyServices
@@ -93,7 +88,7 @@ func (s riskService) resolveCredential(ctx context.Context, of credential.Handle
 		return nil, fmt.Errorf("%w: credential %s is for the exchange %s, not %s", errNoMatch, of, profile.Name, brokerName)
 	case len(profile.Hosts) == 0:
 		return nil, fmt.Errorf("%w: credential %s cannot trade, because Warder sends no requests with it", errNoMatch, of)
-	case !countsAsExchange(profile):
+	case profile.IsService():
 		return nil, fmt.Errorf("%w: credential %s is for %s", errOnlyServices, of, profile.Title)
 	}
 	return []tradingCredential{{of, profile}}, nil

@@ -112,6 +112,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader, t.accounts),
 			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader, watcher, t.accounts),
 			t.newBotCheckService(n, node),
+			t.newAllowanceService(n),
 		},
 		Routes: []feature.Route{
 			{Path: protocol.Path, Handler: rest.New(rest.Config{Path: t.Orders, Transport: connections, Connection: signin.Connection, Observe: n.Observe})},

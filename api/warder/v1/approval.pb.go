@@ -105,8 +105,10 @@ type Approval struct {
 	RejectionReason string                 `protobuf:"bytes,11,opt,name=rejection_reason,json=rejectionReason,proto3" json:"rejection_reason,omitempty"`
 	// Empty unless the requester has used break-glass.
 	BreakGlassReason string `protobuf:"bytes,12,opt,name=break_glass_reason,json=breakGlassReason,proto3" json:"break_glass_reason,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Set if a bot asks to send an entry beyond approve_above of its limit. One operator with limit.write on the credential approves it.
+	Entry         *EntryForApproval `protobuf:"bytes,20,opt,name=entry,proto3" json:"entry,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Approval) Reset() {
@@ -223,10 +225,106 @@ func (x *Approval) GetBreakGlassReason() string {
 	return ""
 }
 
+func (x *Approval) GetEntry() *EntryForApproval {
+	if x != nil {
+		return x.Entry
+	}
+	return nil
+}
+
+// EntryForApproval is an order that can increase a position. Its approval admits one such order.
+type EntryForApproval struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As the bot has written it.
+	Symbol string `protobuf:"bytes,1,opt,name=symbol,proto3" json:"symbol,omitempty"`
+	// spot, margin, futures or options. Empty if the exchange's profile does not say.
+	Market string `protobuf:"bytes,2,opt,name=market,proto3" json:"market,omitempty"`
+	// buy or sell. Empty if the order does not say.
+	Side  string `protobuf:"bytes,3,opt,name=side,proto3" json:"side,omitempty"`
+	Value string `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
+	// The largest value that the approval admits.
+	HighestValue  string `protobuf:"bytes,5,opt,name=highest_value,json=highestValue,proto3" json:"highest_value,omitempty"`
+	Currency      string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EntryForApproval) Reset() {
+	*x = EntryForApproval{}
+	mi := &file_warder_v1_approval_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EntryForApproval) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EntryForApproval) ProtoMessage() {}
+
+func (x *EntryForApproval) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_approval_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EntryForApproval.ProtoReflect.Descriptor instead.
+func (*EntryForApproval) Descriptor() ([]byte, []int) {
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *EntryForApproval) GetSymbol() string {
+	if x != nil {
+		return x.Symbol
+	}
+	return ""
+}
+
+func (x *EntryForApproval) GetMarket() string {
+	if x != nil {
+		return x.Market
+	}
+	return ""
+}
+
+func (x *EntryForApproval) GetSide() string {
+	if x != nil {
+		return x.Side
+	}
+	return ""
+}
+
+func (x *EntryForApproval) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *EntryForApproval) GetHighestValue() string {
+	if x != nil {
+		return x.HighestValue
+	}
+	return ""
+}
+
+func (x *EntryForApproval) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
 // ApprovalDemand is a number of approvals that one policy demands.
 type ApprovalDemand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The policy's "namespace/name".
+	// The policy's "namespace/name". It is empty for an entry.
 	Policy string `protobuf:"bytes,1,opt,name=policy,proto3" json:"policy,omitempty"`
 	Count  uint32 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	// The operators whose approvals count now.
@@ -237,7 +335,7 @@ type ApprovalDemand struct {
 
 func (x *ApprovalDemand) Reset() {
 	*x = ApprovalDemand{}
-	mi := &file_warder_v1_approval_proto_msgTypes[1]
+	mi := &file_warder_v1_approval_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -249,7 +347,7 @@ func (x *ApprovalDemand) String() string {
 func (*ApprovalDemand) ProtoMessage() {}
 
 func (x *ApprovalDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[1]
+	mi := &file_warder_v1_approval_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -262,7 +360,7 @@ func (x *ApprovalDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovalDemand.ProtoReflect.Descriptor instead.
 func (*ApprovalDemand) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{1}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ApprovalDemand) GetPolicy() string {
@@ -296,7 +394,7 @@ type ListApprovalsRequest struct {
 
 func (x *ListApprovalsRequest) Reset() {
 	*x = ListApprovalsRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[2]
+	mi := &file_warder_v1_approval_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -308,7 +406,7 @@ func (x *ListApprovalsRequest) String() string {
 func (*ListApprovalsRequest) ProtoMessage() {}
 
 func (x *ListApprovalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[2]
+	mi := &file_warder_v1_approval_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -321,7 +419,7 @@ func (x *ListApprovalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListApprovalsRequest.ProtoReflect.Descriptor instead.
 func (*ListApprovalsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListApprovalsRequest) GetPageSize() uint32 {
@@ -348,7 +446,7 @@ type ListApprovalsResponse struct {
 
 func (x *ListApprovalsResponse) Reset() {
 	*x = ListApprovalsResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[3]
+	mi := &file_warder_v1_approval_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -360,7 +458,7 @@ func (x *ListApprovalsResponse) String() string {
 func (*ListApprovalsResponse) ProtoMessage() {}
 
 func (x *ListApprovalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[3]
+	mi := &file_warder_v1_approval_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -373,7 +471,7 @@ func (x *ListApprovalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListApprovalsResponse.ProtoReflect.Descriptor instead.
 func (*ListApprovalsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListApprovalsResponse) GetApprovals() []*Approval {
@@ -399,7 +497,7 @@ type GetApprovalRequest struct {
 
 func (x *GetApprovalRequest) Reset() {
 	*x = GetApprovalRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[4]
+	mi := &file_warder_v1_approval_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -411,7 +509,7 @@ func (x *GetApprovalRequest) String() string {
 func (*GetApprovalRequest) ProtoMessage() {}
 
 func (x *GetApprovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[4]
+	mi := &file_warder_v1_approval_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +522,7 @@ func (x *GetApprovalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetApprovalRequest.ProtoReflect.Descriptor instead.
 func (*GetApprovalRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetApprovalRequest) GetHash() string {
@@ -443,7 +541,7 @@ type GetApprovalResponse struct {
 
 func (x *GetApprovalResponse) Reset() {
 	*x = GetApprovalResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[5]
+	mi := &file_warder_v1_approval_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -455,7 +553,7 @@ func (x *GetApprovalResponse) String() string {
 func (*GetApprovalResponse) ProtoMessage() {}
 
 func (x *GetApprovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[5]
+	mi := &file_warder_v1_approval_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -468,7 +566,7 @@ func (x *GetApprovalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetApprovalResponse.ProtoReflect.Descriptor instead.
 func (*GetApprovalResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetApprovalResponse) GetApproval() *Approval {
@@ -487,7 +585,7 @@ type ApproveRequest struct {
 
 func (x *ApproveRequest) Reset() {
 	*x = ApproveRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[6]
+	mi := &file_warder_v1_approval_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -499,7 +597,7 @@ func (x *ApproveRequest) String() string {
 func (*ApproveRequest) ProtoMessage() {}
 
 func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[6]
+	mi := &file_warder_v1_approval_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -512,7 +610,7 @@ func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveRequest.ProtoReflect.Descriptor instead.
 func (*ApproveRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ApproveRequest) GetHash() string {
@@ -531,7 +629,7 @@ type ApproveResponse struct {
 
 func (x *ApproveResponse) Reset() {
 	*x = ApproveResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[7]
+	mi := &file_warder_v1_approval_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -543,7 +641,7 @@ func (x *ApproveResponse) String() string {
 func (*ApproveResponse) ProtoMessage() {}
 
 func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[7]
+	mi := &file_warder_v1_approval_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -556,7 +654,7 @@ func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveResponse.ProtoReflect.Descriptor instead.
 func (*ApproveResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ApproveResponse) GetApproval() *Approval {
@@ -577,7 +675,7 @@ type RejectRequest struct {
 
 func (x *RejectRequest) Reset() {
 	*x = RejectRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[8]
+	mi := &file_warder_v1_approval_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -589,7 +687,7 @@ func (x *RejectRequest) String() string {
 func (*RejectRequest) ProtoMessage() {}
 
 func (x *RejectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[8]
+	mi := &file_warder_v1_approval_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -602,7 +700,7 @@ func (x *RejectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectRequest.ProtoReflect.Descriptor instead.
 func (*RejectRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RejectRequest) GetHash() string {
@@ -628,7 +726,7 @@ type RejectResponse struct {
 
 func (x *RejectResponse) Reset() {
 	*x = RejectResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[9]
+	mi := &file_warder_v1_approval_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +738,7 @@ func (x *RejectResponse) String() string {
 func (*RejectResponse) ProtoMessage() {}
 
 func (x *RejectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[9]
+	mi := &file_warder_v1_approval_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +751,7 @@ func (x *RejectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectResponse.ProtoReflect.Descriptor instead.
 func (*RejectResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RejectResponse) GetApproval() *Approval {
@@ -674,7 +772,7 @@ type BreakGlassRequest struct {
 
 func (x *BreakGlassRequest) Reset() {
 	*x = BreakGlassRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[10]
+	mi := &file_warder_v1_approval_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +784,7 @@ func (x *BreakGlassRequest) String() string {
 func (*BreakGlassRequest) ProtoMessage() {}
 
 func (x *BreakGlassRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[10]
+	mi := &file_warder_v1_approval_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +797,7 @@ func (x *BreakGlassRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BreakGlassRequest.ProtoReflect.Descriptor instead.
 func (*BreakGlassRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BreakGlassRequest) GetHash() string {
@@ -725,7 +823,7 @@ type BreakGlassResponse struct {
 
 func (x *BreakGlassResponse) Reset() {
 	*x = BreakGlassResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[11]
+	mi := &file_warder_v1_approval_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -737,7 +835,7 @@ func (x *BreakGlassResponse) String() string {
 func (*BreakGlassResponse) ProtoMessage() {}
 
 func (x *BreakGlassResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[11]
+	mi := &file_warder_v1_approval_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -750,7 +848,7 @@ func (x *BreakGlassResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BreakGlassResponse.ProtoReflect.Descriptor instead.
 func (*BreakGlassResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *BreakGlassResponse) GetApproval() *Approval {
@@ -764,7 +862,7 @@ var File_warder_v1_approval_proto protoreflect.FileDescriptor
 
 const file_warder_v1_approval_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/approval.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xfd\x03\n" +
+	"\x18warder/v1/approval.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xb0\x04\n" +
 	"\bApproval\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\tR\x04hash\x12.\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x18.warder.v1.ApprovalStateR\x05state\x122\n" +
@@ -780,7 +878,15 @@ const file_warder_v1_approval_proto_rawDesc = "" +
 	" \x01(\v2\x14.warder.v1.PrincipalR\n" +
 	"rejectedBy\x12)\n" +
 	"\x10rejection_reason\x18\v \x01(\tR\x0frejectionReason\x12,\n" +
-	"\x12break_glass_reason\x18\f \x01(\tR\x10breakGlassReason\"u\n" +
+	"\x12break_glass_reason\x18\f \x01(\tR\x10breakGlassReason\x121\n" +
+	"\x05entry\x18\x14 \x01(\v2\x1b.warder.v1.EntryForApprovalR\x05entry\"\xad\x01\n" +
+	"\x10EntryForApproval\x12\x16\n" +
+	"\x06symbol\x18\x01 \x01(\tR\x06symbol\x12\x16\n" +
+	"\x06market\x18\x02 \x01(\tR\x06market\x12\x12\n" +
+	"\x04side\x18\x03 \x01(\tR\x04side\x12\x14\n" +
+	"\x05value\x18\x04 \x01(\tR\x05value\x12#\n" +
+	"\rhighest_value\x18\x05 \x01(\tR\fhighestValue\x12\x1a\n" +
+	"\bcurrency\x18\x06 \x01(\tR\bcurrency\"u\n" +
 	"\x0eApprovalDemand\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x125\n" +
@@ -839,53 +945,55 @@ func file_warder_v1_approval_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_approval_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_approval_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_warder_v1_approval_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_warder_v1_approval_proto_goTypes = []any{
 	(ApprovalState)(0),            // 0: warder.v1.ApprovalState
 	(*Approval)(nil),              // 1: warder.v1.Approval
-	(*ApprovalDemand)(nil),        // 2: warder.v1.ApprovalDemand
-	(*ListApprovalsRequest)(nil),  // 3: warder.v1.ListApprovalsRequest
-	(*ListApprovalsResponse)(nil), // 4: warder.v1.ListApprovalsResponse
-	(*GetApprovalRequest)(nil),    // 5: warder.v1.GetApprovalRequest
-	(*GetApprovalResponse)(nil),   // 6: warder.v1.GetApprovalResponse
-	(*ApproveRequest)(nil),        // 7: warder.v1.ApproveRequest
-	(*ApproveResponse)(nil),       // 8: warder.v1.ApproveResponse
-	(*RejectRequest)(nil),         // 9: warder.v1.RejectRequest
-	(*RejectResponse)(nil),        // 10: warder.v1.RejectResponse
-	(*BreakGlassRequest)(nil),     // 11: warder.v1.BreakGlassRequest
-	(*BreakGlassResponse)(nil),    // 12: warder.v1.BreakGlassResponse
-	(*Principal)(nil),             // 13: warder.v1.Principal
-	(*Resource)(nil),              // 14: warder.v1.Resource
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+	(*EntryForApproval)(nil),      // 2: warder.v1.EntryForApproval
+	(*ApprovalDemand)(nil),        // 3: warder.v1.ApprovalDemand
+	(*ListApprovalsRequest)(nil),  // 4: warder.v1.ListApprovalsRequest
+	(*ListApprovalsResponse)(nil), // 5: warder.v1.ListApprovalsResponse
+	(*GetApprovalRequest)(nil),    // 6: warder.v1.GetApprovalRequest
+	(*GetApprovalResponse)(nil),   // 7: warder.v1.GetApprovalResponse
+	(*ApproveRequest)(nil),        // 8: warder.v1.ApproveRequest
+	(*ApproveResponse)(nil),       // 9: warder.v1.ApproveResponse
+	(*RejectRequest)(nil),         // 10: warder.v1.RejectRequest
+	(*RejectResponse)(nil),        // 11: warder.v1.RejectResponse
+	(*BreakGlassRequest)(nil),     // 12: warder.v1.BreakGlassRequest
+	(*BreakGlassResponse)(nil),    // 13: warder.v1.BreakGlassResponse
+	(*Principal)(nil),             // 14: warder.v1.Principal
+	(*Resource)(nil),              // 15: warder.v1.Resource
+	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
 }
 var file_warder_v1_approval_proto_depIdxs = []int32{
 	0,  // 0: warder.v1.Approval.state:type_name -> warder.v1.ApprovalState
-	13, // 1: warder.v1.Approval.requester:type_name -> warder.v1.Principal
-	14, // 2: warder.v1.Approval.resource:type_name -> warder.v1.Resource
-	2,  // 3: warder.v1.Approval.demands:type_name -> warder.v1.ApprovalDemand
-	15, // 4: warder.v1.Approval.expires_at:type_name -> google.protobuf.Timestamp
-	13, // 5: warder.v1.Approval.rejected_by:type_name -> warder.v1.Principal
-	13, // 6: warder.v1.ApprovalDemand.approved_by:type_name -> warder.v1.Principal
-	1,  // 7: warder.v1.ListApprovalsResponse.approvals:type_name -> warder.v1.Approval
-	1,  // 8: warder.v1.GetApprovalResponse.approval:type_name -> warder.v1.Approval
-	1,  // 9: warder.v1.ApproveResponse.approval:type_name -> warder.v1.Approval
-	1,  // 10: warder.v1.RejectResponse.approval:type_name -> warder.v1.Approval
-	1,  // 11: warder.v1.BreakGlassResponse.approval:type_name -> warder.v1.Approval
-	3,  // 12: warder.v1.ApprovalService.ListApprovals:input_type -> warder.v1.ListApprovalsRequest
-	5,  // 13: warder.v1.ApprovalService.GetApproval:input_type -> warder.v1.GetApprovalRequest
-	7,  // 14: warder.v1.ApprovalService.Approve:input_type -> warder.v1.ApproveRequest
-	9,  // 15: warder.v1.ApprovalService.Reject:input_type -> warder.v1.RejectRequest
-	11, // 16: warder.v1.ApprovalService.BreakGlass:input_type -> warder.v1.BreakGlassRequest
-	4,  // 17: warder.v1.ApprovalService.ListApprovals:output_type -> warder.v1.ListApprovalsResponse
-	6,  // 18: warder.v1.ApprovalService.GetApproval:output_type -> warder.v1.GetApprovalResponse
-	8,  // 19: warder.v1.ApprovalService.Approve:output_type -> warder.v1.ApproveResponse
-	10, // 20: warder.v1.ApprovalService.Reject:output_type -> warder.v1.RejectResponse
-	12, // 21: warder.v1.ApprovalService.BreakGlass:output_type -> warder.v1.BreakGlassResponse
-	17, // [17:22] is the sub-list for method output_type
-	12, // [12:17] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	14, // 1: warder.v1.Approval.requester:type_name -> warder.v1.Principal
+	15, // 2: warder.v1.Approval.resource:type_name -> warder.v1.Resource
+	3,  // 3: warder.v1.Approval.demands:type_name -> warder.v1.ApprovalDemand
+	16, // 4: warder.v1.Approval.expires_at:type_name -> google.protobuf.Timestamp
+	14, // 5: warder.v1.Approval.rejected_by:type_name -> warder.v1.Principal
+	2,  // 6: warder.v1.Approval.entry:type_name -> warder.v1.EntryForApproval
+	14, // 7: warder.v1.ApprovalDemand.approved_by:type_name -> warder.v1.Principal
+	1,  // 8: warder.v1.ListApprovalsResponse.approvals:type_name -> warder.v1.Approval
+	1,  // 9: warder.v1.GetApprovalResponse.approval:type_name -> warder.v1.Approval
+	1,  // 10: warder.v1.ApproveResponse.approval:type_name -> warder.v1.Approval
+	1,  // 11: warder.v1.RejectResponse.approval:type_name -> warder.v1.Approval
+	1,  // 12: warder.v1.BreakGlassResponse.approval:type_name -> warder.v1.Approval
+	4,  // 13: warder.v1.ApprovalService.ListApprovals:input_type -> warder.v1.ListApprovalsRequest
+	6,  // 14: warder.v1.ApprovalService.GetApproval:input_type -> warder.v1.GetApprovalRequest
+	8,  // 15: warder.v1.ApprovalService.Approve:input_type -> warder.v1.ApproveRequest
+	10, // 16: warder.v1.ApprovalService.Reject:input_type -> warder.v1.RejectRequest
+	12, // 17: warder.v1.ApprovalService.BreakGlass:input_type -> warder.v1.BreakGlassRequest
+	5,  // 18: warder.v1.ApprovalService.ListApprovals:output_type -> warder.v1.ListApprovalsResponse
+	7,  // 19: warder.v1.ApprovalService.GetApproval:output_type -> warder.v1.GetApprovalResponse
+	9,  // 20: warder.v1.ApprovalService.Approve:output_type -> warder.v1.ApproveResponse
+	11, // 21: warder.v1.ApprovalService.Reject:output_type -> warder.v1.RejectResponse
+	13, // 22: warder.v1.ApprovalService.BreakGlass:output_type -> warder.v1.BreakGlassResponse
+	18, // [18:23] is the sub-list for method output_type
+	13, // [13:18] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_approval_proto_init() }
@@ -900,7 +1008,7 @@ func file_warder_v1_approval_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_approval_proto_rawDesc), len(file_warder_v1_approval_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -113,7 +113,10 @@ type PlanBotRequest struct {
 	// adopted coins, and in a dedicated account all orders. The node only marks them; AssignOrders gives them to the bot.
 	AdoptOrders []string `protobuf:"bytes,14,rep,name=adopt_orders,json=adoptOrders,proto3" json:"adopt_orders,omitempty"`
 	// The orders of an earlier answer, so that their fills since then are not lost.
-	SeenOrders    []*SeenOrder `protobuf:"bytes,15,rep,name=seen_orders,json=seenOrders,proto3" json:"seen_orders,omitempty"`
+	SeenOrders []*SeenOrder `protobuf:"bytes,15,rep,name=seen_orders,json=seenOrders,proto3" json:"seen_orders,omitempty"`
+	// As in TradingLimit.
+	ApproveAbove  string `protobuf:"bytes,16,opt,name=approve_above,json=approveAbove,proto3" json:"approve_above,omitempty"`
+	NoRepeats     bool   `protobuf:"varint,17,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -258,6 +261,20 @@ func (x *PlanBotRequest) GetSeenOrders() []*SeenOrder {
 		return x.SeenOrders
 	}
 	return nil
+}
+
+func (x *PlanBotRequest) GetApproveAbove() string {
+	if x != nil {
+		return x.ApproveAbove
+	}
+	return ""
+}
+
+func (x *PlanBotRequest) GetNoRepeats() bool {
+	if x != nil {
+		return x.NoRepeats
+	}
+	return false
 }
 
 type AdoptedCoins struct {
@@ -971,7 +988,7 @@ var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xa7\x06\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xf4\x06\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -992,7 +1009,10 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\fadopt_orders\x18\x0e \x03(\tB\x10\xbaH\r\x92\x01\n" +
 	"\x10\xd0\x0f\"\x05r\x03(\x80\x01R\vadoptOrders\x12@\n" +
 	"\vseen_orders\x18\x0f \x03(\v2\x14.warder.v1.SeenOrderB\t\xbaH\x06\x92\x01\x03\x10\xa0\x1fR\n" +
-	"seenOrders\"T\n" +
+	"seenOrders\x12,\n" +
+	"\rapprove_above\x18\x10 \x01(\tB\a\xbaH\x04r\x02( R\fapproveAbove\x12\x1d\n" +
+	"\n" +
+	"no_repeats\x18\x11 \x01(\bR\tnoRepeats\"T\n" +
 	"\fAdoptedCoins\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12#\n" +
 	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xc8\x03\n" +

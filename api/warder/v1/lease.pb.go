@@ -203,7 +203,9 @@ type ClientHints struct {
 	// A further member of freqtrade's "exchange" object, for a bot that trades spot.
 	FreqtradeSpot string `protobuf:"bytes,3,opt,name=freqtrade_spot,json=freqtradeSpot,proto3" json:"freqtrade_spot,omitempty"`
 	// If set, these replace the usual lines.
-	Lines         []*ClientLines `protobuf:"bytes,4,rep,name=lines,proto3" json:"lines,omitempty"`
+	Lines []*ClientLines `protobuf:"bytes,4,rep,name=lines,proto3" json:"lines,omitempty"`
+	// The command that starts the exchange's own MCP server, with its arguments. It may be empty.
+	McpServer     []string `protobuf:"bytes,5,rep,name=mcp_server,json=mcpServer,proto3" json:"mcp_server,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -262,6 +264,13 @@ func (x *ClientHints) GetFreqtradeSpot() string {
 func (x *ClientHints) GetLines() []*ClientLines {
 	if x != nil {
 		return x.Lines
+	}
+	return nil
+}
+
+func (x *ClientHints) GetMcpServer() []string {
+	if x != nil {
+		return x.McpServer
 	}
 	return nil
 }
@@ -695,8 +704,10 @@ type Broker struct {
 	// Where a request or a WebSocket message has its signature or secret: "header:NAME", "query:NAME", "form:NAME", "param:NAME" or "json:/POINTER".
 	// "json:/POINTER if /POINTER=TEXT" applies only to messages that have that text at the second pointer.
 	SignaturePlaces []string `protobuf:"bytes,50,rep,name=signature_places,json=signaturePlaces,proto3" json:"signature_places,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// True for a service that takes no orders, such as the API of a language model.
+	IsService     bool `protobuf:"varint,51,opt,name=is_service,json=isService,proto3" json:"is_service,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Broker) Reset() {
@@ -848,6 +859,13 @@ func (x *Broker) GetSignaturePlaces() []string {
 	return nil
 }
 
+func (x *Broker) GetIsService() bool {
+	if x != nil {
+		return x.IsService
+	}
+	return false
+}
+
 // BrokerEnvironment is an installation of a broker with its own accounts and keys, such as a regional site or a demo.
 type BrokerEnvironment struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -992,12 +1010,14 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"expires_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x18\n" +
 	"\aprofile\x18\x04 \x01(\tR\aprofile\x12'\n" +
 	"\x0fprofile_version\x18\x1e \x01(\rR\x0eprofileVersion\x129\n" +
-	"\fclient_hints\x18\x1f \x01(\v2\x16.warder.v1.ClientHintsR\vclientHints\"\xa9\x01\n" +
+	"\fclient_hints\x18\x1f \x01(\v2\x16.warder.v1.ClientHintsR\vclientHints\"\xc8\x01\n" +
 	"\vClientHints\x12\x17\n" +
 	"\ano_ccxt\x18\x01 \x01(\bR\x06noCcxt\x12,\n" +
 	"\x12ccxt_futures_class\x18\x02 \x01(\tR\x10ccxtFuturesClass\x12%\n" +
 	"\x0efreqtrade_spot\x18\x03 \x01(\tR\rfreqtradeSpot\x12,\n" +
-	"\x05lines\x18\x04 \x03(\v2\x16.warder.v1.ClientLinesR\x05lines\"K\n" +
+	"\x05lines\x18\x04 \x03(\v2\x16.warder.v1.ClientLinesR\x05lines\x12\x1d\n" +
+	"\n" +
+	"mcp_server\x18\x05 \x03(\tR\tmcpServer\"K\n" +
 	"\vClientLines\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x12\n" +
@@ -1025,7 +1045,7 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"\x12ListBrokersRequest\"m\n" +
 	"\x13ListBrokersResponse\x12+\n" +
 	"\abrokers\x18\x01 \x03(\v2\x11.warder.v1.BrokerR\abrokers\x12)\n" +
-	"\x06pinned\x18\x02 \x03(\v2\x11.warder.v1.BrokerR\x06pinned\"\xeb\x04\n" +
+	"\x06pinned\x18\x02 \x03(\v2\x11.warder.v1.BrokerR\x06pinned\"\x8a\x05\n" +
 	"\x06Broker\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x14\n" +
@@ -1048,7 +1068,9 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"\bonly_fix\x18\t \x01(\bR\aonlyFix\x12\x1d\n" +
 	"\n" +
 	"sample_url\x18) \x01(\tR\tsampleUrl\x12)\n" +
-	"\x10signature_places\x182 \x03(\tR\x0fsignaturePlaces\"W\n" +
+	"\x10signature_places\x182 \x03(\tR\x0fsignaturePlaces\x12\x1d\n" +
+	"\n" +
+	"is_service\x183 \x01(\bR\tisService\"W\n" +
 	"\x11BrokerEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05hosts\x18\x02 \x03(\tR\x05hosts\x12\x18\n" +

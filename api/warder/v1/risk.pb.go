@@ -952,8 +952,12 @@ type TradingLimit struct {
 	MaxDrawdown string `protobuf:"bytes,33,opt,name=max_drawdown,json=maxDrawdown,proto3" json:"max_drawdown,omitempty"`
 	// True if a market entry in a symbol that only a pattern allows gets a bound on its price.
 	BoundMarketEntries bool `protobuf:"varint,34,opt,name=bound_market_entries,json=boundMarketEntries,proto3" json:"bound_market_entries,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The total value of the entries in an hour above which a person must approve each further one. Empty for no approvals.
+	ApproveAbove string `protobuf:"bytes,35,opt,name=approve_above,json=approveAbove,proto3" json:"approve_above,omitempty"`
+	// True if a bot may not repeat an entry with the same symbol, side, quantity and price within 60 seconds.
+	NoRepeats     bool `protobuf:"varint,36,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TradingLimit) Reset() {
@@ -1213,6 +1217,20 @@ func (x *TradingLimit) GetMaxDrawdown() string {
 func (x *TradingLimit) GetBoundMarketEntries() bool {
 	if x != nil {
 		return x.BoundMarketEntries
+	}
+	return false
+}
+
+func (x *TradingLimit) GetApproveAbove() string {
+	if x != nil {
+		return x.ApproveAbove
+	}
+	return ""
+}
+
+func (x *TradingLimit) GetNoRepeats() bool {
+	if x != nil {
+		return x.NoRepeats
 	}
 	return false
 }
@@ -2787,7 +2805,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\x12\n" +
 	"\x10ListHaltsRequest\":\n" +
 	"\x11ListHaltsResponse\x12%\n" +
-	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xef\v\n" +
+	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xbc\f\n" +
 	"\fTradingLimit\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
@@ -2824,7 +2842,10 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x0eallow_slippage\x18\x1f \x01(\bR\rallowSlippage\x12\x18\n" +
 	"\aobserve\x18  \x01(\bR\aobserve\x12*\n" +
 	"\fmax_drawdown\x18! \x01(\tB\a\xbaH\x04r\x02( R\vmaxDrawdown\x120\n" +
-	"\x14bound_market_entries\x18\" \x01(\bR\x12boundMarketEntries\"\xd2\x01\n" +
+	"\x14bound_market_entries\x18\" \x01(\bR\x12boundMarketEntries\x12,\n" +
+	"\rapprove_above\x18# \x01(\tB\a\xbaH\x04r\x02( R\fapproveAbove\x12\x1d\n" +
+	"\n" +
+	"no_repeats\x18$ \x01(\bR\tnoRepeats\"\xd2\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +

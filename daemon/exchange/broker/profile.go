@@ -140,6 +140,8 @@ type ClientHints struct {
 	NoCCXT           bool   `yaml:"no_ccxt"`            // ccxt does not support the broker
 	CCXTFuturesClass string `yaml:"ccxt_futures_class"` // the class of ccxt for a bot that trades only futures
 	FreqtradeSpot    string `yaml:"freqtrade_spot"`     // a further member of freqtrade's "exchange" object, for a bot that trades spot
+	// MCPServer is the command that starts the exchange's own MCP server, with its arguments.
+	MCPServer []string `yaml:"mcp_server"`
 	// Lines replace the usual lines. Each entry is for one library.
 	Lines []ClientLines `yaml:"lines"`
 }
@@ -277,6 +279,11 @@ func (p *Profile) SupportsTrading() bool {
 		}
 	}
 	return p.takesStakes
+}
+
+// IsService reports whether the profile is that of a service without orders. In a profile of one's own, the class trade may mean any change.
+func (p *Profile) IsService() bool {
+	return !p.SupportsTrading() && (p.Version == 0 || p.ExtendsBuiltin())
 }
 
 // checkFieldNames returns an error if a name is not in secret_fields.

@@ -13,7 +13,7 @@ func Describe(profile *broker.Profile) *warderv1.Broker {
 	listed := &warderv1.Broker{Name: profile.Name, Version: profile.Version, Title: profile.Title, KeyFields: keyFieldsOf(profile), LeaseKeyTypes: profile.LeaseKeyTypes()}
 	listed.Hosts = slices.Concat(profile.Hosts, profile.PublicHosts)
 	listed.KeylessUrls, listed.Websockets = profile.KeylessURLs(), profile.SocketAddresses()
-	listed.SignaturePlaces = profile.SignaturePlaces()
+	listed.SignaturePlaces, listed.IsService = profile.SignaturePlaces(), profile.IsService()
 	listed.FixGateways, listed.OnlyFix = profile.FIXAddresses(), len(profile.FIX) > 0 && len(profile.Endpoints) == 0
 	listed.ExperimentalNote, listed.TakesStakes, listed.SampleUrl = profile.ExperimentalNote(), profile.TakesStakes(), profile.SampleURL
 	if len(profile.Logins) > 0 {

@@ -1,0 +1,151 @@
+package trading
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
+	"warder/internal/limitfield"
+)
+
+type allowanceService struct{ *Trading }
+
+// newAllowanceService returns warder.v1.AllowanceService.
+func (t *Trading) newAllowanceService(n *feature.Node) *rpc.Service {
+	s := allowanceService{t}
+	return rpc.NewService[warderv1connect.AllowanceServiceHandler](warderv1connect.NewAllowanceServiceHandler, s, rpc.Rows{
+		"GetAllowance": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(n.Policies, t.credentials)},
+	})
+}
+
+// GetAllowance answers from the last reading of the account, so that a bot cannot use up the exchange's rate limit with it.
+func (s allowanceService) GetAllowance(ctx context.Context, _ *warderv1.GetAllowanceRequest) (*warderv1.GetAllowanceResponse, error) {
+	of, profile, caller := secrets.AuthorizedCredential(ctx), rpc.AuthorizedObject[*broker.Profile](ctx), rpc.CallerOf(ctx)
+	account, err := s.Risk.Ledger().Status(ctx, of, false)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.GetAllowanceResponse{Credential: of.String(), May: s.Orders.PermittedClasses(caller, of, profile)}
+	for _, h := range s.Risk.Halts() {
+		if h.Scope.Includes(of, profile.Name, caller.Principal) {
+			allowed := map[bool]string{false: "only cancellations pass", true: "only exits and cancellations pass"}[h.ReduceOnly]
+			response.Halts = append(response.Halts, fmt.Sprintf("%s: %s", h.Scope, allowed))
+		}
+	}
+	isDedicated := false
+	for _, who := range []identity.Principal{{}, caller.Principal} {
+		limit, err := s.Risk.Limit(ctx, of, who)
+		if errors.Is(err, risk.ErrNotFound) || limit.Observe {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		isDedicated = isDedicated || limit.Dedicated
+		response.Limits = append(response.Limits, &warderv1.LimitAllowance{
+			Shared: who == identity.Principal{}, Currency: limit.CurrencyAt(profile), Settings: limitSettings(&limit, &account, isDedicated),
+		})
+	}
+	for _, coins := range account.Coins {
+		if coins.Owner == caller.Principal || isDedicated {
+			response.Coins = append(response.Coins, fromCoins(coins))
+		}
+	}
+	return response, nil
+}
+
+// limitSettings returns the bounds of a limit, with what is left of them.
+func limitSettings(l *risk.Limit, account *ledger.Status, isDedicated bool) (all []*warderv1.LimitSetting) {
+	message := fromLimit(*l)
+	for _, f := range limitfield.All {
+		add := func(of string, most, used money.Amount) {
+			if !most.IsZero() {
+				left := money.Max(most.Sub(used), money.Amount{})
+				all = append(all, &warderv1.LimitSetting{Name: f.Flag, Of: of, Value: most.String(), Used: new(used.String()), Left: new(left.String())})
+			}
+		}
+		addPosition := func(of string, most money.Amount, counted *risk.Limit) {
+			add(strings.TrimSpace(of+" long"), most, positionValue(counted, account, "buy", isDedicated))
+			if len(l.Markets) != 1 || l.Markets[0] != trade.Spot {
+				add(strings.TrimSpace(of+" short"), most, positionValue(counted, account, "sell", isDedicated))
+			}
+		}
+		switch used, isCounted := l.Used[risk.Rate(f.Flag)]; {
+		case f.Is(limitfield.Option):
+		case isCounted:
+			add("", l.Rates[risk.Rate(f.Flag)], used)
+		case f.Is(limitfield.Position):
+			addPosition("", l.MaxPosition, l)
+			for _, name := range l.Symbols {
+				addPosition(name, l.BySymbol[name].MaxPosition, new(risk.Limit{Identity: l.Identity, Symbols: []string{name}, Markets: l.Markets}.WithPairs()))
+			}
+		case f.Name == "MaxDailyLoss":
+			add("", l.MaxDailyLoss, money.Max(account.Loss, money.Amount{}))
+		case f.Name == "MaxDrawdown":
+			add("", l.MaxDrawdown, account.Drawdown)
+		default:
+			all = append(all, fixedSettings(f, l, message)...)
+		}
+	}
+	return all
+}
+
+// fixedSettings returns what a limit states for a field that orders do not use up. message is the same limit.
+func fixedSettings(f *limitfield.Field, l *risk.Limit, message *warderv1.TradingLimit) (all []*warderv1.LimitSetting) {
+	add := func(of, value string) {
+		if strings.Trim(value, "-") != "" {
+			all = append(all, &warderv1.LimitSetting{Name: f.Flag, Of: of, Value: value + f.Unit})
+		}
+	}
+	switch value := f.In(message).(type) {
+	case nil:
+		add("", fromAmount(l.Rates[risk.Rate(f.Flag)]))
+	case *string:
+		add("", *value)
+	case *[]string:
+		add("", strings.Join(*value, ","))
+	case *bool:
+		add("", map[bool]string{true: "yes"}[*value])
+	}
+	for _, bounds := range message.GetSymbolLimits() {
+		var numbers []string
+		for _, part := range f.PerSymbol {
+			numbers = append(numbers, *part.In(bounds).(*string))
+		}
+		add(bounds.GetSymbol(), strings.Join(numbers, "-"))
+	}
+	return all
+}
+
+// positionValue returns the value of the positions and open entries that a limit counts on one side.
+func positionValue(l *risk.Limit, account *ledger.Status, side string, isDedicated bool) (sum money.Amount) {
+	isOwn := l.Identity != identity.Principal{}
+	for _, p := range account.Positions {
+		if p.Side == side && l.Allows(p.Symbol, p.Kind) && (!isOwn || isDedicated || p.Kind != trade.Spot) {
+			sum = sum.Add(p.Value)
+		}
+	}
+	for _, p := range account.OfBots {
+		switch {
+		case !isOwn || p.Side != side || !l.Allows(p.Symbol, p.Kind):
+		case isDedicated && p.Owner != l.Identity: // the coins without an owner remain
+			sum = sum.Sub(p.Value)
+		case !isDedicated && p.Owner == l.Identity:
+			sum = sum.Add(p.Value)
+		}
+	}
+	return sum
+}
