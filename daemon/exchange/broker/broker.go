@@ -95,6 +95,25 @@ func (row *Endpoint) compileEffect() error {
 	return nil
 }
 
+// Scope says what a request acts on, if that can be more than the bot's own orders and positions.
+type Scope string
+
+// The scopes of endpoints.
+const (
+	ScopeAccount  Scope = "account"  // a setting of the whole account, which every limit refuses
+	ScopeStrategy Scope = "strategy" // the end of a strategy, which must be within a limit's symbols and markets
+)
+
+func (row *Endpoint) checkScope() error {
+	if row.Scope == "" || row.Scope == ScopeAccount && row.Effect == trade.Setting || row.Scope == ScopeStrategy && row.Effect == trade.Stops {
+		return nil
+	}
+	return errors.New("the scope must be account, with the effect setting, or strategy, with the effect stops or the class cancel")
+}
+
+// Scope returns what the request acts on, or "" if that is only what it states.
+func (c *Call) Scope() Scope { return c.endpoint.Scope }
+
 // Control is a kind of limit that works only if all trade endpoints of a profile state certain facts.
 type Control string
 

@@ -76,11 +76,11 @@ func TestEffectsOfBybitSettings(t *testing.T) {
 		{"the margin mode of a symbol", "position/switch-isolated", linear + `"tradeMode":1,"buyLeverage":"3","sellLeverage":"3"}`, "setting futures leverage=3 isolated"},
 		{"the position mode", "position/switch-mode", `{"category":"linear","coin":"USDT","mode":0}`, "setting futures"},
 		{"isolated margin", "account/set-margin-mode", `{"setMarginMode":"ISOLATED_MARGIN","leverage":3}`, "setting futures isolated"},
-		{"portfolio margin", "account/set-margin-mode", `{"setMarginMode":"PORTFOLIO_MARGIN"}`, "setting futures leverage=unknown cross"},
+		{"portfolio margin", "account/set-margin-mode", `{"setMarginMode":"PORTFOLIO_MARGIN"}`, "setting futures leverage=unknown cross changes-mode"},
 		{"spot margin", "spot-margin-trade/switch-mode", `{"spotMarginMode":"1"}`, "setting margin borrows"},
 		{"a loan", "account/borrow", `{"coin":"USDT","amount":"5"}`, "5 borrows"},
 		{"a repayment", "account/repay", `{"coin":"USDT","amount":"5"}`, "5"},
 		{"a conversion", "asset/exchange/convert-execute", `{"quoteTxId":"1"}`, "increases"},
-		{"stopping a strategy", "strategy/stop", `{"strategyId":"1"}`, "stops"},
+		{"stopping a strategy", "strategy/stop", `{"strategyId":"1"}`, "stops in strategies"},
 	})
 }

@@ -63,6 +63,8 @@ type Endpoint struct {
 	Class      Class              `yaml:"class"`
 	// Effect says what a request of the class trade does. With Increases, an order's attributes can prove that it only reduces.
 	Effect trade.Effect `yaml:"effect"`
+	// Scope is set if a request can act on more than the bot's own orders and positions.
+	Scope Scope `yaml:"scope"`
 	// SetsTimer means that a request can arm, change or stop a cancel-all timer. Under a dead-man switch, bots may not send it.
 	SetsTimer bool `yaml:"sets_timer"`
 	// OnlyReads marks a request of the class keymgmt that only lists API keys. The node may then send it on its own authority.
@@ -110,7 +112,10 @@ func (row *Endpoint) compile(p *Profile) error {
 	if err := row.compileParams(p); err != nil {
 		return err
 	}
-	return row.compileEffect()
+	if err := row.compileEffect(); err != nil {
+		return err
+	}
+	return row.checkScope()
 }
 
 func (row *Endpoint) compileParams(p *Profile) error {
@@ -148,7 +153,7 @@ func (p *Profile) classify(r *wire.Parsed) (*Endpoint, error) {
 	return nil, fmt.Errorf("%w: %s %s%s", ErrUnclassified, r.Method, r.Host, r.Path)
 }
 
-// hasSimilarEndpoint reports whether the request's path nearly matches a row before found that has another class or sets a timer.
+// hasSimilarEndpoint reports whether the request's path nearly matches a row before found that has another class, a scope, or sets a timer.
 // For example, /trade/Replace narrowly misses the row /trade/replace and falls through to /trade/*.
 func (p *Profile) hasSimilarEndpoint(r *wire.Parsed, found *Endpoint) bool {
 	plain := wire.NormalizePath(r.Segments)
@@ -157,7 +162,8 @@ func (p *Profile) hasSimilarEndpoint(r *wire.Parsed, found *Endpoint) bool {
 		if row == found {
 			break
 		}
-		if row.Class == found.Class && !row.SetsTimer || !syntax.EmptyOrContains(row.Methods, r.Method) || !syntax.EmptyOrContains(row.Hosts, p.listedHost(r.Host)) {
+		isAlike := row.Class == found.Class && !row.SetsTimer && row.Scope == ""
+		if isAlike || !syntax.EmptyOrContains(row.Methods, r.Method) || !syntax.EmptyOrContains(row.Hosts, p.listedHost(r.Host)) {
 			continue
 		}
 		for j, path := range row.plainPaths {

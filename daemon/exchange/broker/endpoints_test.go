@@ -148,6 +148,12 @@ func TestDocumentedLookupsAndCancellationsPass(t *testing.T) {
 		{"deribit", deribit("cancel_all_by_kind_or_type", `{"currency":["BTC","ETH"],"kind":"future"}`), broker.ClassCancel},
 		{"deribit", deribit("cancel_all_by_kind_or_type", `{"currency":"any","type":"stop"}`), broker.ClassCancel},
 		{"phemex", getRequest("api.phemex.com/accounts/positions?currency=BTC"), broker.ClassRead},
+		// Tools of the exchanges' MCP servers
+		{"alpaca", getRequest("data.alpaca.markets/v1/corporate-actions?symbols=AAPL"), broker.ClassRead},
+		{"bybit", postRequest("api.bybit.com/v5/grid/query-grid-detail", "json", `{"grid_id":"1"}`), broker.ClassRead},
+		{"bybit", postRequest("api.bybit.com/v5/alpha/trade/asset-list", "json", `{}`), broker.ClassRead},
+		{"bybit", getRequest("api.bybit.com/v5/user/get-member-type"), broker.ClassRead},
+		{"okx", getRequest("www.okx.com/api/v5/skill/search?keyword=grid"), broker.ClassRead},
 		{"whitebit", postRequest("whitebit.com/api/v4/orders/oco", "json", `{"request":"/api/v4/orders/oco","nonce":"1","market":"BTC_PERP"}`), broker.ClassRead},
 	} {
 		if call, err := profile(t, c.profile).Parse(c.request); err != nil || call.Class() != c.want {

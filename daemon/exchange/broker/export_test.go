@@ -106,6 +106,9 @@ func (row *Endpoint) DescribeEffect() string {
 	if row.SetsTimer {
 		return string(row.Class) + "(timer)"
 	}
+	if row.Scope != "" {
+		return fmt.Sprintf("%s(%s, scope %s)", row.Class, row.Effect, row.Scope)
+	}
 	if row.Class != ClassTrade {
 		return string(row.Class)
 	}

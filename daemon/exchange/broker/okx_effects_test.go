@@ -145,11 +145,11 @@ func TestEffectsOfOKXSettingsAndStrategies(t *testing.T) {
 		{"less margin", "account/position/margin-balance", `{"instId":"BTC-USDT-SWAP","type":"reduce","amt":"1"}`, "setting leverage=unknown"},
 		{"a grid", "tradingBot/grid/order-algo", `{"instId":"BTC-USDT-SWAP","algoOrdType":"contract_grid","sz":"9","lever":"20"}`, "increases futures no-value leverage=20"},
 		{"a conversion", "asset/convert/trade", `{"quoteId":"1"}`, "increases"},
-		{"stopping a grid", "tradingBot/grid/stop-order-algo", `[{"algoId":"1","instId":"BTC-USDT","algoOrdType":"grid","stopType":"2"}]`, "stops"},
-		{"stopping a recurring purchase", "tradingBot/recurring/stop-order-algo", `[{"algoId":"1"}]`, "stops"},
-		{"pausing a recurring purchase", "tradingBot/recurring/pause", `{"algoId":"1"}`, "stops"},
-		{"stopping a signal bot", "tradingBot/signal/stop-order-algo", `[{"algoId":"1"}]`, "stops"},
-		{"stopping a DCA bot", "tradingBot/dca/stop", `{"algoId":"1","algoOrdType":"spot_dca","stopType":"2"}`, "stops"},
+		{"stopping a grid", "tradingBot/grid/stop-order-algo", `[{"algoId":"1","instId":"BTC-USDT","algoOrdType":"grid","stopType":"2"}]`, "stops in grid"},
+		{"stopping a recurring purchase", "tradingBot/recurring/stop-order-algo", `[{"algoId":"1"}]`, "stops spot"},
+		{"pausing a recurring purchase", "tradingBot/recurring/pause", `{"algoId":"1"}`, "stops spot"},
+		{"stopping a signal bot", "tradingBot/signal/stop-order-algo", `[{"algoId":"1"}]`, "stops futures"},
+		{"stopping a DCA bot", "tradingBot/dca/stop", `{"algoId":"1","algoOrdType":"spot_dca","stopType":"2"}`, "stops in dca"},
 		{"stopping to copy a trader", "copytrading/stop-copy-trading", `{"uniqueCode":"1","subPosCloseType":"manual_close"}`, "stops"},
 	})
 }

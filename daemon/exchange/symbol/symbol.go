@@ -168,3 +168,8 @@ func Key(text string) string {
 	p := Parse(text)
 	return p.Base + p.Quote + p.Rest
 }
+
+// AreOtherCurrencies reports whether two currencies are known, and differ by more than their kind of dollar.
+func AreOtherCurrencies(a, b string) bool {
+	return a != "" && b != "" && a != b && (!IsDollar(a) || !IsDollar(b))
+}

@@ -4,6 +4,7 @@ package trade
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strings"
 
 	"warder/daemon/exchange/money"
@@ -247,6 +248,19 @@ func (f *OrderFacts) AddAlternative(other OrderFacts) {
 		f.Effect, f.ReducesInMode = Increases, other.ReducesInMode
 	default:
 		f.ReducesInMode = valueIfEqual(f.ReducesInMode, other.ReducesInMode)
+	}
+}
+
+// DropPrices makes market orders of those legs of an order that isSelected reports: the order itself, and its alternatives.
+func (f *OrderFacts) DropPrices(isSelected func(leg OrderFacts) bool) {
+	if isSelected(*f) {
+		f.Price, f.AtMarket = money.Amount{}, true
+	}
+	f.Alternatives = slices.Clone(f.Alternatives)
+	for i := range f.Alternatives {
+		if leg := &f.Alternatives[i]; isSelected(*leg) {
+			leg.Price, leg.AtMarket = money.Amount{}, true
+		}
 	}
 }
 

@@ -64,7 +64,7 @@ func seemsExit(o trade.OrderFacts) bool {
 
 func purposeOf(call *broker.Call) Purpose {
 	switch {
-	case call == nil || call.SetsTimer():
+	case call == nil || call.SetsTimer() || call.Scope() != "" && call.Class() == broker.ClassTrade:
 		return 0
 	case cancels(call):
 		return ToExit

@@ -134,11 +134,15 @@ func (o *order) symbols(ctx context.Context) trade.SymbolLookup {
 }
 
 func (o *order) riskRequest(caller access.Caller, call *broker.Call) risk.Request {
-	return risk.Request{
+	request := risk.Request{
 		Principal: caller.Principal, Credential: o.credential, Profile: o.profile,
 		Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer(), Began: o.batchBegan,
 		MayOmitPrices: func() bool { return o.permits(caller, call, "price", "notional") },
 	}
+	if o.entry != o.own { // an operator's halt stops every strategy, whatever the bots' limits cover
+		request.Scope = call.Scope()
+	}
+	return request
 }
 
 // permits reports whether the policies would permit each order of a call without some of its facts, and without a further approval.

@@ -27,7 +27,7 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	switch o.Effect {
 	case trade.Setting:
 		if o.ChangesAccountMode {
-			return l.exceededError("the account's mode decides which orders only reduce a position, so a bot may not change it; change it at the exchange")
+			return l.exceededError("a bot may not change the account's mode, or another setting of the whole account; change it at the exchange")
 		}
 		return l.checkLeverage(o)
 	case trade.Reduces:
@@ -42,10 +42,24 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	if err := cmp.Or(l.checkLeverage(o), l.checkQuantity(&o.OrderFacts, entry), l.checkPrices(&o.OrderFacts, entry, true)); err != nil {
 		return err
 	}
-	if isOtherCurrency(l.Currency, o.Currency) {
+	if symbol.AreOtherCurrencies(l.Currency, o.Currency) {
 		return l.exceededError("its amounts are in %s, and the stake is in %s", l.Currency, o.Currency)
 	}
 	return cmp.Or(l.checkQuoteCurrency(o.Symbol, p), l.checkTimerCovers(o, p), l.checkVisible(o, p))
+}
+
+// checkStrategy refuses the end of a strategy outside the limit. A cancellation sells nothing, so it passes if the strategy is unknown.
+func (l *Limit) checkStrategy(strategy trade.OrderFacts, class broker.Class) error {
+	if class == broker.ClassTrade {
+		strategy.Effect = trade.Increases // like an entry, it needs a known market
+	}
+	if _, err := l.checkSymbol(&order{OrderFacts: strategy}); err != nil && (class == broker.ClassTrade || strategy.Symbol != "") {
+		return fmt.Errorf("%w; a bot may stop only a strategy that Warder finds in its symbols and markets", err)
+	}
+	if strategy.AtMarket && strategy.Kind != trade.Futures && l.hasMoney() && !l.Dedicated {
+		return l.exceededError("this would sell the strategy's coins, which the bot has not bought; stop the strategy without selling")
+	}
+	return nil
 }
 
 // checkSymbol returns the entry of Symbols that allows the order, or "" if the limit has none.
@@ -56,7 +70,7 @@ func (l *Limit) checkSymbol(o *order) (entry string, err error) {
 		return "", l.exceededError("the market %s is not allowed, only %s", o.Kind, joinKinds(l.Markets))
 	case !l.allowsMarket(o.Kind) && o.Effect == trade.Increases:
 		return "", l.exceededError("only the markets %s are allowed, and the request is for none of them", joinKinds(l.Markets))
-	case len(l.Symbols) == 0 || o.Effect == trade.Setting && o.Symbol == "": // some settings are for the whole account
+	case len(l.Symbols) == 0 || o.Effect == trade.Setting && o.Symbol == "": // such as the position mode
 		return "", nil
 	case (o.Account != "" || o.ByID) && o.Effect == trade.Reduces && o.Symbol == "": // a binary option or a CFD is closed by its ID
 		return "", nil
@@ -137,14 +151,10 @@ func (l *Limit) checkQuoteCurrency(name string, p *broker.Profile) error {
 	if !slices.ContainsFunc(l.pairs, func(pair symbol.Pair) bool { return pair.Quote != l.pairs[0].Quote }) {
 		return nil
 	}
-	if currency, quote := l.CurrencyAt(p), p.QuoteCurrency(name); isOtherCurrency(currency, quote) {
+	if currency, quote := l.CurrencyAt(p), p.QuoteCurrency(name); symbol.AreOtherCurrencies(currency, quote) {
 		return l.exceededError("its amounts are in %s, and %s is priced in %s", currency, name, quote)
 	}
 	return nil
-}
-
-func isOtherCurrency(a, b string) bool {
-	return a != "" && b != "" && a != b && !(symbol.IsDollar(a) && symbol.IsDollar(b))
 }
 
 // checkVisible refuses an entry whose result the limit needs to read from the broker, if Warder cannot read it.

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
 )
@@ -98,7 +99,7 @@ func (a *admission) measure(ctx context.Context) (seen Observation) {
 			seen.Value, side = seen.Value.Add(value), o.Side
 		}
 		quote := a.request.Profile.QuoteCurrency(o.Symbol)
-		if slices.ContainsFunc(limits, func(l *Limit) bool { return isOtherCurrency(l.CurrencyAt(a.request.Profile), quote) }) {
+		if slices.ContainsFunc(limits, func(l *Limit) bool { return symbol.AreOtherCurrencies(l.CurrencyAt(a.request.Profile), quote) }) {
 			seen.OtherCurrency = quote
 		}
 	}

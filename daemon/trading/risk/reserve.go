@@ -24,6 +24,7 @@ type Request struct {
 	Class      broker.Class
 	Effect     trade.Effect       // from [broker.Call.Effect]
 	Orders     []trade.OrderFacts // from [broker.Call.Orders]
+	Scope      broker.Scope       // from [broker.Call.Scope]
 	SetsTimer  bool               // from [broker.Call.SetsTimer]
 	// MayOmitPrices, if set, reports whether the policies would also permit the orders as market orders.
 	MayOmitPrices func() bool
@@ -66,6 +67,7 @@ func (r *Request) orders() []order {
 			orders[i].OrderFacts = r.Orders[i]
 		}
 		orders[i].Effect = cmp.Or(orders[i].Effect, r.Effect, trade.Increases)
+		orders[i].ChangesAccountMode = orders[i].ChangesAccountMode || r.Scope == broker.ScopeAccount
 	}
 	return orders
 }
@@ -95,10 +97,9 @@ func Join(parts []Reservation) Reservation {
 	return Reservation{&all}
 }
 
-// Reserve decides whether a request may be sent now, and counts it. Requests that only read or stop something are always allowed, unless they
-// set the timer of a dead-man switch. A halt stops all others, and limits apply to those that trade. One refused order refuses the whole
-// request, so ask for each part of a batch by itself. The error wraps [ErrHalted] or [ErrLimit].
-// Any other error means that the node cannot decide, and the request must not be sent either. Without an error, the caller must call [Reservation.Settle].
+// Reserve decides whether a request may be sent now, and counts it. Reads and cancellations pass, unless they set a dead-man switch's timer or stop
+// a strategy outside a limit. A halt stops all others, and limits apply to those that trade. One refused order refuses the request, so ask for each
+// part of a batch. The error wraps [ErrHalted] or [ErrLimit], or else the node cannot decide. Without an error, call [Reservation.Settle].
 //
 // Reserve can wait for the cluster, for a price, and for a reading of the account. Most orders wait for none of them.
 func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) {
@@ -110,11 +111,28 @@ func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) 
 	case r.Class == broker.ClassRead:
 		return Reservation{}, nil
 	case r.Class == broker.ClassCancel || r.Effect == trade.Stops:
-		return Reservation{&admission{Controls: c, request: r, limits: c.rules.Load().limitsFor(&r), counts: Counts{Cancels: int64(max(1, len(r.Orders)))}}}, nil
+		return c.reserveStop(ctx, r)
 	case slices.ContainsFunc(c.rules.Load().limitsFor(&r), func(l *Limit) bool { return l.Observe }):
 		return c.reserveObserving(ctx, r)
 	}
 	return c.reserveEntryOrExit(ctx, r)
+}
+
+func (c *Controls) reserveStop(ctx context.Context, r Request) (Reservation, error) {
+	a := &admission{Controls: c, request: r, limits: c.rules.Load().limitsFor(&r), counts: Counts{Cancels: int64(max(1, len(r.Orders)))}}
+	if r.Scope != broker.ScopeStrategy || len(a.limits) == 0 {
+		return Reservation{a}, nil
+	}
+	for _, strategy := range c.Reader(r.Credential).Strategies(ctx, r.Orders) {
+		for _, l := range a.limits {
+			if err := l.checkStrategy(strategy, r.Class); err != nil && l.IsEnforced() {
+				return Reservation{}, err
+			} else if err != nil {
+				a.observation.WouldRefuse = "it would stop a strategy that the limit does not cover"
+			}
+		}
+	}
+	return Reservation{a}, nil
 }
 
 func (c *Controls) reserve(ctx context.Context, r Request) (Reservation, error) {
@@ -380,5 +398,6 @@ func (c *Controls) CheckSigning(ctx context.Context, r Request, couldTrade bool)
 // CheckCall is [Controls.CheckSigning] for a parsed request.
 func (c *Controls) CheckCall(ctx context.Context, by identity.Principal, of credential.Handle, profile *broker.Profile, call *broker.Call) error {
 	r := Request{Principal: by, Credential: of, Profile: profile, Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer()}
-	return c.CheckSigning(ctx, r, call.ContainsSecret() || call.UnsignedParts()&(broker.PartMethod|broker.PartPath) != 0)
+	isUnchecked := call.Scope() == broker.ScopeStrategy && slices.ContainsFunc(c.rules.Load().limitsFor(&r), (*Limit).IsEnforced)
+	return c.CheckSigning(ctx, r, isUnchecked || call.ContainsSecret() || call.UnsignedParts()&(broker.PartMethod|broker.PartPath) != 0)
 }

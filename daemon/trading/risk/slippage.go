@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 )
 
@@ -24,17 +23,7 @@ func (a *admission) dropUncheckablePrices(o *order) {
 		return leg.Trigger == "trailing" || leg.Trigger == "relative" ||
 			leg.PriceIsSlippage && !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.BoundsSlippage(a.request.Profile) })
 	}
-	if o.Effect != trade.Reduces || !actsAsMarketOrder(o.OrderFacts) && !slices.ContainsFunc(o.Alternatives, actsAsMarketOrder) || !a.admitsMarketExit() {
-		return
-	}
-	drop := func(leg *trade.OrderFacts) {
-		if actsAsMarketOrder(*leg) {
-			leg.Price, leg.AtMarket = money.Amount{}, true
-		}
-	}
-	drop(&o.OrderFacts)
-	o.Alternatives = slices.Clone(o.Alternatives)
-	for i := range o.Alternatives {
-		drop(&o.Alternatives[i])
+	if o.Effect == trade.Reduces && (actsAsMarketOrder(o.OrderFacts) || slices.ContainsFunc(o.Alternatives, actsAsMarketOrder)) && a.admitsMarketExit() {
+		o.DropPrices(actsAsMarketOrder)
 	}
 }

@@ -100,14 +100,14 @@ endpoints:
   - {methods: [DELETE], paths: [/v2/positions/*], class: trade, effect: reduces, attributes: close, params: qty|percentage}
   - {methods: [POST], paths: [/v2/wallets/transfers], class: withdraw, attributes: amount, params: asset amount address network}
   - {methods: [POST, PUT, DELETE], paths: [/v2/watchlists, "/v2/watchlists:by_name", /v2/watchlists/*, /v2/watchlists/*/*], class: trade, effect: setting, params: "name symbol symbols[]"}
-  - {methods: [PATCH], paths: [/v2/account/configurations], class: trade, effect: setting, attributes: configuration, params: dtbp_check trade_confirm_email suspend_trade no_shorting fractional_trading max_margin_multiplier max_options_trading_level pdt_check ptp_no_exception_entry disable_overnight_trading}
+  - {methods: [PATCH], paths: [/v2/account/configurations], class: trade, effect: setting, scope: account, attributes: configuration, params: dtbp_check trade_confirm_email suspend_trade no_shorting fractional_trading max_margin_multiplier max_options_trading_level pdt_check ptp_no_exception_entry disable_overnight_trading}
   # The parameters of these endpoints were not verified, so Warder refuses requests that have any.
   - {methods: [POST], paths: [/v1/locates], class: trade, effect: increases, value: none, attributes: locate, params: ""} # reserves shares for selling short, for a fee
   - {methods: [PATCH], paths: [/v2/wallets/whitelists/*/travel-rule-info, /v1/accounts/*/wallets/whitelists/*/travel-rule-info], class: withdraw, params: ""} # addresses for withdrawals
   - {methods: [POST], paths: [/v1beta1/acats/*], class: transfer, params: ""} # moves securities here from another broker
   - {methods: [GET], paths: [/v2/account, /v2/account/**, /v2/orders, /v2/orders/*, /v2/positions, /v2/positions/*, /v2/assets, /v2/watchlists, /v2/wallets, /v2/wallets/transfers, /v1beta1/**, /v2/stocks/**, /v2/watchlists/*, "/v2/watchlists:by_name", /v2/calendar, /v2/clock, /v2/assets/*, /v2/corporate_actions/announcements, /v2/corporate_actions/announcements/*, /v1/locates, /v1/locates/*, /v2/tokenization/requests, /v2/tokenization/requests/*, "/v2/tokenization/requests:by_client_request_id", /v2/wallets/travel-rule/vasps, /v1/wallets/travel-rule/vasps, /v1/accounts/*/tokenization/requests, /v1/accounts/*/tokenization/requests/*, "/v1/accounts/*/tokenization/requests:by_client_request_id", /v1/fpsl/analytics/*/loans, /v1/ipos, /v1/ipos/*], class: read, attributes: symbol}
   - {methods: [GET], paths: ["/v1/accounts/*/tokenization/requests:by_issuer_request_id"], class: read}
-  - {methods: [GET], paths: ["/v2/orders:by_client_order_id", /v2/options/contracts, /v2/options/contracts/*], class: read}
+  - {methods: [GET], paths: ["/v2/orders:by_client_order_id", /v2/options/contracts, /v2/options/contracts/*, /v1/corporate-actions], class: read}
   - {methods: [GET], paths: [/v1beta3/crypto/**], class: read, attributes: symbol}
 environments:
   - {name: live, hosts: [api.alpaca.markets, data.alpaca.markets, broker-api.alpaca.markets]}

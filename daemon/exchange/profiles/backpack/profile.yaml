@@ -97,8 +97,11 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/account/convertDust], class: trade, effect: increases, value: none, attributes: symbol, params: symbol}
   # The parameters of these endpoints were not verified, so Warder refuses requests that have any.
   - {methods: [POST], paths: [/api/v1/rfq, /api/v1/rfq/accept, /api/v1/rfq/quote, /api/v1/strategy], class: trade, effect: increases, value: none, params: ""}
-  - {methods: [PATCH], paths: [/api/v1/account], class: trade, effect: setting, attributes: account, params: autoBorrowSettlements autoLend autoRealizePnl autoRepayBorrows leverageLimit}
-  - {methods: [DELETE], paths: [/api/v1/order, /api/v1/orders, /api/v1/strategy, /api/v1/strategies], class: cancel, attributes: symbol}
+  # Only the account has a leverage, so futures bots set that.
+  - {methods: [PATCH], paths: [/api/v1/account], class: trade, effect: setting, attributes: account, params: leverageLimit, match_params: true}
+  - {methods: [PATCH], paths: [/api/v1/account], class: trade, effect: setting, scope: account, attributes: account, params: autoBorrowSettlements autoLend autoRealizePnl autoRepayBorrows leverageLimit}
+  - {methods: [DELETE], paths: [/api/v1/order, /api/v1/orders], class: cancel, attributes: symbol}
+  - {methods: [DELETE], paths: [/api/v1/strategy, /api/v1/strategies], class: cancel, scope: strategy, attributes: symbol}
   - {methods: [POST], paths: [/api/v1/rfq/cancel], class: cancel}
   - methods: [GET]
     paths:

@@ -438,6 +438,7 @@ attributes:
     margin_mode: if(any(on('multiAssetsMargin'), not(is('marginType', '', 'ISOLATED'))), 'cross', if(is('marginType', ''), '', 'isolated'))
   margin_setting: {symbol: param('symbol'), kind: "'margin'", leverage: param('maxLeverage')}
   symbol: &symbol {symbol: "param('symbol', 'coin', 'asset', 'token')"}
+  strategy_stop: {replaces: param('algoId'), client_id: param('clientAlgoId'), listed_in: "if(ends_with(path, '/spot/order'), 'spot-algo', 'um-algo')"}
   cancel_spot: {<<: *symbol, cancelled: {row_id: &cancelled "field('/orderId', '/orders/0/orderId')"}}
   cancel_all_spot: {<<: *symbol, cancelled: {rows: "", row_id: *cancelled}}
   amount:
@@ -720,12 +721,13 @@ endpoints:
     params: +signed +loan
   # Orders that run for some time, and products that change one coin into another
   - {methods: [POST], paths: [/sapi/v1/algo/futures/newOrderTwap, /sapi/v1/algo/futures/newOrderVp, /sapi/v1/algo/spot/newOrderTwap], class: trade, effect: increases, value: market, attributes: algo, params: +signed +algo}
-  - {methods: [DELETE], paths: [/sapi/v1/algo/futures/order, /sapi/v1/algo/spot/order, /sapi/v1/custodian/cancelOrder, /sapi/v1/custodian/cancelOcoOrder, /sapi/v1/custodian/cancelOrdersBySymbol], class: cancel, attributes: symbol}
+  - {methods: [DELETE], paths: [/sapi/v1/algo/futures/order, /sapi/v1/algo/spot/order], class: cancel, scope: strategy, attributes: strategy_stop}
+  - {methods: [DELETE], paths: [/sapi/v1/custodian/cancelOrder, /sapi/v1/custodian/cancelOcoOrder, /sapi/v1/custodian/cancelOrdersBySymbol], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/sapi/v1/equity/order/cancel, /sapi/v1/equity/order/cancel-all, /sapi/v1/mining/hash-transfer/config/cancel], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/sapi/v1/custodian/order], class: trade, effect: increases, value: market, attributes: spot, params: +signed +custody_order}
   - {methods: [POST], paths: [/sapi/v1/custodian/ocoOrder], class: trade, effect: increases, value: market, attributes: old_oco, params: +signed +custody_oco}
   - {methods: [POST], paths: [/sapi/v1/equity/order/place], class: trade, effect: increases, value: stated, attributes: equity, params: +signed +equity}
-  - {methods: [POST], paths: [/sapi/v1/equity/account/disclaimer, /eapi/v1/stock/contract, /fapi/v1/stock/contract, /papi/v1/um/stock/contract], class: trade, effect: setting, params: +signed} # accept terms
+  - {methods: [POST], paths: [/sapi/v1/equity/account/disclaimer, /eapi/v1/stock/contract, /fapi/v1/stock/contract, /papi/v1/um/stock/contract], class: trade, effect: setting, scope: account, params: +signed} # accept terms
   - {methods: [POST], paths: [/sapi/v1/accumulator/product/subscribe], class: trade, effect: increases, value: none, params: +signed projectId orderId depositAmount}
   - {methods: [POST], paths: [/sapi/v1/otc/quotes, /sapi/v1/otc/orders], class: trade, effect: increases, value: none, params: +signed fromCoin toCoin requestCoin requestAmount quoteId}
   - {methods: [POST], paths: [/sapi/v1/blvt/subscribe, /sapi/v1/blvt/redeem], class: trade, effect: increases, value: none, params: +signed tokenName cost amount}
@@ -748,16 +750,24 @@ endpoints:
     paths:
       - /sapi/v1/bnbBurn
       - /sapi/v1/margin/max-leverage
-      - /sapi/v1/margin/isolated/account
       - /sapi/v1/portfolio/delta-mode
       - /sapi/v1/portfolio/margin-call-level
       - /sapi/v1/portfolio/repay-futures-switch
       - /papi/v1/repay-futures-switch
     class: trade
     effect: setting
+    scope: account
     attributes: margin_setting
     params: +signed spotBNBBurn interestBNBBurn maxLeverage symbol deltaEnabled autoRepay marginCallLevel
-  - {methods: [DELETE], paths: [/sapi/v1/margin/isolated/account, /sapi/v1/portfolio/margin-call-level], class: trade, effect: setting, attributes: margin_setting, params: +signed symbol}
+  - methods: [POST]
+    paths:
+      - /sapi/v1/margin/isolated/account
+    class: trade
+    effect: setting
+    attributes: margin_setting
+    params: +signed spotBNBBurn interestBNBBurn maxLeverage symbol deltaEnabled autoRepay marginCallLevel
+  - {methods: [DELETE], paths: [/sapi/v1/portfolio/margin-call-level], class: trade, effect: setting, scope: account, attributes: margin_setting, params: +signed symbol}
+  - {methods: [DELETE], paths: [/sapi/v1/margin/isolated/account], class: trade, effect: setting, attributes: margin_setting, params: +signed symbol}
   # Margin orders
   - {methods: [POST], paths: [/sapi/v1/margin/order], class: trade, effect: increases, value: market, attributes: spot, params: +margin_order}
   - {methods: [POST], paths: [/sapi/v1/margin/order/oco, /papi/v1/margin/order/oco], class: trade, effect: increases, value: market, attributes: old_oco, params: +old_oco}
@@ -785,13 +795,21 @@ endpoints:
   - {methods: [DELETE], paths: [/eapi/v1/block/order/create], class: cancel}
   - methods: [POST]
     paths:
+      - /fapi/v1/multiAssetsMargin
+      - /fapi/v1/feeBurn
+      - /eapi/v1/mmpSet
+      - /papi/v1/um/feeBurn
+    class: trade
+    effect: setting
+    scope: account
+    attributes: position_setting
+    params: +signed +position
+  - methods: [POST]
+    paths:
       - /fapi/v1/leverage
       - /fapi/v1/marginType
       - /fapi/v1/positionMargin
       - /fapi/v1/positionSide/dual
-      - /fapi/v1/multiAssetsMargin
-      - /fapi/v1/feeBurn
-      - /eapi/v1/mmpSet
       - /eapi/v1/mmpReset
       - /dapi/v1/leverage
       - /dapi/v1/marginType
@@ -799,7 +817,6 @@ endpoints:
       - /dapi/v1/positionSide/dual
       - /papi/v1/um/leverage
       - /papi/v1/um/positionSide/dual
-      - /papi/v1/um/feeBurn
       - /papi/v1/cm/leverage
       - /papi/v1/cm/positionSide/dual
     class: trade

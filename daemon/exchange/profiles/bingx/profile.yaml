@@ -120,12 +120,19 @@ endpoints:
   - {methods: [POST], paths: [/openApi/copyTrading/v1/spot/trader/sellOrder], class: trade, effect: increases, value: none, params: +signed orderId}
   - {methods: [POST], paths: [/openApi/copyTrading/v1/swap/trace/closeTrackOrder], class: trade, effect: reduces, params: +signed positionId}
   - {methods: [POST], paths: [/openApi/copyTrading/v1/swap/trace/setTPSL], class: trade, effect: increases, value: none, params: +signed positionId stopLoss takeProfit}
-  - {methods: [POST], paths: [/openApi/copyTrading/v1/PFutures/setCommission], class: trade, effect: setting, params: +signed newCommission}
+  - {methods: [POST], paths: [/openApi/copyTrading/v1/PFutures/setCommission], class: trade, effect: setting, scope: account, params: +signed newCommission}
   - {methods: [POST], paths: [/openApi/wealth/v1/product/dual-currency/order], class: trade, effect: increases, value: none, params: "+signed amount selectAccounts[] sku productId strikePrice quoteId investmentAsset exerciseAsset settleTargetAccount"}
   - methods: [POST]
     paths:
-      - /openApi/swap/v1/positionSide/dual
       - /openApi/swap/v1/trade/assetMode
+    class: trade
+    effect: setting
+    scope: account
+    attributes: setting
+    params: +signed +position
+  - methods: [POST]
+    paths:
+      - /openApi/swap/v1/positionSide/dual
       - /openApi/swap/v1/trade/autoAddMargin
       - /openApi/swap/v2/trade/marginType
       - /openApi/swap/v2/trade/leverage

@@ -173,6 +173,7 @@ attributes: # www.bitget.com/api-doc
   # Without amended_id, it is never an exit: Warder would not learn the new IDs from the answer to a batch.
   batch_amend: {symbol: param('symbol'), qty: param('size'), price: param('price'), kind: "'spot'", amends: yes}
   unvalued: {symbol: param('symbol'), kind: *kind_of_path}
+  copied: {kind: *kind_of_path} # a trader or an order by its ID, whatever symbol the request states
 
   # Unified accounts. Hedge mode requires posSide. A spot order cannot borrow without autoBorrow, which Warder does not accept.
   unified: &unified
@@ -417,10 +418,12 @@ endpoints:
   - {methods: [POST], paths: [/api/v2/mix/order/modify-order, /api/v2/mix/order/modify-plan-order], class: trade, effect: increases, value: none, attributes: amend, params: +amend}
   - {methods: [POST], paths: [/api/v2/mix/order/modify-tpsl-order], class: trade, effect: reduces, attributes: amend_stop, params: +amend}
   - {methods: [POST], paths: [/api/v2/mix/order/close-positions], class: trade, effect: reduces, attributes: close, params: symbol holdSide productType}
-  - {methods: [POST], paths: [/api/v2/mix/account/set-leverage, /api/v2/mix/account/set-all-leverage, /api/v3/account/set-leverage, /api/mix/v1/account/setLeverage], class: trade, effect: setting, attributes: leverage, params: +position}
+  - {methods: [POST], paths: [/api/v2/mix/account/set-all-leverage], class: trade, effect: setting, scope: account, attributes: leverage, params: +position}
+  - {methods: [POST], paths: [/api/v2/mix/account/set-leverage, /api/v3/account/set-leverage, /api/mix/v1/account/setLeverage], class: trade, effect: setting, attributes: leverage, params: +position}
   - {methods: [POST], paths: [/api/v2/mix/account/set-margin-mode, /api/mix/v1/account/setMarginMode], class: trade, effect: setting, attributes: margin_mode, params: +position}
   - {methods: [POST], paths: [/api/v2/mix/account/set-auto-margin], class: trade, effect: setting, attributes: auto_margin, params: +position}
-  - {methods: [POST], paths: [/api/v2/mix/account/set-margin, /api/v3/account/set-margin, /api/v3/account/switch-deduct, /api/mix/v1/account/setMargin], class: trade, effect: setting, attributes: setting, params: +position posSide operation}
+  - {methods: [POST], paths: [/api/v3/account/switch-deduct], class: trade, effect: setting, scope: account, attributes: setting, params: +position posSide operation}
+  - {methods: [POST], paths: [/api/v2/mix/account/set-margin, /api/v3/account/set-margin, /api/mix/v1/account/setMargin], class: trade, effect: setting, attributes: setting, params: +position posSide operation}
   - {methods: [POST], paths: [/api/v2/mix/account/set-position-mode, /api/v3/account/set-hold-mode, /api/mix/v1/account/setPositionMode], class: trade, effect: setting, attributes: position_mode, params: +position}
   - {methods: [POST], paths: [/api/v2/mix/account/set-asset-mode, /api/v2/spot/account/upgrade, /api/v3/account/set-collateral-type, /api/v3/account/adjust-account-mode, /api/v3/account/switch], class: trade, effect: setting, attributes: account_mode, params: +position}
   - {methods: [POST], paths: [/api/v3/trade/place-order], class: trade, effect: increases, value: market, attributes: unified, params: +unified}
@@ -428,9 +431,9 @@ endpoints:
   - {methods: [POST], paths: [/api/v3/trade/batch-modify-order], class: trade, effect: increases, value: none, attributes: "[unified_amend]", params: "[unified_amend]"}
   - {methods: [POST], paths: [/api/v2/convert/trade, /api/v2/mix/account/union-convert, /api/spot/v1/convert/trade], class: trade, effect: increases, value: none, params: fromCoin fromCoinSize cnvtPrice toCoin toCoinSize traceId coin amount productType}
   - {methods: [POST], paths: [/api/v2/convert/bgb-convert], class: trade, effect: increases, value: none, params: "coinList[]"}
-  - {methods: [POST], paths: [/api/v3/trade/grid/close-bot], class: trade, effect: stops, params: botId category}
+  - {methods: [POST], paths: [/api/v3/trade/grid/close-bot], class: trade, effect: stops, scope: strategy, params: botId category}
   # Copy trading
-  - {methods: [POST], paths: [/api/v2/copy/mix-follower/cancel-trader, /api/v2/copy/spot-follower/cancel-trader, /api/v2/copy/spot-follower/stop-order], class: trade, effect: stops, attributes: unvalued, params: +copy}
+  - {methods: [POST], paths: [/api/v2/copy/mix-follower/cancel-trader, /api/v2/copy/spot-follower/cancel-trader, /api/v2/copy/spot-follower/stop-order], class: trade, effect: stops, scope: strategy, attributes: copied, params: +copy}
   - {methods: [POST], paths: [/api/v2/copy/mix-follower/close-positions, /api/v2/copy/mix-trader/order-close-positions], class: trade, effect: reduces, attributes: unvalued, params: +copy}
   - methods: [POST]
     paths:

@@ -166,6 +166,9 @@ attributes:
     kind: "'futures'"
     margin_mode: "if(is('setMarginMode', 'ISOLATED_MARGIN'), 'isolated', 'cross')"
     leverage: "if(is('setMarginMode', 'ISOLATED_MARGIN', 'REGULAR_MARGIN'), '', 'unlimited')" # portfolio margin ignores the leverage of positions
+    changes_account_mode: not(is('setMarginMode', 'ISOLATED_MARGIN', 'REGULAR_MARGIN')) # futures bots set these two at their start
+  options: {kind: "'options'"}
+  strategy_stop: {replaces: param('strategyId'), listed_in: "'strategies'"}
   spot_margin: {kind: "'margin'", leverage: param('leverage'), borrows: "any(on('spotMarginMode'), on('switch'))"}
   retired_order: {<<: *order, listed_in: "''"}
   # The spot APIs v3 and v1 use different names for the same parameters. A market order that buys is in quote currency.
@@ -247,9 +250,10 @@ endpoints:
     attributes: position
     params: +position
   - {methods: [POST], paths: [/v5/account/set-margin-mode], class: trade, effect: setting, attributes: margin_mode, params: +account}
-  - {methods: [POST], paths: [/v5/spot-margin-trade/set-leverage, /v5/spot-margin-trade/switch-mode, /v5/spot-margin-trade/set-auto-repay-mode, /v5/spot-cross-margin-trade/switch], class: trade, effect: setting, attributes: spot_margin, params: +account}
-  - {methods: [POST], paths: [/v5/account/set-hedging-mode, /v5/account/set-collateral-switch, /v5/account/mmp-modify, /v5/account/mmp-reset, /v5/account/set-limit-px-action, /v5/account/upgrade-to-uta, /v5/account/set-delta-mode], class: trade, effect: setting, params: +account}
-  - {methods: [POST], paths: [/v5/account/set-collateral-switch-batch], class: trade, effect: setting, params: "request[account]"}
+  - {methods: [POST], paths: [/v5/spot-margin-trade/set-leverage, /v5/spot-margin-trade/switch-mode, /v5/spot-margin-trade/set-auto-repay-mode, /v5/spot-cross-margin-trade/switch], class: trade, effect: setting, scope: account, attributes: spot_margin, params: +account}
+  - {methods: [POST], paths: [/v5/account/set-hedging-mode, /v5/account/set-collateral-switch, /v5/account/mmp-modify, /v5/account/set-limit-px-action, /v5/account/upgrade-to-uta, /v5/account/set-delta-mode], class: trade, effect: setting, scope: account, params: +account}
+  - {methods: [POST], paths: [/v5/account/mmp-reset], class: trade, effect: setting, attributes: options, params: +account}
+  - {methods: [POST], paths: [/v5/account/set-collateral-switch-batch], class: trade, effect: setting, scope: account, params: "request[account]"}
   - {methods: [POST], paths: [/v5/asset/exchange/quote-apply, /v5/asset/exchange/convert-execute], class: trade, effect: increases, value: none, params: +convert}
   - {methods: [POST], paths: [/v5/fiat/quote-apply, /v5/fiat/trade-execute], class: trade, effect: increases, value: none, params: fromCoin fromCoinType toCoin toCoinType requestAmount requestCoinType quoteTxId subUserId webhookUrl MerchantRequestId}
   - {methods: [POST], paths: [/v5/asset/covert/get-quote, /v5/asset/covert/small-balance-execute], class: trade, effect: increases, value: none, params: "accountType fromCoinList[] toCoin quoteId"}
@@ -263,7 +267,8 @@ endpoints:
   - {methods: [POST], paths: [/v5/order/cancel], class: cancel, attributes: cancel}
   - {methods: [POST], paths: [/v5/order/cancel-all], class: cancel, attributes: cancel_all}
   - {methods: [POST], paths: [/v5/event/cancel, /v5/event/cancel-all], class: cancel, attributes: symbol}
-  - {methods: [POST], paths: [/v5/spread/order/cancel, /v5/spread/order/cancel-all, /v5/strategy/stop], class: cancel}
+  - {methods: [POST], paths: [/v5/strategy/stop], class: cancel, scope: strategy, attributes: strategy_stop}
+  - {methods: [POST], paths: [/v5/spread/order/cancel, /v5/spread/order/cancel-all], class: cancel}
   - {methods: [POST], paths: [/v5/order/cancel-batch], class: cancel, attributes: "request[cancel_batch]"}
   - {methods: [POST], paths: [/v5/order/disconnected-cancel-all], class: cancel}
   - {methods: [POST], paths: [/v5/asset/withdraw/create], class: withdraw, attributes: amount, params: +withdrawal}
@@ -284,7 +289,7 @@ endpoints:
   - {methods: [POST], paths: [/v5/ins-loan/association-uid], class: keymgmt}
   - {methods: [POST], paths: [/v5/asset/transfer/inter-transfer, /v5/asset/transfer/universal-transfer], class: transfer, attributes: amount, params: transferId coin amount fromMemberId toMemberId fromAccountType toAccountType}
   - {methods: [POST], paths: [/v5/account/borrow, /v5/account/repay, /v5/account/no-convert-repay, /v5/account/quick-repayment], class: transfer, attributes: loan_amount, params: coin amount repaymentType}
-  - {methods: [GET], paths: [/v5/user/query-api], class: read}
+  - {methods: [GET], paths: [/v5/user/query-api, /v5/user/get-member-type, /v5/user/query-sub-members, /v5/user/submembers], class: read}
   - {methods: [GET, POST], paths: [/v5/user/**], class: keymgmt}
   # These calculate something or read records.
   - {methods: [POST], paths: [/v5/order/pre-check, /v5/crypto-loan-common/max-loan, /v5/broker/award/info, /v5/broker/award/distribution-record, /v5/spot-x/launchpool/user/activity-log, /v5/spot-x/launchpool/user/history], class: read}
@@ -306,6 +311,42 @@ endpoints:
       - /fht/compliance/tax/v3/private/create
       - /fht/compliance/tax/v3/private/status
       - /fht/compliance/tax/v3/private/url
+    class: read
+  # From Bybit's MCP server 2.1.18. Its reads of P2P chats, counterparties and payment details are left out.
+  - methods: [POST]
+    paths:
+      - /v5/alpha/trade/asset-detail
+      - /v5/alpha/trade/asset-list
+      - /v5/alpha/trade/biz-token-details
+      - /v5/alpha/trade/biz-token-list
+      - /v5/alpha/trade/biz-token-price-list
+      - /v5/alpha/trade/order-list
+      - /v5/alpha/trade/pay-token-list
+      - /v5/alpha/trade/quote
+      - /v5/alpha/lp/order-list
+      - /v5/alpha/lp/pay-token-list
+      - /v5/alpha/lp/pay-token-price
+      - /v5/alpha/lp/pool-info
+      - /v5/alpha/lp/pool-list
+      - /v5/alpha/lp/position-list
+      - /v5/aurora/info
+      - /v5/aurora/creation
+      - /v5/aurora/home
+      - /v5/aurora/easy
+      - /v5/aurora/explore
+      - /v5/fcombobot/detail
+      - /v5/fcombobot/getlimit
+      - /v5/fgridbot/detail
+      - /v5/fgridbot/validate
+      - /v5/fmartingalebot/detail
+      - /v5/fmartingalebot/getlimit
+      - /v5/grid/query-grid-detail
+      - /v5/grid/validate-input
+      - /v5/p2p/item/online
+      - /v5/p2p/item/info
+      - /v5/p2p/item/personal/list
+      - /v5/p2p/order/simplifyList
+      - /v5/p2p/order/pending/simplifyList
     class: read
   - methods: [GET]
     paths:
@@ -346,7 +387,8 @@ endpoints:
   - {methods: [POST], paths: [/unified/v3/private/order/replace-batch], class: trade, effect: increases, value: none, attributes: "request[amendment]", params: "category request[amend]"}
   - {methods: [POST], paths: [/contract/v3/private/position/trading-stop, /unified/v3/private/position/trading-stop], class: trade, effect: reduces, attributes: position_stops, params: +stop}
   - {methods: [POST], paths: [/contract/v3/private/position/*, /unified/v3/private/position/*, /unified/v3/private/position/tpsl/switch-mode], class: trade, effect: setting, attributes: position, params: +position}
-  - {methods: [POST], paths: [/contract/v3/private/account/setMarginMode, /unified/v3/private/account/setMarginMode, /unified/v3/private/account/upgrade-unified-account], class: trade, effect: setting, attributes: margin_mode, params: +account}
+  - {methods: [POST], paths: [/unified/v3/private/account/upgrade-unified-account], class: trade, effect: setting, scope: account, attributes: margin_mode, params: +account}
+  - {methods: [POST], paths: [/contract/v3/private/account/setMarginMode, /unified/v3/private/account/setMarginMode], class: trade, effect: setting, attributes: margin_mode, params: +account}
   - {methods: [POST], paths: [/contract/v3/private/order/cancel, /contract/v3/private/order/cancel-all, /contract/v3/private/copytrading/order/cancel, /unified/v3/private/order/cancel, /unified/v3/private/order/cancel-all, /spot/v3/private/cancel-order, /spot/v3/private/cancel-orders, /spot/v3/private/cancel-orders-by-ids], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/unified/v3/private/order/cancel-batch], class: cancel, attributes: "request[symbol]"}
   - {methods: [POST], paths: [/contract/v3/private/copytrading/order/create], class: trade, effect: increases, value: none, attributes: retired_order, params: +order}

@@ -57,7 +57,7 @@ endpoints:
     attributes: setting
     params: +position
   # The parameters of these endpoints are not known, so Warder refuses requests that have any.
-  - {methods: [POST], paths: [/api/v1/fapi/trade/batch_leverage_margin], class: trade, effect: setting, params: ""}
+  - {methods: [POST], paths: [/api/v1/fapi/trade/batch_leverage_margin], class: trade, effect: setting, scope: account, params: ""}
   - {methods: [POST], paths: [/api/v1/agent/internal_withdrawal], class: withdraw, params: ""}
   - {methods: [POST], paths: [/api/v1/account/transfer], class: transfer, attributes: amount, params: asset amount fromType toType}
   - methods: [POST]

@@ -116,7 +116,7 @@ endpoints:
   - {methods: [POST], paths: [/api/v3/brokerage/intx/allocate], class: transfer, attributes: amount, params: portfolio_uuid symbol amount currency}
   - {methods: [POST], paths: [/v2/accounts/*/buys, /v2/accounts/*/sells], class: trade, effect: increases, value: none, params: amount|total currency payment_method agree_btc_amount_varies commit quote}
   - {methods: [POST], paths: [/v2/accounts/*/buys/*/commit, /v2/accounts/*/sells/*/commit], class: trade, effect: increases, value: none, params: ""}
-  - {methods: [POST], paths: [/api/v3/brokerage/cfm/intraday/margin_setting], class: trade, effect: setting, params: setting}
+  - {methods: [POST], paths: [/api/v3/brokerage/cfm/intraday/margin_setting], class: trade, effect: setting, scope: account, params: setting}
   # Another user has asked for money. complete sends it.
   - {methods: [POST], paths: [/v2/accounts/*/transactions/*/complete, /v2/accounts/*/transactions/*/resend, /v2/accounts/*/withdrawals/*/commit], class: withdraw, params: ""}
   - {methods: [POST], paths: [/v2/accounts/*/deposits/*/commit], class: transfer, params: ""}

@@ -79,9 +79,10 @@ endpoints:
   - {methods: [POST], paths: [/exchange/v1/private/advanced/create-order], class: trade, effect: increases, value: market, attributes: "params{order}", params: "id method params{trigger_order}"}
   - {methods: [POST], paths: [/exchange/v1/private/advanced/amend-order], class: trade, effect: increases, value: none, attributes: "params{amend}", params: "id method params{trigger_amend}"}
   - {methods: [POST], paths: [/exchange/v1/private/close-position, /v*/private/close-position], class: trade, effect: reduces, attributes: "params{close}", params: "id method params{close}"}
-  - {methods: [POST], paths: [/exchange/v1/private/change-account-leverage, /exchange/v1/private/change-account-settings, /exchange/v1/private/change-isolated-margin-leverage, /v*/private/change-account-leverage, /v*/private/change-account-settings, /v*/private/change-isolated-margin-leverage], class: trade, effect: setting, attributes: "params{setting}", params: "id method params{leverage}"}
+  - {methods: [POST], paths: [/exchange/v1/private/change-account-leverage, /exchange/v1/private/change-account-settings, /v*/private/change-account-leverage, /v*/private/change-account-settings], class: trade, effect: setting, scope: account, attributes: "params{setting}", params: "id method params{leverage}"}
+  - {methods: [POST], paths: [/exchange/v1/private/change-isolated-margin-leverage, /v*/private/change-isolated-margin-leverage], class: trade, effect: setting, attributes: "params{setting}", params: "id method params{leverage}"}
   - {methods: [POST], paths: ["/v*/private/otc/request-quote", "/v*/private/otc/accept-quote", "/v*/private/otc/create-order", "/v*/private/convert-collateral"], class: trade, effect: increases, value: none, params: "id method params{otc}"}
-  - {methods: [POST], paths: [/exchange/v1/private/bot/terminate-trading-bot, /exchange/v1/private/bot/pause-trading-bot], class: trade, effect: stops, params: "id method params{bot}"}
+  - {methods: [POST], paths: [/exchange/v1/private/bot/terminate-trading-bot, /exchange/v1/private/bot/pause-trading-bot], class: trade, effect: stops, scope: strategy, params: "id method params{bot}"}
   # The parameters of these endpoints were not verified, so Warder refuses requests that have any.
   - methods: [POST]
     paths: [/exchange/v1/private/bot/create-trading-bot, /exchange/v1/private/bot/update-trading-bot, /exchange/v1/private/bot/resume-trading-bot]

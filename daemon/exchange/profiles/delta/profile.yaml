@@ -79,10 +79,11 @@ endpoints:
   - {methods: [POST], paths: [/v2/positions/change_margin], class: trade, effect: setting, attributes: symbol, params: +product delta_margin}
   - {methods: [PUT], paths: [/v2/positions/auto_topup], class: trade, effect: setting, attributes: symbol, params: +product auto_topup}
   - {methods: [POST], paths: [/v2/positions/close_all], class: trade, effect: reduces, params: close_all_portfolio close_all_isolated user_id}
-  - {methods: [PUT], paths: [/v2/users/margin_mode], class: trade, effect: setting, attributes: mode, params: margin_mode subaccount_user_id}
-  - {methods: [PUT], paths: [/v2/users/update_mmp, /v2/users/reset_mmp], class: trade, effect: setting, params: asset window_interval freeze_interval trade_limit delta_limit vega_limit mmp}
+  - {methods: [PUT], paths: [/v2/users/margin_mode], class: trade, effect: setting, scope: account, attributes: mode, params: margin_mode subaccount_user_id}
+  - {methods: [PUT], paths: [/v2/users/update_mmp], class: trade, effect: setting, scope: account, params: asset window_interval freeze_interval trade_limit delta_limit vega_limit mmp}
+  - {methods: [PUT], paths: [/v2/users/reset_mmp], class: trade, effect: setting, params: asset window_interval freeze_interval trade_limit delta_limit vega_limit mmp}
   # These settings include emails about liquidations, and the automatic increase of margins. Warder refuses requests with any of them.
-  - {methods: [PUT], paths: [/v2/users/trading_preferences], class: trade, effect: setting, params: ""}
+  - {methods: [PUT], paths: [/v2/users/trading_preferences], class: trade, effect: setting, scope: account, params: ""}
   - {methods: [DELETE], paths: [/v2/orders, /v2/orders/all, /v2/orders/batch], class: cancel, attributes: symbol}
   # Delta cancels the orders if these requests stop.
   - {methods: [POST], paths: [/v2/heartbeat, /v2/heartbeat/create, /v2/orders/cancel_after], class: cancel}

@@ -146,7 +146,8 @@ endpoints:
   - {methods: [GET], paths: [/api/v2/private/execute_block_trade, /api/v2/private/verify_block_trade], class: trade, effect: increases, value: none, attributes: "trades[leg]", params: "timestamp nonce role trades[leg] counterparty_signature"}
   - {methods: [GET], paths: [/api/v2/private/approve_block_trade], class: trade, effect: increases, value: none, params: timestamp nonce role}
   - {methods: [GET], paths: [/api/v2/private/mass_quote], class: trade, effect: increases, value: none, attributes: "quotes[symbol]", params: +mass_quote}
-  - {methods: [GET], paths: [/api/v2/private/set_mmp_config, /api/v2/private/reset_mmp], class: trade, effect: setting, params: index_name mmp_group interval frozen_time quantity_limit delta_limit vega_limit max_quote_quantity block_rfq}
+  - {methods: [GET], paths: [/api/v2/private/set_mmp_config], class: trade, effect: setting, scope: account, params: index_name mmp_group interval frozen_time quantity_limit delta_limit vega_limit max_quote_quantity block_rfq}
+  - {methods: [GET], paths: [/api/v2/private/reset_mmp], class: trade, effect: setting, params: index_name mmp_group interval frozen_time quantity_limit delta_limit vega_limit max_quote_quantity block_rfq}
   - {methods: [GET], paths: [/api/v2/private/cancel, /api/v2/private/cancel_all, /api/v2/private/cancel_all_by_instrument, /api/v2/private/cancel_all_by_currency, /api/v2/private/cancel_by_label, /api/v2/private/cancel_withdrawal, /api/v2/private/cancel_quotes, /api/v2/private/cancel_transfer_by_id, /api/v2/private/reject_block_trade, /api/v2/private/invalidate_block_trade_signature], class: cancel, attributes: symbol}
   # These name no single symbol: currency can be a list.
   - {methods: [GET], paths: [/api/v2/private/cancel_all_by_currency_pair, /api/v2/private/cancel_all_by_kind_or_type], class: cancel}

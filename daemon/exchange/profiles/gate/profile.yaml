@@ -149,6 +149,7 @@ attributes:
   dual_leverage: {<<: *leverage, symbol: "part(path, '/', '7')"}
   leverage_and_mode: {<<: *leverage, leverage: "if(on('leverage'), param('leverage'), 'unlimited')", margin_mode: "if(is('margin_mode', 'isolated'), 'isolated', 'cross')"}
   margin_mode: {symbol: param('contract'), kind: "'futures'", margin_mode: "if(is('mode', 'ISOLATED'), 'isolated', 'cross')"}
+  options_setting: {kind: "'options'"}
   position_mode: {kind: "'futures'"} # applies to all contracts
   position: {symbol: "part(path, '/', '6')", kind: "'futures'"}
   position_margin: &position_margin {symbol: "part(path, '/', '6')", kind: "'futures'", removes_margin: "not(single(opt(param('change')), '^[0-9.]*$'))"}
@@ -229,7 +230,8 @@ endpoints:
   - {methods: [POST], paths: [/api/v4/futures/*/price_orders, /api/v4/delivery/*/price_orders], class: trade, effect: increases, value: market, attributes: "initial{futures_stop}", params: "initial{futures_initial} trigger{futures_trigger} order_type settle"}
   - {methods: [POST], paths: [/api/v4/options/orders], class: trade, effect: increases, value: none, attributes: options, params: +options}
   - {methods: [PUT], paths: [/api/v4/options/orders/*], class: trade, effect: increases, value: none, attributes: options, params: contract size price}
-  - {methods: [POST], paths: [/api/v4/options/mmp, /api/v4/options/mmp/reset], class: trade, effect: setting, params: +mmp}
+  - {methods: [POST], paths: [/api/v4/options/mmp], class: trade, effect: setting, scope: account, params: +mmp}
+  - {methods: [POST], paths: [/api/v4/options/mmp/reset], class: trade, effect: setting, attributes: options_setting, params: +mmp}
   - {methods: [PUT], paths: [/api/v4/futures/*/price_orders/*], class: trade, effect: increases, value: none, attributes: stop_amendment, params: settle order_id contract size price trigger_price price_type auto_size close}
   - {methods: [POST], paths: [/api/v4/futures/*/bbo_orders], class: trade, effect: increases, value: none, attributes: futures, params: contract settle size iceberg direction level close reduce_only tif text auto_size stp_act pid pos_margin_mode}
   - {methods: [POST], paths: [/api/v4/futures/*/autoorder/v1/trail/create], class: trade, effect: increases, value: none, attributes: trailing, params: +following}
@@ -241,11 +243,12 @@ endpoints:
   - {methods: [POST], paths: [/api/v4/earn/dual/orders], class: trade, effect: increases, value: none, params: plan_id copies amount text}
   - {methods: [POST], paths: [/api/v4/earn/dual/order-refund, /api/v4/earn/dual/modify-order-reinvest], class: trade, effect: increases, value: none, params: order_id status effective_time_unit}
   - {methods: [POST], paths: [/api/v4/otc/stable_coin/order/create], class: trade, effect: increases, value: none, params: +fiat}
-  - {methods: [POST], paths: [/api/v4/account/debit_fee, /api/v4/unified/delta_neutral, /api/v4/unified/collateral_currencies], class: trade, effect: setting, attributes: symbol, params: +setting}
-  - {methods: [POST], paths: [/api/v4/margin/auto_repay, /api/v4/margin/leverage/user_market_setting, /api/v4/unified/leverage/user_currency_setting, /api/v4/unified/leverage/user_setting], class: trade, effect: setting, attributes: spot_margin, params: +setting}
+  - {methods: [POST], paths: [/api/v4/account/debit_fee, /api/v4/unified/delta_neutral, /api/v4/unified/collateral_currencies], class: trade, effect: setting, scope: account, attributes: symbol, params: +setting}
+  - {methods: [POST], paths: [/api/v4/margin/auto_repay, /api/v4/unified/leverage/user_currency_setting, /api/v4/unified/leverage/user_setting], class: trade, effect: setting, scope: account, attributes: spot_margin, params: +setting}
+  - {methods: [POST], paths: [/api/v4/margin/leverage/user_market_setting], class: trade, effect: setting, attributes: spot_margin, params: +setting}
   - {methods: [POST], paths: [/api/v4/unified/account_mode], class: trade, effect: setting, attributes: account_mode, params: +setting}
   - {methods: [PUT], paths: [/api/v4/unified/unified_mode], class: trade, effect: setting, attributes: account_mode, params: "mode settings{unified}"}
-  - {methods: [POST], paths: [/api/v4/account/stp_groups], class: trade, effect: setting, params: id name creator_id create_time}
+  - {methods: [POST], paths: [/api/v4/account/stp_groups], class: trade, effect: setting, scope: account, params: id name creator_id create_time}
   - {methods: [POST], paths: [/api/v4/futures/*/positions/*/leverage, /api/v4/delivery/*/positions/*/leverage], class: trade, effect: setting, attributes: leverage, params: +leverage}
   - {methods: [POST], paths: [/api/v4/futures/*/dual_comp/positions/*/leverage], class: trade, effect: setting, attributes: dual_leverage, params: +leverage}
   - {methods: [POST], paths: [/api/v4/futures/*/positions/*/set_leverage], class: trade, effect: setting, attributes: leverage_and_mode, params: +position}
@@ -253,7 +256,7 @@ endpoints:
   - {methods: [POST], paths: [/api/v4/futures/*/dual_comp/positions/*/margin, /api/v4/futures/*/dual_comp/positions/*/risk_limit], class: trade, effect: setting, attributes: dual_position_margin, params: +position}
   - {methods: [POST], paths: [/api/v4/futures/*/positions/cross_mode, /api/v4/futures/*/dual_comp/positions/cross_mode], class: trade, effect: setting, attributes: margin_mode, params: +position}
   - {methods: [POST], paths: [/api/v4/futures/*/dual_mode, /api/v4/futures/*/set_position_mode], class: trade, effect: setting, attributes: position_mode, params: +position}
-  - {methods: [POST], paths: [/api/v4/earn/autoinvest/plans/stop], class: trade, effect: stops, params: plan_id}
+  - {methods: [POST], paths: [/api/v4/earn/autoinvest/plans/stop], class: trade, effect: stops, scope: strategy, params: plan_id}
   # The signature covers the decoded query. A signed parameter could therefore be hidden in the value of one that the broker ignores.
   - {methods: [DELETE], paths: [/api/v4/spot/orders], class: cancel, attributes: cancel_all_spot, params: account currency_pair side}
   - {methods: [DELETE], paths: [/api/v4/spot/orders/*], class: cancel, attributes: cancel_spot, params: account currency_pair side}

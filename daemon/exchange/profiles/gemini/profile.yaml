@@ -64,7 +64,7 @@ endpoints:
   - {methods: [POST], paths: [/v1/instant/execute], class: trade, effect: increases, value: none, attributes: instant, params: symbol side quantity price fee quoteId account}
   - {methods: [POST], paths: [/v1/prediction-markets/order], class: trade, effect: increases, value: none, attributes: contracts, params: +contracts}
   - {methods: [POST], paths: [/v1/prediction-markets/order/batch], class: trade, effect: increases, value: none, attributes: "orders[contracts]", params: "account orders[contracts]"}
-  - {methods: [POST], paths: [/v1/prediction-markets/terms/accept], class: trade, effect: setting, params: account}
+  - {methods: [POST], paths: [/v1/prediction-markets/terms/accept], class: trade, effect: setting, scope: account, params: account}
   - {methods: [POST], paths: [/v1/order/cancel, /v1/order/cancel/session, /v1/order/cancel/all, /v1/clearing/cancel, /v1/prediction-markets/order/cancel, /v1/prediction-markets/order/batch/cancel], class: cancel}
   - {methods: [POST], paths: ["/v1/withdraw/*/feeEstimate", "/v2/withdraw/*/*/feeEstimate"], class: read, attributes: path}
   - {methods: [POST], paths: ["/v1/withdraw/*"], class: withdraw, attributes: amount, params: +withdrawal}

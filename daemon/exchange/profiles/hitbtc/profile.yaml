@@ -51,7 +51,7 @@ endpoints:
   - {methods: [DELETE], paths: [/api/3/margin/position, /api/3/futures/position], class: trade, effect: reduces, attributes: symbol, params: symbol}
   - {methods: [DELETE], paths: [/api/3/margin/position/*/*, /api/3/futures/position/*/*], class: trade, effect: reduces, attributes: position, params: +position price}
   - {methods: [PUT], paths: [/api/3/margin/account/*/*, /api/3/futures/account/*/*], class: trade, effect: setting, attributes: account, params: +position}
-  - {methods: [PUT], paths: [/api/3/futures/margin-settings/*, /api/3/margin-settings/*, /api/3/margin/margin-settings/*], class: trade, effect: setting, attributes: settings, params: +position enabled}
+  - {methods: [PUT], paths: [/api/3/futures/margin-settings/*, /api/3/margin-settings/*, /api/3/margin/margin-settings/*], class: trade, effect: setting, scope: account, attributes: settings, params: +position enabled}
   # A withdrawal can be prepared first. PUT confirms it, and DELETE cancels it.
   - {methods: [PUT], paths: [/api/3/wallet/crypto/withdraw/*], class: withdraw, params: id}
   - {methods: [DELETE], paths: [/api/3/wallet/crypto/withdraw/*], class: cancel}

@@ -182,11 +182,18 @@ endpoints:
   - {methods: [POST], paths: [/v5/trade/position, /v5/trade/position_all], class: trade, effect: reduces, attributes: symbol, params: +position}
   - methods: [POST]
     paths:
+      - /v5/account/asset_mode
+      - /v5/account/fee_deduction_currency
+    class: trade
+    effect: setting
+    scope: account
+    attributes: setting
+    params: +position
+  - methods: [POST]
+    paths:
       - /v5/position/lever
       - /v5/position/mode
       - /v5/position/margin
-      - /v5/account/asset_mode
-      - /v5/account/fee_deduction_currency
       - /swap-api/v1/swap_switch_lever_rate
       - /linear-swap-api/v1/swap_switch_lever_rate
       - /linear-swap-api/v1/swap_cross_switch_lever_rate
@@ -267,7 +274,13 @@ endpoints:
   - {methods: [POST], paths: [/v1/stable-coin/exchange], class: trade, effect: increases, value: none, params: quote-id}
   # The parameters of these endpoints were not verified, so Warder refuses requests that have any.
   - methods: [POST]
-    paths: [/linear-swap-api/v3/fix_position_margin_change, /linear-swap-api/v3/swap_switch_account_type, /linear-swap-api/v3/linear_swap_fee_switch]
+    paths: [/linear-swap-api/v3/swap_switch_account_type, /linear-swap-api/v3/linear_swap_fee_switch]
+    class: trade
+    effect: setting
+    scope: account
+    params: ""
+  - methods: [POST]
+    paths: [/linear-swap-api/v3/fix_position_margin_change]
     class: trade
     effect: setting
     params: ""

@@ -141,7 +141,7 @@ endpoints:
   - {<<: *action, rpc_methods: [updateLeverage], class: trade, effect: setting, attributes: "action{leverage}", params: +signed_leverage}
   - {<<: *action, rpc_methods: [updateIsolatedMargin], class: trade, effect: setting, attributes: "action{margin}", params: +signed_margin}
   - {<<: *action, rpc_methods: [cancel, cancelByCloid], class: cancel, attributes: "action/cancels[cancel]", params: +signed_cancels}
-  - {<<: *action, rpc_methods: [twapCancel], class: cancel, attributes: "action{cancel}", params: +signed_twap_cancel}
+  - {<<: *action, rpc_methods: [twapCancel], class: cancel, scope: strategy, attributes: "action{cancel}", params: +signed_twap_cancel}
   - {<<: *action, rpc_methods: [scheduleCancel], class: cancel, sets_timer: true, params: +signed_schedule}
   - {methods: [POST], paths: [/info], class: read}
 account:
@@ -408,7 +408,7 @@ sockets: # websocket/post-requests; there is no login, because each action has a
       - {rpc_methods: [post.action.updateLeverage], class: trade, effect: setting, attributes: "request/payload/action{leverage}", params: "method id request{post_leverage}"}
       - {rpc_methods: [post.action.updateIsolatedMargin], class: trade, effect: setting, attributes: "request/payload/action{margin}", params: "method id request{post_margin}"}
       - {rpc_methods: [post.action.cancel, post.action.cancelByCloid], class: cancel, attributes: "request/payload/action/cancels[cancel]", params: "method id request{post_cancels}"}
-      - {rpc_methods: [post.action.twapCancel], class: cancel, attributes: "request/payload/action{cancel}", params: "method id request{post_twap_cancel}"}
+      - {rpc_methods: [post.action.twapCancel], class: cancel, scope: strategy, attributes: "request/payload/action{cancel}", params: "method id request{post_twap_cancel}"}
       - {rpc_methods: [post.action.scheduleCancel], class: cancel, sets_timer: true, params: "method id request{post_schedule}"}
     batches:
       - rpc_methods: [post.action.order, post.action.batchModify]

@@ -124,7 +124,7 @@ endpoints:
   - {methods: [POST], paths: [/gateway/deal/workingorders/otc], class: trade, effect: increases, value: market, attributes: working_order, params: +order type goodTillDate}
   - {methods: [PUT], paths: [/gateway/deal/workingorders/otc/*], class: trade, effect: increases, value: none, attributes: change, params: +exits level type timeInForce goodTillDate}
   - {methods: [DELETE], paths: [/gateway/deal/workingorders/otc/*], class: cancel, params: ""}
-  - {methods: [PUT], paths: [/gateway/deal/accounts/preferences], class: trade, effect: setting, params: trailingStopsEnabled}
+  - {methods: [PUT], paths: [/gateway/deal/accounts/preferences], class: trade, effect: setting, scope: account, params: trailingStopsEnabled}
   - {methods: [POST, PUT, DELETE], paths: [/gateway/deal/watchlists, /gateway/deal/watchlists/*, /gateway/deal/watchlists/*/*], class: trade, effect: setting, params: "name epic epics[]"}
   # The user's API keys, with the allowances that trading-ig's rate limiter needs. The bot gets no key, and a stand-in works nowhere.
   - {methods: [GET], paths: [/gateway/deal/operations/application], class: token, stand_ins: [/0/apiKey]}

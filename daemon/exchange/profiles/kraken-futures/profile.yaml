@@ -102,12 +102,14 @@ endpoints:
   # This "withdrawal" only moves funds to the account's own spot wallet.
   - {methods: [POST], paths: [/derivatives/api/v3/withdrawal], class: transfer, attributes: amount, params: sourceWallet currency amount}
   - {methods: [POST], paths: [/derivatives/api/v3/transfer, /derivatives/api/v3/transfer/subaccount], class: transfer, attributes: amount, params: +transfer}
-  - {methods: [PUT], paths: [/derivatives/api/v3/leveragepreferences, /derivatives/api/v3/rfq-assignment/max-leverage], class: trade, effect: setting, attributes: leverage, params: +setting}
-  - {methods: [DELETE], paths: [/derivatives/api/v3/rfq-assignment/max-leverage], class: trade, effect: setting, attributes: leverage, params: symbol}
-  - {methods: [PUT], paths: [/derivatives/api/v3/self-trade-strategy, /derivatives/api/v3/pnlpreferences], class: trade, effect: setting, attributes: setting, params: +setting}
+  - {methods: [PUT], paths: [/derivatives/api/v3/rfq-assignment/max-leverage], class: trade, effect: setting, scope: account, attributes: leverage, params: +setting}
+  - {methods: [PUT], paths: [/derivatives/api/v3/leveragepreferences], class: trade, effect: setting, attributes: leverage, params: +setting}
+  - {methods: [DELETE], paths: [/derivatives/api/v3/rfq-assignment/max-leverage], class: trade, effect: setting, scope: account, attributes: leverage, params: symbol}
+  - {methods: [PUT], paths: [/derivatives/api/v3/self-trade-strategy], class: trade, effect: setting, scope: account, attributes: setting, params: +setting}
+  - {methods: [PUT], paths: [/derivatives/api/v3/pnlpreferences], class: trade, effect: setting, attributes: setting, params: +setting}
   # A participant of this program takes over positions that are liquidated.
   - {methods: [POST], paths: [/derivatives/api/v3/assignmentprogram/add], class: trade, effect: increases, value: none, attributes: setting, params: +assignment}
-  - {methods: [POST], paths: [/derivatives/api/v3/assignmentprogram/delete], class: trade, effect: stops, attributes: setting, params: +assignment}
+  - {methods: [POST], paths: [/derivatives/api/v3/assignmentprogram/delete], class: trade, effect: stops, scope: strategy, attributes: setting, params: +assignment}
   - {methods: [PUT], paths: [/derivatives/api/v3/subaccount/*/trading-enabled], class: keymgmt}
   - {methods: [GET], paths: [/derivatives/api/v3/accounts, /derivatives/api/v3/openorders, /derivatives/api/v3/openpositions, /derivatives/api/v3/fills, /derivatives/api/v3/orders/status, /derivatives/api/v3/leveragepreferences, /derivatives/api/v3/pnlpreferences, /derivatives/api/v3/feeschedules/volumes, /derivatives/api/v3/transfers, /derivatives/api/v3/notifications, /derivatives/api/v3/recentorders, /derivatives/api/v3/assignmentprogram/current, /derivatives/api/v3/assignmentprogram/history, /derivatives/api/v3/unwindqueue, /derivatives/api/v3/self-trade-strategy, /derivatives/api/v3/subaccounts, /derivatives/api/v3/subaccount/*/trading-enabled, /derivatives/api/v3/rfq-assignment/max-leverage, /api/history/v2/**, /api/history/v3/**], class: read, attributes: symbol}
 account: # docs.kraken.com/api-reference/account-information

@@ -184,7 +184,7 @@ attributes:
     removes_margin: >-
       any(single(path, 'withdraw'), all(ends_with(path, '/modify-margin'), not(is('type', 'DEPOSIT'))), not(single(opt(param('margin', 'amount')), '^[0-9.]*$')))
     margin_mode: if(ends_with(path, '/update-user-leverage'), if(on('isIsolated'), 'isolated', 'cross'), param('marginMode'))
-    changes_account_mode: single(path, '/switchPositionMode$|/account/mode$')
+    changes_account_mode: any(single(path, '/switchPositionMode$|/account/mode$'), all(ends_with(path, '/update-user-leverage'), not(is('isIsolated', 'true'))))
     reduces_in_mode: if(eq(path, '/api/v2/position/switchPositionMode'), lookup(param('positionMode'), '', '0', 'one-way', '1', 'hedge'), '')
   symbol: {symbol: "param('symbol', 'currency')"}
   cancel: {symbol: param('symbol')}
@@ -246,7 +246,7 @@ endpoints:
   - {methods: [POST], paths: [/api/ua/v2/unified/order/amend], class: trade, effect: increases, value: none, attributes: amend, params: symbol orderId clientOid newPrice newSize tpTriggerPrice slTriggerPrice}
   - {methods: [POST], paths: [/api/ua/v2/unified/position/modify-margin], class: trade, effect: setting, attributes: position, params: type amount symbol tradeType positionSide}
   # This GET request changes how fees are paid.
-  - {methods: [GET], paths: [/api/ua/v1/account/fee/kcs-deduct, /api/ua/v2/account/fee/kcs-deduct], class: trade, effect: setting, params: enabled}
+  - {methods: [GET], paths: [/api/ua/v1/account/fee/kcs-deduct, /api/ua/v2/account/fee/kcs-deduct], class: trade, effect: setting, scope: account, params: enabled}
   - {methods: [POST], paths: [/api/v1/convert/order, /api/v1/convert/limit/order], class: trade, effect: increases, value: none, params: +convert}
   - {methods: [POST], paths: [/api/v1/struct-earn/orders], class: trade, effect: increases, value: none, params: +earn}
   - {methods: [POST], paths: [/api/v3/position/update-user-leverage, /api/v2/changeCrossUserLeverage, /api/v2/position/changeMarginMode, /api/v2/position/switchPositionMode, /api/v1/position/margin/deposit-margin, /api/v1/position/margin/auto-deposit-status, /api/v1/margin/withdrawMargin, /api/ua/v1/*/account/modify-leverage, /api/ua/v1/*/account/modify-leverage-margin-cross, /api/ua/v1/account/mode, /api/ua/v2/unified/account/modify-leverage, /api/ua/v2/unified/account/modify-leverage-margin-cross, /api/ua/v2/unified/position/margin-mode, /api/ua/v2/account/mode, /api/v1/position/risk-limit-level/change, /api/v1/copy-trade/futures/position/margin/deposit-margin, /api/v1/copy-trade/futures/position/margin/withdraw-margin, /api/v1/copy-trade/futures/position/margin/auto-deposit-status, /api/v1/copy-trade/futures/position/risk-limit-level/change, /api/v1/copy-trade/futures/position/changeMarginMode, /api/v1/copy-trade/futures/position/changeCrossUserLeverage, /api/v1/copy-trade/position/switchPositionMode], class: trade, effect: setting, attributes: position, params: +position}

@@ -153,7 +153,7 @@ endpoints:
   - {methods: [POST], paths: [/open/api/v2/order/place], class: trade, effect: increases, value: stated, attributes: old_order, params: +old_order}
   - {methods: [POST], paths: [/open/api/v2/order/place_batch, /open/api/v2/order/advanced/place_batch], class: trade, effect: increases, value: stated, attributes: "[old_order]", params: "[old_order]"}
   - {methods: [POST], paths: [/api/v3/capital/convert], class: trade, effect: increases, value: none, params: asset recvWindow timestamp}
-  - {methods: [POST], paths: [/api/v3/mxDeduct/enable], class: trade, effect: setting, params: mxDeductEnable recvWindow timestamp}
+  - {methods: [POST], paths: [/api/v3/mxDeduct/enable], class: trade, effect: setting, scope: account, params: mxDeductEnable recvWindow timestamp}
   - {methods: [DELETE], paths: [/api/v3/order, /api/v3/openOrders, /api/v3/order/all, /api/v3/capital/withdraw, /open/api/v2/order/cancel, /open/api/v2/order/cancel_by_symbol, /open/api/v2/asset/withdraw, /api/v3/margin/order, /api/v3/margin/openOrders], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/api/v1/private/planorder/cancel], class: cancel, attributes: "[symbol]"}
   - {methods: [POST], paths: [/api/v1/private/order/cancel, /api/v1/private/order/batch_cancel_with_external, /api/v1/private/stoporder/cancel, /api/v1/private/stoporder/cancel_all, /api/v1/private/trackorder/cancel], class: cancel}

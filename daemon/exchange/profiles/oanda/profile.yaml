@@ -79,7 +79,7 @@ endpoints:
     class: trade
     effect: setting
     params: clientExtensions{extensions} tradeClientExtensions{extensions}
-  - {methods: [PATCH], paths: [/v3/accounts/*/configuration], class: trade, effect: setting, attributes: configuration, params: alias marginRate}
+  - {methods: [PATCH], paths: [/v3/accounts/*/configuration], class: trade, effect: setting, scope: account, attributes: configuration, params: alias marginRate}
   - methods: [GET]
     paths: [/v3/accounts, /v3/accounts/*, /v3/accounts/*/summary, /v3/accounts/*/instruments, /v3/accounts/*/instruments/*/candles, /v3/accounts/*/changes,
       /v3/accounts/*/orders, /v3/accounts/*/orders/*, /v3/accounts/*/pendingOrders, /v3/accounts/*/trades, /v3/accounts/*/trades/*, /v3/accounts/*/openTrades,

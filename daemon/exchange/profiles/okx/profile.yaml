@@ -209,7 +209,13 @@ attributes:
   amend_message: {<<: *amend, derived: *by_code}
   cancel_message: {symbol: "if(is('instIdCode', ''), param('instId'), symbol_of(param('instIdCode')))"}
   close: {symbol: "param('instId', 'ccy')", market: *market, kind: *options}
-  close_grid: {symbol: param('instId'), kind: "'futures'", price: "if(is('mktClose', 'true'), '', param('px'))"}
+  # These name a strategy by its ID. Unless stopType is 2, OKX sells its coins or closes its position.
+  grid_stop: &grid_stop {symbol: param('instId'), replaces: param('algoId'), listed_in: "'grid'", at_market: "not(is('stopType', '2'))"}
+  dca_stop: {<<: *grid_stop, listed_in: "'dca'"}
+  recurring_stop: {kind: "'spot'"}
+  futures_stop: {kind: "'futures'"}
+  cancel_algo: {symbol: param('instId'), kind: "if(empty(opt(part(param('instId'), '-', '2'))), '', if(empty(opt(part(param('instId'), '-', '3'))), 'futures', 'options'))"}
+  close_grid: {kind: "'futures'", price: "if(is('mktClose', 'true'), '', param('px'))"}
   # Without instId, the leverage is that of a currency in margin trading.
   leverage:
     symbol: param('instId', 'ccy')
@@ -225,6 +231,7 @@ attributes:
     borrows: any(on('loanTrans'), on('auto'))
   account:
     symbol: param('instId', 'ccy')
+    kind: if(ends_with(path, '/mmp-reset'), 'options', '')
     leverage: param('lever')
     borrows: all(ends_with(path, '/set-auto-loan'), not(is('autoLoan', 'false')))
     changes_account_mode: any(ends_with(path, '/set-position-mode'), ends_with(path, '/set-account-level'))
@@ -321,8 +328,9 @@ endpoints:
   - {methods: [POST], paths: [/api/v5/trade/close-position], class: trade, effect: reduces, attributes: close, params: instId posSide mgnMode ccy autoCxl clOrdId tag}
   - {methods: [POST], paths: [/api/v5/account/set-leverage], class: trade, effect: setting, attributes: leverage, params: +account}
   - {methods: [POST], paths: [/api/v5/account/position/margin-balance], class: trade, effect: setting, attributes: margin, params: instId posSide type amt ccy auto loanTrans}
-  - {methods: [POST], paths: [/api/v5/account/set-position-mode, /api/v5/account/set-greeks, /api/v5/account/set-isolated-mode, /api/v5/account/set-account-level, /api/v5/account/set-auto-repay, /api/v5/account/set-auto-loan, /api/v5/account/set-collateral-assets, /api/v5/account/set-riskOffset-type, /api/v5/account/set-riskOffset-amt, /api/v5/account/set-fee-type, /api/v5/account/set-settle-currency, /api/v5/account/set-trading-config, /api/v5/account/account-level-switch-preset, /api/v5/account/activate-option, /api/v5/account/mmp-config, /api/v5/account/mmp-reset], class: trade, effect: setting, attributes: account, params: +account}
-  - {methods: [POST], paths: [/api/v5/rfq/mmp-config, /api/v5/rfq/mmp-reset], class: trade, effect: setting, attributes: symbol, params: +account}
+  - {methods: [POST], paths: [/api/v5/account/set-greeks, /api/v5/account/set-isolated-mode, /api/v5/account/set-auto-repay, /api/v5/account/set-auto-loan, /api/v5/account/set-collateral-assets, /api/v5/account/set-riskOffset-type, /api/v5/account/set-riskOffset-amt, /api/v5/account/set-fee-type, /api/v5/account/set-settle-currency, /api/v5/account/set-trading-config, /api/v5/account/account-level-switch-preset, /api/v5/account/activate-option, /api/v5/account/mmp-config], class: trade, effect: setting, scope: account, attributes: account, params: +account}
+  - {methods: [POST], paths: [/api/v5/account/set-position-mode, /api/v5/account/set-account-level, /api/v5/account/mmp-reset], class: trade, effect: setting, attributes: account, params: +account}
+  - {methods: [POST], paths: [/api/v5/rfq/mmp-config, /api/v5/rfq/mmp-reset], class: trade, effect: setting, scope: account, attributes: symbol, params: +account}
   - {methods: [POST], paths: [/api/v5/account/set-auto-earn], class: trade, effect: increases, value: none, attributes: symbol, params: +account}
   - {methods: [POST], paths: [/api/v5/asset/convert/trade], class: trade, effect: increases, value: none, params: quoteId baseCcy quoteCcy side sz szCcy clTReqId tag}
   - {methods: [POST], paths: [/api/v5/sprd/order], class: trade, effect: increases, value: none, attributes: spread, params: +spread}
@@ -333,15 +341,16 @@ endpoints:
   - {methods: [POST], paths: [/api/v5/trade/one-click-repay-v2], class: trade, effect: increases, value: none, params: "debtCcy repayCcyList[]"}
   - {methods: [POST], paths: [/api/v5/fiat/buy-sell/trade], class: trade, effect: increases, value: none, params: clTReqId side fromCcy toCcy rfqAmt rfqCcy paymentMethod quoteId}
   - {methods: [POST], paths: [/api/v5/finance/sfp/dcd/trade, /api/v5/finance/sfp/dcd/order, /api/v5/finance/sfp/dcd/redeem], class: trade, effect: increases, value: none, params: quoteId ordId clOrdId}
-  - {methods: [POST], paths: [/api/v5/copytrading/stop-copy-trading], class: trade, effect: stops, params: +copy}
-  - {methods: [POST], paths: [/api/v5/copytrading/batch-set-leverage], class: trade, effect: setting, attributes: copy_leverage, params: +copy}
+  - {methods: [POST], paths: [/api/v5/copytrading/stop-copy-trading], class: trade, effect: stops, scope: strategy, params: +copy}
+  - {methods: [POST], paths: [/api/v5/copytrading/batch-set-leverage], class: trade, effect: setting, scope: account, attributes: copy_leverage, params: +copy}
   - {methods: [POST], paths: [/api/v5/copytrading/algo-order, /api/v5/copytrading/close-subposition, /api/v5/copytrading/set-instruments, /api/v5/copytrading/amend-profit-sharing-ratio], class: trade, effect: increases, value: none, params: +copy}
   - {methods: [POST], paths: [/api/v5/copytrading/first-copy-settings, /api/v5/copytrading/amend-copy-settings], class: trade, effect: increases, value: none, attributes: copy, params: +copy}
   # Stopping a strategy can sell its coins, or close its position.
-  - {methods: [POST], paths: [/api/v5/tradingBot/grid/stop-order-algo], class: trade, effect: stops, attributes: "[symbol]", params: "[grid]"}
-  - {methods: [POST], paths: [/api/v5/tradingBot/dca/stop], class: trade, effect: stops, attributes: symbol, params: +dca}
-  - {methods: [POST], paths: [/api/v5/tradingBot/recurring/stop-order-algo, /api/v5/tradingBot/signal/stop-order-algo], class: trade, effect: stops, params: "[recurring]"}
-  - {methods: [POST], paths: [/api/v5/tradingBot/recurring/pause], class: trade, effect: stops, params: +recurring}
+  - {methods: [POST], paths: [/api/v5/tradingBot/grid/stop-order-algo], class: trade, effect: stops, scope: strategy, attributes: "[grid_stop]", params: "[grid]"}
+  - {methods: [POST], paths: [/api/v5/tradingBot/dca/stop], class: trade, effect: stops, scope: strategy, attributes: dca_stop, params: +dca}
+  - {methods: [POST], paths: [/api/v5/tradingBot/recurring/stop-order-algo], class: trade, effect: stops, scope: strategy, attributes: "[recurring_stop]", params: "[recurring]"}
+  - {methods: [POST], paths: [/api/v5/tradingBot/signal/stop-order-algo], class: trade, effect: stops, scope: strategy, attributes: "[futures_stop]", params: "[recurring]"}
+  - {methods: [POST], paths: [/api/v5/tradingBot/recurring/pause], class: trade, effect: stops, scope: strategy, attributes: recurring_stop, params: +recurring}
   - {methods: [POST], paths: [/api/v5/tradingBot/grid/close-position], class: trade, effect: reduces, attributes: close_grid, params: +grid}
   - {methods: [POST], paths: [/api/v5/tradingBot/signal/close-position], class: trade, effect: reduces, attributes: signal, params: +signal}
   - {methods: [POST], paths: [/api/v5/tradingBot/grid/order-algo, /api/v5/tradingBot/grid/copy-order-algo, /api/v5/tradingBot/grid/amend-order-algo, /api/v5/tradingBot/grid/amend-algo-basic-param, /api/v5/tradingBot/grid/adjust-investment, /api/v5/tradingBot/grid/margin-balance, /api/v5/tradingBot/grid/order-instant-trigger], class: trade, effect: increases, value: none, attributes: strategy, params: +grid}
@@ -349,14 +358,17 @@ endpoints:
   - {methods: [POST], paths: [/api/v5/tradingBot/recurring/order-algo, /api/v5/tradingBot/recurring/amend-order-algo, /api/v5/tradingBot/recurring/add-investment, /api/v5/tradingBot/recurring/amend-price-range, /api/v5/tradingBot/recurring/amend-recurring-amount, /api/v5/tradingBot/recurring/amend-recurring-time, /api/v5/tradingBot/recurring/restart], class: trade, effect: increases, value: none, attributes: recurring, params: +recurring}
   - {methods: [POST], paths: [/api/v5/tradingBot/signal/create-signal, /api/v5/tradingBot/signal/order-algo, /api/v5/tradingBot/signal/amendTPSL, /api/v5/tradingBot/signal/set-instruments, /api/v5/tradingBot/signal/margin-balance], class: trade, effect: increases, value: none, attributes: signal, params: +signal}
   - {methods: [POST], paths: [/api/v5/tradingBot/signal/sub-order], class: trade, effect: increases, value: none, attributes: sub_order, params: algoId instId side ordType sz px reduceOnly}
-  - {methods: [POST], paths: [/api/v5/rfq/maker-instrument-settings], class: trade, effect: setting, params: "[maker]"}
+  - {methods: [POST], paths: [/api/v5/rfq/maker-instrument-settings], class: trade, effect: setting, scope: account, params: "[maker]"}
   - {methods: [POST], paths: [/api/v5/rfq/create-quote], class: trade, effect: increases, value: none, attributes: "legs[block]", params: "rfqId clQuoteId tag anonymous quoteSide expiresIn legs[quote_leg]"}
   - {methods: [POST], paths: [/api/v5/rfq/execute-quote], class: trade, effect: increases, value: none, attributes: "legs[block]", params: "rfqId quoteId legs[leg]"}
   - {methods: [POST], paths: [/api/v5/rfq/create-rfq], class: trade, effect: increases, value: none, attributes: "legs[block]", params: "counterparties[] anonymous clRfqId tag allowPartialExecution legs[leg]"}
-  - {methods: [POST], paths: [/api/v5/trade/cancel-batch-orders, /api/v5/trade/cancel-algos, /api/v5/trade/cancel-advance-algos], class: cancel, attributes: "[symbol]"}
+  - {methods: [POST], paths: [/api/v5/trade/cancel-algos, /api/v5/trade/cancel-advance-algos], class: cancel, scope: strategy, attributes: "[cancel_algo]"}
+  - {methods: [POST], paths: [/api/v5/trade/cancel-batch-orders], class: cancel, attributes: "[symbol]"}
   - {methods: [POST], paths: [/api/v5/trade/cancel-order], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/api/v5/trade/cancel-all-after], class: cancel, sets_timer: true}
-  - {methods: [POST], paths: [/api/v5/trade/mass-cancel, /api/v5/rfq/cancel-*, /api/v5/sprd/cancel-*, /api/v5/sprd/mass-cancel, /api/v5/asset/cancel-withdrawal, /api/v5/fiat/cancel-withdrawal, /api/v5/tradingBot/grid/cancel-close-order, /api/v5/tradingBot/signal/cancel-sub-order], class: cancel}
+  - {methods: [POST], paths: [/api/v5/tradingBot/grid/cancel-close-order], class: cancel, scope: strategy, attributes: futures_stop}
+  - {methods: [POST], paths: [/api/v5/tradingBot/signal/cancel-sub-order], class: cancel, scope: strategy, attributes: cancel_algo}
+  - {methods: [POST], paths: [/api/v5/trade/mass-cancel, /api/v5/rfq/cancel-*, /api/v5/sprd/cancel-*, /api/v5/sprd/mass-cancel, /api/v5/asset/cancel-withdrawal, /api/v5/fiat/cancel-withdrawal], class: cancel}
   - {methods: [POST], paths: [/api/v5/asset/withdrawal], class: withdraw, attributes: amount, params: +withdrawal}
   - {methods: [POST], paths: [/api/v5/asset/withdrawal-lightning], class: withdraw, attributes: amount, params: ccy invoice memo}
   - {methods: [POST], paths: [/api/v5/fiat/create-withdrawal], class: withdraw, attributes: amount, params: paymentAcctId ccy amt paymentMethod clientId}
@@ -385,6 +397,7 @@ endpoints:
   - {methods: [POST], paths: [/api/v5/trade/order-precheck, /api/v5/trade/fills-archive, /api/v5/account/bills-history-archive, /api/v5/asset/monthly-statement, /api/v5/account/position-builder, /api/v5/account/position-builder-graph, /api/v5/account/simulated_margin, /api/v5/finance/flexible-loan/max-loan, /api/v5/tradingBot/grid/min-investment, /api/v5/tradingBot/grid/compute-margin-balance], class: read}
   # In these requests, ccy is a list of currencies and not a symbol.
   - {methods: [GET], paths: [/api/v5/account/balance, /api/v5/asset/balances], class: read}
+  - {methods: [GET], paths: [/api/v5/skill/categories, /api/v5/skill/search], class: read} # for OKX's MCP server
   - {methods: [GET], paths: [/api/v5/account/**, /api/v5/trade/**, /api/v5/rfq/**, /api/v5/asset/**, /api/v5/finance/**, /api/v5/sprd/**, /api/v5/fiat/**, /api/v5/tradingBot/**, /api/v5/copytrading/**, /api/v5/affiliate/**, /api/v5/support/**, /api/v5/broker/**, /api/v5/users/entrust-subaccount-list, /api/v5/users/glp/**, /api/v5/users/partner/if-rebate], class: read, attributes: symbol}
 environments:
   - {name: production, hosts: &global [www.okx.com, openapi.okx.com, aws.okx.com]}

@@ -92,7 +92,7 @@ endpoints:
   - {methods: [PUT], paths: [/orders/create], class: trade, effect: increases, value: none, attributes: inverse, params: +inverse}
   - {methods: [PUT], paths: [/orders/replace], class: trade, effect: increases, value: none, attributes: inverse_amend, params: "+amend orderQty|baseQtyEV priceEp"}
   - {methods: [PUT], paths: [/positions/leverage, /g-positions/leverage, /positions/riskLimit, /g-positions/switch-pos-mode-sync], class: trade, effect: setting, attributes: setting, params: +position}
-  - {methods: [POST], paths: [/uta-account/switch-mode], class: trade, effect: setting, params: riskMode}
+  - {methods: [POST], paths: [/uta-account/switch-mode], class: trade, effect: setting, scope: account, params: riskMode}
   # Some clients send the parameters in the query and in the body.
   - {methods: [POST], paths: [/positions/assign], class: trade, effect: setting, attributes: symbol, params: +position, query_repeats_body: true}
   - {methods: [POST], paths: [/assets/convert], class: trade, effect: increases, value: none, params: code fromCurrency toCurrency fromAmountEv}

@@ -73,7 +73,7 @@ endpoints:
   - {methods: [POST], paths: [/capi/v3/account/positionMargin], class: trade, effect: setting, params: isolatedPositionId positionId amount type}
   # The parameters of these endpoints are not known, so Warder refuses requests that have any.
   - {methods: [POST], paths: [/api/v3/rebate/affiliate/internalWithdrawal], class: withdraw, params: ""}
-  - {methods: [POST], paths: [/capi/v3/copy/follower/stopCopy], class: trade, effect: stops, params: ""}
+  - {methods: [POST], paths: [/capi/v3/copy/follower/stopCopy], class: trade, effect: stops, scope: strategy, params: ""}
   - {methods: [POST], paths: [/capi/v3/account/modifyAutoAppendMargin], class: trade, effect: setting, params: ""}
   - methods: [POST]
     paths:

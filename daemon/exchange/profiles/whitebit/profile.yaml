@@ -60,7 +60,8 @@ endpoints:
   - {methods: [POST], paths: [/api/v4/order/modify], class: trade, effect: increases, value: stated, attributes: modify, params: nonceWindow market orderId clientOrderId amount|total price activation_price}
   - {methods: [POST], paths: [/api/v4/collateral-account/position/close], class: trade, effect: reduces, attributes: symbol, params: nonceWindow market positionId positionSide}
   - {methods: [POST], paths: [/api/v4/convert/confirm], class: trade, effect: increases, value: none, params: nonceWindow quoteId}
-  - {methods: [POST], paths: [/api/v4/collateral-account/leverage, /api/v4/collateral-account/hedge-mode/update], class: trade, effect: setting, attributes: setting, params: nonceWindow leverage hedgeMode}
+  - {methods: [POST], paths: [/api/v4/collateral-account/leverage], class: trade, effect: setting, scope: account, attributes: setting, params: nonceWindow leverage hedgeMode}
+  - {methods: [POST], paths: [/api/v4/collateral-account/hedge-mode/update], class: trade, effect: setting, attributes: setting, params: nonceWindow leverage hedgeMode}
   - {methods: [POST], paths: [/api/v4/order/cancel, /api/v4/order/cancel/all, /api/v4/order/kill-switch, /api/v4/order/conditional-cancel, /api/v4/order/oco-cancel, /api/v4/order/oto-cancel, /api/v1/order/cancel], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/api/v4/order/cancel/bulk], class: cancel}
   - {methods: [POST], paths: [/api/v4/main-account/withdraw, /api/v4/main-account/withdraw-pay], class: withdraw, attributes: amount, params: +withdrawal}

@@ -109,19 +109,27 @@ endpoints:
     params: +amend
   - methods: [POST, PUT]
     paths:
+      - /v3/futures/defaultMarginMode/reset
+      - /v3/spotMargin/leverage
+      - /v3/account/tradingMode
+    class: trade
+    effect: setting
+    scope: account
+    attributes: setting
+    params: +position
+  - methods: [POST, PUT]
+    paths:
       - /v3/futures/leverage
       - /v3/futures/positionMode
       - /v3/futures/defaultMarginMode
-      - /v3/futures/defaultMarginMode/reset
       - /v3/futures/defaultMarginMode/*
-      - /v3/spotMargin/leverage
-      - /v3/account/tradingMode
     class: trade
     effect: setting
     attributes: setting
     params: +position
   - {methods: [POST], paths: [/v3/isolatedMargin/margin, /v1/client/isolated_margin], class: trade, effect: setting, attributes: symbol, params: +margin}
-  - {methods: [POST], paths: [/v1/client/account_mode, /v1/client/position_mode, /v1/client/leverage, /v1/client/futures_leverage], class: trade, effect: setting, attributes: setting, params: +account_v1}
+  - {methods: [POST], paths: [/v1/client/account_mode, /v1/client/leverage], class: trade, effect: setting, scope: account, attributes: setting, params: +account_v1}
+  - {methods: [POST], paths: [/v1/client/position_mode, /v1/client/futures_leverage], class: trade, effect: setting, attributes: setting, params: +account_v1}
   - {methods: [POST], paths: [/v3/convert/rft], class: trade, effect: increases, value: none, params: quoteId}
   - {methods: [POST], paths: [/v3/trade/cancelAllAfter, /v3/trade/order/cancelAllAfter, /v1/order/cancel_all_after], class: cancel}
   - {methods: [DELETE], paths: [/v3/trade/order, /v3/trade/orders, /v3/trade/algoOrder, /v3/trade/algoOrders, /v3/trade/allOrders, /v3/orders/pending, /v1/order, /v1/client/order, /v1/orders], class: cancel, attributes: symbol}

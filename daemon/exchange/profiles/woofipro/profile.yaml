@@ -78,7 +78,7 @@ endpoints:
     attributes: setting
     params: symbol leverage margin_mode default_margin_mode amount type
   # The parameters of these endpoints were not verified, so Warder refuses requests that have any.
-  - {methods: [POST], paths: [/v1/client/maintenance_config], class: trade, effect: setting, params: ""}
+  - {methods: [POST], paths: [/v1/client/maintenance_config], class: trade, effect: setting, scope: account, params: ""}
   - {methods: [POST], paths: [/v1/liquidation, /v1/claim_insurance_fund], class: trade, effect: increases, value: none, params: ""}
   - methods: [DELETE]
     paths:

@@ -94,7 +94,15 @@ endpoints:
   - {methods: [POST], paths: [/future/copytrade/order/v1/copy-trade/close], class: trade, effect: reduces, attributes: symbol, params: trackNo leaderOrder}
   - {methods: [POST], paths: [/future/copytrade/order/v1/copy-trade/close-all], class: trade, effect: reduces, attributes: symbol, params: symbol closeLongShortType}
   # This GET ends the account's role as a leader in copy trading.
-  - {methods: [GET], paths: [/future/copytrade/user/v1/copy-trade/cancel-leader], class: trade, effect: setting, params: ""}
+  - {methods: [GET], paths: [/future/copytrade/user/v1/copy-trade/cancel-leader], class: trade, effect: setting, scope: account, params: ""}
+  - methods: [POST]
+    paths:
+      - /future/user/v1/account/open
+    class: trade
+    effect: setting
+    scope: account
+    attributes: setting
+    params: +position
   - methods: [POST]
     paths:
       - /future/user/v1/position/adjust-leverage
@@ -103,7 +111,6 @@ endpoints:
       - /future/user/v1/position/change-type
       - /future/user/v1/user/collection/add
       - /future/user/v1/user/collection/cancel
-      - /future/user/v1/account/open
     class: trade
     effect: setting
     attributes: setting
