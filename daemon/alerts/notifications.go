@@ -47,6 +47,7 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 		Jobs: []feature.Job{
 			{Every: time.Second, Slow: true, Run: (&outageReporter{node: n, trading: trade, notifier: notifier}).step},
 			{Every: troubleInterval, Slow: true, Run: troubles.step},
+			{Every: troubleInterval, When: n.Leads, Run: notifier.PinBots},
 			{Every: notify.PingInterval, When: func() bool { return n.Leads() && member.Ready() == nil }, Slow: true, Run: notifier.Ping},
 		},
 		Metrics: []prometheus.Collector{attempts},

@@ -83,7 +83,7 @@ func (l *Listener) Run(ctx context.Context) error {
 			if !r.TakesCommands() || r.Commands.IsStopped {
 				continue
 			}
-			id := EventID(r.Namespace, r.Name, r.Commands.Since.UnixNano())
+			id := EventID(r.Namespace, r.Name, r.Commands.Since.UnixNano(), r.Bot)
 			if running[id] = before[id]; running[id] == nil {
 				own, cancel := context.WithCancel(ctx)
 				running[id] = cancel

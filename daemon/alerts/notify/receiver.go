@@ -60,7 +60,9 @@ type Receiver struct {
 	Type       string        `json:"type"`
 	Credential identity.Name `json:"credential"`
 	// Server is from [channel.Channel.Server]. Somebody who may only rotate the credential must not get its other fields, or the messages.
-	Server string    `json:"server"`
+	Server string `json:"server"`
+	// Bot is from [channel.Channel.Bot], for the same reason. It is stored only with the feature [version.Release040].
+	Bot    string    `json:"bot,omitempty"`
 	Events []string  `json:"events"`
 	Since  time.Time `json:"since"` // it gets no earlier events, except troubles that last
 
@@ -107,6 +109,11 @@ func (r Receiver) write(tx *kv.Tx) error {
 			return errFeatureOff
 		}
 		r.History = History{}
+	}
+	if isEnabled, err = upgrade.Enabled(tx, version.Release040); err != nil {
+		return err
+	} else if !isEnabled {
+		r.Bot = ""
 	}
 	return kvjson.Put(tx, r.key(), r)
 }
@@ -185,7 +192,7 @@ func (n *Notifier) Put(ctx context.Context, r Receiver) (Receiver, error) {
 	if r.TakesCommands() && !c.HasCommandUsers() {
 		return r, fmt.Errorf("%w: commands need the type telegram, and the field command_users in the credential", ErrInvalid)
 	}
-	r.Server = c.Server()
+	r.Server, r.Bot = c.Server(), c.Bot()
 	err = n.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		all, err := kvjson.List[Receiver](tx, kv.K(receiverPrefix, r.Namespace.String()))
 		if err := errors.Join(err, n.cfg.RequireFeature(tx)); err != nil {
@@ -308,8 +315,8 @@ func (n *Notifier) CheckChannel(ctx context.Context, r *Receiver, check func(*ch
 
 func (n *Notifier) openSameChannel(ctx context.Context, r *Receiver) (*channel.Channel, error) {
 	c, err := n.openChannel(ctx, r)
-	if err == nil && c.Server() != r.Server {
-		return nil, errors.New(`the credential names another server, recipient or authority than before; confirm that with "warder notify add"`)
+	if err == nil && (c.Server() != r.Server || r.Bot != "" && c.Bot() != r.Bot) {
+		return nil, errors.New(`the credential names another server, recipient, bot or authority than before; confirm that with "warder notify add"`)
 	}
 	return c, err
 }
@@ -327,7 +334,8 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 	return earlier.EachChanged(kv.K(receiverPrefix), later, func(item kv.Item, laterValue []byte) error {
 		before, err := kvjson.Decode[Receiver](item.Value)
 		after, _ := kvjson.Decode[Receiver](laterValue) // a deleted receiver has no server
-		if err == nil && (after.Server != before.Server || after.Credential != before.Credential || before.TakesCommands() && after.Commands.As != before.Commands.As) {
+		isElsewhere := after.Server != before.Server || after.Credential != before.Credential || before.Bot != "" && after.Bot != before.Bot
+		if err == nil && (isElsewhere || before.TakesCommands() && after.Commands.As != before.Commands.As) {
 			report(fmt.Sprintf("receiver %s/%s", before.Namespace, before.Name), "was removed or replaced")
 		}
 		return err

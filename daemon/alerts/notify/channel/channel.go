@@ -98,6 +98,7 @@ type Channel struct {
 	ca     string
 	// recipient says who reads the messages at the server: a URL, a chat or mailboxes.
 	recipient string
+	bot       string
 	chat      *chat // nil unless users may give commands
 	send      func(ctx context.Context, conn net.Conn, settings *tls.Config, m *Message) (Result, error)
 }
@@ -178,6 +179,9 @@ func (c *Channel) Server() string {
 	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", c.server.Scheme, c.hostPort(), c.ca, c.recipient))
 	return hex.EncodeToString(digest[:])
 }
+
+// Bot returns the ID of a Telegram channel's bot, or "". Its owner reads the messages, and can forge commands. A new token keeps the ID.
+func (c *Channel) Bot() string { return c.bot }
 
 // failure is an error whose text is safe to show.
 type failure string

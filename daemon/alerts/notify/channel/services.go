@@ -154,6 +154,7 @@ func newTelegram(fields Fields) (*Channel, error) {
 			"entities": []object{{"type": "pre", "offset": 0, "length": len(utf16.Encode([]rune(text)))}},
 		}
 	}}.channel()
+	c.bot, _, _ = strings.Cut(token, ":")
 	if users := fields.get("command_users"); users != "" {
 		c.chat = &chat{updates: *api, me: *api, id: chatID, secrets: fields}
 		c.chat.updates.Path, c.chat.me.Path = "/bot"+token+"/getUpdates", "/bot"+token+"/getMe"
