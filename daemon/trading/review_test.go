@@ -213,3 +213,34 @@ func TestDiagnosisNamesOnlyRulesThatTheCallerMayRead(t *testing.T) {
 		}
 	}
 }
+
+func TestPoliciesThatAPersonReadsDifferentlyAreRefusedOrNamed(t *testing.T) {
+	const permit, forbid = rpctest.PermitAll + " // a comment", `forbid (principal, action == Action::"credential.use", resource)`
+	s, operator := newReviewServer(t)
+	for text, want := range map[string]string{
+		permit + "\r" + forbid + ";":                             "U+000D looks like the end of a line",
+		permit + "\r\r" + forbid + ";":                           "U+000D looks like the end of a line",
+		permit + "\u2028" + forbid + ";":                         "U+2028 looks like the end of a line",
+		permit + "\f" + forbid + ";":                             "U+000C looks like the end of a line",
+		permit + "\x1b[2K":                                       "U+001B can hide or reorder",
+		permit + "\u202e":                                        "U+202E can hide or reorder",
+		forbid + " when { principal.name == \"bo\u200bt\" };":    "invisible character U+200B",
+		forbid + " when { principal.name == \"bot\u00a0\" };":    "invisible character U+00A0",
+		permit + "\r\n" + forbid + ";\r":                         "",
+		permit + " für 币安 \u200c\u00a0\t\n" + forbid + "; // \"": "",
+	} {
+		quoted, _ := json.Marshal(text)
+		response := s.Post(operator, "PolicyService/PutPolicy", `{"namespace":"trading","name":"rule","text":`+string(quoted)+`}`)
+		if (response.Code == http.StatusOK) != (want == "") || !strings.Contains(response.Body.String(), want) {
+			t.Errorf("%q: got %s, want %q", text, response.Body, want)
+		}
+		s.PutPolicy(t, "trading", rpctest.PermitAll+"\n"+text) // as an earlier release has stored it
+		got := DiagnoseRules(t.Context(), s.Pipeline.Pipeline, operator.(*accesstest.FakeEvidence).Caller, s.Credentials, s.Profiles, s.Risk)
+		if found := fmt.Sprint(got); want != "" && (!strings.Contains(found, "policy trading/test, line 2") || !strings.Contains(found, want)) {
+			t.Errorf("%q: the diagnosis is %s", text, found)
+		}
+	}
+	if answer := s.putPolicy(t, operator, forbid+" when { context has symbol && context.symbol == \"\u0412TCUSDT\" };"); !strings.Contains(fmt.Sprint(answer.Warnings), "mixes Latin letters") {
+		t.Errorf("a Cyrillic letter in a symbol: %+v", answer)
+	}
+}

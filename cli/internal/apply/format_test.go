@@ -57,3 +57,17 @@ func TestFilesCanHoldEachSetting(t *testing.T) {
 		check(k.newSettings().ProtoReflect())
 	}
 }
+
+// A file's lone CR becomes a line end. In a stored policy, it leaves the forbid in the comment.
+func TestAStoredLoneCRDiffersFromALineEnd(t *testing.T) {
+	normalized := func(end string) string {
+		p := &warderv1.Policy{Text: "// a comment" + end + "forbid (principal, action, resource);" + end}
+		if err := normalize(p, ""); err != nil {
+			t.Fatal(err)
+		}
+		return p.GetText()
+	}
+	if file := normalized("\n"); normalized("\r\n") != file || normalized("\r") == file {
+		t.Errorf("LF: %q, CR LF: %q, CR: %q", file, normalized("\r\n"), normalized("\r"))
+	}
+}

@@ -15,7 +15,6 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/issuerpreset"
 	"warder/internal/limitfield"
-	"warder/internal/usertext"
 )
 
 // normalize changes settings so that two are equal if they mean the same to a node. It returns an error for what a node would refuse, or
@@ -30,7 +29,8 @@ func normalize(settings proto.Message, audience string) error {
 		s.Groups = slices.Compact(slices.Sorted(slices.Values(s.GetGroups())))
 		return checkNames("groups", s.GetGroups()...)
 	case *warderv1.Policy:
-		if s.Text = strings.TrimRight(string(usertext.Normalize([]byte(s.GetText()))), "\n"); len(s.GetText()) < maxPolicy {
+		// A lone CR in a stored policy stays, because it ends no comment there.
+		if s.Text = strings.TrimRight(strings.ReplaceAll(s.GetText(), "\r\n", "\n"), "\r\n"); len(s.GetText()) < maxPolicy {
 			s.Text += "\n"
 		}
 	case *warderv1.AccountLink:

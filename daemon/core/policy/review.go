@@ -28,7 +28,8 @@ type Inventory struct {
 
 // Review lists the parts of a valid policy that probably do not do what its author meant.
 type Review struct {
-	// Errors are comparisons in a forbid with a value that no request has. A node refuses to store such a policy, but keeps using a stored one.
+	// Errors are comparisons in a forbid with a value that no request has, and characters that mislead a reader. A node refuses to store such a
+	// policy, but keeps using a stored one.
 	Errors   []Problem
 	Warnings []Problem
 }
@@ -88,6 +89,7 @@ func (r *Reviewer) Reviews(s *Set) iter.Seq2[Document, Review] {
 }
 
 func (r *Reviewer) review(d *compiledDocument) (review Review) {
+	review = reviewCharacters(d.document.Text)
 	list := make(cedar.PolicyList, len(d.statements))
 	for n, s := range d.statements {
 		list[n] = s.policy
