@@ -64,7 +64,8 @@ func TestAChatCanOnlyLowerRisk(t *testing.T) {
 	f.receivers.Say(listedUser+1, "/halt", f.node.clock())
 	f.sayAt(f.node.clock().Add(-time.Hour), "/halt", "five minutes old")
 	f.say("/halt other/key", "only in the namespace trading")
-	f.say("/halt typo", "has failed")
+	f.putSecret("other/typo")
+	f.say("/halt typo", "has failed", "!other/")
 	f.warder("halt --credential other/* --reason elsewhere")
 	f.say("/status", "Bots: 0", "Halts: 0", "Open alerts: 0")
 

@@ -9,6 +9,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/diagnose"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/rpc"
 )
 
 // Diagnose implements [core.Examiner].
@@ -21,6 +23,7 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 		return nil, err
 	}
 	now := m.program.Clock()
+	overdue := slices.DeleteFunc(m.shared.Identities.ExpiringSoon(now), func(i registry.Identity) bool { return !rpc.Sees(ctx, i.Principal.Namespace) })
 	diagnosis := m.newDiagnosis(
 		diagnose.Service(diagnose.ServiceState{
 			Sealed: m.keeper.Sealed(), WhySealed: m.keeper.WhySealed(), Incompatible: m.upgrades.CheckCompatible(), CacheError: m.shared.Access.CacheError(),
@@ -31,7 +34,7 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 		diagnose.Disk(m.cfg.DataDir),
 		diagnose.HSM(m.keeper.HSMError(), m.cfg.Dev),
 		diagnose.Certificates(now, diagnose.Expiries{
-			Node: m.identity.certificateExpiry(), Authority: m.identity.authorityExpiry(), OverdueCallers: len(m.shared.Identities.ExpiringSoon(now)),
+			Node: m.identity.certificateExpiry(), Authority: m.identity.authorityExpiry(), OverdueCallers: len(overdue),
 		}),
 		diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, m.dataKeyWarnings()),
 		diagnose.FromWarnings(warderv1.Check_CHECK_VERSIONS, m.upgrades.Warnings()),

@@ -132,9 +132,7 @@ func (c chat) status(ctx context.Context) string {
 	var halts, alerts []string
 	halted, err := warderv1connect.NewRiskServiceClient(c.rpcs, ownURL).ListHalts(ctx, &warderv1.ListHaltsRequest{})
 	for _, h := range halted.GetHalts() {
-		if namespace := cmp.Or(h.GetScope().GetNamespace(), h.GetScope().GetIdentity().GetNamespace()); namespace == "" || c.scope().has(namespace) {
-			halts = append(halts, describeHalt(h))
-		}
+		halts = append(halts, describeHalt(h))
 	}
 	add("Halts", halts, err)
 	open, err := warderv1connect.NewAlertServiceClient(c.rpcs, ownURL).ListAlerts(ctx, &warderv1.ListAlertsRequest{

@@ -71,11 +71,12 @@ func (chatScope) CountUse(context.Context) error { return nil }
 func (s chatScope) Covers(action policy.Action, resource policy.Resource) bool {
 	actions := []policy.Action{alertRead, alertAcknowledge, notifyRead, policy.TradingHalt, policy.LimitRead, policy.CredentialRead}
 	listsHalts := action == policy.LimitRead && resource == policy.Resource{Type: policy.Namespace, Namespace: s.operators}
-	return action == policy.SystemStatus || listsHalts || slices.Contains(actions, action) && s.has(resource.Namespace.String())
+	return action == policy.SystemStatus || listsHalts || slices.Contains(actions, action) && s.Shows(resource.Namespace)
 }
 
-func (s chatScope) has(namespace string) bool {
-	return s.namespace.String() == policy.System || s.namespace.String() == namespace
+// Shows implements [access.NamespaceScope].
+func (s chatScope) Shows(namespace identity.Name) bool {
+	return s.namespace == policy.SystemNamespace() || s.namespace == namespace
 }
 
 // ownRPCs is an HTTP client whose requests go straight to this node's handlers.

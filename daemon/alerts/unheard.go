@@ -9,6 +9,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
 	"warder/daemon/trading/risk"
 )
 
@@ -33,7 +34,7 @@ func unheardWarnings(ctx context.Context, n *feature.Node, w *Observer, controls
 	if n.Config.Dev && len(limits) == 0 { // nobody expects messages there
 		return nil
 	}
-	if mayReadReceivers(ctx, system) {
+	if rpc.SeesAll(ctx) && mayReadReceivers(ctx, system) {
 		return []string{"the namespace system has no receiver of alerts, which would learn of failed backups, ending certificates and the trouble of all bots: " + addReceiver}
 	}
 	var namespaces []identity.Name

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -112,7 +113,7 @@ func (s policyService) DeletePolicy(ctx context.Context, request *warderv1.Delet
 	return &warderv1.DeletePolicyResponse{}, s.policies.Delete(ctx, at.Namespace, at.Name, request.ExpectedRevision)
 }
 
-func (s policyService) TestPolicy(_ context.Context, request *warderv1.TestPolicyRequest) (*warderv1.TestPolicyResponse, error) {
+func (s policyService) TestPolicy(ctx context.Context, request *warderv1.TestPolicyRequest) (*warderv1.TestPolicyResponse, error) {
 	principal, err := rpc.ToPrincipal(request.GetPrincipal())
 	if err != nil {
 		return nil, err
@@ -143,7 +144,14 @@ func (s policyService) TestPolicy(_ context.Context, request *warderv1.TestPolic
 	if verdict.AllowsWith(toSignInFacts(request.GetSignIn())) {
 		answer.Decision = warderv1.Decision_DECISION_ALLOW
 	}
+	readsSystem := rpc.SeesAll(ctx) || rpc.Permits(ctx, policy.PolicyRead, policy.Resource{Type: policy.Namespace, Namespace: policy.SystemNamespace()})
 	for _, one := range findings {
+		if !readsSystem && strings.HasPrefix(one.Policy, policy.System+"/") { // its text can name what other namespaces have
+			if !one.Applies {
+				continue
+			}
+			one.Parts = nil
+		}
 		answer.Findings = append(answer.Findings, &warderv1.PolicyFinding{Policy: one.Policy, Forbids: one.Forbid, Applies: one.Applies, Requires: one.Requires, Parts: one.Parts})
 	}
 	return answer, nil

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/rpc"
 	"warder/daemon/devices/ca"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
@@ -22,7 +23,7 @@ const (
 	lastNotice  = 90 * 24 * time.Hour
 )
 
-// What the status says. It names nothing, because callers of all namespaces read it.
+// What the status says, once for all namespaces that its caller sees.
 const (
 	chainWarning = "a certificate in the chain of a device CA ends within a year, or has ended: see warder device ca list, " +
 		"and install a new chain or run warder device ca rotate"
@@ -86,7 +87,7 @@ func (e endings) find(ctx context.Context) (found []ending, _ error) {
 func (e endings) warnings(ctx context.Context) (warnings []string) {
 	found, _ := e.find(ctx) // a sealed node has its own warning
 	for _, one := range found {
-		if !slices.Contains(warnings, one.warning) {
+		if rpc.Sees(ctx, one.namespace) && !slices.Contains(warnings, one.warning) {
 			warnings = append(warnings, one.warning)
 		}
 	}

@@ -173,7 +173,7 @@ func (s databaseService) RevokeDatabaseUsers(ctx context.Context, request *warde
 	dropped, unfinished := fromOutcome(outcome)
 	if err == nil && request.GetUser() != "" && dropped == 0 && len(unfinished) == 0 {
 		err = database.ErrNotOfRole
-	} else if err == nil && request.GetHolder() != nil && dropped == 0 && len(unfinished) == 0 {
+	} else if err == nil && request.GetHolder() != nil && dropped == 0 && len(unfinished) == 0 && rpc.Sees(ctx, holder.Namespace) {
 		err = s.store.CheckHolder(ctx, holder)
 	}
 	return &warderv1.RevokeDatabaseUsersResponse{Dropped: dropped, Unfinished: unfinished}, err

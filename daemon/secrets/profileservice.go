@@ -195,12 +195,14 @@ func wantedPin(request *warderv1.SetCredentialProfileRequest) profile.Pin {
 	return profile.Pin{Name: request.GetProfile(), Version: request.GetVersion()}
 }
 
-// warnings names the versions that this release would not store.
-func (s profileService) warnings(context.Context) (warnings []string) {
-	all, _ := s.profiles.List(context.Background()) // a sealed node has a warning of its own
+// warnings names the versions that this release would not store. A caller who does not see all namespaces gets those of its own credentials.
+func (s profileService) warnings(ctx context.Context) (warnings []string) {
+	all, _ := s.profiles.List(ctx) // a sealed node has a warning of its own
 	for _, history := range all {
 		for _, v := range history.Versions {
-			if pin := (profile.Pin{Name: history.Name, Version: v.Number}); len(s.describe(context.Background(), pin, v).GetProblems()) > 0 {
+			pin := profile.Pin{Name: history.Name, Version: v.Number}
+			described := s.describe(ctx, pin, v)
+			if len(described.GetProblems()) > 0 && (rpc.SeesAll(ctx) || s.addCredentials(ctx, described) == nil && len(described.GetCredentials()) > 0) {
 				warnings = append(warnings, fmt.Sprintf("the stored profile %s has mistakes or does not fit this release: see warder exchange show %[1]s, "+
 					"store a corrected version, move its credentials with warder credential set-profile, and delete this one", pin))
 			}

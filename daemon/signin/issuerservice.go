@@ -134,7 +134,12 @@ func (s issuerService) GetIssuer(ctx context.Context, _ *warderv1.GetIssuerReque
 	}
 	response := &warderv1.GetIssuerResponse{Issuer: fromIssuer(found)}
 	for _, link := range links {
-		response.Links = append(response.Links, &warderv1.AccountLink{Account: link.Account, Principal: rpc.FromPrincipal(link.Operator)})
+		if rpc.Sees(ctx, link.Operator.Namespace) {
+			response.Links = append(response.Links, &warderv1.AccountLink{Account: link.Account, Principal: rpc.FromPrincipal(link.Operator)})
+		}
+	}
+	if !rpc.Sees(ctx, found.ID.Namespace) { // the refusals of an issuer for people name the accounts of all namespaces
+		return response, nil
 	}
 	for _, refusal := range s.issuers.Refusals(found) {
 		response.Refusals = append(response.Refusals, &warderv1.RefusedProof{Time: rpc.Timestamp(refusal.Time), NodeId: s.self.Node, Cause: refusal.Cause})

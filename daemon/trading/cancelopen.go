@@ -50,7 +50,30 @@ func (s riskService) CancelOpenOrders(ctx context.Context, _ *warderv1.CancelOpe
 			return nil
 		})
 	}
-	return response, cancelling.Wait()
+	err = cancelling.Wait()
+	if scope.Namespace.IsZero() {
+		response.Results = visibleResults(ctx, response.GetResults())
+	}
+	return response, err
+}
+
+// visibleResults leaves out the namespaces that the caller does not see. One result without a name says if orders may be open there.
+func visibleResults(ctx context.Context, all []*warderv1.OpenOrdersResult) (visible []*warderv1.OpenOrdersResult) {
+	mayBeOpen := false
+	for _, r := range all {
+		if rpc.Sees(ctx, identity.MustName(r.GetNamespace())) {
+			visible = append(visible, r)
+		} else if r.GetOutcome() == warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_FAILED || r.GetOutcome() == warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_NOT_SUPPORTED {
+			mayBeOpen = true
+		}
+	}
+	if mayBeOpen {
+		visible = append(visible, &warderv1.OpenOrdersResult{
+			Namespace: "*", Name: "*", Outcome: warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_FAILED,
+			Error: "orders of other namespaces may still be open; an operator of the namespace system can see which",
+		})
+	}
+	return visible
 }
 
 const (

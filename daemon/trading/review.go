@@ -47,7 +47,7 @@ func PolicyReviewer(identities *registry.Registry, store *credential.Store) core
 }
 
 // DiagnoseRules names the stored policies, limits and halts that do not do what their authors meant. It only counts those that the
-// caller may not read.
+// caller may not read, and leaves out the namespaces that it does not see.
 func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *catalog.Registry, controls *risk.Controls) diagnose.Findings {
 	credentials, err := credentialProfiles(ctx, store)
 	if errors.Is(err, keyring.ErrSealed) {
@@ -59,6 +59,9 @@ func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access
 	var findings diagnose.Findings
 	hidden, policies := 0, pipeline.Policies.Current()
 	add := func(action policy.Action, namespace identity.Name, found diagnose.Findings) {
+		if !caller.Sees(namespace) {
+			return
+		}
 		if caller.Local() || policies.Decide(caller.PolicyRequest(action, policy.Resource{Type: policy.Namespace, Namespace: namespace}, nil)).Allow {
 			findings = append(findings, found...)
 		} else {

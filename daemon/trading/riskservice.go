@@ -124,7 +124,7 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 	}
 	rpc.Release(ctx) // the brokers may be slow
 	response := &warderv1.HaltTradingResponse{Halt: fromHalt(halted)}
-	credentials = slices.DeleteFunc(credentials, func(c tradingCredential) bool { return scope.Namespace.IsZero() && !canSee(caller, c.Namespace) })
+	credentials = slices.DeleteFunc(credentials, func(c tradingCredential) bool { return scope.Namespace.IsZero() && !caller.Sees(c.Namespace) })
 	if scope.Symbol != "" {
 		if response.Symbols, response.Warnings, err = s.matchHaltedSymbol(ctx, scope, credentials); err != nil {
 			return nil, err
@@ -223,7 +223,7 @@ func visibleHalts(controls *risk.Controls, caller access.Caller) (visible []*war
 
 func canSeeHalt(caller access.Caller, h risk.Halt) bool {
 	concernsAll := h.Scope.Namespace.IsZero() && h.Scope.Identity.Namespace.IsZero()
-	return concernsAll || canSee(caller, h.Scope.Namespace) || canSee(caller, h.Scope.Identity.Namespace)
+	return concernsAll || caller.Sees(h.Scope.Namespace) || caller.Sees(h.Scope.Identity.Namespace)
 }
 
 // VisibleHalts returns the halts that a status shows to the request's caller.

@@ -147,14 +147,9 @@ func nearestName(wanted string, known []string) string {
 	return spelling.Nearest(wanted, known)
 }
 
-// canSee reports whether a caller may learn about a namespace that its request does not name.
-func canSee(caller access.Caller, namespace identity.Name) bool {
-	return caller.Local() || caller.Principal.Namespace == namespace || caller.Principal.Namespace == policy.SystemNamespace()
-}
-
 // maySuggest reports whether an error may name similar objects of a namespace. Programs need no hints, so they learn no names this way.
 func maySuggest(caller access.Caller, namespace identity.Name) bool {
-	return canSee(caller, namespace) && (caller.Local() || caller.Principal.Kind == identity.Operator)
+	return caller.Sees(namespace) && (caller.Local() || caller.Principal.Kind == identity.Operator)
 }
 
 // canReach reports whether policies can permit an identity to use the credentials of a namespace. The zero identity stands for any.

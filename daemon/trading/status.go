@@ -3,6 +3,7 @@ package trading
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -11,6 +12,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/gateway"
 )
 
 // endedSessions returns a warning for each credential whose session the broker has refused, if the caller may read the credential.
@@ -51,9 +53,18 @@ func mayReadLimits(ctx context.Context) func(credential.Handle) bool {
 	}
 }
 
-// brokerStatuses returns the clock offset and remaining rate limit of each broker that the node has contacted.
-func (t *Trading) brokerStatuses(now time.Time) (list []*warderv1.BrokerStatus) {
-	for _, known := range t.connections.Status(now) {
+// brokerStatuses returns the clock offset and remaining rate limit of each broker that the node has contacted. A caller who does not see all
+// namespaces gets only the hosts of its own credentials.
+func (t *Trading) brokerStatuses(ctx context.Context, now time.Time) (list []*warderv1.BrokerStatus) {
+	contacted := t.connections.Status(now)
+	if !rpc.SeesAll(ctx) {
+		own, _ := t.credentials.ListWithHosts(ctx) // a node that cannot read its records reports that as a problem of its own
+		own = slices.DeleteFunc(own, func(c credential.Summary) bool { return !rpc.Sees(ctx, c.Handle.Namespace) })
+		contacted = slices.DeleteFunc(contacted, func(known gateway.BrokerStatus) bool {
+			return !slices.ContainsFunc(own, func(c credential.Summary) bool { return slices.Contains(c.Profile.Hosts, known.Host) })
+		})
+	}
+	for _, known := range contacted {
 		status := &warderv1.BrokerStatus{Host: known.Host, ClockOffset: durationpb.New(known.ClockOffset)}
 		if known.Left >= 0 {
 			status.RateLimitLeft = &known.Left
@@ -63,8 +74,12 @@ func (t *Trading) brokerStatuses(now time.Time) (list []*warderv1.BrokerStatus) 
 	return list
 }
 
-func (t *Trading) misuseWarnings() (warnings []string) {
+// misuseWarnings returns a warning for each stolen lease of a namespace that the caller sees.
+func (t *Trading) misuseWarnings(ctx context.Context) (warnings []string) {
 	for _, misuse := range t.Leases.Misuses() {
+		if !rpc.Sees(ctx, misuse.Owner.Namespace) {
+			continue
+		}
 		warnings = append(warnings, fmt.Sprintf("the lease %s of %s was used by %s at %s, so it was probably stolen: revoke it with warder lease revoke %[1]s, and examine the machine of its owner",
 			misuse.Lease, misuse.Owner, misuse.By, misuse.Time.UTC().Format(time.RFC3339)))
 	}

@@ -133,13 +133,13 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 			feature.Gauge("warder_lease_misuses", "Leases that other identities than their owners have presented since the node started.", func() float64 { return float64(len(t.Leases.Misuses())) }),
 		},
 		Attention: attention.Sources{attention.Warnings(attention.Status, func(ctx context.Context) []string {
-			return slices.Concat(t.misuseWarnings(), t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx),
+			return slices.Concat(t.misuseWarnings(ctx), t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx),
 				t.accounts.warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
 		})},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
-			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(n.Clock())
+			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(ctx, n.Clock())
 		},
-		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
+		Diagnose: func(ctx context.Context) diagnose.Findings { return diagnose.Leases(len(t.misuseWarnings(ctx))) },
 		Seal:     t.Leases.ClearCache,
 		Close:    connections.Close,
 	}, loginParts(n, logins), t.closingParts(n, node, watcher), t.journalParts(n), {
