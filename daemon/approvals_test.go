@@ -42,11 +42,13 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 	n.callJSON(t, "CredentialService/PutCredential", `{"namespace":"default","name":"kucoin","profile":"kucoin",
 		"fields":[{"name":"api_key","value":"a2V5"},{"name":"secret","value":"a2V5"},{"name":"passphrase","value":"a2V5"}]}`)
 	bodies["CredentialService/SignWithCredential"] = `{"namespace":"default","name":"kucoin","request":{"method":"HTTP_METHOD_GET","url":"https://api.kucoin.com/api/v1/accounts"}}`
+	bodies["CloseService/ClosePositions"] = strings.Replace(bodies["CloseService/ClosePositions"], "true", "false", 1) // no dry run
 	bodies["KeyService/CreateKey"] = strings.Replace(bodies["KeyService/CreateKey"], "TELEMETRY", "FIRMWARE", 1)
 	// A lease permits nothing by itself: policies decide about each request that uses it. RenewDevice refuses every operator.
-	// SignWithGrant runs under its grant's approval: see TestApprovalsOfBothLevels.
+	// SignWithGrant runs under its grant's approval: see TestApprovalsOfBothLevels. A dry run needs no approval.
 	all := slices.DeleteFunc(procedures(t, bodies), func(procedure string) bool {
-		return procedure == "LeaseService/CreateLease" || procedure == "DeviceService/RenewDevice" || procedure == "FirmwareService/SignWithGrant"
+		return procedure == "LeaseService/CreateLease" || procedure == "DeviceService/RenewDevice" || procedure == "FirmwareService/SignWithGrant" ||
+			procedure == "ChangeService/CheckChange"
 	})
 	call := func(procedure string) answer {
 		return n.post(t, n.operator, "/warder.v1."+procedure, bodies[procedure])

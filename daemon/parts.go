@@ -22,7 +22,8 @@ import (
 // registerParts connects the parts of all features to the member. It refuses a feature that has no part in a restore, because a restore
 // would undo that feature's revocations without listing them.
 func (m *member) registerParts() error {
-	var services []*rpc.Service
+	n := m.shared
+	cfg := rpc.Config{Package: "warder.v1", Access: n.Access, Approvals: n.Approvals, Confirmations: n.Approvals, Observe: m.metrics.observe, Logger: m.logger}
 	inRestore := restores(m.program)
 	for i, parts := range m.parts {
 		if slices.ContainsFunc(m.parts[:i], func(other feature.Parts) bool { return other.Name == parts.Name }) {
@@ -34,9 +35,12 @@ func (m *member) registerParts() error {
 		if err := m.register(parts); err != nil {
 			return fmt.Errorf("feature %q: %w", parts.Name, err)
 		}
-		services = append(services, parts.Services...)
+		cfg.Services, cfg.Judges = append(cfg.Services, parts.Services...), append(cfg.Judges, parts.Judges)
+		if parts.Announce != nil {
+			cfg.Announce = parts.Announce
+		}
 	}
-	server, err := rpc.New(rpc.Config{Services: services, Package: "warder.v1", Access: m.shared.Access, Approvals: m.shared.Approvals, Observe: m.metrics.observe, Logger: m.logger})
+	server, err := rpc.New(cfg)
 	if err != nil {
 		return err
 	}

@@ -76,7 +76,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		Authority: authority, Identities: identities, Tokens: tokens, Policies: policies,
 		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),
 		Access: access.New(access.Config{
-			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,
+			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, DB: db, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,
 			Limiter: ratelimit.New(ratelimit.DefaultRates(), m.program.Clock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
 			Seal: m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
 		}),

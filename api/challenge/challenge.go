@@ -7,6 +7,7 @@ package challenge
 import (
 	"crypto/sha256"
 	"slices"
+	"strings"
 )
 
 // RelyingParty is the WebAuthn relying party ID.
@@ -21,6 +22,15 @@ func SignIn(publicKey []byte) Purpose { return newPurpose("warder sign-in v1", p
 
 // SecondFactor returns the purpose of presenting a second factor for the certificate with a public key (DER SubjectPublicKeyInfo).
 func SecondFactor(publicKey []byte) Purpose { return newPurpose("warder second factor v1", publicKey) }
+
+// Change returns the purpose of presenting a second factor for some changes, by their IDs. Without any, it is [SecondFactor].
+func Change(publicKey []byte, changes []string) Purpose {
+	if len(changes) == 0 {
+		return SecondFactor(publicKey)
+	}
+	keyHash := sha256.Sum256(publicKey)
+	return newPurpose("warder change v1", append(keyHash[:], strings.Join(changes, "\n")...))
+}
 
 // Confirmation returns the purpose of confirming an invitation to add a factor.
 func Confirmation(invitation string) Purpose {

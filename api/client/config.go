@@ -41,7 +41,8 @@ type Config struct {
 	DialTimeout time.Duration
 	// MaxResponse is the largest accepted response in bytes. The default is 8 MiB.
 	MaxResponse int
-	// ProveSecondFactor, if set, is called when a node demands a recent second factor. If it succeeds, the client repeats the call once.
+	// ProveSecondFactor, if set, is called when a node demands a second factor. If it succeeds, the client repeats the call.
+	// [RefusalOf] says what the call would change, and whether the factor must be for that change.
 	ProveSecondFactor func(context.Context) error
 	// Retry configures how often and how fast failed calls are repeated.
 	Retry Retry

@@ -61,6 +61,10 @@ type Error struct {
 	Field string
 	// Approval is the hash of the request if it waits for approval by others, or empty.
 	Approval string
+	// Effects say what the request would do, if it needs a second factor. Change is then set if it needs a factor of its own: pass it in
+	// warderv1.ProveFactorRequest.Changes.
+	Effects []*warderv1.Effect
+	Change  string
 	// Attempts is the number of attempts.
 	Attempts int
 
@@ -116,7 +120,7 @@ func newError(err error, method string, a *attempt) *Error {
 	if info, ok := reason.Info(err); ok {
 		e.Reason, e.Incident, e.Hint = info.GetReason(), info.GetIncidentId(), info.GetHint()
 		e.RetryAfter, e.Policies, e.Field = info.GetRetryAfter().AsDuration(), info.GetPolicies(), info.GetField()
-		e.Approval = info.GetApproval()
+		e.Approval, e.Effects, e.Change = info.GetApproval(), info.GetEffects(), info.GetChange()
 		return e
 	}
 	e.Reason = inferReason(err)

@@ -44,15 +44,18 @@ func newAlertService(observer *Observer, credentials *credential.Store, identiti
 	row := func(action policy.Action, limit ratelimit.Class) access.Operation {
 		return access.Operation{Action: action, Callers: access.Registered, Limit: limit, Resolve: rpc.NamespaceTarget}
 	}
+	change := func(action policy.Action, judge access.Judge) access.Operation {
+		return access.Operation{Action: action, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judge}
+	}
 	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.NewAlertServiceHandler, alertService{observer.alerts, credentials, identities, halts, observer}, rpc.Rows{
 		"ListAlerts":       row(alertRead, ratelimit.Read),
 		"GetAlert":         row(alertRead, ratelimit.Read),
 		"GetAlertSettings": row(alertRead, ratelimit.Read),
-		"AcknowledgeAlert": row(alertAcknowledge, ratelimit.Write),
-		"MuteAlerts":       row(alertConfigure, ratelimit.Write),
-		"SetAlertResponse": row(alertConfigure, ratelimit.Write),
+		"AcknowledgeAlert": change(alertAcknowledge, judgeAcknowledgement),
+		"MuteAlerts":       change(alertConfigure, judgeMute),
+		"SetAlertResponse": change(alertConfigure, judgeResponse),
 		"ReportAgent":      {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
-		"SetDecoy":         row(alertConfigure, ratelimit.Write),
+		"SetDecoy":         change(alertConfigure, judgeDecoy),
 	})
 }
 
@@ -194,7 +197,7 @@ func (s alertService) SetAlertResponse(ctx context.Context, request *warderv1.Se
 	if rule.Selector, err = s.toSelector(ctx, request.GetKind(), request.GetIdentity(), rule.Response == ""); err != nil {
 		return nil, err
 	}
-	return &warderv1.SetAlertResponseResponse{}, s.alerts.SetRule(ctx, namespaceOf(ctx), rule)
+	return &warderv1.SetAlertResponseResponse{}, s.alerts.SetRule(rpc.Rejudging(ctx), namespaceOf(ctx), rule)
 }
 
 func (s alertService) SetDecoy(ctx context.Context, request *warderv1.SetDecoyRequest) (*warderv1.SetDecoyResponse, error) {

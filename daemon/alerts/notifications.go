@@ -37,12 +37,15 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 			return reveal(ctx, credentials, credential.Handle{Namespace: namespace, Name: name}, n.Clock())
 		},
 	})
+	changes := newChangeAnnouncer(n, notifier, credentials)
 	troubles := &troubleReporter{node: n, member: member, notifier: notifier}
 	const shown = attention.Status | attention.Diagnosis
 	return feature.Parts{
 		Name:           "notifications",
 		Services:       []*rpc.Service{newNotificationService(notifier, sender)},
-		Loops:          []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }, troubles.trackUptime, newChatListener(n, member, notifier, sender).Run},
+		Loops:          []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }, troubles.trackUptime, changes.run, newChatListener(n, member, notifier, sender).Run},
+		Judges:         credentialJudges(),
+		Announce:       changes.prepare,
 		Authenticators: []access.Authenticator{newChatAuthenticator(n.Identities)},
 		Jobs: []feature.Job{
 			{Every: time.Second, Slow: true, Run: (&outageReporter{node: n, trading: trade, notifier: notifier}).step},

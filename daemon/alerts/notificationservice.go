@@ -28,10 +28,10 @@ type notificationService struct {
 
 func newNotificationService(notifier *notify.Notifier, sender channel.Sender) *rpc.Service {
 	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, notificationService{notifier, sender}, rpc.Rows{
-		"PutReceiver":    {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: putReceiverTarget},
+		"PutReceiver":    {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: putReceiverTarget, Judge: judgePutReceiver},
 		"ListReceivers":  {Action: notifyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"DeleteReceiver": {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget},
-		"TestReceiver":   {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget},
+		"DeleteReceiver": {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget, Judge: judgeDeleteReceiver},
+		"TestReceiver":   {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget, Judge: access.Neutral},
 	})
 }
 
@@ -60,7 +60,7 @@ func putReceiverTarget(ctx context.Context, caller access.Caller, message any) (
 }
 
 func fromReceiver(r *notify.Receiver) *warderv1.Receiver {
-	events := r.Events
+	events := r.AllEvents()
 	if r.TakesCommands() {
 		events = append(slices.Clone(events), notify.Command)
 	}
@@ -72,7 +72,7 @@ func fromReceiver(r *notify.Receiver) *warderv1.Receiver {
 }
 
 func (s notificationService) PutReceiver(ctx context.Context, _ *warderv1.PutReceiverRequest) (*warderv1.PutReceiverResponse, error) {
-	r, err := s.notifier.Put(ctx, rpc.AuthorizedObject[notify.Receiver](ctx))
+	r, err := s.notifier.Put(rpc.Rejudging(ctx), rpc.AuthorizedObject[notify.Receiver](ctx))
 	if err != nil {
 		return nil, err
 	}

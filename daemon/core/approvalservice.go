@@ -25,8 +25,8 @@ func NewApprovalService(approvals *approval.Store) *rpc.Service {
 		"ListApprovals": {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: listApprovalsTarget},
 		"GetApproval":   {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: s.approvalTarget},
 		"Reject":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: s.approvalTarget},
-		"Approve":       {Action: policy.ApprovalApprove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.voteTarget(policy.ApprovalApprove)},
-		"BreakGlass":    {Action: policy.ApprovalBreakGlass, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.voteTarget(policy.ApprovalBreakGlass)},
+		"Approve":       {Action: policy.ApprovalApprove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.voteTarget(policy.ApprovalApprove), Judge: judgeVote("approves")},
+		"BreakGlass":    {Action: policy.ApprovalBreakGlass, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.voteTarget(policy.ApprovalBreakGlass), Judge: judgeVote("skips the approvals of")},
 	})
 }
 

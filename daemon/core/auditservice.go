@@ -44,7 +44,7 @@ func NewAuditService(log *audit.Log, anchors *audit.AnchorStore, self seal.NodeI
 		"GetAuditCheckpoint":   {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
 		"ListAuditEntries":     {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
 		"ListAuditAnchors":     {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
-		"AcknowledgeAuditLoss": {Action: policy.AuditAcknowledge, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget},
+		"AcknowledgeAuditLoss": {Action: policy.AuditAcknowledge, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget, Judge: acceptsAuditLoss},
 	})
 }
 

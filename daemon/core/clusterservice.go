@@ -53,15 +53,15 @@ func NewClusterService(cluster Cluster, db *kv.DB, keeper *seal.Keeper, authorit
 	s := clusterService{cluster, db, keeper, authority, identities, self, unreached}
 	return rpc.NewService[warderv1connect.ClusterServiceHandler](warderv1connect.NewClusterServiceHandler, s, rpc.Rows{
 		"ListMembers":      {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
-		"CreateJoinToken":  {Action: policy.ClusterJoinToken, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
+		"CreateJoinToken":  {Action: policy.ClusterJoinToken, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: invitesNode},
 		"JoinCluster":      {Callers: access.Admitted, EvidenceInMessage: admission.InMessage(identity.Node), Limit: ratelimit.Unauthenticated, Resolve: rpc.ClusterTarget},
-		"RemoveMember":     {Action: policy.ClusterRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"StepDown":         {Action: policy.ClusterStepDown, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"RotateRoot":       {Action: policy.ClusterRotateRoot, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"RotateData":       {Action: policy.ClusterRotateData, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
+		"RemoveMember":     {Action: policy.ClusterRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Interrupts("removes a node, which serves no further request")},
+		"StepDown":         {Action: policy.ClusterStepDown, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
+		"RotateRoot":       {Action: policy.ClusterRotateRoot, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
+		"RotateData":       {Action: policy.ClusterRotateData, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
 		"GetRotation":      {Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
-		"RotateAuthority":  {Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"DropOldAuthority": {Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
+		"RotateAuthority":  {Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
+		"DropOldAuthority": {Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Interrupts("refuses all certificates of the old authority")},
 	})
 }
 

@@ -75,7 +75,7 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 		},
 		{
 			Name:     "policies",
-			Services: []*rpc.Service{NewPolicyService(n.Policies, n.Identities, cfg.PolicyReviewer, n.Clock), NewChangeService(), NewPlanService()},
+			Services: []*rpc.Service{NewPolicyService(n.Policies, n.Identities, cfg.PolicyReviewer), NewChangeService(), NewPlanService()},
 			Loops:    []func(context.Context) error{n.Policies.Run},
 		},
 		recoveryParts(n), backupParts(n, backups), approvalParts(n), auditLog,

@@ -35,16 +35,16 @@ type identityService struct {
 func NewIdentityService(identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string, unreached UnreachedFunc) *rpc.Service {
 	s := identityService{identities, authority, endSession, trustDomain, rpc.NewLister(), unreached}
 	return rpc.NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, rpc.Rows{
-		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups},
+		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups, Judge: judgeCreateIdentity},
 		"GetIdentity":       {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
 		"ListIdentities":    {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"SetIdentityGroups": {Action: policy.IdentitySetGroups, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups},
-		"IssueCertificate":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ExistingIdentityTarget},
+		"SetIdentityGroups": {Action: policy.IdentitySetGroups, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups, Judge: judgeSetGroups},
+		"IssueCertificate":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ExistingIdentityTarget, Judge: givesCertificate},
 		"RenewCertificate":  {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: RenewalTarget},
 		"EndSession":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
-		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind},
-		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ExistingIdentityTarget},
-		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind},
+		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: access.Neutral},
+		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ExistingIdentityTarget, Judge: enables},
+		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: access.Interrupts("ends the identity's certificates, tokens and leases")},
 	})
 }
 
@@ -114,7 +114,7 @@ func (s identityService) SetIdentityGroups(ctx context.Context, request *warderv
 	if err != nil {
 		return nil, err
 	}
-	changed, err := s.identities.SetGroups(ctx, rpc.AuthorizedObject[identity.Principal](ctx), groups)
+	changed, err := s.identities.SetGroups(rpc.Rejudging(ctx), rpc.AuthorizedObject[identity.Principal](ctx), groups)
 	return &warderv1.SetIdentityGroupsResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
 }
 

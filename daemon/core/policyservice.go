@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -27,33 +26,19 @@ type policyService struct {
 	policies   *policy.Store
 	identities *registry.Registry
 	reviewer   ReviewerFunc
-	clock      func() time.Time
 }
 
 // NewPolicyService returns warder.v1.PolicyService.
-func NewPolicyService(policies *policy.Store, identities *registry.Registry, reviewer ReviewerFunc, clock func() time.Time) *rpc.Service {
-	s := policyService{policies, identities, reviewer, clock}
+func NewPolicyService(policies *policy.Store, identities *registry.Registry, reviewer ReviewerFunc) *rpc.Service {
+	s := policyService{policies, identities, reviewer}
 	return rpc.NewService[warderv1connect.PolicyServiceHandler](warderv1connect.NewPolicyServiceHandler, s, rpc.Rows{
-		"PutPolicy":       {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.putPolicyTarget},
+		"PutPolicy":       {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Policy), Judge: judgePutPolicy},
 		"GetPolicy":       {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Policy)},
 		"ListPolicies":    {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"DeletePolicy":    {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Policy)},
+		"DeletePolicy":    {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Policy), Judge: judgeDeletePolicy},
 		"TestPolicy":      {Action: policy.PolicyTest, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: policyTestTarget},
 		"GetPolicySchema": {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget},
 	})
-}
-
-// putPolicyTarget resolves a request to store a policy. It parses the policy only for a caller who may write it.
-func (s policyService) putPolicyTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
-	request := message.(*warderv1.PutPolicyRequest)
-	at, err := rpc.NamedResource(policy.Policy, request)
-	return access.Target{Resource: at, Check: func(caller access.Caller) error {
-		required := policy.RequirementsToStore(policy.Document{ID: at.Name, Namespace: at.Namespace, Text: request.GetText()})
-		if !required.SecondFactorMet(policy.SignInAt(caller.SignIn, s.clock())) {
-			return fmt.Errorf("%w: show one before you store this policy, so that it cannot lock you out", access.ErrSecondFactor)
-		}
-		return nil
-	}}, err
 }
 
 func (s policyService) PutPolicy(ctx context.Context, request *warderv1.PutPolicyRequest) (*warderv1.PutPolicyResponse, error) {
@@ -64,7 +49,7 @@ func (s policyService) PutPolicy(ctx context.Context, request *warderv1.PutPolic
 	if err != nil {
 		return nil, err
 	}
-	stored, err := s.policies.Put(ctx, document, request.ExpectedRevision)
+	stored, err := s.policies.Put(rpc.Rejudging(ctx), document, request.ExpectedRevision)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +95,7 @@ func (s policyService) ListPolicies(ctx context.Context, request *warderv1.ListP
 
 func (s policyService) DeletePolicy(ctx context.Context, request *warderv1.DeletePolicyRequest) (*warderv1.DeletePolicyResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
-	return &warderv1.DeletePolicyResponse{}, s.policies.Delete(ctx, at.Namespace, at.Name, request.ExpectedRevision)
+	return &warderv1.DeletePolicyResponse{}, s.policies.Delete(rpc.Rejudging(ctx), at.Namespace, at.Name, request.ExpectedRevision)
 }
 
 func (s policyService) TestPolicy(ctx context.Context, request *warderv1.TestPolicyRequest) (*warderv1.TestPolicyResponse, error) {
@@ -127,15 +112,21 @@ func (s policyService) TestPolicy(ctx context.Context, request *warderv1.TestPol
 	for _, attribute := range request.GetContext() {
 		facts[attribute.GetName()] = fromAttribute(attribute)
 	}
+	var loosens *bool
+	if given, ok := facts[policy.LoosensAttribute].(bool); ok {
+		loosens = &given
+		delete(facts, policy.LoosensAttribute)
+	}
 	verdict, findings, err := s.policies.Current().Explain(policy.Request{
 		Principal: principal, Groups: known.Groups, Action: policy.Action(request.GetAction()), Resource: wanted, Context: facts,
-		SignIn: toSignInFacts(request.GetSignIn()),
+		SignIn: toSignInFacts(request.GetSignIn()), Loosens: loosens,
 	})
 	if err != nil {
 		return nil, err
 	}
 	answer := &warderv1.TestPolicyResponse{
 		Decision: warderv1.Decision_DECISION_DENY, Policies: verdict.Policies, Errors: verdict.Errors,
+		FactorForEachChange: verdict.Requirements.FactorForEachChange,
 	}
 	if within := verdict.Requirements.SecondFactorWithin; within != 0 {
 		answer.SecondFactorWithin = durationpb.New(within)

@@ -46,7 +46,7 @@ func NewSystemService(node Member, keeper *seal.Keeper, authority *pki.Authority
 		"JoinCluster":              {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 		"Unseal":                   {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 		"IssueOperatorCertificate": {Callers: access.Local, Limit: ratelimit.Admin, Resolve: operatorRecoveryTarget},
-		"Seal":                     {Action: policy.SystemSeal, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
+		"Seal":                     {Action: policy.SystemSeal, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget, Judge: access.Interrupts("seals the node, which then passes no order and no exit")},
 		"GetStatus":                {Action: policy.SystemStatus, Callers: access.Registered | access.Local, Limit: ratelimit.Read, WhileSealed: true, Resolve: rpc.ClusterTarget},
 	})
 }

@@ -33,15 +33,17 @@ type caService struct {
 }
 
 func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delegation.Service) *rpc.Service {
-	configure := func(resolve rpc.TargetResolver) access.Operation {
-		return access.Operation{Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve}
+	configure := func(resolve rpc.TargetResolver, judge access.Judge) access.Operation {
+		return access.Operation{Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve, Judge: judge}
 	}
-	byName := configure(rpc.TargetByName(policy.DeviceCA))
+	byName := rpc.TargetByName(policy.DeviceCA)
 	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, caService{db, cas, devices, tokens}, rpc.Rows{
-		"CreateDeviceCA": byName, "InstallDeviceCA": byName, "DeleteDeviceCA": byName,
+		"CreateDeviceCA":        configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts")),
+		"InstallDeviceCA":       configure(byName, access.Loosens("sets the chain with which the CA issues certificates")),
+		"DeleteDeviceCA":        configure(byName, access.Interrupts("destroys the CA's key, so it signs no further revocation list")),
 		"ListDeviceCAs":         {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"PutDeviceProfile":      configure(profileTarget),
-		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile)),
+		"PutDeviceProfile":      configure(profileTarget, judgePutProfile),
+		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile), access.Interrupts("no device can enrol or renew with the profile")),
 		"CountDependentDevices": {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: countTarget},
 	})
 }

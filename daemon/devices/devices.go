@@ -82,9 +82,12 @@ var (
 	deviceRead      = declare("device.read", programs, "read or list devices, device CAs and profiles", nil, policy.Device, policy.Namespace)
 	deviceSetState  = declare("device.set-state", operators, "suspend, resume, revoke, replace or delete a device",
 		[]policy.ContextAttribute{{Name: "state", Type: policy.TypeString, Doc: "suspended, active, revoked, deleted, or pending for a replacement"}}, policy.Device)
-	tokenDelegate = declare("token.delegate", append(programs, identity.Device), "get a token with which one signs by oneself", []policy.ContextAttribute{
-		{Name: "purpose", Type: policy.TypeString, Doc: "telemetry, firmware or order"}, {Name: "ttl", Type: policy.TypeLong, Doc: "requested validity period, in seconds"},
-	}, policy.Token)
+	tokenDelegate = policy.Declare(policy.ActionSpec{
+		Name: "token.delegate", Resources: []policy.ResourceType{policy.Token}, Principals: append(programs, identity.Device), Feature: version.Devices,
+		NeverLoosens: true, Doc: "get a token with which one signs by oneself", Context: []policy.ContextAttribute{
+			{Name: "purpose", Type: policy.TypeString, Doc: "telemetry, firmware or order"}, {Name: "ttl", Type: policy.TypeLong, Doc: "requested validity period, in seconds"},
+		},
+	})
 	rotateDelegation = declare("cluster.rotate-delegation", operators, "replace the key that signs delegated tokens", nil, policy.Cluster)
 	keyCertify       = declare("key.certify", operators, "give a firmware key a certificate", nil, policy.Key)
 	keyResetVersion  = declare("key.reset-version", operators, "let a firmware key sign lower versions again", nil, policy.Key)

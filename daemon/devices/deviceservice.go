@@ -30,7 +30,7 @@ type deviceService struct {
 func NewDeviceService(devices *fleet.Store, identities *registry.Registry, authority *pki.Authority) *rpc.Service {
 	s, token := deviceService{devices, identities, authority}, admission.InMessage(identity.Device)
 	return rpc.NewService[warderv1connect.DeviceServiceHandler](warderv1connect.NewDeviceServiceHandler, s, rpc.Rows{
-		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget},
+		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget, Judge: access.Loosens("lets the token's holder enrol as the device")},
 		"RenewDevice":          {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: deviceRenewalTarget},
 		"EnrolDevice":          {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: s.enrolmentTarget},
 		"ChallengeTPM":         {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByCaller(policy.Device)},

@@ -22,11 +22,11 @@ type fleetService struct {
 
 func newFleetService(devices *fleet.Store) *rpc.Service {
 	return rpc.NewService[warderv1connect.FleetServiceHandler](warderv1connect.NewFleetServiceHandler, fleetService{devices, rpc.NewLister()}, rpc.Rows{
-		"ImportDevices":  {Action: deviceImport, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget},
+		"ImportDevices":  {Action: deviceImport, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judgeImport},
 		"GetDevice":      {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Device)},
 		"ListDevices":    {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"SetDeviceState": {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: stateTarget},
-		"DeleteDevice":   {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: deletionTarget},
+		"SetDeviceState": {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: stateTarget, Judge: judgeState},
+		"DeleteDevice":   {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: deletionTarget, Judge: access.Loosens("forgets the device, and frees its name")},
 	})
 }
 

@@ -63,15 +63,15 @@ type credentialService struct {
 func NewCredentialService(credentials *credential.Store, limits Limits, policies *policy.Store, tokens *token.Service, checks *rotation.Checker, readers *rotation.Readers, clock func() time.Time) *rpc.Service {
 	s := credentialService{credentials, limits, policies, tokens, checks, readers, clock, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
-		"PutCredential":            {Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential)},
+		"PutCredential":            {Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: access.Neutral},
 		"ListCredentials":          {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
 		"GetCredential":            {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.TargetByName(policy.Credential)},
 		"RevealCredential":         {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.TargetByName(policy.Credential)},
-		"RotateCredential":         {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential)},
-		"SetCredentialEnvironment": {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential)},
+		"RotateCredential":         {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: access.Neutral},
+		"SetCredentialEnvironment": {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: movesEnvironment},
 		"SignWithCredential":       {Action: policy.CredentialSign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.brokerRequestTarget},
-		"DestroyCredentialVersion": {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential)},
-		"DeleteCredential":         {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential)},
+		"DestroyCredentialVersion": {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: destroysSecret},
+		"DeleteCredential":         {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: destroysSecret},
 	}).WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").WithFastPaths(rpc.NewFastPath("RevealCredential", s.RevealCredential), rpc.NewFastPath("PutCredential", s.PutCredential), rpc.NewFastPath("SignWithCredential", s.SignWithCredential))
 }
 
@@ -87,7 +87,7 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 		return nil, err
 	}
 	defer values.Wipe()
-	stored, err := s.credentials.CreateIn(ctx, AuthorizedCredential(ctx), request.GetProfile(), request.GetEnvironment(), values, s.clock())
+	stored, err := s.credentials.CreateIn(rpc.Rejudging(ctx), AuthorizedCredential(ctx), request.GetProfile(), request.GetEnvironment(), values, s.clock())
 	if err != nil {
 		return nil, err
 	}
@@ -180,9 +180,9 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	case change.From != 0 && !change.Keep:
 		err = fmt.Errorf("%w: keep_from_version needs keep_other_fields", rpc.ErrField)
 	case request.GetCheckKey() || change.NeedsProof:
-		rotated, err = s.checks.Rotate(ctx, AuthorizedCredential(ctx), change)
+		rotated, err = s.checks.Rotate(rpc.Rejudging(ctx), AuthorizedCredential(ctx), change)
 	default:
-		rotated.Credential, err = s.credentials.AddVersion(ctx, AuthorizedCredential(ctx), change, s.clock())
+		rotated.Credential, err = s.credentials.AddVersion(rpc.Rejudging(ctx), AuthorizedCredential(ctx), change, s.clock())
 	}
 	if err != nil {
 		return nil, err
@@ -214,12 +214,12 @@ func (s credentialService) SignWithCredential(ctx context.Context, _ *warderv1.S
 }
 
 func (s credentialService) DestroyCredentialVersion(ctx context.Context, request *warderv1.DestroyCredentialVersionRequest) (*warderv1.DestroyCredentialVersionResponse, error) {
-	stored, err := s.credentials.Destroy(ctx, AuthorizedCredential(ctx), request.GetVersion(), s.clock())
+	stored, err := s.credentials.Destroy(rpc.Rejudging(ctx), AuthorizedCredential(ctx), request.GetVersion(), s.clock())
 	return &warderv1.DestroyCredentialVersionResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 
 func (s credentialService) DeleteCredential(ctx context.Context, _ *warderv1.DeleteCredentialRequest) (*warderv1.DeleteCredentialResponse, error) {
-	err := s.credentials.Delete(ctx, AuthorizedCredential(ctx))
+	err := s.credentials.Delete(rpc.Rejudging(ctx), AuthorizedCredential(ctx))
 	if err != nil && !errors.Is(err, credential.ErrNotFound) {
 		return nil, err
 	}

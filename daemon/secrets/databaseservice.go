@@ -32,11 +32,11 @@ var (
 	})
 	databaseConnect = policy.Declare(policy.ActionSpec{
 		Name: "database.connect", Resources: []policy.ResourceType{policy.DatabaseRole}, Principals: []identity.Kind{identity.Operator, identity.Workload}, Feature: version.Databases,
-		Doc: "get, renew and end one's own users in a database",
+		NeverLoosens: true, Reveals: true, Doc: "get, renew and end one's own users in a database",
 	})
 	databaseRevoke = policy.Declare(policy.ActionSpec{
 		Name: "database.revoke", Resources: []policy.ResourceType{policy.DatabaseRole}, Principals: []identity.Kind{identity.Operator}, Feature: version.Databases,
-		Doc: "end anybody's users in a database",
+		NeverLoosens: true, Doc: "end anybody's users in a database",
 	})
 )
 
@@ -46,18 +46,21 @@ func newDatabaseService(s databaseService) *rpc.Service {
 	row := func(action policy.Action, limit ratelimit.Class, resolve rpc.TargetResolver) access.Operation {
 		return access.Operation{Action: action, Callers: access.Registered, Limit: limit, NeedsToken: action == databaseConnect, Resolve: resolve}
 	}
+	change := func(action policy.Action, resolve rpc.TargetResolver, judge access.Judge) access.Operation {
+		return access.Operation{Action: action, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve, Judge: judge}
+	}
 	return rpc.NewService[warderv1connect.DatabaseServiceHandler](warderv1connect.NewDatabaseServiceHandler, s, rpc.Rows{
-		"PutDatabase":            row(databaseWrite, ratelimit.Admin, rpc.TargetByName(policy.Database)),
+		"PutDatabase":            change(databaseWrite, rpc.TargetByName(policy.Database), access.Loosens("sets the server that gets the passwords")),
 		"ListDatabases":          row(databaseRead, ratelimit.Read, rpc.NamespaceTarget),
-		"RotateDatabasePassword": row(databaseWrite, ratelimit.Admin, rpc.TargetByName(policy.Database)),
-		"DeleteDatabase":         row(databaseWrite, ratelimit.Admin, rpc.TargetByName(policy.Database)),
-		"PutDatabaseRole":        row(databaseWrite, ratelimit.Admin, newRoleTarget),
-		"DeleteDatabaseRole":     row(databaseWrite, ratelimit.Admin, rpc.TargetByName(policy.DatabaseRole)),
+		"RotateDatabasePassword": change(databaseWrite, rpc.TargetByName(policy.Database), access.Neutral),
+		"DeleteDatabase":         change(databaseWrite, rpc.TargetByName(policy.Database), judgeDeleteDatabase),
+		"PutDatabaseRole":        change(databaseWrite, newRoleTarget, access.Loosens("sets the rights of the role's users")),
+		"DeleteDatabaseRole":     change(databaseWrite, rpc.TargetByName(policy.DatabaseRole), endsUsers),
 		"CreateDatabaseUser":     row(databaseConnect, ratelimit.Write, s.userTarget),
 		"RenewDatabaseUser":      row(databaseConnect, ratelimit.Write, s.userTarget),
 		"ReleaseDatabaseUser":    row(databaseConnect, ratelimit.Write, s.userTarget),
 		"ListDatabaseUsers":      row(databaseRead, ratelimit.Read, rpc.NamespaceTarget),
-		"RevokeDatabaseUsers":    row(databaseRevoke, ratelimit.Admin, s.userTarget),
+		"RevokeDatabaseUsers":    change(databaseRevoke, s.userTarget, endsUsers),
 	})
 }
 

@@ -42,8 +42,8 @@ func encryptionParts(n *feature.Node, keys *signingkey.Keys, encrypting *encrypt
 	rewrap := use(policy.KeyRewrap, ciphertextTarget)
 	rewrap.Limit = ratelimit.Write // it waits for the leader
 	service := rpc.NewService[warderv1connect.EncryptionServiceHandler](warderv1connect.NewEncryptionServiceHandler, s, rpc.Rows{
-		"CreateEncryptionKey": {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.createTarget},
-		"SetMinKeyVersion":    {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedKey},
+		"CreateEncryptionKey": {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.createTarget, Judge: judgeNewKey},
+		"SetMinKeyVersion":    {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedKey, Judge: s.judgeMinVersion},
 		"Encrypt":             use(policy.KeyEncrypt, rpc.TargetByName(policy.Key)),
 		"GenerateDataKey":     use(policy.KeyEncrypt, rpc.TargetByName(policy.Key)),
 		"Decrypt":             use(policy.KeyDecrypt, ciphertextTarget),
@@ -83,7 +83,7 @@ func (s encryptionService) CreateEncryptionKey(ctx context.Context, request *war
 
 func (s encryptionService) SetMinKeyVersion(ctx context.Context, request *warderv1.SetMinKeyVersionRequest) (*warderv1.SetMinKeyVersionResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
-	key, err := s.keys.SetMinVersion(ctx, at.Namespace, at.Name, request.GetMinVersion())
+	key, err := s.keys.SetMinVersion(rpc.Rejudging(ctx), at.Namespace, at.Name, request.GetMinVersion())
 	return &warderv1.SetMinKeyVersionResponse{Key: fromKey(key)}, err
 }
 

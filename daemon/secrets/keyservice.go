@@ -28,12 +28,12 @@ type keyService struct {
 func NewKeyService(keys *signingkey.Keys, encrypting *encryption.Service) *rpc.Service {
 	s := keyService{keys, encrypting, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.KeyServiceHandler](warderv1connect.NewKeyServiceHandler, s, rpc.Rows{
-		"CreateKey":         {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget},
+		"CreateKey":         {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget, Judge: judgeNewKey},
 		"ListKeys":          {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
 		"GetKey":            {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.TargetByName(policy.Key)},
-		"RotateKey":         {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.storedKeyTarget},
+		"RotateKey":         {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.storedKeyTarget, Judge: access.Neutral},
 		"SignWithKey":       {Action: policy.KeySign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.signingTarget},
-		"DestroyKeyVersion": {Action: policy.KeyDestroy, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Key)},
+		"DestroyKeyVersion": {Action: policy.KeyDestroy, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Key), Judge: access.Interrupts("destroys a version, which can then neither sign nor decrypt")},
 	}).WithFastPaths(rpc.NewFastPath("SignWithKey", s.SignWithKey))
 }
 

@@ -37,13 +37,15 @@ type profileService struct {
 // profileParts stores the profiles that operators write, and moves credentials between their versions.
 func profileParts(credentials *credential.Store, limits Limits, clock func() time.Time) feature.Parts {
 	s := profileService{credentials.Profiles(), credentials.Profiles().Registry(), credentials, limits, clock}
-	change := access.Operation{Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget}
+	change := func(judge access.Judge) access.Operation {
+		return access.Operation{Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget, Judge: judge}
+	}
 	read := access.Operation{Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: readProfileTarget}
 	return feature.Parts{
 		Name: "exchange-profiles",
 		Services: []*rpc.Service{rpc.NewService[warderv1connect.ExchangeServiceHandler](warderv1connect.NewExchangeServiceHandler, s, rpc.Rows{
-			"PutExchangeProfile": change, "DeleteExchangeProfile": change, "ListExchangeProfiles": read, "GetExchangeProfile": read,
-			"SetCredentialProfile": {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: moveTarget},
+			"PutExchangeProfile": change(storesProfile), "DeleteExchangeProfile": change(access.Neutral), "ListExchangeProfiles": read, "GetExchangeProfile": read,
+			"SetCredentialProfile": {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: moveTarget, Judge: movesProfile},
 		})},
 		Attention: attention.Sources{attention.Warnings(attention.Status|attention.Diagnosis, s.warnings)},
 	}

@@ -10,6 +10,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/approval"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
@@ -27,19 +28,20 @@ const factorSessionTTL = 10 * time.Hour
 type factorService struct {
 	factors     *factor.Store
 	sessions    *session.Store
+	approvals   *approval.Store
 	authority   *pki.Authority
 	trustDomain string
 	clock       func() time.Time
 }
 
 // NewFactorService returns warder.v1.FactorService.
-func NewFactorService(factors *factor.Store, sessions *session.Store, authority *pki.Authority, trustDomain string, clock func() time.Time) *rpc.Service {
-	s := factorService{factors, sessions, authority, trustDomain, clock}
+func NewFactorService(factors *factor.Store, sessions *session.Store, approvals *approval.Store, authority *pki.Authority, trustDomain string, clock func() time.Time) *rpc.Service {
+	s := factorService{factors, sessions, approvals, authority, trustDomain, clock}
 	return rpc.NewService[warderv1connect.FactorServiceHandler](warderv1connect.NewFactorServiceHandler, s, rpc.Rows{
-		"CreateInvitation":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: invitationTarget},
+		"CreateInvitation":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: invitationTarget, Judge: invitesFactor},
 		"ListFactors":       {Action: policy.IdentityRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
-		"RemoveFactor":      {Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind},
-		"ResetFactors":      {Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind},
+		"RemoveFactor":      {Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: removesFactors},
+		"ResetFactors":      {Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: removesFactors},
 		"ListOwnFactors":    {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: ownFactorsTarget},
 		"ProveFactor":       {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: s.factorProofTarget},
 		"ConfirmInvitation": {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: s.factorProofTarget},
@@ -83,9 +85,12 @@ func (s factorService) factorProofTarget(ctx context.Context, caller access.Call
 	if err != nil {
 		return access.Target{}, err
 	}
-	purpose := challenge.SecondFactor(caller.Certificate.RawSubjectPublicKeyInfo)
-	if confirmation, ok := message.(*warderv1.ConfirmInvitationRequest); ok {
-		purpose = challenge.Confirmation(confirmation.GetToken())
+	var purpose challenge.Purpose
+	switch request := message.(type) {
+	case *warderv1.ProveFactorRequest:
+		purpose = challenge.Change(caller.Certificate.RawSubjectPublicKeyInfo, request.GetChanges())
+	case *warderv1.ConfirmInvitationRequest:
+		purpose = challenge.Confirmation(request.GetToken())
 	}
 	proof, proved := toFactorProof(message.(interface{ GetProof() *warderv1.FactorProof }).GetProof()), &factor.Proved{}
 	found.Object = proved
@@ -180,10 +185,14 @@ func (s factorService) SignInWithFactor(ctx context.Context, request *warderv1.S
 	return &warderv1.SignInWithFactorResponse{Principal: rpc.FromPrincipal(caller.Principal), Certificate: message}, nil
 }
 
-func (s factorService) ProveFactor(ctx context.Context, _ *warderv1.ProveFactorRequest) (*warderv1.ProveFactorResponse, error) {
+func (s factorService) ProveFactor(ctx context.Context, request *warderv1.ProveFactorRequest) (*warderv1.ProveFactorResponse, error) {
 	proved, key := rpc.AuthorizedObject[*factor.Proved](ctx), sha256.Sum256(rpc.CallerOf(ctx).Certificate.RawSubjectPublicKeyInfo)
 	stillExists := func(tx *kv.Tx) error { return factor.CheckExistsTx(tx, proved.Operator, proved.Name.String()) }
-	return &warderv1.ProveFactorResponse{}, s.sessions.AddFactor(ctx, proved.Operator, key, string(proved.Kind), stillExists)
+	err := s.sessions.AddFactor(ctx, proved.Operator, key, string(proved.Kind), stillExists)
+	if err == nil && len(request.GetChanges()) > 0 {
+		err = s.approvals.Confirm(ctx, proved.Operator, request.GetChanges())
+	}
+	return &warderv1.ProveFactorResponse{}, err
 }
 
 func (s factorService) factorsOf(ctx context.Context, operator identity.Principal) ([]*warderv1.Factor, error) {

@@ -34,12 +34,12 @@ type issuerService struct {
 func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority *pki.Authority, self seal.NodeIdentity) *rpc.Service {
 	s := issuerService{issuers, sessions, authority, self}
 	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.NewIssuerServiceHandler, s, rpc.Rows{
-		"AddIssuer":     {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget},
+		"AddIssuer":     {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget, Judge: judgeAddIssuer},
 		"ListIssuers":   {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"GetIssuer":     {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Issuer)},
-		"RemoveIssuer":  {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Issuer)},
-		"LinkAccount":   {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newLinkTarget},
-		"UnlinkAccount": {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: linkTarget},
+		"RemoveIssuer":  {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Issuer), Judge: access.Interrupts("ends the issuer's sessions")},
+		"LinkAccount":   {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newLinkTarget, Judge: judgeLink},
+		"UnlinkAccount": {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: linkTarget, Judge: access.Interrupts("ends the operator's sessions from this issuer")},
 		"ExchangeProof": {Callers: access.Admitted, EvidenceInMessage: issuerEvidence, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByName(policy.Issuer)},
 	}).WithRoute("GET /.well-known/warder-login", s.serveLoginProviders)
 }

@@ -51,7 +51,7 @@ func New(n *feature.Node, certificates *mtls.Authenticator, sessions *session.St
 		},
 		{
 			Name:           "factors", // security keys and authenticator apps
-			Services:       []*rpc.Service{NewFactorService(factors, sessions, n.Authority, n.Self.TrustDomain, n.Clock)},
+			Services:       []*rpc.Service{NewFactorService(factors, sessions, n.Approvals, n.Authority, n.Self.TrustDomain, n.Clock)},
 			Authenticators: []access.Authenticator{person.New(factors)},
 		},
 		oauthParts(n, certificates, issuers),

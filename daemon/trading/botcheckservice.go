@@ -42,7 +42,7 @@ func (t *Trading) newBotCheckService(n *feature.Node, self identity.Principal) *
 	return rpc.NewService[warderv1connect.BotCheckServiceHandler](warderv1connect.NewBotCheckServiceHandler, s, rpc.Rows{
 		"CheckBot": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.checkTarget},
 		// No limit counts the order, so it is authorized and approved as a change of the limits is. The policies decide about the order too.
-		"PlaceTestOrder": {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Credential)},
+		"PlaceTestOrder": {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Credential), Judge: placesOrder},
 	})
 }
 
@@ -50,7 +50,9 @@ func (t *Trading) newBotCheckService(n *feature.Node, self identity.Principal) *
 func (s botCheckService) checkTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
 	resource, err := rpc.NamedResource(policy.Credential, message)
 	return access.Target{Resource: resource, Check: func(caller access.Caller) error {
-		if s.node.Policies.Current().Decide(caller.PolicyRequest(policy.LimitWrite, resource, nil)).Denied() {
+		asked := caller.PolicyRequest(policy.LimitWrite, resource, nil)
+		asked.Loosens = new(false)
+		if s.node.Policies.Current().Decide(asked).Denied() {
 			return fmt.Errorf("%w: a check needs the action %s", access.ErrDenied, policy.LimitWrite)
 		}
 		return nil
@@ -211,7 +213,7 @@ func (s botCheckService) PlaceTestOrder(ctx context.Context, request *warderv1.P
 	}
 	node := gateway.Closer{Principal: s.self, Record: rpc.GrantOf(ctx).RecordStep}
 	tester := botTester{
-		Tester: s.Orders.Tester(rpc.RequestOf(ctx), gateway.Account{Credential: b.credential, Profile: b.profile}, b.Principal, node),
+		Tester: s.Orders.Tester(rpc.RequestOf(ctx), rpc.GrantOf(ctx), gateway.Account{Credential: b.credential, Profile: b.profile}, b.Principal, node),
 		isDenied: func(call broker.LeasedCall) bool {
 			return b.State != registry.Enabled || s.decide(b, call.PolicyContext()).Denied()
 		},

@@ -30,14 +30,11 @@ import (
 // Only operators can have the action, because it passes halts and limits: a policy that permits a bot all actions must not give it that.
 var tradingClose = policy.Declare(policy.ActionSpec{
 	Name: "trading.close", Resources: []policy.ResourceType{policy.Cluster, policy.Namespace, policy.Credential}, Principals: []identity.Kind{identity.Operator},
-	Feature: version.Closing, Doc: "halt entries, cancel the orders of bots and close their positions, whatever halts and limits say",
+	Feature: version.Closing, NeverLoosens: true, Doc: "halt entries, cancel the orders of bots and close their positions, whatever halts and limits say",
 })
 
-var (
-	errMayNotClose    = problem.Public(problem.PermissionDenied, "--close-on-loss also needs the action trading.close")
-	errMayNotCloseAll = problem.Public(problem.PermissionDenied,
-		"nothing was closed: for one of the selected credentials, the policies deny trading.close or demand more; name each credential by itself")
-)
+var errMayNotCloseAll = problem.Public(problem.PermissionDenied,
+	"nothing was closed: for one of the selected credentials, the policies deny trading.close or demand more; name each credential by itself")
 
 type closeService struct {
 	risks  riskService
@@ -60,7 +57,7 @@ func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher
 	return feature.Parts{
 		Name: "closing",
 		Services: []*rpc.Service{rpc.NewService[warderv1connect.CloseServiceHandler](warderv1connect.NewCloseServiceHandler, s, rpc.Rows{
-			"ClosePositions": {Action: tradingClose, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: closeTarget, WithoutQuorum: isRoot},
+			"ClosePositions": {Action: tradingClose, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: closeTarget, WithoutQuorum: isRoot, Judge: s.judgeClose},
 		})},
 		Loops:     []func(context.Context) error{withWrongClock(closer.Run)},
 		Attention: attention.Sources{attention.Warnings(attention.Status, t.unclosedLosses)},
@@ -70,8 +67,10 @@ func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher
 func closeTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := haltTarget(ctx, caller, message)
 	target.MayExit = true
-	if message.(*warderv1.ClosePositionsRequest).GetDryRun() {
+	if request := message.(*warderv1.ClosePositionsRequest); request.GetDryRun() {
 		target.Notes = map[string]string{verify.NoteDryRun: "true"}
+	} else if request.GetReason() != "" {
+		target.Notes, _ = verify.EncodeFreeText(verify.NoteReason, risk.FitReason(request.GetReason()))
 	}
 	return target, err
 }
@@ -168,8 +167,8 @@ func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) 
 	}
 	caller := rpc.CallerOf(ctx)
 	for _, c := range found {
-		// The policies have decided only about the namespace or the cluster, and can say something else about one of its credentials.
-		if scope.Credential.IsZero() && !rpc.Permits(ctx, tradingClose, policy.Resource{Type: policy.Credential, Namespace: c.Namespace, Name: c.Name}) {
+		// The credential may have been added since the request was judged.
+		if !rpc.GrantOf(ctx).Covers(tradingClose, policy.Resource{Type: policy.Credential, Namespace: c.Namespace, Name: c.Name}) {
 			return nil, errMayNotCloseAll
 		}
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.

@@ -5,24 +5,17 @@ import (
 	"fmt"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/problem"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/internal/remedy"
 )
 
-var errMayNotResetPeak = problem.Public(problem.PermissionDenied, "--reset-peak also needs the action limit.write")
-
 // resetPeak makes the present result of a scope's credential its peak.
 func (s riskService) resetPeak(ctx context.Context, scope risk.Scope) error {
 	of := credential.Handle{Namespace: scope.Namespace, Name: scope.Credential}
 	if scope.Credential.IsZero() || scope != (risk.Scope{Namespace: of.Namespace, Credential: of.Name}) {
 		return fmt.Errorf("%w: a peak belongs to one credential, so --reset-peak needs --credential with its full name, and no symbol, exchange or identity", rpc.ErrField)
-	}
-	if !rpc.IsLocalCall(ctx) && !rpc.Permits(ctx, policy.LimitWrite, rpc.AuthorizedResource(ctx)) {
-		return errMayNotResetPeak
 	}
 	if _, err := profileOf(ctx, s.credentials, of); err != nil {
 		return err

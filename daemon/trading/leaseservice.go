@@ -41,7 +41,7 @@ func NewLeaseService(leases *lease.Service, credentials *credential.Store, profi
 	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
 		"CreateLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(policies, credentials)},
 		"RenewLease":  {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
-		"RevokeLease": {Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token)},
+		"RevokeLease": {Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token), Judge: access.Interrupts("ends a lease, so its bot can no longer exit or cancel with it")},
 		"ListBrokers": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
 	})
 }

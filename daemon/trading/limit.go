@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
@@ -29,15 +31,37 @@ func setLimitTarget(_ context.Context, _ access.Caller, message any) (access.Tar
 		return access.Target{}, err
 	}
 	limit, err := toLimit(resource, wanted)
-	return access.Target{Resource: resource, Object: limit, Notes: limitNotes(limit, wanted.GetSymbolLimits())}, err
+	return access.Target{Resource: resource, Object: limit, Notes: limitNotes(limit, wanted.GetSymbolLimits()), Shown: withoutCounters(message)}, err
 }
 
-// limitNotes describes a limit for the audit log, which keeps 384 characters. So the symbols come last.
+// withoutCounters returns a request to set a limit without what clients copy from the stored one, and each order changes.
+func withoutCounters(message any) *warderv1.SetLimitRequest {
+	request := proto.CloneOf(message.(*warderv1.SetLimitRequest))
+	request.KeepExits = false // it only says that a person can be asked
+	request.Limit.OrdersSent, request.Limit.CancelsSent = 0, 0
+	for _, rate := range request.GetLimit().GetRates() {
+		rate.Used = ""
+	}
+	return request
+}
+
+// withSymbolBounds returns a limit with the request's bounds of single symbols. previous is the limit that it replaces.
+func withSymbolBounds(limit risk.Limit, request *warderv1.SetLimitRequest, previous *risk.Limit) (risk.Limit, error) {
+	limit.BySymbol = map[string]risk.SymbolLimit{}
+	for _, bounds := range request.GetLimit().GetSymbolLimits() {
+		if err := limit.ChangeBounds(bounds.GetSymbol(), previous, func(own *risk.SymbolLimit) error { return mergeBounds(own, bounds) }); err != nil {
+			return limit, err
+		}
+	}
+	return limit, nil
+}
+
+// limitNotes returns the note that programs have read since 0.3.0. It keeps 384 characters; the record's change has the whole limit.
 func limitNotes(l risk.Limit, bySymbol []*warderv1.SymbolLimit) map[string]string {
 	symbols := l.Symbols
 	l.Symbols = nil
-	bounds, _ := json.Marshal(l)                                                // it has only texts and numbers
-	_, text, _ := strings.Cut(strings.ReplaceAll(string(bounds), `"`, ""), ",") // without the credential, which the record has
+	bounds, _ := json.Marshal(l)                                                 // it has only texts and numbers
+	_, text, _ := strings.Cut(strings.ReplaceAll(string(bounds), `"`, ""), "},") // without the credential, which the record has
 	text = strings.TrimSuffix(text, "}")
 	for _, own := range bySymbol {
 		text += fmt.Sprintf(",%s:{max_quantity:%s,price:%s-%s,max_position:%s}", own.GetSymbol(), own.GetMaxQuantity(), own.GetMinPrice(), own.GetMaxPrice(), own.GetMaxPosition())
@@ -69,13 +93,8 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if err != nil {
 		return nil, err
 	}
-	if limit.CloseOnLoss && !previous.CloseOnLoss && !rpc.Permits(ctx, tradingClose, rpc.AuthorizedResource(ctx)) {
-		return nil, errMayNotClose
-	}
-	for _, bounds := range request.GetLimit().GetSymbolLimits() {
-		if err := limit.ChangeBounds(bounds.GetSymbol(), &previous, func(own *risk.SymbolLimit) error { return mergeBounds(own, bounds) }); err != nil {
-			return nil, err
-		}
+	if limit, err = withSymbolBounds(limit, request, &previous); err != nil {
+		return nil, err
 	}
 	if err := limit.FitTo(profile); err != nil {
 		return nil, err
@@ -99,7 +118,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 			return nil, err
 		}
 	}
-	stored, err := s.controls.SetLimit(ctx, limit, request.ExpectedRevision)
+	stored, err := s.controls.SetLimit(rpc.Rejudging(ctx), limit, request.ExpectedRevision)
 	if err != nil {
 		return nil, err
 	}
@@ -107,8 +126,17 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	return &warderv1.SetLimitResponse{
 		Limit: s.describeLimit(ctx, stored), NotLimited: stored.NotLimited(profile, s.controls.LimitsOf(stored.Credential)),
 		Warnings: slices.Concat(unchecked, s.symbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
-			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential))),
+			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential)), s.idleSettings(ctx, stored.Credential)),
 	}, nil
+}
+
+// idleSettings warns if an account is not dedicated although a limit says so.
+func (s riskService) idleSettings(ctx context.Context, of credential.Handle) []string {
+	shared, err := s.controls.Limit(ctx, of, identity.Principal{})
+	if err != nil || !shared.Dedicated || isDedicatedBy(s.controls.LimitsOf(of)) {
+		return nil
+	}
+	return []string{"--dedicated-account has no effect while its limit only observes and a bot's own limit is enforced"}
 }
 
 var errLosesExits = problem.Public(problem.IllegalState, "an open trade would lose its exit")
@@ -161,7 +189,7 @@ func (s riskService) GetLimit(ctx context.Context, _ *warderv1.GetLimitRequest) 
 
 func (s riskService) DeleteLimit(ctx context.Context, _ *warderv1.DeleteLimitRequest) (*warderv1.DeleteLimitResponse, error) {
 	of := secrets.AuthorizedCredential(ctx)
-	if err := s.controls.DeleteLimit(ctx, of, rpc.AuthorizedObject[identity.Principal](ctx)); err != nil {
+	if err := s.controls.DeleteLimit(rpc.Rejudging(ctx), of, rpc.AuthorizedObject[identity.Principal](ctx)); err != nil {
 		return nil, s.explainMissingLimit(ctx, of, err)
 	}
 	return &warderv1.DeleteLimitResponse{Remaining: s.describeLimits(ctx, s.controls.LimitsOf(of))}, nil

@@ -21,9 +21,11 @@ type loginService struct{ keeper *brokerlogin.Keeper }
 
 // NewBrokerLoginService returns warder.v1.BrokerLoginService. A login decides which account a credential trades in, so it counts as a rotation.
 func NewBrokerLoginService(keeper *brokerlogin.Keeper, policies *policy.Store) *rpc.Service {
-	change := access.Operation{Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential)}
+	change := func(judge access.Judge) access.Operation {
+		return access.Operation{Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: judge}
+	}
 	return rpc.NewService[warderv1connect.BrokerLoginServiceHandler](warderv1connect.NewBrokerLoginServiceHandler, loginService{keeper}, rpc.Rows{
-		"BeginBrokerLogin": change, "EndBrokerLogin": change,
+		"BeginBrokerLogin": change(beginsLogin), "EndBrokerLogin": change(endsLogin),
 		"FinishBrokerLogin": {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: finishLoginTarget(policies)},
 		"ListBrokerLogins":  {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
 	})

@@ -41,17 +41,17 @@ type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.
 func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool, accounts *SameAccounts) *rpc.Service {
 	s := riskService{controls, credentials, profiles, identities, cancelOpen, isLeader, accounts}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
-		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
-		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
-		"ResumeTrading":    {Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
+		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: judgeHalt},
+		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: cancelsOrders},
+		"ResumeTrading":    {Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: judgeResume},
 		"ListHalts":        {Action: policy.LimitRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget, WithoutQuorum: isRoot},
-		"SetLimit":         {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget},
+		"SetLimit":         {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget, Judge: judgeSetLimit},
 		"ListLimits":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"GetLimit":         {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: storedLimitTarget},
 		"GetAccount":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
-		"AssignCoins":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
-		"AssignOrders":     {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
-		"DeleteLimit":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
+		"AssignCoins":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeAssignment},
+		"AssignOrders":     {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeAssignment},
+		"DeleteLimit":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeDeleteLimit},
 	})
 }
 
@@ -185,7 +185,9 @@ func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.Resume
 	if all = append(overlapping, all...); errors.Is(err, risk.ErrNotFound) && len(all) > 0 {
 		err = fmt.Errorf("%w; name the scope of a halt exactly, such as: %s", err, strings.Join(all[:min(len(all), maxNamedHalts)], "; "))
 	}
-	if err != nil {
+	if err != nil && request.GetResetPeak() {
+		return nil, rpc.PartlyDone(err)
+	} else if err != nil {
 		return nil, err
 	}
 	if !request.GetExitsOnly() {

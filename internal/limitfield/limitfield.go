@@ -65,6 +65,7 @@ const (
 	Position                     // it bounds the value of positions
 	Loss                         // it bounds a loss
 	Option                       // it changes how other fields apply, and limits nothing by itself
+	Permissive                   // with it, or with more of it, bots may do more; all other fields allow more when they are removed or raised
 
 	Money   = OrderValue | Position | Loss // its amount is in the limit's currency
 	Reading = Position | Loss              // it needs readings of the account

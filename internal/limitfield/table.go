@@ -7,7 +7,7 @@ const sharedEquity = "they share the account's equity"
 // All lists the fields in the order in which commands show them.
 var All = []*Field{
 	{
-		Flag: "observe", Name: "Observe", Kind: Switch, Traits: Option, Feature: version.ObservingLimits,
+		Flag: "observe", Name: "Observe", Kind: Switch, Traits: Option | Permissive, Feature: version.ObservingLimits,
 		Label: "enforced", On: "NO, it only observes",
 		Help: "do not enforce the limit, and only record what it would refuse; =false enforces it",
 	}, {
@@ -61,24 +61,24 @@ var All = []*Field{
 		Label: "market orders", On: "no",
 		Help: "refuse orders without a limit price; --no-market-orders=false allows them again",
 	}, {
-		Flag: "dedicated-account", Name: "Dedicated", Kind: Switch, Traits: Option, Feature: version.ExitLeeway,
+		Flag: "dedicated-account", Name: "Dedicated", Kind: Switch, Traits: Option | Permissive, Feature: version.ExitLeeway,
 		OnlyForAll: "they share the account's coins", Label: "account", On: "dedicated",
 		Help: "all coins in the account are the bots', so they may sell any of them at any time; =false makes it shared again",
 	}, {
-		Flag: "sell-in-doubt", Name: "SellInDoubt", Kind: Switch, Traits: Option, Feature: version.ExitLeeway,
+		Flag: "sell-in-doubt", Name: "SellInDoubt", Kind: Switch, Traits: Option | Permissive, Feature: version.ExitLeeway,
 		Help: "let a bot sell coins whose state is unknown; it may oversell by one position limit; =false refuses that",
 	}, {
 		Flag: "no-fee-excess", Name: "NoFeeExcess", Kind: Switch, Traits: Option, Feature: version.ExitLeeway,
 		Label: "fee excess", On: "no",
 		Help: "refuse to sell the coins that fees have taken from a purchase; =false allows it again",
 	}, {
-		Flag: "count-fills", Name: "CountFills", Kind: Switch, Traits: Option, Feature: version.ExitLeeway,
+		Flag: "count-fills", Name: "CountFills", Kind: Switch, Traits: Option | Permissive, Feature: version.ExitLeeway,
 		Help: "leave rejected orders and the unfilled part of ended orders out of --value-per-*; =false counts them",
 	}, {
 		Flag: "close-on-loss", Name: "CloseOnLoss", Kind: Switch, Traits: Option, Feature: version.Closing,
 		Help: `close the positions when --max-daily-loss or --max-drawdown is reached, as "warder close" does; =false only stops entries`,
 	}, {
-		Flag: "allow-slippage", Name: "AllowSlippage", Kind: Switch, Traits: Option, Feature: version.ExitSlippage,
+		Flag: "allow-slippage", Name: "AllowSlippage", Kind: Switch, Traits: Option | Permissive, Feature: version.ExitSlippage,
 		Help: "where market orders state a price, let market exits pass at any price; =false holds them to the bounds on prices",
 	}, {
 		Flag: "bound-market-entries", Name: "BoundMarketEntries", Kind: Switch, Traits: Option, Feature: version.Release040,
@@ -92,7 +92,7 @@ var All = []*Field{
 		OnlyForAll: "the exchange's timer is for the whole account", Label: "dead-man switch",
 		Help: "let the exchange cancel all open orders, also stop orders, when no bot has been connected for this long, for example 60s",
 	}, {
-		Flag: "without-quorum", Name: "WithoutQuorum", Kind: Duration, Traits: Option, Feature: version.ExitsWithoutQuorum,
+		Flag: "without-quorum", Name: "WithoutQuorum", Kind: Duration, Traits: Option | Permissive, Feature: version.ExitsWithoutQuorum,
 		Label: "exits without quorum",
 		Help:  "for how long a node without quorum passes reads, cancellations and exits; at most 24h, or none",
 	},

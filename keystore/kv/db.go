@@ -114,6 +114,7 @@ func (db *DB) Version() (uint64, error) {
 // Update proposes nothing if fn returns an error or changes nothing. Errors of the log are returned unchanged; they say whether
 // the change may have been made.
 func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
+	fn = afterCheck(ctx, fn)
 	var last error
 	for range maxAttempts {
 		if err := ctx.Err(); err != nil {

@@ -222,7 +222,8 @@ the current policies and groups, and show what would have to change for another 
 func explainIncident(c *session.Client, incident string) error {
 	var record *warderv1.AuditRecord
 	query, keep := &warderv1.SearchAuditRequest{RequestId: incident}, func(found *warderv1.TailAuditResponse) error {
-		if !strings.HasSuffix(found.GetRecord().GetMethod(), audit.OutcomeMethod) { // an order has a second record
+		method := found.GetRecord().GetMethod()
+		if !strings.HasSuffix(method, audit.OutcomeMethod) && !strings.HasSuffix(method, verify.ChangeSuffix) { // these continue a request's record
 			record = found.GetRecord()
 		}
 		return nil

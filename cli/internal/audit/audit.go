@@ -156,6 +156,11 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 				parts = append(parts, fmt.Sprintf("%s %q", strings.TrimPrefix(note, verify.NotePrefix), text))
 			}
 		}
+		if change := verify.DecodeChange(func(name string) string { return Attribute(r, name) }); strings.HasSuffix(r.GetMethod(), verify.ChangeSuffix) {
+			parts = append(parts, "change, continued: "+change)
+		} else if change != "" {
+			parts = append(parts, "change: "+change)
+		}
 		parts = append(parts, "request "+r.GetRequestId())
 		sess.PrintText("%d  %s", entry.GetIndex(), output.Safe(strings.Join(parts, "  ")))
 		return nil

@@ -16,6 +16,7 @@ import (
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
+	"warder/cli/internal/output"
 	"warder/cli/internal/settings"
 	"warder/cli/securitykey"
 )
@@ -69,23 +70,27 @@ func (c *Client) ProveOwnFactor(ctx context.Context, p FactorPrompt) error {
 	return c.AskForFactor(ctx, p)
 }
 
-// ProveSecondFactor presents a second factor for the context's certificate.
-func (c *Client) ProveSecondFactor(ctx context.Context, useApp bool) error {
+// ProveSecondFactor presents a second factor for the context's certificate. It also confirms the changes with the given IDs.
+func (c *Client) ProveSecondFactor(ctx context.Context, useApp bool, changes ...string) error {
 	own, err := certfile.Read(c.Settings.Certificate)
 	if err != nil {
 		return err
 	}
+	title := "Confirm that you are " + certfile.Principal(own)
+	if len(changes) > 0 {
+		title = "Confirm the change that your terminal shows"
+	}
 	return c.ProveOwnFactor(ctx, FactorPrompt{
-		Title: "Confirm that you are " + certfile.Principal(own), Purpose: challenge.SecondFactor(own.RawSubjectPublicKeyInfo), UseApp: useApp,
+		Title: title, Purpose: challenge.Change(own.RawSubjectPublicKeyInfo, changes), UseApp: useApp,
 		Submit: func(proof *warderv1.FactorProof) error {
-			_, err := c.Factors.ProveFactor(ctx, &warderv1.ProveFactorRequest{Proof: proof})
+			_, err := c.Factors.ProveFactor(ctx, &warderv1.ProveFactorRequest{Proof: proof, Changes: changes})
 			return err
 		},
 	})
 }
 
 // secondFactorPrompt returns the function for [client.Config].ProveSecondFactor. It returns nil unless an operator is at a terminal.
-// Calls that are refused at the same time share one prompt.
+// Calls that are refused at the same time share one prompt, unless each needs a factor of its own.
 func (sess *Session) secondFactorPrompt(s settings.Context) func(context.Context) error {
 	if !input.IsTerminal(sess.Stdin) || !input.IsTerminal(sess.Stderr) {
 		return nil
@@ -97,11 +102,17 @@ func (sess *Session) secondFactorPrompt(s settings.Context) func(context.Context
 	var answered time.Time
 	var result error
 	return func(ctx context.Context) error {
-		refused := time.Now()
+		refusal, refused := client.RefusalOf(ctx), time.Now()
 		mu.Lock()
 		defer mu.Unlock()
+		if refusal.Change != "" {
+			sess.Logf("%s", output.Safe(strings.Replace(refusal.Message, "a policy", "A policy", 1)))
+			sess.ShowEffects(refusal.Effects)
+			return with(sess.DialWithCertificate, func(c *Client) error { return c.ProveSecondFactor(ctx, false, refusal.Change) })
+		}
 		if answered.Before(refused) {
 			sess.Logf("A policy demands a recent second factor for this command.")
+			sess.ShowEffects(refusal.Effects)
 			result = with(sess.DialWithCertificate, func(c *Client) error { return c.ProveSecondFactor(ctx, false) })
 			answered = time.Now()
 		}

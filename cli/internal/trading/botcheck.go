@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
+	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/failure"
@@ -138,7 +139,7 @@ func (o *botCheckOptions) placeTestOrder(c *session.Client, checks warderv1conne
 		<-noted
 	}
 	switch {
-	case errors.Is(err, client.ErrPermissionDenied), errors.Is(err, client.ErrInvalidArgument), errors.Is(err, client.ErrNotFound):
+	case err != nil && !mayHaveRun(err):
 		return without(failed, notPlaced, "nothing was placed: "+failure.Summary(err))
 	case err != nil:
 		return without(failed, warderv1.TestOrderState_TEST_ORDER_STATE_MAY_BE_OPEN, fmt.Sprintf(
@@ -147,6 +148,17 @@ func (o *botCheckOptions) placeTestOrder(c *session.Client, checks warderv1conne
 		return append(items, reply.GetItems()...), reply.GetOrder()
 	}
 	return append(others, reply.GetItems()...), reply.GetOrder()
+}
+
+// mayHaveRun reports whether a node may have carried out a failed request. It has not if it has said why it refuses, or was not reached.
+func mayHaveRun(err error) bool {
+	if errors.As(err, new(*failure.Local)) || errors.Is(err, client.ErrUnreachable) { // the first is from the prompt for a second factor
+		return false
+	}
+	why := client.Reason(err)
+	return !reason.Known(why) || reason.Lookup(why).Retry == reason.IfIdempotent || slices.Contains([]warderv1.Reason{
+		warderv1.Reason_REASON_OUTCOME_UNKNOWN, warderv1.Reason_REASON_CANCELED, warderv1.Reason_REASON_DEADLINE_EXCEEDED, warderv1.Reason_REASON_INTERNAL,
+	}, why)
 }
 
 func (o *botCheckOptions) showItems(t *output.Table, result botCheck, items []*warderv1.CheckItem) {

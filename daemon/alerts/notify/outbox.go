@@ -63,7 +63,7 @@ func EventID(parts ...any) string {
 }
 
 func (r *Receiver) wants(e *Event) bool {
-	return slices.Contains(r.Events, e.Event) && (e.isLasting || !e.Time.Before(r.Since)) && !slices.Contains(e.Except, r.Namespace) &&
+	return slices.Contains(r.AllEvents(), e.Event) && (e.isLasting || !e.Time.Before(r.Since)) && !slices.Contains(e.Except, r.Namespace) &&
 		(len(e.Namespaces) == 0 || r.Namespace.String() == "system" || slices.Contains(e.Namespaces, r.Namespace))
 }
 

@@ -1,4 +1,4 @@
-// Package notify tells people about alerts, troubles, halts, loss limits and pending approvals.
+// Package notify tells people about alerts, troubles, halts, loss limits, pending approvals, and changes that raise risk.
 //
 // The leader compares what is in force with the stored messages of each receiver, so no event is lost between a
 // change and its message, and no order waits for one.
@@ -30,9 +30,10 @@ const (
 	Halt      = "halt"
 	LossLimit = "loss-limit"
 	Approval  = "approval"
+	Change    = "change"
 )
 
-func allEvents() []string { return []string{Alert, Halt, LossLimit, Approval} }
+func allEvents() []string { return []string{Alert, Halt, LossLimit, Approval, Change} }
 
 const (
 	// MaxReceivers is how many receivers a namespace can have.

@@ -108,7 +108,7 @@ func (s *Store) Raise(ctx context.Context, f detect.Finding) (raised *Alert, err
 	}
 	err = s.update(ctx, func(tx *kv.Tx) error {
 		raised = nil
-		settings, err := readSettings(tx, alert.Namespace)
+		settings, err := ReadSettings(tx, alert.Namespace)
 		if err != nil {
 			return err
 		}
@@ -211,10 +211,11 @@ func (s *Store) List(ctx context.Context, namespace identity.Name) ([]Alert, err
 
 // Get returns an alert, or an error that wraps [ErrNotFound].
 func (s *Store) Get(ctx context.Context, namespace identity.Name, id string) (Alert, error) {
-	return kvread.View(ctx, s.db, func(tx *kv.Tx) (Alert, error) { return readAlert(tx, namespace, id) })
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) (Alert, error) { return ReadAlert(tx, namespace, id) })
 }
 
-func readAlert(tx *kv.Tx, namespace identity.Name, id string) (Alert, error) {
+// ReadAlert returns an alert as a transaction sees it, or [ErrNotFound].
+func ReadAlert(tx *kv.Tx, namespace identity.Name, id string) (Alert, error) {
 	a, err := kvjson.Get[Alert](tx, alertKey(namespace, id))
 	if errors.Is(err, kv.ErrNotFound) {
 		return a, fmt.Errorf("%w: %s/%s", ErrNotFound, namespace, id)
@@ -224,7 +225,7 @@ func readAlert(tx *kv.Tx, namespace identity.Name, id string) (Alert, error) {
 
 func (s *Store) change(ctx context.Context, namespace identity.Name, id string, change func(*Alert)) (a Alert, err error) {
 	err = s.update(ctx, func(tx *kv.Tx) (err error) {
-		if a, err = readAlert(tx, namespace, id); err != nil {
+		if a, err = ReadAlert(tx, namespace, id); err != nil {
 			return err
 		}
 		change(&a)

@@ -61,7 +61,8 @@ type Settings struct {
 	Decoys    []identity.Name `json:"decoys,omitempty"`
 }
 
-func readSettings(tx *kv.Tx, namespace identity.Name) (Settings, error) {
+// ReadSettings returns the settings of a namespace as a transaction sees them.
+func ReadSettings(tx *kv.Tx, namespace identity.Name) (Settings, error) {
 	s := Settings{Namespace: namespace}
 	_, err := kvjson.Find(tx, kv.K(settingsPrefix, namespace.String()), &s)
 	return s, err
@@ -75,6 +76,11 @@ func (s *Settings) ResponseTo(alert Selector) Response {
 		}
 	}
 	return Notify
+}
+
+// IsWeakerThan reports whether a response can leave a bot or a person without something that another one does.
+func (r Response) IsWeakerThan(other Response) bool {
+	return r != other && (r == Record || other != Record && other != Notify) // a throttle, a halt and a suspension stop different things
 }
 
 // decide sets a new alert's response.
@@ -112,7 +118,7 @@ func (s Selector) check(namespace identity.Name) error {
 
 // Settings returns the settings of a namespace, without the mutes that have ended.
 func (s *Store) Settings(ctx context.Context, namespace identity.Name) (Settings, error) {
-	settings, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (Settings, error) { return readSettings(tx, namespace) })
+	settings, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (Settings, error) { return ReadSettings(tx, namespace) })
 	settings.dropEndedMutes(s.clock())
 	return settings, err
 }
@@ -123,7 +129,7 @@ func (s *Settings) dropEndedMutes(now time.Time) {
 
 func (s *Store) changeSettings(ctx context.Context, namespace identity.Name, change func(*Settings) error) error {
 	return s.update(ctx, func(tx *kv.Tx) error {
-		settings, err := readSettings(tx, namespace)
+		settings, err := ReadSettings(tx, namespace)
 		if err != nil {
 			return err
 		}

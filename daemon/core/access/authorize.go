@@ -28,6 +28,11 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 	if err := p.checkPolicies(g); err != nil {
 		return err
 	}
+	if g.change != nil {
+		if err := g.requireBecause(g.change.Requires, g.change.RequiresBecause); err != nil {
+			return p.attributeRefusal(g, err)
+		}
+	}
 	if g.target.Check != nil {
 		if err := g.target.Check(g.caller); err != nil {
 			return p.attributeRefusal(g, err)
@@ -37,6 +42,14 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 		if refusing, err := g.checkPermission(p.Policies.Current(), *also); err != nil {
 			g.policies = refusing
 			return fmt.Errorf("%w: it also needs %s", err, also.Action)
+		}
+	}
+	if g.change != nil {
+		for _, needed := range g.change.Needs {
+			if refusing, err := g.checkPermission(p.Policies.Current(), needed); err != nil {
+				g.policies = refusing
+				return fmt.Errorf("%w: it also needs %s on %s", err, needed.Action, DescribeResource(needed.Resource))
+			}
 		}
 	}
 	if g.target.Control != nil {
@@ -66,7 +79,7 @@ func (p *Pipeline) checkPolicies(g *Grant) error {
 	}
 	g.policies = nil
 	for _, facts := range contexts {
-		decision := policies.Decide(g.caller.PolicyRequest(g.operation.Action, g.target.Resource, facts))
+		decision := policies.Decide(g.policyRequest(Permission{g.operation.Action, g.target.Resource, facts}))
 		if decision.Denied() {
 			for _, text := range decision.Errors {
 				p.Logger.Warn("a policy failed to evaluate, so the request is denied", "request", g.request.ID, "error", text)
@@ -102,7 +115,14 @@ func checkScope(caller *Caller, action policy.Action, resource policy.Resource) 
 // The result is false if the action needs approvals or a more recent check of a second factor.
 func (p *Pipeline) Permits(caller Caller, action policy.Action, resource policy.Resource) bool {
 	asked := caller.PolicyRequest(action, resource, nil)
+	asked.Loosens = new(false) // the caller only looks
 	return caller.Local() || checkScope(&caller, action, resource) == nil && p.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
+}
+
+// Covers reports whether the request may also perform an action, with the second factor and the approvals that it has presented.
+func (g *Grant) Covers(action policy.Action, resource policy.Resource) bool {
+	_, err := g.checkPermission(g.pipeline.Policies.Current(), Permission{Action: action, Resource: resource})
+	return g.caller.Local() || err == nil
 }
 
 // checkPrivilegeEscalation refuses to give an identity a right that the caller neither holds nor may grant.
@@ -143,7 +163,7 @@ func (g *Grant) checkPermission(policies *policy.Set, needed Permission) (refusi
 	if !g.caller.InScope(needed.Action, needed.Resource) {
 		return nil, ErrTokenScope
 	}
-	decision := policies.Decide(g.caller.PolicyRequest(needed.Action, needed.Resource, needed.Context))
+	decision := policies.Decide(g.policyRequest(needed))
 	if decision.Denied() {
 		return decision.Policies, ErrDenied
 	}

@@ -12,7 +12,7 @@ type Decision struct{ grant *Grant }
 
 // Decide is the first half of [Pipeline.Authorize]. It records a refusal, and returns the same errors. A Decision holds no concurrency slot.
 func (p *Pipeline) Decide(ctx context.Context, operation *Operation, request *Request) (Decision, error) {
-	grant := &Grant{pipeline: p, operation: operation, request: request}
+	grant := &Grant{pipeline: p, operation: operation, request: request, plan: request.Within}
 	defer grant.Release()
 	if err := p.decideInLane(ctx, grant); err != nil {
 		return Decision{}, p.recordDecision(ctx, grant, err)

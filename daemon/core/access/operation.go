@@ -47,8 +47,12 @@ type Operation struct {
 	EvidenceInMessage func(message any) Evidence
 	// Resolve finds the resource that a request acts on. It runs before authorization and changes nothing.
 	Resolve func(ctx context.Context, caller Caller, message any) (Target, error)
+	// Judge says what kind of change a request is. Every operation that writes has one. Its audit record then has the whole request.
+	Judge Judge
 	// Approvals stores the requests for which policies demand approvals. If it is nil, such requests are denied.
 	Approvals Approvals
+	// Confirmations has the changes for which callers have shown a second factor. If it is nil, requests that need one are denied.
+	Confirmations Confirmations
 }
 
 // HasRequiredFields reports whether the operation sets every field that the pipeline needs to authorize it.
@@ -91,6 +95,8 @@ type Target struct {
 	// Object is what Resolve parsed or read. The handler uses it instead of reading again, so that it acts on exactly what was
 	// authorized.
 	Object any
+	// Shown, if set, replaces the request's message for approvers and the audit log. It lacks the fields that the handler ignores.
+	Shown any
 	// Control is set if the request would let its caller act as another identity.
 	Control *IdentityControl
 	// Also, if set, is a second action that the policies must permit.

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
+	"warder/keystore/kv"
 )
 
 // Config configures a Pipeline. Every field is required.
@@ -23,6 +24,7 @@ type Config struct {
 	// Tokens holds the keys and revocations of tokens in memory.
 	Tokens Cache
 	Audit  *audit.Log
+	DB     *kv.DB // for each [Judge]
 
 	Limiter *ratelimit.Limiter
 	Lanes   *ratelimit.Lanes
@@ -77,6 +79,10 @@ type Request struct {
 	Validate func() error
 	// Linearizable means that the node waits until it has applied every change that was acknowledged before the request.
 	Linearizable bool
+	// Describe, if set, returns the fields of a message as one line of ASCII without secrets, for the audit record of a change.
+	Describe func(message any) string
+	// Within, if set, is the granted request for which the node makes this one. What it has met is not demanded again.
+	Within *Grant
 }
 
 // Grant is the permission to serve one request. Only [Pipeline.Authorize] and [Decision.Grant] return grants, after the decision
@@ -95,6 +101,9 @@ type Grant struct {
 	isWithoutQuorum bool                // Operation.WithoutQuorum has admitted the request
 	running         bool                // Authorize has returned the grant, so the request has met its requirements
 	required        policy.Requirements // what the policies demand for the request
+	change          *Change             // nil unless the request was judged
+	plan            *Grant              // the request of which this one is a step, or nil
+	isDryRun        bool                // see [Pipeline.DryRun]
 }
 
 // Caller returns who sent the request.
@@ -146,7 +155,7 @@ func (g *Grant) Reauthorize(ctx context.Context) error {
 // Authorize decides whether the node serves a request, and records the decision. If it refuses, the error is a [Refusal], or
 // wraps [ErrAudit] if the decision could not be recorded.
 func (p *Pipeline) Authorize(ctx context.Context, operation *Operation, request *Request) (granted *Grant, err error) {
-	grant := &Grant{pipeline: p, operation: operation, request: request}
+	grant := &Grant{pipeline: p, operation: operation, request: request, plan: request.Within}
 	defer func() {
 		if granted == nil { // also after a panic
 			grant.Release()
@@ -198,7 +207,24 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 	if err := p.enforceConsistency(ctx, g); err != nil {
 		return err
 	}
-	target, err := operation.Resolve(ctx, g.caller, request.Message)
+	if err := p.resolveAndAuthorize(ctx, g); err != nil {
+		return err
+	}
+	if err := p.checkWatcher(g); err != nil {
+		return err
+	}
+	if err := p.redeem(ctx, g); err != nil {
+		return err
+	}
+	if g.caller.Scope != nil {
+		return g.caller.Scope.CountUse(ctx)
+	}
+	return nil
+}
+
+// resolveAndAuthorize finds a request's target, judges its change, and asks the policies.
+func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
+	target, err := g.operation.Resolve(ctx, g.caller, g.request.Message)
 	if err == nil {
 		err = checkRecordable(target.Context)
 	}
@@ -210,21 +236,10 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 		g.target.Context = nil // invalid facts may be too long for the audit log
 		return p.maskNotFound(g, err)
 	}
-	if err := p.authorize(ctx, g); err != nil {
+	if err := p.judge(ctx, g); err != nil {
 		return err
 	}
-	if err := p.checkWatcher(g); err != nil {
-		return err
-	}
-	if len(g.required.Approvals) > 0 {
-		if err := p.redeemApprovals(ctx, g); err != nil {
-			return err
-		}
-	}
-	if g.caller.Scope != nil {
-		return g.caller.Scope.CountUse(ctx)
-	}
-	return nil
+	return p.authorize(ctx, g)
 }
 
 // authenticate finds out who the caller is. Failed attempts are rate-limited by IP address, so that nobody can guess tokens

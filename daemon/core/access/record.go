@@ -35,7 +35,7 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 		_ = p.identifyCaller(ctx, g, evidence) // only for the record, because the request is refused in any case
 	}
 	if throttled := p.throttle(g, refused); throttled != nil {
-		g.caller, g.target, g.policies, refused = Caller{}, Target{}, nil, throttled // counted like an unknown caller's refusal
+		g.caller, g.target, g.change, g.policies, refused = Caller{}, Target{}, nil, nil, throttled // counted like an unknown caller's refusal
 	}
 	known := refused == nil || g.caller.Principal != nobody
 	policies := g.policies
@@ -45,7 +45,9 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 	}
 	record := p.newRecord(g)
 	record.Policies = policies
-	inputs, err := verify.Inputs(g.auditAttributes())
+	attributes := g.auditAttributes()
+	restOfChange := addChangeParts(attributes, g.describeChange())
+	inputs, err := verify.Inputs(attributes)
 	record.Inputs = inputs
 	hasRecord, refused := p.chargeReserve(g, record, refused)
 	if known && !hasRecord {
@@ -58,6 +60,9 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 		_, err = p.Audit.Append(context.WithoutCancel(ctx), record) // a caller that disconnects must not prevent its record
 	} else if err == nil {
 		err = p.Audit.CountRefusal(record)
+	}
+	if err == nil && refused == nil && len(restOfChange) > 0 {
+		err = p.recordRestOfChange(context.WithoutCancel(ctx), g, restOfChange)
 	}
 	if err != nil {
 		p.Logger.Error("cannot write the audit record, so the request is refused", "request", g.request.ID, "error", err)
@@ -213,6 +218,9 @@ func AuditAttributeKinds() map[string]verify.Kind {
 	}
 	for i := range maxNotedOrders {
 		inputs[orderNoteName(i)] = verify.Text
+	}
+	for i := range maxChangeParts {
+		inputs[verify.ChangePartName(i)] = verify.Text
 	}
 	for action := range policy.Actions() {
 		for _, attribute := range action.Context {

@@ -25,7 +25,7 @@ func (p *Pipeline) throttle(g *Grant, refused error) error {
 	if !p.Audit.IsDiskAlmostFull() || g.caller.kind != Registered || p.isLocal(g.request.Evidence) {
 		return nil
 	}
-	if refused == nil && (g.target.MayExit || g.operation.Action == policy.TradingHalt || len(g.required.Approvals) > 0) {
+	if refused == nil && (g.target.MayExit || g.operation.Action == policy.TradingHalt || len(g.required.Approvals) > 0 || g.required.FactorForEachChange) {
 		return nil
 	}
 	class := g.operation.Limit

@@ -3,7 +3,7 @@ package approval
 import (
 	"crypto/sha256"
 	"fmt"
-	"hash"
+	"io"
 	"maps"
 	"slices"
 	"strconv"
@@ -15,34 +15,55 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
 	"warder/internal/pkcs10"
 )
 
 // maxShownBinary is the longest binary value that approvers see in full, in bytes. They see the SHA-256 of a longer one.
 const maxShownBinary = 4096
 
+// maxRecordedValue is the longest value that the audit log gets in full, in bytes. It gets the SHA-256 of a longer one.
+const maxRecordedValue = 1024
+
 // describeRequest returns the text that approvers see, and a digest of everything that they approve. The digest covers secrets, so it must
-// not be stored or shown.
+// not be stored or shown to others.
 func describeRequest(asked access.ApprovalRequest, message proto.Message) (text string, digest []byte) {
-	c := content{digest: sha256.New()}
+	sum := sha256.New()
+	c := content{digest: sum}
 	c.addToDigest("request", fmt.Append(nil, asked.Caller.Principal, asked.Caller.Epoch, asked.Target.Resource, asked.Demands))
 	c.addToDigest("method", []byte(asked.Operation.Name))
 	c.addMessage("", message.ProtoReflect())
 	for _, name := range slices.Sorted(maps.Keys(asked.Target.Context)) {
 		c.addText("context."+name, fmt.Sprint(asked.Target.Context[name]))
 	}
-	return c.text.String(), c.digest.Sum(nil)
+	for _, e := range asked.Effects {
+		if e.Kind == effect.Loosening { // what a change interrupts depends on what runs at the moment
+			c.addToDigest("effect", []byte(e.String()))
+		}
+		fmt.Fprintf(&c.text, "%s\n", escapeLine(e.String()))
+	}
+	return c.text.String(), sum.Sum(nil)
+}
+
+// DescribeForAudit returns the fields of a request as one line of ASCII, without its secrets.
+func DescribeForAudit(message any) string {
+	c := content{digest: io.Discard, isForAudit: true}
+	if message, ok := message.(proto.Message); ok {
+		c.addMessage("", message.ProtoReflect())
+	}
+	return strings.ReplaceAll(strings.TrimSuffix(c.text.String(), "\n"), "\n", "; ")
 }
 
 // content builds the text and the digest of a request together, so that both describe the same fields.
 type content struct {
-	text   strings.Builder
-	digest hash.Hash
+	text       strings.Builder
+	digest     io.Writer
+	isForAudit bool // each value has one line, and a long one is replaced by its hash
 }
 
 func (c *content) addToDigest(path string, value []byte) {
 	fmt.Fprintf(c.digest, "%s %d ", path, len(value))
-	c.digest.Write(value)
+	_, _ = c.digest.Write(value) // a hash never fails
 }
 
 func (c *content) add(path string, value []byte, shown string) {
@@ -71,6 +92,9 @@ func (c *content) addMessage(prefix string, message protoreflect.Message) {
 func (c *content) addValue(path string, field protoreflect.FieldDescriptor, value protoreflect.Value) {
 	if options, _ := field.Options().(*descriptorpb.FieldOptions); options.GetDebugRedact() {
 		fmt.Fprintf(&c.text, "%s: (secret, not shown)\n", path)
+		if c.isForAudit {
+			return
+		}
 		c = &content{digest: c.digest} // discards the value's text
 	}
 	switch value := value.Interface().(type) {
@@ -105,7 +129,7 @@ func (c *content) addBytes(path string, value []byte) {
 	switch {
 	case utf8.Valid(value):
 		c.addText(path, string(value))
-	case len(value) <= maxShownBinary:
+	case len(value) <= maxShownBinary && !c.isForAudit:
 		c.add(path, value, fmt.Sprintf("0x%x", value))
 	default:
 		c.add(path, value, fmt.Sprintf("(%d bytes with the SHA-256 %x)", len(value), sha256.Sum256(value)))
@@ -114,14 +138,22 @@ func (c *content) addBytes(path string, value []byte) {
 
 // addText escapes everything except printable ASCII. So a text cannot control a terminal, hide characters, or look like another field.
 func (c *content) addText(path, value string) {
-	if !strings.Contains(value, "\n") {
+	if c.isForAudit && len(value) > maxRecordedValue {
+		c.add(path, nil, fmt.Sprintf("(%d bytes with the SHA-256 %x)", len(value), sha256.Sum256([]byte(value))))
+		return
+	}
+	if c.isForAudit || !strings.Contains(value, "\n") {
 		c.add(path, []byte(value), strconv.QuoteToASCII(value))
 		return
 	}
 	c.addToDigest(path, []byte(value))
 	fmt.Fprintf(&c.text, "%s:\n", path)
 	for line := range strings.SplitSeq(value, "\n") {
-		quoted := strconv.QuoteToASCII(line)
-		fmt.Fprintf(&c.text, "  | %s\n", strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`))
+		fmt.Fprintf(&c.text, "  | %s\n", escapeLine(line))
 	}
+}
+
+func escapeLine(line string) string {
+	quoted := strconv.QuoteToASCII(line)
+	return strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`)
 }

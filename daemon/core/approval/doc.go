@@ -9,5 +9,7 @@
 //
 // Break-glass is emergency access: a requester with a special permission skips the approvals, and an alert fires.
 //
+// The package also stores confirmations: the changes for which their own caller has shown a second factor.
+//
 // The state "approved" is not stored. The package counts the approvals each time, with the current identities and policies.
 package approval

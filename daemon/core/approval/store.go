@@ -19,6 +19,8 @@ import (
 	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -87,13 +89,22 @@ func (s *Store) Redeem(ctx context.Context, asked access.ApprovalRequest) (acces
 	if len(text) > maxContent {
 		return access.ApprovalNotes{}, ErrTooLarge
 	}
+	withoutEffects := asked
+	withoutEffects.Effects = nil
+	_, oldDigest := describeRequest(withoutEffects, message) // of a request that a node before 0.4.0 has stored
 	var request Request
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		own, err := kvjson.List[Request](tx, kv.K(requestPrefix, asked.Caller.Principal.String()))
 		if err != nil {
 			return err
 		}
-		at := slices.IndexFunc(own, func(r Request) bool { return r.isOpen(s.cfg.Clock()) && r.hashOf(digest) == r.Hash })
+		hasEffects, err := upgrade.Enabled(tx, version.Release040)
+		if err != nil {
+			return err
+		}
+		at := slices.IndexFunc(own, func(r Request) bool {
+			return r.isOpen(s.cfg.Clock()) && (r.hashOf(digest) == r.Hash || !hasEffects && r.hashOf(oldDigest) == r.Hash)
+		})
 		if at < 0 {
 			request = s.newRequest(asked, digest)
 			return s.add(tx, own, request, text)

@@ -56,7 +56,9 @@ func (s *Store) counts(vote Vote, action policy.Action, demand policy.Demand) bo
 	}
 	signIn := policy.SignInAt(vote.SignIn, vote.Time)
 	asked := policy.Request{Principal: vote.By, Groups: known.Groups, SignIn: signIn, Action: action, Resource: demand.Policy()}
-	return s.cfg.Policies.Current().Decide(asked).AllowsWith(signIn)
+	decision := s.cfg.Policies.Current().Decide(asked)
+	decision.Requirements.FactorForEachChange = false // the vote has used up its confirmation
+	return decision.AllowsWith(signIn)
 }
 
 // PolicyFor searches the policies that demand approvals for r. It returns the first one on which the caller may perform the action.

@@ -32,6 +32,10 @@ type Parts struct {
 	Services       []*rpc.Service
 	Routes         []Route
 	Authenticators []access.Authenticator
+	// Judges adds effects to the changes of an earlier product's RPCs, by their paths. Their rows must have a Judge.
+	Judges map[string]access.Judge
+	// Announce tells people about the changes that loosen. One feature has it.
+	Announce rpc.Announcer
 	// Loops run until the node stops. An error stops the node.
 	Loops   []func(context.Context) error
 	Jobs    []Job

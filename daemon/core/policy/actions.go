@@ -108,6 +108,10 @@ type ActionSpec struct {
 	// Feature names the entry in internal/version that introduced the action. Policies can name the action only when the cluster uses that
 	// feature, because older nodes could not load them. It is empty for the actions of release 0.1.0.
 	Feature string
+	// NeverLoosens is for reads, uses, halts and revocations. Without it, context.loosens is true unless the node has judged the request.
+	NeverLoosens bool
+	// Reveals means that the caller gets a secret. Policies read it as context.reveals.
+	Reveals bool
 }
 
 // The actions belong to the program, not to a node: policies are also checked offline, and while a backup is restored.
@@ -152,7 +156,7 @@ func ResourceTypes() (types []ResourceType) {
 var actionSpecs = sync.OnceValue(func() map[Action]ActionSpec {
 	specs := map[Action]ActionSpec{}
 	for spec := range Actions() {
-		specs[spec.Name] = spec
+		specs[spec.Name] = completeSpec(spec)
 	}
 	return specs
 })

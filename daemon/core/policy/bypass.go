@@ -57,13 +57,14 @@ func (d *compiledDocument) requirements() (required Requirements) {
 
 // lacksStepOf reports whether other demands a kind of step that r does not demand. The kinds are a second factor and approvals.
 func (r Requirements) lacksStepOf(other Requirements) bool {
-	return r.SecondFactorWithin == 0 && other.SecondFactorWithin != 0 || len(r.Approvals) == 0 && len(other.Approvals) > 0
+	return r.SecondFactorWithin == 0 && other.SecondFactorWithin != 0 || !r.FactorForEachChange && other.FactorForEachChange ||
+		len(r.Approvals) == 0 && len(other.Approvals) > 0
 }
 
 // StrictestSecondFactor returns the lowest maximum age of a second factor that any policy of [System] or of the namespace demands.
 func (s *Set) StrictestSecondFactor(namespace identity.Name) (required Requirements) {
 	for _, p := range s.partitionsOf(namespace) {
-		required = required.And(Requirements{SecondFactorWithin: p.strictest.SecondFactorWithin})
+		required = required.And(p.strictest.OnlyFactor())
 	}
 	return required
 }

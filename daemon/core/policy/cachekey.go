@@ -18,7 +18,12 @@ func cacheKey(buffer []byte, r Request) []byte {
 	if !ok || len(r.Context) > maxCachedAttributes && r.Action != KeySign || r.Action == CredentialWrite { // each credential is usually written once
 		return nil
 	}
-	key := append(buffer, byte(r.Principal.Kind))
+	key := append(buffer, byte(r.Principal.Kind), 0)
+	if r.Loosens != nil && *r.Loosens {
+		key[len(key)-1] = 'y'
+	} else if r.Loosens != nil {
+		key[len(key)-1] = 'n'
+	}
 	for _, part := range []string{
 		r.Principal.Namespace.String(), r.Principal.Name.String(), string(r.Action),
 		string(r.Resource.Type), r.Resource.Namespace.String(), r.Resource.Name.String(),

@@ -112,6 +112,9 @@ func (s *Set) newQuery(r Request) (*cedarQuery, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.readsChange {
+		context = withChange(context, &r)
+	}
 	subject := Subject{Principal: r.Principal, Groups: r.Groups}.entities()
 	principal, parents := subject[0], append(subject[1:], namespaceEntity(r.Principal.Namespace))
 	resource := types.NewEntityUID(types.EntityType(r.Resource.Type), types.String(r.Resource.id()))

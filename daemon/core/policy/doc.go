@@ -15,7 +15,9 @@
 // # Requirements
 //
 // A forbid with the annotation @second_factor("5m") or @approvals("2") forbids a request only until the caller has taken that step. It never
-// permits anything. See [Requirements].
+// permits anything. @second_factor("each") demands a factor for each request. See [Requirements].
+//
+// Every action has context.loosens and context.reveals, so one forbid can demand such a step for all that raises risk.
 //
 // # Entities
 //

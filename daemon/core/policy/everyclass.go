@@ -103,12 +103,14 @@ func strictCondition(n ast.IsNode, always bool, known ...string) ast.IsNode {
 
 // readsBeyondBrokerAndClass reports whether an expression reads an attribute of the request other than broker, class and those in known.
 func readsBeyondBrokerAndClass(n ast.IsNode, known ...string) bool {
+	// The class decides about context.loosens, except that an exit does not loosen.
+	isKnown := func(name string) bool { return slices.Contains(known, name) || isChangeAttribute(name) }
 	return readsContext(n, func(n ast.IsNode) bool {
 		if has, ok := n.(ast.NodeTypeHas); ok {
-			return has.Arg == contextVariable() && slices.Contains(known, string(has.Value))
+			return has.Arg == contextVariable() && isKnown(string(has.Value))
 		}
 		access, ok := n.(ast.NodeTypeAccess)
-		return ok && access.Arg == contextVariable() && (access.Value == "broker" || access.Value == "class" || slices.Contains(known, string(access.Value)))
+		return ok && access.Arg == contextVariable() && (access.Value == "broker" || access.Value == "class" || isKnown(string(access.Value)))
 	})
 }
 
@@ -118,7 +120,7 @@ func (s *Set) HasHostCondition() bool { return s.readsHost }
 func hasHostCondition(p *cedar.Policy) bool {
 	for term := range terms((*ast.Policy)(p.AST()).Conditions) {
 		// A broker can read the same request as a spot order at one host, and as a futures order at another.
-		if slices.Contains([]string{"effect", "market", "borrows", "leverage", "account"}, mentionedAttribute(term)) {
+		if slices.Contains([]string{"effect", "market", "borrows", "leverage", "account", LoosensAttribute}, mentionedAttribute(term)) {
 			return true
 		}
 	}

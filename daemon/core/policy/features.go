@@ -50,6 +50,9 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 			return
 		}
 	}
+	if s.requirements.FactorForEachChange && !yield(`@second_factor("each")`, version.Release040) {
+		return
+	}
 	if letsWorkloadsIssue(s.policy) {
 		yield(string(IdentityIssueCertificate)+" for a workload", version.AccountLimits)
 	}
@@ -58,8 +61,8 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 // newAttributes has the feature of each attribute that release 0.1.0 does not know.
 var newAttributes = map[string]string{
 	"effect": version.AccountLimits, "market": version.AccountLimits, "borrows": version.AccountLimits, "leverage": version.AccountLimits,
-	"account": version.AccountTypes,
-	"owner":   version.Devices, "by_owner": version.Devices, "level": version.Devices, "image_version": version.Devices, "security_counter": version.Devices,
+	"account": version.AccountTypes, LoosensAttribute: version.Release040, revealsAttribute: version.Release040,
+	"owner": version.Devices, "by_owner": version.Devices, "level": version.Devices, "image_version": version.Devices, "security_counter": version.Devices,
 }
 
 // newTypesIn returns the types of resources in a statement that release 0.1.0 does not know.

@@ -130,6 +130,7 @@ type conditionReferences struct {
 	entities  []types.EntityUID
 	names     []types.Pattern // all strings and patterns if a condition reads principal.name; otherwise none
 	signIn    bool            // a condition reads the sign-in
+	change    bool            // a condition reads context.loosens or context.reveals
 	principal bool            // a condition reads the principal
 }
 
@@ -138,6 +139,7 @@ func findConditionReferences(tree *ast.Policy) (found conditionReferences) {
 	readsName := false
 	for n := range terms(tree.Conditions) {
 		found.signIn = found.signIn || mentionedAttribute(n) == signInAttribute
+		found.change = found.change || isChangeAttribute(mentionedAttribute(n))
 		switch n := n.(type) {
 		case ast.NodeTypeAccess:
 			variable, ok := n.Arg.(ast.NodeTypeVariable)

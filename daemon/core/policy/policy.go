@@ -96,6 +96,8 @@ type Request struct {
 	Resource  Resource
 	Context   map[string]any // string, int64 or bool, as the action table declares
 	SignIn    SignIn
+	// Loosens is what the node has judged about a concrete change. If it is nil, the action decides: see [ActionSpec.NeverLoosens].
+	Loosens *bool
 }
 
 // Decision is the result of evaluating a request.

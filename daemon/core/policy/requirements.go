@@ -22,12 +22,19 @@ const (
 	minSecondFactorAge = 30 * time.Second
 	maxSecondFactorAge = 24 * time.Hour
 	maxApprovals       = 16
+
+	forEachChange = "each" // a value of @second_factor
 )
+
+// ConfirmationLifetime is how long after the second factor for a change its caller can make that change.
+const ConfirmationLifetime = 5 * time.Minute
 
 // Requirements are the steps that policies demand before a permitted request may run.
 type Requirements struct {
 	// SecondFactorWithin is how long ago the caller may have shown a second factor. It is 0 if the caller needs none.
 	SecondFactorWithin time.Duration
+	// FactorForEachChange means that the caller must have shown the factor for this very request. SecondFactorWithin is then set too.
+	FactorForEachChange bool
 	// Approvals has one element for each policy that demands approvals, sorted by the policy's name.
 	Approvals []Demand
 }
@@ -56,6 +63,7 @@ func (r Requirements) And(other Requirements) Requirements {
 	if within := other.SecondFactorWithin; within != 0 && (r.SecondFactorWithin == 0 || within < r.SecondFactorWithin) {
 		r.SecondFactorWithin = within
 	}
+	r.FactorForEachChange = r.FactorForEachChange || other.FactorForEachChange
 	if len(other.Approvals) > 0 {
 		all := slices.Concat(r.Approvals, other.Approvals)
 		slices.SortFunc(all, func(a, b Demand) int { return cmp.Or(cmp.Compare(a.PolicyName(), b.PolicyName()), b.Count-a.Count) })
@@ -67,10 +75,16 @@ func (r Requirements) And(other Requirements) Requirements {
 // Includes reports whether a request that meets r also meets other.
 func (r Requirements) Includes(other Requirements) bool {
 	both := r.And(other)
-	return both.SecondFactorWithin == r.SecondFactorWithin && slices.Equal(both.Approvals, r.Approvals)
+	return both.SecondFactorWithin == r.SecondFactorWithin && both.FactorForEachChange == r.FactorForEachChange && slices.Equal(both.Approvals, r.Approvals)
 }
 
-// SecondFactorMet reports whether a caller with this sign-in needs no new second factor.
+// OnlyFactor returns the requirements without their approvals.
+func (r Requirements) OnlyFactor() Requirements {
+	r.Approvals = nil
+	return r
+}
+
+// SecondFactorMet reports whether the second factor of this sign-in is recent enough. It ignores FactorForEachChange.
 func (r Requirements) SecondFactorMet(signIn SignIn) bool {
 	age := signIn.SecondFactorAge
 	return r.SecondFactorWithin == 0 || age.Known && age.Seconds < int64(r.SecondFactorWithin/time.Second)
@@ -78,7 +92,7 @@ func (r Requirements) SecondFactorMet(signIn SignIn) bool {
 
 // AllowsWith reports whether the request is allowed without further steps to a caller with this sign-in.
 func (d Decision) AllowsWith(signIn SignIn) bool {
-	return !d.Denied() && len(d.Requirements.Approvals) == 0 && d.Requirements.SecondFactorMet(signIn)
+	return !d.Denied() && len(d.Requirements.Approvals) == 0 && !d.Requirements.FactorForEachChange && d.Requirements.SecondFactorMet(signIn)
 }
 
 // Denied reports whether the request is denied even to a caller who meets all requirements.
@@ -92,9 +106,13 @@ func (v *statementValidator) requirements() (found Requirements) {
 		switch name, value := string(key), string(annotations[key]); name {
 		case "id":
 		case secondFactorAnnotation:
+			if value == forEachChange {
+				found.SecondFactorWithin, found.FactorForEachChange = ConfirmationLifetime, true
+				continue
+			}
 			within, err := time.ParseDuration(value)
 			if err != nil || within < minSecondFactorAge || within > maxSecondFactorAge {
-				v.report(name, "@second_factor needs a time from 30s to 24h", `such as @second_factor("5m")`)
+				v.report(name, `@second_factor needs a time from 30s to 24h, or "each"`, `such as @second_factor("5m")`)
 			}
 			found.SecondFactorWithin = within
 		case approvalsAnnotation:
@@ -127,7 +145,7 @@ func RequirementsToStore(doc Document) (required Requirements) {
 	for _, s := range compiled.statements {
 		for _, action := range []Action{PolicyWrite, ApprovalApprove} {
 			if s.coversAction(cedar.NewEntityUID("Action", cedar.String(action))) {
-				required = required.And(Requirements{SecondFactorWithin: s.requirements.SecondFactorWithin})
+				required = required.And(s.requirements.OnlyFactor())
 			}
 		}
 	}

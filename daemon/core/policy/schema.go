@@ -22,6 +22,8 @@ entity Operator, Workload, Node in [Group, Namespace] { namespace: String, name:
 entity Device in [Group, Namespace] { namespace: String, name: String, sign_in: SignIn };
 entity Cluster, Audit in [Namespace] { namespace: String };
 entity %s in [Namespace] { namespace: String, name: String };
+
+// In each context, loosens says whether the request lets somebody do or risk more, and reveals whether its caller gets a secret.
 `
 
 // Schema returns the Cedar schema that policies are validated against, in Cedar's schema syntax. Comments in it explain each action and
@@ -59,10 +61,7 @@ func (s ActionSpec) writeSchema(b *strings.Builder) {
 		}
 		fmt.Fprintf(b, "\n        %s%s: %s, // %s", a.Name, mark, a.Type, a.Doc)
 	}
-	if len(s.Context) > 0 {
-		b.WriteString("\n    ")
-	}
-	b.WriteString("}\n};\n")
+	b.WriteString(changeSchema + "\n    }\n};\n")
 }
 
 // checker validates statements against the schema.
@@ -84,7 +83,7 @@ var schemaChecker = sync.OnceValues(func() (*checker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("policy schema made from the action table: %w", err)
 	}
-	c := &checker{schema: s, validator: validate.New(s), members: append(signInMembers(), "namespace", "name")}
+	c := &checker{schema: s, validator: validate.New(s), members: append(signInMembers(), "namespace", "name", LoosensAttribute, revealsAttribute)}
 	for spec := range Actions() {
 		c.actions = append(c.actions, string(spec.Name))
 		for _, a := range spec.Context {

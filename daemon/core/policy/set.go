@@ -22,6 +22,7 @@ type Set struct {
 	broken     error // if not nil, the set denies every request for this reason
 
 	readsSignIn  bool
+	readsChange  bool                            // a policy reads context.loosens or context.reveals
 	requirements map[types.PolicyID]Requirements // of the statements that have any
 }
 
@@ -92,6 +93,7 @@ func Compile(old *Set, stored []Stored) *Set {
 		for _, s := range document.statements {
 			set.readsHost = set.readsHost || hasHostCondition(s.policy)
 			set.readsSignIn = set.readsSignIn || s.mentions.signIn
+			set.readsChange = set.readsChange || s.mentions.change
 			p.namesRenewal = p.namesRenewal || s.namesAction(DeviceRenew)
 			p.index[s.scope] = append(p.index[s.scope], s)
 			if !s.requirements.IsZero() {

@@ -17,6 +17,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
+	"warder/daemon/core/approval"
 	"warder/daemon/core/listener"
 	"warder/daemon/core/ratelimit"
 )
@@ -30,7 +31,7 @@ const (
 
 // callState is the state of one HTTP request.
 type callState struct {
-	pipeline *access.Pipeline
+	server   *Server
 	request  access.Request
 	method   string        // the path of the RPC, or unknownMethod
 	grant    *access.Grant // nil until the request is authorized
@@ -61,7 +62,7 @@ const unknownMethod = "unknown"
 func (s *Server) Handler(evidence func(*http.Request) access.Evidence) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		remote, _ := netip.ParseAddrPort(r.RemoteAddr) // zero on the Unix socket
-		call := &callState{pipeline: s.Access, method: unknownMethod, request: access.Request{ID: listener.RequestID(r.Context()), Remote: remote, Evidence: evidence(r)}}
+		call := &callState{server: s, method: unknownMethod, request: access.Request{ID: listener.RequestID(r.Context()), Remote: remote, Evidence: evidence(r)}}
 		ctx := context.WithValue(r.Context(), callContextKey{}, call)
 		r = r.WithContext(ctx)
 		if isRPCPath(r.URL.Path) || s.operations[r.URL.Path] != nil {
@@ -91,7 +92,7 @@ func isRPCPath(asked string) bool {
 func serveUnary[Response any](ctx context.Context, s *Server, procedure string, header http.Header, message any, handler func() (Response, error)) (response Response, err error) {
 	err = s.authorize(ctx, procedure, header, message)
 	if err == nil {
-		response, err = handler()
+		response, err = announcing(ctx, s, handler)
 		GrantOf(ctx).Release() // before the response is sent, because its caller may read slowly
 	}
 	if err != nil {
@@ -113,6 +114,7 @@ func (s *Server) authorize(ctx context.Context, procedure string, header http.He
 	consistency := header[ConsistencyHeader]
 	request := &call.request
 	request.Message, request.Linearizable = message, slices.Equal(consistency, []string{Linearizable})
+	request.Describe = approval.DescribeForAudit
 	request.Validate = func() error {
 		if len(consistency) > 0 && !request.Linearizable {
 			return fmt.Errorf("%w: the header %s must be %s, or absent", ErrField, ConsistencyHeader, Linearizable)

@@ -40,7 +40,7 @@ func GrantOf(ctx context.Context) *access.Grant { return callFromContext(ctx).gr
 func RequestOf(ctx context.Context) *access.Request { return &callFromContext(ctx).request }
 
 // PipelineOf returns the pipeline that has authorized the request.
-func PipelineOf(ctx context.Context) *access.Pipeline { return callFromContext(ctx).pipeline }
+func PipelineOf(ctx context.Context) *access.Pipeline { return callFromContext(ctx).server.Access }
 
 // IsLocalCall reports whether ctx belongs to an authorized request on the node's local socket. It accepts any context.
 func IsLocalCall(ctx context.Context) bool {

@@ -22,12 +22,16 @@ import (
 // MaxMessage is the largest request, in bytes. A broker request has a body of up to 256 KiB.
 const MaxMessage = 512 << 10
 
-// Config configures a Server. Every field but Package is required.
+// Config configures a Server. Services, Access, Approvals, Observe and Logger are required.
 type Config struct {
-	Services  []*Service
-	Package   protoreflect.FullName // the services must include all of this protobuf package
-	Access    *access.Pipeline
-	Approvals access.Approvals
+	Services      []*Service
+	Package       protoreflect.FullName // the services must include all of this protobuf package
+	Access        *access.Pipeline
+	Approvals     access.Approvals
+	Confirmations access.Confirmations
+	Announce      Announcer
+	// Judges adds to the Judge of some RPCs, by their paths, what only other products know.
+	Judges []map[string]access.Judge
 	// Observe is called once for every RPC, with its method, the reason if it was refused, and its duration.
 	Observe func(procedure, reason string, took time.Duration)
 	Logger  *slog.Logger
@@ -78,6 +82,12 @@ func (s *Server) register(service *Service) (string, error) {
 			return "", fmt.Errorf("%s is registered twice", path+method)
 		}
 		row.Name, row.Approvals = path[1:]+method, cmp.Or(row.Approvals, s.Approvals)
+		row.Confirmations = s.Confirmations
+		for _, judges := range s.Judges {
+			if more := judges[path+method]; more != nil {
+				row.Judge = access.Both(row.Judge, more)
+			}
+		}
 		s.operations[path+method] = &row
 	}
 	s.mux.Handle(path, handler)

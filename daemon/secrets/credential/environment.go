@@ -115,3 +115,13 @@ func (s *Store) encodeInfo(tx *kv.Tx, info entryInfo) ([]byte, error) {
 	}
 	return json.Marshal(info)
 }
+
+// ProfileIn returns the profile of a credential as a transaction sees it. Its errors include [ErrNotFound].
+func (s *Store) ProfileIn(tx *kv.Tx, h Handle) (*broker.Profile, error) {
+	entry, err := keystore.Get(tx, h.ref())
+	if err != nil {
+		return nil, h.wrapError(err)
+	}
+	d, err := s.destinationOf(tx, entry)
+	return d.Profile, err
+}

@@ -40,6 +40,7 @@ type order struct {
 	destination credential.Destination // zero for the node's own requests
 	unstoredKey *secretfield.Fields    // see Account.Key
 	testsFor    identity.Principal     // the bot, if the request is its test order
+	within      *access.Grant          // of the request for a test order
 	unverified  *broker.Call           // as the bot has sent it; only for alerts
 	call        broker.LeasedCall
 	botAhead    time.Duration // how far the clock that has accepted the bot's timestamp is ahead of the node's
@@ -77,7 +78,7 @@ const slowReservation = 10 * time.Millisecond
 // run takes the request through all steps of the path. It alone reserves and settles.
 func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	ctx = cluster.UsingNow(ctx)
-	decision, err := o.cfg.Access.Decide(ctx, &o.entry.operation, &access.Request{ID: o.request.ID, Remote: o.request.Remote, Evidence: evidence, Message: o})
+	decision, err := o.cfg.Access.Decide(ctx, &o.entry.operation, &access.Request{ID: o.request.ID, Remote: o.request.Remote, Evidence: evidence, Message: o, Within: o.within})
 	if err != nil {
 		return o.refused(err)
 	}

@@ -13,18 +13,20 @@ import (
 type Tester struct {
 	account ClosingAccount
 	caller  *access.Request
+	grant   *access.Grant
 	bot     identity.Principal
 }
 
-// Tester returns a tester that acts for a caller. node records the requests after the order.
-func (p *Path) Tester(caller *access.Request, of Account, bot identity.Principal, node Closer) *Tester {
-	return &Tester{ClosingAccount{path: p, target: of, by: node}, caller, bot}
+// Tester returns a tester that acts for a caller. The factor and the approvals of the caller's grant count for the order. node records the
+// requests after the order.
+func (p *Path) Tester(caller *access.Request, grant *access.Grant, of Account, bot identity.Principal, node Closer) *Tester {
+	return &Tester{ClosingAccount{path: p, target: of, by: node}, caller, grant, bot}
 }
 
 // Place sends the order once. It is authorized and audited as if the caller had sent it with a lease, and halts stop it. No limit counts it.
 func (t *Tester) Place(ctx context.Context, call broker.LeasedCall) (_ risk.Settlement, status int, body []byte, err error) {
 	o := t.account.path.newOwnOrder(t.caller, t.account.target, call, orderPriority)
-	o.testsFor = t.bot
+	o.testsFor, o.within = t.bot, t.grant
 	if err := o.waitForRateLimit(ctx, 0); err != nil {
 		return risk.Settlement{}, 0, nil, err
 	}

@@ -102,6 +102,21 @@ func (h Hours) Include(now time.Time) bool {
 	return h.days[today] && minute >= h.from || h.days[yesterday] && minute < h.to
 }
 
+// Cover reports whether the hours include all times of others. It compares a week of winter and one of summer, because zones differ in them.
+func (h Hours) Cover(other Hours) bool {
+	if h.text == other.text {
+		return true
+	}
+	for _, month := range []time.Month{time.January, time.July} {
+		for minute := range 7 * 24 * 60 {
+			if at := time.Date(2025, month, 1, 0, minute, 0, 0, time.UTC); other.Include(at) && !h.Include(at) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // String returns the hours in their usual spelling.
 func (h Hours) String() string { return h.text }
 

@@ -43,7 +43,7 @@ func (r Reservation) BoundEntries(ctx context.Context, bound func(index int, hig
 		}
 		value, err := o.Notional, error(nil)
 		if value.IsZero() { // no limit has valued the order
-			value, err = r.cfg.Market.Value(r.withKey(ctx, r.request.Credential), *o, r.limits[at].marketOrderMargin())
+			value, err = r.cfg.Market.Value(r.withKey(ctx, r.request.Credential), *o, r.limits[at].MarketMargin())
 		}
 		if err == nil && o.Qty.IsZero() {
 			err = ErrNoPriceBound

@@ -112,7 +112,7 @@ func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum money.Amo
 			order.Kind == trade.Spot && c.ledger.Book(l.Credential).IsOwnSale(order.Symbol, order.ID) {
 			continue
 		}
-		value, err := snapshot.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, l.marketOrderMargin())
+		value, err := snapshot.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, l.MarketMargin())
 		if err != nil {
 			return money.Amount{}, err
 		}

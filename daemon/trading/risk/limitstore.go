@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"strings"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
@@ -105,19 +105,13 @@ func (c *Controls) AllLimits(ctx context.Context) ([]Limit, error) {
 	return c.listLimits(ctx, kv.K(limitPrefix))
 }
 
-func (c *Controls) listLimits(ctx context.Context, prefix kv.Key) (found []Limit, err error) {
-	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		found = nil
-		for limit, err := range readLimits(tx, prefix) {
-			if err != nil {
-				return err
-			}
-			found = append(found, limit)
-		}
-		return nil
-	})
-	slices.SortFunc(found, func(a, b Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
-	return found, err
+func (c *Controls) listLimits(ctx context.Context, prefix kv.Key) ([]Limit, error) {
+	return kvread.View(ctx, c.cfg.DB, func(tx *kv.Tx) ([]Limit, error) { return readLimits(tx, prefix) })
+}
+
+// LimitsIn returns the limits of a credential as a transaction sees them, without their usage.
+func LimitsIn(tx *kv.Tx, of credential.Handle) ([]Limit, error) {
+	return readLimits(tx, kv.K(limitPrefix, of.Namespace.String(), of.Name.String()))
 }
 
 // Limit returns one limit, or [ErrNotFound].
@@ -164,19 +158,11 @@ func (c *Controls) fillUsage(ctx context.Context, l *Limit) error {
 	})
 }
 
-// readLimits yields the limits below a key prefix. The sequence ends after an error.
-func readLimits(tx *kv.Tx, prefix kv.Key) iter.Seq2[Limit, error] {
-	return func(yield func(Limit, error) bool) {
-		for item, err := range tx.Scan(prefix) {
-			var l Limit
-			if err == nil {
-				l, err = decodeLimit(item.Value, item.Rev)
-			}
-			if !yield(l, err) || err != nil {
-				return
-			}
-		}
-	}
+// readLimits returns the limits below a key prefix, sorted by credential and identity.
+func readLimits(tx *kv.Tx, prefix kv.Key) ([]Limit, error) {
+	found, err := kvread.Collect(tx.Scan(prefix), func(item kv.Item) (Limit, error) { return decodeLimit(item.Value, item.Rev) })
+	slices.SortFunc(found, func(a, b Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
+	return found, err
 }
 
 // Reverts returns the functions that convert this package's records back to earlier formats. No format of this release is reversible.

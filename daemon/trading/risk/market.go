@@ -44,7 +44,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 	var margin money.Amount
 	for _, l := range a.limits {
 		if l.needsOrderValues() {
-			margin = money.Max(margin, l.marketOrderMargin())
+			margin = money.Max(margin, l.MarketMargin())
 		}
 	}
 	began, wait := cmp.Or(a.request.Began, time.Now()), timing.Prices
@@ -108,6 +108,7 @@ func (a *admission) hasLowestPrice(o *trade.OrderFacts) bool {
 
 var defaultMarketOrderMargin = money.Int(5) // per cent
 
-func (l *Limit) marketOrderMargin() money.Amount {
+// MarketMargin returns MarketOrderMargin, or its default.
+func (l *Limit) MarketMargin() money.Amount {
 	return cmp.Or(l.MarketOrderMargin, defaultMarketOrderMargin)
 }

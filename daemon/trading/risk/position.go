@@ -46,7 +46,7 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*snapshot.
 			all[l.Credential] = needs
 		}
 		needs.Filter.Symbols, needs.Filter.Kinds = sortedSet(needs.Filter.Symbols, l.Symbols), sortedSet(needs.Filter.Kinds, l.Markets)
-		needs.Positions, needs.Margin = needs.Positions || l.limitsPositions(), money.Max(needs.Margin, l.marketOrderMargin())
+		needs.Positions, needs.Margin = needs.Positions || l.limitsPositions(), money.Max(needs.Margin, l.MarketMargin())
 		needsAllKinds[l.Credential] = needsAllKinds[l.Credential] || len(l.Markets) == 0
 		for _, bound := range []money.Amount{l.MaxPosition, l.MaxDailyLoss, l.MaxDrawdown} {
 			if dust := bound.Div(hundred, money.Down); !dust.IsZero() {

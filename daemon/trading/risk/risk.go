@@ -204,14 +204,17 @@ func (c *Controls) Reload(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for limit, err := range readLimits(tx, kv.K(limitPrefix)) {
-			if err != nil {
-				return err
-			}
+		limits, err := readLimits(tx, kv.K(limitPrefix))
+		for _, limit := range limits {
 			limit.hasWideFeature, limit.traits = isWide, new(limit.findTraits())
 			next.limits[limit.limitScope()] = &limit
 		}
-		return nil
+		for scope, l := range next.limits {
+			if shared := next.limits[limitScope{credential: scope.credential}]; shared != nil && shared.Observe && l.IsEnforced() {
+				shared.Dedicated = false // or a limit that only observes would give the owner's coins to a bot under an enforced one
+			}
+		}
+		return err
 	})
 	if ctx.Err() != nil {
 		return ctx.Err()

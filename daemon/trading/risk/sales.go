@@ -18,8 +18,10 @@ import (
 // proveSale makes a spot sale an exit if it sells only what is the bot's. Otherwise the sale keeps its effect.
 func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (err error) {
 	p := a.request.Profile
-	isCovered := a.isCovered(o)
-	isDedicated := slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated })
+	isDedicated := slices.ContainsFunc(a.limits, func(l *Limit) bool { // a limit that only observes must not lift a halt
+		return l.Dedicated && (l.IsEnforced() || current.checkHalts(&a.request, []order{*o}) == nil)
+	})
+	isCovered := isDedicated && a.isCovered(o)
 	var ticket *ledger.Ticket
 	switch {
 	case isCovered && o.canFollow(p):
@@ -61,8 +63,13 @@ func (a *admission) isCovered(o *order) bool {
 	return a.request.Profile.SpotNeedsCoins && !o.Borrows && slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated })
 }
 
-// leeway returns what all limits of the request let a sale take beyond the bot's confirmed coins.
-func (a *admission) leeway() book.Leeway { return leewayOf(a.limits, a.request.Profile) }
+// leeway returns what the request's limits let a sale take beyond the bot's confirmed coins. One that only observes adds nothing to another.
+func (a *admission) leeway() book.Leeway {
+	if at := slices.IndexFunc(a.limits, (*Limit).IsEnforced); at >= 0 && slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Observe }) {
+		return leewayOf(a.limits[at:at+1], a.request.Profile) // a request has at most two
+	}
+	return leewayOf(a.limits, a.request.Profile)
+}
 
 // leewayOf bounds doubt by the limits on positions. Where Warder follows no orders, a day's turnover takes their place.
 func leewayOf(limits []*Limit, p *broker.Profile) book.Leeway {

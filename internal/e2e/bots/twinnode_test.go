@@ -275,7 +275,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 	v.onStop(func() { must(t, records.Close()) })
 	// The limiter gets the true time, because a real node measures its intervals with the monotonic clock.
 	pipeline := access.New(access.Config{
-		Registry: identities, Policies: policies, Tokens: tokens, Audit: records, Watcher: alerts.NewObserver(db, cfg.Node, raft.Now),
+		Registry: identities, Policies: policies, Tokens: tokens, Audit: records, DB: db, Watcher: alerts.NewObserver(db, cfg.Node, raft.Now),
 		Limiter: ratelimit.New(ratelimit.DefaultRates(), time.Now), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
 		Seal: &accesstest.NodeState{}, Cluster: raft, Barrier: db.Barrier, StalenessBound: cfg.Staleness, Reason: rpc.ReasonText, Clock: raft.Now, Logger: logger,
 	})

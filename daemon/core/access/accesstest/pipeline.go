@@ -81,7 +81,7 @@ func New(t testing.TB, reason func(error) string, methods ...func(*registry.Regi
 		authenticators = append(authenticators, more(identities, p.Tokens)...)
 	}
 	p.Pipeline = access.New(access.Config{
-		Registry: identities, Policies: policy.New(db, nil), Tokens: p.Tokens, Audit: records,
+		Registry: identities, Policies: policy.New(db, nil), Tokens: p.Tokens, Audit: records, DB: db,
 		Limiter: ratelimit.New(ratelimit.DefaultRates(), time.Now), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
 		Seal: p.Node, Cluster: p.Node, StalenessBound: 5 * time.Second, Reason: reason, Clock: time.Now, Logger: slog.New(slog.DiscardHandler),
 		Barrier: func(ctx context.Context) error {

@@ -1,0 +1,135 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/alerts/notify"
+	"warder/daemon/alerts/watch"
+	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+	"warder/keystore/kv"
+)
+
+// This file has the judges of the rows of alerts.
+
+// judgeAcknowledgement counts each open alert, because a closed one gets no further message and no response.
+func judgeAcknowledgement(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	a, err := watch.ReadAlert(tx, change.Target.Resource.Namespace, change.Message.(*warderv1.AcknowledgeAlertRequest).GetId())
+	switch {
+	case errors.Is(err, watch.ErrNotFound):
+	case err != nil:
+		return err
+	case !a.Acknowledged.IsZero():
+	case a.Response == watch.Throttle:
+		change.Add(effect.Loosens("closes the alert %s (%s), and ends the throttle of %s", a.ID, a.Kind, a.Identity).Announce())
+	default:
+		change.Add(effect.Loosens("closes the alert %s (%s)", a.ID, a.Kind))
+	}
+	return nil
+}
+
+// selectorOf returns the alerts that a request selects, and a text for them. The handler refuses an invalid identity.
+func selectorOf(request interface {
+	GetKind() string
+	GetIdentity() *warderv1.Principal
+},
+) (watch.Selector, string) {
+	who, _ := rpc.ToOptionalPrincipal(request.GetIdentity())
+	text := "alerts of the kind " + request.GetKind()
+	if request.GetIdentity() != nil {
+		text += " about " + who.String()
+	}
+	return watch.Selector{Kind: detect.Kind(request.GetKind()), Identity: who}, text
+}
+
+func judgeMute(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	request := change.Message.(*warderv1.MuteAlertsRequest)
+	if duration := request.GetDuration().AsDuration(); duration != 0 {
+		_, alerts := selectorOf(request)
+		change.Add(effect.Loosens("mutes %s for %s", alerts, duration).Announce())
+	}
+	return nil
+}
+
+func judgeResponse(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	request := change.Message.(*warderv1.SetAlertResponseRequest)
+	selector, alerts := selectorOf(request)
+	settings, err := watch.ReadSettings(tx, change.Target.Resource.Namespace)
+	before := settings.ResponseTo(selector)
+	settings.Rules = slices.DeleteFunc(settings.Rules, func(r watch.Rule) bool { return r.Selector == selector })
+	after := cmp.Or(responses[request.GetResponse()], settings.ResponseTo(selector))
+	if after.IsWeakerThan(before) {
+		change.Add(effect.Loosens("answers %s with %s instead of %s", alerts, after, before).Announce())
+	}
+	if after == watch.Suspend && before != after {
+		change.Add(effect.Interrupts("%s will disable their identity, whose exits then fail", alerts))
+	}
+	return err
+}
+
+func judgeDecoy(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	if !change.Message.(*warderv1.SetDecoyRequest).GetDecoy() {
+		change.Add(effect.Loosens("makes a decoy an ordinary credential").Announce()) // receivers need not learn the names of decoys
+	}
+	return nil
+}
+
+func judgePutReceiver(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	r := change.Target.Object.(notify.Receiver)
+	all, err := notify.ListIn(tx, r.Namespace)
+	if slices.ContainsFunc(all, func(other notify.Receiver) bool { return other.Name == r.Name }) {
+		silence(change, r.Name, "replaces the receiver %s, whose messages may stop or go elsewhere")
+	} else {
+		change.Add(effect.Loosens("adds the receiver %s, which learns what happens in the namespace", r.Name))
+	}
+	if slices.Contains(r.Events, notify.Command) {
+		change.Add(effect.Loosens("lets the chat of %s give commands as %s", r.Name, r.Commands.As.Principal).Announce())
+	}
+	return err
+}
+
+func judgeDeleteReceiver(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	silence(change, change.Target.Object.(identity.Name), "removes the receiver %s, which gets no further message")
+	return nil
+}
+
+func silence(change *access.Change, receiver identity.Name, format string) {
+	change.Add(effect.Loosens(format, receiver).Announce())
+	change.Silences = append(change.Silences, receiver)
+}
+
+// credentialJudges says what the changes of a credential mean for the receivers that use it.
+func credentialJudges() map[string]access.Judge {
+	return map[string]access.Judge{
+		warderv1connect.CredentialServiceRotateCredentialProcedure:         judgeReceiverCredential,
+		warderv1connect.CredentialServiceDestroyCredentialVersionProcedure: judgeReceiverCredential,
+		warderv1connect.CredentialServiceDeleteCredentialProcedure:         judgeReceiverCredential,
+		warderv1connect.ExchangeServiceSetCredentialProfileProcedure:       judgeReceiverCredential,
+	}
+}
+
+func judgeReceiverCredential(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	at := change.Target.Resource
+	if request, ok := change.Message.(*warderv1.DestroyCredentialVersionRequest); ok {
+		stored, err := credential.Read(tx, credential.Handle{Namespace: at.Namespace, Name: at.Name})
+		if err == nil && stored.ActiveVersion() != request.GetVersion() {
+			return nil
+		}
+	}
+	all, err := notify.ListIn(tx, at.Namespace)
+	for _, r := range all {
+		if r.Credential == at.Name {
+			silence(change, r.Name, "changes the credential of the receiver %s, whose messages may stop")
+		}
+	}
+	return err
+}

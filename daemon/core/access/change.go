@@ -1,0 +1,217 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+	"warder/keystore/kv"
+)
+
+// Judge says what a request would do. It runs after [Operation.Resolve] and before the policies, and reads stored state only through tx. It
+// must not fail because an object is missing or a request is invalid: the handler says that. On a sealed node, tx is nil.
+type Judge func(ctx context.Context, tx *kv.Tx, change *Change) error
+
+// Change is a request that writes, with what its [Judge] has found.
+type Change struct {
+	Caller  Caller
+	Target  Target
+	Message any
+
+	Effects effect.List
+	// Needs are further actions that the effects need, like [Target.Also].
+	Needs []Permission
+	// Requires is what the request needs whatever the policies say, and RequiresBecause explains a missing second factor.
+	Requires        policy.Requirements
+	RequiresBecause string
+	// Silences are the receivers in the target's namespace whose present address may get no further message.
+	Silences []identity.Name
+	// IsDryRun means that the request itself asks to change nothing. So it needs no approvals, and no factor of its own.
+	IsDryRun bool
+}
+
+// Add adds effects. Those without a subject are about the target's resource.
+func (c *Change) Add(effects ...effect.Effect) {
+	for _, e := range effects {
+		e.Subject = cmp.Or(e.Subject, DescribeResource(c.Target.Resource))
+		e.Namespace = cmp.Or(e.Namespace, c.Target.Resource.Namespace)
+		c.Effects = append(c.Effects, e)
+	}
+}
+
+// DescribeResource names a resource for people, such as "credential trading/main".
+func DescribeResource(r policy.Resource) string {
+	if r.Type == policy.Cluster {
+		return "the cluster"
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%s %s/%s", ResourceTypeName(r.Type), r.Namespace, r.Name), "/")
+}
+
+// Neutral is the [Judge] of a change that neither loosens nor interrupts.
+func Neutral(context.Context, *kv.Tx, *Change) error { return nil }
+
+// Always returns the [Judge] of a change whose effects are always the same.
+func Always(effects ...effect.Effect) Judge {
+	return func(_ context.Context, _ *kv.Tx, change *Change) error {
+		change.Add(effects...)
+		return nil
+	}
+}
+
+// Loosens returns the [Judge] of a change that always loosens.
+func Loosens(text string) Judge { return Always(effect.Loosens("%s", text)) }
+
+// Interrupts returns the [Judge] of a change that always interrupts.
+func Interrupts(text string) Judge { return Always(effect.Interrupts("%s", text)) }
+
+// Both returns a [Judge] that calls two others.
+func Both(first, second Judge) Judge {
+	return func(ctx context.Context, tx *kv.Tx, change *Change) error {
+		if err := first(ctx, tx, change); err != nil {
+			return err
+		}
+		return second(ctx, tx, change)
+	}
+}
+
+// JudgeIn judges a request against the state that a transaction sees. Without a Judge, an operation loosens if its action may.
+func (o *Operation) JudgeIn(ctx context.Context, tx *kv.Tx, caller Caller, target Target, message any) (*Change, error) {
+	change := &Change{Caller: caller, Target: target, Message: message}
+	if o.Judge != nil {
+		return change, o.Judge(ctx, tx, change)
+	}
+	if o.Action.MayLoosen() {
+		change.Add(effect.Loosens("uses the action %s", o.Action))
+	}
+	return change, nil
+}
+
+// isChange reports whether requests of the operation are judged.
+func (o *Operation) isChange() bool { return o.Judge != nil || o.Action.MayLoosen() }
+
+// judge finds the effects of a request. It reads nothing for a caller who may not make such a change in any case.
+func (p *Pipeline) judge(ctx context.Context, g *Grant) (err error) {
+	o := g.operation
+	if !o.isChange() || p.deniesAnyChange(g) {
+		return nil
+	}
+	judgeIn := func(tx *kv.Tx) (err error) {
+		g.change, err = o.JudgeIn(ctx, tx, g.caller, g.target, g.request.Message)
+		return err
+	}
+	if o.WhileSealed {
+		return judgeIn(nil)
+	}
+	// On a node that lags, the change could look milder than it is, and would then conflict. A new credential is not worth the wait.
+	if o.Action.MayLoosen() && o.Action != policy.CredentialWrite && !g.caller.Local() {
+		if err := p.Barrier(ctx); err != nil {
+			return err
+		}
+	}
+	if err := p.DB.View(ctx, judgeIn); err != nil && !g.caller.Local() { // a damaged record must not prevent root's repair
+		return err
+	}
+	return nil
+}
+
+func (p *Pipeline) deniesAnyChange(g *Grant) bool {
+	if g.caller.kind != Registered || g.operation.Open {
+		return false
+	}
+	denies := func(loosens bool) bool {
+		asked := g.caller.PolicyRequest(g.operation.Action, g.target.Resource, g.target.Context)
+		asked.Loosens = &loosens
+		return p.Policies.Current().Decide(asked).Denied()
+	}
+	return checkScope(&g.caller, g.operation.Action, g.target.Resource) != nil || denies(false) && denies(true)
+}
+
+// loosens reports whether the node has judged that the request loosens.
+func (g *Grant) loosens() bool { return g.Effects().Loosens() }
+
+// policyRequest asks about the request's own action, or about a further one that it needs.
+func (g *Grant) policyRequest(needed Permission) policy.Request {
+	asked := g.caller.PolicyRequest(needed.Action, needed.Resource, needed.Context)
+	if g.change != nil && (needed.Action == g.operation.Action || needed.Action.MayLoosen()) {
+		asked.Loosens = new(g.loosens())
+	}
+	return asked
+}
+
+// Effects returns what the request does. It is empty for a request that only reads.
+func (g *Grant) Effects() effect.List {
+	if g.change == nil {
+		return nil
+	}
+	return g.change.Effects
+}
+
+// Rejudge judges the request again in the transaction that makes the change. It returns [kv.ErrConflict] if the change now loosens in
+// another way than was authorized, or needs another action.
+func (g *Grant) Rejudge(ctx context.Context, tx *kv.Tx) error {
+	if g.change == nil || g.caller.Local() {
+		return nil
+	}
+	now, err := g.operation.JudgeIn(ctx, tx, g.caller, g.target, g.request.Message)
+	if err != nil {
+		return err
+	}
+	isNewEffect := func(e effect.Effect) bool {
+		return !slices.ContainsFunc(g.change.Effects, func(was effect.Effect) bool { return was.String() == e.String() })
+	}
+	isNewNeed := func(n Permission) bool {
+		return !slices.ContainsFunc(g.change.Needs, func(was Permission) bool { return was.Action == n.Action && was.Resource == n.Resource })
+	}
+	if slices.ContainsFunc(now.Effects.Loosening(), isNewEffect) || slices.ContainsFunc(now.Needs, isNewNeed) {
+		return kv.ErrConflict
+	}
+	return nil
+}
+
+// News returns the change that receivers should learn of, or nil. The steps of a plan have none, because the plan has all their effects.
+func (g *Grant) News() *Change {
+	if g.change == nil || g.plan != nil || !g.loosens() {
+		return nil
+	}
+	return g.change
+}
+
+// ErrNoDryRun means that a method neither changes nor reveals anything that a policy decides about.
+var ErrNoDryRun = problem.Public(problem.InvalidArgument, "this method has no dry run")
+
+// Verdict is the result of a dry run.
+type Verdict struct {
+	Resource policy.Resource
+	Effects  effect.List
+	Required policy.Requirements
+	// Change identifies the request for [Confirmations], if it needs a factor of its own.
+	Change string
+}
+
+// DryRun judges and authorizes a valid request of an authenticated caller. It changes nothing, and writes no audit record. It returns the
+// second factor and the approvals that the request needs, instead of demanding them.
+func (p *Pipeline) DryRun(ctx context.Context, operation *Operation, caller Caller, request *Request) (Verdict, error) {
+	switch {
+	case !operation.isChange() && !operation.Action.Reveals(), operation.Open:
+		return Verdict{}, ErrNoDryRun
+	case operation.Callers&caller.kind == 0 && caller.Local():
+		return Verdict{}, ErrNotOnSocket
+	case operation.Callers&caller.kind == 0:
+		return Verdict{}, ErrSocketOnly
+	}
+	g := &Grant{pipeline: p, operation: operation, request: request, caller: caller, isDryRun: true}
+	if err := p.resolveAndAuthorize(ctx, g); err != nil {
+		return Verdict{}, err
+	}
+	verdict := Verdict{Resource: g.target.Resource, Effects: g.Effects(), Required: g.required}
+	if g.required.FactorForEachChange && operation.Confirmations != nil {
+		verdict.Change = operation.Confirmations.IdentifyChange(g.approvalRequest())
+	}
+	return verdict, nil
+}

@@ -1,0 +1,97 @@
+package core
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/keystore/kv"
+)
+
+// This file has the judges of core's rows.
+
+var (
+	givesCertificate = access.Always(effect.Loosens("issues a certificate, whose holder has all rights of the identity").GiveAccess())
+	enables          = access.Always(effect.Loosens("enables the identity again").GiveAccess())
+	invitesNode      = access.Always(effect.Loosens("lets a new node join, which gets every secret").GiveAccess())
+	acceptsAuditLoss = access.Always(effect.Loosens("ends the warning that a part of an audit log is lost").Announce())
+)
+
+// judgePutPolicy counts each new text as loosening: even a further forbid can demand approvers whom its author chooses.
+func judgePutPolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	at := change.Target.Resource
+	document := policy.Document{ID: at.Name, Namespace: at.Namespace, Text: change.Message.(*warderv1.PutPolicyRequest).GetText()}
+	change.Requires = policy.RequirementsToStore(document)
+	change.RequiresBecause = "show one before you store this policy, so that it cannot lock you out"
+	switch stored, exists, err := policy.FindTx(tx, at.Namespace, at.Name); {
+	case err != nil:
+		return err
+	case !exists:
+		change.Add(effect.Loosens("adds a policy, which can permit more").GiveAccess())
+	case stored.Text != document.Text:
+		change.Add(effect.Loosens("replaces the policy's text, which can permit more or forbid less").GiveAccess())
+	}
+	return nil
+}
+
+func judgeDeletePolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	at := change.Target.Resource
+	stored, exists, err := policy.FindTx(tx, at.Namespace, at.Name)
+	if exists && policy.DeletionLoosens(stored) {
+		change.Add(effect.Loosens("deletes a policy that forbids something").GiveAccess())
+	}
+	return err
+}
+
+func judgeCreateIdentity(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	control := change.Target.Control
+	created := effect.Loosens("registers %s in %s", control.Identity, describeGroups(control.Groups))
+	if len(change.Message.(*warderv1.CreateIdentityRequest).GetCsr()) > 0 { // otherwise nobody can act as it yet
+		created = effect.Loosens("%s, and gives it a certificate", created.Text).GiveAccess()
+	}
+	change.Add(created)
+	return nil
+}
+
+// judgeSetGroups counts fewer groups as loosening too, because a forbid can name a group.
+func judgeSetGroups(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	control := change.Target.Control
+	known, err := registry.GetTx(tx, control.Identity)
+	if err != nil && !errors.Is(err, registry.ErrNotFound) {
+		return err
+	}
+	if before, after := describeGroups(known.Groups), describeGroups(control.Groups); before != after {
+		change.Add(effect.Loosens("moves %s from %s to %s", control.Identity, before, after).GiveAccess())
+	}
+	return nil
+}
+
+func describeGroups(groups []identity.Name) string {
+	names := slices.Compact(slices.Sorted(slices.Values(rpc.ConvertAll(groups, identity.Name.String))))
+	switch len(names) {
+	case 0:
+		return "no group"
+	case 1:
+		return "the group " + names[0]
+	}
+	return "the groups " + strings.Join(names, ", ")
+}
+
+// judgeVote returns the judge of an approval or of break-glass. Both let a request pass that a policy holds back.
+func judgeVote(verb string) access.Judge {
+	return func(_ context.Context, _ *kv.Tx, change *access.Change) error {
+		stored := change.Target.Object.(storedApproval)
+		on := strings.TrimRight(fmt.Sprintf("%s %s/%s", stored.Resource.Type, stored.Resource.Namespace, stored.Resource.Name), "/")
+		change.Add(effect.Loosens("%s the request %s of %s: %s on %s", verb, stored.Hash, stored.Requester, stored.Action, on))
+		return nil
+	}
+}

@@ -1,0 +1,98 @@
+// Package effect describes what a change does, as plain sentences. Policies, messages, the audit log and the questions of commands all use
+// the same [List], which the row of the change's RPC makes.
+package effect
+
+import (
+	"fmt"
+	"slices"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/identity"
+)
+
+// Kind says why an effect deserves attention.
+type Kind string
+
+// The kinds. If in doubt, a change loosens.
+const (
+	// Loosening means that somebody may do or risk more than before, or that less is noticed.
+	Loosening Kind = "loosens"
+	// Interrupting means that something stops working, or that Warder will sell.
+	Interrupting Kind = "interrupts"
+)
+
+// Effect is one thing that a change does.
+type Effect struct {
+	Kind Kind
+	// Text has no subject, as in "raises max position from 1000 to 50000". It must not have a time or a counter, because an approval
+	// covers the text.
+	Text string
+	// NeedsAcceptance means that "warder apply" needs --accept-risks.
+	NeedsAcceptance bool
+	// Announced means that the effect loosens trading or watching, so that receivers get a message.
+	Announced bool
+	// GivesAccess is like Announced, but only where there is an exchange's credential to reach.
+	GivesAccess bool
+
+	// Subject and Namespace name what is changed, such as "credential trading/main". By default they are the request's resource.
+	Subject   string
+	Namespace identity.Name
+}
+
+// Loosens returns an effect of the kind [Loosening].
+func Loosens(format string, args ...any) Effect {
+	return Effect{Kind: Loosening, Text: fmt.Sprintf(format, args...)}
+}
+
+// Interrupts returns an effect of the kind [Interrupting].
+func Interrupts(format string, args ...any) Effect {
+	return Effect{Kind: Interrupting, Text: fmt.Sprintf(format, args...)}
+}
+
+// ToAccept sets NeedsAcceptance.
+func (e Effect) ToAccept() Effect {
+	e.NeedsAcceptance = true
+	return e
+}
+
+// Announce sets Announced.
+func (e Effect) Announce() Effect {
+	e.Announced = true
+	return e
+}
+
+// GiveAccess sets GivesAccess.
+func (e Effect) GiveAccess() Effect {
+	e.GivesAccess = true
+	return e
+}
+
+// String returns the effect with its kind and subject.
+func (e Effect) String() string { return fmt.Sprintf("%s: %s: %s", e.Kind, e.Subject, e.Text) }
+
+// List is what one request does.
+type List []Effect
+
+// Loosens reports whether one of the effects loosens.
+func (l List) Loosens() bool { return len(l.Loosening()) > 0 }
+
+// Loosening returns the effects that loosen.
+func (l List) Loosening() List {
+	return slices.DeleteFunc(slices.Clone(l), func(e Effect) bool { return e.Kind != Loosening })
+}
+
+// Messages converts the effects for the API. If they have several subjects, each text begins with its own.
+func (l List) Messages() (messages []*warderv1.Effect) {
+	hasSeveralSubjects := slices.ContainsFunc(l, func(e Effect) bool { return e.Subject != l[0].Subject })
+	for _, e := range l {
+		message := &warderv1.Effect{Kind: warderv1.EffectKind_EFFECT_KIND_LOOSENS, Text: e.Text, NeedsAcceptance: e.NeedsAcceptance}
+		if e.Kind == Interrupting {
+			message.Kind = warderv1.EffectKind_EFFECT_KIND_INTERRUPTS
+		}
+		if hasSeveralSubjects {
+			message.Text = e.Subject + ": " + e.Text
+		}
+		messages = append(messages, message)
+	}
+	return messages
+}

@@ -1,0 +1,98 @@
+package policy
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cedar-policy/cedar-go"
+	"github.com/cedar-policy/cedar-go/types"
+
+	"warder/daemon/core/identity"
+	"warder/keystore/kv"
+)
+
+// The attributes that the context of every action has.
+const (
+	// LoosensAttribute is true if the request lets somebody do or risk more, or lets less be noticed.
+	LoosensAttribute = "loosens"
+	revealsAttribute = "reveals"
+)
+
+const changeSchema = `
+        loosens: Bool,
+        reveals: Bool,`
+
+// The built-in actions with [ActionSpec.NeverLoosens], besides those that end with ".read", and those with [ActionSpec.Reveals].
+var (
+	neverLoosening = []Action{
+		SystemStatus, SystemDebug, SystemSeal, ClusterRemove, ClusterStepDown, ClusterRotateRoot, ClusterRotateAuthority, ClusterRotateData,
+		RecoveryChallenge, RecoveryDrill, IdentityRevoke, IssuerRemove, PolicyTest, CredentialReveal, CredentialSign, CredentialUse,
+		KeySign, KeyEncrypt, KeyDecrypt, KeyRewrap, KeyDestroy, DeviceRenew, TokenIssue, TokenInspect, TokenRevoke,
+		BackupCreate, BackupExport, TradingHalt,
+	}
+	revealing = []Action{CredentialReveal, KeyDecrypt, BackupExport}
+)
+
+// completeSpec sets what the table of built-in actions leaves out.
+func completeSpec(spec ActionSpec) ActionSpec {
+	spec.NeverLoosens = spec.NeverLoosens || strings.HasSuffix(string(spec.Name), ".read") || slices.Contains(neverLoosening, spec.Name)
+	spec.Reveals = spec.Reveals || slices.Contains(revealing, spec.Name)
+	return spec
+}
+
+// MayLoosen reports whether a request with the action loosens if nothing else is known about it.
+func (a Action) MayLoosen() bool {
+	spec, exists := actionSpecs()[a]
+	return exists && !spec.NeverLoosens
+}
+
+// Reveals reports whether the action gives its caller a secret.
+func (a Action) Reveals() bool { return actionSpecs()[a].Reveals }
+
+// Doc says what the action does.
+func (a Action) Doc() string { return actionSpecs()[a].Doc }
+
+// loosens returns the value of context.loosens.
+func (r *Request) loosens() bool {
+	if r.Loosens != nil {
+		return *r.Loosens
+	}
+	if r.Principal.Kind == identity.Operator && (r.Action == CredentialUse || r.Action == CredentialSign) {
+		// Administrators may send anything, and a bot's limit need not apply to them. So their key would be a way around the limit.
+		class, effect := r.Context["class"], r.Context["effect"]
+		return class != "read" && class != "cancel" && effect != "reduces" && effect != "stops"
+	}
+	return r.Action.MayLoosen()
+}
+
+// withChange adds context.loosens and context.reveals to a request's context.
+func withChange(context types.Record, r *Request) types.Record {
+	all := types.RecordMap{LoosensAttribute: types.Boolean(r.loosens()), revealsAttribute: types.Boolean(r.Action.Reveals())}
+	maps.Insert(all, context.All())
+	return types.NewRecord(all)
+}
+
+func isChangeAttribute(name string) bool { return name == LoosensAttribute || name == revealsAttribute }
+
+// DeletionLoosens reports whether somebody could do more without a stored policy. That is not so if it only permits.
+func DeletionLoosens(stored Stored) bool {
+	compiled, err := compileDocument(stored.Document)
+	return err != nil || slices.ContainsFunc(compiled.statements, func(s statement) bool {
+		return s.policy.Effect() == cedar.Forbid || s.namesAction(DeviceRenew) // renewal is open unless a policy names it
+	})
+}
+
+// FindTx reads a policy as part of a transaction. A damaged one has its Fault set.
+func FindTx(tx *kv.Tx, namespace, name identity.Name) (stored Stored, found bool, err error) {
+	key := Document{ID: name, Namespace: namespace}.key()
+	value, revision, err := tx.Get(key)
+	if errors.Is(err, kv.ErrNotFound) {
+		return Stored{}, false, nil
+	} else if err != nil {
+		return Stored{}, false, err
+	}
+	stored, err = decode(kv.Item{Key: key, Value: value, Rev: revision})
+	return stored, true, err
+}

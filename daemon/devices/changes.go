@@ -1,0 +1,53 @@
+package devices
+
+import (
+	"context"
+	"errors"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
+	"warder/daemon/devices/ca"
+	"warder/daemon/devices/fleet"
+	"warder/keystore/kv"
+)
+
+// This file has the judges of the rows of devices.
+
+func judgePutProfile(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	at, is := change.Target.Resource, change.Message.(*warderv1.PutDeviceProfileRequest).GetProfile()
+	change.Add(effect.Loosens("sets which devices may enrol, and what their certificates allow"))
+	was, err := ca.GetProfile(tx, at.Namespace, at.Name)
+	if errors.Is(err, ca.ErrNoProfile) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if was.CA.String() != is.GetCa() {
+		change.Add(effect.Interrupts("moves the devices from the CA %s to %s, which their servers must trust", was.CA, is.GetCa()).ToAccept())
+	}
+	if is.GetRenewAfterExpiry().AsDuration() < was.RenewAfterExpiry {
+		change.Add(effect.Interrupts("shortens renew_after_expiry, also for devices that are away now").ToAccept())
+	}
+	return nil
+}
+
+func judgeImport(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	change.IsDryRun = change.Message.(*warderv1.ImportDevicesRequest).GetDryRun()
+	if !change.IsDryRun {
+		change.Add(effect.Loosens("lists devices, which may then enrol with their profiles"))
+	}
+	return nil
+}
+
+func judgeState(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	switch state := states[change.Message.(*warderv1.SetDeviceStateRequest).GetState()]; state {
+	case fleet.Suspended, fleet.Revoked:
+		change.Add(effect.Interrupts("cuts the device off: it is %s", state))
+	case fleet.Pending:
+		change.Add(effect.Loosens("lets another device take this one's place"), effect.Interrupts("cuts the present device off"))
+	default:
+		change.Add(effect.Loosens("ends the device's suspension"))
+	}
+	return nil
+}

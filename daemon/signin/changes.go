@@ -1,0 +1,49 @@
+package signin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/signin/issuer"
+	"warder/keystore/kv"
+)
+
+// This file has the judges of signin's rows.
+
+var (
+	invitesFactor  = access.Always(effect.Loosens("lets the invitation's holder add a factor, and sign in as the operator").GiveAccess())
+	removesFactors = access.Interrupts("ends the operator's sessions from that factor; after the last one, only an invitation adds another")
+)
+
+func judgeAddIssuer(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	added := change.Target.Object.(issuer.Issuer)
+	if added.Preset == issuer.OIDC {
+		change.Add(effect.Loosens("lets %s sign in each operator who is linked to it", added.URL).GiveAccess())
+		return nil
+	}
+	return addWayToSignIn(tx, change, "whoever has a proof of this issuer", added.Identity)
+}
+
+func judgeLink(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	account := change.Message.(*warderv1.LinkAccountRequest).GetAccount()
+	return addWayToSignIn(tx, change, fmt.Sprintf("the account %q", account), change.Target.Object.(identity.Principal))
+}
+
+func addWayToSignIn(tx *kv.Tx, change *access.Change, holder string, as identity.Principal) error {
+	known, err := registry.GetTx(tx, as)
+	if err != nil && !errors.Is(err, registry.ErrNotFound) {
+		return err
+	}
+	added := effect.Loosens("lets %s sign in as %s", holder, as)
+	if known.Epoch > 1 {
+		added = effect.Loosens("lets somebody sign in as %s %s/%s, which was once revoked or disabled", as.Kind, as.Namespace, as.Name).ToAccept()
+	}
+	change.Add(added.GiveAccess())
+	return nil
+}

@@ -1,0 +1,188 @@
+package trading
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/limitchange"
+	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
+)
+
+// This file has the judges of trading's rows.
+
+var (
+	cancelsOrders = access.Interrupts("cancels the open orders, also stop orders")
+	placesOrder   = access.Loosens("places a small real order that no limit counts")
+	beginsLogin   = access.Loosens("logs in at the exchange, which decides the account that bots trade in")
+	endsLogin     = access.Interrupts("deletes the tokens, without which bots can neither trade nor cancel")
+)
+
+func credentialOf(change *access.Change) credential.Handle {
+	return credential.Handle{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}
+}
+
+// addForLimit adds effects that are about the limit of one identity, or of all.
+func addForLimit(change *access.Change, who identity.Principal, effects ...effect.Effect) {
+	for _, e := range effects {
+		e.Subject = "limit " + credentialOf(change).String()
+		if who != (identity.Principal{}) {
+			e.Subject += " for " + who.String()
+		}
+		change.Add(e)
+	}
+}
+
+func needClosing(change *access.Change) {
+	change.Needs = append(change.Needs, access.Permission{Action: tradingClose, Resource: change.Target.Resource})
+}
+
+// findLimit returns the limit of an identity, or the zero value.
+func findLimit(all []risk.Limit, who identity.Principal) (_ risk.Limit, exists bool) {
+	if at := slices.IndexFunc(all, func(l risk.Limit) bool { return l.Identity == who }); at >= 0 {
+		return all[at], true
+	}
+	return risk.Limit{}, false
+}
+
+func judgeSetLimit(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	after := change.Target.Object.(risk.Limit)
+	all, err := risk.LimitsIn(tx, after.Credential)
+	if err != nil {
+		return err
+	}
+	before, exists := findLimit(all, after.Identity)
+	after, _ = withSymbolBounds(after, change.Message.(*warderv1.SetLimitRequest), &before) // the handler returns the error
+	replacement := limitchange.Change{Before: &before, After: new(after.WithPairs()), IsNew: !exists, HasOthers: len(all) > 0}
+	if !exists {
+		workloads, err := registry.ListTx(tx, after.Credential.Namespace, identity.Workload)
+		if err != nil {
+			return err
+		}
+		replacement.MayHavePositions = slices.ContainsFunc(workloads, func(w registry.Identity) bool {
+			key, hasKey := w.NewestKey()
+			return w.State == registry.Enabled && hasKey && (key.Estimated || key.Ends.After(time.Now()))
+		})
+	}
+	addForLimit(change, after.Identity, replacement.Effects()...)
+	if replacement.SellsMore() {
+		needClosing(change)
+	}
+	return nil
+}
+
+func judgeDeleteLimit(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	who := change.Target.Object.(identity.Principal)
+	all, err := risk.LimitsIn(tx, credentialOf(change))
+	if _, exists := findLimit(all, who); err != nil || !exists {
+		return err
+	}
+	removed := effect.Loosens("removes all bounds of this limit, and forgets what was used of it")
+	if _, err := credential.Read(tx, credentialOf(change)); !errors.Is(err, credential.ErrNotFound) { // otherwise nothing can trade
+		removed = removed.ToAccept().Announce()
+	}
+	addForLimit(change, who, removed)
+	return nil
+}
+
+// judgeAssignment judges coins and orders that a bot gets. Fewer coins loosen too, because they make room below its position limit.
+func judgeAssignment(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	who, givesCoins := change.Target.Object.(identity.Principal), true
+	switch request := change.Message.(type) {
+	case *warderv1.AssignCoinsRequest:
+		quantity, _ := risk.ParseAmount(request.GetQuantity()) // the handler returns the error
+		givesCoins = !quantity.IsZero()
+		change.Add(effect.Loosens("sets the coins that %s may sell in %s to %s", who, request.GetSymbol(), request.GetQuantity()).Announce())
+	case *warderv1.AssignOrdersRequest:
+		orders := append(rpc.ConvertAll(request.GetOrders(), (*warderv1.SeenOrder).GetId), request.GetSelect()...)
+		change.Add(effect.Loosens("gives %s open orders and their coins: %.200s", who, strings.Join(orders, ", ")).Announce())
+	}
+	all, err := risk.LimitsIn(tx, credentialOf(change))
+	if shared, _ := findLimit(all, identity.Principal{}); shared.CloseOnLoss && !shared.Dedicated && givesCoins {
+		change.Add(effect.Interrupts("at the loss limit, Warder will sell these coins"))
+		needClosing(change)
+	}
+	return err
+}
+
+func judgeHalt(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	if !change.Message.(*warderv1.HaltTradingRequest).GetReduceOnly() {
+		change.Add(effect.Interrupts("refuses exits and stops too: %s", change.Target.Object.(risk.Scope)))
+	}
+	return nil
+}
+
+func judgeResume(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	request := change.Message.(*warderv1.ResumeTradingRequest)
+	if !request.GetExitsOnly() {
+		change.Add(effect.Loosens("ends the halt of %s", change.Target.Object.(risk.Scope)).Announce())
+	}
+	if request.GetResetPeak() {
+		change.Add(effect.Loosens("forgets the drawdown so far").Announce())
+	}
+	if request.GetResetPeak() && change.Target.Resource.Type == policy.Credential { // the handler refuses other scopes
+		change.Needs = append(change.Needs, access.Permission{Action: policy.LimitWrite, Resource: change.Target.Resource})
+	}
+	return nil
+}
+
+// judgeClose needs the action for each selected credential, because policies can say something else about one than about its namespace.
+func (s closeService) judgeClose(ctx context.Context, _ *kv.Tx, change *access.Change) error {
+	scope := change.Target.Object.(risk.Scope)
+	change.IsDryRun = change.Message.(*warderv1.ClosePositionsRequest).GetDryRun()
+	if !change.IsDryRun {
+		change.Add(effect.Interrupts("cancels the bots' orders, and closes their positions at the market's price: %s", scope))
+	}
+	if !scope.Credential.IsZero() {
+		return nil
+	}
+	all, err := s.risks.credentials.ListWithHosts(ctx)
+	for _, c := range all {
+		if c.Profile.SupportsTrading() && scope.Includes(c.Handle, c.Profile.Name, scope.Identity) {
+			resource := policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}
+			change.Needs = append(change.Needs, access.Permission{Action: tradingClose, Resource: resource})
+		}
+	}
+	return err
+}
+
+// credentialJudges says what the changes of a credential mean for bots.
+func (t *Trading) credentialJudges() map[string]access.Judge {
+	otherAccount := effect.Loosens("replaces the API key, so bots may trade in another account").Announce()
+	return map[string]access.Judge{
+		warderv1connect.CredentialServicePutCredentialProcedure:    judgeNewCredential,
+		warderv1connect.CredentialServiceRotateCredentialProcedure: t.ifItTrades(otherAccount),
+		warderv1connect.CredentialServiceDeleteCredentialProcedure: t.ifItTrades(effect.Interrupts("bots can no longer exit or cancel with it")),
+	}
+}
+
+// judgeNewCredential treats a new key under an old limit like a rotation. A limit outlives its credential, and the counted loss does not.
+func judgeNewCredential(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	limits, err := risk.LimitsIn(tx, credentialOf(change))
+	if _, missing := credential.Read(tx, credentialOf(change)); len(limits) > 0 && missing != nil {
+		change.Add(effect.Loosens("lets the bots of an earlier credential with this name trade again, and count their positions and losses anew").Announce())
+	}
+	return err
+}
+
+func (t *Trading) ifItTrades(e effect.Effect) access.Judge {
+	return func(_ context.Context, tx *kv.Tx, change *access.Change) error {
+		profile, err := t.credentials.ProfileIn(tx, credentialOf(change))
+		if !errors.Is(err, credential.ErrNotFound) && (err != nil || !profile.IsService()) { // one that cannot be read must stay deletable
+			change.Add(e)
+		}
+		return nil
+	}
+}

@@ -1,0 +1,153 @@
+// Package limitchange says what it means to replace one trading limit by another. It follows the table of package limitfield, so a new field
+// needs no code here if a lower amount is stricter, or if it is a switch.
+package limitchange
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"warder/daemon/core/effect"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/trading/risk"
+	"warder/internal/limitfield"
+)
+
+// Change replaces a limit. Before is the zero value for a new one. Both must know their pairs: see [risk.Limit.WithPairs].
+type Change struct {
+	Before, After *risk.Limit
+	IsNew         bool
+	// HasOthers means that the credential has further limits.
+	HasOthers bool
+	// MayHavePositions is false if no bot can have traded yet.
+	MayHavePositions bool
+}
+
+// Effects returns what the change loosens and interrupts.
+func (c Change) Effects() effect.List {
+	r := &report{Change: c}
+	if c.After.Observe && !c.Before.Observe && !c.IsNew {
+		r.add(effect.Loosens("the limit is no longer enforced").ToAccept())
+	}
+	if c.makesDedicated() {
+		dedicated := effect.Loosens("the bots may sell all coins of the account")
+		dedicated.NeedsAcceptance = !c.IsNew && !c.Before.Dedicated
+		r.add(dedicated)
+	}
+	if c.IsNew && c.HasOthers && c.After.SellInDoubt && !c.After.Observe {
+		r.add(effect.Loosens("sets sell-in-doubt, which lets a bot sell coins that may not be its own"))
+	}
+	if !c.IsNew {
+		r.compareFields()
+		r.compareSymbols()
+	}
+	if len(r.removedBounds) > 0 {
+		r.add(effect.Loosens("removes %s", strings.Join(r.removedBounds, ", ")).ToAccept())
+	}
+	if len(r.removedAids) > 0 {
+		r.add(effect.Interrupts("removes %s", strings.Join(r.removedAids, ", ")).ToAccept())
+	}
+	if tightened := c.tightenedForExits(); len(tightened) > 0 && (!c.IsNew || c.MayHavePositions) {
+		r.add(effect.Interrupts("can refuse the exits and stops of open positions, because it tightens %s", strings.Join(tightened, ", ")).ToAccept())
+	}
+	if c.SellsMore() {
+		r.add(effect.Interrupts("at the loss limit, Warder will sell more or sooner than before, at the market's price"))
+	}
+	if timeout := c.After.DeadMan; timeout != 0 && (c.Before.DeadMan == 0 || timeout < c.Before.DeadMan) {
+		r.add(effect.Interrupts("the exchange cancels all open orders, also stop orders, after %s without a bot", timeout))
+	}
+	return r.effects
+}
+
+// SellsMore reports whether Warder itself could sell more, or sooner, when a loss limit is reached.
+func (c Change) SellsMore() bool {
+	was, is := c.Before, c.After
+	if !is.CloseOnLoss || !was.CloseOnLoss {
+		return is.CloseOnLoss
+	}
+	isSooner := slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool {
+		return f.Is(limitfield.Loss) && isStricter(amountOf(was, f), amountOf(is, f))
+	})
+	isWider := c.makesDedicated() || len(c.addedSymbols()) > 0 || len(is.Symbols) == 0 && len(was.Symbols) > 0 || widens(was.Markets, is.Markets)
+	return was.Observe && !is.Observe || isSooner || isWider || c.changesCurrency()
+}
+
+// makesDedicated also covers a limit that begins to be enforced, because its setting had no effect beside an enforced limit.
+func (c Change) makesDedicated() bool {
+	return c.After.Dedicated && (!c.Before.Dedicated || c.Before.Observe && !c.After.Observe)
+}
+
+// changesCurrency ignores a currency that the symbols show, because another one needs other symbols.
+func (c Change) changesCurrency() bool {
+	return c.Before.Currency != "" && c.After.Currency != "" && !strings.EqualFold(c.Before.Currency, c.After.Currency)
+}
+
+// addedSymbols returns the entries that allow more than a list of symbols did.
+func (c Change) addedSymbols() []string {
+	was := c.Before
+	if len(was.Symbols) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.After.Symbols), func(name string) bool {
+		added := symbol.ParseEntry(name)
+		return slices.ContainsFunc(was.Symbols, func(entry string) bool {
+			allowed := symbol.ParseEntry(entry)
+			// A listed symbol loses the bound that a pattern gives its market entries.
+			return allowed == added || allowed.IsPattern() && allowed.Names(added, false) && !was.BoundMarketEntries
+		})
+	})
+}
+
+// tightenedForExits names the settings that also apply to exits, and that are stricter than before.
+func (c Change) tightenedForExits() (keys []string) {
+	was, is := c.Before, c.After
+	if is.Observe {
+		return nil
+	}
+	if was.Observe {
+		was = &risk.Limit{}
+	}
+	stricter := map[string]bool{
+		"symbols": widens(pairsOf(is), pairsOf(was)), "markets": widens(is.Markets, was.Markets),
+		"no_market_orders": is.NoMarketOrders && !was.NoMarketOrders, "no_fee_excess": is.NoFeeExcess && !was.NoFeeExcess,
+		"max_price_deviation": isStricter(was.MaxPriceDeviation, is.MaxPriceDeviation),
+	}
+	for name, now := range is.BySymbol {
+		before, _ := boundsOf(was, name)
+		stricter["the prices of "+name] = before.MinPrice.Less(now.MinPrice) || isStricter(before.MaxPrice, now.MaxPrice)
+	}
+	maps.DeleteFunc(stricter, func(_ string, isStricter bool) bool { return !isStricter })
+	return slices.Sorted(maps.Keys(stricter))
+}
+
+// isStricter compares two upper bounds, of which 0 means none.
+func isStricter(was, is money.Amount) bool { return !is.IsZero() && (was.IsZero() || is.Less(was)) }
+
+// widens compares two lists of what is allowed, of which an empty one allows everything.
+func widens[Item comparable](was, is []Item) bool {
+	return len(was) > 0 && (len(is) == 0 || slices.ContainsFunc(is, func(item Item) bool { return !slices.Contains(was, item) }))
+}
+
+func pairsOf(l *risk.Limit) (pairs []symbol.Pair) {
+	for _, name := range l.Symbols {
+		pairs = append(pairs, symbol.ParseEntry(name))
+	}
+	return pairs
+}
+
+// boundsOf returns the bounds of the entry that names a symbol in some spelling.
+func boundsOf(l *risk.Limit, name string) (_ risk.SymbolLimit, isListed bool) {
+	if at := slices.Index(pairsOf(l), symbol.ParseEntry(name)); at >= 0 {
+		return l.BySymbol[l.Symbols[at]], true
+	}
+	return risk.SymbolLimit{}, false
+}
+
+// amountOf returns the amount of a field or a rate, and 0 for a field of another kind.
+func amountOf(l *risk.Limit, f *limitfield.Field) money.Amount {
+	if amount, ok := l.Field(f).(*money.Amount); ok {
+		return *amount
+	}
+	return l.Rates[risk.Rate(f.Flag)]
+}
