@@ -51,7 +51,7 @@ func newServer(t testing.TB) *testServer {
 	}
 	s.Server = rpctest.New(t, p,
 		core.NewTokenService(p.Tokens, p.Registry),
-		core.NewPolicyService(p.Policies, p.Registry, PolicyReviewer(p.Registry, s.Credentials), time.Now),
+		core.NewPolicyService(p.Policies, p.Registry, PolicyReviewer(p.Registry, s.Credentials)),
 		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now),
 		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
 		NewJournalService(s.Risk, s.Credentials),

@@ -143,7 +143,7 @@ func (v *virtualNode) start() {
 		return quietSocket{conn}, err
 	}
 
-	services := []*rpc.Service{core.NewPolicyService(n.Policies, n.Identities, nil, n.Clock)} // commands read a bot's policy
+	services := []*rpc.Service{core.NewPolicyService(n.Policies, n.Identities, nil)} // commands read a bot's policy
 	var features []feature.Parts
 	member := alerts.Member{Ready: n.Access.CheckNodeHealthy, Features: func() []feature.Parts { return features }}
 	ofSecrets := secrets.New(n, stores, trade.Risk, trade.Orders)
