@@ -1,7 +1,7 @@
 # Only linters that find mistakes are enabled, not those for style. Each exception has a reason.
 version: "2"
 run:
-  build-tags: [e2e, root, breaking]
+  build-tags: [e2e, mcp, root, breaking]
 linters:
   default: none
   enable:

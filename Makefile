@@ -186,12 +186,22 @@ e2e: demo-programs deps-test deps-clients deps-s3 deps-workloads ## run the end-
 	$(E2E) -short -parallel 3 ./internal/e2e
 	$(E2E) -run 'TestHonestBot|TestDerivClient|TestReplay' ./internal/e2e/bots ./daemon/alerts/watch/detect
 	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXAcceptance|TestFIXGarbled|TestHostileBotOverFIX|WithoutQuorum' ./internal/e2e/bots
+	$(E2E) -run TestConsoleApprovesAnEntry ./internal/e2e/console
 	$(E2E) -short ./internal/e2e/speed
 	deploy/demo/demo
 
 .PHONY: workloads
 workloads: build deps-test deps-workloads ## run the tests with real databases, Vault and Kubernetes; RUN= selects tests
 	$(E2E) -parallel 2 -run '$(RUN)' ./internal/e2e/workloads
+
+# Debian's Node.js ignores the agent as its proxy.
+WITH_NODE_24 := PATH="$(BIN)/node24/bin:$$PATH"
+
+.PHONY: mcp
+mcp: demo-programs deps ## run unmodified MCP servers from npm at the simulated exchange; needs micromamba
+	@deploy/install-programs $(BIN)/node24 nodejs=24
+	$(WITH_NODE_24) npm ci --prefix internal/e2e/clients/mcp --ignore-scripts --no-audit --no-fund
+	$(WITH_NODE_24) WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) -tags e2e,mcp -count 1 -run 'TestModelsPage|TestMCPServer' ./internal/e2e
 
 include deploy/faults.mk
 
@@ -255,8 +265,8 @@ ci: linters test breaking race smoke ## run what CI runs
 
 nightly: ## run what is too slow or too random for CI, with a random seed; SEED= repeats a run
 	@seed=$(if $(filter command,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
-		$(MAKE) --no-print-directory SEED=$$seed clients-check test-long simulate fuzz race-long e2e workloads benchmarks
+		$(MAKE) --no-print-directory SEED=$$seed clients-check test-long simulate fuzz race-long e2e workloads mcp benchmarks
 	@echo "nightly: all passed"
 
 clean: ## delete the build and the demo's files
-	rm -rf $(BUILD) .demo internal/e2e/clients/node_modules cli/console/node_modules
+	rm -rf $(BUILD) .demo internal/e2e/clients/node_modules internal/e2e/clients/mcp/node_modules cli/console/node_modules

@@ -46,7 +46,10 @@ var storedByFeature = map[string][]string{
 	version.TradingJournal:     {`trading-results "points"`, `trading-fills "BTCUSDT"`},
 	version.EncryptionKeys:     {`entry "min_version"`, `policy key\.rewrap`, `backup ^{}$`},
 	version.Databases:          {`database "rotated"`, `database-role "member_of"`, `database-user "holder"`, `policy DatabaseRole`},
-	version.Release040:         {`trading-limit "bound_market_entries"`, `trading-limit "max_drawdown"`, `notify-receiver "bot"`},
+	version.Release040: {
+		`trading-limit "bound_market_entries"`, `trading-limit "max_drawdown"`, `notify-receiver "bot"`,
+		`trading-limit "approve_above".*"no_repeats"`, `trading-entries "until"`, `approval "entry"`,
+	},
 }
 
 // findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of one feature.

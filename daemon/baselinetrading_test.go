@@ -126,7 +126,7 @@ func (n *testNode) createBaselineBot(t *testing.T, name, profile, settings strin
 func (n *testNode) createBaselineJournal(t *testing.T) []recordedCall {
 	const name = `"namespace":"default","name":"journal"`
 	const request = `{` + name + `}`
-	order := n.createBaselineBot(t, "journal", "binance", `"markets":["spot"],"maxDailyLoss":"500"`)
+	order := n.createBaselineBot(t, "journal", "binance", `"markets":["spot"],"maxDailyLoss":"500","approveAbove":"1000","noRepeats":true`)
 	order(limitOrder, gateway.Answered)
 	n.awaitAccount(t, name, "quantity:0.000999")
 	order("symbol=BTCUSDT&side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&quantity=0.0009&price=40000&stopPrice=41000", gateway.Answered)
@@ -152,7 +152,7 @@ func (n *testNode) createBaselineBotStates(t *testing.T) []recordedCall {
 	reporter := n.dial(t, n.workload(t, "trading", "reporter")) // not one of the bots, which would be offline a minute after the report
 	_, err := client.Service(reporter, warderv1connect.NewAlertServiceClient).ReportAgent(t.Context(), &warderv1.ReportAgentRequest{})
 	failOn(t, err)
-	order := n.createBaselineBot(t, "refused", "binance", `"maxOrderValue":"10"`)
+	order := n.createBaselineBot(t, "refused", "binance", `"approveAbove":"10"`)
 	order(limitOrder, gateway.Refused)
 	state := func(credential, state string) any { return map[string]any{"credential": credential, "state": state} }
 	return []recordedCall{{"BotStatusService/ListBotStatuses", `{"namespace":"default"}`, map[string]any{"bots": []any{

@@ -40,6 +40,8 @@ type Config struct {
 	KeptKey string
 	// ExchangeKeys are the API keys of the leases for requests that name none, by exchange. They are optional, and renewed like KeptKey.
 	ExchangeKeys map[string]string
+	// Credential is the one whose limits the agent shows before a bot has used a lease, as NAMESPACE/NAME. It is optional.
+	Credential string
 	// FIXHosts are the hosts for which the agent offers TLS to FIX engines. They are optional.
 	FIXHosts []string
 	// RefuseRealKeys makes the agent refuse signed requests without a lease. Otherwise it only reports them.
@@ -73,6 +75,7 @@ const (
 // Agent passes the requests of bots to brokers. Create one with [New], and call Serve once.
 type Agent struct {
 	config  Config
+	started time.Time
 	store   *store
 	hosts   []string // of all brokers, sorted
 	sockets []string // see warderv1.Broker.Websockets
@@ -82,6 +85,9 @@ type Agent struct {
 	issuer  *issuer
 	tls     *tls.Config
 	direct  *httputil.ReverseProxy // sends requests without a lease
+
+	services  serviceHosts
+	toService *httputil.ReverseProxy // sends the requests of a bot that has its own key for a service
 
 	keyless     map[string]string // the leases for requests without an API key, by host and path
 	keylessURLs keylessURLs
@@ -101,7 +107,7 @@ func New(ctx context.Context, config Config) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Agent{config: config, store: s, nodes: map[string]string{}, reporter: reporter{wake: make(chan struct{}, 1)}}
+	a := &Agent{config: config, started: time.Now(), store: s, nodes: map[string]string{}, reporter: reporter{wake: make(chan struct{}, 1)}}
 	if config.RequireToken {
 		if a.token, err = s.readOrCreateToken(); err != nil {
 			return nil, err
@@ -113,7 +119,7 @@ func New(ctx context.Context, config Config) (*Agent, error) {
 			reply.Brokers = append(reply.Brokers, reply.GetPinned()...)
 			content.KeylessURLs = keylessURLsOf(reply.GetBrokers())
 			content.Hosts, content.Sockets = brokerAddresses(reply.GetBrokers())
-			content.Signatures = signaturePlacesOf(reply.GetBrokers())
+			content.Signatures, content.Services = signaturePlacesOf(reply.GetBrokers()), serviceHostsOf(reply.GetBrokers())
 			content.UnknownForms = unknownOutcomeResponsesOf(reply.GetBrokers())
 		}
 		return nil
@@ -128,7 +134,7 @@ func New(ctx context.Context, config Config) (*Agent, error) {
 		config.Log("no node answers; the agent starts with its saved list of exchanges: %s", messageWithHint(unreachable))
 	}
 	a.hosts, a.sockets, a.forms = stored.Hosts, stored.Sockets, stored.UnknownForms
-	a.keylessURLs, a.signatures = stored.KeylessURLs, stored.Signatures
+	a.keylessURLs, a.signatures, a.services = stored.KeylessURLs, stored.Signatures, stored.Services
 	if a.issuer, err = s.newIssuer(slices.Concat(a.hosts, config.FIXHosts)); err != nil {
 		return nil, fmt.Errorf("create a certificate for the HTTPS proxy: %w", err)
 	}
@@ -158,7 +164,7 @@ func New(ctx context.Context, config Config) (*Agent, error) {
 		})
 		return err
 	}
-	a.direct = a.newDirectProxy()
+	a.direct, a.toService = a.newDirectProxy(requestTimeout), a.newDirectProxy(0)
 	return a, nil
 }
 

@@ -13,4 +13,7 @@
 //
 // Requests without a lease, such as those for candles, go to the broker directly. So does a WebSocket, until the bot logs in on it.
 // If such a request is signed, the bot has a real key. The agent reports that to the cluster, and can refuse the request.
+// A bot may use its own key at a service without orders, such as the API of its language model, unless it has a lease for that service.
+//
+// The agent answers two paths itself: / has its status, and /limits says what the bot may still do.
 package agent

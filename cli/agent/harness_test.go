@@ -130,7 +130,8 @@ func (r *recorder) count() int {
 
 // node is a stub of a node: it answers requests to brokers itself.
 type node struct {
-	moreHosts []string // of the broker; set before an agent starts
+	moreHosts  []string // of the broker; set before an agent starts, like hasService
+	hasService bool
 
 	warderv1connect.UnimplementedLeaseServiceHandler
 	recorder
@@ -142,7 +143,11 @@ type node struct {
 func (n *node) ListBrokers(context.Context, *warderv1.ListBrokersRequest) (*warderv1.ListBrokersResponse, error) {
 	form := &warderv1.UnknownOutcome{Hosts: []string{brokerHost}, Status: 500, Body: `{"code":7,"text":"{message}"}`}
 	hosts := append([]string{brokerHost, "stream.broker.test"}, n.moreHosts...)
-	return &warderv1.ListBrokersResponse{Brokers: []*warderv1.Broker{{Name: "broker", Hosts: hosts, UnknownOutcome: form}}}, nil
+	brokers := []*warderv1.Broker{{Name: "broker", Hosts: hosts, UnknownOutcome: form}}
+	if n.hasService {
+		brokers = append(brokers, &warderv1.Broker{Name: "model", Hosts: []string{serviceHost}, IsService: true, SignaturePlaces: []string{"header:X-Api-Key"}})
+	}
+	return &warderv1.ListBrokersResponse{Brokers: brokers}, nil
 }
 
 func (n *node) RenewLease(_ context.Context, r *warderv1.RenewLeaseRequest) (*warderv1.RenewLeaseResponse, error) {

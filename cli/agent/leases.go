@@ -73,7 +73,10 @@ func (l *leaseRenewer) hasAny() bool {
 }
 
 // markUsed notes that a bot uses the lease, and returns the lease's last renewal, or "" if it has none.
-func (l *leaseRenewer) markUsed(lease string) (renewal string) {
+func (l *leaseRenewer) markUsed(lease string) (renewal string) { return l.markUsedAt(lease, "") }
+
+// markUsedAt is markUsed, and also notes the lease's service unless that is empty.
+func (l *leaseRenewer) markUsedAt(lease, service string) (renewal string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	one := l.known[lease]
@@ -84,13 +87,26 @@ func (l *leaseRenewer) markUsed(lease string) (renewal string) {
 	if one == nil {
 		return ""
 	}
-	if one.Used = time.Now(); l.isDue(one, one.Used) {
+	one.Used, one.Service = time.Now(), cmp.Or(one.Service, service)
+	if l.isDue(one, one.Used) {
 		select {
 		case l.wake <- struct{}{}:
 		default: // run has not yet looked at the last lease, and will see this one too
 		}
 	}
 	return one.Renewal
+}
+
+// inUse returns the leases that are valid, or were never refused.
+func (l *leaseRenewer) inUse() (all []leaseRecord) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, one := range l.known {
+		if one.problem == "" || time.Now().Before(one.Expires) {
+			all = append(all, one.leaseRecord)
+		}
+	}
+	return all
 }
 
 // credentialOf returns the name of a lease's credential. Nodes of release 0.2.0 leave it empty.

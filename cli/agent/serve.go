@@ -41,8 +41,12 @@ func (a *Agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	wanted, proxied, err := proxiedTarget(r)
 	if !proxied {
-		if r.RequestURI == "/" {
+		switch r.RequestURI {
+		case "/":
 			a.serveStatus(w)
+			return
+		case "/limits":
+			a.serveLimits(w, r)
 			return
 		}
 		wanted, err = parseTarget(r.RequestURI)
@@ -52,6 +56,9 @@ func (a *Agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err.Error())
 	case !a.isBrokerHost(wanted.host):
 		a.fail(w, http.StatusForbidden, wanted.host+" belongs to no exchange that Warder knows; see warder exchange list, and restart the agent if the host is new in a stored profile")
+	case a.isOwnCallToService(r, wanted):
+		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // the service decides how long an upload may take
+		a.forwardDirectly(w, r, wanted, a.toService)
 	default:
 		a.serveBroker(w, r, wanted, prefix)
 	}
@@ -97,7 +104,8 @@ func (a *Agent) serveBroker(w http.ResponseWriter, r *http.Request, wanted broke
 	case isWebSocket(r) && (lease != "" || a.allowsLogins(wanted)):
 		a.serveSocket(w, r, wanted, lease)
 	case lease == "":
-		a.forwardToBroker(w, r, wanted, body)
+		r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
+		a.forwardDirectly(w, r, wanted, a.direct)
 	case r.Header.Get("Upgrade") != "":
 		a.fail(w, http.StatusNotImplemented, "a request with a lease can be upgraded only to a WebSocket")
 	case r.Method == http.MethodGet && a.allowsLogins(wanted):
@@ -145,8 +153,8 @@ func (a *Agent) forwardToNode(w http.ResponseWriter, r *http.Request, wanted bro
 
 type targetContextKey struct{}
 
-// forwardToBroker sends a request without a lease to the broker. Such a request is public, or uses credentials that Warder does not manage.
-func (a *Agent) forwardToBroker(w http.ResponseWriter, r *http.Request, wanted brokerTarget, body []byte) {
+// forwardDirectly sends a request without a lease to its host. Such a request is public, or uses credentials that Warder does not manage.
+func (a *Agent) forwardDirectly(w http.ResponseWriter, r *http.Request, wanted brokerTarget, proxy *httputil.ReverseProxy) {
 	parsed, err := url.Parse(wanted.url)
 	if err != nil {
 		a.fail(w, http.StatusBadRequest, errTarget.Error())
@@ -162,12 +170,11 @@ func (a *Agent) forwardToBroker(w http.ResponseWriter, r *http.Request, wanted b
 			cancel()
 		}()
 	}
-	r = r.WithContext(ctx)
-	r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
-	a.direct.ServeHTTP(w, r)
+	proxy.ServeHTTP(w, r.WithContext(ctx))
 }
 
-func (a *Agent) newDirectProxy() *httputil.ReverseProxy {
+// newDirectProxy returns a proxy that waits for the beginning of an answer for some time, or with 0 as long as the bot does.
+func (a *Agent) newDirectProxy(wait time.Duration) *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL, r.Out.Host = r.In.Context().Value(targetContextKey{}).(*url.URL), ""
@@ -176,7 +183,7 @@ func (a *Agent) newDirectProxy() *httputil.ReverseProxy {
 		Transport: &http.Transport{
 			TLSClientConfig: &tls.Config{RootCAs: a.config.Roots, MinVersion: tls.VersionTLS12, VerifyConnection: a.refuseSelfConnection},
 			Proxy:           a.config.Proxy, ForceAttemptHTTP2: true, DisableCompression: true,
-			DialContext: (&net.Dialer{Timeout: headerTimeout}).DialContext, TLSHandshakeTimeout: headerTimeout, ResponseHeaderTimeout: requestTimeout,
+			DialContext: (&net.Dialer{Timeout: headerTimeout}).DialContext, TLSHandshakeTimeout: headerTimeout, ResponseHeaderTimeout: wait,
 			MaxIdleConnsPerHost: 16, IdleConnTimeout: idleTimeout,
 		},
 		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {

@@ -43,6 +43,7 @@ type persistedState struct {
 	UnknownForms unknownOutcomeResponses `json:"unknown_forms,omitempty"`
 	KeylessURLs  keylessURLs             `json:"keyless_urls,omitempty"`
 	Signatures   signaturePlaces         `json:"signature_places,omitempty"`
+	Services     serviceHosts            `json:"services,omitempty"`
 	Sockets      []string                `json:"sockets,omitempty"` // see warderv1.Broker.Websockets
 }
 
@@ -54,6 +55,7 @@ type leaseRecord struct {
 	Renewed time.Time `json:"renewed"`
 	Expires time.Time `json:"expires"` // of the renewal; the lease itself can be valid for longer
 	Used    time.Time `json:"used"`
+	Service string    `json:"service,omitempty"` // at which a bot has used the lease; empty for an exchange
 }
 
 func openStore(dir, identity string) (*store, error) {

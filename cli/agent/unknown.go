@@ -25,5 +25,6 @@ func unknownOutcomeResponsesOf(brokers []*warderv1.Broker) unknownOutcomeRespons
 func (a *Agent) failOutcomeUnknown(w http.ResponseWriter, host, message string) {
 	status, contentType, body := a.forms[host].Response("warder agent: " + message)
 	w.Header().Set(gateway.OutcomeHeader, string(gateway.Unknown))
+	w.Header().Set("X-Should-Retry", "false") // for the SDKs of language models, as a node sets it
 	respond(w, status, contentType, body)
 }

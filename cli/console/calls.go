@@ -59,8 +59,10 @@ func rpcs(c *client.Client) map[string]call {
 // calls returns all that the page may ask for. Names in lower case combine several RPCs, or need none.
 func calls(nodes *cluster) map[string]call {
 	all := map[string]call{
-		"operator":    handle(func(ctx context.Context, _ struct{}) (any, error) { return describeOperator(ctx, nodes.client()) }),
-		"factors":     handle(func(ctx context.Context, _ struct{}) (any, error) { return offerFactors(ctx, nodes.client()) }),
+		"operator": handle(func(ctx context.Context, _ struct{}) (any, error) { return describeOperator(ctx, nodes.client()) }),
+		"factors": handle(func(ctx context.Context, r factorsRequest) (any, error) {
+			return offerFactors(ctx, nodes.client(), r.Changes)
+		}),
 		"nodes":       handle(nodes.statuses),
 		"orders":      handle(newOrderFeed(nodes).read),
 		"searchAudit": handle(nodes.searchAudit),
@@ -135,8 +137,12 @@ func describeOperator(ctx context.Context, c *session.Client) (any, error) {
 	}, nil
 }
 
+type factorsRequest struct {
+	Changes []string `json:"changes"` // as in ProveFactorRequest
+}
+
 // offerFactors returns what the page needs for ProveFactor.
-func offerFactors(ctx context.Context, c *session.Client) (any, error) {
+func offerFactors(ctx context.Context, c *session.Client, changes []string) (any, error) {
 	own, err := ownCertificate(ctx, c)
 	if err != nil {
 		return nil, err
@@ -156,6 +162,6 @@ func offerFactors(ctx context.Context, c *session.Client) (any, error) {
 	}
 	return map[string]any{
 		"hasKey": hasKey, "hasApp": hasApp, "nonce": listed.GetNonce(),
-		"challenge": challenge.SecondFactor(own.RawSubjectPublicKeyInfo).Challenge(listed.GetNonce()),
+		"challenge": challenge.Change(own.RawSubjectPublicKeyInfo, changes).Challenge(listed.GetNonce()),
 	}, nil
 }

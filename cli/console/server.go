@@ -6,6 +6,7 @@ import (
 	"crypto/subtle"
 	"embed"
 	"encoding/json"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -125,11 +126,28 @@ func serveCall(w http.ResponseWriter, r *http.Request, do call) {
 	}
 	result, err := do(ctx, request)
 	if err != nil {
-		report, _ := failure.NewReport("warder console", err)
-		reply(w, http.StatusUnprocessableEntity, report)
+		reply(w, http.StatusUnprocessableEntity, describeFailure(err))
 		return
 	}
 	reply(w, http.StatusOK, result)
+}
+
+// failedCall adds to a report what the page needs to ask for a second factor.
+type failedCall struct {
+	failure.Report
+	Effects []string `json:"effects,omitempty"`
+	Change  string   `json:"change,omitempty"`
+}
+
+func describeFailure(err error) (failed failedCall) {
+	failed.Report, _ = failure.NewReport("warder console", err)
+	if refusal, ok := errors.AsType[*client.Error](err); ok {
+		failed.Change = refusal.Change
+		for _, effect := range refusal.Effects {
+			failed.Effects = append(failed.Effects, effect.GetText())
+		}
+	}
+	return failed
 }
 
 func refuse(w http.ResponseWriter, status int, message string) {

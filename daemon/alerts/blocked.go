@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/entries"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
 )
@@ -49,7 +50,8 @@ type blockade struct {
 func (b *blockades) note(o *gateway.Observed, now time.Time) {
 	isPassedEntry := o.Refusal == nil && o.Purpose == gateway.ToEnter
 	isRefused := o.Refusal != nil && o.Purpose != 0 && !errors.Is(o.Refusal, cluster.ErrNoLeader) // the agent goes on to the leader
-	if !isPassedEntry && !isRefused {
+	awaitsApproval := o.Purpose == gateway.ToEnter && errors.Is(o.Refusal, entries.ErrApproval)   // its request is the message
+	if !isPassedEntry && !isRefused || awaitsApproval {
 		return
 	}
 	key, wait := blockadeKey{detect.BlockedEntries, o.Sender, o.Credential}, blockedTime

@@ -43,7 +43,9 @@ func (s sources) events(ctx context.Context) (events []notify.Event, err error) 
 	}
 	pending, err := s.approvals.Pending(ctx)
 	for i := range pending {
-		events = append(events, approvalEvent(&pending[i]))
+		if !pending[i].Entry.IsQuiet() {
+			events = append(events, approvalEvent(&pending[i]))
+		}
 	}
 	return events, err
 }
@@ -88,9 +90,15 @@ func approvalEvent(r *approval.Request) notify.Event {
 		namespace = identity.MustName("system")
 	}
 	resource := strings.TrimRight(r.Resource.Type+":"+r.Resource.Namespace+"/"+r.Resource.Name, ":/")
-	return notify.Event{Namespaces: []identity.Name{namespace}, Message: channel.Message{
+	event := notify.Event{Namespaces: []identity.Name{namespace}, Message: channel.Message{
 		ID: notify.EventID(notify.Approval, r.Hash), Event: notify.Approval, Time: r.Expires.Add(-approval.Lifetime).UTC(), Title: "Warder: a request waits for approval",
 		Text:    fmt.Sprintf("%s asks for %s on %s, until %s.\nwarder approval show %s", r.Requester, r.Action, resource, r.Expires.UTC().Format(time.RFC3339), r.Hash),
 		Details: map[string]string{"hash": r.Hash, "requester": r.Requester.String(), "action": string(r.Action), "resource": resource},
 	}}
+	if e := r.Entry; e != nil {
+		event.Time, event.Title, event.Details["entry"] = e.Asked, "Warder: an entry waits for your approval", e.String()
+		event.Text = fmt.Sprintf("%s asks to %s with %s. Nothing was sent. The request ends at %s.\nwarder approval approve %s",
+			r.Requester, e, resource, r.Expires.UTC().Format(time.RFC3339), r.Hash)
+	}
+	return event
 }

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/entries"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
 	"warder/internal/remedy"
@@ -47,6 +48,8 @@ func remedyOf(o *gateway.Observed, halts []risk.Halt) string {
 		return fmt.Sprintf(`check the account, and run "%s" with what the bot still has`, assignment+remedy.Quantity)
 	case leverage != nil:
 		return fmt.Sprintf(`lower the bot's leverage, or allow it with "%s"`, remedy.SetLimit(of, owner, "--max-leverage", leverage[1]))
+	case errors.Is(o.Refusal, entries.ErrApproval):
+		return `see "warder approval list", and approve or reject the entry`
 	case errors.Is(o.Refusal, risk.ErrLimit):
 		return fmt.Sprintf(`see "%s", and change the bot's settings or that limit`, remedy.ShowLimit(of, owner))
 	case errors.Is(o.Refusal, access.ErrDenied):

@@ -71,6 +71,10 @@ func (s approvalService) voteTarget(action policy.Action) rpc.TargetResolver {
 		if err := request.CheckVoter(caller.Principal, action); err != nil { // the store checks this too, but only after the audit record is written
 			return target, err
 		}
+		if request.Entry != nil {
+			target.Action, target.Resource = policy.LimitWrite, request.Credential()
+			return target, nil
+		}
 		target.Resource, _ = s.approvals.PolicyFor(caller, action, request) // the pipeline refuses a caller who lacks the action
 		return target, nil
 	}
@@ -108,15 +112,26 @@ func (s approvalService) BreakGlass(ctx context.Context, request *warderv1.Break
 }
 
 func (s approvalService) fromApproval(r approval.Request) *warderv1.Approval {
-	state := warderv1.ApprovalState_value["APPROVAL_STATE_"+strings.ToUpper(string(s.approvals.State(r)))]
+	return FromApproval(s.approvals, r)
+}
+
+// FromApproval converts a request for the API, without its content.
+func FromApproval(approvals *approval.Store, r approval.Request) *warderv1.Approval {
+	state := warderv1.ApprovalState_value["APPROVAL_STATE_"+strings.ToUpper(string(approvals.State(r)))]
 	message := &warderv1.Approval{
 		Hash: r.Hash, State: warderv1.ApprovalState(state), Requester: rpc.FromPrincipal(r.Requester), Method: r.Method, Action: string(r.Action),
 		Resource: &warderv1.Resource{Type: r.Resource.Type, Namespace: r.Resource.Namespace, Name: r.Resource.Name}, ExpiresAt: rpc.Timestamp(r.Expires),
 	}
 	for _, demand := range r.Demands {
 		progress := fromDemand(demand)
-		progress.ApprovedBy = rpc.ConvertAll(s.approvals.Approvers(r, demand), rpc.FromPrincipal)
+		progress.ApprovedBy = rpc.ConvertAll(approvals.Approvers(r, demand), rpc.FromPrincipal)
 		message.Demands = append(message.Demands, progress)
+	}
+	if e := r.Entry; e != nil {
+		message.Demands = []*warderv1.ApprovalDemand{{Count: 1, ApprovedBy: rpc.ConvertAll(approvals.EntryApprovers(r), rpc.FromPrincipal)}}
+		message.Entry = &warderv1.EntryForApproval{
+			Symbol: e.Symbol, Market: e.Market, Side: e.Side, Value: e.Value, HighestValue: e.HighestValue, Currency: e.Currency,
+		}
 	}
 	if r.Rejection != nil {
 		message.RejectedBy, message.RejectionReason = rpc.FromPrincipal(r.Rejection.By), r.Rejection.Reason

@@ -91,6 +91,10 @@ func judgeVote(verb string) access.Judge {
 	return func(_ context.Context, _ *kv.Tx, change *access.Change) error {
 		stored := change.Target.Object.(storedApproval)
 		on := strings.TrimRight(fmt.Sprintf("%s %s/%s", stored.Resource.Type, stored.Resource.Namespace, stored.Resource.Name), "/")
+		if stored.Entry != nil {
+			change.Add(effect.Loosens("lets %s %s with the %s", stored.Requester, stored.Entry, on).Announce())
+			return nil
+		}
 		change.Add(effect.Loosens("%s the request %s of %s: %s on %s", verb, stored.Hash, stored.Requester, stored.Action, on))
 		return nil
 	}

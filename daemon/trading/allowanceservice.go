@@ -8,9 +8,12 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core"
 	"warder/daemon/core/access"
+	"warder/daemon/core/approval"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/broker"
@@ -20,13 +23,17 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/limitfield"
+	"warder/keystore/kv"
 )
 
-type allowanceService struct{ *Trading }
+type allowanceService struct {
+	*Trading
+	node *feature.Node
+}
 
 // newAllowanceService returns warder.v1.AllowanceService.
 func (t *Trading) newAllowanceService(n *feature.Node) *rpc.Service {
-	s := allowanceService{t}
+	s := allowanceService{t, n}
 	return rpc.NewService[warderv1connect.AllowanceServiceHandler](warderv1connect.NewAllowanceServiceHandler, s, rpc.Rows{
 		"GetAllowance": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(n.Policies, t.credentials)},
 	})
@@ -54,9 +61,13 @@ func (s allowanceService) GetAllowance(ctx context.Context, _ *warderv1.GetAllow
 		} else if err != nil {
 			return nil, err
 		}
+		unapproved, err := s.entries.Unapproved(ctx, &limit)
+		if err != nil {
+			return nil, err
+		}
 		isDedicated = isDedicated || limit.Dedicated
 		response.Limits = append(response.Limits, &warderv1.LimitAllowance{
-			Shared: who == identity.Principal{}, Currency: limit.CurrencyAt(profile), Settings: limitSettings(&limit, &account, isDedicated),
+			Shared: who == identity.Principal{}, Currency: limit.CurrencyAt(profile), Settings: limitSettings(&limit, &account, unapproved, isDedicated),
 		})
 	}
 	for _, coins := range account.Coins {
@@ -64,11 +75,15 @@ func (s allowanceService) GetAllowance(ctx context.Context, _ *warderv1.GetAllow
 			response.Coins = append(response.Coins, fromCoins(coins))
 		}
 	}
-	return response, nil
+	latest, err := kvread.View(ctx, s.node.DB, func(tx *kv.Tx) (approval.Request, error) { return approval.LatestEntry(tx, caller.Principal) })
+	if latest.Entry != nil && latest.Credential() == rpc.AuthorizedResource(ctx) {
+		response.Approval = core.FromApproval(s.node.Approvals, latest)
+	}
+	return response, err
 }
 
 // limitSettings returns the bounds of a limit, with what is left of them.
-func limitSettings(l *risk.Limit, account *ledger.Status, isDedicated bool) (all []*warderv1.LimitSetting) {
+func limitSettings(l *risk.Limit, account *ledger.Status, unapproved money.Amount, isDedicated bool) (all []*warderv1.LimitSetting) {
 	message := fromLimit(*l)
 	for _, f := range limitfield.All {
 		add := func(of string, most, used money.Amount) {
@@ -94,6 +109,8 @@ func limitSettings(l *risk.Limit, account *ledger.Status, isDedicated bool) (all
 			}
 		case f.Name == "MaxDailyLoss":
 			add("", l.MaxDailyLoss, money.Max(account.Loss, money.Amount{}))
+		case f.Name == "ApproveAbove":
+			add("", l.ApproveAbove, unapproved)
 		case f.Name == "MaxDrawdown":
 			add("", l.MaxDrawdown, account.Drawdown)
 		default:

@@ -105,6 +105,10 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if limit.MaxDrawdown, err = risk.ParseAmount(request.GetMaxDrawdown()); err != nil {
 		return nil, fmt.Errorf("max_drawdown: %w", err)
 	}
+	limit.NoRepeats = request.GetNoRepeats()
+	if limit.ApproveAbove, err = risk.ParseAmount(request.GetApproveAbove()); err != nil {
+		return nil, fmt.Errorf("approve_above: %w", err)
+	}
 	if err := cmp.Or(limit.FitTo(of.Profile), s.controls.CheckFeatures(ctx, &limit)); err != nil {
 		return nil, err
 	}

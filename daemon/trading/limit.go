@@ -20,6 +20,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
 )
 
@@ -124,7 +125,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	}
 	rpc.Release(ctx) // the broker may be slow
 	return &warderv1.SetLimitResponse{
-		Limit: s.describeLimit(ctx, stored), NotLimited: stored.NotLimited(profile, s.controls.LimitsOf(stored.Credential)),
+		Limit: s.describeLimit(ctx, stored), NotLimited: bot.NotLimited(&stored, profile, s.controls.LimitsOf(stored.Credential)),
 		Warnings: slices.Concat(unchecked, s.symbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
 			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential)), s.idleSettings(ctx, stored.Credential)),
 	}, nil
@@ -182,7 +183,7 @@ func (s riskService) GetLimit(ctx context.Context, _ *warderv1.GetLimitRequest) 
 	}
 	response := &warderv1.GetLimitResponse{Limit: s.describeLimit(ctx, limit)}
 	if profile, err := profileOf(ctx, s.credentials, of); err == nil {
-		response.NotLimited = limit.NotLimited(profile, s.controls.LimitsOf(of))
+		response.NotLimited = bot.NotLimited(&limit, profile, s.controls.LimitsOf(of))
 	}
 	return response, nil
 }

@@ -27,6 +27,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/closing"
+	"warder/daemon/trading/entries"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/fix"
 	"warder/daemon/trading/gateway/rest"
@@ -63,6 +64,7 @@ type Trading struct {
 	connections *gateway.Connections
 	accounts    *SameAccounts
 	deadMan     *deadman.Keeper
+	entries     *entries.Gate
 	sockets     *websocket.Relay
 	fixSessions *fix.Relay
 }
@@ -91,9 +93,11 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		DB: n.DB, Switches: t.Risk.DeadManSwitches, Profile: credentials.Profile, Connected: t.connectedCredentials, OpenAccount: t.timerClient,
 		IsLeader: leads, Clock: n.Clock, Logger: n.Logger,
 	})
+	t.entries = entries.New(entries.Config{DB: n.DB, Approvals: n.Approvals, Worth: t.Risk.Worth, Clock: n.Clock, Logger: n.Logger})
 	t.Orders = gateway.New(gateway.Config{
 		Access: n.Access, Profiles: profiles, Credentials: credentials, Risk: t.Risk, IsLeader: n.Cluster.IsLeader, Explain: rpc.PublicReasonAndMessage,
 		Brokers: connections, Logins: logins, NoteBot: t.deadMan.NoteBot, Observe: watcher.SawRequest, LeadsFor: n.Cluster.LeadsFor, Clock: n.Clock, Logger: n.Logger,
+		Entries: t.entries,
 	})
 	t.sockets = websocket.New(websocket.Config{
 		Path: t.Orders, Brokers: connections, Profiles: profiles, Connection: signin.Connection, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
@@ -123,6 +127,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Loops:          []func(context.Context) error{withWrongClock(t.Risk.Run), withWrongClock(t.deadMan.Run), prices.Run, connections.KeepAlive, t.sockets.Run, t.fixSessions.Run},
 		Jobs: []feature.Job{
 			{Every: 10 * time.Second, When: n.Leads, Run: t.Risk.DeleteExpiredRepeatCounts}, t.keepSpaceAside(n),
+			{Every: 10 * time.Minute, When: n.Leads, Run: t.entries.DeleteEnded},
 			{Every: sameAccountInterval, When: n.Current, Run: t.accounts.compare, Slow: true},
 		},
 		Metrics: []prometheus.Collector{

@@ -51,6 +51,13 @@ var All = []*Field{
 		Flag: "max-order-value", Name: "MaxValue", Traits: OrderValue,
 		Help: "largest value of one order",
 	}, {
+		Flag: "approve-above", Name: "ApproveAbove", Traits: OrderValue, Feature: version.Release040,
+		Help: "total value of the entries in an hour above which a person must approve each further one",
+	}, {
+		Flag: "no-repeats", Name: "NoRepeats", Kind: Switch, Feature: version.Release040, Otherwise: "repeated entries",
+		Label: "repeated entries", On: "no",
+		Help: "refuse an entry that the bot has sent in the last 60 seconds; --no-repeats=false allows that again",
+	}, {
 		Flag: "max-price-deviation", Name: "MaxPriceDeviation", Unit: "%",
 		Help: "how many per cent worse than the last price a limit price may be",
 	}, {

@@ -12,6 +12,9 @@ import (
 // Quantity stands for a number of coins that only the account's owner knows. A guess could hand the owner's coins to a bot.
 const Quantity = "QUANTITY"
 
+// ModelGroup is the group of the bots that a language model drives. Their own refusals name no command, because a model may run it.
+const ModelGroup = "warder-models"
+
 // Scope selects trading, as the flags of "warder halt" do. An empty field matches everything.
 type Scope struct {
 	Namespace, Credential string // the credential's namespace and name

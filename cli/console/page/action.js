@@ -1,6 +1,6 @@
 // What all actions share: the second factor, and the message of success.
 /** @import { Results } from "./types.js" */
-import { reasonOf, send } from "./api.js";
+import { Failure, reasonOf, send } from "./api.js";
 import { ask } from "./dialog.js";
 import { button, detail, h, problem } from "./dom.js";
 import { proveFactor } from "./factor.js";
@@ -14,11 +14,16 @@ import { refreshAll } from "./panel.js";
  * @param {object} request
  */
 export async function act(name, request) {
-  try {
-    return await send(name, request);
-  } catch (error) {
-    if (reasonOf(error) !== "SECOND_FACTOR_REQUIRED" || !(await proveFactor())) throw error;
-    return await send(name, request);
+  /** @type {(string | undefined)[]} */
+  const proved = []; // a request can need a recent factor first, and then one for its change
+  for (;;) {
+    try {
+      return await send(name, request);
+    } catch (error) {
+      if (!(error instanceof Failure) || reasonOf(error) !== "SECOND_FACTOR_REQUIRED") throw error;
+      if (proved.includes(error.report.change) || !(await proveFactor(error.report))) throw error;
+      proved.push(error.report.change);
+    }
   }
 }
 

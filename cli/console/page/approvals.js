@@ -3,7 +3,7 @@ import { act, done, prepare } from "./action.js";
 import { operator, readPages } from "./api.js";
 import { ask } from "./dialog.js";
 import { badge, button, code, detail, empty, facts, field, h, input, lines, matches, note, table, when } from "./dom.js";
-import { enumText, fullName, principalText } from "./format.js";
+import { amount, enumText, fullName, principalText } from "./format.js";
 import { listPanel } from "./list.js";
 
 /** @param {Approval} approval */
@@ -15,20 +15,23 @@ const isPending = (approval) => stateOf(approval) === "pending";
 /** @param {Approval} approval */
 const resourceOf = ({ resource }) => (resource ? [resource.type, fullName(resource)].filter(Boolean).join(":") : "");
 
+/** Returns the action, or the order that a bot wants to send. @param {Approval} approval */
+const titleOf = ({ action, entry }) => (entry ? `${entry.side || "trade"} ${entry.symbol} for ${amount(entry.value, entry.currency)}` : action);
+
 const allApprovals = async () => (await readPages("ListApprovals", {})).flatMap((page) => page.approvals);
 
 export const pendingApprovals = async () => (await allApprovals()).filter(isPending);
 
 export const approvalsPage = () => [listPanel("Requests for approval", "Search requests", async ({ search, page }) => {
-  const found = (await allApprovals()).filter((one) => matches(search, one.hash, one.action, resourceOf(one), principalText(one.requester), stateOf(one)))
+  const found = (await allApprovals()).filter((one) => matches(search, one.hash, titleOf(one), resourceOf(one), principalText(one.requester), stateOf(one)))
     .sort((a, b) => Number(isPending(b)) - Number(isPending(a)) || Date.parse(b.expiresAt) - Date.parse(a.expiresAt));
   if (!found.length) return empty(search ? "No request matches." : "No request waits for approval.");
   return page(found, (shown) => table(["Request", "By", "State", "Expires", ""], shown.map((one) => [
-    [h("strong", {}, one.action), detail(resourceOf(one))],
+    [h("strong", {}, titleOf(one)), detail(resourceOf(one))],
     principalText(one.requester),
     [stateBadge(one), isPending(one) && detail(one.demands.map(({ approvedBy, count }) => `${approvedBy.length} of ${count}`).join(", "), " approved")],
     when(one.expiresAt),
-    button(isPending(one) ? "Review" : "Show", () => review(one.hash), { "aria-label": `${isPending(one) ? "Review" : "Show"} ${one.action} ${resourceOf(one)}` }),
+    button(isPending(one) ? "Review" : "Show", () => review(one.hash), { "aria-label": `${isPending(one) ? "Review" : "Show"} ${titleOf(one)} ${resourceOf(one)}` }),
   ])));
 })];
 
@@ -47,16 +50,22 @@ async function review(hash) {
     text: "Approve",
     async run() {
       const reply = await act("Approve", { hash });
-      done(isPending(reply.approval) ? "Approved. The request needs further approvals." : "Approved. The requester can now repeat the request.");
+      const next = approval.entry ? "The bot can now send the order again, within ten minutes." : "The requester can now repeat the request.";
+      done(`Approved. ${isPending(reply.approval) ? "The request needs further approvals." : next}`);
     },
   };
   const mayReject = ["pending", "approved"].includes(stateOf(approval));
-  await ask(`${approval.action} ${resourceOf(approval)}`, [
+  const { entry } = approval;
+  await ask(entry ? "A bot asks to send an order" : `${approval.action} ${resourceOf(approval)}`, [
     facts([
+      ["Order", entry && h("strong", {}, titleOf(approval))],
+      ["Market", entry?.market],
+      ["Credential", entry && approval.resource && fullName(approval.resource)],
       ["Requested by", principalText(approval.requester)],
       ["State", stateBadge(approval)],
-      ["Call", approval.method],
-      ["Demanded by", approval.demands.map(({ policy, count, approvedBy }) =>
+      ["Call", !entry && approval.method],
+      ["Approved by", entry && approval.demands[0].approvedBy.map(principalText).join(", ")],
+      ["Demanded by", !entry && approval.demands.map(({ policy, count, approvedBy }) =>
         h("div", {}, `${policy}: ${approvedBy.length} of ${count} approved`, detail(approvedBy.map(principalText).join(", "))))],
       ["Rejected by", principalText(approval.rejectedBy)],
       ["Reason", approval.rejectionReason],
@@ -64,8 +73,11 @@ async function review(hash) {
       ["Expires", when(approval.expiresAt)],
       ["Hash", code(hash)],
     ]),
-    h("h3", {}, "Exactly what is asked, without secrets"),
-    lines((approval.content.trimEnd() || "The request has no fields.").split("\n")),
+    entry ? note(`An approval sends nothing. It lets the bot send one such order for up to ${amount(entry.highestValue, entry.currency)}, ` +
+      "within ten minutes. All its limits still apply.") : [
+      h("h3", {}, "Exactly what is asked, without secrets"),
+      lines((approval.content.trimEnd() || "The request has no fields.").split("\n")),
+    ],
     isOwn && isPending(approval) && note("This is your own request, so others must approve it."),
   ], ...(mayReject ? [{ text: "Reject…", isDangerous: true, run: async () => void reject(hash) }] : []), ...(isPending(approval) && !isOwn ? [approve] : []));
 }

@@ -1,13 +1,15 @@
 // Presents a second factor: a security key, or the password and a code of an authenticator app.
-/** @import { Factors } from "./types.js" */
+/** @import { Factors, Report } from "./types.js" */
 import { awaitLatestChanges, send } from "./api.js";
 import { ask } from "./dialog.js";
 import { field, h, input, problem } from "./dom.js";
+import { sentence } from "./format.js";
 
 const title = "Confirm that it is you";
 
-/** Reports whether the cluster has accepted a factor. */
-export async function proveFactor() {
+/** Shows what a refused request would do, and reports whether the cluster has accepted a factor for it. @param {Partial<Report>} refusal */
+export async function proveFactor({ effects = [], change } = {}) {
+  const changes = change ? [change] : [];
   let factors;
   try {
     factors = await send("factors", {});
@@ -17,12 +19,14 @@ export async function proveFactor() {
   const password = input({ type: "password", autocomplete: "current-password" });
   const code = input({ inputmode: "numeric", autocomplete: "one-time-code" });
   /** @param {object} proof */
-  const prove = (proof) => send("ProveFactor", { proof }).then(awaitLatestChanges);
+  const prove = (proof) => send("ProveFactor", { proof, changes }).then(awaitLatestChanges);
   const useApp = { text: "Confirm", run: () => prove({ password: password.value.trim(), code: code.value.replace(/\s/g, "") }) };
-  const useKey = { text: "Use security key", run: async () => prove(await askKey(await send("factors", {}))) }; // a nonce works once
-  return ask(title,
-    [h("p", {}, "A policy demands a recent second factor for this."), factors.hasApp && [field("Password", password), field("Code from your app", code)]],
-    ...(factors.hasApp ? [useApp] : []), ...(factors.hasKey ? [useKey] : []));
+  const useKey = { text: "Use security key", run: async () => prove(await askKey(await send("factors", { changes }))) }; // a nonce works once
+  return ask(title, [
+    h("p", {}, change ? "A policy demands a second factor for this change." : "A policy demands a recent second factor for this."),
+    effects.length > 0 && h("ul", {}, effects.map((text) => h("li", {}, sentence(text)))),
+    factors.hasApp && [field("Password", password), field("Code from your app", code)],
+  ], ...(factors.hasApp ? [useApp] : []), ...(factors.hasKey ? [useKey] : []));
 }
 
 /** @param {ArrayBuffer | Uint8Array} bytes */

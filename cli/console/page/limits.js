@@ -12,6 +12,7 @@ const controls = [
   { label: "Loss in a day", unit: money, bound: "maxDailyLoss" },
   { label: "Drawdown", unit: money, bound: "maxDrawdown" },
   { label: "One order", unit: money, bound: "maxOrderValue" },
+  { label: "Entries in an hour without approval", unit: money, bound: "approveAbove" },
   { label: "Open orders", unit: money, rate: "TRADING_RATE_KIND_OPEN_EXPOSURE" },
   { label: "Turnover in a day", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_DAY" },
   { label: "Turnover in an hour", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_HOUR" },
@@ -90,7 +91,7 @@ export function limitView(limit, account) {
   }
   return [limit.observe && h("p", {}, badge("not enforced", "warn"), " This limit refuses nothing. It only records what it would refuse."), gauges, facts([
     ...bounds, ["Hours", limit.tradingHours], ["Margin modes", limit.marginModes?.join(", ")], ["Dead-man switch", limit.deadMan],
-    ["Not allowed", [limit.noMarketOrders && "market orders", limit.noBorrowing && "borrowing"].filter(Boolean).join(", ")],
+    ["Not allowed", [limit.noMarketOrders && "market orders", limit.noBorrowing && "borrowing", limit.noRepeats && "repeated entries"].filter(Boolean).join(", ")],
   ])];
 }
 

@@ -6,7 +6,7 @@ export type Content = Node | string | number | false | null | undefined | Conten
 
 export interface Principal { kind: string; namespace: string; name: string }
 export interface Named { namespace: string; name: string }
-export interface Report { message: string; reason?: string; incident?: string; approval?: string; policies?: string[]; next?: string }
+export interface Report { message: string; reason?: string; incident?: string; approval?: string; policies?: string[]; next?: string; effects?: string[]; change?: string }
 export interface Operator { identity: string; notAfter: string; namespace: string; cluster: string }
 
 export interface Scope { namespace?: string; credential?: string; broker?: string; symbol?: string; identity?: Principal }
@@ -19,10 +19,10 @@ export interface Status {
 export interface NodeStatus { id: string; address: string; status?: Status; error?: string }
 
 export interface Rate { kind: string; limit: string; used?: string }
-export type Bound = "maxPosition" | "maxOrderValue" | "maxDailyLoss" | "maxDrawdown" | "maxPriceDeviation" | "maxLeverage" | "maxCancelRatio";
+export type Bound = "maxPosition" | "maxOrderValue" | "maxDailyLoss" | "maxDrawdown" | "maxPriceDeviation" | "maxLeverage" | "maxCancelRatio" | "approveAbove";
 export interface Limit extends Named, Partial<Record<Bound, string>> {
   identity?: Principal; revision: string; currency?: string; symbols: string[]; rates: Rate[];
-  markets?: string[]; marginModes?: string[]; tradingHours?: string; noMarketOrders?: boolean; noBorrowing?: boolean; observe?: boolean; deadMan?: string;
+  markets?: string[]; marginModes?: string[]; tradingHours?: string; noMarketOrders?: boolean; noBorrowing?: boolean; noRepeats?: boolean; observe?: boolean; deadMan?: string;
   symbolLimits?: { symbol: string; maxQuantity: string; minPrice: string; maxPrice: string; maxPosition: string }[];
   ordersSent?: string; cancelsSent?: string;
 }
@@ -54,6 +54,7 @@ export interface Approval {
   hash: string; state: string; requester: Principal; method: string; action: string; resource?: Named & { type: string }; content: string;
   demands: { policy: string; count: number; approvedBy: Principal[] }[];
   expiresAt: string; rejectedBy?: Principal; rejectionReason: string; breakGlassReason: string;
+  entry?: { symbol: string; market: string; side: string; value: string; highestValue: string; currency: string };
 }
 export interface Alert {
   namespace: string; id: string; kind: string; state: string; summary: string; identity?: Principal; credential: string; symbol: string;

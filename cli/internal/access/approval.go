@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -26,7 +27,9 @@ func newApprovalCmd(sess *session.Session) *cobra.Command {
   forbid (principal, action == Action::"policy.write", resource);
 
 The command then fails and prints the request's hash. When enough operators have approved that hash, repeat the command.
-With --wait-for-approval, the command waits and then finishes by itself. The request runs once, within four hours.`
+With --wait-for-approval, the command waits and then finishes by itself. The request runs once, within four hours.
+
+A bot's entry needs an approval too if it is beyond --approve-above of its limit. The bot must then send it again within ten minutes.`
 	cmd.Example = `  warder resume --wait-for-approval
   warder approval list
   warder approval approve ` + exampleApprovalHash
@@ -44,7 +47,7 @@ func newApprovalListCmd(sess *session.Session) *cobra.Command {
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("HASH", "REQUESTER", "ACTION", "RESOURCE", "EXPIRES", "STATE")
 				for _, r := range reply.GetApprovals() {
-					t.Row(r.GetHash(), output.Principal(r.GetRequester()), r.GetAction(), output.Resource(r.GetResource()), output.Time(r.GetExpiresAt()), output.ApprovalState(r))
+					t.Row(r.GetHash(), output.Principal(r.GetRequester()), actionText(r), output.Resource(r.GetResource()), output.Time(r.GetExpiresAt()), output.ApprovalState(r))
 				}
 			})
 		}),
@@ -136,6 +139,18 @@ day, and the audit log records your reason.`,
 	return sess.WithConfirmation(command.Require(cmd, "reason"), "skip the approvals of request %s and raise an alert")
 }
 
+// actionText returns a request's action, or its entry.
+func actionText(r *warderv1.Approval) string {
+	e := r.GetEntry()
+	if e == nil {
+		return r.GetAction()
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s %s for %s %s", cmp.Or(e.GetSide(), "trade"), e.GetSymbol(), e.GetValue(), e.GetCurrency()))
+}
+
 func demandText(demand *warderv1.ApprovalDemand) string {
+	if demand.GetPolicy() == "" {
+		return "approval by an operator with limit.write on the credential"
+	}
 	return fmt.Sprintf("approval by %d of the approvers for policy %s", demand.GetCount(), demand.GetPolicy())
 }

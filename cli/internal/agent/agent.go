@@ -53,6 +53,9 @@ type agentOptions struct {
 	once          bool
 	// prefersPrinted makes the agent try the address that "bot add" has printed before listen.
 	prefersPrinted bool
+	// needsNewLease makes the agent create a lease for the credential in bot.json.
+	needsNewLease bool
+	hasLeaseTTL   func() bool // reports whether the user has set leaseTTL
 }
 
 func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string) {
@@ -60,6 +63,7 @@ func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string)
 	f.StringVar(&o.listen, "listen", address, addressHelp)
 	f.StringVar(&o.dir, "dir", "", "directory for the agent's CA and for renewed leases (default $STATE_DIRECTORY, else one for your identity in ~/.local/state/warder/agent)")
 	command.DurationVar(f, &o.leaseTTL, "lease-ttl", 3*output.Day, "how long a lease stays valid after its last use, 10m to 30d")
+	o.hasLeaseTTL = func() bool { return f.Changed("lease-ttl") }
 	f.BoolVar(&o.requireToken, "require-token", false, "let only bots with the agent's random token in; automatic on macOS and Windows")
 	f.BoolVar(&o.allowRealKeys, "allow-real-keys", false, "pass on requests that a bot signs with a real key, without any limit; they still raise an alert")
 	f.StringToStringVar(&o.leases, "lease", nil, "`EXCHANGE=API_KEY` of the lease for an exchange whose requests have no API key")
@@ -93,9 +97,9 @@ A FIX engine connects to the address that --fix names, with the lease in its Log
 "warder agent run" starts the agent together with a bot, and sets the variables of the third way.
 
 Requests without a lease, for example for candles, go to the exchange directly. The agent renews the leases that bots use, and your
-certificate. http://127.0.0.1:8450/ shows which nodes are ready and how long the leases are valid. Only your own programs may use the
-agent. On macOS and Windows they prove that with a token: write http://127.0.0.1:8450/TOKEN/ in the first two ways, and
-http://bot:TOKEN@127.0.0.1:8450 in the third.
+certificate. http://127.0.0.1:8450/ shows which nodes are ready and how long the leases are valid, and http://127.0.0.1:8450/limits what
+the bot may still do. Only your own programs may use the agent. On macOS and Windows they prove that with a token: write
+http://127.0.0.1:8450/TOKEN/ in the first two ways, and http://bot:TOKEN@127.0.0.1:8450 in the third.
 
 With --sign-in, the agent needs no certificate. It exchanges its platform's token or SVID for one, and does so again before that
 expires. The key stays in memory, unless --out asks for a context that other programs can use. See docs/guides/workloads.md.`,
@@ -148,7 +152,9 @@ func ignoreHangups(sess *session.Session) (stop func()) {
 type runningAgent struct {
 	agent   *agent.Agent
 	address string
-	wait    func() error // returns when the agent has stopped
+	wait    func() error      // returns when the agent has stopped
+	bot     settings.BotFile  // zero without bot.json
+	lease   map[string]string // the fields of the new lease, if one was wanted
 }
 
 // startAgent starts an agent that runs until ctx ends. It also keeps renewing the client certificate from the context file, or signing in.
@@ -190,6 +196,17 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 	if err != nil {
 		return nil, err
 	}
+	var lease map[string]string
+	if o.needsNewLease {
+		if lease, err = createLease(ctx, c, bot, o.leaseTTL); err != nil {
+			c.Close()
+			return nil, err
+		}
+		bot.LeaseKey = lease["api_key"]
+	}
+	if bot.ForModel && !o.hasLeaseTTL() { // an MCP server runs only while somebody talks to its model
+		o.leaseTTL = 30 * output.Day
+	}
 	id, exchangeKeys := own.URIs[0], map[string]string{}
 	if bot.LeaseKey != "" {
 		exchangeKeys[bot.Exchange] = bot.LeaseKey
@@ -198,7 +215,7 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 	served, err := agent.New(ctx, agent.Config{
 		Client: c.Client, Identity: id.String(), Dir: cmp.Or(o.dir, sess.Getenv("STATE_DIRECTORY"), agentDirectory(sess, id.Host+id.Path)),
 		LeaseTTL: o.leaseTTL, KeptKey: bot.LeaseKey, AnyUser: o.anyUser, SystemCAs: sess.Getenv("SSL_CERT_FILE"), Proxy: http.ProxyFromEnvironment, Log: sess.Noticef,
-		ExchangeKeys: exchangeKeys, FIXHosts: routes.tlsHosts(), RefuseRealKeys: bot.RefusesRealKeys && !o.allowRealKeys,
+		Credential: bot.Credential, ExchangeKeys: exchangeKeys, FIXHosts: routes.tlsHosts(), RefuseRealKeys: bot.RefusesRealKeys && !o.allowRealKeys,
 		RequireToken: o.requireToken || agent.NeedsToken(strings.TrimPrefix(o.listen, "unix://")) || routes.needToken(),
 	})
 	if err != nil {
@@ -224,7 +241,7 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 		defer c.Close()
 		return group.Wait()
 	}
-	return &runningAgent{agent: served, address: listener.Addr().String(), wait: wait}, nil
+	return &runningAgent{agent: served, address: listener.Addr().String(), wait: wait, bot: bot, lease: lease}, nil
 }
 
 // keepCertificate keeps the caller's certificate valid until ctx ends. After a sign-in, it also keeps the context in dir up to date.

@@ -12,11 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/cli/internal/failure"
+	"warder/cli/internal/nodejs"
 	"warder/cli/internal/session"
 )
 
 func newAgentRunCmd(sess *session.Session) *cobra.Command {
 	var o agentOptions
+	var variables []string
 	cmd := &cobra.Command{
 		Use:   "run COMMAND [ARGUMENT…]",
 		Short: "Start the agent and a bot that uses it as its HTTPS proxy",
@@ -26,11 +28,18 @@ agent uses the address that "warder bot add" has printed for this bot. If there 
 The bot's environment names the agent as HTTPS proxy, and a file with the CA certificates of the agent and of the system. Some
 libraries ignore these variables: docs/guides/bots.md lists what to configure instead. The command warns if no request
 arrives within a minute. WARDER_AGENT contains the agent's address, for use in
-the bot's configuration. All other variables that begin with WARDER_ are removed.`,
-		Example: "  warder agent run --context bot/context.yaml -- python3 bot.py --symbol BTCUSDT",
-		RunE: func(cmd *cobra.Command, args []string) error {
+the bot's configuration. All other variables that begin with WARDER_ are removed.
+
+--env sets further variables. In their texts, {agent} stands for the agent's address. {api_key}, {secret} and the other fields of the
+exchange's key stand for a lease that the command creates at each start. So the bot's configuration has no lease that could expire.`,
+		Example: `  warder agent run --context bot/context.yaml -- python3 bot.py --symbol BTCUSDT
+  warder agent run --context bot/context.yaml --env 'KEY={api_key}' --env 'SECRET={secret}' -- ./bot`,
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if strings.HasPrefix(o.listen, "unix:") {
 				return failure.New("give a loopback address, or use warder agent", "--listen: a bot cannot use a Unix socket as its HTTPS proxy")
+			}
+			if o.needsNewLease, err = checkTemplates(variables); err != nil {
+				return err
 			}
 			// The bot may need the agent until it ends, for example to cancel its orders.
 			ctx, stop := context.WithCancel(context.WithoutCancel(cmd.Context()))
@@ -52,15 +61,27 @@ the bot's configuration. All other variables that begin with WARDER_ are removed
 			bot := exec.Command(args[0], args[1:]...) //nolint:gosec // the user's own command
 			bot.Stdin, bot.Stdout, bot.Stderr = stdin, stdout, stderr
 			bot.Env = botEnvironment(os.Environ(), running.address, running.agent.Token(), running.agent.CAFile(), running.agent.BundleFile())
+			further, err := fillTemplates(variables, agentPrefix(running.address, running.agent.Token()), running.lease)
+			if err != nil {
+				return err
+			}
+			bot.Env = append(bot.Env, further...) // of two values for a name, the program gets the last
+			if running.bot.ForModel {
+				if warning := nodejs.ProxyWarning(ctx, sess.Getenv("PATH")); warning != "" {
+					sess.Notice(warning)
+				}
+			}
 			runner := newChildRunner()
 			defer runner.close()
-			end := warnIfUnused(func() bool { return running.agent.WasUsed() || len(o.fix) > 0 }, sess.Notice)
+			mayBeSilent := len(o.fix) > 0 || running.bot.ForModel // an MCP server waits for its model
+			end := warnIfUnused(func() bool { return running.agent.WasUsed() || mayBeSilent }, sess.Notice)
 			sess.ExitCode, _, err = runner.run(bot, nil, 0)
 			end(err == nil)
 			return err
 		},
 	}
 	o.addFlags(cmd, "127.0.0.1:0", "loopback address for the bot; port 0 chooses a free one")
+	cmd.Flags().StringArrayVar(&variables, "env", nil, "`NAME=TEXT` of a variable for the bot, with {api_key}, {secret} or {agent} in the text; may be repeated")
 	cmd.Flags().SetInterspersed(false) // flags after COMMAND are the bot's
 	return cmd
 }
@@ -84,14 +105,19 @@ func warnIfUnused(wasUsed func() bool, warn func(string)) (end func(hasRun bool)
 	}
 }
 
+// agentPrefix returns the URL of the agent, without a final slash.
+func agentPrefix(address, token string) string {
+	return strings.TrimSuffix("http://"+address+"/"+token, "/")
+}
+
 // botEnvironment returns the parent's environment with the agent as HTTPS proxy, and without the parent's own WARDER_ variables.
 func botEnvironment(parent []string, address, token, ca, bundle string) []string {
-	prefix, proxy := "http://"+address, "http://"+address
+	proxy := "http://" + address
 	if token != "" {
-		prefix, proxy = prefix+"/"+token, "http://bot:"+token+"@"+address
+		proxy = "http://bot:" + token + "@" + address
 	}
 	set := []string{
-		"WARDER_AGENT=" + prefix,
+		"WARDER_AGENT=" + agentPrefix(address, token),
 		"NODE_USE_ENV_PROXY=1", "NODE_EXTRA_CA_CERTS=" + ca, // adds to the roots; the others replace them
 		"SSL_CERT_FILE=" + bundle, "REQUESTS_CA_BUNDLE=" + bundle, "CURL_CA_BUNDLE=" + bundle,
 	}

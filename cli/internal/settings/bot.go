@@ -30,6 +30,8 @@ type BotFile struct {
 	FIXGateway string `json:"fixGateway,omitempty"`
 	// RefusesRealKeys makes the agent refuse requests that are signed without a lease. Bots of earlier releases lack it.
 	RefusesRealKeys bool `json:"refusesRealKeys,omitempty"`
+	// ForModel means that the bot is an MCP server, or another tool of a language model.
+	ForModel bool `json:"forModel,omitempty"`
 	// Agent is the agent's address in the printed lines. Bots from releases before 0.3.0 have none.
 	Agent string `json:"agent,omitempty"`
 	// LeaseKey is the API key of the newest lease, which the agent keeps valid.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -21,14 +22,15 @@ import (
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
 	"warder/internal/limitfield"
+	"warder/internal/remedy"
 )
 
 // botAddOptions are the flags of "warder bot add".
 type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
-	withoutQuorum, drawdown                            string
+	withoutQuorum, drawdown, approveAbove              string
 	symbols, markets, fields, adopt                    []string
-	realMoney, dedicated, statesAccount, observe       bool
+	realMoney, dedicated, statesAccount, observe, mcp  bool
 	adoptOrders                                        []string
 	files                                              session.CertificateFiles
 }
@@ -66,6 +68,9 @@ that sets a leverage above 3 cannot enter until you raise --max-leverage there.
 At an exchange of binary options, the stakes of a day may add up to B. The bot may trade only in demo accounts, unless you
 add --real-money.
 
+With --mcp, the bot is an MCP server for a language model, and the command prints its entry for "mcpServers". Such a bot cannot repeat an
+entry within a minute. Add --approve-above to approve its large entries yourself. docs/guides/models.md has the steps.
+
 The command overwrites nothing. If it stops half way, for example because others must approve a step, repeat it: it continues.
 
 If the bot runs on another machine, begin with "warder bot key" there. Its private key then never leaves that machine.`,
@@ -87,8 +92,10 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 			if err != nil {
 				return err
 			}
-			if cmd.Flags().Changed("max-drawdown") && o.drawdown == "" {
-				return failure.New("write an amount, or none", "--max-drawdown is empty")
+			for _, name := range []string{"max-drawdown", "approve-above"} {
+				if flag := cmd.Flag(name); flag.Changed && flag.Value.String() == "" {
+					return failure.New("write an amount, or none", "--%s is empty", name)
+				}
 			}
 			if cmd.Flags().Changed("adopt-orders") && len(splitWords(strings.Join(o.adoptOrders, ","))) == 0 {
 				return failure.New("write all, none, or symbols and IDs", "--adopt-orders is empty")
@@ -115,6 +122,8 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringSliceVar(&o.adoptOrders, "adopt-orders", nil, "the open spot `ORDERS` that are the bot's: all, none, or symbols and IDs (default: ask at a terminal, otherwise the sales that fit the adopted coins)")
 	f.StringVar(&o.withoutQuorum, "without-quorum", "", limitfield.ByFlag("without-quorum").Help+" (default 1h)")
 	f.StringVar(&o.drawdown, "max-drawdown", "", limitfield.ByFlag("max-drawdown").Help+", or none (default: ask at a terminal, otherwise none)")
+	f.StringVar(&o.approveAbove, "approve-above", "", limitfield.ByFlag("approve-above").Help)
+	f.BoolVar(&o.mcp, "mcp", false, `the bot is an MCP server for a language model: print its entry for "mcpServers"`)
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
 	for _, other := range []string{"exchange", "field", "environment", "dedicated-account", "max-drawdown"} {
@@ -337,10 +346,21 @@ func (r *botAdder) storeKey(ctx context.Context) error {
 }
 
 func (r *botAdder) createIdentity(ctx context.Context) error {
-	if r.stored.identity != nil {
-		return nil
+	groups := []string{botGroup}
+	if stored := r.stored.identity; stored != nil { // it may be that of a removed bot
+		if slices.Contains(stored.GetGroups(), remedy.ModelGroup) == r.options.mcp {
+			return nil
+		}
+		groups = slices.DeleteFunc(slices.Clone(stored.GetGroups()), func(group string) bool { return group == remedy.ModelGroup })
 	}
-	_, err := r.Identities.CreateIdentity(ctx, &warderv1.CreateIdentityRequest{Principal: r.bot.principal(), Groups: []string{botGroup}})
+	if r.options.mcp {
+		groups = append(groups, remedy.ModelGroup)
+	}
+	if r.stored.identity != nil {
+		_, err := r.Identities.SetIdentityGroups(ctx, &warderv1.SetIdentityGroupsRequest{Principal: r.bot.principal(), Groups: groups})
+		return err
+	}
+	_, err := r.Identities.CreateIdentity(ctx, &warderv1.CreateIdentityRequest{Principal: r.bot.principal(), Groups: groups})
 	return err
 }
 
@@ -383,7 +403,11 @@ func (r *botAdder) issueCertificate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	reply, err := r.Identities.IssueCertificate(ctx, &warderv1.IssueCertificateRequest{Principal: r.bot.principal(), Csr: csr.Raw})
+	request := &warderv1.IssueCertificateRequest{Principal: r.bot.principal(), Csr: csr.Raw}
+	if r.options.mcp {
+		request.Ttl = durationpb.New(modelCertificateTTL)
+	}
+	reply, err := r.Identities.IssueCertificate(ctx, request)
 	if err != nil {
 		return err
 	}
@@ -394,6 +418,7 @@ func (r *botAdder) botFile() settings.BotFile {
 	file := settings.BotFile{Bot: r.bot.String(), Credential: r.bot.fullCredential(), Exchange: r.broker.GetName(), Markets: r.plan.GetLimit().GetMarkets(), KeyType: r.options.keyType}
 	file.TakesStakes, file.ExperimentalNote = r.broker.GetTakesStakes(), r.broker.GetExperimentalNote()
 	file.LoginGrant, file.RefusesRealKeys, file.Agent = r.broker.GetLoginGrant(), true, agentAddress
+	file.ForModel = r.options.mcp
 	if r.broker.GetOnlyFix() {
 		file.FIXGateway = append(r.broker.GetFixGateways(), "HOST:PORT")[0]
 	}

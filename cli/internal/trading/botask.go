@@ -60,6 +60,12 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 			return nil, err
 		}
 	}
+	request.NoRepeats = o.mcp
+	if o.approveAbove != "" {
+		if request.ApproveAbove, err = parseBound("approve-above", o.approveAbove); err != nil {
+			return nil, err
+		}
+	}
 	if request.Adopt, err = r.parseAdopted(); err != nil {
 		return nil, err
 	}

@@ -111,8 +111,10 @@ type botSetup struct {
 	Lease     *botLease         `json:"lease,omitempty"`
 	Libraries map[string]string `json:"libraries,omitempty"`
 	Agent     string            `json:"agent,omitempty"`
-	Next      []string          `json:"next"`
-	Warnings  []string          `json:"warnings"`
+	// MCPServers is set instead of Libraries and Agent for a model's bot.
+	MCPServers map[string]mcpServer `json:"mcpServers,omitempty"`
+	Next       []string             `json:"next"`
+	Warnings   []string             `json:"warnings"`
 
 	resumes []string // a command for each of Halts
 	limit   *warderv1.TradingLimit
@@ -154,26 +156,38 @@ func connectBot(ctx context.Context, sess *session.Session, dir, keyType string,
 		result.Lease.Fields[field.GetName()] = string(field.GetValue())
 	}
 	result.hints = cmp.Or(lease.GetClientHints(), oldnode.ClientHints(file.Exchange))
-	result.Libraries = libraryLines(file, result.hints, result.Lease.Fields)
-	result.Agent = "warder agent --context " + shellWord(result.Context)
-	if file.FIXGateway != "" {
-		result.Agent += " --fix 127.0.0.1:9001=" + file.FIXGateway
+	if file.ForModel {
+		err = result.addMCPServer(ctx, sess, file)
+	} else {
+		result.addLibraries(file)
 	}
-	result.Next = []string{"start the agent, and enter the lines below in the bot's configuration; the secret is shown only once"}
-	if result.Lease.Fields["wallet_address"] != "" {
-		result.Next = append(result.Next, "restart a running agent; it uses only the newest lease for this exchange")
-	}
-	if !file.TakesStakes && file.LoginGrant+file.FIXGateway == "" && !result.hints.GetNoCcxt() {
-		result.Next = append(result.Next, "ccxt ignores proxyUrl for WebSockets; docs/guides/websockets.md has the lines for those")
-	}
-	if !agent.ChecksUsers {
-		result.Next = append(result.Next, "replace TOKEN by the content of the file that the agent names when it starts")
+	if err != nil {
+		return err
 	}
 	if file.Address != "" {
 		result.Next = append(result.Next, fmt.Sprintf("set the bot's library to the environment %s (%s); Warder refuses requests to others", file.Environment, file.Address))
 	}
 	file.LeaseKey = result.Lease.Fields["api_key"]
 	return file.Write(dir)
+}
+
+// addLibraries adds the settings of client libraries, and the steps that follow.
+func (s *botSetup) addLibraries(file settings.BotFile) {
+	s.Libraries = libraryLines(file, s.hints, s.Lease.Fields)
+	s.Agent = "warder agent --context " + shellWord(s.Context)
+	if file.FIXGateway != "" {
+		s.Agent += " --fix 127.0.0.1:9001=" + file.FIXGateway
+	}
+	s.Next = []string{"start the agent, and enter the lines below in the bot's configuration; the secret is shown only once"}
+	if s.Lease.Fields["wallet_address"] != "" {
+		s.Next = append(s.Next, "restart a running agent; it uses only the newest lease for this exchange")
+	}
+	if !file.TakesStakes && file.LoginGrant+file.FIXGateway == "" && !s.hints.GetNoCcxt() {
+		s.Next = append(s.Next, "ccxt ignores proxyUrl for WebSockets; docs/guides/websockets.md has the lines for those")
+	}
+	if !agent.ChecksUsers {
+		s.Next = append(s.Next, "replace TOKEN by the content of the file that the agent names when it starts")
+	}
 }
 
 // createBotLease tries for some seconds, because a node may not know a new certificate or policy yet.
@@ -301,9 +315,10 @@ func showSetup(sess *session.Session, result botSetup) error {
 		}
 		if lease := result.Lease; lease != nil {
 			t.Row("lease", lease.ID)
-			t.Row("agent", result.Agent)
+			t.RowIfSet("agent", result.Agent)
 		}
 		t.Rows("next", result.Next)
+		t.AppendText(result.mcpText())
 		libraries := result.hints.GetLines()
 		if len(libraries) == 0 {
 			libraries = []*warderv1.ClientLines{
@@ -332,7 +347,7 @@ func limitSummary(l *warderv1.TradingLimit) string {
 	}
 	for _, part := range [][2]string{
 		{"position", l.GetMaxPosition()}, {"one order", l.GetMaxOrderValue()}, {"turnover in a day", dailyTurnover(l).GetLimit()}, {"loss in a day", l.GetMaxDailyLoss()},
-		{"drawdown", l.GetMaxDrawdown()},
+		{"drawdown", l.GetMaxDrawdown()}, {"without approval in an hour", l.GetApproveAbove()},
 	} {
 		if part[1] != "" {
 			parts = append(parts, part[0]+" "+moneyText(part[1], l))

@@ -130,6 +130,9 @@ func (f *botFacts) entriesStop() (lines []string) {
 		if l.GetMaxDrawdown() != "" {
 			own = append(own, fmt.Sprintf("at a drawdown of %s, until you resume with --reset-peak; %s", moneyText(l.GetMaxDrawdown(), l), f.drawdownNow()))
 		}
+		if l.GetApproveAbove() != "" {
+			own = append(own, fmt.Sprintf("at a turnover of %s in an hour, unless you approve each further entry", moneyText(l.GetApproveAbove(), l)))
+		}
 		for _, line := range own {
 			if l == f.sharedLimit && len(f.inspection.GetOtherUsers()) > 0 {
 				line += " (for all bots of the credential together)"

@@ -83,6 +83,8 @@ func (o *Operation) Lane(local, linearizable bool) ratelimit.Lane {
 type Target struct {
 	Resource policy.Resource
 	Context  map[string]any
+	// Action, if set, replaces the operation's action for this request.
+	Action policy.Action
 	// Parts, if set, are the contexts of the parts of a request, such as the orders of a batch. Policies must then permit each part, and do not
 	// see Context. The audit log gets Context, or the context of the part that was refused.
 	Parts []map[string]any

@@ -232,6 +232,10 @@ func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
 		err = cmp.Or(err, checkRecordable(part))
 	}
 	g.target = target
+	if target.Action != "" {
+		g.operation = new(*g.operation)
+		g.operation.Action = target.Action
+	}
 	if err != nil {
 		g.target.Context = nil // invalid facts may be too long for the audit log
 		return p.maskNotFound(g, err)

@@ -35,6 +35,7 @@ type Request struct {
 	Resource  Resource           `json:"resource"`
 	Demands   []policy.Demand    `json:"demands"`
 	Expires   time.Time          `json:"expires"`
+	Entry     *Entry             `json:"entry,omitempty"` // set if a bot asks to send an order
 
 	Votes      []Vote `json:"votes,omitempty"`
 	Rejection  *Vote  `json:"rejection,omitempty"`

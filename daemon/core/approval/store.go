@@ -196,7 +196,7 @@ func (s *Store) DeleteExpired(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	expired := slices.DeleteFunc(all, func(r Request) bool { return s.cfg.Clock().Before(r.Expires) })
+	expired := slices.DeleteFunc(all, func(r Request) bool { return s.cfg.Clock().Before(r.keptUntil()) })
 	err = kvwrite.Each(ctx, s.cfg.DB, expired, kv.MaxOperations/4, func(tx *kv.Tx, request Request) error {
 		request.delete(tx)
 		return nil

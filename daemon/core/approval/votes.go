@@ -27,6 +27,8 @@ func (s *Store) State(r Request) State {
 		return Rejected
 	case !r.isOpen(s.cfg.Clock()):
 		return Expired
+	case len(r.Demands) == 0 && (r.Entry == nil || len(s.EntryApprovers(r)) == 0):
+		return Pending
 	}
 	for _, demand := range r.Demands {
 		skipped := r.BreakGlass != nil && s.counts(*r.BreakGlass, policy.ApprovalBreakGlass, demand)
@@ -77,6 +79,9 @@ func (s *Store) maySee(caller access.Caller, r Request) bool {
 	if caller.Principal == r.Requester {
 		return true
 	}
+	if r.Entry != nil {
+		return s.mayApproveEntry(caller, r)
+	}
 	on, isApprover := s.PolicyFor(caller, policy.ApprovalApprove, r)
 	namespace := caller.Principal.Namespace
 	return isApprover && caller.InScope(policy.ApprovalApprove, on) && (namespace == r.Requester.Namespace || namespace.String() == policy.System)
@@ -90,6 +95,8 @@ func (r Request) CheckVoter(caller identity.Principal, action policy.Action) err
 		return ErrOwnRequest
 	case !own && action == policy.ApprovalBreakGlass:
 		return ErrNotOwner
+	case r.Entry != nil && (action == policy.ApprovalBreakGlass || caller.Kind != identity.Operator):
+		return ErrNeedsOperator
 	}
 	return nil
 }
@@ -113,6 +120,9 @@ func (s *Store) Approve(ctx context.Context, caller access.Caller, r Request) (R
 	return s.change(ctx, r, func(_ *kv.Tx, r *Request) error {
 		r.Votes = slices.DeleteFunc(r.Votes, func(v Vote) bool { return v.By == caller.Principal })
 		r.Votes = append(r.Votes, *s.newVote(caller, ""))
+		if r.Entry != nil {
+			r.Expires = s.cfg.Clock().Add(EntryUse).UTC()
+		}
 		return r.CheckVoter(caller.Principal, policy.ApprovalApprove)
 	})
 }

@@ -34,6 +34,7 @@ type order struct {
 
 	// What the request is. These fields are set when it is parsed.
 	sender      identity.Principal
+	caller      access.Caller     // zero unless the request has a lease
 	certificate [sha256.Size]byte // the hash of the sender's
 	credential  credential.Handle
 	profile     *broker.Profile
@@ -48,6 +49,7 @@ type order struct {
 	noRoom      error // why the rate limit admits the request only as an exit
 	needsQuorum bool  // the limits have admitted it as more than a read, a cancellation or an exit
 
+	decision    access.Decision // zero until the policies have permitted the request
 	reservation risk.Reservation
 	batch       *batch    // nil unless the limits have decided about the parts of a batch one by one
 	batchBegan  time.Time // set in the copies of the order that stand for these parts
@@ -95,6 +97,7 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 		return o.refused(decision.Refuse(ctx, "", err))
 	}
 
+	o.decision = decision
 	defer o.settle()
 	err = o.admit(ctx, decision.Caller())
 	limits := risk.Summarize(o.reservation, err)

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/entries"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
 	"warder/daemon/trading/risk"
@@ -31,6 +32,7 @@ type Config struct {
 	Credentials *credential.Store
 	Logins      *brokerlogin.Keeper
 	Risk        *risk.Controls
+	Entries     *entries.Gate
 	Brokers     *Connections
 	IsLeader    func() bool // whether the node is the cluster's leader
 	// LeadsFor returns how long the node has been the leader.
@@ -165,7 +167,7 @@ func (e *Entry) Refuse(ctx context.Context, request Request, cause error) Result
 func (p *Path) resolve(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	o, scope := message.(*order), caller.Scope.(*leased.Scope)
 	o.credential.Namespace, o.credential.Name = scope.Credential()
-	o.sender, o.certificate = caller.Principal, caller.CertificateHash
+	o.caller, o.sender, o.certificate = caller, caller.Principal, caller.CertificateHash
 	target := access.Target{
 		Resource: resourceOf(o.credential), BrokerMethod: o.request.Method, BrokerPath: access.PathForAudit(o.request.URL),
 		MayKnowError: func(access.Caller) bool { return true }, // the caller has a lease for the credential

@@ -33,8 +33,8 @@ func (o *order) checkRateLimit() error {
 	return nil
 }
 
-// reserve asks the trading limits. If they refuse the request, it asks again for a form in which they can see more of what it does.
-func (o *order) reserve(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
+// reserveAnyForm asks the trading limits. If they refuse the request, it asks again for a form in which they can see more of what it does.
+func (o *order) reserveAnyForm(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
 	if o.charge.priority == exitPriority {
 		ctx = market.ForExit(ctx)
 	}
@@ -137,7 +137,7 @@ func (o *order) riskRequest(caller access.Caller, call *broker.Call) risk.Reques
 	request := risk.Request{
 		Principal: caller.Principal, Credential: o.credential, Profile: o.profile,
 		Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer(), Began: o.batchBegan,
-		MayOmitPrices: func() bool { return o.permits(caller, call, "price", "notional") },
+		MayOmitPrices: func() bool { return o.permits(caller, call, "price", "notional") }, Gate: o.passGate,
 	}
 	if o.entry != o.own { // an operator's halt stops every strategy, whatever the bots' limits cover
 		request.Scope = call.Scope()

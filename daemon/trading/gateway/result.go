@@ -69,7 +69,7 @@ func (o *order) refused(err error) Result {
 	if why == warderv1.Reason_REASON_INTERNAL {
 		o.cfg.Logger.Error("a request to an exchange failed with an internal error", "request", o.request.ID, "error", err)
 	}
-	result := o.failure(protocol.Refused, strings.ToLower(strings.TrimPrefix(why.String(), "REASON_")), message)
+	result := o.failure(protocol.Refused, strings.ToLower(strings.TrimPrefix(why.String(), "REASON_")), o.adviseBot(err, message))
 	result.Err = err
 	// The last known rules of a node without quorum may be out of date, so the agent should try the other nodes.
 	result.LacksQuorum = errors.Is(o.cfg.Access.CheckNodeCurrent(), access.ErrStale)

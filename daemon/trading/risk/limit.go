@@ -74,7 +74,9 @@ type Limit struct {
 	// AllowSlippage frees market exits from the bounds on prices where market orders state a price.
 	AllowSlippage bool `json:"allow_slippage,omitempty"`
 	// BoundMarketEntries gives a market entry a bound on its price, if only a pattern allows its symbol.
-	BoundMarketEntries bool `json:"bound_market_entries,omitempty"`
+	BoundMarketEntries bool         `json:"bound_market_entries,omitempty"`
+	ApproveAbove       money.Amount `json:"approve_above,omitzero"` // package entries applies this field and the next
+	NoRepeats          bool         `json:"no_repeats,omitempty"`
 	// Observe means that the limit refuses nothing, and only says what it would refuse.
 	Observe bool `json:"observe,omitempty"`
 
@@ -162,6 +164,9 @@ func (l *Limit) exceededError(text string, args ...any) error {
 	why := fmt.Errorf(text, args...)
 	return refusalError{limitError{fmt.Errorf("%w of %s: %w", ErrLimit, l.limitScope(), why), l.Identity}, l.shortName() + ": " + why.Error()}
 }
+
+// Refusal returns the error with which the limit refuses a request for a cause.
+func (l *Limit) Refusal(cause error) error { return l.exceededError("%w", cause) }
 
 // limitError says whose limit has refused a request.
 type limitError struct {

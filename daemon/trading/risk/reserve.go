@@ -28,6 +28,8 @@ type Request struct {
 	SetsTimer  bool               // from [broker.Call.SetsTimer]
 	// MayOmitPrices, if set, reports whether the policies would also permit the orders as market orders.
 	MayOmitPrices func() bool
+	// Gate, if set, is the last check of entries. The reservation calls giveBack, unless that is nil, if they are not placed.
+	Gate func(ctx context.Context, r *Request, limits []*Limit, entries []trade.OrderFacts) (giveBack func(isSent bool), err error)
 	// WithExitFlag, if set, returns the request with the broker's parameter for exits, if the policies permit that too. The caller must send
 	// this form if [Reservation.NeedsExitFlag] says so. Orders must not be empty.
 	WithExitFlag func() (Request, bool)
@@ -46,6 +48,7 @@ type order struct {
 	trade.OrderFacts
 	tickets      []*ledger.Ticket
 	spent        []*spentQuota     // that count the order
+	giveBack     func(isSent bool) // from Request.Gate, or nil
 	notOwn       *book.NotOwnError // why a spot sale does not reduce, or nil
 	isProvedSale bool              // it sells only what is the bot's
 	lacksPrice   bool              // it would be the amendment of an exit if it stated both the price and the trigger
@@ -243,8 +246,12 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 	}
 	a.creditPurchases(ctx)
 	a.spent, err = a.spendQuota(ctx, a.limits, entries)
+	var giveBack func(bool)
+	if err == nil && a.request.Gate != nil {
+		giveBack, err = a.request.Gate(ctx, &a.request, a.limits, entries)
+	}
 	for i := range a.orders {
-		a.orders[i].spent = a.spent
+		a.orders[i].spent, a.orders[i].giveBack = a.spent, giveBack
 	}
 	return err
 }
@@ -307,6 +314,9 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		isRefunded := o.Effect == trade.Increases && a.countsFills()
 		if isRefunded && each.Rejected {
 			refund(o.spent)(o.Notional)
+		}
+		if o.giveBack != nil && (!s.IsSent || each.Rejected) {
+			o.giveBack(s.IsSent)
 		}
 		isFollowed := o.Kind == trade.Spot && a.request.Profile.Account.FollowsSpot() // then the book finds the cost
 		if !isFollowed && o.Effect == trade.Increases && o.Notional.Less(book.StatedCost(each.Order)) {

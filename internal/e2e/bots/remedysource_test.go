@@ -24,7 +24,8 @@ func followedElsewhere() map[string]string {
 	return map[string]string{
 		"warder credential login": "TestLoginsAtBrokers", "warder approval show": "TestApprovalCommands", "warder upgrade check": "TestStoredProfileWithMistakeIsNamed",
 		"warder notify test": "TestAHeartbeatIsPingedAndItsFailureIsTold", "warder notify remove": "TestAReceiverNeedsTheRightToRevealItsCredential",
-		"warder alert ack": "TestResponsesToAlertsLeaveExitsAndAdministrators",
+		"warder alert ack":     "TestResponsesToAlertsLeaveExitsAndAdministrators",
+		"warder approval list": "TestAPersonApprovesAnEntryByCommand", "warder approval approve": "TestAPersonApprovesAnEntryByCommand",
 	}
 }
 

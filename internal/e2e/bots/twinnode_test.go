@@ -72,6 +72,7 @@ type virtualNode struct {
 	policies *policy.Store
 
 	identities *registry.Registry
+	approvals  *approval.Store
 
 	clockError atomic.Int64 // in nanoseconds
 	freeDisk   atomic.Int64 // in bytes
@@ -144,6 +145,7 @@ func (v *virtualNode) start() {
 	}
 
 	services := []*rpc.Service{core.NewPolicyService(n.Policies, n.Identities, nil)} // commands read a bot's policy
+	v.approvals, services = n.Approvals, append(services, core.NewApprovalService(n.Approvals))
 	var features []feature.Parts
 	member := alerts.Member{Ready: n.Access.CheckNodeHealthy, Features: func() []feature.Parts { return features }}
 	ofSecrets := secrets.New(n, stores, trade.Risk, trade.Orders)
@@ -153,7 +155,7 @@ func (v *virtualNode) start() {
 		services = append(services, parts.Services...)
 		v.startParts(n, parts)
 	}
-	v.rpcs, err = rpc.New(rpc.Config{Services: services, Access: n.Access, Observe: n.Observe, Logger: n.Logger})
+	v.rpcs, err = rpc.New(rpc.Config{Services: services, Access: n.Access, Approvals: n.Approvals, Observe: n.Observe, Logger: n.Logger})
 	must(t, err)
 }
 

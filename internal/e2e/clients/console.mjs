@@ -499,6 +499,24 @@ const steps = {
     await seeDone("Approved.");
   },
 
+  async approveEntry(order, effect, password, code) {
+    await visit("approvals");
+    await picture("approvals-entry");
+    await page.getByRole("row").filter({ hasText: order }).filter({ hasText: "pending" }).getByRole("button").click();
+    await see("An approval sends nothing", dialog);
+    await see(order, dialog);
+    await picture("dialog-entry");
+    await press("Approve");
+    await see(effect, dialog.getByRole("list"));
+    await picture("dialog-entry-factor");
+    if (password) {
+      await dialog.getByLabel("Password").fill(password);
+      await dialog.getByLabel("Code from your app").fill(code);
+    }
+    await press(password ? "Confirm" : "Use security key");
+    await seeDone("The bot can now send the order again");
+  },
+
   async addSecurityKey(address) {
     await page.goto(address);
     await page.getByRole("button").click();

@@ -202,18 +202,22 @@ func (s scene) useAudit() {
 	}
 }
 
-// useSecurityKey opens a second console as a browser on the desktop would, and approves a request with a security key.
-func (s scene) useSecurityKey(context string) {
+// addSecurityKey gives an operator the browser's security key.
+func (s scene) addSecurityKey(identity string) {
 	adding := exec.Command(os.Getenv(testcluster.BinaryEnv), "factor", "add", "--context", s.ContextFile(), "--invitation", "env:INVITATION")
-	adding.Env, adding.Stderr = append(os.Environ(), "INVITATION="+s.invite("operator:system/alice")), os.Stderr
+	adding.Env, adding.Stderr = append(os.Environ(), "INVITATION="+s.invite(identity)), os.Stderr
 	for output := start(s.t, adding); ; {
 		line, err := output.ReadString('\n')
 		if check(s.t, err); strings.Contains(line, "http://localhost") {
 			s.browser("addSecurityKey", strings.TrimSpace(line))
-			break
+			return
 		}
 	}
+}
 
+// useSecurityKey opens a second console as a browser on the desktop would, and approves a request with a security key.
+func (s scene) useSecurityKey(context string) {
+	s.addSecurityKey("operator:system/alice")
 	arguments := writeFile(s.t, "")
 	browser := writeFile(s.t, "#!/bin/sh\necho \"$@\" >"+arguments)
 	check(s.t, os.Chmod(browser, 0o700))

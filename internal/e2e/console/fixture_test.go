@@ -143,9 +143,10 @@ func startBrowser(t *testing.T) func(step string, args ...string) string {
 
 // bot sends orders to Binance through one node.
 type bot struct {
-	t      *testing.T
-	client *client.Client
-	lease  map[string]string
+	t           *testing.T
+	client      *client.Client
+	lease       map[string]string
+	certificate *tls.Certificate
 }
 
 func (f *fixture) addBot(name string, node int, flags string) *bot {
@@ -154,7 +155,7 @@ func (f *fixture) addBot(name string, node int, flags string) *bot {
 	certificate, err := tls.LoadX509KeyPair(filepath.Join(dir, "certificate.pem"), filepath.Join(dir, "key.pem"))
 	check(f.t, err)
 	lease := f.CreateLease(f.t, filepath.Join(dir, "context.yaml"), "trading/grid", "--linearizable")
-	return &bot{f.t, f.DialAs(f.t, &certificate, f.Nodes[node]), lease}
+	return &bot{f.t, f.DialAs(f.t, &certificate, f.Nodes[node]), lease, &certificate}
 }
 
 // buy sends an order, and returns the answer.

@@ -775,7 +775,7 @@ refusals:
   - {when: clock, status: 401, body: '{"code":"50102","data":[],"msg":"{message}"}'}
   - {status: 200, body: '{"code":"50027","data":[],"msg":"{message}"}'}
 redact: [secretKey, passphrase]
-clients: {mcp_server: [npx, -y, "@okx_ai/okx-trade-mcp@1.2.9"]}
+clients: {mcp_server: [npx, -y, "@okx_ai/okx-trade-mcp@1.2.9", --modules, all]} # without the flag, it has no tools for prices
 test_fields: {okx: {api_key: apiKey, secret: secret, passphrase: password}, okxus: {api_key: apiKey, secret: secret, passphrase: password}, myokx: {api_key: apiKey, secret: secret, passphrase: password}}
 sockets: # okx.com/docs-v5, "WebSocket" and "WS / Place order"
   - name: v5

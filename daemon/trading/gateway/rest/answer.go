@@ -69,7 +69,8 @@ func unknownOutcomeResponse(result *gateway.Result) gateway.Response {
 		form = protocol.UnknownForm{Status: int(u.Status), Body: u.Body}
 	}
 	status, contentType, body := form.Response(result.Message)
-	return gateway.Response{Status: status, Header: http.Header{"Content-Type": {contentType}}, Body: body}
+	// The SDKs of language models repeat a request after a status of 500 or more, unless this header forbids that. Each attempt costs money.
+	return gateway.Response{Status: status, Header: http.Header{"Content-Type": {contentType}, "X-Should-Retry": {"false"}}, Body: body}
 }
 
 // warderErrorResponse returns an error in Warder's JSON format instead of the broker's.
