@@ -29,8 +29,9 @@ type deviceService struct {
 // NewDeviceService returns warder.v1.DeviceService.
 func NewDeviceService(devices *fleet.Store, identities *registry.Registry, authority *pki.Authority) *rpc.Service {
 	s, token := deviceService{devices, identities, authority}, admission.InMessage(identity.Device)
+	judgeToken := access.Both(access.Loosens("lets the token's holder enrol as the device"), judgeTokenProfile)
 	return rpc.NewService[warderv1connect.DeviceServiceHandler](warderv1connect.NewDeviceServiceHandler, s, rpc.Rows{
-		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget, Judge: access.Loosens("lets the token's holder enrol as the device")},
+		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget, Judge: judgeToken},
 		"RenewDevice":          {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: deviceRenewalTarget},
 		"EnrolDevice":          {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: s.enrolmentTarget},
 		"ChallengeTPM":         {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByCaller(policy.Device)},

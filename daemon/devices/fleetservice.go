@@ -21,12 +21,13 @@ type fleetService struct {
 }
 
 func newFleetService(devices *fleet.Store) *rpc.Service {
-	return rpc.NewService[warderv1connect.FleetServiceHandler](warderv1connect.NewFleetServiceHandler, fleetService{devices, rpc.NewLister()}, rpc.Rows{
+	s := fleetService{devices, rpc.NewLister()}
+	return rpc.NewService[warderv1connect.FleetServiceHandler](warderv1connect.NewFleetServiceHandler, s, rpc.Rows{
 		"ImportDevices":  {Action: deviceImport, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judgeImport},
 		"GetDevice":      {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Device)},
 		"ListDevices":    {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"SetDeviceState": {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: stateTarget, Judge: judgeState},
-		"DeleteDevice":   {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: deletionTarget, Judge: access.Loosens("forgets the device, and frees its name")},
+		"SetDeviceState": {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.stateTarget, Judge: judgeState},
+		"DeleteDevice":   {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.deletionTarget, Judge: access.Loosens("forgets the device, and frees its name")},
 	})
 }
 
@@ -97,18 +98,21 @@ func (s fleetService) ListDevices(ctx context.Context, request *warderv1.ListDev
 }
 
 // stateTarget resolves a change of a device's state. Resuming and replacing a device let somebody act as that device.
-func stateTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+func (s fleetService) stateTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := rpc.TargetByName(policy.Device)(ctx, caller, message)
 	state := states[message.(*warderv1.SetDeviceStateRequest).GetState()]
 	if target.Context = map[string]any{"state": string(state)}; state == fleet.Active || state == fleet.Pending {
 		target.Control = &access.IdentityControl{Identity: fleet.Principal(target.Resource.Namespace, target.Resource.Name)}
 	}
+	if err == nil && state == fleet.Pending {
+		s.needResume(ctx, &target)
+	}
 	return target, err
 }
 
 func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetDeviceStateRequest) (*warderv1.SetDeviceStateResponse, error) {
-	at := rpc.AuthorizedResource(ctx)
-	if err := s.devices.SetState(ctx, fleet.Principal(at.Namespace, at.Name), states[request.GetState()], request.GetId()); err != nil {
+	at, state := rpc.AuthorizedResource(ctx), states[request.GetState()]
+	if err := s.devices.SetState(ctx, fleet.Principal(at.Namespace, at.Name), state, request.GetId(), mayResume(ctx, state)); err != nil {
 		return nil, err
 	}
 	found, err := s.devices.Get(ctx, fleet.Principal(at.Namespace, at.Name))
@@ -118,13 +122,16 @@ func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetD
 	return &warderv1.SetDeviceStateResponse{Device: fromStatus(found)}, nil
 }
 
-func deletionTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+func (s fleetService) deletionTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := rpc.TargetByName(policy.Device)(ctx, caller, message)
 	target.Context = map[string]any{"state": "deleted"}
+	if err == nil {
+		s.needResume(ctx, &target)
+	}
 	return target, err
 }
 
 func (s fleetService) DeleteDevice(ctx context.Context, _ *warderv1.DeleteDeviceRequest) (*warderv1.DeleteDeviceResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
-	return &warderv1.DeleteDeviceResponse{}, s.devices.Delete(ctx, fleet.Principal(at.Namespace, at.Name))
+	return &warderv1.DeleteDeviceResponse{}, s.devices.Delete(ctx, fleet.Principal(at.Namespace, at.Name), needsResume(ctx))
 }

@@ -35,13 +35,16 @@ func generationAfterDeletion(tx *kv.Tx, p identity.Principal) (uint64, error) {
 
 // Delete removes a device that has never enrolled, and ends its enrolment tokens. Its name and ID become free. But if a manufacturer's
 // certificate could not enrol the device, the ID stays barred from that, so that a deletion undoes no revocation or suspension.
-func (s *Store) Delete(ctx context.Context, p identity.Principal) error {
+// A new device of that name can get a token, so a suspended device needs mayResume.
+func (s *Store) Delete(ctx context.Context, p identity.Principal, mayResume bool) error {
 	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		r, err := readExisting(tx, p)
 		if err != nil {
 			return err
 		} else if r.registered {
 			return fmt.Errorf("%s: %w", p, ErrHasEnrolled)
+		} else if r.isSuspended() && !mayResume {
+			return ErrChanged
 		}
 		if isEnabled, err := upgrade.Enabled(tx, version.FleetUpkeep); err != nil {
 			return err

@@ -65,6 +65,23 @@ func (s *Store) PlanInvitation(ctx context.Context, token *enrolment.Token, reEn
 	})
 }
 
+// ChoosesProfile reports whether a token has another profile than the inventory's. For a device that the inventory lacks, only a profile for
+// servers counts, because devices can enrol without an import.
+func ChoosesProfile(tx *kv.Tx, token *enrolment.Token) (bool, error) {
+	r, err := read(tx, token.Device)
+	if err != nil || token.Profile.IsZero() || token.Profile == r.Profile {
+		return false, err
+	}
+	if r.listed || r.registered {
+		return true, nil
+	}
+	profile, err := ca.GetProfile(tx, token.Device.Namespace, token.Profile)
+	if errors.Is(err, ca.ErrNoProfile) { // PlanInvitation refuses the token
+		return false, nil
+	}
+	return profile.Server, err
+}
+
 // HasProfiles reports whether a namespace is known to have a profile.
 func (s *Store) HasProfiles(ctx context.Context, namespace identity.Name) bool {
 	profiles, _ := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]ca.Profile, error) { return ca.ListProfiles(tx, namespace) })
@@ -264,7 +281,7 @@ func (s *Store) endEarlier(tx *kv.Tx, r *record) error {
 		r.Certificates = nil
 		return nil
 	}
-	return s.revoke(tx, r)
+	return s.revoke(tx, r, false)
 }
 
 func registryKey(profile ca.Profile, issued pki.Certificate) registry.Key {

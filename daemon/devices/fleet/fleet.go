@@ -177,7 +177,8 @@ func (r *record) isSuspended() bool {
 }
 
 // SetState changes a device's state. [Active] resumes it. [Pending] revokes it, and lets the hardware with the ID enrol in its place.
-func (s *Store) SetState(ctx context.Context, p identity.Principal, state State, id string) error {
+// With mayResume, [Pending] and [Revoked] end a suspension too. Without it, a revoked device stays suspended, and a replacement fails.
+func (s *Store) SetState(ctx context.Context, p identity.Principal, state State, id string, mayResume bool) error {
 	if (state == Pending) != (id != "") || state == Expired {
 		return fmt.Errorf("%w: a device can be resumed, suspended, revoked, or replaced by one with a given ID", signingkey.ErrInput)
 	}
@@ -190,8 +191,10 @@ func (s *Store) SetState(ctx context.Context, p identity.Principal, state State,
 			return fmt.Errorf("%w: %s is revoked, and needs a new enrolment token", signingkey.ErrInput, p)
 		case state == Active || state == Suspended:
 			return s.suspend(tx, r, state == Suspended)
+		case state == Pending && r.isSuspended() && !mayResume:
+			return ErrChanged
 		}
-		if err := s.revoke(tx, &r); err != nil || state == Revoked {
+		if err := s.revoke(tx, &r, mayResume); err != nil || state == Revoked {
 			return err
 		}
 		if err := setID(tx, &r.Entry, id); err != nil {
@@ -226,13 +229,13 @@ func (s *Store) suspend(tx *kv.Tx, r record, suspended bool) error {
 	return s.cfg.Identities.ChangeTx(tx, r.Principal, func(i *registry.Identity) { i.SetState(state) })
 }
 
-// revoke revokes a device's certificates and tokens, and updates r. That ends a suspension, so that a replacement can enrol.
-func (s *Store) revoke(tx *kv.Tx, r *record) (err error) {
+// revoke revokes a device's certificates and tokens, and updates r. With resume, that ends a suspension, so that a replacement can enrol.
+func (s *Store) revoke(tx *kv.Tx, r *record, resume bool) (err error) {
 	if !r.registered {
-		r.Revoked, r.NeedsToken, r.Suspended, r.Generation = true, true, false, r.Generation+1
+		r.Revoked, r.NeedsToken, r.Suspended, r.Generation = true, true, r.Suspended && !resume, r.Generation+1
 		return r.put(tx)
 	}
-	if err = s.cfg.Identities.ChangeTx(tx, r.Principal, (*registry.Identity).Revoke); err == nil && r.isSuspended() {
+	if err = s.cfg.Identities.ChangeTx(tx, r.Principal, (*registry.Identity).Revoke); err == nil && r.isSuspended() && resume {
 		err = s.suspend(tx, *r, false)
 	}
 	if err == nil {

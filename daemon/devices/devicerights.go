@@ -1,0 +1,52 @@
+package devices
+
+import (
+	"context"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/devices/enrolment"
+	"warder/daemon/devices/fleet"
+	"warder/keystore/kv"
+)
+
+// This file keeps one right to devices from having the effect of another.
+
+// judgeTokenProfile demands device.import for an enrolment token that chooses the device's profile, as only an import may.
+func judgeTokenProfile(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	token := change.Target.Object.(enrolment.Token)
+	chooses, err := fleet.ChoosesProfile(tx, &token)
+	if chooses {
+		change.Needs = append(change.Needs, access.Permission{Action: deviceImport, Resource: policy.Resource{Type: policy.Namespace, Namespace: token.Device.Namespace}})
+	}
+	return err
+}
+
+func permissionToResume(device policy.Resource) access.Permission {
+	return access.Permission{Action: deviceSetState, Resource: device, Context: map[string]any{"state": string(fleet.Active)}}
+}
+
+// needResume makes a request that ends a device's suspension need all that resuming it does. The target's Object says whether it does.
+func (s fleetService) needResume(ctx context.Context, target *access.Target) {
+	device := fleet.Principal(target.Resource.Namespace, target.Resource.Name)
+	if found, _ := s.devices.Get(ctx, device); found.State == fleet.Suspended { // the change reads the device again
+		target.Object, target.Also, target.Control = true, new(permissionToResume(target.Resource)), &access.IdentityControl{Identity: device}
+	}
+}
+
+func needsResume(ctx context.Context) bool {
+	needs, _ := rpc.GrantOf(ctx).Object().(bool)
+	return needs
+}
+
+// mayResume reports whether a request may end the device's suspension. A revocation must not wait, so it does that only if its caller
+// could resume the device without any further step.
+func mayResume(ctx context.Context, state fleet.State) bool {
+	if state != fleet.Revoked {
+		return needsResume(ctx)
+	}
+	caller, resume := rpc.CallerOf(ctx), permissionToResume(rpc.AuthorizedResource(ctx))
+	asked := caller.PolicyRequest(resume.Action, resume.Resource, resume.Context)
+	return rpc.PipelineOf(ctx).Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
+}
