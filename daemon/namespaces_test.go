@@ -121,7 +121,7 @@ func TestNoViewShowsAnotherNamespace(t *testing.T) {
 	check := func(procedure, body string) {
 		got := n.post(t, anna, "/warder.v1."+procedure, body)
 		for _, mark := range []string{markedNamespace, markedName} {
-			if strings.Contains(string(got.body), mark) && !strings.Contains(body, mark) || got.reason == "RATE_LIMITED" || got.reason == "UNAUTHENTICATED" && procedure == "SystemService/GetStatus" {
+			if strings.Contains(string(got.body), mark) && !strings.Contains(body, mark) || got.reason == "RATE_LIMITED" {
 				t.Errorf("%s %s: %.600s", procedure, body, got.body)
 			}
 		}
@@ -137,5 +137,5 @@ func TestNoViewShowsAnotherNamespace(t *testing.T) {
 	for _, procedure := range []string{"RiskService/HaltTrading", "RiskService/CancelOpenOrders", "RiskService/ResumeTrading", "CloseService/ClosePositions"} {
 		check(procedure, `{"scope":{}}`)
 	}
-	check("SystemService/GetStatus", `{}`)
+	n.checkReason(t, "closing in all namespaces", anna, "/warder.v1.CloseService/ClosePositions", `{"scope":{}}`, "NAMESPACE_FOREIGN")
 }

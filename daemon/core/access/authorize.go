@@ -48,6 +48,9 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 		for _, needed := range g.change.Needs {
 			if refusing, err := g.checkPermission(p.Policies.Current(), needed); err != nil {
 				g.policies = refusing
+				if !g.caller.Sees(needed.Resource.Namespace) {
+					return fmt.Errorf("%w: it also needs %s in another namespace", err, needed.Action)
+				}
 				return fmt.Errorf("%w: it also needs %s on %s", err, needed.Action, DescribeResource(needed.Resource))
 			}
 		}
@@ -160,8 +163,8 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refu
 
 // checkPermission checks a further action that a request needs, and adds its requirements to the request.
 func (g *Grant) checkPermission(policies *policy.Set, needed Permission) (refusing []string, err error) {
-	if !g.caller.InScope(needed.Action, needed.Resource) {
-		return nil, ErrTokenScope
+	if err := checkScope(&g.caller, needed.Action, needed.Resource); err != nil {
+		return nil, err
 	}
 	decision := policies.Decide(g.policyRequest(needed))
 	if decision.Denied() {
