@@ -123,12 +123,12 @@ func TestExportAppliesToANewCluster(t *testing.T) {
 	old.editConfig("shop/issuers/ci.yaml", strings.Replace(files["shop/issuers/ci.yaml"], "keys_url: "+stub.KeysURL, "keys: '"+stub.JWKS()+"'", 1))
 	old.warder(applyConfig+" --accept-risks", "RISK: .*exits.* of shop/con", "!sessions", "done: update issuer shop/ci")
 	old.editConfig("system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"account_claim: name\n")
-	old.exits(1, applyConfig, "ends the issuer's sessions", "--accept-risks")
-	old.exits(2, applyConfig+" --accept-risks", "stopped after 0 of 2 changes")
+	old.exits(2, applyConfig+" --accept-risks", "issuer system/sso: .*account claim", noneDone)
 	old.warder("issuer show system/sso", "alice@example.com")
 	old.editConfig("system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"ttl: 1h\n", "system/links", "")
 	old.exits(2, applyConfig+" --accept-risks", "replacing its issuer deletes it")
 	old.editConfig("system/links/sso.operator.system.alice.yaml", "account: alice@example.com")
+	old.exits(1, applyConfig, "RISK: ends the issuer's sessions", "--accept-risks")
 	old.warder(applyConfig + " --accept-risks")
 	old.warder("issuer show system/sso", "alice@example.com", "ttl +1h")
 
@@ -230,12 +230,12 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 		{"shop/dca", "system/policies/bots.cedar", reveal},
 		{"shop/old", "shop/workloads/old.yaml", "{}"},
 		{"shop/dca, shop/grid, shop/old", "shop/policies/token.cedar", ""},
-		{"workloads that this run cannot list, shop/dca, shop/grid", "system/policies/a.cedar", anybody},
+		{"shop/dca, shop/grid", "system/policies/a.cedar", anybody},
 		{"", added, `permit (principal, ` + use + `, resource);`},
 		{"", added, `forbid (principal, action == Action::"credential.reveal", resource); forbid (principal, action, resource is Key);`},
 		{"", added, `forbid (principal, ` + use + `, resource == Credential::"shop/other");`},
 		{"", "system/policies/a.cedar", `forbid (principal is Operator, ` + use + `, resource); forbid (principal in Namespace::"web", action, resource);`},
-		{"", own, "// ours\n" + `@id("a") ` + strings.Replace(grid, use, `action in [Action::"credential.use", Action::"credential.read"]`, 1)},
+		{"", own, "// ours\n" + `@id("a") ` + strings.Replace(grid, use, `action in [Action::"credential.use", Action::"credential.sign"]`, 1)},
 		{"", own, "", added, grid},
 		{"", "shop/workloads/dca.yaml", "groups: [bots, green]"},
 		{"", "web/policies/app.cedar", anybody, "web/workloads/app.yaml", "state: disabled"},
@@ -315,7 +315,7 @@ func TestApplyCannotLockItsUserOut(t *testing.T) {
 	refuses(asAnn, "policy.write on system/", added, onlyAnn+";")
 	refuses(asAnn, "policy.write on system/a ", added, onlyAnn+`when { resource.name == "a" };`)
 	refuses(asAnn, "would be denied", added, onlyAnn+`unless { principal.sign_in.method == "oidc" };`)
-	refuses(asAnn, "would be denied", added, `@second_factor("5m") `+onlyAnn+";")
+	refuses(asAnn, "SECOND_FACTOR_REQUIRED", added, `@second_factor("5m") `+onlyAnn+";")
 	refuses(asAnn, "would be denied", added, `forbid (principal in Group::"system/staff", action, resource);`, ann, "groups: [admins, staff]")
 	refuses(asAnn, "could approve", added, `@approvals("2") `+onlyAnn+";", "system/operators/new.yaml", "groups: [admins]")
 	refuses(asAnn, "would be denied", "system/policies/bootstrap.cedar", `permit (principal, action, resource) when { principal.name != "ann" };`)
@@ -344,7 +344,7 @@ func TestApplyCannotLockItsUserOut(t *testing.T) {
 	f.pipe(`permit (principal in Group::"shop/owners", action, resource in Namespace::"shop");`, "policy put system/shop -")
 	const asOwner = applyConfig + " --context $DIR/owner/context.yaml"
 	f.editConfig("system", "")
-	refuses(asOwner, "your groups", "shop/operators/owner.yaml", "{}")
+	refuses(asOwner, "would be denied", "shop/operators/owner.yaml", "{}")
 	refuses(asOwner, "would be denied", "shop/policies/a.cedar", "forbid (principal, action, resource);")
 	f.editConfig("shop/policies/a.cedar", "forbid (principal is Workload, action, resource);")
 	f.warder(asOwner, "done: create policy shop/a")
@@ -361,13 +361,21 @@ func TestApplyStopsForAnApproval(t *testing.T) {
 	var result struct{ Changes []struct{ Done bool } }
 	f.check(json.Unmarshal([]byte(stdout), &result))
 	hash := regexp.MustCompile(`"approval":"(\w+)"`).FindStringSubmatch(stderr)
-	if code != 2 || hash == nil || len(result.Changes) != 2 || !result.Changes[0].Done || result.Changes[1].Done {
+	if code != 2 || hash == nil || len(result.Changes) != 2 || result.Changes[0].Done || result.Changes[1].Done {
 		t.Fatalf("exit code %d\n%s%s", code, stdout, stderr)
 	}
 	f.exits(2, applyConfig, "APPROVAL_REQUIRED", hash[1], noneDone)
 	f.warder("approval approve " + hash[1] + " --yes --context $DIR/ann/context.yaml")
-	f.warder(applyConfig, "done: create policy shop/web")
+	f.warder(applyConfig, "done: create workload shop/web\ndone: create policy shop/web")
 	f.editConfig("system/operators/ann.yaml", "{groups: [admins], state: disabled}")
+	f.exits(2, applyConfig, "without an administrator", noneDone)
+
+	// The cluster keeps an administrator, but the user would lack approvers.
+	f.editConfig("system/operators/ann.yaml", "groups: [admins]", "system/policies/review.cedar",
+		`@approvals("1") forbid (principal == Operator::"system/admin", action == Action::"policy.write", resource in Namespace::"shop");`)
+	f.warder("approval approve " + pendingHash(t, f.exits(2, applyConfig)) + " --yes --context $DIR/ann/context.yaml")
+	f.warder(applyConfig)
+	f.editConfig("system/operators/ann.yaml", "{groups: [admins], state: disabled}", "shop/workloads/db.yaml", "{}")
 	f.exits(2, applyConfig, "lock you out", "could approve")
 }
 
@@ -393,7 +401,7 @@ func TestApplyKeepsAChangeBySomebodyElse(t *testing.T) {
 	defer terminal.Close()
 	_, err := keyboard.WriteString("yes\n")
 	f.check(err)
-	for _, run := range [][3]string{{"--yes=false", "first", "nothing was changed"}, {"--yes", "second", "stopped after 1 of 2"}} {
+	for _, run := range [][2]string{{"--yes=false", "first"}, {"--yes", "second"}} {
 		output := &interruptedOutput{interrupt: func() { f.warder("identity groups workload:shop/web " + run[1]) }}
 		code := cli.Run(t.Context(), cli.Env{
 			Args: []string{"apply", filepath.Join(f.dir, "config"), run[0], "--timeout=1m"}, Stdin: terminal, Stdout: output, Stderr: output,
@@ -401,7 +409,7 @@ func TestApplyKeepsAChangeBySomebodyElse(t *testing.T) {
 				return map[string]string{"HOME": f.dir, "WARDER_ENDPOINT": "https://" + f.node.cfg.API.Advertise}[name]
 			},
 		})
-		if f.match("apply", output.text.String(), []string{"somebody else has changed", run[2]}); code != 2 {
+		if f.match("apply", output.text.String(), []string{"nothing was changed, because somebody else has changed"}); code != 2 {
 			t.Errorf("exit code %d", code)
 		}
 		f.warder("identity show workload:shop/web", "groups +"+run[1])

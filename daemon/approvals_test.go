@@ -48,7 +48,7 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 	// SignWithGrant runs under its grant's approval: see TestApprovalsOfBothLevels. A dry run needs no approval.
 	all := slices.DeleteFunc(procedures(t, bodies), func(procedure string) bool {
 		return procedure == "LeaseService/CreateLease" || procedure == "DeviceService/RenewDevice" || procedure == "FirmwareService/SignWithGrant" ||
-			procedure == "ChangeService/CheckChange"
+			procedure == "ChangeService/CheckChange" || procedure == "PlanService/CheckPlan"
 	})
 	call := func(procedure string) answer {
 		return n.post(t, n.operator, "/warder.v1."+procedure, bodies[procedure])

@@ -121,6 +121,7 @@ func (n *testNode) createBaselinePolicy(t *testing.T) recordedCall {
 	n.permit(t, "shop", "web", `permit (principal is Workload, action in [Action::"key.encrypt", Action::"key.decrypt", Action::"key.rewrap"], resource);
 permit (principal is Workload, action == Action::"database.connect", resource == DatabaseRole::"shop/app");
 forbid (principal == Operator::"shop/guest", action == Action::"database.write", resource is Database);
-forbid (principal == Operator::"shop/guest", action == Action::"trading.close", resource);`)
+forbid (principal == Operator::"shop/guest", action == Action::"trading.close", resource);
+permit (principal == Workload::"shop/rotator", action == Action::"credential.rotate", resource);`)
 	return n.readBack(t, "PolicyService/GetPolicy", `{"namespace":"shop","name":"web"}`)
 }

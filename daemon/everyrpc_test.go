@@ -303,6 +303,9 @@ func TestSecretsDoNotLeak(t *testing.T) {
 		noCanary(t, procedure+", refused", refused.body, canarySecret)
 		before := n.auditRecords(t)
 		got := n.post(t, n.operator, "/warder.v1."+procedure, bodies[procedure])
+		if procedure == "PlanService/ApplyPlan" {
+			before++ // its step has a record of its own
+		}
 		if after := n.auditRecords(t); after != before+1 {
 			t.Errorf("%s by an operator: %d records; want 1", procedure, after-before)
 		}

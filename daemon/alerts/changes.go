@@ -110,6 +110,7 @@ func silence(change *access.Change, receiver identity.Name, format string) {
 // credentialJudges says what the changes of a credential mean for the receivers that use it.
 func credentialJudges() map[string]access.Judge {
 	return map[string]access.Judge{
+		warderv1connect.CredentialServicePutCredentialProcedure:            judgeReceiverCredential, // a receiver outlives its credential
 		warderv1connect.CredentialServiceRotateCredentialProcedure:         judgeReceiverCredential,
 		warderv1connect.CredentialServiceDestroyCredentialVersionProcedure: judgeReceiverCredential,
 		warderv1connect.CredentialServiceDeleteCredentialProcedure:         judgeReceiverCredential,

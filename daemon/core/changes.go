@@ -37,7 +37,7 @@ func judgePutPolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 		return err
 	case !exists:
 		change.Add(effect.Loosens("adds a policy, which can permit more").GiveAccess())
-	case stored.Text != document.Text:
+	case stored.Text != document.Text, stored.HasDormantPermits():
 		change.Add(effect.Loosens("replaces the policy's text, which can permit more or forbid less").GiveAccess())
 	}
 	return nil
@@ -59,6 +59,11 @@ func judgeCreateIdentity(_ context.Context, _ *kv.Tx, change *access.Change) err
 		created = effect.Loosens("%s, and gives it a certificate", created.Text).GiveAccess()
 	}
 	change.Add(created)
+	return nil
+}
+
+func judgeDisable(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	change.Add(effect.Interrupts("ends all access of the identity; to undo that, run: warder identity enable %s", change.Target.Object))
 	return nil
 }
 

@@ -75,7 +75,8 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 		},
 		{
 			Name:     "policies",
-			Services: []*rpc.Service{NewPolicyService(n.Policies, n.Identities, cfg.PolicyReviewer), NewChangeService(), NewPlanService()},
+			Services: []*rpc.Service{NewPolicyService(n.Policies, n.Identities, cfg.PolicyReviewer), NewChangeService(), NewPlanService(n.Policies, n.Identities, cfg.PolicyReviewer)},
+			Judges:   policyService{n.Policies, n.Identities, cfg.PolicyReviewer}.lossJudges(),
 			Loops:    []func(context.Context) error{n.Policies.Run},
 		},
 		recoveryParts(n), backupParts(n, backups), approvalParts(n), auditLog,

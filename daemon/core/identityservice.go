@@ -42,10 +42,11 @@ func NewIdentityService(identities *registry.Registry, authority *pki.Authority,
 		"IssueCertificate":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ExistingIdentityTarget, Judge: givesCertificate},
 		"RenewCertificate":  {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: RenewalTarget},
 		"EndSession":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
-		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: access.Neutral},
+		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: judgeDisable},
 		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: likeResume(rpc.ExistingIdentityTarget), Judge: enables},
 		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: access.Interrupts("ends the identity's certificates, tokens and leases")},
-	})
+	}).ForWorkloads("CreateIdentity", "SetIdentityGroups", "DisableIdentity", "EnableIdentity").
+		WithSteps(rpc.NewStep(s.CreateIdentity), rpc.NewStep(s.SetIdentityGroups), rpc.NewStep(s.DisableIdentity))
 }
 
 func (s identityService) CreateIdentity(ctx context.Context, request *warderv1.CreateIdentityRequest) (*warderv1.CreateIdentityResponse, error) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -38,35 +39,82 @@ func NewPolicyService(policies *policy.Store, identities *registry.Registry, rev
 		"DeletePolicy":    {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Policy), Judge: judgeDeletePolicy},
 		"TestPolicy":      {Action: policy.PolicyTest, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: policyTestTarget},
 		"GetPolicySchema": {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget},
-	})
+	}).ForWorkloads("PutPolicy", "GetPolicy", "ListPolicies", "DeletePolicy", "GetPolicySchema").WithSteps(rpc.NewStep(s.PutPolicy), rpc.NewStep(s.DeletePolicy))
 }
 
-func (s policyService) PutPolicy(ctx context.Context, request *warderv1.PutPolicyRequest) (*warderv1.PutPolicyResponse, error) {
+func (s policyService) PutPolicy(ctx context.Context, _ *warderv1.PutPolicyRequest) (*warderv1.PutPolicyResponse, error) {
+	answers, err := s.write(ctx, rpc.GrantOf(ctx))
+	if err != nil {
+		return nil, err
+	}
 	at := rpc.AuthorizedResource(ctx)
-	document := policy.Document{ID: at.Name, Namespace: at.Namespace, Text: request.GetText()}
-	reviewer, credentialsErr := s.reviewer(ctx) // a damaged credential must not keep operators from changing policies
-	warnings, coverage, err := reviewer.Check(document)
-	if err != nil {
+	stored, err := s.policies.Get(ctx, at.Namespace, at.Name)
+	answers[0].Policy = fromPolicy(stored)
+	return answers[0], kv.WrapPostCommitReadError(err)
+}
+
+// policyWriteOf returns what a request to store or delete a policy writes.
+func policyWriteOf(at policy.Resource, request any) policy.Write {
+	write := policy.Write{Document: policy.Document{ID: at.Name, Namespace: at.Namespace}}
+	switch request := request.(type) {
+	case *warderv1.PutPolicyRequest:
+		write.Text, write.Expected = request.GetText(), request.ExpectedRevision
+	case *warderv1.DeletePolicyRequest:
+		write.Deletes, write.Expected = true, request.ExpectedRevision
+	}
+	return write
+}
+
+// invalidPolicies has a [policy.WriteError] for each invalid policy of one transaction.
+type invalidPolicies []error
+
+func (e invalidPolicies) Error() string { return e[0].Error() }
+
+func (e invalidPolicies) Unwrap() error { return e[0] }
+
+// write stores and deletes the policies of granted requests in one transaction. It returns the warnings and the coverage of each.
+func (s policyService) write(ctx context.Context, grants ...*access.Grant) ([]*warderv1.PutPolicyResponse, error) {
+	writes, answers := make([]policy.Write, len(grants)), make([]*warderv1.PutPolicyResponse, len(grants))
+	newReviewer := sync.OnceValues(func() (*policy.Reviewer, error) { return s.reviewer(ctx) })
+	var invalid invalidPolicies
+	for i, grant := range grants {
+		writes[i], answers[i] = policyWriteOf(grant.Resource(), grant.Message()), &warderv1.PutPolicyResponse{}
+		if writes[i].Deletes {
+			continue
+		}
+		reviewer, credentialsErr := newReviewer() // a damaged credential must not keep operators from changing policies
+		warnings, coverage, err := reviewer.Check(writes[i].Document)
+		if err != nil {
+			invalid = append(invalid, policy.WriteError{Err: err, Index: i})
+		}
+		if credentialsErr != nil {
+			answers[i].Warnings = []string{"the node cannot list the credentials, so what it says about them may be wrong; run warder diagnose"}
+		}
+		answers[i].Warnings, answers[i].Coverage = append(answers[i].Warnings, rpc.ConvertAll(warnings, policy.Problem.String)...), coverage
+	}
+	if len(invalid) > 0 {
+		return nil, invalid
+	}
+	rejudging := kv.WithCheck(ctx, func(tx *kv.Tx) (err error) {
+		for i := 0; i < len(grants) && err == nil; i++ {
+			err = grants[i].Rejudge(ctx, tx)
+		}
+		return err
+	})
+	if err := s.policies.Write(rejudging, writes...); err != nil {
 		return nil, err
 	}
-	stored, err := s.policies.Put(rpc.Rejudging(ctx), document, request.ExpectedRevision)
-	if err != nil {
-		return nil, err
+	for i, write := range writes {
+		bypassing, err := s.policies.BypassingActions(ctx, write.Document)
+		if err != nil {
+			return nil, kv.WrapPostCommitReadError(err)
+		}
+		for _, action := range bypassing {
+			answers[i].Warnings = append(answers[i].Warnings,
+				fmt.Sprintf("an operator can use the action %s to avoid this policy's requirements: demand the same for that action", action))
+		}
 	}
-	bypassing, err := s.policies.BypassingActions(ctx, document)
-	if err != nil {
-		return nil, kv.WrapPostCommitReadError(err)
-	}
-	answer := &warderv1.PutPolicyResponse{Policy: fromPolicy(stored), Coverage: coverage}
-	if credentialsErr != nil {
-		answer.Warnings = append(answer.Warnings, "the node cannot list the credentials, so what it says about them may be wrong; run warder diagnose")
-	}
-	answer.Warnings = append(answer.Warnings, rpc.ConvertAll(warnings, policy.Problem.String)...)
-	for _, action := range bypassing {
-		answer.Warnings = append(answer.Warnings,
-			fmt.Sprintf("an operator can use the action %s to avoid this policy's requirements: demand the same for that action", action))
-	}
-	return answer, nil
+	return answers, nil
 }
 
 func (s policyService) GetPolicy(ctx context.Context, _ *warderv1.GetPolicyRequest) (*warderv1.GetPolicyResponse, error) {
@@ -93,9 +141,9 @@ func (s policyService) ListPolicies(ctx context.Context, request *warderv1.ListP
 	return answer, nil
 }
 
-func (s policyService) DeletePolicy(ctx context.Context, request *warderv1.DeletePolicyRequest) (*warderv1.DeletePolicyResponse, error) {
-	at := rpc.AuthorizedResource(ctx)
-	return &warderv1.DeletePolicyResponse{}, s.policies.Delete(rpc.Rejudging(ctx), at.Namespace, at.Name, request.ExpectedRevision)
+func (s policyService) DeletePolicy(ctx context.Context, _ *warderv1.DeletePolicyRequest) (*warderv1.DeletePolicyResponse, error) {
+	_, err := s.write(ctx, rpc.GrantOf(ctx))
+	return &warderv1.DeletePolicyResponse{}, err
 }
 
 func (s policyService) TestPolicy(ctx context.Context, request *warderv1.TestPolicyRequest) (*warderv1.TestPolicyResponse, error) {

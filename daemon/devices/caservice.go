@@ -36,8 +36,9 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 	configure := func(resolve rpc.TargetResolver, judge access.Judge) access.Operation {
 		return access.Operation{Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve, Judge: judge}
 	}
+	s := caService{db, cas, devices, tokens}
 	byName := rpc.TargetByName(policy.DeviceCA)
-	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, caService{db, cas, devices, tokens}, rpc.Rows{
+	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, s, rpc.Rows{
 		"CreateDeviceCA":        configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts")),
 		"InstallDeviceCA":       configure(byName, access.Loosens("sets the chain with which the CA issues certificates")),
 		"DeleteDeviceCA":        configure(byName, access.Interrupts("destroys the CA's key, so it signs no further revocation list")),
@@ -45,7 +46,7 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 		"PutDeviceProfile":      configure(profileTarget, judgePutProfile),
 		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile), access.Interrupts("no device can enrol or renew with the profile")),
 		"CountDependentDevices": {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: countTarget},
-	})
+	}).ForWorkloads("PutDeviceProfile", "DeleteDeviceProfile").WithSteps(rpc.NewStep(s.PutDeviceProfile), rpc.NewStep(s.DeleteDeviceProfile))
 }
 
 func (s caService) CreateDeviceCA(ctx context.Context, request *warderv1.CreateDeviceCARequest) (*warderv1.CreateDeviceCAResponse, error) {

@@ -72,7 +72,8 @@ func NewCredentialService(credentials *credential.Store, limits Limits, policies
 		"SignWithCredential":       {Action: policy.CredentialSign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.brokerRequestTarget},
 		"DestroyCredentialVersion": {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: destroysSecret},
 		"DeleteCredential":         {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: destroysSecret},
-	}).WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").WithFastPaths(rpc.NewFastPath("RevealCredential", s.RevealCredential), rpc.NewFastPath("PutCredential", s.PutCredential), rpc.NewFastPath("SignWithCredential", s.SignWithCredential))
+	}).ForWorkloads("PutCredential", "RotateCredential").WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").
+		WithFastPaths(rpc.NewFastPath("RevealCredential", s.RevealCredential), rpc.NewFastPath("PutCredential", s.PutCredential), rpc.NewFastPath("SignWithCredential", s.SignWithCredential))
 }
 
 // AuthorizedCredential returns the credential that the request may use.
@@ -167,6 +168,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	change := credential.Change{
 		Values: values, Keep: request.GetKeepOtherFields(), Remove: request.GetRemoveFields(), From: request.GetKeepFromVersion(),
 		Grace: defaultGrace, IsDefaultGrace: request.GetGrace() == nil, NeedsProof: request.GetRequireCheck(),
+		KeepsDestination: rpc.CallerOf(ctx).Principal.Kind == identity.Workload,
 	}
 	if asked := request.GetGrace(); asked != nil {
 		change.Grace = asked.AsDuration()

@@ -37,7 +37,7 @@ func newRotationService(s rotationService) *rpc.Service {
 		"GetRotationStatus": {Action: policy.SystemStatus, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
 		"CheckCredential":   {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: access.Neutral},
 		"SetKeySchedule":    {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: keyTarget, Judge: access.Loosens("can make rotations rarer, or end them")},
-	})
+	}).ForWorkloads("CheckCredential")
 }
 
 // hides reports whether an object is outside the requested namespace, or the caller may not read it. An empty filter means all namespaces.

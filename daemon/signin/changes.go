@@ -27,7 +27,21 @@ func judgeAddIssuer(_ context.Context, tx *kv.Tx, change *access.Change) error {
 		change.Add(effect.Loosens("lets %s sign in each operator who is linked to it", added.URL).GiveAccess())
 		return nil
 	}
+	noteCutOff(tx, change) // other keys may refuse the identity's proofs
 	return addWayToSignIn(tx, change, "whoever has a proof of this issuer", added.Identity)
+}
+
+func judgeRemoveIssuer(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	change.Add(effect.Interrupts("ends the issuer's sessions"))
+	noteCutOff(tx, change)
+	return nil
+}
+
+// noteCutOff notes the identity of the stored issuer that a request changes, if there is one.
+func noteCutOff(tx *kv.Tx, change *access.Change) {
+	if stored, err := issuer.GetTx(tx, issuer.ID{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}); err == nil {
+		change.CutsOff = stored.Identity
+	}
 }
 
 func judgeLink(_ context.Context, tx *kv.Tx, change *access.Change) error {

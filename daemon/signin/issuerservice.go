@@ -37,11 +37,12 @@ func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority 
 		"AddIssuer":     {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget, Judge: judgeAddIssuer},
 		"ListIssuers":   {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"GetIssuer":     {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Issuer)},
-		"RemoveIssuer":  {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Issuer), Judge: access.Interrupts("ends the issuer's sessions")},
+		"RemoveIssuer":  {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Issuer), Judge: judgeRemoveIssuer},
 		"LinkAccount":   {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newLinkTarget, Judge: judgeLink},
 		"UnlinkAccount": {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: linkTarget, Judge: access.Interrupts("ends the operator's sessions from this issuer")},
 		"ExchangeProof": {Callers: access.Admitted, EvidenceInMessage: issuerEvidence, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByName(policy.Issuer)},
-	}).WithRoute("GET /.well-known/warder-login", s.serveLoginProviders)
+	}).WithRoute("GET /.well-known/warder-login", s.serveLoginProviders).ForWorkloads("AddIssuer", "ListIssuers", "GetIssuer", "RemoveIssuer").
+		WithSteps(rpc.NewStep(s.AddIssuer), rpc.NewStep(s.RemoveIssuer), rpc.NewStep(s.LinkAccount), rpc.NewStep(s.UnlinkAccount))
 }
 
 // addIssuerTarget resolves a request to add an issuer.

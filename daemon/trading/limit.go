@@ -14,6 +14,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/rpc"
@@ -22,6 +23,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
 )
 
 // setLimitTarget returns the target of a SetLimit request: the credential that the limit applies to.
@@ -93,6 +95,9 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	}
 	if err != nil {
 		return nil, err
+	}
+	if expected := request.ExpectedRevision; expected != nil && *expected != previous.Revision && kvwrite.Rehearsal(ctx) != nil {
+		return nil, kv.ErrConflict // a real transaction finds that when it is applied
 	}
 	if limit, err = withSymbolBounds(limit, request, &previous); err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ func NewRiskService(controls *risk.Controls, credentials *credential.Store, prof
 		"AssignCoins":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeAssignment},
 		"AssignOrders":     {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeAssignment},
 		"DeleteLimit":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeDeleteLimit},
-	})
+	}).ForWorkloads("SetLimit", "DeleteLimit").WithSteps(rpc.NewStep(s.SetLimit), rpc.NewStep(s.DeleteLimit))
 }
 
 // haltTarget returns the authorization target of a halt request. The resource is the first of these that the scope sets: the credential, the namespace, the

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/rpc"
@@ -115,7 +116,13 @@ func (s riskService) checkIdentity(ctx context.Context, who identity.Principal, 
 	if !namespace.IsZero() && !canReach(who, namespace) {
 		return fmt.Errorf("%w: %s cannot use the credentials of namespace %s%s", errNoMatch, who, namespace, s.identityHint(ctx, who, namespace))
 	}
-	if _, exists := s.identities.Lookup(who); !exists && who != (identity.Principal{}) {
+	_, exists := s.identities.Lookup(who)
+	exists = exists || who == identity.Principal{}
+	if tx := kvwrite.Rehearsal(ctx); tx != nil && !exists { // an earlier step may create it
+		_, missing := registry.GetTx(tx, who)
+		exists = missing == nil
+	}
+	if !exists {
 		return fmt.Errorf("%w: %s%s", registry.ErrNotFound, who, s.identityHint(ctx, who, namespace))
 	}
 	return nil

@@ -5,6 +5,9 @@ package e2e_test
 import (
 	"bufio"
 	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +17,7 @@ import (
 
 	"warder/internal/e2e/runbook"
 	"warder/internal/e2e/testcluster"
+	"warder/internal/stubissuer"
 )
 
 // TestTutorial enters the commands of the tutorial, and of the guides to secrets and policies, in the shell of "make tutorial".
@@ -35,6 +39,21 @@ func TestEncryptionPage(t *testing.T) {
 func TestApplyPage(t *testing.T) {
 	t.Parallel()
 	followPages(t, tutorialPage{"guides/apply.md", ""})
+}
+
+// TestMachinesPage has a stub in place of GitHub. The node would fetch GitHub's keys, so the test adds those of the stub to the page's command.
+func TestMachinesPage(t *testing.T) {
+	t.Parallel()
+	github := stubissuer.New(t)
+	tokens := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"value":%q}`, github.Token(r.FormValue("audience"), stubissuer.GitHubActions("74")))
+	}))
+	defer tokens.Close()
+	enter := startTutorial(t)
+	enter("export ACTIONS_ID_TOKEN_REQUEST_URL=" + tokens.URL + " ACTIONS_ID_TOKEN_REQUEST_TOKEN=runner; echo '" + github.JWKS() + "' >keys.json")
+	enter(`warder() { [ "$1 $2" != "issuer add" ] || set -- "$@" --keys-file keys.json --url ` + github.URL + `; command warder "$@"; }`)
+	enter("ln -s ci.cedar rotator.cedar")
+	followPagesIn(t, enter, tutorialPage{"guides/machines.md", "ci.cedar"})
 }
 
 // TestFreqtradePage has testdata/bin/freqtrade in place of the real program.
@@ -73,6 +92,13 @@ type tutorialPage struct{ file, policy string }
 // followPages enters the pages' commands in the tutorial's shell, and returns the function that enters further ones.
 func followPages(t *testing.T, pages ...tutorialPage) func(command string) (output string, succeeded bool) {
 	enter := startTutorial(t)
+	followPagesIn(t, enter, pages...)
+	return enter
+}
+
+// followPagesIn enters the pages' commands in a shell. It replaces the IDs that a page shows by the real ones.
+func followPagesIn(t *testing.T, enter func(command string) (output string, succeeded bool), pages ...tutorialPage) {
+	realIDs := map[string]string{}
 	freqtrade := regexp.MustCompile(`(?s)"exchange": \{.*\n\}`)
 	lease := regexp.MustCompile(`"apiKey": "(\w+)",\s+"secret": "(\S+)",`)
 	for _, page := range pages {
@@ -90,8 +116,13 @@ func followPages(t *testing.T, pages ...tutorialPage) func(command string) (outp
 				enter("cat >" + page.policy + " <<'END'\n" + policy + "END")
 			}
 			for _, command := range section.Commands {
+				for shown, id := range realIDs {
+					command.Text = strings.ReplaceAll(command.Text, shown, id)
+				}
 				output, succeeded := enter(command.Text)
-				if _, matches := command.Match(output); !matches || !succeeded && len(command.Output) == 0 {
+				ids, matches := command.Match(output)
+				maps.Copy(realIDs, ids)
+				if !matches || !succeeded && len(command.Output) == 0 {
 					t.Errorf("docs/%s:%d: %s\n%s\nwant: %q", page.file, command.Line, command.Text, output, command.Output)
 				}
 				if pair := lease.FindStringSubmatch(output); pair != nil {
@@ -103,7 +134,6 @@ func followPages(t *testing.T, pages ...tutorialPage) func(command string) (outp
 			}
 		}
 	}
-	return enter
 }
 
 // startTutorial runs the script of "make tutorial", and returns a function that enters a command in its shell.

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -39,8 +40,11 @@ subfolder for each namespace, with one file for each object:
   limits/CREDENTIAL.yaml, limits/CREDENTIAL.workload.NAMESPACE.NAME.yaml
   device-profiles/NAME.yaml
 
-The command refuses changes that would lock you out. It enables no disabled identity, and ends no halt. It stops at the first change that
-fails or needs an approval, with the exit code 2; repeat it to continue. See docs/guides/apply.md.`,
+FOLDER can also be the subfolder of your own namespace.
+
+A node checks the whole plan before the first change, and says what each change risks. It refuses changes that would lock you out. One
+approval covers the plan. The command enables no disabled identity, and ends no halt. If the plan is refused or needs an approval, the exit
+code is 2; repeat the command to continue. See docs/guides/apply.md.`,
 		Example: `  warder apply config --dry-run
   warder apply config --prune --yes --wait-for-approval`,
 		RunE: sess.Call(func(c *session.Client) error {
@@ -48,7 +52,7 @@ fails or needs an approval, with the exit code 2; repeat it to continue. See doc
 		}),
 	}
 	f := cmd.Flags()
-	f.BoolVar(&o.dryRun, "dry-run", false, "only show the difference")
+	f.BoolVar(&o.dryRun, "dry-run", false, "only show the difference, and let a node check it")
 	f.BoolVar(&o.check, "check", false, "like --dry-run, but the exit code is 3 if there is a difference")
 	f.BoolVar(&o.prune, "prune", false, "in the folder's namespaces, delete the objects that have no file; identities are disabled instead")
 	f.BoolVar(&o.acceptRisks, "accept-risks", false, "also make the changes that are shown with a risk, such as removing a bound of a limit")
@@ -57,7 +61,7 @@ fails or needs an approval, with the exit code 2; repeat it to continue. See doc
 }
 
 func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
-	files, err := readFolder(dir, c.audience)
+	files, err := readFolder(dir, c.user.namespace, c.audience)
 	if err != nil {
 		return err
 	}
@@ -66,6 +70,14 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 		return err
 	}
 	isDry := o.dryRun || o.check
+	var unchecked error
+	if len(p.Refusals) == 0 {
+		unchecked = c.check(ctx, p)
+	}
+	if isDry && (errors.Is(unchecked, client.ErrPermissionDenied) || errors.Is(unchecked, errOldNode)) { // whoever may read can compare
+		c.Noticef("no node has checked the plan, so its risks and mistakes are not shown: %s", output.Safe(failure.Summary(unchecked)))
+		unchecked = nil
+	}
 	if !c.JSON() {
 		p.print(c.Stdout)
 	} else if !isDry && !o.yes && input.IsTerminal(c.Stdin) {
@@ -77,6 +89,8 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 	switch {
 	case len(p.Refusals) > 0:
 		err = failure.Refusal("nothing was changed; correct the folder or the cluster", "%s", strings.Join(p.Refusals, "\n"))
+	case unchecked != nil:
+		err = fmt.Errorf("nothing was changed: %w", unchecked)
 	case len(p.Changes) == 0:
 		c.PrintText("no changes")
 	case o.check:
@@ -101,26 +115,19 @@ func (c *cluster) execute(ctx context.Context, p *plan, o applyOptions) error {
 	if err := c.Confirm(o.yes, "make %s", count(len(p.Changes), "change")); err != nil {
 		return err
 	}
-	if !o.yes { // the question may have been open for long
-		now, err := c.readFor(ctx, p.files, o.prune)
-		if err != nil {
-			return err
-		}
-		if !maps.EqualFunc(now, p.stored, isSameRecord) {
-			return failure.Refusal(repeatHint, "nothing was changed, because somebody else has changed the cluster meanwhile")
+	now, err := c.readFor(ctx, p.files, o.prune) // the check or the question may have taken long
+	if err != nil {
+		return err
+	}
+	for _, ch := range p.Changes {
+		if !isSameRecord(now[ch.ref], p.stored[ch.ref]) {
+			return failure.Refusal(repeatHint, "nothing was changed, because somebody else has changed %s meanwhile", ch.ref)
 		}
 	}
-	for i, ch := range p.Changes {
-		if err := c.write(ctx, ch); err != nil {
-			return fmt.Errorf("stopped after %d of %s: %s %s: %w", i, count(len(p.Changes), "change"), ch.Action, ch.ref, err)
-		}
-		ch.Done = true
-		c.PrintText("done: %s %s", ch.Action, ch.ref)
-		if !c.JSON() {
-			c.LogWarnings(ch.Warnings)
-		}
+	if !o.yes && !maps.EqualFunc(now, p.stored, isSameRecord) {
+		return failure.Refusal(repeatHint, "nothing was changed, because somebody else has changed the cluster meanwhile")
 	}
-	return nil
+	return c.write(ctx, p)
 }
 
 // print shows the changes for people.
@@ -134,6 +141,15 @@ func (p *plan) print(to io.Writer) {
 		for _, risk := range ch.Risks {
 			fmt.Fprintf(&text, "  RISK: %s\n", risk)
 		}
+		for _, effect := range ch.Interrupts {
+			fmt.Fprintf(&text, "  WARNING: %s\n", effect)
+		}
+		for _, effect := range ch.Loosens {
+			fmt.Fprintf(&text, "  loosens: %s\n", effect)
+		}
+	}
+	for _, need := range p.Needs {
+		fmt.Fprintf(&text, "the plan needs %s\n", need)
 	}
 	for _, skipped := range p.Skipped {
 		fmt.Fprintf(&text, "skip %s\n", skipped)

@@ -57,7 +57,7 @@ deletes those whose objects are gone. It touches nothing else in the folder. Dev
 }
 
 func (c *cluster) export(ctx context.Context, dir string, namespaces []string, yes bool) error {
-	files, foreign, err := listFolder(dir)
+	files, foreign, err := listFolder(dir, "")
 	if _, missing := os.Stat(dir); err != nil && !errors.Is(missing, fs.ErrNotExist) {
 		return err
 	}

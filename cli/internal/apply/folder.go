@@ -16,10 +16,11 @@ import (
 const layoutHint = `files are NAMESPACE/KIND/NAME.yaml or NAMESPACE/policies/NAME.cedar: see warder apply --help`
 
 // listFolder returns the files of the objects in a folder, and the files that have no valid path. It leaves out hidden files and Markdown.
-func listFolder(dir string) (files map[ref]string, foreign []string, _ error) {
+// If only is not empty, it visits only that namespace's subfolder.
+func listFolder(dir, only string) (files map[ref]string, foreign []string, _ error) {
 	files = map[ref]string{}
-	var visit func(folder string, depth int) error
-	visit = func(folder string, depth int) error {
+	var visit func(folder string) error
+	visit = func(folder string) error {
 		entries, err := os.ReadDir(filepath.Join(dir, folder))
 		if err != nil {
 			return err
@@ -33,8 +34,8 @@ func listFolder(dir string) (files map[ref]string, foreign []string, _ error) {
 			r, isValid := parsePath(file)
 			switch {
 			case err != nil:
-			case info.IsDir() && depth < 2:
-				err = visit(file, depth+1)
+			case info.IsDir() && strings.Count(file, "/") < 2:
+				err = visit(file)
 			case isValid && info.Mode().IsRegular() && files[r] == "":
 				files[r] = file
 			default:
@@ -46,15 +47,20 @@ func listFolder(dir string) (files map[ref]string, foreign []string, _ error) {
 		}
 		return nil
 	}
-	if err := visit("", 0); err != nil {
+	if err := visit(only); err != nil {
 		return nil, nil, failure.New("name a folder that you can read", "%w", err)
 	}
 	return files, foreign, nil
 }
 
 // readFolder returns the objects of a folder. It refuses a file with a wrong path, because its object would count as deleted.
-func readFolder(dir, audience string) (objects, error) {
-	files, foreign, err := listFolder(dir)
+// dir can also be the subfolder of the user's own namespace.
+func readFolder(dir, ownNamespace, audience string) (objects, error) {
+	files, foreign, err := listFolder(dir, "")
+	if absolute, _ := filepath.Abs(dir); err == nil && len(files) == 0 && filepath.Base(absolute) == fileName(ownNamespace) {
+		dir = filepath.Dir(absolute)
+		files, foreign, err = listFolder(dir, fileName(ownNamespace))
+	}
 	switch {
 	case err != nil:
 		return nil, err

@@ -1,7 +1,7 @@
 // Package apply has the commands "warder apply" and "warder export", which keep a cluster's configuration in a folder of files.
 //
-// Each file is one object, and its path is the object's name. A run reads the folder and the cluster, brings both into one form, makes a
-// plan of the differences, and sends the same requests as the commands for single objects.
+// Each file is one object, and its path is the object's name. A run reads the folder and the cluster, brings both into one form, and makes a
+// plan of the differences. Its steps are the requests of the commands for single objects. A node judges and makes them: see PlanService.
 package apply
 
 import (
@@ -154,9 +154,8 @@ type object struct {
 	file string // only from a folder
 
 	// Only from the cluster:
-	version        uint64 // the revision of a policy or a limit, or the epoch of an identity
-	hasCertificate bool
-	isHalfRemoved  bool // an issuer whose removal was interrupted
+	version       uint64 // the revision of a policy or a limit, or the epoch of an identity
+	isHalfRemoved bool   // an issuer whose removal was interrupted
 }
 
 // settingsOf returns an object's settings, or nil if o is nil.

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cedar-policy/cedar-go"
 	"github.com/rogpeppe/go-internal/diff"
 	"google.golang.org/protobuf/proto"
 
@@ -29,20 +28,26 @@ const (
 // botGroup is the group of the workloads that "warder bot add" creates. Each has the policy bot-NAME.
 const botGroup = "warder-bots"
 
-// change is one step of a plan.
+// change is what a plan does to one object.
 type change struct {
-	Action   string   `json:"action"`
-	Kind     kind     `json:"kind"`
-	Name     string   `json:"name"`
-	Identity string   `json:"identity,omitempty"`
-	Diff     string   `json:"diff,omitempty"`
-	Risks    []string `json:"risks,omitempty"`
+	Action   string `json:"action"`
+	Kind     kind   `json:"kind"`
+	Name     string `json:"name"`
+	Identity string `json:"identity,omitempty"`
+	Diff     string `json:"diff,omitempty"`
+	// What the change does. Only the risks need --accept-risks.
+	Risks      []string `json:"risks,omitempty"`
+	Interrupts []string `json:"interrupts,omitempty"`
+	Loosens    []string `json:"loosens,omitempty"`
+
 	Done     bool     `json:"done"`
 	Warnings []string `json:"warnings,omitempty"` // from the node
 
 	ref          ref
 	stored, file *object // nil for a new object, and for a deleted one
 	isPruned     bool
+	statements   statementChanges
+	lastRequest  *warderv1.PlanStep
 }
 
 // plan is the output of "warder apply".
@@ -50,10 +55,12 @@ type plan struct {
 	Changes  []*change `json:"changes"`            // in the order in which they are made
 	Skipped  []string  `json:"skipped,omitempty"`  // differences that stay, each with its reason
 	Refusals []string  `json:"refusals,omitempty"` // why no change is made
+	Needs    []string  `json:"needs,omitempty"`    // the approvals and the second factor that policies demand
 
 	WithoutFile int `json:"withoutFile,omitempty"` // how many stored objects have no file; 0 with --prune
 
 	files, stored objects
+	parts         [][]step // the requests; one unless the plan is very large
 }
 
 func (p *plan) skip(r ref, reason string) { p.Skipped = append(p.Skipped, r.String()+": "+reason) }
@@ -65,7 +72,7 @@ func (p *plan) refuse(r ref, format string, args ...any) {
 func newChange(action string, r ref, stored, file *object) *change {
 	return &change{
 		Action: action, Kind: r.kind, Name: r.fullName(), Identity: r.identity, Diff: difference(r, withoutDerived(stored, file), file),
-		ref: r, stored: stored, file: file,
+		ref: r, stored: stored, file: file, statements: compareStatements(stored, file),
 	}
 }
 
@@ -106,25 +113,37 @@ func (c *cluster) makePlan(ctx context.Context, files objects, prune bool) (*pla
 				p.refuse(r, "it has no file, and replacing its issuer deletes it; export it, or add --prune")
 				continue
 			}
-			ch := newChange(remove, r, stored[r], nil)
-			ch.isPruned, p.Changes = true, append(p.Changes, ch)
+			p.prune(newChange(remove, r, stored[r], nil))
 		case prune && !stored[r].isDisabled():
 			c.planPruning(p, r)
 		}
 	}
-	for _, ch := range p.Changes {
-		if err := c.findRisks(ctx, p, ch); err != nil {
-			return nil, err
-		}
-	}
-	slices.SortStableFunc(p.Changes, func(a, b *change) int { return a.stage() - b.stage() })
-	if err := c.preventLockout(ctx, p); err != nil {
-		return nil, err
-	}
 	if !prune {
 		p.WithoutFile = c.countWithoutFile(ctx, p)
 	}
-	return p, c.findStoppedBots(ctx, p)
+	p.order()
+	return p, nil
+}
+
+// order divides the changes into steps, and sorts them by their last step.
+func (p *plan) order() {
+	if len(p.Changes) == 0 {
+		return
+	}
+	p.parts = split(stepsOf(p.Changes))
+	place := map[*change]int{}
+	for i, s := range slices.Concat(p.parts...) {
+		place[s.change], s.lastRequest = i, s.request
+	}
+	slices.SortFunc(p.Changes, func(a, b *change) int { return place[a] - place[b] })
+}
+
+// prune adds a change for an object without a file. If no object of its kind has one, the folder may be incomplete.
+func (p *plan) prune(ch *change) {
+	if r := ch.ref; !p.files.hasKind(r.namespace, r.kind) {
+		ch.Risks = append(ch.Risks, fmt.Sprintf("the folder has no %s of %s at all", r.kind.folder(), r.namespace))
+	}
+	ch.isPruned, p.Changes = true, append(p.Changes, ch)
 }
 
 // countWithoutFile counts the stored objects of the folder's namespaces that have no file, except devices and disabled identities.
@@ -180,12 +199,10 @@ func (c *cluster) planFile(ctx context.Context, p *plan, r ref, prune bool) erro
 		case r.kind != limit && action != update && (identity.isDisabled() || p.files[who].isDisabled() || isPruned):
 			p.skip(r, fmt.Sprintf("%s is disabled, and gets no way to sign in", who))
 			return nil
-		case r.kind != limit && identity != nil && identity.version > 1:
-			ch.Risks = append(ch.Risks, fmt.Sprintf("lets somebody sign in as %s, which was once revoked or disabled", who))
 		}
 	}
 	p.Changes = append(p.Changes, ch)
-	return c.checkNeeds(ctx, p, ch)
+	return nil
 }
 
 func withoutKeys(o *object) proto.Message {
@@ -215,32 +232,6 @@ func (c *cluster) storedIdentity(ctx context.Context, p *plan, who ref) (*object
 	return found, err
 }
 
-// checkNeeds refuses a limit without its credential, and a profile without its CA. Both have secrets, so no file describes them.
-func (c *cluster) checkNeeds(ctx context.Context, p *plan, ch *change) error {
-	switch r := ch.ref; r.kind {
-	case limit:
-		exists, err := c.hasCredential(ctx, r)
-		if !exists {
-			p.refuse(r, "the credential does not exist; store it first: warder credential put %s", r.fullName())
-		}
-		return err
-	case profile:
-		name := settingsOf[*warderv1.DeviceProfile](ch.file).GetCa()
-		reply, err := c.deviceCAs.ListDeviceCAs(ctx, &warderv1.ListDeviceCAsRequest{Namespace: r.namespace})
-		if !slices.ContainsFunc(reply.GetCas(), func(ca *warderv1.DeviceCA) bool { return ca.GetName() == name }) {
-			p.refuse(r, "its CA does not exist; create it first: warder device ca create %s/%s", r.namespace, name)
-		}
-		return err
-	}
-	return nil
-}
-
-// hasCredential reports whether the credential of a limit exists. One that the user may not read counts as existing.
-func (c *cluster) hasCredential(ctx context.Context, r ref) (bool, error) {
-	_, err := c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: r.namespace, Name: r.name})
-	return !errors.Is(err, client.ErrNotFound), ignoreDenied(ignoreNotFound(err))
-}
-
 // planPruning adds the change that ends an object without a file.
 func (c *cluster) planPruning(p *plan, r ref) {
 	if reason := c.reasonToKeep(p, r); reason != "" {
@@ -251,7 +242,7 @@ func (c *cluster) planPruning(p *plan, r ref) {
 	if r.kind.isIdentity() {
 		ch = newChange(disable, r, p.stored[r], &object{settings: &warderv1.Identity{Groups: p.stored[r].groups(), State: warderv1.IdentityState_IDENTITY_STATE_DISABLED}})
 	}
-	ch.isPruned, p.Changes = true, append(p.Changes, ch)
+	p.prune(ch)
 }
 
 // reasonToKeep returns why pruning leaves an object alone, or "".
@@ -285,38 +276,4 @@ func (p *plan) bots(namespace string) (bots []ref) {
 	}
 	slices.SortFunc(bots, func(a, b ref) int { return cmp.Compare(a.name, b.name) })
 	return bots
-}
-
-// stage orders the changes. An object comes after those that it needs. What restricts comes before what permits, and goes after it. So a run
-// that stops half way leaves no bot with its policy and without its limit.
-func (ch *change) stage() int {
-	k, isPut := ch.ref.kind, ch.file != nil
-	var forbids, demandsApprovals bool
-	for _, s := range statementsOf(cmp.Or(ch.file, ch.stored)) {
-		_, hasApprovals := s.Annotations()["approvals"]
-		forbids, demandsApprovals = forbids || s.Effect() == cedar.Forbid, demandsApprovals || hasApprovals
-	}
-	return slices.Index([]bool{
-		k.isIdentity() && ch.stored == nil,
-		k == limit && isPut,
-		k == policy && forbids && !demandsApprovals && ch.stored == nil,
-		k == policy && forbids && !demandsApprovals && isPut,
-		k.isIdentity() && !ch.isPruned,
-		k == policy && !demandsApprovals && isPut,
-		k == profile && isPut,
-		k == link && !isPut, // its account may go to another operator
-		k == issuer && isPut,
-		k == link,
-		k == policy && isPut, // its approvers must be ready
-		k == issuer,
-		k.isIdentity(),
-		k == policy && !forbids,
-		true,
-	}, true)
-}
-
-// statementsOf returns the statements of a policy, and none for any other object.
-func statementsOf(o *object) cedar.PolicyList {
-	statements, _ := cedar.NewPolicyListFromBytes("", []byte(o.policyText())) // files were checked, and a node refuses other invalid policies
-	return statements
 }

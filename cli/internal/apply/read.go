@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -24,6 +23,7 @@ import (
 type cluster struct {
 	*session.Client
 	deviceCAs warderv1connect.DeviceCAServiceClient
+	plans     warderv1connect.PlanServiceClient
 
 	user     ref               // the zero value if the caller is unknown
 	signIn   *sessioncert.Info // nil for an ordinary certificate
@@ -31,7 +31,10 @@ type cluster struct {
 }
 
 func newCluster(c *session.Client) *cluster {
-	cl := &cluster{Client: c, deviceCAs: client.Service(c.Client, warderv1connect.NewDeviceCAServiceClient), audience: "https://" + c.Settings.TrustDomain}
+	cl := &cluster{
+		Client: c, audience: "https://" + c.Settings.TrustDomain,
+		deviceCAs: client.Service(c.Client, warderv1connect.NewDeviceCAServiceClient), plans: client.Service(c.Client, warderv1connect.NewPlanServiceClient),
+	}
 	certificate, err := c.OwnCertificate(c.Settings)
 	if err != nil {
 		return cl // a token is enough to read
@@ -64,11 +67,7 @@ func (c *cluster) add(all objects, r ref, o *object) error {
 }
 
 func (c *cluster) addIdentity(all objects, i *warderv1.Identity) error {
-	ends := i.GetCertificateNotAfter()
-	return c.add(all, identityRef(i.GetPrincipal()), &object{
-		settings: &warderv1.Identity{Groups: i.GetGroups(), State: i.GetState()}, version: i.GetEpoch(),
-		hasCertificate: len(i.GetKeyFingerprints()) > 0 && (ends == nil || ends.AsTime().After(time.Now())),
-	})
+	return c.add(all, identityRef(i.GetPrincipal()), &object{settings: &warderv1.Identity{Groups: i.GetGroups(), State: i.GetState()}, version: i.GetEpoch()})
 }
 
 func (c *cluster) addLimit(all objects, l *warderv1.TradingLimit) error {
@@ -184,13 +183,6 @@ func (c *cluster) readFor(ctx context.Context, files objects, prune bool) (objec
 
 func ignoreNotFound(err error) error {
 	if errors.Is(err, client.ErrNotFound) {
-		return nil
-	}
-	return err
-}
-
-func ignoreDenied(err error) error {
-	if errors.Is(err, client.ErrPermissionDenied) {
 		return nil
 	}
 	return err

@@ -1,7 +1,9 @@
 package access
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,14 +21,20 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 	if g.operation.Open && g.target.Check != nil {
 		return g.target.Check(g.caller)
 	}
+	if g.operation.Open && g.change != nil && g.change.IsPlan {
+		return g.requireBecause(g.change.Requires, g.change.RequiresBecause)
+	}
 	if g.caller.kind != Registered || g.operation.Open {
 		return nil
 	}
 	if err := checkScope(&g.caller, g.operation.Action, g.target.Resource); err != nil {
 		return err
 	}
-	if err := p.checkPolicies(g); err != nil {
+	if err := p.checkLatestPolicies(ctx, g); err != nil {
 		return err
+	}
+	if err := cmp.Or(g.checkWorkload(), g.checkAsPlanned()); err != nil {
+		return p.attributeRefusal(g, err)
 	}
 	if g.change != nil {
 		if err := g.requireBecause(g.change.Requires, g.change.RequiresBecause); err != nil {
@@ -39,14 +47,14 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 		}
 	}
 	if also := g.target.Also; also != nil {
-		if refusing, err := g.checkPermission(p.Policies.Current(), *also); err != nil {
+		if refusing, err := g.checkPermission(g.policySet(), *also); err != nil {
 			g.policies = refusing
 			return fmt.Errorf("%w: it also needs %s", err, also.Action)
 		}
 	}
 	if g.change != nil {
 		for _, needed := range g.change.Needs {
-			if refusing, err := g.checkPermission(p.Policies.Current(), needed); err != nil {
+			if refusing, err := g.checkPermission(g.policySet(), needed); err != nil {
 				g.policies = refusing
 				if !g.caller.Sees(needed.Resource.Namespace) {
 					return fmt.Errorf("%w: it also needs %s in another namespace", err, needed.Action)
@@ -74,9 +82,26 @@ func (p *Pipeline) attributeRefusal(g *Grant, cause error) error {
 	return cause
 }
 
+// checkLatestPolicies is checkPolicies, but does not deny a request by policies that this node is about to replace. An identity may have
+// left a group after its permit has moved, and identities load faster than policies.
+func (p *Pipeline) checkLatestPolicies(ctx context.Context, g *Grant) error {
+	used := p.Policies.Current()
+	err := p.checkPolicies(g)
+	if errors.Is(err, ErrDenied) && g.rehearsal == nil && p.Policies.Latest(ctx) != used {
+		err = p.checkPolicies(g)
+	}
+	if err == nil && g.change == nil && g.operation.isChange() { // the earlier policies denied it, so nobody has judged it
+		if err := p.judge(ctx, g); err != nil || g.change == nil {
+			return cmp.Or(err, ErrDenied)
+		}
+		return p.checkPolicies(g)
+	}
+	return err
+}
+
 // checkPolicies returns ErrDenied unless the policies permit the request. For a batch, they must permit every order.
 func (p *Pipeline) checkPolicies(g *Grant) error {
-	policies, contexts := p.Policies.Current(), g.target.Parts
+	policies, contexts := g.policySet(), g.target.Parts
 	if len(contexts) == 0 {
 		contexts = []map[string]any{g.target.Context}
 	}
@@ -88,7 +113,7 @@ func (p *Pipeline) checkPolicies(g *Grant) error {
 				p.Logger.Warn("a policy failed to evaluate, so the request is denied", "request", g.request.ID, "error", text)
 			}
 			g.policies, g.target.Context = decision.Policies, facts
-			return ErrDenied
+			return denial(g.operation.Action, g.caller.Principal.Kind)
 		}
 		if err := g.require(decision.Requirements); err != nil {
 			g.policies, g.target.Context = decision.Policies, facts
@@ -124,7 +149,7 @@ func (p *Pipeline) Permits(caller Caller, action policy.Action, resource policy.
 
 // Covers reports whether the request may also perform an action, with the second factor and the approvals that it has presented.
 func (g *Grant) Covers(action policy.Action, resource policy.Resource) bool {
-	_, err := g.checkPermission(g.pipeline.Policies.Current(), Permission{Action: action, Resource: resource})
+	_, err := g.checkPermission(g.policySet(), Permission{Action: action, Resource: resource})
 	return g.caller.Local() || err == nil
 }
 
@@ -133,13 +158,14 @@ func (g *Grant) Covers(action policy.Action, resource policy.Resource) bool {
 func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refusing []string, err error) {
 	caller, control := &g.caller, g.target.Control
 	// Without the latest groups and policies, this node could miss rights that the identity has.
-	if err := p.syncCaches(ctx); err != nil {
-		return nil, err
+	if g.rehearsal == nil {
+		if err := p.syncCaches(ctx); err != nil {
+			return nil, err
+		}
 	}
-	policies, groups := p.Policies.Current(), control.Groups
+	policies, groups := g.policySet(), control.Groups
 	if !control.SetsGroups {
-		known, _ := p.Registry.Lookup(control.Identity) // if there is no such identity, the handler returns the error
-		groups = known.Groups
+		groups = g.groupsOf(control.Identity)
 	} else if len(groups) > 0 {
 		target := policy.Resource{Type: policy.Identity, Namespace: control.Identity.Namespace, Name: control.Identity.Name}
 		setGroups := Permission{policy.IdentitySetGroups, target, map[string]any{"kind": control.Identity.Kind.String()}}

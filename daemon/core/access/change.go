@@ -34,6 +34,11 @@ type Change struct {
 	Silences []identity.Name
 	// IsDryRun means that the request itself asks to change nothing. So it needs no approvals, and no factor of its own.
 	IsDryRun bool
+	// CutsOff is the identity that may be unable to sign in afterwards, or zero.
+	CutsOff identity.Principal
+	// IsPlan means that the request has steps, which must not loosen more than Effects say. They need not meet Waives.
+	IsPlan bool
+	Waives policy.Requirements
 }
 
 // Add adds effects. Those without a subject are about the target's resource.
@@ -108,6 +113,9 @@ func (p *Pipeline) judge(ctx context.Context, g *Grant) (err error) {
 	if o.WhileSealed {
 		return judgeIn(nil)
 	}
+	if g.rehearsal != nil {
+		return judgeIn(g.rehearsal.Tx)
+	}
 	// On a node that lags, the change could look milder than it is, and would then conflict. A new credential is not worth the wait.
 	if o.Action.MayLoosen() && o.Action != policy.CredentialWrite && !g.caller.Local() {
 		if err := p.Barrier(ctx); err != nil {
@@ -127,7 +135,7 @@ func (p *Pipeline) deniesAnyChange(g *Grant) bool {
 	denies := func(loosens bool) bool {
 		asked := g.caller.PolicyRequest(g.operation.Action, g.target.Resource, g.target.Context)
 		asked.Loosens = &loosens
-		return p.Policies.Current().Decide(asked).Denied()
+		return g.policySet().Decide(asked).Denied()
 	}
 	return checkScope(&g.caller, g.operation.Action, g.target.Resource) != nil || denies(false) && denies(true)
 }

@@ -32,6 +32,8 @@ type Operation struct {
 	Open bool
 	// NeedsToken means that workloads and devices must also present a token that covers the action.
 	NeedsToken bool
+	// ForWorkloads opens the operation to workloads although its action needs a special permit: see [policy.Action.NeedsWorkloadPermit].
+	ForWorkloads bool
 	// WhileSealed means that a sealed node serves the operation too.
 	WhileSealed bool
 	// WithWrongClock means that a node whose clock is wrong decides about the operation too. Its handler must call [Pipeline.CheckClock]

@@ -104,6 +104,7 @@ type Grant struct {
 	change          *Change             // nil unless the request was judged
 	plan            *Grant              // the request of which this one is a step, or nil
 	isDryRun        bool                // see [Pipeline.DryRun]
+	rehearsal       *Rehearsal          // see [Pipeline.Rehearse]
 }
 
 // Caller returns who sent the request.
@@ -193,11 +194,13 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 	if err := p.authenticate(ctx, g); err != nil {
 		return err
 	}
-	if err := p.Limiter.Allow(g.caller.Principal, operation.Limit); err != nil {
-		return err
-	}
-	if err := p.consumeEvidence(ctx, g); err != nil {
-		return err
+	if !g.isStep() { // a plan counts once, so that it does not stop half way
+		if err := p.Limiter.Allow(g.caller.Principal, operation.Limit); err != nil {
+			return err
+		}
+		if err := p.consumeEvidence(ctx, g); err != nil {
+			return err
+		}
 	}
 	if request.Validate != nil {
 		if err := request.Validate(); err != nil {

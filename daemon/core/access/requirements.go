@@ -64,7 +64,7 @@ func (g *Grant) requireBecause(required policy.Requirements, why string) error {
 	switch {
 	case required.IsZero(), g.required.Includes(required): // a stream need not meet the same requirements again
 		return nil
-	case g.plan != nil && g.plan.required.Includes(required):
+	case g.plan != nil && g.plan.hasMet(required):
 		return nil
 	case len(required.Approvals) > 0 && (g.operation.Approvals == nil || g.running):
 		return fmt.Errorf("%w without approvals, and the request cannot wait for them", ErrDenied)
@@ -97,7 +97,7 @@ func (g *Grant) askForFactor(required policy.Requirements, why string) error {
 		why = cmp.Or(why, fmt.Sprintf("you have shown none in the last %s", required.SecondFactorWithin))
 		return factorError{error: fmt.Errorf("%w: %s", ErrSecondFactor, why), effects: g.Effects()}
 	}
-	refusal := fmt.Errorf("%w: %s on %s", ErrUnconfirmed, g.operation.Action, DescribeResource(g.target.Resource))
+	refusal := fmt.Errorf("%w: %s on %s", ErrUnconfirmed, g.operation.ShownAction(), DescribeResource(g.target.Resource))
 	if why != "" {
 		refusal = fmt.Errorf("%w; %s", refusal, why)
 	}

@@ -148,11 +148,11 @@ func TestRequestsAreBoundedAndDeleted(t *testing.T) {
 			}
 		}
 	}
-	if _, err := f.send(&warderv1.PutPolicyRequest{Text: strings.Repeat("x", 256<<10)}); !errors.Is(err, approval.ErrTooLarge) {
+	if _, err := f.send(&warderv1.PutPolicyRequest{Text: strings.Repeat("x", 720<<10)}); !errors.Is(err, approval.ErrTooLarge) {
 		t.Errorf("a large request: %v", err)
 	}
-	var last approval.Request
-	for i := range approval.MaxPerRequester {
+	last, _ := f.pending(&warderv1.PutPolicyRequest{Text: strings.Repeat("x", 719<<10)})
+	for i := range approval.MaxPerRequester - 1 {
 		last, _ = f.pending(putSecret(fmt.Sprint(i)))
 	}
 	if _, err := f.send(putSecret("more")); !errors.Is(err, approval.ErrTooMany) {

@@ -31,7 +31,7 @@ const (
 	// MaxPerRequester is how many requests the cluster stores for one identity.
 	MaxPerRequester = 16
 	// maxContent is the longest text that approvers see, in bytes.
-	maxContent = 256 << 10
+	maxContent = 720 << 10 // in base64, it must fit into one record
 )
 
 // Errors of this package.
@@ -131,7 +131,7 @@ func (s *Store) Redeem(ctx context.Context, asked access.ApprovalRequest) (acces
 func (s *Store) newRequest(asked access.ApprovalRequest, digest []byte) Request {
 	on := asked.Target.Resource
 	request := Request{
-		HashKey: make([]byte, sha256.Size), Requester: asked.Caller.Principal, Method: asked.Operation.Name, Action: asked.Operation.Action,
+		HashKey: make([]byte, sha256.Size), Requester: asked.Caller.Principal, Method: asked.Operation.Name, Action: asked.Operation.ShownAction(),
 		Resource: Resource{Type: access.ResourceTypeName(on.Type), Namespace: on.Namespace.String(), Name: on.Name.String()},
 		Demands:  asked.Demands, Expires: s.cfg.Clock().Add(Lifetime).UTC(),
 	}

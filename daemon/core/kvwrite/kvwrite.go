@@ -1,4 +1,5 @@
 // Package kvwrite changes many records of the replicated state, in several transactions. After an error, some of the changes may be made.
+// It also lets a plan rehearse its changes: see [Rehearse].
 package kvwrite
 
 import (

@@ -126,6 +126,10 @@ func Declare(spec ActionSpec) Action {
 	if declaredUsed.Load() || slices.ContainsFunc(declared, func(other ActionSpec) bool { return other.Name == spec.Name }) {
 		panic("policy: the action " + spec.Name + " is declared twice, or after the program has started")
 	}
+	if slices.Contains(workloadActions, spec.Name) {
+		spec.Principals = operatorsAndWorkloads()
+		spec.Doc += "; a workload needs a permit that names Workload and this action"
+	}
 	declared = append(declared, spec)
 	return spec.Name
 }

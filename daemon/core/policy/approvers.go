@@ -68,3 +68,9 @@ func (s *Store) checkApproversExist(tx *kv.Tx, document *compiledDocument) error
 	}
 	return nil
 }
+
+// DemandsApprovals reports whether the set has the policy of a demand, and whether that policy demands approvals.
+func (s *Set) DemandsApprovals(demand Demand) bool {
+	document := s.documents[documentKey{demand.Namespace, demand.Name}]
+	return document != nil && len(document.requirements().Approvals) > 0
+}

@@ -115,7 +115,8 @@ func (s statement) permitsActionOf(other statement, kind identity.Kind) bool {
 	}
 	for name, spec := range actionSpecs() {
 		action := cedar.NewEntityUID("Action", cedar.String(name))
-		if slices.Contains(spec.Principals, kind) && s.coversAction(action) && other.coversAction(action) {
+		counts := slices.Contains(spec.Principals, kind) && (!name.NeedsWorkloadPermit(kind) || s.letsWorkloads(name))
+		if counts && s.coversAction(action) && other.coversAction(action) {
 			return true
 		}
 	}

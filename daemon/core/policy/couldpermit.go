@@ -48,7 +48,7 @@ func (s *Set) anyPermitMatches(r Request, relax func([]ast.ConditionType) []ast.
 		return false
 	}
 	return q.evaluate(q.candidates(func(one statement) *cedar.Policy {
-		if one.policy.Effect() != cedar.Permit {
+		if one.policy.Effect() != cedar.Permit || r.breaksWorkloadRules(one) {
 			return nil
 		}
 		tree := *one.tree()

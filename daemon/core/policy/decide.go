@@ -47,10 +47,10 @@ func (s *Set) evaluate(r Request) Decision {
 		}
 	}
 	decision := q.evaluate(q.candidates(q.counted))
-	if decision.Allow {
-		return decision
+	if !decision.Allow {
+		decision = s.findRequirements(q, decision)
 	}
-	return s.findRequirements(q, decision)
+	return s.demandApproval(&r, decision)
 }
 
 // candidates yields the statements whose scope can match the principal, in the form that form returns. It skips those whose form is nil.
@@ -73,7 +73,8 @@ func (q *cedarQuery) counted(s statement) *cedar.Policy {
 	switch r := &q.source; {
 	case r.Action == ApprovalBreakGlass && !decidesBreakGlass(s.policy),
 		(r.Action == ExchangeConfigure || r.Action == KeyDecrypt) && !decidesBreakGlass(s.policy) && !r.isByAdministrator(),
-		r.Action == IdentityIssueCertificate && r.Principal.Kind == identity.Workload && !decidesIssuingByWorkload(s.policy):
+		r.Action == IdentityIssueCertificate && r.Principal.Kind == identity.Workload && !decidesIssuingByWorkload(s.policy),
+		r.breaksWorkloadRules(s):
 		return nil
 	}
 	return s.policy

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/cedar-policy/cedar-go"
-	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
 	"warder/daemon/core/identity"
 )
@@ -28,13 +27,7 @@ func (s *Set) renewalIsOpen(r Request) bool {
 }
 
 // letsWorkloadsIssue reports whether the scope of a permit names both workloads and [IdentityIssueCertificate].
-func letsWorkloadsIssue(p *cedar.Policy) bool {
-	principal := (*ast.Policy)(p.AST()).Principal
-	isIn, _ := principal.(ast.ScopeTypeIsIn)
-	key := scopeOf(principal)
-	return p.Effect() == cedar.Permit && slices.Contains([]cedar.EntityType{key.kind, key.entity.Type, isIn.Type}, "Workload") &&
-		scopeNamesAction(p, cedar.NewEntityUID("Action", cedar.String(IdentityIssueCertificate)))
-}
+func letsWorkloadsIssue(p *cedar.Policy) bool { return permitsWorkloads(p, IdentityIssueCertificate) }
 
 // decidesIssuingByWorkload reports whether a statement counts when a workload issues a certificate. In release 0.1.0, a permit for
 // every action or for a whole group gives no workload this right, and an upgrade must not add it.

@@ -19,6 +19,8 @@
 //
 // Every action has context.loosens and context.reveals, so one forbid can demand such a step for all that raises risk.
 //
+// Workloads that write have further built-in rules: see workloads.go.
+//
 // # Entities
 //
 //	Operator, Workload, Device, Node   "ns/name"  in Group and Namespace

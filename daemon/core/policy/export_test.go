@@ -11,7 +11,7 @@ import (
 func CompileAll(docs ...Document) (*Set, error) {
 	stored := make([]Stored, len(docs))
 	for i, doc := range docs {
-		stored[i].Document = doc
+		stored[i] = Stored{Document: doc, IsForWorkloads: true}
 	}
 	set := Compile(nil, stored)
 	for _, err := range set.InvalidPolicies() {

@@ -53,6 +53,9 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 	if s.requirements.FactorForEachChange && !yield(`@second_factor("each")`, version.Release040) {
 		return
 	}
+	if s.needsWorkloadActions() && !yield("a statement about workloads that write", version.Release040) {
+		return
+	}
 	if letsWorkloadsIssue(s.policy) {
 		yield(string(IdentityIssueCertificate)+" for a workload", version.AccountLimits)
 	}

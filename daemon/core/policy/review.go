@@ -21,6 +21,8 @@ type Inventory struct {
 	Brokers, Hosts []string // all values of context.broker and context.host
 	Identities     []Subject
 	Credentials    []Resource
+	// Trading has the namespaces with a key of an exchange.
+	Trading map[identity.Name]bool
 	// Misspelling returns how the brokers of some credentials write a symbol, or "" if one of them may write it as it is. It ignores
 	// a broker whose spelling is among the alternatives, which the same comparison lists.
 	Misspelling func(symbol string, credentials []Resource, alternatives ...string) string

@@ -17,6 +17,7 @@ import (
 type Set struct {
 	namespaces map[identity.Name]*partition
 	documents  map[documentKey]*compiledDocument
+	stored     []Stored               // what the set was compiled from
 	decisions  cache.Recent[Decision] // they never become invalid, because the set is immutable
 	readsHost  bool
 	broken     error // if not nil, the set denies every request for this reason
@@ -43,7 +44,8 @@ type statement struct {
 	scope    scopeKey
 	mentions conditionReferences
 
-	requirements Requirements // zero unless the statement is a forbid with @second_factor or @approvals
+	requirements   Requirements // zero unless the statement is a forbid with @second_factor or @approvals
+	isForWorkloads bool         // see [Stored.IsForWorkloads]; only set in a partition
 }
 
 // tree returns the statement's syntax tree. Callers must not modify it.
@@ -69,7 +71,7 @@ type partition struct {
 // Compile compiles stored policies. An invalid policy denies every request that depends on its namespace's policies; see [Set.InvalidPolicies]. Other
 // requests are unaffected. Compile reuses unchanged policies from old, which can be nil.
 func Compile(old *Set, stored []Stored) *Set {
-	set := &Set{namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
+	set := &Set{stored: stored, namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
 	for _, one := range stored {
 		p := set.namespaces[one.Namespace]
 		if p == nil {
@@ -89,8 +91,9 @@ func Compile(old *Set, stored []Stored) *Set {
 			continue
 		}
 		set.documents[key] = document
-		p.all = append(p.all, document.statements...)
 		for _, s := range document.statements {
+			s.isForWorkloads = one.IsForWorkloads
+			p.all = append(p.all, s)
 			set.readsHost = set.readsHost || hasHostCondition(s.policy)
 			set.readsSignIn = set.readsSignIn || s.mentions.signIn
 			set.readsChange = set.readsChange || s.mentions.change

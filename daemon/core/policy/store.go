@@ -2,7 +2,6 @@ package policy
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -26,12 +25,15 @@ type Stored struct {
 	Revision uint64
 	Updated  time.Time
 	Fault    error // why the stored record cannot be decoded, or nil
+	// IsForWorkloads means that its permits for workloads to write count. See [Stored.HasDormantPermits].
+	IsForWorkloads bool
 }
 
 // record is the stored form of a policy, in JSON. Its key is policy/<namespace>/<name>.
 type record struct {
-	Text    string    `json:"text"`
-	Updated time.Time `json:"updated"`
+	Text           string    `json:"text"`
+	Updated        time.Time `json:"updated"`
+	IsForWorkloads bool      `json:"for_workloads,omitempty"`
 }
 
 const (
@@ -84,6 +86,22 @@ func (s *Store) Current() *Set { return s.current.Load() }
 func (s *Store) Reload(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.reload(ctx)
+}
+
+// Latest is like Current, but first compiles the changes that this node has stored and Current still lacks.
+func (s *Store) Latest(ctx context.Context) *Set {
+	if s.HasUnseenChanges() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.HasUnseenChanges() { // the caller may have waited for that very reload
+			_ = s.reload(ctx) // the set has the error
+		}
+	}
+	return s.Current()
+}
+
+func (s *Store) reload(ctx context.Context) error {
 	changes := s.watcher.ChangeCount()
 	stored, err := s.scan(ctx, kv.K(keyPrefix))
 	if ctx.Err() != nil {
@@ -105,91 +123,6 @@ func (s *Store) Reload(ctx context.Context) error {
 
 // HasUnseenChanges reports whether a policy on this node has changed since Current was compiled.
 func (s *Store) HasUnseenChanges() bool { return s.watcher.HasUnseen() }
-
-// Put validates and stores a policy, and replaces an existing one with the same name.
-// When Put returns, Current on this node includes the policy. If expected is not nil, the
-// stored policy must have that revision; 0 means that it must not exist yet. Errors are
-// [InvalidError], [ErrTooMany], [ErrLastAdministrator], [kv.ErrConflict], and those of
-// the replicated store.
-func (s *Store) Put(ctx context.Context, doc Document, expected *uint64) (Stored, error) {
-	if doc.ID.IsZero() || doc.Namespace.IsZero() {
-		return Stored{}, fmt.Errorf("%w: the policy has no name or no namespace", ErrInvalid)
-	}
-	compiled, err := compileDocument(doc)
-	if err != nil {
-		return Stored{}, err
-	}
-	err = s.db.Update(ctx, func(tx *kv.Tx) error {
-		if expected != nil {
-			tx.ExpectRevision(doc.key(), *expected)
-		}
-		if err := compiled.checkFeatures(tx); err != nil {
-			return err
-		}
-		return s.preventAdminLockout(tx, doc.Namespace, func() error {
-			if err := doc.put(tx, time.Now()); err != nil {
-				return err
-			}
-			return s.checkApproversExist(tx, compiled)
-		})
-	})
-	s.reloadAndLog(ctx)
-	if errors.Is(err, kv.ErrLimit) {
-		return Stored{}, fmt.Errorf("%w: cannot store policy %s: a namespace can hold at most %d policies with a total of %d MiB; delete some first",
-			ErrTooMany, doc.fullName(), MaxDocuments, MaxBytes>>20)
-	}
-	if err != nil {
-		return Stored{}, fmt.Errorf("store policy %s: %w", doc.fullName(), err)
-	}
-	stored, err := s.Get(ctx, doc.Namespace, doc.ID)
-	return stored, kv.WrapPostCommitReadError(err)
-}
-
-// put stores the policy as part of tx, and updates the quota.
-func (d Document) put(tx *kv.Tx, now time.Time) error {
-	value, err := json.Marshal(record{Text: d.Text, Updated: now.UTC().Truncate(time.Millisecond)})
-	if err != nil {
-		return fmt.Errorf("encode policy %s: %w", d.fullName(), err)
-	}
-	old, _, err := tx.Get(d.key())
-	added := 0
-	if errors.Is(err, kv.ErrNotFound) {
-		added, err = 1, nil
-	}
-	if err != nil {
-		return err
-	}
-	tx.Put(d.key(), value)
-	updateQuota(tx, d.Namespace, added, len(value)-len(old))
-	return nil
-}
-
-// delete deletes the policy as part of tx, and updates the quota.
-func (d Document) delete(tx *kv.Tx) error {
-	old, _, err := tx.Get(d.key())
-	if err != nil {
-		return err
-	}
-	tx.Delete(d.key())
-	updateQuota(tx, d.Namespace, -1, -len(old))
-	return nil
-}
-
-// updateQuota adds documents and bytes, which can be negative, to the counters of the namespace's quota. The limit is checked when the
-// change is applied, so that concurrent writers cannot exceed it together. A change that lowers a counter is always allowed, even above the
-// limit.
-func updateQuota(tx *kv.Tx, namespace identity.Name, documents, bytes int) {
-	add := func(counter string, change int, limit int64) {
-		if change < 0 {
-			limit = kv.NoLowerLimit
-		}
-		if change != 0 {
-			tx.Add(kv.K(quotaPrefix, namespace.String(), counter), int64(change), limit)
-		}
-	}
-	add("documents", documents, MaxDocuments)
-	add("bytes", bytes, MaxBytes)
-}
 
 func (d Document) key() kv.Key { return kv.K(keyPrefix, d.Namespace.String(), d.ID.String()) }
 
@@ -214,26 +147,6 @@ func (s *Store) Get(ctx context.Context, namespace, name identity.Name) (Stored,
 // List returns the policies of a namespace, sorted by name.
 func (s *Store) List(ctx context.Context, namespace identity.Name) ([]Stored, error) {
 	return s.scan(ctx, kv.K(keyPrefix, namespace.String()))
-}
-
-// Delete deletes a policy, or returns [ErrNotFound]. When it returns, Current on this node no longer includes the policy. If expected
-// is not nil and the policy has another revision, the error is [kv.ErrConflict].
-func (s *Store) Delete(ctx context.Context, namespace, name identity.Name, expected *uint64) error {
-	doc := Document{ID: name, Namespace: namespace}
-	err := s.db.Update(ctx, func(tx *kv.Tx) error {
-		if expected != nil {
-			tx.ExpectRevision(doc.key(), *expected)
-		}
-		return s.preventAdminLockout(tx, namespace, func() error { return doc.delete(tx) })
-	})
-	s.reloadAndLog(ctx)
-	if errors.Is(err, kv.ErrNotFound) {
-		return fmt.Errorf("%w: %s", ErrNotFound, doc.fullName())
-	}
-	if err != nil {
-		return fmt.Errorf("delete policy %s: %w", doc.fullName(), err)
-	}
-	return nil
 }
 
 func (s *Store) scan(ctx context.Context, prefix kv.Key) ([]Stored, error) {
@@ -265,6 +178,6 @@ func decode(item kv.Item) (Stored, error) {
 		one.Fault = fmt.Errorf("%w: cannot decode the stored policy %s: %w", ErrInvalid, one.fullName(), err)
 		return one, nil
 	}
-	one.Text, one.Updated = r.Text, r.Updated
+	one.Text, one.Updated, one.IsForWorkloads = r.Text, r.Updated, r.IsForWorkloads
 	return one, nil
 }

@@ -36,6 +36,7 @@ type callState struct {
 	method   string        // the path of the RPC, or unknownMethod
 	grant    *access.Grant // nil until the request is authorized
 	recorded bool          // the decision about the request is in the audit log
+	isStep   bool          // see [Step]
 	// auditFailed means that the response is the error AUDIT_UNAVAILABLE, which needs no record.
 	auditFailed bool
 	// unread is the error from reading the request body, or nil.

@@ -40,8 +40,9 @@ type Config struct {
 // Server serves RPCs on a node that belongs to a cluster.
 type Server struct {
 	Config
-	operations map[string]*access.Operation // by the path of the RPC
-	mux        *http.ServeMux               // requests must pass through Handler first
+	operations map[string]*access.Operation   // by the path of the RPC
+	steps      map[protoreflect.FullName]Step // by the name of the request
+	mux        *http.ServeMux                 // requests must pass through Handler first
 	checker    *codec.Checker
 }
 
@@ -51,7 +52,7 @@ func New(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("compile the validation rules of requests: %w", err)
 	}
-	s := &Server{Config: cfg, operations: map[string]*access.Operation{}, mux: http.NewServeMux(), checker: checker}
+	s := &Server{Config: cfg, operations: map[string]*access.Operation{}, steps: map[protoreflect.FullName]Step{}, mux: http.NewServeMux(), checker: checker}
 	var names []string
 	for _, service := range cfg.Services {
 		name, err := s.register(service)
@@ -91,6 +92,7 @@ func (s *Server) register(service *Service) (string, error) {
 		s.operations[path+method] = &row
 	}
 	s.mux.Handle(path, handler)
+	s.registerSteps(path, service.steps)
 	byMethod := map[string]http.Handler{}
 	for method, size := range service.sizeLimits {
 		_, byMethod[method] = withLimit(size)

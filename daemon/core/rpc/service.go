@@ -16,6 +16,7 @@ type Service struct {
 	handler    func(...connect.HandlerOption) (path string, handler http.Handler)
 	rows       Rows
 	fastPaths  []FastPath
+	steps      []Step
 	sizeLimits map[string]int // in bytes, for methods that accept more than MaxMessage
 	routes     map[string]http.HandlerFunc
 }
@@ -37,6 +38,16 @@ func (s *Service) WithRoute(pattern string, handler http.HandlerFunc) *Service {
 func (s *Service) WithLargeRequests(size int, methods ...string) *Service {
 	for _, method := range methods {
 		s.sizeLimits[method] = size
+	}
+	return s
+}
+
+// ForWorkloads sets [access.Operation.ForWorkloads] in the rows of some methods.
+func (s *Service) ForWorkloads(methods ...string) *Service {
+	for _, method := range methods {
+		row := s.rows[method]
+		row.ForWorkloads = true
+		s.rows[method] = row
 	}
 	return s
 }

@@ -46,7 +46,7 @@ func services(p *accesstest.Pipeline, credentials *credential.Store) []*rpc.Serv
 		core.NewDiagnosisService(nil), core.NewUpgradeService(nil), core.NewRecoveryService(nil), core.NewBackupService(nil), core.NewRestoreService(),
 		core.NewAuditService(nil, nil, self, nil), core.NewIdentityService(nil, nil, nil, "", nil), core.NewTokenService(nil, nil),
 		core.NewPolicyService(nil, nil, nil), core.NewApprovalService(nil),
-		core.NewPlanService(), core.NewChangeService(),
+		core.NewPlanService(nil, nil, nil), core.NewChangeService(),
 		signin.NewIssuerService(nil, nil, nil, self), signin.NewFactorService(nil, nil, nil, nil, "", nil),
 		secrets.NewCredentialService(credentials, nil, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now), secrets.NewKeyService(nil, nil),
 		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil), trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),

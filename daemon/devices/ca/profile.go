@@ -15,6 +15,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/signingkey"
@@ -144,7 +145,7 @@ func (s *Store) PutProfile(ctx context.Context, p Profile) error {
 	if err := p.check(); err != nil {
 		return err
 	}
-	return s.db.Update(ctx, func(tx *kv.Tx) error {
+	return kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
 		if _, err := Get(tx, p.Namespace, p.CA); err != nil {
 			return err
 		}
@@ -201,7 +202,7 @@ func OldestProfile(tx *kv.Tx) (oldest Profile, found bool, err error) {
 
 // DeleteProfile deletes a profile. checkUnused runs in the same transaction.
 func (s *Store) DeleteProfile(ctx context.Context, namespace, name identity.Name, checkUnused func(*kv.Tx) error) error {
-	return s.db.Update(ctx, func(tx *kv.Tx) error {
+	return kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
 		if _, err := GetProfile(tx, namespace, name); err != nil {
 			return err
 		}

@@ -25,6 +25,8 @@ type Change struct {
 	IsDefaultGrace bool
 	// NeedsProof makes [Store.AddProvedVersion] ask for a proof even if the profile has no hosts.
 	NeedsProof bool
+	// KeepsDestination refuses a version that is sent to another place than the active one.
+	KeepsDestination bool
 }
 
 // AddVersion is like [Store.Rotate], but can keep fields of the active version.

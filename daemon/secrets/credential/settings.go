@@ -6,8 +6,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/keystore/kv"
 )
 
 // checkSameDestination refuses a version that would send kept secrets to another place. The user may not have the right to reveal them.
@@ -20,6 +22,24 @@ func checkSameDestination(p *broker.Profile, kept, given Values) error {
 	for _, name := range settings {
 		if value, isGiven := given[name]; isGiven && len(secrets) > 0 && !bytes.Equal(value.Reveal(), kept[name].Reveal()) {
 			return fmt.Errorf("%w: %s decides where the secrets are sent; to change it, also give %s again", ErrInvalid, name, strings.Join(secrets, " and "))
+		}
+	}
+	return nil
+}
+
+// checkActiveDestination refuses a version whose settings are not those of the active one.
+func checkActiveDestination(tx *kv.Tx, h Handle, p *broker.Profile, next Values, now time.Time) error {
+	if len(p.SettingNames()) == 0 {
+		return nil
+	}
+	active, err := keptFields(tx, h, Change{Keep: true}, now)
+	if err != nil {
+		return err
+	}
+	defer active.Wipe()
+	for _, name := range p.SettingNames() {
+		if !bytes.Equal(next[name].Reveal(), active[name].Reveal()) {
+			return fmt.Errorf("%w: %s decides where the secrets are sent, so only an operator can change it", ErrInvalid, name)
 		}
 	}
 	return nil

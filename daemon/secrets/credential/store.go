@@ -141,6 +141,11 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		}
 		all := maps.Clone(kept)
 		maps.Copy(all, values)
+		if change.KeepsDestination {
+			if err := checkActiveDestination(tx, h, d.Profile, all, now); err != nil {
+				return keystore.Entry{}, err
+			}
+		}
 		material, versionInfo, err := encodeVersion(tx, d.Profile, all)
 		if err != nil {
 			return keystore.Entry{}, err

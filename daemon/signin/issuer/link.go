@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -37,8 +38,8 @@ func (s *Store) Link(ctx context.Context, id ID, account string, operator identi
 	if !isSubject(account) || strings.TrimSpace(account) != account {
 		return fmt.Errorf("%w: an account has 1 to %d printable ASCII characters, without spaces around them", ErrInvalid, maxSubject)
 	}
-	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		issuer, err := getIssuer(tx, id)
+	return kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
+		issuer, err := GetTx(tx, id)
 		if err != nil {
 			return err
 		}
@@ -70,7 +71,7 @@ func (s *Store) Unlink(ctx context.Context, id ID, operator identity.Principal) 
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err
 	}
-	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	err := kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
 		links, err := kvjson.List[*Link](tx, linksKey(id))
 		if err != nil {
 			return err

@@ -68,7 +68,7 @@ func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
 	}
 	issuer.AddedAt, issuer.Registration = s.cfg.Clock().UTC(), rand.Text()
 	var stored *Issuer
-	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	err := kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
 		others, err := kvjson.List[*Issuer](tx, kv.K(issuerPrefix, issuer.ID.Namespace.String()))
 		stored = &issuer
 		switch at := slices.IndexFunc(others, func(other *Issuer) bool { return other.ID == issuer.ID }); {
@@ -112,7 +112,7 @@ func (i *Issuer) takeKeysOf(next Issuer) error {
 
 // Get returns an issuer, or [ErrNotFound].
 func (s *Store) Get(ctx context.Context, id ID) (*Issuer, error) {
-	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (*Issuer, error) { return getIssuer(tx, id) })
+	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (*Issuer, error) { return GetTx(tx, id) })
 }
 
 // List returns the issuers of a namespace, sorted by name.
@@ -135,9 +135,12 @@ func (s *Store) Remove(ctx context.Context, id ID) error {
 		return err
 	}
 	var removed *Issuer
-	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {
-		if removed, err = getIssuer(tx, id); err != nil {
+	err := kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) (err error) {
+		if removed, err = GetTx(tx, id); err != nil {
 			return err
+		}
+		if kvwrite.Rehearsal(ctx) != nil { // it ends here, and later steps must not find the issuer
+			return deleteWithLinks(tx, id)
 		}
 		removed.Removing = true
 		return kvjson.Put(tx, issuerKey(id), removed)
@@ -155,16 +158,20 @@ func (s *Store) finishRemoval(ctx context.Context, removed *Issuer) error {
 		return fmt.Errorf("end the issuer's sessions: %w", err)
 	}
 	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		if current, err := getIssuer(tx, id); err != nil || current.Registration != removed.Registration {
+		if current, err := GetTx(tx, id); err != nil || current.Registration != removed.Registration {
 			return err // a parallel call may already have deleted the issuer
 		}
-		links, err := kvjson.List[*Link](tx, linksKey(id))
-		for _, link := range links {
-			tx.Delete(linkKey(id, link.Account))
-		}
-		tx.Delete(issuerKey(id))
-		return err
+		return deleteWithLinks(tx, id)
 	})
+}
+
+func deleteWithLinks(tx *kv.Tx, id ID) error {
+	links, err := kvjson.List[*Link](tx, linksKey(id))
+	for _, link := range links {
+		tx.Delete(linkKey(id, link.Account))
+	}
+	tx.Delete(issuerKey(id))
+	return err
 }
 
 // DeleteExpired deletes the records of used tokens that no node accepts any more.
@@ -181,6 +188,7 @@ func checkEnabled(tx *kv.Tx, p identity.Principal) error {
 	return err
 }
 
-func getIssuer(tx *kv.Tx, id ID) (*Issuer, error) {
+// GetTx is [Store.Get] as part of a transaction.
+func GetTx(tx *kv.Tx, id ID) (*Issuer, error) {
 	return kvread.Require[*Issuer](tx, issuerKey(id), fmt.Errorf("%w: %s", ErrNotFound, id))
 }

@@ -155,7 +155,7 @@ type usedToken struct {
 // Redeem binds a single-use token to the caller's key, as part of tx. The same key can use the token again, because a response can get lost.
 // Redeem returns [ErrRefused] if another key has already used the token, or if the issuer or the link is gone.
 func (v *Verified) Redeem(tx *kv.Tx) error {
-	current, err := getIssuer(tx, v.issuer.ID)
+	current, err := GetTx(tx, v.issuer.ID)
 	if errors.Is(err, ErrNotFound) || err == nil && (current.Removing || current.Registration != v.issuer.Registration) {
 		return refusef("the issuer was removed")
 	}

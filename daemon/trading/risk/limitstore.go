@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
@@ -25,7 +26,7 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 	if err := l.validate(); err != nil {
 		return Limit{}, err
 	}
-	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	err := kvwrite.Update(ctx, c.cfg.DB, func(tx *kv.Tx) error {
 		key := l.limitScope().key(limitPrefix)
 		isEnabled, err := upgrade.Enabled(tx, version.AccountLimits)
 		if err := cmp.Or(err, l.requireFeatures(tx)); err != nil {
@@ -54,22 +55,17 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 
 // checkLimitCount returns ErrTooMany if a namespace can have no more limits.
 func checkLimitCount(tx *kv.Tx, namespace identity.Name) error {
-	count := 0
-	for _, err := range tx.Scan(kv.K(limitPrefix, namespace.String())) {
-		if count++; err != nil {
-			return err
-		}
+	all, err := kvread.Collect(tx.Scan(kv.K(limitPrefix, namespace.String())), func(item kv.Item) (kv.Key, error) { return item.Key, nil })
+	if len(all) >= MaxLimits {
+		return fmt.Errorf("%w: the namespace %s has %d limits; delete some first", ErrTooMany, namespace, len(all))
 	}
-	if count >= MaxLimits {
-		return fmt.Errorf("%w: the namespace %s has %d limits; delete some first", ErrTooMany, namespace, count)
-	}
-	return nil
+	return err
 }
 
 // DeleteLimit deletes a limit, or returns [ErrNotFound].
 func (c *Controls) DeleteLimit(ctx context.Context, of credential.Handle, who identity.Principal) error {
 	o := limitScope{of, who}
-	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	err := kvwrite.Update(ctx, c.cfg.DB, func(tx *kv.Tx) error {
 		if _, _, err := tx.Get(o.key(limitPrefix)); err != nil {
 			return err
 		}
@@ -106,7 +102,7 @@ func (c *Controls) AllLimits(ctx context.Context) ([]Limit, error) {
 }
 
 func (c *Controls) listLimits(ctx context.Context, prefix kv.Key) ([]Limit, error) {
-	return kvread.View(ctx, c.cfg.DB, func(tx *kv.Tx) ([]Limit, error) { return readLimits(tx, prefix) })
+	return kvwrite.View(ctx, c.cfg.DB, func(tx *kv.Tx) ([]Limit, error) { return readLimits(tx, prefix) })
 }
 
 // LimitsIn returns the limits of a credential as a transaction sees them, without their usage.

@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/cache"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/problem"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -189,7 +190,7 @@ func (r *Registry) CreateTx(tx *kv.Tx, p identity.Principal, groups []identity.N
 
 // Create registers a principal and binds the keys that authenticate it.
 func (r *Registry) Create(ctx context.Context, p identity.Principal, groups []identity.Name, keys ...Key) (Identity, error) {
-	err := r.db.Update(ctx, func(tx *kv.Tx) error {
+	err := kvwrite.Update(ctx, r.db, func(tx *kv.Tx) error {
 		_, err := r.CreateTx(tx, p, groups, keys...)
 		return err
 	})
@@ -254,7 +255,7 @@ func (r *Registry) Revoke(ctx context.Context, p identity.Principal) (Identity, 
 func (i *Identity) Revoke() { i.Epoch, i.Keys, i.LastSignIn = i.Epoch+1, nil, nil }
 
 func (r *Registry) change(ctx context.Context, p identity.Principal, change func(*Identity)) (Identity, error) {
-	return r.reloadAfterUpdate(ctx, p, r.db.Update(ctx, func(tx *kv.Tx) error { return r.ChangeTx(tx, p, change) }))
+	return r.reloadAfterUpdate(ctx, p, kvwrite.Update(ctx, r.db, func(tx *kv.Tx) error { return r.ChangeTx(tx, p, change) }))
 }
 
 // ChangeTx modifies an identity and stores it, if the guard allows the change.

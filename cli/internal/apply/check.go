@@ -1,0 +1,122 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/failure"
+)
+
+var errOldNode = failure.Refusal("upgrade the nodes first, or use the release of warder that they run", "the node is too old to check a plan")
+
+// check lets a node rehearse a plan. It notes what each change does, and each problem as a refusal.
+func (c *cluster) check(ctx context.Context, p *plan) error {
+	var earlier []step
+	for _, part := range p.parts {
+		needed := prerequisites(earlier, part)
+		if err := c.checkPart(ctx, p, slices.Concat(needed, part), len(needed)); err != nil {
+			return err
+		}
+		earlier = append(earlier, part...)
+	}
+	return nil
+}
+
+// checkPart notes the results of the steps from the index first on.
+func (c *cluster) checkPart(ctx context.Context, p *plan, steps []step, first int) error {
+	ctx, cancel := context.WithTimeout(ctx, c.timeFor(steps))
+	defer cancel()
+	results, err := c.plans.CheckPlan(ctx, &warderv1.CheckPlanRequest{Steps: requestsOf(steps)})
+	if err != nil {
+		return nameStep(err, steps)
+	}
+	defer results.Close()
+	for results.Receive() {
+		if at := int(results.Msg().GetStep()); at >= first && at < len(steps) {
+			p.note(steps[at].change, results.Msg())
+		}
+	}
+	return nameStep(results.Err(), steps)
+}
+
+// timeFor gives each step the time of one request.
+func (c *cluster) timeFor(steps []step) time.Duration {
+	return c.Flags.Timeout * time.Duration(len(steps)+1)
+}
+
+func requestsOf(steps []step) (requests []*warderv1.PlanStep) {
+	for _, s := range steps {
+		requests = append(requests, s.request)
+	}
+	return requests
+}
+
+// nameStep puts the change that a node's error is about in front of it.
+func nameStep(err error, steps []step) error {
+	if connect.CodeOf(err) == connect.CodeUnimplemented {
+		return errOldNode
+	}
+	refusal, isFromNode := errors.AsType[*client.Error](err)
+	if !isFromNode {
+		return err
+	}
+	var at uint
+	if _, missing := fmt.Sscanf(refusal.Field, "steps[%d]", &at); missing != nil || at >= uint(len(steps)) {
+		return err
+	}
+	return fmt.Errorf("%s %s: %w", steps[at].Action, steps[at].ref, err)
+}
+
+// note records what a node says about one step of a change.
+func (p *plan) note(ch *change, result *warderv1.CheckPlanResponse) {
+	for _, effect := range result.GetEffects() {
+		switch {
+		case effect.GetNeedsAcceptance():
+			addOnce(&ch.Risks, effect.GetText())
+		case effect.GetKind() == warderv1.EffectKind_EFFECT_KIND_LOOSENS:
+			addOnce(&ch.Loosens, effect.GetText())
+		default:
+			addOnce(&ch.Interrupts, effect.GetText())
+		}
+	}
+	for _, demand := range result.GetApprovals() {
+		addOnce(&p.Needs, fmt.Sprintf("%s for the policy %s", count(int(demand.GetCount()), "approval"), demand.GetPolicy()))
+	}
+	if result.GetNeedsSecondFactor() {
+		addOnce(&p.Needs, "a second factor")
+	}
+	if result.GetProblem() == "" {
+		return
+	}
+	problem := result.GetProblem()
+	if remedy := cmp.Or(ch.remedyFor(result.GetError().GetReason()), result.GetError().GetHint()); remedy != "" {
+		problem += "; " + remedy
+	}
+	addOnce(&p.Refusals, ch.ref.String()+": "+problem)
+}
+
+// remedyFor names the command for a limit without its credential, or a profile without its CA. Both have secrets, so no file describes them.
+func (ch *change) remedyFor(reason warderv1.Reason) string {
+	switch r := ch.ref; {
+	case reason != warderv1.Reason_REASON_NOT_FOUND || ch.file == nil:
+	case r.kind == limit:
+		return "no file describes a credential, so store it first: warder credential put " + r.fullName()
+	case r.kind == profile:
+		return "no file describes a CA, so create it first: warder device ca create " + r.namespace + "/" + settingsOf[*warderv1.DeviceProfile](ch.file).GetCa()
+	}
+	return ""
+}
+
+func addOnce(texts *[]string, text string) {
+	if !slices.Contains(*texts, text) {
+		*texts = append(*texts, text)
+	}
+}

@@ -1,0 +1,139 @@
+package policy
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cedar-policy/cedar-go"
+	publicast "github.com/cedar-policy/cedar-go/ast"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
+)
+
+// neededActions are the actions without which a running program stops. The value says whether it is one of bots.
+var neededActions = map[Action]bool{
+	CredentialUse: true, CredentialSign: true, CredentialReveal: false, KeySign: false, KeyDecrypt: false, "database.connect": false,
+}
+
+// Standing is a workload with the policies that decide about it at one moment. The zero value is a workload that cannot send requests.
+type Standing struct {
+	Policies *Set
+	Workload Subject
+}
+
+// Loss says that a workload may be unable to send a request that it could send before.
+type Loss struct {
+	// Policy had the permit that the workload loses, or has its new forbid.
+	Policy Resource
+	// StopsBot is true for requests to an exchange, and false for secrets and keys.
+	StopsBot bool
+	// IsPermittedBySystem means that only [System] had the permit.
+	IsPermittedBySystem bool
+}
+
+// rule is a statement for one action of one workload. Two rules are equal only if they decide the workload's requests alike.
+type rule struct {
+	action   Action
+	isPermit bool
+	resource cedar.EntityUID // only if the scope names exactly one
+	text     string          // the requirements, the resource's scope and the conditions
+}
+
+// LossFinder finds what changes take from workloads. It compares conditions, and never evaluates them. So it errs towards a loss: a workload
+// must keep each permit as it is, and get no further forbid. The zero value is ready to use.
+type LossFinder struct{ rules map[*cedar.Policy][]rule }
+
+// Find returns what a workload loses in the step from before to after. Only the permits count that it had in original, before all steps.
+// A loss can appear several times.
+func (f *LossFinder) Find(original, before, after Standing) (losses []Loss) {
+	needed, was, is := f.rulesOf(original), f.rulesOf(before), f.rulesOf(after)
+	newForbids := slices.DeleteFunc(slices.Collect(maps.Keys(is)), func(r rule) bool { return r.isPermit || was[r] != nil || needed[r] != nil })
+	check := func(permit rule, stopsBot bool) {
+		isOwn := slices.ContainsFunc(needed[permit], func(in documentKey) bool { return in.namespace != systemNamespace })
+		add := func(in documentKey) {
+			losses = append(losses, Loss{Resource{Type: Policy, Namespace: in.namespace, Name: in.name}, stopsBot, !isOwn})
+		}
+		if is[permit] == nil {
+			for _, document := range was[permit] {
+				add(document)
+			}
+		}
+		for _, forbid := range newForbids {
+			if forbid.action == permit.action && (forbid.resource.IsZero() || permit.resource.IsZero() || forbid.resource == permit.resource) {
+				add(is[forbid][0])
+			}
+		}
+	}
+	tokensFor := map[Action]bool{} // these actions also need a token
+	for permit := range needed {
+		if permit.isPermit && permit.action != TokenIssue {
+			check(permit, neededActions[permit.action])
+			tokensFor[permit.action] = true
+		}
+	}
+	for permit := range needed {
+		if permit.isPermit && permit.action == TokenIssue && (tokensFor[CredentialSign] || tokensFor[CredentialReveal]) {
+			check(permit, tokensFor[CredentialSign])
+		}
+	}
+	return losses
+}
+
+// rulesOf returns the rules that can apply to a workload, each with the policies that have it.
+func (f *LossFinder) rulesOf(s Standing) map[rule][]documentKey {
+	found := map[rule][]documentKey{}
+	if s.Policies == nil {
+		return found
+	}
+	entities := s.Workload.entities()
+	scopes := []scopeKey{{}, {kind: entities[0].Type}, {entity: namespaceEntity(s.Workload.Principal.Namespace)}}
+	for _, entity := range entities {
+		scopes = append(scopes, scopeKey{entity: entity})
+	}
+	for _, p := range s.Policies.partitionsOf(s.Workload.Principal.Namespace) {
+		for _, scope := range scopes {
+			for _, one := range p.index[scope] {
+				if !one.coversPrincipal(s.Workload) {
+					continue
+				}
+				var memberships strings.Builder // a condition can depend on them
+				for _, entity := range one.mentions.entities {
+					fmt.Fprint(&memberships, slices.Contains(entities, entity))
+				}
+				for _, r := range f.rulesIn(one) {
+					r.text += memberships.String()
+					found[r] = append(found[r], one.document)
+				}
+			}
+		}
+	}
+	return found
+}
+
+// rulesIn returns a statement's rule for each of the needed actions that it covers.
+func (f *LossFinder) rulesIn(s statement) []rule {
+	rules, isKnown := f.rules[s.policy]
+	if isKnown {
+		return rules
+	}
+	tree := s.tree()
+	rest := &ast.Policy{Principal: ast.ScopeTypeAll{}, Action: ast.ScopeTypeAll{}, Resource: tree.Resource, Conditions: tree.Conditions}
+	rest.Annotations = slices.DeleteFunc(slices.Clone(tree.Annotations), func(a ast.AnnotationType) bool { return a.Key == "id" })
+	r := rule{isPermit: s.policy.Effect() == cedar.Permit, text: string((*publicast.Policy)(rest).MarshalCedar())}
+	only := scopeType(tree.Resource)
+	if entity := scopeEntity(tree.Resource); ResourceType(entity.Type) == only {
+		r.resource = entity
+	}
+	for _, action := range append(slices.Collect(maps.Keys(neededActions)), TokenIssue) {
+		if s.coversAction(cedar.NewEntityUID("Action", cedar.String(action))) && (only == "" || slices.Contains(actionSpecs()[action].Resources, only)) {
+			r.action = action
+			rules = append(rules, r)
+		}
+	}
+	if f.rules == nil {
+		f.rules = map[*cedar.Policy][]rule{}
+	}
+	f.rules[s.policy] = rules
+	return rules
+}
