@@ -94,7 +94,8 @@ func TestReferenceOfPolicyActions(t *testing.T) {
 		fmt.Fprintf(&contexts, "\n%s:\n\n| attribute | type | meaning |\n| --- | --- | --- |\n%s", commaSeparated(users[table]), table)
 	}
 	page.WriteString("\n## Context attributes\n\nTest an optional attribute with `context has NAME` before you use it. " +
-		"[Sign in](../guides/sign-in.md) describes the attributes of sessions.\n")
+		"[Sign in](../guides/sign-in.md) describes the attributes of sessions.\n" +
+		"Every action also has [`loosens` and `reveals`](../guides/changes.md#what-loosens).\n")
 	checkReference(t, "policy-actions.md", page.String()+contexts.String())
 }
 

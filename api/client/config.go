@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/usertext"
 )
@@ -44,6 +46,9 @@ type Config struct {
 	// ProveSecondFactor, if set, is called when a node demands a second factor. If it succeeds, the client repeats the call.
 	// [RefusalOf] says what the call would change, and whether the factor must be for that change.
 	ProveSecondFactor func(context.Context) error
+	// BeforeCall, if set, is called before each unary call, outside its Timeout. If it returns an error, the call is not made. It may use
+	// the client.
+	BeforeCall func(ctx context.Context, c *Client, request proto.Message) error
 	// Retry configures how often and how fast failed calls are repeated.
 	Retry Retry
 	// WaitForApproval, if set, makes a call wait if it needs approval by others. The client then repeats the call. Meanwhile it

@@ -59,12 +59,7 @@ type enrolment struct {
 }
 
 func addFactor(ctx context.Context, sess *session.Session, source, name string, useApp bool) (*warderv1.AddFactorResponse, error) {
-	s, err := sess.ReadSettings()
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // "warder login" will create the context file
-		return nil, err
-	}
-	s.Certificate = "" // the invitation replaces the certificate, which may be missing or expired
-	c, err := sess.DialWithoutToken(s)
+	c, err := dialWithoutCertificate(sess)
 	if err != nil {
 		return nil, err
 	}
@@ -78,6 +73,20 @@ func addFactor(ctx context.Context, sess *session.Session, source, name string, 
 	if err != nil {
 		return nil, err
 	}
+	return redeemInvitation(ctx, c, request, useApp)
+}
+
+// dialWithoutCertificate is for an invitation, which replaces a certificate that may be missing or expired.
+func dialWithoutCertificate(sess *session.Session) (*session.Client, error) {
+	s, err := sess.ReadSettings()
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // "warder login" will create the context file
+		return nil, err
+	}
+	s.Certificate = ""
+	return sess.DialWithoutToken(s)
+}
+
+func redeemInvitation(ctx context.Context, c *session.Client, request *warderv1.AddFactorRequest, useApp bool) (*warderv1.AddFactorResponse, error) {
 	invited, err := c.Factors.GetInvitation(ctx, &warderv1.GetInvitationRequest{Token: request.GetToken()})
 	if err != nil {
 		return nil, err

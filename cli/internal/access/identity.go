@@ -148,7 +148,7 @@ func newIdentityGroupsCmd(sess *session.Session) *cobra.Command {
 		Use: "groups IDENTITY [GROUP…]", Short: "Set the groups of an identity; this removes it from all other groups",
 		Example: "  warder identity groups operator:system/alice admins approvers",
 		PreRunE: func(_ *cobra.Command, args []string) error {
-			return sess.Confirm(yes || len(args) > 1, "remove %s from all its groups", args[0]) // the user may have meant to show the groups
+			return sess.ConfirmChange(yes || len(args) > 1, "remove %s from all its groups", args[0]) // the user may have meant to show the groups
 		},
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error {
 			reply, err := c.Identities.SetIdentityGroups(c.Context(), &warderv1.SetIdentityGroupsRequest{Principal: p, Groups: c.Args[1:]})

@@ -29,6 +29,7 @@ func newPolicyCmd(sess *session.Session) *cobra.Command {
 		sess.CompleteArg(newPolicyShowCmd(sess), "policy.read", policyNames),
 		command.OldName("get", sess.CompleteArg(newPolicyShowCmd(sess), "policy.read", policyNames)),
 		newPolicyListCmd(sess),
+		command.Uses(session.ClusterFlags, newPolicyProtectCmd(sess)),
 		sess.CompleteArg(newPolicyDeleteCmd(sess), "policy.read", policyNames),
 		sess.CompleteArg(newPolicyTestCmd(sess), "identity.read", identityNames),
 		command.Uses(session.ClusterFlags, newPolicyExplainCmd(sess)),
@@ -131,7 +132,7 @@ func newPolicyTestCmd(sess *session.Session) *cobra.Command {
 another decision.
 
 Give every fact of the request with --attribute; "warder policy schema" lists the facts. Quantities and prices are whole
-numbers of hundred-millionths: 100000000 is 1.
+numbers of hundred-millionths: 100000000 is 1. A change counts as loosening, unless you give --attribute loosens:bool=false.
 
 The exit code is 0 if the request would be allowed, and 2 if it would be denied or would need further steps.`,
 		Example: `  warder policy test workload:trading/bot credential.sign credential:trading/main \
@@ -171,7 +172,9 @@ func testPolicy(c *session.Client, principal *warderv1.Principal, attributes, si
 func addDecisionRows(t *output.Table, label string, reply *warderv1.TestPolicyResponse) {
 	t.Row(label, output.Enum(reply.GetDecision()))
 	t.Row("policies", strings.Join(reply.GetPolicies(), " "))
-	if within := reply.GetSecondFactorWithin(); within != nil {
+	if within := reply.GetSecondFactorWithin(); reply.GetFactorForEachChange() {
+		t.Row("requires", "a second factor for each request")
+	} else if within != nil {
 		t.Row("requires", "a second factor within "+within.AsDuration().String())
 	}
 	for _, demand := range reply.GetApprovals() {
@@ -273,6 +276,10 @@ func testRecordedRequest(sess *session.Session, record *warderv1.AuditRecord) (e
 	facts := slices.DeleteFunc(slices.Clone(record.GetContext()), func(fact *warderv1.ContextAttribute) bool {
 		return strings.HasPrefix(fact.GetName(), verify.NotePrefix)
 	})
+	if change := verify.DecodeChange(func(name string) string { return audit.Attribute(record, name) }); change != "" {
+		loosens := &warderv1.ContextAttribute_BoolValue{BoolValue: strings.Contains("; "+change, "; loosens: ")}
+		facts = append(facts, &warderv1.ContextAttribute{Name: "loosens", Value: loosens})
+	}
 	signIn, err := parseSignInFacts(append(strings.Fields(audit.Attribute(record, verify.NoteSignIn)), audit.RecordedSubject(record)...))
 	if err != nil {
 		return nil, err

@@ -102,7 +102,7 @@ program that uses the bot.`,
 	}
 	cmd.Flags().StringVar(&kind, "type", "", "one of "+strings.Join(types, ", "))
 	cmd.Flags().StringVar(&credential, "credential", "", "credential with the address and the secrets; by default the one named like the receiver")
-	cmd.Flags().StringArrayVar(&eventLists, "events", nil, "some of alert, halt, loss-limit and approval; by default all")
+	cmd.Flags().StringArrayVar(&eventLists, "events", nil, "some of alert, halt, loss-limit, approval and change; by default all")
 	cmd.Flags().BoolVar(&takesCommands, "commands", false, "take commands from the Telegram users in the field command_users")
 	command.CompleteFlagValues(cmd, "type", types...)
 	return command.Require(cmd, "type")

@@ -280,7 +280,7 @@ requires a policy that permits system.seal.`,
 			if err := refuseBalancer(c); err != nil {
 				return err
 			}
-			if err := c.Confirm(yes, "seal the node at %s; it rejects requests until it is unsealed", c.Endpoints()[0]); err != nil {
+			if err := c.ConfirmChange(yes, "seal the node at %s; it rejects requests until it is unsealed", c.Endpoints()[0]); err != nil {
 				return err
 			}
 			reply, err := c.System.Seal(c.Context(), &warderv1.SealRequest{})

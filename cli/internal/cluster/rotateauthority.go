@@ -77,7 +77,7 @@ func dropOldAuthority(ctx context.Context, c *session.Client, yes bool) (*warder
 			session.Devices(counts.GetEnrolled()), counts.GetOfClusterCa())
 	}
 	lockedOut := strings.Join(waitingIdentities(running.GetRotation()), " ")
-	if err := c.Confirm(yes, "refuse all certificates of the old authority, and lock out %s", output.Safe(cmp.Or(lockedOut, "programs that still use one"))); err != nil {
+	if err := c.ConfirmChange(yes, "refuse all certificates of the old authority, and lock out %s", output.Safe(cmp.Or(lockedOut, "programs that still use one"))); err != nil {
 		return nil, err
 	}
 	reply, err := c.Cluster.DropOldAuthority(ctx, &warderv1.DropOldAuthorityRequest{})

@@ -167,7 +167,7 @@ func newCADeleteCmd(sess *session.Session) *cobra.Command {
 		Example: "  warder device ca delete plant/old",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			sayCADevices(c, namespace, name)
-			if err := c.Confirm(yes, "permanently destroy the key of device CA %s", c.Args[0]); err != nil {
+			if err := c.ConfirmChange(yes, "permanently destroy the key of device CA %s", c.Args[0]); err != nil {
 				return err
 			}
 			reply, err := caService(c).DeleteDeviceCA(c.Context(), &warderv1.DeleteDeviceCARequest{Namespace: namespace, Name: name})

@@ -140,7 +140,7 @@ func newFeedRotateKeyCmd(sess *session.Session) *cobra.Command {
 			} else if counts != nil {
 				c.Noticef("this key has signed the tokens of %s; those stay valid", session.Devices(counts.GetTokenHolders()))
 			}
-			if err := c.Confirm(yes, "replace the key that signs delegated tokens"); err != nil {
+			if err := c.ConfirmChange(yes, "replace the key that signs delegated tokens"); err != nil {
 				return err
 			}
 			reply, err := delegationService(c).RotateDelegationKey(c.Context(), &warderv1.RotateDelegationKeyRequest{DropOld: dropOld})

@@ -143,7 +143,7 @@ func newProfileDeleteCmd(sess *session.Session) *cobra.Command {
 		Example: "  warder device profile delete plant/prototypes",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			sayProfileDevices(c, namespace, name)
-			if err := c.Confirm(yes, "delete the profile %s", c.Args[0]); err != nil {
+			if err := c.ConfirmChange(yes, "delete the profile %s", c.Args[0]); err != nil {
 				return err
 			}
 			reply, err := caService(c).DeleteDeviceProfile(c.Context(), &warderv1.DeleteDeviceProfileRequest{Namespace: namespace, Name: name})

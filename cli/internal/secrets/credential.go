@@ -360,7 +360,7 @@ func newCredentialDeleteCmd(sess *session.Session) *cobra.Command {
 				c.Logf("warning: %s has a dead-man switch; without the credential, Warder cannot disarm the timer that cancels all open orders. "+
 					"To keep them, first run: warder limit set %[1]s --dead-man none", output.FullName(namespace, name))
 			}
-			if err := c.Confirm(yes, "destroy every version of credential %s", c.Args[0]); err != nil {
+			if err := c.ConfirmChange(yes, "destroy every version of credential %s", c.Args[0]); err != nil {
 				return err
 			}
 			reply, err := c.Credentials.DeleteCredential(c.Context(), &warderv1.DeleteCredentialRequest{Namespace: namespace, Name: name})

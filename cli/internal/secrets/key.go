@@ -198,7 +198,7 @@ If the key encrypts, all data that the version has encrypted is lost. "warder ke
 					c.Notice(unknownDevices)
 					c.LogWarnings([]string{"devices that trust only this version can never take another update once it is destroyed"})
 				}
-				if err := c.Confirm(yes, "permanently destroy version %s of key %s", args[1], args[0]); err != nil {
+				if err := c.ConfirmChange(yes, "permanently destroy version %s of key %s", args[1], args[0]); err != nil {
 					return err
 				}
 				reply, err := c.Keys.DestroyKeyVersion(c.Context(), &warderv1.DestroyKeyVersionRequest{Namespace: namespace, Name: name, Version: version})

@@ -193,7 +193,7 @@ If the login needs a person, bots cannot trade or cancel with the credential unt
 client credentials, the cluster logs in again at the next request. To stop bots, use "warder halt".`,
 		Example: "  warder credential logout trading/main",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
-			if err := c.Confirm(yes, "delete the tokens of %s, without which bots can neither trade nor cancel", output.FullName(namespace, name)); err != nil {
+			if err := c.ConfirmChange(yes, "delete the tokens of %s, without which bots can neither trade nor cancel", output.FullName(namespace, name)); err != nil {
 				return err
 			}
 			reply, err := loginService(c).EndBrokerLogin(c.Context(), &warderv1.EndBrokerLoginRequest{Namespace: namespace, Name: name})

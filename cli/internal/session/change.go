@@ -1,7 +1,16 @@
 package session
 
 import (
+	"context"
+	"regexp"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 )
 
@@ -11,3 +20,68 @@ func (sess *Session) ShowEffects(effects []*warderv1.Effect) {
 		sess.Logf("  %s: %s", output.Enum(e.GetKind()), output.Safe(e.GetText()))
 	}
 }
+
+// dryRunTimeout is short, because a node that cannot answer must not hold back a revocation.
+const dryRunTimeout = 3 * time.Second
+
+// dryRun returns what a request would do. It returns nil if the node does not say: then the request itself shows why.
+func dryRun(ctx context.Context, c *client.Client, request proto.Message) *warderv1.CheckChangeResponse {
+	ctx, cancel := context.WithTimeout(ctx, dryRunTimeout)
+	defer cancel()
+	verdict, _ := c.CheckChange(ctx, request)
+	return verdict
+}
+
+// DryRun returns what a request would do, or nil if the node does not say.
+func (c *Client) DryRun(request proto.Message) *warderv1.CheckChangeResponse {
+	return dryRun(c.Context(), c.Client, request)
+}
+
+// ConfirmChange is [input.Reader.Confirm] for a command whose next request that does not only read makes the change. At a terminal, the
+// question waits for that request, so that it can follow the node's list of effects.
+func (sess *Session) ConfirmChange(yes bool, format string, args ...any) error {
+	if yes || !input.IsTerminal(sess.Stdin) {
+		return sess.Confirm(yes, format, args...)
+	}
+	var once sync.Once
+	var answer error
+	sess.askBeforeChange = func(ctx context.Context, c *client.Client, request proto.Message) error {
+		once.Do(func() {
+			sess.ShowEffects(dryRun(ctx, c, request).GetEffects())
+			answer = sess.Confirm(false, format, args...)
+		})
+		return answer
+	}
+	return nil
+}
+
+// beforeCall is for [client.Config].BeforeCall.
+func (sess *Session) beforeCall(ctx context.Context, c *client.Client, request proto.Message) error {
+	if sess.askBeforeChange == nil || onlyReads.MatchString(string(request.ProtoReflect().Descriptor().Name())) {
+		return nil
+	}
+	return sess.askBeforeChange(ctx, c, request)
+}
+
+var onlyReads = regexp.MustCompile(`^(Get|List|Count|CheckChange|ExchangeProof|IssueToken|EndSession|RenewCertificate)`)
+
+// ConfirmTogether lets one second factor cover several requests, if a policy demands one for each. It shows their effects first. It does
+// nothing without a terminal. A request that it has not covered asks for itself.
+func (c *Client) ConfirmTogether(ctx context.Context, requests ...proto.Message) error {
+	var changes []string
+	var effects []*warderv1.Effect
+	for _, request := range requests {
+		if verdict := dryRun(ctx, c.Client, request); verdict.GetChange() != "" {
+			changes, effects = append(changes, verdict.GetChange()), append(effects, verdict.GetEffects()...)
+		}
+	}
+	if len(changes) == 0 || !c.CanAskForFactor() {
+		return nil
+	}
+	c.Logf("A policy demands a second factor for these changes:")
+	c.ShowEffects(effects)
+	return with(c.DialWithCertificate, func(own *Client) error { return own.ProveSecondFactor(ctx, false, changes...) })
+}
+
+// CanAskForFactor reports whether an operator is at a terminal.
+func (c *Client) CanAskForFactor() bool { return c.Config.ProveSecondFactor != nil }

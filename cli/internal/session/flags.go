@@ -52,7 +52,7 @@ func (sess *Session) AddGlobalFlags(root *cobra.Command) {
 	_ = root.MarkPersistentFlagFilename("context", "yaml", "yml") // the flag exists
 }
 
-// WithConfirmation makes a command ask for confirmation before it runs, unless the user gives --yes. format completes the sentence
+// WithConfirmation makes a command ask for confirmation before it changes something, unless the user gives --yes. format completes the sentence
 // "This will …" and is filled in with the command's arguments.
 func (sess *Session) WithConfirmation(cmd *cobra.Command, format string) *cobra.Command {
 	var yes bool
@@ -62,7 +62,7 @@ func (sess *Session) WithConfirmation(cmd *cobra.Command, format string) *cobra.
 		for i, arg := range args {
 			values[i] = arg
 		}
-		return sess.Confirm(yes, format, values...)
+		return sess.ConfirmChange(yes, format, values...)
 	}
 	return cmd
 }

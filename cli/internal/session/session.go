@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
 	"warder/api/client"
 	"warder/cli/internal/input"
@@ -24,6 +25,8 @@ type Session struct {
 	ExitCode  int               // exit code of the daemon or bot, if the command ran one
 	Workload  *workloadSession  // nil without --sign-in
 	renewable *settings.Context // the context, if the command used its certificate; see renewIfDue
+
+	askBeforeChange func(context.Context, *client.Client, proto.Message) error // see ConfirmChange
 }
 
 // New returns a session that reads and writes the streams of env.

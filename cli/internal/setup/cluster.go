@@ -10,6 +10,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/access"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
 )
@@ -81,7 +82,15 @@ func (in *installer) createCluster(c *session.Client, status *warderv1.GetStatus
 	if err := in.setUpRecovery(c, owner, r); err != nil {
 		return err
 	}
-	return in.setUpBackups(r)
+	if err := in.setUpBackups(r); err != nil {
+		return err
+	}
+	root, err := in.DialSocket() // now with the owner's context
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return access.OfferProtectionAsRoot(root) // last, because the steps before it loosen
 }
 
 func (in *installer) initCluster(owner *user.User, context string) error {

@@ -47,7 +47,8 @@ func NewCmd(sess *session.Session) *cobra.Command {
 		Long: `Set up this machine as a cluster of one node. It needs the Debian package, systemd and root.
 
 The command creates a token in the machine's TPM. Without a TPM that can serve, it uses SoftHSM. It then starts the service, creates
-the cluster, writes three recovery shares, and schedules hourly backups. The user who ran sudo becomes the first operator.
+the cluster, writes three recovery shares, and schedules hourly backups. The user who ran sudo becomes the first operator. At a
+terminal, the command offers to demand a second factor for each change that loosens, as "warder policy protect" does.
 
 If the command is interrupted, run it again. It never replaces a configuration, a token or a recovery key.`,
 		Example: "  sudo warder setup\n  sudo warder setup --to-join --node node-2 --address 10.0.0.2",

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/access"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/halts"
@@ -22,7 +22,6 @@ import (
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
 	"warder/internal/limitfield"
-	"warder/internal/remedy"
 )
 
 // botAddOptions are the flags of "warder bot add".
@@ -102,7 +101,11 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 			}
 			o.statesAccount = cmd.Flags().Changed("dedicated-account")
 			adder := &botAdder{Client: c, options: o, bot: b}
-			return adder.run(client.Linearizable(c.Context()))
+			if err := adder.run(client.Linearizable(c.Context())); err != nil {
+				return err
+			}
+			access.OfferProtection(c, adder.limitRemoval())
+			return nil
 		}),
 	}
 	f := cmd.Flags()
@@ -169,7 +172,7 @@ func (r *botAdder) run(ctx context.Context) error {
 		what string
 		run  func(context.Context) error
 	}{
-		{"store the key", r.storeKey}, {"create the identity", r.createIdentity}, {"set the limit", r.setLimit},
+		{"confirm the changes", r.confirmSteps}, {"store the key", r.storeKey}, {"create the identity", r.createIdentity}, {"set the limit", r.setLimit},
 		{"enable the identity", r.enableIdentity}, {"adopt the coins", r.adoptCoins}, {"adopt the orders", r.adoptOrders},
 		{"store the policy", r.storePolicy}, {"issue the certificate", r.issueCertificate},
 	} {
@@ -339,28 +342,17 @@ func (r *botAdder) storeKey(ctx context.Context) error {
 	if r.stored.credential != nil {
 		return nil
 	}
-	_, err := r.Credentials.PutCredential(ctx, &warderv1.PutCredentialRequest{
-		Namespace: r.bot.namespace, Name: r.bot.credential, Profile: r.request.GetProfile(), Environment: r.plan.GetEnvironment(), Fields: r.request.GetFields(),
-	})
+	_, err := r.Credentials.PutCredential(ctx, r.keyRequest())
 	return err
 }
 
-func (r *botAdder) createIdentity(ctx context.Context) error {
-	groups := []string{botGroup}
-	if stored := r.stored.identity; stored != nil { // it may be that of a removed bot
-		if slices.Contains(stored.GetGroups(), remedy.ModelGroup) == r.options.mcp {
-			return nil
-		}
-		groups = slices.DeleteFunc(slices.Clone(stored.GetGroups()), func(group string) bool { return group == remedy.ModelGroup })
+func (r *botAdder) createIdentity(ctx context.Context) (err error) {
+	switch request := r.identityRequest().(type) {
+	case *warderv1.CreateIdentityRequest:
+		_, err = r.Identities.CreateIdentity(ctx, request)
+	case *warderv1.SetIdentityGroupsRequest:
+		_, err = r.Identities.SetIdentityGroups(ctx, request)
 	}
-	if r.options.mcp {
-		groups = append(groups, remedy.ModelGroup)
-	}
-	if r.stored.identity != nil {
-		_, err := r.Identities.SetIdentityGroups(ctx, &warderv1.SetIdentityGroupsRequest{Principal: r.bot.principal(), Groups: groups})
-		return err
-	}
-	_, err := r.Identities.CreateIdentity(ctx, &warderv1.CreateIdentityRequest{Principal: r.bot.principal(), Groups: groups})
 	return err
 }
 
@@ -368,7 +360,7 @@ func (r *botAdder) setLimit(ctx context.Context) error {
 	if r.storedLimit() != nil {
 		return nil
 	}
-	_, err := r.Risk.SetLimit(ctx, &warderv1.SetLimitRequest{Limit: r.plan.GetLimit(), ExpectedRevision: new(uint64)})
+	_, err := r.Risk.SetLimit(ctx, r.limitRequest())
 	return err
 }
 
@@ -388,7 +380,7 @@ func (r *botAdder) storePolicy(ctx context.Context) error {
 	if r.stored.policy != nil {
 		return nil
 	}
-	_, err := r.Policies.PutPolicy(ctx, &warderv1.PutPolicyRequest{Namespace: r.bot.namespace, Name: r.bot.policy(), Text: r.bot.policyText(), ExpectedRevision: new(uint64)})
+	_, err := r.Policies.PutPolicy(ctx, r.policyRequest())
 	return err
 }
 
@@ -396,16 +388,9 @@ func (r *botAdder) issueCertificate(ctx context.Context) error {
 	if r.dir.isComplete {
 		return nil
 	}
-	if err := r.dir.moveOldFilesAside(); err != nil {
-		return err
-	}
-	csr, err := r.dir.certificateRequest(r.bot.name)
+	request, err := r.certificateRequest()
 	if err != nil {
 		return err
-	}
-	request := &warderv1.IssueCertificateRequest{Principal: r.bot.principal(), Csr: csr.Raw}
-	if r.options.mcp {
-		request.Ttl = durationpb.New(modelCertificateTTL)
 	}
 	reply, err := r.Identities.IssueCertificate(ctx, request)
 	if err != nil {

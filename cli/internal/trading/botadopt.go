@@ -79,10 +79,7 @@ func (r *botAdder) askForOpenTrade(ctx context.Context, b *warderv1.AssetBalance
 
 func (r *botAdder) adoptCoins(ctx context.Context) error {
 	for _, coins := range r.request.GetAdopt() {
-		_, err := r.Risk.AssignCoins(ctx, &warderv1.AssignCoinsRequest{
-			Namespace: r.bot.namespace, Name: r.bot.credential, Identity: r.bot.principal(), Symbol: coins.GetSymbol(), Quantity: coins.GetQuantity(),
-		})
-		if err != nil {
+		if _, err := r.Risk.AssignCoins(ctx, r.coinsRequest(coins)); err != nil {
 			return err
 		}
 	}

@@ -118,10 +118,7 @@ func (r *botAdder) orderWarnings() (warnings []string) {
 }
 
 func (r *botAdder) adoptOrders(ctx context.Context) error {
-	request := &warderv1.AssignOrdersRequest{Namespace: r.bot.namespace, Name: r.bot.credential, Identity: r.bot.principal()}
-	for _, o := range r.adoptedOrders() {
-		request.Orders = append(request.Orders, o.GetOrder())
-	}
+	request := r.ordersRequest()
 	if len(request.GetOrders()) == 0 {
 		return nil
 	}

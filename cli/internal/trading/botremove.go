@@ -11,6 +11,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
@@ -70,6 +71,9 @@ func removeBot(ctx context.Context, c *session.Client, yes, keepCredential bool)
 		result.Orders += "cancel and close them there"
 	} else {
 		result.Orders += "close them there, or cancel all orders of the account with: warder halt --credential " + result.Credential + " --cancel-open --reason REASON"
+	}
+	if !yes && input.IsTerminal(c.Stdin) {
+		c.ShowEffects(c.DryRun(&warderv1.RevokeIdentityRequest{Principal: b.principal()}).GetEffects())
 	}
 	if err := c.Confirm(yes, "%s; %s", effect, orders); err != nil {
 		return err

@@ -102,6 +102,7 @@ func askAndSetLimit(c *session.Client, request *warderv1.SetLimitRequest) (*ward
 		return reply, err
 	}
 	c.LogWarnings([]string{refused.Message})
+	c.ShowEffects(c.DryRun(request).GetEffects())
 	if err := c.Confirm(false, "leave that trade without its exit and its stops"); err != nil {
 		return nil, err
 	}

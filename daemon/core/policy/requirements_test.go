@@ -22,12 +22,12 @@ func TestRequirementsNeverAllow(t *testing.T) {
 		two   = `@approvals("2") @second_factor("1m")` + forbidEverything
 		three = `@approvals("3") @second_factor("5m")` + forbidEverything
 		fails = `@approvals("3") forbid (principal, action, resource) when { 9223372036854775807 + 1 > 0 };`
-		none  = "{0s []}"
+		none  = "{0s false []}"
 	)
 	for text, want := range map[string]string{
-		permitEverything + two:         "{1m0s [{system p 2}]}",
-		permitEverything + two + three: "{1m0s [{system p 3}]}",
-		permitEverything + three + two: "{1m0s [{system p 3}]}",
+		permitEverything + two:         "{1m0s false [{system p 2}]}",
+		permitEverything + two + three: "{1m0s false [{system p 3}]}",
+		permitEverything + three + two: "{1m0s false [{system p 3}]}",
 		two:                            none,
 		permitEverything + two + forbidEverything: none,
 		permitEverything + two + fails:            none,

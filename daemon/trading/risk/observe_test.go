@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -112,4 +113,30 @@ func TestObservingLimitNeedsNoReading(t *testing.T) {
 	if err := n.CheckSigning(t.Context(), request(spot("buy", 1)), false); err != nil {
 		t.Errorf("signing an order: %v", err)
 	}
+}
+
+func TestObservingLimitLoosensNothing(t *testing.T) {
+	observing := risk.Limit{Dedicated: true, MaxDailyLoss: money.Int(200), Observe: true}
+	t.Run("beside an enforced limit", func(t *testing.T) {
+		e, _ := openExchange(t)
+		e.upgrade()
+		n := e.node()
+		e.limit(n, risk.Limit{Identity: bot("one"), MaxPosition: money.Int(1000)})
+		e.limit(n, observing)
+		e.refuse(n, spot("sell", 30), ownCoins)
+		if all, err := n.LimitsOfBots(binance, identity.Principal{}); err != nil || all[0].AreDedicated() {
+			t.Errorf("closing would sell the owner's coins (%v)", err)
+		}
+	})
+	t.Run("under a halt", func(t *testing.T) {
+		e, _ := openExchange(t)
+		e.upgrade()
+		n := e.node()
+		e.limit(n, observing)
+		e.observe(n, spot("sell", 30), "")
+		if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace}, ReduceOnly: true, Reason: "news"}); err != nil {
+			t.Fatal(err)
+		}
+		e.refuse(n, spot("sell", 30), "news")
+	})
 }

@@ -186,7 +186,7 @@ func TestAReceiverNeedsTheRightToRevealItsCredential(t *testing.T) {
 	u.run("notify list", "trading/desk", "notify.private_networks", "!"+f.proxy)
 	u.env["url"] += "/another-channel"
 	u.run("credential update desk --field url=env:url --context DIR/clerk/context.yaml")
-	u.run("status", "another server, recipient or authority")
+	u.run("status", "another server, recipient, bot or authority")
 	u.run("credential update desk --field pasword=env:url")
 	u.refuse("notify add desk --type slack", `has no field "pasword"`)
 	u.run("notify remove desk")

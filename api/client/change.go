@@ -1,0 +1,51 @@
+package client
+
+import (
+	"context"
+	"fmt"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+)
+
+// CheckChange asks a node what a request would do, and what it needs. Nothing changes. A node before release 0.4.0 does not know the method.
+func (c *Client) CheckChange(ctx context.Context, request proto.Message) (*warderv1.CheckChangeResponse, error) {
+	encoded, err := proto.Marshal(request)
+	if err != nil {
+		return nil, fmt.Errorf("the request was not sent: %w", err)
+	}
+	defer clear(encoded) // it may have secrets
+	checked := &warderv1.CheckChangeRequest{Method: procedureOf(request.ProtoReflect().Descriptor()), Request: encoded}
+	return Service(c, warderv1connect.NewChangeServiceClient).CheckChange(ctx, checked)
+}
+
+// procedureOf returns the path of the RPC that takes a message, or "". Each request has its service in its own file.
+func procedureOf(request protoreflect.MessageDescriptor) string {
+	services := request.ParentFile().Services()
+	for i := range services.Len() {
+		methods := services.Get(i).Methods()
+		for j := range methods.Len() {
+			if methods.Get(j).Input() == request {
+				return fmt.Sprintf("/%s/%s", services.Get(i).FullName(), methods.Get(j).Name())
+			}
+		}
+	}
+	return ""
+}
+
+// beforeCall is the interceptor for [Config].BeforeCall.
+func (c *Client) beforeCall(next connect.UnaryFunc) connect.UnaryFunc {
+	if c.config.BeforeCall == nil {
+		return next
+	}
+	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
+		if err := c.config.BeforeCall(ctx, c, request.Any().(proto.Message)); err != nil {
+			return nil, err
+		}
+		return next(ctx, request)
+	}
+}

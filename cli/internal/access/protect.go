@@ -1,0 +1,179 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/certfile"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// This file stores the one policy that protects all changes that loosen.
+
+const (
+	protectionNamespace, protectionName = "system", "confirm-changes"
+	protectionQuestion                  = "A program of your user, such as a model with a shell, can use your key to raise a limit or read a secret.\n" +
+		"Demand a second factor for each such change? Halts and exits never wait for it. [y/N] "
+)
+
+// protection returns the request for the policy. It demands a second factor if approvals is 0.
+func protection(approvals int) *warderv1.PutPolicyRequest {
+	demand := `@second_factor("each")`
+	if approvals > 0 {
+		demand = fmt.Sprintf(`@approvals("%d")`, approvals)
+	}
+	text := demand + "\nforbid (principal, action, resource)\nwhen { context.loosens || context.reveals };\n"
+	return &warderv1.PutPolicyRequest{Namespace: protectionNamespace, Name: protectionName, Text: text, ExpectedRevision: new(uint64)}
+}
+
+func newPolicyProtectCmd(sess *session.Session) *cobra.Command {
+	var approvals int
+	var useApp bool
+	cmd := &cobra.Command{
+		Use:   "protect",
+		Short: "Demand a second factor for each change that loosens, and for each secret",
+		Long: `Store the policy system/confirm-changes. It demands a second factor for each request that loosens something or reveals a secret, from
+everybody. A command then shows its change, and asks for the factor. Halts, revocations and exits never wait.
+
+Programs that read secrets need an exception in the policy. See docs/guides/changes.md.
+
+If you have no factor yet, run the command as root on a node, with --socket and your own --context. It then adds your first factor.`,
+		Example: `  warder policy protect
+  warder policy protect --approvals 1
+  sudo warder policy protect --totp --context ~/.config/warder/context.yaml \
+      --socket ` + command.DefaultSocket,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flags().Changed("approvals") && approvals < 1 {
+				return failure.New("give a number from 1 to 16", "--approvals is %d", approvals)
+			}
+			isRoot := cmd.Flags().Changed("socket")
+			dial := sess.Dial
+			if isRoot {
+				dial = sess.DialSocket
+			}
+			return session.Run(dial, func(c *session.Client) error {
+				if isRoot && approvals == 0 {
+					if err := addFirstFactor(c, func() bool { return useApp }); err != nil {
+						return err
+					}
+				}
+				reply, err := storeProtection(c, approvals)
+				return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("policy", output.FullName(protectionNamespace, protectionName)) })
+			})(cmd, nil)
+		},
+	}
+	cmd.Flags().IntVar(&approvals, "approvals", 0, "demand this many approvals by other operators instead")
+	cmd.Flags().BoolVar(&useApp, "totp", false, "with --socket: add an authenticator app instead of a security key")
+	cmd.MarkFlagsMutuallyExclusive("approvals", "totp")
+	return cmd
+}
+
+// storeProtection never replaces a policy of that name, which may have exceptions.
+func storeProtection(c *session.Client, approvals int) (*warderv1.PutPolicyResponse, error) {
+	request := protection(approvals)
+	stored, err := c.Policies.GetPolicy(client.Linearizable(c.Context()), &warderv1.GetPolicyRequest{Namespace: protectionNamespace, Name: protectionName})
+	if err == nil && stored.GetPolicy().GetText() == request.GetText() {
+		return &warderv1.PutPolicyResponse{Policy: stored.GetPolicy()}, nil
+	} else if err == nil {
+		return nil, failure.Refusal("change it with: warder policy put", "the policy %s/%s exists with another text", protectionNamespace, protectionName)
+	}
+	if verdict := c.DryRun(request); input.IsTerminal(c.Stdin) && !c.CanAskForFactor() { // otherwise the question for the factor shows them
+		c.ShowEffects(slices.DeleteFunc(verdict.GetEffects(), func(e *warderv1.Effect) bool { return e.GetKind() == warderv1.EffectKind_EFFECT_KIND_LOOSENS }))
+	}
+	reply, err := c.Policies.PutPolicy(c.Context(), request)
+	c.LogWarnings(reply.GetWarnings())
+	return reply, err
+}
+
+// addFirstFactor makes sure that the context's operator has a factor, so that the policy cannot lock that person out. root is a client
+// for the node's socket.
+func addFirstFactor(root *session.Client, useApp func() bool) error {
+	own, err := certfile.Read(root.Settings.Certificate)
+	if err != nil {
+		return failure.New("add --context with your own context file", "root needs to know whose factor will confirm changes: %w", err)
+	}
+	operator, err := input.ParsePrincipal(certfile.Principal(own), "")
+	if err != nil {
+		return err
+	}
+	ctx := root.Context()
+	if has, err := root.Factors.ListFactors(ctx, &warderv1.ListFactorsRequest{Principal: operator}); err != nil || len(has.GetFactors()) > 0 {
+		return err
+	}
+	isApp := useApp()
+	invitation, err := root.Factors.CreateInvitation(ctx, &warderv1.CreateInvitationRequest{Principal: operator, Ttl: durationpb.New(time.Hour)})
+	if err != nil {
+		return err
+	}
+	c, err := dialWithoutCertificate(root.Session)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	added, err := redeemInvitation(ctx, c, &warderv1.AddFactorRequest{Token: invitation.GetToken()}, isApp)
+	if err == nil && isApp {
+		root.Logf("Your password for the app's codes: %s\nSave it now, and not on this machine: Warder cannot show it again.", added.GetPassword())
+	}
+	return err
+}
+
+// askYes asks a question to which the default answer is no.
+func askYes(sess *session.Session, question string) bool {
+	_, _ = fmt.Fprint(sess.Stderr, question)
+	return slices.Contains([]string{"y", "yes"}, strings.ToLower(sess.ReadAnswer()))
+}
+
+// OfferProtectionAsRoot asks at a terminal whether to store the policy, and adds a factor for it. root is a client for the node's socket,
+// with the owner's context.
+func OfferProtectionAsRoot(root *session.Client) error {
+	if !input.IsTerminal(root.Stdin) || root.JSON() || !isUnprotected(root) || !askYes(root.Session, "\n"+protectionQuestion) {
+		return root.CheckInterrupted()
+	}
+	useApp := func() bool {
+		return !askYes(root.Session, "Use a security key, in a browser on this machine? Otherwise you need an authenticator app. [y/N] ")
+	}
+	if err := addFirstFactor(root, useApp); err != nil {
+		return err
+	}
+	_, err := storeProtection(root, 0)
+	return err
+}
+
+func isUnprotected(root *session.Client) bool {
+	_, err := root.Policies.GetPolicy(root.Context(), &warderv1.GetPolicyRequest{Namespace: protectionNamespace, Name: protectionName})
+	return errors.Is(err, client.ErrNotFound)
+}
+
+// OfferProtection offers the policy at a terminal, if its user may store it, and could send a request that loosens without any further step.
+// A failure is only a warning, because the command has done its own work.
+func OfferProtection(c *session.Client, loosening proto.Message) {
+	if !input.IsTerminal(c.Stdin) || c.JSON() {
+		return
+	}
+	verdict := c.DryRun(loosening)
+	if verdict == nil || verdict.GetSecondFactorWithin() != nil || len(verdict.GetApprovals()) > 0 || c.DryRun(protection(0)) == nil {
+		return
+	}
+	if own, _ := c.Factors.ListOwnFactors(c.Context(), &warderv1.ListOwnFactorsRequest{}); len(own.GetFactors()) == 0 {
+		path, _ := c.ContextPath()
+		c.Logf("\nA program of your user can use your key to raise this limit. To demand a second factor for that, run on the node's machine:\n"+
+			"  sudo warder policy protect --totp --context %s --socket %s", output.Safe(path), command.DefaultSocket)
+	} else if askYes(c.Session, "\n"+protectionQuestion) {
+		if _, err := storeProtection(c, 0); err != nil {
+			c.LogWarnings([]string{"the policy was not stored; to try again, run warder policy protect: " + failure.Summary(err)})
+		}
+	}
+}
