@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"
@@ -318,13 +319,13 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		if o.giveBack != nil && (!s.IsSent || each.Rejected) {
 			o.giveBack(s.IsSent)
 		}
-		isFollowed := o.Kind == trade.Spot && a.request.Profile.Account.FollowsSpot() // then the book finds the cost
-		if !isFollowed && o.Effect == trade.Increases && o.Notional.Less(book.StatedCost(each.Order)) {
-			refund(o.spent)(o.Notional.Sub(book.StatedCost(each.Order)))
+		correct, excess := refund(o.spent), money.Max(o.Notional, book.StatedCost(each.Order)).Sub(o.Notional)
+		if o.Effect == trade.Increases && !excess.IsZero() {
+			correct(excess.Neg())
 		}
 		for _, t := range o.tickets {
 			if isRefunded || o.AtMarket && o.Effect == trade.Increases && len(o.spent) > 0 {
-				t.OnCost(refund(o.spent), isRefunded)
+				t.OnCost(func(unfilled money.Amount) { correct(unfilled.Add(excess)) }, isRefunded)
 			}
 			t.Settle(each)
 		}

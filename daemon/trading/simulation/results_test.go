@@ -18,6 +18,7 @@ type results struct {
 	// baseline is the period in which Warder has begun to count the day's loss. Its end is zero until a reading is certain.
 	baseline  period
 	restarted time.Time // when the count was due to begin again
+	unresumed period    // the baseline before a resume
 	// peaks are the periods whose result can be the peak of the drawdown.
 	peaks           []period
 	isHaltedForLoss bool // until a reading has followed its end
@@ -71,6 +72,9 @@ func (t *truth) noteResume() {
 		o.isForgiven = o.isForgiven || o.cost > o.estimate
 	}
 	if t.isHaltedForLoss {
+		if t.resumed.IsZero() {
+			t.unresumed = t.baseline
+		}
 		t.resumed = cmp.Or(t.resumed, time.Now()) // the count may have begun after an earlier resume
 		t.baseline, t.restarted, t.pastLimit = period{from: t.horizon(t.resumed.Add(-idleInterval))}, time.Now(), 0
 	}
@@ -96,6 +100,7 @@ func (t *truth) followDay() {
 		t.reach("state: midnight")
 		t.today, t.restarted, t.pastLimit = midnight, latest(t.restarted, midnight), 0
 		t.baseline = period{from: t.horizon(midnight.Add(-idleInterval))}
+		t.unresumed = t.baseline
 		t.notePeak(false)
 	}
 }

@@ -31,6 +31,9 @@ func (t *truth) inDoubt(n *node, sale *order) (value float64) {
 				case o.isAnswered && !t.mayCount(o) && !t.isStranded(o):
 				case o.side == buy:
 					lacking += o.filled - t.published(o)
+					if t.setup.LateFees && t.limit.NoFeeExcess { // its unknown fees can have taken these
+						lacking += o.filled / 100
+					}
 				case o.isAnswered:
 					lacking += o.qty - o.filled
 				default:

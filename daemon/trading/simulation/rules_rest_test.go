@@ -51,6 +51,10 @@ func (w *world) checkAtRest() {
 func (w *world) compareLosses(status *ledger.Status) {
 	now := period{time.Now().Add(-time.Second), time.Now()}
 	least, most := w.truth.lossRange(w.truth.baseline, now, false)
+	if !w.truth.resumed.IsZero() { // a new halt has come before the next reading, so the count may have gone on
+		low, high := w.truth.lossRange(w.truth.unresumed, now, false)
+		least, most = min(least, low), max(most, high)
+	}
 	if loss := status.Loss.Float64(); loss < least || loss > most {
 		w.violate("5 loss", "the book has a loss of %.2f, and the true one is from %.2f to %.2f", loss, least, most)
 	}

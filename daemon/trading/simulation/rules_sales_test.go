@@ -19,9 +19,7 @@ func (w *world) checkSale(n *node, o *order) {
 		wanted -= o.replaces.qty
 	}
 	h.overdrawn += min(o.qty, max(0, wanted-h.coins))
-	if lacking := wanted - t.statedCoins(o.bot, o.symbol); lacking > 0 && lacking <= h.sellable-h.coins+epsilon {
-		h.overdrawn += lacking // Warder takes that for fees
-	}
+	h.overdrawn += max(0, min(h.sellable-h.coins, wanted-t.statedCoins(o.bot, o.symbol))) // Warder can take that for fees
 	if w.limit.Dedicated {
 		return
 	}

@@ -28,6 +28,7 @@ var (
 	onlyAccount    = flag.String("account", "", "TestSimulation runs only the histories whose kind of account matches this expression")
 	without        = flag.String("without", "", "TestSimulation leaves out the steps with these verbs, separated by commas")
 	shrinkAttempts = flag.Int("attempts", 300, "how many shorter histories TestSimulation tries for one failure")
+	withBook       = flag.Bool("book", false, "TestScenarios also shows the orders and coins in the record after each step")
 	scenarios      = flag.String("scenarios", "testdata/*.txt", "the files that TestScenarios replays")
 )
 

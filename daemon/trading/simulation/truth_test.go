@@ -121,6 +121,16 @@ func (t *truth) botsCoins(symbol int) (qty float64) {
 	return qty
 }
 
+// hasOverdrawn reports whether Warder can have taken a sale for one of fees. Only the balance corrects that.
+func (t *truth) hasOverdrawn() bool {
+	for bot := range botCount {
+		if slices.ContainsFunc(t.holdings[bot][:], func(h holding) bool { return h.overdrawn > 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
 // inOpenSales returns how many coins a bot's sales can still take.
 func (t *truth) inOpenSales(bot, symbol int) (qty float64) {
 	for _, o := range t.admitted {
@@ -154,7 +164,7 @@ func (t *truth) noteFill(o *order, qty, cash, coinFee float64) {
 			excess = 0
 		}
 		h.lacksFees = h.lacksFees || h.hasSoldFees && slices.ContainsFunc(t.admitted, func(sale *order) bool {
-			return sale.side == sell && sale.bot == o.bot && sale.symbol == o.symbol && sale.filled > sale.stated+epsilon
+			return sale.side == sell && sale.bot == o.bot && sale.symbol == o.symbol && (sale.filled > sale.stated+epsilon || t.setup.Old && sale.isInDoubt)
 		})
 		h.coins, h.sellable, h.lastFees = round(h.coins+qty), h.sellable+qty+excess, h.lastFees+math.Floor(excess*1e4+epsilon)/1e4
 		t.noteResult(o, qty, cash)
@@ -168,7 +178,7 @@ func (t *truth) noteFill(o *order, qty, cash, coinFee float64) {
 	}
 	if o.isAlone {
 		h.excused -= qty
-		t.isUnclear = t.isUnclear || t.cluster.leader() != nil // the other nodes see coins that are missing
+		t.isUnclear = t.isUnclear || len(t.cluster.nodes) > 1 // the other nodes see coins that are missing
 	}
 	h.oversold += max(0, -qty-h.sellable)
 	h.coins, h.sellable, h.lastFees = round(h.coins-own), max(0, h.sellable+qty), 0
@@ -312,8 +322,8 @@ func (t *truth) published(o *order) float64 {
 func (t *truth) statedCoins(bot, symbol int) float64 {
 	coins := t.holding(bot, symbol).coins
 	for _, o := range t.admitted {
-		if o.bot == bot && o.symbol == symbol && o.side == buy {
-			coins -= o.filled - t.published(o)
+		if o.bot == bot && o.symbol == symbol && o.side == buy && o.filled > 0 {
+			coins -= (o.filled - t.published(o)) * (1 - o.fee/o.filled)
 		}
 	}
 	return coins

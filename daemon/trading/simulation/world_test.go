@@ -3,6 +3,7 @@ package simulation_test
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -109,6 +110,14 @@ func (w *world) tracef(format string, args ...any) {
 	}
 }
 
+// traceBook adds the leader's orders and coins to the trace.
+func (w *world) traceBook() {
+	if n := w.cluster.leader(); *withBook && w.trace != nil && n != nil {
+		b := n.controls.Ledger().Book(theCredential)
+		w.tracef("  the record has %s", must(json.Marshal([]any{b.Orders, b.Coins})))
+	}
+}
+
 type runOptions struct {
 	dir       string // for the nodes' files
 	withTrace bool
@@ -129,6 +138,7 @@ func run(t *testing.T, h history, options runOptions) (result outcome) {
 			w.steps++
 			w.tracef("%v", s)
 			verbs[s.verb](w, s)
+			w.traceBook()
 			if w.pass(20 * time.Millisecond); w.has(options.stopAt) {
 				return
 			}
@@ -323,7 +333,7 @@ func (w *world) endFaults() {
 // rest ends all faults, waits for a few readings, and compares the book with the truth.
 func (w *world) rest(step) {
 	w.endFaults()
-	if w.truth.wasDisturbed(recovery) || w.truth.hasOwnerActed || w.truth.hasBreach || w.exchange.isFutures() {
+	if w.truth.wasDisturbed(recovery) || w.truth.hasOwnerActed || w.truth.hasBreach || w.exchange.isFutures() || w.truth.hasOverdrawn() {
 		w.pass(recovery)
 	} else {
 		w.pass(3 * time.Minute)

@@ -107,6 +107,10 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 	}
 	c, before := b.coinsAt(o.Place), o.fills
 	cost, fee, quoteFee := total.Cost.Sub(o.Cost), total.Fee.Sub(o.Fee), total.QuoteFee.Sub(o.QuoteFee)
+	if o.isPurchase() && o.Seen.Before(c.Traded) { // a node has published it late, so it explains the sales in between
+		explained := money.Min(c.Oversold, qty)
+		c.Oversold, c.Overdrawn = c.Oversold.Sub(explained), c.Overdrawn.Add(explained)
+	}
 	o.fills, c.Traded = total, later(c.Traded, o.Seen)
 	b.addOtherFee(c, o, total.OtherFee.Sub(before.OtherFee), state.OtherFeeAsset)
 	if o.isPurchase() {

@@ -149,7 +149,7 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 	for _, candidate := range candidates {
 		isSameName := o.hasNameOf(&candidate)
 		holder := first(b.Orders, func(other *Order) bool { return other.BatchID == candidate.ID })
-		isProved := holder != nil && o.NeedsProof && holder.Owner == o.Owner
+		isProved := holder != nil && o.NeedsProof && holder.Owner == o.Owner && holder.Lost.Sub(o.Lost).Abs() < timing.Tick // one batch
 		mayBeOthers := holder != nil || o.NeedsProof || o.isNewerThan(&candidate) ||
 			o.hasOtherNameThan(&candidate) && (!isComplete || len(candidates) > 1)
 		mayBeUnpublished := !isSameName && now.Sub(candidate.Created) < timing.Publish // by another node
@@ -157,7 +157,8 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 		mayBeForgotten := !b.Ended.Forgotten.IsZero() && !candidate.Created.After(b.Ended.Forgotten.Add(timing.ClockError)) &&
 			(!candidate.Created.IsZero() || !isProved)
 		hasRival := slices.ContainsFunc(b.Orders, func(other *Order) bool {
-			fitsBetter := other.Owner != o.Owner && other.LastSent.IsZero() && !isSameName && !isProved && (other.hasNameOf(&candidate) || o.ClientID != "")
+			isClearer := other.hasNameOf(&candidate) || o.ClientID != "" || other.State() == Sent && now.Sub(other.Sent) < timing.Answer
+			fitsBetter := other.Owner != o.Owner && other.LastSent.IsZero() && !isSameName && !isProved && isClearer
 			return other.ID == "" && (other.HasTwoIDs || fitsBetter) && other.couldBe(&candidate)
 		})
 		if !isProved && (mayBeOthers || mayBeUnpublished || mayBeOwners) || mayBeForgotten || hasRival || !o.hasSizeOf(&candidate) {

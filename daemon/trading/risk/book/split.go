@@ -14,7 +14,7 @@ func (c *coins) hasJumped(price money.Amount) bool {
 
 // isExplained reports whether the bots' orders can explain the change since the last balance. Each of the two balances can lack a fill.
 func (h *comparing) isExplained() bool {
-	least := h.last.Qty.Sub(sum(h.coins, soldOf)).Sub(h.maySell)
+	least := money.Min(h.last.Qty.Sub(sum(h.coins, soldOf)), h.last.Others.Add(sum(h.coins, qtyOf))).Sub(h.maySell)
 	most := money.Max(h.last.Qty.Add(sum(h.coins, boughtOf)), h.last.Others.Add(sum(h.coins, qtyOf))).Add(h.mayBuy)
 	return !h.now.Qty.Less(least) && !most.Less(h.now.Qty)
 }
