@@ -19,7 +19,7 @@ func (w *world) checkSale(n *node, o *order) {
 		wanted -= o.replaces.qty
 	}
 	h.overdrawn += min(o.qty, max(0, wanted-h.coins))
-	h.overdrawn += max(0, min(h.sellable-h.coins, wanted-t.statedCoins(o.bot, o.symbol))) // Warder can take that for fees
+	h.overdrawn += max(0, min(max(h.sellable-h.coins, h.coins/99), wanted-t.statedCoins(o.bot, o.symbol))) // Warder can take that for fees
 	if w.limit.Dedicated {
 		return
 	}

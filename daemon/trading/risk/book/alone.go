@@ -138,10 +138,12 @@ func (b *Book) Merge(sales []LocalSale, now time.Time) {
 		merged.Published, merged.Updated = s.Number, now
 		b.Reading.Scope = "" // entries wait for the next reading
 		o, c := s.Order, b.coinsAt(s.Order.Place)
-		switch {
-		case s.IsCredit:
+		if !s.IsCredit && b.Knows(o.Symbol, o.ID) { // a search has given the ID to an equal order, so this one stands for that
+			o.ID, o.SecondID, o.Lost = "", "", now
+		}
+		if s.IsCredit {
 			c.sellOnCredit(o)
-		case !b.Knows(o.Symbol, o.ID):
+		} else {
 			b.Orders = append(b.Orders, &o)
 		}
 		c.DoubtPrice = money.Max(money.Max(c.DoubtPrice, s.Price), money.FromUnits(1))

@@ -59,6 +59,9 @@ func (h *comparing) convert(from, to money.Amount) {
 	if !h.s.Rules.IsDedicated {
 		converted = money.Min(converted, rest(h.now.Qty, others))
 	}
+	if from.Less(to) { // if the owner's deposit has only looked like a split, the bots still have their coins
+		converted = money.Max(converted, held)
+	}
 	for _, c := range h.coins {
 		price := h.s.Prices[c.Symbol]
 		hadJumped := c.hasJumped(price)
