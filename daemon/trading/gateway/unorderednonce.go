@@ -39,7 +39,12 @@ func (o *order) sendUnordered(ctx context.Context, by nonceUser, recheck func() 
 func (o *order) excludeOtherLeaders(ctx context.Context, isLeaderless bool) error {
 	nonce, _ := o.call.Nonce()
 	signed := time.UnixMilli(int64(nonce)) //nolint:gosec // Verify has accepted it as the current time
-	if ahead := signed.Sub(o.cfg.Clock()) - o.botAhead; ahead > 0 {
+	ahead := signed.Sub(o.cfg.Clock()) - o.botAhead
+	// The exchange's time can be a second later than the node knows. An exit often follows several cancellations, and these can be repeated.
+	if o.botAhead.Abs() >= maxBehindDate && cancels(o.call.Call) {
+		ahead -= maxBehindDate
+	}
+	if ahead > 0 {
 		if err := wait.Sleep(ctx, ahead); err != nil {
 			return err
 		}

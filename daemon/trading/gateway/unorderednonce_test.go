@@ -79,3 +79,20 @@ func TestOnlyOneLeaderSendsARequestByEitherClock(t *testing.T) {
 		})
 	}
 }
+
+// The node's clock is wrong, and it knows the exchange's time only from a date that was 0.9 s old.
+func TestCancellationDoesNotWaitForTheExchangesSecond(t *testing.T) {
+	must(builtinProfiles())
+	virtualtime.Test(t, func(t *testing.T) {
+		time.Sleep(untilLongNonces + 900*time.Millisecond)
+		signed := time.Now()
+		o := newLeader(signed, signed.Add(-time.Hour), -10*time.Second)
+		body := fmt.Sprintf(`{"action":{"type":"cancel","cancels":[{"a":0,"o":1}]},"nonce":%d}`, signed.UnixMilli())
+		o.call.Call = must(o.profile.Parse(accountspec.PublicRequest("https://api.hyperliquid.xyz/exchange", body)))
+		o.cfg.Brokers.askForTime(t.Context(), o.hosts())
+		o.botAhead = o.cfg.Brokers.clocks.correction(o.hosts(), o.cfg.Clock())
+		if err := o.excludeOtherLeaders(t.Context(), false); err != nil || time.Since(signed) > 0 {
+			t.Errorf("after %s: %v", time.Since(signed), err)
+		}
+	})
+}

@@ -146,7 +146,7 @@ endpoints:
   - {methods: [POST], paths: [/info], class: read}
 account:
   interval: 35s # a reading weighs about 24; an address may use 1,200 in a minute
-  lag: 2m
+  lag: 1m # assumed; a sale can go short, so lost sales use up the allowance for doubt until the lag has passed
   selectors: user # the node replaces it by the account's address
   spacing: 12s
   ok: not(is('/status', 'err'))
