@@ -154,9 +154,6 @@ func TestSealedNodeFollowsTheCluster(t *testing.T) {
 // TestRestartedNodeFollowsUnknownLeader starts a member again after another node has joined and become the leader. The restarted member
 // does not know that node yet, but must follow it.
 func TestRestartedNodeFollowsUnknownLeader(t *testing.T) {
-	if testing.Short() {
-		t.Skip("Raft hands the lead to the new member only by chance, which can take a minute")
-	}
 	t.Parallel()
 	one, two, three, four := newMember(t, "one").startCluster(t), newMember(t, "two"), newMember(t, "three"), newMember(t, "four")
 	runs := map[string]*running{}
@@ -173,6 +170,10 @@ func TestRestartedNodeFollowsUnknownLeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	admit(four, 4)
+	// Raft hands the lead to the first voter that is up to date. Without node two, that is the new member.
+	if _, err := one.client.Cluster.RemoveMember(t.Context(), &warderv1.RemoveMemberRequest{NodeId: "two"}); err != nil {
+		t.Fatal(err)
+	}
 	eventually(t, "the new member leads", func() error {
 		if leader := four.status(t).GetLeaderId(); leader != "four" {
 			_, err := one.client.Cluster.StepDown(t.Context(), &warderv1.StepDownRequest{})
