@@ -33,7 +33,6 @@ func TestModelsPage(t *testing.T) {
 	sections, err := runbook.Parse(string(text))
 	o.check(err)
 	added := o.follow(sections[2])
-	o.enter("cat >confirm-changes.cedar <<'END'\n" + sections[3].Files["cedar"][0] + "END")
 	o.follow(sections[3])
 
 	entry := entryIn(t, added)
@@ -65,6 +64,18 @@ func TestModelsPage(t *testing.T) {
 	at := slices.Index(entry.Args, "--")
 	entry.Args = slices.Insert(entry.Args, at, "--env=OKX_API_BASE_URL={agent}/x/www.okx.com") // the page's line for an older Node
 	o.startServer(entry).succeeds("account_get_balance", nil, "USDT")
+
+	for _, c := range []struct {
+		command string
+		passes  bool
+	}{ // what the page says of the model's shell
+		{"credential show trading/model --reveal", false}, {"limit set trading/model --approve-above none", false}, {"orders search", true},
+		{"limit set trading/model --approve-above 50", true}, {"halt trading/model --reduce-only --reason test", true}, {"close trading/model --yes", true},
+	} {
+		if output, succeeded := o.enter("warder " + c.command); succeeded != c.passes || !c.passes && !strings.Contains(output, "second factor") {
+			t.Errorf("%s:\n%s", c.command, output)
+		}
+	}
 }
 
 // TestMCPServerOfCCXT runs a second unmodified server, which takes the lease from its model.
@@ -106,9 +117,9 @@ type modelOwner struct {
 	agent string            // its address, once a server runs
 	ids   map[string]string // the real IDs for those on the page
 
-	invitation, password string
-	appSecret            []byte
-	lastCode             time.Time
+	password  string
+	appSecret []byte
+	lastCode  time.Time
 }
 
 func newModelOwner(t *testing.T) *modelOwner {
@@ -130,12 +141,12 @@ func (o *modelOwner) check(err error) {
 // follow enters the commands of a section, and returns the last output. The tutorial's node runs as the test's user.
 func (o *modelOwner) follow(section *runbook.Section) (output string) {
 	for _, command := range section.Commands {
-		line := strings.NewReplacer("sudo ", "", "/var/lib/warder", "node", "127.0.0.1:8450", o.agent).Replace(command.Text)
+		line := strings.NewReplacer("sudo ", "", "/var/lib/warder", "node", "~/.config/warder", "operator", "127.0.0.1:8450", o.agent).Replace(command.Text)
 		for shown, real := range o.ids {
 			line = strings.ReplaceAll(line, shown, real)
 		}
 		var succeeded bool
-		if regexp.MustCompile(`^warder (factor add|policy put|approval approve)`).MatchString(line) {
+		if regexp.MustCompile(`^warder (policy protect|approval approve)`).MatchString(line) {
 			output, succeeded = o.atTerminal(line)
 		} else {
 			output, succeeded = o.enter(line)
@@ -146,9 +157,6 @@ func (o *modelOwner) follow(section *runbook.Section) (output string) {
 		}
 		for shown, real := range ids {
 			o.ids[shown] = real
-		}
-		if token := regexp.MustCompile(`wfi1\.\w+`).FindString(output); token != "" {
-			o.invitation = token
 		}
 	}
 	return output
@@ -176,7 +184,7 @@ func (o *modelOwner) atTerminal(line string) (output string, succeeded bool) {
 			fmt.Fprintln(keyboard, o.answer(strings.ToLower(question), output))
 		}
 	}
-	if password := regexp.MustCompile(`(?m)^password +(\S+)`).FindStringSubmatch(output); password != nil {
+	if password := regexp.MustCompile(`Your password for the app's codes: (\S+)`).FindStringSubmatch(output); password != nil {
 		o.password = password[1]
 	}
 	return output, command.Wait() == nil
@@ -184,8 +192,6 @@ func (o *modelOwner) atTerminal(line string) (output string, succeeded bool) {
 
 func (o *modelOwner) answer(question, screen string) string {
 	switch {
-	case strings.Contains(question, "invitation"):
-		return o.invitation
 	case strings.Contains(question, "password"):
 		return o.password
 	case !strings.Contains(question, "code"):

@@ -56,6 +56,10 @@ func TestTheAgentReportsOrRefusesARealKey(t *testing.T) {
 	if got := public.call(http.MethodGet, "https://api.binance.com/api/v3/ticker/price?symbol=BTCUSDT", http.Header{"X-Mbx-Apikey": {"none"}}); !strings.Contains(got, "price") {
 		t.Errorf("a public request: got %s", got)
 	}
+	for _, service := range []string{"api.anthropic.com/v1/models", "api.openai.com/v1/models", "api.github.com/user"} { // the fixture's proxy leads to none
+		header := http.Header{"X-Api-Key": {"own"}, "Authorization": {"Bearer own"}}
+		wantTexts(t, public.call(http.MethodGet, "https://"+service, header), "no answer from", "!real key")
+	}
 	for address, message := range map[string]string{
 		"wss://ws-api.binance.com/ws-api/v3": `{"id":1,"method":"order.place","params":{"apiKey":"real","signature":"00"}}`,
 		"wss://stream.bybit.com/v5/trade":    `{"op":"auth","args":["real",1800000000000,"00"]}`,
