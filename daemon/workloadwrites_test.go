@@ -215,7 +215,24 @@ func (w chainWorld) rights(held map[string]bool) (rights map[string]bool, fixed 
 	return rights, fixed + fmt.Sprint(w.node.callJSON(w.T, "PolicyService/ListPolicies", `{"namespace":"system"}`))
 }
 
-// TestNoChainOfAWorkloadsChangesGivesItANewRight lets an operator approve some changes, so that the chains start from many states.
+// restrict begins a chain: only forbids for their groups keep the workloads from reading, and shop/web may do more than shop/ci.
+func (w chainWorld) restrict() {
+	for name, text := range map[string]string{
+		"ci": `permit (principal, action in [Action::"credential.reveal", Action::"key.read"], resource);`,
+		"a":  `forbid (principal in Group::"shop/red", action == Action::"credential.reveal", resource);`,
+		"b":  `forbid (principal in Group::"shop/blue", action == Action::"key.read", resource);`,
+	} {
+		failOn(w.T, w.node.admin().put(w.Context(), "shop", name, text))
+	}
+	for name, groups := range map[string]string{"ci": `["red","blue"]`, "web": `["red"]`} {
+		who := fmt.Sprintf(`"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"shop","name":%q}`, name)
+		w.node.callJSON(w.T, "IdentityService/SetIdentityGroups", fmt.Sprintf(`{%s,"groups":%s}`, who, groups))
+		w.node.callJSON(w.T, "IdentityService/EnableIdentity", "{"+who+"}")
+	}
+	w.node.callJSON(w.T, "RiskService/SetLimit", `{"limit":{"namespace":"shop","name":"main","rates":[{"kind":"TRADING_RATE_KIND_ORDERS_PER_SECOND","limit":"2"}]}}`)
+}
+
+// TestNoChainOfAWorkloadsChangesGivesItANewRight lets an operator approve some changes, so that the chains pass through many states.
 func TestNoChainOfAWorkloadsChangesGivesItANewRight(t *testing.T) {
 	t.Parallel()
 	w := chainWorld{t, seedtest.Rand(t), startNode(t), stubissuer.New(t)}
@@ -227,16 +244,22 @@ func TestNoChainOfAWorkloadsChangesGivesItANewRight(t *testing.T) {
 		"fields":[{"name":"api_key","value":"a2V5"},{"name":"secret","value":"a2V5"}]}`)
 	failOn(t, n.admin().put(t.Context(), "system", "ci", writerPermit))
 	before, fixed := w.rights(held)
-	steps, outcomes := 150, map[string]int{}
+	const chainLength = 15
+	steps, outcomes := 90, map[string]int{}
 	if !testing.Short() {
-		steps = 3000
+		steps = 1500
 	}
-	for range steps {
+	for i := range steps {
+		if i%chainLength == 0 {
+			w.restrict()
+			held = map[string]bool{"ci": true} // the job starts without its earlier certificates
+			before, _ = w.rights(held)
+		}
 		method, body := w.change()
 		got, outcome := n.post(t, job, "/warder.v1."+method, body), "alone"
 		if got.reason == "APPROVAL_REQUIRED" {
 			hash := pendingHash(t, string(got.body))
-			if outcome = "rejected"; w.IntN(3) > 0 {
+			if outcome = "rejected"; w.IntN(3) == 0 {
 				n.admin().approve(t, hash)
 				got, outcome = n.post(t, job, "/warder.v1."+method, body), "approved"
 			} else {
