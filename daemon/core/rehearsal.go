@@ -54,11 +54,12 @@ func (s planService) rehearse(ctx context.Context, tx *kv.Tx, caller access.Call
 		return nil, err
 	}
 	results := make([]stepResult, len(requests))
-	for first, n := 0, 0; first < len(requests); first += n {
-		n = countTogether(requests[first:])
+	for first := 0; first < len(requests); {
+		n := countTogether(requests[first:])
 		err := r.transaction(ctx, requests[first:first+n], results[first:first+n])
 		switch {
 		case err == nil:
+			first += n
 		case slices.ContainsFunc(results[:first], func(earlier stepResult) bool { return earlier.problem != nil }):
 			return results, nil // the refusal may only follow from that problem
 		default:
