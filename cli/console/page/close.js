@@ -63,7 +63,7 @@ export async function closePositions(bot) {
   const plan = await whileWaiting(title, `Reading the account ${fullName(bot.credential)}…`, act("ClosePositions", { scope, dryRun: true }));
   if (!plan) return;
   if (plan.status === "rejected" && isDenial(plan.reason)) return void ask(`You may not close the positions of ${botName(bot)}`, problem(plan.reason));
-  // An approval counts for one request. If the plan needed its own each time, the closing itself could never be repeated.
+  // A node of release 0.3.0 demands approvals for the plan too. Each counts for one request, so the closing could never follow.
   const needsApproval = plan.status === "rejected" && plan.reason instanceof Failure && plan.reason.report.approval;
   await ask(title, [
     plan.status === "fulfilled" ? describe(plan.value, true) : needsApproval

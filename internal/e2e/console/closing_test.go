@@ -53,10 +53,10 @@ func (s scene) closeWithApprovals(context string) {
 	_, address := startConsole(s.t, context, "true")
 	s.browser("open", address)
 	approve := func(hash string) { s.run("approval approve --yes " + hash) }
-	s.browser("planClosing", "trading/grid", "a policy demands approvals")
-	approve(s.browser("askForApproval", "Close without a plan"))
+	s.browser("planClosing", "trading/grid", "to close")
+	approve(s.browser("askForApproval", "Close positions"))
 	before := s.soldAtTheExchange()
-	s.browser("planClosing", "trading/grid", "a policy demands approvals")
+	s.browser("planClosing", "trading/grid", "to close")
 	s.browser("finishClosing", "approved", "Closed the positions of trading/grid")
 	if sales := s.soldAtTheExchange(); sales != before+1 {
 		s.t.Fatalf("the exchange has filled %d sales after %d", sales, before)
