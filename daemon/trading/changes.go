@@ -18,6 +18,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/limitchange"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/kv"
 )
 
@@ -65,7 +66,10 @@ func judgeSetLimit(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	}
 	before, exists := findLimit(all, after.Identity)
 	after, _ = withSymbolBounds(after, change.Message.(*warderv1.SetLimitRequest), &before) // the handler returns the error
-	replacement := limitchange.Change{Before: &before, After: new(after.WithPairs()), IsNew: !exists, HasOthers: len(all) > 0}
+	replacement := limitchange.Change{Before: &before, After: new(after.WithPairs()), IsNew: !exists, HasOthers: len(all) > 1 || len(all) > 0 && !exists}
+	if exists {
+		replacement.Book, _ = ledger.BookIn(tx, after.Credential) // a damaged record must not prevent a tighter limit, and admits no entries
+	}
 	if !exists {
 		workloads, err := registry.ListTx(tx, after.Credential.Namespace, identity.Workload)
 		if err != nil {

@@ -1,6 +1,7 @@
 package limitchange
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"regexp"
@@ -52,7 +53,7 @@ func (r *report) compareFields() {
 		}
 	}
 	if r.changesCurrency() {
-		r.loosen("counts its amounts in %s instead of %s", r.After.Currency, r.Before.Currency)
+		r.loosen("counts its amounts in %s instead of %s", cmp.Or(r.After.Currency, "any currency"), r.Before.Currency)
 	}
 }
 

@@ -8,9 +8,12 @@ import (
 	"strings"
 
 	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
 	"warder/internal/limitfield"
 )
 
@@ -22,6 +25,8 @@ type Change struct {
 	HasOthers bool
 	// MayHavePositions is false if no bot can have traded yet.
 	MayHavePositions bool
+	// Book has the account's positions and orders, or is nil.
+	Book *book.Book
 }
 
 // Effects returns what the change loosens and interrupts.
@@ -35,12 +40,15 @@ func (c Change) Effects() effect.List {
 		dedicated.NeedsAcceptance = !c.IsNew && !c.Before.Dedicated
 		r.add(dedicated)
 	}
-	if c.IsNew && c.HasOthers && c.After.SellInDoubt && !c.After.Observe {
+	if c.opensSalesInDoubt() {
 		r.add(effect.Loosens("sets sell-in-doubt, which lets a bot sell coins that may not be its own"))
 	}
 	if !c.IsNew {
 		r.compareFields()
 		r.compareSymbols()
+	}
+	if c.dropsPositions() {
+		r.loosen("no longer counts some open positions or orders, which makes room for further entries")
 	}
 	if len(r.removedBounds) > 0 {
 		r.add(effect.Loosens("removes %s", strings.Join(r.removedBounds, ", ")).ToAccept())
@@ -73,14 +81,38 @@ func (c Change) SellsMore() bool {
 	return was.Observe && !is.Observe || isSooner || isWider || c.changesCurrency()
 }
 
+// opensSalesInDoubt reports whether the setting sell-in-doubt begins to have an effect. That needs an enforced limit with a bound in money.
+func (c Change) opensSalesInDoubt() bool {
+	was, is := c.Before, c.After
+	switch {
+	case !is.SellInDoubt || is.Observe:
+		return false
+	case c.IsNew || was.Observe:
+		return c.HasOthers
+	case is.MaxPosition.IsZero():
+		return was.Rates[risk.ValuePerDay].IsZero() && !is.Rates[risk.ValuePerDay].IsZero()
+	}
+	return was.MaxPosition.IsZero()
+}
+
+// dropsPositions reports whether the account has something that only the former limit counts.
+func (c Change) dropsPositions() bool {
+	was, is := c.Before, c.After
+	isDropped := func(at book.Slot) bool {
+		isOwners := at.Kind == trade.Spot && at.Owner == identity.Principal{} && was.Dedicated && !is.Dedicated
+		return was.Allows(at.Symbol, at.Kind) && (isOwners || !is.Allows(at.Symbol, at.Kind))
+	}
+	return c.Book != nil && was.Has(limitfield.Position|limitfield.Loss) && c.Book.Used(book.Bound{Covers: isDropped}).Sign() > 0
+}
+
 // makesDedicated also covers a limit that begins to be enforced, because its setting had no effect beside an enforced limit.
 func (c Change) makesDedicated() bool {
 	return c.After.Dedicated && (!c.Before.Dedicated || c.Before.Observe && !c.After.Observe)
 }
 
-// changesCurrency ignores a currency that the symbols show, because another one needs other symbols.
+// changesCurrency reports whether a stated currency is replaced or removed. One that the symbols show changes only with them.
 func (c Change) changesCurrency() bool {
-	return c.Before.Currency != "" && c.After.Currency != "" && !strings.EqualFold(c.Before.Currency, c.After.Currency)
+	return c.Before.Currency != "" && !strings.EqualFold(c.Before.Currency, c.After.Currency)
 }
 
 // addedSymbols returns the entries that allow more than a list of symbols did.

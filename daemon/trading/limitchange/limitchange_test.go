@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/limitchange"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
 	"warder/internal/limitfield"
 )
 
@@ -57,11 +59,38 @@ func TestEffects(t *testing.T) {
 		{btc + ",'by_symbol':{'BTCUSDT':{'min_price':'5'}}", btc + ",'by_symbol':{'BTCUSDT':{'min_price':'6'}}", tightens + "the prices of BTCUSDT"},
 		{"'symbols':['*/USDT','BTCUSDT'],'by_symbol':{'BTCUSDT':{'max_quantity':'5'}}", "'symbols':['*/USDT']",
 			"loosens! removes max_quantity of BTCUSDT; " + tightens + "symbols"},
+		{"'currency':'JPY'", "'no_borrowing':true", "loosens counts its amounts in any currency instead of JPY"},
+		{"'sell_in_doubt':true", "'sell_in_doubt':true,'max_position':'5'", "loosens sets sell-in-doubt, which lets a bot sell coins that may not be its own"},
+		{"'sell_in_doubt':true,'max_position':'5'", "'sell_in_doubt':true,'max_position':'4','rates':{'value-per-day':'9'}", ""},
 		{"'currency':'JPY'", "'currency':'USD'", "loosens counts its amounts in USD instead of JPY"},
 	} {
 		if got := describe(limitchange.Change{Before: limit(t, c[0]), After: limit(t, c[1])}); got != c[2] {
 			t.Errorf("from %s to %s:\n got %q\nwant %q", c[0], c[1], got, c[2])
 		}
+	}
+}
+
+func TestFewerSymbolsLoosenOnlyIfTheyLeaveAPositionOut(t *testing.T) {
+	held := &book.Book{}
+	held.Reading.AddExposure(book.Exposure{Slot: book.Slot{Symbol: "BTCUSDT", Kind: trade.Spot, Side: book.Buy}, Value: money.Int(950)})
+	before := limit(t, "'symbols':['BTCUSDT','ETHUSDT'],'max_position':'1000','dedicated':true")
+	for after, loosens := range map[string]bool{
+		"'symbols':['BTCUSDT'],'dedicated':true":                                 false,
+		"'symbols':['ETHUSDT'],'dedicated':true":                                 true,
+		"'symbols':['BTCUSDT','ETHUSDT'],'dedicated':true,'markets':['futures']": true,
+		"'symbols':['BTCUSDT','ETHUSDT']":                                        true,
+	} {
+		change := limitchange.Change{Before: before, After: limit(t, after+",'max_position':'1000'"), Book: held}
+		if change.Effects().Loosens() != loosens {
+			t.Errorf("%s: %s", after, describe(change))
+		}
+	}
+}
+
+func TestEnforcingASecondLimitOpensSalesInDoubt(t *testing.T) {
+	const fields = "'sell_in_doubt':true,'max_position':'5'"
+	if change := (limitchange.Change{Before: limit(t, fields+",'observe':true"), After: limit(t, fields), HasOthers: true}); !change.Effects().Loosens() {
+		t.Errorf("the effects are: %s", describe(change))
 	}
 }
 

@@ -85,6 +85,15 @@ func (l *Ledger) ResetPeak(ctx context.Context, of credential.Handle) error {
 	})
 }
 
+// BookIn returns the book of a credential as a transaction sees it, or [kv.ErrNotFound].
+func BookIn(tx *kv.Tx, of credential.Handle) (*book.Book, error) {
+	text, _, err := tx.Get(bookKey(of))
+	if err != nil {
+		return nil, err
+	}
+	return book.Decode(text, book.AllFormats)
+}
+
 // NoteRestore tells the books of a restored state that they lack the orders since the backup.
 func NoteRestore(tx *kv.Tx, now time.Time) error {
 	formats, err := new(Ledger).formats(tx)
