@@ -135,7 +135,7 @@ func (s planService) ApplyPlan(ctx context.Context, _ *warderv1.ApplyPlanRequest
 			}
 			for _, some := range warnings {
 				if err == nil {
-					err = stream.Send(&warderv1.ApplyPlanResponse{Step: uint32(done), Warnings: some}) //nolint:gosec // at most 1,000
+					err = kv.WrapPostCommitReadError(stream.Send(&warderv1.ApplyPlanResponse{Step: uint32(done), Warnings: some})) //nolint:gosec // at most 1,000
 				}
 				done++
 			}

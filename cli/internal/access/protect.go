@@ -70,6 +70,9 @@ If you have no factor yet, run the command as root on a node, with --socket and 
 						return err
 					}
 				}
+				if !isRoot && approvals == 0 && lacksFactor(c) && isUnprotected(c) {
+					return failure.Refusal("run on the node's machine: "+commandForRoot(c), "you have no second factor, so the policy would lock you out")
+				}
 				reply, err := storeProtection(c, approvals)
 				return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("policy", output.FullName(protectionNamespace, protectionName)) })
 			})(cmd, nil)
@@ -152,6 +155,17 @@ func OfferProtectionAsRoot(root *session.Client) error {
 	return err
 }
 
+func lacksFactor(c *session.Client) bool {
+	own, err := c.Factors.ListOwnFactors(c.Context(), &warderv1.ListOwnFactorsRequest{})
+	return err == nil && len(own.GetFactors()) == 0
+}
+
+// commandForRoot returns the command that adds the user's first factor, and stores the policy.
+func commandForRoot(c *session.Client) string {
+	path, _ := c.ContextPath()
+	return fmt.Sprintf("sudo warder policy protect --totp --context %s --socket %s", output.Safe(path), command.DefaultSocket)
+}
+
 func isUnprotected(root *session.Client) bool {
 	_, err := root.Policies.GetPolicy(root.Context(), &warderv1.GetPolicyRequest{Namespace: protectionNamespace, Name: protectionName})
 	return errors.Is(err, client.ErrNotFound)
@@ -167,10 +181,9 @@ func OfferProtection(c *session.Client, loosening proto.Message) {
 	if verdict == nil || verdict.GetSecondFactorWithin() != nil || len(verdict.GetApprovals()) > 0 || c.DryRun(protection(0)) == nil {
 		return
 	}
-	if own, _ := c.Factors.ListOwnFactors(c.Context(), &warderv1.ListOwnFactorsRequest{}); len(own.GetFactors()) == 0 {
-		path, _ := c.ContextPath()
+	if lacksFactor(c) {
 		c.Logf("\nA program of your user can use your key to raise this limit. To demand a second factor for that, run on the node's machine:\n"+
-			"  sudo warder policy protect --totp --context %s --socket %s", output.Safe(path), command.DefaultSocket)
+			"  %s", commandForRoot(c))
 	} else if askYes(c.Session, "\n"+protectionQuestion) {
 		if _, err := storeProtection(c, 0); err != nil {
 			c.LogWarnings([]string{"the policy was not stored; to try again, run warder policy protect: " + failure.Summary(err)})

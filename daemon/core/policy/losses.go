@@ -126,6 +126,10 @@ func (f *LossFinder) rulesIn(s statement) []rule {
 		r.resource = entity
 	}
 	for _, action := range append(slices.Collect(maps.Keys(neededActions)), TokenIssue) {
+		isNeutral := neededActions[action] || action == TokenIssue || !action.MayLoosen() && !action.Reveals() // if a workload asks
+		if !r.isPermit && isNeutral && strings.Contains(r.text, "\nwhen { context.loosens || context.reveals }") {
+			continue
+		}
 		if s.coversAction(cedar.NewEntityUID("Action", cedar.String(action))) && (only == "" || slices.Contains(actionSpecs()[action].Resources, only)) {
 			r.action = action
 			rules = append(rules, r)

@@ -66,13 +66,17 @@ func TestProtectingChangesAtATerminal(t *testing.T) {
 	expect("bot add grid --out DIR/a"+flags, true, says("unexpected"), "sudo warder policy protect --totp --context ")
 	expect("limit delete grid", false, says("no"), "loosens: .*removes all bounds.*Type yes.*not done")
 	u.run("limit show grid", "1000")
-	u.refuse("policy protect", "factor") // it would lock the only operator out
+	u.refuse("policy protect", "no second factor", "sudo warder policy protect") // it would lock the only operator out
 
 	var secret []byte
-	password := expect("policy protect --totp --socket "+socket, true, func(shown string) string {
+	protected := expect("policy protect --totp --socket "+socket, true, func(shown string) string {
 		secret, _ = base32.StdEncoding.DecodeString(regexp.MustCompile(`Set-up key for the app: (\w+)`).FindStringSubmatch(shown)[1])
 		return factortest.Code(secret, time.Now())
-	}, `password for the app's codes: (\S+).*system/confirm-changes`)[1]
+	}, `^.*password for the app's codes: (\S+).*system/confirm-changes.*`)
+	if strings.Contains(protected[0], "can stop the exits") {
+		t.Errorf("a false warning:\n%s", protected[0])
+	}
+	password := protected[1]
 	u.run("policy protect", "system/confirm-changes")
 
 	u.refuse("limit delete grid --yes", "SECOND_FACTOR_REQUIRED")
