@@ -281,6 +281,7 @@ func TestOneApplyGivesOneMessage(t *testing.T) {
 	f.editConfig("shop/policies/grid.cedar", `permit (principal, action == Action::"credential.use", resource);`)
 	f.warder("apply $DIR/config --dry-run", "loosens: .*777")
 	f.warder(applyConfig)
+	f.await("slack", "777") // the message of a halt would overtake it
 	f.warder("halt --credential shop/main --reason last")
 	f.await("slack", "last")
 	var about []stubreceiver.Message
