@@ -68,7 +68,8 @@ At an exchange of binary options, the stakes of a day may add up to B. The bot m
 add --real-money.
 
 With --mcp, the bot is an MCP server for a language model, and the command prints its entry for "mcpServers". Such a bot cannot repeat an
-entry within a minute. Add --approve-above to approve its large entries yourself. docs/guides/models.md has the steps.
+entry within a minute, or set a mode for all symbols. Add --approve-above to approve its large entries yourself. docs/guides/models.md
+has the steps.
 
 The command overwrites nothing. If it stops half way, for example because others must approve a step, repeat it: it continues.
 
