@@ -272,7 +272,9 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 			if c.known && procedure == "LeaseService/RenewLease" && got.reason == "LEASE_INVALID" {
 				continue
 			}
-			needsNoRights := procedure == "IdentityService/RenewCertificate" || procedure == "LeaseService/ListBrokers" || procedure == "AlertService/ReportAgent"
+			needsNoRights := slices.Contains([]string{
+				"IdentityService/RenewCertificate", "LeaseService/ListBrokers", "AlertService/ReportAgent", "TurnService/TakeTurn",
+			}, procedure)
 			if permitted := c.known && needsNoRights && got.status == http.StatusOK; !permitted && !slices.Contains(c.reasons, got.reason) {
 				t.Errorf("%s, %s: %d %s; want a refusal with one of %v", procedure, c.name, got.status, got.body, c.reasons)
 			}

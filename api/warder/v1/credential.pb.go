@@ -840,10 +840,12 @@ func (x *RevealCredentialRequest) GetVersion() uint32 {
 }
 
 type RevealCredentialResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Fields        []*SecretField         `protobuf:"bytes,1,rep,name=fields,proto3" json:"fields,omitempty"`
-	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
-	State         VersionState           `protobuf:"varint,3,opt,name=state,proto3,enum=warder.v1.VersionState" json:"state,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Fields  []*SecretField         `protobuf:"bytes,1,rep,name=fields,proto3" json:"fields,omitempty"`
+	Version uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	State   VersionState           `protobuf:"varint,3,opt,name=state,proto3,enum=warder.v1.VersionState" json:"state,omitempty"`
+	// What is left of a retired version's grace period.
+	EndsIn        *durationpb.Duration `protobuf:"bytes,4,opt,name=ends_in,json=endsIn,proto3" json:"ends_in,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -897,6 +899,13 @@ func (x *RevealCredentialResponse) GetState() VersionState {
 		return x.State
 	}
 	return VersionState_VERSION_STATE_UNSPECIFIED
+}
+
+func (x *RevealCredentialResponse) GetEndsIn() *durationpb.Duration {
+	if x != nil {
+		return x.EndsIn
+	}
+	return nil
 }
 
 type RotateCredentialRequest struct {
@@ -1682,11 +1691,12 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x17RevealCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\rR\aversion\"\x93\x01\n" +
+	"\aversion\x18\x03 \x01(\rR\aversion\"\xc7\x01\n" +
 	"\x18RevealCredentialResponse\x12.\n" +
 	"\x06fields\x18\x01 \x03(\v2\x16.warder.v1.SecretFieldR\x06fields\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12-\n" +
-	"\x05state\x18\x03 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\"\xde\x03\n" +
+	"\x05state\x18\x03 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\x122\n" +
+	"\aends_in\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x06endsIn\"\xde\x03\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x129\n" +
@@ -1826,39 +1836,40 @@ var file_warder_v1_credential_proto_depIdxs = []int32{
 	4,  // 9: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
 	2,  // 10: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
 	25, // 11: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
-	2,  // 12: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
-	27, // 13: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
-	4,  // 14: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
-	4,  // 15: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
-	0,  // 16: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
-	17, // 17: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
-	18, // 18: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
-	18, // 19: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
-	1,  // 20: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
-	4,  // 21: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
-	5,  // 22: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
-	7,  // 23: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
-	9,  // 24: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
-	11, // 25: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
-	13, // 26: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
-	15, // 27: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
-	19, // 28: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
-	21, // 29: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
-	23, // 30: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
-	6,  // 31: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
-	8,  // 32: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
-	10, // 33: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
-	12, // 34: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
-	14, // 35: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
-	16, // 36: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
-	20, // 37: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
-	22, // 38: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
-	24, // 39: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
-	31, // [31:40] is the sub-list for method output_type
-	22, // [22:31] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	27, // 12: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
+	2,  // 13: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
+	27, // 14: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
+	4,  // 15: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
+	4,  // 16: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
+	0,  // 17: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
+	17, // 18: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
+	18, // 19: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
+	18, // 20: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
+	1,  // 21: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
+	4,  // 22: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
+	5,  // 23: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
+	7,  // 24: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
+	9,  // 25: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
+	11, // 26: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
+	13, // 27: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
+	15, // 28: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
+	19, // 29: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
+	21, // 30: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
+	23, // 31: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
+	6,  // 32: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
+	8,  // 33: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
+	10, // 34: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
+	12, // 35: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
+	14, // 36: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
+	16, // 37: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
+	20, // 38: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
+	22, // 39: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
+	24, // 40: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
+	32, // [32:41] is the sub-list for method output_type
+	23, // [23:32] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_credential_proto_init() }
