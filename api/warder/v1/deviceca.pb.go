@@ -611,7 +611,9 @@ type DeviceProfile struct {
 	// The address of the revocation list, for the certificates.
 	CrlUrl string `protobuf:"bytes,13,opt,name=crl_url,json=crlUrl,proto3" json:"crl_url,omitempty"`
 	// IPv4 or IPv6 addresses, for a server that devices reach without a name.
-	IpAddresses   []string `protobuf:"bytes,14,rep,name=ip_addresses,json=ipAddresses,proto3" json:"ip_addresses,omitempty"`
+	IpAddresses []string `protobuf:"bytes,14,rep,name=ip_addresses,json=ipAddresses,proto3" json:"ip_addresses,omitempty"`
+	// Workloads can order certificates for servers over ACME, for the names that policies permit. It needs server.
+	Acme          bool `protobuf:"varint,15,opt,name=acme,proto3" json:"acme,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -742,6 +744,13 @@ func (x *DeviceProfile) GetIpAddresses() []string {
 		return x.IpAddresses
 	}
 	return nil
+}
+
+func (x *DeviceProfile) GetAcme() bool {
+	if x != nil {
+		return x.Acme
+	}
+	return false
 }
 
 type PutDeviceProfileRequest struct {
@@ -1161,7 +1170,7 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\x15DeleteDeviceCARequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x18\n" +
-	"\x16DeleteDeviceCAResponse\"\xf1\x05\n" +
+	"\x16DeleteDeviceCAResponse\"\x85\x06\n" +
 	"\rDeviceProfile\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x121\n" +
@@ -1179,7 +1188,8 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"listedOnly\x12/\n" +
 	"\x0etpm_makers_pem\x18\f \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\ftpmMakersPem\x12!\n" +
 	"\acrl_url\x18\r \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06crlUrl\x121\n" +
-	"\fip_addresses\x18\x0e \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\x10\"\x04r\x02(@R\vipAddresses\"\x7f\n" +
+	"\fip_addresses\x18\x0e \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\x10\"\x04r\x02(@R\vipAddresses\x12\x12\n" +
+	"\x04acme\x18\x0f \x01(\bR\x04acme\"\x7f\n" +
 	"\x17PutDeviceProfileRequest\x12:\n" +
 	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileB\x06\xbaH\x03\xc8\x01\x01R\aprofile\x12(\n" +
 	"\x10move_servers_now\x18\x02 \x01(\bR\x0emoveServersNow\"j\n" +

@@ -59,6 +59,7 @@ var (
 	KeyDestroy               = declare("key.destroy", on(Key), operators(), nil, "destroy one version of a key")
 	DeviceEnrolmentToken     = declare("device.enrolment-token", on(Device), operators(), nil, "create a token with which one device can enrol")
 	DeviceRenew              = Declare(ActionSpec{Name: "device.renew", Resources: on(Device), Principals: []identity.Kind{identity.Device}, Feature: version.AccountLimits, Doc: "deprecated: renew a device's own certificate; needed only where a policy names this action"})
+	ACMEOrder                = Declare(ActionSpec{Name: "acme.order", Resources: on(DeviceProfile), Principals: []identity.Kind{identity.Workload}, Context: serverNameContext(), Feature: version.Release040, NeverLoosens: true, Doc: "get one name or address into a server's certificate; only a permit that names this action gives it"})
 	TokenIssue               = declare("token.issue", on(Token), allExceptNodes(), tokenContext(), "get a token for oneself")
 	TokenInspect             = declare("token.inspect", on(Token), allKinds(), nil, "read the claims and state of a token")
 	TokenRevoke              = declare("token.revoke", on(Token), allExceptNodes(), nil, "revoke a token or a lease")
@@ -225,6 +226,15 @@ func signContext() []ContextAttribute {
 		{Name: "borrows", Type: TypeBool, Optional: true, Doc: "whether the exchange may lend money or coins for the request; absent if that is not certain"},
 		{Name: "leverage", Type: TypeLong, Optional: true, Doc: "leverage that the request sets, in hundred-millionths"},
 		{Name: "account", Type: TypeString, Optional: true, Doc: "demo or real; for each trade in binary options, and real if that is not certain"},
+	}
+}
+
+// serverNameContext has an attribute for each type of name, so that a pattern for one type matches no other.
+func serverNameContext() []ContextAttribute {
+	return []ContextAttribute{
+		{Name: "dns", Type: TypeString, Default: "", Doc: "a DNS name in lower case, such as mqtt.example.com; empty for a wildcard or an address"},
+		{Name: "wildcard", Type: TypeString, Default: "", Doc: "such as *.example.com; otherwise empty"},
+		{Name: "ip", Type: TypeString, Default: "", Doc: "an address in its shortest form, such as 192.0.2.40 or 2001:db8::1; otherwise empty"},
 	}
 }
 
