@@ -74,6 +74,7 @@ func requests(t testing.TB, namespace string) map[string]string {
 
 		"CredentialService/PutCredential":            fmt.Sprintf(`{%s,"profile":"static",%s}`, object, fields),
 		"CredentialService/ListCredentials":          fmt.Sprintf(`{"namespace":%q}`, namespace),
+		"CredentialService/ListVaultFolder":          fmt.Sprintf(`{"namespace":%q,"mount":"secret"}`, namespace),
 		"CredentialService/GetCredential":            fmt.Sprintf(`{%s}`, object),
 		"CredentialService/RevealCredential":         fmt.Sprintf(`{%s}`, object),
 		"CredentialService/RotateCredential":         fmt.Sprintf(`{%s,%s}`, object, fields),

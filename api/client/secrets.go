@@ -273,11 +273,16 @@ func isRevocation(err error) bool {
 // ReadCredential returns the active version of the credential namespace/name. For a workload or a device without [Config].Token, it
 // requests a new token each time. So a refusal is never about an old token.
 func (c *Client) ReadCredential(ctx context.Context, fullName string) (Secret, error) {
+	return c.ReadCredentialAt(ctx, fullName, "")
+}
+
+// ReadCredentialAt is like [Client.ReadCredential]. Unless vaultPath is empty, a credential with another path in Vault gives [ErrNotFound].
+func (c *Client) ReadCredentialAt(ctx context.Context, fullName, vaultPath string) (Secret, error) {
 	ctx, namespace, name, err := c.withOwnToken(ctx, "credential.reveal", "credential", fullName)
 	if err != nil {
 		return Secret{}, err
 	}
-	response, err := c.Credentials.RevealCredential(ctx, &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name})
+	response, err := c.Credentials.RevealCredential(ctx, &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, VaultPath: vaultPath})
 	if err != nil {
 		return Secret{}, err
 	}

@@ -43,8 +43,8 @@ var (
 	ApprovalApprove          = declare("approval.approve", on(Policy), operators(), nil, "see, approve and reject the requests for which this policy demands approvals")
 	ApprovalBreakGlass       = declare("approval.break-glass", on(Policy), operators(), nil, "skip the approvals that this policy demands; only a permit that names this action gives it")
 	CredentialWrite          = declare("credential.write", on(Credential), operators(), nil, "store a new credential")
-	CredentialRead           = declare("credential.read", on(Credential, Namespace), operatorsAndWorkloads(), nil, "read or list credentials, without their secrets")
-	CredentialReveal         = declare("credential.reveal", on(Credential), operatorsAndWorkloads(), nil, "read the secrets of a credential, or choose where they are sent")
+	CredentialRead           = declare("credential.read", on(Credential, Namespace), operatorsAndWorkloads(), pathContext(), "read or list credentials, without their secrets")
+	CredentialReveal         = declare("credential.reveal", on(Credential), operatorsAndWorkloads(), pathContext(), "read the secrets of a credential, or choose where they are sent")
 	CredentialRotate         = declare("credential.rotate", on(Credential), operators(), nil, "replace or check the secrets of a credential, change its settings, or log in with it")
 	CredentialSign           = declare("credential.sign", on(Credential), operatorsAndWorkloads(), signContext(), "sign a request to an exchange")
 	CredentialUse            = declare("credential.use", on(Credential), operatorsAndWorkloads(), signContext(), "send a request to an exchange through the gateway, without seeing its signature")
@@ -189,6 +189,14 @@ func identityContext() []ContextAttribute {
 
 func issuerContext() []ContextAttribute {
 	return []ContextAttribute{{Name: "identity", Type: TypeString, Optional: true, Doc: "the identity in the request, such as workload:trading/bot"}}
+}
+
+// VaultPathAttribute lets policies name the folders of Vault, which the names of credentials do not keep apart.
+const VaultPathAttribute = "vault_path"
+
+func pathContext() []ContextAttribute {
+	const doc = "the secret's path in Vault, such as secret/prod/db, or the listed folder, such as secret/prod/; otherwise empty"
+	return []ContextAttribute{{Name: VaultPathAttribute, Type: TypeString, Default: "", Doc: doc}}
 }
 
 func keyContext() []ContextAttribute {
