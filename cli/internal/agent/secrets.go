@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/cli/internal/certfile"
+	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
 )
@@ -57,6 +58,8 @@ older versions, need the action credential.read. For the keys in --vault-key, th
 	f.BoolVar(&o.once, "once", false, "write the files and exit, for example in an init container")
 	o.watchOptions.addFlags(cmd)
 	o.vaultOptions.addFlags(cmd, &o.maxAge)
+	command.GroupFlags(cmd, "files", "file template mode owner reload once")
+	command.GroupFlags(cmd, "Vault's clients", "vault-listen vault-token-file vault-path vault-mount vault-key vault-database")
 	return cmd
 }
 

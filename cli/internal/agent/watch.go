@@ -57,6 +57,7 @@ func newWatcher(c *session.Client, o watchOptions, names []string) (*watcher, er
 		own.Close()
 		return nil, err
 	}
+	c.HandleSignals()
 	return &watcher{Client: own, store: store}, nil
 }
 
