@@ -7,11 +7,10 @@ import (
 
 func TestBotTradesThroughANodeWhoseClockIsBehind(t *testing.T) {
 	forClosingMarkets(t, func(*twinMarket) bool { return true }, func(t *testing.T, w *twin) {
-		node := startVirtualNode(t, 1, w.stub.Dial)
-		node.stop()
-		node.clockError.Store(int64(-10 * time.Second))
-		node.start()
-		w.connectThrough(node, false)
+		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		w.node.stop()
+		w.node.clockError.Store(int64(-10 * time.Second))
+		w.node.start()
 		time.Sleep(roundTime)
 		if w.trade(enter); w.amount == 0 {
 			t.Fatalf("the bot could not enter: %q", w.failures)
