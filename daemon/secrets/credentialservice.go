@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -156,6 +157,9 @@ func (s credentialService) RevealCredential(ctx context.Context, request *warder
 	}
 	s.readers.Note(AuthorizedCredential(ctx), rpc.CallerOf(ctx).Principal, version.Number, version.Created)
 	answer := &warderv1.RevealCredentialResponse{Version: version.Number, State: versionStates.Wire(version.State)}
+	if !version.Destroyed.IsZero() {
+		answer.EndsIn = durationpb.New(version.Destroyed.Sub(s.clock()))
+	}
 	for name, value := range values {
 		answer.Fields = append(answer.Fields, &warderv1.SecretField{Name: name, Value: bytes.Clone(value.Reveal())})
 	}
