@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -50,7 +51,14 @@ func prepareSignals(program *exec.Cmd, withChildren, atTerminal bool) func(sysca
 			}
 		}
 		err := os.ErrProcessDone
-		for pid := range family {
+		for left := maps.Clone(family); len(left) > 0; {
+			pid := slices.Min(slices.Collect(maps.Keys(left)))
+			for range len(left) { // parents go first, because a shell would run its next command when a child ends
+				if left[parents[pid]] {
+					pid = parents[pid]
+				}
+			}
+			delete(left, pid)
 			if syscall.Kill(pid, signal) == nil {
 				err = nil
 			}
