@@ -46,12 +46,8 @@ func judgePutPolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 func judgeDeletePolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	at := change.Target.Resource
 	stored, exists, err := policy.FindTx(tx, at.Namespace, at.Name)
-	switch {
-	case !exists:
-	case policy.DeletionLoosens(stored):
+	if exists && policy.DeletionLoosens(stored) {
 		change.Add(effect.Loosens("deletes a policy that forbids something").GiveAccess())
-	case change.Caller.Principal.Kind == identity.Workload && policy.MayApplyToOperators(stored):
-		change.Add(effect.Loosens("deletes a policy that operators may need to watch or stop this workload"))
 	}
 	return err
 }

@@ -20,7 +20,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -42,8 +41,7 @@ func TestMain(m *testing.M) {
 // node is a fake node that reveals the credentials shop/app and shop/db, and renews no certificate.
 type node struct {
 	warderv1connect.UnimplementedCredentialServiceHandler
-	dir      string
-	rotation atomic.Pointer[rotation]
+	dir string
 
 	mu       sync.Mutex
 	failures map[string]warderv1.Reason // by the credential's name
@@ -61,7 +59,6 @@ func startNode(t *testing.T) *node {
 	check(t, err)
 	mux := http.NewServeMux()
 	mux.Handle(warderv1connect.NewCredentialServiceHandler(n))
-	mux.Handle(warderv1connect.NewTurnServiceHandler(n))
 	server := &http.Server{Handler: mux}
 	server.SetKeepAlivesEnabled(false)
 	go server.Serve(listener)
@@ -80,9 +77,6 @@ func (n *node) RevealCredential(_ context.Context, request *warderv1.RevealCrede
 		return nil, reason.New(why, "the test says so")
 	}
 	n.answers--
-	if r := n.rotation.Load(); r != nil {
-		return r.reveal(request.GetVersion())
-	}
 	return &warderv1.RevealCredentialResponse{Version: 1, Fields: []*warderv1.SecretField{
 		{Name: "PASSWORD", Value: []byte("secret of " + request.GetName())}, {Name: "api.key", Value: []byte("key")}, {Name: "EMPTY"},
 	}}, nil
