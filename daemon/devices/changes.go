@@ -26,6 +26,9 @@ func judgePutProfile(_ context.Context, tx *kv.Tx, change *access.Change) error 
 	if was.CA.String() != is.GetCa() {
 		change.Add(effect.Interrupts("moves the devices from the CA %s to %s, which their servers must trust", was.CA, is.GetCa()).ToAccept())
 	}
+	if was.ACME && !is.GetAcme() {
+		change.Add(effect.Interrupts("switches ACME off, so servers can no longer renew their certificates").ToAccept())
+	}
 	if is.GetRenewAfterExpiry().AsDuration() < was.RenewAfterExpiry {
 		change.Add(effect.Interrupts("shortens renew_after_expiry, also for devices that are away now").ToAccept())
 	}

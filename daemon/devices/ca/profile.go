@@ -54,6 +54,8 @@ type Profile struct {
 	Order uint64 `json:"order,omitempty"`
 	// FirstGroups is what Groups was before that feature, for the devices from that time. It is nil until the profile is put again.
 	FirstGroups []identity.Name `json:"first_groups,omitzero"`
+
+	ordered []string // see [Store.IssueToServer]
 }
 
 // Holder is what a profile can write into a device's certificate.
@@ -104,6 +106,9 @@ func (p Profile) template(to Holder, trustDomain string) (template *x509.Certifi
 	if p.CRLURL != "" {
 		template.CRLDistributionPoints = []string{p.CRLURL}
 	}
+	if len(p.ordered) > 0 {
+		limitToServer(template, p.ordered)
+	}
 	return template, nil
 }
 
@@ -148,6 +153,9 @@ func (s *Store) PutProfile(ctx context.Context, p Profile) error {
 	}
 	return kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
 		if _, err := Get(tx, p.Namespace, p.CA); err != nil {
+			return err
+		}
+		if err := p.checkACME(tx); err != nil {
 			return err
 		}
 		hasUpkeep, err := upgrade.Enabled(tx, version.FleetUpkeep)
