@@ -140,6 +140,14 @@ type Audit struct {
 	AnchorInterval time.Duration `yaml:"anchor_interval"` // how often the log's checkpoint is stored in the replicated state; default 5s
 	Retention      Retention     `yaml:"retention"`
 	Ship           Ship          `yaml:"ship"`
+	// Witnesses is a list of servers that cosign the log's checkpoints (C2SP tlog-witness), each with `url` and `key`; at most 8.
+	Witnesses []Witness `yaml:"witnesses"`
+}
+
+// Witness is a server that refuses to cosign a log that was rolled back or rewritten.
+type Witness struct {
+	URL string `yaml:"url"` // its prefix for submissions
+	Key string `yaml:"key"` // NAME+ID+KEY
 }
 
 // Retention says which audit records the node deletes. With backup.destination, it deletes only those of which it has verified a copy there.
