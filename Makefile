@@ -61,16 +61,21 @@ internal/e2e/clients/node_modules/.package-lock.json: internal/e2e/clients/packa
 
 build: ## build .build/warder
 	@mkdir -p $(BUILD)
-	go build -o $(BUILD)/warder ./cli/warder
+	@deploy/build-program $(BUILD)/warder ./cli/warder
 
 man: ## write the man pages to .build/man, and print how to install them
 	@go run ./cli/manpages $(BUILD)/man/man1
 	@echo "read one:    man -M $(BUILD)/man warder-credential-put"
 	@echo "install all: sudo install -D -m 0644 -t /usr/local/share/man/man1 $(BUILD)/man/man1/*"
 
+.PHONY: site
+site: ## build the manual as a site with search in .build/site, and check its links; needs micromamba
+	@deploy/install-programs $(BIN)/site mdbook=0.5.2 lychee=0.23.0
+	@PATH="$(BIN)/site/bin:$$PATH" deploy/build-site $(BUILD)/site
+
 demo-programs: build
-	go build -o $(BUILD)/stubexchange ./internal/stubexchange/stubexchange
-	cd deploy/demo/bot && go build -o $(CURDIR)/$(BUILD)/bot .
+	@deploy/build-program $(BUILD)/stubexchange ./internal/stubexchange/stubexchange
+	@cd deploy/demo/bot && ../../build-program $(CURDIR)/$(BUILD)/bot .
 
 run: deps demo-programs ## start three nodes with SoftHSM tokens, show the main features, and keep running until Ctrl-C
 	@deploy/demo/demo --stay
@@ -107,6 +112,8 @@ CONCURRENT = $(sort ./cli/ $(dir $(addprefix ./,$(shell grep -rlE --include='*.g
 EXHAUSTIVE := TestEveryRPCCanNeedApproval|TestEveryRequestIsRecordedOnce|TestFailedRequestIssuesNothing|TestClusterRunsForYears
 EXHAUSTIVE := $(EXHAUSTIVE)|TestEveryChangedByte|TestChangedByteAfterTheMark|TestChangedRowsAreDetected|TestDamageAfterCrashIsDetected
 EXHAUSTIVE := $(EXHAUSTIVE)|TestSimilarParameterNames|TestSignatureCoverage|TestWycheproof|TestRestoreDoesNotKeepLargeValuesInMemory
+# The race detector also needs more memory than this test allows.
+EXHAUSTIVE := $(EXHAUSTIVE)|TestLargeInputIsRefusedWithinBounds
 
 # The race detector makes nodes several times slower. With more packages at once than processors, their leaders miss heartbeats.
 # By default, it also lets each child process sleep for a second before it exits.
@@ -265,7 +272,7 @@ ci: linters test breaking race smoke ## run what CI runs
 
 nightly: ## run what is too slow or too random for CI, with a random seed; SEED= repeats a run
 	@seed=$(if $(filter command,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
-		$(MAKE) --no-print-directory SEED=$$seed clients-check test-long simulate fuzz race-long e2e workloads mcp benchmarks
+		$(MAKE) --no-print-directory SEED=$$seed site clients-check test-long simulate fuzz race-long e2e workloads mcp benchmarks
 	@echo "nightly: all passed"
 
 clean: ## delete the build and the demo's files

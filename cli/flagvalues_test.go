@@ -2,20 +2,29 @@ package cli_test
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"warder/cli"
 )
 
-// wantRefusal runs a command without a context, so only a check before the first request can print the text.
-func wantRefusal(t *testing.T, command, want string) {
-	t.Helper()
+// runWithoutContext runs a command that cannot reach a node, and returns its exit code and all its output.
+func runWithoutContext(t *testing.T, command string) (code int, output string) {
 	var out bytes.Buffer
 	env := helpEnv(&out, strings.Fields(command)...)
 	env.Stdin = strings.NewReader("")
-	if code := cli.Run(t.Context(), env); code != 1 || !strings.Contains(out.String(), want) {
-		t.Errorf("warder %s: exit code %d, want 1 and %q\n%s", command, code, want, &out)
+	return cli.Run(t.Context(), env), out.String()
+}
+
+// wantRefusal runs a command without a context, so only a check before the first request can print the text.
+func wantRefusal(t *testing.T, command, want string) {
+	t.Helper()
+	if code, out := runWithoutContext(t, command); code != 1 || !strings.Contains(out, want) {
+		t.Errorf("warder %s: exit code %d, want 1 and %q\n%s", command, code, want, out)
 	}
 }
 
@@ -24,7 +33,97 @@ func TestRepeatedFlagsRefuseLists(t *testing.T) {
 		"agent secrets --vault-key transit/a=x,transit/b=y",
 		"agent secrets --vault-database db/creds/a=x,db/creds/b=y",
 		"agent secrets --vault-mount a=kv-v1,b=kv-v2",
+		"agent secrets --vault-path secret/a=x,secret/b=y",
 	} {
 		wantRefusal(t, command, "repeat the flag")
+	}
+}
+
+// tryEveryFlag gives each flag of each command a value, and makes the checks that precede the command. It runs no command.
+// It leaves out flags that cannot parse the value.
+func tryEveryFlag(t *testing.T, value string, check func(cmd *cobra.Command, flag, warnings string, refusal error)) {
+	var out bytes.Buffer
+	root := cli.Commands(helpEnv(&out))
+	for _, cmd := range allCommands(root) {
+		if cmd.PersistentPreRunE != nil && cmd != root || cmd.PersistentPreRun != nil {
+			t.Errorf("%s replaces the checks of all commands", cmd.CommandPath())
+		}
+		cmd.SetContext(t.Context())
+		cmd.InheritedFlags() // adds them to cmd.Flags
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if f.Name == "format" || cmd.Flags().Set(f.Name, value) != nil {
+				return
+			}
+			out.Reset()
+			refusal := root.PersistentPreRunE(cmd, nil)
+			check(cmd, "--"+f.Name, out.String(), refusal)
+			cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Changed = false })
+		})
+	}
+}
+
+func TestNoFlagIsEmptyInSilence(t *testing.T) {
+	var refused []string
+	tryEveryFlag(t, "", func(cmd *cobra.Command, flag, warnings string, refusal error) {
+		call := strings.TrimPrefix(cmd.CommandPath(), "warder ") + " " + flag
+		if refusal != nil {
+			refused, warnings = append(refused, call), refusal.Error()
+		}
+		if !strings.Contains(warnings, flag+" is empty") {
+			t.Errorf("%s '' prints %q", call, warnings)
+		}
+	})
+	for _, call := range []string{
+		"exec --context", "exec --sign-in", "exec --certificate", "exec --token", "agent run --context", "credential show --field",
+		"feed verify --from", "operator rotate root --node", "backup restore --at", "recovery run --at", "export --namespace",
+		"credential export --out", "key decrypt --out", "key data-key --out", "key encrypt --associated-data", "key data-key --associated-data",
+		"credential put --vault-path", "agent secrets --owner", "identity create --out", "key sign --out", "key import --verify",
+		"bot add --approve-above", "bot add --max-drawdown",
+	} {
+		if !slices.Contains(refused, call) {
+			t.Errorf("%s '' runs", call)
+		}
+	}
+	for _, call := range refused {
+		if strings.HasPrefix(call, "halt --") || strings.HasPrefix(call, "close ") || strings.HasPrefix(call, "version ") ||
+			call == "key decrypt --associated-data" || call == "credential list --namespace" {
+			t.Errorf("%s '' is refused", call)
+		}
+	}
+}
+
+func TestAFlagWithAValueGetsNoWarning(t *testing.T) {
+	tryEveryFlag(t, "x", func(cmd *cobra.Command, flag, warnings string, refusal error) {
+		if warnings != "" || refusal != nil && strings.Contains(refusal.Error(), "empty") {
+			t.Errorf("%s %s x: %q, %v", cmd.CommandPath(), flag, warnings, refusal)
+		}
+	})
+}
+
+func TestAFlagDoesNotTakeTheNextOneForItsValue(t *testing.T) {
+	wantRefusal(t, "identity create workload:shop/web --out --format=json", "--out has no value, and takes --format for it")
+	wantRefusal(t, "exec --context -- true", "--context has no value")
+	wantRefusal(t, "halt --reason --reduce-only", "warning: --reason has no value, and takes --reduce-only for it")
+}
+
+func TestHelpRefusesWordsThatItDoesNotKnow(t *testing.T) {
+	for command, want := range map[string]string{
+		"help limitz": "did you mean warder limit?", "help bot addd": "did you mean warder bot add?", "help nonsense": "warder help topics",
+		"limits --help": "did you mean warder limit?", "bot addd --help": "did you mean warder bot add?", "help ../go.mod": "unknown command or topic",
+	} {
+		if code, out := runWithoutContext(t, command); code != 1 || !strings.Contains(out, want) || strings.Contains(out, "Commands:") {
+			t.Errorf("warder %s: exit code %d, want 1 and %q\n%s", command, code, want, out)
+		}
+	}
+}
+
+func TestHelpShowsTheManual(t *testing.T) {
+	for command, want := range map[string]string{
+		"help limits": "## A bot can always get out", "help docs/reference/limits.md": "# Limits of size and rate", "help topics": "operate/install",
+		"help apply": "Usage:", "help guides/apply": "```", "help bot add grid": "--budget", "bot add grid --help": "--budget",
+	} {
+		if code, out := runWithoutContext(t, command); code != 0 || !strings.Contains(out, want) {
+			t.Errorf("warder %s: exit code %d, want 0 and %q\n%.400s", command, code, want, out)
+		}
 	}
 }

@@ -90,7 +90,7 @@ func TestHelpTexts(t *testing.T) {
 func TestExamples(t *testing.T) {
 	for _, cmd := range commandTree() {
 		_, examples, _ := strings.Cut(helpOf(t, cmd), "\nExamples:\n")
-		examples, _, _ = strings.Cut(examples, "\nFlags:\n")
+		examples, _, _ = strings.Cut(examples, "\nFlags")
 		examples, _, _ = strings.Cut(examples, "\nGlobal flags")
 		shown := cmd.HasSubCommands() || !cmd.Runnable()
 		for _, args := range warderCalls(examples) {

@@ -45,7 +45,8 @@ func Run(ctx context.Context, env Env) int {
 	root.SetArgs(env.Args)
 	root.SetIn(env.Stdin)
 	root.SetErr(env.Stderr)
-	cmd, err := root.ExecuteContextC(ctx)
+	defer sess.ExitIfStuck(ctx)()
+	cmd, err := command.Execute(ctx, root)
 	return sess.End(ctx, cmd, err)
 }
 
@@ -67,7 +68,7 @@ func newRootCmd(sess *session.Session) *cobra.Command {
 	)
 	root.Long = `Warder stores secrets and signing keys, and lets others use them without seeing them.
 
-New here? Run "warder server --dev" and follow the instructions that it prints. Or follow docs/tutorial.md to a bot's first order.`
+New here? Run "warder server --dev" and follow the instructions that it prints. Or follow "warder help tutorial" to a bot's first order.`
 	root.Version, root.PersistentPreRunE = sess.Env.Version, sess.Begin
 	sess.AddGlobalFlags(root)
 	return root

@@ -40,7 +40,7 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "cluster imports no other part", from: `cluster(/.*)?`, to: `.*`, exceptTo: `(cluster|internal)(/.*)?`},
 	{rule: "api imports no other part", from: `api(/.*)?`, to: `.*`, exceptTo: `(api|internal)(/.*)?`},
 	{rule: "internal imports no part", from: `internal/.*`, exceptFrom: `internal/e2e(/.*)?`, to: `.*`, exceptTo: `internal/.*`},
-	{rule: "commands reach the daemon only through api", from: `cli(/.*)?`, exceptFrom: programPackages, to: `.*`, exceptTo: `(cli|api|internal)(/.*)?`},
+	{rule: "commands reach the daemon only through api", from: `cli(/.*)?`, exceptFrom: programPackages, to: `.*`, exceptTo: `(cli|api|internal|docs)(/.*)?`},
 	{rule: "the daemon knows nothing of commands", from: `daemon(/.*)?`, to: `cli(/.*)?`},
 	{rule: "no package below daemon imports the node", from: `daemon/.*`, exceptFrom: testPackages, to: `daemon`},
 	{rule: "core imports no other product", from: within("core"), to: `daemon/.*`, exceptTo: within("core")},

@@ -47,8 +47,9 @@ var storedByFeature = map[string][]string{
 	version.EncryptionKeys:     {`entry "min_version"`, `policy key\.rewrap`, `backup ^{}$`},
 	version.Databases:          {`database "rotated"`, `database-role "member_of"`, `database-user "holder"`, `policy DatabaseRole`},
 	version.Release040: {
+		`database "history".*"former_passwords"`, `database-role "addresses"`, `database-user "program"`,
 		`trading-limit "bound_market_entries"`, `trading-limit "max_drawdown"`, `notify-receiver "bot"`, `policy "for_workloads"`,
-		`trading-limit "approve_above".*"no_repeats"`, `trading-entries "until"`, `approval "entry"`,
+		`trading-limit "approve_above".*"no_repeats".*"no_account_modes"`, `trading-entries "until"`, `approval "entry"`,
 	},
 }
 

@@ -10,14 +10,17 @@ import (
 	"testing"
 	"time"
 
+	"warder/api/client"
 	"warder/internal/e2e/programs"
+	"warder/internal/stubreceiver"
 )
 
 // startDatabase starts Debian's PostgreSQL with the role app and the administrator warder, whose password is canarySecret. Package
 // internal/e2e/workloads has the other tests with real servers.
 func startDatabase(t *testing.T) *programs.Postgres {
 	server := programs.StartPostgres(t, programs.DebianPostgres(t))
-	server.SQL(t, "postgres", "CREATE ROLE app; GRANT CREATE ON SCHEMA public TO app; SET log_statement = none", "CREATE ROLE warder LOGIN CREATEROLE PASSWORD '"+canarySecret+"'")
+	server.SQL(t, "postgres", "CREATE ROLE app; GRANT CREATE ON SCHEMA public TO app; SET log_statement = none", "CREATE ROLE warder LOGIN CREATEROLE PASSWORD '"+canarySecret+"'",
+		"GRANT app TO warder WITH ADMIN OPTION")
 	return server
 }
 
@@ -86,16 +89,76 @@ func TestRevokedWorkloadLosesItsDatabaseSession(t *testing.T) {
 	f.warder("audit search --action database.revoke --format json", "EndDatabaseUser", user)
 }
 
-func TestDatabaseTroublesAndRestore(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for several periodic jobs")
-	}
-	notified, server := newNotifiedFixture(t), startDatabase(t)
-	f := programFixture{notified.backupFixture}
-	f.node.cfg.Databases.PrivateNetworks = []string{"127.0.0.1/32"}
+// newDatabaseFixture starts a node with a database and a receiver.
+func newDatabaseFixture(t *testing.T) (programFixture, notifiedFixture, *programs.Postgres) {
+	notified, server := notifiedFixture{newBackupFixture(t), stubreceiver.New(t)}, startDatabase(t)
+	f, loopback := programFixture{notified.backupFixture}, []string{"127.0.0.1/32"}
+	f.node.cfg.Databases.PrivateNetworks, f.node.cfg.Notify.PrivateNetworks = loopback, loopback
 	notified.restart(0)
 	notified.addReceiver("shop/team", "slack")
 	f.addDatabase(server)
+	return f, notified, server
+}
+
+func TestProgramsGetTheNewAddressOfTheirDatabase(t *testing.T) {
+	f, notified, server := newDatabaseFixture(t)
+	p := f.start("exec --env-from database/shop/app --restart --refresh 1s -- sh -c", `echo "$PGHOST:$PGPORT"; exec sleep 600`)
+	p.await(&p.stdout, server.Address+"\n$")
+	dir := filepath.Join(f.dir, "web")
+	web, err := client.Dial(client.Config{
+		Endpoints: []string{"https://" + f.node.cfg.API.Advertise}, CAFile: filepath.Join(dir, "ca.pem"), TrustDomain: trustDomain, Timeout: testTimeout,
+		AttemptTimeout: testTimeout, Certificate: client.CertificateFiles(filepath.Join(dir, "certificate.pem"), filepath.Join(dir, "key.pem")),
+	})
+	f.check(err)
+	defer web.Close()
+	user, err := web.CreateDatabaseUser(t.Context(), "shop/app")
+	f.check(err)
+
+	byName := strings.Replace(server.Address, "127.0.0.1", "localhost", 1)
+	standby := server.StartStandby(t)
+	f.pipe(canarySecret, strings.Replace(putDatabase(server), server.Address, byName, 1)+" --tls verify-ca --standby "+standby.Address)
+	p.await(&p.stdout, byName+"\n$")
+	if lease, err := web.RenewDatabaseUser(t.Context(), "shop/app", user.GetUser(), 0); !lease.GetReplace() { // all that release 0.3.0 reads
+		t.Errorf("the holder of a user with the former address gets %v, %v", lease, err)
+	}
+
+	server.Crash()
+	standby.Promote(t)
+	p.await(&p.stdout, standby.Address+"\n$")
+	f.warder("status", "shop/main has failed over to "+standby.Address)
+	f.warder("audit search --action database.write --format json", "FollowDatabaseFailover")
+	notified.await("slack", "has failed over")
+
+	f.warder("database role put shop/app --database main --rights-of app --address pooler.invalid:6432", "address +pooler.invalid:6432")
+	p.await(&p.stdout, "pooler.invalid:6432\n$")
+	f.warder("identity revoke workload:shop/web --yes")
+	p.expectEnd(2, "the program was stopped")
+}
+
+func TestAgentThatKeepsRestartingLocksNobodyOut(t *testing.T) {
+	f, _, server := newDatabaseFixture(t)
+	f.warder("database role put shop/app --database main --rights-of app --max-users 2")
+	const agent = "agent secrets --file $DIR/url=database/shop/app:DATABASE_URL"
+	for range 4 {
+		f.openSession(server)
+	}
+	f.warder("database revoke shop/app --yes", "dropped +2")
+	for i := range 2 {
+		p := f.start(agent + fmt.Sprint(" --file $DIR/user", i, "=database/shop/app:PGUSER"))
+		defer p.exitCode()
+		defer p.stop()
+		p.await(&p.stderr, "the certificate expires")
+	}
+	f.start(agent+" --once").expectEnd(2, "the limit is 2") // programs that run keep their users
+}
+
+func TestDatabaseTroublesAndRestore(t *testing.T) {
+	f, notified, server := newDatabaseFixture(t)
+	awaitMessage := func(text string) {
+		if !testing.Short() { // each takes several rounds of periodic jobs
+			notified.await("slack", text)
+		}
+	}
 	old := f.backUp("", "full")
 	session, unknown := f.openSession(server)
 
@@ -105,7 +168,8 @@ func TestDatabaseTroublesAndRestore(t *testing.T) {
 	restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
 	f.fails(restore, "database shop/main has a newer password")
 	f.warder(restore + " --undo-revocations")
-	notified.await("slack", "can neither renew nor end")
+	f.awaitOutput("status", "can neither renew nor end", true)
+	awaitMessage("can neither renew nor end")
 	f.warder("database list --namespace shop", "password authentication failed.*warder database put")
 	server.SQL(t, "postgres", "ALTER ROLE warder PASSWORD 'reset'")
 	f.pipe("reset", putDatabase(server))
@@ -120,7 +184,7 @@ func TestDatabaseTroublesAndRestore(t *testing.T) {
 	server.SQL(t, "postgres", "CREATE TABLE theirs ()", "GRANT SELECT ON theirs TO "+stuck)
 	f.warder("database revoke shop/app --yes --user "+stuck, "locked +"+stuck+".*theirs")
 	f.warder("status", "shop/main has users that Warder cannot drop")
-	notified.await("slack", "cannot drop")
+	awaitMessage("cannot drop")
 	server.SQL(t, "postgres", "DROP TABLE theirs")
 	f.awaitOutput("database users --namespace shop", stuck, false)
 }
@@ -130,8 +194,8 @@ func (n *testNode) createBaselineDatabase(t *testing.T) []recordedCall {
 	const role, namespace = `"namespace":"shop","name":"app"`, `{"namespace":"shop"}`
 	password := base64.StdEncoding.EncodeToString([]byte(canarySecret))
 	n.callJSON(t, "DatabaseService/PutDatabase", fmt.Sprintf(`{%s,"address":%q,"dbname":"postgres","admin":"warder","password":%q,"tls":"DATABASE_TLS_DISABLE"}`, role, startDatabase(t).Address, password))
-	n.callJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app"}`)
-	n.callJSON(t, "DatabaseService/CreateDatabaseUser", `{`+role+`}`)
+	n.callJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app","addresses":["pooler.invalid"]}`)
+	n.callJSON(t, "DatabaseService/CreateDatabaseUser", `{`+role+`,"program":"web","start":"1"}`)
 	n.callJSON(t, "DatabaseService/RotateDatabasePassword", `{`+role+`}`)
 	return []recordedCall{
 		n.readBack(t, "DatabaseService/ListDatabases", namespace, "failure", "survivesOutage"), n.readBack(t, "DatabaseService/ListDatabaseUsers", namespace),

@@ -74,6 +74,7 @@ func requests(t testing.TB, namespace string) map[string]string {
 
 		"CredentialService/PutCredential":            fmt.Sprintf(`{%s,"profile":"static",%s}`, object, fields),
 		"CredentialService/ListCredentials":          fmt.Sprintf(`{"namespace":%q}`, namespace),
+		"CredentialService/ListVaultFolder":          fmt.Sprintf(`{"namespace":%q,"mount":"secret"}`, namespace),
 		"CredentialService/GetCredential":            fmt.Sprintf(`{%s}`, object),
 		"CredentialService/RevealCredential":         fmt.Sprintf(`{%s}`, object),
 		"CredentialService/RotateCredential":         fmt.Sprintf(`{%s,%s}`, object, fields),
@@ -272,7 +273,9 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 			if c.known && procedure == "LeaseService/RenewLease" && got.reason == "LEASE_INVALID" {
 				continue
 			}
-			needsNoRights := procedure == "IdentityService/RenewCertificate" || procedure == "LeaseService/ListBrokers" || procedure == "AlertService/ReportAgent"
+			needsNoRights := slices.Contains([]string{
+				"IdentityService/RenewCertificate", "LeaseService/ListBrokers", "AlertService/ReportAgent", "TurnService/TakeTurn",
+			}, procedure)
 			if permitted := c.known && needsNoRights && got.status == http.StatusOK; !permitted && !slices.Contains(c.reasons, got.reason) {
 				t.Errorf("%s, %s: %d %s; want a refusal with one of %v", procedure, c.name, got.status, got.body, c.reasons)
 			}

@@ -209,7 +209,7 @@ func otherMethods() []string {
 		"IdentityService/GetIdentity", "IdentityService/ListIdentities", "IdentityService/SetIdentityGroups", "IdentityService/DisableIdentity",
 		"IdentityService/EnableIdentity", "IdentityService/RevokeIdentity", "IdentityService/EndSession",
 		"PolicyService/PutPolicy", "PolicyService/GetPolicy", "PolicyService/ListPolicies", "PolicyService/DeletePolicy", "PolicyService/TestPolicy", "PolicyService/GetPolicySchema",
-		"CredentialService/ListCredentials", "CredentialService/GetCredential", "CredentialService/RevealCredential",
+		"CredentialService/ListCredentials", "CredentialService/ListVaultFolder", "CredentialService/GetCredential", "CredentialService/RevealCredential",
 		"CredentialService/SignWithCredential", "CredentialService/DestroyCredentialVersion", "CredentialService/DeleteCredential",
 		"CredentialService/SetCredentialEnvironment",
 		"ApprovalService/ListApprovals", "ApprovalService/GetApproval", "ApprovalService/Approve", "ApprovalService/Reject", "ApprovalService/BreakGlass",

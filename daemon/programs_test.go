@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -154,6 +155,44 @@ func TestExecRestartsAfterARotationAndStopsAfterARevocation(t *testing.T) {
 	p.expectEnd(2, "the program was stopped(.|\n)*IDENTITY_DISABLED")
 	if got := p.stdout.String(); got != "ann\nbob\n" {
 		t.Errorf("the program has printed %q", got)
+	}
+}
+
+// With this bound, the second replica's turn is twelve minutes away.
+func TestReplicasTakeTurnsButNoRevocationWaits(t *testing.T) {
+	f := newProgramFixture(t)
+	var replicas []*program
+	for range 2 {
+		p := f.start("exec --env USER=app:DB_USER --restart --refresh 1s --spread 1h -- sh -c", `echo "$USER"; exec sleep 600`)
+		p.await(&p.stdout, "ann\n")
+		replicas = append(replicas, p)
+	}
+	awaitWaiting := func() (waiting *program) {
+		eventually(t, "a replica waits for its turn", func() error {
+			for _, waiting = range replicas {
+				if regexp.MustCompile(`comes in \d\dm\w+\n\z`).MatchString(waiting.stderr.String()) {
+					return nil
+				}
+			}
+			return fmt.Errorf("%s\n%s", &replicas[0].stderr, &replicas[1].stderr)
+		})
+		return waiting
+	}
+	f.set("update shop/app --grace 3h", "DB_USER", "bob")
+	waiting := awaitWaiting()
+	first := replicas[1-slices.Index(replicas, waiting)]
+	first.await(&first.stdout, "bob\n")
+	if got := waiting.stdout.String(); got != "ann\n" {
+		t.Errorf("before its turn, the program has printed %q", got)
+	}
+	f.warder("credential destroy shop/app 1 --yes")
+	waiting.await(&waiting.stdout, "bob\n")
+
+	f.set("update shop/app --grace 3h", "DB_USER", "eve")
+	awaitWaiting()
+	f.warder("identity revoke workload:shop/web --yes")
+	for _, p := range replicas {
+		p.expectEnd(2, "the program was stopped")
 	}
 }
 

@@ -170,7 +170,7 @@ func TestImportedSecretsComeBackThroughTheAgent(t *testing.T) {
 	f.fails("credential "+put+"teams/kv/prod/new --profile binance", "--profile static")
 	f.fails("credential "+put+"teams/kv/prod/new --vault-mount teams/kv --field warder.vault=@$DIR/token", "warder.vault")
 	f.set("put shop/prod-new --profile static --vault-path teams/kv/prod/New --vault-mount teams/kv", "k", "v")
-	f.set("put shop/prod-plain --profile static --vault-path=", "k", "v")
+	f.set("put shop/prod-plain --profile static", "k", "v")
 	for path, want := range map[string]string{
 		"data/prod/New": `^200 .*"data":{"k":"v"},"metadata":{"created_time":"2.*"version":1`, "data/prod/plain": "^404",
 		"data/prod/My%20DB":           `^200 .*"data":{"\.key":"s3cr3t","port":5432,"tags":\["a"\]}.*"created_time":"2.*"version":9`,

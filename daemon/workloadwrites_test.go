@@ -61,6 +61,7 @@ func TestWorkloadAppliesItsFolderWithOneApproval(t *testing.T) {
 	f.warder(apply, "done: update limit shop/main", "done: delete policy shop/web", "!approval")
 	f.editConfig(limit, "symbols: [BTCUSDT]\nmax_position: 100")
 	f.exits(2, apply, "APPROVAL_REQUIRED", noneDone)
+	f.exits(2, "policy delete shop/other --yes"+asJob, "APPROVAL_REQUIRED") // it is an operator's permit
 	f.editConfig(limit, "symbols: [BTCUSDT]\nmax_position: 50", "shop/issuers/ci.yaml", f.readFile("config/shop/issuers/ci.yaml")+"ttl: 5m")
 	f.exits(2, apply+" --accept-risks", "issuer shop/ci: .*lock you out", noneDone)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
 	"slices"
@@ -19,7 +20,7 @@ import (
 
 // IsDatabaseUser reports whether a name of a [SecretStore] is database/namespace/role. Such a secret is a user of that role, with the
 // fields PGUSER, PGPASSWORD, PGHOST, PGPORT, PGDATABASE and DATABASE_URL. The store renews the user. When that is no longer possible, it
-// gets a new user as the next version, while the old one still works.
+// gets a new user as the next version, while the old one still works. After a failover, the next version has the new address.
 func IsDatabaseUser(name string) bool {
 	return strings.HasPrefix(name, databasePrefix) && strings.Count(name, "/") == 2
 }
@@ -28,11 +29,15 @@ const databasePrefix = "database/"
 
 // CreateDatabaseUser creates a user of the role namespace/name. It requests tokens like [Client.ReadCredential].
 func (c *Client) CreateDatabaseUser(ctx context.Context, role string) (*warderv1.CreateDatabaseUserResponse, error) {
+	return c.createDatabaseUser(ctx, role, "", "")
+}
+
+func (c *Client) createDatabaseUser(ctx context.Context, role, program, start string) (*warderv1.CreateDatabaseUserResponse, error) {
 	ctx, namespace, name, err := c.withOwnToken(ctx, "database.connect", "databaserole", role)
 	if err != nil {
 		return nil, err
 	}
-	return c.Databases.CreateDatabaseUser(ctx, &warderv1.CreateDatabaseUserRequest{Namespace: namespace, Name: name})
+	return c.Databases.CreateDatabaseUser(ctx, &warderv1.CreateDatabaseUserRequest{Namespace: namespace, Name: name, Program: program, Start: start})
 }
 
 // RenewDatabaseUser lets a user last for ttl from now, within its role's limits. If ttl is 0, the cluster extends the user only when that
@@ -64,43 +69,84 @@ type heldUser struct {
 	name        string
 	expires     time.Time
 	renewWithin time.Duration
+	version     uint32 // of the secret with this user, as long as its address counts; otherwise 0
 }
 
-func newHeldUser(name string, lease *warderv1.DatabaseLease) heldUser {
-	return heldUser{name, time.Now().Add(lease.GetExpiresIn().AsDuration()), lease.GetRenewWithin().AsDuration()}
+func (u *heldUser) extend(lease *warderv1.DatabaseLease) {
+	u.expires, u.renewWithin = time.Now().Add(lease.GetExpiresIn().AsDuration()), lease.GetRenewWithin().AsDuration()
 }
 
 // keepDatabaseUser renews an entry's user, or gets a new one. It returns the entry's next state, also with an error.
 func (s *SecretStore) keepDatabaseUser(ctx context.Context, name string, entry secretEntry) (secretEntry, error) {
 	role := strings.TrimPrefix(name, databasePrefix)
 	if entry.users = slices.Clone(entry.users); len(entry.users) > 0 {
-		current := &entry.users[len(entry.users)-1]
+		current, old := &entry.users[len(entry.users)-1], entry.secret.Fields
 		lease, err := s.client.RenewDatabaseUser(ctx, role, current.name, 0)
 		switch {
 		case errors.Is(err, ErrNotFound):
 			current.expires = time.Time{}
+			entry.giveUpVersions()
 		case err != nil:
 			return entry, err
 		default:
-			if *current = newHeldUser(current.name, lease); !lease.GetReplace() {
+			current.extend(lease)
+			fields := userFields(current.name, old["PGPASSWORD"], old["PGDATABASE"], lease.GetAddresses())
+			if len(lease.GetAddresses()) > 0 && !maps.Equal(fields, old) {
+				entry.giveUpVersions()
+				entry.addVersion(fields)
+			}
+			if !lease.GetReplace() || lease.GetOnlyMoved() {
 				return entry, nil
 			}
 		}
 	}
-	user, err := s.client.CreateDatabaseUser(ctx, role)
+	program, start := s.origin.get()
+	user, err := s.client.createDatabaseUser(ctx, role, program, start)
 	if err != nil {
 		return entry, err
 	}
-	entry.users = append(slices.DeleteFunc(entry.users, heldUser.hasEnded), newHeldUser(user.GetUser(), user.GetLease()))
-	port := strconv.Itoa(int(user.GetPort()))
-	address := url.URL{
-		Scheme: "postgresql", User: url.UserPassword(user.GetUser(), user.GetPassword()), Host: net.JoinHostPort(user.GetHost(), port),
-		Path: "/" + user.GetDbname(), RawPath: "/" + url.PathEscape(user.GetDbname()),
+	held, addresses := heldUser{name: user.GetUser()}, user.GetLease().GetAddresses()
+	held.extend(user.GetLease())
+	if len(addresses) == 0 {
+		addresses = []string{net.JoinHostPort(user.GetHost(), strconv.Itoa(int(user.GetPort())))}
 	}
-	entry.secret = Secret{entry.secret.Version + 1, map[string]string{
-		"PGUSER": user.GetUser(), "PGPASSWORD": user.GetPassword(), "PGHOST": user.GetHost(), "PGPORT": port, "PGDATABASE": user.GetDbname(), "DATABASE_URL": address.String(),
-	}}
+	entry.users = append(slices.DeleteFunc(entry.users, heldUser.hasEnded), held)
+	entry.addVersion(userFields(user.GetUser(), user.GetPassword(), user.GetDbname(), addresses))
 	return entry, nil
+}
+
+// addVersion makes fields, which belong to the last user, the entry's secret.
+func (e *secretEntry) addVersion(fields map[string]string) {
+	e.secret = Secret{e.secret.Version + 1, fields}
+	e.users[len(e.users)-1].version = e.secret.Version
+}
+
+// giveUpVersions notes that no version works any more. Nobody renews the earlier users, but what has hit the last one has probably hit them.
+func (e *secretEntry) giveUpVersions() {
+	for i := range e.users {
+		e.users[i].version = 0
+	}
+}
+
+// userFields returns libpq's variables. Of several addresses, libpq takes the first that accepts writes.
+func userFields(user, password, dbname string, addresses []string) map[string]string {
+	var hosts, ports []string
+	for _, address := range addresses {
+		host, port, _ := net.SplitHostPort(address) // the cluster has checked it
+		hosts, ports = append(hosts, host), append(ports, port)
+	}
+	fields := map[string]string{
+		"PGUSER": user, "PGPASSWORD": password, "PGHOST": strings.Join(hosts, ","), "PGPORT": strings.Join(ports, ","), "PGDATABASE": dbname,
+	}
+	link := url.URL{
+		Scheme: "postgresql", User: url.UserPassword(user, password), Host: strings.Join(addresses, ","),
+		Path: "/" + dbname, RawPath: "/" + url.PathEscape(dbname),
+	}
+	if len(addresses) > 1 {
+		fields["PGTARGETSESSIONATTRS"], link.RawQuery = "read-write", "target_session_attrs=read-write"
+	}
+	fields["DATABASE_URL"] = link.String()
+	return fields
 }
 
 func (u heldUser) hasEnded() bool { return !time.Now().Before(u.expires) }

@@ -21,7 +21,8 @@ type oneRole struct {
 	mu                    sync.Mutex
 	created               int
 	released              []string
-	replace               bool
+	replace, onlyMoved    bool
+	addresses             []string
 	renewal, creationFail warderv1.Reason
 }
 
@@ -29,7 +30,9 @@ func (c *oneRole) answer(why warderv1.Reason) (*warderv1.DatabaseLease, error) {
 	if why != 0 {
 		return nil, &Error{Reason: why}
 	}
-	return &warderv1.DatabaseLease{ExpiresIn: durationpb.New(time.Minute), RenewWithin: durationpb.New(5 * time.Second), Replace: c.replace}, nil
+	return &warderv1.DatabaseLease{
+		ExpiresIn: durationpb.New(time.Minute), RenewWithin: durationpb.New(5 * time.Second), Replace: c.replace, OnlyMoved: c.onlyMoved, Addresses: c.addresses,
+	}, nil
 }
 
 func (c *oneRole) CreateDatabaseUser(context.Context, *warderv1.CreateDatabaseUserRequest) (*warderv1.CreateDatabaseUserResponse, error) {
@@ -59,7 +62,7 @@ func TestStoreKeepsADatabaseUserUnlessItIsRefused(t *testing.T) {
 		const name, gone, denied = "database/shop/app", warderv1.Reason_REASON_NOT_FOUND, warderv1.Reason_REASON_PERMISSION_DENIED
 		const down, full = warderv1.Reason_REASON_DATABASE_UNAVAILABLE, warderv1.Reason_REASON_LIMIT_REACHED
 		cluster := &oneRole{}
-		store, err := NewSecretStore(t.Context(), &Client{Databases: cluster}, SecretStoreConfig{Names: []string{name}})
+		store, err := NewSecretStore(t.Context(), &Client{Databases: cluster}, SecretStoreConfig{Names: []string{name}, Spread: -1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,10 +100,41 @@ func TestStoreKeepsADatabaseUserUnlessItIsRefused(t *testing.T) {
 	})
 }
 
+func TestStoreKnowsWhichVersionsOfAUserStillWork(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		const name = "database/shop/app"
+		cluster := &oneRole{addresses: []string{"a:1"}}
+		store, err := NewSecretStore(t.Context(), &Client{Databases: cluster}, SecretStoreConfig{Names: []string{name}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer store.Close()
+		want := func(link string, version uint32, previous time.Duration) {
+			t.Helper()
+			store.refresh(t.Context())
+			got, err := store.Get(name)
+			left := store.UsableFor(t.Context(), name, version-1)
+			if link = "postgresql://" + link; got.Fields["DATABASE_URL"] != link || got.Version != version || left != previous {
+				t.Errorf("got version %d, %v, %v, and the previous one works for %s; want %d, %s and %s", got.Version, got.Fields, err, left, version, link, previous)
+			}
+		}
+		cluster.replace = true
+		want("u2:p@a:1/a%2Fb%3F", 2, time.Minute)
+		cluster.onlyMoved, cluster.addresses = true, []string{"b:2"}
+		want("u2:p@b:2/a%2Fb%3F", 3, 0)
+		want("u2:p@b:2/a%2Fb%3F", 3, 0)
+		if left := store.UsableFor(t.Context(), name, 1); left != 0 {
+			t.Errorf("an earlier user works for %s at the former address", left)
+		}
+		cluster.renewal, cluster.addresses = warderv1.Reason_REASON_NOT_FOUND, []string{"a:1", "[::1]:2"}
+		want("u3:p@a:1,[::1]:2/a%2Fb%3F?target_session_attrs=read-write", 4, 0)
+	})
+}
+
 func TestSlowCallbackDelaysNoRenewal(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		cluster := &oneRole{replace: true}
-		store, err := NewSecretStore(t.Context(), &Client{Databases: cluster}, SecretStoreConfig{Names: []string{"database/shop/app"}})
+		store, err := NewSecretStore(t.Context(), &Client{Databases: cluster}, SecretStoreConfig{Names: []string{"database/shop/app"}, Spread: -1})
 		if err != nil {
 			t.Fatal(err)
 		}

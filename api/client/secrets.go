@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -26,6 +27,9 @@ type SecretStoreConfig struct {
 	Names []string
 	// Refresh is the pause between two reads of each credential. Each read leaves an audit record. The default is 30 s.
 	Refresh time.Duration
+	// Spread keeps programs that start together from reading and renewing together. It is the most by which the store shortens its first
+	// pause, and each pause after a failure, at random. The default is a minute. If it is negative, no pause is shortened.
+	Spread time.Duration
 	// MaxAge is how long a value is used while the cluster cannot confirm it. It must be longer than Refresh. The default is 24 h.
 	MaxAge time.Duration
 	// OnError, if set, is called from [SecretStore.Run] for each read that fails.
@@ -58,6 +62,7 @@ var ErrSecretTooOld = errors.New("the cluster has not confirmed the secret for t
 type SecretStore struct {
 	client *Client
 	config SecretStoreConfig // mu guards its Names
+	origin origin
 
 	mu      sync.RWMutex
 	entries map[string]secretEntry // guarded by mu
@@ -92,6 +97,7 @@ func NewSecretStore(ctx context.Context, c *Client, config SecretStoreConfig) (*
 	failures := slices.DeleteFunc(s.refresh(ctx), func(err error) bool { return config.AllowRefusals && isRevocation(err) })
 	if len(failures) > 0 {
 		_ = s.ReleaseDatabaseUsers(ctx) // otherwise they expire
+		s.Close()
 		return nil, failures[0]
 	}
 	return s, nil
@@ -167,14 +173,49 @@ func (s *SecretStore) Get(name string) (Secret, error) {
 	return Secret{entry.secret.Version, maps.Clone(entry.secret.Fields)}, nil
 }
 
+// UsableFor returns how long a program may go on using an earlier version: until a credential's grace period or a database user ends.
+// It is 0 if that version is destroyed, has ended, or has a former address. If the cluster does not say, it is MaxAge.
+func (s *SecretStore) UsableFor(ctx context.Context, name string, version uint32) time.Duration {
+	if IsDatabaseUser(name) {
+		s.mu.RLock()
+		defer s.mu.RUnlock()
+		for _, user := range s.entries[name].users {
+			if user.version == version && !user.hasEnded() {
+				return time.Until(user.expires)
+			}
+		}
+		return 0
+	}
+	response, err := s.client.reveal(Linearizable(ctx), name, &warderv1.RevealCredentialRequest{Version: version})
+	switch {
+	case err != nil && isRevocation(err):
+		return 0
+	case response.GetEndsIn() == nil:
+		return s.config.MaxAge
+	}
+	return response.GetEndsIn().AsDuration()
+}
+
+// Close tells later stores of this program that they replace this one, as the end of the process does. Its database users stay, unless
+// their identity needs the room.
+func (s *SecretStore) Close() { s.origin.close() }
+
 // Run reads the credentials again and again, until ctx ends. It calls refreshed after each round, and when a value becomes too old.
 // refreshed may be nil.
 func (s *SecretStore) Run(ctx context.Context, refreshed func()) {
 	rounds := make(chan []error, 1)
 	go func() { // a cluster that does not answer makes a round long, which must not delay an expiry
 		defer close(rounds)
-		for wait.Sleep(ctx, s.pause()) == nil {
+		for isInStep := true; ; { // with other programs, because all have started or have waited for the cluster
+			pause := s.pause()
+			if spread := min(cmp.Or(s.config.Spread, time.Minute), pause); isInStep && spread > 0 {
+				pause -= rand.N(spread)
+			}
+			if wait.Sleep(ctx, pause) != nil {
+				return
+			}
 			failures := s.refresh(ctx)
+			isInStep = len(failures) > 0
 			select {
 			case waiting := <-rounds: // refreshed is slow, which must not delay the renewal of a database user
 				failures = append(waiting, failures...)
@@ -273,11 +314,12 @@ func isRevocation(err error) bool {
 // ReadCredential returns the active version of the credential namespace/name. For a workload or a device without [Config].Token, it
 // requests a new token each time. So a refusal is never about an old token.
 func (c *Client) ReadCredential(ctx context.Context, fullName string) (Secret, error) {
-	ctx, namespace, name, err := c.withOwnToken(ctx, "credential.reveal", "credential", fullName)
-	if err != nil {
-		return Secret{}, err
-	}
-	response, err := c.Credentials.RevealCredential(ctx, &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name})
+	return c.ReadCredentialAt(ctx, fullName, "")
+}
+
+// ReadCredentialAt is like [Client.ReadCredential]. Unless vaultPath is empty, a credential with another path in Vault gives [ErrNotFound].
+func (c *Client) ReadCredentialAt(ctx context.Context, fullName, vaultPath string) (Secret, error) {
+	response, err := c.reveal(ctx, fullName, &warderv1.RevealCredentialRequest{VaultPath: vaultPath})
 	if err != nil {
 		return Secret{}, err
 	}
@@ -286,6 +328,15 @@ func (c *Client) ReadCredential(ctx context.Context, fullName string) (Secret, e
 		secret.Fields[field.GetName()] = string(field.GetValue())
 	}
 	return secret, nil
+}
+
+func (c *Client) reveal(ctx context.Context, fullName string, request *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
+	ctx, namespace, name, err := c.withOwnToken(ctx, "credential.reveal", "credential", fullName)
+	if err != nil {
+		return nil, err
+	}
+	request.Namespace, request.Name = namespace, name
+	return c.Credentials.RevealCredential(ctx, request)
 }
 
 // withOwnToken splits a resource's full name. If the caller needs a token and has none, the context gets a new one for the action.

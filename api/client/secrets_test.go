@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -47,7 +48,7 @@ func (c *oneCredential) set(version uint32, failure error) {
 }
 
 func runStore(t *testing.T, cluster *oneCredential) (expectAfter func(time.Duration, string, error)) {
-	store, err := NewSecretStore(t.Context(), &Client{Credentials: cluster}, SecretStoreConfig{Names: []string{"shop/db"}})
+	store, err := NewSecretStore(t.Context(), &Client{Credentials: cluster}, SecretStoreConfig{Names: []string{"shop/db"}, Spread: -1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,6 +94,28 @@ func TestSecretOutlivesAnOutageByADay(t *testing.T) {
 			expectAfter(time.Second, "", ErrSecretTooOld)
 			cluster.set(2, nil)
 			expectAfter(30*time.Second, "secret-2", nil)
+		})
+	}
+}
+
+func TestStoresThatStartTogetherReadApart(t *testing.T) {
+	for spread, earliest := range map[time.Duration]time.Duration{0: 0, 5 * time.Second: 25 * time.Second} {
+		virtualtime.Test(t, func(t *testing.T) {
+			began, reads := time.Now(), make([]time.Duration, 20)
+			var running sync.WaitGroup
+			for i := range reads {
+				store, err := NewSecretStore(t.Context(), &Client{Credentials: &oneCredential{}}, SecretStoreConfig{Names: []string{"shop/db"}, Spread: spread})
+				if err != nil {
+					t.Fatal(err)
+				}
+				ctx, stop := context.WithCancel(t.Context())
+				running.Go(func() { store.Run(ctx, func() { reads[i] = time.Since(began); stop() }) })
+			}
+			running.Wait()
+			first, last := slices.Min(reads), slices.Max(reads)
+			if first < earliest || last > 30*time.Second || last-first < (30*time.Second-earliest)/4 {
+				t.Errorf("with a spread of %s, the stores read after %s to %s", spread, first, last)
+			}
 		})
 	}
 }

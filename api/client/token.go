@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -35,8 +36,8 @@ func NewTokenSource(issuer *Client, grants []*warderv1.Grant, ttl time.Duration)
 	return &TokenSource{issuer: issuer, grants: grants, ttl: ttl, replacing: make(chan struct{}, 1)}
 }
 
-// Token returns a valid token. After two thirds of a token's lifetime, it requests a new one. If that fails, it returns the old
-// token until that expires.
+// Token returns a valid token. After 7/12 to 2/3 of a token's lifetime, it requests a new one, so that programs do not all ask together.
+// If that fails, it returns the old token until that expires.
 func (s *TokenSource) Token(ctx context.Context) (string, error) {
 	token, fresh := s.current()
 	if fresh {
@@ -87,6 +88,7 @@ func (s *TokenSource) issue(ctx context.Context, old string) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.token, s.expiresAt = response.GetToken(), response.GetExpiresAt().AsTime()
-	s.replaceAt = began.Add(s.expiresAt.Sub(began) * 2 / 3)
+	lifetime := s.expiresAt.Sub(began)
+	s.replaceAt = began.Add(lifetime*2/3 - rand.N(max(lifetime/12, 1)))
 	return s.token, nil
 }

@@ -76,10 +76,33 @@ func TestAnErrorSaysThatTheTokenWasRefused(t *testing.T) {
 type issuer struct {
 	warderv1connect.TokenServiceClient
 	failure error
+	calls   int
 }
 
 func (i *issuer) IssueToken(context.Context, *warderv1.IssueTokenRequest) (*warderv1.IssueTokenResponse, error) {
+	i.calls++
 	return &warderv1.IssueTokenResponse{Token: "token", ExpiresAt: timestamppb.New(time.Now().Add(time.Minute))}, i.failure
+}
+
+func TestTokensThatAreIssuedTogetherAreReplacedApart(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		tokens, sources := &issuer{}, make([]*client.TokenSource, 60)
+		for i := range sources {
+			sources[i] = client.NewTokenSource(&client.Client{Tokens: tokens}, nil, time.Minute)
+		}
+		callsAfter := func(pause time.Duration) int {
+			time.Sleep(pause)
+			for _, source := range sources {
+				source.Token(t.Context())
+			}
+			return tokens.calls
+		}
+		callsAfter(0)
+		none, some, all := callsAfter(35*time.Second), callsAfter(2500*time.Millisecond), callsAfter(2500*time.Millisecond)
+		if none != 60 || some == 60 || some == 120 || all != 120 {
+			t.Errorf("%d, %d and %d tokens were issued after 35, 37.5 and 40 seconds", none, some, all)
+		}
+	})
 }
 
 func TestATokenIsUsedUntilItExpires(t *testing.T) {

@@ -21,7 +21,7 @@ func passesFastCheck(request proto.Message) bool {
 	case *warderv1.IssueTokenRequest:
 		return validIssueToken(m)
 	case *warderv1.RevealCredentialRequest:
-		return noUnknownField(m) && isName(m.GetNamespace()) && isName(m.GetName())
+		return noUnknownField(m) && isName(m.GetNamespace()) && isName(m.GetName()) && len(m.GetVaultPath()) <= 4096
 	case *warderv1.SignWithCredentialRequest:
 		return noUnknownField(m) && isName(m.GetNamespace()) && isName(m.GetName()) && validHTTPRequest(m.GetRequest())
 	}

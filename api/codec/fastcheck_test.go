@@ -38,7 +38,7 @@ func validReveal() *warderv1.RevealCredentialRequest {
 
 // checkedRules is a digest of the messages that fastcheck.go checks, with their rules. If it changes, compare fastcheck.go
 // with the .proto files first. Then put the new digest here.
-const checkedRules = "50b6c86009a92449"
+const checkedRules = "23c0deebd1113242"
 
 func TestFastCheckKnowsTheRules(t *testing.T) {
 	digest, seen := sha256.New(), map[protoreflect.FullName]bool{}

@@ -165,6 +165,7 @@ const (
 	NoteOrder     = NotePrefix + "order_"     // followed by two digits: one of the first orders of a batch
 
 	NoteDatabaseUser = NotePrefix + "database_user" // the name of a user in a database
+	NoteSerial       = NotePrefix + "serial"        // of the certificate that a name has got into, in hexadecimal
 )
 
 // Notes about what an operator or a bot has asked for. NoteReason and NoteNewLimit are free texts; see [DecodeFreeText].

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -16,7 +17,7 @@ import (
 const (
 	// maxLeases limits how many leases an agent renews. Requests with further leases are still forwarded.
 	maxLeases = 256
-	// retryRenewal is the pause between two checks for leases that need renewal, and between two renewals of one lease.
+	// retryRenewal is the longest pause between two checks for leases that need renewal, and the pause between two renewals of one lease.
 	retryRenewal = time.Minute
 	// retryRefused is the pause after a node refused a lease, for example because it was revoked.
 	retryRefused = time.Hour
@@ -133,7 +134,7 @@ func (l *leaseRenewer) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-l.wake:
-		case <-time.After(retryRenewal):
+		case <-time.After(retryRenewal - rand.N(retryRenewal/2)): // agents that start together must not renew together
 		}
 	}
 }

@@ -42,7 +42,7 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 	const shown = attention.Status | attention.Diagnosis
 	return feature.Parts{
 		Name:           "notifications",
-		Services:       []*rpc.Service{newNotificationService(notifier, sender)},
+		Services:       []*rpc.Service{newNotificationService(notifier, sender, credentials)},
 		Loops:          []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }, troubles.trackUptime, changes.run, newChatListener(n, member, notifier, sender).Run},
 		Judges:         credentialJudges(),
 		Announce:       changes.prepare,

@@ -14,6 +14,8 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
+	"warder/daemon/secrets"
+	"warder/daemon/secrets/credential"
 )
 
 var (
@@ -22,13 +24,15 @@ var (
 )
 
 type notificationService struct {
-	notifier *notify.Notifier
-	sender   channel.Sender
+	notifier    *notify.Notifier
+	sender      channel.Sender
+	credentials *credential.Store
 }
 
-func newNotificationService(notifier *notify.Notifier, sender channel.Sender) *rpc.Service {
-	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, notificationService{notifier, sender}, rpc.Rows{
-		"PutReceiver":    {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: putReceiverTarget, Judge: judgePutReceiver},
+func newNotificationService(notifier *notify.Notifier, sender channel.Sender, credentials *credential.Store) *rpc.Service {
+	s := notificationService{notifier, sender, credentials}
+	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, s, rpc.Rows{
+		"PutReceiver":    {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.putReceiverTarget, Judge: judgePutReceiver},
 		"ListReceivers":  {Action: notifyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"DeleteReceiver": {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget, Judge: judgeDeleteReceiver},
 		"TestReceiver":   {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget, Judge: access.Neutral},
@@ -45,7 +49,7 @@ func receiverTarget(ctx context.Context, caller access.Caller, message any) (acc
 }
 
 // putReceiverTarget also demands the right to reveal the credential, because the receiver gets its secrets.
-func putReceiverTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+func (s notificationService) putReceiverTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := receiverTarget(ctx, caller, message)
 	if err != nil {
 		return target, err
@@ -56,6 +60,9 @@ func putReceiverTarget(ctx context.Context, caller access.Caller, message any) (
 	r.Commands.As = identity.Creator{Principal: caller.Principal, Epoch: caller.Epoch}
 	target.Object = r
 	target.Also = &access.Permission{Action: policy.CredentialReveal, Resource: policy.Resource{Type: policy.Credential, Namespace: r.Namespace, Name: r.Credential}}
+	if err == nil {
+		target.Also.Context, err = secrets.VaultPathContext(ctx, s.credentials, target.Also.Resource, 0)
+	}
 	return target, err
 }
 

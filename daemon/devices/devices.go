@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
+	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/enrolment"
@@ -48,6 +49,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	tokens, cas, signer := enrolment.NewTokens(n.DB, n.Clock), ca.New(n.DB, keys, n.Self.TrustDomain, n.Clock), firmware.New(n.DB, keys, n.Clock)
 	devices := fleet.New(fleet.Config{DB: n.DB, Identities: n.Identities, Authority: n.Authority, CAs: cas, Tokens: tokens, Clock: n.Clock})
 	delegated := delegation.New(n.DB, keys, n.Tokens, n.Self.TrustDomain, n.Clock)
+	servers := acme.NewStore(n.DB, cas, n.Clock)
 	public, ends := documents{n, keys, cas, delegated}, endings{n, keys}
 	server := est.New(est.Config{
 		DB: n.DB, Access: n.Access, Fleet: devices, TrustDomain: n.Self.TrustDomain, AdmitPublic: public.admit,
@@ -58,7 +60,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		Name: "devices",
 		Services: []*rpc.Service{
 			NewDeviceService(devices, n.Identities, n.Authority), newCAService(n.DB, cas, devices, delegated), newFleetService(devices),
-			newDelegationService(delegated, n.Clock), newFirmwareService(keys, signer, n.Clock),
+			newDelegationService(delegated, n.Clock), newFirmwareService(keys, signer, n.Clock), newACMEService(servers, n.URL, n.Clock),
 		},
 		Routes:         append(public.routes(), feature.Routes(server, est.Paths()...)...),
 		Authenticators: server.Authenticators(),

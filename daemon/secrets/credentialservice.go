@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -35,7 +36,7 @@ import (
 // defaultGrace is the grace period of a rotated credential's previous version if the request sets none.
 const defaultGrace = time.Hour
 
-// maxPageBytes keeps a page of credentials below the 4 MiB that gRPC clients accept by default, also in JSON.
+// maxPageBytes keeps a page of credentials or keys below the 4 MiB that gRPC clients accept by default, also in JSON.
 const maxPageBytes = 2 << 20
 
 var errTooBroad = problem.Public(problem.SignatureTooBroad, "the signed request could be used for more than policy permits")
@@ -65,8 +66,9 @@ func NewCredentialService(credentials *credential.Store, limits Limits, policies
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential":            {Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: access.Neutral},
 		"ListCredentials":          {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
-		"GetCredential":            {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.TargetByName(policy.Credential)},
-		"RevealCredential":         {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.TargetByName(policy.Credential)},
+		"ListVaultFolder":          {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: vaultFolderTarget},
+		"GetCredential":            {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath},
+		"RevealCredential":         {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath},
 		"RotateCredential":         {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: access.Neutral},
 		"SetCredentialEnvironment": {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: movesEnvironment},
 		"SignWithCredential":       {Action: policy.CredentialSign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.brokerRequestTarget},
@@ -150,8 +152,14 @@ func (s credentialService) RevealCredential(ctx context.Context, request *warder
 		return nil, err
 	}
 	defer values.Wipe()
+	if err := checkAuthorizedPath(ctx, request, values); err != nil {
+		return nil, err
+	}
 	s.readers.Note(AuthorizedCredential(ctx), rpc.CallerOf(ctx).Principal, version.Number, version.Created)
 	answer := &warderv1.RevealCredentialResponse{Version: version.Number, State: versionStates.Wire(version.State)}
+	if !version.Destroyed.IsZero() {
+		answer.EndsIn = durationpb.New(version.Destroyed.Sub(s.clock()))
+	}
 	for name, value := range values {
 		answer.Fields = append(answer.Fields, &warderv1.SecretField{Name: name, Value: bytes.Clone(value.Reveal())})
 	}

@@ -1,8 +1,10 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"warder/api/verify"
@@ -26,20 +28,44 @@ func databaseParts(n *feature.Node) feature.Parts {
 			}
 			return n.AuditOwnStep(ctx, feature.OwnStep{Name: "EndDatabaseUser", Action: databaseRevoke, Resource: resource, Facts: map[string]any{verify.NoteDatabaseUser: u.Name}})
 		},
+		AuditFailover: func(ctx context.Context, d database.Database) error {
+			resource := policy.Resource{Type: policy.Database, Namespace: d.Namespace, Name: d.Name}
+			return n.AuditOwnStep(ctx, feature.OwnStep{Name: "FollowDatabaseFailover", Action: databaseWrite, Resource: resource})
+		},
 	})}
 	return feature.Parts{
 		Name:     "databases",
 		Services: []*rpc.Service{newDatabaseService(s)},
 		Jobs: []feature.Job{
 			{Every: time.Second, When: n.Leads, Slow: true, Run: s.store.Sweep},
+			{Every: 2 * time.Second, When: n.Leads, Slow: true, Run: s.store.Follow},
 			{Every: 30 * time.Second, When: n.Leads, Slow: true, Run: s.store.Check},
 		},
-		Attention: attention.Sources{{For: attention.Status | attention.Messages, Most: maxConcerns, Find: s.troubles}},
+		Attention: attention.Sources{{For: attention.Status | attention.Messages, Most: maxConcerns, Find: func(ctx context.Context) ([]attention.Condition, error) {
+			return s.troubles(ctx, n.Clock())
+		}}},
 	}
 }
 
-// troubles returns one trouble for each database that the leader cannot use, or in which it cannot end a user.
-func (s databaseService) troubles(ctx context.Context) (troubles []attention.Condition, err error) {
+// databaseWarnings returns what needs a person although the database works.
+func databaseWarnings(d database.Database) (all []attention.Condition) {
+	if len(d.Rivals) > 0 {
+		title := fmt.Sprintf("database %s has more than one server that accepts writes", d.ID)
+		all = append(all, attention.Condition{
+			Kind: "database-split", Title: title, IsUrgent: true,
+			Problem: fmt.Sprintf("%s (Warder stays with %s, and not %s)", title, d.Address, strings.Join(d.Rivals, " or ")),
+			Remedy:  "stop the wrong one, or give the right one to warder database put",
+		})
+	}
+	for _, text := range d.Lacking {
+		problem, remedy, _ := strings.Cut(text, "; ")
+		all = append(all, attention.Condition{Problem: fmt.Sprintf("in database %s, %s", d.ID, problem), Remedy: remedy})
+	}
+	return all
+}
+
+// troubles returns the warnings of each database, a failover of the last hour, and why the leader cannot use it or end a user.
+func (s databaseService) troubles(ctx context.Context, now time.Time) (troubles []attention.Condition, err error) {
 	databases, err := s.store.Databases(ctx, identity.Name{})
 	if len(databases) == 0 {
 		return nil, err
@@ -52,21 +78,32 @@ func (s databaseService) troubles(ctx context.Context) (troubles []attention.Con
 		}
 	}
 	for _, d := range databases {
-		trouble := attention.Condition{Subject: d.ID.String(), Namespace: d.Namespace, Patience: time.Minute, IsShownTo: func(ctx context.Context) bool {
-			return rpc.Permits(ctx, databaseRead, policy.Resource{Type: policy.Namespace, Namespace: d.Namespace})
-		}}
+		found, trouble := databaseWarnings(d), attention.Condition{Patience: time.Minute}
 		if users := stuck[d.ID]; d.Failure != "" {
 			trouble.Kind, trouble.Title = "database-failing", fmt.Sprintf("Warder can neither renew nor end the users of database %s", d.ID)
 			trouble.Problem, trouble.Remedy = fmt.Sprintf("%s (%s)", trouble.Title, d.Failure), "see warder database list --namespace "+d.Namespace.String()
+			found = append(found, trouble)
 		} else if len(users) > 0 {
 			open := urgentFirst(users, func(u database.User) bool { return u.State != database.Locked })
 			trouble.Kind, trouble.Title = "database-user-stuck", fmt.Sprintf("database %s has users that Warder cannot drop", d.ID)
 			trouble.Problem = fmt.Sprintf("%s (%d, of which %d may still have access; %s)", trouble.Title, len(users), open, users[0].Failure)
 			trouble.Remedy = "see warder database users --namespace " + d.Namespace.String()
-		} else {
-			continue
+			found = append(found, trouble)
 		}
-		troubles = append(troubles, trouble)
+		if now.Sub(d.FailedOver) < time.Hour {
+			title := fmt.Sprintf("database %s has failed over to %s", d.ID, d.Address)
+			found = append(found, attention.Condition{
+				Kind: "database-failover", Subject: fmt.Sprintf("%s at %d", d.ID, d.FailedOver.UnixMilli()), Title: title,
+				Problem: title + ", and Warder has followed", Remedy: "make the former primary a standby, or leave it out of warder database put",
+			})
+		}
+		for _, c := range found {
+			c.Subject, c.Namespace = cmp.Or(c.Subject, d.ID.String()), d.Namespace
+			c.IsShownTo = func(ctx context.Context) bool {
+				return rpc.Permits(ctx, databaseRead, policy.Resource{Type: policy.Namespace, Namespace: d.Namespace})
+			}
+			troubles = append(troubles, c)
+		}
 	}
 	return troubles, err
 }

@@ -12,6 +12,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
@@ -121,7 +122,7 @@ func (s databaseService) DeleteDatabase(ctx context.Context, request *warderv1.D
 func (s databaseService) PutDatabaseRole(ctx context.Context, request *warderv1.PutDatabaseRoleRequest) (*warderv1.PutDatabaseRoleResponse, error) {
 	role, warnings, err := s.store.PutRole(ctx, database.Role{
 		ID: beginAtDatabase(ctx), Database: rpc.AuthorizedObject[identity.Name](ctx), MemberOf: request.GetRole(), DBName: request.GetDbname(),
-		TTL: request.GetTtl().AsDuration(), MaxTTL: request.GetMaxTtl().AsDuration(), MaxUsers: request.GetMaxUsers(),
+		TTL: request.GetTtl().AsDuration(), MaxTTL: request.GetMaxTtl().AsDuration(), MaxUsers: request.GetMaxUsers(), Addresses: request.GetAddresses(),
 	}, rpc.CallerOf(ctx).Identity)
 	return &warderv1.PutDatabaseRoleResponse{Role: fromDatabaseRole(role), Warnings: warnings}, err
 }
@@ -132,13 +133,13 @@ func (s databaseService) DeleteDatabaseRole(ctx context.Context, _ *warderv1.Del
 	return &warderv1.DeleteDatabaseRoleResponse{Dropped: dropped, Unfinished: unfinished}, err
 }
 
-func (s databaseService) CreateDatabaseUser(ctx context.Context, _ *warderv1.CreateDatabaseUserRequest) (*warderv1.CreateDatabaseUserResponse, error) {
-	name := rpc.AuthorizedObject[string](ctx)
-	login, err := s.store.CreateUser(ctx, beginAtDatabase(ctx), rpc.CallerOf(ctx).Identity, name)
+func (s databaseService) CreateDatabaseUser(ctx context.Context, request *warderv1.CreateDatabaseUserRequest) (*warderv1.CreateDatabaseUserResponse, error) {
+	name, origin := rpc.AuthorizedObject[string](ctx), database.Origin{Program: request.GetProgram(), Start: request.GetStart()}
+	login, err := s.store.CreateUser(ctx, beginAtDatabase(ctx), rpc.CallerOf(ctx).Identity, name, origin)
 	if err != nil {
 		return nil, err
 	}
-	host, port, err := postgres.ParseAddress(login.Address)
+	host, port, err := postgres.ParseAddress(login.Addresses[0])
 	return &warderv1.CreateDatabaseUserResponse{User: name, Password: login.Password, Host: host, Port: uint32(port), Dbname: login.DBName, Lease: fromDatabaseLease(login.Lease)}, err
 }
 
@@ -186,6 +187,7 @@ func fromDatabase(d database.Database) *warderv1.Database {
 	return &warderv1.Database{
 		Namespace: d.Namespace.String(), Name: d.Name.String(), Address: d.Address, Standbys: d.Standbys, Dbname: d.DBName, Admin: d.Admin,
 		Tls: databaseTLS.Wire(d.TLS), OwnCa: d.CA != "", RotatedAt: rpc.Timestamp(d.Rotated), Failure: d.Failure,
+		Warnings: rpc.ConvertAll(databaseWarnings(d), attention.Condition.Warning), FailedOverAt: rpc.Timestamp(d.FailedOver),
 	}
 }
 
@@ -193,6 +195,7 @@ func fromDatabaseRole(r database.Role) *warderv1.DatabaseRole {
 	return &warderv1.DatabaseRole{
 		Namespace: r.Namespace.String(), Name: r.Name.String(), Database: r.Database.String(), Role: r.MemberOf, Dbname: r.DBName,
 		Ttl: durationpb.New(r.TTL), MaxTtl: durationpb.New(r.MaxTTL), MaxUsers: r.MaxUsers, SurvivesOutage: durationpb.New(r.SurvivesOutage()),
+		Addresses: r.Addresses,
 	}
 }
 
@@ -204,7 +207,10 @@ func fromDatabaseUser(u database.User) *warderv1.DatabaseUser {
 }
 
 func fromDatabaseLease(l database.Lease) *warderv1.DatabaseLease {
-	return &warderv1.DatabaseLease{ExpiresIn: durationpb.New(l.ExpiresIn), RenewWithin: durationpb.New(l.RenewWithin), Replace: l.Replace}
+	return &warderv1.DatabaseLease{
+		ExpiresIn: durationpb.New(l.ExpiresIn), RenewWithin: durationpb.New(l.RenewWithin),
+		Replace: l.Replace, Addresses: l.Addresses, OnlyMoved: l.OnlyMoved,
+	}
 }
 
 func fromOutcome(o database.Outcome) (dropped uint32, unfinished []*warderv1.DatabaseUser) {

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
@@ -16,6 +19,7 @@ import (
 	"warder/daemon/secrets/encryption"
 	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
+	"warder/internal/signing"
 )
 
 type keyService struct {
@@ -55,13 +59,18 @@ func (s keyService) ListKeys(ctx context.Context, request *warderv1.ListKeysRequ
 	if err != nil {
 		return nil, err
 	}
-	response := &warderv1.ListKeysResponse{NextPageToken: next}
-	for _, name := range names {
+	response, size := &warderv1.ListKeysResponse{NextPageToken: next}, 0
+	for i, name := range names {
 		key, err := s.keys.Get(ctx, namespace, identity.MustName(name))
 		if err != nil {
 			return nil, err
 		}
-		response.Keys = append(response.Keys, fromKey(key))
+		message := fromKey(key)
+		if size += proto.Size(message); size > maxPageBytes && i > 0 { // each version of an ML-DSA key has up to 2.6 KB
+			response.NextPageToken = s.lister.TokenAfter(names[i-1])
+			break
+		}
+		response.Keys = append(response.Keys, message)
 	}
 	return response, nil
 }
@@ -93,7 +102,10 @@ func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithK
 	}
 	record := &signingkey.Signed{Level: signingkey.LevelDigest, Signer: rpc.CallerOf(ctx).Principal, Approval: rpc.GrantOf(ctx).Approval()}
 	key := rpc.AuthorizedObject[signingkey.Key](ctx)
-	signature, err := s.keys.SignAndRecord(ctx, key, algorithm, signingInput(request), record, nil)
+	if request.GetMu() != nil && key.Spec.Algorithm == algorithm && !key.Spec.Scheme().IsMLDSA() {
+		return nil, fmt.Errorf("%w: only an ML-DSA key signs a mu", signingkey.ErrInput)
+	}
+	signature, err := s.keys.SignAndRecord(ctx, key, algorithm, signingInput(key, request), record, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +196,8 @@ func (s keyService) signingTarget(ctx context.Context, caller access.Caller, mes
 	target, err := s.storedKeyTarget(ctx, caller, message)
 	if err == nil {
 		AddSigning(&target, signingkey.LevelDigest)
-		target.Notes[verify.NoteDigest] = target.Object.(signingkey.Key).Digest(signingInput(message.(*warderv1.SignWithKeyRequest)))
+		key := target.Object.(signingkey.Key)
+		target.Notes[verify.NoteDigest] = key.Digest(signingInput(key, message.(*warderv1.SignWithKeyRequest)))
 	}
 	return target, err
 }
@@ -200,11 +213,18 @@ func AddSigning(target *access.Target, level signingkey.Level) {
 	}
 }
 
-func signingInput(request *warderv1.SignWithKeyRequest) []byte {
-	if digest := request.GetDigest(); digest != nil {
-		return digest
+// signingInput returns the input for [signingkey.Keys.Sign].
+func signingInput(key signingkey.Key, request *warderv1.SignWithKeyRequest) []byte {
+	if request.GetMessage() == nil || !key.Spec.Scheme().IsMLDSA() {
+		return slices.Concat(request.GetDigest(), request.GetMessage(), request.GetMu()) // the request has one of them
 	}
-	return request.GetMessage()
+	version, _ := key.Signing() // Sign reports that error
+	mu, err := signing.NewMu(version.Public)
+	if err != nil {
+		return nil
+	}
+	_, _ = mu.Write(request.GetMessage()) // never fails
+	return mu.Sum()
 }
 
 // KeyAlgorithms maps the algorithms of the API to those of an HSM.
@@ -218,6 +238,9 @@ var KeyAlgorithms = rpc.Enum[warderv1.KeyAlgorithm, hsm.SigningAlgorithm]{
 	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PSS_SHA256:   hsm.RSA2048PSSSHA256,
 	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PSS_SHA256:   hsm.RSA3072PSSSHA256,
 	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256:   hsm.RSA4096PSSSHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_ML_DSA_44:             "ml-dsa-44",
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_ML_DSA_65:             "ml-dsa-65",
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_ML_DSA_87:             "ml-dsa-87",
 }
 
 // KeyCustodies maps the custody levels of the API to the stored ones.

@@ -45,7 +45,7 @@ func profileParts(credentials *credential.Store, limits Limits, clock func() tim
 		Name: "exchange-profiles",
 		Services: []*rpc.Service{rpc.NewService[warderv1connect.ExchangeServiceHandler](warderv1connect.NewExchangeServiceHandler, s, rpc.Rows{
 			"PutExchangeProfile": change(storesProfile), "DeleteExchangeProfile": change(access.Neutral), "ListExchangeProfiles": read, "GetExchangeProfile": read,
-			"SetCredentialProfile": {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: moveTarget, Judge: movesProfile},
+			"SetCredentialProfile": {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.moveTarget, Judge: movesProfile},
 		})},
 		Attention: attention.Sources{attention.Warnings(attention.Status|attention.Diagnosis, s.warnings)},
 	}
@@ -186,8 +186,11 @@ func readProfileTarget(ctx context.Context, caller access.Caller, message any) (
 	return target, err
 }
 
-func moveTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+func (s profileService) moveTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
+	if err == nil {
+		target.Context, err = VaultPathContext(ctx, s.credentials, target.Resource, 0)
+	}
 	target.Also = &access.Permission{Action: policy.CredentialRotate, Resource: target.Resource}
 	target.Notes = map[string]string{verify.NoteProfile: wantedPin(message.(*warderv1.SetCredentialProfileRequest)).String()}
 	return target, err

@@ -29,6 +29,7 @@ var Restores = feature.Restores{
 	"encryption":        {signingkey.FindLostVersions},
 	"rotation":          {rotation.FindRevocations},
 	"databases":         {database.FindRevocations},
+	"turns":             {feature.NothingToList},
 }
 
 // Stores hold the secrets. They need no other product, so that trading and devices can use them before [New] uses trading.
@@ -61,7 +62,7 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 			return err
 		}}},
 		Seal: func() { credentials.ClearCache(); keys.ClearCache() },
-	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers), encryptionParts(n, keys, encrypting), databaseParts(n)}
+	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers), encryptionParts(n, keys, encrypting), databaseParts(n), turnParts(n)}
 }
 
 // custodyKeySource provides [signingkey.Keys] with the HSM and the ID of the custody key, which wraps device keys.

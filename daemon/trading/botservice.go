@@ -105,7 +105,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if limit.MaxDrawdown, err = risk.ParseAmount(request.GetMaxDrawdown()); err != nil {
 		return nil, fmt.Errorf("max_drawdown: %w", err)
 	}
-	limit.NoRepeats = request.GetNoRepeats()
+	limit.NoRepeats, limit.NoAccountModes = request.GetNoRepeats(), request.GetNoAccountModes()
 	if limit.ApproveAbove, err = risk.ParseAmount(request.GetApproveAbove()); err != nil {
 		return nil, fmt.Errorf("approve_above: %w", err)
 	}

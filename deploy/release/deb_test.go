@@ -19,7 +19,7 @@ func TestPackageContainsTheWholeManual(t *testing.T) {
 	}
 	want := []string{"README.md", "CHANGELOG.md"}
 	err = fs.WalkDir(os.DirFS(r.source), "docs", func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() {
+		if err == nil && !entry.IsDir() && path != "docs/docs.go" {
 			want = append(want, path)
 		}
 		return err

@@ -27,7 +27,7 @@ type wrappedKey struct {
 // wrappable returns the algorithm of a device key that a module may be able to wrap.
 func (e *engine) wrappable(name hsm.SigningAlgorithm) (signing.Algorithm, error) {
 	algorithm, ok := signing.ByName(name)
-	if !ok || name == hsm.Ed25519 {
+	if !ok || name == hsm.Ed25519 || algorithm.IsMLDSA() {
 		return algorithm, e.errorf(hsm.ErrMechanism, "cannot wrap %.40q keys: use %q, or custody level sealed", name, hsm.ECDSAP256SHA256)
 	}
 	return algorithm, nil

@@ -141,10 +141,10 @@ func (t *token) ImportWrapped(ctx context.Context, id hsm.KEKID, alg hsm.Signing
 	return hsm.WrappedKey{Algorithm: alg, Public: public, Blob: aead.Seal(nil, nil, pkcs8, id[:])}, nil
 }
 
-// wrappable refuses Ed25519, because no known HSM can wrap such keys. What fails in production must also fail in development.
+// wrappable refuses Ed25519 and ML-DSA, as package pkcs11 does. What fails in production must also fail in development.
 func wrappable(name hsm.SigningAlgorithm) (signing.Algorithm, error) {
 	algorithm, ok := signing.ByName(name)
-	if !ok || name == hsm.Ed25519 {
+	if !ok || name == hsm.Ed25519 || algorithm.IsMLDSA() {
 		return algorithm, fmt.Errorf("%w: like real HSMs, the software token cannot wrap %.40q keys: use %q, or custody level sealed",
 			hsm.ErrMechanism, name, hsm.ECDSAP256SHA256)
 	}

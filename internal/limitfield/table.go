@@ -42,6 +42,10 @@ var All = []*Field{
 		Label: "borrowing", On: "no",
 		Help: "refuse requests that borrow money or coins; --no-borrowing=false allows them again",
 	}, {
+		Flag: "no-account-modes", Name: "NoAccountModes", Kind: Switch, Feature: version.Release040, Otherwise: "modes for all symbols",
+		Label: "modes for all symbols", On: "no",
+		Help: "refuse to set the position mode, or a margin mode or leverage for all symbols; --no-account-modes=false allows that again",
+	}, {
 		Flag: "max-order-quantity", PerSymbol: []Part{{"MaxQuantity", "max order quantity"}},
 		Help: "largest quantity of one order, as SYMBOL=QUANTITY, in the exchange's unit",
 	}, {

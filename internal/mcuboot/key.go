@@ -48,7 +48,7 @@ func NewKey(algorithm signing.Algorithm, spki []byte, scheme Scheme) (Key, error
 	switch {
 	case algorithm.Curve != nil:
 		k.kind = tlvECDSA
-	case algorithm.Bits == 0:
+	case algorithm.X509 == x509.PureEd25519:
 		k.kind = tlvEd25519
 	case algorithm.PSS && algorithm.Bits == 2048:
 		k.kind = tlvRSA2048

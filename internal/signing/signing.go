@@ -17,17 +17,22 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+
+	"filippo.io/mldsa"
+	"filippo.io/mldsa/mldsacrypto"
+	mldsax509 "filippo.io/mldsa/x509"
 )
 
 // Algorithm is a type of key with its signature scheme.
 type Algorithm struct {
 	Name  string
-	Hash  crypto.Hash    // 0 for Ed25519, which signs the message itself
-	Curve elliptic.Curve // for ECDSA, whose signatures are ASN.1 DER (RFC 3279, section 2.2.3)
-	Bits  int            // for RSA
-	PSS   bool           // RSASSA-PSS with MGF1 and a salt as long as the digest, instead of PKCS #1 v1.5 (RFC 8017)
-	Salt  int            // for PSS: another length of the salt, in bytes
-	X509  x509.SignatureAlgorithm
+	Hash  crypto.Hash             // 0 for Ed25519 and ML-DSA, which sign the message itself
+	Curve elliptic.Curve          // for ECDSA, whose signatures are ASN.1 DER (RFC 3279, section 2.2.3)
+	Bits  int                     // for RSA
+	PSS   bool                    // RSASSA-PSS with MGF1 and a salt as long as the digest, instead of PKCS #1 v1.5 (RFC 8017)
+	Salt  int                     // for PSS: another length of the salt, in bytes
+	X509  x509.SignatureAlgorithm // 0 if Go cannot sign certificates with the algorithm
+	MLDSA mldsa.Parameters        // for ML-DSA, whose input is the result of [NewMu]
 }
 
 // All returns the algorithms.
@@ -42,6 +47,9 @@ func All() []Algorithm {
 		{Name: "rsa-2048-pss-sha256", Hash: crypto.SHA256, Bits: 2048, PSS: true, X509: x509.SHA256WithRSAPSS},
 		{Name: "rsa-3072-pss-sha256", Hash: crypto.SHA256, Bits: 3072, PSS: true, X509: x509.SHA256WithRSAPSS},
 		{Name: "rsa-4096-pss-sha256", Hash: crypto.SHA256, Bits: 4096, PSS: true, X509: x509.SHA256WithRSAPSS},
+		{Name: "ml-dsa-44", MLDSA: mldsa.MLDSA44()},
+		{Name: "ml-dsa-65", MLDSA: mldsa.MLDSA65()},
+		{Name: "ml-dsa-87", MLDSA: mldsa.MLDSA87()},
 	}
 }
 
@@ -70,6 +78,8 @@ func (a Algorithm) Generate() (key crypto.Signer, err error) {
 		return ecdsa.GenerateKey(a.Curve, rand.Reader)
 	case a.Bits > 0:
 		return rsa.GenerateKey(rand.Reader, a.Bits)
+	case a.IsMLDSA():
+		return mldsa.GenerateKey(a.MLDSA)
 	}
 	_, key, err = ed25519.GenerateKey(rand.Reader)
 	return key, err
@@ -84,13 +94,15 @@ func (a Algorithm) Fits(public crypto.PublicKey) bool {
 		return key.N.BitLen() == a.Bits
 	case ed25519.PublicKey:
 		return a.X509 == x509.PureEd25519
+	case *mldsa.PublicKey:
+		return key.Parameters() == a.MLDSA
 	}
 	return false
 }
 
 // ParsePrivateKey parses a key in PKCS #8 that must fit the algorithm. Its error contains nothing of the key.
 func (a Algorithm) ParsePrivateKey(der []byte) (crypto.Signer, error) {
-	parsed, _ := x509.ParsePKCS8PrivateKey(der)
+	parsed, _ := mldsax509.ParsePKCS8PrivateKey(der)
 	if key, ok := parsed.(crypto.Signer); ok && a.Fits(key.Public()) {
 		return key, nil
 	}
@@ -108,13 +120,16 @@ func (a Algorithm) WithSalt(length int) (Algorithm, error) {
 
 // Options returns the options for [crypto.Signer.Sign].
 func (a Algorithm) Options() crypto.SignerOpts {
+	if a.IsMLDSA() {
+		return mldsacrypto.MLDSAMu
+	}
 	if a.PSS {
 		return &rsa.PSSOptions{Hash: a.Hash, SaltLength: cmp.Or(a.Salt, a.Hash.Size())}
 	}
 	return a.Hash
 }
 
-// Input returns what the key signs for a message: its digest, or for Ed25519 the message.
+// Input returns what the key signs for a message: its digest, or for Ed25519 the message. For ML-DSA, see [NewMu].
 func (a Algorithm) Input(message []byte) []byte {
 	if a.Hash == 0 {
 		return message
@@ -129,6 +144,8 @@ func (a Algorithm) Verify(public crypto.PublicKey, input, signature []byte) bool
 	switch {
 	case !a.Fits(public):
 		return false
+	case a.IsMLDSA():
+		return mldsa.Verify(public.(*mldsa.PublicKey), input, signature, nil) == nil
 	case a.Curve != nil:
 		return ecdsa.VerifyASN1(public.(*ecdsa.PublicKey), input, signature)
 	case a.PSS:

@@ -40,6 +40,14 @@ func Of(fields map[string]string) (origin Origin) {
 	return origin
 }
 
+// FullPath returns the path with its mount, as policies see it. It is empty for the zero value.
+func (o Origin) FullPath() string {
+	if o.Mount == "" {
+		return ""
+	}
+	return o.Mount + "/" + o.Path
+}
+
 // Values returns the fields without the one that records their origin.
 func Values(fields map[string]string) map[string]string {
 	if Of(fields).Mount != "" {

@@ -650,7 +650,9 @@ func (x *AuditAnchor) GetOrigin() string {
 }
 
 type GetAuditCheckpointRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Ask the node's witnesses for new cosignatures first. That takes up to 5 seconds.
+	Cosign        bool `protobuf:"varint,1,opt,name=cosign,proto3" json:"cosign,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -685,6 +687,13 @@ func (*GetAuditCheckpointRequest) Descriptor() ([]byte, []int) {
 	return file_warder_v1_audit_proto_rawDescGZIP(), []int{6}
 }
 
+func (x *GetAuditCheckpointRequest) GetCosign() bool {
+	if x != nil {
+		return x.Cosign
+	}
+	return false
+}
+
 type GetAuditCheckpointResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
@@ -697,7 +706,9 @@ type GetAuditCheckpointResponse struct {
 	// The index of the log's first entry. The node's retention has deleted the earlier ones.
 	FirstIndex uint64 `protobuf:"varint,5,opt,name=first_index,json=firstIndex,proto3" json:"first_index,omitempty"`
 	// The hashes of the complete subtrees that cover the deleted entries, the largest first.
-	StartHashes   [][]byte `protobuf:"bytes,6,rep,name=start_hashes,json=startHashes,proto3" json:"start_hashes,omitempty"`
+	StartHashes [][]byte `protobuf:"bytes,6,rep,name=start_hashes,json=startHashes,proto3" json:"start_hashes,omitempty"`
+	// The last answer of each witness in the node's configuration.
+	Witnesses     []*AuditWitness `protobuf:"bytes,7,rep,name=witnesses,proto3" json:"witnesses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -774,6 +785,86 @@ func (x *GetAuditCheckpointResponse) GetStartHashes() [][]byte {
 	return nil
 }
 
+func (x *GetAuditCheckpointResponse) GetWitnesses() []*AuditWitness {
+	if x != nil {
+		return x.Witnesses
+	}
+	return nil
+}
+
+// AuditWitness says what a witness (C2SP tlog-witness) has answered to a node.
+type AuditWitness struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name in the witness's key.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The last checkpoint that it has cosigned since the node started, with the cosignature (C2SP tlog-cosignature).
+	Checkpoint []byte `protobuf:"bytes,2,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
+	// Why it refuses the log; empty if it does not.
+	Refusal string `protobuf:"bytes,3,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// Why the last attempt got no answer; empty if it got one.
+	Outage        string `protobuf:"bytes,4,opt,name=outage,proto3" json:"outage,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuditWitness) Reset() {
+	*x = AuditWitness{}
+	mi := &file_warder_v1_audit_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuditWitness) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuditWitness) ProtoMessage() {}
+
+func (x *AuditWitness) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_audit_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuditWitness.ProtoReflect.Descriptor instead.
+func (*AuditWitness) Descriptor() ([]byte, []int) {
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *AuditWitness) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AuditWitness) GetCheckpoint() []byte {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return nil
+}
+
+func (x *AuditWitness) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
+func (x *AuditWitness) GetOutage() string {
+	if x != nil {
+		return x.Outage
+	}
+	return ""
+}
+
 type ListAuditEntriesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Start uint64                 `protobuf:"varint,1,opt,name=start,proto3" json:"start,omitempty"`
@@ -785,7 +876,7 @@ type ListAuditEntriesRequest struct {
 
 func (x *ListAuditEntriesRequest) Reset() {
 	*x = ListAuditEntriesRequest{}
-	mi := &file_warder_v1_audit_proto_msgTypes[8]
+	mi := &file_warder_v1_audit_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -797,7 +888,7 @@ func (x *ListAuditEntriesRequest) String() string {
 func (*ListAuditEntriesRequest) ProtoMessage() {}
 
 func (x *ListAuditEntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[8]
+	mi := &file_warder_v1_audit_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -810,7 +901,7 @@ func (x *ListAuditEntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditEntriesRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditEntriesRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListAuditEntriesRequest) GetStart() uint64 {
@@ -840,7 +931,7 @@ type ListAuditEntriesResponse struct {
 
 func (x *ListAuditEntriesResponse) Reset() {
 	*x = ListAuditEntriesResponse{}
-	mi := &file_warder_v1_audit_proto_msgTypes[9]
+	mi := &file_warder_v1_audit_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -852,7 +943,7 @@ func (x *ListAuditEntriesResponse) String() string {
 func (*ListAuditEntriesResponse) ProtoMessage() {}
 
 func (x *ListAuditEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[9]
+	mi := &file_warder_v1_audit_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -865,7 +956,7 @@ func (x *ListAuditEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditEntriesResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListAuditEntriesResponse) GetStart() uint64 {
@@ -899,7 +990,7 @@ type ListAuditAnchorsRequest struct {
 
 func (x *ListAuditAnchorsRequest) Reset() {
 	*x = ListAuditAnchorsRequest{}
-	mi := &file_warder_v1_audit_proto_msgTypes[10]
+	mi := &file_warder_v1_audit_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +1002,7 @@ func (x *ListAuditAnchorsRequest) String() string {
 func (*ListAuditAnchorsRequest) ProtoMessage() {}
 
 func (x *ListAuditAnchorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[10]
+	mi := &file_warder_v1_audit_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +1015,7 @@ func (x *ListAuditAnchorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditAnchorsRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditAnchorsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListAuditAnchorsRequest) GetNodeId() string {
@@ -947,7 +1038,7 @@ type ListAuditAnchorsResponse struct {
 
 func (x *ListAuditAnchorsResponse) Reset() {
 	*x = ListAuditAnchorsResponse{}
-	mi := &file_warder_v1_audit_proto_msgTypes[11]
+	mi := &file_warder_v1_audit_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -959,7 +1050,7 @@ func (x *ListAuditAnchorsResponse) String() string {
 func (*ListAuditAnchorsResponse) ProtoMessage() {}
 
 func (x *ListAuditAnchorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[11]
+	mi := &file_warder_v1_audit_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -972,7 +1063,7 @@ func (x *ListAuditAnchorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditAnchorsResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditAnchorsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListAuditAnchorsResponse) GetAnchors() []*AuditAnchor {
@@ -1016,7 +1107,7 @@ type AuditDeletion struct {
 
 func (x *AuditDeletion) Reset() {
 	*x = AuditDeletion{}
-	mi := &file_warder_v1_audit_proto_msgTypes[12]
+	mi := &file_warder_v1_audit_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1028,7 +1119,7 @@ func (x *AuditDeletion) String() string {
 func (*AuditDeletion) ProtoMessage() {}
 
 func (x *AuditDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[12]
+	mi := &file_warder_v1_audit_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1041,7 +1132,7 @@ func (x *AuditDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditDeletion.ProtoReflect.Descriptor instead.
 func (*AuditDeletion) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AuditDeletion) GetOrigin() string {
@@ -1103,7 +1194,7 @@ type AuditAcknowledgement struct {
 
 func (x *AuditAcknowledgement) Reset() {
 	*x = AuditAcknowledgement{}
-	mi := &file_warder_v1_audit_proto_msgTypes[13]
+	mi := &file_warder_v1_audit_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1206,7 @@ func (x *AuditAcknowledgement) String() string {
 func (*AuditAcknowledgement) ProtoMessage() {}
 
 func (x *AuditAcknowledgement) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[13]
+	mi := &file_warder_v1_audit_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1219,7 @@ func (x *AuditAcknowledgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditAcknowledgement.ProtoReflect.Descriptor instead.
 func (*AuditAcknowledgement) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AuditAcknowledgement) GetNodeId() string {
@@ -1180,14 +1271,16 @@ type AcknowledgeAuditLossRequest struct {
 	// The number of entries that the log had when the cluster last anchored it.
 	Entries uint64 `protobuf:"varint,2,opt,name=entries,proto3" json:"entries,omitempty"`
 	// Why the log was lost, on one line.
-	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The cluster has no anchor of the log, for example because it was restored from an older backup. entries is what an auditor has seen.
+	Unanchored    bool `protobuf:"varint,4,opt,name=unanchored,proto3" json:"unanchored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AcknowledgeAuditLossRequest) Reset() {
 	*x = AcknowledgeAuditLossRequest{}
-	mi := &file_warder_v1_audit_proto_msgTypes[14]
+	mi := &file_warder_v1_audit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1292,7 @@ func (x *AcknowledgeAuditLossRequest) String() string {
 func (*AcknowledgeAuditLossRequest) ProtoMessage() {}
 
 func (x *AcknowledgeAuditLossRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[14]
+	mi := &file_warder_v1_audit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1305,7 @@ func (x *AcknowledgeAuditLossRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeAuditLossRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeAuditLossRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AcknowledgeAuditLossRequest) GetOrigin() string {
@@ -1236,6 +1329,13 @@ func (x *AcknowledgeAuditLossRequest) GetReason() string {
 	return ""
 }
 
+func (x *AcknowledgeAuditLossRequest) GetUnanchored() bool {
+	if x != nil {
+		return x.Unanchored
+	}
+	return false
+}
+
 type AcknowledgeAuditLossResponse struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Acknowledgement *AuditAcknowledgement  `protobuf:"bytes,1,opt,name=acknowledgement,proto3" json:"acknowledgement,omitempty"`
@@ -1245,7 +1345,7 @@ type AcknowledgeAuditLossResponse struct {
 
 func (x *AcknowledgeAuditLossResponse) Reset() {
 	*x = AcknowledgeAuditLossResponse{}
-	mi := &file_warder_v1_audit_proto_msgTypes[15]
+	mi := &file_warder_v1_audit_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1257,7 +1357,7 @@ func (x *AcknowledgeAuditLossResponse) String() string {
 func (*AcknowledgeAuditLossResponse) ProtoMessage() {}
 
 func (x *AcknowledgeAuditLossResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[15]
+	mi := &file_warder_v1_audit_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1270,7 +1370,7 @@ func (x *AcknowledgeAuditLossResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeAuditLossResponse.ProtoReflect.Descriptor instead.
 func (*AcknowledgeAuditLossResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AcknowledgeAuditLossResponse) GetAcknowledgement() *AuditAcknowledgement {
@@ -1349,8 +1449,9 @@ const file_warder_v1_audit_proto_rawDesc = "" +
 	"\n" +
 	"checkpoint\x18\x05 \x01(\fR\n" +
 	"checkpoint\x12\x16\n" +
-	"\x06origin\x18\x06 \x01(\tR\x06origin\"\x1b\n" +
-	"\x19GetAuditCheckpointRequest\"\xea\x01\n" +
+	"\x06origin\x18\x06 \x01(\tR\x06origin\"3\n" +
+	"\x19GetAuditCheckpointRequest\x12\x16\n" +
+	"\x06cosign\x18\x01 \x01(\bR\x06cosign\"\xa1\x02\n" +
 	"\x1aGetAuditCheckpointResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1e\n" +
 	"\n" +
@@ -1361,7 +1462,15 @@ const file_warder_v1_audit_proto_rawDesc = "" +
 	"\aanchors\x18\x04 \x03(\v2\x16.warder.v1.AuditAnchorR\aanchors\x12\x1f\n" +
 	"\vfirst_index\x18\x05 \x01(\x04R\n" +
 	"firstIndex\x12!\n" +
-	"\fstart_hashes\x18\x06 \x03(\fR\vstartHashes\"O\n" +
+	"\fstart_hashes\x18\x06 \x03(\fR\vstartHashes\x125\n" +
+	"\twitnesses\x18\a \x03(\v2\x17.warder.v1.AuditWitnessR\twitnesses\"t\n" +
+	"\fAuditWitness\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"checkpoint\x18\x02 \x01(\fR\n" +
+	"checkpoint\x12\x18\n" +
+	"\arefusal\x18\x03 \x01(\tR\arefusal\x12\x16\n" +
+	"\x06outage\x18\x04 \x01(\tR\x06outage\"O\n" +
 	"\x17ListAuditEntriesRequest\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\x04R\x05start\x12\x1e\n" +
 	"\x05count\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\x90NR\x05count\"\\\n" +
@@ -1389,12 +1498,15 @@ const file_warder_v1_audit_proto_rawDesc = "" +
 	"\aentries\x18\x03 \x01(\x04R\aentries\x12C\n" +
 	"\x0facknowledged_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x0eacknowledgedAt\x12=\n" +
 	"\x0facknowledged_by\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\x0eacknowledgedBy\x12\x16\n" +
-	"\x06reason\x18\x06 \x01(\tR\x06reason\"\x88\x01\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\"\xa8\x01\n" +
 	"\x1bAcknowledgeAuditLossRequest\x12\"\n" +
 	"\x06origin\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06origin\x12\x18\n" +
 	"\aentries\x18\x02 \x01(\x04R\aentries\x12+\n" +
-	"\x06reason\x18\x03 \x01(\tB\x13\xbaH\x10r\x0e(\xf4\x032\t^\\P{Cc}+$R\x06reason\"i\n" +
+	"\x06reason\x18\x03 \x01(\tB\x13\xbaH\x10r\x0e(\xf4\x032\t^\\P{Cc}+$R\x06reason\x12\x1e\n" +
+	"\n" +
+	"unanchored\x18\x04 \x01(\bR\n" +
+	"unanchored\"i\n" +
 	"\x1cAcknowledgeAuditLossResponse\x12I\n" +
 	"\x0facknowledgement\x18\x01 \x01(\v2\x1f.warder.v1.AuditAcknowledgementR\x0facknowledgement2\xc5\x04\n" +
 	"\fAuditService\x12M\n" +
@@ -1417,7 +1529,7 @@ func file_warder_v1_audit_proto_rawDescGZIP() []byte {
 	return file_warder_v1_audit_proto_rawDescData
 }
 
-var file_warder_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_warder_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_warder_v1_audit_proto_goTypes = []any{
 	(*AuditRecord)(nil),                  // 0: warder.v1.AuditRecord
 	(*TailAuditRequest)(nil),             // 1: warder.v1.TailAuditRequest
@@ -1427,65 +1539,67 @@ var file_warder_v1_audit_proto_goTypes = []any{
 	(*AuditAnchor)(nil),                  // 5: warder.v1.AuditAnchor
 	(*GetAuditCheckpointRequest)(nil),    // 6: warder.v1.GetAuditCheckpointRequest
 	(*GetAuditCheckpointResponse)(nil),   // 7: warder.v1.GetAuditCheckpointResponse
-	(*ListAuditEntriesRequest)(nil),      // 8: warder.v1.ListAuditEntriesRequest
-	(*ListAuditEntriesResponse)(nil),     // 9: warder.v1.ListAuditEntriesResponse
-	(*ListAuditAnchorsRequest)(nil),      // 10: warder.v1.ListAuditAnchorsRequest
-	(*ListAuditAnchorsResponse)(nil),     // 11: warder.v1.ListAuditAnchorsResponse
-	(*AuditDeletion)(nil),                // 12: warder.v1.AuditDeletion
-	(*AuditAcknowledgement)(nil),         // 13: warder.v1.AuditAcknowledgement
-	(*AcknowledgeAuditLossRequest)(nil),  // 14: warder.v1.AcknowledgeAuditLossRequest
-	(*AcknowledgeAuditLossResponse)(nil), // 15: warder.v1.AcknowledgeAuditLossResponse
-	(*timestamppb.Timestamp)(nil),        // 16: google.protobuf.Timestamp
-	(*Principal)(nil),                    // 17: warder.v1.Principal
-	(*Resource)(nil),                     // 18: warder.v1.Resource
-	(Decision)(0),                        // 19: warder.v1.Decision
-	(Reason)(0),                          // 20: warder.v1.Reason
-	(*ContextAttribute)(nil),             // 21: warder.v1.ContextAttribute
+	(*AuditWitness)(nil),                 // 8: warder.v1.AuditWitness
+	(*ListAuditEntriesRequest)(nil),      // 9: warder.v1.ListAuditEntriesRequest
+	(*ListAuditEntriesResponse)(nil),     // 10: warder.v1.ListAuditEntriesResponse
+	(*ListAuditAnchorsRequest)(nil),      // 11: warder.v1.ListAuditAnchorsRequest
+	(*ListAuditAnchorsResponse)(nil),     // 12: warder.v1.ListAuditAnchorsResponse
+	(*AuditDeletion)(nil),                // 13: warder.v1.AuditDeletion
+	(*AuditAcknowledgement)(nil),         // 14: warder.v1.AuditAcknowledgement
+	(*AcknowledgeAuditLossRequest)(nil),  // 15: warder.v1.AcknowledgeAuditLossRequest
+	(*AcknowledgeAuditLossResponse)(nil), // 16: warder.v1.AcknowledgeAuditLossResponse
+	(*timestamppb.Timestamp)(nil),        // 17: google.protobuf.Timestamp
+	(*Principal)(nil),                    // 18: warder.v1.Principal
+	(*Resource)(nil),                     // 19: warder.v1.Resource
+	(Decision)(0),                        // 20: warder.v1.Decision
+	(Reason)(0),                          // 21: warder.v1.Reason
+	(*ContextAttribute)(nil),             // 22: warder.v1.ContextAttribute
 }
 var file_warder_v1_audit_proto_depIdxs = []int32{
-	16, // 0: warder.v1.AuditRecord.time:type_name -> google.protobuf.Timestamp
-	17, // 1: warder.v1.AuditRecord.principal:type_name -> warder.v1.Principal
-	18, // 2: warder.v1.AuditRecord.resource:type_name -> warder.v1.Resource
-	19, // 3: warder.v1.AuditRecord.decision:type_name -> warder.v1.Decision
-	20, // 4: warder.v1.AuditRecord.reason:type_name -> warder.v1.Reason
-	21, // 5: warder.v1.AuditRecord.context:type_name -> warder.v1.ContextAttribute
-	16, // 6: warder.v1.AuditRecord.first_time:type_name -> google.protobuf.Timestamp
+	17, // 0: warder.v1.AuditRecord.time:type_name -> google.protobuf.Timestamp
+	18, // 1: warder.v1.AuditRecord.principal:type_name -> warder.v1.Principal
+	19, // 2: warder.v1.AuditRecord.resource:type_name -> warder.v1.Resource
+	20, // 3: warder.v1.AuditRecord.decision:type_name -> warder.v1.Decision
+	21, // 4: warder.v1.AuditRecord.reason:type_name -> warder.v1.Reason
+	22, // 5: warder.v1.AuditRecord.context:type_name -> warder.v1.ContextAttribute
+	17, // 6: warder.v1.AuditRecord.first_time:type_name -> google.protobuf.Timestamp
 	0,  // 7: warder.v1.TailAuditResponse.record:type_name -> warder.v1.AuditRecord
-	16, // 8: warder.v1.SearchAuditRequest.since:type_name -> google.protobuf.Timestamp
-	16, // 9: warder.v1.SearchAuditRequest.until:type_name -> google.protobuf.Timestamp
-	17, // 10: warder.v1.SearchAuditRequest.principal:type_name -> warder.v1.Principal
-	18, // 11: warder.v1.SearchAuditRequest.resource:type_name -> warder.v1.Resource
-	19, // 12: warder.v1.SearchAuditRequest.decision:type_name -> warder.v1.Decision
+	17, // 8: warder.v1.SearchAuditRequest.since:type_name -> google.protobuf.Timestamp
+	17, // 9: warder.v1.SearchAuditRequest.until:type_name -> google.protobuf.Timestamp
+	18, // 10: warder.v1.SearchAuditRequest.principal:type_name -> warder.v1.Principal
+	19, // 11: warder.v1.SearchAuditRequest.resource:type_name -> warder.v1.Resource
+	20, // 12: warder.v1.SearchAuditRequest.decision:type_name -> warder.v1.Decision
 	2,  // 13: warder.v1.SearchAuditResponse.entries:type_name -> warder.v1.TailAuditResponse
-	16, // 14: warder.v1.SearchAuditResponse.deleted_until:type_name -> google.protobuf.Timestamp
+	17, // 14: warder.v1.SearchAuditResponse.deleted_until:type_name -> google.protobuf.Timestamp
 	5,  // 15: warder.v1.SearchAuditResponse.logs:type_name -> warder.v1.AuditAnchor
-	16, // 16: warder.v1.AuditAnchor.anchored_at:type_name -> google.protobuf.Timestamp
+	17, // 16: warder.v1.AuditAnchor.anchored_at:type_name -> google.protobuf.Timestamp
 	5,  // 17: warder.v1.GetAuditCheckpointResponse.anchors:type_name -> warder.v1.AuditAnchor
-	5,  // 18: warder.v1.ListAuditAnchorsResponse.anchors:type_name -> warder.v1.AuditAnchor
-	13, // 19: warder.v1.ListAuditAnchorsResponse.acknowledgements:type_name -> warder.v1.AuditAcknowledgement
-	12, // 20: warder.v1.ListAuditAnchorsResponse.deletions:type_name -> warder.v1.AuditDeletion
-	16, // 21: warder.v1.AuditDeletion.until:type_name -> google.protobuf.Timestamp
-	16, // 22: warder.v1.AuditDeletion.deleted_at:type_name -> google.protobuf.Timestamp
-	16, // 23: warder.v1.AuditAcknowledgement.acknowledged_at:type_name -> google.protobuf.Timestamp
-	17, // 24: warder.v1.AuditAcknowledgement.acknowledged_by:type_name -> warder.v1.Principal
-	13, // 25: warder.v1.AcknowledgeAuditLossResponse.acknowledgement:type_name -> warder.v1.AuditAcknowledgement
-	1,  // 26: warder.v1.AuditService.TailAudit:input_type -> warder.v1.TailAuditRequest
-	3,  // 27: warder.v1.AuditService.SearchAudit:input_type -> warder.v1.SearchAuditRequest
-	6,  // 28: warder.v1.AuditService.GetAuditCheckpoint:input_type -> warder.v1.GetAuditCheckpointRequest
-	8,  // 29: warder.v1.AuditService.ListAuditEntries:input_type -> warder.v1.ListAuditEntriesRequest
-	10, // 30: warder.v1.AuditService.ListAuditAnchors:input_type -> warder.v1.ListAuditAnchorsRequest
-	14, // 31: warder.v1.AuditService.AcknowledgeAuditLoss:input_type -> warder.v1.AcknowledgeAuditLossRequest
-	2,  // 32: warder.v1.AuditService.TailAudit:output_type -> warder.v1.TailAuditResponse
-	4,  // 33: warder.v1.AuditService.SearchAudit:output_type -> warder.v1.SearchAuditResponse
-	7,  // 34: warder.v1.AuditService.GetAuditCheckpoint:output_type -> warder.v1.GetAuditCheckpointResponse
-	9,  // 35: warder.v1.AuditService.ListAuditEntries:output_type -> warder.v1.ListAuditEntriesResponse
-	11, // 36: warder.v1.AuditService.ListAuditAnchors:output_type -> warder.v1.ListAuditAnchorsResponse
-	15, // 37: warder.v1.AuditService.AcknowledgeAuditLoss:output_type -> warder.v1.AcknowledgeAuditLossResponse
-	32, // [32:38] is the sub-list for method output_type
-	26, // [26:32] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	8,  // 18: warder.v1.GetAuditCheckpointResponse.witnesses:type_name -> warder.v1.AuditWitness
+	5,  // 19: warder.v1.ListAuditAnchorsResponse.anchors:type_name -> warder.v1.AuditAnchor
+	14, // 20: warder.v1.ListAuditAnchorsResponse.acknowledgements:type_name -> warder.v1.AuditAcknowledgement
+	13, // 21: warder.v1.ListAuditAnchorsResponse.deletions:type_name -> warder.v1.AuditDeletion
+	17, // 22: warder.v1.AuditDeletion.until:type_name -> google.protobuf.Timestamp
+	17, // 23: warder.v1.AuditDeletion.deleted_at:type_name -> google.protobuf.Timestamp
+	17, // 24: warder.v1.AuditAcknowledgement.acknowledged_at:type_name -> google.protobuf.Timestamp
+	18, // 25: warder.v1.AuditAcknowledgement.acknowledged_by:type_name -> warder.v1.Principal
+	14, // 26: warder.v1.AcknowledgeAuditLossResponse.acknowledgement:type_name -> warder.v1.AuditAcknowledgement
+	1,  // 27: warder.v1.AuditService.TailAudit:input_type -> warder.v1.TailAuditRequest
+	3,  // 28: warder.v1.AuditService.SearchAudit:input_type -> warder.v1.SearchAuditRequest
+	6,  // 29: warder.v1.AuditService.GetAuditCheckpoint:input_type -> warder.v1.GetAuditCheckpointRequest
+	9,  // 30: warder.v1.AuditService.ListAuditEntries:input_type -> warder.v1.ListAuditEntriesRequest
+	11, // 31: warder.v1.AuditService.ListAuditAnchors:input_type -> warder.v1.ListAuditAnchorsRequest
+	15, // 32: warder.v1.AuditService.AcknowledgeAuditLoss:input_type -> warder.v1.AcknowledgeAuditLossRequest
+	2,  // 33: warder.v1.AuditService.TailAudit:output_type -> warder.v1.TailAuditResponse
+	4,  // 34: warder.v1.AuditService.SearchAudit:output_type -> warder.v1.SearchAuditResponse
+	7,  // 35: warder.v1.AuditService.GetAuditCheckpoint:output_type -> warder.v1.GetAuditCheckpointResponse
+	10, // 36: warder.v1.AuditService.ListAuditEntries:output_type -> warder.v1.ListAuditEntriesResponse
+	12, // 37: warder.v1.AuditService.ListAuditAnchors:output_type -> warder.v1.ListAuditAnchorsResponse
+	16, // 38: warder.v1.AuditService.AcknowledgeAuditLoss:output_type -> warder.v1.AcknowledgeAuditLossResponse
+	33, // [33:39] is the sub-list for method output_type
+	27, // [27:33] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_audit_proto_init() }
@@ -1502,7 +1616,7 @@ func file_warder_v1_audit_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_audit_proto_rawDesc), len(file_warder_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1371,9 +1371,13 @@ type PlanRestoreRequest struct {
 	// A later backup. The node reports the revocations in it that the restore would undo.
 	LaterBackupId string `protobuf:"bytes,3,opt,name=later_backup_id,json=laterBackupId,proto3" json:"later_backup_id,omitempty"`
 	// The key that the recovery shares combine to. If it is empty, the node's HSM must be that of a former member.
-	RecoveryKey   []byte `protobuf:"bytes,4,opt,name=recovery_key,json=recoveryKey,proto3" json:"recovery_key,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RecoveryKey []byte `protobuf:"bytes,4,opt,name=recovery_key,json=recoveryKey,proto3" json:"recovery_key,omitempty"`
+	// The last backups before earlier restores. Like the later backup, they can know revocations of devices that the restore keeps.
+	OtherBackupIds []string `protobuf:"bytes,5,rep,name=other_backup_ids,json=otherBackupIds,proto3" json:"other_backup_ids,omitempty"`
+	// Keep no revocation from any other backup.
+	ReadmitDevices bool `protobuf:"varint,6,opt,name=readmit_devices,json=readmitDevices,proto3" json:"readmit_devices,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PlanRestoreRequest) Reset() {
@@ -1434,12 +1438,28 @@ func (x *PlanRestoreRequest) GetRecoveryKey() []byte {
 	return nil
 }
 
-// PlanRestoreResponse contains progress, or one undone revocation, or, in the last message, the plan.
+func (x *PlanRestoreRequest) GetOtherBackupIds() []string {
+	if x != nil {
+		return x.OtherBackupIds
+	}
+	return nil
+}
+
+func (x *PlanRestoreRequest) GetReadmitDevices() bool {
+	if x != nil {
+		return x.ReadmitDevices
+	}
+	return false
+}
+
+// PlanRestoreResponse contains progress, or one undone or kept revocation, or, in the last message, the plan.
 type PlanRestoreResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Progress      *Progress              `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
-	Undone        *UndoneRevocation      `protobuf:"bytes,2,opt,name=undone,proto3" json:"undone,omitempty"`
-	Plan          *RestorePlan           `protobuf:"bytes,3,opt,name=plan,proto3" json:"plan,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Progress *Progress              `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
+	Undone   *UndoneRevocation      `protobuf:"bytes,2,opt,name=undone,proto3" json:"undone,omitempty"`
+	Plan     *RestorePlan           `protobuf:"bytes,3,opt,name=plan,proto3" json:"plan,omitempty"`
+	// A revocation from another backup that the restored cluster will have too.
+	Kept          *UndoneRevocation `protobuf:"bytes,4,opt,name=kept,proto3" json:"kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1491,6 +1511,13 @@ func (x *PlanRestoreResponse) GetUndone() *UndoneRevocation {
 func (x *PlanRestoreResponse) GetPlan() *RestorePlan {
 	if x != nil {
 		return x.Plan
+	}
+	return nil
+}
+
+func (x *PlanRestoreResponse) GetKept() *UndoneRevocation {
+	if x != nil {
+		return x.Kept
 	}
 	return nil
 }
@@ -1566,7 +1593,9 @@ type RestorePlan struct {
 	ComparedUntil *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=compared_until,json=comparedUntil,proto3" json:"compared_until,omitempty"`
 	Warnings      []string               `protobuf:"bytes,10,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The node leaves this empty, because the list can be too long for one message. A client may collect the revocations here.
-	Undone        []*UndoneRevocation `protobuf:"bytes,11,rep,name=undone,proto3" json:"undone,omitempty"`
+	Undone []*UndoneRevocation `protobuf:"bytes,11,rep,name=undone,proto3" json:"undone,omitempty"`
+	// Like undone, for the revocations that the restore keeps.
+	Kept          []*UndoneRevocation `protobuf:"bytes,12,rep,name=kept,proto3" json:"kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1674,6 +1703,13 @@ func (x *RestorePlan) GetWarnings() []string {
 func (x *RestorePlan) GetUndone() []*UndoneRevocation {
 	if x != nil {
 		return x.Undone
+	}
+	return nil
+}
+
+func (x *RestorePlan) GetKept() []*UndoneRevocation {
+	if x != nil {
+		return x.Kept
 	}
 	return nil
 }
@@ -1875,20 +1911,23 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\tbackup_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\bbackupId\x12\x1c\n" +
 	"\x04name\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04name\x12\x1d\n" +
 	"\x04file\x18\x03 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80\x18R\x04file\"\x14\n" +
-	"\x12UploadFileResponse\"\xce\x01\n" +
+	"\x12UploadFileResponse\"\xb2\x02\n" +
 	"\x12PlanRestoreRequest\x12&\n" +
 	"\tbackup_id\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\bbackupId\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12/\n" +
 	"\x0flater_backup_id\x18\x03 \x01(\tB\a\xbaH\x04r\x02(@R\rlaterBackupId\x12-\n" +
 	"\frecovery_key\x18\x04 \x01(\fB\n" +
-	"\xbaH\x04z\x02\x18 \x80\x01\x01R\vrecoveryKey\"\xa7\x01\n" +
+	"\xbaH\x04z\x02\x18 \x80\x01\x01R\vrecoveryKey\x129\n" +
+	"\x10other_backup_ids\x18\x05 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04r\x02(@R\x0eotherBackupIds\x12'\n" +
+	"\x0freadmit_devices\x18\x06 \x01(\bR\x0ereadmitDevices\"\xd8\x01\n" +
 	"\x13PlanRestoreResponse\x12/\n" +
 	"\bprogress\x18\x01 \x01(\v2\x13.warder.v1.ProgressR\bprogress\x123\n" +
 	"\x06undone\x18\x02 \x01(\v2\x1b.warder.v1.UndoneRevocationR\x06undone\x12*\n" +
-	"\x04plan\x18\x03 \x01(\v2\x16.warder.v1.RestorePlanR\x04plan\"B\n" +
+	"\x04plan\x18\x03 \x01(\v2\x16.warder.v1.RestorePlanR\x04plan\x12/\n" +
+	"\x04kept\x18\x04 \x01(\v2\x1b.warder.v1.UndoneRevocationR\x04kept\"B\n" +
 	"\x10UndoneRevocation\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x16\n" +
-	"\x06change\x18\x02 \x01(\tR\x06change\"\xa6\x03\n" +
+	"\x06change\x18\x02 \x01(\tR\x06change\"\xd7\x03\n" +
 	"\vRestorePlan\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12)\n" +
 	"\x06backup\x18\x02 \x01(\v2\x11.warder.v1.BackupR\x06backup\x12.\n" +
@@ -1903,7 +1942,8 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\x0ecompared_until\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\rcomparedUntil\x12\x1a\n" +
 	"\bwarnings\x18\n" +
 	" \x03(\tR\bwarnings\x123\n" +
-	"\x06undone\x18\v \x03(\v2\x1b.warder.v1.UndoneRevocationR\x06undone\"f\n" +
+	"\x06undone\x18\v \x03(\v2\x1b.warder.v1.UndoneRevocationR\x06undone\x12/\n" +
+	"\x04kept\x18\f \x03(\v2\x1b.warder.v1.UndoneRevocationR\x04kept\"f\n" +
 	"\x13ApplyRestoreRequest\x12 \n" +
 	"\aplan_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06planId\x12-\n" +
 	"\frecovery_key\x18\x02 \x01(\fB\n" +
@@ -1997,40 +2037,42 @@ var file_warder_v1_backup_proto_depIdxs = []int32{
 	1,  // 17: warder.v1.PlanRestoreResponse.progress:type_name -> warder.v1.Progress
 	26, // 18: warder.v1.PlanRestoreResponse.undone:type_name -> warder.v1.UndoneRevocation
 	27, // 19: warder.v1.PlanRestoreResponse.plan:type_name -> warder.v1.RestorePlan
-	0,  // 20: warder.v1.RestorePlan.backup:type_name -> warder.v1.Backup
-	30, // 21: warder.v1.RestorePlan.time:type_name -> google.protobuf.Timestamp
-	30, // 22: warder.v1.RestorePlan.compared_until:type_name -> google.protobuf.Timestamp
-	26, // 23: warder.v1.RestorePlan.undone:type_name -> warder.v1.UndoneRevocation
-	1,  // 24: warder.v1.ApplyRestoreResponse.progress:type_name -> warder.v1.Progress
-	3,  // 25: warder.v1.BackupService.CreateBackup:input_type -> warder.v1.CreateBackupRequest
-	5,  // 26: warder.v1.BackupService.ExportBackup:input_type -> warder.v1.ExportBackupRequest
-	7,  // 27: warder.v1.BackupService.VerifyBackup:input_type -> warder.v1.VerifyBackupRequest
-	9,  // 28: warder.v1.BackupService.ListBackups:input_type -> warder.v1.ListBackupsRequest
-	11, // 29: warder.v1.BackupService.ReadBackupAudit:input_type -> warder.v1.ReadBackupAuditRequest
-	13, // 30: warder.v1.BackupService.SearchBackupAudit:input_type -> warder.v1.SearchBackupAuditRequest
-	16, // 31: warder.v1.BackupService.SetBackupSchedule:input_type -> warder.v1.SetBackupScheduleRequest
-	18, // 32: warder.v1.BackupService.GetBackupStatus:input_type -> warder.v1.GetBackupStatusRequest
-	20, // 33: warder.v1.RestoreService.UploadManifest:input_type -> warder.v1.UploadManifestRequest
-	22, // 34: warder.v1.RestoreService.UploadFile:input_type -> warder.v1.UploadFileRequest
-	24, // 35: warder.v1.RestoreService.PlanRestore:input_type -> warder.v1.PlanRestoreRequest
-	28, // 36: warder.v1.RestoreService.ApplyRestore:input_type -> warder.v1.ApplyRestoreRequest
-	4,  // 37: warder.v1.BackupService.CreateBackup:output_type -> warder.v1.CreateBackupResponse
-	6,  // 38: warder.v1.BackupService.ExportBackup:output_type -> warder.v1.ExportBackupResponse
-	8,  // 39: warder.v1.BackupService.VerifyBackup:output_type -> warder.v1.VerifyBackupResponse
-	10, // 40: warder.v1.BackupService.ListBackups:output_type -> warder.v1.ListBackupsResponse
-	12, // 41: warder.v1.BackupService.ReadBackupAudit:output_type -> warder.v1.ReadBackupAuditResponse
-	14, // 42: warder.v1.BackupService.SearchBackupAudit:output_type -> warder.v1.SearchBackupAuditResponse
-	17, // 43: warder.v1.BackupService.SetBackupSchedule:output_type -> warder.v1.SetBackupScheduleResponse
-	19, // 44: warder.v1.BackupService.GetBackupStatus:output_type -> warder.v1.GetBackupStatusResponse
-	21, // 45: warder.v1.RestoreService.UploadManifest:output_type -> warder.v1.UploadManifestResponse
-	23, // 46: warder.v1.RestoreService.UploadFile:output_type -> warder.v1.UploadFileResponse
-	25, // 47: warder.v1.RestoreService.PlanRestore:output_type -> warder.v1.PlanRestoreResponse
-	29, // 48: warder.v1.RestoreService.ApplyRestore:output_type -> warder.v1.ApplyRestoreResponse
-	37, // [37:49] is the sub-list for method output_type
-	25, // [25:37] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	26, // 20: warder.v1.PlanRestoreResponse.kept:type_name -> warder.v1.UndoneRevocation
+	0,  // 21: warder.v1.RestorePlan.backup:type_name -> warder.v1.Backup
+	30, // 22: warder.v1.RestorePlan.time:type_name -> google.protobuf.Timestamp
+	30, // 23: warder.v1.RestorePlan.compared_until:type_name -> google.protobuf.Timestamp
+	26, // 24: warder.v1.RestorePlan.undone:type_name -> warder.v1.UndoneRevocation
+	26, // 25: warder.v1.RestorePlan.kept:type_name -> warder.v1.UndoneRevocation
+	1,  // 26: warder.v1.ApplyRestoreResponse.progress:type_name -> warder.v1.Progress
+	3,  // 27: warder.v1.BackupService.CreateBackup:input_type -> warder.v1.CreateBackupRequest
+	5,  // 28: warder.v1.BackupService.ExportBackup:input_type -> warder.v1.ExportBackupRequest
+	7,  // 29: warder.v1.BackupService.VerifyBackup:input_type -> warder.v1.VerifyBackupRequest
+	9,  // 30: warder.v1.BackupService.ListBackups:input_type -> warder.v1.ListBackupsRequest
+	11, // 31: warder.v1.BackupService.ReadBackupAudit:input_type -> warder.v1.ReadBackupAuditRequest
+	13, // 32: warder.v1.BackupService.SearchBackupAudit:input_type -> warder.v1.SearchBackupAuditRequest
+	16, // 33: warder.v1.BackupService.SetBackupSchedule:input_type -> warder.v1.SetBackupScheduleRequest
+	18, // 34: warder.v1.BackupService.GetBackupStatus:input_type -> warder.v1.GetBackupStatusRequest
+	20, // 35: warder.v1.RestoreService.UploadManifest:input_type -> warder.v1.UploadManifestRequest
+	22, // 36: warder.v1.RestoreService.UploadFile:input_type -> warder.v1.UploadFileRequest
+	24, // 37: warder.v1.RestoreService.PlanRestore:input_type -> warder.v1.PlanRestoreRequest
+	28, // 38: warder.v1.RestoreService.ApplyRestore:input_type -> warder.v1.ApplyRestoreRequest
+	4,  // 39: warder.v1.BackupService.CreateBackup:output_type -> warder.v1.CreateBackupResponse
+	6,  // 40: warder.v1.BackupService.ExportBackup:output_type -> warder.v1.ExportBackupResponse
+	8,  // 41: warder.v1.BackupService.VerifyBackup:output_type -> warder.v1.VerifyBackupResponse
+	10, // 42: warder.v1.BackupService.ListBackups:output_type -> warder.v1.ListBackupsResponse
+	12, // 43: warder.v1.BackupService.ReadBackupAudit:output_type -> warder.v1.ReadBackupAuditResponse
+	14, // 44: warder.v1.BackupService.SearchBackupAudit:output_type -> warder.v1.SearchBackupAuditResponse
+	17, // 45: warder.v1.BackupService.SetBackupSchedule:output_type -> warder.v1.SetBackupScheduleResponse
+	19, // 46: warder.v1.BackupService.GetBackupStatus:output_type -> warder.v1.GetBackupStatusResponse
+	21, // 47: warder.v1.RestoreService.UploadManifest:output_type -> warder.v1.UploadManifestResponse
+	23, // 48: warder.v1.RestoreService.UploadFile:output_type -> warder.v1.UploadFileResponse
+	25, // 49: warder.v1.RestoreService.PlanRestore:output_type -> warder.v1.PlanRestoreResponse
+	29, // 50: warder.v1.RestoreService.ApplyRestore:output_type -> warder.v1.ApplyRestoreResponse
+	39, // [39:51] is the sub-list for method output_type
+	27, // [27:39] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_backup_proto_init() }

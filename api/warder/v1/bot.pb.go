@@ -115,10 +115,11 @@ type PlanBotRequest struct {
 	// The orders of an earlier answer, so that their fills since then are not lost.
 	SeenOrders []*SeenOrder `protobuf:"bytes,15,rep,name=seen_orders,json=seenOrders,proto3" json:"seen_orders,omitempty"`
 	// As in TradingLimit.
-	ApproveAbove  string `protobuf:"bytes,16,opt,name=approve_above,json=approveAbove,proto3" json:"approve_above,omitempty"`
-	NoRepeats     bool   `protobuf:"varint,17,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ApproveAbove   string `protobuf:"bytes,16,opt,name=approve_above,json=approveAbove,proto3" json:"approve_above,omitempty"`
+	NoRepeats      bool   `protobuf:"varint,17,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
+	NoAccountModes bool   `protobuf:"varint,18,opt,name=no_account_modes,json=noAccountModes,proto3" json:"no_account_modes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PlanBotRequest) Reset() {
@@ -273,6 +274,13 @@ func (x *PlanBotRequest) GetApproveAbove() string {
 func (x *PlanBotRequest) GetNoRepeats() bool {
 	if x != nil {
 		return x.NoRepeats
+	}
+	return false
+}
+
+func (x *PlanBotRequest) GetNoAccountModes() bool {
+	if x != nil {
+		return x.NoAccountModes
 	}
 	return false
 }
@@ -988,7 +996,7 @@ var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xf4\x06\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\x9e\a\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -1012,7 +1020,8 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"seenOrders\x12,\n" +
 	"\rapprove_above\x18\x10 \x01(\tB\a\xbaH\x04r\x02( R\fapproveAbove\x12\x1d\n" +
 	"\n" +
-	"no_repeats\x18\x11 \x01(\bR\tnoRepeats\"T\n" +
+	"no_repeats\x18\x11 \x01(\bR\tnoRepeats\x12(\n" +
+	"\x10no_account_modes\x18\x12 \x01(\bR\x0enoAccountModes\"T\n" +
 	"\fAdoptedCoins\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12#\n" +
 	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xc8\x03\n" +

@@ -682,6 +682,146 @@ func (x *ListCredentialsResponse) GetOtherNamespaces() []string {
 	return nil
 }
 
+type ListVaultFolderRequest struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	// Such as "secret".
+	Mount string `protobuf:"bytes,2,opt,name=mount,proto3" json:"mount,omitempty"`
+	// Below the mount, such as "prod/". It is empty, or ends with a slash.
+	Folder string `protobuf:"bytes,3,opt,name=folder,proto3" json:"folder,omitempty"`
+	// List the secrets that were deleted in Warder instead, also those of subfolders. Policies then see no path.
+	Deleted       bool   `protobuf:"varint,4,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	PageSize      uint32 `protobuf:"varint,5,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListVaultFolderRequest) Reset() {
+	*x = ListVaultFolderRequest{}
+	mi := &file_warder_v1_credential_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListVaultFolderRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListVaultFolderRequest) ProtoMessage() {}
+
+func (x *ListVaultFolderRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListVaultFolderRequest.ProtoReflect.Descriptor instead.
+func (*ListVaultFolderRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ListVaultFolderRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *ListVaultFolderRequest) GetMount() string {
+	if x != nil {
+		return x.Mount
+	}
+	return ""
+}
+
+func (x *ListVaultFolderRequest) GetFolder() string {
+	if x != nil {
+		return x.Folder
+	}
+	return ""
+}
+
+func (x *ListVaultFolderRequest) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+func (x *ListVaultFolderRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListVaultFolderRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+type ListVaultFolderResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The paths of secrets and subfolders, without the folder, sorted. A subfolder ends with a slash.
+	Keys          []string `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
+	NextPageToken string   `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListVaultFolderResponse) Reset() {
+	*x = ListVaultFolderResponse{}
+	mi := &file_warder_v1_credential_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListVaultFolderResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListVaultFolderResponse) ProtoMessage() {}
+
+func (x *ListVaultFolderResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListVaultFolderResponse.ProtoReflect.Descriptor instead.
+func (*ListVaultFolderResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ListVaultFolderResponse) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *ListVaultFolderResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
 type GetCredentialRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -692,7 +832,7 @@ type GetCredentialRequest struct {
 
 func (x *GetCredentialRequest) Reset() {
 	*x = GetCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[7]
+	mi := &file_warder_v1_credential_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -704,7 +844,7 @@ func (x *GetCredentialRequest) String() string {
 func (*GetCredentialRequest) ProtoMessage() {}
 
 func (x *GetCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[7]
+	mi := &file_warder_v1_credential_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -717,7 +857,7 @@ func (x *GetCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCredentialRequest.ProtoReflect.Descriptor instead.
 func (*GetCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetCredentialRequest) GetNamespace() string {
@@ -743,7 +883,7 @@ type GetCredentialResponse struct {
 
 func (x *GetCredentialResponse) Reset() {
 	*x = GetCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[8]
+	mi := &file_warder_v1_credential_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -755,7 +895,7 @@ func (x *GetCredentialResponse) String() string {
 func (*GetCredentialResponse) ProtoMessage() {}
 
 func (x *GetCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[8]
+	mi := &file_warder_v1_credential_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -768,7 +908,7 @@ func (x *GetCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCredentialResponse.ProtoReflect.Descriptor instead.
 func (*GetCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetCredentialResponse) GetCredential() *Credential {
@@ -783,14 +923,17 @@ type RevealCredentialRequest struct {
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// 0 means the active version.
-	Version       uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	Version uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	// Optional, such as "secret/prod/db": a version with another path in Vault counts as missing. Policies see this path, so a missing
+	// secret in a permitted folder gives NOT_FOUND.
+	VaultPath     string `protobuf:"bytes,4,opt,name=vault_path,json=vaultPath,proto3" json:"vault_path,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevealCredentialRequest) Reset() {
 	*x = RevealCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[9]
+	mi := &file_warder_v1_credential_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -802,7 +945,7 @@ func (x *RevealCredentialRequest) String() string {
 func (*RevealCredentialRequest) ProtoMessage() {}
 
 func (x *RevealCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[9]
+	mi := &file_warder_v1_credential_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -815,7 +958,7 @@ func (x *RevealCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RevealCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RevealCredentialRequest) GetNamespace() string {
@@ -839,18 +982,27 @@ func (x *RevealCredentialRequest) GetVersion() uint32 {
 	return 0
 }
 
+func (x *RevealCredentialRequest) GetVaultPath() string {
+	if x != nil {
+		return x.VaultPath
+	}
+	return ""
+}
+
 type RevealCredentialResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Fields        []*SecretField         `protobuf:"bytes,1,rep,name=fields,proto3" json:"fields,omitempty"`
-	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
-	State         VersionState           `protobuf:"varint,3,opt,name=state,proto3,enum=warder.v1.VersionState" json:"state,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Fields  []*SecretField         `protobuf:"bytes,1,rep,name=fields,proto3" json:"fields,omitempty"`
+	Version uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	State   VersionState           `protobuf:"varint,3,opt,name=state,proto3,enum=warder.v1.VersionState" json:"state,omitempty"`
+	// What is left of a retired version's grace period.
+	EndsIn        *durationpb.Duration `protobuf:"bytes,4,opt,name=ends_in,json=endsIn,proto3" json:"ends_in,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevealCredentialResponse) Reset() {
 	*x = RevealCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[10]
+	mi := &file_warder_v1_credential_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +1014,7 @@ func (x *RevealCredentialResponse) String() string {
 func (*RevealCredentialResponse) ProtoMessage() {}
 
 func (x *RevealCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[10]
+	mi := &file_warder_v1_credential_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +1027,7 @@ func (x *RevealCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RevealCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RevealCredentialResponse) GetFields() []*SecretField {
@@ -897,6 +1049,13 @@ func (x *RevealCredentialResponse) GetState() VersionState {
 		return x.State
 	}
 	return VersionState_VERSION_STATE_UNSPECIFIED
+}
+
+func (x *RevealCredentialResponse) GetEndsIn() *durationpb.Duration {
+	if x != nil {
+		return x.EndsIn
+	}
+	return nil
 }
 
 type RotateCredentialRequest struct {
@@ -924,7 +1083,7 @@ type RotateCredentialRequest struct {
 
 func (x *RotateCredentialRequest) Reset() {
 	*x = RotateCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[11]
+	mi := &file_warder_v1_credential_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -936,7 +1095,7 @@ func (x *RotateCredentialRequest) String() string {
 func (*RotateCredentialRequest) ProtoMessage() {}
 
 func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[11]
+	mi := &file_warder_v1_credential_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -949,7 +1108,7 @@ func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RotateCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RotateCredentialRequest) GetNamespace() string {
@@ -1028,7 +1187,7 @@ type RotateCredentialResponse struct {
 
 func (x *RotateCredentialResponse) Reset() {
 	*x = RotateCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[12]
+	mi := &file_warder_v1_credential_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1199,7 @@ func (x *RotateCredentialResponse) String() string {
 func (*RotateCredentialResponse) ProtoMessage() {}
 
 func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[12]
+	mi := &file_warder_v1_credential_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1212,7 @@ func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RotateCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RotateCredentialResponse) GetCredential() *Credential {
@@ -1089,7 +1248,7 @@ type SetCredentialEnvironmentRequest struct {
 
 func (x *SetCredentialEnvironmentRequest) Reset() {
 	*x = SetCredentialEnvironmentRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[13]
+	mi := &file_warder_v1_credential_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1101,7 +1260,7 @@ func (x *SetCredentialEnvironmentRequest) String() string {
 func (*SetCredentialEnvironmentRequest) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[13]
+	mi := &file_warder_v1_credential_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1273,7 @@ func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentRequest.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetCredentialEnvironmentRequest) GetNamespace() string {
@@ -1147,7 +1306,7 @@ type SetCredentialEnvironmentResponse struct {
 
 func (x *SetCredentialEnvironmentResponse) Reset() {
 	*x = SetCredentialEnvironmentResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1159,7 +1318,7 @@ func (x *SetCredentialEnvironmentResponse) String() string {
 func (*SetCredentialEnvironmentResponse) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1172,7 +1331,7 @@ func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentResponse.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetCredentialEnvironmentResponse) GetCredential() *Credential {
@@ -1194,7 +1353,7 @@ type HttpHeader struct {
 
 func (x *HttpHeader) Reset() {
 	*x = HttpHeader{}
-	mi := &file_warder_v1_credential_proto_msgTypes[15]
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1206,7 +1365,7 @@ func (x *HttpHeader) String() string {
 func (*HttpHeader) ProtoMessage() {}
 
 func (x *HttpHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[15]
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +1378,7 @@ func (x *HttpHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpHeader.ProtoReflect.Descriptor instead.
 func (*HttpHeader) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HttpHeader) GetName() string {
@@ -1249,7 +1408,7 @@ type HttpRequest struct {
 
 func (x *HttpRequest) Reset() {
 	*x = HttpRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1261,7 +1420,7 @@ func (x *HttpRequest) String() string {
 func (*HttpRequest) ProtoMessage() {}
 
 func (x *HttpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1274,7 +1433,7 @@ func (x *HttpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpRequest.ProtoReflect.Descriptor instead.
 func (*HttpRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HttpRequest) GetMethod() HttpMethod {
@@ -1316,7 +1475,7 @@ type SignWithCredentialRequest struct {
 
 func (x *SignWithCredentialRequest) Reset() {
 	*x = SignWithCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1487,7 @@ func (x *SignWithCredentialRequest) String() string {
 func (*SignWithCredentialRequest) ProtoMessage() {}
 
 func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1500,7 @@ func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialRequest.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SignWithCredentialRequest) GetNamespace() string {
@@ -1377,7 +1536,7 @@ type SignWithCredentialResponse struct {
 
 func (x *SignWithCredentialResponse) Reset() {
 	*x = SignWithCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1389,7 +1548,7 @@ func (x *SignWithCredentialResponse) String() string {
 func (*SignWithCredentialResponse) ProtoMessage() {}
 
 func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1402,7 +1561,7 @@ func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialResponse.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SignWithCredentialResponse) GetRequest() *HttpRequest {
@@ -1437,7 +1596,7 @@ type DestroyCredentialVersionRequest struct {
 
 func (x *DestroyCredentialVersionRequest) Reset() {
 	*x = DestroyCredentialVersionRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1608,7 @@ func (x *DestroyCredentialVersionRequest) String() string {
 func (*DestroyCredentialVersionRequest) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1621,7 @@ func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionRequest.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DestroyCredentialVersionRequest) GetNamespace() string {
@@ -1495,7 +1654,7 @@ type DestroyCredentialVersionResponse struct {
 
 func (x *DestroyCredentialVersionResponse) Reset() {
 	*x = DestroyCredentialVersionResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1666,7 @@ func (x *DestroyCredentialVersionResponse) String() string {
 func (*DestroyCredentialVersionResponse) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1679,7 @@ func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionResponse.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DestroyCredentialVersionResponse) GetCredential() *Credential {
@@ -1540,7 +1699,7 @@ type DeleteCredentialRequest struct {
 
 func (x *DeleteCredentialRequest) Reset() {
 	*x = DeleteCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1711,7 @@ func (x *DeleteCredentialRequest) String() string {
 func (*DeleteCredentialRequest) ProtoMessage() {}
 
 func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1724,7 @@ func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialRequest.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeleteCredentialRequest) GetNamespace() string {
@@ -1590,7 +1749,7 @@ type DeleteCredentialResponse struct {
 
 func (x *DeleteCredentialResponse) Reset() {
 	*x = DeleteCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1761,7 @@ func (x *DeleteCredentialResponse) String() string {
 func (*DeleteCredentialResponse) ProtoMessage() {}
 
 func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1774,7 @@ func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialResponse.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
 }
 
 var File_warder_v1_credential_proto protoreflect.FileDescriptor
@@ -1671,22 +1830,37 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x17ListCredentialsResponse\x127\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x15.warder.v1.CredentialR\vcredentials\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12)\n" +
-	"\x10other_namespaces\x18\x03 \x03(\tR\x0fotherNamespaces\"\x8e\x01\n" +
+	"\x10other_namespaces\x18\x03 \x03(\tR\x0fotherNamespaces\"\x87\x02\n" +
+	"\x16ListVaultFolderRequest\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12 \n" +
+	"\x05mount\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05 \x01(\x80 R\x05mount\x12 \n" +
+	"\x06folder\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80 R\x06folder\x12\x18\n" +
+	"\adeleted\x18\x04 \x01(\bR\adeleted\x12%\n" +
+	"\tpage_size\x18\x05 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
+	"\n" +
+	"page_token\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80@R\tpageToken\"U\n" +
+	"\x17ListVaultFolderResponse\x12\x12\n" +
+	"\x04keys\x18\x01 \x03(\tR\x04keys\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x8e\x01\n" +
 	"\x14GetCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"N\n" +
 	"\x15GetCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
-	"credential\"\xab\x01\n" +
+	"credential\"\xd4\x01\n" +
 	"\x17RevealCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\rR\aversion\"\x93\x01\n" +
+	"\aversion\x18\x03 \x01(\rR\aversion\x12'\n" +
+	"\n" +
+	"vault_path\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\"\xc7\x01\n" +
 	"\x18RevealCredentialResponse\x12.\n" +
 	"\x06fields\x18\x01 \x03(\v2\x16.warder.v1.SecretFieldR\x06fields\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12-\n" +
-	"\x05state\x18\x03 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\"\xde\x03\n" +
+	"\x05state\x18\x03 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\x122\n" +
+	"\aends_in\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x06endsIn\"\xde\x03\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x129\n" +
@@ -1757,10 +1931,11 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x17ENDPOINT_CLASS_TRANSFER\x10\x04\x12\x1b\n" +
 	"\x17ENDPOINT_CLASS_WITHDRAW\x10\x05\x12!\n" +
 	"\x1dENDPOINT_CLASS_KEY_MANAGEMENT\x10\x06\x12\x18\n" +
-	"\x14ENDPOINT_CLASS_TOKEN\x10\a2\x8d\a\n" +
+	"\x14ENDPOINT_CLASS_TOKEN\x10\a2\xec\a\n" +
 	"\x11CredentialService\x12R\n" +
 	"\rPutCredential\x12\x1f.warder.v1.PutCredentialRequest\x1a .warder.v1.PutCredentialResponse\x12]\n" +
-	"\x0fListCredentials\x12!.warder.v1.ListCredentialsRequest\x1a\".warder.v1.ListCredentialsResponse\"\x03\x90\x02\x02\x12W\n" +
+	"\x0fListCredentials\x12!.warder.v1.ListCredentialsRequest\x1a\".warder.v1.ListCredentialsResponse\"\x03\x90\x02\x02\x12]\n" +
+	"\x0fListVaultFolder\x12!.warder.v1.ListVaultFolderRequest\x1a\".warder.v1.ListVaultFolderResponse\"\x03\x90\x02\x02\x12W\n" +
 	"\rGetCredential\x12\x1f.warder.v1.GetCredentialRequest\x1a .warder.v1.GetCredentialResponse\"\x03\x90\x02\x02\x12`\n" +
 	"\x10RevealCredential\x12\".warder.v1.RevealCredentialRequest\x1a#.warder.v1.RevealCredentialResponse\"\x03\x90\x02\x02\x12[\n" +
 	"\x10RotateCredential\x12\".warder.v1.RotateCredentialRequest\x1a#.warder.v1.RotateCredentialResponse\x12s\n" +
@@ -1782,7 +1957,7 @@ func file_warder_v1_credential_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_credential_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_warder_v1_credential_proto_goTypes = []any{
 	(HttpMethod)(0),                          // 0: warder.v1.HttpMethod
 	(EndpointClass)(0),                       // 1: warder.v1.EndpointClass
@@ -1793,72 +1968,77 @@ var file_warder_v1_credential_proto_goTypes = []any{
 	(*PutCredentialResponse)(nil),            // 6: warder.v1.PutCredentialResponse
 	(*ListCredentialsRequest)(nil),           // 7: warder.v1.ListCredentialsRequest
 	(*ListCredentialsResponse)(nil),          // 8: warder.v1.ListCredentialsResponse
-	(*GetCredentialRequest)(nil),             // 9: warder.v1.GetCredentialRequest
-	(*GetCredentialResponse)(nil),            // 10: warder.v1.GetCredentialResponse
-	(*RevealCredentialRequest)(nil),          // 11: warder.v1.RevealCredentialRequest
-	(*RevealCredentialResponse)(nil),         // 12: warder.v1.RevealCredentialResponse
-	(*RotateCredentialRequest)(nil),          // 13: warder.v1.RotateCredentialRequest
-	(*RotateCredentialResponse)(nil),         // 14: warder.v1.RotateCredentialResponse
-	(*SetCredentialEnvironmentRequest)(nil),  // 15: warder.v1.SetCredentialEnvironmentRequest
-	(*SetCredentialEnvironmentResponse)(nil), // 16: warder.v1.SetCredentialEnvironmentResponse
-	(*HttpHeader)(nil),                       // 17: warder.v1.HttpHeader
-	(*HttpRequest)(nil),                      // 18: warder.v1.HttpRequest
-	(*SignWithCredentialRequest)(nil),        // 19: warder.v1.SignWithCredentialRequest
-	(*SignWithCredentialResponse)(nil),       // 20: warder.v1.SignWithCredentialResponse
-	(*DestroyCredentialVersionRequest)(nil),  // 21: warder.v1.DestroyCredentialVersionRequest
-	(*DestroyCredentialVersionResponse)(nil), // 22: warder.v1.DestroyCredentialVersionResponse
-	(*DeleteCredentialRequest)(nil),          // 23: warder.v1.DeleteCredentialRequest
-	(*DeleteCredentialResponse)(nil),         // 24: warder.v1.DeleteCredentialResponse
-	(VersionState)(0),                        // 25: warder.v1.VersionState
-	(*timestamppb.Timestamp)(nil),            // 26: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),              // 27: google.protobuf.Duration
+	(*ListVaultFolderRequest)(nil),           // 9: warder.v1.ListVaultFolderRequest
+	(*ListVaultFolderResponse)(nil),          // 10: warder.v1.ListVaultFolderResponse
+	(*GetCredentialRequest)(nil),             // 11: warder.v1.GetCredentialRequest
+	(*GetCredentialResponse)(nil),            // 12: warder.v1.GetCredentialResponse
+	(*RevealCredentialRequest)(nil),          // 13: warder.v1.RevealCredentialRequest
+	(*RevealCredentialResponse)(nil),         // 14: warder.v1.RevealCredentialResponse
+	(*RotateCredentialRequest)(nil),          // 15: warder.v1.RotateCredentialRequest
+	(*RotateCredentialResponse)(nil),         // 16: warder.v1.RotateCredentialResponse
+	(*SetCredentialEnvironmentRequest)(nil),  // 17: warder.v1.SetCredentialEnvironmentRequest
+	(*SetCredentialEnvironmentResponse)(nil), // 18: warder.v1.SetCredentialEnvironmentResponse
+	(*HttpHeader)(nil),                       // 19: warder.v1.HttpHeader
+	(*HttpRequest)(nil),                      // 20: warder.v1.HttpRequest
+	(*SignWithCredentialRequest)(nil),        // 21: warder.v1.SignWithCredentialRequest
+	(*SignWithCredentialResponse)(nil),       // 22: warder.v1.SignWithCredentialResponse
+	(*DestroyCredentialVersionRequest)(nil),  // 23: warder.v1.DestroyCredentialVersionRequest
+	(*DestroyCredentialVersionResponse)(nil), // 24: warder.v1.DestroyCredentialVersionResponse
+	(*DeleteCredentialRequest)(nil),          // 25: warder.v1.DeleteCredentialRequest
+	(*DeleteCredentialResponse)(nil),         // 26: warder.v1.DeleteCredentialResponse
+	(VersionState)(0),                        // 27: warder.v1.VersionState
+	(*timestamppb.Timestamp)(nil),            // 28: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),              // 29: google.protobuf.Duration
 }
 var file_warder_v1_credential_proto_depIdxs = []int32{
-	25, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
-	26, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
-	26, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
-	26, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
+	27, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
+	28, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
+	28, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
+	28, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
 	3,  // 4: warder.v1.Credential.versions:type_name -> warder.v1.CredentialVersion
-	26, // 5: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
+	28, // 5: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
 	2,  // 6: warder.v1.PutCredentialRequest.fields:type_name -> warder.v1.SecretField
 	4,  // 7: warder.v1.PutCredentialResponse.credential:type_name -> warder.v1.Credential
 	4,  // 8: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
 	4,  // 9: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
 	2,  // 10: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
-	25, // 11: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
-	2,  // 12: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
-	27, // 13: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
-	4,  // 14: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
-	4,  // 15: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
-	0,  // 16: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
-	17, // 17: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
-	18, // 18: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
-	18, // 19: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
-	1,  // 20: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
-	4,  // 21: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
-	5,  // 22: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
-	7,  // 23: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
-	9,  // 24: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
-	11, // 25: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
-	13, // 26: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
-	15, // 27: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
-	19, // 28: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
-	21, // 29: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
-	23, // 30: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
-	6,  // 31: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
-	8,  // 32: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
-	10, // 33: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
-	12, // 34: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
-	14, // 35: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
-	16, // 36: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
-	20, // 37: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
-	22, // 38: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
-	24, // 39: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
-	31, // [31:40] is the sub-list for method output_type
-	22, // [22:31] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	27, // 11: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
+	29, // 12: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
+	2,  // 13: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
+	29, // 14: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
+	4,  // 15: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
+	4,  // 16: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
+	0,  // 17: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
+	19, // 18: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
+	20, // 19: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
+	20, // 20: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
+	1,  // 21: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
+	4,  // 22: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
+	5,  // 23: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
+	7,  // 24: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
+	9,  // 25: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
+	11, // 26: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
+	13, // 27: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
+	15, // 28: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
+	17, // 29: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
+	21, // 30: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
+	23, // 31: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
+	25, // 32: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
+	6,  // 33: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
+	8,  // 34: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
+	10, // 35: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
+	12, // 36: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
+	14, // 37: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
+	16, // 38: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
+	18, // 39: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
+	22, // 40: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
+	24, // 41: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
+	26, // 42: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
+	33, // [33:43] is the sub-list for method output_type
+	23, // [23:33] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_credential_proto_init() }
@@ -1873,7 +2053,7 @@ func file_warder_v1_credential_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_credential_proto_rawDesc), len(file_warder_v1_credential_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   23,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -156,7 +156,11 @@ type Database struct {
 	// When Warder last replaced the password; absent while the password is one that a caller has given.
 	RotatedAt *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=rotated_at,json=rotatedAt,proto3" json:"rotated_at,omitempty"`
 	// Why the leader's last check of the database failed; empty if it succeeded.
-	Failure       string `protobuf:"bytes,10,opt,name=failure,proto3" json:"failure,omitempty"`
+	Failure string `protobuf:"bytes,10,opt,name=failure,proto3" json:"failure,omitempty"`
+	// What else needs a person, such as a second server that accepts writes.
+	Warnings []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// When Warder last made a promoted standby the address.
+	FailedOverAt  *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=failed_over_at,json=failedOverAt,proto3" json:"failed_over_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -261,6 +265,20 @@ func (x *Database) GetFailure() string {
 	return ""
 }
 
+func (x *Database) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *Database) GetFailedOverAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.FailedOverAt
+	}
+	return nil
+}
+
 // DatabaseRole says which rights users get, and for how long.
 type DatabaseRole struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -274,6 +292,7 @@ type DatabaseRole struct {
 	MaxUsers  uint32                 `protobuf:"varint,8,opt,name=max_users,json=maxUsers,proto3" json:"max_users,omitempty"`
 	// The longest outage of Warder after which a user that the agent or the client's store renews can still log in.
 	SurvivesOutage *durationpb.Duration `protobuf:"bytes,9,opt,name=survives_outage,json=survivesOutage,proto3" json:"survives_outage,omitempty"`
+	Addresses      []string             `protobuf:"bytes,10,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -367,6 +386,13 @@ func (x *DatabaseRole) GetMaxUsers() uint32 {
 func (x *DatabaseRole) GetSurvivesOutage() *durationpb.Duration {
 	if x != nil {
 		return x.SurvivesOutage
+	}
+	return nil
+}
+
+func (x *DatabaseRole) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
 	}
 	return nil
 }
@@ -488,8 +514,12 @@ type DatabaseLease struct {
 	ExpiresIn *durationpb.Duration   `protobuf:"bytes,1,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
 	// The longest pause before the next RenewDatabaseUser that keeps DatabaseRole.survives_outage true.
 	RenewWithin *durationpb.Duration `protobuf:"bytes,2,opt,name=renew_within,json=renewWithin,proto3" json:"renew_within,omitempty"`
-	// The user cannot be extended far enough: create another one now. This one works until it expires.
-	Replace       bool `protobuf:"varint,3,opt,name=replace,proto3" json:"replace,omitempty"`
+	// The user cannot be extended far enough, or its address has changed: create another one now. This one works until it expires.
+	Replace bool `protobuf:"varint,3,opt,name=replace,proto3" json:"replace,omitempty"`
+	// Where the user connects now, as HOST:PORT. Of several, the holder uses the one that accepts writes.
+	Addresses []string `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	// Only the address has changed. A holder that takes the new addresses can ignore replace.
+	OnlyMoved     bool `protobuf:"varint,5,opt,name=only_moved,json=onlyMoved,proto3" json:"only_moved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -545,13 +575,27 @@ func (x *DatabaseLease) GetReplace() bool {
 	return false
 }
 
+func (x *DatabaseLease) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
+func (x *DatabaseLease) GetOnlyMoved() bool {
+	if x != nil {
+		return x.OnlyMoved
+	}
+	return false
+}
+
 type PutDatabaseRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// HOST or HOST:PORT of the primary server. The default port is 5432.
 	Address string `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
-	// The addresses of the standby servers, on which Warder ends sessions too.
+	// The addresses of the standby servers, on which Warder ends sessions too. It follows one that is promoted.
 	Standbys []string `protobuf:"bytes,4,rep,name=standbys,proto3" json:"standbys,omitempty"`
 	// The database that the administrator connects to.
 	Dbname string `protobuf:"bytes,5,opt,name=dbname,proto3" json:"dbname,omitempty"`
@@ -1024,7 +1068,9 @@ type PutDatabaseRoleRequest struct {
 	// How long a user lasts with all renewals. The default is 24 hours, or ttl if that is more.
 	MaxTtl *durationpb.Duration `protobuf:"bytes,7,opt,name=max_ttl,json=maxTtl,proto3" json:"max_ttl,omitempty"`
 	// How many users of this role each identity may have. The default is 100.
-	MaxUsers      uint32 `protobuf:"varint,8,opt,name=max_users,json=maxUsers,proto3" json:"max_users,omitempty"`
+	MaxUsers uint32 `protobuf:"varint,8,opt,name=max_users,json=maxUsers,proto3" json:"max_users,omitempty"`
+	// HOST or HOST:PORT that the users are told to connect to, such as a pooler's. The default is the server that accepts writes.
+	Addresses     []string `protobuf:"bytes,9,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1113,6 +1159,13 @@ func (x *PutDatabaseRoleRequest) GetMaxUsers() uint32 {
 		return x.MaxUsers
 	}
 	return 0
+}
+
+func (x *PutDatabaseRoleRequest) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
 }
 
 type PutDatabaseRoleResponse struct {
@@ -1276,7 +1329,11 @@ type CreateDatabaseUserRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	// The name of the DatabaseRole.
-	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Optional: a text that stays the same when the caller's program starts again, and that no other running program has.
+	Program string `protobuf:"bytes,3,opt,name=program,proto3" json:"program,omitempty"`
+	// A text that differs for each start of that program. At the role's max_users, a user of an earlier start is ended to make room.
+	Start         string `protobuf:"bytes,4,opt,name=start,proto3" json:"start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1321,6 +1378,20 @@ func (x *CreateDatabaseUserRequest) GetNamespace() string {
 func (x *CreateDatabaseUserRequest) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *CreateDatabaseUserRequest) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
+}
+
+func (x *CreateDatabaseUserRequest) GetStart() string {
+	if x != nil {
+		return x.Start
 	}
 	return ""
 }
@@ -1861,7 +1932,7 @@ var File_warder_v1_database_proto protoreflect.FileDescriptor
 
 const file_warder_v1_database_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/database.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xb6\x02\n" +
+	"\x18warder/v1/database.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\x94\x03\n" +
 	"\bDatabase\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -1874,7 +1945,9 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\n" +
 	"rotated_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\trotatedAt\x12\x18\n" +
 	"\afailure\x18\n" +
-	" \x01(\tR\afailure\"\xca\x02\n" +
+	" \x01(\tR\afailure\x12\x1a\n" +
+	"\bwarnings\x18\v \x03(\tR\bwarnings\x12@\n" +
+	"\x0efailed_over_at\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\ffailedOverAt\"\xe8\x02\n" +
 	"\fDatabaseRole\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -1884,7 +1957,9 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\x03ttl\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x122\n" +
 	"\amax_ttl\x18\a \x01(\v2\x19.google.protobuf.DurationR\x06maxTtl\x12\x1b\n" +
 	"\tmax_users\x18\b \x01(\rR\bmaxUsers\x12B\n" +
-	"\x0fsurvives_outage\x18\t \x01(\v2\x19.google.protobuf.DurationR\x0esurvivesOutage\"\xe2\x02\n" +
+	"\x0fsurvives_outage\x18\t \x01(\v2\x19.google.protobuf.DurationR\x0esurvivesOutage\x12\x1c\n" +
+	"\taddresses\x18\n" +
+	" \x03(\tR\taddresses\"\xe2\x02\n" +
 	"\fDatabaseUser\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x1a\n" +
@@ -1896,12 +1971,15 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"created_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x129\n" +
 	"\n" +
 	"expires_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x18\n" +
-	"\afailure\x18\t \x01(\tR\afailure\"\xa1\x01\n" +
+	"\afailure\x18\t \x01(\tR\afailure\"\xde\x01\n" +
 	"\rDatabaseLease\x128\n" +
 	"\n" +
 	"expires_in\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\texpiresIn\x12<\n" +
 	"\frenew_within\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\vrenewWithin\x12\x18\n" +
-	"\areplace\x18\x03 \x01(\bR\areplace\"\xcb\x03\n" +
+	"\areplace\x18\x03 \x01(\bR\areplace\x12\x1c\n" +
+	"\taddresses\x18\x04 \x03(\tR\taddresses\x12\x1d\n" +
+	"\n" +
+	"only_moved\x18\x05 \x01(\bR\tonlyMoved\"\xcb\x03\n" +
 	"\x12PutDatabaseRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12$\n" +
@@ -1931,7 +2009,7 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12#\n" +
 	"\rabandon_users\x18\x03 \x01(\bR\fabandonUsers\"A\n" +
 	"\x16DeleteDatabaseResponse\x12'\n" +
-	"\x0fabandoned_users\x18\x01 \x03(\tR\x0eabandonedUsers\"\xd4\x03\n" +
+	"\x0fabandoned_users\x18\x01 \x03(\tR\x0eabandonedUsers\"\x83\x04\n" +
 	"\x16PutDatabaseRoleRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +
@@ -1942,7 +2020,8 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"R\x03ttl\x12E\n" +
 	"\amax_ttl\x18\a \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\n" +
 	"R\x06maxTtl\x12%\n" +
-	"\tmax_users\x18\b \x01(\rB\b\xbaH\x05*\x03\x18\x90NR\bmaxUsers\"b\n" +
+	"\tmax_users\x18\b \x01(\rB\b\xbaH\x05*\x03\x18\x90NR\bmaxUsers\x12-\n" +
+	"\taddresses\x18\t \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\t\"\x05r\x03\x18\x84\x02R\taddresses\"b\n" +
 	"\x17PutDatabaseRoleResponse\x12+\n" +
 	"\x04role\x18\x01 \x01(\v2\x17.warder.v1.DatabaseRoleR\x04role\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x93\x01\n" +
@@ -1953,10 +2032,12 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\adropped\x18\x01 \x01(\rR\adropped\x127\n" +
 	"\n" +
 	"unfinished\x18\x02 \x03(\v2\x17.warder.v1.DatabaseUserR\n" +
-	"unfinished\"\x93\x01\n" +
+	"unfinished\"\xd5\x01\n" +
 	"\x19CreateDatabaseUserRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
-	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\xc1\x01\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
+	"\aprogram\x18\x03 \x01(\tB\a\xbaH\x04r\x02( R\aprogram\x12\x1d\n" +
+	"\x05start\x18\x04 \x01(\tB\a\xbaH\x04r\x02( R\x05start\"\xc1\x01\n" +
 	"\x1aCreateDatabaseUserResponse\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1f\n" +
 	"\bpassword\x18\x02 \x01(\tB\x03\x80\x01\x01R\bpassword\x12\x12\n" +
@@ -2068,57 +2149,58 @@ var file_warder_v1_database_proto_goTypes = []any{
 var file_warder_v1_database_proto_depIdxs = []int32{
 	0,  // 0: warder.v1.Database.tls:type_name -> warder.v1.DatabaseTls
 	28, // 1: warder.v1.Database.rotated_at:type_name -> google.protobuf.Timestamp
-	29, // 2: warder.v1.DatabaseRole.ttl:type_name -> google.protobuf.Duration
-	29, // 3: warder.v1.DatabaseRole.max_ttl:type_name -> google.protobuf.Duration
-	29, // 4: warder.v1.DatabaseRole.survives_outage:type_name -> google.protobuf.Duration
-	30, // 5: warder.v1.DatabaseUser.holder:type_name -> warder.v1.Principal
-	1,  // 6: warder.v1.DatabaseUser.state:type_name -> warder.v1.DatabaseUserState
-	28, // 7: warder.v1.DatabaseUser.created_at:type_name -> google.protobuf.Timestamp
-	28, // 8: warder.v1.DatabaseUser.expires_at:type_name -> google.protobuf.Timestamp
-	29, // 9: warder.v1.DatabaseLease.expires_in:type_name -> google.protobuf.Duration
-	29, // 10: warder.v1.DatabaseLease.renew_within:type_name -> google.protobuf.Duration
-	0,  // 11: warder.v1.PutDatabaseRequest.tls:type_name -> warder.v1.DatabaseTls
-	2,  // 12: warder.v1.PutDatabaseResponse.database:type_name -> warder.v1.Database
-	2,  // 13: warder.v1.ListDatabasesResponse.databases:type_name -> warder.v1.Database
-	3,  // 14: warder.v1.ListDatabasesResponse.roles:type_name -> warder.v1.DatabaseRole
-	2,  // 15: warder.v1.RotateDatabasePasswordResponse.database:type_name -> warder.v1.Database
-	29, // 16: warder.v1.PutDatabaseRoleRequest.ttl:type_name -> google.protobuf.Duration
-	29, // 17: warder.v1.PutDatabaseRoleRequest.max_ttl:type_name -> google.protobuf.Duration
-	3,  // 18: warder.v1.PutDatabaseRoleResponse.role:type_name -> warder.v1.DatabaseRole
-	4,  // 19: warder.v1.DeleteDatabaseRoleResponse.unfinished:type_name -> warder.v1.DatabaseUser
-	5,  // 20: warder.v1.CreateDatabaseUserResponse.lease:type_name -> warder.v1.DatabaseLease
-	29, // 21: warder.v1.RenewDatabaseUserRequest.ttl:type_name -> google.protobuf.Duration
-	5,  // 22: warder.v1.RenewDatabaseUserResponse.lease:type_name -> warder.v1.DatabaseLease
-	4,  // 23: warder.v1.ListDatabaseUsersResponse.users:type_name -> warder.v1.DatabaseUser
-	30, // 24: warder.v1.RevokeDatabaseUsersRequest.holder:type_name -> warder.v1.Principal
-	4,  // 25: warder.v1.RevokeDatabaseUsersResponse.unfinished:type_name -> warder.v1.DatabaseUser
-	6,  // 26: warder.v1.DatabaseService.PutDatabase:input_type -> warder.v1.PutDatabaseRequest
-	8,  // 27: warder.v1.DatabaseService.ListDatabases:input_type -> warder.v1.ListDatabasesRequest
-	10, // 28: warder.v1.DatabaseService.RotateDatabasePassword:input_type -> warder.v1.RotateDatabasePasswordRequest
-	12, // 29: warder.v1.DatabaseService.DeleteDatabase:input_type -> warder.v1.DeleteDatabaseRequest
-	14, // 30: warder.v1.DatabaseService.PutDatabaseRole:input_type -> warder.v1.PutDatabaseRoleRequest
-	16, // 31: warder.v1.DatabaseService.DeleteDatabaseRole:input_type -> warder.v1.DeleteDatabaseRoleRequest
-	18, // 32: warder.v1.DatabaseService.CreateDatabaseUser:input_type -> warder.v1.CreateDatabaseUserRequest
-	20, // 33: warder.v1.DatabaseService.RenewDatabaseUser:input_type -> warder.v1.RenewDatabaseUserRequest
-	22, // 34: warder.v1.DatabaseService.ReleaseDatabaseUser:input_type -> warder.v1.ReleaseDatabaseUserRequest
-	24, // 35: warder.v1.DatabaseService.ListDatabaseUsers:input_type -> warder.v1.ListDatabaseUsersRequest
-	26, // 36: warder.v1.DatabaseService.RevokeDatabaseUsers:input_type -> warder.v1.RevokeDatabaseUsersRequest
-	7,  // 37: warder.v1.DatabaseService.PutDatabase:output_type -> warder.v1.PutDatabaseResponse
-	9,  // 38: warder.v1.DatabaseService.ListDatabases:output_type -> warder.v1.ListDatabasesResponse
-	11, // 39: warder.v1.DatabaseService.RotateDatabasePassword:output_type -> warder.v1.RotateDatabasePasswordResponse
-	13, // 40: warder.v1.DatabaseService.DeleteDatabase:output_type -> warder.v1.DeleteDatabaseResponse
-	15, // 41: warder.v1.DatabaseService.PutDatabaseRole:output_type -> warder.v1.PutDatabaseRoleResponse
-	17, // 42: warder.v1.DatabaseService.DeleteDatabaseRole:output_type -> warder.v1.DeleteDatabaseRoleResponse
-	19, // 43: warder.v1.DatabaseService.CreateDatabaseUser:output_type -> warder.v1.CreateDatabaseUserResponse
-	21, // 44: warder.v1.DatabaseService.RenewDatabaseUser:output_type -> warder.v1.RenewDatabaseUserResponse
-	23, // 45: warder.v1.DatabaseService.ReleaseDatabaseUser:output_type -> warder.v1.ReleaseDatabaseUserResponse
-	25, // 46: warder.v1.DatabaseService.ListDatabaseUsers:output_type -> warder.v1.ListDatabaseUsersResponse
-	27, // 47: warder.v1.DatabaseService.RevokeDatabaseUsers:output_type -> warder.v1.RevokeDatabaseUsersResponse
-	37, // [37:48] is the sub-list for method output_type
-	26, // [26:37] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	28, // 2: warder.v1.Database.failed_over_at:type_name -> google.protobuf.Timestamp
+	29, // 3: warder.v1.DatabaseRole.ttl:type_name -> google.protobuf.Duration
+	29, // 4: warder.v1.DatabaseRole.max_ttl:type_name -> google.protobuf.Duration
+	29, // 5: warder.v1.DatabaseRole.survives_outage:type_name -> google.protobuf.Duration
+	30, // 6: warder.v1.DatabaseUser.holder:type_name -> warder.v1.Principal
+	1,  // 7: warder.v1.DatabaseUser.state:type_name -> warder.v1.DatabaseUserState
+	28, // 8: warder.v1.DatabaseUser.created_at:type_name -> google.protobuf.Timestamp
+	28, // 9: warder.v1.DatabaseUser.expires_at:type_name -> google.protobuf.Timestamp
+	29, // 10: warder.v1.DatabaseLease.expires_in:type_name -> google.protobuf.Duration
+	29, // 11: warder.v1.DatabaseLease.renew_within:type_name -> google.protobuf.Duration
+	0,  // 12: warder.v1.PutDatabaseRequest.tls:type_name -> warder.v1.DatabaseTls
+	2,  // 13: warder.v1.PutDatabaseResponse.database:type_name -> warder.v1.Database
+	2,  // 14: warder.v1.ListDatabasesResponse.databases:type_name -> warder.v1.Database
+	3,  // 15: warder.v1.ListDatabasesResponse.roles:type_name -> warder.v1.DatabaseRole
+	2,  // 16: warder.v1.RotateDatabasePasswordResponse.database:type_name -> warder.v1.Database
+	29, // 17: warder.v1.PutDatabaseRoleRequest.ttl:type_name -> google.protobuf.Duration
+	29, // 18: warder.v1.PutDatabaseRoleRequest.max_ttl:type_name -> google.protobuf.Duration
+	3,  // 19: warder.v1.PutDatabaseRoleResponse.role:type_name -> warder.v1.DatabaseRole
+	4,  // 20: warder.v1.DeleteDatabaseRoleResponse.unfinished:type_name -> warder.v1.DatabaseUser
+	5,  // 21: warder.v1.CreateDatabaseUserResponse.lease:type_name -> warder.v1.DatabaseLease
+	29, // 22: warder.v1.RenewDatabaseUserRequest.ttl:type_name -> google.protobuf.Duration
+	5,  // 23: warder.v1.RenewDatabaseUserResponse.lease:type_name -> warder.v1.DatabaseLease
+	4,  // 24: warder.v1.ListDatabaseUsersResponse.users:type_name -> warder.v1.DatabaseUser
+	30, // 25: warder.v1.RevokeDatabaseUsersRequest.holder:type_name -> warder.v1.Principal
+	4,  // 26: warder.v1.RevokeDatabaseUsersResponse.unfinished:type_name -> warder.v1.DatabaseUser
+	6,  // 27: warder.v1.DatabaseService.PutDatabase:input_type -> warder.v1.PutDatabaseRequest
+	8,  // 28: warder.v1.DatabaseService.ListDatabases:input_type -> warder.v1.ListDatabasesRequest
+	10, // 29: warder.v1.DatabaseService.RotateDatabasePassword:input_type -> warder.v1.RotateDatabasePasswordRequest
+	12, // 30: warder.v1.DatabaseService.DeleteDatabase:input_type -> warder.v1.DeleteDatabaseRequest
+	14, // 31: warder.v1.DatabaseService.PutDatabaseRole:input_type -> warder.v1.PutDatabaseRoleRequest
+	16, // 32: warder.v1.DatabaseService.DeleteDatabaseRole:input_type -> warder.v1.DeleteDatabaseRoleRequest
+	18, // 33: warder.v1.DatabaseService.CreateDatabaseUser:input_type -> warder.v1.CreateDatabaseUserRequest
+	20, // 34: warder.v1.DatabaseService.RenewDatabaseUser:input_type -> warder.v1.RenewDatabaseUserRequest
+	22, // 35: warder.v1.DatabaseService.ReleaseDatabaseUser:input_type -> warder.v1.ReleaseDatabaseUserRequest
+	24, // 36: warder.v1.DatabaseService.ListDatabaseUsers:input_type -> warder.v1.ListDatabaseUsersRequest
+	26, // 37: warder.v1.DatabaseService.RevokeDatabaseUsers:input_type -> warder.v1.RevokeDatabaseUsersRequest
+	7,  // 38: warder.v1.DatabaseService.PutDatabase:output_type -> warder.v1.PutDatabaseResponse
+	9,  // 39: warder.v1.DatabaseService.ListDatabases:output_type -> warder.v1.ListDatabasesResponse
+	11, // 40: warder.v1.DatabaseService.RotateDatabasePassword:output_type -> warder.v1.RotateDatabasePasswordResponse
+	13, // 41: warder.v1.DatabaseService.DeleteDatabase:output_type -> warder.v1.DeleteDatabaseResponse
+	15, // 42: warder.v1.DatabaseService.PutDatabaseRole:output_type -> warder.v1.PutDatabaseRoleResponse
+	17, // 43: warder.v1.DatabaseService.DeleteDatabaseRole:output_type -> warder.v1.DeleteDatabaseRoleResponse
+	19, // 44: warder.v1.DatabaseService.CreateDatabaseUser:output_type -> warder.v1.CreateDatabaseUserResponse
+	21, // 45: warder.v1.DatabaseService.RenewDatabaseUser:output_type -> warder.v1.RenewDatabaseUserResponse
+	23, // 46: warder.v1.DatabaseService.ReleaseDatabaseUser:output_type -> warder.v1.ReleaseDatabaseUserResponse
+	25, // 47: warder.v1.DatabaseService.ListDatabaseUsers:output_type -> warder.v1.ListDatabaseUsersResponse
+	27, // 48: warder.v1.DatabaseService.RevokeDatabaseUsers:output_type -> warder.v1.RevokeDatabaseUsersResponse
+	38, // [38:49] is the sub-list for method output_type
+	27, // [27:38] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_database_proto_init() }

@@ -35,7 +35,9 @@ type CreateEnrolmentTokenRequest struct {
 	// The profile of the device's certificate. The default is the one in the inventory. Without any, the cluster's own CA issues it.
 	Profile string `protobuf:"bytes,5,opt,name=profile,proto3" json:"profile,omitempty"`
 	// Also accept a device that has a valid certificate. Its certificates are revoked when the token is used.
-	ReEnrol       bool `protobuf:"varint,6,opt,name=re_enrol,json=reEnrol,proto3" json:"re_enrol,omitempty"`
+	ReEnrol bool `protobuf:"varint,6,opt,name=re_enrol,json=reEnrol,proto3" json:"re_enrol,omitempty"`
+	// End the device's unused tokens.
+	RevokeEarlier bool `protobuf:"varint,7,opt,name=revoke_earlier,json=revokeEarlier,proto3" json:"revoke_earlier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -108,6 +110,13 @@ func (x *CreateEnrolmentTokenRequest) GetProfile() string {
 func (x *CreateEnrolmentTokenRequest) GetReEnrol() bool {
 	if x != nil {
 		return x.ReEnrol
+	}
+	return false
+}
+
+func (x *CreateEnrolmentTokenRequest) GetRevokeEarlier() bool {
+	if x != nil {
+		return x.RevokeEarlier
 	}
 	return false
 }
@@ -549,7 +558,7 @@ var File_warder_v1_device_proto protoreflect.FileDescriptor
 
 const file_warder_v1_device_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/device.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\"\xf7\x02\n" +
+	"\x16warder/v1/device.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\"\x9e\x03\n" +
 	"\x1bCreateEnrolmentTokenRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
@@ -557,7 +566,8 @@ const file_warder_v1_device_proto_rawDesc = "" +
 	"R\x03ttl\x12B\n" +
 	"\x06groups\x18\x04 \x03(\tB*\xbaH'\x92\x01$\x10@\x18\x01\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06groups\x12>\n" +
 	"\aprofile\x18\x05 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\aprofile\x12\x19\n" +
-	"\bre_enrol\x18\x06 \x01(\bR\areEnrol\"\x99\x01\n" +
+	"\bre_enrol\x18\x06 \x01(\bR\areEnrol\x12%\n" +
+	"\x0erevoke_earlier\x18\a \x01(\bR\rrevokeEarlier\"\x99\x01\n" +
 	"\x1cCreateEnrolmentTokenResponse\x12\x19\n" +
 	"\x05token\x18\x01 \x01(\tB\x03\x80\x01\x01R\x05token\x129\n" +
 	"\n" +

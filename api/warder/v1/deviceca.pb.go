@@ -609,7 +609,11 @@ type DeviceProfile struct {
 	// The device's key must be in a TPM whose endorsement certificate is from one of these CAs.
 	TpmMakersPem string `protobuf:"bytes,12,opt,name=tpm_makers_pem,json=tpmMakersPem,proto3" json:"tpm_makers_pem,omitempty"`
 	// The address of the revocation list, for the certificates.
-	CrlUrl        string `protobuf:"bytes,13,opt,name=crl_url,json=crlUrl,proto3" json:"crl_url,omitempty"`
+	CrlUrl string `protobuf:"bytes,13,opt,name=crl_url,json=crlUrl,proto3" json:"crl_url,omitempty"`
+	// IPv4 or IPv6 addresses, for a server that devices reach without a name.
+	IpAddresses []string `protobuf:"bytes,14,rep,name=ip_addresses,json=ipAddresses,proto3" json:"ip_addresses,omitempty"`
+	// Workloads can order certificates for servers over ACME, for the names that policies permit. It needs server.
+	Acme          bool `protobuf:"varint,15,opt,name=acme,proto3" json:"acme,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -735,11 +739,27 @@ func (x *DeviceProfile) GetCrlUrl() string {
 	return ""
 }
 
+func (x *DeviceProfile) GetIpAddresses() []string {
+	if x != nil {
+		return x.IpAddresses
+	}
+	return nil
+}
+
+func (x *DeviceProfile) GetAcme() bool {
+	if x != nil {
+		return x.Acme
+	}
+	return false
+}
+
 type PutDeviceProfileRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Profile       *DeviceProfile         `protobuf:"bytes,1,opt,name=profile,proto3" json:"profile,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Profile *DeviceProfile         `protobuf:"bytes,1,opt,name=profile,proto3" json:"profile,omitempty"`
+	// Servers get their next certificates from the new CA, although devices that have not renewed trust only the profile's former CAs.
+	MoveServersNow bool `protobuf:"varint,2,opt,name=move_servers_now,json=moveServersNow,proto3" json:"move_servers_now,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PutDeviceProfileRequest) Reset() {
@@ -779,10 +799,17 @@ func (x *PutDeviceProfileRequest) GetProfile() *DeviceProfile {
 	return nil
 }
 
+func (x *PutDeviceProfileRequest) GetMoveServersNow() bool {
+	if x != nil {
+		return x.MoveServersNow
+	}
+	return false
+}
+
 type PutDeviceProfileResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Profile *DeviceProfile         `protobuf:"bytes,1,opt,name=profile,proto3" json:"profile,omitempty"`
-	// For people: the CA's chain shortens or forbids the profile's certificates.
+	// For people: the CA's chain shortens or forbids the profile's certificates, or a former CA still issues them.
 	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1143,7 +1170,7 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\x15DeleteDeviceCARequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x18\n" +
-	"\x16DeleteDeviceCAResponse\"\xbe\x05\n" +
+	"\x16DeleteDeviceCAResponse\"\x85\x06\n" +
 	"\rDeviceProfile\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x121\n" +
@@ -1160,9 +1187,12 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\vlisted_only\x18\v \x01(\bR\n" +
 	"listedOnly\x12/\n" +
 	"\x0etpm_makers_pem\x18\f \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\ftpmMakersPem\x12!\n" +
-	"\acrl_url\x18\r \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06crlUrl\"U\n" +
+	"\acrl_url\x18\r \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06crlUrl\x121\n" +
+	"\fip_addresses\x18\x0e \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\x10\"\x04r\x02(@R\vipAddresses\x12\x12\n" +
+	"\x04acme\x18\x0f \x01(\bR\x04acme\"\x7f\n" +
 	"\x17PutDeviceProfileRequest\x12:\n" +
-	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileB\x06\xbaH\x03\xc8\x01\x01R\aprofile\"j\n" +
+	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileB\x06\xbaH\x03\xc8\x01\x01R\aprofile\x12(\n" +
+	"\x10move_servers_now\x18\x02 \x01(\bR\x0emoveServersNow\"j\n" +
 	"\x18PutDeviceProfileResponse\x122\n" +
 	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileR\aprofile\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x94\x01\n" +

@@ -197,8 +197,10 @@ type Certificate struct {
 	NotAfter         *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
 	Serial           string                 `protobuf:"bytes,5,opt,name=serial,proto3" json:"serial,omitempty"`
 	SpiffeId         string                 `protobuf:"bytes,6,opt,name=spiffe_id,json=spiffeId,proto3" json:"spiffe_id,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// For a device with a profile: the certificates of the device CAs with which it verifies its servers and other devices.
+	DeviceCaPem   string `protobuf:"bytes,7,opt,name=device_ca_pem,json=deviceCaPem,proto3" json:"device_ca_pem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Certificate) Reset() {
@@ -269,6 +271,13 @@ func (x *Certificate) GetSerial() string {
 func (x *Certificate) GetSpiffeId() string {
 	if x != nil {
 		return x.SpiffeId
+	}
+	return ""
+}
+
+func (x *Certificate) GetDeviceCaPem() string {
+	if x != nil {
+		return x.DeviceCaPem
 	}
 	return ""
 }
@@ -1267,7 +1276,7 @@ const file_warder_v1_identity_proto_rawDesc = "" +
 	"created_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x12\x1a\n" +
 	"\brevision\x18\a \x01(\x04R\brevision\x12\x1b\n" +
 	"\tspiffe_id\x18\b \x01(\tR\bspiffeId\x12N\n" +
-	"\x15certificate_not_after\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x13certificateNotAfter\"\x81\x02\n" +
+	"\x15certificate_not_after\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x13certificateNotAfter\"\xa5\x02\n" +
 	"\vCertificate\x12\x1b\n" +
 	"\tchain_pem\x18\x01 \x01(\tR\bchainPem\x12,\n" +
 	"\x12ca_certificate_pem\x18\x02 \x01(\tR\x10caCertificatePem\x129\n" +
@@ -1275,7 +1284,8 @@ const file_warder_v1_identity_proto_rawDesc = "" +
 	"not_before\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tnotBefore\x127\n" +
 	"\tnot_after\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\bnotAfter\x12\x16\n" +
 	"\x06serial\x18\x05 \x01(\tR\x06serial\x12\x1b\n" +
-	"\tspiffe_id\x18\x06 \x01(\tR\bspiffeId\"\xf3\x01\n" +
+	"\tspiffe_id\x18\x06 \x01(\tR\bspiffeId\x12\"\n" +
+	"\rdevice_ca_pem\x18\a \x01(\tR\vdeviceCaPem\"\xf3\x01\n" +
 	"\x15CreateIdentityRequest\x12:\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\x12B\n" +
 	"\x06groups\x18\x02 \x03(\tB*\xbaH'\x92\x01$\x10@\x18\x01\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06groups\x12\x1a\n" +

@@ -45,6 +45,10 @@ const (
 	KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256 KeyAlgorithm = 9
 	// AES-256-GCM with random nonces of 12 bytes (NIST SP 800-38D). Only keys of EncryptionService have it.
 	KeyAlgorithm_KEY_ALGORITHM_AES_256_GCM KeyAlgorithm = 10
+	// Pure ML-DSA with an empty context string (FIPS 204). Only the custody sealed has it, and no device CA.
+	KeyAlgorithm_KEY_ALGORITHM_ML_DSA_44 KeyAlgorithm = 11
+	KeyAlgorithm_KEY_ALGORITHM_ML_DSA_65 KeyAlgorithm = 12
+	KeyAlgorithm_KEY_ALGORITHM_ML_DSA_87 KeyAlgorithm = 13
 )
 
 // Enum value maps for KeyAlgorithm.
@@ -61,6 +65,9 @@ var (
 		8:  "KEY_ALGORITHM_RSA_3072_PSS_SHA256",
 		9:  "KEY_ALGORITHM_RSA_4096_PSS_SHA256",
 		10: "KEY_ALGORITHM_AES_256_GCM",
+		11: "KEY_ALGORITHM_ML_DSA_44",
+		12: "KEY_ALGORITHM_ML_DSA_65",
+		13: "KEY_ALGORITHM_ML_DSA_87",
 	}
 	KeyAlgorithm_value = map[string]int32{
 		"KEY_ALGORITHM_UNSPECIFIED":           0,
@@ -74,6 +81,9 @@ var (
 		"KEY_ALGORITHM_RSA_3072_PSS_SHA256":   8,
 		"KEY_ALGORITHM_RSA_4096_PSS_SHA256":   9,
 		"KEY_ALGORITHM_AES_256_GCM":           10,
+		"KEY_ALGORITHM_ML_DSA_44":             11,
+		"KEY_ALGORITHM_ML_DSA_65":             12,
+		"KEY_ALGORITHM_ML_DSA_87":             13,
 	}
 )
 
@@ -929,6 +939,7 @@ type SignWithKeyRequest struct {
 	//
 	//	*SignWithKeyRequest_Digest
 	//	*SignWithKeyRequest_Message
+	//	*SignWithKeyRequest_Mu
 	Input isSignWithKeyRequest_Input `protobuf_oneof:"input"`
 	// The version that signs; the default is the active one. A key for firmware signs with each version that is not destroyed.
 	KeyVersion    uint32 `protobuf:"varint,6,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
@@ -1012,6 +1023,15 @@ func (x *SignWithKeyRequest) GetMessage() []byte {
 	return nil
 }
 
+func (x *SignWithKeyRequest) GetMu() []byte {
+	if x != nil {
+		if x, ok := x.Input.(*SignWithKeyRequest_Mu); ok {
+			return x.Mu
+		}
+	}
+	return nil
+}
+
 func (x *SignWithKeyRequest) GetKeyVersion() uint32 {
 	if x != nil {
 		return x.KeyVersion
@@ -1029,13 +1049,20 @@ type SignWithKeyRequest_Digest struct {
 }
 
 type SignWithKeyRequest_Message struct {
-	// For Ed25519: the message, because the algorithm cannot sign a digest.
+	// For Ed25519 and ML-DSA: the message, because these algorithms cannot sign a digest.
 	Message []byte `protobuf:"bytes,5,opt,name=message,proto3,oneof"`
+}
+
+type SignWithKeyRequest_Mu struct {
+	// For ML-DSA, instead of a message of any size: its representative for the public key of the version that signs (FIPS 204, algorithm 7).
+	Mu []byte `protobuf:"bytes,7,opt,name=mu,proto3,oneof"`
 }
 
 func (*SignWithKeyRequest_Digest) isSignWithKeyRequest_Input() {}
 
 func (*SignWithKeyRequest_Message) isSignWithKeyRequest_Input() {}
+
+func (*SignWithKeyRequest_Mu) isSignWithKeyRequest_Input() {}
 
 type SignWithKeyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1285,14 +1312,15 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"5\n" +
 	"\x11RotateKeyResponse\x12 \n" +
-	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xce\x02\n" +
+	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xeb\x02\n" +
 	"\x12SignWithKeyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
 	"\talgorithm\x18\x03 \x01(\x0e2\x17.warder.v1.KeyAlgorithmB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\talgorithm\x12#\n" +
 	"\x06digest\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x10 \x180H\x00R\x06digest\x12'\n" +
-	"\amessage\x18\x05 \x01(\fB\v\xbaH\bz\x06\x10\x01\x18\x80\x80\x04H\x00R\amessage\x12\x1f\n" +
+	"\amessage\x18\x05 \x01(\fB\v\xbaH\bz\x06\x10\x01\x18\x80\x80\x04H\x00R\amessage\x12\x1b\n" +
+	"\x02mu\x18\a \x01(\fB\t\xbaH\x06z\x04\x10@\x18@H\x00R\x02mu\x12\x1f\n" +
 	"\vkey_version\x18\x06 \x01(\rR\n" +
 	"keyVersionB\x0e\n" +
 	"\x05input\x12\x05\xbaH\x02\b\x01\"\xd1\x01\n" +
@@ -1307,7 +1335,7 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
 	"\aversion\x18\x03 \x01(\rB\a\xbaH\x04*\x02(\x01R\aversion\"=\n" +
 	"\x19DestroyKeyVersionResponse\x12 \n" +
-	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key*\xa1\x03\n" +
+	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key*\xf8\x03\n" +
 	"\fKeyAlgorithm\x12\x1d\n" +
 	"\x19KEY_ALGORITHM_UNSPECIFIED\x10\x00\x12#\n" +
 	"\x1fKEY_ALGORITHM_ECDSA_P256_SHA256\x10\x01\x12\x19\n" +
@@ -1320,7 +1348,10 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"!KEY_ALGORITHM_RSA_3072_PSS_SHA256\x10\b\x12%\n" +
 	"!KEY_ALGORITHM_RSA_4096_PSS_SHA256\x10\t\x12\x1d\n" +
 	"\x19KEY_ALGORITHM_AES_256_GCM\x10\n" +
-	"*V\n" +
+	"\x12\x1b\n" +
+	"\x17KEY_ALGORITHM_ML_DSA_44\x10\v\x12\x1b\n" +
+	"\x17KEY_ALGORITHM_ML_DSA_65\x10\f\x12\x1b\n" +
+	"\x17KEY_ALGORITHM_ML_DSA_87\x10\r*V\n" +
 	"\n" +
 	"KeyCustody\x12\x1b\n" +
 	"\x17KEY_CUSTODY_UNSPECIFIED\x10\x00\x12\x13\n" +
@@ -1428,6 +1459,7 @@ func file_warder_v1_key_proto_init() {
 	file_warder_v1_key_proto_msgTypes[10].OneofWrappers = []any{
 		(*SignWithKeyRequest_Digest)(nil),
 		(*SignWithKeyRequest_Message)(nil),
+		(*SignWithKeyRequest_Mu)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -955,9 +955,11 @@ type TradingLimit struct {
 	// The total value of the entries in an hour above which a person must approve each further one. Empty for no approvals.
 	ApproveAbove string `protobuf:"bytes,35,opt,name=approve_above,json=approveAbove,proto3" json:"approve_above,omitempty"`
 	// True if a bot may not repeat an entry with the same symbol, side, quantity and price within 60 seconds.
-	NoRepeats     bool `protobuf:"varint,36,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NoRepeats bool `protobuf:"varint,36,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
+	// True if a bot may not set the position mode, or a margin mode or leverage for all symbols.
+	NoAccountModes bool `protobuf:"varint,37,opt,name=no_account_modes,json=noAccountModes,proto3" json:"no_account_modes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TradingLimit) Reset() {
@@ -1231,6 +1233,13 @@ func (x *TradingLimit) GetApproveAbove() string {
 func (x *TradingLimit) GetNoRepeats() bool {
 	if x != nil {
 		return x.NoRepeats
+	}
+	return false
+}
+
+func (x *TradingLimit) GetNoAccountModes() bool {
+	if x != nil {
+		return x.NoAccountModes
 	}
 	return false
 }
@@ -2805,7 +2814,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\x12\n" +
 	"\x10ListHaltsRequest\":\n" +
 	"\x11ListHaltsResponse\x12%\n" +
-	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xbc\f\n" +
+	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xe6\f\n" +
 	"\fTradingLimit\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
@@ -2845,7 +2854,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x14bound_market_entries\x18\" \x01(\bR\x12boundMarketEntries\x12,\n" +
 	"\rapprove_above\x18# \x01(\tB\a\xbaH\x04r\x02( R\fapproveAbove\x12\x1d\n" +
 	"\n" +
-	"no_repeats\x18$ \x01(\bR\tnoRepeats\"\xd2\x01\n" +
+	"no_repeats\x18$ \x01(\bR\tnoRepeats\x12(\n" +
+	"\x10no_account_modes\x18% \x01(\bR\x0enoAccountModes\"\xd2\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +

@@ -91,7 +91,8 @@ export function limitView(limit, account) {
   }
   return [limit.observe && h("p", {}, badge("not enforced", "warn"), " This limit refuses nothing. It only records what it would refuse."), gauges, facts([
     ...bounds, ["Hours", limit.tradingHours], ["Margin modes", limit.marginModes?.join(", ")], ["Dead-man switch", limit.deadMan],
-    ["Not allowed", [limit.noMarketOrders && "market orders", limit.noBorrowing && "borrowing", limit.noRepeats && "repeated entries"].filter(Boolean).join(", ")],
+    ["Not allowed", [limit.noMarketOrders && "market orders", limit.noBorrowing && "borrowing", limit.noRepeats && "repeated entries",
+      limit.noAccountModes && "modes for all symbols"].filter(Boolean).join(", ")],
   ])];
 }
 

@@ -22,7 +22,8 @@ export interface Rate { kind: string; limit: string; used?: string }
 export type Bound = "maxPosition" | "maxOrderValue" | "maxDailyLoss" | "maxDrawdown" | "maxPriceDeviation" | "maxLeverage" | "maxCancelRatio" | "approveAbove";
 export interface Limit extends Named, Partial<Record<Bound, string>> {
   identity?: Principal; revision: string; currency?: string; symbols: string[]; rates: Rate[];
-  markets?: string[]; marginModes?: string[]; tradingHours?: string; noMarketOrders?: boolean; noBorrowing?: boolean; noRepeats?: boolean; observe?: boolean; deadMan?: string;
+  markets?: string[]; marginModes?: string[]; tradingHours?: string; noMarketOrders?: boolean; noBorrowing?: boolean; noRepeats?: boolean;
+  noAccountModes?: boolean; observe?: boolean; deadMan?: string;
   symbolLimits?: { symbol: string; maxQuantity: string; minPrice: string; maxPrice: string; maxPosition: string }[];
   ordersSent?: string; cancelsSent?: string;
 }

@@ -237,6 +237,7 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 	}
 	group.Go(func() error { return served.Serve(ctx, listener) })
 	group.Go(func() error { return keepCertificate(ctx, sess, s, o.out) })
+	sess.HandleSignals() // requests that are under way get their answers
 	wait := func() error {
 		defer c.Close()
 		return group.Wait()

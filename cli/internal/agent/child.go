@@ -33,11 +33,11 @@ func (r *childRunner) close() { signal.Stop(r.signals) }
 // run runs a program and returns its exit code. If a signal has ended it, the code is that of a shell: 128 plus the signal's number.
 // When stop delivers, run sends SIGTERM, and SIGKILL after patience. stop may be nil.
 //
-// Without a terminal, these two signals also reach the program's children, which have its secrets too. At a terminal, a process group of
-// its own would keep the program from reading its input. They also reach the children that a program leaves when a signal has ended it.
+// These two signals also reach the program's children, which have its secrets too. They also reach the children that a program leaves
+// when a signal has ended it.
 func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time.Duration) (code int, wasStopped bool, err error) {
 	terminal := input.IsTerminal(program.Stdin)
-	signalAll := prepareSignals(program, stop != nil && !terminal)
+	signalAll := prepareSignals(program, stop != nil, terminal)
 	if err := program.Start(); err != nil {
 		return 0, false, failure.New("check the command after --", "%w", startError{err})
 	}

@@ -10,7 +10,7 @@ import (
 var forwardedSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM}
 
 // prepareSignals returns the function that signals the program once it runs. Windows can only kill it.
-func prepareSignals(program *exec.Cmd, _ bool) func(syscall.Signal) error {
+func prepareSignals(program *exec.Cmd, _, _ bool) func(syscall.Signal) error {
 	return func(signal syscall.Signal) error {
 		if signal == 0 {
 			return os.ErrProcessDone // it has no group to ask about

@@ -38,9 +38,9 @@ With --env-from, each field becomes a variable of the same name; dots and hyphen
 one variable, and fields that would choose the program's code, such as PATH or LD_PRELOAD. --env names any variable, and wins over
 --env-from. WARDER_TOKEN is not passed on.
 
-Without --restart, the program keeps its values until it ends. With --restart, the command starts it again after a rotation. It stops the
-program for good if the cluster refuses a secret, or has not answered for --max-age. Unless stdin is a terminal, it also stops the
-program's children.
+Without --restart, the program keeps its values until it ends. With --restart, the command stops it with its children, and starts it again
+after a rotation or a failover. Replicas take turns within --spread. The command stops the program at once, and for good, if the cluster
+refuses a secret, or has not answered for --max-age.
 
 The name database/NAMESPACE/ROLE stands for a new user in a database, with the fields PGUSER, PGPASSWORD, PGHOST, PGPORT, PGDATABASE and
 DATABASE_URL. The command renews the user, and ends it when the program ends.`,
@@ -76,7 +76,7 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 	if err != nil {
 		return err
 	}
-	for _, flag := range []string{"refresh", "max-age", "stop-timeout"} {
+	for _, flag := range []string{"refresh", "max-age", "spread", "stop-timeout"} {
 		if c.Cmd.Flags().Changed(flag) && !o.restart {
 			return failure.New("add --restart, or leave it out", "--%s requires --restart", flag)
 		}
@@ -89,6 +89,9 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 	variables, err := wanted.variables(w)
 	if err != nil {
 		return err
+	}
+	if own := "PGHOST=" + c.Getenv("PGHOST"); own != "PGHOST=" && !slices.Contains(variables, own) && slices.ContainsFunc(wanted.whole, client.IsDatabaseUser) {
+		c.Notice("PGHOST is replaced; to send programs to a pooler, give its address to: warder database role put --address")
 	}
 	runner := newChildRunner()
 	defer runner.close()
@@ -110,6 +113,11 @@ func keepDatabaseUsers(w *watcher, names []string) (stop func()) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(w.Context())) // a signal is for the program, which may go on
+	first := map[string]string{}
+	for _, name := range names {
+		user, _ := w.store.Get(name)
+		first[name] = user.Fields["PGUSER"]
+	}
 	var watching sync.WaitGroup
 	keepCertificate := sync.OnceFunc(func() { // not from the start, so that a short program gets no notices about it
 		watching.Go(func() {
@@ -123,9 +131,14 @@ func keepDatabaseUsers(w *watcher, names []string) (stop func()) {
 		w.store.Run(ctx, func() {
 			keepCertificate()
 			for _, name := range names {
-				if user, _ := w.store.Get(name); user.Version != 1 && !warned[name] {
-					w.Noticef("the program's user of %s can no longer be renewed; with --restart, the program would get the next one", name)
-					warned[name] = true
+				user, _ := w.store.Get(name)
+				warning := "the program's user of " + name + " can no longer be renewed; with --restart, the program would get the next one"
+				if user.Fields["PGUSER"] == first[name] {
+					warning = name + " has another address; with --restart, the program would get it"
+				}
+				if user.Version != 1 && !warned[warning] {
+					w.Notice(warning)
+					warned[warning] = true
 				}
 			}
 		})
@@ -152,7 +165,15 @@ func runAndRestart(runner *childRunner, w *watcher, wanted environment, variable
 	defer stopWatching()
 	watching.Go(func() {
 		update(nil, w.run(ctx, func() {
-			if next, err := wanted.variables(w); err == nil || isWithdrawn(err) {
+			var next []string
+			var err error
+			if w.mustWait(ctx, func() bool {
+				next, err = wanted.variables(w)
+				return err == nil && !slices.Equal(next, variables) // only this goroutine writes variables
+			}) {
+				return
+			}
+			if err == nil || isWithdrawn(err) {
 				update(next, err)
 			} else {
 				w.Noticef("the program keeps its old values: %s", describe(err))

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
@@ -21,6 +22,7 @@ type fileKeeper struct {
 	lastOwners  map[string]*certfile.Owner // of the files that the keeper has deleted
 	reload      string
 	needsReload bool
+	takesTurns  bool // the files' readers restart after a change
 }
 
 // writeAll writes the files for the first time. It writes none if a value is missing.
@@ -49,9 +51,20 @@ func (k *fileKeeper) update(ctx context.Context) {
 		if k.files[i] = file; err != nil {
 			k.Noticef("%s keeps its old template: %s", file.path, describe(err))
 		}
-		content, err := file.content(k.watcher)
-		if err == nil {
-			err = k.write(file, content)
+	}
+	contents, failures, isOutdated := make([][]byte, len(k.files)), make([]error, len(k.files)), make([]bool, len(k.files))
+	mustWait := k.mustWait(ctx, func() bool {
+		for i, file := range k.files {
+			contents[i], failures[i] = file.content(k.watcher)
+			_, missing := os.Lstat(file.path)
+			isOutdated[i] = failures[i] == nil && missing == nil && !file.has(contents[i], k.mode, k.owner)
+		}
+		return k.takesTurns && slices.Contains(isOutdated, true)
+	})
+	for i, file := range k.files {
+		err := failures[i]
+		if err == nil && !(mustWait && isOutdated[i]) {
+			err = k.write(file, contents[i])
 		}
 		if isWithdrawn(err) {
 			k.remove(file, err)

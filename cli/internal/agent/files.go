@@ -76,9 +76,12 @@ func checkPaths(files []secretFile, templates []string) error {
 	return nil
 }
 
+// maxTemplate is the size in bytes of the largest template.
+const maxTemplate = 4 << 20
+
 // parseTemplate reads a template. It runs it once without values, to learn which credentials it uses.
 func parseTemplate(c *session.Client, path, source string) (secretFile, error) {
-	text, err := c.ReadText("template", source)
+	text, err := c.ReadLongText("template", source, maxTemplate)
 	if err != nil {
 		return secretFile{}, err
 	}

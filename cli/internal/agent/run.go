@@ -73,6 +73,9 @@ exchange's key stand for a lease that the command creates at each start. So the 
 			}
 			runner := newChildRunner()
 			defer runner.close()
+			if err := sess.CheckInterrupted(); err != nil {
+				return err
+			}
 			mayBeSilent := len(o.fix) > 0 || running.bot.ForModel // an MCP server waits for its model
 			end := warnIfUnused(func() bool { return running.agent.WasUsed() || mayBeSilent }, sess.Notice)
 			sess.ExitCode, _, err = runner.run(bot, nil, 0)

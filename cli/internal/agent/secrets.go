@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/cli/internal/certfile"
+	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
 )
@@ -28,6 +29,7 @@ func newAgentSecretsCmd(sess *session.Session) *cobra.Command {
 		Use:   "secrets",
 		Short: "Keep secrets in files, or serve them as Vault does",
 		Long: `Write secrets to files, and keep them up to date. A file is replaced in one step. After a change, the command runs --reload.
+With --reload or --spread, agents with the same secrets take turns to replace their files.
 
 A template is one of Go's text/template. {{ secret "shop/db" "password" }} is a field's value. The functions json, shell, base64 and
 urlquery quote it, as in {{ secret "shop/db" "password" | json }}. An edited template counts from the next --refresh.
@@ -57,6 +59,8 @@ older versions, need the action credential.read. For the keys in --vault-key, th
 	f.BoolVar(&o.once, "once", false, "write the files and exit, for example in an init container")
 	o.watchOptions.addFlags(cmd)
 	o.vaultOptions.addFlags(cmd, &o.maxAge)
+	command.GroupFlags(cmd, "files", "file template mode owner reload once")
+	command.GroupFlags(cmd, "Vault's clients", "vault-listen vault-token-file vault-path vault-mount vault-key vault-database")
 	return cmd
 }
 
@@ -93,6 +97,7 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	}
 	defer w.Close()
 	keeper := &fileKeeper{watcher: w, files: files, mode: fs.FileMode(mode), owner: owner, lastOwners: map[string]*certfile.Owner{}, reload: o.reload}
+	keeper.takesTurns = o.reload != "" || c.Cmd.Flags().Changed("spread")
 	serve, err := o.startVault(w)
 	if err != nil {
 		return err

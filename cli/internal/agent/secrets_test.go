@@ -37,7 +37,7 @@ func withAgent(t *testing.T, lifetime time.Duration, test func(*testing.T, *secr
 		a := &secretsAgent{node: n, t: t, started: time.Now(), stop: stop}
 		ended := make(chan result)
 		go func() {
-			ended <- n.run(ctx, "agent secrets --file $DIR/app=app:PASSWORD --file $DIR/db=db:PASSWORD --template $DIR/both=$DIR/template --refresh 25m --max-age 1h",
+			ended <- n.run(ctx, "agent secrets --file $DIR/app=app:PASSWORD --file $DIR/db=db:PASSWORD --template $DIR/both=$DIR/template --refresh 25m --spread 0s --max-age 1h",
 				"--reload", `cd $DIR; for file in app both db; do test ! -e $file || printf '%s ' $file; done >reloaded`)
 		}()
 		a.wait = sync.OnceValue(func() result { return <-ended })

@@ -20,6 +20,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -41,7 +42,8 @@ func TestMain(m *testing.M) {
 // node is a fake node that reveals the credentials shop/app and shop/db, and renews no certificate.
 type node struct {
 	warderv1connect.UnimplementedCredentialServiceHandler
-	dir string
+	dir      string
+	rotation atomic.Pointer[rotation]
 
 	mu       sync.Mutex
 	failures map[string]warderv1.Reason // by the credential's name
@@ -59,6 +61,7 @@ func startNode(t *testing.T) *node {
 	check(t, err)
 	mux := http.NewServeMux()
 	mux.Handle(warderv1connect.NewCredentialServiceHandler(n))
+	mux.Handle(warderv1connect.NewTurnServiceHandler(n))
 	server := &http.Server{Handler: mux}
 	server.SetKeepAlivesEnabled(false)
 	go server.Serve(listener)
@@ -77,6 +80,9 @@ func (n *node) RevealCredential(_ context.Context, request *warderv1.RevealCrede
 		return nil, reason.New(why, "the test says so")
 	}
 	n.answers--
+	if r := n.rotation.Load(); r != nil {
+		return r.reveal(request.GetVersion())
+	}
 	return &warderv1.RevealCredentialResponse{Version: 1, Fields: []*warderv1.SecretField{
 		{Name: "PASSWORD", Value: []byte("secret of " + request.GetName())}, {Name: "api.key", Value: []byte("key")}, {Name: "EMPTY"},
 	}}, nil

@@ -122,6 +122,7 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 		made.Add(1)
 		return reply.GetSignature(), err
 	}
+	c.HandleSignals()
 	switch c.ExitCode, err = runWithToken(c.Context(), tool, module, key); {
 	case err == nil && failed.Load() != nil:
 		return fmt.Errorf("a signature has failed: %w", *failed.Load())

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -28,6 +29,8 @@ type vaultEngine interface {
 	parse(namespace string) (credentials []string, err error)
 	// mount adds the engines and handlers for the parsed flags.
 	mount(*watcher, *vault.Server) error
+	// checkNames asks the cluster for the objects that the flags name, after mount.
+	checkNames(context.Context, *watcher, reportName)
 }
 
 // vaultOptions are the flags for Vault's API.
@@ -87,7 +90,12 @@ func (o vaultOptions) startVault(w *watcher) (serve func(context.Context) error,
 		return nil, err
 	}
 	w.Noticef("Vault's API listens on %s; its token is in %s; it serves %s", listener.Addr(), o.tokenFile, strings.Join(server.Paths(), ", "))
-	return func(ctx context.Context) error { return agent.ServeOwnUser(ctx, listener, server, w.Noticef) }, nil
+	return func(ctx context.Context) error {
+		var checking sync.WaitGroup
+		defer checking.Wait()
+		checking.Go(func() { o.warnOfWrongNames(ctx, w) })
+		return agent.ServeOwnUser(ctx, listener, server, w.Noticef)
+	}, nil
 }
 
 // vaultPath matches a path in Vault without a slash at either end.

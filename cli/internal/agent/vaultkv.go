@@ -28,7 +28,7 @@ func (o *kvOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&o.paths, "vault-path", nil,
 		"path in Vault and the credential behind it, as `MOUNT/PATH=CREDENTIAL`, or FOLDER/=NAMESPACE for what was imported or put there; may be repeated")
 	cmd.Flags().StringArrayVar(&o.mounts, "vault-mount", nil, "mount that has slashes or is of version 1, as `MOUNT=kv-v1` or MOUNT=kv-v2; may be repeated")
-	command.NotList(cmd, "vault-mount")
+	command.NotList(cmd, "vault-mount", "vault-path")
 }
 
 func (o *kvOptions) isUsed() bool { return len(o.paths)+len(o.mounts) > 0 }

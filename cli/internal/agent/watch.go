@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -23,12 +24,14 @@ import (
 // watchOptions are the flags of the commands that keep secrets up to date.
 type watchOptions struct {
 	refresh, maxAge time.Duration
+	spread          time.Duration
 	allowsRefusals  bool // at the start
 }
 
 func (o *watchOptions) addFlags(cmd *cobra.Command) {
 	command.DurationVar(cmd.Flags(), &o.refresh, "refresh", 30*time.Second, "pause between two reads of the secrets, at least 1s")
 	command.DurationVar(cmd.Flags(), &o.maxAge, "max-age", output.Day, "how long a secret is used while the cluster does not answer")
+	command.DurationVar(cmd.Flags(), &o.spread, "spread", time.Minute, "time over which replicas spread their reads and restarts, from 0s to 1d")
 }
 
 // watcher holds the current values of credentials.
@@ -37,12 +40,16 @@ type watcher struct {
 	store *client.SecretStore
 	// keepsUsers means that a file or a Secret has the values, and outlasts the command. Otherwise Close ends the database users.
 	keepsUsers bool
+	turn       turn
 }
 
 // newWatcher reads the credentials. The caller must close the watcher.
 func newWatcher(c *session.Client, o watchOptions, names []string) (*watcher, error) {
 	if o.refresh < time.Second || o.maxAge <= o.refresh {
 		return nil, failure.New("choose at least 1s for --refresh, and more for --max-age", "--refresh %s and --max-age %s do not fit", o.refresh, o.maxAge)
+	}
+	if o.spread < 0 || o.spread > output.Day {
+		return nil, failure.New("choose a time from 0s to 1d", "--spread %s is out of range", o.spread)
 	}
 	config := c.Config
 	config.CAFile = c.Settings.CA // renewals update the file
@@ -51,13 +58,17 @@ func newWatcher(c *session.Client, o watchOptions, names []string) (*watcher, er
 		return nil, err
 	}
 	store, err := client.NewSecretStore(c.Context(), own.Client, client.SecretStoreConfig{
-		Names: names, Refresh: o.refresh, MaxAge: o.maxAge, AllowRefusals: o.allowsRefusals, OnError: func(err error) { c.Notice(describe(err)) },
+		Names: names, Refresh: o.refresh, Spread: cmp.Or(o.spread, -1), MaxAge: o.maxAge, AllowRefusals: o.allowsRefusals,
+		OnError: func(err error) { c.Notice(describe(err)) },
 	})
 	if err != nil {
 		own.Close()
 		return nil, err
 	}
-	return &watcher{Client: own, store: store}, nil
+	c.HandleSignals()
+	w := &watcher{Client: own, store: store, turn: newTurn(names, o.spread)}
+	w.turn.inUse = w.versions()
+	return w, nil
 }
 
 // Close ends the database users that nobody needs any more, and closes the client.
@@ -69,6 +80,7 @@ func (w *watcher) Close() {
 			w.Noticef("%s; the cluster ends the user when it expires, or at once if your identity is revoked", describe(err))
 		}
 	}
+	w.store.Close()
 	w.Client.Close()
 }
 
@@ -88,10 +100,31 @@ func describe(err error) string {
 }
 
 // run keeps the secrets and the caller's certificate up to date, until ctx ends. An expired certificate is no revocation, so the values
-// then stay until they are too old.
+// then stay until they are too old. It calls refreshed after each round of reads, and when the program's turn comes.
 func (w *watcher) run(ctx context.Context, refreshed func()) error {
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { w.store.Run(ctx, refreshed); return nil })
+	rounds := make(chan struct{}, 1)
+	group.Go(func() error {
+		w.store.Run(ctx, func() {
+			if len(rounds) == 0 {
+				rounds <- struct{}{}
+			}
+		})
+		return nil
+	})
+	group.Go(func() error {
+		for {
+			select {
+			case <-ctx.Done():
+			case <-rounds:
+			case <-w.turn.comes:
+			}
+			if ctx.Err() != nil {
+				return nil //nolint:nilerr // the normal end
+			}
+			refreshed()
+		}
+	})
 	group.Go(func() error { return w.keepCertificate(ctx) })
 	return group.Wait()
 }

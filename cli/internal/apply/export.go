@@ -46,9 +46,6 @@ A file that already matches the cluster stays as it is, with its comments. The c
 deletes those whose objects are gone. It touches nothing else in the folder. Devices that enrol get no file.`,
 		Example: "  warder export config system trading",
 		RunE: sess.Call(func(c *session.Client) error {
-			if err := command.RefuseEmpty(c.Cmd, "namespace"); err != nil {
-				return err
-			}
 			return newCluster(c).export(client.Linearizable(c.Context()), c.Args[0], c.Args[1:], yes)
 		}),
 	}

@@ -19,6 +19,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/internal/usertext"
 )
 
 // maxPolicy is the size in bytes of the longest policy that a node accepts.
@@ -52,6 +53,9 @@ func parse(r ref, text []byte) (proto.Message, error) {
 			err = errors.New("the policy has no statement")
 		}
 		return &warderv1.Policy{Text: string(text)}, err
+	}
+	if err := usertext.CheckYAML(text, usertext.MaxSettings); err != nil {
+		return nil, err
 	}
 	var document, second yaml.Node
 	decoder := yaml.NewDecoder(bytes.NewReader(text))

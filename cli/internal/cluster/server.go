@@ -20,6 +20,7 @@ func newServerCmd(sess *session.Session) *cobra.Command {
 			if sess.Env.Server == nil {
 				return failure.NoServer()
 			}
+			sess.HandleSignals()
 			sess.ExitCode = sess.Env.Server(cmd.Context(), args)
 			return nil
 		},

@@ -2,6 +2,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -42,15 +43,31 @@ func Root(stdout io.Writer, short string, groups ...Group) *cobra.Command {
 	return root
 }
 
-// addShellCommands adds the commands that cobra provides, "help" and "completion", to the last group.
+// Execute runs the command that the root's arguments name, and returns it.
+func Execute(ctx context.Context, root *cobra.Command) (*cobra.Command, error) {
+	cmd, err := root.ExecuteContextC(ctx)
+	if err == nil { // with --help, cobra checks no arguments
+		err = checkSubcommand(cmd, cmd.Flags().Args())
+	}
+	return cmd, err
+}
+
+// checkSubcommand returns an error if a command that only contains subcommands has arguments left.
+func checkSubcommand(cmd *cobra.Command, args []string) error {
+	if !cmd.DisableFlagsInUseLine || !cmd.HasSubCommands() {
+		return nil
+	}
+	return rejectUnknownCommand(cmd, args)
+}
+
+// addShellCommands adds the commands "help" and "completion" to the last group.
 func addShellCommands(root *cobra.Command) {
 	last := root.Groups()[len(root.Groups())-1].ID
+	root.SetHelpCommand(Uses("", newHelpCmd()))
 	root.SetHelpCommandGroupID(last)
 	root.SetCompletionCommandGroupID(last)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
-	help, _, _ := root.Find([]string{"help"})
-	Uses("", help).Args, help.Example = cobra.ArbitraryArgs, "  warder help bot add"
 	completion, _, _ := root.Find([]string{"completion"})
 	for _, shell := range Uses("", completion).Commands() {
 		shell.Example = "  warder completion " + shell.Name() + " >warder." + shell.Name()
@@ -124,6 +141,11 @@ func commandSynonyms(verb string) []string {
 	return nil
 }
 
+func suggestions(cmd *cobra.Command, word string) []string {
+	cmd.SuggestionsMinimumDistance = 1
+	return cmd.SuggestionsFor(word)
+}
+
 // rejectUnknownCommand reports an unknown subcommand and suggests similar ones. It quotes the argument only if that looks like a command
 // name, so that a misplaced token or password does not end up in logs.
 func rejectUnknownCommand(cmd *cobra.Command, args []string) error {
@@ -131,8 +153,7 @@ func rejectUnknownCommand(cmd *cobra.Command, args []string) error {
 		return nil
 	}
 	next := "see " + cmd.CommandPath() + " --help"
-	cmd.SuggestionsMinimumDistance = 1
-	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
+	if near := suggestions(cmd, args[0]); len(near) > 0 {
 		next = "did you mean " + cmd.CommandPath() + " " + strings.Join(near, " or ") + "?"
 	}
 	if len(args[0]) > 16 || strings.Trim(args[0], "abcdefghijklmnopqrstuvwxyz-") != "" {

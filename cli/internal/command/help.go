@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -26,6 +27,9 @@ func Uses(globalFlags string, cmd *cobra.Command) *cobra.Command {
 
 // printHelp prints the help of any command. It wraps all text, except examples and the indented lines of a description.
 func printHelp(cmd *cobra.Command, _ []string) {
+	if checkSubcommand(cmd, cmd.Flags().Args()) != nil {
+		return // [Execute] reports it
+	}
 	var sections []string
 	add := func(title, text string) {
 		if text != "" {
@@ -41,7 +45,7 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	switch {
 	case !cmd.HasParent():
 		add("Commands:\n", listGroups(cmd))
-		add("", wrap("", `"warder COMMAND --help" explains a command. "warder help flags" explains the global flags.`))
+		add("", wrap("", `"warder COMMAND --help" explains a command. "warder help flags" explains the global flags. "warder help topics" lists the pages of the manual.`))
 	case cmd.IsAdditionalHelpTopicCommand():
 		add("Global flags:\n", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
 	case cmd.DisableFlagsInUseLine || !cmd.Runnable(): // it only contains other commands
@@ -53,10 +57,41 @@ func printHelp(cmd *cobra.Command, _ []string) {
 		add("Usage:\n  ", cmd.UseLine())
 		add("Commands:\n", listCommands(cmd))
 		add("Examples:\n", cmd.Example)
-		add("Flags:\n", own.FlagUsagesWrapped(helpWidth))
+		for _, group := range groupFlags(own) {
+			add(group.Name()+":\n", group.FlagUsagesWrapped(helpWidth))
+		}
 		add(`Global flags (see "warder help flags"):`+"\n", wrap("  ", strings.Join(global, " ")))
 	}
 	_, _ = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(sections, "\n\n")) // there is nowhere left to report an error
+}
+
+// flagGroupKey is the annotation that [GroupFlags] sets.
+const flagGroupKey = "group"
+
+// GroupFlags shows some of a command's flags under a title of their own. Spaces separate the flags, which must exist.
+// The help shows the groups after the other flags, in the order of their titles.
+func GroupFlags(cmd *cobra.Command, title, flags string) {
+	for _, flag := range strings.Fields(flags) {
+		if err := cmd.Flags().SetAnnotation(flag, flagGroupKey, []string{title}); err != nil {
+			panic(err)
+		}
+	}
+}
+
+// groupFlags returns a set for each group, with its title as the name.
+func groupFlags(all *pflag.FlagSet) (groups []*pflag.FlagSet) {
+	byTitle := map[string]*pflag.FlagSet{}
+	all.VisitAll(func(flag *pflag.Flag) {
+		title := strings.Join(append([]string{"Flags"}, flag.Annotations[flagGroupKey]...), " for ")
+		if byTitle[title] == nil {
+			byTitle[title] = pflag.NewFlagSet(title, pflag.ContinueOnError)
+		}
+		byTitle[title].AddFlag(flag)
+	})
+	for _, title := range slices.Sorted(maps.Keys(byTitle)) {
+		groups = append(groups, byTitle[title])
+	}
+	return groups
 }
 
 func listGroups(root *cobra.Command) (text string) {

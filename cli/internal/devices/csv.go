@@ -28,6 +28,9 @@ type row struct {
 // maxCell keeps a request small. The node has the lower limits of each field.
 const maxCell = 1024
 
+// maxLines bounds the memory that a file of short lines needs.
+const maxLines = 1_000_000
+
 var (
 	// idHeadings are the headings of the column with the maker's ID, the most specific first.
 	idHeadings = []string{"id", "device-id", "serial", "serial-number", "serialnumber", "serial-no", "sn", "s-n", "mac", "mac-address", "imei"}
@@ -83,6 +86,9 @@ func parseInventory(file []byte, idColumn string) (v inventory, _ error) {
 	text, err := v.decode(file)
 	if err != nil {
 		return v, fmt.Errorf(`%w: save it from the spreadsheet as "CSV UTF-8"`, err)
+	}
+	if strings.Count(text, "\n") > maxLines {
+		return v, fmt.Errorf("it has more than %d lines: split it", maxLines)
 	}
 	h, err := findHeader(text, idColumn)
 	if err != nil {

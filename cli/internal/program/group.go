@@ -44,6 +44,13 @@ A CI job or a pod needs no context file. It signs in with the token that its pla
   warder credential show db --reveal --field password --sign-in shop/github \
       --endpoint https://warder.example.org:8443 --ca ca.pem
 
+An empty value often comes from a shell variable that is not set, so every command warns of it. A command refuses it if it would
+otherwise use another identity, reveal or change more than you asked, or leave something undone. "halt" and "close" still run. An empty
+$WARDER_CONTEXT counts as not set, so scripts should use --context.
+
+SIGINT or SIGTERM ends a command within 6 seconds. A node, an agent and a test order first finish their work, and "exec" passes the signal
+to its program.
+
 Exit codes: 0 success; 1 local error (arguments, files, no node reached); 2 a node refused the request.`,
 	}
 }

@@ -4,14 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 )
 
 // The libraries for .env files replace $NAME in a value, which would silently change a password. So this file has its own parser.
 // It accepts what the shell, Docker Compose and dotenv read alike, and refuses a ${NAME} that some of them replace.
 var (
-	blankLine       = regexp.MustCompile(`\A[ \t]*(#.*)?(\n|\z)`)
 	assignment      = regexp.MustCompile(`\A[ \t]*(?:export[ \t]+)?([\pL\pN_.\-/]+)[ \t]*=([ \t]*)`)
 	singleQuoted    = regexp.MustCompile(`\A'([^']*)'`)
 	doubleQuoted    = regexp.MustCompile(`(?s)\A"((?:[^"\\]|\\.)*)"`)
@@ -27,9 +25,10 @@ var (
 )
 
 func parseEnv(text string) (entries []Entry, err error) {
+	names := map[string]bool{}
 	for line := 1; text != ""; {
-		size := len(blankLine.FindString(text))
-		if size == 0 {
+		size, isBlank := blankLine(text)
+		if !isBlank {
 			start := assignment.FindStringSubmatch(text)
 			isWrapped := len(entries) > 0 && base64Line.MatchString(entries[len(entries)-1].Value) && base64End.MatchString(text)
 			if isWrapped { // it would become a name, and names are printed
@@ -38,25 +37,36 @@ func parseEnv(text string) (entries []Entry, err error) {
 			if start == nil {
 				return nil, lineError(line, "expected NAME=VALUE; a value with several lines needs quotes")
 			}
+			if len(entries) >= maxValues {
+				return nil, errTooManyValues
+			}
 			value, rest, err := parseValue(text[len(start[0]):], start[2] != "")
 			if err != nil {
 				return nil, lineError(line, "%s: %v", start[1], err)
 			}
 			size = len(text) - len(rest)
-			entries = append(entries, Entry{[]string{start[1]}, value, line, warnOfVariable(text[len(start[0]):size], entries)})
+			entries = append(entries, Entry{[]string{start[1]}, value, line, warnOfVariable(text[len(start[0]):size], names)})
+			names[start[1]] = true
 		}
 		line, text = line+strings.Count(text[:size], "\n"), text[size:]
 	}
 	return entries, nil
 }
 
+// blankLine returns the size of the first line with its end, and whether it has only space and a comment.
+func blankLine(text string) (size int, isBlank bool) {
+	line, rest, _ := strings.Cut(text, "\n")
+	line = strings.TrimLeft(line, " \t")
+	return len(text) - len(rest), line == "" || line[0] == '#'
+}
+
 // warnOfVariable returns a warning if a value, as it is written, seems to refer to a variable. A password with a $ rarely does.
-func warnOfVariable(written string, earlier []Entry) string {
+func warnOfVariable(written string, earlier map[string]bool) string {
 	if strings.HasPrefix(written, "'") {
 		return ""
 	}
 	for _, found := range variable.FindAllStringSubmatch(comment.ReplaceAllString(written, ""), 8) {
-		if capitalsAtStart.MatchString(written) || slices.ContainsFunc(earlier, func(e Entry) bool { return e.Path[0] == found[1] }) {
+		if capitalsAtStart.MatchString(written) || earlier[found[1]] {
 			return "the value seems to refer to a variable, and Warder replaces none; write the result, or put the text in single quotes"
 		}
 	}
@@ -109,11 +119,11 @@ func parseValue(text string, isAfterSpace bool) (value, rest string, err error) 
 		return "", "", errors.New("the closing quote is missing")
 	}
 	rest = text[len(quoted[0]):]
-	end := blankLine.FindStringIndex(rest)
-	if end == nil {
+	size, isBlank := blankLine(rest)
+	if !isBlank {
 		return "", "", errors.New("text follows the closing quote")
 	}
-	return value, rest[end[1]:], nil
+	return value, rest[size:], nil
 }
 
 func formatEnv(entries []Entry) (text []byte, err error) {

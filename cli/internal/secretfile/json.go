@@ -40,6 +40,8 @@ func parseJSON(text []byte) (entries []Entry, err error) {
 		switch value := next(); {
 		case value == json.Delim('['):
 			return nil, listError(lineAt(decoder.InputOffset()), key)
+		case len(entries) >= maxValues:
+			return nil, errTooManyValues
 		case len(path) > maxDepth:
 			return nil, depthError(lineAt(decoder.InputOffset()))
 		case value != json.Delim('{'):

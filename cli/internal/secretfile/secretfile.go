@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"warder/internal/usertext"
 )
 
 // Entry is one value in a file.
@@ -30,6 +32,11 @@ const (
 
 // maxDepth is the largest number of keys in a path.
 const maxDepth = 16
+
+// maxValues bounds the time and the memory that a file of tiny values needs.
+const maxValues = 250_000
+
+var errTooManyValues = fmt.Errorf("%w: the limit is %d values", usertext.ErrTooLarge, maxValues)
 
 // TypeOf returns the type that a file's name shows, or "".
 func TypeOf(path string) string {

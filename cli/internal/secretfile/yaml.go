@@ -10,11 +10,16 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"warder/internal/usertext"
 )
 
 var yamlLine = regexp.MustCompile(`line \d+: `)
 
 func parseYAML(text []byte) ([]Entry, error) {
+	if err := usertext.CheckYAML(text, maxValues); err != nil {
+		return nil, err
+	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	var document yaml.Node
 	switch err := decoder.Decode(&document); {

@@ -1,7 +1,9 @@
 package secrets
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -34,6 +36,8 @@ func newDatabasePutCmd(sess *session.Session) *cobra.Command {
 		Long: `Register a PostgreSQL server with the administrator that creates its users. The administrator needs CREATEROLE and INHERIT, and should
 serve only Warder. The node logs in before it stores anything. Give the address of the primary server itself, not that of a pooler.
 
+Name each standby. Warder ends sessions there too. If one is promoted in the primary's place, the two exchange their places in this entry.
+
 The command replaces all settings of an existing NAME. Only the password stays if you leave it out.
 
 A private address needs databases.private_networks in the configuration of every node. Only such an address may go without TLS.`,
@@ -65,7 +69,7 @@ A private address needs databases.private_networks in the configuration of every
 	}
 	f := cmd.Flags()
 	f.StringVar(&request.Address, "address", "", "the primary server, as `HOST[:PORT]`")
-	f.StringSliceVar(&request.Standbys, "standby", nil, "standby server on which Warder ends sessions too, as `HOST[:PORT]`; may be repeated")
+	f.StringSliceVar(&request.Standbys, "standby", nil, "standby server, which Warder follows if it is promoted, as `HOST[:PORT]`; may be repeated")
 	f.StringVar(&request.Dbname, "dbname", "", "`name` of the database in the server")
 	f.StringVar(&request.Admin, "admin", "", "`name` of the administrator")
 	f.StringVar(&password, "password", "", "`source` of its password: @file, - (stdin or a prompt) or env:VARIABLE")
@@ -95,7 +99,8 @@ func newDatabaseListCmd(sess *session.Session) *cobra.Command {
 			if err := c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("DATABASE", "ADDRESS", "DBNAME", "ADMIN", "TLS", "ROTATED", "PROBLEM")
 				for _, d := range reply.GetDatabases() {
-					t.Row(output.FullName(d.GetNamespace(), d.GetName()), d.GetAddress(), d.GetDbname(), d.GetAdmin(), output.Enum(d.GetTls()), output.Time(d.GetRotatedAt()), d.GetFailure())
+					t.Row(output.FullName(d.GetNamespace(), d.GetName()), d.GetAddress(), d.GetDbname(), d.GetAdmin(), output.Enum(d.GetTls()), output.Time(d.GetRotatedAt()),
+						cmp.Or(d.GetFailure(), strings.Join(d.GetWarnings(), "; ")))
 				}
 			}); err != nil || c.JSON() || len(reply.GetRoles()) == 0 {
 				return err

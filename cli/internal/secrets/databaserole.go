@@ -24,7 +24,10 @@ func newDatabaseRolePutCmd(sess *session.Session) *cobra.Command {
 		Use:   "put NAME",
 		Short: "Store a role, or replace its settings",
 		Long: `Store a role, or replace all its settings. Whoever has the action database.connect for it gets users with the rights of --rights-of,
-which also owns what they create. The node first creates such a user, logs in with it, and drops it.
+which also owns what they create. They have its settings. The node first creates such a user, logs in with it, and drops it.
+
+Programs get the address of the server that accepts writes. With --address, they get that one instead, such as PgBouncer's. Several
+addresses become a list, from which libpq takes the server that accepts writes.
 
 A user ends --ttl after its last renewal, also while Warder is down. The agent renews it early, so it survives an outage of two thirds
 of --ttl. Before --max-ttl ends the renewals, the agent gets a new user.`,
@@ -50,6 +53,7 @@ of --ttl. Before --max-ttl ends the renewals, the agent gets a new user.`,
 				role := reply.GetRole()
 				t.Row("role", output.FullName(namespace, name))
 				t.Row("rights of", role.GetRole())
+				t.Rows("address", role.GetAddresses())
 				t.Row("lifetime", output.Duration(role.GetTtl().AsDuration())+", with renewals "+output.Duration(role.GetMaxTtl().AsDuration()))
 				t.Row("survives", "an outage of Warder of "+survivedOutage(role))
 				t.Row("secret", "database/"+output.FullName(namespace, name))
@@ -60,6 +64,7 @@ of --ttl. Before --max-ttl ends the renewals, the agent gets a new user.`,
 	f.StringVar(&database, "database", "", "`name` that \"warder database put\" has given the server")
 	f.StringVar(&request.Role, "rights-of", "", "`role` in PostgreSQL whose rights the users get")
 	f.StringVar(&request.Dbname, "dbname", "", "`name` of the database that the users connect to (default: the administrator's)")
+	f.StringSliceVar(&request.Addresses, "address", nil, "where programs connect, as `HOST[:PORT]` (default: the primary server); may be repeated")
 	command.DurationVar(f, &ttl, "ttl", 3*time.Hour, "how long a user lasts after its creation or renewal, from 10s to 30d")
 	command.DurationVar(f, &maxTTL, "max-ttl", output.Day, "how long a user lasts with all renewals")
 	f.Uint32Var(&request.MaxUsers, "max-users", 100, "how many users each identity may have; a running program needs up to four")

@@ -11,7 +11,6 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
-	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
@@ -114,9 +113,6 @@ func newKeyDecryptCmd(sess *session.Session) *cobra.Command {
 		Long:    `Decrypt one ciphertext from a file or from stdin, and print its bytes; in JSON, they are in base64. The command needs the action key.decrypt.`,
 		Example: "  warder key decrypt shop/cards card.enc --associated-data customer-7",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := command.RefuseEmpty(cmd, "out"); err != nil {
-				return err
-			}
 			text, err := sess.ReadText("ciphertext", inputPath(args))
 			if err != nil {
 				return err
@@ -198,9 +194,6 @@ func newDataKeyCmd(sess *session.Session) *cobra.Command {
 ciphertext beside the data. "warder key decrypt" returns the bytes. The command needs the action key.encrypt.`,
 		Example: "  warder key data-key shop/cards --out data.key >data.key.enc",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := command.RefuseEmpty(cmd, "out"); err != nil {
-				return err
-			}
 			return sess.WithScopedToken(args[0], "key.encrypt", "key", func(c *session.Client, namespace, name string) error {
 				reply, err := c.Encryption.GenerateDataKey(c.Context(), &warderv1.GenerateDataKeyRequest{Namespace: namespace, Name: name, AssociatedData: []byte(associated)})
 				if err == nil && out != "" {

@@ -32,9 +32,6 @@ The command needs credential.reveal for each credential, and writes nothing unle
 		Example: `  warder credential export shop/app --out app.env
   warder credential export --namespace shop --type yaml --dry-run`,
 		RunE: sess.Call(func(c *session.Client) error {
-			if out == "" && c.Cmd.Flags().Changed("out") { // often a shell variable that is not set
-				return failure.New("name a file, or omit --out to print the secrets", "--out is empty")
-			}
 			if fileType == "" && c.JSON() && out == "" {
 				fileType = secretfile.JSON
 			}

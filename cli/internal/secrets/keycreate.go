@@ -55,7 +55,7 @@ func (o *keyOptions) check(cmd *cobra.Command, _ []string) error {
 	case given("algorithm") && !isAES || given("custody") && !strings.EqualFold(o.custody, "sealed"):
 		return failure.New("leave out --algorithm and --custody", "a key that encrypts has the algorithm aes-256-gcm and the custody sealed")
 	}
-	return command.RefuseEmpty(cmd, "verify")
+	return nil
 }
 
 // create creates a key, from the private key in PKCS #8 unless that is nil.

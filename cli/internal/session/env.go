@@ -54,6 +54,8 @@ type Env struct {
 	Stdout, Stderr io.Writer
 	// Getenv returns the value of an environment variable.
 	Getenv func(string) string
+	// Exit ends the process if a command does not return soon after its context has ended. It may be nil.
+	Exit func(code int)
 	// Server runs the daemon with the arguments after "server" and returns its exit code. It is nil in a build without the daemon.
 	Server func(ctx context.Context, args []string) int
 	// HSMChild runs the process that loads a PKCS#11 module and returns its exit code. It is nil in a build without PKCS#11 support.

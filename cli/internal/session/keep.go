@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"math/rand/v2"
 	"os"
 	"time"
 
@@ -60,7 +61,8 @@ func (c *Client) Keep(k KeptFile, fetch func(ctx context.Context, old []byte) ([
 		return failure.New("give at least 1s", "--refresh %s is too short", k.Refresh)
 	}
 	ctx, mustRunHook := c.Context(), true // also at the start, because an earlier run may have ended between the two steps
-	for {
+	// The first pause is random, so that agents that start together do not run their hooks together.
+	for pause := k.Refresh - rand.N(k.Refresh); ; pause = k.Refresh {
 		c.followAuthority(ctx)
 		old, missing := os.ReadFile(k.Path)
 		content, err := fetch(ctx, old)
@@ -87,10 +89,10 @@ func (c *Client) Keep(k KeptFile, fetch func(ctx context.Context, old []byte) ([
 		if err = cmp.Or(err, incomplete); k.Once {
 			return err
 		} else if err != nil && ctx.Err() == nil {
-			c.Noticef("%s; next attempt in %s", failure.Summary(err), k.Refresh)
+			c.Noticef("%s; next attempt in %s", failure.Summary(err), pause.Round(time.Second))
 		}
 		c.notifySystemd("READY=1")
-		if Sleep(ctx, k.Refresh) != nil {
+		if Sleep(ctx, pause) != nil {
 			return nil //nolint:nilerr // a signal is the normal end
 		}
 	}

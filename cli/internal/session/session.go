@@ -4,11 +4,13 @@ package session
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
 	"warder/api/client"
+	"warder/cli/internal/command"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"
@@ -27,6 +29,7 @@ type Session struct {
 	renewable *settings.Context // the context, if the command used its certificate; see renewIfDue
 
 	askBeforeChange func(context.Context, *client.Client, proto.Message) error // see ConfirmChange
+	handlesSignals  atomic.Bool
 }
 
 // New returns a session that reads and writes the streams of env.
@@ -41,6 +44,11 @@ func New(env Env) *Session {
 // Begin applies the global flags, before a command runs.
 func (sess *Session) Begin(cmd *cobra.Command, args []string) error {
 	sess.Cmd, sess.Args, sess.Interrupted = cmd, args, cmd.Context().Done()
+	warnings, err := command.CheckEmpty(cmd, args)
+	if err != nil {
+		return err
+	}
+	sess.LogWarnings(warnings)
 	if sess.Flags.Linearizable {
 		cmd.SetContext(client.Linearizable(cmd.Context()))
 	}

@@ -30,6 +30,9 @@ func Read(path string) (Context, error) {
 	if err != nil {
 		return Context{}, err
 	}
+	if err := usertext.CheckYAML(text, usertext.MaxSettings); err != nil {
+		return Context{}, err
+	}
 	var s Context
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)

@@ -68,7 +68,8 @@ At an exchange of binary options, the stakes of a day may add up to B. The bot m
 add --real-money.
 
 With --mcp, the bot is an MCP server for a language model, and the command prints its entry for "mcpServers". Such a bot cannot repeat an
-entry within a minute. Add --approve-above to approve its large entries yourself. docs/guides/models.md has the steps.
+entry within a minute, or set a mode for all symbols. Add --approve-above to approve its large entries yourself. docs/guides/models.md
+has the steps.
 
 The command overwrites nothing. If it stops half way, for example because others must approve a step, repeat it: it continues.
 
@@ -128,6 +129,9 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringVar(&o.approveAbove, "approve-above", "", limitfield.ByFlag("approve-above").Help)
 	f.BoolVar(&o.mcp, "mcp", false, `the bot is an MCP server for a language model: print its entry for "mcpServers"`)
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
+	command.GroupFlags(cmd, "an account that is in use", "adopt adopt-orders dedicated-account")
+	command.GroupFlags(cmd, "the bot's files", "out csr key-type mcp")
+	command.GroupFlags(cmd, "the limit", "markets max-drawdown approve-above observe without-quorum real-money")
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
 	for _, other := range []string{"exchange", "field", "environment", "dedicated-account", "max-drawdown"} {
 		cmd.MarkFlagsMutuallyExclusive("credential", other)

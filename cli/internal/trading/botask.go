@@ -60,7 +60,7 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 			return nil, err
 		}
 	}
-	request.NoRepeats = o.mcp
+	request.NoRepeats, request.NoAccountModes = o.mcp, o.mcp
 	if o.approveAbove != "" {
 		if request.ApproveAbove, err = parseBound("approve-above", o.approveAbove); err != nil {
 			return nil, err

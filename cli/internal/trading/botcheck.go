@@ -125,6 +125,7 @@ func (o *botCheckOptions) placeTestOrder(c *session.Client, checks warderv1conne
 	} else if c.Context().Err() != nil {
 		return without(failed, notPlaced, "nothing was placed, because the command was interrupted")
 	}
+	c.HandleSignals()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context()), max(checkTimeout, c.Flags.Timeout))
 	defer cancel()
 	noted := make(chan struct{})

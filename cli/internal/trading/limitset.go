@@ -14,6 +14,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
@@ -73,6 +74,14 @@ that lacks the symbol or the market of an open trade.`,
 			cmd.Flags().String(f.Flag, "", f.Help)
 		}
 	}
+	command.GroupFlags(cmd, "each order", "max-order-value max-order-quantity price-range max-price-deviation no-market-orders "+
+		"market-order-margin bound-market-entries allow-slippage approve-above no-repeats")
+	command.GroupFlags(cmd, "leverage and loans", "max-leverage margin-modes no-borrowing no-account-modes")
+	command.GroupFlags(cmd, "outages", "dead-man without-quorum")
+	command.GroupFlags(cmd, "positions and losses", "max-position open-exposure max-daily-loss max-drawdown close-on-loss")
+	command.GroupFlags(cmd, "rates and turnover", "orders-per-second orders-per-minute same-order-per-minute max-cancel-ratio "+
+		"value-per-minute value-per-hour value-per-day count-fills")
+	command.GroupFlags(cmd, "your own coins", "dedicated-account sell-in-doubt no-fee-excess")
 	return cmd
 }
 

@@ -19,7 +19,7 @@ func orderNoteName(i int) string { return fmt.Sprintf("%s%02d", verify.NoteOrder
 // auditAttributes returns the request's attributes for its audit record, with notes for those who read the log. Policies do not see the notes.
 func (g *Grant) auditAttributes() map[string]any {
 	all := map[string]any{}
-	maps.Copy(all, withEscapedSymbol(g.target.Context))
+	maps.Copy(all, asAudited(g.target.Context))
 	note := func(name, text string) {
 		if text != "" {
 			all[name] = sanitizeForAudit(text)

@@ -135,7 +135,7 @@ const maxFact = 128
 
 // checkRecordable returns an error if the audit log cannot store one of the request attributes that policies would read.
 func checkRecordable(facts map[string]any) error {
-	for name, value := range withEscapedSymbol(facts) {
+	for name, value := range asAudited(facts) {
 		if text, ok := value.(string); ok && !isRecordable(text) {
 			return fmt.Errorf("%w: the request's %s must be at most %d printable ASCII characters", ErrFact, name, maxFact)
 		}
@@ -143,13 +143,17 @@ func checkRecordable(facts map[string]any) error {
 	return nil
 }
 
-// withEscapedSymbol returns a request's attributes as the audit log stores them. The log stores only ASCII, and some symbols have other
-// letters. It does not modify facts.
-func withEscapedSymbol(facts map[string]any) map[string]any {
+// asAudited returns a request's attributes as the audit log stores them. The log stores only short texts in ASCII, and symbols and paths can
+// have other letters. It does not modify facts.
+func asAudited(facts map[string]any) map[string]any {
 	symbol, _ := facts["symbol"].(string)
 	if escaped := EscapeNonASCII(symbol); escaped != symbol && utf8.ValidString(symbol) {
 		facts = maps.Clone(facts)
 		facts["symbol"] = escaped
+	}
+	if path, _ := facts[policy.VaultPathAttribute].(string); !isRecordable(path) {
+		facts = maps.Clone(facts)
+		facts[policy.VaultPathAttribute] = sanitizeForAudit(EscapeNonASCII(path))
 	}
 	return facts
 }
@@ -207,8 +211,8 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteApproval: verify.Text, verify.NoteLimits: verify.Text, verify.NoteClientID: verify.Text, verify.NoteBatchSize: verify.Number,
 		verify.NoteWouldRefuse: verify.Text, verify.NoteValue: verify.Text, verify.NotePosition: verify.Text, verify.NoteLoss: verify.Text,
 		verify.NoteTrigger: verify.Text, verify.NoteDryRun: verify.Text, verify.NoteProfile: verify.Text, verify.NoteDigest: verify.Text, verify.NoteKeyVersion: verify.Text,
-		verify.NoteDatabaseUser: verify.Text,
-		verify.NoteAlert:        verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
+		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text,
+		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,
 	}
 	for _, note := range []string{verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit} {

@@ -27,4 +27,4 @@ func (g *Grant) RecordStep(ctx context.Context, step Target) (err error) {
 }
 
 // Facts returns the target's context as the audit log stores it.
-func (t Target) Facts() map[string]any { return withEscapedSymbol(t.Context) }
+func (t Target) Facts() map[string]any { return asAudited(t.Context) }

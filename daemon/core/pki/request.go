@@ -38,7 +38,7 @@ func VerifyCSR(der []byte) (public crypto.PublicKey, hash registry.KeyHash, err 
 	if err != nil {
 		return nil, hash, fmt.Errorf("%w: %w", ErrRequest, err)
 	}
-	if err := checkKey(request.PublicKey); err != nil {
+	if err := CheckKey(request.PublicKey); err != nil {
 		return nil, hash, err
 	}
 	if err := request.CheckSignature(); err != nil {
@@ -51,8 +51,8 @@ func VerifyCSR(der []byte) (public crypto.PublicKey, hash registry.KeyHash, err 
 	return request.PublicKey, sha256.Sum256(spki), nil
 }
 
-// checkKey returns an error unless the key is EC P-256 or P-384, Ed25519, or RSA with 2048 to 4096 bits.
-func checkKey(public crypto.PublicKey) error {
+// CheckKey returns an error unless the key is EC P-256 or P-384, Ed25519, or RSA with 2048 to 4096 bits.
+func CheckKey(public crypto.PublicKey) error {
 	switch key := public.(type) {
 	case *ecdsa.PublicKey:
 		if key.Curve == elliptic.P256() || key.Curve == elliptic.P384() {

@@ -43,8 +43,8 @@ var (
 	ApprovalApprove          = declare("approval.approve", on(Policy), operators(), nil, "see, approve and reject the requests for which this policy demands approvals")
 	ApprovalBreakGlass       = declare("approval.break-glass", on(Policy), operators(), nil, "skip the approvals that this policy demands; only a permit that names this action gives it")
 	CredentialWrite          = declare("credential.write", on(Credential), operators(), nil, "store a new credential")
-	CredentialRead           = declare("credential.read", on(Credential, Namespace), operatorsAndWorkloads(), nil, "read or list credentials, without their secrets")
-	CredentialReveal         = declare("credential.reveal", on(Credential), operatorsAndWorkloads(), nil, "read the secrets of a credential, or choose where they are sent")
+	CredentialRead           = declare("credential.read", on(Credential, Namespace), operatorsAndWorkloads(), pathContext(), "read or list credentials, without their secrets")
+	CredentialReveal         = declare("credential.reveal", on(Credential), operatorsAndWorkloads(), pathContext(), "read the secrets of a credential, or choose where they are sent")
 	CredentialRotate         = declare("credential.rotate", on(Credential), operators(), nil, "replace or check the secrets of a credential, change its settings, or log in with it")
 	CredentialSign           = declare("credential.sign", on(Credential), operatorsAndWorkloads(), signContext(), "sign a request to an exchange")
 	CredentialUse            = declare("credential.use", on(Credential), operatorsAndWorkloads(), signContext(), "send a request to an exchange through the gateway, without seeing its signature")
@@ -59,6 +59,7 @@ var (
 	KeyDestroy               = declare("key.destroy", on(Key), operators(), nil, "destroy one version of a key")
 	DeviceEnrolmentToken     = declare("device.enrolment-token", on(Device), operators(), nil, "create a token with which one device can enrol")
 	DeviceRenew              = Declare(ActionSpec{Name: "device.renew", Resources: on(Device), Principals: []identity.Kind{identity.Device}, Feature: version.AccountLimits, Doc: "deprecated: renew a device's own certificate; needed only where a policy names this action"})
+	ACMEOrder                = Declare(ActionSpec{Name: "acme.order", Resources: on(DeviceProfile), Principals: []identity.Kind{identity.Workload}, Context: serverNameContext(), Feature: version.Release040, NeverLoosens: true, Doc: "get one name or address into a server's certificate; only a permit that names this action gives it"})
 	TokenIssue               = declare("token.issue", on(Token), allExceptNodes(), tokenContext(), "get a token for oneself")
 	TokenInspect             = declare("token.inspect", on(Token), allKinds(), nil, "read the claims and state of a token")
 	TokenRevoke              = declare("token.revoke", on(Token), allExceptNodes(), nil, "revoke a token or a lease")
@@ -190,6 +191,14 @@ func issuerContext() []ContextAttribute {
 	return []ContextAttribute{{Name: "identity", Type: TypeString, Optional: true, Doc: "the identity in the request, such as workload:trading/bot"}}
 }
 
+// VaultPathAttribute lets policies name the folders of Vault, which the names of credentials do not keep apart.
+const VaultPathAttribute = "vault_path"
+
+func pathContext() []ContextAttribute {
+	const doc = "the secret's path in Vault, such as secret/prod/db, or the listed folder, such as secret/prod/; otherwise empty"
+	return []ContextAttribute{{Name: VaultPathAttribute, Type: TypeString, Default: "", Doc: doc}}
+}
+
 func keyContext() []ContextAttribute {
 	return []ContextAttribute{
 		{Name: "purpose", Type: TypeString, Doc: "telemetry, firmware, order or encryption"},
@@ -225,6 +234,15 @@ func signContext() []ContextAttribute {
 		{Name: "borrows", Type: TypeBool, Optional: true, Doc: "whether the exchange may lend money or coins for the request; absent if that is not certain"},
 		{Name: "leverage", Type: TypeLong, Optional: true, Doc: "leverage that the request sets, in hundred-millionths"},
 		{Name: "account", Type: TypeString, Optional: true, Doc: "demo or real; for each trade in binary options, and real if that is not certain"},
+	}
+}
+
+// serverNameContext has an attribute for each type of name, so that a pattern for one type matches no other.
+func serverNameContext() []ContextAttribute {
+	return []ContextAttribute{
+		{Name: "dns", Type: TypeString, Default: "", Doc: "a DNS name in lower case, such as mqtt.example.com; empty for a wildcard or an address"},
+		{Name: "wildcard", Type: TypeString, Default: "", Doc: "such as *.example.com; otherwise empty"},
+		{Name: "ip", Type: TypeString, Default: "", Doc: "an address in its shortest form, such as 192.0.2.40 or 2001:db8::1; otherwise empty"},
 	}
 }
 

@@ -84,6 +84,14 @@ func DeletionLoosens(stored Stored) bool {
 	})
 }
 
+// MayApplyToOperators reports whether the scope of one of a policy's statements can match an operator.
+func MayApplyToOperators(stored Stored) bool {
+	compiled, err := compileDocument(stored.Document)
+	return err != nil || slices.ContainsFunc(compiled.statements, func(s statement) bool {
+		return !scopeNamesKind(s.policy, "Workload") && !scopeNamesKind(s.policy, "Device")
+	})
+}
+
 // FindTx reads a policy as part of a transaction. A damaged one has its Fault set.
 func FindTx(tx *kv.Tx, namespace, name identity.Name) (stored Stored, found bool, err error) {
 	key := Document{ID: name, Namespace: namespace}.key()

@@ -131,6 +131,7 @@ type conditionReferences struct {
 	names     []types.Pattern // all strings and patterns if a condition reads principal.name; otherwise none
 	signIn    bool            // a condition reads the sign-in
 	change    bool            // a condition reads context.loosens or context.reveals
+	vaultPath bool            // a condition reads context.vault_path
 	principal bool            // a condition reads the principal
 }
 
@@ -140,6 +141,7 @@ func findConditionReferences(tree *ast.Policy) (found conditionReferences) {
 	for n := range terms(tree.Conditions) {
 		found.signIn = found.signIn || mentionedAttribute(n) == signInAttribute
 		found.change = found.change || isChangeAttribute(mentionedAttribute(n))
+		found.vaultPath = found.vaultPath || mentionedAttribute(n) == VaultPathAttribute
 		switch n := n.(type) {
 		case ast.NodeTypeAccess:
 			variable, ok := n.Arg.(ast.NodeTypeVariable)

@@ -22,9 +22,10 @@ type Set struct {
 	readsHost  bool
 	broken     error // if not nil, the set denies every request for this reason
 
-	readsSignIn  bool
-	readsChange  bool                            // a policy reads context.loosens or context.reveals
-	requirements map[types.PolicyID]Requirements // of the statements that have any
+	readsSignIn    bool
+	readsVaultPath bool
+	readsChange    bool                            // a policy reads context.loosens or context.reveals
+	requirements   map[types.PolicyID]Requirements // of the statements that have any
 }
 
 type documentKey struct{ namespace, name identity.Name }
@@ -97,6 +98,7 @@ func Compile(old *Set, stored []Stored) *Set {
 			set.readsHost = set.readsHost || hasHostCondition(s.policy)
 			set.readsSignIn = set.readsSignIn || s.mentions.signIn
 			set.readsChange = set.readsChange || s.mentions.change
+			set.readsVaultPath = set.readsVaultPath || s.mentions.vaultPath
 			p.namesRenewal = p.namesRenewal || s.namesAction(DeviceRenew)
 			p.index[s.scope] = append(p.index[s.scope], s)
 			if !s.requirements.IsZero() {
@@ -111,6 +113,9 @@ func Compile(old *Set, stored []Stored) *Set {
 func (s *Set) partitionsOf(namespace identity.Name) []*partition {
 	return slices.DeleteFunc(slices.Compact([]*partition{s.namespaces[namespace], s.namespaces[systemNamespace]}), func(p *partition) bool { return p == nil })
 }
+
+// ReadsVaultPath reports whether any decision can depend on [VaultPathAttribute].
+func (s *Set) ReadsVaultPath() bool { return s.readsVaultPath }
 
 // DenyAll returns a set that denies every request because of err.
 func DenyAll(err error) *Set { return &Set{broken: err} }

@@ -45,14 +45,14 @@ func (s statement) letsWorkloads(action Action) bool {
 
 // permitsWorkloads reports whether the scope of a permit names both workloads and the action.
 func permitsWorkloads(p *cedar.Policy, action Action) bool {
-	return p.Effect() == cedar.Permit && scopeNamesWorkloads(p) && scopeNamesAction(p, cedar.NewEntityUID("Action", cedar.String(action)))
+	return p.Effect() == cedar.Permit && scopeNamesKind(p, "Workload") && scopeNamesAction(p, cedar.NewEntityUID("Action", cedar.String(action)))
 }
 
-func scopeNamesWorkloads(p *cedar.Policy) bool {
+func scopeNamesKind(p *cedar.Policy, kind cedar.EntityType) bool {
 	principal := (*ast.Policy)(p.AST()).Principal
 	isIn, _ := principal.(ast.ScopeTypeIsIn)
 	key := scopeOf(principal)
-	return slices.Contains([]cedar.EntityType{key.kind, key.entity.Type, isIn.Type}, "Workload")
+	return slices.Contains([]cedar.EntityType{key.kind, key.entity.Type, isIn.Type}, kind)
 }
 
 // permitsWorkloadActions reports whether the statement is a permit that names workloads and one of the workloadActions.
@@ -62,7 +62,7 @@ func (s statement) permitsWorkloadActions() bool {
 
 // needsWorkloadActions reports whether release 0.3.0 would misread the statement, or refuse it because no action applies to its scope.
 func (s statement) needsWorkloadActions() bool {
-	if !scopeNamesWorkloads(s.policy) || s.permitsWorkloadActions() {
+	if !scopeNamesKind(s.policy, "Workload") || s.permitsWorkloadActions() {
 		return s.permitsWorkloadActions()
 	}
 	only := scopeType(s.tree().Resource)

@@ -45,6 +45,7 @@ type Profile struct {
 	ListedOnly       bool            `json:"listed_only,omitempty"`
 	TPMMakers        [][]byte        `json:"tpm_makers,omitempty"` // certificates in DER
 	CRLURL           string          `json:"crl_url,omitempty"`
+	ACME             bool            `json:"acme,omitempty"`
 	// FormerCAs are those that the profile has named before, the oldest first. Some may be deleted.
 	FormerCAs []identity.Name `json:"former_cas,omitempty"`
 	// ChallengeKey derives the secrets that TPMs must decrypt. It never leaves the cluster.

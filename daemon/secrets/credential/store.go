@@ -141,6 +141,9 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		}
 		all := maps.Clone(kept)
 		maps.Copy(all, values)
+		if err := checkSameVaultPath(tx, h, change, kept, all); err != nil {
+			return keystore.Entry{}, err
+		}
 		if change.KeepsDestination {
 			if err := checkActiveDestination(tx, h, d.Profile, all, now); err != nil {
 				return keystore.Entry{}, err
@@ -158,12 +161,20 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 // Destroy destroys one version immediately, whether it is active or still in its grace period. A credential whose active version is
 // destroyed cannot sign until it is rotated.
 func (s *Store) Destroy(ctx context.Context, h Handle, number uint32, now time.Time) (Credential, error) {
-	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) { return keystore.Destroy(tx, h.ref(), number, now) })
+	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
+		if err := rememberVaultPath(tx, h, number); err != nil {
+			return keystore.Entry{}, err
+		}
+		return keystore.Destroy(tx, h.ref(), number, now)
+	})
 }
 
 // Delete destroys all versions and deletes the credential. Its tokens and leases do not work with a later credential of that name.
 func (s *Store) Delete(ctx context.Context, h Handle) error {
 	err := s.db.Update(ctx, func(tx *kv.Tx) error {
+		if err := rememberVaultPath(tx, h, 0); err != nil {
+			return err
+		}
 		if err := keystore.Delete(tx, h.ref()); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"reflect"
 	"slices"
 	"strconv"
 	"time"
@@ -31,6 +32,33 @@ type Database struct {
 	NextPassword string    `json:"next_password,omitempty"`
 	Rotated      time.Time `json:"rotated,omitzero"`
 	Failure      string    `json:"failure,omitempty"` // of the last [Store.Check]
+	Upkeep
+	isPinned bool // the value is not the stored one, so [Store.withConn] follows no failover
+}
+
+// Upkeep is what Warder notes about a server. It is stored only with the feature [version.Release040].
+type Upkeep struct {
+	History    postgres.History `json:"history,omitzero"`
+	FailedOver time.Time        `json:"failed_over,omitzero"`
+	// FormerPasswords are the last ones that a rotation has replaced. A standby may not have got the rotation before its promotion.
+	FormerPasswords []string `json:"former_passwords,omitempty"`
+	// Rivals are the standbys that accept writes too, and Lacking describes the settings that users cannot get. [Store.Check] finds both.
+	Rivals  []string `json:"rivals,omitempty"`
+	Lacking []string `json:"lacking,omitempty"`
+}
+
+const maxFormerPasswords = 3
+
+// putDatabase stores d, unless it equals the stored record old.
+func putDatabase(tx *kv.Tx, old, d Database) error {
+	isEnabled, err := upgrade.Enabled(tx, version.Release040)
+	if !isEnabled {
+		d.Upkeep = Upkeep{}
+	}
+	if err != nil || reflect.DeepEqual(old, d) {
+		return err
+	}
+	return kvjson.Put(tx, d.key(databasePrefix), d)
 }
 
 // Format prints no password.
@@ -62,24 +90,29 @@ func below(prefix string, namespace identity.Name) kv.Key {
 
 // Put stores a database, if its administrator can log in and create users. An empty password keeps the stored one.
 func (s *Store) Put(ctx context.Context, id ID, server postgres.Server, password string) (d Database, warnings []string, err error) {
-	if server, err = withPorts(server); err != nil {
-		return d, nil, serverError(ErrSettings, err)
+	addresses, err := withPorts(append([]string{server.Address}, server.Standbys...))
+	if err != nil {
+		return d, nil, err
 	}
+	server.Address, server.Standbys = addresses[0], addresses[1:]
 	old, err := s.database(ctx, id)
 	if err != nil && !errors.Is(err, ErrNoDatabase) {
 		return d, nil, err
 	}
 	if d = (Database{ID: id, Server: server}); old.Admin == server.Admin {
-		d.Password, d.NextPassword, d.Rotated = old.Password, old.NextPassword, old.Rotated
+		d.Password, d.NextPassword, d.FormerPasswords, d.Rotated = old.Password, old.NextPassword, old.FormerPasswords, old.Rotated
 	}
 	if password != "" {
-		d.Password, d.Rotated = password, time.Time{}
+		d.Password, d.FormerPasswords, d.Rotated = password, nil, time.Time{}
 	}
 	if d.Password == "" {
 		return d, nil, fmt.Errorf("%w: a new administrator needs a password", ErrSettings)
 	}
-	var present []string // the users that the server has
-	err = s.withConn(ctx, Database{ID: id, Server: server, Password: d.Password, NextPassword: onlyIf(password == "", d.NextPassword)}, ErrSettings, func(conn *postgres.Conn) error {
+	var present map[string]time.Time // the users that the server has
+	trial := d
+	trial.NextPassword, trial.isPinned = onlyIf(password == "", d.NextPassword), true
+	err = s.withConn(ctx, &trial, ErrSettings, func(conn *postgres.Conn) error {
+		d.History = conn.History
 		if warnings, err = conn.CheckAdmin(ctx); err == nil {
 			present, err = conn.Users(ctx, s.namePrefix)
 		}
@@ -96,9 +129,10 @@ func (s *Store) Put(ctx context.Context, id ID, server postgres.Server, password
 		if old.Address != d.Address {
 			left, err = kvjson.List[User](tx, id.key(userPrefix))
 		}
-		return cmp.Or(err, kvjson.Put(tx, id.key(databasePrefix), d))
+		return cmp.Or(err, putDatabase(tx, Database{}, d))
 	})
-	if left = slices.DeleteFunc(left, func(u User) bool { return slices.Contains(present, u.Name) }); err == nil && len(left) > 0 {
+	left = slices.DeleteFunc(left, func(u User) bool { return !present[u.Name].IsZero() })
+	if err == nil && len(left) > 0 {
 		warnings = append(warnings, s.endAtFormerServer(ctx, old, left))
 	}
 	return d, warnings, err
@@ -107,6 +141,8 @@ func (s *Store) Put(ctx context.Context, id ID, server postgres.Server, password
 // endAtFormerServer ends users that the server at a database's new address lacks, because no later attempt would reach them. It returns
 // what the operator must know. The former server may be gone for good, so a failure does not stop the change.
 func (s *Store) endAtFormerServer(ctx context.Context, former Database, users []User) string {
+	former.isPinned = true
+	_, _ = s.markEnding(ctx, users, always) // so that no renewal sends them to the new server; otherwise the next check does it
 	unfinished, err := s.connectAndFinish(ctx, former, users)
 	if err == nil && len(unfinished) == 0 {
 		return fmt.Sprintf("the new server lacks %d users, so they were ended at %s; programs get new ones at their next renewal", len(users), former.Address)
@@ -122,18 +158,16 @@ func onlyIf(condition bool, text string) string {
 	return ""
 }
 
-// withPorts returns the server with all addresses as HOST:PORT.
-func withPorts(server postgres.Server) (postgres.Server, error) {
-	addresses := append([]string{server.Address}, server.Standbys...)
-	for i, address := range addresses {
+// withPorts returns addresses as HOST:PORT.
+func withPorts(addresses []string) (full []string, err error) {
+	for _, address := range addresses {
 		host, port, err := postgres.ParseAddress(address)
 		if err != nil {
-			return server, err
+			return nil, serverError(ErrSettings, err)
 		}
-		addresses[i] = net.JoinHostPort(host, strconv.Itoa(int(port)))
+		full = append(full, net.JoinHostPort(host, strconv.Itoa(int(port))))
 	}
-	server.Address, server.Standbys = addresses[0], addresses[1:]
-	return server, nil
+	return full, nil
 }
 
 // checkReplacement returns an error unless d may replace old, which is zero for a new database.
@@ -179,7 +213,7 @@ func (s *Store) Rotate(ctx context.Context, id ID) (Database, error) {
 	if err != nil {
 		return d, err
 	}
-	err = s.withConn(ctx, d, ErrUnavailable, func(conn *postgres.Conn) error {
+	err = s.withConn(ctx, &d, ErrUnavailable, func(conn *postgres.Conn) error {
 		d, err = s.rotate(ctx, conn, d, rand.Text())
 		return err
 	})
@@ -207,7 +241,9 @@ func (s *Store) rotate(ctx context.Context, conn *postgres.Conn, d Database, pas
 		if d.NextPassword != next {
 			return
 		}
-		if d.NextPassword = ""; failure == nil {
+		d.NextPassword = ""
+		if failure == nil && d.Password != next {
+			d.FormerPasswords = append([]string{d.Password}, d.FormerPasswords[:min(len(d.FormerPasswords), maxFormerPasswords-1)]...)
 			d.Password, d.Rotated = next, s.cfg.Clock()
 		}
 	})
@@ -223,11 +259,12 @@ func (s *Store) change(ctx context.Context, known Database, modify func(*Databas
 		if d.Address != known.Address || d.Admin != known.Admin {
 			return ErrChanged
 		}
-		password := d.Password
-		if modify(&d); d.Password != password { // only the cluster knows the new one
+		old := d
+		modify(&d)
+		if d.Password != old.Password { // only the cluster knows the new one
 			backup.Request(tx)
 		}
-		return kvjson.Put(tx, d.key(databasePrefix), d)
+		return putDatabase(tx, old, d)
 	})
 	return d, err
 }

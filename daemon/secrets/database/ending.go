@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
@@ -26,8 +25,6 @@ const (
 	// roundTime bounds one round of work at a database, so that it delays neither a response nor the next revocation for long. A step
 	// that has begun may take longer.
 	roundTime = 4 * time.Second
-	// unknownLifetime is how long a user lasts that the cluster did not know. Its holder replaces it at the next renewal.
-	unknownLifetime = 5 * time.Minute
 )
 
 // Outcome says what became of the users that a request has ended.
@@ -104,7 +101,7 @@ func (s *Store) endNow(ctx context.Context, d Database, matches func(User) bool)
 
 func (s *Store) connectAndFinish(ctx context.Context, d Database, users []User) (unfinished []User, err error) {
 	d.SpareDBName = "postgres" // users and sessions belong to the whole server
-	err = s.withConn(ctx, d, ErrUnavailable, func(conn *postgres.Conn) error {
+	err = s.withConn(ctx, &d, ErrUnavailable, func(conn *postgres.Conn) error {
 		unfinished, err = s.finish(ctx, conn, users)
 		return err
 	})
@@ -133,6 +130,9 @@ func (s *Store) finish(ctx context.Context, conn *postgres.Conn, users []User) (
 		} else {
 			u.State = Locked
 			locked = append(locked, u)
+		}
+		if i == 0 && len(failed) > 0 { // only the first one waits for a standby that does not answer
+			began = time.Now()
 		}
 	}
 	var waiting []User
@@ -220,75 +220,4 @@ func (s *Store) sweepDatabase(ctx context.Context, id ID, users []User, now time
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), s.attempts[a.Name].Compare(s.attempts[b.Name]), b.Expires.Compare(a.Expires))
 	})
 	return s.connectAndFinish(ctx, d, users)
-}
-
-// Check logs in at each database, finishes an interrupted rotation, and compares the server's users with the records. It stores what
-// has failed in the database's record. The leader calls it regularly.
-func (s *Store) Check(ctx context.Context) error {
-	all, err := s.Databases(ctx, identity.Name{})
-	failures := make([]error, len(all))
-	var databases sync.WaitGroup
-	for i, d := range all {
-		databases.Go(func() {
-			atServer, cancel := context.WithTimeout(ctx, 5*roundTime)
-			defer cancel()
-			err, failure := s.withConn(atServer, d, ErrUnavailable, func(conn *postgres.Conn) error { return s.checkDatabase(atServer, conn, d) }), ""
-			if errors.Is(err, ErrUnavailable) {
-				err, failure = nil, err.Error()
-			}
-			if err == nil && failure != d.Failure {
-				_, err = s.change(ctx, d, func(d *Database) { d.Failure = failure })
-			}
-			if !errors.Is(err, ErrNoDatabase) && !errors.Is(err, ErrChanged) {
-				failures[i] = err
-			}
-		})
-	}
-	databases.Wait()
-	return errors.Join(errors.Join(failures...), err)
-}
-
-// checkDatabase reads the server's users before and after the records, so that it mistakes no user that is just being created or dropped.
-func (s *Store) checkDatabase(ctx context.Context, conn *postgres.Conn, d Database) error {
-	before, err := conn.Users(ctx, s.namePrefix)
-	if err != nil {
-		return serverError(ErrUnavailable, err)
-	}
-	if err := s.cfg.DB.Barrier(ctx); err != nil {
-		return err
-	}
-	records, err := s.Users(ctx, identity.Name{}) // of all databases, because two addresses can lead to one server
-	if err != nil {
-		return err
-	}
-	after, err := conn.Users(ctx, s.namePrefix)
-	if err != nil {
-		return serverError(ErrUnavailable, err)
-	}
-	unrecorded := map[string]bool{}
-	for _, name := range after {
-		unrecorded[name] = true
-	}
-	var missing []User
-	for _, u := range records {
-		if u.Database == d.ID && u.State == Active && !unrecorded[u.Name] {
-			missing = append(missing, u)
-		}
-		delete(unrecorded, u.Name)
-	}
-	if _, err := s.markEnding(ctx, missing, always); err != nil {
-		return err
-	}
-	now := s.cfg.Clock()
-	err = kvwrite.Each(ctx, s.cfg.DB, slices.DeleteFunc(before, func(name string) bool { return !unrecorded[name] }), recordsPerBatch, func(tx *kv.Tx, name string) error {
-		if _, err := databaseTx(tx, d.ID); err != nil {
-			return err
-		}
-		u := User{Name: name, Database: d.ID, State: Active, Created: now, Expires: now.Add(unknownLifetime)}
-		return kvjson.Put(tx, u.key(), u)
-	})
-	if err == nil && d.NextPassword != "" {
-		_, err = s.rotate(ctx, conn, d, "")
-	}
-	return err
 }

@@ -11,7 +11,9 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/database/postgres"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -25,6 +27,15 @@ type Role struct {
 	TTL      time.Duration `json:"ttl"`       // from a user's creation or renewal
 	MaxTTL   time.Duration `json:"max_ttl"`   // from its creation
 	MaxUsers uint32        `json:"max_users"` // of each identity
+	// Addresses are those that users connect to, in place of the primary server's. They need the feature [version.Release040].
+	Addresses []string `json:"addresses,omitempty"`
+}
+
+func (r Role) addresses(d Database) []string {
+	if len(r.Addresses) > 0 {
+		return r.Addresses
+	}
+	return []string{d.Address}
 }
 
 func (r Role) database() ID { return ID{r.Namespace, r.Database} }
@@ -65,7 +76,10 @@ func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Ro
 	if r.TTL > r.MaxTTL {
 		return r, nil, fmt.Errorf("%w: ttl is longer than max_ttl", ErrSettings)
 	}
-	err = s.withConn(ctx, d, ErrSettings, func(conn *postgres.Conn) error {
+	if r.Addresses, err = withPorts(r.Addresses); err != nil {
+		return r, nil, err
+	}
+	err = s.withConn(ctx, &d, ErrSettings, func(conn *postgres.Conn) error {
 		warnings, err = s.tryRole(ctx, conn, r, by)
 		return err
 	})
@@ -85,6 +99,9 @@ func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Ro
 		if _, err := databaseTx(tx, r.database()); err != nil {
 			return err
 		}
+		if err := upgrade.Require(tx, version.Release040, "--address"); err != nil && len(r.Addresses) > 0 {
+			return err
+		}
 		return kvjson.Put(tx, r.key(rolePrefix), r)
 	})
 }
@@ -98,7 +115,12 @@ func (s *Store) tryRole(ctx context.Context, conn *postgres.Conn, r Role, by reg
 	if err := s.storeNew(ctx, u, kv.NoUpperLimit); err != nil {
 		return nil, err
 	}
-	failure := conn.ExplainRefusal(conn.CreateUser(ctx, u.Name, password, r.MemberOf, u.Expires), r.MemberOf)
+	failure := conn.CreateUser(ctx, u.Name, password, r.MemberOf, u.Expires)
+	if failure == nil {
+		var lacking []string
+		lacking, failure = conn.CopySettings(ctx, map[string]string{u.Name: r.MemberOf})
+		warnings = append(warnings, lacking...)
+	}
 	if failure == nil {
 		if err := conn.TryLogin(ctx, r.DBName, u.Name, password); postgres.IsWrongPassword(err) {
 			failure = fmt.Errorf("%w; check the server's clock, and that pg_hba.conf asks for scram-sha-256", err)

@@ -6,7 +6,8 @@
 //	Creating ──► Active ──► Ending ──► Locked ──► no record
 //
 // Any node creates, renews and ends users. The leader's [Store.Sweep] finishes whatever a crash has interrupted, and [Store.Check]
-// compares the records with the servers, for example after a restore.
+// compares the records with the servers, for example after a restore. Whoever finds that a standby has replaced the primary server
+// stores its address.
 package database
 
 import (
@@ -75,8 +76,10 @@ type Config struct {
 	// PrivateNetworks are the addresses that the store may connect to, besides all public ones.
 	PrivateNetworks []netip.Prefix
 	Clock           func() time.Time
-	// AuditEnd records that the leader ends a user without a request.
+	// AuditEnd records that a node ends a user without a request.
 	AuditEnd func(context.Context, User) error
+	// AuditFailover records that a database has got the address of a promoted standby.
+	AuditFailover func(context.Context, Database) error
 }
 
 // Store keeps databases, roles and users. It is safe for concurrent use.
@@ -93,8 +96,9 @@ func New(cfg Config) *Store {
 	return &Store{cfg: cfg, namePrefix: fmt.Sprintf("warder_%x_", mark[:3])}
 }
 
-// withConn calls use with the administrator's connection. If there is none, the error has the given kind.
-func (s *Store) withConn(ctx context.Context, d Database, kind error, use func(*postgres.Conn) error) error {
+// withConn calls use with the administrator's connection. If there is none, the error has the given kind. After a failover, it
+// first updates d and its record.
+func (s *Store) withConn(ctx context.Context, d *Database, kind error, use func(*postgres.Conn) error) error {
 	stored, _ := s.slots.LoadOrStore(d.ID, make(chan struct{}, maxConnections))
 	slots := stored.(chan struct{})
 	select {
@@ -103,11 +107,24 @@ func (s *Store) withConn(ctx context.Context, d Database, kind error, use func(*
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	conn, err := d.Connect(ctx, s.cfg.PrivateNetworks, d.passwords()...)
+	var conn *postgres.Conn
+	var err error
+	if passwords := append(d.passwords(), d.FormerPasswords...); d.isPinned {
+		conn, err = d.Connect(ctx, s.cfg.PrivateNetworks, passwords...)
+	} else {
+		conn, err = d.ConnectToWriter(ctx, s.cfg.PrivateNetworks, d.History, passwords...)
+	}
 	if err != nil {
 		return serverError(kind, err)
 	}
 	defer conn.Close()
+	if !d.isPinned && conn.History != d.History {
+		adopted, err := s.adopt(ctx, conn, *d)
+		if err != nil {
+			return err
+		}
+		*d = adopted
+	}
 	return use(conn)
 }
 

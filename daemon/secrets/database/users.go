@@ -12,7 +12,9 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/database/postgres"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -38,11 +40,12 @@ type User struct {
 	Epoch    uint64             `json:"epoch,omitempty"` // of the holder
 	MemberOf string             `json:"member_of,omitempty"`
 	DBName   string             `json:"dbname,omitempty"`
-	Address  string             `json:"address,omitempty"` // that the holder has got
+	Address  string             `json:"address,omitempty"` // that the holder has got; several have commas between them
 	State    State              `json:"state"`
 	Created  time.Time          `json:"created"`
 	Expires  time.Time          `json:"expires"`
 	Failure  string             `json:"failure,omitempty"` // of the last attempt to end it
+	Origin                      // stored only with the feature [version.Release040]
 }
 
 func (u User) key() kv.Key {
@@ -61,17 +64,26 @@ func (u User) isEnding() bool { return u.State == Ending || u.State == Locked }
 type Lease struct {
 	ExpiresIn   time.Duration
 	RenewWithin time.Duration
-	Replace     bool // the user cannot be extended far enough
+	Replace     bool     // the user cannot be extended far enough, or has another address
+	Addresses   []string // where the user connects now; empty if only the next user should go to another address
+	OnlyMoved   bool     // a holder that takes Addresses can ignore Replace
 }
 
 // Login is what a holder needs to use a new user.
 type Login struct {
-	Password, Address, DBName string
+	Password, DBName string
 	Lease
 }
 
-func (s *Store) lease(r Role, u User) Lease {
-	return Lease{ExpiresIn: u.Expires.Sub(s.cfg.Clock()), RenewWithin: r.renewBelow() - r.SurvivesOutage()}
+// failoverNotice is the longest pause between two renewals at a database with standbys. A holder learns of a failover only by renewing.
+const failoverNotice = 10 * time.Second
+
+func (s *Store) lease(r Role, d Database, u User) Lease {
+	lease := Lease{ExpiresIn: u.Expires.Sub(s.cfg.Clock()), RenewWithin: r.renewBelow() - r.SurvivesOutage(), Addresses: r.addresses(d)}
+	if len(d.Standbys) > 0 {
+		lease.RenewWithin = min(lease.RenewWithin, failoverNotice)
+	}
+	return lease
 }
 
 // Users returns the users of a namespace, or for the zero name those of all.
@@ -93,17 +105,18 @@ func (s *Store) newUser(r Role, holder registry.Identity, name string) User {
 }
 
 func (s *Store) storeNew(ctx context.Context, u User, limit int64) error {
-	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		if _, err := databaseTx(tx, u.Database); err != nil {
 			return err
+		}
+		if isEnabled, err := upgrade.Enabled(tx, version.Release040); err != nil {
+			return err
+		} else if !isEnabled {
+			u.Origin = Origin{}
 		}
 		tx.Add(u.countKey(), 1, limit)
 		return kvjson.Put(tx, u.key(), u)
 	})
-	if errors.Is(err, kv.ErrLimit) {
-		return fmt.Errorf("%w: the limit is %d", ErrTooManyUsers, limit)
-	}
-	return err
 }
 
 func deleteUser(tx *kv.Tx, u User) error {
@@ -117,21 +130,25 @@ func deleteUser(tx *kv.Tx, u User) error {
 }
 
 // CreateUser creates a user of a role.
-func (s *Store) CreateUser(ctx context.Context, role ID, holder registry.Identity, name string) (login Login, err error) {
+func (s *Store) CreateUser(ctx context.Context, role ID, holder registry.Identity, name string, origin Origin) (login Login, err error) {
 	r, d, err := s.role(ctx, role)
 	if err != nil {
 		return login, err
 	}
-	err = s.withConn(ctx, d, ErrUnavailable, func(conn *postgres.Conn) error {
+	err = s.withConn(ctx, &d, ErrUnavailable, func(conn *postgres.Conn) error {
 		u, password := s.newUser(r, holder, name), rand.Text()
-		u.Address = d.Address
-		if err := s.storeNew(ctx, u, int64(r.MaxUsers)); err != nil {
+		u.Address, u.Origin = strings.Join(r.addresses(d), ","), origin
+		if err := s.admit(ctx, conn, u, int(r.MaxUsers)); err != nil {
 			return err
 		}
-		err := serverError(ErrUnavailable, conn.CreateUser(ctx, name, password, r.MemberOf, u.Expires))
+		err := conn.CreateUser(ctx, name, password, r.MemberOf, u.Expires)
+		if err == nil {
+			_, err = conn.CopySettings(ctx, map[string]string{name: r.MemberOf}) // Check reports what the server refuses
+		}
+		err = serverError(ErrUnavailable, err)
 		if err == nil {
 			conn.AwaitStandbys(ctx, name)
-			err = s.changeUser(ctx, u, func(u *User) { u.State = Active })
+			err = s.changeUser(ctx, d, u, func(u *User) { u.State = Active })
 		}
 		if errors.Is(err, ErrNoUser) { // another attempt shows whether the caller may still have a user
 			err = fmt.Errorf("%w: the user was ended during its creation", ErrUnavailable)
@@ -140,15 +157,18 @@ func (s *Store) CreateUser(ctx context.Context, role ID, holder registry.Identit
 			_, _ = s.finish(ctx, conn, []User{u}) // otherwise the leader does it
 			return err
 		}
-		login = Login{password, d.Address, r.DBName, s.lease(r, u)}
+		login = Login{password, r.DBName, s.lease(r, d, u)}
 		return nil
 	})
 	return login, err
 }
 
-// changeUser modifies a user's record. It returns ErrNoUser if the user must end.
-func (s *Store) changeUser(ctx context.Context, u User, modify func(*User)) error {
+// changeUser modifies a user's record after a change at d's address. It returns ErrNoUser if the user must end.
+func (s *Store) changeUser(ctx context.Context, d Database, u User, modify func(*User)) error {
 	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		if isCurrent, err := isAt(tx, d); !isCurrent {
+			return cmp.Or(err, ErrChanged)
+		}
 		u, err := kvread.Require[User](tx, u.key(), ErrNoUser)
 		if err != nil {
 			return err
@@ -178,13 +198,13 @@ func (s *Store) Renew(ctx context.Context, role ID, holder registry.Identity, na
 	if err != nil || u.State != Active || u.Role != r.Name || u.Holder != holder.Principal || u.Epoch != holder.Epoch || !now.Before(u.Expires) {
 		return Lease{}, cmp.Or(err, ErrNoUser)
 	}
-	isOutdated := u.MemberOf != r.MemberOf || u.DBName != r.DBName || u.Address != d.Address
+	isOutdated := u.MemberOf != r.MemberOf || u.DBName != r.DBName
 	if ttl == 0 && u.Expires.Sub(now) < r.renewBelow() {
 		ttl = r.TTL
 	}
 	if until := now.Add(min(ttl, r.TTL, u.Created.Add(r.MaxTTL).Sub(now))); until.After(u.Expires) && !isOutdated {
 		// The server goes first. If the record then stays behind, the user ends at its old time, which is all that the holder was promised.
-		err := s.withConn(ctx, d, ErrUnavailable, func(conn *postgres.Conn) error {
+		err := s.withConn(ctx, &d, ErrUnavailable, func(conn *postgres.Conn) error {
 			err := conn.Extend(ctx, name, until)
 			if errors.Is(err, postgres.ErrNoUser) {
 				return ErrNoUser
@@ -192,14 +212,21 @@ func (s *Store) Renew(ctx context.Context, role ID, holder registry.Identity, na
 			return serverError(ErrUnavailable, err)
 		})
 		if err == nil {
-			err = s.changeUser(ctx, u, func(u *User) { u.Expires = until })
+			err = s.changeUser(ctx, d, u, func(u *User) { u.Expires = until })
 		}
 		if u.Expires = until; err != nil {
 			return Lease{}, err
 		}
 	}
-	lease := s.lease(r, u)
+	lease := s.lease(r, d, u)
 	lease.Replace = isOutdated || u.Expires.Sub(now) < r.renewBelow()
+	switch {
+	case u.Address == strings.Join(lease.Addresses, ","):
+	case len(r.Addresses) > 0: // an operator has changed the role, and the former address still works
+		lease.Replace, lease.Addresses = true, nil
+	default:
+		lease.Replace, lease.OnlyMoved = true, !lease.Replace
+	}
 	return lease, nil
 }
 

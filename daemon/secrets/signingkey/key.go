@@ -168,9 +168,9 @@ type versionInfo struct {
 	Imported bool   `json:"imported,omitempty"`
 }
 
-// Digest returns what records say about an input to sign, in hexadecimal: the digest itself, or the SHA-256 of any other input.
+// Digest returns what records say about an input to sign, in hexadecimal: the digest or μ itself, or the SHA-256 of any other input.
 func (k Key) Digest(input []byte) string {
-	if hash := k.Spec.Scheme().Hash; hash != 0 && len(input) == hash.Size() {
+	if scheme := k.Spec.Scheme(); scheme.Hash != 0 && len(input) == scheme.Hash.Size() || scheme.IsMLDSA() && len(input) == signing.MuSize {
 		return hex.EncodeToString(input)
 	}
 	sum := sha256.Sum256(input)

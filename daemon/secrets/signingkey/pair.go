@@ -10,9 +10,13 @@ import (
 	"fmt"
 	"io"
 
+	mldsax509 "filippo.io/mldsa/x509"
+
 	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
 	"warder/hsm"
 	"warder/internal/signing"
+	"warder/internal/version"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -58,10 +62,10 @@ func (k *Keys) NewPair(ctx context.Context, spec Spec, pkcs8 []byte) (Pair, erro
 }
 
 func (p *Pair) encode(private crypto.Signer) (err error) {
-	if p.public, err = x509.MarshalPKIXPublicKey(private.Public()); err != nil {
+	if p.public, err = mldsax509.MarshalPKIXPublicKey(private.Public()); err != nil {
 		return fmt.Errorf("encode a public key: %w", err)
 	}
-	der, err := x509.MarshalPKCS8PrivateKey(private)
+	der, err := mldsax509.MarshalPKCS8PrivateKey(private)
 	p.material = keystore.NewSecret(der)
 	return err
 }
@@ -99,6 +103,9 @@ func (p Pair) versionInfo() []byte {
 // Store stores the pair as the first version of a new key. While older nodes run, it stores only what they understand.
 func (p Pair) Store(tx *kv.Tx, namespace, name identity.Name) (keystore.Entry, error) {
 	spec, err := p.spec, RequireFeature(tx)
+	if spec.Scheme().IsMLDSA() {
+		err = upgrade.Require(tx, version.Release040, "an ML-DSA key")
+	}
 	switch isOldKind := !p.imported && (spec.Algorithm == hsm.ECDSAP256SHA256 || spec.Algorithm == hsm.Ed25519) && p.keys.kind == keyKind; {
 	case err == nil:
 		spec.Published, spec.FullHistory = true, true
@@ -116,7 +123,7 @@ func (p Pair) Store(tx *kv.Tx, namespace, name identity.Name) (keystore.Entry, e
 
 // Signer returns a signer that works until ctx ends or the pair is wiped.
 func (p Pair) Signer(ctx context.Context) (crypto.Signer, error) {
-	return newSigner(p.public, func(input []byte) ([]byte, error) { return p.sign(ctx, input) })
+	return newSigner(p.spec, p.public, func(input []byte) ([]byte, error) { return p.sign(ctx, input) })
 }
 
 func (p Pair) sign(ctx context.Context, input []byte) ([]byte, error) {
@@ -149,7 +156,10 @@ type signer struct {
 	sign   func(input []byte) ([]byte, error)
 }
 
-func newSigner(spki []byte, sign func([]byte) ([]byte, error)) (crypto.Signer, error) {
+func newSigner(spec Spec, spki []byte, sign func([]byte) ([]byte, error)) (crypto.Signer, error) {
+	if spec.Scheme().IsMLDSA() {
+		return nil, fmt.Errorf("%w: Warder cannot sign certificates with %s yet; use ECDSA, Ed25519 or RSA", ErrAlgorithm, spec.Algorithm)
+	}
 	public, err := x509.ParsePKIXPublicKey(spki)
 	return signer{public, sign}, err
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"warder/hsm"
+	"warder/internal/signing"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -22,11 +23,14 @@ type Signature struct {
 	Custody   Custody
 }
 
-// Sign signs with the version of [Key.Signing]. An Ed25519 key signs the message itself, and the others its digest. algorithm must be the key's algorithm.
+// Sign signs with the version of [Key.Signing]. An Ed25519 key signs the message itself, an ML-DSA key the result of [signing.NewMu], and
+// the others a digest. algorithm must be the key's algorithm.
 func (k *Keys) Sign(ctx context.Context, key Key, algorithm hsm.SigningAlgorithm, input []byte) (Signature, error) {
 	switch hash := key.Spec.Scheme().Hash; {
 	case key.Spec.Algorithm != algorithm:
 		return Signature{}, fmt.Errorf("%w: the key uses %s, not %s", ErrAlgorithm, key.Spec.Algorithm, algorithm)
+	case key.Spec.Scheme().IsMLDSA() && len(input) != signing.MuSize:
+		return Signature{}, fmt.Errorf("%w: an ML-DSA key signs a message or its mu, and no digest", ErrInput)
 	case hash != 0 && len(input) != hash.Size():
 		return Signature{}, fmt.Errorf("%w: the key signs a %s digest of %d bytes", ErrInput, hash, hash.Size())
 	case len(input) == 0 || len(input) > maxMessage && key.Spec.Purpose != PurposeFirmware:
@@ -74,7 +78,7 @@ func (k *Keys) Signer(ctx context.Context, key Key, record *Signed) (crypto.Sign
 	if err != nil {
 		return nil, err
 	}
-	return newSigner(version.Public, func(input []byte) ([]byte, error) {
+	return newSigner(key.Spec, version.Public, func(input []byte) ([]byte, error) {
 		signature, err := k.SignAndRecord(ctx, key, key.Spec.Algorithm, input, record, nil)
 		return signature.Bytes, err
 	})

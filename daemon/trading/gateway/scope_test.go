@@ -106,6 +106,7 @@ func TestABotStopsNoStrategyOutsideItsLimit(t *testing.T) {
 		"binance": {
 			"DELETE api.binance.com/sapi/v1/algo/futures/order?algoId=2": notItsStrategy, "DELETE api.binance.com/sapi/v1/algo/spot/order?algoId=1": "",
 		},
+		"bingx":  {"POST open-api.bingx.com/openApi/swap/v1/twap/cancelOrder?mainOrderId=1&symbol=BTC-USDT": notItsStrategy},
 		"bitget": {`POST api.bitget.com/api/v3/trade/grid/close-bot {"botId":"1","category":"SPOT"}`: notItsStrategy},
 	} {
 		n := scopedNode(t, profile)
@@ -180,6 +181,29 @@ func TestABotChangesNoSettingOfTheWholeAccount(t *testing.T) {
 		}
 		n.limitTo(c.market, risk.Limit{})
 		for request, refusal := range c.requests {
+			n.expect(request, refusal)
+		}
+	}
+}
+
+func TestNoAccountModesLeavesOnlyTheSettingsOfASymbol(t *testing.T) {
+	const whole, futures = "setting of the whole account", "POST fapi.binance.com/fapi/v1/"
+	for profile, requests := range map[string]map[string]string{
+		"binance": {
+			futures + "positionSide/dual?dualSidePosition=true":                whole,
+			futures + "positionSide/dual?dualSidePosition=true&symbol=BTCUSDT": whole, // Binance ignores the symbol
+			futures + "marginType?symbol=BTCUSDT&marginType=ISOLATED":          "",
+		},
+		"bybit": {
+			atBybit + `account/set-margin-mode {"setMarginMode":"ISOLATED_MARGIN"}`:            whole,
+			atBybit + `position/switch-mode {"category":"linear","coin":"USDT","mode":3}`:      whole,
+			atBybit + `position/switch-mode {"category":"linear","symbol":"BTCUSDT","mode":3}`: "",
+		},
+		"bingx": {"POST open-api.bingx.com/openApi/swap/v1/positionSide/dual?dualSidePosition=true&symbol=BTC-USDT": whole},
+	} {
+		n := scopedNode(t, profile)
+		n.limitTo(trade.Futures, risk.Limit{NoAccountModes: true})
+		for request, refusal := range requests {
 			n.expect(request, refusal)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
+	"warder/internal/limitfield"
 )
 
 // checkOrder applies the parts of the limit that depend on neither market prices nor other orders. It refuses an order that omits a value
@@ -26,7 +27,8 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	}
 	switch o.Effect {
 	case trade.Setting:
-		if o.ChangesAccountMode {
+		isForAllSymbols := o.Symbol == "" && (o.Kind != "" || !o.Leverage.IsZero()) // a watchlist has neither
+		if o.ChangesAccountMode || isForAllSymbols && l.NoAccountModes {
 			return l.exceededError("a bot may not change the account's mode, or another setting of the whole account; change it at the exchange")
 		}
 		return l.checkLeverage(o)
@@ -48,13 +50,16 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	return cmp.Or(l.checkQuoteCurrency(o.Symbol, p), l.checkTimerCovers(o, p), l.checkVisible(o, p))
 }
 
-// checkStrategy refuses the end of a strategy outside the limit. A cancellation sells nothing, so it passes if the strategy is unknown.
+// checkStrategy refuses the end of a strategy outside the limit. A cancellation sells nothing, so it passes if the list lacks the strategy.
 func (l *Limit) checkStrategy(strategy trade.OrderFacts, class broker.Class) error {
 	if class == broker.ClassTrade {
 		strategy.Effect = trade.Increases // like an entry, it needs a known market
 	}
 	if _, err := l.checkSymbol(&order{OrderFacts: strategy}); err != nil && (class == broker.ClassTrade || strategy.Symbol != "") {
 		return fmt.Errorf("%w; a bot may stop only a strategy that Warder finds in its symbols and markets", err)
+	}
+	if strategy.Symbol == "" && strategy.List == "" && l.Has(limitfield.OrderValue) {
+		return l.exceededError("a bot may stop only a strategy in its symbols, and the request states none; stop it at the exchange")
 	}
 	if strategy.AtMarket && strategy.Kind != trade.Futures && l.hasMoney() && !l.Dedicated {
 		return l.exceededError("this would sell the strategy's coins, which the bot has not bought; stop the strategy without selling")

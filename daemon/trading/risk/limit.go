@@ -77,6 +77,7 @@ type Limit struct {
 	BoundMarketEntries bool         `json:"bound_market_entries,omitempty"`
 	ApproveAbove       money.Amount `json:"approve_above,omitzero"` // package entries applies this field and the next
 	NoRepeats          bool         `json:"no_repeats,omitempty"`
+	NoAccountModes     bool         `json:"no_account_modes,omitempty"`
 	// Observe means that the limit refuses nothing, and only says what it would refuse.
 	Observe bool `json:"observe,omitempty"`
 

@@ -47,7 +47,7 @@ func TestAPersonApprovesAnEntryByCommand(t *testing.T) {
 	const add = "bot add model --out DIR/a --symbols BTC/USDT --budget 1000 --mcp --credential "
 	u.refuse(add+s.credential+" --approve-above 0", "cannot be empty or 0")
 	u.run(add+s.credential+" --approve-above 100", "without approval in an hour 100 USDT", "replace COMMAND", "!WARDERLEASE")
-	u.run("limit show "+s.credential+" --identity workload:trading/model", "approve above", "repeated entries")
+	u.run("limit show "+s.credential+" --identity workload:trading/model", "approve above", "repeated entries", "modes for all symbols")
 	f.bot = u.dialAs("a")
 	s.createLease()
 	spot, err := s.account.Instrument("spot", "BTCUSDT")

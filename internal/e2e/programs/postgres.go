@@ -33,6 +33,7 @@ type Postgres struct {
 	Bin     string // the folder with psql
 	CAFile  string
 	Stop    func() // may be called before the test ends, and more than once
+	Crash   func() // like Stop, but without a checkpoint, and without waiting for the standbys
 
 	dir   string
 	owner *syscall.Credential // nil unless the test runs as root, which the server refuses
@@ -63,7 +64,7 @@ func CurrentPostgres(t testing.TB) string {
 func StartPostgres(t testing.TB, bin string) *Postgres {
 	t.Helper()
 	p := newPostgres(t, bin)
-	p.run(t, "initdb", "--pgdata=data", "--username=postgres", "--encoding=UTF8", "--locale=C", "--no-sync", "--auth=reject", "--wal-segsize=1")
+	p.run(t, "initdb", append(initFlags(), "--pgdata=data", "--auth=reject")...)
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	template := &x509.Certificate{NotAfter: time.Now().AddDate(1, 0, 0), IPAddresses: []net.IP{{127, 0, 0, 1}}, IsCA: true, BasicConstraintsValid: true}
 	certificate, certificateErr := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
@@ -88,9 +89,41 @@ func StartPostgres(t testing.TB, bin string) *Postgres {
 func (p *Postgres) StartStandby(t testing.TB) *Postgres {
 	t.Helper()
 	standby := newPostgres(t, p.Bin)
-	standby.run(t, "pg_basebackup", "--pgdata=data", "--dbname=postgres://postgres@"+p.Address, "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
-	standby.Start(t)
+	standby.Follow(t, p)
 	return standby
+}
+
+// Follow replaces the data of a stopped server, and starts it as a standby.
+func (p *Postgres) Follow(t testing.TB, primary *Postgres) {
+	t.Helper()
+	if err := os.RemoveAll(filepath.Join(p.dir, "data")); err != nil {
+		t.Fatal(err)
+	}
+	p.run(t, "pg_basebackup", "--pgdata=data", "--dbname=postgres://postgres@"+primary.Address, "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
+	p.Start(t)
+}
+
+// Promote lets a standby accept writes.
+func (p *Postgres) Promote(t testing.TB) {
+	t.Helper()
+	p.SQL(t, "postgres", "SELECT pg_promote(wait_seconds => 120)")
+}
+
+// Upgrade stops the server, converts its data with pg_upgrade, and starts it with the programs in bin.
+func (p *Postgres) Upgrade(t testing.TB, bin string) {
+	t.Helper()
+	p.Stop()
+	oldBin := p.Bin
+	p.Bin = bin
+	p.run(t, "initdb", append(initFlags(), "--pgdata=new", "--auth=trust", "--no-data-checksums")...)
+	p.run(t, "/bin/sh", "-c", "mv data old && cp -p old/pg_hba.conf old/server.* . && cp new/pg_hba.conf old")
+	p.run(t, "pg_upgrade", "--old-bindir="+oldBin, "--old-datadir=old", "--new-datadir=new", "--username=postgres", "--no-sync")
+	p.run(t, "/bin/sh", "-c", "mv pg_hba.conf server.* new && mv new data")
+	p.Start(t)
+}
+
+func initFlags() []string {
+	return []string{"--username=postgres", "--encoding=UTF8", "--locale=C", "--no-sync", "--wal-segsize=1"}
 }
 
 func newPostgres(t testing.TB, bin string) *Postgres {
@@ -124,7 +157,10 @@ func (p *Postgres) handOver(path string) error {
 }
 
 func (p *Postgres) command(name string, args ...string) *exec.Cmd {
-	command := exec.Command(filepath.Join(p.Bin, name), args...)
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(p.Bin, name)
+	}
+	command := exec.Command(name, args...)
 	command.Dir, command.Env = p.dir, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + p.dir}
 	command.SysProcAttr = &syscall.SysProcAttr{Credential: p.owner}
 	return command
@@ -147,12 +183,13 @@ func (p *Postgres) Start(t testing.TB) {
 	defer log.Close()
 	_, port, _ := strings.Cut(p.Address, ":")
 	server := p.command("postgres", "-D", "data", "-h", "127.0.0.1", "-p", port, "--unix_socket_directories=", "--ssl=on", "--fsync=off", "--shared_buffers=8MB",
-		"--log_statement=all", "--timezone=Pacific/Kiritimati", "--autovacuum=off", "--dynamic_shared_memory_type=mmap")
+		"--log_statement=all", "--timezone=Pacific/Kiritimati", "--autovacuum=off", "--wal_keep_size=16MB", "--dynamic_shared_memory_type=mmap")
 	server.Stdout, server.Stderr = log, log
 	if err := server.Start(); err != nil {
 		t.Fatal(err)
 	}
 	p.Stop = sync.OnceFunc(func() { _, _ = server.Process.Signal(syscall.SIGINT), server.Wait() }) // it ends its sessions
+	p.Crash = func() { _ = server.Process.Signal(syscall.SIGQUIT); p.Stop() }
 	t.Cleanup(p.Stop)
 	testcluster.Eventually(t, "PostgreSQL accepts connections", 2*time.Minute, func() error {
 		session, err := p.Connect("postgres", "", "postgres")

@@ -47,6 +47,7 @@ type storeFixture struct {
 	app, admin string // quoted
 	role       database.Role
 	holder     registry.Identity
+	origin     database.Origin
 }
 
 const firstPassword = "first-password-of-the-administrator"
@@ -73,6 +74,7 @@ func (f *storeFixture) startCluster() {
 	f.config = database.Config{
 		DB: db, TrustDomain: "test", PrivateNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")},
 		Clock: func() time.Time { return time.Now().Add(f.ahead) }, AuditEnd: func(context.Context, database.User) error { return nil },
+		AuditFailover: func(context.Context, database.Database) error { return nil },
 	}
 	f.Store, f.log, f.identities = database.New(f.config), log, registry.New(db, time.Now, nil)
 	f.holder = f.newHolder(strings.Repeat("long-", 12) + "web")
@@ -93,6 +95,12 @@ func (f *storeFixture) putRole() error {
 		return fmt.Errorf("warnings: %q", warnings)
 	}
 	return err
+}
+
+func (f *storeFixture) stored() database.Database {
+	all, err := f.Databases(f.Context(), f.id.Namespace)
+	f.check(err)
+	return all[0]
 }
 
 func (f *storeFixture) check(err error) {
@@ -121,7 +129,7 @@ type testUser struct {
 
 func (f *storeFixture) create() (testUser, error) {
 	name := f.NewUserName(f.holder.Principal)
-	login, err := f.CreateUser(f.Context(), f.id, f.holder, name)
+	login, err := f.CreateUser(f.Context(), f.id, f.holder, name, f.origin)
 	return testUser{name: name, password: login.Password}, err
 }
 

@@ -3,6 +3,7 @@
 package workloads_test
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -27,7 +28,7 @@ func TestDatabaseUsers(t *testing.T) {
 			"expiry": testExpiry, "renewal": testRenewal, "objects": testObjectsOutliveTheirUser, "blocking": testUserCannotBlockItsEnd, "stuck": testStuckDrop,
 			"setup": testSetup, "concurrency": testConcurrentUsers, "crashes": testCrashesLeaveNoUser, "rotation": testRotationLosesNoPassword,
 			"restore": testUnknownAndMissingUsers, "standby": testStandby, "deletion": testDeletion, "lockout": testUserCannotLockTheAdministratorOut,
-			"address": testAnotherAddress,
+			"address": testAnotherAddress, "settings": testSettings, "crash loop": testCrashLoop,
 		} {
 			t.Run(name, func(t *testing.T) { test(newStoreFixture(t, pg)) })
 		}
@@ -193,9 +194,7 @@ func testSetup(f *storeFixture) {
 
 	f.sql("CREATE ROLE indirect IN ROLE pg_execute_server_program", "CREATE ROLE ungranted", "CREATE ROLE old LOGIN ADMIN "+f.admin)
 	refusals := map[string]string{"missing": "has no role", "postgres": "could act as", f.server.Admin: "could act as", "indirect": "pg_execute_server_program", "old": "NOLOGIN"}
-	if f.sql("SELECT current_setting('server_version_num')::int >= 160000") == "t" {
-		refusals["ungranted"] = "WITH ADMIN OPTION"
-	}
+	refusals["ungranted"] = "WITH ADMIN OPTION" // before PostgreSQL 16, as a warning
 	valid := f.role.MemberOf
 	for role, text := range refusals {
 		f.role.MemberOf = role
@@ -205,6 +204,69 @@ func testSetup(f *storeFixture) {
 	f.wantError(f.putRole(), "does not exist")
 	f.revokeAll()
 	f.wantGone()
+}
+
+func testSettings(f *storeFixture) {
+	const show = "SHOW search_path; SHOW statement_timeout; SHOW application_name; SHOW work_mem; SELECT current_user"
+	f.sql(`CREATE SCHEMA "Odd, ""one""" AUTHORIZATION `+f.app, "ALTER ROLE "+f.app+` SET search_path = "Odd, ""one""", "$user", public`,
+		"ALTER ROLE "+f.app+" SET statement_timeout = '7s'", "ALTER ROLE "+f.app+` SET application_name = 'it''s \; a=b'`,
+		"ALTER ROLE "+f.app+" IN DATABASE "+quoted(f.server.DBName)+" SET work_mem = '3MB'", "ALTER ROLE "+f.app+" SET role = none")
+	u := f.logIn("CREATE TABLE migrated ()")
+	want := func(dbname, settings string) {
+		f.Helper()
+		if got, err := f.open(f.pg, u, dbname).Query(show); got != settings+" "+f.role.MemberOf {
+			f.Errorf("got %s, %v, want %s", got, err, settings)
+		}
+	}
+	want(f.server.DBName, `"Odd, ""one""", "$user", public 7s it's \; a=b 3MB`)
+	want("postgres", `"Odd, ""one""", "$user", public 7s it's \; a=b 4MB`)
+	if got := f.sql("SELECT schemaname FROM pg_tables WHERE tablename = 'migrated'"); got != `Odd, "one"` {
+		f.Errorf("the table is in %s", got)
+	}
+
+	f.sql("ALTER ROLE "+f.app+" SET search_path = ''", "ALTER ROLE "+f.app+" RESET statement_timeout", "ALTER ROLE "+f.app+" SET shop.tenant = 7")
+	f.check(f.Check(f.Context()))
+	want("postgres", `"" 0 it's \; a=b 4MB`)
+	f.wantError(f.putRole(), "GRANT SET ON PARAMETER shop.tenant")
+	if lacking := f.stored().Lacking; len(lacking) != 1 || !strings.Contains(lacking[0], "shop.tenant") {
+		f.Errorf("the database's record says %q", lacking)
+	}
+	f.sql("GRANT SET ON PARAMETER shop.tenant TO " + f.admin)
+	f.check(f.Check(f.Context()))
+	if got, err := f.open(f.pg, u, "postgres").Query("SHOW shop.tenant"); got != "7" || len(f.stored().Lacking) > 0 {
+		f.Errorf("after the grant: %s, %v, %q", got, err, f.stored().Lacking)
+	}
+	f.revokeAll()
+	f.wantGone(u.Session)
+}
+
+func testCrashLoop(f *storeFixture) {
+	f.role.MaxUsers = 4
+	f.check(f.putRole())
+	start := func(program string) (testUser, error) {
+		f.origin = database.Origin{Program: program, Start: rand.Text()}
+		return f.create()
+	}
+	idle, err := start("healthy")
+	f.check(err)
+	inUse, err := start("crashing")
+	f.check(err)
+	session := f.open(f.pg, inUse, "postgres")
+	for range 10 {
+		_, err := start("crashing")
+		f.check(err)
+	}
+	_, err = start("newcomer")
+	f.check(err)
+	_, err = session.Query("SELECT 1")
+	f.check(err)
+	_, err = start("second newcomer")
+	f.check(err)
+	f.open(f.pg, idle, "postgres")
+	_, err = start("one too many")
+	f.wantError(err, "the limit is 4")
+	f.revokeAll()
+	f.wantGone(session)
 }
 
 func testConcurrentUsers(f *storeFixture) {
@@ -270,11 +332,7 @@ func testCrashesLeaveNoUser(f *storeFixture) {
 }
 
 func testRotationLosesNoPassword(f *storeFixture) {
-	stored := func() database.Database {
-		all, err := f.Databases(f.Context(), f.id.Namespace)
-		f.check(err)
-		return all[0]
-	}
+	stored := f.stored
 	wantOnePassword := func() {
 		f.Helper()
 		f.check(f.Check(f.Context()))

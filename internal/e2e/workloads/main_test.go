@@ -9,4 +9,10 @@ import (
 	"warder/internal/e2e/testcluster"
 )
 
-func TestMain(m *testing.M) { os.Exit(testcluster.Main(m)) }
+func TestMain(m *testing.M) {
+	if name := os.Getenv(replicaEnv); name != "" {
+		runReplica(name)
+		return
+	}
+	os.Exit(testcluster.Main(m))
+}

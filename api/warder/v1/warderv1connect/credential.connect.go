@@ -41,6 +41,9 @@ const (
 	// CredentialServiceListCredentialsProcedure is the fully-qualified name of the CredentialService's
 	// ListCredentials RPC.
 	CredentialServiceListCredentialsProcedure = "/warder.v1.CredentialService/ListCredentials"
+	// CredentialServiceListVaultFolderProcedure is the fully-qualified name of the CredentialService's
+	// ListVaultFolder RPC.
+	CredentialServiceListVaultFolderProcedure = "/warder.v1.CredentialService/ListVaultFolder"
 	// CredentialServiceGetCredentialProcedure is the fully-qualified name of the CredentialService's
 	// GetCredential RPC.
 	CredentialServiceGetCredentialProcedure = "/warder.v1.CredentialService/GetCredential"
@@ -70,6 +73,9 @@ type CredentialServiceClient interface {
 	PutCredential(context.Context, *v1.PutCredentialRequest) (*v1.PutCredentialResponse, error)
 	// ListCredentials returns the credentials of a namespace without their secrets, in pages.
 	ListCredentials(context.Context, *v1.ListCredentialsRequest) (*v1.ListCredentialsResponse, error)
+	// ListVaultFolder returns what a folder of Vault's key-value engine has in a namespace, in pages. It needs the action credential.read
+	// on the namespace. Policies see the folder as context.vault_path.
+	ListVaultFolder(context.Context, *v1.ListVaultFolderRequest) (*v1.ListVaultFolderResponse, error)
 	// GetCredential returns a credential without its secrets.
 	GetCredential(context.Context, *v1.GetCredentialRequest) (*v1.GetCredentialResponse, error)
 	// RevealCredential returns the secrets of one version.
@@ -110,6 +116,13 @@ func NewCredentialServiceClient(httpClient connect.HTTPClient, baseURL string, o
 			httpClient,
 			baseURL+CredentialServiceListCredentialsProcedure,
 			connect.WithSchema(credentialServiceMethods.ByName("ListCredentials")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
+		listVaultFolder: connect.NewClient[v1.ListVaultFolderRequest, v1.ListVaultFolderResponse](
+			httpClient,
+			baseURL+CredentialServiceListVaultFolderProcedure,
+			connect.WithSchema(credentialServiceMethods.ByName("ListVaultFolder")),
 			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
@@ -165,6 +178,7 @@ func NewCredentialServiceClient(httpClient connect.HTTPClient, baseURL string, o
 type credentialServiceClient struct {
 	putCredential            *connect.Client[v1.PutCredentialRequest, v1.PutCredentialResponse]
 	listCredentials          *connect.Client[v1.ListCredentialsRequest, v1.ListCredentialsResponse]
+	listVaultFolder          *connect.Client[v1.ListVaultFolderRequest, v1.ListVaultFolderResponse]
 	getCredential            *connect.Client[v1.GetCredentialRequest, v1.GetCredentialResponse]
 	revealCredential         *connect.Client[v1.RevealCredentialRequest, v1.RevealCredentialResponse]
 	rotateCredential         *connect.Client[v1.RotateCredentialRequest, v1.RotateCredentialResponse]
@@ -186,6 +200,15 @@ func (c *credentialServiceClient) PutCredential(ctx context.Context, req *v1.Put
 // ListCredentials calls warder.v1.CredentialService.ListCredentials.
 func (c *credentialServiceClient) ListCredentials(ctx context.Context, req *v1.ListCredentialsRequest) (*v1.ListCredentialsResponse, error) {
 	response, err := c.listCredentials.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// ListVaultFolder calls warder.v1.CredentialService.ListVaultFolder.
+func (c *credentialServiceClient) ListVaultFolder(ctx context.Context, req *v1.ListVaultFolderRequest) (*v1.ListVaultFolderResponse, error) {
+	response, err := c.listVaultFolder.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -261,6 +284,9 @@ type CredentialServiceHandler interface {
 	PutCredential(context.Context, *v1.PutCredentialRequest) (*v1.PutCredentialResponse, error)
 	// ListCredentials returns the credentials of a namespace without their secrets, in pages.
 	ListCredentials(context.Context, *v1.ListCredentialsRequest) (*v1.ListCredentialsResponse, error)
+	// ListVaultFolder returns what a folder of Vault's key-value engine has in a namespace, in pages. It needs the action credential.read
+	// on the namespace. Policies see the folder as context.vault_path.
+	ListVaultFolder(context.Context, *v1.ListVaultFolderRequest) (*v1.ListVaultFolderResponse, error)
 	// GetCredential returns a credential without its secrets.
 	GetCredential(context.Context, *v1.GetCredentialRequest) (*v1.GetCredentialResponse, error)
 	// RevealCredential returns the secrets of one version.
@@ -297,6 +323,13 @@ func NewCredentialServiceHandler(svc CredentialServiceHandler, opts ...connect.H
 		CredentialServiceListCredentialsProcedure,
 		svc.ListCredentials,
 		connect.WithSchema(credentialServiceMethods.ByName("ListCredentials")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
+	credentialServiceListVaultFolderHandler := connect.NewUnaryHandlerSimple(
+		CredentialServiceListVaultFolderProcedure,
+		svc.ListVaultFolder,
+		connect.WithSchema(credentialServiceMethods.ByName("ListVaultFolder")),
 		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
@@ -351,6 +384,8 @@ func NewCredentialServiceHandler(svc CredentialServiceHandler, opts ...connect.H
 			credentialServicePutCredentialHandler.ServeHTTP(w, r)
 		case CredentialServiceListCredentialsProcedure:
 			credentialServiceListCredentialsHandler.ServeHTTP(w, r)
+		case CredentialServiceListVaultFolderProcedure:
+			credentialServiceListVaultFolderHandler.ServeHTTP(w, r)
 		case CredentialServiceGetCredentialProcedure:
 			credentialServiceGetCredentialHandler.ServeHTTP(w, r)
 		case CredentialServiceRevealCredentialProcedure:
@@ -380,6 +415,10 @@ func (UnimplementedCredentialServiceHandler) PutCredential(context.Context, *v1.
 
 func (UnimplementedCredentialServiceHandler) ListCredentials(context.Context, *v1.ListCredentialsRequest) (*v1.ListCredentialsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.ListCredentials is not implemented"))
+}
+
+func (UnimplementedCredentialServiceHandler) ListVaultFolder(context.Context, *v1.ListVaultFolderRequest) (*v1.ListVaultFolderResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.ListVaultFolder is not implemented"))
 }
 
 func (UnimplementedCredentialServiceHandler) GetCredential(context.Context, *v1.GetCredentialRequest) (*v1.GetCredentialResponse, error) {

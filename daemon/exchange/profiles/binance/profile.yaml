@@ -431,7 +431,7 @@ attributes:
     kind: "'spot'"
   # With several assets as margin, all positions share it.
   position_setting:
-    symbol: param('symbol')
+    symbol: if(ends_with(path, '/dual'), '', param('symbol'))
     kind: if(starts_with(path, '/eapi/'), 'options', 'futures')
     leverage: param('leverage')
     removes_margin: all(ends_with(path, '/positionMargin'), any(not(is('type', '1')), not(single(opt(param('amount')), '^[0-9.]*$'))))

@@ -76,7 +76,7 @@ attributes:
   amount: {symbol: "param('asset', 'coin', 'assetName')", qty: "param('amount', 'transferAmount')"}
   stop: {price: param('price')}
   setting:
-    symbol: param('symbol')
+    symbol: if(ends_with(path, '/dual'), '', param('symbol'))
     kind: "'futures'"
     leverage: param('leverage')
     margin_mode: if(is('marginType', 'ISOLATED', 'SEPARATE_ISOLATED'), 'isolated', if(is('marginType', 'CROSSED'), 'cross', opt(param('marginType'))))
@@ -151,11 +151,11 @@ endpoints:
       - /openApi/spot/v1/trade/cancelOpenOrders
       - /openApi/spot/v1/oco/cancel
       - /openApi/spot/v1/trade/cancelAllAfter
-      - /openApi/swap/v1/twap/cancelOrder
       - /openApi/swap/v2/trade/cancelAllAfter
       - /openApi/cswap/v1/trade/allOpenOrders
     class: cancel
     attributes: cancel
+  - {methods: [POST], paths: [/openApi/swap/v1/twap/cancelOrder], class: cancel, scope: strategy}
   - {methods: [DELETE], paths: [/openApi/swap/v2/trade/order, /openApi/swap/v2/trade/batchOrders, /openApi/swap/v2/trade/allOpenOrders, /openApi/cswap/v1/trade/allOpenOrders, /openApi/cswap/v1/trade/cancelOrder], class: cancel, attributes: cancel}
   # Internal transfers can go to any user of BingX.
   - {methods: [POST], paths: [/openApi/wallets/v1/capital/withdraw/apply], class: withdraw, attributes: amount, params: +signed +withdrawal}

@@ -93,7 +93,8 @@ endpoints:
   - {methods: [POST], paths: [/v1/deposits/krw], class: transfer, attributes: krw, params: amount two_factor_type}
   - {methods: [POST], paths: [/v1/deposits/generate_coin_address], class: transfer, attributes: symbol, params: currency net_type}
   - {methods: [POST], paths: [/trade/krw_deposit], class: transfer, params: endpoint}
-  - {methods: [DELETE], paths: [/v2/order, /v1/order, /v1/twap, /v1/withdraws/coin], class: cancel}
+  - {methods: [DELETE], paths: [/v2/order, /v1/order, /v1/withdraws/coin], class: cancel}
+  - {methods: [DELETE], paths: [/v1/twap], class: cancel, scope: strategy}
   - {methods: [POST], paths: [/v2/orders/cancel], class: cancel}
   - {methods: [POST], paths: [/trade/cancel], class: cancel, attributes: v1_symbol}
   - {methods: [GET], paths: [/v1/api_keys], class: keymgmt}

@@ -32,7 +32,7 @@ attributes:
   symbol: {symbol: param('symbol')}
   read: {symbol: "param('symbol', 'asset')"}
   amount: {symbol: param('asset'), qty: param('amount')}
-  setting: {symbol: param('symbol'), kind: "'futures'", leverage: param('leverage'), margin_mode: param('marginType')}
+  setting: {symbol: "if(ends_with(path, '/dual'), '', param('symbol'))", kind: "'futures'", leverage: param('leverage'), margin_mode: param('marginType')}
 params:
   # BYDFi does not know the parameters in ignored. Some clients send them nevertheless.
   ignored: triggerPrice triggerDirection marginMode leverage stopLoss{attached} takeProfit{attached}

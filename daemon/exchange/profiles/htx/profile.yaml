@@ -118,7 +118,7 @@ attributes:
     trigger_when: if(any(is('direction', 'buy'), is('side', 'buy')), 'falls', 'rises')
   closing_take_profit: {price: param('tp_order_price'), trigger: param('tp_trigger_price'), trigger_when: "if(is('direction', 'sell'), 'rises', 'falls')"}
   closing_stop_loss: {price: param('sl_order_price'), trigger: param('sl_trigger_price'), trigger_when: "if(is('direction', 'sell'), 'falls', 'rises')"}
-  setting: {symbol: "param('symbol', 'contract_code', 'currency')", kind: "'futures'", leverage: param('lever_rate'), margin_mode: param('margin_mode')}
+  setting: {symbol: "if(single(path, '/position/mode$|_switch_position_mode$'), '', param('symbol', 'contract_code', 'currency'))", kind: "'futures'", leverage: param('lever_rate'), margin_mode: param('margin_mode')}
 params:
   # Some clients also send trigger prices in parameters that the broker does not know and ignores.
   spot: account-id symbol type amount price source client-order-id self-match-prevent stop-price operator triggerPrice stopLossPrice takeProfitPrice postOnly timeInForce

@@ -104,7 +104,7 @@ attributes:
   cancel: {symbol: param('symbol')}
   amount: {symbol: "param('asset', 'coin')", qty: param('amount')}
   setting:
-    symbol: param('symbol')
+    symbol: if(ends_with(path, '/change_position_mode'), '', param('symbol'))
     kind: "'futures'"
     leverage: param('leverage')
     margin_mode: if(is('openType', '1'), 'isolated', if(is('openType', '2'), 'cross', opt(param('openType'))))
@@ -133,7 +133,8 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/private/order/create, /api/v1/private/order/submit], class: trade, effect: increases, value: market, attributes: contract, params: +contract}
   - {methods: [POST], paths: [/api/v1/private/order/submit_batch], class: trade, effect: increases, value: market, attributes: "[contract]", params: "[contract]"}
   - {methods: [POST], paths: [/api/v1/private/planorder/place, /api/v1/private/planorder/place/v2], class: trade, effect: increases, value: market, attributes: plan, params: +plan}
-  - {methods: [POST], paths: [/api/v1/private/position/close_all], class: trade, effect: reduces, attributes: symbol, params: +position}
+  # This closes the positions of all symbols, whichever one the request states.
+  - {methods: [POST], paths: [/api/v1/private/position/close_all], class: trade, effect: reduces, params: +position}
   - {methods: [POST], paths: [/api/v1/private/position/reverse], class: trade, effect: increases, value: none, attributes: symbol, params: +position}
   - methods: [POST]
     paths:

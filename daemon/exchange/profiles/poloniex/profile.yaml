@@ -54,7 +54,7 @@ attributes:
   symbol: {symbol: "param('symbol', 'currency')"}
   symbols: {symbol: only('symbols')}
   amount: {symbol: "param('coin', 'currency')", qty: param('amount')}
-  setting: {symbol: param('symbol'), kind: "'futures'", leverage: param('lever'), margin_mode: param('mgnMode')}
+  setting: {symbol: "if(ends_with(path, '/mode'), '', param('symbol'))", kind: "'futures'", leverage: param('lever'), margin_mode: param('mgnMode')}
 params:
   # Some clients also send parameters that the broker does not know and ignores.
   ignored: >-

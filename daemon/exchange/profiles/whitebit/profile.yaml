@@ -36,7 +36,7 @@ attributes:
   pair: {symbol: param('market'), side: param('side'), qty: param('amount'), borrows: "eq(opt(part(path, '/', '4')), 'collateral')"}
   symbol: {symbol: "param('market', 'ticker')"}
   amount: {symbol: param('ticker'), qty: param('amount')}
-  setting: {leverage: param('leverage')}
+  setting: {leverage: param('leverage'), kind: "if(ends_with(path, '/hedge-mode/update'), 'futures', '')"}
 params:
   # Some clients also send trigger prices and the time in force in parameters that the broker does not know and ignores.
   order: >-

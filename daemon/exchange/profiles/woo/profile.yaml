@@ -68,7 +68,11 @@ attributes:
   symbol: {symbol: param('symbol')}
   read: {symbol: "param('symbol', 'token')"}
   amount: {symbol: param('token'), qty: param('amount')}
-  setting: {symbol: param('symbol'), leverage: param('leverage'), margin_mode: "param('marginMode', 'margin_mode')"}
+  setting:
+    symbol: if(single(path, '/position(Mode|_mode)$'), '', param('symbol'))
+    kind: if(single(path, '/position(Mode|_mode)$'), 'futures', '')
+    leverage: param('leverage')
+    margin_mode: param('marginMode', 'margin_mode')
 params:
   # WOO X does not know the parameters in ignored. Some clients send them nevertheless.
   ignored: stopLossPrice takeProfitPrice triggerDirection hedged leverage

@@ -11,21 +11,19 @@ import (
 
 // CheckAdmin returns an error if the administrator cannot create and end users.
 func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
-	facts, err := column(ctx, c.primary, `SELECT unnest(ARRAY[CASE WHEN rolsuper THEN 'superuser' END, CASE WHEN rolcreaterole THEN 'createrole' END,
-		CASE WHEN rolinherit THEN 'inherit' END, CASE WHEN pg_is_in_recovery() THEN 'standby' END]) FROM pg_roles WHERE rolname = session_user`)
+	facts, err := column(ctx, c.pg, `SELECT unnest(ARRAY[CASE WHEN rolsuper THEN 'superuser' END, CASE WHEN rolcreaterole THEN 'createrole' END,
+		CASE WHEN rolinherit THEN 'inherit' END]) FROM pg_roles WHERE rolname = session_user`)
 	switch admin := quote(c.server.Admin); {
 	case err != nil:
 		return nil, err
-	case slices.Contains(facts, "standby"):
-		return nil, fmt.Errorf("%s is a standby; give the address of the primary server", c.server.Address)
 	case slices.Contains(facts, "superuser"):
 		warnings = append(warnings, admin+" is a superuser: Warder needs only an administrator of its own with CREATEROLE")
 	case !slices.Contains(facts, "createrole") || !slices.Contains(facts, "inherit"):
 		return nil, fmt.Errorf("the administrator could not create and end users; run ALTER ROLE %s CREATEROLE INHERIT", admin)
 	}
-	for _, address := range c.server.Standbys {
-		if _, err := c.standby(ctx, address); err != nil {
-			return nil, fmt.Errorf("standby %s: %w", address, err)
+	for _, o := range c.standbys(ctx) {
+		if o.err != nil {
+			return nil, fmt.Errorf("standby %s: %w", o.address, o.err)
 		}
 	}
 	return warnings, nil
@@ -34,7 +32,7 @@ func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
 // LockPassword keeps other connections from changing the administrator's password, until c is closed. A node that stalls loses the lock
 // only together with its connection, so it cannot undo a later change.
 func (c *Conn) LockPassword(ctx context.Context) error {
-	_, err := column(ctx, c.primary, "SELECT pg_advisory_lock(hashtext('warder'), hashtext(session_user::text))")
+	_, err := column(ctx, c.pg, "SELECT pg_advisory_lock(hashtext('warder'), hashtext(session_user::text))")
 	if hasCode(err, codeLockTimeout) {
 		return errors.New("another change of the password is under way")
 	}
@@ -46,11 +44,11 @@ func (c *Conn) LockPassword(ctx context.Context) error {
 func (c *Conn) SetPassword(ctx context.Context, password string) (refused bool, err error) {
 	secret, err := verifier(password)
 	if err == nil {
-		err = execute(ctx, c.primary, "ALTER ROLE "+quote(c.server.Admin)+" PASSWORD "+secret)
+		err = execute(ctx, c.pg, "ALTER ROLE "+quote(c.server.Admin)+" PASSWORD "+secret)
 	}
 	if err != nil {
 		_, isAnswer := errors.AsType[*pgconn.PgError](err)
-		return isAnswer && !c.primary.IsClosed(), err
+		return isAnswer && !c.pg.IsClosed(), err
 	}
 	c.password = password
 	return false, c.TryLogin(ctx, c.server.DBName, c.server.Admin, password)

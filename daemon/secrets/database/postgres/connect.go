@@ -43,6 +43,7 @@ const (
 	codeUndefined          = "42704"
 	codeLockTimeout        = "55P03"
 	codeInternal           = "XX000" // "tuple concurrently updated" has no code of its own
+	classShutdown          = "57"    // the start of the codes of a server that stops or starts
 )
 
 const connectTimeout = 3 * time.Second
@@ -101,47 +102,69 @@ var adminSettings = map[string]string{
 	"lock_timeout": "500ms", "statement_timeout": "10s",
 }
 
-// Conn is an administrator's connection to the primary server. It is not safe for concurrent use.
+// Conn is an administrator's connection to a server. It is not safe for concurrent use.
 type Conn struct {
-	primary   *pgconn.PgConn
-	server    Server
-	private   []netip.Prefix
-	password  string
-	standbys  map[string]standby // by address; opened at their first use
-	hasWaited bool               // a wait has timed out, so later ones are short
+	History History
+
+	pg               *pgconn.PgConn
+	server           Server
+	private          []netip.Prefix
+	passwords        []string
+	password         string // that the server has accepted
+	isStandby        bool
+	needsAdminOption bool    // from PostgreSQL 16 on, CREATEROLE alone does not permit managing a role
+	others           []other // see standbys
+	hasWaited        bool    // a wait has timed out, so later ones are short
 }
 
-type standby struct {
-	conn *pgconn.PgConn
-	err  error
+// Connect logs in at the primary server as the administrator, with the first of the passwords that it accepts. It connects only to public
+// addresses and to those in private.
+func (s Server) Connect(ctx context.Context, private []netip.Prefix, passwords ...string) (*Conn, error) {
+	c, err := s.logIn(ctx, private, passwords)
+	if err == nil && c.isStandby {
+		c.Close()
+		return nil, fmt.Errorf("%s is a standby; give the address of the primary server to warder database put", s.Address)
+	}
+	return c, err
 }
 
-// Connect logs in as the administrator, with the first of the passwords that the server accepts. It connects only to public addresses
-// and to those in private.
-func (s Server) Connect(ctx context.Context, private []netip.Prefix, passwords ...string) (c *Conn, err error) {
-	c = &Conn{server: s, private: private, standbys: map[string]standby{}}
+func (s Server) logIn(ctx context.Context, private []netip.Prefix, passwords []string) (c *Conn, err error) {
+	c = &Conn{server: s, private: private, passwords: passwords}
 	for _, c.password = range passwords {
-		if c.primary, err = c.openAsAdmin(ctx, s.Address, s.DBName); !IsWrongPassword(err) {
+		if c.pg, err = c.openAsAdmin(ctx, s.Address, s.DBName); !IsWrongPassword(err) {
 			break
 		}
 	}
 	if s.SpareDBName != "" && hasCode(err, codeNoDatabase, codeNoPrivilege, codeTooManyConnections, codeClosedDatabase) {
 		s.DBName, s.SpareDBName = s.SpareDBName, ""
-		if spare, failure := s.Connect(ctx, private, c.password); failure == nil {
+		if spare, failure := s.logIn(ctx, private, passwords); failure == nil {
 			return spare, nil
 		}
 	}
 	if IsWrongPassword(err) {
-		return nil, fmt.Errorf("%w; set a password for the administrator in the server, and give it to warder database put", err)
+		err = fmt.Errorf("%w; set a password for the administrator in the server, and give it to warder database put", err)
+	} else if err == nil {
+		atServer, cancel := context.WithTimeout(ctx, connectTimeout)
+		defer cancel()
+		err = c.readState(atServer)
 	}
-	return c, err
+	if err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
 }
+
+// Password returns the administrator's password that the server has.
+func (c *Conn) Password() string { return c.password }
 
 // Close closes all connections.
 func (c *Conn) Close() {
-	closeConn(c.primary)
-	for _, s := range c.standbys {
-		closeConn(s.conn)
+	closeConn(c.pg)
+	for _, o := range c.others {
+		if o.conn != nil {
+			o.conn.Close()
+		}
 	}
 }
 
@@ -155,15 +178,6 @@ func closeConn(conn *pgconn.PgConn) {
 
 func (c *Conn) openAsAdmin(ctx context.Context, address, dbname string) (*pgconn.PgConn, error) {
 	return c.open(ctx, address, dbname, c.server.Admin, c.password, adminSettings)
-}
-
-func (c *Conn) standby(ctx context.Context, address string) (*pgconn.PgConn, error) {
-	s, isOpen := c.standbys[address]
-	if !isOpen {
-		s.conn, s.err = c.openAsAdmin(ctx, address, c.server.DBName)
-		c.standbys[address] = s
-	}
-	return s.conn, s.err
 }
 
 func (c *Conn) open(ctx context.Context, address, dbname, user, password string, settings map[string]string) (_ *pgconn.PgConn, err error) {
@@ -234,19 +248,32 @@ func hasCode(err error, codes ...string) bool {
 	return ok && slices.Contains(codes, refusal.Code)
 }
 
-// column returns the first column of a query's rows, as text.
-func column(ctx context.Context, conn *pgconn.PgConn, query string, arguments ...string) (values []string, err error) {
+// rows returns the result of a query with some columns, as text.
+func rows(ctx context.Context, conn *pgconn.PgConn, columns int, query string, arguments ...string) (all [][]string, err error) {
 	parameters := make([][]byte, len(arguments))
 	for i, argument := range arguments {
 		parameters[i] = []byte(argument)
 	}
 	result := conn.ExecParams(ctx, query, parameters, nil, nil, nil).Read()
 	for _, row := range result.Rows {
-		if len(row) > 0 {
-			values = append(values, string(row[0]))
+		values := make([]string, columns)
+		for i := range min(len(row), columns) {
+			values[i] = string(row[i])
 		}
+		all = append(all, values)
 	}
-	return values, result.Err
+	return all, result.Err
+}
+
+func firstRow(ctx context.Context, conn *pgconn.PgConn, query string, columns int) ([]string, error) {
+	all, err := rows(ctx, conn, columns, query)
+	return append(all, make([]string, columns))[0], err
+}
+
+// column returns the first column of a query's rows.
+func column(ctx context.Context, conn *pgconn.PgConn, query string, arguments ...string) ([]string, error) {
+	all, err := rows(ctx, conn, 1, query, arguments...)
+	return slices.Concat(all...), err
 }
 
 // execute runs statements in one transaction. It repeats them if another session has changed the same role meanwhile.
@@ -256,7 +283,11 @@ func execute(ctx context.Context, conn *pgconn.PgConn, statements ...string) (er
 			break
 		}
 	}
-	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.Detail != "" {
+	switch refusal, ok := errors.AsType[*pgconn.PgError](err); {
+	case ok && strings.Contains(refusal.Message, "plaintext passwords"): // Neon's wording
+		return fmt.Errorf("the server refuses hashed passwords, and Warder sends no others, because servers log statements; "+
+			"store a fixed user with warder credential put instead: %w", err)
+	case ok && refusal.Detail != "":
 		return fmt.Errorf("%w: %s", err, refusal.Detail)
 	}
 	return err

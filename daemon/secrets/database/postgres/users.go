@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -33,35 +34,64 @@ func (c *Conn) CreateUser(ctx context.Context, name, password, role string, unti
 	if err != nil {
 		return err
 	}
-	return execute(ctx, c.primary,
-		fmt.Sprintf("CREATE ROLE %s LOGIN INHERIT PASSWORD %s VALID UNTIL %s IN ROLE %s ROLE %s", quote(name), secret, timestamp(until), quote(role), quote(c.server.Admin)),
+	membership := "ADMIN" // which the administrator needs after an upgrade; newer servers add it themselves
+	if c.needsAdminOption {
+		membership = "ROLE"
+	}
+	err = execute(ctx, c.pg,
+		fmt.Sprintf("CREATE ROLE %s LOGIN INHERIT PASSWORD %s VALID UNTIL %s IN ROLE %s %s %s",
+			quote(name), secret, timestamp(until), quote(role), membership, quote(c.server.Admin)),
 		fmt.Sprintf("ALTER ROLE %s SET role = %s", quote(name), quote(role)))
+	if hasCode(err, codeNoPrivilege) {
+		return fmt.Errorf("%w; %s", err, c.grantAdvice(role))
+	}
+	return err
+}
+
+func (c *Conn) grantAdvice(role string) string {
+	return fmt.Sprintf("run GRANT %s TO %s WITH ADMIN OPTION", quote(role), quote(c.server.Admin))
 }
 
 // AwaitStandbys waits briefly until the standbys have a new user. Until then, they would refuse its password.
 func (c *Conn) AwaitStandbys(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	for _, address := range c.server.Standbys {
-		if conn, err := c.standby(ctx, address); err == nil {
-			_ = c.await(ctx, "", func() (bool, error) { return canLogIn(ctx, conn, name) }) // the user works at the primary anyway
+	for _, o := range c.standbys(ctx) {
+		if o.err == nil && o.conn.isStandby {
+			_ = c.await(ctx, "", func() (bool, error) { return canLogIn(ctx, o.conn.pg, name) }) // the user works at the primary anyway
 		}
 	}
 }
 
 // Extend sets the time from which the server refuses a user's password.
 func (c *Conn) Extend(ctx context.Context, name string, until time.Time) error {
-	err := execute(ctx, c.primary, fmt.Sprintf("ALTER ROLE %s VALID UNTIL %s", quote(name), timestamp(until)))
+	statements := []string{fmt.Sprintf("ALTER ROLE %s VALID UNTIL %s", quote(name), timestamp(until))}
+	if !c.needsAdminOption { // for the users of release 0.3.0; see CreateUser
+		statements = append(statements, fmt.Sprintf("GRANT %s TO %s WITH ADMIN OPTION", quote(name), quote(c.server.Admin)))
+	}
+	err := execute(ctx, c.pg, statements...)
 	if hasCode(err, codeUndefined) {
 		return ErrNoUser
 	}
 	return err
 }
 
-// Users returns the users that this administrator has created, and whose names begin with prefix.
-func (c *Conn) Users(ctx context.Context, prefix string) ([]string, error) {
-	return column(ctx, c.primary, `SELECT DISTINCT u.rolname FROM pg_auth_members m JOIN pg_roles u ON u.oid = m.roleid JOIN pg_roles a ON a.oid = m.member
+// Users returns the users that this administrator has created, and whose names begin with prefix. Each has the end of its password.
+func (c *Conn) Users(ctx context.Context, prefix string) (map[string]time.Time, error) {
+	found, err := rows(ctx, c.pg, 2, `SELECT u.rolname, extract(epoch FROM greatest(least(u.rolvaliduntil, '3000-01-01'), 'epoch'))::bigint
+		FROM pg_auth_members m JOIN pg_roles u ON u.oid = m.roleid JOIN pg_roles a ON a.oid = m.member
 		WHERE a.rolname = session_user AND starts_with(u.rolname, $1)`, prefix)
+	users := map[string]time.Time{}
+	for _, row := range found {
+		seconds, _ := strconv.ParseInt(row[1], 10, 64) // the query returns a number
+		users[row[0]] = time.Unix(seconds, 0)
+	}
+	return users, err
+}
+
+// Connected returns the users that have a session at the primary server.
+func (c *Conn) Connected(ctx context.Context) ([]string, error) {
+	return column(ctx, c.pg, "SELECT DISTINCT usename FROM pg_stat_activity")
 }
 
 // Lock stops a user's logins, and ends its sessions on the primary and the standbys. It must succeed before [Conn.Drop], because the
@@ -70,10 +100,10 @@ func (c *Conn) Lock(ctx context.Context, name string) error {
 	var refused error
 	for range 3 {
 		var isOpen bool
-		if isOpen, refused = canLogIn(ctx, c.primary, name); isOpen {
-			refused = execute(ctx, c.primary, "ALTER ROLE "+quote(name)+" NOLOGIN")
+		if isOpen, refused = canLogIn(ctx, c.pg, name); isOpen {
+			refused = execute(ctx, c.pg, "ALTER ROLE "+quote(name)+" NOLOGIN")
 		}
-		if err := c.endSessions(ctx, c.primary, name); err != nil {
+		if err := c.endSessions(ctx, c.pg, name); err != nil {
 			return err
 		}
 		if !hasCode(refused, codeLockTimeout, codeUndefined) { // a session's uncommitted change of its password holds the lock
@@ -81,17 +111,19 @@ func (c *Conn) Lock(ctx context.Context, name string) error {
 		}
 	}
 	failures := []error{refused}
-	for _, address := range c.server.Standbys {
-		conn, err := c.standby(ctx, address)
-		if err == nil {
+	for _, o := range c.standbys(ctx) {
+		err := o.err
+		if err == nil && !o.conn.isStandby {
+			err = o.conn.Lock(ctx, name)
+		} else if err == nil {
 			lagging := c.await(ctx, "it still lets the user log in", func() (bool, error) {
-				isOpen, err := canLogIn(ctx, conn, name)
+				isOpen, err := canLogIn(ctx, o.conn.pg, name)
 				return !isOpen, err
 			})
-			err = errors.Join(lagging, c.endSessions(ctx, conn, name))
+			err = errors.Join(lagging, c.endSessions(ctx, o.conn.pg, name))
 		}
-		if err != nil {
-			failures = append(failures, fmt.Errorf("standby %s: %w", address, err))
+		if err != nil && !o.isStopped() {
+			failures = append(failures, fmt.Errorf("standby %s: %w", o.address, err))
 		}
 	}
 	return errors.Join(failures...)
@@ -102,7 +134,7 @@ func (c *Conn) Lock(ctx context.Context, name string) error {
 func (c *Conn) Drop(ctx context.Context, name, role string) error {
 	err := c.drop(ctx, name, role)
 	if err != nil { // another node may have been faster
-		if found, failed := column(ctx, c.primary, "SELECT 1 FROM pg_roles WHERE rolname = $1", name); failed == nil && len(found) == 0 {
+		if found, failed := column(ctx, c.pg, "SELECT 1 FROM pg_roles WHERE rolname = $1", name); failed == nil && len(found) == 0 {
 			return nil
 		}
 	}
@@ -110,14 +142,14 @@ func (c *Conn) Drop(ctx context.Context, name, role string) error {
 }
 
 func (c *Conn) drop(ctx context.Context, name, role string) error {
-	heirs, err := column(ctx, c.primary, `SELECT r.rolname FROM pg_auth_members m JOIN pg_roles u ON u.oid = m.member JOIN pg_roles r ON r.oid = m.roleid
+	heirs, err := column(ctx, c.pg, `SELECT r.rolname FROM pg_auth_members m JOIN pg_roles u ON u.oid = m.member JOIN pg_roles r ON r.oid = m.roleid
 		WHERE u.rolname = $1 ORDER BY r.rolname = $2 DESC, r.oid`, name, role)
 	if err != nil {
 		return err
 	}
 	heir := append(heirs, c.server.Admin)[0]
 	// An object that belongs to no database, such as a database itself, can be reassigned from any.
-	databases, err := column(ctx, c.primary, `SELECT DISTINCT coalesce(d.datname, current_database()) FROM pg_shdepend s JOIN pg_roles u ON u.oid = s.refobjid
+	databases, err := column(ctx, c.pg, `SELECT DISTINCT coalesce(d.datname, current_database()) FROM pg_shdepend s JOIN pg_roles u ON u.oid = s.refobjid
 		LEFT JOIN pg_database d ON d.oid = s.dbid WHERE s.refclassid = 'pg_authid'::regclass AND u.rolname = $1`, name)
 	if err != nil {
 		return err
@@ -132,10 +164,10 @@ func (c *Conn) drop(ctx context.Context, name, role string) error {
 			return fmt.Errorf("database %s: %w", dbname, err)
 		}
 	}
-	if err := c.endSessions(ctx, c.primary, name); err != nil { // a login that was under way during Lock is visible by now
+	if err := c.endSessions(ctx, c.pg, name); err != nil { // a login that was under way during Lock is visible by now
 		return err
 	}
-	return execute(ctx, c.primary, "DROP ROLE IF EXISTS "+quote(name))
+	return execute(ctx, c.pg, "DROP ROLE IF EXISTS "+quote(name))
 }
 
 func canLogIn(ctx context.Context, conn *pgconn.PgConn, name string) (bool, error) {
@@ -189,12 +221,13 @@ func verifier(password string) (string, error) {
 func (c *Conn) CheckRole(ctx context.Context, role string) (warnings []string, err error) {
 	reachable := func(condition string) (names []string) { // a user can SET ROLE to each of them
 		if err == nil {
-			names, err = column(ctx, c.primary, `SELECT r.rolname FROM pg_roles r, pg_roles named
+			names, err = column(ctx, c.pg, `SELECT r.rolname FROM pg_roles r, pg_roles named
 				WHERE named.rolname = $1 AND pg_has_role(named.oid, r.oid, 'MEMBER') AND (`+condition+`) ORDER BY r.oid <> named.oid, 1`, role)
 		}
 		return names
 	}
 	all, logins := reachable("true"), reachable("r.rolcanlogin")
+	granted := reachable("r.oid = named.oid AND pg_has_role(session_user, r.oid, 'MEMBER WITH ADMIN OPTION')")
 	mighty := reachable(`r.rolsuper OR r.rolcreaterole OR r.rolname IN ('pg_execute_server_program', 'pg_read_server_files', 'pg_write_server_files')`)
 	switch {
 	case err != nil:
@@ -206,15 +239,10 @@ func (c *Conn) CheckRole(ctx context.Context, role string) (warnings []string, e
 	case len(logins) > 0:
 		warnings = append(warnings, fmt.Sprintf("a user can set the password of %s, and log in with it after its own end: run ALTER ROLE %[1]s NOLOGIN once no program needs that login", quote(logins[0])))
 	}
-	return warnings, nil
-}
-
-// ExplainRefusal adds the usual remedy to an error of [Conn.CreateUser].
-func (c *Conn) ExplainRefusal(err error, role string) error {
-	if hasCode(err, codeNoPrivilege) {
-		return fmt.Errorf("%w; run GRANT %s TO %s WITH ADMIN OPTION", err, quote(role), quote(c.server.Admin))
+	if len(granted) == 0 {
+		warnings = append(warnings, "after an upgrade to PostgreSQL 16 or later, Warder could create no user; "+c.grantAdvice(role))
 	}
-	return err
+	return warnings, nil
 }
 
 // TryLogin logs in at the primary server.

@@ -1,0 +1,86 @@
+package agent
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/agent/vault"
+	"warder/cli/internal/input"
+)
+
+// This file finds misspelt names in the flags for Vault's API. They only get a warning, because the object may be created later.
+
+// warnOfWrongNames asks the cluster for each namespace, key and role. It is silent if the cluster does not answer.
+func (o vaultOptions) warnOfWrongNames(ctx context.Context, w *watcher) {
+	for _, engine := range o.engines {
+		engine.checkNames(ctx, w, func(flag, name string, err error) {
+			if isWrongName(err) {
+				w.Noticef("warning: %s: programs cannot use %s: %s; check its spelling, and the policies", flag, name, describe(err))
+			}
+		})
+	}
+}
+
+// reportName gets the result of a request for the object that a flag names.
+type reportName func(flag, name string, err error)
+
+var errEmptyNamespace = errors.New("the namespace has no credential")
+
+func isWrongName(err error) bool {
+	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrPermissionDenied) || errors.Is(err, errEmptyNamespace) ||
+		client.Reason(err) == warderv1.Reason_REASON_NAMESPACE_FOREIGN
+}
+
+// checkNames leaves out the agent's own namespace: it exists, and a program may read its secrets without the right to list them.
+func (o *kvOptions) checkNames(ctx context.Context, w *watcher, report reportName) {
+	var namespaces []string
+	for _, engine := range o.engines {
+		namespaces = slices.AppendSeq(namespaces, maps.Values(engine.Folders))
+	}
+	for _, namespace := range input.Unique(namespaces) {
+		if namespace == w.Settings.Namespace {
+			continue
+		}
+		all, err := kvCredentials{w.store, w.Client}.List(ctx, namespace)
+		if err == nil && len(all) == 0 {
+			err = errEmptyNamespace
+		}
+		report("--vault-path", namespace, err)
+	}
+}
+
+func (o *transitOptions) checkNames(ctx context.Context, _ *watcher, report reportName) {
+	for _, engine := range o.engines {
+		for _, key := range engine.Keys {
+			report("--vault-key", key, tryKey(ctx, engine.Cluster, key))
+		}
+	}
+}
+
+// tryKey encrypts nothing. For a program that may only decrypt, it sends a ciphertext that no key can open.
+func tryKey(ctx context.Context, cluster vault.Encrypter, key string) error {
+	namespace, name := input.SplitName(key, "")
+	_, err := cluster.Encrypt(ctx, &warderv1.EncryptRequest{Namespace: namespace, Name: name})
+	if errors.Is(err, client.ErrPermissionDenied) {
+		const nonceAndTag = 12 + 16
+		empty := "vault:v1:" + base64.StdEncoding.EncodeToString(make([]byte, nonceAndTag))
+		_, err = cluster.Decrypt(ctx, &warderv1.DecryptRequest{Namespace: namespace, Name: name, Ciphertext: empty})
+	}
+	return err
+}
+
+// checkNames renews a user that does not exist, because a new one would count against the role's --max-users.
+func (o *databaseOptions) checkNames(ctx context.Context, w *watcher, report reportName) {
+	for _, role := range o.roles {
+		_, err := w.RenewDatabaseUser(ctx, role, "-", 0)
+		if !errors.Is(err, client.ErrNotFound) || strings.Contains(err.Error(), "no such database") {
+			report("--vault-database", role, err)
+		}
+	}
+}

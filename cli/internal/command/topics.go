@@ -1,0 +1,93 @@
+package command
+
+import (
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"warder/cli/internal/failure"
+	"warder/docs"
+)
+
+// folders are those of the manual, in the order in which a topic without a folder is looked up.
+var folders = []string{".", "guides", "operate", "reference", "security"}
+
+// newHelpCmd replaces cobra's command, which prints the general help for a word that it does not know.
+func newHelpCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "help [TOPIC…]", Short: "Explain a command, or show a page of the manual",
+		Long: `Explain a command, or show a page of the manual. "warder help topics" lists the pages. If a page has the name of a command, ` +
+			`add its folder, as in guides/apply.`,
+		Example: "  warder help bot add\n  warder help topics\n  warder help limits | less",
+		RunE: func(help *cobra.Command, args []string) error {
+			cmd, rest, _ := help.Root().Find(args) // every command has Args, so Find does not fail
+			if len(rest) == 0 || cmd.HasParent() && checkSubcommand(cmd, rest) == nil {
+				cmd.InitDefaultHelpFlag()
+				return cmd.Help()
+			}
+			text, isPage := readTopic(strings.Join(args, " "))
+			if isPage {
+				_, err := fmt.Fprint(help.OutOrStdout(), text)
+				return err
+			}
+			if cmd.HasParent() || len(suggestions(cmd, rest[0])) > 0 {
+				return rejectUnknownCommand(cmd, rest)
+			}
+			return failure.New(`"warder help" lists the commands, and "warder help topics" the pages`, "unknown command or topic")
+		},
+		ValidArgsFunction: completeTopic,
+	}
+}
+
+// readTopic returns a page such as "limits", "reference/limits" or "docs/reference/limits.md", or the list of all pages.
+func readTopic(topic string) (text string, exists bool) {
+	if topic == "topics" {
+		return listTopics(), true
+	}
+	topic, _, _ = strings.Cut(topic, "#")
+	topic = strings.TrimSuffix(strings.TrimPrefix(topic, "docs/"), ".md")
+	for _, folder := range folders {
+		if page, err := docs.Pages.ReadFile(path.Join(folder, topic+".md")); err == nil {
+			return string(page), true
+		}
+	}
+	return "", false
+}
+
+func topics() (all []string) {
+	for _, folder := range folders {
+		files, _ := fs.Glob(docs.Pages, path.Join(folder, "*.md")) // the pattern is valid
+		for _, file := range files {
+			all = append(all, strings.TrimSuffix(file, ".md"))
+		}
+	}
+	return all
+}
+
+func listTopics() (text string) {
+	for _, topic := range topics() {
+		page, _ := readTopic(topic)
+		_, rest, _ := strings.Cut(page, "# ")
+		title, _, _ := strings.Cut(rest, "\n")
+		text += fmt.Sprintf("%-28s %s\n", topic, title)
+	}
+	return text
+}
+
+func completeTopic(help *cobra.Command, args []string, start string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	var words []string
+	cmd, _, _ := help.Root().Find(args)
+	for _, child := range cmd.Commands() {
+		if child.IsAvailableCommand() {
+			words = append(words, child.Name())
+		}
+	}
+	if len(args) == 0 {
+		words = slices.Concat(words, []string{"topics"}, topics())
+	}
+	return slices.DeleteFunc(words, func(word string) bool { return !strings.HasPrefix(word, start) }), cobra.ShellCompDirectiveNoFileComp
+}

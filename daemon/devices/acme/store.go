@@ -1,0 +1,160 @@
+// Package acme issues the certificates of servers over ACME (RFC 8555 and RFC 8738), for the profiles of device CAs that allow it.
+//
+//	binding key ──► account ──► order ──► certificate
+//	used once       of one workload       policies decide each name, so there are no challenges
+//	                and one profile
+//
+// All records are in the replicated state, so each request of a client may reach another node.
+package acme
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvwrite"
+	"warder/daemon/devices/ca"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	bindingPrefix     = "acme-binding"
+	accountPrefix     = "acme-account"
+	accountKeyPrefix  = "acme-account-key" // finds an account by its public key
+	orderPrefix       = "acme-order"
+	certificatePrefix = "acme-certificate" // finds an order by the hash of its certificate
+	noncePrefix       = "acme-nonce"       // the nonces that were used
+)
+
+// Store keeps the accounts and orders of all namespaces. It is safe for concurrent use.
+type Store struct {
+	db    *kv.DB
+	cas   *ca.Store
+	clock func() time.Time
+
+	ordering sync.Mutex // lets one new order at a time count the others
+}
+
+// NewStore returns the store of the records in db.
+func NewStore(db *kv.DB, cas *ca.Store, clock func() time.Time) *Store {
+	return &Store{db: db, cas: cas, clock: clock}
+}
+
+// keyOf returns the key of a workload's record. Without an ID, it returns the prefix of all of them.
+func keyOf(prefix string, workload identity.Principal, id ...string) kv.Key {
+	return kv.K(append([]string{prefix, workload.Namespace.String(), workload.Name.String()}, id...)...)
+}
+
+// List returns the accounts and orders of a workload, or of its whole namespace if its name is zero.
+func (s *Store) List(ctx context.Context, workload identity.Principal) (accounts []Account, orders []Order, err error) {
+	err = s.db.View(ctx, func(tx *kv.Tx) (err error) {
+		accounts, orders, err = list(tx, workload)
+		return err
+	})
+	return accounts, orders, err
+}
+
+func list(tx *kv.Tx, workload identity.Principal) ([]Account, []Order, error) {
+	below := func(prefix string) kv.Key {
+		if workload.Name.IsZero() {
+			return kv.K(prefix, workload.Namespace.String())
+		}
+		return keyOf(prefix, workload)
+	}
+	accounts, accountsErr := kvjson.List[Account](tx, below(accountPrefix))
+	orders, err := kvjson.List[Order](tx, below(orderPrefix))
+	slices.SortFunc(accounts, func(a, b Account) int { return a.Created.Compare(b.Created) })
+	slices.SortFunc(orders, func(a, b Order) int { return a.Created.Compare(b.Created) })
+	return accounts, orders, errors.Join(accountsErr, err)
+}
+
+// FollowIdentity ends the accounts and certificates of a workload that is revoked. While one is disabled, its certificates are on hold.
+// See [registry.Observer].
+func FollowIdentity(tx *kv.Tx, before, after registry.Identity, now time.Time) error {
+	if after.Principal.Kind != identity.Workload {
+		return nil
+	}
+	accounts, orders, err := list(tx, after.Principal)
+	if err != nil {
+		return err
+	}
+	reason := ca.Released
+	if after.State == before.State {
+		reason = ca.Unspecified
+	} else if after.State == registry.Disabled {
+		reason = ca.OnHold
+	}
+	for _, o := range orders {
+		if o.IsValid(now) {
+			err = errors.Join(err, o.revoke(tx, reason, now))
+		}
+	}
+	for _, a := range accounts {
+		if reason == ca.Unspecified && a.Status == statusValid {
+			a.Status = statusRevoked
+			err = errors.Join(err, a.put(tx))
+		}
+	}
+	return err
+}
+
+// CheckCAUnused returns [ca.ErrUnexpired] while a server has a valid certificate from a CA.
+func CheckCAUnused(tx *kv.Tx, namespace, name identity.Name, now time.Time) error {
+	_, orders, err := list(tx, identity.Principal{Namespace: namespace})
+	orders = slices.DeleteFunc(orders, func(o Order) bool { return !o.IsValid(now) || o.Issued.CA != name })
+	if err != nil || len(orders) == 0 {
+		return err
+	}
+	last := slices.MaxFunc(orders, func(a, b Order) int { return a.Issued.NotAfter.Compare(b.Issued.NotAfter) })
+	return fmt.Errorf("%w: the certificate of %s for %s is valid until %s",
+		ca.ErrUnexpired, last.Workload, last.Names[0], last.Issued.NotAfter.UTC().Format(time.RFC3339))
+}
+
+// CheckProfileUnused returns [ca.ErrInUse] while a profile has a valid account.
+func CheckProfileUnused(tx *kv.Tx, namespace, name identity.Name) error {
+	accounts, err := kvjson.List[Account](tx, kv.K(accountPrefix, namespace.String()))
+	for _, a := range accounts {
+		if a.Profile == name && a.Status == statusValid {
+			return fmt.Errorf("%w by an ACME account of %s", ca.ErrInUse, a.Workload)
+		}
+	}
+	return err
+}
+
+// DeleteExpired deletes the keys, orders, certificates and nonces that have ended.
+func (s *Store) DeleteExpired(ctx context.Context) (err error) {
+	type record struct {
+		Expires time.Time `json:"expires"`
+	}
+	const margin = 10 * time.Minute // for the nodes whose clocks are behind
+	for _, prefix := range []string{bindingPrefix, orderPrefix, certificatePrefix, noncePrefix} {
+		err = errors.Join(err, kvwrite.DeleteIf(ctx, s.db, kv.K(prefix), func(r record) bool { return s.clock().Sub(r.Expires) > margin }))
+	}
+	return err
+}
+
+// FindRevocations reports the binding keys that were used, and the accounts that were ended or got another key, between two states.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	err := earlier.EachChanged(kv.K(bindingPrefix), later, func(item kv.Item, _ []byte) error {
+		b, err := kvjson.Decode[Binding](item.Value)
+		report("ACME key of "+b.Workload.Principal.String(), "was used or has expired")
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return earlier.EachChanged(kv.K(accountPrefix), later, func(item kv.Item, laterValue []byte) error {
+		before, err := kvjson.Decode[Account](item.Value)
+		after, _ := kvjson.Decode[Account](laterValue) // zero if it is missing
+		if before.Status == statusValid && (after.Status != statusValid || !slices.Equal(after.Key, before.Key)) {
+			report("ACME account of "+before.Workload.String(), "was ended or has got another key")
+		}
+		return err
+	})
+}

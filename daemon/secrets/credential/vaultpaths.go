@@ -1,0 +1,130 @@
+package credential
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/upgrade"
+	"warder/internal/vaultorigin"
+	"warder/internal/version"
+	"warder/keystore"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// A version's path in Vault is in one of its fields, but is no secret: policies and lists use it.
+
+const deletedPrefix = "credential-deleted"
+
+// deletedSecret is the path that a credential had when it was deleted, or lost its active version.
+type deletedSecret struct {
+	Mount string `json:"mount"`
+	Path  string `json:"path"`
+}
+
+func deletedKey(h Handle) kv.Key { return kv.K(deletedPrefix, h.Namespace.String(), h.Name.String()) }
+
+// Origin returns what the fields record about Vault, or the zero value.
+func (v Values) Origin() vaultorigin.Origin {
+	return vaultorigin.Of(map[string]string{vaultorigin.Field: string(v[vaultorigin.Field].Reveal())})
+}
+
+// readOrigin returns the origin of a version, or of the active one if number is 0.
+func readOrigin(tx *kv.Tx, h Handle, number uint32) (vaultorigin.Origin, error) {
+	material, _, err := keystore.Material(tx, h.ref(), number)
+	if err != nil {
+		return vaultorigin.Origin{}, err
+	}
+	defer material.Wipe()
+	values, err := decode(material)
+	return values.Origin(), err
+}
+
+// VaultPath returns the path of a version with its mount, or "". A missing secret has the path with which it was deleted.
+func (s *Store) VaultPath(ctx context.Context, h Handle, number uint32) (string, error) {
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) (string, error) {
+		origin, err := readOrigin(tx, h, number)
+		missing := []error{keystore.ErrNotFound, keystore.ErrNoActiveVersion, keystore.ErrNoVersion, keystore.ErrDestroyed}
+		if slices.ContainsFunc(missing, func(cause error) bool { return errors.Is(err, cause) }) {
+			var deleted deletedSecret
+			_, err = kvjson.Find(tx, deletedKey(h), &deleted)
+			origin.Mount, origin.Path = deleted.Mount, deleted.Path
+		}
+		return origin.FullPath(), err
+	})
+}
+
+// VaultFolder returns the secrets and subfolders that agents find in a folder of a mount, as Vault lists them.
+func (s *Store) VaultFolder(ctx context.Context, namespace identity.Name, mount, folder string) ([]string, error) {
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
+		keys, prefix := map[string]bool{}, vaultorigin.NamePrefix(folder)
+		for entry, err := range keystore.List(tx, Kind, namespace.String()) {
+			if err != nil {
+				return nil, err
+			} else if !strings.HasPrefix(entry.Ref.Name, prefix) {
+				continue
+			}
+			stored, err := fromListedEntry(entry)
+			var origin vaultorigin.Origin
+			if slices.Contains(stored.Active().Fields, vaultorigin.Field) {
+				origin, err = readOrigin(tx, stored.Handle, 0)
+			}
+			if err != nil {
+				return nil, err
+			}
+			rest, isBelow := strings.CutPrefix(origin.Path, folder)
+			if origin.Mount == mount && isBelow && rest != "" && slices.Contains(vaultorigin.Names(mount, origin.Path), entry.Ref.Name) {
+				keys[strings.SplitAfterN(rest, "/", 2)[0]] = true
+			}
+		}
+		return slices.Collect(maps.Keys(keys)), nil
+	})
+}
+
+// DeletedVaultPaths returns the paths below a folder whose secrets were deleted, without the folder. They may have been stored again.
+func (s *Store) DeletedVaultPaths(ctx context.Context, namespace identity.Name, mount, folder string) ([]string, error) {
+	all, err := kvread.List[deletedSecret](ctx, s.db, kv.K(deletedPrefix, namespace.String()))
+	paths := map[string]bool{}
+	for _, deleted := range all {
+		if rest, isBelow := strings.CutPrefix(deleted.Path, folder); isBelow && deleted.Mount == mount {
+			paths[rest] = true
+		}
+	}
+	return slices.Collect(maps.Keys(paths)), err
+}
+
+// rememberVaultPath records the path of a secret that is about to lose this version, if that is 0 or the active one. A later import then leaves
+// the path out.
+func rememberVaultPath(tx *kv.Tx, h Handle, number uint32) error {
+	stored, _ := Read(tx, h) // a damaged credential can be deleted too
+	if active := stored.Active(); number != 0 && number != active.Number || !slices.Contains(active.Fields, vaultorigin.Field) {
+		return nil
+	}
+	origin, _ := readOrigin(tx, h, 0)
+	if isEnabled, err := upgrade.Enabled(tx, version.Release040); !isEnabled || origin.Mount == "" {
+		return err
+	}
+	return kvjson.Put(tx, deletedKey(h), deletedSecret{origin.Mount, origin.Path})
+}
+
+// checkSameVaultPath refuses a version that moves kept secrets to another path, where the user may have the right to reveal them.
+func checkSameVaultPath(tx *kv.Tx, h Handle, change Change, kept, next Values) error {
+	if _, isSet := change.Values[vaultorigin.Field]; !change.Keep || !isSet && !slices.Contains(change.Remove, vaultorigin.Field) {
+		return nil
+	}
+	secrets := slices.DeleteFunc(slices.Sorted(maps.Keys(kept)), func(name string) bool {
+		_, isGiven := change.Values[name]
+		return isGiven
+	})
+	before, err := readOrigin(tx, h, change.From)
+	if err == nil && len(secrets) > 0 && before.FullPath() != next.Origin().FullPath() {
+		return fmt.Errorf("%w: policies can decide by the path in %s; to change it, also give %s again", ErrInvalid, vaultorigin.Field, strings.Join(secrets, " and "))
+	}
+	return err
+}

@@ -1,0 +1,116 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// History identifies the data of a primary server. Its standbys have the same System, and each promotion begins a higher Timeline
+// (PostgreSQL's manual, "Timelines"). It is zero if the server does not tell.
+type History struct {
+	System   string `json:"system"`
+	Timeline uint32 `json:"timeline"`
+}
+
+func (h History) continues(earlier History) bool {
+	return h.System != "" && h.System == earlier.System && h.Timeline > earlier.Timeline
+}
+
+// readState finds out what kind of server c has reached.
+func (c *Conn) readState(ctx context.Context) error {
+	state, err := firstRow(ctx, c.pg, "SELECT pg_is_in_recovery(), current_setting('server_version_num')::int >= 160000", 2)
+	if err != nil {
+		return err
+	}
+	c.isStandby, c.needsAdminOption = state[0] == "t", state[1] == "t"
+	if c.isStandby {
+		return nil
+	}
+	state, err = firstRow(ctx, c.pg, "SELECT system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8) FROM pg_control_system()", 2)
+	if _, isRefusal := errors.AsType[*pgconn.PgError](err); isRefusal && !c.pg.IsClosed() { // a hosted server may hide these functions
+		return nil
+	} else if err != nil {
+		return err
+	}
+	timeline, err := strconv.ParseUint(state[1], 16, 32)
+	c.History = History{state[0], uint32(timeline)}
+	return err
+}
+
+// ConnectToWriter is like [Server.Connect]. But if the server is gone or has become a standby, it connects to the standby that was promoted
+// in its place. last is the server's history. [Conn.Server] then has both addresses exchanged.
+func (s Server) ConnectToWriter(ctx context.Context, private []netip.Prefix, last History, passwords ...string) (*Conn, error) {
+	c, err := s.Connect(ctx, private, passwords...)
+	refusal, hasAnswered := errors.AsType[*pgconn.PgError](err)
+	if err == nil || hasAnswered && !strings.HasPrefix(refusal.Code, classShutdown) { // such a server may still accept writes
+		return c, err
+	}
+	gone := &Conn{server: s, private: private, passwords: passwords}
+	defer gone.Close()
+	writers := gone.Rivals(ctx)
+	switch {
+	case len(writers) == 0:
+		return nil, err
+	case len(writers) > 1:
+		return nil, fmt.Errorf("%s and %s both accept writes; stop one, or give the right one to warder database put: %w",
+			writers[0].server.Address, writers[1].server.Address, err)
+	case !writers[0].History.continues(last):
+		return nil, fmt.Errorf("%s accepts writes, but is not known to have the data of %s; if it has, give its address to warder database put: %w",
+			writers[0].server.Address, s.Address, err)
+	}
+	c = writers[0]
+	c.server.Standbys = slices.Clone(s.Standbys)
+	c.server.Standbys[slices.Index(s.Standbys, c.server.Address)] = s.Address
+	gone.others = slices.DeleteFunc(gone.others, func(o other) bool { return o.conn == c })
+	return c, nil
+}
+
+// Server returns the settings of the server that c has reached.
+func (c *Conn) Server() Server { return c.server }
+
+// other is a connection to a server that is listed as a standby.
+type other struct {
+	address string
+	conn    *Conn // nil after an error
+	err     error
+}
+
+// isStopped reports whether nothing listens at the address. Such a server has no sessions.
+func (o other) isStopped() bool { return errors.Is(o.err, syscall.ECONNREFUSED) }
+
+// standbys connects to the standbys at its first call.
+func (c *Conn) standbys(ctx context.Context) []other {
+	if c.others == nil {
+		c.others = make([]other, len(c.server.Standbys))
+		var logins sync.WaitGroup
+		for i, address := range c.server.Standbys {
+			server := c.server
+			server.Address, server.Standbys = address, nil
+			logins.Go(func() {
+				conn, err := server.logIn(ctx, c.private, c.passwords)
+				c.others[i] = other{address, conn, err}
+			})
+		}
+		logins.Wait()
+	}
+	return c.others
+}
+
+// Rivals returns connections to the standbys that accept writes. They are closed with c.
+func (c *Conn) Rivals(ctx context.Context) (rivals []*Conn) {
+	for _, o := range c.standbys(ctx) {
+		if o.err == nil && !o.conn.isStandby {
+			rivals = append(rivals, o.conn)
+		}
+	}
+	return rivals
+}

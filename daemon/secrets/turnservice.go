@@ -1,0 +1,37 @@
+package secrets
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/turn"
+)
+
+type turnService struct{ turns turn.Store }
+
+// turnParts lets the replicas of a program restart one after another.
+func turnParts(n *feature.Node) feature.Parts {
+	s := turnService{turn.Store{DB: n.DB, Clock: n.Clock}}
+	return feature.Parts{
+		Name: "turns",
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.TurnServiceHandler](warderv1connect.NewTurnServiceHandler, s, rpc.Rows{
+			"TakeTurn": {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
+		})},
+		Jobs: []feature.Job{{Every: time.Minute, When: n.Leads, Run: s.turns.Sweep}},
+	}
+}
+
+func (s turnService) TakeTurn(ctx context.Context, request *warderv1.TakeTurnRequest) (*warderv1.TakeTurnResponse, error) {
+	program := turn.Program{Group: request.GetGroup(), Name: request.GetProgram()}
+	wait, err := s.turns.Take(ctx, rpc.CallerOf(ctx).Principal.Namespace, program, request.GetWithin().AsDuration())
+	return &warderv1.TakeTurnResponse{Wait: durationpb.New(wait)}, err
+}

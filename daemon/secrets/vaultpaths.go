@@ -1,0 +1,74 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+)
+
+// This file has the part of CredentialService that knows the paths of secrets in Vault.
+
+// VaultPathContext returns what policies see about a credential's version, or about its active one if number is 0. It is nil without a path.
+func VaultPathContext(ctx context.Context, credentials *credential.Store, of policy.Resource, number uint32) (map[string]any, error) {
+	path, err := credentials.VaultPath(ctx, credential.Handle{Namespace: of.Namespace, Name: of.Name}, number)
+	if path == "" {
+		return nil, err
+	}
+	return map[string]any{policy.VaultPathAttribute: path}, err
+}
+
+// targetWithVaultPath resolves a request for one credential. The target's Object is the path that policies see, or nil if none reads it.
+func (s credentialService) targetWithVaultPath(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
+	reveal, _ := message.(*warderv1.RevealCredentialRequest)
+	switch {
+	case reveal.GetVaultPath() != "":
+		target.Context, target.Object = map[string]any{policy.VaultPathAttribute: reveal.GetVaultPath()}, reveal.GetVaultPath()
+	case err == nil && s.policies.Latest(ctx).ReadsVaultPath():
+		target.Context, err = VaultPathContext(ctx, s.credentials, target.Resource, reveal.GetVersion())
+		target.Object, _ = target.Context[policy.VaultPathAttribute].(string)
+	}
+	return target, err
+}
+
+// checkAuthorizedPath returns an error unless the values have the path that the policies have seen.
+func checkAuthorizedPath(ctx context.Context, request *warderv1.RevealCredentialRequest, values credential.Values) error {
+	switch path, isSeen := rpc.GrantOf(ctx).Object().(string); {
+	case !isSeen || path == values.Origin().FullPath():
+		return nil
+	case request.GetVaultPath() != "":
+		return fmt.Errorf("%w: %s", credential.ErrNotFound, AuthorizedCredential(ctx))
+	}
+	return fmt.Errorf("%w: %s; try again", credential.ErrBusy, AuthorizedCredential(ctx))
+}
+
+func vaultFolderTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.ListVaultFolderRequest)
+	path := request.GetMount() + "/" + request.GetFolder()
+	if !strings.HasSuffix(path, "/") {
+		return access.Target{}, fmt.Errorf("%w: folder must be empty, or end with a slash", rpc.ErrField)
+	}
+	target, err := rpc.NamespaceTarget(ctx, caller, message)
+	if !request.GetDeleted() {
+		target.Context = map[string]any{policy.VaultPathAttribute: path}
+	}
+	return target, err
+}
+
+func (s credentialService) ListVaultFolder(ctx context.Context, request *warderv1.ListVaultFolderRequest) (*warderv1.ListVaultFolderResponse, error) {
+	namespace, list := rpc.AuthorizedResource(ctx).Namespace, s.credentials.VaultFolder
+	if request.GetDeleted() {
+		list = s.credentials.DeletedVaultPaths
+	}
+	scope := fmt.Sprintf("%s %q %q %t", namespace, request.GetMount(), request.GetFolder(), request.GetDeleted())
+	keys, next, err := s.lister.Page(scope, request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
+		return list(ctx, namespace, request.GetMount(), request.GetFolder())
+	})
+	return &warderv1.ListVaultFolderResponse{Keys: keys, NextPageToken: next}, err
+}
