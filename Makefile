@@ -50,9 +50,10 @@ deps-clients: deps-browser internal/e2e/clients/node_modules/.package-lock.json 
 		rauc squashfs-tools osslsigncode u-boot-tools device-tree-compiler swtpm-tools python3-cbor2 python3-cryptography
 
 .PHONY: deps-workloads
-deps-workloads: deps ## install PostgreSQL, Vault and its clients, sops, Kubernetes, nginx, rsyslog and HAProxy for the tests; needs micromamba
+deps-workloads: deps ## install PostgreSQL, Vault and its clients, sops, OpenTofu, OpenSSL 3.5, Kubernetes, nginx, rsyslog and HAProxy for the tests; needs micromamba
 	@deploy/install-packages python3-hvac rsyslog rsyslog-relp rsyslog-gnutls haproxy
-	@deploy/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 postgresql=18.6 kubernetes-server kubernetes-client etcd nginx
+	@deploy/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 opentofu=1.11.5 terraform-provider-vault=5.9.0 postgresql=18.6 kubernetes-server kubernetes-client etcd nginx
+	@deploy/install-programs $(BIN)/openssl35 openssl=3.5
 
 internal/e2e/clients/node_modules/.package-lock.json: internal/e2e/clients/package-lock.json
 	@command -v npm >/dev/null || deploy/install-packages nodejs npm

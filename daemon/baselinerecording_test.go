@@ -50,6 +50,7 @@ var storedByFeature = map[string][]string{
 		`database "history".*"former_passwords"`, `database-role "addresses"`, `database-user "program"`,
 		`trading-limit "bound_market_entries"`, `trading-limit "max_drawdown"`, `notify-receiver "bot"`, `policy "for_workloads"`,
 		`trading-limit "approve_above".*"no_repeats".*"no_account_modes"`, `trading-entries "until"`, `approval "entry"`,
+		`policy vault_path`, `credential-deleted "path"`, `entry ml-dsa-44`,
 	},
 }
 

@@ -49,6 +49,14 @@ func (n *testNode) createBaselineRecords(t *testing.T, exchange *stubexchange.Se
 	const large = `"namespace":"default","name":"large"`
 	n.callJSON(t, "CredentialService/PutCredential", `{`+large+`,"profile":"static","fields":[{"name":"empty"},{"name":"key","value":"a2V5"}]}`)
 	calls = append(calls, n.readBack(t, "CredentialService/RevealCredential", `{`+large+`}`))
+	const imported = `"namespace":"default","name":"imported"` // its field has {"mount":"secret","path":"imported"}
+	n.callJSON(t, "CredentialService/PutCredential", `{`+imported+`,"profile":"static","fields":[{"name":"warder.vault","value":"eyJtb3VudCI6InNlY3JldCIsInBhdGgiOiJpbXBvcnRlZCJ9"}]}`)
+	n.callJSON(t, "CredentialService/DeleteCredential", `{`+imported+`}`)
+	calls = append(calls, n.readBack(t, "CredentialService/ListVaultFolder", `{"namespace":"default","mount":"secret","deleted":true}`))
+	const postQuantum = `"namespace":"default","name":"post-quantum","algorithm":"KEY_ALGORITHM_ML_DSA_44"`
+	n.callJSON(t, "KeyService/CreateKey", `{`+postQuantum+`,"custody":"KEY_CUSTODY_SEALED","purpose":"KEY_PURPOSE_ORDER",
+		"owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"}}`)
+	calls = append(calls, recordedCall{"KeyService/SignWithKey", `{` + postQuantum + `,"message":"AA=="}`, nil})
 	calls = append(calls, n.createBaselineEncryption(t, bodies)...)
 	calls = append(calls, n.createBaselineAlerts(t)...)
 	calls = append(calls, n.createBaselineDevices(t, bodies)...)
@@ -122,6 +130,7 @@ func (n *testNode) createBaselinePolicy(t *testing.T) recordedCall {
 permit (principal is Workload, action == Action::"database.connect", resource == DatabaseRole::"shop/app");
 forbid (principal == Operator::"shop/guest", action == Action::"database.write", resource is Database);
 forbid (principal == Operator::"shop/guest", action == Action::"trading.close", resource);
+permit (principal == Workload::"shop/web", action == Action::"credential.reveal", resource) when { context.vault_path like "secret/prod/*" };
 permit (principal == Workload::"shop/rotator", action == Action::"credential.rotate", resource);`)
 	return n.readBack(t, "PolicyService/GetPolicy", `{"namespace":"shop","name":"web"}`)
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -21,7 +22,8 @@ type fakeVault struct {
 	secrets map[string]string // path -> data, "deleted" or "refused"; a folder can be refused too
 	busy    bool              // the next request meets a rate limit
 	onRead  func()
-	writes  map[string]int // path -> the number of versions after the seventh
+	writes  map[string]int    // path -> the number of versions after the seventh
+	others  map[string]string // a whole path outside the mount -> its data
 }
 
 func (v *fakeVault) set(path, data string) {
@@ -52,6 +54,8 @@ func (v *fakeVault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, `{"errors":["rate limit quota exceeded"]}`, http.StatusTooManyRequests)
 	case r.Header.Get("X-Vault-Token") != "root" || r.Header.Get("X-Vault-Namespace") != "eu" || data == "refused":
 		http.Error(w, `{"errors":["permission denied"]}`, http.StatusForbidden)
+	case v.others[r.URL.Path] != "":
+		fmt.Fprintf(w, `{"data":%s}`, v.others[r.URL.Path])
 	case strings.HasPrefix(r.URL.Path, "/v1/sys/internal/ui/mounts/teams/kv"):
 		fmt.Fprint(w, `{"data":{"path":"teams/kv/","type":"kv","options":{"version":"2"}}}`)
 	case endpoint == "metadata" && len(keys) > 0:
@@ -159,10 +163,7 @@ func TestImportedSecretsComeBackThroughTheAgent(t *testing.T) {
 		t.Errorf("the imported version is not kept for 30 days: %v", first)
 	}
 
-	p := f.start("agent secrets --vault-mount teams/kv=kv-v2 --vault-path teams/kv/prod/=shop --vault-token-file $DIR/token --vault-listen 127.0.0.1:0")
-	defer func() { p.stop(); p.expectEnd(0, "") }()
-	p.await(&p.stderr, `it serves teams/kv/prod/\*`)
-	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(p.stderr.String())
+	expect := f.startVaultAgent("teams/kv/prod/")
 	const put = "put shop/prod-new --profile static --field a=@$DIR/token --vault-path "
 	f.fails("credential "+put+"teams/kv/prod/new", "shop/kv-prod-new", "--vault-mount")
 	f.fails("credential "+put+"teams/kv/prod/new --vault-mount other", "invalid --vault-path")
@@ -177,16 +178,103 @@ func TestImportedSecretsComeBackThroughTheAgent(t *testing.T) {
 		"data/prod/My%20DB?version=8": `^200 .*"data":{"port":5433}`,
 		"metadata/prod/My%20DB":       `^200 .*"versions":{"7":.*"8":.*"9":`,
 		"metadata?list=true":          `^200 .*"keys":\["prod/"\]`,
-		"metadata/prod?list=true":     `^200 .*"keys":\["My DB","New"\]`,
+		"metadata/prod?list=true":     `^200 .*"keys":\["My DB","New","hidden"\]`,
 		"data/prod/hidden":            "^403", "data/prod/my-db": "^404", "data/test/db": "^404",
 	} {
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/v1/teams/kv/"+path, nil)
-		failOn(t, err)
+		expect(path, want)
+	}
+}
+
+// startVaultAgent serves a folder of teams/kv as the workload, and returns a function that checks the answer for a path below that mount.
+func (f programFixture) startVaultAgent(folder string) func(path, want string) {
+	p := f.start("agent secrets --vault-mount teams/kv=kv-v2 --vault-path " + folder + "=shop --vault-token-file $DIR/token --vault-listen 127.0.0.1:0")
+	f.t.Cleanup(func() { p.stop(); p.expectEnd(0, "") })
+	p.await(&p.stderr, `it serves `+folder+`\*`)
+	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(p.stderr.String()[strings.Index(p.stderr.String(), "Vault's API"):])
+	return func(path, want string) {
+		f.t.Helper()
+		request, err := http.NewRequestWithContext(f.t.Context(), http.MethodGet, "http://"+address+"/v1/teams/kv/"+path, nil)
+		f.check(err)
 		request.Header.Set("Authorization", "Bearer "+f.readFile("token"))
 		response, err := http.DefaultClient.Do(request)
-		failOn(t, err)
+		f.check(err)
+		defer response.Body.Close()
 		body, _ := io.ReadAll(response.Body)
-		response.Body.Close()
 		f.match(path, fmt.Sprint(response.StatusCode, " ", string(body)), []string{want})
+	}
+}
+
+func TestADeletedSecretStaysDeletedAfterAnImport(t *testing.T) {
+	f := newProgramFixture(t)
+	run := f.startFakeVault(&fakeVault{secrets: map[string]string{"a/b": `{"k":1}`, "c": `{"k":1}`, "app": `{"k":1}`}})
+	f.warder("credential delete shop/app --yes") // it was not from Vault, so its name is free
+	run("teams/kv", 0, "3 new")
+	f.warder("credential delete shop/a-b --yes")
+	f.warder("credential destroy shop/c 1 --yes")
+	for _, flags := range []string{"", " --existing skip --rename-collisions"} {
+		run("teams/kv"+flags, 0, `kv/a/b +- +deleted +it was deleted in Warder`, `kv/c +- +deleted`, "0 new, 0 updated, 1 unchanged, 2 left out", "0 different")
+	}
+	f.warder("credential list --namespace shop", "!a-b")
+	run("teams/kv/a/b --existing replace", 0, "1 new")
+	run("teams/kv", 0, "2 unchanged, 1 left out")
+	run("teams/kv --existing replace", 0, `shop/c +update`)
+}
+
+func TestAPolicyNamesAFolderOfVault(t *testing.T) {
+	f := newProgramFixture(t)
+	long := "prod/ü" + strings.Repeat("x", 200) // the audit log stores neither as it is
+	f.startFakeVault(&fakeVault{secrets: map[string]string{
+		"prod/db": `{"k":"s3cr3t"}`, "prod/eu/db": `{"k":1}`, long: `{"k":1}`, "prod-old/root": `{"k":"s3cr3t"}`,
+	}})("teams/kv", 0)
+	f.pipe(`permit (principal is Workload, action == Action::"token.issue", resource);
+		permit (principal is Workload, action in [Action::"credential.reveal", Action::"credential.read"], resource)
+		when { context.vault_path like "teams/kv/prod/*" };`, "policy put shop/web -")
+	expect := f.startVaultAgent("teams/kv/")
+	for path, want := range map[string]string{
+		"data/prod/db": "^200 .*s3cr3t", "data/prod/eu/db": "^200", "data/" + long: "^200", "metadata/prod/db": `^200 .*"warnings":null`,
+		"data/prod-old/root": "^403", "data/prod/old-root": "^404", "data/prod/missing": "^404", "data/missing": "^403",
+		"metadata/prod?list=true": `^200 .*"keys":\["db","eu/","üx+"\]`, "metadata/prod/none?list=true": "^404",
+		"metadata?list=true": "^403", "metadata/prod-old?list=true": "^403",
+	} {
+		expect(path, want)
+	}
+	f.start("credential show prod-db --reveal").expectEnd(0, "")
+	for _, command := range []string{"credential show prod-old-root --reveal", "credential show app --reveal", "credential list"} {
+		f.start(command).expectEnd(2, "")
+	}
+
+	// Whoever may only rotate a secret cannot move it to where they may read it.
+	f.writeFile("origin", []byte(`{"mount":"teams/kv","path":"prod/old-root"}`))
+	for _, change := range []string{"prod-old-root --field warder.vault=@$DIR/origin", "app --field warder.vault=@$DIR/origin", "prod-db --remove warder.vault"} {
+		f.fails("credential update shop/"+change, "to change it, also give")
+	}
+	f.warder("credential delete shop/prod-eu-db --yes")
+	f.start("credential show prod-eu-db --reveal").expectEnd(2, "not found")
+
+	f.pipe(`forbid (principal, action == Action::"credential.reveal", resource) when { context.vault_path like "teams/kv/prod-old/*" };`, "policy put system/old -")
+	f.fails("credential show shop/prod-old-root --reveal", "!s3cr3t")
+	f.fails("notify add shop/hook --type webhook --credential prod-old-root", "also needs credential.reveal")
+}
+
+func TestImportDraftsPoliciesAndWorkloadsForApply(t *testing.T) {
+	f := newProgramFixture(t)
+	f.warder("policy delete shop/web --yes")
+	run := f.startFakeVault(&fakeVault{secrets: map[string]string{"prod/db": `{"k":1}`, "prod/root": `{"k":1}`, "test": `{"k":1}`}, others: map[string]string{
+		"/v1/sys/internal/ui/mounts":   `{"secret":{"teams/kv/":{"type":"kv","options":{"version":"2"}}},"auth":{"approle/":{"type":"approle"},"k8s/":{"type":"kubernetes"}}}`,
+		"/v1/sys/policies/acl":         `{"keys":["prod","no_root","root"]}`,
+		"/v1/sys/policies/acl/prod":    fmt.Sprintf(`{"policy":%q}`, `path "teams/kv/+/prod/*" { capabilities = ["read", "list", "update"] }`),
+		"/v1/sys/policies/acl/no_root": fmt.Sprintf(`{"policy":%q}`, `path "teams/kv/data/prod/root" { capabilities = ["deny"] }`),
+		"/v1/auth/approle/role":        `{"keys":["web"]}`,
+		"/v1/auth/approle/role/web":    `{"token_policies":["prod","no_root"],"token_bound_cidrs":["192.0.2.0/24"]}`,
+	}})
+	flags := "teams/kv --drafts " + filepath.Join(f.dir, "drafts")
+	run(flags+" --dry-run", 0, "policies: 1. Drafted workloads: 1", "!warder apply")
+	run(flags, 0, `left out: policy "prod": path "teams/kv/\+/prod/\*": update`, "role/web: its binding to 192.0.2.0/24", "auth/k8s/", "warder apply")
+	run(flags, 1, "exists")
+	f.match("the notes", f.readFile("drafts/LEFT-OUT.md"), []string{": update"})
+	f.warder("apply $DIR/drafts --yes", "done: .*policy shop/vault-prod", "done: update workload shop/web")
+	expect := f.startVaultAgent("teams/kv/")
+	for path, want := range map[string]string{"data/prod/db": "^200", "data/prod/root": "^403", "data/test": "^403", "metadata/prod?list=true": `"db","root"`} {
+		expect(path, want)
 	}
 }

@@ -22,10 +22,12 @@ type Credentials interface {
 	// Get returns the active version from memory, and Add reads a further credential into memory. See [client.SecretStore].
 	Get(name string) (client.Secret, error)
 	Add(ctx context.Context, name string) error
-	// Reveal, Describe and List ask the cluster. Version 0 is the active one.
+	// The other methods ask the cluster. RevealAt returns the active version if it has this path, which includes the mount.
+	RevealAt(ctx context.Context, name, path string) (client.Secret, error)
 	Reveal(ctx context.Context, name string, version uint32) (client.Secret, error)
 	Describe(ctx context.Context, name string) (*warderv1.Credential, error)
-	List(ctx context.Context, namespace string) ([]*warderv1.Credential, error)
+	// List returns a folder's keys, and reveals nothing.
+	List(ctx context.Context, namespace, mount, folder string) ([]string, error)
 }
 
 // KV answers the reads and lists of Vault's key-value engine.
@@ -256,13 +258,16 @@ func (k *KV) list(ctx context.Context, mount, folder string) (*Response, error) 
 		if !strings.HasPrefix(folder, served) {
 			paths = append(paths, served)
 		} else if namespace == k.namespaceOf(folder) {
-			imported, isOld, err := k.lists.get(ctx, folder, k.MaxAge, func(ctx context.Context) ([]string, error) {
-				return k.imported.list(ctx, k.Credentials, namespace, mount, folder)
+			keys, isOld, err := k.lists.get(ctx, folder, k.MaxAge, func(ctx context.Context) ([]string, error) {
+				return k.Credentials.List(ctx, namespace, mount, folder)
 			})
 			if err != nil {
 				return nil, err
 			}
-			if paths = append(paths, imported...); isOld {
+			for _, key := range keys {
+				paths = append(paths, folder+key)
+			}
+			if isOld {
 				paths = append(paths, k.imported.pathsInMemory(k.Credentials)...)
 			}
 		}

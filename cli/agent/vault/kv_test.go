@@ -3,9 +3,11 @@ package vault_test
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -26,6 +28,7 @@ type folder struct {
 	paths   map[string]string // a credential's full name -> its path
 	refused map[string]bool   // a credential's full name, or "credential.read"
 	isDown  bool
+	reveals int
 }
 
 func (f *folder) change(do func()) {
@@ -56,7 +59,12 @@ func (f *folder) Get(name string) (client.Secret, error) {
 
 func (*folder) Add(context.Context, string) error { return nil }
 
+func (f *folder) RevealAt(ctx context.Context, name, _ string) (client.Secret, error) {
+	return f.Reveal(ctx, name, 0)
+}
+
 func (f *folder) Reveal(ctx context.Context, name string, _ uint32) (client.Secret, error) {
+	f.change(func() { f.reveals++ })
 	if err := f.ask(ctx, name); err != nil {
 		return client.Secret{}, err
 	}
@@ -79,11 +87,9 @@ func (f *folder) Describe(ctx context.Context, name string) (*warderv1.Credentia
 	return describe(name), nil
 }
 
-func (f *folder) List(ctx context.Context, _ string) (all []*warderv1.Credential, err error) {
-	for name := range f.paths {
-		all = append(all, describe(name))
-	}
-	return all, f.ask(ctx, "credential.read")
+func (f *folder) List(ctx context.Context, _, _, _ string) (keys []string, err error) {
+	f.change(func() { keys = slices.Collect(maps.Values(f.paths)) })
+	return keys, f.ask(ctx, "credential.read")
 }
 
 // withFolder runs a test in virtual time, which begins on 2000-01-01. expect returns how long the answer has taken.
@@ -110,23 +116,21 @@ func withFolder(t *testing.T, test func(f *folder, expect func(path, pattern str
 
 const listAll = "metadata?list=true"
 
-func TestListsFollowAWiderPolicy(t *testing.T) {
+func TestAListRevealsNothing(t *testing.T) {
 	withFolder(t, func(f *folder, expect func(string, string) time.Duration) {
 		f.refused["shop/b"], f.refused["shop/c"] = true, true
-		expect(listAll, `"keys":\["a"\]`)
-		f.change(func() { clear(f.refused) })
-		expect("data/b", "^200")
-		expect(listAll, `"keys":\["a","b"\]`)
-		time.Sleep(time.Minute)
 		expect(listAll, `"keys":\["a","b","c"\]`)
+		if f.reveals != 0 {
+			t.Errorf("the list has asked for %d secrets", f.reveals)
+		}
 	})
 }
 
 func TestAListOutlastsAnOutage(t *testing.T) {
 	withFolder(t, func(f *folder, expect func(string, string) time.Duration) {
-		f.refused["shop/b"], f.refused["shop/c"] = true, true
+		f.paths = map[string]string{"shop/a": "a"}
 		expect(listAll, `"keys":\["a"\]`)
-		f.change(func() { clear(f.refused) })
+		f.change(func() { f.paths["shop/b"], f.paths["shop/c"] = "b", "c" })
 		expect("data/b", "^200")
 		f.change(func() { f.isDown = true })
 		var waited time.Duration

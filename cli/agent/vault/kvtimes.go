@@ -18,6 +18,9 @@ type versionKey struct {
 
 var fieldsSeed = maphash.MakeSeed()
 
+// refusalMemory is how long the agent does not repeat a refused request that no client has made. Each refusal is an audit record.
+const refusalMemory = time.Minute
+
 type versionTime struct {
 	created time.Time
 	retryAt time.Time // zero if created comes from the cluster

@@ -40,6 +40,7 @@ type Request struct {
 	Path      string // below the mount or the handler's path, not escaped
 	Query     url.Values
 	body      io.ReadCloser
+	token     token
 }
 
 func newRequest(r *http.Request) *Request {

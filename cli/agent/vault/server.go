@@ -105,7 +105,8 @@ func (s *Server) answer(ctx context.Context, r *http.Request) (*Response, error)
 	if isLogin(request) {
 		return s.login(request)
 	}
-	if !s.isToken(tokenOf(r)) {
+	var isValid bool
+	if request.token, isValid = s.findToken(tokenOf(r)); !isValid {
 		return nil, errDenied
 	}
 	if path, rest, found := longestPrefix(s.handlers, request.Path); found {

@@ -33,6 +33,10 @@ func (c *cluster) Get(name string) (client.Secret, error) {
 
 func (c *cluster) Add(_ context.Context, name string) error { c.inMemory[name] = true; return nil }
 
+func (c *cluster) RevealAt(ctx context.Context, name, _ string) (client.Secret, error) {
+	return c.Reveal(ctx, name, 0)
+}
+
 func (c *cluster) Reveal(_ context.Context, name string, _ uint32) (client.Secret, error) {
 	switch {
 	case c.failure != nil:
@@ -47,7 +51,9 @@ func (c *cluster) Describe(context.Context, string) (*warderv1.Credential, error
 	return nil, errDown
 }
 
-func (c *cluster) List(context.Context, string) ([]*warderv1.Credential, error) { return nil, errDown }
+func (c *cluster) List(context.Context, string, string, string) ([]string, error) {
+	return nil, errDown
+}
 
 // newServer returns a function that checks the answer to "METHOD PATH BODY". Without a header, the request has the token.
 func newServer(t *testing.T, c *cluster) func(line, pattern string, header ...string) {
@@ -109,7 +115,7 @@ func TestWhatClientsAsk(t *testing.T) {
 		"GET moved/data/plain":                           `^404`,
 		"GET other/app":                                  `^404 .*no handler for route`,
 		"DELETE teams/data/a/kv/app":                     unsupported,
-		"POST auth/token/create":                         unsupported,
+		"POST auth/token/create-orphan":                  unsupported,
 		"POST auth/token/revoke-self":                    unsupported,
 		"GET sys/policies/acl/default":                   unsupported,
 	} {
@@ -128,7 +134,7 @@ func TestOnlyTheStatusNeedsNoToken(t *testing.T) {
 	for _, header := range [][]string{none, {"Authorization", "Bearer wrong"}, {"Authorization", "Bearer "}, {"Authorization", "Basic the-token"}} {
 		for _, line := range []string{
 			"GET teams/data/a/kv/app", "LIST teams/metadata", "GET sys/mounts", "GET sys/internal/ui/mounts", "GET auth/token/lookup-self", "PUT auth/token/renew-self",
-			"PUT auth/approle/login", `PUT auth/kubernetes/login {"jwt":"other"}`, "PUT auth/token/renew-self/login",
+			"PUT auth/approle/login", `PUT auth/kubernetes/login {"jwt":"other"}`, "PUT auth/token/renew-self/login", "POST auth/token/create",
 		} {
 			expect(line, `^403 {"errors":\["permission denied[^"]*"\]}\n$`, header...)
 		}

@@ -1,7 +1,9 @@
 package vault
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,15 +16,24 @@ const tokenAccessor = "warder-agent"
 
 var tokenPolicies = []string{"default"}
 
-func (s *Server) handleTokens() {
-	s.Handle("auth/token/lookup-self", s.aboutOwnToken(s.lookUpToken))
-	s.Handle("auth/token/lookup", s.aboutOwnToken(s.lookUpToken))
-	s.Handle("auth/token/renew-self", s.aboutOwnToken(s.renewToken))
-	s.Handle("auth/token/renew", s.aboutOwnToken(s.renewToken))
+// token is a valid token: the agent's own, or a child of it.
+type token struct {
+	text          string
+	created, ends time.Time // ends is zero for the agent's own
 }
 
-// aboutOwnToken returns a handler that refuses requests about other tokens.
-func (s *Server) aboutOwnToken(answer func() *Response) Handler {
+func (s *Server) ownToken() token { return token{text: s.token, created: s.started} }
+
+func (s *Server) handleTokens() {
+	s.Handle("auth/token/lookup-self", s.aboutToken(lookUpToken))
+	s.Handle("auth/token/lookup", s.aboutToken(lookUpToken))
+	s.Handle("auth/token/renew-self", s.aboutToken(renewToken))
+	s.Handle("auth/token/renew", s.aboutToken(renewToken))
+	s.Handle("auth/token/create", s.createChild)
+}
+
+// aboutToken returns a handler for a request about its own token, or about a valid one that it names.
+func (s *Server) aboutToken(answer func(token) (*Response, error)) Handler {
 	return func(_ context.Context, r *Request) (*Response, error) {
 		var body struct{ Token string }
 		if err := r.Decode(&body); err != nil {
@@ -31,26 +42,43 @@ func (s *Server) aboutOwnToken(answer func() *Response) Handler {
 		if r.Operation != Read && r.Operation != Write {
 			return nil, Unsupported("change or list tokens")
 		}
-		if body.Token != "" && !s.isToken(body.Token) || r.Path != "" && !s.isToken(r.Path) {
+		named, isValid := s.findToken(cmp.Or(body.Token, r.Path, r.token.text))
+		if !isValid {
 			return nil, Errorf(http.StatusForbidden, "bad token")
 		}
-		return answer(), nil
+		return answer(named)
 	}
 }
 
-func (s *Server) lookUpToken() *Response {
-	return &Response{mountType: "token", Data: map[string]any{
-		"id": s.token, "accessor": tokenAccessor, "display_name": "token", "type": "service", "path": "auth/token/create", "policies": tokenPolicies,
+func lookUpToken(t token) (*Response, error) {
+	data := map[string]any{
+		"id": t.text, "accessor": tokenAccessor, "display_name": "token", "type": "service", "path": "auth/token/create", "policies": tokenPolicies,
 		"entity_id": "", "meta": nil, "num_uses": 0, "orphan": true, "renewable": true,
-		"creation_time": s.started.Unix(), "issue_time": s.started.UTC(), "expire_time": time.Now().UTC().Add(defaultTTL * time.Second),
+		"creation_time": t.created.Unix(), "issue_time": t.created.UTC(), "expire_time": time.Now().UTC().Add(defaultTTL * time.Second),
 		"creation_ttl": defaultTTL, "ttl": defaultTTL, "period": defaultTTL, "explicit_max_ttl": 0,
-	}}
+	}
+	if !t.ends.IsZero() {
+		delete(data, "period")
+		maps.Copy(data, map[string]any{
+			"orphan": false, "renewable": false, "expire_time": t.ends.UTC(), "ttl": t.ends.Unix() - time.Now().Unix(),
+			"creation_ttl": t.ends.Unix() - t.created.Unix(), "explicit_max_ttl": t.ends.Unix() - t.created.Unix(),
+		})
+	}
+	return &Response{mountType: "token", Data: data}, nil
 }
 
-func (s *Server) renewToken() *Response {
+func renewToken(t token) (*Response, error) {
+	if !t.ends.IsZero() {
+		return nil, Errorf(http.StatusBadRequest, "lease is not renewable")
+	}
+	return t.issued(defaultTTL), nil
+}
+
+// issued returns the answer that hands the token to a client. ttl is in seconds.
+func (t token) issued(ttl int64) *Response {
 	return &Response{mountType: "token", auth: map[string]any{
-		"client_token": s.token, "accessor": tokenAccessor, "token_type": "service", "policies": tokenPolicies, "token_policies": tokenPolicies,
-		"entity_id": "", "metadata": nil, "num_uses": 0, "orphan": true, "renewable": true, "lease_duration": defaultTTL,
+		"client_token": t.text, "accessor": tokenAccessor, "token_type": "service", "policies": tokenPolicies, "token_policies": tokenPolicies,
+		"entity_id": "", "metadata": nil, "num_uses": 0, "orphan": t.ends.IsZero(), "renewable": t.ends.IsZero(), "lease_duration": ttl,
 	}}
 }
 
@@ -72,5 +100,5 @@ func (s *Server) login(r *Request) (*Response, error) {
 	if !s.isToken(strings.TrimSpace(proof.SecretID)) && !s.isToken(strings.TrimSpace(proof.JWT)) && !s.isToken(proof.Password) {
 		return nil, Errorf(http.StatusForbidden, "permission denied: Warder's agent accepts only its own token as secret_id, jwt or password")
 	}
-	return s.renewToken(), nil
+	return renewToken(s.ownToken())
 }

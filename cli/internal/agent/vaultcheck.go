@@ -47,11 +47,7 @@ func (o *kvOptions) checkNames(ctx context.Context, w *watcher, report reportNam
 		if namespace == w.Settings.Namespace {
 			continue
 		}
-		all, err := kvCredentials{w.store, w.Client}.List(ctx, namespace)
-		if err == nil && len(all) == 0 {
-			err = errEmptyNamespace
-		}
-		report("--vault-path", namespace, err)
+		report("--vault-path", namespace, kvCredentials{w.store, w.Client}.checkNamespace(ctx, namespace))
 	}
 }
 

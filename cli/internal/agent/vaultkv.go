@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"strings"
 	"time"
@@ -104,10 +105,15 @@ type kvCredentials struct {
 	cluster *session.Client
 }
 
-func (k kvCredentials) Reveal(ctx context.Context, fullName string, version uint32) (client.Secret, error) {
-	if version == 0 {
+func (k kvCredentials) RevealAt(ctx context.Context, fullName, path string) (client.Secret, error) {
+	secret, err := k.cluster.ReadCredentialAt(client.Linearizable(ctx), fullName, path)
+	if errors.Is(err, client.ErrInvalidArgument) { // the path is too long, or the node is older than 0.4.0
 		return k.cluster.ReadCredential(client.Linearizable(ctx), fullName)
 	}
+	return secret, err
+}
+
+func (k kvCredentials) Reveal(ctx context.Context, fullName string, version uint32) (client.Secret, error) {
 	namespace, name := input.SplitName(fullName, "")
 	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.reveal", "credential", namespace, name), time.Minute)
 	if err != nil {
@@ -133,12 +139,26 @@ func (k kvCredentials) Describe(ctx context.Context, fullName string) (*warderv1
 	return reply.GetCredential(), err
 }
 
-func (k kvCredentials) List(ctx context.Context, namespace string) ([]*warderv1.Credential, error) {
+func (k kvCredentials) List(ctx context.Context, namespace, mount, folder string) ([]string, error) {
 	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.read", "namespace", namespace, ""), time.Minute)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	reply, err := session.FetchAllPages(ctx, c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: namespace})
-	return reply.GetCredentials(), err
+	reply, err := session.FetchAllPages(ctx, c.Credentials.ListVaultFolder, &warderv1.ListVaultFolderRequest{Namespace: namespace, Mount: mount, Folder: folder})
+	return reply.GetKeys(), err
+}
+
+// checkNamespace returns an error unless the agent can list a namespace, and finds a credential there.
+func (k kvCredentials) checkNamespace(ctx context.Context, namespace string) error {
+	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.read", "namespace", namespace, ""), time.Minute)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	reply, err := c.Credentials.ListCredentials(ctx, &warderv1.ListCredentialsRequest{Namespace: namespace, PageSize: 1})
+	if err == nil && len(reply.GetCredentials()) == 0 {
+		return errEmptyNamespace
+	}
+	return err
 }

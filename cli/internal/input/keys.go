@@ -7,6 +7,8 @@ import (
 	"encoding/pem"
 	"strings"
 
+	mldsax509 "filippo.io/mldsa/x509"
+
 	"warder/cli/internal/failure"
 	"warder/internal/usertext"
 )
@@ -56,7 +58,11 @@ func (r *Reader) ReadPrivateKey(path string) (crypto.Signer, error) {
 		if strings.Contains(block.Type+block.Headers["Proc-Type"], "ENCRYPTED") {
 			return nil, failure.New("pipe it in, and give - as the file: openssl pkey -in "+path, "private key %s is encrypted", path)
 		}
-		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes)
+		parsed, err := mldsax509.ParsePKCS8PrivateKey(block.Bytes)
+		if err != nil && strings.Contains(err.Error(), "ML-DSA") { // OpenSSL also writes the expanded key by default
+			return nil, failure.New("pipe it in, and give - as the file: openssl pkey -provparam ml-dsa.output_formats=seed-only -in "+path,
+				"the ML-DSA key in %s must consist of only its seed", path)
+		}
 		if key, ok := parsed.(crypto.Signer); ok {
 			keys = append(keys, key)
 		} else if key, err := x509.ParsePKCS1PrivateKey(block.Bytes); err == nil {
@@ -66,7 +72,7 @@ func (r *Reader) ReadPrivateKey(path string) (crypto.Signer, error) {
 		}
 	}
 	if len(keys) != 1 {
-		return nil, failure.New("give one private key for ECDSA, Ed25519 or RSA, in PEM or DER", "%s has %d such keys", path, len(keys))
+		return nil, failure.New("give one private key for ECDSA, Ed25519, ML-DSA or RSA, in PEM or DER", "%s has %d such keys", path, len(keys))
 	}
 	return keys[0], nil
 }

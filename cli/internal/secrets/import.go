@@ -67,7 +67,7 @@ field as it is, unless you add --allow-empty. Of a Kubernetes Secret, or of the 
 With --from-vault, the command copies the current version of each secret below a path of Vault or OpenBao, and then compares both sides. It
 reads VAULT_ADDR, VAULT_TOKEN or ~/.vault-token, VAULT_NAMESPACE, VAULT_CACERT, VAULT_CLIENT_CERT and VAULT_CLIENT_KEY, or their BAO_ forms.
 secret/prod/db becomes prod-db, and "warder agent secrets" serves it with its path, keys and JSON types. A second run copies what has changed
-in Vault, and keeps what has changed only in Warder. A change on both sides is a conflict: --existing skip leaves those secrets out, and
+in Vault, and keeps what was changed or deleted only in Warder. A change on both sides is a conflict: --existing skip leaves those secrets out, and
 --existing replace overwrites every change in Warder. The exit code is 2 if a secret or a folder cannot be copied.
 You need the actions credential.write, credential.rotate, credential.read and credential.reveal.`,
 		Example: `  warder credential import .env shop/app --dry-run
@@ -86,6 +86,8 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 				return importFromVault(sess, vault)
 			case len(args) == 0:
 				return failure.New("name a file, or add --from-vault", "missing argument FILE")
+			case vault.drafts != "":
+				return failure.New("leave it out for a file", "--drafts needs --from-vault")
 			case vault.renameCollisions:
 				return failure.New("rename the keys in the file", "--rename-collisions needs --from-vault")
 			}
@@ -133,6 +135,7 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 	cmd.Flags().BoolVar(&allowEmpty, "allow-empty", false, "let an empty value replace that of an existing field")
 	cmd.Flags().StringVar(&vault.path, "from-vault", "", "copy a mount, folder or secret at this `path` of Vault's KV engine, instead of a file")
 	cmd.Flags().BoolVar(&vault.renameCollisions, "rename-collisions", false, "with --from-vault: add a hash of the path to a name that is taken")
+	cmd.Flags().StringVar(&vault.drafts, "drafts", "", "with --from-vault: new `directory` for drafts of Vault's policies and AppRoles, for warder apply")
 	cmd.MarkFlagsMutuallyExclusive("from-vault", "type")
 	command.CompleteFlagValues(cmd, "existing", "refuse", "skip", "replace", "update")
 	return cmd

@@ -21,7 +21,7 @@ import (
 
 // vaultImportOptions are the flags of "credential import --from-vault".
 type vaultImportOptions struct {
-	path, existing             string
+	path, existing, drafts     string
 	isDryRun, renameCollisions bool
 }
 
@@ -31,9 +31,10 @@ type vaultImport struct {
 	Source  string         `json:"source"`
 	Secrets []*vaultSecret `json:"secrets"`
 	// Equal counts the secrets that the comparison has found equal, and Differences names the others.
-	Equal       int      `json:"equal"`
-	Differences []string `json:"differences"`
-	AgentFlags  []string `json:"agentFlags"`
+	Equal       int          `json:"equal"`
+	Differences []string     `json:"differences"`
+	AgentFlags  []string     `json:"agentFlags"`
+	Drafts      *vaultDrafts `json:"drafts,omitempty"`
 
 	options vaultImportOptions
 	cluster *session.Client
@@ -57,6 +58,11 @@ func importFromVault(sess *session.Session, o vaultImportOptions) error {
 			c.Notice("Vault's community edition ignores the namespace; import each namespace into one of its own")
 		}
 		run := &vaultImport{DryRun: o.isDryRun, Source: source.String(), Differences: []string{}, options: o, cluster: c, tree: tree}
+		if o.drafts != "" {
+			if run.Drafts, err = makeDrafts(c, source, o.drafts); err != nil {
+				return err
+			}
+		}
 		if err := c.WithProgress(run.run); err != nil {
 			return err
 		}
@@ -89,7 +95,7 @@ func (v *vaultImport) run(report output.ReportFunc) error {
 	if err := v.compare(); err != nil {
 		return fmt.Errorf("the secrets are stored, but not compared: %w", err)
 	}
-	return nil
+	return v.Drafts.write()
 }
 
 func (v *vaultImport) readTree(step string) ([]vaultsource.Secret, error) {
@@ -223,10 +229,11 @@ func (v *vaultImport) addRows(t *output.Table) {
 	if v.count(collides, conflicts) > 0 {
 		return
 	}
-	t.AppendText(fmt.Sprintf("%d new, %d updated, %d unchanged, %d left out.\n", v.count(creates), v.count(updates), v.count(unchanged), v.count(keeps, skips, gone, fails)))
+	t.AppendText(fmt.Sprintf("%d new, %d updated, %d unchanged, %d left out.\n", v.count(creates), v.count(updates), v.count(unchanged), v.count(keeps, skips, gone, staysDeleted, fails)))
 	if olderVersions > 0 {
 		t.AppendText(fmt.Sprintf("Secrets whose older versions stay only in Vault: %d.\n", olderVersions))
 	}
+	v.Drafts.addText(t, v.DryRun)
 	if v.DryRun {
 		t.AppendText("This was a dry run: nothing was stored.\n")
 		return

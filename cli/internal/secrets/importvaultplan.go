@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
@@ -22,15 +24,16 @@ import (
 type vaultAction string
 
 const (
-	creates   vaultAction = "create"
-	updates   vaultAction = "update"
-	unchanged vaultAction = "unchanged"
-	keeps     vaultAction = "keep"     // changed only in Warder
-	skips     vaultAction = "skip"     // a conflict, with --existing skip
-	gone      vaultAction = "gone"     // Vault has no current value
-	fails     vaultAction = "fail"     // refused by Vault, or too large
-	collides  vaultAction = "collide"  // stops the import
-	conflicts vaultAction = "conflict" // stops the import
+	creates      vaultAction = "create"
+	updates      vaultAction = "update"
+	unchanged    vaultAction = "unchanged"
+	keeps        vaultAction = "keep"     // changed only in Warder
+	skips        vaultAction = "skip"     // a conflict, with --existing skip
+	gone         vaultAction = "gone"     // Vault has no current value
+	staysDeleted vaultAction = "deleted"  // deleted in Warder
+	fails        vaultAction = "fail"     // refused by Vault, or too large
+	collides     vaultAction = "collide"  // stops the import
+	conflicts    vaultAction = "conflict" // stops the import
 )
 
 // vaultSecret is a path of an import. Its JSON is a part of the command's output.
@@ -76,6 +79,10 @@ func (v *vaultImport) plan(secrets []vaultsource.Secret) error {
 	if err != nil {
 		return err
 	}
+	deleted, err := v.readDeleted()
+	if err != nil {
+		return err
+	}
 	earlier := map[string]string{} // path -> name
 	for name, own := range stored {
 		if own.origin.Mount == v.tree.Mount && slices.Contains(vaultorigin.Names(v.tree.Mount, own.origin.Path), name) {
@@ -96,6 +103,9 @@ func (v *vaultImport) plan(secrets []vaultsource.Secret) error {
 			if strings.HasSuffix(s.Path, "/") {
 				refusedFolders = append(refusedFolders, source.Path)
 			}
+		case s.Name == "" && deleted[source.Path] && v.options.existing != "replace":
+			s.Action = staysDeleted
+			s.notef("it was deleted in Warder; to copy it again, import its path with --existing replace")
 		case s.Name == "":
 			unnamed = append(unnamed, s)
 		}
@@ -121,6 +131,25 @@ func (v *vaultImport) plan(secrets []vaultsource.Secret) error {
 		}
 	}
 	return nil
+}
+
+// readDeleted returns the paths below the mount whose secrets were deleted in the namespace.
+func (v *vaultImport) readDeleted() (map[string]bool, error) {
+	request := &warderv1.ListVaultFolderRequest{Namespace: v.cluster.Settings.Namespace, Mount: v.tree.Mount, Deleted: true}
+	c, err := v.cluster.DialWithGrant(session.NewGrant("credential.read", "namespace", request.GetNamespace(), ""), time.Minute)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	reply, err := session.FetchAllPages(client.Linearizable(v.cluster.Context()), c.Credentials.ListVaultFolder, request)
+	if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented { // nodes before 0.4.0 remember no path
+		return nil, err
+	}
+	deleted := map[string]bool{}
+	for _, path := range reply.GetKeys() {
+		deleted[path] = true
+	}
+	return deleted, nil
 }
 
 // readStored returns the namespace's credentials by name. It reveals only imported ones whose names the tree's paths can have.

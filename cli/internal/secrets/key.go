@@ -3,25 +3,19 @@ package secrets
 import (
 	"cmp"
 	"context"
-	"crypto"
 	"crypto/sha256"
-	"encoding/base64"
-	"encoding/hex"
 	"encoding/pem"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/internal/certfile"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
-	"warder/internal/signing"
 )
 
 func newKeyCmd(sess *session.Session) *cobra.Command {
@@ -208,77 +202,6 @@ If the key encrypts, all data that the version has encrypted is lost. "warder ke
 	}
 	command.AddYesFlag(cmd, &yes)
 	return cmd
-}
-
-func newKeySignCmd(sess *session.Session) *cobra.Command {
-	var digest, out, algorithm string
-	var version uint32
-	cmd := &cobra.Command{
-		Use:   "sign NAME [FILE]",
-		Short: "Sign a file or a digest; prints the signature in base64, or writes it raw with --out",
-		Long: `Sign a file (- for stdin) or a digest.
-
-With ECDSA and RSA the file may have any size. Only its digest leaves this machine, and the signature has the form that
-"openssl dgst -verify" expects. With ed25519 the file itself is sent, at most 64 KiB.`,
-		Example: "  warder key sign plant/meter-7 reading.json --out reading.sig",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			request, err := buildSignRequest(sess, algorithm, digest, args[1:])
-			if err != nil {
-				return err
-			}
-			return sess.WithScopedToken(args[0], "key.sign", "key", func(c *session.Client, namespace, name string) error {
-				request.Namespace, request.Name, request.KeyVersion = namespace, name, version
-				reply, err := c.Keys.SignWithKey(c.Context(), request)
-				if err != nil {
-					return err
-				}
-				c.LogWarnings(reply.GetWarnings())
-				if out != "" {
-					return certfile.WriteNew(out, reply.GetSignature(), 0o644)
-				}
-				return c.Show(reply, func(t *output.Table) { t.Row(base64.StdEncoding.EncodeToString(reply.GetSignature())) })
-			})
-		},
-	}
-	session.AddKeyVersionFlag(cmd, &version)
-	cmd.Flags().StringVar(&digest, "digest", "", "the digest in hex, instead of a file")
-	cmd.Flags().StringVar(&out, "out", "", "file to write the raw signature to")
-	cmd.Flags().StringVar(&algorithm, "algorithm", "ecdsa-p256-sha256", "the key's algorithm, as for warder key create")
-	return cmd
-}
-
-func buildSignRequest(sess *session.Session, algorithm, digest string, files []string) (*warderv1.SignWithKeyRequest, error) {
-	parsed, err := input.ParseEnum[warderv1.KeyAlgorithm]("--algorithm", algorithm)
-	if err != nil {
-		return nil, err
-	}
-	request := &warderv1.SignWithKeyRequest{Algorithm: parsed}
-	scheme, _ := signing.ByName(output.Enum(parsed))
-	hashKind := cmp.Or(scheme.Hash, crypto.SHA256)
-	if (digest == "") == (len(files) == 0) {
-		return nil, failure.New("give one of them, and not both", "give either a file or --digest")
-	}
-	if digest != "" {
-		sum, err := hex.DecodeString(strings.TrimSpace(digest))
-		if err != nil || len(sum) != hashKind.Size() {
-			return nil, failure.New(fmt.Sprintf("make it with: sha%dsum FILE", 8*hashKind.Size()), "--digest is not %d hexadecimal digits", 2*hashKind.Size())
-		}
-		request.Input = &warderv1.SignWithKeyRequest_Digest{Digest: sum}
-		return request, nil
-	}
-	if request.GetAlgorithm() == warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519 {
-		data, err := sess.ReadFile("file to sign", files[0])
-		request.Input = &warderv1.SignWithKeyRequest_Message{Message: data}
-		return request, err
-	}
-	hash := hashKind.New()
-	err = sess.WithProgress(func(report output.ReportFunc) error {
-		return sess.Stream(sess.Context(), hash, "file to sign", files[0], func(done int64) {
-			report(&warderv1.Progress{Step: "hashing", Done: uint64(done >> 20), Unit: "MiB"})
-		})
-	})
-	request.Input = &warderv1.SignWithKeyRequest_Digest{Digest: hash.Sum(nil)}
-	return request, err
 }
 
 func keyNames(ctx context.Context, c *session.Client, namespace string) ([]string, error) {

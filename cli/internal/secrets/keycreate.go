@@ -1,10 +1,10 @@
 package secrets
 
 import (
-	"crypto/x509"
 	"slices"
 	"strings"
 
+	mldsax509 "filippo.io/mldsa/x509"
 	"github.com/spf13/cobra"
 
 	warderv1 "warder/api/warder/v1"
@@ -24,7 +24,7 @@ type keyOptions struct {
 
 func (o *keyOptions) addFlags(cmd *cobra.Command, algorithm string) *cobra.Command {
 	f := cmd.Flags()
-	f.StringVar(&o.algorithm, "algorithm", algorithm, "ecdsa-p256-sha256, ecdsa-p384-sha384, ed25519, or rsa-BITS-PADDING-sha256 with 2048, 3072 or 4096 and pkcs1 or pss")
+	f.StringVar(&o.algorithm, "algorithm", algorithm, "ecdsa-p256-sha256, ecdsa-p384-sha384, ed25519, ml-dsa-44, ml-dsa-65, ml-dsa-87, or rsa-BITS-PADDING-sha256 with 2048, 3072 or 4096 and pkcs1 or pss")
 	f.StringVar(&o.custody, "custody", "hsm", "where the private key is used; hsm: only inside the HSM; sealed: in the daemon's memory, and stored encrypted")
 	f.StringVar(&o.purpose, "purpose", "telemetry", "what the key signs: telemetry, firmware or order; or encryption, for a key that encrypts")
 	f.StringVar(&o.owner, "owner", "", "identity that owns a signing key (required), such as device:plant/meter-7; only it signs telemetry, and no other device signs at all")
@@ -124,11 +124,11 @@ numbers, so existing ciphertext still decrypts. Repeat the command after Vault h
 				o.algorithm = fitting[0]
 			}
 			if len(fitting) == 0 {
-				return failure.New("use P-256, P-384, Ed25519, or RSA with 2048, 3072 or 4096 bits", "no algorithm fits the key in %s", c.Args[1])
+				return failure.New("use P-256, P-384, Ed25519, ML-DSA, or RSA with 2048, 3072 or 4096 bits", "no algorithm fits the key in %s", c.Args[1])
 			} else if !slices.Contains(fitting, o.algorithm) {
 				return failure.New("give --algorithm "+strings.Join(fitting, " or "), "--algorithm is missing, or does not fit the key")
 			}
-			der, err := x509.MarshalPKCS8PrivateKey(key)
+			der, err := mldsax509.MarshalPKCS8PrivateKey(key)
 			if err != nil {
 				return err
 			}

@@ -28,6 +28,8 @@ type transitAnswer struct {
 	Derived      *bool                      `json:"derived"`
 	MinAvailable uint32                     `json:"min_available_version"`
 	MinDecrypt   uint32                     `json:"min_decryption_version"`
+	MinEncrypt   uint32                     `json:"min_encryption_version"`
+	RotateAfter  int64                      `json:"auto_rotate_period"` // in seconds
 }
 
 func importTransitKey(c *session.Client, namespace, name, path, samplePath string) error {
@@ -132,6 +134,14 @@ func parseTransitKey(text []byte) (versions []*warderv1.ImportedKeyVersion, warn
 	if description.MinDecrypt > max(description.MinAvailable, 1) {
 		warnings = append(warnings, fmt.Sprintf("Vault exports no version below its min_decryption_version, %d, so data of those versions does not decrypt; "+
 			"to keep it, lower that setting in Vault, and import the key under another name", description.MinDecrypt))
+	}
+	if description.MinEncrypt > numbers[0] {
+		warnings = append(warnings, fmt.Sprintf("the key's min_encryption_version, %d, is not kept: a caller that names an older version can encrypt with it; "+
+			"warder key min-version stops that, and also decryption", description.MinEncrypt))
+	}
+	if description.RotateAfter > 0 { // a schedule would give a version's number to another key than Vault does
+		warnings = append(warnings, fmt.Sprintf("the key's auto_rotate_period is not kept, because Vault still adds versions; once nothing uses Vault, "+
+			"run: warder rotation schedule KEY --every %dh", max(24, description.RotateAfter/3600)))
 	}
 	return versions, warnings, nil
 }

@@ -57,3 +57,15 @@ func FuzzVerifyTransitKey(f *testing.F) {
 		}
 	})
 }
+
+func TestTransitImportNamesTheSettingsThatItDrops(t *testing.T) {
+	for setting, want := range map[string]string{
+		`"auto_rotate_period":2592000`: "rotation schedule KEY --every 720h", `"auto_rotate_period":3600`: "--every 24h", `"min_encryption_version":10`: "min_encryption_version, 10",
+		`"auto_rotate_period":0,"min_encryption_version":0`: "",
+	} {
+		_, warnings, err := parseTransitKey([]byte(transitExport + strings.Replace(transitDescription, `"min_decryption_version":9`, setting, 1)))
+		if got := strings.Join(warnings, "\n"); err != nil || !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q and %v, want %q", setting, got, err, want)
+		}
+	}
+}

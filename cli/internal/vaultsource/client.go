@@ -1,4 +1,4 @@
-// Package vaultsource reads a tree of secrets from the key-value engine of a running Vault or OpenBao. It changes nothing there.
+// Package vaultsource reads a tree of secrets, the policies and the AppRoles of a running Vault or OpenBao. It changes nothing there.
 package vaultsource
 
 import (

@@ -43,10 +43,7 @@ type Secret struct {
 
 // Open asks for the mount of a path such as secret/prod. That request needs no right beyond those on the path, unlike sys/mounts.
 func (c *Client) Open(ctx context.Context, path string) (*Tree, error) {
-	var mount struct {
-		Path, Type string
-		Options    struct{ Version string }
-	}
+	var mount mount
 	path = strings.TrimLeft(path, "/")
 	err := c.get(ctx, "sys/internal/ui/mounts/"+path, "", &mount)
 	if statusOf(err) != 0 {
@@ -54,14 +51,10 @@ func (c *Client) Open(ctx context.Context, path string) (*Tree, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	if mount.Type != "kv" && mount.Type != "generic" || mount.Path == "" || !strings.HasPrefix(path+"/", mount.Path) {
+	if mount.kvVersion() == 0 || mount.Path == "" || !strings.HasPrefix(path+"/", mount.Path) {
 		return nil, failure.New("name a path of a key-value engine, such as secret/prod", "%q belongs to the mount %q of the type %q", path, mount.Path, mount.Type)
 	}
-	tree := &Tree{Mount: strings.TrimSuffix(mount.Path, "/"), Root: path[min(len(path), len(mount.Path)):], Version: 1, client: c}
-	if mount.Options.Version == "2" {
-		tree.Version = 2
-	}
-	return tree, nil
+	return &Tree{Mount: strings.TrimSuffix(mount.Path, "/"), Root: path[min(len(path), len(mount.Path)):], Version: mount.kvVersion(), client: c}, nil
 }
 
 // Folder returns the root as a folder: empty, or with a slash at its end.

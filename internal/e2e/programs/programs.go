@@ -10,7 +10,13 @@ import (
 // Path returns the path of a program from conda-forge. It fails the test if the program is missing.
 func Path(t testing.TB, name string) string {
 	t.Helper()
-	path := filepath.Join(repository(t), ".build", "bin", "programs", "bin", name)
+	return PathIn(t, "programs", name)
+}
+
+// PathIn is like [Path] for a program that has a folder of its own, because the others need another release of it.
+func PathIn(t testing.TB, folder, name string) string {
+	t.Helper()
+	path := filepath.Join(repository(t), ".build", "bin", folder, "bin", name)
 	if _, err := os.Stat(path); err != nil {
 		t.Fatalf("%s is missing; run make deps-workloads", name)
 	}

@@ -28,7 +28,9 @@ func TestPageFromVault(t *testing.T) {
 		return string(text)
 	}
 	exports := "export PATH=$PATH:" + filepath.Dir(programs.Path(t, "vault")) + " " + strings.Join(programs.VaultEnv(s.dir, vault.Address, vault.Token)[1:], " ") + "\n"
-	s.run(exports + `vault kv put secret/prod/db password=correct-horse; vault secrets enable transit
+	s.run(exports + `vault kv put secret/prod/db password=correct-horse; vault secrets enable transit; vault auth enable approle
+		echo 'path "secret/+/prod/*" { capabilities = ["read", "list", "update"] } path "transit/decrypt/sops" { capabilities = ["update"] }' | vault policy write web -
+		vault write auth/approle/role/web token_policies=web
 		echo 'password: from-sops' >secrets.yaml; sops encrypt --in-place --hc-vault-transit $VAULT_ADDR/v1/transit/keys/sops secrets.yaml`)
 	s.run(exports + regexp.MustCompile("(?s)## Import a key from Vault.*?```sh\n(.*?)```").FindStringSubmatch(read("encryption.md"))[1])
 	if got := s.run(exports + "VAULT_TOKEN=$(vault token create -policy=default -field=token) vault read secret/data/none 2>&1 || true"); !strings.Contains(got, "Code: 403") {

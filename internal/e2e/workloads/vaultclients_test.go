@@ -29,6 +29,7 @@ var vaultScripts = []struct {
 	{"imported.sh", prepareImportedTrees},
 	{"transit.sh", prepareTransit},
 	{"database.sh", prepareDatabaseRoles},
+	{"opentofu.sh", nil},
 }
 
 // TestVaultsClientsGetTheSameAnswers runs each part of the script at a real Vault and at the agent, and compares what it prints.

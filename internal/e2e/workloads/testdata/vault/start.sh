@@ -4,6 +4,9 @@ vault status | grep Sealed | tr -s ' '
 vault token lookup -format=json | jq -c '.data | {type, renewable, period, num_uses, alive: (.ttl > 0)}'
 vault token renew -format=json | jq -c '.auth | {renewable, lease_duration, same: (.client_token == env.VAULT_TOKEN)}'
 vault secrets list -format=json | jq -c '."secret/" | {type, options}'
+child=$(vault token create -ttl=20m -explicit-max-ttl=20m -renewable=false -field=token)
+VAULT_TOKEN=$child vault token lookup -format=json | jq -c '.data | {renewable, orphan, period, creation_ttl, own: (.id == "'$child'")}'
+VAULT_TOKEN=$child fails vault token renew
 VAULT_TOKEN=wrong fails vault token lookup
 VAULT_TOKEN= fails vault login wrong
 (token=$VAULT_TOKEN && unset VAULT_TOKEN && vault login -no-print "$token" && vault kv get -field=user secret/app && echo)

@@ -1,0 +1,85 @@
+package vault
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A child token has the rights of the agent's token until it ends. The agent stores nothing about it, so it outlasts a restart:
+//
+//	wvc.CREATED.ENDS.RANDOM.MAC   times in seconds since 1970; the HMAC-SHA256 of the rest under the agent's token, in hexadecimal
+
+func (s *Server) signChild(claims string) string {
+	mac := hmac.New(sha256.New, []byte(s.token))
+	mac.Write([]byte(claims))
+	return fmt.Sprintf("%s.%x", claims, mac.Sum(nil))
+}
+
+// findToken reports whether a text is the agent's token, or a child that has not ended.
+func (s *Server) findToken(text string) (_ token, isValid bool) {
+	parts := strings.Split(text, ".")
+	if len(parts) != 5 || !hmac.Equal([]byte(text), []byte(s.signChild(strings.Join(parts[:4], ".")))) {
+		return s.ownToken(), s.isToken(text)
+	}
+	created, _ := strconv.ParseInt(parts[1], 10, 64) // the agent has written both
+	ends, _ := strconv.ParseInt(parts[2], 10, 64)
+	return token{text, time.Unix(created, 0), time.Unix(ends, 0)}, time.Now().Unix() < ends
+}
+
+// createChild serves clients that work with a short-lived token, such as OpenTofu's provider. It refuses the restrictions that it cannot keep.
+func (s *Server) createChild(_ context.Context, r *Request) (*Response, error) {
+	var body struct {
+		ID          string
+		Policies    []string
+		TTL, Period seconds
+		Lease       seconds // the former name of TTL
+		MaxTTL      seconds `json:"explicit_max_ttl"`
+		Uses        int     `json:"num_uses"`
+	}
+	if err := r.Decode(&body); err != nil {
+		return nil, err
+	}
+	if r.Operation != Write || r.Path != "" || body.ID != "" || len(body.Policies) > 0 || body.Period != 0 || body.Uses != 0 {
+		return nil, Unsupported("create tokens with a role, id, policies, period or num_uses; a child has all rights of the agent")
+	}
+	now, ttl := time.Now().Unix(), int64(defaultTTL)
+	for _, limit := range []seconds{body.TTL, body.Lease, body.MaxTTL} {
+		if limit > 0 {
+			ttl = min(ttl, int64(limit))
+		}
+	}
+	if parent := r.token.ends; !parent.IsZero() {
+		ttl = min(ttl, parent.Unix()-now)
+	}
+	child, _ := s.findToken(s.signChild(fmt.Sprintf("wvc.%d.%d.%s", now, now+ttl, rand.Text())))
+	return child.issued(ttl), nil
+}
+
+// seconds is a duration as Vault's API takes it: a number of seconds, or a text such as "90m" or "2d".
+type seconds int64
+
+func (s *seconds) UnmarshalJSON(data []byte) error {
+	text, unit := strings.Trim(string(data), `"`), int64(1)
+	if text == "" || text == "null" {
+		return nil
+	}
+	if days, inDays := strings.CutSuffix(text, "d"); inDays {
+		text, unit = days, 24*60*60
+	}
+	if number, err := strconv.ParseUint(text, 10, 32); err == nil {
+		*s = seconds(int64(number) * unit)
+		return nil
+	}
+	duration, err := time.ParseDuration(text)
+	if err != nil || unit != 1 || duration < 0 {
+		return fmt.Errorf("invalid duration %s", data)
+	}
+	*s = seconds((duration + time.Second - 1) / time.Second)
+	return nil
+}

@@ -1,0 +1,116 @@
+package vaultdraft
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl"
+	"github.com/hashicorp/hcl/hcl/ast"
+)
+
+// rule is what a policy says about one path. See https://developer.hashicorp.com/vault/docs/concepts/policies.
+type rule struct {
+	path string
+	pattern
+	capabilities []string
+	restriction  string // a key that Warder cannot enforce, such as allowed_parameters
+	isTemplate   bool   // the pattern then has all paths that the template can become
+}
+
+// unknownRules stand for a policy that cannot be read. It may deny anything.
+var unknownRules = []rule{{path: "*", pattern: parsePattern("*"), capabilities: []string{"deny"}, isTemplate: true}}
+
+// oldCapabilities has the meaning of each value of the deprecated key "policy".
+var oldCapabilities = map[string]string{
+	"deny": "deny", "read": "read list", "write": "create read update delete list", "sudo": "create read update delete list sudo",
+}
+
+// parseRules parses a policy in HCL or JSON. It merges the rules for the same path, as Vault does.
+func parseRules(text string) (rules []rule, err error) {
+	defer func() {
+		if recover() != nil { // the library panics for some malformed strings
+			rules, err = nil, errors.New("invalid HCL")
+		}
+	}()
+	file, err := hcl.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	for _, item := range file.Node.(*ast.ObjectList).Filter("path").Items {
+		r, err := parseRule(item)
+		if err != nil {
+			return nil, err
+		}
+		if at := slices.IndexFunc(rules, func(other rule) bool { return other.path == r.path }); at < 0 {
+			rules = append(rules, r)
+		} else {
+			rules[at].capabilities, rules[at].restriction = append(rules[at].capabilities, r.capabilities...), cmp.Or(rules[at].restriction, r.restriction)
+		}
+	}
+	return rules, nil
+}
+
+func parseRule(item *ast.ObjectItem) (r rule, err error) {
+	body, isObject := item.Val.(*ast.ObjectType)
+	if !isObject || len(item.Keys) != 1 {
+		return r, fmt.Errorf("line %d is not a rule for one path", item.Val.Pos().Line)
+	}
+	var decoded struct {
+		Policy       string
+		Capabilities []string
+	}
+	if err := hcl.DecodeObject(&decoded, body); err != nil {
+		return r, err
+	}
+	r.path = strings.TrimPrefix(item.Keys[0].Token.Value().(string), "/")
+	r.pattern, r.capabilities = parsePattern(r.path), append(decoded.Capabilities, strings.Fields(oldCapabilities[decoded.Policy])...)
+	if start, _, isTemplate := strings.Cut(r.path, "{{"); isTemplate {
+		r.pattern, r.isTemplate = parsePattern(start+"*"), true
+	}
+	for _, setting := range body.List.Items {
+		if key := fmt.Sprint(setting.Keys[0].Token.Value()); !slices.Contains([]string{"capabilities", "policy", "comment", "subscribe_event_types"}, key) {
+			r.restriction = key
+		}
+	}
+	return r, nil
+}
+
+func (r rule) denies() bool { return slices.Contains(r.capabilities, "deny") }
+
+// permits reports whether the rule gives a capability without any restriction.
+func (r rule) permits(capability string) bool {
+	return !r.denies() && r.restriction == "" && slices.Contains(r.capabilities, capability)
+}
+
+// firstWildcard returns the position of the first "+" or of the final "*", or the largest number for an exact path.
+func (r rule) firstWildcard() int {
+	switch {
+	case r.segments[0] == "+" || strings.Contains(r.path, "/+"):
+		return strings.Index(r.path, "+")
+	case r.isPrefix:
+		return len(r.path) - 1
+	}
+	return math.MaxInt
+}
+
+func (r rule) isExact() bool { return r.firstWildcard() == math.MaxInt }
+
+// overrides reports whether r can decide instead of the other rule where both match. Of all rules in a token's policies, Vault uses only the
+// one with the highest priority.
+func (r rule) overrides(other rule) bool {
+	if r.isTemplate || r.path == other.path {
+		return r.isTemplate || r.denies() || r.restriction != ""
+	}
+	rank := func(r rule) []int {
+		isWhole, wildcards := 1, len(r.segments)-len(slices.DeleteFunc(slices.Clone(r.segments), func(s string) bool { return s == "+" }))
+		if r.isPrefix {
+			isWhole = 0
+		}
+		return []int{r.firstWildcard(), isWhole, -wildcards, len(r.path)}
+	}
+	return cmp.Or(slices.Compare(rank(r), rank(other)), strings.Compare(strings.TrimSuffix(r.path, "*"), strings.TrimSuffix(other.path, "*"))) > 0
+}

@@ -1,0 +1,68 @@
+package daemon_test
+
+import (
+	"encoding/base64"
+	"encoding/pem"
+	"strings"
+	"testing"
+
+	"filippo.io/mldsa"
+	mldsax509 "filippo.io/mldsa/x509"
+)
+
+func TestMLDSAKeysRotateAndOutlastARestore(t *testing.T) {
+	f := newOperatorFixture(t)
+	f.setUpRecovery("shares")
+	files := map[string]string{"empty": "", "small": strings.Repeat("x", 64<<10), "large": strings.Repeat("x", 64<<10+1)}
+	signAll := func(flags, version string) {
+		t.Helper()
+		block, _ := pem.Decode([]byte(f.warder("key show boot --public --version " + version)))
+		public, err := mldsax509.ParsePKIXPublicKey(block.Bytes)
+		f.check(err)
+		for name, text := range files {
+			f.writeFile(name, []byte(text))
+			signature, _ := base64.StdEncoding.DecodeString(strings.TrimSpace(f.warder("key sign boot $DIR/" + name + " --algorithm ml-dsa-65" + flags)))
+			if err := mldsa.Verify(public.(*mldsa.PublicKey), []byte(text), signature, nil); err != nil {
+				t.Errorf("version %s, %s file: %v", version, name, err)
+			}
+		}
+	}
+	f.warder("key create boot --algorithm ml-dsa-65 --custody sealed --purpose firmware --owner workload:default/build", "ml-dsa-65")
+	signAll("", "1")
+	f.warder("key rotate boot --yes")
+	f.warder("firmware list boot", `(?s)( digest .*){3}`)
+	f.restore(f.backUp("", "full"))
+	f.retry("key show boot")
+	signAll("", "2")
+	signAll(" --key-version 1", "1")
+	f.warder("key destroy boot 1 --yes")
+	f.fails("key sign boot $DIR/large --algorithm ml-dsa-65 --key-version 1", "destroyed")
+	f.pipe(`forbid (principal, action == Action::"key.sign", resource) when { context.algorithm == "ml-dsa-65" };`, "policy put system/classic -")
+	f.fails("key sign boot $DIR/large --algorithm ml-dsa-65", "policies system/classic")
+}
+
+func TestWhatCannotUseMLDSASaysSo(t *testing.T) {
+	f := newOperatorFixture(t)
+	const flags = " --purpose firmware --owner workload:default/build"
+	key, err := mldsa.GenerateKey(mldsa.MLDSA44())
+	f.check(err)
+	der, err := mldsax509.MarshalPKCS8PrivateKey(key)
+	f.check(err)
+	f.writeFile("key", der)
+	f.warder("key import boot $DIR/key --custody sealed"+flags, "ml-dsa-44")
+	f.warder("key create ed --algorithm ed25519 --custody sealed" + flags)
+	for command, want := range map[string]string{
+		"key create other --algorithm ml-dsa-44" + flags:                                  `choose custody "sealed"`,
+		"key import other $DIR/key" + flags:                                               `choose custody "sealed"`,
+		"firmware sign boot " + newerImage + " --out $DIR/out":                            "MCUboot cannot verify ml-dsa-44",
+		"firmware certify boot --subject CN=a":                                            "cannot sign certificates with ml-dsa-44",
+		"device ca create plant/ca --subject CN=a --algorithm ml-dsa-44 --custody sealed": "cannot sign certificates with ml-dsa-44",
+		"agent sign boot --input $DIR/key --module $DIR/key -- true":                      "cannot pass on signatures of ml-dsa-44",
+		"key sign boot --algorithm ml-dsa-44 --digest " + strings.Repeat("00", 64):        "signs no digest",
+		"key sign boot $DIR/key":                                                          "the key uses ml-dsa-44",
+		"key sign ed - --algorithm ml-dsa-44":                                             "the key uses ed25519",
+		"key sign boot - --algorithm ml-dsa-44 --key-version 2":                           "no such version",
+	} {
+		f.fails(command, want)
+	}
+}
