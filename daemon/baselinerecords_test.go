@@ -80,7 +80,10 @@ func (n *testNode) createBaselineDevices(t *testing.T, bodies map[string]string)
 		n.callJSON(t, method, bodies[method])
 	}
 	n.callJSON(t, "DeviceCAService/CreateDeviceCA", strings.Replace(bodies["DeviceCAService/CreateDeviceCA"], canaryName, "successor", 1))
-	n.callJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"default","name":"`+canaryName+`","ca":"successor","subject":"CN={name}","lifetime":"60s"}}`)
+	for _, issuer := range []string{canaryName, "successor"} {
+		n.callJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"default","name":"`+canaryName+`","ca":"`+issuer+`","subject":"CN={name}",
+			"lifetime":"60s","server":true,"ipAddresses":["192.0.2.40"]}}`)
+	}
 	for _, method := range []string{"FleetService/ImportDevices", "FleetService/DeleteDevice"} {
 		n.callJSON(t, method, strings.ReplaceAll(bodies[method], canaryName, "deleted"))
 	}
@@ -101,7 +104,7 @@ func (n *testNode) createBaselineEnrolment(t *testing.T) []recordedCall {
 	n.callJSON(t, "DeviceCAService/CreateDeviceCA", `{`+name+`,"subject":"CN=presses","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","custody":"KEY_CUSTODY_SEALED",
 		"lifetime":"864000s","crlLifetime":"604800s"}`)
 	n.callJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{`+name+`,"ca":"press","subject":"CN={name}","lifetime":"604800s","groups":["presses"]}}`)
-	token := n.callJSON(t, "DeviceService/CreateEnrolmentToken", `{`+name+`,"ttl":"3600s","profile":"press","groups":["own"]}`)["token"]
+	token := n.callJSON(t, "DeviceService/CreateEnrolmentToken", `{`+name+`,"ttl":"3600s","profile":"press","groups":["own"],"revokeEarlier":true}`)["token"]
 	_, csr := newRequest(t)
 	n.checkReason(t, "enrol", n.caller(t, nil), "/warder.v1.DeviceService/EnrolDevice", fmt.Sprintf(`{"token":%q,"csr":%q}`, token, base64.StdEncoding.EncodeToString(csr)), "")
 	return []recordedCall{

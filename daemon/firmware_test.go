@@ -106,7 +106,9 @@ func TestRestoreListsWhatDevicesWouldRegain(t *testing.T) {
 	f.backUp("", "incremental")
 	f.loseDisk()
 	restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
-	f.fails(restore, "device plant/a was revoked", "profile plant/meters was changed", "delegated tokens of series", "default/boot has signed version 1.2.0")
+	f.fails(restore, "keeps +device plant/a was revoked", "keeps +the delegated tokens", "undoes +device profile plant/meters was changed")
+	restore += " --readmit-devices"
+	f.fails(restore, "undoes +device plant/a was revoked", "undoes +the delegated tokens of series", "default/boot has signed version 1.2.0")
 	f.warder(restore + " --undo-revocations")
 	f.wantRevoked()
 	f.warder("identity renew" + asDevice)

@@ -331,7 +331,9 @@ func TestManufacturerCertificates(t *testing.T) {
 	if !f.obtain(genuine("SN_1"), enrolPath, "", key).Leaf.Equal(first.Leaf) {
 		t.Error("a repeated request has got another certificate")
 	}
-	f.refuses(genuine("SN_1"), enrolPath, "", newDeviceKey(t).csr, "^409 ")
+	f.refuses(genuine("SN_1"), enrolPath, "", newDeviceKey(t).csr, `(?s)^409 device:plant/sn-1 with the ID "SN_1".*warder device replace NAME --id ID`)
+	f.warder("device replace plant/sn-1 --id SN_1 --yes")
+	f.obtain(genuine("SN_1"), enrolPath, "", newDeviceKey(t))
 	f.obtain(genuine("SN-1"), enrolPath, "", key)
 	f.warder("device list -n plant", `plant/sn-1 +SN_1 .*active`, `plant/sn-1-[0-9a-f]{12} +SN-1 .*active`)
 	f.warder("identity show device:plant/sn-1", "groups +meters")

@@ -3,7 +3,6 @@ package daemon_test
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -28,7 +27,9 @@ type agingFleet struct {
 	born    time.Duration // the clock offset of the first day
 	elapsed time.Duration
 	devices []*agingDevice
-	broker  *simulatedDevice // has no certificate
+	broker  *simulatedDevice
+	agent   *simulatedDevice                // fetches the broker's files, without a certificate
+	lists   map[string]*x509.RevocationList // the broker's newest, by the CA's name
 	root    makersRoot
 	seen    map[string]int // what has happened, to show that the run has covered it
 }
@@ -67,7 +68,10 @@ func TestFleetLivesForDecades(t *testing.T) {
 		}
 	}
 	t.Log(f.seen)
-	for _, what := range []string{"a renewal after three years", "a lost answer", "a certificate that a restore lost", "a refused return", "a new root", "a deleted CA", "an archived reading"} {
+	for _, what := range []string{
+		"a renewal after three years", "a lost answer", "a certificate that a restore lost", "a refused return", "a new root", "a deleted CA", "an archived reading",
+		"a kept revocation", "a verified broker", "a broker that waits for a device", "a broker that has moved", "a listed certificate",
+	} {
 		if f.seen[what] == 0 {
 			t.Errorf("the run lacks %s", what)
 		}
@@ -96,12 +100,18 @@ func openRecordedFleet(t *testing.T) *agingFleet {
 		d.readings, _ = os.ReadFile(folder + "/feed.jsonl") // only Warder's own client has signed one
 		f.devices, f.node.authority = append(f.devices, d), string(d.anchors)
 	}
-	f.broker = f.newDevice("broker", "")
+	f.broker, f.agent, f.lists = f.newDevice("broker", "brokers"), f.newDevice("agent", ""), map[string]*x509.RevocationList{}
 	f.clockOffset.Store(int64(f.born))
 	f.run = f.node.launch(t)
 	f.node.socketClient(t)
 	f.retry("operator certificate admin --socket $SOCKET --out $DIR/admin")
 	f.setUpRecovery("shares")
+	f.age(f.born)
+	f.putProfile("brokers", "devices")
+	f.check(f.broker.renewOverEST(f.invite(f.broker)))
+	for _, d := range f.devices { // release 0.2.0 wrote no device CA, so the factory did
+		d.deviceCAs = f.broker.anchors
+	}
 	return f
 }
 
@@ -125,8 +135,10 @@ func (f *agingFleet) plan() map[time.Duration][]func() {
 	between(22, 24, call("ClusterService/RotateRoot", `{}`))
 	between(4, 12, f.loseAnHour)
 	between(12, 21, f.loseAnHour)
+	between(2, 4, f.loseARevocation)
+	between(21, 22, f.loseARevocation)
 	between(8, 9, func() { f.rotateCA("second", true) })
-	between(17, 20, func() { f.rotateCA("third", false) })
+	between(12, 14, func() { f.rotateCA("third", false) })
 	between(15, 17, func() {
 		call("ClusterService/RotateAuthority", `{}`)()
 		f.age(f.born + f.elapsed)
@@ -195,16 +207,39 @@ func (f *agingFleet) loseAnHour() {
 	f.age(f.born + f.elapsed + 2*time.Hour)
 }
 
+// loseARevocation restores a backup, after which a device has renewed and was revoked. A later backup has both.
+func (f *agingFleet) loseARevocation() {
+	d := f.addDevice()
+	backup := f.backUp("--full --socket $SOCKET", "full")
+	f.renew(d)
+	d.revoked = true
+	f.node.callJSON(f.t, "FleetService/SetDeviceState", `{"namespace":"plant","name":"`+d.name+`","state":"DEVICE_STATE_REVOKED"}`)
+	f.fetchBrokersFiles()
+	f.backUp("--socket $SOCKET", "incremental")
+	f.restore(backup + " --undo-revocations") // the command warns, because the backups are from its future
+	f.age(f.born + f.elapsed + time.Hour)
+	f.seen["a kept revocation"]++
+}
+
 // rotateCA moves all profiles to a new CA, which is under the maker's root or self-signed.
 func (f *agingFleet) rotateCA(name string, underRoot bool) {
 	f.node.callJSON(f.t, "DeviceCAService/CreateDeviceCA", fmt.Sprintf(newDeviceCA, name, underRoot))
 	if underRoot {
 		f.install(name)
 	}
-	for profile, settings := range map[string]string{"meters": `"lifetime":"31536000s","renewAfterExpiry":"94608000s"`, "lamps": `"lifetime":"315360000s"`} {
-		f.node.callJSON(f.t, "DeviceCAService/PutDeviceProfile",
-			fmt.Sprintf(`{"profile":{"namespace":"plant","name":%q,"ca":%q,"subject":"CN={name}","groups":["meters"],%s}}`, profile, name, settings))
+	for _, profile := range []string{"brokers", "meters", "lamps"} {
+		f.putProfile(profile, name)
 	}
+}
+
+func (f *agingFleet) putProfile(name, issuer string) {
+	settings := map[string]string{
+		"meters":  `"lifetime":"31536000s","renewAfterExpiry":"94608000s"`,
+		"lamps":   `"lifetime":"315360000s"`,
+		"brokers": `"lifetime":"31536000s","renewAfterExpiry":"7776000s","server":true,"ipAddresses":["` + brokerAddress + `"]`,
+	}
+	f.node.callJSON(f.t, "DeviceCAService/PutDeviceProfile",
+		fmt.Sprintf(`{"profile":{"namespace":"plant","name":%q,"ca":%q,"subject":"CN={name}","groups":["meters"],%s}}`, name, issuer, settings[name]))
 }
 
 func (f *agingFleet) install(name string) {
@@ -233,7 +268,7 @@ func (f *agingFleet) runDevices() {
 		leaf := d.certificate.Leaf
 		switch isDue := leaf.NotAfter.Sub(f.node.clock()) < leaf.NotAfter.Sub(leaf.NotBefore)/3; {
 		case d.revoked:
-			d.anchors = f.broker.anchors // a thief does not depend on verifying the node
+			d.anchors = f.agent.anchors // a thief does not depend on verifying the node
 			if renewal, token := d.obtain("", newDeviceKey(f.t).PrivateKey), d.signReading(); renewal == nil || token == nil || !strings.Contains(renewal.Error(), ": 401 ") {
 				f.t.Errorf("%s was revoked, and gets: %v; %v", d.name, renewal, token)
 			}
@@ -269,37 +304,67 @@ func (f *agingFleet) renew(d *agingDevice) {
 	}
 }
 
-// checkBroker fetches what "warder agent crl plant/devices --ca-out" does, and checks whom a broker would then admit.
-func (f *agingFleet) checkBroker() {
+// fetchBrokersFiles fetches what "warder agent crl plant/devices --ca-out" does. It updates f.lists, and returns the CAs.
+func (f *agingFleet) fetchBrokersFiles() (authorities []*x509.Certificate) {
 	fetch := func(path string) []byte {
-		text, err := f.broker.send(path, "", nil)
+		text, err := f.agent.send(path, "", nil)
 		if err != nil {
-			f.t.Fatalf("the broker: %v", err)
+			f.t.Fatalf("the broker's agent: %v", err)
 		}
 		return text
 	}
-	f.broker.anchors = fetch("/authority/ca.pem")
-	var authorities []*x509.Certificate
-	var lists []*x509.RevocationList
+	f.agent.anchors = fetch("/authority/ca.pem")
 	for _, name := range strings.Fields(string(fetch("/device-ca/plant/devices.issuers"))) {
-		for block, rest := pem.Decode(fetch("/device-ca/" + name + ".pem")); block != nil; block, rest = pem.Decode(rest) {
-			one, err := x509.ParseCertificate(block.Bytes)
-			f.check(err)
-			authorities = append(authorities, one)
+		chain := parseAll(f.t, fetch("/device-ca/"+name+".pem"))
+		list, err := x509.ParseRevocationList(fetch("/device-ca/" + name + ".crl"))
+		f.check(err)
+		f.check(list.CheckSignatureFrom(chain[0]))
+		if old := f.lists[list.Issuer.String()]; old != nil && list.Number.Cmp(old.Number) < 0 { // strongSwan would keep the old one
+			f.t.Errorf("the list of %s falls from number %s to %s", name, old.Number, list.Number)
 		}
-		if list, err := x509.ParseRevocationList(fetch("/device-ca/" + name + ".crl")); err == nil && list.NextUpdate.After(f.node.clock()) {
-			lists = append(lists, list)
+		authorities, f.lists[list.Issuer.String()] = append(authorities, chain...), list
+	}
+	return authorities
+}
+
+// checkBroker renews the broker's certificate, and connects each device to it.
+func (f *agingFleet) checkBroker() {
+	authorities, now := f.fetchBrokersFiles(), f.node.clock()
+	f.check(f.broker.renewOverEST(""))
+	admit := func(leaf *x509.Certificate) error {
+		if _, err := leaf.Verify(trustOf(authorities, now)); err != nil {
+			return err
 		}
+		list := f.lists[leaf.Issuer.String()]
+		if now.Before(list.ThisUpdate) || now.After(list.NextUpdate) {
+			return errors.New("the list is not valid")
+		}
+		if slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(leaf.SerialNumber) == 0 }) {
+			f.seen["a listed certificate"]++
+			return errors.New("the certificate is revoked")
+		}
+		return nil
+	}
+	year, issuer := f.elapsed.Hours()/oneYear.Hours(), f.broker.certificate.Leaf.Issuer.CommonName
+	if issuer == "third" {
+		f.seen["a broker that has moved"]++
 	}
 	for _, d := range f.devices {
-		leaf := d.certificate.Leaf
-		chains, err := leaf.Verify(trustOf(authorities, f.node.clock()))
-		admitted := err == nil && slices.ContainsFunc(lists, func(list *x509.RevocationList) bool {
-			isListed := slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(leaf.SerialNumber) == 0 })
-			return list.CheckSignatureFrom(chains[0][1]) == nil && !isListed
-		})
-		if admitted == d.revoked && (d.revoked || d.wakes <= f.elapsed) {
-			f.t.Errorf("in year %.2f, %s is revoked: %t, admitted by the broker: %t (%v)", f.elapsed.Hours()/oneYear.Hours(), d.name, d.revoked, admitted, err)
+		anchors := d.deviceCAs
+		ofDevice, ofBroker := handshake(d.simulatedDevice, anchors, f.broker, admit)
+		isInUse := !d.revoked && d.wakes <= f.elapsed
+		if d.revoked && ofBroker == nil || isInUse && ofBroker != nil {
+			f.t.Errorf("in year %.2f, %s is revoked: %t, and the broker says: %v", year, d.name, d.revoked, ofBroker)
+		}
+		if !isInUse || anchors == nil { // the first client fetches none in a late renewal
+			continue
+		}
+		if ofDevice != nil {
+			f.t.Errorf("in year %.2f, %s refuses the broker's certificate from %s: %v", year, d.name, issuer, ofDevice)
+		}
+		f.seen["a verified broker"]++
+		if _, err := authorities[len(authorities)-1].Verify(trustOf(parseAll(f.t, anchors), now)); err != nil {
+			f.seen["a broker that waits for a device"]++
 		}
 	}
 }

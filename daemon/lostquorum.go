@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"warder/daemon/core/seal"
+	"warder/daemon/devices/ca"
 	"warder/internal/wait"
+	"warder/keystore/kv"
 )
 
 // A node recovers from a lost quorum in these steps. After a crash it repeats steps 2 to 4.
@@ -63,6 +65,9 @@ func (m *member) evictOtherMembers(ctx context.Context) error {
 	}
 	if err := m.keeper.EvictOthers(ctx); err != nil {
 		return err
+	}
+	if err := m.db.Update(ctx, func(tx *kv.Tx) error { return ca.RaiseListNumbers(tx, m.program.Clock()) }); err != nil {
+		m.logger.Warn("the numbers of the devices' revocation lists may have fallen", "error", err) // a damaged CA must not stop the recovery
 	}
 	evicted, err := m.keeper.Evictions(ctx)
 	if err != nil {

@@ -23,6 +23,8 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/upgrade"
+	"warder/daemon/devices"
+	"warder/daemon/devices/ca"
 	"warder/daemon/secrets/signingkey"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/risk/ledger"
@@ -40,7 +42,7 @@ func newRestorer(env *environment) *backup.Restorer {
 	}
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
-		Warnings: env.restoreWarnings, Finders: finders,
+		Warnings: env.restoreWarnings, Keep: devices.KeepRevocations(env.program.Clock), Finders: finders,
 	})
 }
 
@@ -205,7 +207,8 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	err := r.restored.DB.Update(ctx, func(tx *kv.Tx) (err error) {
 		now := r.program.Clock()
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
-		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now), signingkey.NoteRestore(tx, now), ledger.NoteRestore(tx, now))
+		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now), signingkey.NoteRestore(tx, now),
+			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now))
 	})
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)

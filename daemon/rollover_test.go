@@ -74,6 +74,22 @@ func TestDevicesOutliveTheClustersFirstCA(t *testing.T) {
 	}
 }
 
+func TestDeviceMissesEightRotationsOfTheClustersCA(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a node reads its clock once in a second") // TestNodesOutlastEightRotations has the quick form
+	}
+	f := newFleetFixture(t, "")
+	asDevice := f.enrol("a")
+	f.age(0)
+	d := f.enrolOverEST("b", "meters")
+	for range 8 {
+		f.warder("operator rotate authority --yes")
+		f.warder("operator rotate authority --drop-old --yes")
+	}
+	f.check(d.renewOverEST(""))
+	f.warder("identity renew" + asDevice)
+}
+
 // The cluster begins eight years ago, so that the commands run after the rotation of its CA.
 func TestCommandsFollowTheClustersCA(t *testing.T) {
 	t.Parallel()
@@ -151,9 +167,6 @@ func TestReadingsOutliveAnotherEnrolment(t *testing.T) {
 }
 
 func TestRestoreStrandsNoDevice(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a restore takes two seconds")
-	}
 	f := setUpFleet(newBackupFixture(t), "--lifetime 1d --renew-after-expiry 30d")
 	f.age(0)
 	renewed, asleep, stolen, replaced := f.enrolOverEST("renewed", "meters"), f.enrolOverEST("asleep", "meters"), f.enrolOverEST("stolen", "meters"), f.enrolOverEST("replaced", "meters")
@@ -191,9 +204,6 @@ func TestRestoreStrandsNoDevice(t *testing.T) {
 }
 
 func TestDeletingACAWaitsForCertificatesThatARestoreHasLost(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a restore takes two seconds")
-	}
 	f := setUpFleet(newBackupFixture(t), "--lifetime 10d --renew-after-expiry 5d")
 	f.age(0)
 	renewed := f.enrolOverEST("renewed", "meters")
@@ -229,9 +239,6 @@ func TestDeletingACAWaitsForCertificatesThatARestoreHasLost(t *testing.T) {
 }
 
 func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a restore takes two seconds")
-	}
 	f := setUpFleet(newBackupFixture(t), "")
 	f.warder("device ca create plant/other")
 	f.warder("device profile put plant/other --issuer other --group other")
@@ -244,25 +251,6 @@ func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
 	f.pipe("name\na\n", "device import - -n plant --profile meters")
 	f.warder("identity renew" + asDevice)
 	f.warder("feed token --out $DIR/feed" + asDevice)
-}
-
-// After an import, such a device renews as if it had never been revoked.
-func TestRestoreListsRevokedDevicesThatTheBackupLacks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a restore takes two seconds")
-	}
-	f := setUpFleet(newBackupFixture(t), "")
-	old := f.backUp("", "full")
-	for _, name := range []string{"stolen", "paused", "replaced", "honest"} {
-		f.enrol(name)
-	}
-	f.warder("device revoke plant/stolen --yes")
-	f.warder("device suspend plant/paused")
-	f.warder("device replace plant/replaced --id SN-2 --yes")
-	f.backUp("", "incremental")
-	f.loseDisk()
-	f.fails("backup restore "+old+" --socket $SOCKET --from $DIR/backups --yes", "--undo-revocations", "!honest",
-		"device plant/stolen .*revoked", "device plant/paused .*suspended", "device plant/replaced .*revoked")
 }
 
 // makersRoot is the offline root of a maker of devices.

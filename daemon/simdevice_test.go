@@ -28,6 +28,7 @@ type simulatedDevice struct {
 	name, profile string
 	certificate   *tls.Certificate
 	anchors       []byte // in PEM
+	deviceCAs     []byte // in PEM; they verify its broker
 	readings      []byte
 }
 
@@ -97,6 +98,7 @@ func (d *simulatedDevice) fetchAnchors() error {
 		}
 		d.anchors = append(d.anchors, pki.EncodePEM(one.Raw)...)
 	}
+	d.deviceCAs = d.anchors
 	return nil
 }
 
@@ -127,6 +129,7 @@ func (d *simulatedDevice) request(key *ecdsa.PrivateKey) string {
 func (d *simulatedDevice) renewLikeTheFirstClient() error {
 	key := d.certificate.PrivateKey.(*ecdsa.PrivateKey)
 	if d.node.clock().After(d.certificate.Leaf.NotAfter) {
+		d.deviceCAs = nil
 		return d.obtain("", key)
 	}
 	text, err := d.send("/warder.v1.IdentityService/RenewCertificate", "", fmt.Appendf(nil, `{"csr":%q}`, d.request(key)))
@@ -134,10 +137,11 @@ func (d *simulatedDevice) renewLikeTheFirstClient() error {
 		return err
 	}
 	var answer struct {
-		Certificate struct{ ChainPem, CaCertificatePem string }
+		Certificate struct{ ChainPem, CaCertificatePem, DeviceCaPem string }
 	}
 	failOn(d.t, json.Unmarshal(text, &answer))
 	d.certificate, d.anchors = certificateOf(d.t, answer.Certificate.ChainPem, key), []byte(answer.Certificate.CaCertificatePem)
+	d.deviceCAs = []byte(answer.Certificate.DeviceCaPem)
 	return nil
 }
 

@@ -40,7 +40,7 @@ func issueAndBindCertificate(ctx context.Context, authority *pki.Authority, iden
 // deviceIssuer is the proof of a caller whose certificate comes from a device CA.
 type deviceIssuer interface {
 	Renew(ctx context.Context, device identity.Principal, presented *x509.Certificate, csr []byte) (pki.Certificate, error)
-	AnchorsPEM(ctx context.Context, device identity.Principal) (string, error)
+	AnchorsPEM(ctx context.Context, device identity.Principal) (ofNodes, ofServers string, err error)
 }
 
 // Renew issues a new certificate to the caller. Mutual TLS has proved that the caller holds its current key, and
@@ -55,7 +55,7 @@ func Renew(ctx context.Context, authority *pki.Authority, identities *registry.R
 		}
 		message, err := rpc.FromCertificate(ctx, authority, renewed)
 		if err == nil {
-			message.CaCertificatePem, err = issuer.AnchorsPEM(ctx, caller.Principal)
+			message.CaCertificatePem, message.DeviceCaPem, err = issuer.AnchorsPEM(ctx, caller.Principal)
 		}
 		return message, err
 	}

@@ -35,7 +35,7 @@ type identityService struct {
 func NewIdentityService(identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string, unreached UnreachedFunc) *rpc.Service {
 	s := identityService{identities, authority, endSession, trustDomain, rpc.NewLister(), unreached}
 	return rpc.NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, rpc.Rows{
-		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: likeResume(identityTargetWithGroups), Judge: judgeCreateIdentity},
+		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups, Judge: judgeCreateIdentity},
 		"GetIdentity":       {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
 		"ListIdentities":    {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"SetIdentityGroups": {Action: policy.IdentitySetGroups, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups, Judge: judgeSetGroups},
@@ -43,7 +43,7 @@ func NewIdentityService(identities *registry.Registry, authority *pki.Authority,
 		"RenewCertificate":  {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: RenewalTarget},
 		"EndSession":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
 		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: judgeDisable},
-		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: likeResume(rpc.ExistingIdentityTarget), Judge: enables},
+		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ExistingIdentityTarget, Judge: enables},
 		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: access.Interrupts("ends the identity's certificates, tokens and leases")},
 	}).ForWorkloads("CreateIdentity", "SetIdentityGroups", "DisableIdentity", "EnableIdentity").
 		WithSteps(rpc.NewStep(s.CreateIdentity), rpc.NewStep(s.SetIdentityGroups), rpc.NewStep(s.DisableIdentity))

@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/pem"
 	"errors"
+	"fmt"
+	"net/netip"
 	"slices"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -22,6 +24,7 @@ import (
 	"warder/daemon/devices/fleet"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/signingkey"
+	"warder/internal/devicecert"
 	"warder/keystore/kv"
 )
 
@@ -91,7 +94,7 @@ func (s caService) ListDeviceCAs(ctx context.Context, _ *warderv1.ListDeviceCAsR
 
 func fromCA(authority ca.CA) *warderv1.DeviceCA {
 	message := &warderv1.DeviceCA{
-		Namespace: authority.Namespace.String(), Name: authority.Name.String(), Subject: authority.Subject, CrlLifetime: durationpb.New(authority.CRLLifetime),
+		Namespace: authority.Namespace.String(), Name: authority.Name.String(), Subject: authority.InstalledSubject(), CrlLifetime: durationpb.New(authority.CRLLifetime),
 		ChainPem: string(pki.EncodePEM(authority.Chain...)), RequestPem: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: authority.Request})),
 		Algorithm: secrets.KeyAlgorithms.Wire(authority.Key.Algorithm), Custody: secrets.KeyCustodies.Wire(authority.Key.Custody),
 	}
@@ -122,18 +125,22 @@ func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDe
 		Namespace: at.Namespace, Name: at.Name, Subject: m.GetSubject(), DNSNames: m.GetDnsNames(), Server: m.GetServer(), Lifetime: m.GetLifetime().AsDuration(),
 		RenewAfterExpiry: m.GetRenewAfterExpiry().AsDuration(), ListedOnly: m.GetListedOnly(), CRLURL: m.GetCrlUrl(),
 	}
-	var errs [4]error
+	var errs [5]error
 	p.CA, errs[0] = identity.ParseName(m.GetCa())
 	p.Groups, errs[1] = rpc.ToNames(m.GetGroups())
 	p.Manufacturers, errs[2] = toAuthorities("the manufacturers", m.GetManufacturersPem())
 	p.TPMMakers, errs[3] = toAuthorities("the TPMs' makers", m.GetTpmMakersPem())
+	if p.IPAddresses, errs[4] = devicecert.ParseAddresses(m.GetIpAddresses()); errs[4] != nil {
+		errs[4] = fmt.Errorf("%w: %w", signingkey.ErrInput, errs[4])
+	}
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}
-	if err := s.cas.PutProfile(ctx, p); err != nil {
+	if err := s.cas.PutProfile(ctx, p, request.GetMoveServersNow()); err != nil {
 		return nil, err
 	}
-	return &warderv1.PutDeviceProfileResponse{Profile: fromProfile(p), Warnings: s.cas.Review(ctx, p.Namespace, p.CA, p.Name)}, nil
+	warnings := append(s.cas.Review(ctx, p.Namespace, p.CA, p.Name), s.cas.ReviewServers(ctx, p.Namespace, p.Name)...)
+	return &warderv1.PutDeviceProfileResponse{Profile: fromProfile(p), Warnings: warnings}, nil
 }
 
 func toAuthorities(what, text string) ([][]byte, error) {
@@ -149,7 +156,7 @@ func fromProfile(p ca.Profile) *warderv1.DeviceProfile {
 		Namespace: p.Namespace.String(), Name: p.Name.String(), Ca: p.CA.String(), Subject: p.Subject, DnsNames: p.DNSNames, Server: p.Server,
 		Lifetime: durationpb.New(p.Lifetime), RenewAfterExpiry: durationpb.New(p.RenewAfterExpiry), ListedOnly: p.ListedOnly, CrlUrl: p.CRLURL,
 		ManufacturersPem: string(pki.EncodePEM(p.Manufacturers...)), TpmMakersPem: string(pki.EncodePEM(p.TPMMakers...)),
-		Groups: rpc.ConvertAll(p.Groups, identity.Name.String),
+		Groups: rpc.ConvertAll(p.Groups, identity.Name.String), IpAddresses: rpc.ConvertAll(p.IPAddresses, netip.Addr.String),
 	}
 }
 

@@ -26,8 +26,22 @@ func judgePutProfile(_ context.Context, tx *kv.Tx, change *access.Change) error 
 	if was.CA.String() != is.GetCa() {
 		change.Add(effect.Interrupts("moves the devices from the CA %s to %s, which their servers must trust", was.CA, is.GetCa()).ToAccept())
 	}
+	if change.Message.(*warderv1.PutDeviceProfileRequest).GetMoveServersNow() {
+		change.Add(effect.Interrupts("moves servers to the CA %s at once, so devices refuse them until they have renewed", is.GetCa()).ToAccept())
+	}
 	if is.GetRenewAfterExpiry().AsDuration() < was.RenewAfterExpiry {
 		change.Add(effect.Interrupts("shortens renew_after_expiry, also for devices that are away now").ToAccept())
+	}
+	return nil
+}
+
+// judgeToken finds no loosening in a station's routine token, for which the target has no Control. The import and the station's permit have loosened.
+func judgeToken(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	if change.Target.Control != nil {
+		change.Add(effect.Loosens("lets the token's holder enrol as the device"))
+	}
+	if change.Message.(*warderv1.CreateEnrolmentTokenRequest).GetRevokeEarlier() {
+		change.Add(effect.Interrupts("ends the device's unused tokens"))
 	}
 	return nil
 }

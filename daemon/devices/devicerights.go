@@ -3,7 +3,9 @@ package devices
 import (
 	"context"
 
+	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/enrolment"
@@ -21,6 +23,22 @@ func judgeTokenProfile(_ context.Context, tx *kv.Tx, change *access.Change) erro
 		change.Needs = append(change.Needs, access.Permission{Action: deviceImport, Resource: policy.Resource{Type: policy.Namespace, Namespace: token.Device.Namespace}})
 	}
 	return err
+}
+
+// identityJudges make the RPCs of identities need all that resuming needs, where they would end a device's suspension.
+func identityJudges() map[string]access.Judge {
+	judge := func(_ context.Context, tx *kv.Tx, change *access.Change) error {
+		p := change.Target.Object.(identity.Principal)
+		if p.Kind != identity.Device {
+			return nil
+		}
+		isSuspended, err := fleet.IsSuspended(tx, p)
+		if isSuspended {
+			change.Needs = append(change.Needs, permissionToResume(policy.Resource{Type: policy.Device, Namespace: p.Namespace, Name: p.Name}))
+		}
+		return err
+	}
+	return map[string]access.Judge{warderv1connect.IdentityServiceCreateIdentityProcedure: judge, warderv1connect.IdentityServiceEnableIdentityProcedure: judge}
 }
 
 func permissionToResume(device policy.Resource) access.Permission {

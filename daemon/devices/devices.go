@@ -27,9 +27,6 @@ import (
 	"warder/keystore/kv"
 )
 
-// Restores is the part of devices in a restore.
-var Restores = feature.Restores{"devices": {enrolment.FindRevocations, ca.FindRevocations, fleet.FindRevocations, delegation.FindRevocations, firmware.FindRevocations}}
-
 // FollowIdentities returns the observer that revokes certificates and delegated tokens together with their identity.
 func FollowIdentities(clock func() time.Time) registry.Observer {
 	return func(tx *kv.Tx, before, after registry.Identity) error {
@@ -64,6 +61,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		},
 		Routes:         append(public.routes(), feature.Routes(server, est.Paths()...)...),
 		Authenticators: server.Authenticators(),
+		Judges:         identityJudges(),
 		Loops:          []func(context.Context) error{devices.Run},
 		Jobs: []feature.Job{
 			{Every: time.Minute, When: n.Current, Run: devices.StoreContacts},

@@ -29,25 +29,26 @@ type deviceService struct {
 // NewDeviceService returns warder.v1.DeviceService.
 func NewDeviceService(devices *fleet.Store, identities *registry.Registry, authority *pki.Authority) *rpc.Service {
 	s, token := deviceService{devices, identities, authority}, admission.InMessage(identity.Device)
-	judgeToken := access.Both(access.Loosens("lets the token's holder enrol as the device"), judgeTokenProfile)
 	return rpc.NewService[warderv1connect.DeviceServiceHandler](warderv1connect.NewDeviceServiceHandler, s, rpc.Rows{
-		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget, Judge: judgeToken},
+		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget, Judge: access.Both(judgeToken, judgeTokenProfile)},
 		"RenewDevice":          {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: deviceRenewalTarget},
 		"EnrolDevice":          {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: s.enrolmentTarget},
 		"ChallengeTPM":         {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByCaller(policy.Device)},
-	})
+	}).ForWorkloads("CreateEnrolmentToken")
 }
 
 func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warderv1.CreateEnrolmentTokenRequest) (*warderv1.CreateEnrolmentTokenResponse, error) {
 	token := rpc.AuthorizedObject[enrolment.Token](ctx)
 	lacksProfile := token.Profile.IsZero() && s.fleet.HasProfiles(ctx, token.Device.Namespace)
-	text, expires, err := s.fleet.Invite(ctx, rpc.CallerAsTokenCreator(ctx), token, request.GetTtl().AsDuration())
+	text, expires, err := s.fleet.Invite(ctx, rpc.CallerAsTokenCreator(ctx), token, request.GetTtl().AsDuration(), request.GetRevokeEarlier())
 	return &warderv1.CreateEnrolmentTokenResponse{Token: text, ExpiresAt: rpc.Timestamp(expires), LacksProfile: lacksProfile}, err
 }
 
 // invitationTarget resolves a request for an enrolment token, which sets the device's groups. A token for a registered device lets its holder
 // take that device's place, so it also needs the right to issue certificates for the device.
-func (s deviceService) invitationTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
+//
+// A workload can hold no right to give groups without an approval. Its permit names this action on purpose, so it covers a routine token.
+func (s deviceService) invitationTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.CreateEnrolmentTokenRequest)
 	resource, err := rpc.NamedResource(policy.Device, request)
 	if err != nil {
@@ -60,9 +61,14 @@ func (s deviceService) invitationTarget(ctx context.Context, _ access.Caller, me
 	if err := token.Profile.UnmarshalText([]byte(request.GetProfile())); err != nil {
 		return access.Target{}, err
 	}
-	refusal := s.fleet.PlanInvitation(ctx, &token, request.GetReEnrol()) // only a permitted caller learns it
-	control := &access.IdentityControl{Identity: token.Device, Groups: token.Groups, SetsGroups: true}
-	target := access.Target{Resource: resource, Object: token, Control: control, Check: func(access.Caller) error { return refusal }}
+	planned, refusal := s.fleet.PlanInvitation(ctx, &token, request.GetReEnrol()) // only a permitted caller learns the refusal
+	target := access.Target{
+		Resource: resource, Object: token, Check: func(access.Caller) error { return refusal },
+		Context: map[string]any{"profile": token.Profile.String(), "listed": planned.IsListed},
+	}
+	if !planned.IsRoutine || caller.Principal.Kind != identity.Workload {
+		target.Control = &access.IdentityControl{Identity: token.Device, Groups: token.Groups, SetsGroups: true}
+	}
 	if token.Registered {
 		resource.Type = policy.Identity
 		target.Also = &access.Permission{Action: policy.IdentityIssueCertificate, Resource: resource, Context: map[string]any{"kind": identity.Device.String()}}
@@ -77,7 +83,7 @@ func (s deviceService) EnrolDevice(ctx context.Context, _ *warderv1.EnrolDeviceR
 	}
 	message, err := rpc.FromCertificate(ctx, s.authority, issued)
 	if err == nil {
-		message.CaCertificatePem, err = s.fleet.AnchorsPEM(ctx, rpc.CallerOf(ctx).Principal)
+		message.CaCertificatePem, message.DeviceCaPem, err = s.fleet.AnchorsPEM(ctx, rpc.CallerOf(ctx).Principal)
 	}
 	return &warderv1.EnrolDeviceResponse{Certificate: message, Principal: rpc.FromPrincipal(rpc.CallerOf(ctx).Principal)}, kv.WrapPostCommitReadError(err)
 }

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/devices/firmware"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/signingkey"
+	"warder/internal/devicecert"
 	"warder/internal/mcuboot"
 )
 
@@ -179,11 +180,29 @@ func (s firmwareService) CertifyKey(ctx context.Context, request *warderv1.Certi
 	text := request.GetChainPem()
 	if err == nil && text == "" {
 		text, err = s.selfSign(ctx, key, request)
+	} else if err == nil {
+		err = s.checkChain(key, text)
 	}
 	if err == nil && (!request.GetRequest() || request.GetChainPem() != "") {
 		text, err = s.keys.StoreCertificate(ctx, key, text, request.GetReplace())
 	}
 	return &warderv1.CertifyKeyResponse{Pem: text}, err
+}
+
+// checkChain refuses another CA's certificate with which devices would refuse the key's signatures.
+func (s firmwareService) checkChain(key signingkey.Key, text string) error {
+	version, err := key.Signing()
+	if err != nil {
+		return err
+	}
+	chain, err := signingkey.ChainOf(version.Public, text)
+	if err != nil {
+		return err
+	}
+	if err := devicecert.Chain(chain).CheckSigner(s.clock()); err != nil {
+		return fmt.Errorf("%w: %w", signingkey.ErrInput, err)
+	}
+	return nil
 }
 
 func (s firmwareService) selfSign(ctx context.Context, key signingkey.Key, request *warderv1.CertifyKeyRequest) (_ string, err error) {

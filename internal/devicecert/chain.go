@@ -41,15 +41,14 @@ func (chain Chain) Verify(der []byte, now time.Time) error {
 		if err := checkSubjects(link, append(Chain{leaf}, chain[:i]...)); err != nil {
 			return err
 		}
-		// Of the forms of names that package x509 does not know, a device's certificate has only the subject.
+		if err := checkExtensions(link); err != nil {
+			return err
+		}
 		known := *link
-		known.UnhandledCriticalExtensions = slices.DeleteFunc(slices.Clone(link.UnhandledCriticalExtensions), nameConstraintsID.Equal)
-		switch {
-		case len(known.UnhandledCriticalExtensions) > 0:
-			return fmt.Errorf("%q has the unknown critical extension %s", link.Subject, known.UnhandledCriticalExtensions[0])
-		case i == len(chain)-1:
+		known.UnhandledCriticalExtensions = nil
+		if i == len(chain)-1 {
 			options.Roots.AddCert(&known)
-		default:
+		} else {
 			options.Intermediates.AddCert(&known)
 		}
 	}
@@ -60,6 +59,17 @@ func (chain Chain) Verify(der []byte, now time.Time) error {
 		}
 	}
 	return chain.checkCommonNames(leaf)
+}
+
+// checkExtensions refuses an unknown critical extension. Package x509 counts name constraints as one if they have a form of name that it does
+// not know. Of those forms, a device's certificate has only the subject.
+func checkExtensions(link *x509.Certificate) error {
+	for _, id := range link.UnhandledCriticalExtensions {
+		if !id.Equal(nameConstraintsID) {
+			return fmt.Errorf("%q has the unknown critical extension %s", link.Subject, id)
+		}
+	}
+	return nil
 }
 
 // checkSubjects applies an issuer's constraints on directory names (RFC 5280, section 4.2.1.10), which package x509 ignores.

@@ -4,6 +4,8 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
+	"fmt"
+	"net/netip"
 	"net/url"
 	"strings"
 	"time"
@@ -13,7 +15,20 @@ import (
 type Profile struct {
 	TrustDomain, Namespace, Subject string
 	DNSNames                        []string
+	IPAddresses                     []netip.Addr
 	Server                          bool
+}
+
+// ParseAddresses parses the IP addresses of a profile.
+func ParseAddresses(texts []string) (addresses []netip.Addr, _ error) {
+	for _, text := range texts {
+		address, err := netip.ParseAddr(text)
+		if err != nil || address.Zone() != "" || address.Unmap().IsUnspecified() || address.IsMulticast() {
+			return nil, fmt.Errorf("%q is not the IP address of one host, without a port, prefix or zone", text)
+		}
+		addresses = append(addresses, address.Unmap())
+	}
+	return addresses, nil
 }
 
 // Try verifies a profile's certificate for a device named x. A new key signs it in place of the CA's, so that it is valid nowhere else.
@@ -28,6 +43,9 @@ func (chain Chain) Try(p Profile, now time.Time) (err error) {
 	}
 	for _, pattern := range p.DNSNames {
 		template.DNSNames = append(template.DNSNames, values.Replace(pattern))
+	}
+	for _, address := range p.IPAddresses {
+		template.IPAddresses = append(template.IPAddresses, address.AsSlice())
 	}
 	if p.Server {
 		template.ExtKeyUsage = append(template.ExtKeyUsage, x509.ExtKeyUsageServerAuth)

@@ -166,14 +166,16 @@ func checkTLSLibrary(t *testing.T, s deviceShell, library, send string) {
 
 func checkMosquitto(t *testing.T, s deviceShell) {
 	_, port, _ := net.SplitHostPort(testcluster.FreeAddress(t))
-	s.env = append(s.env, "MQTT=-h 127.0.0.1 -p "+port+" --cafile broker.pem --insecure -V mqttv5 -q 1 -m reading")
+	s.env = append(s.env, "MQTT=-h 127.0.0.1 -p "+port+" --cafile first-device-ca.pem -V mqttv5 -q 1 -m reading")
 	// The page's lines go into the configuration.
-	s.run(t, `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout broker.key -subj /CN=broker -out broker.pem
+	s.run(t, `warder device profile put plant/brokers --issuer devices --server --ip 127.0.0.1
+		warder device token plant/broker --profile brokers >broker.token; enrol broker
 		echo 'pattern write meters/%u' >acl
-		printf '%s\n' "user $(id -un)" 'pid_file broker.pid' 'acl_file acl' 'listener `+port+` 127.0.0.1' 'certfile broker.pem' 'keyfile broker.key' >mosquitto.conf
+		printf '%s\n' "user $(id -un)" 'pid_file broker.pid' 'acl_file acl' 'listener `+port+` 127.0.0.1' 'certfile broker/certificate.pem' 'keyfile broker/key.pem' >mosquitto.conf
 		sed -n '/^cafile/,/^use_identity/p' $SOURCE/docs/guides/devices.md >>mosquitto.conf
 		warder device ca create other/devices; warder device profile put other/meters --issuer devices
 		for name in one two; do warder device token plant/$name --profile meters >$name.token; enrol $name; done
+		cp one/device-ca.pem first-device-ca.pem
 		warder device token other/one --profile meters >foreign.token; enrol foreign
 		warder agent crl plant/devices --out devices.crl --once`)
 	s.start(t, "/usr/sbin/mosquitto -c mosquitto.conf")
@@ -184,6 +186,7 @@ func checkMosquitto(t *testing.T, s deviceShell) {
 		warder device revoke plant/one --yes`, "Not authorized")
 	s.await(t, publish+`refused publish one one; publish two two`)
 	s.run(t, `cp -r two stale; warder device ca create plant/second; warder device ca rotate plant/devices --to second
+		warder identity renew --context broker/context.yaml; kill -HUP $(cat broker.pid)
 		warder identity renew --context two/context.yaml; openssl x509 -in two/certificate.pem -noout -issuer`, "second")
 	s.await(t, publish+`test -z "$(publish two two 2>&1)"; publish stale two; refused publish one one`)
 	s.run(t, `warder device ca rotate plant/second --to devices`)

@@ -28,7 +28,9 @@ func TestTutorial(t *testing.T) {
 
 func TestPagesAboutDevices(t *testing.T) {
 	t.Parallel()
-	followPages(t, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"guides/firmware.md", "firmware.cedar"})
+	enter := startTutorial(t)
+	enter("ln -s meters.cedar station.cedar")
+	followPagesIn(t, enter, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"guides/firmware.md", "firmware.cedar"})
 }
 
 func TestEncryptionPage(t *testing.T) {

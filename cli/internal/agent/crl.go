@@ -22,6 +22,7 @@ const crlType = "X509 CRL"
 func newAgentCRLCmd(sess *session.Session) *cobra.Command {
 	var file session.KeptFile
 	var caFile string
+	var rootLists []string
 	cmd := &cobra.Command{
 		Use:   "crl CA [CA…]",
 		Short: "Keep the revocation lists of device CAs in a file, for the servers that devices call",
@@ -29,7 +30,10 @@ func newAgentCRLCmd(sess *session.Session) *cobra.Command {
 
 A list changes with each revocation, and once a day. The file is replaced in one step. If no node answers, it stays as it is.
 
-After "warder device ca rotate", the file also has the list of the new CA. With --ca-out, a server gets that CA's certificates too.`,
+After "warder device ca rotate", the file also has the list of the new CA. With --ca-out, a server gets that CA's certificates too.
+
+A server that checks the whole chain, such as nginx, also needs a list from each CA above yours. Make it with that CA's key, and give
+it with --root-crl. The command reads it again at each refresh, and warns before it expires.`,
 		Example: "  warder agent crl plant/devices --out devices.crl --ca-out devices.pem --exec ./reload",
 		RunE: session.Run(sess.DialAnonymously, func(c *session.Client) error {
 			if caFile != "" && slices.ContainsFunc([]string{file.Path, c.Settings.CA}, func(other string) bool { return isSameFile(caFile, other) }) {
@@ -37,24 +41,30 @@ After "warder device ca rotate", the file also has the list of the new CA. With 
 			} else if caFile != "" {
 				file.Also = func(ctx context.Context) (bool, error) { return updateChains(ctx, c, caFile) }
 			}
-			return c.Keep(file, func(ctx context.Context, old []byte) ([]byte, error) { return updateLists(ctx, c, file.Path, old) })
+			if slices.ContainsFunc(rootLists, func(path string) bool { return isSameFile(path, file.Path) || path == "-" }) {
+				return failure.New("keep the root's list in a file of its own", "--root-crl is stdin, or the file of --out")
+			}
+			return c.Keep(file, func(ctx context.Context, old []byte) ([]byte, error) {
+				return updateLists(ctx, c, file.Path, old, rootLists)
+			})
 		}),
 	}
 	cmd.Flags().StringVar(&file.Path, "out", "", "the file")
 	cmd.Flags().StringVar(&caFile, "ca-out", "", "also keep the certificates of the CAs, up to their roots, in this file")
+	cmd.Flags().StringArrayVar(&rootLists, "root-crl", nil, "file with the revocation list of your root or an intermediate CA, to add; may be repeated")
 	cmd.Flags().BoolVar(&file.Once, "once", false, "write the file and exit")
 	file.AddFlags(cmd)
 	return command.Require(cmd, "out")
 }
 
 // updateLists returns the file's next content. If only some lists can be fetched, it returns the content and an error.
-func updateLists(ctx context.Context, c *session.Client, path string, file []byte) (text []byte, _ error) {
+func updateLists(ctx context.Context, c *session.Client, path string, file []byte, rootLists []string) (text []byte, _ error) {
 	if len(file) > 0 && !bytes.Contains(file, []byte(crlType)) {
 		return nil, failure.New("choose another path", "%s has something else than revocation lists", path)
 	}
 	var old, lists []*x509.RevocationList
 	for block, rest := pem.Decode(file); block != nil; block, rest = pem.Decode(rest) {
-		if list, err := x509.ParseRevocationList(block.Bytes); err == nil {
+		if list, err := parseList(block.Bytes); err == nil {
 			old = append(old, list)
 		}
 	}
@@ -72,6 +82,15 @@ func updateLists(ctx context.Context, c *session.Client, path string, file []byt
 	}
 	if len(lists) == 0 {
 		return nil, cause
+	}
+	for _, path := range rootLists {
+		list, err := readRootList(ctx, c, path, names)
+		if err != nil {
+			failed, cause = append(failed, path), cmp.Or(cause, err)
+		}
+		if list != nil {
+			lists = append(lists, list)
+		}
 	}
 	if cause != nil {
 		cause = fmt.Errorf("the list of %s is not up to date: %w", strings.Join(failed, " and "), cause)
@@ -100,11 +119,13 @@ func fetchList(ctx context.Context, c *session.Client, name string) (*x509.Revoc
 }
 
 func hasIssuerOf(list *x509.RevocationList) func(*x509.RevocationList) bool {
-	return func(other *x509.RevocationList) bool { return bytes.Equal(other.AuthorityKeyId, list.AuthorityKeyId) }
+	return func(other *x509.RevocationList) bool {
+		return bytes.Equal(other.AuthorityKeyId, list.AuthorityKeyId) && bytes.Equal(other.RawIssuer, list.RawIssuer) // a root's list may name no key
+	}
 }
 
 // isAsNew reports whether the file's list is as new as the fetched one. Each node signs its own, and may lag behind.
-// A restore of a backup can lower the number, so a later time counts too.
+// Before release 0.4.0, a restore could lower the number, so a later time counts too.
 func isAsNew(old, fetched *x509.RevocationList) bool {
 	return old.Number != nil && fetched.Number != nil && old.Number.Cmp(fetched.Number) >= 0 && !fetched.ThisUpdate.After(old.ThisUpdate)
 }

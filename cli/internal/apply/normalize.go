@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/devicecert"
 	"warder/internal/issuerpreset"
 	"warder/internal/limitfield"
 )
@@ -45,7 +46,11 @@ func normalize(settings proto.Message, audience string) error {
 		if s.GetCa() == "" || s.GetSubject() == "" || s.GetLifetime() == nil {
 			return errors.New("a profile needs ca, subject and lifetime")
 		}
-		return errors.Join(checkNames("ca", s.GetCa()), checkNames("groups", s.GetGroups()...),
+		addresses, err := devicecert.ParseAddresses(s.GetIpAddresses())
+		for i, address := range addresses {
+			s.IpAddresses[i] = address.String()
+		}
+		return errors.Join(err, checkNames("ca", s.GetCa()), checkNames("groups", s.GetGroups()...),
 			normalizeCertificates("manufacturers_pem", &s.ManufacturersPem), normalizeCertificates("tpm_makers_pem", &s.TpmMakersPem))
 	}
 	return nil

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -27,6 +28,8 @@ expired authority.
 
 The command restores the newest backup, or BACKUP, or the state at the time --at. It first shows a plan. The plan lists each later
 revocation that the restore would undo, such as a revoked identity or a destroyed key. If the command is interrupted, run it again.
+
+Devices, their certificates and single tokens stay revoked if any backup in the location knows that.
 
 ` + locationHelp
 
@@ -79,6 +82,7 @@ func newRestoreCmd(sess *session.Session, shares *shareFlags, cmd *cobra.Command
 	cmd.Flags().StringVar(&r.at, "at", "", "restore the state at this `time`, such as 2026-01-31T09:30:00Z, or at an age such as 2h")
 	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "only show the plan")
 	cmd.Flags().BoolVar(&r.undoRevocations, "undo-revocations", false, "with --yes: continue even if the restore may undo later revocations")
+	cmd.Flags().BoolVar(&r.request.ReadmitDevices, "readmit-devices", false, "undo later revocations of devices and tokens too, because they were the mistake")
 	if shares != nil {
 		shares.addFlags(cmd)
 	}
@@ -129,8 +133,7 @@ func (r *restore) chooseBackup(ctx context.Context, id string) (m *archive.Manif
 	return archive.LoadAt(ctx, r.store, r.request.GetUntil().AsTime())
 }
 
-// uploadBackups gives the node the backup to restore, and the newest usable backup after it. The node finds the revocations by
-// comparing the two.
+// uploadBackups gives the node the backup to restore, and those in which it finds the revocations that this backup lacks.
 func (r *restore) uploadBackups(ctx context.Context, m *archive.Manifest, report output.ReportFunc) error {
 	var until time.Time
 	if r.request.GetUntil() != nil {
@@ -144,12 +147,20 @@ func (r *restore) uploadBackups(ctx context.Context, m *archive.Manifest, report
 	if err != nil {
 		return err
 	}
+	if err := r.uploadLater(ctx, m, ids, report); err != nil || r.request.GetReadmitDevices() {
+		return err
+	}
+	return r.uploadOtherHistories(ctx, m, ids, report)
+}
+
+// uploadLater gives the node the newest usable backup after m.
+func (r *restore) uploadLater(ctx context.Context, m *archive.Manifest, ids []string, report output.ReportFunc) error {
 	for _, id := range slices.Backward(ids) {
-		if id < m.ID || id == m.ID && until.IsZero() {
+		if id < m.ID || id == m.ID && r.request.GetUntil() == nil {
 			break
 		}
 		if archive.IsInFuture(id, time.Now()) {
-			r.warnings = append(r.warnings, fmt.Sprintf("backup %s is not searched for revocations, because its time is in the future", id))
+			r.warnings = append(r.warnings, fmt.Sprintf("backup %s is searched only for revocations of devices, because its time is in the future", id))
 			continue
 		}
 		later, err := archive.Load(ctx, r.store, id)
@@ -166,6 +177,39 @@ func (r *restore) uploadBackups(ctx context.Context, m *archive.Manifest, report
 			return err
 		}
 		r.warnings = append(r.warnings, fmt.Sprintf("cannot search the later backup %s for revocations: %v", id, err))
+	}
+	return nil
+}
+
+// uploadOtherHistories gives the node the last backup before each earlier restore, which may have lost that backup's revocations.
+// A restore shows in the manifests, because it replaces all audit logs. Backups from the future form histories of their own.
+func (r *restore) uploadOtherHistories(ctx context.Context, m *archive.Manifest, ids []string, report output.ReportFunc) error {
+	newest, seenLogs := cmp.Or(r.request.GetLaterBackupId(), m.ID), map[string]bool{}
+	for _, id := range slices.Backward(ids) {
+		if id == newest {
+			clear(seenLogs)
+		} else if id > newest && !archive.IsInFuture(id, time.Now()) {
+			continue // it is unusable
+		}
+		other, err := archive.Load(ctx, r.store, id)
+		if err != nil && !archive.IsUnusable(err) {
+			return err
+		} else if err != nil || !other.PublicKey.Equal(m.PublicKey) {
+			continue
+		}
+		isLast := len(other.AuditLogs) > 0 && !slices.ContainsFunc(other.AuditLogs, func(log archive.AuditLog) bool { return seenLogs[log.Origin] })
+		if isLast && id != newest && id != m.ID {
+			if err := r.uploadChain(ctx, other, time.Time{}, report); archive.IsUnusable(err) {
+				r.Noticef("cannot search the backup %s for revocations: %v", id, err)
+				continue
+			} else if err != nil {
+				return err
+			}
+			r.request.OtherBackupIds = append(r.request.OtherBackupIds, id)
+		}
+		for _, log := range other.AuditLogs {
+			seenLogs[log.Origin] = true
+		}
 	}
 	return nil
 }
@@ -195,18 +239,23 @@ func (r *restore) uploadChain(ctx context.Context, last *archive.Manifest, until
 
 // plan returns the node's plan, with all revocations and warnings.
 func (r *restore) plan(ctx context.Context) (*warderv1.RestorePlan, error) {
-	var undone []*warderv1.UndoneRevocation
+	var undone, kept []*warderv1.UndoneRevocation
 	last, err := receiveWithProgress(ctx, r.Client, r.Restore.PlanRestore, &r.request, func(message *warderv1.PlanRestoreResponse) {
 		if message.GetUndone() != nil {
 			undone = append(undone, message.GetUndone())
+		}
+		if message.GetKept() != nil {
+			kept = append(kept, message.GetKept())
 		}
 	})
 	if err != nil {
 		return nil, err
 	}
 	plan := last.GetPlan()
-	slices.SortStableFunc(undone, func(a, b *warderv1.UndoneRevocation) int { return strings.Compare(a.GetObject(), b.GetObject()) })
-	plan.Undone, plan.Warnings = undone, append(plan.Warnings, r.warnings...)
+	for _, list := range [][]*warderv1.UndoneRevocation{undone, kept} {
+		slices.SortStableFunc(list, func(a, b *warderv1.UndoneRevocation) int { return strings.Compare(a.GetObject(), b.GetObject()) })
+	}
+	plan.Undone, plan.Kept, plan.Warnings = undone, kept, append(plan.Warnings, r.warnings...)
 	return plan, nil
 }
 
@@ -218,6 +267,9 @@ func (r *restore) showPlan(plan *warderv1.RestorePlan) error {
 		t.Row("state hash", hex.EncodeToString(plan.GetStateHash()))
 		t.Row("records", plan.GetRecords())
 		t.Row("members", plan.GetNodeId()+", instead of "+strings.Join(plan.GetFormerMembers(), ", "))
+		for _, kept := range plan.GetKept() {
+			t.Row("keeps", kept.GetObject()+" "+kept.GetChange())
+		}
 		for _, undone := range plan.GetUndone() {
 			object := undone.GetObject()
 			if name, isKey := strings.CutPrefix(object, "device-key "); isKey { // the stored kind of all keys

@@ -57,7 +57,7 @@ certificates at once. Callers that have not renewed theirs need a new one from a
 
 func startAuthorityRotation(ctx context.Context, c *session.Client, yes bool) (*warderv1.RotationStatus, error) {
 	if count := c.CountDevices("").GetEnrolled(); count > 0 {
-		c.Noticef("this authority verifies the nodes for %s; each gets the new one when it renews, but only if it has missed at most three rotations", session.Devices(count))
+		c.Noticef("this authority verifies the nodes for %s; each gets the new one when it renews, but only if it has missed at most eight rotations, or three if its CA file is from before release 0.4.0", session.Devices(count))
 	}
 	if err := c.Confirm(yes, "replace the cluster's certificate authority"); err != nil {
 		return nil, err

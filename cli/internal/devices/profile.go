@@ -35,7 +35,7 @@ func newProfilePutCmd(sess *session.Session) *cobra.Command {
 	p := &warderv1.DeviceProfile{}
 	var manufacturers, tpmMakers []string
 	var lifetime, grace time.Duration
-	var yes bool
+	var yes, serversNow bool
 	cmd := &cobra.Command{
 		Use: "put NAME", Short: "Create a profile, or replace all its settings",
 		Long: `Create a profile, or replace all its settings. Devices get a change when they renew. Only the key comes from a device's request.
@@ -56,7 +56,7 @@ The subject can contain {name}, {namespace}, {id} and {model}, from the inventor
 			if err := confirmProfile(c, yes, p); err != nil {
 				return err
 			}
-			reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p})
+			reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p, MoveServersNow: serversNow})
 			defer c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, func(t *output.Table) { addProfileRows(t, reply.GetProfile()) })
 		}),
@@ -65,6 +65,8 @@ The subject can contain {name}, {namespace}, {id} and {model}, from the inventor
 	f.StringVar(&p.Ca, "issuer", "", "the device CA that signs")
 	f.StringVar(&p.Subject, "subject", "CN={name}", "the device's name in its certificate")
 	f.StringSliceVar(&p.DnsNames, "dns", nil, "DNS name in the certificate; may be repeated")
+	f.StringSliceVar(&p.IpAddresses, "ip", nil, "IP address in the certificate; may be repeated")
+	addServersNowFlag(cmd, &serversNow)
 	f.BoolVar(&p.Server, "server", false, "the certificate is for TLS servers too, and not only for clients")
 	command.DurationVar(f, &lifetime, "lifetime", 365*output.Day, "of a certificate")
 	command.DurationVar(f, &grace, "renew-after-expiry", 0, "how long a device can still renew its latest certificate after that has expired")
@@ -74,6 +76,8 @@ The subject can contain {name}, {namespace}, {id} and {model}, from the inventor
 	f.StringArrayVar(&tpmMakers, "tpm-maker", nil, "file with a CA of TPMs; the device's key must be in such a TPM; may be repeated")
 	f.StringVar(&p.CrlUrl, "crl-url", "", "address of the revocation list, for the certificates")
 	command.AddYesFlag(cmd, &yes)
+	command.GroupFlags(cmd, "servers", "server dns ip servers-now")
+	command.GroupFlags(cmd, "enrolment", "manufacturer listed-only tpm-maker")
 	return command.Require(cmd, "issuer")
 }
 
@@ -82,6 +86,7 @@ func addProfileRows(t *output.Table, p *warderv1.DeviceProfile) {
 	t.Row("issuer", p.GetCa())
 	t.Row("subject", p.GetSubject())
 	t.Rows("DNS name", p.GetDnsNames())
+	t.Rows("IP address", p.GetIpAddresses())
 	t.Row("for servers", output.YesNo(p.GetServer()))
 	t.Row("lifetime", output.Duration(p.GetLifetime().AsDuration()))
 	if grace := p.GetRenewAfterExpiry().AsDuration(); grace > 0 {

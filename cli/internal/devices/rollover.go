@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,11 +21,14 @@ import (
 
 func newCARotateCmd(sess *session.Session) *cobra.Command {
 	var to string
-	var yes bool
+	var yes, serversNow bool
 	cmd := &cobra.Command{
 		Use: "rotate NAME", Short: "Move all profiles of a device CA to another CA",
 		Long: `Let another CA sign for all profiles of this one. The profiles keep their other settings, and devices move when they renew.
 Create the other CA first. Delete the old one when its certificates have expired.
+
+Servers move last, because a device trusts the new CA only after its renewal. Unless both CAs have the same root, the old one signs
+for profiles with --server until the longest lifetime of its profiles has passed.
 
 "warder agent crl" follows to the new CA by itself. With --ca-out, it also gives a server the new CA's certificates.`,
 		Example: "  warder device ca rotate plant/devices --to second",
@@ -35,7 +37,7 @@ Create the other CA first. Delete the old one when its certificates have expired
 			if err != nil {
 				return err
 			}
-			profiles, err := profilesToMove(c, namespace, name, successor)
+			profiles, err := profilesToMove(c, namespace, name, successor, serversNow)
 			if err != nil {
 				return err
 			}
@@ -46,10 +48,13 @@ Create the other CA first. Delete the old one when its certificates have expired
 			moved := &warderv1.ListDeviceCAsResponse{}
 			for _, p := range profiles {
 				p.Ca = successor
-				reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p})
+				reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p, MoveServersNow: serversNow})
 				if err != nil {
 					c.Noticef("%d of %d profiles have moved; run the command again for the others", len(moved.GetProfiles()), len(profiles))
 					return err
+				}
+				if p.GetServer() {
+					c.LogWarnings(reply.GetWarnings())
 				}
 				moved.Profiles = append(moved.Profiles, reply.GetProfile())
 			}
@@ -63,18 +68,32 @@ Create the other CA first. Delete the old one when its certificates have expired
 		}),
 	}
 	cmd.Flags().StringVar(&to, "to", "", "the CA that signs from now on")
+	addServersNowFlag(cmd, &serversNow)
 	command.AddYesFlag(cmd, &yes)
 	return command.Require(cmd, "to")
 }
 
-// profilesToMove returns the profiles of a CA, if its successor can sign for them.
-func profilesToMove(c *session.Client, namespace, name, successor string) ([]*warderv1.DeviceProfile, error) {
+func addServersNowFlag(cmd *cobra.Command, value *bool) {
+	cmd.Flags().BoolVar(value, "servers-now", false, "let the new CA sign for servers at once; devices refuse them until they have renewed")
+}
+
+// profilesToMove returns the profiles of a CA, if its successor can sign for them. Those of servers come last. With serversNow, they
+// include those that have moved already, and may wait.
+func profilesToMove(c *session.Client, namespace, name, successor string, serversNow bool) ([]*warderv1.DeviceProfile, error) {
 	all, err := listCAs(c, namespace)
 	if err != nil {
 		return nil, err
 	}
 	next, err := findByName(all.GetCas(), "ca", successor)
-	profiles := slices.DeleteFunc(all.GetProfiles(), func(p *warderv1.DeviceProfile) bool { return p.GetCa() != name })
+	var profiles, servers []*warderv1.DeviceProfile
+	for _, p := range all.GetProfiles() {
+		if p.GetServer() && (p.GetCa() == name || serversNow && p.GetCa() == successor) {
+			servers = append(servers, p)
+		} else if p.GetCa() == name {
+			profiles = append(profiles, p)
+		}
+	}
+	profiles = append(profiles, servers...)
 	switch {
 	case err != nil:
 		return nil, err
@@ -106,6 +125,7 @@ func checkSuccessor(c *session.Client, next *warderv1.DeviceCA, profiles []*ward
 	isShortened := false
 	for _, p := range profiles {
 		example := devicecert.Profile{TrustDomain: trustDomain, Namespace: p.GetNamespace(), Subject: p.GetSubject(), DNSNames: p.GetDnsNames(), Server: p.GetServer()}
+		example.IPAddresses, _ = devicecert.ParseAddresses(p.GetIpAddresses()) // the node has parsed them
 		if err := chain.Try(example, time.Now()); err != nil {
 			return failure.Refusal("nothing has moved; change the profile, or give that CA another chain with: warder device ca install",
 				"the chain of the CA %s does not allow the certificates of the profile %s: %w", next.GetName(), output.FullName(p.GetNamespace(), p.GetName()), err)

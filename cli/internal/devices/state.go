@@ -32,6 +32,8 @@ type tokenOptions struct {
 	groups  []string
 	profile string
 	reEnrol bool
+
+	revokeEarlier bool
 }
 
 func (o tokenOptions) create(c *session.Client, d *warderv1.Device) (*warderv1.CreateEnrolmentTokenResponse, error) {
@@ -41,6 +43,7 @@ func (o tokenOptions) create(c *session.Client, d *warderv1.Device) (*warderv1.C
 	}
 	return c.Devices.CreateEnrolmentToken(c.Context(), &warderv1.CreateEnrolmentTokenRequest{
 		Namespace: d.GetNamespace(), Name: d.GetName(), Ttl: durationpb.New(o.ttl), Groups: o.groups, Profile: profile, ReEnrol: o.reEnrol,
+		RevokeEarlier: o.revokeEarlier,
 	})
 }
 
@@ -87,6 +90,7 @@ The profile decides which device CA issues the certificate. Without any, the clu
 	cmd.Flags().StringSliceVar(&o.groups, "group", nil, "group to put the device into, for use in policies; may be repeated")
 	cmd.Flags().StringVar(&o.profile, "profile", "", "profile of the certificate (default: the device's in the inventory)")
 	cmd.Flags().BoolVar(&o.reEnrol, "re-enrol", false, "also for an active device; its certificates are revoked when the token is used")
+	cmd.Flags().BoolVar(&o.revokeEarlier, "revoke-earlier", false, "end the device's unused tokens, for example because they are lost")
 	return cmd
 }
 

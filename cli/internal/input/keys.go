@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto"
 	"crypto/x509"
+	"encoding/asn1"
 	"encoding/pem"
 	"strings"
 
@@ -25,7 +26,7 @@ func (r *Reader) readBlocks(what, path string) (blocks []*pem.Block, err error) 
 	return blocks, err
 }
 
-// ReadCertificates reads files with certificates in PEM or DER, and returns them all in PEM. It leaves out other blocks, such as a private key.
+// ReadCertificates reads files with certificates in PEM, DER or PKCS #7, and returns them all in PEM. It leaves out other blocks, such as a private key.
 func (r *Reader) ReadCertificates(paths ...string) (text string, err error) {
 	for _, path := range paths {
 		blocks, err := r.readBlocks("certificate", path)
@@ -33,7 +34,7 @@ func (r *Reader) ReadCertificates(paths ...string) (text string, err error) {
 			return "", err
 		}
 		before := text
-		for _, block := range blocks {
+		for _, block := range unpackPKCS7(blocks) {
 			if _, err := x509.ParseCertificate(block.Bytes); err == nil {
 				text += string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: block.Bytes}))
 			} else if block.Type == "CERTIFICATE" {
@@ -41,10 +42,31 @@ func (r *Reader) ReadCertificates(paths ...string) (text string, err error) {
 			}
 		}
 		if text == before {
-			return "", failure.New("give a certificate in PEM or DER", "%s has no certificate", path)
+			return "", failure.New("give a certificate in PEM, DER or PKCS #7", "%s has no certificate", path)
 		}
 	}
 	return text, nil
+}
+
+// unpackPKCS7 replaces each bundle, as in a .p7b file, by its certificates (RFC 2315, section 9.1). Windows labels one CERTIFICATE.
+func unpackPKCS7(blocks []*pem.Block) (unpacked []*pem.Block) {
+	for _, block := range blocks {
+		var bundle struct {
+			Type       asn1.ObjectIdentifier
+			SignedData struct {
+				Version          int
+				Digests, Content asn1.RawValue
+				Certificates     []asn1.RawValue `asn1:"tag:0"`
+			} `asn1:"explicit,tag:0"`
+		}
+		if _, err := asn1.Unmarshal(block.Bytes, &bundle); err != nil {
+			unpacked = append(unpacked, block)
+		}
+		for _, certificate := range bundle.SignedData.Certificates {
+			unpacked = append(unpacked, &pem.Block{Type: "CERTIFICATE", Bytes: certificate.FullBytes})
+		}
+	}
+	return unpacked
 }
 
 // ReadPrivateKey reads a key in PKCS #8, PKCS #1 or SEC 1, as PEM or DER.

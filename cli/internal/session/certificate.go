@@ -1,6 +1,7 @@
 package session
 
 import (
+	"bytes"
 	"cmp"
 	"crypto"
 	"crypto/x509"
@@ -104,6 +105,7 @@ func (sess *Session) ObtainCertificate(f CertificateFiles, keyName string, issue
 	if err := certfile.WriteNew(caPath, []byte(certificate.GetCaCertificatePem()), 0o644); err != nil {
 		return err
 	}
+	sess.updateDeviceCAFile(f.Dir, certificate)
 	if f.CsrFile != "" {
 		return nil // the key is elsewhere, so there is no context file that could name it
 	}
@@ -112,6 +114,28 @@ func (sess *Session) ObtainCertificate(f CertificateFiles, keyName string, issue
 		s.TPM, _ = filepath.Abs(s.TPM) // the TPM was found at this path
 	}
 	return certfile.WriteNew(contextPath, s.YAML(), 0o600)
+}
+
+// updateDeviceCAFile writes device-ca.pem, with which a device verifies its servers. Like [Session.updateCAFile], it only warns of a failure.
+func (sess *Session) updateDeviceCAFile(dir string, certificate *warderv1.Certificate) {
+	path, text := filepath.Join(dir, "device-ca.pem"), []byte(certificate.GetDeviceCaPem())
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	old, missing := usertext.ReadFile(path)
+	if len(text) == 0 || bytes.Equal(old, text) {
+		return
+	}
+	var err error
+	if !errors.Is(missing, fs.ErrNotExist) {
+		err = certfile.CheckOnlyCertificates(path)
+	}
+	if err == nil {
+		err = certfile.WriteShared(path, text, 0o644)
+	}
+	if err != nil {
+		sess.Noticef("%s was not updated, so this device may refuse its servers after a rotation: %s", path, failure.Summary(err))
+	}
 }
 
 // RenewIntoDirectory gets a certificate for a new key, or for the key of --csr, writes it to a new directory, and shows it.

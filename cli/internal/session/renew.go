@@ -81,6 +81,7 @@ func (sess *Session) renewOnce(ctx context.Context, s settings.Context) (*warder
 	if roots := reply.GetCertificate().GetCaCertificatePem(); roots != "" {
 		sess.updateCAFile(s.CA, []byte(roots))
 	}
+	sess.updateDeviceCAFile(filepath.Dir(s.Certificate), reply.GetCertificate())
 	return reply, certfile.Replace(file, path, s.Key, s.TPM, reply.GetCertificate().GetChainPem())
 }
 

@@ -45,7 +45,7 @@ func TestTokensEndWithTheirCreator(t *testing.T) {
 				t.Fatal(err)
 			}
 			creator := identity.Creator{Principal: alice.Principal, Epoch: alice.Epoch}
-			forDevice, _, err := tokens.Create(t.Context(), creator, enrolment.Token{Device: meter}, time.Hour, func(*kv.Tx) error { return nil })
+			forDevice, _, err := tokens.Create(t.Context(), creator, enrolment.Token{Device: meter}, time.Hour, func(*kv.Tx, *enrolment.Token) error { return nil })
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -27,12 +27,17 @@ import (
 // keys has a finder. object names what changed, and change says how, such as "was revoked".
 type RevocationFinder func(earlier, later *kv.Tx, report func(object, change string)) error
 
+// RevocationKeeper adds to a restored state the revocations that the state of another backup has. That state can be from another history of
+// the cluster. isLater says whether its backup is the later one.
+type RevocationKeeper func(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater bool, report func(object, change string)) error
+
 // RestorerConfig configures a Restorer. All fields are required.
 type RestorerConfig struct {
 	Dir         string // for uploaded files and sandboxes; on the same file system as the node's state
 	Node        string
 	TrustDomain string
-	Finders     []RevocationFinder
+	Keep        RevocationKeeper
+	Finders     []RevocationFinder // they see the state after Keep
 	// CheckReadable returns an error if a state needs a newer version of the program.
 	CheckReadable func(*kv.Tx) error
 	// Warnings returns what else the operator must know before a state is restored.
@@ -92,8 +97,8 @@ func (r *Restorer) UploadFile(ctx context.Context, id, name string, file []byte)
 	return r.files.Put(ctx, name, file)
 }
 
-// Plan restores an uploaded backup into a sandbox. It calls send with the progress, with each later revocation that the restore would
-// undo, and finally with the plan.
+// Plan restores an uploaded backup into a sandbox. It calls send with the progress, with each revocation that the restore would
+// keep or undo, and finally with the plan.
 func (r *Restorer) Plan(ctx context.Context, request *warderv1.PlanRestoreRequest, token hsm.Token, send func(*warderv1.PlanRestoreResponse) error) error {
 	r.plan = nil
 	var sendErr error // the operator must not get a plan without the whole list of revocations
@@ -130,20 +135,25 @@ func (r *Restorer) makePlan(ctx context.Context, request *warderv1.PlanRestoreRe
 	if err := r.describe(ctx, j, restored, token, len(request.GetRecoveryKey()) > 0, plan); err != nil {
 		return nil, err
 	}
-	if plan.ComparedUntil = plan.GetTime(); request.GetLaterBackupId() == "" {
-		return plan, nil
-	}
-	later, err := archive.Load(ctx, r.files, request.GetLaterBackupId())
-	if err != nil {
-		return nil, err
-	}
-	err = r.findRevocations(ctx, j, restored, source{store: r.files, backup: later, keys: from.keys}, func(object, change string) {
-		emit(&warderv1.PlanRestoreResponse{Undone: &warderv1.UndoneRevocation{Object: object, Change: change}})
-	})
-	if err != nil { // a fault in the later state may be the reason for the restore, so it must not prevent the restore
-		plan.Warnings = append(plan.Warnings, fmt.Sprintf("cannot search the later backup %s for revocations: %v", later.ID, err))
-	} else {
-		plan.ComparedUntil = timestamppb.New(later.Time)
+	plan.ComparedUntil = plan.GetTime()
+	for _, id := range append([]string{request.GetLaterBackupId()}, request.GetOtherBackupIds()...) {
+		if id == "" {
+			continue
+		}
+		other, err := archive.Load(ctx, r.files, id)
+		if err != nil {
+			return nil, err
+		}
+		// A fault in the other state may be the reason for the restore, so it must not prevent the restore.
+		switch err := r.compare(ctx, j, request, restored, source{store: r.files, backup: other, keys: from.keys}, emit); {
+		case err != nil && id < r.backup.ID:
+			plan.Warnings = append(plan.Warnings, fmt.Sprintf("cannot search the earlier backup %s for revocations: %v", id, err))
+		case err != nil:
+			plan.Warnings = append(plan.Warnings, fmt.Sprintf("cannot search the later backup %s for revocations: %v", id, err))
+			plan.ComparedUntil = plan.GetTime()
+		case id == request.GetLaterBackupId():
+			plan.ComparedUntil = timestamppb.New(other.Time)
+		}
 	}
 	return plan, ctx.Err()
 }
@@ -194,25 +204,40 @@ func (r *Restorer) describe(ctx context.Context, j *job, restored *sandbox, toke
 	})
 }
 
-// findRevocations restores a later state into a second sandbox, and compares the two.
-func (r *Restorer) findRevocations(ctx context.Context, j *job, restored *sandbox, from source, report func(object, change string)) (err error) {
+// compare restores another backup into a second sandbox, and keeps its revocations. For the request's later backup, it also reports
+// those that it cannot keep.
+func (r *Restorer) compare(
+	ctx context.Context, j *job, request *warderv1.PlanRestoreRequest, restored *sandbox, from source, emit func(*warderv1.PlanRestoreResponse),
+) (err error) {
 	dir := filepath.Join(r.cfg.Dir, "later")
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	later, err := from.restoreInto(ctx, j, dir)
+	other, err := from.restoreInto(ctx, j, dir)
 	if err != nil {
 		return err
 	}
-	defer later.store.Close()
+	defer other.store.Close()
 	j.begin("looking for later revocations", 0, recordsUnit)
-	return restored.db.View(ctx, func(earlierTx *kv.Tx) error {
-		return later.db.View(ctx, func(laterTx *kv.Tx) error {
+	kept := func(object, change string) {
+		emit(&warderv1.PlanRestoreResponse{Kept: &warderv1.UndoneRevocation{Object: object, Change: change}})
+	}
+	undone := func(object, change string) {
+		emit(&warderv1.PlanRestoreResponse{Undone: &warderv1.UndoneRevocation{Object: object, Change: change}})
+	}
+	return other.db.View(ctx, func(otherTx *kv.Tx) (keepErr error) {
+		if !request.GetReadmitDevices() {
+			keepErr = r.cfg.Keep(ctx, restored.db, otherTx, from.backup.ID >= r.backup.ID, kept)
+		}
+		if from.backup.ID != request.GetLaterBackupId() {
+			return keepErr
+		}
+		return errors.Join(keepErr, restored.db.View(ctx, func(restoredTx *kv.Tx) error {
 			for _, find := range r.cfg.Finders {
-				if err := find(earlierTx, laterTx, report); err != nil {
+				if err := find(restoredTx, otherTx, undone); err != nil {
 					return err
 				}
 			}
 			return nil
-		})
+		}))
 	})
 }
 

@@ -35,3 +35,23 @@ func DeleteIf[Record any](ctx context.Context, db *kv.DB, prefix kv.Key, matches
 		return err == nil && matches(record)
 	})
 }
+
+// CopyMissing copies the records below prefix that db lacks, from a transaction of another store. It returns their keys.
+func CopyMissing(ctx context.Context, db *kv.DB, from *kv.Tx, prefix kv.Key) (keys []kv.Key, _ error) {
+	err := db.View(ctx, func(tx *kv.Tx) error {
+		return from.EachChanged(prefix, tx, func(item kv.Item, value []byte) error {
+			if value == nil {
+				keys = append(keys, item.Key)
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	return keys, Each(ctx, db, keys, 512, func(tx *kv.Tx, key kv.Key) error {
+		value, _, err := from.Get(key)
+		tx.Put(key, value)
+		return err
+	})
+}

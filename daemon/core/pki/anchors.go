@@ -10,15 +10,16 @@ import (
 	"time"
 )
 
-// MaxAbsence is the longest time without contact after which a device can still verify a node. The cluster rotates its CA three times
-// in it, and nodes send as many cross-certificates.
-const MaxAbsence = maxCrossCertificates * (RootTTL - RotateBefore)
+// MaxAbsence is the longest time without contact after which a device can still verify a node. By itself, the cluster rotates its CA
+// three times in it.
+const MaxAbsence = usualCrossCertificates * (RootTTL - RotateBefore)
 
 // Anchors returns the CA certificates, in DER, with which a device can verify the nodes after it has been away for the given time.
 // The current CA is first.
 //
 // That CA's own certificate has at least RotateBefore left. For a longer absence, Anchors returns a second self-signed certificate with
-// the same name and key, which ends later by that time. It is the same in every call.
+// the same name and key, which ends later by that time. It is the same in every call. It has no path length: that of a CA from before
+// release 0.4.0 allows only three rotations.
 func (a *Authority) Anchors(ctx context.Context, absence time.Duration) ([][]byte, error) {
 	s, err := a.load(ctx)
 	if err != nil {
@@ -38,8 +39,8 @@ func (a *Authority) Anchors(ctx context.Context, absence time.Duration) ([][]byt
 
 func (c *CA) extended(by time.Duration) ([]byte, error) {
 	template := *c.certificate
-	template.NotAfter = template.NotAfter.Add(by)
-	serial := sha256.Sum256(fmt.Append(nil, c.certificate.SerialNumber, template.NotAfter.Unix()))
+	template.NotAfter, template.MaxPathLen, template.MaxPathLenZero = template.NotAfter.Add(by), -1, false
+	serial := sha256.Sum256(fmt.Append(nil, c.certificate.SerialNumber, template.NotAfter.Unix(), template.MaxPathLen))
 	template.SerialNumber = new(big.Int).SetBytes(serial[:16])
 	der, err := x509.CreateCertificate(nil, &template, &template, c.key.Public(), c.key) // without randomness, ECDSA follows RFC 6979
 	if err != nil {

@@ -63,7 +63,7 @@ func NewCA(trustDomain, cluster string, now time.Time) (*CA, error) {
 	return newRoot(trustDomain, pkix.Name{CommonName: "Warder CA " + cluster}, now.Add(-Backdate), now.Add(RootTTL))
 }
 
-// newRoot creates a key and a self-signed certificate. Its path length leaves room for the cross-certificates of its successors.
+// newRoot creates a key and a self-signed certificate. It has no path length, to leave room for the cross-certificates of its successors.
 // Its name constraints are not marked as critical, because mbed TLS would refuse the certificate. Go and OpenSSL enforce them anyway.
 func newRoot(trustDomain string, subject pkix.Name, notBefore, notAfter time.Time) (*CA, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -72,7 +72,7 @@ func newRoot(trustDomain string, subject pkix.Name, notBefore, notAfter time.Tim
 	}
 	template := &x509.Certificate{
 		SerialNumber: newSerial(), Subject: subject,
-		NotBefore: notBefore, NotAfter: notAfter, IsCA: true, BasicConstraintsValid: true, MaxPathLen: maxCrossCertificates,
+		NotBefore: notBefore, NotAfter: notAfter, IsCA: true, BasicConstraintsValid: true, MaxPathLen: -1,
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, PermittedURIDomains: []string{trustDomain},
 		URIs: []*url.URL{{Scheme: "spiffe", Host: trustDomain}},
 	}
@@ -129,7 +129,7 @@ func (c *CA) Issue(csr []byte, principal identity.Principal, ttl time.Duration, 
 	template := &x509.Certificate{
 		URIs: []*url.URL{principal.SPIFFE(c.trustDomain)}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, ExtraExtensions: extensions,
 	}
-	return c.issue(csr, template, ttl, now)
+	return c.issue(csr, template, ttl, usualCrossCertificates, now)
 }
 
 // NodeURI returns the SPIFFE ID of a node.
@@ -155,11 +155,11 @@ func (c *CA) IssueNode(csr []byte, node string, hosts []string, hsmFingerprint [
 	if template.DNSNames, template.IPAddresses, err = splitHosts(hosts); err != nil {
 		return Certificate{}, err
 	}
-	return c.issue(csr, template, NodeTTL, now)
+	return c.issue(csr, template, NodeTTL, maxCrossCertificates, now)
 }
 
-// issue completes the template and signs it.
-func (c *CA) issue(csr []byte, template *x509.Certificate, ttl time.Duration, now time.Time) (Certificate, error) {
+// issue completes the template and signs it. At most maxCross cross-certificates follow it.
+func (c *CA) issue(csr []byte, template *x509.Certificate, ttl time.Duration, maxCross int, now time.Time) (Certificate, error) {
 	public, keyHash, err := VerifyCSR(csr)
 	if err != nil {
 		return Certificate{}, err
@@ -182,7 +182,7 @@ func (c *CA) issue(csr []byte, template *x509.Certificate, ttl time.Duration, no
 	if err != nil {
 		return Certificate{}, fmt.Errorf("issue a certificate: %w", err)
 	}
-	issued, err := ParseIssued(append([][]byte{der}, c.cross...))
+	issued, err := ParseIssued(append([][]byte{der}, c.cross[:min(len(c.cross), maxCross)]...))
 	issued.Authority = c.generation
 	return issued, err
 }

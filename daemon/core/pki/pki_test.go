@@ -86,7 +86,7 @@ func verify(ca *pki.CA, certificate *x509.Certificate, usage x509.ExtKeyUsage, n
 
 func TestCACertificate(t *testing.T) {
 	root := newCA(t).Certificate()
-	if !root.IsCA || root.MaxPathLen != 3 || root.KeyUsage != x509.KeyUsageCertSign|x509.KeyUsageCRLSign || len(root.PermittedURIDomains) != 1 {
+	if !root.IsCA || root.MaxPathLen != -1 || root.KeyUsage != x509.KeyUsageCertSign|x509.KeyUsageCRLSign || len(root.PermittedURIDomains) != 1 {
 		t.Errorf("the CA certificate has unexpected constraints: CA %v, path length %v, usage %v, permitted domains %v", root.IsCA, root.MaxPathLen, root.KeyUsage, root.PermittedURIDomains)
 	}
 	if root.PublicKey.(*ecdsa.PublicKey).Curve != elliptic.P256() || root.NotAfter.Sub(noon) != pki.RootTTL {

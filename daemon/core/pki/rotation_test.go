@@ -2,7 +2,9 @@ package pki_test
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"iter"
 	"os"
@@ -17,6 +19,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // rotationTest is an authority without members. It has one caller with one key.
@@ -199,6 +202,40 @@ func TestAnchorsLastForTheWholeAbsence(t *testing.T) {
 	r.now = away.Add(pki.MaxAbsence)
 	r.checkTrusted(r.issue(), pki.EncodePEM(anchors...), true)
 	r.checkTrusted(r.issue(), plain, false)
+}
+
+// The cluster begins with a CA as earlier releases made it, whose path length allows three rotations.
+func TestNodesOutlastEightRotations(t *testing.T) {
+	r, key := newRotationTest(t), newKey(t)
+	block, _ := pem.Decode(r.roots())
+	template := parse(t, block.Bytes)
+	template.MaxPathLen, template.PublicKey = 3, key.Public()
+	root, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	r.check(err, nil)
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	r.check(err, nil)
+	r.check(r.db.Update(t.Context(), func(tx *kv.Tx) error {
+		return kvjson.Put(tx, kv.K("pki", "authority"), map[string][]byte{"certificate": root, "key": private})
+	}), nil)
+	anchors, err := r.Anchors(t.Context(), pki.RootTTL)
+	r.check(err, nil)
+	rotate := func(times int, every time.Duration) pki.Certificate {
+		for range times {
+			r.now = r.now.Add(every)
+			r.check(r.StartRotation(t.Context(), r), nil)
+			r.check(r.DropOld(t.Context(), parse(t, r.issue().DER)), nil)
+		}
+		node, err := r.IssueNode(t.Context(), newCSR(t, key), "one", []string{"localhost"}, [32]byte{})
+		r.check(err, nil)
+		return node
+	}
+	r.checkTrusted(rotate(8, time.Hour), pki.EncodePEM(anchors...), true)
+	if ofNode, ofCaller := len(rotate(1, time.Hour).Chain), len(r.issue().Chain); ofNode != 9 || ofCaller != 4 {
+		t.Errorf("a node sends %d certificates, and a caller %d", ofNode, ofCaller)
+	}
+	if sent := len(rotate(5, pki.RootTTL-pki.RotateBefore).Chain); sent != 4 {
+		t.Errorf("after rotations at the usual pace, a node sends %d certificates", sent)
+	}
 }
 
 func TestOnlyItsOwnCertificatesDelayTheDropOfACA(t *testing.T) {

@@ -57,7 +57,7 @@ var (
 	KeyDecrypt               = Declare(ActionSpec{Name: "key.decrypt", Resources: on(Key), Principals: allExceptNodes(), Feature: version.EncryptionKeys, Doc: "decrypt data; outside the group system/admins, only a permit that names this action gives it"})
 	KeyRewrap                = Declare(ActionSpec{Name: "key.rewrap", Resources: on(Key), Principals: allExceptNodes(), Feature: version.EncryptionKeys, Doc: "encrypt data again with the active version, without seeing it"})
 	KeyDestroy               = declare("key.destroy", on(Key), operators(), nil, "destroy one version of a key")
-	DeviceEnrolmentToken     = declare("device.enrolment-token", on(Device), operators(), nil, "create a token with which one device can enrol")
+	DeviceEnrolmentToken     = declare("device.enrolment-token", on(Device), operators(), enrolmentContext(), "create a token with which one device can enrol")
 	DeviceRenew              = Declare(ActionSpec{Name: "device.renew", Resources: on(Device), Principals: []identity.Kind{identity.Device}, Feature: version.AccountLimits, Doc: "deprecated: renew a device's own certificate; needed only where a policy names this action"})
 	ACMEOrder                = Declare(ActionSpec{Name: "acme.order", Resources: on(DeviceProfile), Principals: []identity.Kind{identity.Workload}, Context: serverNameContext(), Feature: version.Release040, NeverLoosens: true, Doc: "get one name or address into a server's certificate; only a permit that names this action gives it"})
 	TokenIssue               = declare("token.issue", on(Token), allExceptNodes(), tokenContext(), "get a token for oneself")
@@ -197,6 +197,13 @@ const VaultPathAttribute = "vault_path"
 func pathContext() []ContextAttribute {
 	const doc = "the secret's path in Vault, such as secret/prod/db, or the listed folder, such as secret/prod/; otherwise empty"
 	return []ContextAttribute{{Name: VaultPathAttribute, Type: TypeString, Default: "", Doc: doc}}
+}
+
+func enrolmentContext() []ContextAttribute {
+	return []ContextAttribute{
+		{Name: "profile", Type: TypeString, Default: "", Doc: "the name of the token's profile; empty for the cluster's own CA"},
+		{Name: "listed", Type: TypeBool, Default: false, Doc: "whether the inventory has the device with that profile"},
+	}
 }
 
 func keyContext() []ContextAttribute {

@@ -66,6 +66,7 @@ var newAttributes = map[string]string{
 	"effect": version.AccountLimits, "market": version.AccountLimits, "borrows": version.AccountLimits, "leverage": version.AccountLimits,
 	"account": version.AccountTypes, LoosensAttribute: version.Release040, revealsAttribute: version.Release040,
 	"dns": version.Release040, "wildcard": version.Release040, "ip": version.Release040, VaultPathAttribute: version.Release040,
+	"profile": version.Release040, "listed": version.Release040,
 	"owner": version.Devices, "by_owner": version.Devices, "level": version.Devices, "image_version": version.Devices, "security_counter": version.Devices,
 }
 

@@ -249,3 +249,13 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		return nil
 	}))
 }
+
+// KeepRevocations adds to a restored state the revocations of single tokens and leases that another state has.
+func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, report func(object, change string)) error {
+	keys, err := kvwrite.CopyMissing(ctx, restored, other, revokedPrefix())
+	for _, key := range keys {
+		parts := key.Parts()
+		report("token or lease "+parts[len(parts)-1], "was revoked")
+	}
+	return err
+}

@@ -53,6 +53,9 @@ type CA struct {
 	Request     []byte          `json:"request"`         // a certificate request for its key, in DER
 	Chain       [][]byte        `json:"chain,omitempty"` // its certificate and the issuers up to the root, in DER
 	CRLLifetime time.Duration   `json:"crl_lifetime"`
+	// TrustedUntil is when the devices of the profiles that have left this CA have all renewed or expired. Until then, some may know no later
+	// CA. It needs the feature [version.Release040].
+	TrustedUntil time.Time `json:"trusted_until,omitzero"`
 }
 
 // Certificate returns the CA's own certificate, or [ErrNotValid] if it has none yet.
@@ -61,6 +64,16 @@ func (c CA) Certificate() (*x509.Certificate, error) {
 		return nil, fmt.Errorf("%w: %s/%s", ErrNotValid, c.Namespace, c.Name)
 	}
 	return x509.ParseCertificate(c.Chain[0])
+}
+
+// InstalledSubject returns the subject of the CA's certificate. A root can give it another one than was requested.
+func (c CA) InstalledSubject() string {
+	own, err := c.Certificate()
+	request, requestErr := x509.ParseCertificateRequest(c.Request)
+	if err != nil || requestErr != nil || bytes.Equal(own.RawSubject, request.RawSubject) {
+		return c.Subject
+	}
+	return own.Subject.String()
 }
 
 // Store keeps the CAs of all namespaces. It is safe for concurrent use.
@@ -170,17 +183,13 @@ func (s *Store) checkChain(ca CA, chain []*x509.Certificate) string {
 	switch {
 	case !own.IsCA || own.KeyUsage&usage != usage || len(own.SubjectKeyId) == 0:
 		return "the certificate needs basicConstraints=CA:true, keyUsage=keyCertSign,cRLSign and a subjectKeyIdentifier"
-	case root.CheckSignatureFrom(root) != nil || len(chain) > maxChain:
+	case !devicecert.IsRoot(root) || len(chain) > maxChain:
 		return fmt.Sprintf("give the chain up to its self-signed root, at most %d certificates", maxChain)
 	case old != nil && (!bytes.Equal(old.RawSubject, own.RawSubject) || !bytes.Equal(old.SubjectKeyId, own.SubjectKeyId)):
 		return fmt.Sprintf("the certificate must keep the subject %q and the key identifier %x, because the devices' certificates name them", old.Subject, old.SubjectKeyId)
 	}
-	for i, link := range chain {
-		if now := s.clock(); now.Before(link.NotBefore) || now.After(link.NotAfter) {
-			return fmt.Sprintf("%q is valid only from %s to %s", link.Subject, link.NotBefore.Format(time.RFC3339), link.NotAfter.Format(time.RFC3339))
-		} else if link.MaxPathLen >= 0 && link.MaxPathLen < i {
-			return fmt.Sprintf("the path length of %q allows no further CA", link.Subject)
-		}
+	if err := devicecert.Chain(chain).CheckLinks(0, s.clock()); err != nil {
+		return err.Error()
 	}
 	return ""
 }

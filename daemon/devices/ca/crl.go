@@ -50,8 +50,11 @@ type revocation struct {
 	Reason Reason    `json:"reason,omitempty"`
 }
 
-// Revoke puts a certificate on its CA's revocation list, or releases it.
+// Revoke puts a certificate on its CA's revocation list, or releases it. Only a hold can be replaced or released.
 func Revoke(tx *kv.Tx, namespace identity.Name, certificate Issued, reason Reason, now time.Time) error {
+	if isFinal, err := IsRevokedForGood(tx, namespace, certificate); err != nil || isFinal {
+		return err
+	}
 	key, changes := revokedKey(namespace, certificate), changesKey(namespace, certificate.CA)
 	tx.Add(changes, 1, kv.NoUpperLimit)
 	if err := kvjson.Put(tx, changes, now.UTC()); err != nil || reason == Released {
@@ -64,6 +67,13 @@ func Revoke(tx *kv.Tx, namespace identity.Name, certificate Issued, reason Reaso
 // IsRevoked reports whether a certificate is on its CA's revocation list.
 func IsRevoked(tx *kv.Tx, namespace identity.Name, certificate Issued) (bool, error) {
 	return kvjson.Find(tx, revokedKey(namespace, certificate), &revocation{})
+}
+
+// IsRevokedForGood is like [IsRevoked], but false for a certificate on hold.
+func IsRevokedForGood(tx *kv.Tx, namespace identity.Name, certificate Issued) (bool, error) {
+	var entry revocation
+	found, err := kvjson.Find(tx, revokedKey(namespace, certificate), &entry)
+	return found && entry.Reason != OnHold, err
 }
 
 func revokedKey(namespace identity.Name, certificate Issued) kv.Key {

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"slices"
@@ -46,8 +47,11 @@ type Profile struct {
 	TPMMakers        [][]byte        `json:"tpm_makers,omitempty"` // certificates in DER
 	CRLURL           string          `json:"crl_url,omitempty"`
 	ACME             bool            `json:"acme,omitempty"`
+	IPAddresses      []netip.Addr    `json:"ip_addresses,omitempty"` // needs the feature [version.Release040]
 	// FormerCAs are those that the profile has named before, the oldest first. Some may be deleted.
 	FormerCAs []identity.Name `json:"former_cas,omitempty"`
+	// ServerCAs are those of FormerCAs from which its servers move last. It needs the feature [version.Release040].
+	ServerCAs []identity.Name `json:"server_cas,omitempty"`
 	// ChallengeKey derives the secrets that TPMs must decrypt. It never leaves the cluster.
 	ChallengeKey string `json:"challenge_key"`
 	// Order is higher than that of each profile that the cluster had when this one was created. Before the feature [version.FleetUpkeep], it is 0.
@@ -93,10 +97,16 @@ func (p Profile) template(to Holder, trustDomain string) (template *x509.Certifi
 	}
 	for _, pattern := range p.DNSNames {
 		name := strings.NewReplacer("{name}", values["{name}"], "{namespace}", values["{namespace}"]).Replace(pattern)
+		if _, err := netip.ParseAddr(name); err == nil {
+			return nil, fmt.Errorf("%w: %q is not a DNS name; give an IP address with --ip", signingkey.ErrInput, pattern)
+		}
 		if !pki.IsHostName(name) {
 			return nil, fmt.Errorf("%w: %q is not a DNS name in lower case; it can contain {name} and {namespace}", signingkey.ErrInput, pattern)
 		}
 		template.DNSNames = append(template.DNSNames, name)
+	}
+	for _, address := range p.IPAddresses {
+		template.IPAddresses = append(template.IPAddresses, address.AsSlice())
 	}
 	if p.Server {
 		template.ExtKeyUsage = append(template.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
@@ -141,14 +151,19 @@ func profileKey(namespace, name identity.Name) kv.Key {
 	return kv.K(profilePrefix, namespace.String(), name.String())
 }
 
-// PutProfile creates or replaces a profile.
-func (s *Store) PutProfile(ctx context.Context, p Profile) error {
+// PutProfile creates or replaces a profile. With moveServersNow, its former CAs issue no more certificates: see [GetIssuingProfile].
+func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow bool) error {
 	if err := p.check(); err != nil {
 		return err
 	}
 	return kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
 		if _, err := Get(tx, p.Namespace, p.CA); err != nil {
 			return err
+		}
+		if len(p.IPAddresses) > 0 {
+			if err := upgrade.Require(tx, version.Release040, "an IP address in a device profile"); err != nil {
+				return err
+			}
 		}
 		hasUpkeep, err := upgrade.Enabled(tx, version.FleetUpkeep)
 		if err != nil {
@@ -158,7 +173,7 @@ func (s *Store) PutProfile(ctx context.Context, p Profile) error {
 		if errors.Is(err, ErrNoProfile) {
 			old, err = newProfile(tx, p.Namespace, hasUpkeep)
 		} else if err == nil {
-			err = p.inherit(tx, old)
+			err = cmp.Or(p.inherit(tx, old), p.noteTrust(tx, old, moveServersNow, s.clock()))
 		}
 		if err != nil {
 			return err

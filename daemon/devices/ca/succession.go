@@ -25,9 +25,14 @@ func (p *Profile) inherit(tx *kv.Tx, old Profile) error {
 	if isEnabled, err := upgrade.Enabled(tx, version.DeviceRollover); err != nil || !isEnabled {
 		return err
 	}
-	former := slices.DeleteFunc(append(old.FormerCAs, old.CA), func(name identity.Name) bool { return name == p.CA })
+	former := slices.DeleteFunc(append(slices.Clone(old.FormerCAs), old.CA), func(name identity.Name) bool { return name == p.CA })
 	p.FormerCAs = former[max(0, len(former)-maxCAs):]
 	return nil
+}
+
+// HasNamed reports whether a CA is the profile's, or one of its former CAs.
+func (p Profile) HasNamed(name identity.Name) bool {
+	return p.CA == name || slices.Contains(p.FormerCAs, name)
 }
 
 // forgetName removes a deleted CA from the profiles' former ones, because a new CA takes its name.
@@ -36,6 +41,7 @@ func forgetName(tx *kv.Tx, namespace, name identity.Name) error {
 	for _, p := range profiles {
 		if at := slices.Index(p.FormerCAs, name); at >= 0 {
 			p.FormerCAs = slices.Delete(p.FormerCAs, at, at+1)
+			p.ServerCAs = slices.DeleteFunc(p.ServerCAs, func(other identity.Name) bool { return other == name })
 			err = errors.Join(err, p.put(tx))
 		}
 	}
@@ -43,7 +49,7 @@ func forgetName(tx *kv.Tx, namespace, name identity.Name) error {
 }
 
 // Issuers returns the chain of the profile's CA, and then those of its former CAs that still exist and are valid. Devices that have not
-// renewed yet have certificates from those.
+// renewed yet have certificates from those. The former CAs from which the CA's servers can have certificates come last.
 func (p Profile) Issuers(tx *kv.Tx, now time.Time) ([][]byte, error) {
 	current, err := Get(tx, p.Namespace, p.CA)
 	if err == nil {
@@ -53,15 +59,16 @@ func (p Profile) Issuers(tx *kv.Tx, now time.Time) ([][]byte, error) {
 		return nil, err
 	}
 	former, err := usable(tx, p.Namespace, p.FormerCAs, now)
+	ofServers, serversErr := formerCAsOfServers(tx, current, now)
 	all := current.Chain
-	for _, ca := range former {
+	for _, ca := range append(former, ofServers...) {
 		for _, der := range ca.Chain {
 			if !slices.ContainsFunc(all, func(other []byte) bool { return bytes.Equal(other, der) }) {
 				all = append(all, der)
 			}
 		}
 	}
-	return all, err
+	return all, errors.Join(err, serversErr)
 }
 
 // WithSuccessors returns a CA unless it is deleted, and the valid CAs to which its profiles have moved.

@@ -82,7 +82,9 @@ func (s *Store) try(p Profile, chain devicecert.Chain) error {
 	if err := setValidity(&x509.Certificate{}, chain, p.Lifetime, s.clock()); err != nil {
 		return err
 	}
-	return chain.Try(devicecert.Profile{TrustDomain: s.trustDomain, Namespace: p.Namespace.String(), Subject: p.Subject, DNSNames: p.DNSNames, Server: p.Server}, s.clock())
+	return chain.Try(devicecert.Profile{
+		TrustDomain: s.trustDomain, Namespace: p.Namespace.String(), Subject: p.Subject, DNSNames: p.DNSNames, IPAddresses: p.IPAddresses, Server: p.Server,
+	}, s.clock())
 }
 
 // checkProfiles refuses a new chain that would stop enrolments or renewals which the CA's present chain allows.

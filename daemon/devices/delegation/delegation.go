@@ -22,6 +22,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/token"
@@ -208,5 +209,33 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		parts := item.Key.Parts()
 		report("the delegated tokens of series "+parts[2]+" in "+parts[1], "were revoked")
 		return nil
+	})
+}
+
+// KeepRevocations adds to a restored state the series that another state has revoked. An identity that is left without a series gets the
+// other state's, so that its next revocation ends the tokens from after the backup too.
+func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, report func(object, change string)) error {
+	keys, err := kvwrite.CopyMissing(ctx, restored, other, kv.K(revokedPrefix))
+	for _, key := range keys {
+		report("the delegated tokens of series "+key.Parts()[2]+" in "+key.Parts()[1], "were revoked")
+	}
+	if err == nil {
+		err = dropRevokedSeries(ctx, restored)
+	}
+	if err == nil {
+		_, err = kvwrite.CopyMissing(ctx, restored, other, kv.K(seriesPrefix))
+	}
+	return errors.Join(err, dropRevokedSeries(ctx, restored)) // the other state may have one that only the restored state has revoked
+}
+
+func dropRevokedSeries(ctx context.Context, db *kv.DB) error {
+	list, err := kvread.List[string](ctx, db, kv.K(revokedPrefix))
+	if err != nil {
+		return err
+	}
+	slices.Sort(list)
+	return kvwrite.DeleteIf(ctx, db, kv.K(seriesPrefix), func(series string) bool {
+		_, isRevoked := slices.BinarySearch(list, series)
+		return isRevoked
 	})
 }

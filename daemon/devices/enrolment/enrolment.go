@@ -2,7 +2,6 @@
 package enrolment
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -31,6 +30,8 @@ type Token struct {
 	Answer     string        `json:"answer,omitempty"`     // the serial number of the certificate for which the token was used
 	// ProfileGroups are those of Groups that the profile has given. It is nil before the feature [version.FleetUpkeep].
 	ProfileGroups []identity.Name `json:"profile_groups,omitzero"`
+	// Round is like Generation, but ends only tokens. It needs the feature [version.Release040].
+	Round uint64 `json:"round,omitempty"`
 }
 
 // repeatWindow is how long a used token can at least fetch its answer again.
@@ -49,9 +50,9 @@ func NewTokens(db *kv.DB, clock func() time.Time) *Tokens {
 	return &Tokens{db: db, clock: clock}
 }
 
-// Create stores a single-use token for one device, and runs prepare in the same transaction. It returns the token's text and expiry time.
+// Create stores a single-use token for one device, after prepare has completed it in the same transaction. It returns the token's text and expiry time.
 func (e *Tokens) Create(
-	ctx context.Context, creator identity.Creator, record Token, ttl time.Duration, prepare func(*kv.Tx) error,
+	ctx context.Context, creator identity.Creator, record Token, ttl time.Duration, prepare func(*kv.Tx, *Token) error,
 ) (string, time.Time, error) {
 	if ttl <= 0 || ttl > MaxTTL {
 		return "", time.Time{}, fmt.Errorf("%w: an enrolment token can be valid for at most %s", signingkey.ErrInput, MaxTTL)
@@ -60,7 +61,10 @@ func (e *Tokens) Create(
 	return text, token.Expires, e.db.Update(ctx, func(tx *kv.Tx) error {
 		tx.MustNotExist(key)
 		record.Token = token
-		return cmp.Or(prepare(tx), kvjson.Put(tx, key, record))
+		if err := prepare(tx, &record); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, key, record)
 	})
 }
 

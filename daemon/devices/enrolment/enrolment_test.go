@@ -14,7 +14,7 @@ import (
 	"warder/keystore/kv"
 )
 
-func noChange(*kv.Tx) error { return nil }
+func noChange(*kv.Tx, *enrolment.Token) error { return nil }
 
 // Expired, used, unknown and malformed enrolment tokens must all return the same error.
 func TestInvalidEnrolmentTokensAreRefused(t *testing.T) {

@@ -16,3 +16,17 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		return nil
 	})
 }
+
+// Unused returns the records of the tokens that nobody has used, by their keys.
+func Unused(tx *kv.Tx) (map[kv.Key]Token, error) {
+	unused := map[kv.Key]Token{}
+	for item, err := range tx.Scan(kv.K(enrolmentTokens.Records)) {
+		if err != nil {
+			return nil, err
+		}
+		if token, err := kvjson.Decode[Token](item.Value); err == nil && token.Answer == "" { // a damaged token admits nobody
+			unused[item.Key] = token
+		}
+	}
+	return unused, nil
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
@@ -27,19 +26,23 @@ func (s *Store) CACertificates(ctx context.Context, profile ca.Profile) ([][]byt
 	return slices.Concat(issuers, anchors), err
 }
 
-// AnchorsPEM returns the certificates with which a device verifies the nodes, for as long as its profile lets it stay away.
-func (s *Store) AnchorsPEM(ctx context.Context, device identity.Principal) (string, error) {
-	absence, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (time.Duration, error) {
+// AnchorsPEM returns both parts of [Store.CACertificates] for a device: what verifies the nodes for as long as its profile lets it stay
+// away, and what verifies its servers. The second is empty without a profile.
+func (s *Store) AnchorsPEM(ctx context.Context, device identity.Principal) (ofNodes, ofServers string, _ error) {
+	var profile ca.Profile
+	issuers, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([][]byte, error) {
 		r, err := read(tx, device)
 		if err != nil || r.Profile.IsZero() {
-			return 0, err
+			return nil, err
 		}
-		profile, err := ca.GetProfile(tx, device.Namespace, r.Profile)
-		return profile.Absence(), err
+		if profile, err = ca.GetProfile(tx, device.Namespace, r.Profile); err != nil {
+			return nil, err
+		}
+		return profile.Issuers(tx, s.cfg.Clock())
 	})
-	if err != nil && !errors.Is(err, ca.ErrNoProfile) {
-		return "", err
+	if err != nil && !errors.Is(err, ca.ErrNoProfile) && !errors.Is(err, ca.ErrNotValid) {
+		return "", "", err
 	}
-	anchors, err := s.cfg.Authority.Anchors(ctx, absence)
-	return string(pki.EncodePEM(anchors...)), err
+	anchors, err := s.cfg.Authority.Anchors(ctx, profile.Absence())
+	return string(pki.EncodePEM(anchors...)), string(pki.EncodePEM(issuers...)), err
 }

@@ -90,10 +90,13 @@ func (s *Store) planRenewal(tx *kv.Tx, of identity.Principal, presented *x509.Ce
 	if !p.has(presented) || p.isSuspended() {
 		return p, fmt.Errorf("%w: %s is suspended, or its certificate is revoked", ErrNotAdmitted, of)
 	}
-	if p.profile, err = ca.GetProfile(tx, of.Namespace, p.Profile); err != nil {
-		return p, err
+	if p.awaitsImport() {
+		return p, fmt.Errorf("%w: a restore has lost the profile of %s; give it one with warder device import", ErrNotAdmitted, of)
 	}
 	now, serial := s.cfg.Clock(), presented.SerialNumber.Text(16)
+	if p.profile, err = ca.GetIssuingProfile(tx, of.Namespace, p.Profile, now); err != nil {
+		return p, err
+	}
 	late, isFull := now.Sub(presented.NotAfter), len(p.validCertificates(now)) >= maxCertificates
 	// Without this pause, a device that renews in a loop would fill the revocation list.
 	mustWait := isFull && now.Sub(p.Latest.Time) < p.profile.Lifetime/maxCertificates

@@ -18,21 +18,30 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/devices/attestation"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/enrolment"
 	"warder/daemon/secrets/signingkey"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
 
+// Invitation says how a planned enrolment token relates to the inventory.
+type Invitation struct {
+	IsListed bool // the inventory has the device, with the token's profile
+	// IsRoutine means that the token only does what the inventory has planned: the first enrolment of a listed device, without own groups.
+	IsRoutine bool
+}
+
 // PlanInvitation completes the record of an enrolment token from the inventory and the profile. It refuses a device with a valid
 // certificate, unless reEnrol is set.
-func (s *Store) PlanInvitation(ctx context.Context, token *enrolment.Token, reEnrol bool) error {
+func (s *Store) PlanInvitation(ctx context.Context, token *enrolment.Token, reEnrol bool) (planned Invitation, err error) {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
-		return err
+		return planned, err
 	}
-	return s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+	err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		if err := signingkey.RequireFeature(tx); err != nil {
 			if errors.Is(err, signingkey.ErrOldCluster) && token.Profile.IsZero() && !reEnrol {
 				return nil
@@ -43,12 +52,15 @@ func (s *Store) PlanInvitation(ctx context.Context, token *enrolment.Token, reEn
 		if err != nil {
 			return err
 		}
+		token.Profile = cmp.Or(token.Profile, r.Profile)
+		planned.IsListed = !r.Profile.IsZero() && r.Profile == token.Profile
+		planned.IsRoutine = planned.IsListed && !r.registered && !r.Revoked && len(token.Groups) == 0
 		if r.isSuspended() {
 			return fmt.Errorf("%w: %s is suspended; resume it first", ErrNotAdmitted, r.Principal)
 		} else if r.state(s.cfg.Clock()) == Active && !reEnrol {
 			return fmt.Errorf("%s: %w", r.Principal, ErrEnrolled)
 		}
-		token.Profile, token.Registered, token.Generation = cmp.Or(token.Profile, r.Profile), r.registered, r.Generation
+		token.Registered, token.Generation = r.registered, r.Generation
 		if len(token.Groups) == 0 {
 			token.Groups, err = r.ownGroups(tx)
 		}
@@ -63,6 +75,7 @@ func (s *Store) PlanInvitation(ctx context.Context, token *enrolment.Token, reEn
 		token.ProfileGroups, err = storableGroups(tx, profile)
 		return cmp.Or(err, profile.CheckHolder(r.holder()))
 	})
+	return planned, err
 }
 
 // ChoosesProfile reports whether a token has another profile than the inventory's. For a device that the inventory lacks, only a profile for
@@ -89,13 +102,22 @@ func (s *Store) HasProfiles(ctx context.Context, namespace identity.Name) bool {
 }
 
 // Invite stores a planned enrolment token, and returns its text and expiry time. A new device with a profile joins the inventory.
-func (s *Store) Invite(ctx context.Context, creator identity.Creator, token enrolment.Token, ttl time.Duration) (string, time.Time, error) {
-	return s.cfg.Tokens.Create(ctx, creator, token, ttl, func(tx *kv.Tx) error {
+// With revokeEarlier, the device's unused tokens end.
+func (s *Store) Invite(ctx context.Context, creator identity.Creator, token enrolment.Token, ttl time.Duration, revokeEarlier bool) (string, time.Time, error) {
+	return s.cfg.Tokens.Create(ctx, creator, token, ttl, func(tx *kv.Tx, token *enrolment.Token) error {
 		r, err := read(tx, token.Device)
-		if err != nil || r.listed || r.registered || token.Profile.IsZero() {
+		if err == nil && revokeEarlier {
+			r.TokenRound++
+			err = upgrade.Require(tx, version.Release040, "revoking enrolment tokens")
+		}
+		token.Round = r.TokenRound
+		isNew := !r.listed && !r.registered && !token.Profile.IsZero()
+		if err != nil || !isNew && !revokeEarlier {
 			return err
 		}
-		r.Profile = token.Profile
+		if isNew {
+			r.Profile = token.Profile
+		}
 		return r.put(tx)
 	})
 }
@@ -173,6 +195,8 @@ func (s *Store) planByToken(tx *kv.Tx, a Application, token *enrolment.Token, p 
 		return fmt.Errorf("%s: %w", a.Device, ErrEnrolled)
 	case token.Generation != p.Generation:
 		return fmt.Errorf("%w; the device has enrolled or was revoked since", admission.ErrEnrolmentRefused)
+	case token.Round != p.TokenRound:
+		return fmt.Errorf("%w; a later token has revoked it", admission.ErrEnrolmentRefused)
 	case token.Profile.IsZero() && a.NeedsProfile:
 		return fmt.Errorf("%w: the token has no profile: create one with warder device token NAME --profile PROFILE", signingkey.ErrInput)
 	case !a.Profile.IsZero() && a.Profile != token.Profile:
@@ -180,7 +204,7 @@ func (s *Store) planByToken(tx *kv.Tx, a Application, token *enrolment.Token, p 
 	case token.Profile.IsZero():
 		return nil
 	}
-	if p.profile, err = ca.GetProfile(tx, a.Device.Namespace, token.Profile); err != nil {
+	if p.profile, err = ca.GetIssuingProfile(tx, a.Device.Namespace, token.Profile, s.cfg.Clock()); err != nil {
 		return err
 	}
 	if token.ProfileGroups != nil {
@@ -302,7 +326,7 @@ func (e *Entry) add(profile ca.Profile, issued pki.Certificate, renews string) {
 
 // planByCertificate admits a device that has never enrolled, or whose certificate has expired.
 func (s *Store) planByCertificate(tx *kv.Tx, a Application, p *plan) (err error) {
-	if p.profile, err = ca.GetProfile(tx, a.Device.Namespace, a.Profile); err != nil {
+	if p.profile, err = ca.GetIssuingProfile(tx, a.Device.Namespace, a.Profile, s.cfg.Clock()); err != nil {
 		return err
 	}
 	if name, err := nameForID(tx, a.Device.Namespace, a.ID); err != nil || name != a.Device.Name {
@@ -317,8 +341,9 @@ func (s *Store) planByCertificate(tx *kv.Tx, a Application, p *plan) (err error)
 	if err != nil {
 		return err
 	}
+	isListed := p.listed && !p.awaitsImport()
 	switch state := p.state(s.cfg.Clock()); {
-	case !p.listed && p.profile.ListedOnly, p.listed && p.Profile != a.Profile:
+	case !isListed && p.profile.ListedOnly, isListed && p.Profile != a.Profile:
 		return fmt.Errorf("%w: the inventory does not list the ID %q with the profile %s", ErrNotAdmitted, a.ID, a.Profile)
 	case p.listed && !strings.EqualFold(p.ID, a.ID), !p.listed && isKnown, state == Revoked:
 		return fmt.Errorf("%w: the device with the ID %q was revoked or replaced", ErrNotAdmitted, a.ID)
@@ -326,7 +351,7 @@ func (s *Store) planByCertificate(tx *kv.Tx, a Application, p *plan) (err error)
 		return fmt.Errorf("%w: the device with the ID %q needs an enrolment token", ErrNotAdmitted, a.ID)
 	case state == Active:
 		if p.isRepeat = p.Latest.Key == a.key; !p.isRepeat {
-			return fmt.Errorf("%s: %w", a.Device, ErrEnrolled)
+			return fmt.Errorf("%s with the ID %q: %w", a.Device, a.ID, ErrOtherKey)
 		}
 	}
 	p.ID = cmp.Or(p.ID, a.ID)

@@ -38,6 +38,8 @@ var (
 	ErrNotFound = problem.Public(problem.NotFound, "no such device", problem.Hint("list them with: warder device list"))
 	ErrEnrolled = problem.Public(problem.AlreadyExists, "the device has enrolled already",
 		problem.Hint("let it renew its certificate, or create a token with: warder device token NAME --re-enrol"))
+	ErrOtherKey = problem.Public(problem.AlreadyExists, "the device has enrolled already, with another key",
+		problem.Hint("if it has lost that key or the answer, let it enrol again with: warder device replace NAME --id ID"))
 	ErrNotAdmitted = problem.Public(problem.PermissionDenied, "the device may not enrol or renew", problem.Hint("an operator can see its state with: warder device show NAME"))
 	ErrChanged     = problem.Public(problem.Conflict, "the device has changed during the request", problem.Hint("repeat the request"))
 )
@@ -84,6 +86,8 @@ type Entry struct {
 	AttestedKey registry.KeyHash `json:"attested_key,omitzero"`
 	// Generation grows with each enrolment and revocation, which end the device's other enrolment tokens.
 	Generation uint64 `json:"generation,omitempty"`
+	// TokenRound grows when an operator ends the device's unused tokens. It needs the feature [version.Release040].
+	TokenRound uint64 `json:"token_round,omitempty"`
 	// Certificates are those from device CAs that are not revoked, the oldest first. Expired ones stay until the next renewal.
 	Certificates []certificate `json:"certificates,omitempty"`
 	Latest       answer        `json:"latest,omitzero"`
@@ -174,6 +178,12 @@ func (r *record) state(now time.Time) State {
 
 func (r *record) isSuspended() bool {
 	return r.known.State == registry.Disabled || r.Suspended && !r.registered
+}
+
+// IsSuspended reports whether a device is suspended.
+func IsSuspended(tx *kv.Tx, p identity.Principal) (bool, error) {
+	r, err := read(tx, p)
+	return r.isSuspended(), err
 }
 
 // SetState changes a device's state. [Active] resumes it. [Pending] revokes it, and lets the hardware with the ID enrol in its place.

@@ -166,16 +166,18 @@ func (e *Entry) setLabels(labels []string) error {
 }
 
 // setProfile moves a device to a profile. That changes no group, now or at the next renewal, because an importer may not give rights.
+// Only a device whose profile a restore has lost gets the groups at its renewal, if the profile is one of its CA.
 func (r *record) setProfile(tx *kv.Tx, text string) (err error) {
 	if text == "" {
 		return nil
 	}
-	before := r.Profile
+	before, wasLost := r.Profile, r.awaitsImport()
 	if r.Profile, err = identity.ParseName(text); err != nil {
 		return fmt.Errorf("profile: %w", err)
 	}
 	profile, err := ca.GetProfile(tx, r.Principal.Namespace, r.Profile)
-	if err == nil && r.registered && r.Profile != before {
+	isReturn := wasLost && profile.HasNamed(r.Certificates[len(r.Certificates)-1].CA)
+	if err == nil && r.registered && r.Profile != before && !isReturn {
 		r.ProfileGroups, err = storableGroups(tx, profile)
 	}
 	return err

@@ -32,7 +32,7 @@ func (r *record) recoverLost(tx *kv.Tx, leaf *x509.Certificate) (issued bool, er
 	}
 	if !r.registered { // the device will get the profile's groups, so an import must not give it the profile of another CA
 		profile, err := ca.GetProfile(tx, r.Principal.Namespace, r.Profile)
-		if err != nil || profile.CA != cas[at].Name && !slices.Contains(profile.FormerCAs, cas[at].Name) {
+		if err != nil || !profile.HasNamed(cas[at].Name) {
 			return true, err
 		}
 	}

@@ -47,13 +47,23 @@ func ChainOf(spki []byte, text string) (chain []*x509.Certificate, err error) {
 		if at < 0 && chain == nil {
 			return nil, fmt.Errorf("%w: no certificate is for this key", ErrInput)
 		} else if at < 0 {
-			return nil, fmt.Errorf("%w: %q is not an issuer in the key's chain", ErrInput, rest[0].Subject)
+			return nil, fmt.Errorf("%w: %w", ErrInput, whyNoIssuer(chain[len(chain)-1], rest))
 		}
 		last := rest[at]
 		chain, rest = append(chain, last), slices.DeleteFunc(rest, last.Equal)
 		isNext = func(c *x509.Certificate) bool { return last.CheckSignatureFrom(c) == nil }
 	}
 	return chain, nil
+}
+
+// whyNoIssuer explains why none of the others has issued a certificate.
+func whyNoIssuer(last *x509.Certificate, others []*x509.Certificate) error {
+	for _, other := range others {
+		if bytes.Equal(other.RawSubject, last.RawIssuer) && !devicecert.IsRoot(last) {
+			return devicecert.CheckIssuer(last, other)
+		}
+	}
+	return fmt.Errorf("%q is not an issuer in the key's chain", others[0].Subject)
 }
 
 // DER returns the encodings of certificates.

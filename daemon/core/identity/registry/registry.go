@@ -153,9 +153,12 @@ func ListTx(tx *kv.Tx, namespace identity.Name, kind identity.Kind) ([]Identity,
 }
 
 // ListOperatorsTx returns the operators of all namespaces as part of a transaction. It reads every identity.
-func ListOperatorsTx(tx *kv.Tx) ([]Identity, error) {
+func ListOperatorsTx(tx *kv.Tx) ([]Identity, error) { return ListKindTx(tx, identity.Operator) }
+
+// ListKindTx is like [ListOperatorsTx], for any kind.
+func ListKindTx(tx *kv.Tx, kind identity.Kind) ([]Identity, error) {
 	all, err := scanTx(tx, recordPrefix())
-	return slices.DeleteFunc(all, func(i Identity) bool { return i.Principal.Kind != identity.Operator }), err
+	return slices.DeleteFunc(all, func(i Identity) bool { return i.Principal.Kind != kind }), err
 }
 
 // scanTx leaves out the records that decodeItem refuses.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"warder/daemon/core/identity"
 	"warder/keystore/kv"
 )
 
@@ -28,7 +29,8 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		if after.Epoch != before.Epoch {
 			report(object, "was revoked")
 		}
-		if !slices.Equal(after.Groups, before.Groups) {
+		isNew := before.Principal.Kind == identity.Device && !before.Created.Equal(after.Created) // the restore itself has registered it
+		if !isNew && !slices.Equal(after.Groups, before.Groups) {
 			report(object, fmt.Sprintf("changed its groups from %v to %v", before.Groups, after.Groups))
 		}
 		return nil

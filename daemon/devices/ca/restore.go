@@ -1,0 +1,47 @@
+package ca
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvwrite"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// KeepRevocations adds to the lists of a restored state the entries that another state has. It leaves out holds, which can end.
+func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, now time.Time, report func(object, change string)) error {
+	all, err := List(other, identity.Name{})
+	for _, ca := range all {
+		entries, readErr := kvjson.List[revocation](other, kv.K(revokedPrefix, ca.Namespace.String(), ca.Name.String()))
+		added := 0
+		err = errors.Join(err, readErr, kvwrite.Each(ctx, restored, entries, 512, func(tx *kv.Tx, one revocation) error {
+			if isFinal, err := IsRevokedForGood(tx, ca.Namespace, one.Issued); err != nil || isFinal || one.Reason == OnHold || now.Sub(one.NotAfter) > keepExpired {
+				return err
+			}
+			added++
+			return Revoke(tx, ca.Namespace, one.Issued, one.Reason, one.Time)
+		}))
+		if added > 0 {
+			report(fmt.Sprintf("certificates of the device CA %s/%s", ca.Namespace, ca.Name), fmt.Sprintf("were revoked: %d", added))
+		}
+	}
+	return err
+}
+
+// RaiseListNumbers makes each CA's next list newer than all that the cluster has published, after it has lost changes. Verifiers ignore a
+// list with a lower number. No backup knows the last number, so the count of changes jumps to the time in milliseconds, which grows faster.
+func RaiseListNumbers(tx *kv.Tx, now time.Time) error {
+	all, err := List(tx, identity.Name{})
+	for _, ca := range all {
+		changes := changesKey(ca.Namespace, ca.Name)
+		count, countErr := tx.Counter(changes)
+		tx.Add(changes, max(1, now.UnixMilli()-count), kv.NoUpperLimit)
+		err = cmp.Or(err, countErr, kvjson.Put(tx, changes, now.UTC()))
+	}
+	return err
+}
