@@ -10,9 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
 	"warder/internal/wait"
+	"warder/keystore/kv"
 )
 
 // maintainCertificates keeps the node's certificate and trusted roots up to date. On the leader, it also rotates the CA.
@@ -68,7 +72,13 @@ func (m *member) updateOwnCertificate(ctx context.Context, trust pki.Trust) erro
 	if err := m.keeper.ReportAddresses(ctx, m.cfg.Cluster.Advertise, m.apiURL()); err != nil {
 		return err
 	}
-	return m.keeper.ReportTLS(ctx, seal.TLSReport{Key: publicKeyHash(leaf), Authority: trust.Generation, TrustsOld: trust.IncludesOld})
+	report := seal.TLSReport{Key: publicKeyHash(leaf), Authority: trust.Generation, TrustsOld: trust.IncludesOld}
+	if isEnabled, err := kvread.View(ctx, m.db, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.Release040) }); err != nil {
+		return err
+	} else if isEnabled {
+		report.Hosts = strings.Join(m.certificateHosts(), " ")
+	}
+	return m.keeper.ReportTLS(ctx, report)
 }
 
 // certificateHosts returns the sorted names and addresses of the configuration that the node's certificate must contain.

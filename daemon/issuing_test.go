@@ -259,6 +259,9 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 		_, body := cases[made](0)
 		n.mustPost(t, n.operator, "/warder.v1."+made, strings.ReplaceAll(body, "issued-0", "known"))
 	}
+	n.callJSON(t, "DeviceCAService/CreateDeviceCA", strings.ReplaceAll(requests(t, "default")["DeviceCAService/CreateDeviceCA"], canaryName, "known"))
+	n.callJSON(t, "DeviceCAService/PutDeviceProfile",
+		`{"profile":{"namespace":"default","name":"known","ca":"known","subject":"CN={name}","lifetime":"60s","server":true,"acme":true}}`)
 	number := 0
 	for _, procedure := range slices.Sorted(maps.Keys(cases)) {
 		for name, failure := range logFaults() {

@@ -11,13 +11,14 @@ import (
 
 // The faults that [Log] finds. Log wraps them in a [*Fault]. Log can also return an error from reading the entries.
 var (
-	ErrBadEntry  = errors.New("invalid entry")
-	ErrGap       = errors.New("an entry is missing")
-	ErrChanged   = errors.New("entries were changed: they do not match the signed checkpoint")
-	ErrRewritten = errors.New("history was rewritten: entries do not match an anchor that the cluster stores")
-	ErrTruncated = errors.New("entries are missing at the end of the log")
-	ErrBeginning = errors.New("entries are missing at the beginning of the log, and the cluster has no record of their deletion")
-	ErrLost      = errors.New("log was started again: this node has lost an earlier log, and no operator has acknowledged that")
+	ErrBadEntry   = errors.New("invalid entry")
+	ErrGap        = errors.New("an entry is missing")
+	ErrChanged    = errors.New("entries were changed: they do not match the signed checkpoint")
+	ErrRewritten  = errors.New("history was rewritten: entries do not match an anchor that the cluster stores")
+	ErrTruncated  = errors.New("entries are missing at the end of the log")
+	ErrBeginning  = errors.New("entries are missing at the beginning of the log, and the cluster has no record of their deletion")
+	ErrLost       = errors.New("log was started again: this node has lost an earlier log, and no operator has acknowledged that")
+	ErrRolledBack = errors.New("history was rolled back or rewritten: the log does not continue a checkpoint from outside the cluster")
 )
 
 // Entry is one entry of a log.
@@ -36,12 +37,19 @@ type Anchor struct {
 	Note   []byte // the signed checkpoint, at most [MaxCheckpoint] bytes; empty if the cluster does not store it
 }
 
+// Saved is a checkpoint that was kept outside the cluster. Unlike an anchor, it does not go back when the nodes' disks do.
+type Saved struct {
+	Anchor
+	By string // who has kept it, for error messages
+}
+
 // Evidence contains the signed checkpoint, keys and anchors against which [Log] verifies the entries.
 type Evidence struct {
 	Checkpoint   []byte            // the node's latest signed checkpoint
 	Keys         []string          // the node's current and earlier audit keys, as [VerifierKey] returns them
 	Anchors      []Anchor          // the node's anchors, in any order; those of another origin belong to lost logs
 	Acknowledged []Acknowledgement // the losses that operators have acknowledged
+	Saved        []Saved           // those of another origin are ignored, and so are those that end before First
 
 	// First is the index of the log's first entry, and StartHashes stand for the entries before it, as in [ResumeTree]. The node reports both.
 	First       uint64
@@ -56,7 +64,7 @@ func (e Evidence) Size() uint64 {
 	if err != nil {
 		return 0
 	}
-	expected := expectedRoots(checkpoint, e.Anchors)
+	expected := expectedRoots(checkpoint, e)
 	return expected[len(expected)-1].size
 }
 
@@ -70,6 +78,8 @@ type Report struct {
 	First      time.Time // time of the first entry
 	Last       time.Time // time of the last entry
 	Denied     uint64    // number of denied requests
+	// Restore is the log's first record, if the log began with the restore of a backup. Its resource names the backup.
+	Restore *Record
 
 	// Deprecated: Use Lost. Earlier has the last anchor of each of its logs.
 	Earlier []Anchor
@@ -109,7 +119,7 @@ func Log(entries iter.Seq2[Entry, error], evidence Evidence) (Report, error) {
 		return report, &Fault{Kind: ErrBadSignature, Detail: err.Error()}
 	}
 	report.Checkpoint = checkpoint
-	v := verifier{report: &report, expected: expectedRoots(checkpoint, evidence.Anchors)}
+	v := verifier{report: &report, expected: expectedRoots(checkpoint, evidence)}
 	report.Lost = Losses(checkpoint.Origin, evidence.Anchors, evidence.Acknowledged)
 	for _, loss := range report.Lost {
 		report.Earlier = append(report.Earlier, loss.Last)
@@ -143,11 +153,16 @@ type expectedRoot struct {
 }
 
 // expectedRoots returns the expected root hashes, ordered by size.
-func expectedRoots(c Checkpoint, anchors []Anchor) []expectedRoot {
+func expectedRoots(c Checkpoint, e Evidence) []expectedRoot {
 	all := []expectedRoot{{c.Size, c.Root, ErrChanged, "the signed checkpoint"}}
-	for _, a := range anchors {
+	for _, a := range e.Anchors {
 		if a.Origin == c.Origin {
 			all = append(all, expectedRoot{a.Size, a.Root, ErrRewritten, "the anchor of " + a.Time.UTC().Format(time.RFC3339)})
+		}
+	}
+	for _, s := range e.Saved {
+		if s.Origin == c.Origin {
+			all = append(all, expectedRoot{s.Size, s.Root, ErrRolledBack, "the checkpoint that " + s.By + " has from " + s.Time.UTC().Format(time.RFC3339)})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b expectedRoot) int { return cmp.Compare(a.size, b.size) })
@@ -205,6 +220,9 @@ func (v *verifier) addToReport(r *Record) {
 	if v.report.Entries == 0 {
 		v.report.First = r.Time
 	}
+	if v.tree.Size() == 1 && r.Method == "warder.v1.RestoreService/ApplyRestore" && r.Decision == Allow {
+		v.report.Restore = new(*r)
+	}
 	v.report.Last = r.Time
 	v.report.Entries++
 	if r.Decision == Deny {
@@ -236,8 +254,11 @@ func (v *verifier) compareRoot() error {
 func (v *verifier) checkNotTruncated() error {
 	size := v.tree.Size()
 	if n := len(v.expected); n > 0 {
-		last := v.expected[n-1]
-		return &Fault{Kind: ErrTruncated, From: size, To: last.size,
+		last, kind := v.expected[n-1], ErrTruncated
+		if errors.Is(last.kind, ErrRolledBack) {
+			kind = ErrRolledBack
+		}
+		return &Fault{Kind: kind, From: size, To: last.size,
 			Detail: fmt.Sprintf("%s covers %d entries, but the log has %d", last.source, last.size, size)}
 	}
 	v.report.Unsigned = size - v.report.Checkpoint.Size

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -17,9 +18,13 @@ import (
 	"warder/daemon/core/rpc"
 )
 
-// auditParts lets operators read and verify the node's audit log, ships its records, and applies its retention.
+// auditParts lets operators read and verify the node's audit log, ships its records, has it witnessed, and applies its retention.
 func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 	shippers, err := newShippers(n)
+	if err != nil {
+		return feature.Parts{}, err
+	}
+	witnesses, err := newAuditWitnesses(n)
 	if err != nil {
 		return feature.Parts{}, err
 	}
@@ -30,7 +35,13 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 		}
 		return first
 	}
-	needed := func() uint64 { return lowest((*ship.Shipper).Needed) }
+	needed := func() uint64 {
+		first := lowest((*ship.Shipper).Needed)
+		for _, c := range witnesses.Clients {
+			first = min(first, c.Needed())
+		}
+		return first
+	}
 	retention := &auditRetention{node: n, retainer: &audit.Retainer{Log: n.Audit, Anchors: n.Anchors, Needed: needed, Logger: n.Logger}}
 	if n.Config.Backup.Destination != "" {
 		retention.retainer.Archive = archive
@@ -39,14 +50,18 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 	for _, s := range shippers {
 		loops = append(loops, s.Run)
 	}
+	for _, c := range witnesses.Clients {
+		loops = append(loops, func(ctx context.Context) error { return c.Run(ctx, n.Config.Audit.AnchorInterval) })
+	}
 	delays := func() []string { return append(retention.warnings(), shippingWarnings(n, shippers)...) }
 	counter := func(name, help string, value func() uint64) prometheus.Collector {
 		return prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, func() float64 { return float64(value()) })
 	}
 	return feature.Parts{
 		Name:     "audit log",
-		Services: []*rpc.Service{NewAuditService(n.Audit, n.Anchors, n.Self, n.Clock)},
+		Services: []*rpc.Service{NewAuditService(n.Audit, n.Anchors, witnesses.Set, n.Self, n.Clock)},
 		Loops:    loops,
+		Jobs:     []feature.Job{{Every: 5 * time.Second, When: n.Current, Run: witnesses.StoreRefusals}},
 		Diagnose: func(context.Context) diagnose.Findings {
 			free, _, _ := n.Audit.FreeDiskSpace() // the check of the disk reports an error
 			usage, rule := n.Audit.Usage(), n.Settings().Audit.Retention
@@ -64,6 +79,7 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 			feature.Gauge("warder_audit_healthy", "1 while the audit log can be written.", func() float64 { return feature.OneIf(n.Audit.Healthy() == nil) }),
 			feature.Gauge("warder_audit_records", "Records in the node's audit log, including deleted ones.", func() float64 { return float64(n.Audit.Size()) }),
 			feature.Gauge("warder_audit_lost_logs", "Lost earlier audit logs of this node that no operator has acknowledged.", func() float64 { return float64(len(n.Anchors.LostLogs())) }),
+			feature.Gauge("warder_audit_failing_witnesses", "Witnesses that refuse the node's audit log, or do not answer.", witnesses.lacking),
 			counter("warder_audit_own_records_total", "Requests that have a separate audit record.", func() uint64 { own, _ := n.Audit.RequestCounts(); return own }),
 			counter("warder_audit_unknown_callers_total", "Refused requests of unknown callers. They share audit records.", func() uint64 { _, shared := n.Audit.RequestCounts(); return shared }),
 		},
@@ -72,6 +88,6 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 				warnings = append(warnings, fmt.Sprintf("an earlier audit log of this node is lost: %s, which had at least %d entries; run warder audit verify", loss.Last.Origin, loss.Last.Size))
 			}
 			return append(warnings, delays()...)
-		})},
+		}), {For: attention.Status | attention.Diagnosis | attention.Messages, Find: witnesses.conditions}},
 	}, nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +17,9 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/audit"
+	"warder/daemon/core/audit/witness"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
@@ -29,15 +32,16 @@ const defaultEntries = 1000
 var decisions = rpc.Enum[warderv1.Decision, verify.Decision]{warderv1.Decision_DECISION_ALLOW: verify.Allow, warderv1.Decision_DECISION_DENY: verify.Deny}
 
 type auditService struct {
-	log     *audit.Log
-	anchors *audit.AnchorStore
-	self    seal.NodeIdentity
-	clock   func() time.Time
+	log       *audit.Log
+	anchors   *audit.AnchorStore
+	witnesses auditWitnesses
+	self      seal.NodeIdentity
+	clock     func() time.Time
 }
 
 // NewAuditService returns warder.v1.AuditService.
-func NewAuditService(log *audit.Log, anchors *audit.AnchorStore, self seal.NodeIdentity, clock func() time.Time) *rpc.Service {
-	s := auditService{log, anchors, self, clock}
+func NewAuditService(log *audit.Log, anchors *audit.AnchorStore, witnesses witness.Set, self seal.NodeIdentity, clock func() time.Time) *rpc.Service {
+	s := auditService{log, anchors, auditWitnesses{witnesses}, self, clock}
 	return rpc.NewService[warderv1connect.AuditServiceHandler](warderv1connect.NewAuditServiceHandler, s, rpc.Rows{
 		"TailAudit":            {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
 		"SearchAudit":          {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
@@ -150,7 +154,7 @@ func toAuditQuery(request *warderv1.SearchAuditRequest) (audit.Query, error) {
 	return query, nil
 }
 
-func (s auditService) GetAuditCheckpoint(ctx context.Context, _ *warderv1.GetAuditCheckpointRequest) (*warderv1.GetAuditCheckpointResponse, error) {
+func (s auditService) GetAuditCheckpoint(ctx context.Context, request *warderv1.GetAuditCheckpointRequest) (*warderv1.GetAuditCheckpointResponse, error) {
 	s.anchors.AwaitFirstAnchor(ctx) // if the checkpoint reveals a lost log, the caller must be able to acknowledge the loss
 	start := s.log.Start()
 	checkpoint, err := s.log.SignNow()
@@ -161,8 +165,13 @@ func (s auditService) GetAuditCheckpoint(ctx context.Context, _ *warderv1.GetAud
 	if err != nil {
 		return nil, err
 	}
+	if request.GetCosign() {
+		rpc.Release(ctx)
+		s.witnesses.submit(ctx)
+	}
 	return &warderv1.GetAuditCheckpointResponse{
-		NodeId: s.self.Node, Checkpoint: checkpoint.Note, PublicKey: s.self.AuditPublicKey(), Anchors: rpc.ConvertAll(anchors, fromAnchor),
+		Witnesses: s.witnesses.messages(),
+		NodeId:    s.self.Node, Checkpoint: checkpoint.Note, PublicKey: s.self.AuditPublicKey(), Anchors: rpc.ConvertAll(anchors, fromAnchor),
 		FirstIndex: start.Index, StartHashes: rpc.ConvertAll(start.Hashes, func(hash verify.Hash) []byte { return hash[:] }),
 	}, nil
 }
@@ -207,7 +216,12 @@ func (s auditService) AcknowledgeAuditLoss(ctx context.Context, request *warderv
 	acknowledged := verify.Acknowledgement{
 		Origin: origin, Entries: request.GetEntries(), Time: s.clock(), By: rpc.CallerOf(ctx).Principal.String(), Reason: request.GetReason(),
 	}
-	if err := s.anchors.AcknowledgeLoss(ctx, acknowledged); err != nil {
+	members, err := kvread.View(ctx, rpc.PipelineOf(ctx).DB, seal.Members)
+	if err != nil {
+		return nil, err
+	}
+	isMember := slices.ContainsFunc(members, func(m seal.Member) bool { return m.Node == origin.Node })
+	if err := s.anchors.AcknowledgeLoss(ctx, acknowledged, audit.Circumstances{IsUnanchored: request.GetUnanchored(), IsNodeGone: !isMember}); err != nil {
 		return nil, err
 	}
 	return &warderv1.AcknowledgeAuditLossResponse{Acknowledgement: fromAcknowledgement(acknowledged)}, nil

@@ -123,7 +123,7 @@ func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDe
 	at, m := rpc.AuthorizedResource(ctx), request.GetProfile()
 	p := ca.Profile{
 		Namespace: at.Namespace, Name: at.Name, Subject: m.GetSubject(), DNSNames: m.GetDnsNames(), Server: m.GetServer(), Lifetime: m.GetLifetime().AsDuration(),
-		RenewAfterExpiry: m.GetRenewAfterExpiry().AsDuration(), ListedOnly: m.GetListedOnly(), CRLURL: m.GetCrlUrl(),
+		RenewAfterExpiry: m.GetRenewAfterExpiry().AsDuration(), ListedOnly: m.GetListedOnly(), CRLURL: m.GetCrlUrl(), ACME: m.GetAcme(),
 	}
 	var errs [5]error
 	p.CA, errs[0] = identity.ParseName(m.GetCa())
@@ -156,7 +156,7 @@ func fromProfile(p ca.Profile) *warderv1.DeviceProfile {
 		Namespace: p.Namespace.String(), Name: p.Name.String(), Ca: p.CA.String(), Subject: p.Subject, DnsNames: p.DNSNames, Server: p.Server,
 		Lifetime: durationpb.New(p.Lifetime), RenewAfterExpiry: durationpb.New(p.RenewAfterExpiry), ListedOnly: p.ListedOnly, CrlUrl: p.CRLURL,
 		ManufacturersPem: string(pki.EncodePEM(p.Manufacturers...)), TpmMakersPem: string(pki.EncodePEM(p.TPMMakers...)),
-		Groups: rpc.ConvertAll(p.Groups, identity.Name.String), IpAddresses: rpc.ConvertAll(p.IPAddresses, netip.Addr.String),
+		Acme: p.ACME, Groups: rpc.ConvertAll(p.Groups, identity.Name.String), IpAddresses: rpc.ConvertAll(p.IPAddresses, netip.Addr.String),
 	}
 }
 

@@ -1,10 +1,12 @@
 // Package devices enrols devices and signs for them. Start at [New]. The packages below it have the logic: ca issues certificates, enrolment
 // and fleet admit and list devices, est speaks their protocol, delegation lets them sign offline, and firmware signs their images.
+// acme gives their servers certificates.
 package devices
 
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"warder/daemon/core/access"
@@ -30,7 +32,7 @@ import (
 // FollowIdentities returns the observer that revokes certificates and delegated tokens together with their identity.
 func FollowIdentities(clock func() time.Time) registry.Observer {
 	return func(tx *kv.Tx, before, after registry.Identity) error {
-		return errors.Join(fleet.FollowIdentity(tx, before, after, clock()), delegation.FollowIdentity(tx, before, after))
+		return errors.Join(fleet.FollowIdentity(tx, before, after, clock()), delegation.FollowIdentity(tx, before, after), acme.FollowIdentity(tx, before, after, clock()))
 	}
 }
 
@@ -53,18 +55,22 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		TokenEvidence: func(token string) access.Evidence { return admission.Evidence{Token: token, Kind: identity.Device} },
 		Explain:       rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
 	})
+	forServers := acme.NewServer(servers, acme.Config{
+		Access: n.Access, AdmitPublic: public.admit, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
+	})
 	return Devices{Fleet: devices, Tokens: tokens, Parts: []feature.Parts{{
 		Name: "devices",
 		Services: []*rpc.Service{
 			NewDeviceService(devices, n.Identities, n.Authority), newCAService(n.DB, cas, devices, delegated), newFleetService(devices),
 			newDelegationService(delegated, n.Clock), newFirmwareService(keys, signer, n.Clock), newACMEService(servers, n.URL, n.Clock),
 		},
-		Routes:         append(public.routes(), feature.Routes(server, est.Paths()...)...),
-		Authenticators: server.Authenticators(),
+		Routes:         slices.Concat(public.routes(), feature.Routes(server, est.Paths()...), feature.Routes(forServers, acme.Path)),
+		Authenticators: append(server.Authenticators(), forServers.Authenticator()),
 		Judges:         identityJudges(),
 		Loops:          []func(context.Context) error{devices.Run},
 		Jobs: []feature.Job{
 			{Every: time.Minute, When: n.Current, Run: devices.StoreContacts},
+			{Every: 10 * time.Minute, When: n.Leads, Run: servers.DeleteExpired},
 			{Every: time.Hour, When: n.Leads, Run: func(ctx context.Context) error {
 				return errors.Join(tokens.DeleteExpired(ctx), cas.DeleteExpired(ctx), signer.DeleteExpired(ctx))
 			}},

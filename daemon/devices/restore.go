@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/token"
+	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/enrolment"
@@ -17,7 +18,9 @@ import (
 )
 
 // Restores is the part of devices in a restore.
-var Restores = feature.Restores{"devices": {enrolment.FindRevocations, ca.FindRevocations, fleet.FindRevocations, delegation.FindRevocations, firmware.FindRevocations}}
+var Restores = feature.Restores{"devices": {
+	enrolment.FindRevocations, ca.FindRevocations, fleet.FindRevocations, delegation.FindRevocations, firmware.FindRevocations, acme.FindRevocations,
+}}
 
 // KeepRevocations returns what keeps certificates and tokens revoked in a restored state. Servers and verifiers outside the cluster rely on
 // these revocations, and nobody can repeat that of a certificate which the restored state has never seen.

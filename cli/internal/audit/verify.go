@@ -25,24 +25,52 @@ import (
 )
 
 func newAuditVerifyCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
+	var file string
+	var witnesses []string
+	cmd := &cobra.Command{
 		Use:   "verify",
 		Short: "Check on this machine that no node's audit log was changed or truncated",
 		Long: `Check the audit log of every node of the cluster. The command trusts no single node: it reads every entry, hashes it on
-this machine, and compares the result with two things.
+this machine, and compares the result with these things.
 
 - The node's signed checkpoint. The signature must match the audit key that the cluster has for this node.
 
 - The anchors: earlier states of the log that the whole cluster stores. The command reads them from every node.
 
+- The checkpoint that the last run has proved. The command keeps it on this machine, so it notices if all nodes were rolled back.
+
+- With --witness, a new cosignature of that witness.
+
 Entries that a retention has deleted are left out, if every node has the record of their deletion.
-A log fails if it is shorter than its last anchor or was started again. If you know why the earlier log is gone, record the
+A log fails if it is shorter than its last anchor or was started again, or if a log that the command has seen is gone. If you know why the earlier log is gone, record the
 reason with "warder audit acknowledge". The loss no longer fails the check then, but is still shown.
 
-Exit codes: 0 if all logs are proved; 1 if a log is not proved; 2 if the only problem is that a node did not answer.`,
+Exit codes: 0 if all logs are proved; 1 if a log is not proved; 2 if the only problem is that a node or a witness did not answer.`,
 		Example: "  warder audit verify",
-		RunE:    sess.Call(verifyAllLogs),
+		RunE: sess.Call(func(c *session.Client) (err error) {
+			var own outsideEvidence
+			for _, text := range witnesses {
+				key, err := verify.ParseWitness(text)
+				if err != nil {
+					return failure.New("copy the key that the witness publishes", "--witness: %w", err)
+				}
+				own.witnesses = append(own.witnesses, key)
+			}
+			if own.memory, err = readMemory(c, file); err != nil {
+				return err
+			}
+			return verifyAllLogs(c, own)
+		}),
 	}
+	cmd.Flags().StringVar(&file, "checkpoints", "", "file in which the command keeps the proved checkpoints (default: ca.audit.json beside ca.pem)")
+	cmd.Flags().StringArrayVar(&witnesses, "witness", nil, "key of a witness that must cosign every log, as NAME+ID+KEY; may be repeated")
+	return cmd
+}
+
+// outsideEvidence is what the auditor does not get from the cluster.
+type outsideEvidence struct {
+	memory    *memory
+	witnesses []verify.Witness
 }
 
 // auditLogResult is the result of checking one node's log.
@@ -60,8 +88,26 @@ type auditLogResult struct {
 	// Deleted is the number of entries that the node's retention has deleted, and Deletion the cluster's record of that.
 	Deleted  uint64         `json:"deleted,omitempty"`
 	Deletion json.Marshaler `json:"deletion,omitempty"`
-	deletion *warderv1.AuditDeletion
-	err      error
+	// Log, Key and Root are the log's origin, the node's verifier key, and the root hash of the signed entries.
+	Log  string `json:"log,omitempty"`
+	Key  string `json:"key,omitempty"`
+	Root string `json:"root,omitempty"`
+	// Continues is the time of this machine's last checkpoint, if the log is proved to continue it.
+	Continues    *time.Time    `json:"continues,omitempty"`
+	Cosignatures []cosignature `json:"cosignatures,omitempty"`
+	Restore      *restore      `json:"restore,omitempty"`
+	// Former lists the logs that this machine has seen of nodes that are no members any more. Only the first result has it.
+	Former []lostAuditLog `json:"former,omitempty"`
+
+	deletion         *warderv1.AuditDeletion
+	provedCheckpoint *verify.Checkpoint // nil unless the entries match all evidence
+	err              error
+}
+
+// restore is the restore with which a log began.
+type restore struct {
+	Backup string    `json:"backup"`
+	Time   time.Time `json:"time"`
 }
 
 // lostAuditLog describes an earlier audit log that the node no longer has.
@@ -72,6 +118,9 @@ type lostAuditLog struct {
 	AcknowledgedBy string     `json:"acknowledged_by,omitempty"`
 	AcknowledgedAt *time.Time `json:"acknowledged_at,omitempty"`
 	Reason         string     `json:"reason,omitempty"`
+	Remembered     uint64     `json:"remembered,omitempty"` // the entries that this machine has seen
+	Unanchored     bool       `json:"unanchored,omitempty"` // the cluster knows nothing of the log
+	Removed        bool       `json:"removed,omitempty"`    // with its node; that needs no acknowledgement
 }
 
 func lostAuditLogs(losses []verify.Loss) (lost []lostAuditLog) {
@@ -94,7 +143,7 @@ type auditTrustData struct {
 	deletions    map[string]*warderv1.AuditDeletion // by origin
 }
 
-func verifyAllLogs(first *session.Client) error {
+func verifyAllLogs(first *session.Client, own outsideEvidence) error {
 	c, nodes, err := first.DialNodes(first.Context())
 	if err != nil {
 		return err
@@ -105,26 +154,39 @@ func verifyAllLogs(first *session.Client) error {
 		return err
 	}
 	var verdicts []auditLogResult
-	var faults []string
-	next, unanswered := "do not change the node's files; compare them with its backups and with the anchors", true
 	for _, node := range nodes {
-		v := verifyNodeLog(client.At(c.Context(), node.Endpoint), c, node, known)
+		v := verifyNodeLog(client.At(c.Context(), node.Endpoint), c, node, known, own)
 		for again := 0; again < 3 && (errors.Is(v.err, verify.ErrBeginning) || errors.Is(v.err, client.ErrConflict)); again++ { // a retention may have deleted entries meanwhile
 			if known, err = fetchAuditTrustData(c.Context(), c, nodes); err != nil {
 				return err
 			}
-			v = verifyNodeLog(client.At(c.Context(), node.Endpoint), c, node, known)
-		}
-		if v.err != nil {
-			v.Detail = failure.Summary(v.err)
-			faults = append(faults, fmt.Sprintf("node %s at %s: %s", node.ID, node.Address(), v.Detail))
-			_, isRemote := errors.AsType[*client.Error](v.err)
-			unanswered = unanswered && isRemote && client.Reason(v.err) != warderv1.Reason_REASON_INTERNAL // the node cannot read its log
-		}
-		if errors.Is(v.err, verify.ErrLost) {
-			next = acknowledgeHint(v.Lost)
+			v = verifyNodeLog(client.At(c.Context(), node.Endpoint), c, node, known, own)
 		}
 		verdicts = append(verdicts, v)
+	}
+	verdicts = own.memory.addVanished(verdicts, known)
+	unsaved := own.memory.save(c, verdicts)
+	var faults []string
+	next, unanswered := "do not change the node's files; compare them with its backups and with the anchors", true
+	for i, v := range verdicts {
+		if v.err == nil {
+			continue
+		}
+		verdicts[i].Detail = failure.Summary(v.err)
+		faults = append(faults, fmt.Sprintf("%s: %s", strings.TrimSuffix("node "+v.Node+" at "+v.Endpoint, " at "), verdicts[i].Detail))
+		_, isRemote := errors.AsType[*client.Error](v.err)
+		isSilent := isRemote && client.Reason(v.err) != warderv1.Reason_REASON_INTERNAL // else the node cannot read its log
+		unanswered = unanswered && (isSilent || errors.Is(v.err, errWitnessDown))
+		switch {
+		case errors.Is(v.err, verify.ErrLost):
+			next = acknowledgeHint(v.Lost)
+		case errors.Is(v.err, errVanished):
+			next = "if this is a new cluster, delete " + own.memory.path + "; else " + acknowledgeHint(v.Lost)
+		case errors.Is(v.err, verify.ErrRolledBack):
+			next = "find out who has changed the node's files; then stop the node, move its folder audit away, start it, and acknowledge the lost log"
+		case errors.Is(v.err, errWitness):
+			next = "compare the node's audit.witnesses with the witness's key; warder status says what a refusal needs"
+		}
 	}
 	for _, v := range silentEndpoints(first, nodes) {
 		verdicts, faults = append(verdicts, v), append(faults, v.Endpoint+": "+v.Detail)
@@ -134,9 +196,9 @@ func verifyAllLogs(first *session.Client) error {
 	}
 	switch {
 	case len(faults) == 0:
-		return nil
+		return unsaved
 	case unanswered:
-		return failure.Refusal("verify again when every node answers", "not proved: %s", strings.Join(faults, "; "))
+		return failure.Refusal("verify again when every node and witness answers", "not proved: %s", strings.Join(faults, "; "))
 	}
 	return failure.New(next, "not proved: %s", strings.Join(faults, "; "))
 }
@@ -159,7 +221,11 @@ func silentEndpoints(c *session.Client, nodes []session.Node) (results []auditLo
 func acknowledgeHint(lost []lostAuditLog) string {
 	for _, one := range lost {
 		if one.AcknowledgedBy == "" {
-			return fmt.Sprintf("find out why the log is gone; then: warder audit acknowledge %s --entries %d --reason TEXT", one.Log, one.Entries)
+			flags := fmt.Sprint("--entries ", one.Entries)
+			if one.Unanchored {
+				flags += " --unanchored"
+			}
+			return fmt.Sprintf("find out why the log is gone; then: warder audit acknowledge %s %s --reason TEXT", one.Log, flags)
 		}
 	}
 	return ""
@@ -249,9 +315,9 @@ func addAnchors(anchors map[string][]verify.Anchor, kept []*warderv1.AuditAnchor
 	return nil
 }
 
-func verifyNodeLog(ctx context.Context, c *session.Client, node session.Node, known auditTrustData) auditLogResult {
+func verifyNodeLog(ctx context.Context, c *session.Client, node session.Node, known auditTrustData, own outsideEvidence) auditLogResult {
 	v := auditLogResult{Endpoint: node.Address(), Node: node.ID}
-	reply, err := c.Audit.GetAuditCheckpoint(ctx, &warderv1.GetAuditCheckpointRequest{})
+	reply, err := c.Audit.GetAuditCheckpoint(ctx, &warderv1.GetAuditCheckpointRequest{Cosign: len(own.witnesses) > 0})
 	if err != nil {
 		v.err = err
 		return v
@@ -262,7 +328,17 @@ func verifyNodeLog(ctx context.Context, c *session.Client, node session.Node, kn
 		return v
 	}
 	held := verify.Evidence{Checkpoint: reply.GetCheckpoint(), Keys: trusted, Anchors: known.anchors[v.Node], Acknowledged: known.acknowledged[v.Node]}
-	if checkpoint, err := verify.OpenCheckpoint(held.Checkpoint, trusted...); err == nil && reply.GetFirstIndex() > 0 { // verify.Log reports the error
+	var unwitnessed error
+	checkpoint, err := verify.OpenCheckpoint(held.Checkpoint, trusted...)
+	if err == nil { // verify.Log reports the error
+		v.Log, v.Key, v.Root = checkpoint.Origin.String(), trusted[0], checkpoint.Root.String()
+		v.Cosignatures, unwitnessed = checkWitnesses(own.witnesses, reply.GetWitnesses(), checkpoint, &held)
+	}
+	earlier := own.memory.find(v.Log)
+	if earlier != nil {
+		held.Saved = append(held.Saved, earlier.saved())
+	}
+	if err == nil && reply.GetFirstIndex() > 0 {
 		v.Deleted, v.deletion = reply.GetFirstIndex(), known.deletions[checkpoint.Origin.String()]
 		held.First, held.Deleted = v.Deleted, v.deletion.GetEntries()
 		for _, hash := range reply.GetStartHashes() {
@@ -277,7 +353,19 @@ func verifyNodeLog(ctx context.Context, c *session.Client, node session.Node, kn
 	report, err := verify.Log(auditEntries(ctx, c, v.Node, held.First, held.Size()), held)
 	v.Lost = lostAuditLogs(report.Lost)
 	v.Entries, v.Signed, v.Anchors, v.Denied = report.Entries, report.Checkpoint.Size, report.Anchors, report.Denied
-	v.Proved, v.err = err == nil, err
+	if r := report.Restore; r != nil {
+		v.Restore = &restore{r.Resource.Name, r.Time.UTC()}
+	}
+	if err == nil || errors.Is(err, verify.ErrLost) {
+		v.provedCheckpoint = &checkpoint
+		if earlier != nil && earlier.Entries >= held.First {
+			v.Continues = &earlier.Time
+		}
+	} else {
+		v.Cosignatures = nil
+	}
+	v.err = cmp.Or(err, unwitnessed)
+	v.Proved = v.err == nil
 	return v
 }
 
@@ -340,19 +428,46 @@ func showAuditLogResults(c *session.Client, verdicts []auditLogResult) error {
 			t.Row(v.Endpoint, v.Node, word, v.Entries, v.Signed, v.Anchors, v.Denied, v.Detail)
 		}
 		for _, v := range verdicts {
-			if d := v.deletion; d != nil {
-				t.AppendText(output.Safe(fmt.Sprintf("deleted: %s, %d entries until %s, by its retention (%s); archived: %s",
-					d.GetOrigin(), d.GetEntries(), output.Time(d.GetUntil()), d.GetRetention(), output.YesNo(d.GetArchived()))) + "\n")
-			}
-			for _, one := range v.Lost {
-				why := "not acknowledged"
-				if one.AcknowledgedBy != "" {
-					why = fmt.Sprintf("acknowledged by %s at %s: %s", one.AcknowledgedBy, one.AcknowledgedAt.Format(time.RFC3339), one.Reason)
-				}
-				t.AppendText(output.Safe(fmt.Sprintf("lost: %s, %d entries, last seen %s, %s", one.Log, one.Entries, one.LastSeen.Format(time.RFC3339), why)) + "\n")
+			for _, line := range v.history() {
+				t.AppendText(output.Safe(line) + "\n")
 			}
 		}
 	})
+}
+
+// history returns the lines below the table: what the log was compared with, and what has happened to the node's records.
+func (v auditLogResult) history() (lines []string) {
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	if v.provedCheckpoint != nil {
+		compared := "this machine has no checkpoint of these entries"
+		if v.Continues != nil {
+			compared = "continues this machine's checkpoint of " + v.Continues.Format(time.RFC3339)
+		}
+		add("checkpoint: %s, %d entries, root %s; %s", v.Log, v.Signed, v.Root, compared)
+	}
+	for _, one := range v.Cosignatures {
+		add("cosigned: %s, %d entries, by %s at %s", v.Log, one.Entries, one.Witness, one.Time.Format(time.RFC3339))
+	}
+	if r := v.Restore; r != nil {
+		add("restored: %s began with the restore of backup %s at %s, which has ended all earlier logs", v.Log, r.Backup, r.Time.Format(time.RFC3339))
+	}
+	if d := v.deletion; d != nil {
+		add("deleted: %s, %d entries until %s, by its retention (%s); archived: %s",
+			d.GetOrigin(), d.GetEntries(), output.Time(d.GetUntil()), d.GetRetention(), output.YesNo(d.GetArchived()))
+	}
+	for _, one := range slices.Concat(v.Lost, v.Former) {
+		label, why := "lost", "not acknowledged"
+		if one.AcknowledgedBy != "" {
+			why = fmt.Sprintf("acknowledged by %s at %s: %s", one.AcknowledgedBy, one.AcknowledgedAt.Format(time.RFC3339), one.Reason)
+		} else if one.Removed {
+			label, why = "removed", "its node is no member any more"
+		}
+		add("%s: %s, %d entries, last seen %s, %s", label, one.Log, one.Entries, one.LastSeen.Format(time.RFC3339), why)
+		if one.Remembered > one.Entries {
+			add("seen: %s, %d entries, by this machine", one.Log, one.Remembered)
+		}
+	}
+	return lines
 }
 
 func newAuditAcknowledgeCmd(sess *session.Session) *cobra.Command {
@@ -381,5 +496,6 @@ You cannot undo an acknowledgement.`,
 	}
 	cmd.Flags().Uint64Var(&request.Entries, "entries", 0, "number of entries in the lost log, as shown by warder audit verify")
 	cmd.Flags().StringVar(&request.Reason, "reason", "", "why the log is gone")
+	cmd.Flags().BoolVar(&request.Unanchored, "unanchored", false, "the cluster has no anchor of the log, for example because it was restored from an older backup")
 	return command.Require(cmd, "entries", "reason")
 }

@@ -21,6 +21,7 @@ func newDeviceCmd(sess *session.Session) *cobra.Command {
 	return command.Parent("device", "Give devices their certificates, and keep their inventory",
 		newCACmd(sess),
 		newProfileCmd(sess),
+		newACMECmd(sess),
 		newDeviceImportCmd(sess),
 		newDeviceListCmd(sess),
 		newDeviceShowCmd(sess),

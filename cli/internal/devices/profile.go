@@ -44,6 +44,7 @@ The subject can contain {name}, {namespace}, {id} and {model}, from the inventor
 		Example: "  warder device profile put plant/meters --issuer devices --subject 'CN={name},O=Acme'",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
 			p.Namespace, p.Name, p.Lifetime, p.RenewAfterExpiry = namespace, name, durationpb.New(lifetime), durationpb.New(grace)
+			p.Server = p.GetServer() || p.GetAcme()
 			if p.Ca, err = nameIn(namespace, "--issuer", p.GetCa()); err != nil {
 				return err
 			}
@@ -68,6 +69,7 @@ The subject can contain {name}, {namespace}, {id} and {model}, from the inventor
 	f.StringSliceVar(&p.IpAddresses, "ip", nil, "IP address in the certificate; may be repeated")
 	addServersNowFlag(cmd, &serversNow)
 	f.BoolVar(&p.Server, "server", false, "the certificate is for TLS servers too, and not only for clients")
+	f.BoolVar(&p.Acme, "acme", false, "workloads can order certificates for servers over ACME, for the names that policies permit; implies --server")
 	command.DurationVar(f, &lifetime, "lifetime", 365*output.Day, "of a certificate")
 	command.DurationVar(f, &grace, "renew-after-expiry", 0, "how long a device can still renew its latest certificate after that has expired")
 	f.StringSliceVar(&p.Groups, "group", nil, "group that each device joins, for use in policies; may be repeated")
@@ -99,6 +101,9 @@ func addProfileRows(t *output.Table, p *warderv1.DeviceProfile) {
 	t.Rows("TPM maker", subjects(p.GetTpmMakersPem()))
 	t.RowIfSet("CRL URL", p.GetCrlUrl())
 	t.Row("EST path", "/.well-known/est/"+p.GetNamespace()+"."+p.GetName())
+	if p.GetAcme() {
+		t.Row("ACME path", "/acme/"+p.GetNamespace()+"/"+p.GetName()+"/directory")
+	}
 }
 
 func subjects(text string) (all []string) {

@@ -168,6 +168,11 @@ func confirmProfile(c *session.Client, yes bool, p *warderv1.DeviceProfile) erro
 	if err != nil {
 		return nil //nolint:nilerr // a new profile has no devices
 	}
+	if old.GetAcme() && !p.GetAcme() {
+		if err := warnOrAsk(c, yes, "switch ACME off, so servers can no longer renew their certificates"); err != nil {
+			return err
+		}
+	}
 	var effects []string
 	if old.GetCa() != p.GetCa() {
 		effects = append(effects, fmt.Sprintf("move them from the CA %s to %s, whose certificates and revocation list their servers need", old.GetCa(), p.GetCa()))

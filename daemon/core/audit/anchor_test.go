@@ -207,7 +207,7 @@ func TestLostLogsAreReported(t *testing.T) {
 		closeLog(t, l)
 	}
 	acknowledge := func(origin verify.Origin, entries uint64) error {
-		return store.AcknowledgeLoss(t.Context(), verify.Acknowledgement{Origin: origin, Entries: entries, By: "operator:system/admin", Reason: "a test"})
+		return store.AcknowledgeLoss(t.Context(), verify.Acknowledgement{Origin: origin, Entries: entries, By: "operator:system/admin", Reason: "a test"}, audit.Circumstances{})
 	}
 	for name, test := range map[string]struct {
 		origin  verify.Origin
@@ -267,7 +267,7 @@ func TestLossCanBeAcknowledgedAtAnOutdatedMember(t *testing.T) {
 	}
 	put(lost)
 	behind := kv.New(db.Store(), barrierLog{log, func() { put(present) }}, log.Keys())
-	must(t, audit.NewAnchorStore(behind).AcknowledgeLoss(t.Context(), verify.Acknowledgement{Origin: lost, Entries: 5}))
+	must(t, audit.NewAnchorStore(behind).AcknowledgeLoss(t.Context(), verify.Acknowledgement{Origin: lost, Entries: 5}, audit.Circumstances{}))
 }
 
 func TestLossCanBeAcknowledgedAfterAwaitFirstAnchor(t *testing.T) {
@@ -285,7 +285,7 @@ func TestLossCanBeAcknowledgedAfterAwaitFirstAnchor(t *testing.T) {
 		go func() { ended <- store.Run(ctx, l, time.Hour, slog.New(slog.DiscardHandler)) }()
 		synctest.Wait()
 		store.AwaitFirstAnchor(t.Context())
-		err := store.AcknowledgeLoss(t.Context(), verify.Acknowledgement{Origin: lost, Entries: 5})
+		err := store.AcknowledgeLoss(t.Context(), verify.Acknowledgement{Origin: lost, Entries: 5}, audit.Circumstances{})
 		stop()
 		must(t, errors.Join(err, <-ended))
 	})

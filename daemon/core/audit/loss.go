@@ -31,14 +31,20 @@ type acknowledgement struct {
 	Reason  string    `json:"reason"`
 }
 
+// Circumstances describe a loss that only an auditor's own checkpoint shows.
+type Circumstances struct {
+	IsUnanchored bool // the operator expects that the cluster has no anchor of the log
+	IsNodeGone   bool // the log's node is no member, so it does not write its last log any more
+}
+
 // AcknowledgeLoss records that an operator knows about a lost log. a.Entries must be the size of the log's latest anchor, so that
 // an operator cannot acknowledge a larger loss than the one they have seen.
-func (s *AnchorStore) AcknowledgeLoss(ctx context.Context, a verify.Acknowledgement) error {
+func (s *AnchorStore) AcknowledgeLoss(ctx context.Context, a verify.Acknowledgement, c Circumstances) error {
 	if err := s.db.Barrier(ctx); err != nil { // this member may not have the first anchor of the node's new log yet
 		return err
 	}
 	return s.db.Update(ctx, func(tx *kv.Tx) error {
-		if err := checkLogIsLost(tx, a); err != nil {
+		if err := checkLogIsLost(tx, a, c); err != nil {
 			return err
 		}
 		key := logKey(acknowledgedKind, a.Origin)
@@ -53,19 +59,21 @@ func (s *AnchorStore) AcknowledgeLoss(ctx context.Context, a verify.Acknowledgem
 }
 
 // checkLogIsLost returns ErrNotLost, with the reason, unless the log is lost and has the given number of entries.
-func checkLogIsLost(tx *kv.Tx, a verify.Acknowledgement) error {
+func checkLogIsLost(tx *kv.Tx, a verify.Acknowledgement, c Circumstances) error {
 	last, err := latestAnchor(tx, a.Origin)
 	if err != nil {
 		return err
 	}
-	if last == nil {
+	if last == nil && c.IsUnanchored {
+		return nil
+	} else if last == nil {
 		return fmt.Errorf("%w: the cluster has stored no checkpoint of the audit log %s", ErrNotLost, a.Origin)
 	}
 	present, err := currentLogOrigin(tx, a.Origin.Node)
 	switch {
 	case err != nil:
 		return err
-	case present == a.Origin.String():
+	case present == a.Origin.String() && !c.IsNodeGone:
 		return fmt.Errorf("%w: %s is still in use: node %s writes it", ErrNotLost, a.Origin, a.Origin.Node)
 	case last.Size != a.Entries:
 		return fmt.Errorf("%w: %s had %d entries, not %d", ErrNotLost, a.Origin, last.Size, a.Entries)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"warder/api/verify"
 )
 
 // String returns the retention's settings, for records and messages.
@@ -44,4 +46,16 @@ func (v *validator) checkAudit(c *Config) {
 	collector, err := url.Parse(ship.OTLP)
 	v.check(ship.OTLP == "" || err == nil && (collector.Scheme == "http" || collector.Scheme == "https") && collector.Host != "" && collector.User == nil && len(collector.Path) > 1,
 		"audit.ship.otlp", "must be a URL with a path and without a password, such as https://collector.example.org:4318/v1/logs")
+	v.check(len(c.Audit.Witnesses) <= 8, "audit.witnesses", "can have at most 8 witnesses")
+	var names []string
+	for i, one := range c.Audit.Witnesses {
+		path := fmt.Sprintf("audit.witnesses[%d]", i)
+		prefix, err := url.Parse(one.URL)
+		v.check(err == nil && (prefix.Scheme == "http" || prefix.Scheme == "https") && prefix.Host != "" && prefix.User == nil && !strings.ContainsAny(one.URL, "?#"),
+			path+".url", "must be a URL without a password or a query, such as https://witness.example.org")
+		key, err := verify.ParseWitness(one.Key)
+		v.check(err == nil, path+".key", "must be the witness's verifier key NAME+ID+KEY, for Ed25519 cosignatures")
+		v.check(err != nil || !slices.Contains(names, key.Name()), path+".key", "has the name of another witness")
+		names = append(names, key.Name())
+	}
 }

@@ -140,6 +140,14 @@ type Audit struct {
 	AnchorInterval time.Duration `yaml:"anchor_interval"` // how often the log's checkpoint is stored in the replicated state; default 5s
 	Retention      Retention     `yaml:"retention"`
 	Ship           Ship          `yaml:"ship"`
+	// Witnesses is a list of servers that cosign the log's checkpoints (C2SP tlog-witness), each with `url` and `key`; at most 8.
+	Witnesses []Witness `yaml:"witnesses"`
+}
+
+// Witness is a server that refuses to cosign a log that was rolled back or rewritten.
+type Witness struct {
+	URL string `yaml:"url"` // its prefix for submissions
+	Key string `yaml:"key"` // NAME+ID+KEY
 }
 
 // Retention says which audit records the node deletes. With backup.destination, it deletes only those of which it has verified a copy there.
@@ -259,6 +267,7 @@ func (c *Config) setDefaults() {
 	c.Issuers.PrivateNetworks = append([]string(nil), c.Issuers.PrivateNetworks...) // an empty list becomes nil
 	c.Databases.PrivateNetworks = append([]string(nil), c.Databases.PrivateNetworks...)
 	c.Notify.PrivateNetworks = append([]string(nil), c.Notify.PrivateNetworks...)
+	c.Audit.Witnesses = append([]Witness(nil), c.Audit.Witnesses...)
 	c.Cluster.Moved = append([]string(nil), c.Cluster.Moved...)
 	setDefault(&c.DataDir, "/var/lib/warder")
 	setDefault(&c.Cluster.Listen, "127.0.0.1:8444")

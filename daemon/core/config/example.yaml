@@ -116,6 +116,8 @@ audit:
     # PEM files with a client certificate and its key, if a receiver demands one.
     certificate_file: ""
     key_file: ""
+  # Servers that cosign the log's checkpoints, such as [{url: "https://witness.example.org", key: "NAME+ID+KEY"}].
+  witnesses: []
 
 backup:
   # Where the node writes backups; use the same on all nodes. A shared folder, or s3://BUCKET/PREFIX. For other servers than

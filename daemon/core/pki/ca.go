@@ -193,9 +193,13 @@ func ParseIssued(chain [][]byte) (Certificate, error) {
 	if err != nil {
 		return Certificate{}, fmt.Errorf("parse an issued certificate: %w", err)
 	}
+	spiffe := "" // a server's certificate from ACME has none
+	if len(issued.URIs) > 0 {
+		spiffe = issued.URIs[0].String()
+	}
 	return Certificate{
 		PEM: EncodePEM(chain...), Chain: chain, DER: chain[0], Issued: IssuedAt(issued), NotBefore: issued.NotBefore, NotAfter: issued.NotAfter,
-		Serial: issued.SerialNumber.Text(16), SPIFFE: issued.URIs[0].String(), Key: sha256.Sum256(issued.RawSubjectPublicKeyInfo),
+		Serial: issued.SerialNumber.Text(16), SPIFFE: spiffe, Key: sha256.Sum256(issued.RawSubjectPublicKeyInfo),
 		PublicKey: base64.StdEncoding.EncodeToString(issued.RawSubjectPublicKeyInfo),
 	}, nil
 }

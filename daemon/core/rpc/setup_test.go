@@ -7,6 +7,7 @@ import (
 	"warder/daemon/core"
 	"warder/daemon/core/access"
 	"warder/daemon/core/access/accesstest"
+	"warder/daemon/core/audit/witness"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
@@ -44,7 +45,7 @@ func services(p *accesstest.Pipeline, credentials *credential.Store) []*rpc.Serv
 	return []*rpc.Service{
 		core.NewSystemService(nil, nil, nil, nil, self), core.NewClusterService(nil, nil, nil, nil, nil, self, nil), core.NewQuorumService(nil, nil, self, nil, nil),
 		core.NewDiagnosisService(nil), core.NewUpgradeService(nil), core.NewRecoveryService(nil), core.NewBackupService(nil), core.NewRestoreService(),
-		core.NewAuditService(nil, nil, self, nil), core.NewIdentityService(nil, nil, nil, "", nil), core.NewTokenService(nil, nil),
+		core.NewAuditService(nil, nil, witness.Set{}, self, nil), core.NewIdentityService(nil, nil, nil, "", nil), core.NewTokenService(nil, nil),
 		core.NewPolicyService(nil, nil, nil), core.NewApprovalService(nil),
 		core.NewPlanService(nil, nil, nil), core.NewChangeService(),
 		signin.NewIssuerService(nil, nil, nil, self), signin.NewFactorService(nil, nil, nil, nil, "", nil),

@@ -14,6 +14,7 @@ type TLSReport struct {
 	Key       string `json:"key"`                  // SHA-256 of the TLS key's SubjectPublicKeyInfo, in hexadecimal
 	Authority uint64 `json:"authority,omitempty"`  // the generation of the CA that issued the member's certificate
 	TrustsOld bool   `json:"trusts_old,omitempty"` // the member also trusts the CA before that one
+	Hosts     string `json:"hosts,omitempty"`      // the names and addresses in its certificate, with spaces between them
 }
 
 // HasKeys reports whether an HSM key and a TLS key are the member's. Until a new member has reported its TLS key, any TLS key matches.

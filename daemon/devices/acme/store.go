@@ -127,14 +127,16 @@ func CheckProfileUnused(tx *kv.Tx, namespace, name identity.Name) error {
 	return err
 }
 
+// expiry is the field that all records share, except accounts.
+type expiry struct {
+	Expires time.Time `json:"expires"`
+}
+
 // DeleteExpired deletes the keys, orders, certificates and nonces that have ended.
 func (s *Store) DeleteExpired(ctx context.Context) (err error) {
-	type record struct {
-		Expires time.Time `json:"expires"`
-	}
 	const margin = 10 * time.Minute // for the nodes whose clocks are behind
 	for _, prefix := range []string{bindingPrefix, orderPrefix, certificatePrefix, noncePrefix} {
-		err = errors.Join(err, kvwrite.DeleteIf(ctx, s.db, kv.K(prefix), func(r record) bool { return s.clock().Sub(r.Expires) > margin }))
+		err = errors.Join(err, kvwrite.DeleteIf(ctx, s.db, kv.K(prefix), func(r expiry) bool { return s.clock().Sub(r.Expires) > margin }))
 	}
 	return err
 }

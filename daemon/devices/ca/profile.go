@@ -58,6 +58,8 @@ type Profile struct {
 	Order uint64 `json:"order,omitempty"`
 	// FirstGroups is what Groups was before that feature, for the devices from that time. It is nil until the profile is put again.
 	FirstGroups []identity.Name `json:"first_groups,omitzero"`
+
+	ordered []string // see [Store.IssueToServer]
 }
 
 // Holder is what a profile can write into a device's certificate.
@@ -114,6 +116,9 @@ func (p Profile) template(to Holder, trustDomain string) (template *x509.Certifi
 	if p.CRLURL != "" {
 		template.CRLDistributionPoints = []string{p.CRLURL}
 	}
+	if len(p.ordered) > 0 {
+		limitToServer(template, p.ordered)
+	}
 	return template, nil
 }
 
@@ -164,6 +169,9 @@ func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow bool) 
 			if err := upgrade.Require(tx, version.Release040, "an IP address in a device profile"); err != nil {
 				return err
 			}
+		}
+		if err := p.checkACME(tx); err != nil {
+			return err
 		}
 		hasUpkeep, err := upgrade.Enabled(tx, version.FleetUpkeep)
 		if err != nil {

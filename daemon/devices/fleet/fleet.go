@@ -21,6 +21,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
+	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/enrolment"
 	"warder/daemon/secrets/signingkey"
@@ -298,6 +299,9 @@ func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name) err
 		if end.After(s.cfg.Clock()) {
 			return fmt.Errorf("%w: its last certificate, that of %s, is valid until %s", ca.ErrUnexpired, holder, end.UTC().Format(time.RFC3339))
 		}
+		if err := acme.CheckCAUnused(tx, namespace, name, s.cfg.Clock()); err != nil {
+			return err
+		}
 		return checkNoneLost(tx, namespace, name, s.cfg.Clock())
 	})
 }
@@ -305,6 +309,9 @@ func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name) err
 // DeleteProfile deletes a profile, unless a device that is not revoked has it.
 func (s *Store) DeleteProfile(ctx context.Context, namespace, name identity.Name) error {
 	return s.cfg.CAs.DeleteProfile(ctx, namespace, name, func(tx *kv.Tx) error {
+		if err := acme.CheckProfileUnused(tx, namespace, name); err != nil {
+			return err
+		}
 		return eachEntry(tx, namespace, func(e Entry) error {
 			if e.Profile == name && !e.Revoked {
 				return fmt.Errorf("%w by %s", ca.ErrInUse, e.Principal)

@@ -1,0 +1,239 @@
+package daemon_test
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"warder/api/verify"
+	"warder/daemon/core/config"
+)
+
+// stubWitness follows C2SP's tlog-witness. TestLitewitness runs a real one.
+type stubWitness struct {
+	config.Witness
+	private ed25519.PrivateKey
+	id      []byte
+	isDown  atomic.Bool
+	lateBy  atomic.Int64 // its clock, in seconds
+
+	mu   sync.Mutex
+	keys map[string]string // by origin
+	last map[string]verify.Checkpoint
+}
+
+func newStubWitness(t *testing.T) *stubWitness {
+	public, private, _ := ed25519.GenerateKey(nil)
+	key := append([]byte{4}, public...)
+	hash := sha256.Sum256(append([]byte("witness.example\n"), key...))
+	w := &stubWitness{private: private, id: hash[:4], keys: map[string]string{}, last: map[string]verify.Checkpoint{}}
+	server := httptest.NewServer(w)
+	t.Cleanup(server.Close)
+	w.Witness = config.Witness{URL: server.URL, Key: fmt.Sprintf("witness.example+%x+%s", w.id, base64.StdEncoding.EncodeToString(key))}
+	return w
+}
+
+func (w *stubWitness) ServeHTTP(response http.ResponseWriter, r *http.Request) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	body, _ := io.ReadAll(r.Body)
+	head, signed, _ := strings.Cut(string(body), "\n\n")
+	lines := strings.Split(head, "\n")
+	old, _ := strconv.ParseUint(strings.TrimPrefix(lines[0], "old "), 10, 63)
+	var proof tlog.TreeProof
+	for _, line := range lines[1:] {
+		hash, _ := tlog.ParseHash(line)
+		proof = append(proof, hash)
+	}
+	origin, _, _ := strings.Cut(signed, "\n")
+	checkpoint, err := verify.OpenCheckpoint([]byte(signed), w.keys[origin])
+	switch last := w.last[origin]; {
+	case w.isDown.Load() || r.URL.Path != "/add-checkpoint":
+		response.WriteHeader(http.StatusBadGateway)
+	case err != nil:
+		response.WriteHeader(http.StatusNotFound)
+	case old != last.Size:
+		http.Error(response, fmt.Sprint(last.Size), http.StatusConflict)
+	case old > 0 && tlog.CheckTree(proof, int64(checkpoint.Size), checkpoint.Root, int64(old), last.Root) != nil:
+		response.WriteHeader(http.StatusUnprocessableEntity)
+	default:
+		w.last[origin] = checkpoint
+		text, _, _ := strings.Cut(signed, "\n\n")
+		now := time.Now().Unix() - w.lateBy.Load()
+		signature := ed25519.Sign(w.private, fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s\n", now, text))
+		fmt.Fprintf(response, "— witness.example %s\n", base64.StdEncoding.EncodeToString(append(binary.BigEndian.AppendUint64(w.id[:4:4], uint64(now)), signature...)))
+	}
+}
+
+// register does what the refusals of unknown logs ask for.
+func (w *stubWitness) register(f *backupFixture) {
+	f.t.Helper()
+	stdout, _, _ := f.try("audit verify --witness "+w.Key, "")
+	logs := regexp.MustCompile(`register the origin (\S+) with the key (\S+)`).FindAllStringSubmatch(stdout, -1)
+	if len(logs) == 0 {
+		f.t.Fatalf("no log is refused:\n%s", stdout)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, log := range logs {
+		w.keys[log[1]] = log[2]
+	}
+}
+
+// whileStopped changes the node's folder.
+func (f *backupFixture) whileStopped(change func(folder string) error) {
+	f.t.Helper()
+	f.check(f.run.end())
+	f.check(change(f.node.cfg.DataDir))
+	f.run = f.node.launch(f.t)
+	f.await("policy list", "")
+}
+
+// snapshot copies the node's whole folder, and returns what puts it back.
+func (f *backupFixture) snapshot() (putBack func()) {
+	saved := filepath.Join(f.t.TempDir(), "snapshot")
+	copyAll := func(from, to string) error { return exec.Command("cp", "-a", "--sparse=always", from, to).Run() }
+	f.whileStopped(func(folder string) error { return copyAll(folder, saved) })
+	return func() {
+		f.whileStopped(func(folder string) error { return errors.Join(os.RemoveAll(folder), copyAll(saved, folder)) })
+	}
+}
+
+// acknowledgeAll runs the commands that "audit verify" suggests, until it succeeds.
+func (f *backupFixture) acknowledgeAll() {
+	f.t.Helper()
+	for range 4 {
+		stdout, stderr, code := f.try("audit verify", "")
+		next := regexp.MustCompile(`warder (audit acknowledge .* --reason) TEXT`).FindStringSubmatch(stderr)
+		if code == 0 {
+			return
+		} else if next == nil {
+			f.t.Fatalf("no command is suggested:\n%s%s", stdout, stderr)
+		}
+		f.warder(next[1] + " explained")
+	}
+	f.t.Fatal("the acknowledgements do not end")
+}
+
+func (f *backupFixture) wantExit(code int, command string, patterns ...string) {
+	f.t.Helper()
+	stdout, stderr, got := f.try(command, "")
+	if got != code {
+		f.t.Errorf("warder %s: exit code %d, want %d\n%s%s", command, got, code, stdout, stderr)
+	}
+	f.match(command, stdout+stderr, patterns)
+}
+
+func TestVerifyNoticesANodeThatWasPutBack(t *testing.T) {
+	f := newOperatorFixture(t)
+	putBack := f.snapshot()
+	f.putSecret("shop/stolen")
+	f.warder("audit verify", `checkpoint: warder/audit/one/\w+, \d+ entries, root \S{44}; this machine has no checkpoint`)
+	f.warder("audit verify", "continues this machine's checkpoint")
+	putBack()
+	f.wantExit(1, "audit verify", "one +NOT PROVED", "history was rolled back or rewritten", "the checkpoint that this machine has")
+	for range 30 {
+		f.warder("policy list")
+	}
+	f.wantExit(1, "audit verify", "history was rolled back or rewritten", "they do not match", "move its folder audit away")
+	f.warder("audit verify --checkpoints $DIR/another-auditor", "one +proved")
+
+	f.whileStopped(func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) })
+	f.acknowledgeAll()
+	f.warder("audit verify", "one +proved", "lost: .* acknowledged by operator:system/admin .*: explained")
+
+	f.writeFile("damaged", []byte(`[{"log": "x"}]`))
+	f.wantExit(1, "audit verify --checkpoints $DIR/damaged", "no file of checkpoints")
+	f.wantExit(1, "audit verify --checkpoints $DIR/none/file", "cannot save the checkpoints")
+}
+
+func TestVerifyShowsARestore(t *testing.T) {
+	f := newBackupFixture(t)
+	f.await("audit verify --format json", `"anchors": ?[1-9]`)
+	backup := f.backUp("", "full")
+	f.whileStopped(func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) }) // the backup knows nothing of the next log
+	f.acknowledgeAll()
+	f.loseDisk()
+	f.warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
+	f.await("policy list", "")
+	f.wantExit(1, "audit verify", "restored: .* backup "+backup, `(?s)lost: .*seen: .* by this machine.*lost: `)
+	f.acknowledgeAll()
+	f.warder("audit verify --format json", `"proved": true`, `"backup": "`+backup, `"unanchored": true`)
+}
+
+func TestVerifyShowsARemovedNode(t *testing.T) {
+	f := newClusterFixture(t, 3, func([]*testNode) {})
+	f.await("audit verify", `(?s)(proved.*){3}`)
+	f.check(f.runs[f.nodes[2]].end()) // it anchors the end of its log
+	f.warder("operator remove three --yes")
+	f.warder("audit verify", `removed: warder/audit/three/`, "!NOT PROVED")
+
+	t.Log("The cluster cannot vouch for entries that only this machine has seen.")
+	const file = ".config/warder/ca.audit.json"
+	f.writeFile(file, regexp.MustCompile(`(three/\w+",\s+"entries": )`).ReplaceAll([]byte(f.readFile(file)), []byte("${1}99")))
+	f.wantExit(1, "audit verify", `three +NOT PROVED .*a log is gone`)
+	f.acknowledgeAll()
+}
+
+func TestWitnessRefusesANodeThatWasPutBack(t *testing.T) {
+	f, w := newNotifiedFixture(t), newStubWitness(t)
+	f.addReceiver("system/ops", "webhook")
+	verifyAfresh := func() string {
+		return "audit verify --checkpoints " + filepath.Join(t.TempDir(), "file") + " --witness " + w.Key
+	}
+	f.wantExit(1, verifyAfresh(), "audit.witnesses lacks witness.example")
+	f.node.cfg.Audit.Witnesses = []config.Witness{w.Witness}
+	putBack := f.snapshot()
+	w.register(f.backupFixture)
+	f.putSecret("shop/stolen")
+	f.warder(verifyAfresh(), "one +proved", `cosigned: warder/audit/one/\w+, \d+ entries, by witness.example`)
+	f.warder("status", "!witness")
+	f.wantExit(1, "audit verify --witness "+newStubWitness(t).Key, "no valid cosignature")
+	w.lateBy.Store(600)
+	f.wantExit(1, verifyAfresh(), "the last cosignature of witness.example is old")
+	w.lateBy.Store(0)
+
+	t.Log("An outage stops nothing.")
+	w.isDown.Store(true)
+	f.putSecret("shop/meanwhile")
+	f.wantExit(2, verifyAfresh(), "a witness does not answer the node.*502")
+	f.warder("status", "the witness witness.example does not answer node one")
+	f.warder("audit verify", "one +proved")
+	w.isDown.Store(false)
+	f.warder(verifyAfresh(), "one +proved")
+
+	putBack()
+	f.wantExit(1, verifyAfresh(), `witness.example refuses, because it has cosigned \d+ entries, and the log has fewer`)
+	f.await("webhook", "and the log has fewer")
+	for range 100 {
+		f.warder("policy list")
+	}
+	f.wantExit(1, verifyAfresh(), `the log does not continue the \d+ entries that it has cosigned \(status 422\)`)
+	w.isDown.Store(true)
+	f.restart(0)
+	f.fails("diagnose", "the witness witness.example refuses the audit log of node one")
+}
+
+func TestEveryNodeKnowsAWitnesssRefusal(t *testing.T) {
+	w := newStubWitness(t)
+	f := newClusterFixture(t, 2, func(nodes []*testNode) { nodes[1].cfg.Audit.Witnesses = []config.Witness{w.Witness} })
+	f.awaitOutput("status --socket $SOCKET", "witness.example refuses the audit log of node two, because it does not know the log")
+}
