@@ -13,6 +13,7 @@ PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 PROTOC_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 GOLANGCI       := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.8.0
+TORCHWOOD      := v0.6.1
 # How long each fuzz target runs.
 FUZZTIME := 3s
 # `make faults` needs root to mount file systems and to create network namespaces.
@@ -168,7 +169,7 @@ baseline: tools ## record the API and the stored data of this release; run it be
 	deploy/record-baseline $(BIN)/buf
 
 $(BIN)/promtool:
-	deploy/fetch-promtool $@
+	deploy/fetch-program $@ prometheus
 
 # promtool reads no dashboards, so the last command gives it the dashboard's queries as rules.
 alerts: deps $(BIN)/promtool ## test the alert rules, and check the dashboard's queries
@@ -201,6 +202,22 @@ e2e: demo-programs deps-test deps-clients deps-s3 deps-workloads ## run the end-
 .PHONY: workloads
 workloads: build deps-test deps-workloads ## run the tests with real databases, Vault and Kubernetes; RUN= selects tests
 	$(E2E) -parallel 2 -run '$(RUN)' ./internal/e2e/workloads
+
+$(BIN)/caddy:
+	deploy/fetch-program $@
+
+$(BIN)/.torchwood-%:
+	GOBIN=$(BIN) go install filippo.io/torchwood/cmd/litewitness@$* filippo.io/torchwood/cmd/witnessctl@$*
+	@touch $@
+
+# Debian's package certbot would add a timer to the machine, so the tests start the program from python3-certbot.
+.PHONY: deps-certificates certificates
+deps-certificates: deps $(BIN)/caddy $(BIN)/.torchwood-$(TORCHWOOD) ## install ACME clients, Mosquitto and a witness for the tests; needs micromamba
+	@deploy/install-packages python3-certbot lego mosquitto mosquitto-clients openssh-client
+	@deploy/install-programs $(BIN)/programs traefik
+
+certificates: build deps-certificates ## run the tests with real ACME clients and a real witness; RUN= selects tests
+	$(E2E) -run '$(RUN)' ./internal/e2e/certificates
 
 # Debian's Node.js ignores the agent as its proxy.
 WITH_NODE_24 := PATH="$(BIN)/node24/bin:$$PATH"
@@ -273,7 +290,7 @@ ci: linters test breaking race smoke ## run what CI runs
 
 nightly: ## run what is too slow or too random for CI, with a random seed; SEED= repeats a run
 	@seed=$(if $(filter command,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
-		$(MAKE) --no-print-directory SEED=$$seed site clients-check test-long simulate fuzz race-long e2e workloads mcp benchmarks
+		$(MAKE) --no-print-directory SEED=$$seed site clients-check test-long simulate fuzz race-long e2e workloads certificates mcp benchmarks
 	@echo "nightly: all passed"
 
 clean: ## delete the build and the demo's files
