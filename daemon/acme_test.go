@@ -133,6 +133,9 @@ func TestACMEIssuesWhatPoliciesPermit(t *testing.T) {
 	if want := "CN=mqtt.plant.example,O=Acme [mqtt.plant.example *.edge.plant.example] [192.0.2.40] [] [serverAuth] 2160h1m0s\n"; got != want {
 		t.Errorf("got %swant %s", got, want)
 	}
+	if len(issued.Certificate) != 2 {
+		t.Errorf("the chain has %d certificates, but certbot needs the issuer's", len(issued.Certificate))
+	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(f.warder("device ca show plant/devices --pem")))
 	_, err := leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: "a.edge.plant.example"})
@@ -266,6 +269,47 @@ func TestACMERevocation(t *testing.T) {
 	f.refusesOrder(c, "401 .*deactivated or revoked", "a.plant.example")
 	f.warder("device acme list -n plant", `plant/broker .* revoked`, "!plant.example")
 	f.certificate(f.register("broker"), "a.plant.example")
+}
+
+func TestRestoreKeepsWhatACMEHasEnded(t *testing.T) {
+	f := setUpACME(newBackupFixture(t))
+	ended, rolled, honest, key := f.register("broker"), f.register("broker"), f.register("broker"), f.binding("broker", "")
+	stolen := f.certificate(honest, "stolen.plant.example")
+	backup := f.backUp("", "full")
+
+	late, oldKey := f.stranger(), rolled.Key
+	f.check(f.tryRegister(late, key))
+	f.check(ended.DeactivateReg(t.Context()))
+	newKey, _ := newRequest(t)
+	f.check(rolled.AccountKeyRollover(t.Context(), newKey))
+	f.check(honest.RevokeCert(t.Context(), nil, stolen.Leaf.Raw, acme.CRLReasonKeyCompromise))
+	later := f.certificate(honest, "later.plant.example")
+	f.backUp("", "incremental")
+	f.restoreKeeping(backup, "keeps +ACME key of workload:plant/broker was used", "keeps +ACME account .* was deactivated", "keeps +ACME account .* another key")
+
+	f.warder("device acme list -n plant", "later.plant.example", "!stolen")
+	f.wantError(f.tryRegister(f.stranger(), key), "401 .*wrong, used")
+	f.refusesOrder(ended, "401 .*deactivated or revoked", "a.plant.example")
+	all := []*tls.Certificate{stolen, later, f.certificate(late, "a.plant.example"), f.certificate(rolled, "b.plant.example")}
+	rolled.Key = oldKey
+	f.refusesOrder(rolled, "401 .*signature is wrong", "a.plant.example")
+	f.warder("identity revoke workload:plant/broker --yes")
+	f.wantRevoked(all...)
+}
+
+func TestACMEServersMoveToANewCALast(t *testing.T) {
+	f := setUpACME(newOperatorFixture(t))
+	c := f.register("broker")
+	first := f.certificate(c, "a.plant.example").Leaf.Issuer.String()
+	f.warder("device ca create plant/second --subject CN=second")
+	f.warder("device ca rotate plant/devices --to second --yes")
+	if issuer := f.certificate(c, "a.plant.example").Leaf.Issuer.String(); issuer != first {
+		t.Errorf("the server has moved to %s before the devices", issuer)
+	}
+	f.warder("device ca rotate plant/devices --to second --yes --servers-now")
+	if issuer := f.certificate(c, "a.plant.example").Leaf.Issuer.String(); issuer != "CN=second" {
+		t.Errorf("the server stays with %s", issuer)
+	}
 }
 
 // sign returns a request of an account, with a new nonce.

@@ -52,6 +52,7 @@ var storedByFeature = map[string][]string{
 		`trading-limit "bound_market_entries"`, `trading-limit "max_drawdown"`, `notify-receiver "bot"`, `policy "for_workloads"`,
 		`trading-limit "approve_above".*"no_repeats".*"no_account_modes"`, `trading-entries "until"`, `approval "entry"`,
 		`policy vault_path`, `credential-deleted "path"`, `entry ml-dsa-44`,
+		`device-profile "acme"`, `acme-binding "secret"`, `acme-account "status"`, `acme-account-key "id"`, `acme-order "chain"`, `acme-certificate "order"`,
 	},
 }
 

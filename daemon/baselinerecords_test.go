@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/crypto/acme"
+
 	"warder/internal/stubexchange"
 )
 
@@ -61,6 +63,7 @@ func (n *testNode) createBaselineRecords(t *testing.T, exchange *stubexchange.Se
 	calls = append(calls, n.createBaselineAlerts(t)...)
 	calls = append(calls, n.createBaselineDevices(t, bodies)...)
 	calls = append(calls, n.createBaselineEnrolment(t)...)
+	calls = append(calls, n.createBaselineACME(t))
 	calls = append(calls, first...)
 	calls = append(calls, n.createBaselineApproval(t), n.createBaselineLogin(t), n.createBaselineProfile(t), n.createBaselinePolicy(t))
 	calls = append(calls, n.createBaselineDatabase(t)...)
@@ -112,6 +115,28 @@ func (n *testNode) createBaselineEnrolment(t *testing.T) []recordedCall {
 		n.readBack(t, "IdentityService/GetIdentity", `{"principal":{"kind":"PRINCIPAL_KIND_DEVICE",`+name+`}}`),
 		n.readBack(t, "/.well-known/est/cacerts", ""),
 	}
+}
+
+// createBaselineACME stores an unused key, and an account with a certificate.
+func (n *testNode) createBaselineACME(t *testing.T) recordedCall {
+	const broker = `"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"assembly","name":"broker"}`
+	n.callJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"assembly","name":"servers","ca":"press","subject":"CN={name}",
+		"lifetime":"604800s","server":true,"acme":true}}`)
+	n.callJSON(t, "IdentityService/CreateIdentity", `{`+broker+`}`)
+	n.permit(t, "assembly", "broker", `permit (principal == Workload::"assembly/broker", action == Action::"acme.order", resource);`)
+	var key map[string]any
+	for range 2 {
+		key = n.callJSON(t, "ACMEService/CreateACMEKey", `{`+broker+`,"profile":"servers","ttl":"86400s"}`)
+	}
+	secret, _ := base64.RawURLEncoding.DecodeString(key["hmacKey"].(string))
+	accountKey, _ := newRequest(t)
+	c := &acme.Client{Key: accountKey, DirectoryURL: key["directoryUrl"].(string), HTTPClient: newESTClient(t, n, nil).Client}
+	_, err := c.Register(t.Context(), &acme.Account{ExternalAccountBinding: &acme.ExternalAccountBinding{KID: key["keyId"].(string), Key: secret}}, acme.AcceptTOS)
+	if err != nil {
+		t.Fatal(err)
+	}
+	acmeFixture{fleetFixture: fleetFixture{&backupFixture{t: t}}}.certificate(c, "mqtt.assembly.example")
+	return n.readBack(t, "ACMEService/ListACMEAccounts", `{"namespace":"assembly"}`)
 }
 
 // createBaselineProfile stores the profile of an exchange, with keys that release 0.2.0 does not know, and a credential for it.

@@ -27,8 +27,9 @@ var Restores = feature.Restores{"devices": {
 func KeepRevocations(clock func() time.Time) backup.RevocationKeeper {
 	return func(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater bool, report func(object, change string)) error {
 		return errors.Join(
-			ca.KeepRevocations(ctx, restored, other, clock(), report), // first, because the fleet reads the lists
+			ca.KeepRevocations(ctx, restored, other, clock(), report), // first, because the next two read the lists
 			fleet.KeepRevocations(ctx, restored, other, isLater, clock(), report),
+			acme.KeepRevocations(ctx, restored, other, isLater, clock(), report),
 			delegation.KeepRevocations(ctx, restored, other, report),
 			token.KeepRevocations(ctx, restored, other, report),
 		)

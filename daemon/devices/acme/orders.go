@@ -63,7 +63,12 @@ func (o Order) status(now time.Time) string {
 	return statusReady
 }
 
-func (o Order) put(tx *kv.Tx) error { return kvjson.Put(tx, keyOf(orderPrefix, o.Workload, o.ID), o) }
+func (o Order) put(tx *kv.Tx) (err error) {
+	if len(o.Chain) > 0 {
+		err = kvjson.Put(tx, certificateKey(o.Workload.Namespace, o.Chain[0]), certificate{o.Workload, o.ID, o.Expires})
+	}
+	return cmp.Or(err, kvjson.Put(tx, keyOf(orderPrefix, o.Workload, o.ID), o))
+}
 
 // revoke changes the certificate's entry in its CA's revocation list.
 func (o Order) revoke(tx *kv.Tx, reason ca.Reason, now time.Time) error {
@@ -131,8 +136,11 @@ func (s *Store) changeOrder(ctx context.Context, a Account, id string, change fu
 func (s *Store) complete(ctx context.Context, a Account, id string, issuer identity.Name, issued pki.Certificate) (Order, error) {
 	return s.changeOrder(ctx, a, id, func(tx *kv.Tx, o *Order) error {
 		o.Issued, o.Chain, o.Expires = ca.Issued{CA: issuer, Serial: issued.Serial, NotAfter: issued.NotAfter}, issued.Chain, issued.NotAfter
-		_, err := ca.Get(tx, o.Workload.Namespace, issuer) // so that it cannot be deleted meanwhile
-		return cmp.Or(err, kvjson.Put(tx, certificateKey(o.Workload.Namespace, issued.DER), certificate{o.Workload, o.ID, o.Expires}))
+		signer, err := ca.Get(tx, o.Workload.Namespace, issuer) // also so that it cannot be deleted meanwhile
+		if len(o.Chain) == 1 {
+			o.Chain = slices.Concat(o.Chain, signer.Chain) // certbot refuses a certificate without its issuer, even if that is the root
+		}
+		return err
 	})
 }
 

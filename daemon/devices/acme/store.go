@@ -140,23 +140,3 @@ func (s *Store) DeleteExpired(ctx context.Context) (err error) {
 	}
 	return err
 }
-
-// FindRevocations reports the binding keys that were used, and the accounts that were ended or got another key, between two states.
-func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
-	err := earlier.EachChanged(kv.K(bindingPrefix), later, func(item kv.Item, _ []byte) error {
-		b, err := kvjson.Decode[Binding](item.Value)
-		report("ACME key of "+b.Workload.Principal.String(), "was used or has expired")
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	return earlier.EachChanged(kv.K(accountPrefix), later, func(item kv.Item, laterValue []byte) error {
-		before, err := kvjson.Decode[Account](item.Value)
-		after, _ := kvjson.Decode[Account](laterValue) // zero if it is missing
-		if before.Status == statusValid && (after.Status != statusValid || !slices.Equal(after.Key, before.Key)) {
-			report("ACME account of "+before.Workload.String(), "was ended or has got another key")
-		}
-		return err
-	})
-}

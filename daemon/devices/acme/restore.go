@@ -1,0 +1,103 @@
+package acme
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/devices/ca"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// merge brings a restored state up to date with the state of another backup. It gets the ends of accounts, and the certificates, so that a
+// revocation can list them. It gets a new account only for one of its own unused keys.
+type merge struct {
+	isLater bool // otherwise the other state's account keys may be outdated
+	now     time.Time
+	report  func(object, change string)
+}
+
+// KeepRevocations adds to a restored state what another state knows about accounts and certificates. The revocation lists must be up to date.
+func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater bool, now time.Time, report func(object, change string)) error {
+	isEnabled, err := kvread.View(ctx, restored, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.Release040) })
+	if err != nil || !isEnabled {
+		return err
+	}
+	allOrders := func(tx *kv.Tx) ([]Order, error) { return kvjson.List[Order](tx, kv.K(orderPrefix)) }
+	accounts, accountsErr := kvjson.List[Account](other, kv.K(accountPrefix))
+	others, othersErr := allOrders(other)
+	own, err := kvread.View(ctx, restored, allOrders)
+	if err := cmp.Or(accountsErr, othersErr, err); err != nil {
+		return err
+	}
+	m := merge{isLater, now, report}
+	return errors.Join(kvwrite.Each(ctx, restored, accounts, 64, m.keepAccount), kvwrite.Each(ctx, restored, slices.Concat(own, others), 64, m.keepOrder))
+}
+
+func (m merge) keepAccount(tx *kv.Tx, other Account) error {
+	a, err := getAccount(tx, accountName{other.Workload, other.ID})
+	switch {
+	case errors.Is(err, errNoAccount):
+		if isUnused, err := kvjson.Find(tx, kv.K(bindingPrefix, other.ID), &Binding{}); err != nil || !isUnused {
+			return err
+		}
+		m.report("ACME key of "+other.Workload.String(), "was used")
+		tx.Delete(kv.K(bindingPrefix, other.ID))
+		return other.put(tx)
+	case err != nil || a.Status != statusValid:
+		return err
+	case other.Status != statusValid:
+		m.report("ACME account of "+a.Workload.String(), "was "+other.Status)
+	case m.isLater && !slices.Equal(a.Key, other.Key):
+		m.report("ACME account of "+a.Workload.String(), "has got another key")
+	default:
+		return nil
+	}
+	tx.Delete(publicKeyKey(a.Workload.Namespace, a.Profile, a.Key))
+	return other.put(tx)
+}
+
+// keepOrder stores a valid certificate, and deletes one that is revoked.
+func (m merge) keepOrder(tx *kv.Tx, o Order) error {
+	if !o.IsValid(m.now) {
+		return nil
+	}
+	if isFinal, err := ca.IsRevokedForGood(tx, o.Workload.Namespace, o.Issued); err != nil || isFinal {
+		tx.Delete(keyOf(orderPrefix, o.Workload, o.ID))
+		return err
+	}
+	if _, err := enabledWorkload(tx, o.Workload); errors.Is(err, errDisabled) {
+		return cmp.Or(o.put(tx), o.revoke(tx, ca.OnHold, m.now))
+	} else if err != nil && !errors.Is(err, registry.ErrNotFound) {
+		return err
+	}
+	return o.put(tx)
+}
+
+// FindRevocations reports the binding keys that were used, and the accounts that were ended or got another key, between two states.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	err := earlier.EachChanged(kv.K(bindingPrefix), later, func(item kv.Item, _ []byte) error {
+		b, err := kvjson.Decode[Binding](item.Value)
+		report("ACME key of "+b.Workload.Principal.String(), "was used or has expired")
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return earlier.EachChanged(kv.K(accountPrefix), later, func(item kv.Item, laterValue []byte) error {
+		before, err := kvjson.Decode[Account](item.Value)
+		after, _ := kvjson.Decode[Account](laterValue) // zero if it is missing
+		if before.Status == statusValid && (after.Status != statusValid || !slices.Equal(after.Key, before.Key)) {
+			report("ACME account of "+before.Workload.String(), "was ended or has got another key")
+		}
+		return err
+	})
+}
