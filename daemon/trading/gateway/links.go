@@ -144,6 +144,8 @@ type Links struct {
 	cfg        LinksConfig
 	errTooMany error
 	running    sync.WaitGroup
+	spare      chan func() // to a goroutine that waits for a message, if there is one
+	spareCount atomic.Int32
 
 	mu         sync.Mutex // guards the fields below
 	open       map[*Link]Relayed
@@ -154,7 +156,7 @@ type Links struct {
 // NewLinks returns an empty set. Call [Links.Run].
 func NewLinks(cfg LinksConfig) *Links {
 	return &Links{
-		cfg: cfg, open: map[*Link]Relayed{}, byIdentity: map[identity.Principal]int{},
+		cfg: cfg, spare: make(chan func()), open: map[*Link]Relayed{}, byIdentity: map[identity.Principal]int{},
 		errTooMany: problem.Public(problem.LimitReached,
 			fmt.Sprintf("the identity has %d open %s on this node; close those that the bot does not need", cfg.MaxPerIdentity, cfg.Plural)),
 	}

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/exchange/fixsession"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/gateway/turns"
 )
 
 const (
@@ -61,7 +62,8 @@ func (s *session) submit(m received) {
 	s.unfinished.Add(1)
 	cause := errEnding
 	if !s.isEnding.Load() {
-		if s.queue.add(&turn{received: m}) {
+		if t := s.enqueue(m); t != nil {
+			s.start(t)
 			return
 		}
 		cause = errQueueFull
@@ -136,8 +138,8 @@ func (s *session) refuse(m fixmsg.Message, text string, mayRetry bool) {
 // message is one message of a bot on the order path. It implements [gateway.Message].
 type message struct {
 	*session
-	*turn
-	hasEndedTurn bool
+	*queued
+	turn         *turns.Turn[*queued]
 	isStop       bool
 	isExit       bool
 	isRead       bool
@@ -146,38 +148,18 @@ type message struct {
 	refusedParts *gateway.RefusedParts
 }
 
-// startMessage takes a message along the order path in the background. One goroutine stays for the next message, because a new one would
-// have to grow its stack first.
-func (s *session) startMessage(t *turn) {
-	select {
-	case s.spare <- t:
-	default:
-		s.messages.Go(func() {
-			for t != nil {
-				(&message{session: s, turn: t, settled: make(chan struct{})}).run()
-				t = s.awaitNextMessage()
-			}
-		})
-	}
-}
-
-// awaitNextMessage returns nil if another goroutine waits already, or the exchange's side has ended.
-func (s *session) awaitNextMessage() *turn {
-	if s.hasSpare.Swap(true) {
-		return nil
-	}
-	defer s.hasSpare.Store(false)
-	select {
-	case t := <-s.spare:
-		return t
-	case <-s.exchangeClosed:
-		return nil
-	}
+// start takes a message along the order path in the background.
+func (s *session) start(t *turns.Turn[*queued]) {
+	s.messages.Add(1)
+	s.links.GoWithMessage(s.exchangeClosed, func() {
+		defer s.messages.Done()
+		(&message{session: s, queued: t.Message, turn: t, settled: make(chan struct{})}).run()
+	})
 }
 
 func (m *message) run() {
 	defer m.finish()
-	defer m.endTurn()
+	defer m.turn.End()
 	defer close(m.settled)
 	defer m.AbortAfterPanic()
 	defer func() {
@@ -185,22 +167,13 @@ func (m *message) run() {
 			m.uncount()
 		}
 	}()
-	if m.after != nil {
-		<-m.after
-	}
+	m.turn.Await(0, func(earlier *queued) bool { return m.passes && !earlier.passes })
 	m.awaitReady(m.arrived)
 	ctx, cancel := context.WithTimeout(context.Background(), messageTimeout)
 	defer cancel()
 	result := m.entry.Send(ctx, m.NewRequest(rand.Text(), m))
 	m.isConcluded.Store(true)
 	m.conclude(m.received, result, m.arrived)
-}
-
-func (m *message) endTurn() {
-	if !m.hasEndedTurn {
-		m.hasEndedTurn = true
-		m.queue.endTurn(m.turn)
-	}
 }
 
 func (s *session) awaitReady(since time.Time) {
@@ -278,7 +251,7 @@ func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefi
 	if errors.Is(err, errClosed) {
 		return gateway.Response{}, &gateway.RefusalError{Cause: errEnding}
 	}
-	m.endTurn()
+	m.turn.End()
 	switch {
 	case request != nil:
 		return m.waitForAnswer(ctx, request)

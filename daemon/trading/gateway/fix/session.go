@@ -19,6 +19,7 @@ import (
 	"warder/daemon/exchange/fixsession"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/gateway/turns"
 	"warder/internal/fixwire"
 	"warder/internal/wsconn"
 )
@@ -77,11 +78,9 @@ type session struct {
 	// unconfirmed is the bot's number of the first message that the node has sent since the exchange's last one, or 0.
 	unconfirmed atomic.Uint32
 
-	queue    queue
-	spare    chan *turn // to the goroutine that waits for a message, if there is one
-	hasSpare atomic.Bool
-	waiting  waiting
-	refused  refusedOrders
+	queue   turns.Queue[*queued]
+	waiting waiting
+	refused refusedOrders
 
 	ready          chan struct{} // closed when the exchange has no gap before the next message
 	markReady      func()
@@ -117,10 +116,10 @@ var plainLogout = fixmsg.Message{{Tag: tagMsgType, Value: typeLogout}}
 func (r *Relay) newSession(l *gateway.Link, request *http.Request) *session {
 	s := &session{
 		Relay: r, Link: l, hasToken: request.Header.Get(protocol.FIXTokenHeader) == "true",
-		spare: make(chan *turn), botClosed: make(chan struct{}),
-		ready: make(chan struct{}), endings: make(chan ending, 1), exchangeClosed: make(chan struct{}), idle: make(chan struct{}, 1),
+		botClosed: make(chan struct{}),
+		ready:     make(chan struct{}), endings: make(chan ending, 1), exchangeClosed: make(chan struct{}), idle: make(chan struct{}, 1),
 	}
-	s.markReady, s.queue.start = sync.OnceFunc(func() { close(s.ready) }), s.startMessage
+	s.markReady = sync.OnceFunc(func() { close(s.ready) })
 	return s
 }
 
@@ -400,7 +399,7 @@ func (s *session) position() protocol.FIXPosition {
 		return p
 	}
 	p.BotReceived, p.BotSent = s.bot.handled.Load(), s.bot.sent.Load()
-	p.BotReceived = s.queue.lastBefore(p.BotReceived)
+	p.BotReceived = s.lastBeforeWaiting(p.BotReceived)
 	if first := s.unconfirmed.Load(); first != 0 {
 		p.BotReceived = min(p.BotReceived, first-1)
 	}

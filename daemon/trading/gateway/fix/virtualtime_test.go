@@ -157,6 +157,20 @@ func TestOnlyOrdersCanWaitTooLong(t *testing.T) {
 	}
 }
 
+func TestAFullQueueHasRoomForCancellations(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		n := newMemoryNode(t)
+		n.slowDownOrders()
+		bot, exchange := n.logOn(n.Issue(time.Hour))
+		for i := range 1024 {
+			bot.send(order(fmt.Sprint(i)))
+		}
+		bot.send(order("surplus"), cancel("resting"))
+		bot.expect("35=8|11=surplus|39=8|58~too many messages")
+		exchange.expect(cancel("resting"))
+	})
+}
+
 func TestAfterTheBotHasLeftOnlyItsCancellationsAreSent(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		n := newMemoryNode(t)

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/exchange/framing"
 	"warder/daemon/exchange/wsstream"
 	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/gateway/turns"
 	"warder/internal/wsconn"
 )
 
@@ -33,7 +34,7 @@ type connection struct {
 	stream  *wsstream.Stream
 	broker  wsconn.Conn
 
-	turns                                 turns
+	queue                                 turns.Queue[outline]
 	isLoggedIn, hasOutdatedLogin, hasSent atomic.Bool
 	hasLeft                               atomic.Bool // the bot has closed the connection
 
@@ -58,7 +59,7 @@ func (c *connection) Run() {
 	go c.readBroker()
 	status, reason := wsconn.CloseReason(c.readAgent(), "")
 	c.hasLeft.Store(true)
-	c.turns.awaitFewerThan(1) // a bot may close right after its last order
+	c.queue.AwaitBelow(1, 1) // a bot may close right after its last order
 	c.cutOff(status, reason)
 	c.messages.Wait() // the limits need the answers, even if the bot has left
 	wsconn.Close(c.broker, websocket.StatusNormalClosure, "")

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/exchange/framing"
 	"warder/daemon/exchange/wsstream"
 	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/gateway/turns"
 )
 
 const (
@@ -25,8 +26,10 @@ const (
 	messageTimeout = 30 * time.Second
 	// maxAbandoned is the age above which an entry is not sent if the bot has left.
 	maxAbandoned = 2 * time.Second
-	// maxSpare is how many goroutines of a relay wait for messages.
-	maxSpare = 8
+	// Above these bounds on its waiting messages, a connection reads no further one.
+	maxWaiting, maxWaitingBytes = 128, 256 << 10
+	// overtakeAfter is how long each message keeps its place. So the messages of an ordinary burst are parsed only once.
+	overtakeAfter = 10 * time.Millisecond
 )
 
 var (
@@ -34,13 +37,15 @@ var (
 	errAbandoned   = problem.Public(problem.IllegalState, "the bot has closed the connection while the order waited, so it was not sent")
 )
 
+// outline parses a waiting message at its first call.
+type outline = func() wsstream.Outline
+
 // message is one message of a bot on the order path. It implements [gateway.Message].
 type message struct {
 	*connection
 	frame   framing.Frame
 	arrived time.Time
-	turn    *turn
-	endTurn func() // lets the later messages go on
+	turn    *turns.Turn[outline]
 	logsIn  bool
 
 	id, botID string // empty if the node does not wait for an answer
@@ -52,49 +57,25 @@ type message struct {
 
 // handle takes a message along the order path in the background. It waits only if too many messages wait.
 func (c *connection) handle(frame framing.Frame) {
-	t := &turn{size: len(frame.Data), ended: make(chan struct{}), outline: sync.OnceValue(func() wsstream.Outline { return c.stream.Outline(frame) })}
-	m := &message{connection: c, frame: frame, arrived: time.Now(), turn: t, endTurn: sync.OnceFunc(func() { c.turns.end(t) }), settled: make(chan struct{})}
-	earlier := c.turns.add(t)
+	t := c.queue.Add(sync.OnceValue(func() wsstream.Outline { return c.stream.Outline(frame) }), len(frame.Data))
+	m := &message{connection: c, frame: frame, arrived: time.Now(), turn: t, settled: make(chan struct{})}
 	c.messages.Add(1)
-	c.start(func() {
+	c.links.GoWithMessage(c.brokerClosed, func() {
 		defer c.messages.Done()
-		defer m.endTurn()
+		defer m.turn.End()
 		defer close(m.settled)
 		defer c.AbortAfterPanic()
-		m.awaitTurn(earlier)
+		t.Await(overtakeAfter, m.mayPass)
 		if !c.IsCutOff.Load() {
 			m.run()
 		}
 	})
-	c.turns.awaitFewerThan(maxWaiting)
+	c.queue.AwaitBelow(maxWaiting, maxWaitingBytes)
 }
 
-// start runs a message's task in the background. Some goroutines stay for the next messages of any connection, because a new one would
-// have to grow its stack first.
-func (c *connection) start(task func()) {
-	select {
-	case c.spare <- task:
-	default:
-		c.links.Go(func() {
-			for next := task; next != nil; next = c.awaitNextTask() {
-				next()
-			}
-		})
-	}
-}
-
-// awaitNextTask returns nil if enough goroutines wait already, or the broker's side has ended.
-func (c *connection) awaitNextTask() func() {
-	defer c.spareCount.Add(-1)
-	if c.spareCount.Add(1) > maxSpare {
-		return nil
-	}
-	select {
-	case task := <-c.spare:
-		return task
-	case <-c.brokerClosed:
-		return nil
-	}
+// mayPass reports whether the message may be sent before an earlier one. Before the login, any read can be the login.
+func (m *message) mayPass(earlier outline) bool {
+	return m.turn.Message().MayPass(earlier) && (!earlier().OnlyReads || m.isLoggedIn.Load())
 }
 
 func (m *message) run() {
@@ -176,7 +157,7 @@ func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefi
 		m.answers.expect(m)
 	}
 	err = m.writeToBroker(frame)
-	m.endTurn()
+	m.turn.End()
 	switch {
 	case m.id != "":
 		return m.waitForAnswer(ctx)

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
-	"sync/atomic"
 	"time"
 
 	"github.com/coder/websocket"
@@ -52,14 +51,11 @@ type Relay struct {
 	cfg   Config
 	entry *gateway.Entry
 	links *gateway.Links
-
-	spare      chan func() // to a goroutine that waits for a message, if there is one
-	spareCount atomic.Int32
 }
 
 // New returns a relay. Call [Relay.Run].
 func New(cfg Config) *Relay {
-	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), spare: make(chan func()), links: gateway.NewLinks(gateway.LinksConfig{
+	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), links: gateway.NewLinks(gateway.LinksConfig{
 		Name: Name, Method: "WS", Plural: "WebSockets", MaxPerIdentity: maxPerIdentity, Connection: cfg.Connection, Observe: cfg.Observe, Logger: cfg.Logger,
 	})}
 }
