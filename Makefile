@@ -5,8 +5,8 @@ SHELL       := /usr/bin/env bash
 
 BUILD := .build
 BIN   := $(CURDIR)/$(BUILD)/bin
-# With the same flags, all go commands share one build cache.
-export GOFLAGS := $(GOFLAGS) -trimpath
+# With the same flags, all go commands share one build cache. Only a debugger needs DWARF; for one, run `go build` yourself.
+export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false
 # The versions of all tools. They are built from source.
 BUF            := github.com/bufbuild/buf/cmd/buf@v1.75.0
 PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
