@@ -121,6 +121,15 @@ func TestABotStopsNoStrategyOutsideItsLimit(t *testing.T) {
 	}
 }
 
+// MEXC's documentation gives close_all no parameter.
+func TestClosingAllPositionsNeedsALimitForAllSymbols(t *testing.T) {
+	const closeAll = `POST api.mexc.com/api/v1/private/position/close_all {"symbol":"BTC_USDT"}`
+	n := scopedNode(t, "mexc")
+	n.expect(closeAll, "")
+	n.limitTo(trade.Futures, risk.Limit{})
+	n.expect(closeAll, "symbol")
+}
+
 func TestOnlyAnEnforcedLimitGuardsAStrategyAndOnlyFromBots(t *testing.T) {
 	n := scopedNode(t, "okx")
 	call := n.ownCall(n.written(stopFuturesGrid))
