@@ -33,6 +33,7 @@ type stubWitness struct {
 	private ed25519.PrivateKey
 	id      []byte
 	isDown  atomic.Bool
+	hangs   atomic.Bool
 	lateBy  atomic.Int64 // its clock, in seconds
 
 	mu   sync.Mutex
@@ -52,9 +53,13 @@ func newStubWitness(t *testing.T) *stubWitness {
 }
 
 func (w *stubWitness) ServeHTTP(response http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	if w.hangs.Load() {
+		<-r.Context().Done()
+		return
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	body, _ := io.ReadAll(r.Body)
 	head, signed, _ := strings.Cut(string(body), "\n\n")
 	lines := strings.Split(head, "\n")
 	old, _ := strconv.ParseUint(strings.TrimPrefix(lines[0], "old "), 10, 63)
@@ -230,6 +235,17 @@ func TestWitnessRefusesANodeThatWasPutBack(t *testing.T) {
 	w.isDown.Store(true)
 	f.restart(0)
 	f.fails("diagnose", "the witness witness.example refuses the audit log of node one")
+}
+
+func TestAWitnessThatHangsHidesNoRollback(t *testing.T) {
+	f, w := newOperatorFixture(t), newStubWitness(t)
+	w.hangs.Store(true)
+	f.node.cfg.Audit.Witnesses = []config.Witness{w.Witness}
+	putBack := f.snapshot()
+	f.putSecret("shop/stolen")
+	f.warder("audit verify")
+	putBack()
+	f.wantExit(1, "audit verify --witness "+w.Key, "history was rolled back or rewritten")
 }
 
 func TestEveryNodeKnowsAWitnesssRefusal(t *testing.T) {

@@ -144,6 +144,9 @@ type auditTrustData struct {
 }
 
 func verifyAllLogs(first *session.Client, own outsideEvidence) error {
+	if len(own.witnesses) > 0 {
+		first.Config.AttemptTimeout = first.Config.Timeout // each node waits for its witnesses before it answers
+	}
 	c, nodes, err := first.DialNodes(first.Context())
 	if err != nil {
 		return err
