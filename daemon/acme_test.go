@@ -190,6 +190,8 @@ func TestACMEIsOffUntilAProfileAllowsIt(t *testing.T) {
 	f.fails("device acme key workload:plant/nobody --profile servers", "no such identity")
 	f.fails("device acme key device:plant/a --profile servers", "only a workload")
 	f.fails("device profile put plant/x --issuer devices --acme --subject CN={id}", "a workload has neither")
+	node, _, _ := strings.Cut(f.node.cfg.API.Advertise, ":")
+	f.wantExit(0, "device profile put plant/beside --issuer devices --server --ip "+node, "could pose as a node")
 	c := f.register("broker")
 	if _, stderr, _ := f.try("device profile put plant/servers --issuer devices --server", ""); !strings.Contains(stderr, "switch ACME off") {
 		t.Errorf("the command does not say that it switches ACME off:\n%s", stderr)
@@ -247,6 +249,7 @@ func TestACMERevocation(t *testing.T) {
 	f.wantRevoked()
 	f.check(revoke(c, nil, a, acme.CRLReasonKeyCompromise))
 	f.wantRevoked(a)
+	f.warder("audit search --identity workload:plant/broker", "revoke-cert.* dns a.plant.example +serial "+a.Leaf.SerialNumber.Text(16))
 	if reason := f.crl().RevokedCertificateEntries[0].ReasonCode; reason != 1 {
 		t.Errorf("the list has the reason %d", reason)
 	}
@@ -274,6 +277,8 @@ func TestACMERevocation(t *testing.T) {
 func TestRestoreKeepsWhatACMEHasEnded(t *testing.T) {
 	f := setUpACME(newBackupFixture(t))
 	ended, rolled, honest, key := f.register("broker"), f.register("broker"), f.register("broker"), f.binding("broker", "")
+	f.warder("identity create workload:plant/web")
+	unused := f.binding("web", "")
 	stolen := f.certificate(honest, "stolen.plant.example")
 	backup := f.backUp("", "full")
 
@@ -284,10 +289,15 @@ func TestRestoreKeepsWhatACMEHasEnded(t *testing.T) {
 	f.check(rolled.AccountKeyRollover(t.Context(), newKey))
 	f.check(honest.RevokeCert(t.Context(), nil, stolen.Leaf.Raw, acme.CRLReasonKeyCompromise))
 	later := f.certificate(honest, "later.plant.example")
+	f.warder("identity revoke workload:plant/web --yes")
 	f.backUp("", "incremental")
-	f.restoreKeeping(backup, "keeps +ACME key of workload:plant/broker was used", "keeps +ACME account .* was deactivated", "keeps +ACME account .* another key")
+	f.loseDisk()
+	f.warder("backup restore "+backup+" --socket $SOCKET --yes --from $DIR/backups --undo-revocations", "!undoes +ACME",
+		"keeps +ACME key of workload:plant/broker was used", "keeps +ACME account .* was deactivated", "keeps +ACME account .* another key")
 
-	f.warder("device acme list -n plant", "later.plant.example", "!stolen")
+	f.await("device acme list -n plant", "later.plant.example")
+	f.warder("device acme list -n plant", "!stolen")
+	f.wantError(f.tryRegister(f.stranger(), unused), "401 .*wrong, used")
 	f.wantError(f.tryRegister(f.stranger(), key), "401 .*wrong, used")
 	f.refusesOrder(ended, "401 .*deactivated or revoked", "a.plant.example")
 	all := []*tls.Certificate{stolen, later, f.certificate(late, "a.plant.example"), f.certificate(rolled, "b.plant.example")}

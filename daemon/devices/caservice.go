@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
+	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/fleet"
@@ -140,6 +141,10 @@ func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDe
 		return nil, err
 	}
 	warnings := append(s.cas.Review(ctx, p.Namespace, p.CA, p.Name), s.cas.ReviewServers(ctx, p.Namespace, p.Name)...)
+	names := append(rpc.ConvertAll(p.IPAddresses, netip.Addr.String), p.DNSNames...)
+	if err := s.db.View(ctx, func(tx *kv.Tx) error { return acme.CheckNoNode(tx, names) }); err != nil && p.Server { // a server may share a node's machine
+		warnings = append(warnings, err.Error())
+	}
 	return &warderv1.PutDeviceProfileResponse{Profile: fromProfile(p), Warnings: warnings}, nil
 }
 

@@ -30,7 +30,7 @@ func judgePutProfile(_ context.Context, tx *kv.Tx, change *access.Change) error 
 		change.Add(effect.Interrupts("moves servers to the CA %s at once, so devices refuse them until they have renewed", is.GetCa()).ToAccept())
 	}
 	if was.ACME && !is.GetAcme() {
-		change.Add(effect.Interrupts("switches ACME off, so servers can no longer renew their certificates").ToAccept())
+		change.Add(effect.Interrupts("switches ACME off, so servers can no longer renew or revoke their certificates").ToAccept())
 	}
 	if is.GetRenewAfterExpiry().AsDuration() < was.RenewAfterExpiry {
 		change.Add(effect.Interrupts("shortens renew_after_expiry, also for devices that are away now").ToAccept())

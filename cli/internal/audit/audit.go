@@ -139,14 +139,20 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 		if digest, profile := Attribute(r, verify.NoteDigest), Attribute(r, verify.NoteProfile); profile != "" {
 			parts = append(parts, strings.TrimSuffix("profile "+profile+" sha256 "+digest, " sha256 "))
 		} else if digest != "" {
-			parts = append(parts, fmt.Sprintf("sha%d %s", 4*len(digest), digest), "version "+cmp.Or(Attribute(r, verify.NoteKeyVersion), "none"))
+			kind := fmt.Sprint("sha", 4*len(digest))
+			if strings.HasPrefix(Attribute(r, "algorithm"), "ml-dsa") {
+				kind = "mu"
+			}
+			parts = append(parts, kind+" "+digest, "version "+cmp.Or(Attribute(r, verify.NoteKeyVersion), "none"))
 		}
 		if alert := Attribute(r, verify.NoteAlert); alert != "" {
 			about := strings.TrimSuffix(" about "+Attribute(r, verify.NoteAlertIdentity), " about ")
 			parts = append(parts, fmt.Sprintf("alert %s (%s%s)", alert, Attribute(r, verify.NoteAlertKind), about), "response "+Attribute(r, verify.NoteAlertResponse))
 		}
-		if level := Attribute(r, "level"); level != "" {
-			parts = append(parts, "level "+level)
+		for _, name := range []string{"level", "dns", "wildcard", "ip", verify.NoteSerial} {
+			if value := Attribute(r, name); value != "" {
+				parts = append(parts, strings.TrimPrefix(name, verify.NotePrefix)+" "+value)
+			}
 		}
 		if len(r.GetPolicies()) > 0 {
 			parts = append(parts, "policies "+strings.Join(r.GetPolicies(), " "))

@@ -169,7 +169,7 @@ func confirmProfile(c *session.Client, yes bool, p *warderv1.DeviceProfile) erro
 		return nil //nolint:nilerr // a new profile has no devices
 	}
 	if old.GetAcme() && !p.GetAcme() {
-		if err := warnOrAsk(c, yes, "switch ACME off, so servers can no longer renew their certificates"); err != nil {
+		if err := warnOrAsk(c, yes, "switch ACME off, so servers can no longer renew or revoke their certificates"); err != nil {
 			return err
 		}
 	}

@@ -48,6 +48,8 @@ func (o *keyOptions) check(cmd *cobra.Command, _ []string) error {
 		return failure.New("leave it out for a signing key", "--verify needs --purpose encryption")
 	case !o.encrypts() && !given("owner"):
 		return failure.New("give it as in --owner device:plant/meter-7; a key with --purpose encryption needs none", "--owner is required for a signing key")
+	case strings.HasPrefix(strings.ToLower(o.algorithm), "ml-dsa") && strings.EqualFold(o.custody, "hsm"):
+		return failure.New("give --custody sealed", "Warder cannot keep an ML-DSA key in an HSM yet")
 	case !o.encrypts():
 		return nil
 	case given("owner") || given("shared"):

@@ -125,7 +125,7 @@ func TestNodesNamesAreRefused(t *testing.T) {
 		"10.0.0.1": true, "warder.plant.example": true, "*.plant.example": true, "2001:db8::1": true, "*.lan.example": true,
 		"10.0.0.2": false, "mqtt.plant.example": false, "*.warder.plant.example": false,
 	} {
-		err := db.View(t.Context(), func(tx *kv.Tx) error { return checkNoNode(tx, []string{"a.example", name}) })
+		err := db.View(t.Context(), func(tx *kv.Tx) error { return CheckNoNode(tx, []string{"a.example", name}) })
 		if errors.Is(err, errName) != isRefused {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -49,6 +49,9 @@ func parseNames(identifiers []identifier) (names []string, _ error) {
 		name := lowerASCII(one.Value)
 		switch one.Type {
 		case "dns":
+			if identifierOf(name).Type == "ip" {
+				return nil, fmt.Errorf("%w: %.60q is not a DNS name; use a client that can order IP addresses (RFC 8738)", errName, one.Value)
+			}
 			if len(name) > maxNameLength || !pki.IsHostName(strings.TrimPrefix(name, "*.")) {
 				return nil, fmt.Errorf("%w: %.140q is not a DNS name of at most %d characters", errName, one.Value, maxNameLength)
 			}
@@ -77,8 +80,8 @@ func lowerASCII(text string) string {
 	}, text)
 }
 
-// checkNoNode refuses the names under which nodes are reached. Devices trust their own CA too, so its certificate could pose as a node.
-func checkNoNode(tx *kv.Tx, names []string) error {
+// CheckNoNode refuses the names under which nodes are reached. Devices trust their own CA too, so its certificate could pose as a node.
+func CheckNoNode(tx *kv.Tx, names []string) error {
 	members, err := seal.Members(tx)
 	for _, m := range members {
 		addresses := []string{m.Address}

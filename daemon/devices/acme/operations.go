@@ -265,14 +265,22 @@ func (s *Store) issue(ctx context.Context, q *request, public crypto.PublicKey) 
 	if err != nil {
 		return Order{}, err
 	}
-	for _, name := range q.names {
-		step := access.Target{Resource: q.resource(), Context: factsOf(name)}
-		step.Context[verify.NoteSerial] = issued.Serial
-		if err := q.grant.RecordStep(ctx, step); err != nil {
-			return Order{}, err
-		}
+	if err := q.recordNames(ctx, q.names, issued.Serial); err != nil {
+		return Order{}, err
 	}
 	return s.complete(ctx, q.account, q.id, profile.CA, issued)
+}
+
+// recordNames writes an audit record for each name of a certificate.
+func (q *request) recordNames(ctx context.Context, names []string, serial string) error {
+	for _, name := range names {
+		step := access.Target{Resource: q.resource(), Context: factsOf(name)}
+		step.Context[verify.NoteSerial] = serial
+		if err := q.grant.RecordStep(ctx, step); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *Store) download(ctx context.Context, q *request) (response, error) {
@@ -296,5 +304,9 @@ func (s *Store) revokeCertificate(ctx context.Context, q *request) (response, er
 	case !slices.Contains(revocationReasons, r.reason):
 		return response{}, fmt.Errorf("%w: use one of %v", errReason, revocationReasons)
 	}
-	return response{status: http.StatusOK}, s.revoke(ctx, r.certificate, ca.Reason(r.reason))
+	o, err := s.revoke(ctx, r.certificate, ca.Reason(r.reason))
+	if err != nil {
+		return response{}, err
+	}
+	return response{status: http.StatusOK}, q.recordNames(ctx, o.Names, o.Issued.Serial)
 }

@@ -144,13 +144,14 @@ func (s *Store) complete(ctx context.Context, a Account, id string, issuer ident
 	})
 }
 
-// revoke revokes a certificate for good.
-func (s *Store) revoke(ctx context.Context, c certificate, reason ca.Reason) error {
-	return s.db.Update(ctx, func(tx *kv.Tx) error {
-		o, err := kvread.Require[Order](tx, keyOf(orderPrefix, c.Workload, c.Order), errAlreadyRevoked)
+// revoke revokes a certificate for good, and returns its order.
+func (s *Store) revoke(ctx context.Context, c certificate, reason ca.Reason) (o Order, err error) {
+	err = s.db.Update(ctx, func(tx *kv.Tx) (err error) {
+		o, err = kvread.Require[Order](tx, keyOf(orderPrefix, c.Workload, c.Order), errAlreadyRevoked)
 		if err != nil {
 			return err
 		}
 		return o.revoke(tx, reason, s.clock())
 	})
+	return o, err
 }

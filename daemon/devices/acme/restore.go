@@ -20,6 +20,7 @@ import (
 // merge brings a restored state up to date with the state of another backup. It gets the ends of accounts, and the certificates, so that a
 // revocation can list them. It gets a new account only for one of its own unused keys.
 type merge struct {
+	other   *kv.Tx
 	isLater bool // otherwise the other state's account keys may be outdated
 	now     time.Time
 	report  func(object, change string)
@@ -34,12 +35,26 @@ func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater
 	allOrders := func(tx *kv.Tx) ([]Order, error) { return kvjson.List[Order](tx, kv.K(orderPrefix)) }
 	accounts, accountsErr := kvjson.List[Account](other, kv.K(accountPrefix))
 	others, othersErr := allOrders(other)
-	own, err := kvread.View(ctx, restored, allOrders)
-	if err := cmp.Or(accountsErr, othersErr, err); err != nil {
+	own, ownErr := kvread.View(ctx, restored, allOrders)
+	bindings, err := kvread.View(ctx, restored, func(tx *kv.Tx) ([]Binding, error) { return kvjson.List[Binding](tx, kv.K(bindingPrefix)) })
+	if err := cmp.Or(accountsErr, othersErr, ownErr, err); err != nil {
 		return err
 	}
-	m := merge{isLater, now, report}
-	return errors.Join(kvwrite.Each(ctx, restored, accounts, 64, m.keepAccount), kvwrite.Each(ctx, restored, slices.Concat(own, others), 64, m.keepOrder))
+	m := merge{other, isLater, now, report}
+	return errors.Join(
+		kvwrite.Each(ctx, restored, accounts, 64, m.keepAccount), kvwrite.Each(ctx, restored, bindings, 512, m.keepBinding),
+		kvwrite.Each(ctx, restored, slices.Concat(own, others), 64, m.keepOrder),
+	)
+}
+
+// keepBinding deletes an unused key whose workload or creator was revoked or disabled.
+func (m merge) keepBinding(tx *kv.Tx, b Binding) error {
+	err := errors.Join(registry.CheckCreatorTx(m.other, b.Workload), registry.CheckCreatorTx(m.other, b.Creator))
+	if m.isLater && errors.Is(err, registry.ErrEpoch) {
+		m.report("ACME key of "+b.Workload.Principal.String(), "was revoked")
+		tx.Delete(kv.K(bindingPrefix, b.ID))
+	}
+	return nil
 }
 
 func (m merge) keepAccount(tx *kv.Tx, other Account) error {

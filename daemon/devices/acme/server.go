@@ -234,7 +234,7 @@ func (s *Server) resolve(ctx context.Context, _ access.Caller, message any) (_ a
 	}
 	target.Context = target.Parts[0]
 	target.Check = func(access.Caller) error {
-		return s.store.db.View(ctx, func(tx *kv.Tx) error { return checkNoNode(tx, q.names) })
+		return s.store.db.View(ctx, func(tx *kv.Tx) error { return CheckNoNode(tx, q.names) })
 	}
 	return target, nil
 }

@@ -102,6 +102,9 @@ func (s *Store) Create(ctx context.Context, ca CA, lifetime time.Duration) (CA, 
 	if err != nil {
 		return ca, err
 	}
+	if err := ca.Key.CheckCanCertify(); err != nil {
+		return ca, err
+	}
 	pair, err := s.keys.NewPair(ctx, ca.Key, nil)
 	if err != nil {
 		return ca, err

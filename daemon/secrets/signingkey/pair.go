@@ -156,9 +156,17 @@ type signer struct {
 	sign   func(input []byte) ([]byte, error)
 }
 
+// CheckCanCertify returns an error if such a key cannot sign certificates.
+func (s Spec) CheckCanCertify() error {
+	if s.Scheme().IsMLDSA() {
+		return fmt.Errorf("%w: Warder cannot sign certificates with %s yet; use ECDSA, Ed25519 or RSA", ErrAlgorithm, s.Algorithm)
+	}
+	return nil
+}
+
 func newSigner(spec Spec, spki []byte, sign func([]byte) ([]byte, error)) (crypto.Signer, error) {
-	if spec.Scheme().IsMLDSA() {
-		return nil, fmt.Errorf("%w: Warder cannot sign certificates with %s yet; use ECDSA, Ed25519 or RSA", ErrAlgorithm, spec.Algorithm)
+	if err := spec.CheckCanCertify(); err != nil {
+		return nil, err
 	}
 	public, err := x509.ParsePKIXPublicKey(spki)
 	return signer{public, sign}, err

@@ -28,7 +28,7 @@ type Signature struct {
 func (k *Keys) Sign(ctx context.Context, key Key, algorithm hsm.SigningAlgorithm, input []byte) (Signature, error) {
 	switch hash := key.Spec.Scheme().Hash; {
 	case key.Spec.Algorithm != algorithm:
-		return Signature{}, fmt.Errorf("%w: the key uses %s, not %s", ErrAlgorithm, key.Spec.Algorithm, algorithm)
+		return Signature{}, fmt.Errorf("%w: the key uses %s, not %s; state that algorithm, as with --algorithm", ErrAlgorithm, key.Spec.Algorithm, algorithm)
 	case key.Spec.Scheme().IsMLDSA() && len(input) != signing.MuSize:
 		return Signature{}, fmt.Errorf("%w: an ML-DSA key signs a message or its mu, and no digest", ErrInput)
 	case hash != 0 && len(input) != hash.Size():
