@@ -170,7 +170,7 @@ func TestReplicasTakeTurnsButNoRevocationWaits(t *testing.T) {
 	awaitWaiting := func() (waiting *program) {
 		eventually(t, "a replica waits for its turn", func() error {
 			for _, waiting = range replicas {
-				if regexp.MustCompile(`comes in \d\dm\w+\n\z`).MatchString(waiting.stderr.String()) {
+				if regexp.MustCompile(`comes in \d\dm\w+ at the latest\n\z`).MatchString(waiting.stderr.String()) {
 					return nil
 				}
 			}

@@ -94,7 +94,8 @@ func (s databaseService) troubles(ctx context.Context, now time.Time) (troubles 
 			title := fmt.Sprintf("database %s has failed over to %s", d.ID, d.Address)
 			found = append(found, attention.Condition{
 				Kind: "database-failover", Subject: fmt.Sprintf("%s at %d", d.ID, d.FailedOver.UnixMilli()), Title: title,
-				Problem: title + ", and Warder has followed", Remedy: "make the former primary a standby, or leave it out of warder database put",
+				Problem: title + ", and Warder has followed",
+				Remedy:  "make the former primary a standby, or leave it out of warder database put; this notice ends an hour after the failover",
 			})
 		}
 		for _, c := range found {

@@ -101,6 +101,6 @@ func (w *watcher) takeTurn(ctx context.Context, within time.Duration) {
 	}
 	t.at, t.comes = time.Now().Add(wait), time.After(wait)
 	if wait >= time.Second {
-		w.Noticef("a secret has changed; the program's turn to take it comes in %s", wait.Round(time.Second))
+		w.Noticef("a secret has changed; the program's turn to take it comes in %s at the latest", wait.Round(time.Second))
 	}
 }
