@@ -76,7 +76,7 @@ func TestNoFlagIsEmptyInSilence(t *testing.T) {
 	for _, call := range []string{
 		"exec --context", "exec --sign-in", "exec --certificate", "exec --token", "agent run --context", "credential show --field",
 		"feed verify --from", "operator rotate root --node", "backup restore --at", "recovery run --at", "export --namespace",
-		"credential export --out", "key decrypt --out", "key data-key --out", "key encrypt --associated-data", "key data-key --associated-data",
+		"credential export --namespace", "credential export --out", "key decrypt --out", "key data-key --out", "key encrypt --associated-data", "key data-key --associated-data",
 		"credential put --vault-path", "agent secrets --owner", "identity create --out", "key sign --out", "key import --verify",
 		"bot add --approve-above", "bot add --max-drawdown",
 	} {
@@ -104,6 +104,31 @@ func TestAFlagDoesNotTakeTheNextOneForItsValue(t *testing.T) {
 	wantRefusal(t, "identity create workload:shop/web --out --format=json", "--out has no value, and takes --format for it")
 	wantRefusal(t, "exec --context -- true", "--context has no value")
 	wantRefusal(t, "halt --reason --reduce-only", "warning: --reason has no value, and takes --reduce-only for it")
+}
+
+func TestAnEmptyVariableGivesNoProgramTheDefaultContext(t *testing.T) {
+	for call, want := range map[string]string{
+		"WARDER_CONTEXT exec --env-from a -- true":               "unset it to use the default context",
+		"WARDER_SIGN_IN agent secrets --once --file a=b:c":       "unset it to use the default context",
+		"WARDER_SIGN_IN exec --context web --env-from a -- true": "warning: $WARDER_SIGN_IN is empty",
+		"WARDER_TOKEN exec --env-from a -- true":                 "warning: $WARDER_TOKEN is empty",
+		"WARDER_CONTEXT halt --reason a":                         "warning: $WARDER_CONTEXT is empty",
+	} {
+		var out bytes.Buffer
+		words := strings.Fields(call)
+		env := helpEnv(&out, words[1:]...)
+		env.LookupEnv = func(name string) (string, bool) { return "", name == words[0] }
+		if cli.Run(t.Context(), env); !strings.Contains(out.String(), want) {
+			t.Errorf("%s: want %q\n%s", call, want, &out)
+		}
+	}
+}
+
+func TestHaltIgnoresAnEmptySocketAndFormat(t *testing.T) {
+	_, want := runWithoutContext(t, "halt --reason a")
+	if _, out := runWithoutContext(t, "halt --reason a --socket= --format="); !strings.HasSuffix(out, want) || strings.Count(out, "is empty") != 2 {
+		t.Errorf("got:\n%swant two warnings, and:\n%s", out, want)
+	}
 }
 
 func TestHelpRefusesWordsThatItDoesNotKnow(t *testing.T) {

@@ -63,7 +63,7 @@ func (f *shareFlags) readShares(sess *session.Session) ([]recovery.Share, error)
 		if len(strings.Fields(path)) >= recovery.ShareWords/2 { // also catches mistyped words, which the error of ReadFile would repeat
 			return nil, failure.New("write the words to a file, or pipe them in", "a share cannot be given as an argument: other users of this machine could read it")
 		}
-		file, err := sess.ReadFile("--share", path)
+		file, err := sess.ReadLongFile("--share", path, input.MaxKeyFile)
 		if err != nil {
 			return nil, err
 		}
@@ -85,7 +85,7 @@ func (f *shareFlags) readIdentities(sess *session.Session) ([]age.Identity, erro
 		if strings.Contains(path, "AGE-SECRET-KEY-") {
 			return nil, failure.New("give the file that contains the key", "an age key cannot be given as an argument: other users of this machine could read it")
 		}
-		file, err := sess.ReadText("--identity", path)
+		file, err := sess.ReadLongText("--identity", path, input.MaxKeyFile)
 		if err != nil {
 			return nil, err
 		}

@@ -19,7 +19,7 @@ var (
 		"context", "sign-in", "proof", "certificate", "key-file", "token",
 		// It would reveal, accept or change more than was asked.
 		"credential show --field", "feed verify --from", "operator rotate root --node", "backup restore --at", "recovery run --at",
-		"export --namespace", "credential export --out", "key decrypt --out", "key data-key --out",
+		"export --namespace", "credential export --namespace", "credential export --out", "key decrypt --out", "key data-key --out",
 		// It would report success, although it has not bound, recorded, set or written what was asked.
 		"key encrypt --associated-data", "key data-key --associated-data", "credential put --vault-path", "agent secrets --owner",
 		"identity create --out", "key sign --out", "key import --verify", "bot add --approve-above", "bot add --max-drawdown",
@@ -43,6 +43,10 @@ func CheckEmpty(cmd *cobra.Command, args []string) (warnings []string, err error
 			err = failure.New("give it a value, or leave it out; a shell variable may not be set", "%s", problem)
 		default:
 			warnings = append(warnings, problem+"; check that no shell variable is missing")
+			if slices.Contains(exitCommands, path) && (f.Name == "socket" || f.Name == "format") { // the command would fail with it
+				_ = f.Value.Set(f.DefValue) // a default is valid
+				f.Changed = false
+			}
 		}
 	})
 	if slices.Contains(args, "") && !strings.Contains(cmd.Use, "[ARGUMENT…]") { // those belong to another program

@@ -14,9 +14,12 @@ import (
 	"warder/internal/usertext"
 )
 
+// MaxKeyFile is the size of the largest file with keys, certificates or recovery shares.
+const MaxKeyFile = 2 << 20
+
 // readBlocks returns the PEM blocks of a file. A file without any counts as one block of DER without a type.
 func (r *Reader) readBlocks(what, path string) (blocks []*pem.Block, err error) {
-	data, err := r.ReadFile(what, path)
+	data, err := r.ReadLongFile(what, path, MaxKeyFile)
 	for block, rest := pem.Decode(usertext.Normalize(bytes.Clone(data))); block != nil; block, rest = pem.Decode(rest) {
 		blocks = append(blocks, block)
 	}

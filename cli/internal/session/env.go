@@ -54,6 +54,8 @@ type Env struct {
 	Stdout, Stderr io.Writer
 	// Getenv returns the value of an environment variable.
 	Getenv func(string) string
+	// LookupEnv also tells a variable that is empty from one that is not set. It may be nil.
+	LookupEnv func(string) (string, bool)
 	// Exit ends the process if a command does not return soon after its context has ended. It may be nil.
 	Exit func(code int)
 	// Server runs the daemon with the arguments after "server" and returns its exit code. It is nil in a build without the daemon.

@@ -49,6 +49,9 @@ func (sess *Session) Begin(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	sess.LogWarnings(warnings)
+	if err := sess.checkEmptyVariables(); err != nil {
+		return err
+	}
 	if sess.Flags.Linearizable {
 		cmd.SetContext(client.Linearizable(cmd.Context()))
 	}

@@ -121,12 +121,12 @@ the profile must also read these from the request: symbol, side, qty, price and 
 		Example: `  warder exchange check inventory.yaml --request 'GET https://inventory.example.com/v1/items'
   warder exchange check requests.json`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			if sess.Env.CheckBrokers == nil {
-				return failure.New("use the complete program", "this build has no exchange profiles")
-			}
-			text, err := sess.ReadText("file", args[0])
+			text, err := readProfileOrRequests(sess, "file", args[0])
 			if err != nil {
 				return err
+			}
+			if sess.Env.CheckBrokers == nil {
+				return failure.New("use the complete program", "this build has no exchange profiles")
 			}
 			if isJSON := strings.HasSuffix(args[0], ".json") || json.Valid(text) || bytes.HasPrefix(bytes.TrimSpace(text), []byte("[")); !isJSON {
 				return checkProfileFile(sess, args[0], text, requests, vectors)

@@ -14,6 +14,7 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/secrets"
 	"warder/cli/internal/session"
+	"warder/internal/usertext"
 )
 
 func newExchangePutCmd(sess *session.Session) *cobra.Command {
@@ -156,11 +157,20 @@ func showProfile(c *session.Client, asFile bool) error {
 	})
 }
 
+// readProfileOrRequests refuses a file of very many small items, which would take minutes to check.
+func readProfileOrRequests(sess *session.Session, what, path string) ([]byte, error) {
+	text, err := sess.ReadText(what, path)
+	if tooLarge := usertext.CheckYAML(text, 250_000); tooLarge != nil {
+		return nil, failure.New("split it into smaller files", "%s is %w", path, tooLarge)
+	}
+	return text, err
+}
+
 // checkProfileFile is "warder exchange check" for a profile.
 func checkProfileFile(sess *session.Session, name string, file []byte, requests []string, vectorsFile string) (err error) {
 	var vectors []byte
 	if vectorsFile != "" {
-		if vectors, err = sess.ReadText("file of requests", vectorsFile); err != nil {
+		if vectors, err = readProfileOrRequests(sess, "file of requests", vectorsFile); err != nil {
 			return err
 		}
 	}
