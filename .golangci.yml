@@ -50,7 +50,7 @@ linters:
     generated: strict
     rules:
       # Tests may ignore errors of their clean-up.
-      - path: _test\.go
+      - path: _test\.go|internal/e2e/testnode/
         linters: [errcheck, containedctx, unparam, bodyclose, misspell]
       # These tests use deprecated names on purpose.
       - path: deprecated_test\.go

@@ -94,7 +94,7 @@ IN_MEMORY = $(shell findmnt -nb -O noro,nonoexec -o AVAIL /dev/shm 2>/dev/null |
 # Collecting garbage less often saves processor time.
 # Many tests mostly wait, so more of them run at once than there are processors. The slowest packages start first.
 test: deps-test ## run the unit and integration tests; SEED= chooses other random cases
-	$(IN_MEMORY) GOGC=400 GOMEMLIMIT=3GiB $(GOTEST) $(TAGS) -short -timeout 20m -p 3 -parallel 6 ./daemon ./internal/e2e/bots ./hsm/pkcs11 ./cli ./...
+	$(IN_MEMORY) GOGC=400 GOMEMLIMIT=3GiB $(GOTEST) $(TAGS) -short -timeout 20m -p 3 -parallel 6 ./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...
 
 .PHONY: test-long race-long
 test-long: deps-test ## run the unit and integration tests in their long form
@@ -105,8 +105,9 @@ simulate: ## check the limits against the truth in random histories for 20 minut
 	$(IN_MEMORY) GOGC=400 go test -vet=off -v -count 1 -timeout 0 -run TestSimulation ./daemon/trading/simulation \
 		$(if $(HISTORIES),-histories $(HISTORIES),-duration 20m)
 
-# The packages that start goroutines or share data between them. Package cli has the tests of the packages below cli/internal.
-CONCURRENT = $(sort ./cli/ $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=deploy \
+# The packages that start goroutines or share data between them. Package cli has the tests of the packages below cli/internal,
+# and the products test whole nodes.
+CONCURRENT = $(sort ./cli/ $(addprefix ./daemon/,alerts/ devices/ secrets/ signin/ trading/) $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=deploy \
 	'^\s*go [a-z]|"sync"|"sync/atomic"|errgroup' api cli cluster daemon hsm internal keystore))))
 
 # These tests repeat one step for every RPC, byte, name or test vector, or for years. `make test` runs them, and other tests use the same

@@ -16,6 +16,7 @@ import (
 
 	"warder/cli"
 	"warder/internal/e2e/testcluster"
+	"warder/internal/e2e/testnode"
 	"warder/internal/stubissuer"
 )
 
@@ -27,35 +28,35 @@ const (
 )
 
 // editConfig writes pairs of path and text into the folder config. An empty text removes the file.
-func (f *backupFixture) editConfig(pairs ...string) {
-	f.t.Helper()
+func editConfig(f *testnode.Fixture, pairs ...string) {
+	f.T.Helper()
 	for i := 0; i < len(pairs); i += 2 {
-		path := filepath.Join(f.dir, "config", pairs[i])
+		path := filepath.Join(f.Dir, "config", pairs[i])
 		if pairs[i+1] == "" {
-			f.check(os.RemoveAll(path))
+			f.Check(os.RemoveAll(path))
 			continue
 		}
-		f.check(os.MkdirAll(filepath.Dir(path), 0o700))
-		f.check(os.WriteFile(path, []byte(pairs[i+1]), 0o600))
+		f.Check(os.MkdirAll(filepath.Dir(path), 0o700))
+		f.Check(os.WriteFile(path, []byte(pairs[i+1]), 0o600))
 	}
 }
 
-// exits runs a command that must have an exit code, and returns all its output.
-func (f *backupFixture) exits(want int, command string, patterns ...string) string {
-	f.t.Helper()
-	stdout, stderr, code := f.try(command, "")
+// expectExit runs a command that must have an exit code, and returns all its output.
+func expectExit(f *testnode.Fixture, want int, command string, patterns ...string) string {
+	f.T.Helper()
+	stdout, stderr, code := f.Try(command, "")
 	if code != want {
-		f.t.Fatalf("warder %s: exit code %d, want %d\n%s%s", command, code, want, stdout, stderr)
+		f.T.Fatalf("warder %s: exit code %d, want %d\n%s%s", command, code, want, stdout, stderr)
 	}
-	f.match(command, stdout+stderr, patterns)
+	f.Match(command, stdout+stderr, patterns)
 	return stdout + stderr
 }
 
-func (f *backupFixture) readFolder(name string) map[string]string {
-	files, folder := map[string]string{}, os.DirFS(filepath.Join(f.dir, name))
-	f.check(fs.WalkDir(folder, ".", func(path string, entry fs.DirEntry, err error) error {
+func readFolder(f *testnode.Fixture, name string) map[string]string {
+	files, folder := map[string]string{}, os.DirFS(filepath.Join(f.Dir, name))
+	f.Check(fs.WalkDir(folder, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
-			files[path] = f.readFile(filepath.Join(name, path))
+			files[path] = f.ReadFile(filepath.Join(name, path))
 		}
 		return err
 	}))
@@ -63,88 +64,88 @@ func (f *backupFixture) readFolder(name string) map[string]string {
 }
 
 func TestExportAppliesToANewCluster(t *testing.T) {
-	old, stub, flags := newIssuerCommands(t)
-	old.writeFile("policy", []byte("// für alle\r\n"+`permit (principal in Group::"shop/web", action == Action::"credential.use", resource);`))
+	old, stub, flags := testnode.NewIssuerCommands(t)
+	old.WriteFile("policy", []byte("// für alle\r\n"+`permit (principal in Group::"shop/web", action == Action::"credential.use", resource);`))
 	const createCA = "device ca create shop/devices --subject CN=devices --custody sealed"
 	for _, command := range []string{
 		storeKey, createCA, "identity create workload:shop/con --group web,007", "identity create workload:shop/gone", "identity create device:shop/gateway",
 		"identity create operator:system/alice --group admins", "policy put shop/web $DIR/policy",
 		"issuer add ci --preset github-actions --identity workload:shop/con --require repository_id=74" + flags,
 		"issuer add gone --preset jwt --identity workload:shop/gone --require sub=a --single-use=false --ttl 5m" + flags, "identity disable workload:shop/gone --yes",
-		"issuer add google --preset oidc --client-id warder --public-client-secret " + canarySecret + flags, "issuer link sso operator:system/alice alice@example.com",
+		"issuer add google --preset oidc --client-id warder --public-client-secret " + testnode.CanarySecret + flags, "issuer link sso operator:system/alice alice@example.com",
 		"limit set shop/main --symbols BTC/USDT,ETHUSDT --max-position 1000.50 --value-per-day 5000 --price-range ETHUSDT=1-2 --without-quorum 1h",
 		"limit set shop/main --identity workload:shop/con --orders-per-second 5",
 		"device profile put shop/meters --issuer devices --group meters --manufacturer $DIR/issuer.pem", "device token shop/meter --profile meters",
 	} {
-		old.warder(command)
+		old.Warder(command)
 	}
-	old.warder("export $DIR/config system shop", "shop/workloads/_con.yaml", "shop/devices/gateway.yaml", "!devices/meter")
-	old.warder("apply $DIR/config --prune --check", `\Ano changes\n\z`)
-	files := old.readFolder("config")
+	old.Warder("export $DIR/config system shop", "shop/workloads/_con.yaml", "shop/devices/gateway.yaml", "!devices/meter")
+	old.Warder("apply $DIR/config --prune --check", `\Ano changes\n\z`)
+	files := readFolder(old, "config")
 
-	fresh := newFixtureWithIssuers(t)
+	fresh := testnode.NewFixtureWithIssuers(t)
 	for path, text := range files {
-		old.match(path, text, []string{"!" + canarySecret})
-		fresh.editConfig(path, text)
+		old.Match(path, text, []string{"!" + testnode.CanarySecret})
+		editConfig(fresh, path, text)
 	}
-	fresh.exits(1, applyConfig, "WARDER_CLIENT_SECRET_GOOGLE is not set")
+	expectExit(fresh, 1, applyConfig, "WARDER_CLIENT_SECRET_GOOGLE is not set")
 	const google = "system/issuers/google.yaml"
-	fresh.editConfig(google, strings.Replace(files[google], "WARDER_CLIENT_SECRET_GOOGLE", "KEY", 1))
-	fresh.exits(2, applyConfig, "warder credential put shop/main", "warder device ca create shop/devices", noneDone)
-	fresh.warder(storeKey)
-	fresh.warder(createCA)
-	fresh.exits(3, "apply $DIR/config --check", `create policy shop/web\n +\+// für alle`, noneDone)
-	fresh.exits(1, "apply $DIR/config", "--yes", noneDone)
-	fresh.warder(applyConfig, `(?s)done: create workload shop/con.*done: create limit.*done: create policy.*done: create issuer.*done: create link`, "skip issuer shop/gone")
-	fresh.warder(applyConfig+" --prune", "no changes")
-	fresh.warder("export $DIR/copy system shop")
-	if delete(files, "shop/issuers/gone.yaml"); !maps.Equal(fresh.readFolder("copy"), files) {
-		t.Errorf("the new cluster exports\n%v\nand the old one\n%v", fresh.readFolder("copy"), files)
+	editConfig(fresh, google, strings.Replace(files[google], "WARDER_CLIENT_SECRET_GOOGLE", "KEY", 1))
+	expectExit(fresh, 2, applyConfig, "warder credential put shop/main", "warder device ca create shop/devices", noneDone)
+	fresh.Warder(storeKey)
+	fresh.Warder(createCA)
+	expectExit(fresh, 3, "apply $DIR/config --check", `create policy shop/web\n +\+// für alle`, noneDone)
+	expectExit(fresh, 1, "apply $DIR/config", "--yes", noneDone)
+	fresh.Warder(applyConfig, `(?s)done: create workload shop/con.*done: create limit.*done: create policy.*done: create issuer.*done: create link`, "skip issuer shop/gone")
+	fresh.Warder(applyConfig+" --prune", "no changes")
+	fresh.Warder("export $DIR/copy system shop")
+	if delete(files, "shop/issuers/gone.yaml"); !maps.Equal(readFolder(fresh, "copy"), files) {
+		t.Errorf("the new cluster exports\n%v\nand the old one\n%v", readFolder(fresh, "copy"), files)
 	}
 
 	// Other spellings and stated defaults are no difference, and an export keeps them.
-	old.editConfig(
+	editConfig(old,
 		"shop/workloads/_con.yaml", "# ours\r\ngroups: [web, 007]\r\nstate: active\r\n", "README.md", "text", ".git/config", "text",
 		"shop/limits/main.yaml", `{symbols: [BTC/USDT, ETHUSDT], max_position: 1000.500, without_quorum: 60m, dead_man: 0s, observe: false,
   rates: [{kind: value-per-day, limit: 5000.0}], symbol_limits: [{symbol: ETHUSDT, min_price: 1, max_price: 2}]}`,
 		"shop/issuers/ci.yaml", strings.Replace(files["shop/issuers/ci.yaml"], "keys_url: "+stub.KeysURL, "ttl: 15m\nsingle_use: true", 1))
-	old.warder("apply $DIR/config --check")
-	old.editConfig("shop/policies/stale.cedar", permitAll, "shop/workloads/gone.yaml", "{}", "shop/notes.txt", "mine", "bank/policies/other.cedar", permitAll)
-	old.exits(1, "export $DIR/config shop", "--yes", "stale.cedar", "gone.yaml")
-	old.exits(0, "export $DIR/config shop --yes", "deleted +shop/policies/stale.cedar", "replaced +shop/workloads/gone.yaml", "no object: shop/notes.txt", "!_con|limits|issuers|other")
-	old.match("export", old.readFile("config/shop/notes.txt")+old.readFile("config/bank/policies/other.cedar")+old.readFile("config/shop/workloads/_con.yaml"), []string{"mine.*# ours"})
+	old.Warder("apply $DIR/config --check")
+	editConfig(old, "shop/policies/stale.cedar", permitAll, "shop/workloads/gone.yaml", "{}", "shop/notes.txt", "mine", "bank/policies/other.cedar", permitAll)
+	expectExit(old, 1, "export $DIR/config shop", "--yes", "stale.cedar", "gone.yaml")
+	expectExit(old, 0, "export $DIR/config shop --yes", "deleted +shop/policies/stale.cedar", "replaced +shop/workloads/gone.yaml", "no object: shop/notes.txt", "!_con|limits|issuers|other")
+	old.Match("export", old.ReadFile("config/shop/notes.txt")+old.ReadFile("config/bank/policies/other.cedar")+old.ReadFile("config/shop/workloads/_con.yaml"), []string{"mine.*# ours"})
 	outside := t.TempDir()
-	old.editConfig("shop/notes.txt", "", "bank", "", "shop/policies", "")
-	old.check(os.Symlink(outside, filepath.Join(old.dir, "config/shop/policies")))
-	old.exits(1, "export $DIR/config shop --yes", "escapes")
-	old.editConfig("shop/policies", "")
+	editConfig(old, "shop/notes.txt", "", "bank", "", "shop/policies", "")
+	old.Check(os.Symlink(outside, filepath.Join(old.Dir, "config/shop/policies")))
+	expectExit(old, 1, "export $DIR/config shop --yes", "escapes")
+	editConfig(old, "shop/policies", "")
 
 	// An issuer's keys change in place. Other settings replace it, unless they are wrong.
-	old.editConfig("shop/issuers/ci.yaml", strings.Replace(files["shop/issuers/ci.yaml"], "keys_url: "+stub.KeysURL, "keys: '"+stub.JWKS()+"'", 1))
-	old.warder(applyConfig+" --accept-risks", "RISK: .*exits.* of shop/con", "!sessions", "done: update issuer shop/ci")
-	old.editConfig("system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"account_claim: name\n")
-	old.exits(2, applyConfig+" --accept-risks", "issuer system/sso: .*account claim", noneDone)
-	old.warder("issuer show system/sso", "alice@example.com")
-	old.editConfig("system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"ttl: 1h\n", "system/links", "")
-	old.exits(2, applyConfig+" --accept-risks", "replacing its issuer deletes it")
-	old.editConfig("system/links/sso.operator.system.alice.yaml", "account: alice@example.com")
-	old.exits(1, applyConfig, "RISK: ends the issuer's sessions", "--accept-risks")
-	old.warder(applyConfig + " --accept-risks")
-	old.warder("issuer show system/sso", "alice@example.com", "ttl +1h")
+	editConfig(old, "shop/issuers/ci.yaml", strings.Replace(files["shop/issuers/ci.yaml"], "keys_url: "+stub.KeysURL, "keys: '"+stub.JWKS()+"'", 1))
+	old.Warder(applyConfig+" --accept-risks", "RISK: .*exits.* of shop/con", "!sessions", "done: update issuer shop/ci")
+	editConfig(old, "system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"account_claim: name\n")
+	expectExit(old, 2, applyConfig+" --accept-risks", "issuer system/sso: .*account claim", noneDone)
+	old.Warder("issuer show system/sso", "alice@example.com")
+	editConfig(old, "system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"ttl: 1h\n", "system/links", "")
+	expectExit(old, 2, applyConfig+" --accept-risks", "replacing its issuer deletes it")
+	editConfig(old, "system/links/sso.operator.system.alice.yaml", "account: alice@example.com")
+	expectExit(old, 1, applyConfig, "RISK: ends the issuer's sessions", "--accept-risks")
+	old.Warder(applyConfig + " --accept-risks")
+	old.Warder("issuer show system/sso", "alice@example.com", "ttl +1h")
 
 	// An old folder brings back no way to sign in.
-	old.warder("identity revoke workload:shop/con --yes")
-	old.warder("issuer remove shop/ci --yes")
-	old.exits(1, applyConfig, "was once revoked", noneDone)
-	old.warder("identity disable workload:shop/con --yes")
-	old.exits(2, applyConfig+" --accept-risks", "warder identity enable workload:shop/con", noneDone)
+	old.Warder("identity revoke workload:shop/con --yes")
+	old.Warder("issuer remove shop/ci --yes")
+	expectExit(old, 1, applyConfig, "was once revoked", noneDone)
+	old.Warder("identity disable workload:shop/con --yes")
+	expectExit(old, 2, applyConfig+" --accept-risks", "warder identity enable workload:shop/con", noneDone)
 }
 
 func TestApplyRefusesWrongFolders(t *testing.T) {
-	f := newOperatorFixture(t)
-	f.editConfig("shop/policies/.keep", "-")
-	f.exits(1, applyConfig+" --prune", "has no objects")
-	f.editConfig("shop/workloads/web.yaml", "{}")
+	f := testnode.NewOperatorFixture(t)
+	editConfig(f, "shop/policies/.keep", "-")
+	expectExit(f, 1, applyConfig+" --prune", "has no objects")
+	editConfig(f, "shop/workloads/web.yaml", "{}")
 	for _, wrong := range [][3]string{
 		{"shop/polices/web.cedar", permitAll, "belong to no object"}, {"shop/workloads/db.yml", "{}", "belong to no object"},
 		{"shop/workloads/Db.yaml", "{}", "belong to no object"}, {"web.yaml", "{}", "belong to no object"},
@@ -155,51 +156,51 @@ func TestApplyRefusesWrongFolders(t *testing.T) {
 		{"shop/limits/main.yaml", "observe: no", "true or false"}, {"shop/limits/main.yaml", "rates: [{kind: value-per-week, limit: 1}]", "value-per-day"},
 		{"shop/limits/main.yaml", "trading_hours: Monday 9:00-17:00 utc", "mon-fri"},
 		{"shop/limits/main.yaml", "{symbols: [BTCUSDT], symbol_limits: [{symbol: BTC/USDT, max_price: 1}]}", "spelled as in symbols"},
-		{"system/issuers/sso.yaml", "{preset: oidc, public_client_secret: " + canarySecret + "}", "env:VARIABLE"},
+		{"system/issuers/sso.yaml", "{preset: oidc, public_client_secret: " + testnode.CanarySecret + "}", "env:VARIABLE"},
 		{"system/links/sso.operator.system.a.yaml", "account: a", "system/issuers/sso.yaml"},
 	} {
-		f.editConfig(wrong[0], wrong[1])
-		f.exits(1, applyConfig+" --prune", wrong[2], "!"+canarySecret)
-		f.editConfig(wrong[0], "")
+		editConfig(f, wrong[0], wrong[1])
+		expectExit(f, 1, applyConfig+" --prune", wrong[2], "!"+testnode.CanarySecret)
+		editConfig(f, wrong[0], "")
 	}
-	f.warder("identity list -n shop", "!web")
+	f.Warder("identity list -n shop", "!web")
 }
 
 func TestApplyPrunesAndProtectsBots(t *testing.T) {
-	f := newOperatorFixture(t)
-	f.warder(storeKey)
+	f := testnode.NewOperatorFixture(t)
+	f.Warder(storeKey)
 	const bounds, limitFile = "symbols: [BTCUSDT, ETHUSDT]\nmax_position: 100\nwithout_quorum: 1h\n", "shop/limits/main.yaml"
-	f.editConfig(limitFile, bounds, "shop/workloads/grid.yaml", "groups: [warder-bots]", "shop/workloads/web.yaml", "{}", "shop/workloads/db.yaml", "{}",
+	editConfig(f, limitFile, bounds, "shop/workloads/grid.yaml", "groups: [warder-bots]", "shop/workloads/web.yaml", "{}", "shop/workloads/db.yaml", "{}",
 		"shop/policies/bot-grid.cedar", `permit (principal == Workload::"shop/grid", action == Action::"credential.use", resource == Credential::"shop/main");`,
 		"shop/policies/web.cedar", `permit (principal, action == Action::"token.issue", resource);`, "system/workloads/job.yaml", "{}")
-	f.warder(applyConfig)
-	f.warder("halt --credential shop/main --reason test")
+	f.Warder(applyConfig)
+	f.Warder("halt --credential shop/main --reason test")
 	for text, risk := range map[string]string{
 		strings.Replace(bounds, "max_position", "max_order_value", 1): "removes max_position", strings.Replace(bounds, "1h", "0s", 1): "removes without_quorum",
 		strings.Replace(bounds, ", ETHUSDT", "", 1): "exits.* tightens symbols", bounds + "no_market_orders: true": "tightens no_market_orders",
 		bounds + "symbol_limits: [{symbol: BTCUSDT, min_price: 9}]": "the prices of BTCUSDT", bounds + "observe: true": "no longer enforced",
 	} {
-		f.editConfig(limitFile, text)
-		f.exits(1, applyConfig, "RISK: .*"+risk, "--accept-risks", noneDone)
+		editConfig(f, limitFile, text)
+		expectExit(f, 1, applyConfig, "RISK: .*"+risk, "--accept-risks", noneDone)
 	}
-	f.editConfig(limitFile, strings.Replace(bounds, "100", "50", 1))
-	f.warder(applyConfig, `-max_position: 100\n +\+max_position: 50`, "done")
-	f.warder("status", "(?i)halt")
+	editConfig(f, limitFile, strings.Replace(bounds, "100", "50", 1))
+	f.Warder(applyConfig, `-max_position: 100\n +\+max_position: 50`, "done")
+	f.Warder("status", "(?i)halt")
 
-	f.editConfig(limitFile, "", "shop/workloads/grid.yaml", "", "shop/workloads/db.yaml", "", "shop/policies", "")
-	f.warder(applyConfig, `\Ano changes`)
-	f.exits(1, applyConfig+" --prune", "no policies of shop at all", noneDone)
-	f.warder(applyConfig+" --prune --accept-risks", "done: disable workload shop/db", "done: delete policy shop/web", "!done: .*(grid|limit|system)",
+	editConfig(f, limitFile, "", "shop/workloads/grid.yaml", "", "shop/workloads/db.yaml", "", "shop/policies", "")
+	f.Warder(applyConfig, `\Ano changes`)
+	expectExit(f, 1, applyConfig+" --prune", "no policies of shop at all", noneDone)
+	f.Warder(applyConfig+" --prune --accept-risks", "done: disable workload shop/db", "done: delete policy shop/web", "!done: .*(grid|limit|system)",
 		"skip limit shop/main: .*warder bot remove shop/grid", "skip policy system/bootstrap", "skip operator system/.*your identity")
-	f.warder("apply $DIR/config --prune --check")
+	f.Warder("apply $DIR/config --prune --check")
 
 	// Without its bot, the limit goes after the policy.
-	f.warder("identity disable workload:shop/grid --yes")
-	f.warder(applyConfig+" --prune --accept-risks", "RISK: removes all bounds", "done: delete policy shop/bot-grid\ndone: delete limit shop/main")
+	f.Warder("identity disable workload:shop/grid --yes")
+	f.Warder(applyConfig+" --prune --accept-risks", "RISK: removes all bounds", "done: delete policy shop/bot-grid\ndone: delete limit shop/main")
 }
 
 func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
-	f := newOperatorFixture(t)
+	f := testnode.NewOperatorFixture(t)
 	const (
 		use, onMain     = `action == Action::"credential.use"`, `, resource == Credential::"shop/main")`
 		grid, group     = `permit (principal == Workload::"shop/grid", ` + use + onMain + ` when { ["read", "trade"].contains(context.class) };`, `permit (principal in Group::"shop/bots", ` + use + onMain + ";"
@@ -213,9 +214,9 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 		"shop/policies/sign.cedar": sign, "shop/workloads/old.yaml": "groups: [signers]", "web/workloads/app.yaml": "groups: [a]", "web/policies/app.cedar": reveal,
 	}
 	for path, text := range files {
-		f.editConfig(path, text)
+		editConfig(f, path, text)
 	}
-	f.warder(applyConfig)
+	f.Warder(applyConfig)
 	// Each row has the bots that the risk must name, and the edits.
 	for _, row := range [][]string{
 		{"shop/dca, shop/grid", added, anybody},
@@ -244,68 +245,68 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 		if row[0] == "" {
 			want = "!RISK"
 		}
-		f.editConfig(row[1:]...)
-		f.warder("apply $DIR/config --prune --dry-run", want, "dry run")
+		editConfig(f, row[1:]...)
+		f.Warder("apply $DIR/config --prune --dry-run", want, "dry run")
 		for i := 1; i < len(row); i += 2 {
-			f.editConfig(row[i], files[row[i]])
+			editConfig(f, row[i], files[row[i]])
 		}
 	}
 
 	// The owner of a namespace cannot read the permits in system.
-	f.warder("identity create operator:shop/owner --group owners --out $DIR/owner")
-	f.pipe(`permit (principal in Group::"shop/owners", action, resource in Namespace::"shop");`, "policy put system/shop -")
+	f.Warder("identity create operator:shop/owner --group owners --out $DIR/owner")
+	f.Pipe(`permit (principal in Group::"shop/owners", action, resource in Namespace::"shop");`, "policy put system/shop -")
 	const asOwner = applyConfig + " --context $DIR/owner/context.yaml"
-	f.editConfig("system", "", "web", "", "shop/workloads/dca.yaml", "{}")
-	f.warder(asOwner+" --dry-run", "!RISK")
-	f.warder(storeKey)
-	f.exits(1, asOwner, "RISK: .*shop/dca", "--accept-risks", noneDone)
+	editConfig(f, "system", "", "web", "", "shop/workloads/dca.yaml", "{}")
+	f.Warder(asOwner+" --dry-run", "!RISK")
+	f.Warder(storeKey)
+	expectExit(f, 1, asOwner, "RISK: .*shop/dca", "--accept-risks", noneDone)
 }
 
 func TestApplyProtectsTheIssuerOfABot(t *testing.T) {
-	f, _, flags := newIssuerCommands(t)
-	f.warder("identity create workload:shop/grid")
-	f.warder("issuer add grid --preset jwt --identity workload:shop/grid --require sub=a" + flags)
-	f.editConfig("shop/workloads/grid.yaml", "{}")
-	f.warder("apply $DIR/config --prune --dry-run", "delete issuer shop/grid", "!stop the exits")
-	f.editConfig("shop/policies/all.cedar", `permit (principal, action == Action::"credential.use", resource);`)
-	f.warder(applyConfig)
-	f.warder("apply $DIR/config --prune --dry-run", "stop the exits.* of shop/grid")
+	f, _, flags := testnode.NewIssuerCommands(t)
+	f.Warder("identity create workload:shop/grid")
+	f.Warder("issuer add grid --preset jwt --identity workload:shop/grid --require sub=a" + flags)
+	editConfig(f, "shop/workloads/grid.yaml", "{}")
+	f.Warder("apply $DIR/config --prune --dry-run", "delete issuer shop/grid", "!stop the exits")
+	editConfig(f, "shop/policies/all.cedar", `permit (principal, action == Action::"credential.use", resource);`)
+	f.Warder(applyConfig)
+	f.Warder("apply $DIR/config --prune --dry-run", "stop the exits.* of shop/grid")
 }
 
 func TestApplyCountsObjectsWithoutAFile(t *testing.T) {
-	f := newOperatorFixture(t)
-	f.editConfig("shop/workloads/web.yaml", "{}", "shop/workloads/db.yaml", "{}", "shop/policies/web.cedar", "permit (principal, action, resource is Key);")
-	f.exits(0, applyConfig, "!no file")
-	f.editConfig("shop/workloads/db.yaml", "", "shop/policies", "")
-	f.exits(0, "apply $DIR/config --check", "no changes", "no file for 2 stored objects.*--prune")
-	f.warder("apply $DIR/config --check --format json", `"withoutFile": 2`)
-	f.warder(applyConfig + " --prune --accept-risks")
-	f.exits(0, "apply $DIR/config --check", "!no file")
+	f := testnode.NewOperatorFixture(t)
+	editConfig(f, "shop/workloads/web.yaml", "{}", "shop/workloads/db.yaml", "{}", "shop/policies/web.cedar", "permit (principal, action, resource is Key);")
+	expectExit(f, 0, applyConfig, "!no file")
+	editConfig(f, "shop/workloads/db.yaml", "", "shop/policies", "")
+	expectExit(f, 0, "apply $DIR/config --check", "no changes", "no file for 2 stored objects.*--prune")
+	f.Warder("apply $DIR/config --check --format json", `"withoutFile": 2`)
+	f.Warder(applyConfig + " --prune --accept-risks")
+	expectExit(f, 0, "apply $DIR/config --check", "!no file")
 
-	f.exits(1, "export $DIR/config --yes --namespace=", "--namespace is empty")
+	expectExit(f, 1, "export $DIR/config --yes --namespace=", "--namespace is empty")
 	for _, namespaces := range []string{"shpo", "system shpo", "--namespace shpo"} {
-		f.exits(1, "export $DIR/typo "+namespaces, "namespace shpo has nothing to export", "spelling")
+		expectExit(f, 1, "export $DIR/typo "+namespaces, "namespace shpo has nothing to export", "spelling")
 	}
-	if _, err := os.Stat(filepath.Join(f.dir, "typo")); err == nil {
+	if _, err := os.Stat(filepath.Join(f.Dir, "typo")); err == nil {
 		t.Error("a failed export has created its folder")
 	}
-	f.editConfig("gone/policies/old.cedar", permitAll)
-	f.exits(0, "export $DIR/config gone --yes", "deleted +gone/policies/old.cedar")
-	f.exits(0, "export $DIR/new", "created +system/")
+	editConfig(f, "gone/policies/old.cedar", permitAll)
+	expectExit(f, 0, "export $DIR/config gone --yes", "deleted +gone/policies/old.cedar")
+	expectExit(f, 0, "export $DIR/new", "created +system/")
 }
 
 func TestApplyCannotLockItsUserOut(t *testing.T) {
-	f, stub, _ := newIssuerCommands(t)
-	f.warder("identity create operator:system/ann --group admins --out $DIR/ann")
-	f.warder("issuer link sso operator:system/ann ann@example.com")
-	f.warder("export $DIR/config system")
-	files := f.readFolder("config")
+	f, stub, _ := testnode.NewIssuerCommands(t)
+	f.Warder("identity create operator:system/ann --group admins --out $DIR/ann")
+	f.Warder("issuer link sso operator:system/ann ann@example.com")
+	f.Warder("export $DIR/config system")
+	files := readFolder(f, "config")
 	refuses := func(command, pattern string, pairs ...string) {
 		t.Helper()
-		f.editConfig(pairs...)
-		f.exits(2, command+" --accept-risks", pattern, "lock you out", noneDone)
+		editConfig(f, pairs...)
+		expectExit(f, 2, command+" --accept-risks", pattern, "lock you out", noneDone)
 		for i := 0; i < len(pairs); i += 2 {
-			f.editConfig(pairs[i], files[pairs[i]])
+			editConfig(f, pairs[i], files[pairs[i]])
 		}
 	}
 	const asAnn, ann, added = applyConfig + " --context $DIR/ann/context.yaml", "system/operators/ann.yaml", "system/policies/a.cedar"
@@ -320,63 +321,63 @@ func TestApplyCannotLockItsUserOut(t *testing.T) {
 	refuses(asAnn, "could approve", added, `@approvals("2") `+onlyAnn+";", "system/operators/new.yaml", "groups: [admins]")
 	refuses(asAnn, "would be denied", "system/policies/bootstrap.cedar", `permit (principal, action, resource) when { principal.name != "ann" };`)
 
-	key, csr := newRequest(t)
+	key, csr := testnode.NewCSR(t)
 	proof := stub.Token("warder", stubissuer.Claims{"sub": "ann", "email": "ann@example.com", "email_verified": true})
 	var signedIn struct{ Certificate struct{ ChainPem string } }
-	f.check(json.Unmarshal(f.node.post(t, f.node.caller(t, nil), "/warder.v1.IssuerService/ExchangeProof",
-		fmt.Sprintf(`{"namespace":"system","name":"sso","proof":%q,"csr":%q}`, proof, base64.StdEncoding.EncodeToString(csr))).body, &signedIn))
+	f.Check(json.Unmarshal(f.Node.Post(t, f.Node.Caller(t, nil), "/warder.v1.IssuerService/ExchangeProof",
+		fmt.Sprintf(`{"namespace":"system","name":"sso","proof":%q,"csr":%q}`, proof, base64.StdEncoding.EncodeToString(csr))).Body, &signedIn))
 	der, err := x509.MarshalPKCS8PrivateKey(key)
-	f.check(err)
-	f.writeFile("session.pem", append(pemKey(der), signedIn.Certificate.ChainPem...))
+	f.Check(err)
+	f.WriteFile("session.pem", append(testnode.PEMKey(der), signedIn.Certificate.ChainPem...))
 	const inSession, sso, link = applyConfig + " --certificate $DIR/session.pem --key-file $DIR/session.pem", "system/issuers/sso.yaml", "system/links/sso.operator.system.ann.yaml"
 	refuses(inSession, "issuer system/sso", sso, strings.Replace(files[sso], "/keys", "/other", 1))
 	refuses(inSession, "link system/sso", link, "account: bob@example.com")
 	refuses(inSession, "would be denied", added, onlyAnn+`when { principal.sign_in.issuer == "system/sso" };`)
-	f.editConfig(sso, "", link, "")
-	f.warder(inSession+" --prune", "skip issuer system/sso", "skip link", "no changes")
+	editConfig(f, sso, "", link, "")
+	f.Warder(inSession+" --prune", "skip issuer system/sso", "skip link", "no changes")
 
 	// The order of the names would lock the user out half way.
-	f.editConfig(ann, "groups: [owners]", "system/policies/z.cedar", strings.Replace(permitAll, "admins", "owners", 1))
-	f.warder(asAnn, "done: create policy system/z\ndone: update operator system/ann")
+	editConfig(f, ann, "groups: [owners]", "system/policies/z.cedar", strings.Replace(permitAll, "admins", "owners", 1))
+	f.Warder(asAnn, "done: create policy system/z\ndone: update operator system/ann")
 
 	// The owner of a namespace cannot read the policy that permits it everything there.
-	f.warder("identity create operator:shop/owner --group owners --out $DIR/owner")
-	f.pipe(`permit (principal in Group::"shop/owners", action, resource in Namespace::"shop");`, "policy put system/shop -")
+	f.Warder("identity create operator:shop/owner --group owners --out $DIR/owner")
+	f.Pipe(`permit (principal in Group::"shop/owners", action, resource in Namespace::"shop");`, "policy put system/shop -")
 	const asOwner = applyConfig + " --context $DIR/owner/context.yaml"
-	f.editConfig("system", "")
+	editConfig(f, "system", "")
 	refuses(asOwner, "would be denied", "shop/operators/owner.yaml", "{}")
 	refuses(asOwner, "would be denied", "shop/policies/a.cedar", "forbid (principal, action, resource);")
-	f.editConfig("shop/policies/a.cedar", "forbid (principal is Workload, action, resource);")
-	f.warder(asOwner, "done: create policy shop/a")
+	editConfig(f, "shop/policies/a.cedar", "forbid (principal is Workload, action, resource);")
+	f.Warder(asOwner, "done: create policy shop/a")
 }
 
 func TestApplyStopsForAnApproval(t *testing.T) {
-	f := newOperatorFixture(t)
-	f.warder("identity create operator:system/ann --out $DIR/ann")
-	f.editConfig("system/operators/ann.yaml", "groups: [admins]",
+	f := testnode.NewOperatorFixture(t)
+	f.Warder("identity create operator:system/ann --out $DIR/ann")
+	editConfig(f, "system/operators/ann.yaml", "groups: [admins]",
 		"system/policies/review.cedar", `@approvals("1") forbid (principal, action == Action::"policy.write", resource);`)
-	f.warder(applyConfig)
-	f.editConfig("shop/workloads/web.yaml", "{}", "shop/policies/web.cedar", `permit (principal, action == Action::"token.issue", resource);`)
-	stdout, stderr, code := f.try(applyConfig+" --format json", "")
+	f.Warder(applyConfig)
+	editConfig(f, "shop/workloads/web.yaml", "{}", "shop/policies/web.cedar", `permit (principal, action == Action::"token.issue", resource);`)
+	stdout, stderr, code := f.Try(applyConfig+" --format json", "")
 	var result struct{ Changes []struct{ Done bool } }
-	f.check(json.Unmarshal([]byte(stdout), &result))
+	f.Check(json.Unmarshal([]byte(stdout), &result))
 	hash := regexp.MustCompile(`"approval":"(\w+)"`).FindStringSubmatch(stderr)
 	if code != 2 || hash == nil || len(result.Changes) != 2 || result.Changes[0].Done || result.Changes[1].Done {
 		t.Fatalf("exit code %d\n%s%s", code, stdout, stderr)
 	}
-	f.exits(2, applyConfig, "APPROVAL_REQUIRED", hash[1], noneDone)
-	f.warder("approval approve " + hash[1] + " --yes --context $DIR/ann/context.yaml")
-	f.warder(applyConfig, "done: create workload shop/web\ndone: create policy shop/web")
-	f.editConfig("system/operators/ann.yaml", "{groups: [admins], state: disabled}")
-	f.exits(2, applyConfig, "without an administrator", noneDone)
+	expectExit(f, 2, applyConfig, "APPROVAL_REQUIRED", hash[1], noneDone)
+	f.Warder("approval approve " + hash[1] + " --yes --context $DIR/ann/context.yaml")
+	f.Warder(applyConfig, "done: create workload shop/web\ndone: create policy shop/web")
+	editConfig(f, "system/operators/ann.yaml", "{groups: [admins], state: disabled}")
+	expectExit(f, 2, applyConfig, "without an administrator", noneDone)
 
 	// The cluster keeps an administrator, but the user would lack approvers.
-	f.editConfig("system/operators/ann.yaml", "groups: [admins]", "system/policies/review.cedar",
+	editConfig(f, "system/operators/ann.yaml", "groups: [admins]", "system/policies/review.cedar",
 		`@approvals("1") forbid (principal == Operator::"system/admin", action == Action::"policy.write", resource in Namespace::"shop");`)
-	f.warder("approval approve " + pendingHash(t, f.exits(2, applyConfig)) + " --yes --context $DIR/ann/context.yaml")
-	f.warder(applyConfig)
-	f.editConfig("system/operators/ann.yaml", "{groups: [admins], state: disabled}", "shop/workloads/db.yaml", "{}")
-	f.exits(2, applyConfig, "lock you out", "could approve")
+	f.Warder("approval approve " + testnode.PendingHash(t, expectExit(f, 2, applyConfig)) + " --yes --context $DIR/ann/context.yaml")
+	f.Warder(applyConfig)
+	editConfig(f, "system/operators/ann.yaml", "{groups: [admins], state: disabled}", "shop/workloads/db.yaml", "{}")
+	expectExit(f, 2, applyConfig, "lock you out", "could approve")
 }
 
 // interruptedOutput calls a function when a command first prints.
@@ -393,25 +394,25 @@ func (o *interruptedOutput) Write(text []byte) (int, error) {
 }
 
 func TestApplyKeepsAChangeBySomebodyElse(t *testing.T) {
-	f := newOperatorFixture(t)
-	f.warder("identity create workload:shop/web")
-	f.editConfig("shop/workloads/web.yaml", "groups: [mine]", "shop/workloads/db.yaml", "{}")
+	f := testnode.NewOperatorFixture(t)
+	f.Warder("identity create workload:shop/web")
+	editConfig(f, "shop/workloads/web.yaml", "groups: [mine]", "shop/workloads/db.yaml", "{}")
 	keyboard, terminal := testcluster.OpenTerminal(t)
 	defer keyboard.Close()
 	defer terminal.Close()
 	_, err := keyboard.WriteString("yes\n")
-	f.check(err)
+	f.Check(err)
 	for _, run := range [][2]string{{"--yes=false", "first"}, {"--yes", "second"}} {
-		output := &interruptedOutput{interrupt: func() { f.warder("identity groups workload:shop/web " + run[1]) }}
+		output := &interruptedOutput{interrupt: func() { f.Warder("identity groups workload:shop/web " + run[1]) }}
 		code := cli.Run(t.Context(), cli.Env{
-			Args: []string{"apply", filepath.Join(f.dir, "config"), run[0], "--timeout=1m"}, Stdin: terminal, Stdout: output, Stderr: output,
+			Args: []string{"apply", filepath.Join(f.Dir, "config"), run[0], "--timeout=1m"}, Stdin: terminal, Stdout: output, Stderr: output,
 			Getenv: func(name string) string {
-				return map[string]string{"HOME": f.dir, "WARDER_ENDPOINT": "https://" + f.node.cfg.API.Advertise}[name]
+				return map[string]string{"HOME": f.Dir, "WARDER_ENDPOINT": "https://" + f.Node.Config.API.Advertise}[name]
 			},
 		})
-		if f.match("apply", output.text.String(), []string{"nothing was changed, because somebody else has changed"}); code != 2 {
+		if f.Match("apply", output.text.String(), []string{"nothing was changed, because somebody else has changed"}); code != 2 {
 			t.Errorf("exit code %d", code)
 		}
-		f.warder("identity show workload:shop/web", "groups +"+run[1])
+		f.Warder("identity show workload:shop/web", "groups +"+run[1])
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-
 	"strings"
 	"sync"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/e2e/testnode"
 	"warder/internal/stubreceiver"
 )
 
@@ -26,44 +26,44 @@ func otherPermit(name string) string {
 
 // startReader creates shop/web, which may read shop/db once a policy permits that. The result reads the secret all the time while a function
 // runs, and fails the test at a refusal.
-func (f *backupFixture) startReader(groups string) (during func(run func())) {
-	f.warder("credential put shop/db --profile static --field password=env:KEY")
-	f.warder("identity create workload:shop/web --out $DIR/web --group " + groups)
-	f.pipe(`permit (principal is Workload, action == Action::"token.issue", resource);`, "policy put system/tokens -")
+func startReader(f *testnode.Fixture, groups string) (during func(run func())) {
+	f.Warder("credential put shop/db --profile static --field password=env:KEY")
+	f.Warder("identity create workload:shop/web --out $DIR/web --group " + groups)
+	f.Pipe(`permit (principal is Workload, action == Action::"token.issue", resource);`, "policy put system/tokens -")
 	return func(run func()) {
-		f.t.Helper()
+		f.T.Helper()
 		const read = "credential show shop/db --reveal --context $DIR/web/context.yaml"
-		f.warder(read)
-		ctx, stop := context.WithCancel(f.t.Context())
+		f.Warder(read)
+		ctx, stop := context.WithCancel(f.T.Context())
 		var reading sync.WaitGroup
 		defer reading.Wait()
 		defer stop()
 		reading.Go(func() {
 			for ctx.Err() == nil {
-				if _, stderr, code := f.try(read, ""); code != 0 {
-					f.t.Errorf("the program has lost its secret: %s", stderr)
+				if _, stderr, code := f.Try(read, ""); code != 0 {
+					f.T.Errorf("the program has lost its secret: %s", stderr)
 					return
 				}
 			}
 		})
 		run()
-		f.warder(read)
+		f.Warder(read)
 	}
 }
 
 // revisionOf returns the revision of a policy. Those of one transaction have the same.
-func (f *backupFixture) revisionOf(policy string) string {
+func revisionOf(f *testnode.Fixture, policy string) string {
 	var shown struct{ Policy struct{ Revision string } }
-	f.check(json.Unmarshal([]byte(f.warder("policy show --format json "+policy)), &shown))
+	f.Check(json.Unmarshal([]byte(f.Warder("policy show --format json "+policy)), &shown))
 	if shown.Policy.Revision == "" {
-		f.t.Fatalf("the policy %s has no revision", policy)
+		f.T.Fatalf("the policy %s has no revision", policy)
 	}
 	return shown.Policy.Revision
 }
 
 func TestApplyOpensNoGapWhenAPermitMoves(t *testing.T) {
-	f := newOperatorFixture(t)
-	during := f.startReader("old")
+	f := testnode.NewOperatorFixture(t)
+	during := startReader(f, "old")
 	const (
 		own, ofGroup = `permit (principal == Workload::"shop/web"` + revealDB, `permit (principal in Group::"shop/%s"` + revealDB
 		forbid       = `forbid (principal is Device, action == Action::"key.read", resource);` + "\n"
@@ -76,16 +76,16 @@ func TestApplyOpensNoGapWhenAPermitMoves(t *testing.T) {
 	}
 	changeOthers := func(version string) {
 		for i := range others {
-			f.editConfig(fmt.Sprintf("shop/policies/m%03d.cedar", i), otherPermit(version))
+			editConfig(f, fmt.Sprintf("shop/policies/m%03d.cedar", i), otherPermit(version))
 		}
 	}
 	changeOthers("one")
-	f.editConfig(a, own, z, otherPermit("z"), web, "groups: [old]")
-	f.warder(applyConfig)
+	editConfig(f, a, own, z, otherPermit("z"), web, "groups: [old]")
+	f.Warder(applyConfig)
 	changeOthers("two")
-	f.editConfig(a, otherPermit("a"), z, own+forbid)
-	during(func() { f.warder(applyConfig, "!RISK|WARNING") })
-	if first, last := f.revisionOf("shop/a"), f.revisionOf("shop/z"); first != last {
+	editConfig(f, a, otherPermit("a"), z, own+forbid)
+	during(func() { f.Warder(applyConfig, "!RISK|WARNING") })
+	if first, last := revisionOf(f, "shop/a"), revisionOf(f, "shop/z"); first != last {
 		t.Errorf("the policies have the revisions %s and %s; want one transaction", first, last)
 	}
 
@@ -97,21 +97,21 @@ func TestApplyOpensNoGapWhenAPermitMoves(t *testing.T) {
 		{"policy shop/z.*workload shop/web", z, fmt.Sprintf(ofGroup, "newer") + forbid, web, "groups: [newer]"},
 		{"policy shop/a.*workload shop/web.*delete policy shop/z", a, own, z, "", web, "{}"},
 	} {
-		f.editConfig(append(row[1:], "shop/workloads/job.yaml", fmt.Sprintf("groups: [g%d]", i))...)
-		during(func() { f.warder(applyConfig+" --prune", "(?s)done: .*"+row[0], "!RISK|WARNING") })
+		editConfig(f, append(row[1:], "shop/workloads/job.yaml", fmt.Sprintf("groups: [g%d]", i))...)
+		during(func() { f.Warder(applyConfig+" --prune", "(?s)done: .*"+row[0], "!RISK|WARNING") })
 	}
 
 	// A workload leaves a group before that gets a new permit. Losing a secret needs no flag, as in release 0.3.0.
-	f.editConfig("shop/workloads/job.yaml", "{}", a, fmt.Sprintf(ofGroup, "g4"))
-	f.warder(applyConfig, "(?s)done: update workload shop/job.*done: update policy shop/a", "WARNING: can take a secret .* of shop/web\n", "!RISK")
+	editConfig(f, "shop/workloads/job.yaml", "{}", a, fmt.Sprintf(ofGroup, "g4"))
+	f.Warder(applyConfig, "(?s)done: update workload shop/job.*done: update policy shop/a", "WARNING: can take a secret .* of shop/web\n", "!RISK")
 }
 
 func TestApplyAddsPermitsFirstIfPoliciesExceedOneRequest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it compiles 600 KiB of policies several times")
 	}
-	f := newOperatorFixture(t)
-	during := f.startReader("web")
+	f := testnode.NewOperatorFixture(t)
+	during := startReader(f, "web")
 	const own = `permit (principal == Workload::"shop/web"` + revealDB
 	write := func(version string, holder int) {
 		for i := range 10 {
@@ -119,34 +119,34 @@ func TestApplyAddsPermitsFirstIfPoliciesExceedOneRequest(t *testing.T) {
 			if i == holder {
 				text += own
 			}
-			f.editConfig(fmt.Sprintf("shop/policies/p%d.cedar", i), text)
+			editConfig(f, fmt.Sprintf("shop/policies/p%d.cedar", i), text)
 		}
 	}
 	write("one", 0)
-	f.warder(applyConfig)
+	f.Warder(applyConfig)
 	write("two", 9)
-	f.editConfig("shop/policies/z.cedar", strings.Replace(otherPermit("z"), "key.read", "key.raed", 1))
-	f.exits(2, applyConfig, "key.raed", noneDone)
-	f.editConfig("shop/policies/z.cedar", "")
-	during(func() { f.warder(applyConfig, "!RISK|WARNING") })
-	if f.revisionOf("shop/p0") == f.revisionOf("shop/p9") {
+	editConfig(f, "shop/policies/z.cedar", strings.Replace(otherPermit("z"), "key.read", "key.raed", 1))
+	expectExit(f, 2, applyConfig, "key.raed", noneDone)
+	editConfig(f, "shop/policies/z.cedar", "")
+	during(func() { f.Warder(applyConfig, "!RISK|WARNING") })
+	if revisionOf(f, "shop/p0") == revisionOf(f, "shop/p9") {
 		t.Error("the policies fit into one transaction, so the test shows nothing")
 	}
-	f.warder("apply $DIR/config --check", `\Ano changes`)
+	f.Warder("apply $DIR/config --check", `\Ano changes`)
 }
 
 func TestApplyChecksTheWholePlanFirst(t *testing.T) {
-	f, stub, _ := newIssuerCommands(t)
-	f.warder(storeKey)
-	f.warder("device ca create shop/devices --subject CN=devices --custody sealed")
-	f.warder("device profile put shop/meters --issuer devices")
-	f.warder("device token shop/meter --profile meters")
-	f.warder("export $DIR/config shop")
+	f, stub, _ := testnode.NewIssuerCommands(t)
+	f.Warder(storeKey)
+	f.Warder("device ca create shop/devices --subject CN=devices --custody sealed")
+	f.Warder("device profile put shop/meters --issuer devices")
+	f.Warder("device token shop/meter --profile meters")
+	f.Warder("export $DIR/config shop")
 	issuer := "{preset: jwt, url: '" + stub.URL + "', keys: '" + stub.JWKS() + "', identity: 'workload:shop/job', conditions: [{claim: sub, values: [a]}]}"
-	f.editConfig("shop/workloads/job.yaml", "groups: [jobs]", "shop/policies/a.cedar", otherPermit("a"), "shop/issuers/job.yaml", issuer,
+	editConfig(f, "shop/workloads/job.yaml", "groups: [jobs]", "shop/policies/a.cedar", otherPermit("a"), "shop/issuers/job.yaml", issuer,
 		"shop/limits/main.workload.shop.job.yaml", "rates: [{kind: orders-per-second, limit: 5}]")
-	files := f.readFolder("config")
-	before := f.exits(3, "apply $DIR/config --check", "create limit shop/main for workload:shop/job", "create issuer shop/job")
+	files := readFolder(f, "config")
+	before := expectExit(f, 3, "apply $DIR/config --check", "create limit shop/main for workload:shop/job", "create issuer shop/job")
 	for _, wrong := range [][3]string{
 		{"shop/policies/z.cedar", strings.Replace(otherPermit("z"), "key.read", "key.raed", 1), `policy shop/z: .*no action "key.raed"`},
 		{"shop/policies/z.cedar", `@approvals("3") forbid (principal is Device, action, resource);`, "policy shop/z: .*only 1 approvers"},
@@ -156,95 +156,95 @@ func TestApplyChecksTheWholePlanFirst(t *testing.T) {
 		{"shop/limits/other.yaml", "symbols: [BTCUSDT]", "limit shop/other: .*warder credential put shop/other"},
 		{"shop/device-profiles/meters.yaml", "", "device-profile shop/meters: .*in use"},
 	} {
-		f.editConfig(wrong[0], wrong[1])
+		editConfig(f, wrong[0], wrong[1])
 		for _, command := range []string{"apply $DIR/config --dry-run", applyConfig + " --accept-risks"} {
-			f.exits(2, command+" --prune", wrong[2], "nothing was changed", noneDone)
+			expectExit(f, 2, command+" --prune", wrong[2], "nothing was changed", noneDone)
 		}
-		f.editConfig(wrong[0], files[wrong[0]])
+		editConfig(f, wrong[0], files[wrong[0]])
 	}
-	if after := f.exits(3, "apply $DIR/config --check"); after != before {
+	if after := expectExit(f, 3, "apply $DIR/config --check"); after != before {
 		t.Errorf("refused plans have changed the difference from\n%s\nto\n%s", before, after)
 	}
 
 	// The node refuses a wrong plan itself, also if nobody has asked for a dry run.
-	refusal := f.node.post(t, f.operator(), "/warder.v1.PlanService/ApplyPlan", `{"steps":[
+	refusal := f.Node.Post(t, addOperator(f), "/warder.v1.PlanService/ApplyPlan", `{"steps":[
 		{"createIdentity":{"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"shop","name":"first"}}},
 		{"deletePolicy":{"namespace":"shop","name":"none"}}]}`)
-	f.match("ApplyPlan", string(refusal.body), []string{"REASON_NOT_FOUND", `steps\[1\]`})
-	f.warder("identity list -n shop", "!first")
+	f.Match("ApplyPlan", string(refusal.Body), []string{"REASON_NOT_FOUND", `steps\[1\]`})
+	f.Warder("identity list -n shop", "!first")
 
 	// So does a missing permit for the last step. Whoever may only read can still compare.
-	f.warder("identity create operator:shop/ann --out $DIR/ann")
-	f.pipe(`permit (principal == Operator::"shop/ann", action, resource in Namespace::"shop") unless { action == Action::"issuer.add" };`, "policy put system/ann -")
-	f.exits(2, applyConfig+" --context $DIR/ann/context.yaml", "nothing was changed: create issuer shop/job: no policy permits", noneDone)
-	f.exits(3, "apply $DIR/config --check --context $DIR/ann/context.yaml", "no node has checked the plan", "create policy shop/a")
-	f.warder(applyConfig, "done: create issuer shop/job")
+	f.Warder("identity create operator:shop/ann --out $DIR/ann")
+	f.Pipe(`permit (principal == Operator::"shop/ann", action, resource in Namespace::"shop") unless { action == Action::"issuer.add" };`, "policy put system/ann -")
+	expectExit(f, 2, applyConfig+" --context $DIR/ann/context.yaml", "nothing was changed: create issuer shop/job: no policy permits", noneDone)
+	expectExit(f, 3, "apply $DIR/config --check --context $DIR/ann/context.yaml", "no node has checked the plan", "create policy shop/a")
+	f.Warder(applyConfig, "done: create issuer shop/job")
 }
 
-// operator returns the fixture's administrator for plain HTTP requests.
-func (f *backupFixture) operator() caller {
-	f.warder("identity create operator:system/plain --group admins --out $DIR/plain")
-	pair, err := tls.X509KeyPair([]byte(f.readFile("plain/certificate.pem")), []byte(f.readFile("plain/key.pem")))
-	f.check(err)
-	return f.node.caller(f.t, &pair)
+// addOperator returns the fixture's administrator for plain HTTP requests.
+func addOperator(f *testnode.Fixture) testnode.Caller {
+	f.Warder("identity create operator:system/plain --group admins --out $DIR/plain")
+	pair, err := tls.X509KeyPair([]byte(f.ReadFile("plain/certificate.pem")), []byte(f.ReadFile("plain/key.pem")))
+	f.Check(err)
+	return f.Node.Caller(f.T, &pair)
 }
 
 func TestApplyWarnsBeforeItDisablesAMisnamedWorkload(t *testing.T) {
-	f := newOperatorFixture(t)
-	during := f.startReader("web")
-	f.editConfig("shop/workloads/wbe.yaml", "groups: [web]", "shop/policies/web.cedar", `permit (principal == Workload::"shop/web"`+revealDB)
-	f.warder(applyConfig)
+	f := testnode.NewOperatorFixture(t)
+	during := startReader(f, "web")
+	editConfig(f, "shop/workloads/wbe.yaml", "groups: [web]", "shop/policies/web.cedar", `permit (principal == Workload::"shop/web"`+revealDB)
+	f.Warder(applyConfig)
 	const undo = "warder identity enable workload:shop/web"
-	f.warder(applyConfig+" --prune", "WARNING: can take a secret .* of shop/web", "WARNING: .*"+undo, "done: disable workload shop/web")
-	f.fails("credential show shop/db --reveal --context $DIR/web/context.yaml", "disabled")
-	f.editConfig("shop/workloads/wbe.yaml", "", "shop/workloads/web.yaml", "groups: [web]")
-	f.exits(2, applyConfig+" --prune", undo, noneDone)
-	f.warder(strings.TrimPrefix(undo, "warder "))
-	during(func() { f.warder(applyConfig+" --prune", "done: disable workload shop/wbe") })
+	f.Warder(applyConfig+" --prune", "WARNING: can take a secret .* of shop/web", "WARNING: .*"+undo, "done: disable workload shop/web")
+	f.Fails("credential show shop/db --reveal --context $DIR/web/context.yaml", "disabled")
+	editConfig(f, "shop/workloads/wbe.yaml", "", "shop/workloads/web.yaml", "groups: [web]")
+	expectExit(f, 2, applyConfig+" --prune", undo, noneDone)
+	f.Warder(strings.TrimPrefix(undo, "warder "))
+	during(func() { f.Warder(applyConfig+" --prune", "done: disable workload shop/wbe") })
 }
 
 func TestApplyDedicatesAnAccountOnlyWithAcceptRisks(t *testing.T) {
 	t.Parallel()
-	f := newFixtureWithIssuers(t)
-	f.warder(storeKey)
+	f := testnode.NewFixtureWithIssuers(t)
+	f.Warder(storeKey)
 	const shared = "symbols: [BTCUSDT]\nmax_position: 100\n"
-	f.editConfig("shop/limits/main.yaml", shared)
-	f.warder(applyConfig)
-	f.editConfig("shop/limits/main.yaml", shared+"dedicated_account: true")
-	f.exits(1, applyConfig, "RISK: the bots may sell all coins of the account", "--accept-risks", noneDone)
-	f.warder("limit show shop/main --format json", `!"dedicatedAccount": true`)
-	f.warder(applyConfig+" --accept-risks", "done: update limit shop/main")
-	f.warder("limit show shop/main --format json", `"dedicatedAccount": true`)
+	editConfig(f, "shop/limits/main.yaml", shared)
+	f.Warder(applyConfig)
+	editConfig(f, "shop/limits/main.yaml", shared+"dedicated_account: true")
+	expectExit(f, 1, applyConfig, "RISK: the bots may sell all coins of the account", "--accept-risks", noneDone)
+	f.Warder("limit show shop/main --format json", `!"dedicatedAccount": true`)
+	f.Warder(applyConfig+" --accept-risks", "done: update limit shop/main")
+	f.Warder("limit show shop/main --format json", `"dedicatedAccount": true`)
 }
 
 func TestOneApprovalCoversAPlan(t *testing.T) {
-	f := newApprovalFixture(t, "policy.write", "identity.create")
-	f.editConfig("shop/workloads/web.yaml", "{}", "shop/policies/a.cedar", otherPermit("a"), "shop/policies/b.cedar", otherPermit("b"))
-	f.match("apply", f.wait(applyConfig, "approve --yes"), []string{`needs 1 approval for the policy system/review`, `(?s)(done: .*){3}exit 0`})
+	f := testnode.NewApprovalFixture(t, "policy.write", "identity.create")
+	editConfig(f.Fixture, "shop/workloads/web.yaml", "{}", "shop/policies/a.cedar", otherPermit("a"), "shop/policies/b.cedar", otherPermit("b"))
+	f.Match("apply", f.Wait(applyConfig, "approve --yes"), []string{`needs 1 approval for the policy system/review`, `(?s)(done: .*){3}exit 0`})
 
 	// The approvers of a new policy may not exist before the plan has run. So its demand begins with the next run.
-	f.editConfig("system/operators/bob.yaml", "groups: [security, limits]", "system/policies/limits.cedar",
+	editConfig(f.Fixture, "system/operators/bob.yaml", "groups: [security, limits]", "system/policies/limits.cedar",
 		`@approvals("1") forbid (principal, action == Action::"identity.update", resource);
 		permit (principal in Group::"system/limits", action == Action::"approval.approve", resource == Policy::"system/limits");`,
-		"system/policies/review.cedar", f.warder("policy show system/review"), "shop/workloads/web.yaml", "", "shop/workloads/db.yaml", "{}")
-	f.match("apply", f.wait(applyConfig+" --prune", "approve --yes"), []string{"!approval for the policy system/limits", `(?s)done: disable workload shop/web.*exit 0`})
-	f.editConfig("shop/workloads/db.yaml", "state: disabled")
-	f.exits(2, applyConfig, "needs 1 approval for the policy system/limits", noneDone)
+		"system/policies/review.cedar", f.Warder("policy show system/review"), "shop/workloads/web.yaml", "", "shop/workloads/db.yaml", "{}")
+	f.Match("apply", f.Wait(applyConfig+" --prune", "approve --yes"), []string{"!approval for the policy system/limits", `(?s)done: disable workload shop/web.*exit 0`})
+	editConfig(f.Fixture, "shop/workloads/db.yaml", "state: disabled")
+	expectExit(f.Fixture, 2, applyConfig, "needs 1 approval for the policy system/limits", noneDone)
 }
 
 func TestOneFactorCoversAPlan(t *testing.T) {
 	f := newGuardedFixture(t)
-	n := f.node
-	proof := n.addApp(t, "admin")
-	f.check(operatorClient{Client: n.socketClient(t)}.put(t.Context(), "system", "confirm-changes", confirmChanges))
+	n := f.Node
+	proof := n.AddApp(t, "admin")
+	f.Check(testnode.Operator{Client: n.SocketClient(t)}.Put(t.Context(), "system", "confirm-changes", confirmChanges))
 	plan := &warderv1.ApplyPlanRequest{}
 	for _, name := range []string{"one", "two"} {
-		request := &warderv1.CreateIdentityRequest{Principal: workloadNamed("default", name)}
+		request := &warderv1.CreateIdentityRequest{Principal: testnode.WorkloadNamed("default", name)}
 		plan.Steps = append(plan.Steps, &warderv1.PlanStep{Request: &warderv1.PlanStep_CreateIdentity{CreateIdentity: request}})
 	}
 	apply := func() (done int, _ error) {
-		progress, err := client.Service(n.client, warderv1connect.NewPlanServiceClient).ApplyPlan(t.Context(), plan)
-		f.check(err)
+		progress, err := client.Service(n.Client, warderv1connect.NewPlanServiceClient).ApplyPlan(t.Context(), plan)
+		f.Check(err)
 		defer progress.Close()
 		for progress.Receive() {
 			done++
@@ -256,8 +256,8 @@ func TestOneFactorCoversAPlan(t *testing.T) {
 	if done != 0 || refusal == nil || len(refusal.Effects) != 2 {
 		t.Fatalf("got %d steps and %v; want a refusal that shows both steps", done, err)
 	}
-	_, err = n.client.Factors.ProveFactor(t.Context(), &warderv1.ProveFactorRequest{Proof: proof, Changes: []string{refusal.Change}})
-	f.check(err)
+	_, err = n.Client.Factors.ProveFactor(t.Context(), &warderv1.ProveFactorRequest{Proof: proof, Changes: []string{refusal.Change}})
+	f.Check(err)
 	if done, err := apply(); done != 2 || err != nil {
 		t.Errorf("with the factor, got %d steps and %v", done, err)
 	}
@@ -267,25 +267,25 @@ func TestOneApplyGivesOneMessage(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a node looks for messages once in a second")
 	}
-	f := newNotifiedFixture(t)
-	f.addReceiver("shop/all", "slack")
-	f.warder(storeKey)
+	f := testnode.NewNotifiedFixture(t)
+	f.AddReceiver("shop/all", "slack")
+	f.Warder(storeKey)
 	limits := func(perSecond int) {
 		limit := fmt.Sprintf("rates: [{kind: orders-per-second, limit: %d}]", perSecond)
-		f.editConfig("shop/limits/main.yaml", limit, "shop/limits/main.workload.shop.grid.yaml", limit)
+		editConfig(f.Fixture, "shop/limits/main.yaml", limit, "shop/limits/main.workload.shop.grid.yaml", limit)
 	}
-	f.editConfig("shop/workloads/grid.yaml", "{}")
+	editConfig(f.Fixture, "shop/workloads/grid.yaml", "{}")
 	limits(5)
-	f.warder(applyConfig)
+	f.Warder(applyConfig)
 	limits(777)
-	f.editConfig("shop/policies/grid.cedar", `permit (principal, action == Action::"credential.use", resource);`)
-	f.warder("apply $DIR/config --dry-run", "loosens: .*777")
-	f.warder(applyConfig)
-	f.await("slack", "777") // the message of a halt would overtake it
-	f.warder("halt --credential shop/main --reason last")
-	f.await("slack", "last")
+	editConfig(f.Fixture, "shop/policies/grid.cedar", `permit (principal, action == Action::"credential.use", resource);`)
+	f.Warder("apply $DIR/config --dry-run", "loosens: .*777")
+	f.Warder(applyConfig)
+	f.Await("slack", "777") // the message of a halt would overtake it
+	f.Warder("halt --credential shop/main --reason last")
+	f.Await("slack", "last")
 	var about []stubreceiver.Message
-	for _, message := range f.receivers.Messages("slack", "") {
+	for _, message := range f.Receivers.Messages("slack", "") {
 		if strings.Contains(message.Text, "777") || strings.Contains(message.Text, "policy shop/grid") {
 			about = append(about, message)
 		}
@@ -293,5 +293,5 @@ func TestOneApplyGivesOneMessage(t *testing.T) {
 	if len(about) != 1 {
 		t.Fatalf("got %d messages, want one: %v", len(about), about)
 	}
-	f.match("the message", about[0].Text, []string{"limit shop/main: .*777", "limit shop/main for workload:shop/grid: .*777", "policy shop/grid", "operator:system/"})
+	f.Match("the message", about[0].Text, []string{"limit shop/main: .*777", "limit shop/main for workload:shop/grid: .*777", "policy shop/grid", "operator:system/"})
 }

@@ -15,26 +15,20 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 )
 
-func (n *testNode) permit(t testing.TB, namespace, name, text string) {
-	t.Helper()
-	if _, err := n.client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: namespace, Name: name, Text: text}); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func (n *testNode) makeKey(t *testing.T, namespace, name string) {
+func makeKey(t *testing.T, n *testnode.Node, namespace, name string) {
 	t.Helper()
 	body := fmt.Sprintf(`{"namespace":%q,"name":%q,"algorithm":"KEY_ALGORITHM_ED25519","custody":"KEY_CUSTODY_SEALED","purpose":"KEY_PURPOSE_TELEMETRY","owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":%q,"name":%q}}`, namespace, name, namespace, name)
-	n.checkReason(t, "make a key", n.operator, "/warder.v1.KeyService/CreateKey", body, "")
+	n.CheckReason(t, "make a key", n.Operator, "/warder.v1.KeyService/CreateKey", body, "")
 }
 
 var incident = regexp.MustCompile(`"(value|incidentId)":"[^"]*"`)
 
 // withoutIncident returns an answer without its incident id, which differs each time.
-func withoutIncident(a answer) string {
-	return fmt.Sprint(a.status, incident.ReplaceAllString(string(a.body), ""))
+func withoutIncident(a testnode.Answer) string {
+	return fmt.Sprint(a.Status, incident.ReplaceAllString(string(a.Body), ""))
 }
 
 // TestRefusalsDoNotRevealWhetherObjectsExist lets a workload without rights request existing and missing objects, with different
@@ -42,16 +36,16 @@ func withoutIncident(a answer) string {
 func TestRefusalsDoNotRevealWhetherObjectsExist(t *testing.T) {
 	t.Parallel()
 	n, _ := startNodeWithBot(t)
-	mallory := n.workload(t, "default", "mallory")
-	n.permit(t, "default", "tokens", `permit (principal == Workload::"default/mallory", action == Action::"token.issue", resource);`)
+	mallory := n.Workload(t, "default", "mallory")
+	n.Permit(t, "default", "tokens", `permit (principal == Workload::"default/mallory", action == Action::"token.issue", resource);`)
 	for _, ns := range []string{"default", "system", "other"} {
-		n.makeKey(t, ns, "there")
-		n.putSecret(t, ns, "there")
+		makeKey(t, n, ns, "there")
+		n.PutSecret(t, ns, "there")
 	}
-	own := n.withToken(t, mallory, fmt.Sprintf(issueRevealToken, ""))
+	own := n.WithToken(t, mallory, fmt.Sprintf(testnode.IssueRevealToken, ""))
 	for _, ns := range []string{"default", "system", "other"} {
-		scoped := n.withToken(t, mallory, strings.ReplaceAll(`{"grants":[{"actions":["key.sign"],"resource":{"type":"key","namespace":"NS","name":"there"}},{"actions":["key.sign"],"resource":{"type":"key","namespace":"NS","name":"gone"}},{"actions":["credential.sign"],"resource":{"type":"credential","namespace":"NS","name":"there"}},{"actions":["credential.sign"],"resource":{"type":"credential","namespace":"NS","name":"gone"}}],"ttl":"60s"}`, "NS", ns))
-		for label, who := range map[string]caller{"no token": mallory, "narrow token": own, "scoped token": scoped} {
+		scoped := n.WithToken(t, mallory, strings.ReplaceAll(`{"grants":[{"actions":["key.sign"],"resource":{"type":"key","namespace":"NS","name":"there"}},{"actions":["key.sign"],"resource":{"type":"key","namespace":"NS","name":"gone"}},{"actions":["credential.sign"],"resource":{"type":"credential","namespace":"NS","name":"there"}},{"actions":["credential.sign"],"resource":{"type":"credential","namespace":"NS","name":"gone"}}],"ttl":"60s"}`, "NS", ns))
+		for label, who := range map[string]testnode.Caller{"no token": mallory, "narrow token": own, "scoped token": scoped} {
 			for proc, body := range map[string]string{
 				"KeyService/RotateKey":                       `{"namespace":%q,"name":%q}`,
 				"KeyService/SignWithKey":                     `{"namespace":%q,"name":%q,"algorithm":"KEY_ALGORITHM_ED25519","message":"AAAA"}`,
@@ -61,13 +55,13 @@ func TestRefusalsDoNotRevealWhetherObjectsExist(t *testing.T) {
 				"CredentialService/DestroyCredentialVersion": `{"namespace":%q,"name":%q,"version":1}`,
 				"CredentialService/DeleteCredential":         `{"namespace":%q,"name":%q}`,
 			} {
-				there := n.post(t, who, "/warder.v1."+proc, fmt.Sprintf(body, ns, "there"))
-				gone := n.post(t, who, "/warder.v1."+proc, fmt.Sprintf(body, ns, "gone"))
-				if label == "scoped token" && ns == "default" && strings.HasSuffix(proc, "/SignWithCredential") && there.reason != "PERMISSION_DENIED" {
-					t.Errorf("%s: a workload without rights got %d %s", proc, there.status, there.body)
+				there := n.Post(t, who, "/warder.v1."+proc, fmt.Sprintf(body, ns, "there"))
+				gone := n.Post(t, who, "/warder.v1."+proc, fmt.Sprintf(body, ns, "gone"))
+				if label == "scoped token" && ns == "default" && strings.HasSuffix(proc, "/SignWithCredential") && there.Reason != "PERMISSION_DENIED" {
+					t.Errorf("%s: a workload without rights got %d %s", proc, there.Status, there.Body)
 				}
 				if withoutIncident(there) != withoutIncident(gone) {
-					t.Errorf("%s, %s, %s: an existing object gets %s, but a missing one %s", proc, ns, label, there.reason, gone.reason)
+					t.Errorf("%s, %s, %s: an existing object gets %s, but a missing one %s", proc, ns, label, there.Reason, gone.Reason)
 				}
 			}
 		}
@@ -77,15 +71,15 @@ func TestRefusalsDoNotRevealWhetherObjectsExist(t *testing.T) {
 // TestBrokerRequestsThatCannotBeRecordedAreRefused signs requests with symbols that do not fit into an audit record.
 func TestBrokerRequestsThatCannotBeRecordedAreRefused(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
+	n := testnode.Start(t)
 	secret := base64.StdEncoding.EncodeToString([]byte("0123456789abcdef"))
 	put := fmt.Sprintf(`{"namespace":"default","name":"b","profile":"binance","fields":[{"name":"api_key","value":%q},{"name":"secret","value":%q}]}`, secret, secret)
-	n.checkReason(t, "a credential", n.operator, "/warder.v1.CredentialService/PutCredential", put, "")
+	n.CheckReason(t, "a credential", n.Operator, "/warder.v1.CredentialService/PutCredential", put, "")
 	for _, symbol := range []string{strings.Repeat("X", 200), "%FF", "%00"} {
-		before := n.auditRecords(t)
+		before := n.AuditRecords(t)
 		body := fmt.Sprintf(`{"namespace":"default","name":"b","request":{"method":"HTTP_METHOD_POST","url":"https://api.binance.com/api/v3/order?symbol=%s&side=BUY&type=MARKET&quantity=1"}}`, symbol)
-		n.checkReason(t, symbol, n.operator, "/warder.v1.CredentialService/SignWithCredential", body, "INVALID_ARGUMENT")
-		if left := n.auditRecords(t) - before; left != 1 {
+		n.CheckReason(t, symbol, n.Operator, "/warder.v1.CredentialService/SignWithCredential", body, "INVALID_ARGUMENT")
+		if left := n.AuditRecords(t) - before; left != 1 {
 			t.Errorf("%.10s: %d records; want 1", symbol, left)
 		}
 	}
@@ -95,14 +89,14 @@ func TestBrokerRequestsThatCannotBeRecordedAreRefused(t *testing.T) {
 // have no registered keys.
 func TestRenewalDoesNotUndoRevocation(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	key, csr := newRequest(t)
+	n := testnode.Start(t)
+	key, csr := testnode.NewCSR(t)
 	meter := &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: "default", Name: "meter"}
-	made, err := n.client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: meter, Csr: csr})
+	made, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: meter, Csr: csr})
 	if err != nil {
 		t.Fatal(err)
 	}
-	device := n.caller(t, certificateOf(t, made.GetCertificate().GetChainPem(), key))
+	device := n.Caller(t, testnode.CertificateOf(t, made.GetCertificate().GetChainPem(), key))
 	body := fmt.Sprintf(`{"csr":%q}`, base64.StdEncoding.EncodeToString(csr))
 	for range 3 {
 		renewed := make(chan struct{}, 64)
@@ -111,7 +105,7 @@ func TestRenewalDoesNotUndoRevocation(t *testing.T) {
 		for range 8 {
 			renewing.Go(func() {
 				for ctx.Err() == nil {
-					if n.post(t, device, "/warder.v1.IdentityService/RenewCertificate", body).status == http.StatusOK {
+					if n.Post(t, device, "/warder.v1.IdentityService/RenewCertificate", body).Status == http.StatusOK {
 						select {
 						case renewed <- struct{}{}:
 						default:
@@ -123,17 +117,17 @@ func TestRenewalDoesNotUndoRevocation(t *testing.T) {
 		for range 8 { // then renewals are running
 			<-renewed
 		}
-		_, err := n.client.Identities.RevokeIdentity(t.Context(), &warderv1.RevokeIdentityRequest{Principal: meter})
+		_, err := n.Client.Identities.RevokeIdentity(t.Context(), &warderv1.RevokeIdentityRequest{Principal: meter})
 		stop()
 		renewing.Wait()
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := n.client.Identities.GetIdentity(t.Context(), &warderv1.GetIdentityRequest{Principal: meter})
+		got, err := n.Client.Identities.GetIdentity(t.Context(), &warderv1.GetIdentityRequest{Principal: meter})
 		if err != nil || len(got.GetIdentity().GetKeyFingerprints()) > 0 {
 			t.Errorf("a revoked device has keys again: %v, %v", got.GetIdentity().GetKeyFingerprints(), err)
 		}
-		if _, err := n.client.Identities.IssueCertificate(t.Context(), &warderv1.IssueCertificateRequest{Principal: meter, Csr: csr}); err != nil {
+		if _, err := n.Client.Identities.IssueCertificate(t.Context(), &warderv1.IssueCertificateRequest{Principal: meter, Csr: csr}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -143,37 +137,37 @@ func TestRenewalDoesNotUndoRevocation(t *testing.T) {
 // ways. The stream must end.
 func TestStreamEndsWhenPermissionIsLost(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
+	n := testnode.Start(t)
 	for name, test := range map[string]struct {
 		end    func(who *warderv1.Principal) error
 		reason string
 	}{
 		"revoked": {func(who *warderv1.Principal) error {
-			_, err := n.client.Identities.RevokeIdentity(t.Context(), &warderv1.RevokeIdentityRequest{Principal: who})
+			_, err := n.Client.Identities.RevokeIdentity(t.Context(), &warderv1.RevokeIdentityRequest{Principal: who})
 			return err
 		}, "CERTIFICATE_WRONG_KEY"},
 		"disabled": {func(who *warderv1.Principal) error {
-			_, err := n.client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{Principal: who})
+			_, err := n.Client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{Principal: who})
 			return err
 		}, "IDENTITY_DISABLED"},
 		"no-policy": {func(who *warderv1.Principal) error {
-			_, err := n.client.Policies.DeletePolicy(t.Context(), &warderv1.DeletePolicyRequest{Namespace: "system", Name: who.GetName()})
+			_, err := n.Client.Policies.DeletePolicy(t.Context(), &warderv1.DeletePolicyRequest{Namespace: "system", Name: who.GetName()})
 			return err
 		}, "PERMISSION_DENIED"},
 	} {
-		key, csr := newRequest(t)
+		key, csr := testnode.NewCSR(t)
 		auditor := &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR, Namespace: "system", Name: name}
-		made, err := n.client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: auditor, Csr: csr})
+		made, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: auditor, Csr: csr})
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.permit(t, "system", name, fmt.Sprintf(`permit (principal == Operator::"system/%s", action == Action::"audit.read", resource);`, name))
+		n.Permit(t, "system", name, fmt.Sprintf(`permit (principal == Operator::"system/%s", action == Action::"audit.read", resource);`, name))
 		message := []byte(`{"follow":true}`)
 		body := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
-		who := n.caller(t, certificateOf(t, made.GetCertificate().GetChainPem(), key))
-		request := n.request(t.Context(), who, "/warder.v1.AuditService/TailAudit", body)
+		who := n.Caller(t, testnode.CertificateOf(t, made.GetCertificate().GetChainPem(), key))
+		request := n.Request(t.Context(), who, "/warder.v1.AuditService/TailAudit", body)
 		request.Header.Set("Content-Type", "application/connect+json")
-		response, err := who.http.Do(request)
+		response, err := who.HTTP.Do(request)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -181,7 +175,7 @@ func TestStreamEndsWhenPermissionIsLost(t *testing.T) {
 		if err := test.end(auditor); err != nil {
 			t.Fatal(err)
 		}
-		n.putSecret(t, "default", "after-"+name)
+		n.PutSecret(t, "default", "after-"+name)
 		var received []byte
 		for err == nil && !bytes.Contains(received, []byte("after-"+name)) {
 			piece := make([]byte, 4096)
@@ -200,15 +194,15 @@ func TestStreamEndsWhenPermissionIsLost(t *testing.T) {
 func TestUnusualHTTPRequestsDoNotBypassAuthorization(t *testing.T) {
 	t.Parallel()
 	n, bot := startNodeWithBot(t)
-	anonymous, reading := n.caller(t, nil), n.withToken(t, bot, fmt.Sprintf(issueRevealToken, ""))
+	anonymous, reading := n.Caller(t, nil), n.WithToken(t, bot, fmt.Sprintf(testnode.IssueRevealToken, ""))
 	const (
 		js, tail = "application/json", "/warder.v1.AuditService/TailAudit"
-		get      = revealRPC + "?connect=v1&encoding=json&message=%7B%7D"
+		get      = testnode.RevealRPC + "?connect=v1&encoding=json&message=%7B%7D"
 		framed   = "\x00\x00\x00\x00\x02{}"
 	)
-	good, bad := "Bearer "+reading.token, "Bearer x"
+	good, bad := "Bearer "+reading.Token, "Bearer x"
 	for name, try := range map[string]struct {
-		who               caller
+		who               testnode.Caller
 		method, path      string
 		contentType, body string
 		header            http.Header
@@ -216,33 +210,33 @@ func TestUnusualHTTPRequestsDoNotBypassAuthorization(t *testing.T) {
 		reason            string
 		records           int
 	}{
-		"a double slash":               {n.operator, "POST", "/" + revealRPC, js, credentialOne, nil, 404, "", 1},
-		"a longer path":                {n.operator, "POST", revealRPC + "/x", js, credentialOne, nil, 404, "", 1},
-		"dots":                         {n.operator, "POST", "/warder.v1.KeyService/.." + revealRPC, js, credentialOne, nil, 404, "", 1},
-		"an encoded slash":             {n.operator, "POST", "/warder.v1.CredentialService%2FRevealCredential", js, credentialOne, nil, 404, "", 1},
-		"lower case":                   {n.operator, "POST", strings.ToLower(revealRPC), js, credentialOne, nil, 404, "", 1},
-		"GET":                          {n.operator, "GET", get, "", "", nil, 405, "", 1},
-		"PUT":                          {n.operator, "PUT", revealRPC, js, credentialOne, nil, 405, "", 1},
-		"a method override":            {anonymous, "GET", revealRPC, js, credentialOne, http.Header{"X-Http-Method-Override": {"POST"}}, 405, "", 1},
-		"plain text":                   {n.operator, "POST", revealRPC, "text/plain", credentialOne, nil, 415, "", 1},
-		"no content type":              {n.operator, "POST", revealRPC, "", credentialOne, nil, 415, "", 1},
-		"compressed":                   {n.operator, "POST", revealRPC, js, credentialOne, http.Header{"Content-Encoding": {"gzip"}}, 501, "", 1},
-		"unary as a stream":            {anonymous, "POST", revealRPC, "application/connect+json", framed, nil, 415, "", 1},
+		"a double slash":               {n.Operator, "POST", "/" + testnode.RevealRPC, js, testnode.CredentialOne, nil, 404, "", 1},
+		"a longer path":                {n.Operator, "POST", testnode.RevealRPC + "/x", js, testnode.CredentialOne, nil, 404, "", 1},
+		"dots":                         {n.Operator, "POST", "/warder.v1.KeyService/.." + testnode.RevealRPC, js, testnode.CredentialOne, nil, 404, "", 1},
+		"an encoded slash":             {n.Operator, "POST", "/warder.v1.CredentialService%2FRevealCredential", js, testnode.CredentialOne, nil, 404, "", 1},
+		"lower case":                   {n.Operator, "POST", strings.ToLower(testnode.RevealRPC), js, testnode.CredentialOne, nil, 404, "", 1},
+		"GET":                          {n.Operator, "GET", get, "", "", nil, 405, "", 1},
+		"PUT":                          {n.Operator, "PUT", testnode.RevealRPC, js, testnode.CredentialOne, nil, 405, "", 1},
+		"a method override":            {anonymous, "GET", testnode.RevealRPC, js, testnode.CredentialOne, http.Header{"X-Http-Method-Override": {"POST"}}, 405, "", 1},
+		"plain text":                   {n.Operator, "POST", testnode.RevealRPC, "text/plain", testnode.CredentialOne, nil, 415, "", 1},
+		"no content type":              {n.Operator, "POST", testnode.RevealRPC, "", testnode.CredentialOne, nil, 415, "", 1},
+		"compressed":                   {n.Operator, "POST", testnode.RevealRPC, js, testnode.CredentialOne, http.Header{"Content-Encoding": {"gzip"}}, 501, "", 1},
+		"unary as a stream":            {anonymous, "POST", testnode.RevealRPC, "application/connect+json", framed, nil, 415, "", 1},
 		"a stream as unary":            {anonymous, "POST", tail, js, "{}", nil, 415, "", 1},
 		"an empty stream":              {anonymous, "POST", tail, "application/connect+json", "", nil, 200, "INVALID_ARGUMENT", 1},
-		"gRPC":                         {anonymous, "POST", revealRPC, "application/grpc+json", framed, nil, 200, "", 1},
-		"gRPC-Web":                     {anonymous, "POST", revealRPC, "application/grpc-web+json", framed, nil, 200, "", 1},
-		"a token alone":                {anonymous, "POST", revealRPC, js, credentialOne, http.Header{"Authorization": {good}}, 401, "UNAUTHENTICATED", 1},
-		"two tokens":                   {bot, "POST", revealRPC, js, credentialOne, http.Header{"Authorization": {good, bad}}, 401, "TOKEN_INVALID", 1},
-		"two tokens, bad one first":    {bot, "POST", revealRPC, js, credentialOne, http.Header{"Authorization": {bad, good}}, 401, "TOKEN_INVALID", 1},
-		"another authorization scheme": {n.operator, "POST", revealRPC, js, credentialOne, http.Header{"Authorization": {"Basic eDp4"}}, 401, "TOKEN_INVALID", 1},
-		"a lower-case scheme":          {n.operator, "POST", revealRPC, js, credentialOne, http.Header{"Authorization": {"bearer x"}}, 401, "TOKEN_INVALID", 1},
-		"a method of the local socket": {n.operator, "POST", "/warder.v1.SystemService/Unseal", js, "{}", nil, 401, "UNAUTHENTICATED", 1},
-		"missing fields":               {n.operator, "POST", "/warder.v1.IdentityService/GetIdentity", js, "{}", nil, 400, "INVALID_ARGUMENT", 1},
-		"an empty name":                {n.operator, "POST", revealRPC, js, `{"namespace":"default","name":""}`, nil, 400, "INVALID_ARGUMENT", 1},
+		"gRPC":                         {anonymous, "POST", testnode.RevealRPC, "application/grpc+json", framed, nil, 200, "", 1},
+		"gRPC-Web":                     {anonymous, "POST", testnode.RevealRPC, "application/grpc-web+json", framed, nil, 200, "", 1},
+		"a token alone":                {anonymous, "POST", testnode.RevealRPC, js, testnode.CredentialOne, http.Header{"Authorization": {good}}, 401, "UNAUTHENTICATED", 1},
+		"two tokens":                   {bot, "POST", testnode.RevealRPC, js, testnode.CredentialOne, http.Header{"Authorization": {good, bad}}, 401, "TOKEN_INVALID", 1},
+		"two tokens, bad one first":    {bot, "POST", testnode.RevealRPC, js, testnode.CredentialOne, http.Header{"Authorization": {bad, good}}, 401, "TOKEN_INVALID", 1},
+		"another authorization scheme": {n.Operator, "POST", testnode.RevealRPC, js, testnode.CredentialOne, http.Header{"Authorization": {"Basic eDp4"}}, 401, "TOKEN_INVALID", 1},
+		"a lower-case scheme":          {n.Operator, "POST", testnode.RevealRPC, js, testnode.CredentialOne, http.Header{"Authorization": {"bearer x"}}, 401, "TOKEN_INVALID", 1},
+		"a method of the local socket": {n.Operator, "POST", "/warder.v1.SystemService/Unseal", js, "{}", nil, 401, "UNAUTHENTICATED", 1},
+		"missing fields":               {n.Operator, "POST", "/warder.v1.IdentityService/GetIdentity", js, "{}", nil, 400, "INVALID_ARGUMENT", 1},
+		"an empty name":                {n.Operator, "POST", testnode.RevealRPC, js, `{"namespace":"default","name":""}`, nil, 400, "INVALID_ARGUMENT", 1},
 	} {
-		before, strangers, counted := n.auditRecords(t), n.countedRefusals(t), n.requestsTotal(t)
-		request, err := http.NewRequestWithContext(t.Context(), try.method, "https://"+n.cfg.API.Advertise+try.path, strings.NewReader(try.body))
+		before, strangers, counted := n.AuditRecords(t), n.CountedRefusals(t), n.RequestsTotal(t)
+		request, err := http.NewRequestWithContext(t.Context(), try.method, "https://"+n.Config.API.Advertise+try.path, strings.NewReader(try.body))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -253,7 +247,7 @@ func TestUnusualHTTPRequestsDoNotBypassAuthorization(t *testing.T) {
 			request.Header.Set("Content-Type", try.contentType)
 		}
 		// Unlike the client, the transport follows no redirects.
-		response, err := try.who.http.Transport.RoundTrip(request)
+		response, err := try.who.HTTP.Transport.RoundTrip(request)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -262,14 +256,14 @@ func TestUnusualHTTPRequestsDoNotBypassAuthorization(t *testing.T) {
 		if err = errors.Join(err, response.Body.Close()); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		left := n.auditRecords(t) - before
+		left := n.AuditRecords(t) - before
 		if try.who == anonymous { // refusals of callers without a certificate share a record
-			left += n.countedRefusals(t) - strangers
+			left += n.CountedRefusals(t) - strangers
 		}
-		if response.StatusCode != try.status || reasonIn(text) != try.reason || left != try.records {
-			t.Errorf("%s: status %d, reason %q, %d records; want %d, %q, %d\n%s", name, response.StatusCode, reasonIn(text), left, try.status, try.reason, try.records, text)
+		if response.StatusCode != try.status || testnode.ReasonIn(text) != try.reason || left != try.records {
+			t.Errorf("%s: status %d, reason %q, %d records; want %d, %q, %d\n%s", name, response.StatusCode, testnode.ReasonIn(text), left, try.status, try.reason, try.records, text)
 		}
-		if now := n.requestsTotal(t) - counted; now != try.records {
+		if now := n.RequestsTotal(t) - counted; now != try.records {
 			t.Errorf("%s: the metrics count %d requests; want %d", name, now, try.records)
 		}
 		if bytes.Contains(text, []byte(base64.StdEncoding.EncodeToString([]byte("of one")))) {

@@ -1,10 +1,7 @@
 package daemon_test
 
 import (
-	"bytes"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"net/url"
@@ -18,29 +15,29 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli"
+	"warder/internal/e2e/testnode"
 )
 
 // incidentOf returns the incident id in a refusal.
-func incidentOf(t *testing.T, refusal answer) string {
+func incidentOf(t *testing.T, refusal testnode.Answer) string {
 	t.Helper()
 	var told struct {
 		Details []struct{ Debug struct{ IncidentID string } }
 	}
-	if err := json.Unmarshal(refusal.body, &told); err != nil || len(told.Details) == 0 || told.Details[0].Debug.IncidentID == "" {
-		t.Fatalf("the refusal has no incident: %v, %s", err, refusal.body)
+	if err := json.Unmarshal(refusal.Body, &told); err != nil || len(told.Details) == 0 || told.Details[0].Debug.IncidentID == "" {
+		t.Fatalf("the refusal has no incident: %v, %s", err, refusal.Body)
 	}
 	return told.Details[0].Debug.IncidentID
 }
 
-// search returns the indexes of the records that match.
-func (n *testNode) search(t *testing.T, query *warderv1.SearchAuditRequest) []*warderv1.TailAuditResponse {
+// searchAuditLog returns the indexes of the records that match.
+func searchAuditLog(t *testing.T, n *testnode.Node, query *warderv1.SearchAuditRequest) []*warderv1.TailAuditResponse {
 	t.Helper()
-	reply, err := n.client.Audit.SearchAudit(t.Context(), query)
+	reply, err := n.Client.Audit.SearchAudit(t.Context(), query)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if reply.GetNodeId() != n.cfg.Node || reply.GetMore() {
+	if reply.GetNodeId() != n.Config.Node || reply.GetMore() {
 		t.Fatalf("node %q, more %v", reply.GetNodeId(), reply.GetMore())
 	}
 	return reply.GetEntries()
@@ -51,7 +48,7 @@ func (n *testNode) search(t *testing.T, query *warderv1.SearchAuditRequest) []*w
 func TestSearchFindsRefusalInAuditLog(t *testing.T) {
 	t.Parallel()
 	n, bot := startNodeWithBot(t)
-	refused := n.post(t, bot, "/warder.v1.KeyService/RotateKey", `{"namespace":"default","name":"gone"}`)
+	refused := n.Post(t, bot, "/warder.v1.KeyService/RotateKey", `{"namespace":"default","name":"gone"}`)
 	incident := incidentOf(t, refused)
 	who := &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: "default", Name: "bot"}
 	for name, query := range map[string]*warderv1.SearchAuditRequest{
@@ -59,51 +56,27 @@ func TestSearchFindsRefusalInAuditLog(t *testing.T) {
 		"caller, action, resource and decision": {Principal: who, Action: "key.rotate", Resource: &warderv1.Resource{Type: "key", Namespace: "default", Name: "gone"}, Decision: warderv1.Decision_DECISION_DENY},
 	} {
 		ids := []string{}
-		for _, entry := range n.search(t, query) {
+		for _, entry := range searchAuditLog(t, n, query) {
 			ids = append(ids, entry.GetRecord().GetRequestId())
 		}
 		if !slices.Equal(ids, []string{incident}) {
 			t.Errorf("search by %s: %v, want %s", name, ids, incident)
 		}
 	}
-	n.checkReason(t, "an unknown action", n.operator, "/warder.v1.AuditService/SearchAudit", `{"action":"key.rotated"}`, "INVALID_ARGUMENT")
-	n.checkReason(t, "a caller without the right", bot, "/warder.v1.AuditService/SearchAudit", `{}`, "PERMISSION_DENIED")
-}
-
-// runCommand runs a warder command as an operator against the node. It returns the exit code and the output.
-func (n *testNode) runCommand(t *testing.T, args ...string) (code int, printed string) {
-	t.Helper()
-	dir := t.TempDir()
-	key, err := x509.MarshalPKCS8PrivateKey(n.operator.certificate.PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var chain []byte
-	for _, der := range n.operator.certificate.Certificate {
-		chain = append(chain, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
-	}
-	for name, text := range map[string][]byte{"ca": []byte(n.authority), "certificate": chain, "key": pemKey(key)} {
-		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	args = append(args, "--endpoint", "https://"+n.cfg.API.Advertise, "--trust-domain", trustDomain, "--timeout", testTimeout.String(),
-		"--ca", filepath.Join(dir, "ca"), "--certificate", filepath.Join(dir, "certificate"), "--key-file", filepath.Join(dir, "key"))
-	var out bytes.Buffer
-	code = cli.Run(t.Context(), cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
-	return code, out.String()
+	n.CheckReason(t, "an unknown action", n.Operator, "/warder.v1.AuditService/SearchAudit", `{"action":"key.rotated"}`, "INVALID_ARGUMENT")
+	n.CheckReason(t, "a caller without the right", bot, "/warder.v1.AuditService/SearchAudit", `{}`, "PERMISSION_DENIED")
 }
 
 // awaitAnchor waits until the cluster has an anchor that covers the node's last audit record of an action.
-func (n *testNode) awaitAnchor(t *testing.T, action string) {
+func awaitAnchor(t *testing.T, n *testnode.Node, action string) {
 	t.Helper()
-	records := n.search(t, &warderv1.SearchAuditRequest{Action: action})
+	records := searchAuditLog(t, n, &warderv1.SearchAuditRequest{Action: action})
 	if len(records) == 0 {
 		t.Fatalf("no audit record of %s", action)
 	}
 	last := records[len(records)-1].GetIndex()
-	eventually(t, "the audit record is anchored", func() error {
-		reply, err := n.client.Audit.GetAuditCheckpoint(t.Context(), &warderv1.GetAuditCheckpointRequest{})
+	testnode.Eventually(t, "the audit record is anchored", func() error {
+		reply, err := n.Client.Audit.GetAuditCheckpoint(t.Context(), &warderv1.GetAuditCheckpointRequest{})
 		origin, _, _ := strings.Cut(string(reply.GetCheckpoint()), "\n")
 		if err == nil && !slices.ContainsFunc(reply.GetAnchors(), func(a *warderv1.AuditAnchor) bool { return a.GetOrigin() == origin && a.GetSize() > last }) {
 			err = fmt.Errorf("no anchor of %s covers record %d", origin, last)
@@ -115,22 +88,22 @@ func (n *testNode) awaitAnchor(t *testing.T, action string) {
 // TestStoppingNodeAnchorsItsWholeLog deletes the log of a stopped node. The cluster must know how many entries are lost.
 func TestStoppingNodeAnchorsItsWholeLog(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	n.cfg.Audit.AnchorInterval = 10 * time.Minute
-	run := n.launch(t)
-	n.initCluster(t)
-	if _, err := n.client.Audit.GetAuditCheckpoint(t.Context(), &warderv1.GetAuditCheckpointRequest{}); err != nil { // waits for the first anchor
+	n := testnode.New(t, "one")
+	n.Config.Audit.AnchorInterval = 10 * time.Minute
+	run := n.Launch(t)
+	n.InitCluster(t)
+	if _, err := n.Client.Audit.GetAuditCheckpoint(t.Context(), &warderv1.GetAuditCheckpointRequest{}); err != nil { // waits for the first anchor
 		t.Fatal(err)
 	}
-	n.putSecret(t, "default", "last")
-	written := uint64(n.metric(t, "warder_audit_records"))
-	if err := errors.Join(run.end(), os.RemoveAll(filepath.Join(n.cfg.DataDir, "audit"))); err != nil {
+	n.PutSecret(t, "default", "last")
+	written := uint64(n.Metric(t, "warder_audit_records"))
+	if err := errors.Join(run.End(), os.RemoveAll(filepath.Join(n.Config.DataDir, "audit"))); err != nil {
 		t.Fatal(err)
 	}
-	n.launch(t)
-	n.awaitReady(t)
-	stored, err := n.client.Audit.ListAuditAnchors(client.Linearizable(t.Context()), &warderv1.ListAuditAnchorsRequest{})
-	current, checkpointErr := n.client.Audit.GetAuditCheckpoint(t.Context(), &warderv1.GetAuditCheckpointRequest{})
+	n.Launch(t)
+	n.AwaitReady(t)
+	stored, err := n.Client.Audit.ListAuditAnchors(client.Linearizable(t.Context()), &warderv1.ListAuditAnchorsRequest{})
+	current, checkpointErr := n.Client.Audit.GetAuditCheckpoint(t.Context(), &warderv1.GetAuditCheckpointRequest{})
 	if err := errors.Join(err, checkpointErr); err != nil {
 		t.Fatal(err)
 	}
@@ -144,24 +117,24 @@ func TestStoppingNodeAnchorsItsWholeLog(t *testing.T) {
 // work again after its start and report the loss. "warder audit verify" must fail until an operator acknowledges the loss.
 func TestLostAuditLogIsReported(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	n.cfg.Audit.AnchorInterval = time.Second
-	run := n.launch(t)
-	n.initCluster(t)
-	folder, old := filepath.Join(n.cfg.DataDir, "audit"), filepath.Join(t.TempDir(), "old")
+	n := testnode.New(t, "one")
+	n.Config.Audit.AnchorInterval = time.Second
+	run := n.Launch(t)
+	n.InitCluster(t)
+	folder, old := filepath.Join(n.Config.DataDir, "audit"), filepath.Join(t.TempDir(), "old")
 	stopped := func(change func() error) {
 		t.Helper()
-		if err := run.end(); err != nil {
-			t.Fatalf("the node ended with %v\n%s", err, n.output)
+		if err := run.End(); err != nil {
+			t.Fatalf("the node ended with %v\n%s", err, n.Output)
 		}
 		if err := change(); err != nil {
 			t.Fatal(err)
 		}
-		run = n.launch(t)
-		n.awaitReady(t)
+		run = n.Launch(t)
+		n.AwaitReady(t)
 	}
 	stopped(func() error { return os.CopyFS(old, os.DirFS(folder)) })
-	if code, printed := n.runCommand(t, "audit", "verify"); code != 0 || !strings.Contains(printed, "proved") || strings.Contains(printed, "lost") {
+	if code, printed := n.RunCommand(t, "audit", "verify"); code != 0 || !strings.Contains(printed, "proved") || strings.Contains(printed, "lost") {
 		t.Fatalf("a complete log: exit code %d\n%s", code, printed)
 	}
 	for name, loss := range map[string]func() error{
@@ -170,42 +143,42 @@ func TestLostAuditLogIsReported(t *testing.T) {
 			return errors.Join(os.RemoveAll(folder), os.CopyFS(folder, os.DirFS(old)))
 		},
 	} {
-		n.putSecret(t, "default", strings.Fields(name)[0])
-		n.awaitAnchor(t, "credential.write") // the record that an attacker wants to remove
+		n.PutSecret(t, "default", strings.Fields(name)[0])
+		awaitAnchor(t, n, "credential.write") // the record that an attacker wants to remove
 		stopped(loss)
-		eventually(t, "the node reports the lost log", func() error {
-			status, err := n.client.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
+		testnode.Eventually(t, "the node reports the lost log", func() error {
+			status, err := n.Client.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
 			if err == nil && (len(status.GetWarnings()) != 1 || len(status.GetProblems()) > 0) {
 				err = fmt.Errorf("warnings %q, problems %q", status.GetWarnings(), status.GetProblems())
 			}
 			return err
 		})
-		if lost := metricText(t, n.metrics(t), "warder_audit_lost_logs"); lost != "1" {
+		if lost := testnode.MetricText(t, n.Metrics(t), "warder_audit_lost_logs"); lost != "1" {
 			t.Errorf("%s: the metrics report %s lost logs", name, lost)
 		}
-		code, printed := n.runCommand(t, "audit", "verify")
+		code, printed := n.RunCommand(t, "audit", "verify")
 		hint := regexp.MustCompile(`audit acknowledge (\S+) --entries (\d+)`).FindStringSubmatch(printed)
 		if code != 1 || hint == nil {
 			t.Fatalf("%s: exit code %d\n%s", name, code, printed)
 		}
-		if code, printed := n.runCommand(t, "audit", "acknowledge", hint[1], "--entries", hint[2], "--reason", name+", Datenträger 故障"); code != 0 {
+		if code, printed := n.RunCommand(t, "audit", "acknowledge", hint[1], "--entries", hint[2], "--reason", name+", Datenträger 故障"); code != 0 {
 			t.Fatalf("%s: acknowledging it: exit code %d\n%s", name, code, printed)
 		}
-		if code, printed := n.runCommand(t, "audit", "verify"); code != 0 || !strings.Contains(printed, "operator:system/admin") || !strings.Contains(printed, name) {
+		if code, printed := n.RunCommand(t, "audit", "verify"); code != 0 || !strings.Contains(printed, "operator:system/admin") || !strings.Contains(printed, name) {
 			t.Errorf("%s, and acknowledged: exit code %d\n%s", name, code, printed)
 		}
-		if recorded := n.search(t, &warderv1.SearchAuditRequest{Action: "audit.acknowledge"}); len(recorded) != 1 {
+		if recorded := searchAuditLog(t, n, &warderv1.SearchAuditRequest{Action: "audit.acknowledge"}); len(recorded) != 1 {
 			t.Errorf("%s: %d records of the acknowledgement", name, len(recorded))
 		}
-		eventually(t, "the node has no warnings", func() error {
-			status, err := n.client.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
+		testnode.Eventually(t, "the node has no warnings", func() error {
+			status, err := n.Client.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
 			if err == nil && len(status.GetWarnings()) > 0 {
 				err = fmt.Errorf("%q", status.GetWarnings())
 			}
 			return err
 		})
 	}
-	if err := run.end(); err != nil {
+	if err := run.End(); err != nil {
 		t.Errorf("the node ended with %v", err)
 	}
 }
@@ -214,26 +187,26 @@ func TestLostAuditLogIsReported(t *testing.T) {
 // log may grow with their number. The refused request of a known caller must be recorded at once.
 func TestUnknownCallersDoNotFillTheAuditLog(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	stranger, mallory := n.caller(t, nil), n.workload(t, "default", "mallory")
-	forged := n.caller(t, forgedCertificate(t, &url.URL{Scheme: "spiffe", Host: trustDomain, Path: "/ns/system/operator/admin"}))
-	size, output, strangers := n.metric(t, "warder_audit_records"), len(n.output.String()), n.countedRefusals(t)
+	n := testnode.Start(t)
+	stranger, mallory := n.Caller(t, nil), n.Workload(t, "default", "mallory")
+	forged := n.Caller(t, forgedCertificate(t, &url.URL{Scheme: "spiffe", Host: testnode.TrustDomain, Path: "/ns/system/operator/admin"}))
+	size, output, strangers := n.Metric(t, "warder_audit_records"), len(n.Output.String()), n.CountedRefusals(t)
 	const times = 500
 	for range times / 2 {
-		n.checkReason(t, "no certificate", stranger, revealRPC, credentialOne, "UNAUTHENTICATED")
-		n.checkReason(t, "a forged certificate", forged, revealRPC, credentialOne, "CERTIFICATE_UNKNOWN")
+		n.CheckReason(t, "no certificate", stranger, testnode.RevealRPC, testnode.CredentialOne, "UNAUTHENTICATED")
+		n.CheckReason(t, "a forged certificate", forged, testnode.RevealRPC, testnode.CredentialOne, "CERTIFICATE_UNKNOWN")
 	}
-	if counted := n.countedRefusals(t) - strangers; counted != times {
+	if counted := n.CountedRefusals(t) - strangers; counted != times {
 		t.Errorf("%d of %d refusals are counted", counted, times)
 	}
-	if grown := n.metric(t, "warder_audit_records") - size; grown > 2*2 { // shared records are written every minute, which may have happened once or twice
+	if grown := n.Metric(t, "warder_audit_records") - size; grown > 2*2 { // shared records are written every minute, which may have happened once or twice
 		t.Errorf("%d refusals of unknown callers added %d records", times, grown)
 	}
-	if grown := len(n.output.String()) - output; grown > times {
+	if grown := len(n.Output.String()) - output; grown > times {
 		t.Errorf("%d refusals of unknown callers added %d bytes to the node's log", times, grown)
 	}
-	refused := n.post(t, mallory, revealRPC, credentialOne)
-	if found := n.search(t, &warderv1.SearchAuditRequest{RequestId: incidentOf(t, refused)}); len(found) != 1 || found[0].GetRecord().GetCount() != 0 {
+	refused := n.Post(t, mallory, testnode.RevealRPC, testnode.CredentialOne)
+	if found := searchAuditLog(t, n, &warderv1.SearchAuditRequest{RequestId: incidentOf(t, refused)}); len(found) != 1 || found[0].GetRecord().GetCount() != 0 {
 		t.Errorf("a known caller's refusal: %v", found)
 	}
 }
@@ -242,14 +215,14 @@ func TestUnknownCallersDoNotFillTheAuditLog(t *testing.T) {
 // that TestPolicy needs to explain the decision.
 func TestAuditRecordIsEnoughToExplainRefusal(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	ctx, admin := t.Context(), n.admin()
-	if err := admin.put(ctx, "trading", "clerks", `permit (principal in Group::"trading/clerks", action == Action::"identity.create", resource) when { context.kind == "workload" };`); err != nil {
+	n := testnode.Start(t)
+	ctx, admin := t.Context(), n.Admin()
+	if err := admin.Put(ctx, "trading", "clerks", `permit (principal in Group::"trading/clerks", action == Action::"identity.create", resource) when { context.kind == "workload" };`); err != nil {
 		t.Fatal(err)
 	}
-	clerk := n.createOperator(t, admin, "trading", "clerk", "clerks")
+	clerk := n.CreateOperator(t, admin, "trading", "clerk", "clerks")
 	var refused *client.Error
-	if err := clerk.create(ctx, operatorNamed("trading", "puppet")); !errors.As(err, &refused) {
+	if err := clerk.Create(ctx, testnode.OperatorNamed("trading", "puppet")); !errors.As(err, &refused) {
 		t.Fatalf("create an operator: %v", err)
 	}
 	found, err := admin.Audit.SearchAudit(ctx, &warderv1.SearchAuditRequest{RequestId: refused.Incident})

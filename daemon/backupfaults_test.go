@@ -12,124 +12,125 @@ import (
 	"warder/api/archive"
 	"warder/api/archive/storage"
 	"warder/api/recovery"
+	"warder/internal/e2e/testnode"
 )
 
-func (f *backupFixture) destination() storage.Folder {
-	return storage.Folder{Path: filepath.Join(f.dir, "backups")}
+func openDestination(f *testnode.Fixture) storage.Folder {
+	return storage.Folder{Path: filepath.Join(f.Dir, "backups")}
 }
 
 // backupKey computes the cluster's backup key from the shares.
-func (f *backupFixture) backupKey() *archive.Key {
+func backupKey(f *testnode.Fixture) *archive.Key {
 	var shares []recovery.Share
 	for _, name := range []string{"a.txt", "b.txt"} {
-		text, err := os.ReadFile(filepath.Join(f.dir, "shares", name))
-		f.check(err)
+		text, err := os.ReadFile(filepath.Join(f.Dir, "shares", name))
+		f.Check(err)
 		share, err := recovery.ParseShare(string(text))
-		f.check(err)
+		f.Check(err)
 		shares = append(shares, share)
 	}
 	combined, err := recovery.Combine(shares)
-	f.check(err)
+	f.Check(err)
 	key, err := archive.NewKey(combined.BackupKey())
-	f.check(err)
+	f.Check(err)
 	return key
 }
 
-// rewrite stores the state of a full backup again, with a changed manifest that author signs.
-func (f *backupFixture) rewrite(id string, to storage.Store, author *archive.Key, change func(*archive.Manifest)) {
-	ctx := f.t.Context()
-	m, err := archive.Load(ctx, f.destination(), id)
-	f.check(err)
-	state, err := io.ReadAll(m.OpenPart(ctx, f.destination(), f.backupKey(), m.State))
-	f.check(err)
+// rewriteBackup stores the state of a full backup again, with a changed manifest that author signs.
+func rewriteBackup(f *testnode.Fixture, id string, to storage.Store, author *archive.Key, change func(*archive.Manifest)) {
+	ctx := f.T.Context()
+	m, err := archive.Load(ctx, openDestination(f), id)
+	f.Check(err)
+	state, err := io.ReadAll(m.OpenPart(ctx, openDestination(f), backupKey(f), m.State))
+	f.Check(err)
 	change(m)
 	files := archive.NewPartWriter(ctx, to, author, archive.StatePart(m.ID))
 	_, err = files.Write(state)
-	f.check(err)
+	f.Check(err)
 	m.State, m.AuditLogs = files.Part, nil
-	f.check(author.Sign(m))
-	f.check(to.Put(ctx, m.FileName(), m.Bytes()))
+	f.Check(author.Sign(m))
+	f.Check(to.Put(ctx, m.FileName(), m.Bytes()))
 }
 
 func TestLaterBackupWithWrongStateDoesNotPreventARestore(t *testing.T) {
-	f := newBackupFixture(t)
-	good := f.backUp("", "full")
-	f.rewrite(f.backUp("--full", "full"), f.destination(), f.backupKey(), func(m *archive.Manifest) { m.StateHash[0] ^= 1 })
-	f.fails("backup verify", "does not match the hash")
-	f.loseDisk()
+	f := testnode.NewBackupFixture(t)
+	good := f.BackUp("", "full")
+	rewriteBackup(f, f.BackUp("--full", "full"), openDestination(f), backupKey(f), func(m *archive.Manifest) { m.StateHash[0] ^= 1 })
+	f.Fails("backup verify", "does not match the hash")
+	f.LoseDisk()
 	restore := "backup restore --socket $SOCKET --from $DIR/backups --yes "
-	f.fails(restore, "does not match the hash")
-	f.fails(restore+good, "cannot search the later backup", "--undo-revocations")
-	f.warder(restore + good + " --undo-revocations")
+	f.Fails(restore, "does not match the hash")
+	f.Fails(restore+good, "cannot search the later backup", "--undo-revocations")
+	f.Warder(restore + good + " --undo-revocations")
 }
 
 func TestBackupFromAWrongClockIsNotTheNewest(t *testing.T) {
-	f := newBackupFixture(t)
-	f.putSecret("leaked")
-	first, nextYear := f.backUp("", "full"), time.Now().AddDate(1, 0, 0)
-	f.rewrite(first, f.destination(), f.backupKey(), func(m *archive.Manifest) { m.ID, m.Time = archive.NewID(nextYear), nextYear })
-	f.warder("credential delete leaked --yes")
-	f.backUp("", "incremental")
-	f.loseDisk()
+	f := testnode.NewBackupFixture(t)
+	f.PutSecret("leaked")
+	first, nextYear := f.BackUp("", "full"), time.Now().AddDate(1, 0, 0)
+	rewriteBackup(f, first, openDestination(f), backupKey(f), func(m *archive.Manifest) { m.ID, m.Time = archive.NewID(nextYear), nextYear })
+	f.Warder("credential delete leaked --yes")
+	f.BackUp("", "incremental")
+	f.LoseDisk()
 	restore := "backup restore --socket $SOCKET --from $DIR/backups --dry-run "
-	f.warder(restore+first, "leaked was deleted", "in the future")
-	f.fails(restore, "in the future")
+	f.Warder(restore+first, "leaked was deleted", "in the future")
+	f.Fails(restore, "in the future")
 }
 
 func TestForgedCopyDoesNotSpoilTheNextRestore(t *testing.T) {
-	f := newBackupFixture(t)
+	f := testnode.NewBackupFixture(t)
 	attacker, err := archive.NewKey([]byte("attacker"))
-	f.check(err)
-	f.rewrite(f.backUp("", "full"), storage.Folder{Path: filepath.Join(f.dir, "forged")}, attacker, func(m *archive.Manifest) { m.Version = "\x1b[2J" })
-	f.warder("backup list --from $DIR/forged", "!\x1b")
-	f.loseDisk()
-	f.fails("backup restore --socket $SOCKET --from $DIR/forged --dry-run", "the backup is forged")
-	f.warder("backup restore --socket $SOCKET --from $DIR/backups --dry-run")
+	f.Check(err)
+	rewriteBackup(f, f.BackUp("", "full"), storage.Folder{Path: filepath.Join(f.Dir, "forged")}, attacker, func(m *archive.Manifest) { m.Version = "\x1b[2J" })
+	f.Warder("backup list --from $DIR/forged", "!\x1b")
+	f.LoseDisk()
+	f.Fails("backup restore --socket $SOCKET --from $DIR/forged --dry-run", "the backup is forged")
+	f.Warder("backup restore --socket $SOCKET --from $DIR/backups --dry-run")
 }
 
 func TestVerifyNoticesThatTheNewestBackupIsGone(t *testing.T) {
-	f := newBackupFixture(t)
-	f.backUp("", "full")
-	newest := f.backUp("", "incremental")
-	f.check(f.destination().Delete(t.Context(), "manifests/"+newest+".json"))
-	f.fails("backup verify", newest)
-	f.warder("status", "a backup failed")
+	f := testnode.NewBackupFixture(t)
+	f.BackUp("", "full")
+	newest := f.BackUp("", "incremental")
+	f.Check(openDestination(f).Delete(t.Context(), "manifests/"+newest+".json"))
+	f.Fails("backup verify", newest)
+	f.Warder("status", "a backup failed")
 }
 
 func TestNewSharesNeedANewBackup(t *testing.T) {
-	f := newBackupFixture(t)
-	old := f.backUp("", "full")
-	f.setUpRecovery("new")
-	f.warder("status", "cannot open the last verified backup")
-	f.warder("backup schedule --every 7d")
-	eventually(t, "a scheduled backup", func() error {
-		m, err := archive.Load(t.Context(), f.destination(), "")
+	f := testnode.NewBackupFixture(t)
+	old := f.BackUp("", "full")
+	f.SetUpRecovery("new")
+	f.Warder("status", "cannot open the last verified backup")
+	f.Warder("backup schedule --every 7d")
+	testnode.Eventually(t, "a scheduled backup", func() error {
+		m, err := archive.Load(t.Context(), openDestination(f), "")
 		if err == nil && m.ID == old {
 			return archive.ErrNotFound
 		}
 		return err
 	})
-	f.backUp("", "incremental")
-	f.warder("status", "!backup")
+	f.BackUp("", "incremental")
+	f.Warder("status", "!backup")
 }
 
 // The restored schedule would delete backups that the operator has decided to keep.
 func TestRestoreListsALongerRetention(t *testing.T) {
-	f := newBackupFixture(t)
-	f.backUp("", "full")
-	f.warder("backup schedule --keep 1d")
-	old := f.backUp("", "incremental")
-	f.warder("backup schedule --keep 365d")
-	f.backUp("", "incremental")
-	f.loseDisk()
-	f.fails("backup restore --socket $SOCKET --from $DIR/backups --yes "+old, "keep backups longer", "--undo-revocations")
+	f := testnode.NewBackupFixture(t)
+	f.BackUp("", "full")
+	f.Warder("backup schedule --keep 1d")
+	old := f.BackUp("", "incremental")
+	f.Warder("backup schedule --keep 365d")
+	f.BackUp("", "incremental")
+	f.LoseDisk()
+	f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes "+old, "keep backups longer", "--undo-revocations")
 }
 
 func TestNameInATarFileCannotControlTheTerminal(t *testing.T) {
-	f := &backupFixture{t: t, dir: t.TempDir(), node: newTestNode(t, "unused")}
+	f := &testnode.Fixture{T: t, Dir: t.TempDir(), Node: testnode.New(t, "unused")}
 	var file strings.Builder
-	f.check(tar.NewWriter(&file).WriteHeader(&tar.Header{Name: "\x1b[2J" + strings.Repeat("too long", 40)}))
-	if _, stderr, code := f.try("backup list --from -", file.String()); code == 0 || strings.Contains(stderr, "\x1b") {
+	f.Check(tar.NewWriter(&file).WriteHeader(&tar.Header{Name: "\x1b[2J" + strings.Repeat("too long", 40)}))
+	if _, stderr, code := f.Try("backup list --from -", file.String()); code == 0 || strings.Contains(stderr, "\x1b") {
 		t.Errorf("exit code %d: %q", code, stderr)
 	}
 }

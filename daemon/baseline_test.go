@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 
 	"warder/api/archive"
 	"warder/api/archive/storage"
+	"warder/internal/e2e/testnode"
 )
 
 var recordBaseline = flag.Bool("record-baseline", false, "write the data of this release to testdata/releases; `make baseline` does this")
@@ -89,95 +89,95 @@ func TestBackupsOfEveryReleaseOpen(t *testing.T) {
 	}
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) {
-			f := &backupFixture{t: t, dir: t.TempDir(), node: newTestNode(t, "new")}
-			runTar(t, "--no-same-owner", "-xzf", file, "-C", f.dir)
-			ids, err := archive.IDs(t.Context(), storage.Folder{Path: filepath.Join(f.dir, "backups")})
-			f.check(err)
-			f.warder("backup verify --from $DIR/backups $SHARES "+ids[1], "incremental", "records decrypted")
-			f.warder("backup audit one --from $DIR/backups $SHARES", canaryName)
+			f := &testnode.Fixture{T: t, Dir: t.TempDir(), Node: testnode.New(t, "new")}
+			testnode.RunTar(t, "--no-same-owner", "-xzf", file, "-C", f.Dir)
+			ids, err := archive.IDs(t.Context(), storage.Folder{Path: filepath.Join(f.Dir, "backups")})
+			f.Check(err)
+			f.Warder("backup verify --from $DIR/backups $SHARES "+ids[1], "incremental", "records decrypted")
+			f.Warder("backup audit one --from $DIR/backups $SHARES", testnode.CanaryName)
 			if file == backupsArchive("0.1.0") || file == backupsArchive("0.2.0") {
 				return
 			}
-			b := f.node.launchWithBaseline(t, f.dir)
-			f.node.socketClient(t)
-			f.warder("recovery run $SHARES --socket $SOCKET --from $DIR/backups --yes")
-			f.node.awaitReady(t)
-			f.node.checkCalls(t, b)
+			b := launchWithBaseline(t, f.Node, f.Dir)
+			f.Node.SocketClient(t)
+			f.Warder("recovery run $SHARES --socket $SOCKET --from $DIR/backups --yes")
+			f.Node.AwaitReady(t)
+			checkCalls(t, f.Node, b)
 		})
 	}
 }
 
 func checkBaseline(t *testing.T, file string, tarOptions ...string) {
-	n := newTestNode(t, "one")
-	runTar(t, append(tarOptions, "--no-same-owner", "-xzf", file, "-C", n.cfg.DataDir)...)
-	b := n.launchWithBaseline(t, n.cfg.DataDir)
-	n.awaitReady(t)
-	if entries, _ := n.callJSON(t, "AuditService/SearchAudit", `{"action":"credential.write"}`)["entries"].([]any); len(entries) == 0 {
+	n := testnode.New(t, "one")
+	testnode.RunTar(t, append(tarOptions, "--no-same-owner", "-xzf", file, "-C", n.Config.DataDir)...)
+	b := launchWithBaseline(t, n, n.Config.DataDir)
+	n.AwaitReady(t)
+	if entries, _ := n.CallJSON(t, "AuditService/SearchAudit", `{"action":"credential.write"}`)["entries"].([]any); len(entries) == 0 {
 		t.Error("a search does not find the release's audit records")
 	}
-	n.checkCalls(t, b)
-	n.wantNothingRebuilt(t)
+	checkCalls(t, n, b)
+	wantNothingRebuilt(t, n)
 }
 
 // launchWithBaseline starts a new test node at the time at which the baseline in dir was recorded, so that nothing has expired.
 // The node reaches no exchange, receiver or database, so its answers come only from the stored data.
-func (n *testNode) launchWithBaseline(t *testing.T, dir string) (b baseline) {
+func launchWithBaseline(t *testing.T, n *testnode.Node, dir string) (b baseline) {
 	text, err := os.ReadFile(filepath.Join(dir, baselineFile))
-	failOn(t, err)
-	failOn(t, json.Unmarshal(text, &b))
+	testnode.FailOn(t, err)
+	testnode.FailOn(t, json.Unmarshal(text, &b))
 	key, err := x509.ParsePKCS8PrivateKey(b.Key)
-	failOn(t, err)
-	n.operator = n.caller(t, &tls.Certificate{Certificate: b.Certificate, PrivateKey: key})
+	testnode.FailOn(t, err)
+	n.Operator = n.Caller(t, &tls.Certificate{Certificate: b.Certificate, PrivateKey: key})
 	age := time.Since(b.Recorded)
-	n.clock = func() time.Time { return time.Now().Add(-age) }
-	n.launch(t)
+	n.Clock = func() time.Time { return time.Now().Add(-age) }
+	n.Launch(t)
 	return b
 }
 
-func (n *testNode) checkCalls(t *testing.T, b baseline) {
+func checkCalls(t *testing.T, n *testnode.Node, b baseline) {
 	for i, call := range b.Others {
-		who := n.caller(t, nil)
+		who := n.Caller(t, nil)
 		if call.Certificate != nil {
 			key, err := x509.ParsePKCS8PrivateKey(call.Key)
-			failOn(t, err)
-			who = n.caller(t, &tls.Certificate{Certificate: call.Certificate, PrivateKey: key})
+			testnode.FailOn(t, err)
+			who = n.Caller(t, &tls.Certificate{Certificate: call.Certificate, PrivateKey: key})
 		}
-		who.token = call.Token
-		if got := n.post(t, who, "/warder.v1."+call.Method, call.Request); got.status != call.Status {
-			t.Errorf("caller %d, %s: got %d %s, want %d", i, call.Method, got.status, got.body, call.Status)
+		who.Token = call.Token
+		if got := n.Post(t, who, "/warder.v1."+call.Method, call.Request); got.Status != call.Status {
+			t.Errorf("caller %d, %s: got %d %s, want %d", i, call.Method, got.Status, got.Body, call.Status)
 		}
 	}
 	for _, call := range b.Calls {
-		if err := n.repeat(t, call); err != nil {
+		if err := repeatCall(t, n, call); err != nil {
 			t.Error(err)
 		}
 	}
 	for _, call := range b.AfterCrash {
-		eventually(t, "the node has cleaned up", func() error { return n.repeat(t, call) })
+		testnode.Eventually(t, "the node has cleaned up", func() error { return repeatCall(t, n, call) })
 	}
 }
 
-// repeat makes a recorded call, and returns an error if it gets another answer.
-func (n *testNode) repeat(t *testing.T, call recordedCall) error {
+// repeatCall makes a recorded call, and returns an error if it gets another answer.
+func repeatCall(t *testing.T, n *testnode.Node, call recordedCall) error {
 	t.Helper()
-	if got := n.answerTo(t, call.Method, call.Request); call.Answer != nil && !containsJSON(got, call.Answer) {
+	if got := answerTo(t, n, call.Method, call.Request); call.Answer != nil && !containsJSON(got, call.Answer) {
 		return fmt.Errorf("%s %s:\ngot  %v\nwant %v", call.Method, call.Request, got, call.Answer)
 	}
 	return nil
 }
 
-func (n *testNode) answerTo(t *testing.T, method, body string) any {
+func answerTo(t *testing.T, n *testnode.Node, method, body string) any {
 	t.Helper()
 	if !strings.HasPrefix(method, "/") {
-		return n.callJSON(t, method, body)
+		return n.CallJSON(t, method, body)
 	}
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+n.cfg.API.Advertise+method, nil)
-	failOn(t, err)
-	got := n.caller(t, nil).ask(t, request)
-	if got.status != http.StatusOK {
-		t.Fatalf("%s: %s", method, got.body)
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+n.Config.API.Advertise+method, nil)
+	testnode.FailOn(t, err)
+	got := n.Caller(t, nil).Ask(t, request)
+	if got.Status != http.StatusOK {
+		t.Fatalf("%s: %s", method, got.Body)
 	}
-	return string(got.body)
+	return string(got.Body)
 }
 
 // containsJSON reports whether got equals want, except that its objects may have more members.
@@ -194,24 +194,4 @@ func containsJSON(got, want any) bool {
 		return slices.EqualFunc(list, want, containsJSON)
 	}
 	return got == want
-}
-
-// callJSON makes a linearizable call as the operator, and returns the decoded answer.
-func (n *testNode) callJSON(t *testing.T, method, body string) (decoded map[string]any) {
-	t.Helper()
-	request := n.request(t.Context(), n.operator, "/warder.v1."+method, []byte(body))
-	request.Header.Set("Warder-Consistency", "linearizable")
-	got := n.operator.ask(t, request)
-	if got.status != http.StatusOK {
-		t.Fatalf("%s %s: %s\n%s", method, body, got.body, n.output)
-	}
-	failOn(t, json.Unmarshal(got.body, &decoded))
-	return decoded
-}
-
-func runTar(t *testing.T, args ...string) {
-	t.Helper()
-	if out, err := exec.CommandContext(t.Context(), "tar", args...).CombinedOutput(); err != nil {
-		t.Fatalf("tar: %v\n%s", err, out)
-	}
 }

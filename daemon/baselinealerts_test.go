@@ -7,33 +7,34 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 	"warder/internal/stubreceiver"
 )
 
 // createBaselineAlerts stores an alert, a response, a decoy and a receiver. It returns calls that read them.
 // No bot is in their namespace, so no further alert can appear there.
-func (n *testNode) createBaselineAlerts(t *testing.T) (calls []recordedCall) {
+func createBaselineAlerts(t *testing.T, n *testnode.Node) (calls []recordedCall) {
 	const namespace, hook = `"namespace":"watched"`, `"namespace":"watched","name":"hook"`
 	const url = "aHR0cHM6Ly8xMjcuMC4wLjEv" // https://127.0.0.1/, which gets no message
-	n.callJSON(t, "CredentialService/PutCredential", `{`+hook+`,"profile":"static","fields":[{"name":"url","value":"`+url+`"}]}`)
-	n.callJSON(t, "NotificationService/PutReceiver", `{`+hook+`,"type":"slack","credential":"hook","events":["loss-limit"]}`)
-	n.callJSON(t, "AlertService/SetAlertResponse", `{`+namespace+`,"kind":"decoy","response":"ALERT_RESPONSE_RECORD"}`)
-	n.callJSON(t, "AlertService/SetDecoy", `{`+hook+`,"decoy":true}`)
-	n.callJSON(t, "CredentialService/RevealCredential", `{`+hook+`}`)
-	eventually(t, "the decoy has raised an alert", func() error {
-		if alerts, _ := n.callJSON(t, "AlertService/ListAlerts", `{`+namespace+`}`)["alerts"].([]any); len(alerts) == 0 {
+	n.CallJSON(t, "CredentialService/PutCredential", `{`+hook+`,"profile":"static","fields":[{"name":"url","value":"`+url+`"}]}`)
+	n.CallJSON(t, "NotificationService/PutReceiver", `{`+hook+`,"type":"slack","credential":"hook","events":["loss-limit"]}`)
+	n.CallJSON(t, "AlertService/SetAlertResponse", `{`+namespace+`,"kind":"decoy","response":"ALERT_RESPONSE_RECORD"}`)
+	n.CallJSON(t, "AlertService/SetDecoy", `{`+hook+`,"decoy":true}`)
+	n.CallJSON(t, "CredentialService/RevealCredential", `{`+hook+`}`)
+	testnode.Eventually(t, "the decoy has raised an alert", func() error {
+		if alerts, _ := n.CallJSON(t, "AlertService/ListAlerts", `{`+namespace+`}`)["alerts"].([]any); len(alerts) == 0 {
 			return errors.New("there is no alert")
 		}
 		return nil
 	})
 	for _, method := range []string{"AlertService/ListAlerts", "AlertService/GetAlertSettings", "NotificationService/ListReceivers"} {
-		calls = append(calls, n.readBack(t, method, `{`+namespace+`}`, "kinds")) // a later release can have more kinds
+		calls = append(calls, readBack(t, n, method, `{`+namespace+`}`, "kinds")) // a later release can have more kinds
 	}
 	return calls
 }
 
 // createBaselineReceivers stores the newer types of receivers. One is paused, and one will pass a halt's message to one of two mailboxes.
-func (n *testNode) createBaselineReceivers(t *testing.T) []recordedCall {
+func createBaselineReceivers(t *testing.T, n *testnode.Node) []recordedCall {
 	receivers := stubreceiver.New(t)
 	receivers.SetMail(stubreceiver.Mail{Refusals: map[string]string{"b@example.com": "450 later"}})
 	receivers.Refuse("discord", func(w http.ResponseWriter, _ *http.Request) {
@@ -51,13 +52,13 @@ func (n *testNode) createBaselineReceivers(t *testing.T) []recordedCall {
 		for name, value := range fields {
 			request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: []byte(value)})
 		}
-		_, err := n.client.Credentials.PutCredential(t.Context(), request)
-		failOn(t, err)
-		n.callJSON(t, "NotificationService/PutReceiver", fmt.Sprintf(`{"namespace":%q,"name":%q,"type":%[2]q,"credential":%[2]q,"events":[%s]}`, r.namespace, r.kind, r.events))
+		_, err := n.Client.Credentials.PutCredential(t.Context(), request)
+		testnode.FailOn(t, err)
+		n.CallJSON(t, "NotificationService/PutReceiver", fmt.Sprintf(`{"namespace":%q,"name":%q,"type":%[2]q,"credential":%[2]q,"events":[%s]}`, r.namespace, r.kind, r.events))
 	}
-	n.checkReason(t, "test a receiver", n.operator, "/warder.v1.NotificationService/TestReceiver", `{"namespace":"chats","name":"discord"}`, "ILLEGAL_STATE")
+	n.CheckReason(t, "test a receiver", n.Operator, "/warder.v1.NotificationService/TestReceiver", `{"namespace":"chats","name":"discord"}`, "ILLEGAL_STATE")
 	return []recordedCall{
-		n.readBack(t, "NotificationService/ListReceivers", `{"namespace":"chats"}`, "failure"),
+		readBack(t, n, "NotificationService/ListReceivers", `{"namespace":"chats"}`, "failure"),
 		{"NotificationService/ListReceivers", `{"namespace":"trading"}`, map[string]any{"receivers": []any{
 			map[string]any{"type": "email", "waiting": 1}, map[string]any{"type": "heartbeat"},
 		}}},

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"warder/internal/e2e/testnode"
 )
 
 // format0Commit is the last commit that wrote the formats of package internal/format0.
@@ -30,31 +32,31 @@ func recordFormat0(t *testing.T, program string) {
 	if _, err := os.Stat(archive); err == nil {
 		t.Fatalf("%s exists, and a baseline must not change", archive)
 	}
-	n, config := newTestNode(t, "one"), filepath.Join(t.TempDir(), "warder.yaml")
-	failOn(t, os.WriteFile(config, fmt.Appendf(nil, "node: one\ndata_dir: %s\ntrust_domain: %s\ndev: true\napi:\n  listen: [%q]\ncluster:\n  listen: %s\naudit:\n  anchor_interval: 1s\n",
-		n.cfg.DataDir, trustDomain, n.cfg.API.Advertise, n.cfg.Cluster.Listen), 0o600))
+	n, config := testnode.New(t, "one"), filepath.Join(t.TempDir(), "warder.yaml")
+	testnode.FailOn(t, os.WriteFile(config, fmt.Appendf(nil, "node: one\ndata_dir: %s\ntrust_domain: %s\ndev: true\napi:\n  listen: [%q]\ncluster:\n  listen: %s\naudit:\n  anchor_interval: 1s\n",
+		n.Config.DataDir, testnode.TrustDomain, n.Config.API.Advertise, n.Config.Cluster.Listen), 0o600))
 	server := exec.CommandContext(t.Context(), program, "server", "--config", config)
-	server.Stderr = n.output
-	failOn(t, server.Start())
-	n.initCluster(t)
-	calls, others := n.createFormat0Records(t)
-	eventually(t, "the audit log has an anchor", func() error {
-		if n.callJSON(t, "AuditService/ListAuditAnchors", `{}`)["anchors"] == nil {
+	server.Stderr = n.Output
+	testnode.FailOn(t, server.Start())
+	n.InitCluster(t)
+	calls, others := createFormat0Records(t, n)
+	testnode.Eventually(t, "the audit log has an anchor", func() error {
+		if n.CallJSON(t, "AuditService/ListAuditAnchors", `{}`)["anchors"] == nil {
 			return errors.New("it has none")
 		}
 		return nil
 	})
-	failOn(t, server.Process.Signal(syscall.SIGTERM))
-	failOn(t, server.Wait())
-	key, err := x509.MarshalPKCS8PrivateKey(n.operator.certificate.PrivateKey)
-	failOn(t, err)
-	text, err := json.MarshalIndent(baseline{time.Now(), n.operator.certificate.Certificate, key, calls, others, nil}, "", " ")
-	failOn(t, err)
-	failOn(t, os.WriteFile(filepath.Join(n.cfg.DataDir, baselineFile), text, 0o600))
-	runTar(t, "--sparse", "--numeric-owner", "-czf", archive, "-C", n.cfg.DataDir, ".")
+	testnode.FailOn(t, server.Process.Signal(syscall.SIGTERM))
+	testnode.FailOn(t, server.Wait())
+	key, err := x509.MarshalPKCS8PrivateKey(n.Operator.Certificate.PrivateKey)
+	testnode.FailOn(t, err)
+	text, err := json.MarshalIndent(baseline{time.Now(), n.Operator.Certificate.Certificate, key, calls, others, nil}, "", " ")
+	testnode.FailOn(t, err)
+	testnode.FailOn(t, os.WriteFile(filepath.Join(n.Config.DataDir, baselineFile), text, 0o600))
+	testnode.RunTar(t, "--sparse", "--numeric-owner", "-czf", archive, "-C", n.Config.DataDir, ".")
 }
 
-func (n *testNode) createFormat0Records(t *testing.T) (calls []recordedCall, others []callOfOther) {
+func createFormat0Records(t *testing.T, n *testnode.Node) (calls []recordedCall, others []callOfOther) {
 	const (
 		secret  = `"namespace":"default","name":"secret"`
 		wrapped = `"namespace":"default","name":"wrapped","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256"`
@@ -67,7 +69,7 @@ func (n *testNode) createFormat0Records(t *testing.T) (calls []recordedCall, oth
 	workload := func(name string) string {
 		return fmt.Sprintf(`{"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"default","name":%q}}`, name)
 	}
-	bot, revoked, disabled := n.workload(t, "default", "bot"), n.workload(t, "default", "revoked"), n.workload(t, "default", "disabled")
+	bot, revoked, disabled := n.Workload(t, "default", "bot"), n.Workload(t, "default", "revoked"), n.Workload(t, "default", "disabled")
 	for _, call := range [][2]string{
 		{"CredentialService/PutCredential", `{` + secret + `,"profile":"static","fields":[{"name":"value","value":"b25l"}]}`},
 		{"CredentialService/RotateCredential", `{` + secret + `,"fields":[{"name":"value","value":"dHdv"}],"grace":"3600s"}`},
@@ -80,23 +82,23 @@ func (n *testNode) createFormat0Records(t *testing.T) (calls []recordedCall, oth
 		{"IdentityService/RevokeIdentity", workload("revoked")},
 		{"IdentityService/DisableIdentity", workload("disabled")},
 	} {
-		n.callJSON(t, call[0], call[1])
+		n.CallJSON(t, call[0], call[1])
 	}
 	const issue = `{"ttl":"600s","grants":[{"actions":["credential.reveal"],"resource":{"type":"credential",` + secret + `}}]}`
-	withToken, withRevokedToken := n.withToken(t, bot, issue), n.withToken(t, bot, issue)
-	payload, err := base64.RawURLEncoding.DecodeString(strings.Split(withRevokedToken.token, ".")[1])
-	failOn(t, err)
+	withToken, withRevokedToken := n.WithToken(t, bot, issue), n.WithToken(t, bot, issue)
+	payload, err := base64.RawURLEncoding.DecodeString(strings.Split(withRevokedToken.Token, ".")[1])
+	testnode.FailOn(t, err)
 	var claims struct{ JTI string }
-	failOn(t, json.Unmarshal(payload, &claims))
-	n.callJSON(t, "TokenService/RevokeToken", fmt.Sprintf(`{"id":%q,"expiresAt":%q}`, claims.JTI, time.Now().Add(time.Hour).UTC().Format(time.RFC3339)))
-	for _, who := range []caller{bot, revoked, disabled, withToken, withRevokedToken} {
-		key, err := x509.MarshalPKCS8PrivateKey(who.certificate.PrivateKey)
-		failOn(t, err)
-		status := n.post(t, who, "/warder.v1."+reveal, `{`+secret+`}`).status
-		others = append(others, callOfOther{who.certificate.Certificate, key, who.token, reveal, `{` + secret + `}`, status})
+	testnode.FailOn(t, json.Unmarshal(payload, &claims))
+	n.CallJSON(t, "TokenService/RevokeToken", fmt.Sprintf(`{"id":%q,"expiresAt":%q}`, claims.JTI, time.Now().Add(time.Hour).UTC().Format(time.RFC3339)))
+	for _, who := range []testnode.Caller{bot, revoked, disabled, withToken, withRevokedToken} {
+		key, err := x509.MarshalPKCS8PrivateKey(who.Certificate.PrivateKey)
+		testnode.FailOn(t, err)
+		status := n.Post(t, who, "/warder.v1."+reveal, `{`+secret+`}`).Status
+		others = append(others, callOfOther{who.Certificate.Certificate, key, who.Token, reveal, `{` + secret + `}`, status})
 	}
-	enrolment := n.callJSON(t, "DeviceService/CreateEnrolmentToken", `{"namespace":"default","name":"meter","ttl":"3600s"}`)
-	_, csr := newRequest(t)
+	enrolment := n.CallJSON(t, "DeviceService/CreateEnrolmentToken", `{"namespace":"default","name":"meter","ttl":"3600s"}`)
+	_, csr := testnode.NewCSR(t)
 	others = append(others, callOfOther{
 		Method: "DeviceService/EnrolDevice", Status: 200,
 		Request: fmt.Sprintf(`{"token":%q,"csr":%q}`, enrolment["token"], base64.StdEncoding.EncodeToString(csr)),
@@ -110,7 +112,7 @@ func (n *testNode) createFormat0Records(t *testing.T) (calls []recordedCall, oth
 		{"PolicyService/GetPolicy", `{"namespace":"system","name":"bootstrap"}`},
 		{"IdentityService/GetIdentity", workload("bot")}, {"IdentityService/GetIdentity", workload("revoked")}, {"IdentityService/GetIdentity", workload("disabled")},
 	} {
-		answer := n.callJSON(t, call[0], call[1])
+		answer := n.CallJSON(t, call[0], call[1])
 		for _, rewritten := range []string{"credential", "identity"} { // the migration gives these records a new revision
 			if record, ok := answer[rewritten].(map[string]any); ok {
 				delete(record, "revision")
@@ -120,7 +122,7 @@ func (n *testNode) createFormat0Records(t *testing.T) (calls []recordedCall, oth
 	}
 	const listAudit, firstTen = "AuditService/ListAuditEntries", `{"count":10}`
 	return append(calls,
-		recordedCall{listAudit, firstTen, map[string]any{"leaves": n.callJSON(t, listAudit, firstTen)["leaves"]}},
+		recordedCall{listAudit, firstTen, map[string]any{"leaves": n.CallJSON(t, listAudit, firstTen)["leaves"]}},
 		recordedCall{"KeyService/SignWithKey", `{` + wrapped + `,"digest":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}`, nil},
 		recordedCall{"CredentialService/RotateCredential", `{` + secret + `,"fields":[{"name":"value","value":"Zm91cg=="}]}`, nil},
 		recordedCall{"ClusterService/RotateData", `{}`, nil},

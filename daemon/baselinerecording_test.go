@@ -19,6 +19,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/internal/e2e/testnode"
 	"warder/internal/stubexchange"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -106,75 +107,75 @@ func writeBaseline(t *testing.T) {
 	var db atomic.Pointer[kv.DB]
 	var hasCrashed atomic.Bool
 	n, exchange := newNodeWithStubExchange(t)
-	f, loopback := &backupFixture{t: t, dir: t.TempDir(), node: n}, []string{"127.0.0.1/32"}
-	n.cfg.Cluster.SnapshotEntries, n.cfg.Databases.PrivateNetworks, n.cfg.Notify.PrivateNetworks = 64, loopback, loopback
-	n.cfg.Backup.Destination = filepath.Join(f.dir, "backups")
-	n.wrapLog = func(inner kv.Log) kv.Log { return failingLog{inner, &hasCrashed} }
-	n.features = []daemon.Feature{{Name: "baseline", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
+	f, loopback := &testnode.Fixture{T: t, Dir: t.TempDir(), Node: n}, []string{"127.0.0.1/32"}
+	n.Config.Cluster.SnapshotEntries, n.Config.Databases.PrivateNetworks, n.Config.Notify.PrivateNetworks = 64, loopback, loopback
+	n.Config.Backup.Destination = filepath.Join(f.Dir, "backups")
+	n.WrapLog = func(inner kv.Log) kv.Log { return failingLog{inner, &hasCrashed} }
+	n.Features = []daemon.Feature{{Name: "baseline", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
 		db.Store(node.DB)
 		return feature.Parts{}
 	}}}
-	run := n.launch(t)
-	n.initCluster(t)
-	eventually(t, "all features are on, and the node has saved a snapshot", func() error {
-		n.callJSON(t, "UpgradeService/SetUpgradeHold", `{}`) // adds a log entry
-		features, _ := n.callJSON(t, "UpgradeService/GetUpgradeStatus", `{}`)["features"].([]any)
-		snapshots, _ := filepath.Glob(filepath.Join(n.cfg.DataDir, "raft", "snapshots", "*.snapshot"))
+	run := n.Launch(t)
+	n.InitCluster(t)
+	testnode.Eventually(t, "all features are on, and the node has saved a snapshot", func() error {
+		n.CallJSON(t, "UpgradeService/SetUpgradeHold", `{}`) // adds a log entry
+		features, _ := n.CallJSON(t, "UpgradeService/GetUpgradeStatus", `{}`)["features"].([]any)
+		snapshots, _ := filepath.Glob(filepath.Join(n.Config.DataDir, "raft", "snapshots", "*.snapshot"))
 		if len(snapshots) == 0 || len(features) < len(version.Current().Features) {
 			return fmt.Errorf("snapshots: %v, features: %v", snapshots, features)
 		}
 		return nil
 	})
-	f.warder("recovery setup --socket $SOCKET --threshold 2 --holder a --holder b --holder c --yes --out $DIR/shares")
-	reserveTurnover := n.createBaselineTurnover(t)
-	b := baseline{Certificate: n.operator.certificate.Certificate, Calls: n.createBaselineRecords(t, exchange)}
-	f.backUp("--socket $SOCKET", "full")
-	failOn(t, run.end())
+	f.Warder("recovery setup --socket $SOCKET --threshold 2 --holder a --holder b --holder c --yes --out $DIR/shares")
+	reserveTurnover := createBaselineTurnover(t, n)
+	b := baseline{Certificate: n.Operator.Certificate.Certificate, Calls: createBaselineRecords(t, n, exchange)}
+	f.BackUp("--socket $SOCKET", "full")
+	testnode.FailOn(t, run.End())
 
-	run = n.launch(t)
-	n.awaitReady(t)
-	eventually(t, "the node has stored all records", func() error { return findMissingRecords(t.Context(), db.Load(), version.CrashRefunds) })
-	n.callJSON(t, "CredentialService/GetCredential", `{"namespace":"default","name":"`+canaryName+`"}`) // for the end of the audit log
+	run = n.Launch(t)
+	n.AwaitReady(t)
+	testnode.Eventually(t, "the node has stored all records", func() error { return findMissingRecords(t.Context(), db.Load(), version.CrashRefunds) })
+	n.CallJSON(t, "CredentialService/GetCredential", `{"namespace":"default","name":"`+testnode.CanaryName+`"}`) // for the end of the audit log
 	afterCrash := reserveTurnover()
-	f.backUp("--socket $SOCKET", "incremental")
+	f.BackUp("--socket $SOCKET", "incremental")
 	hasCrashed.Store(true)
-	failOn(t, findMissingRecords(t.Context(), db.Load(), ""))
-	failOn(t, run.end())
+	testnode.FailOn(t, findMissingRecords(t.Context(), db.Load(), ""))
+	testnode.FailOn(t, run.End())
 
 	var err error
 	b.Recorded = time.Now()
-	b.Key, err = x509.MarshalPKCS8PrivateKey(n.operator.certificate.PrivateKey)
-	failOn(t, err)
+	b.Key, err = x509.MarshalPKCS8PrivateKey(n.Operator.Certificate.PrivateKey)
+	testnode.FailOn(t, err)
 	recovered := b
 	recovered.Calls = slices.DeleteFunc(slices.Clone(b.Calls), func(c recordedCall) bool { return strings.HasPrefix(c.Method, "AuditService/") }) // a new node has a new log
-	recovered.write(t, f.dir)
-	runTar(t, "--numeric-owner", "-czf", backupsArchive(version.Release), "-C", f.dir, "backups", "shares/a.txt", "shares/c.txt", baselineFile)
+	recovered.write(t, f.Dir)
+	testnode.RunTar(t, "--numeric-owner", "-czf", backupsArchive(version.Release), "-C", f.Dir, "backups", "shares/a.txt", "shares/c.txt", baselineFile)
 	b.AfterCrash = []recordedCall{afterCrash}
-	b.write(t, n.cfg.DataDir)
-	runTar(t, "--sparse", "--numeric-owner", "-czf", baselineArchive(version.Release), "-C", n.cfg.DataDir, ".")
+	b.write(t, n.Config.DataDir)
+	testnode.RunTar(t, "--sparse", "--numeric-owner", "-czf", baselineArchive(version.Release), "-C", n.Config.DataDir, ".")
 }
 
 func (b baseline) write(t *testing.T, dir string) {
 	text, err := json.MarshalIndent(b, "", " ")
-	failOn(t, err)
-	failOn(t, os.WriteFile(filepath.Join(dir, baselineFile), text, 0o600))
+	testnode.FailOn(t, err)
+	testnode.FailOn(t, os.WriteFile(filepath.Join(dir, baselineFile), text, 0o600))
 }
 
 // newNodeWithStubExchange returns a node that reaches exchanges only through a stub.
-func newNodeWithStubExchange(t *testing.T) (*testNode, *stubexchange.Server) {
-	exchange, err := stubexchange.New(realKey)
-	failOn(t, err)
+func newNodeWithStubExchange(t *testing.T) (*testnode.Node, *stubexchange.Server) {
+	exchange, err := stubexchange.New(testnode.RealKey)
+	testnode.FailOn(t, err)
 	proxy := httptest.NewServer(exchange)
 	t.Cleanup(proxy.Close)
-	n := newTestNode(t, "one")
-	n.cfg.Brokers.Proxy, n.cfg.Brokers.CAFile = proxy.Listener.Addr().String(), filepath.Join(t.TempDir(), "exchanges.pem")
-	failOn(t, os.WriteFile(n.cfg.Brokers.CAFile, exchange.CA(), 0o600))
+	n := testnode.New(t, "one")
+	n.Config.Brokers.Proxy, n.Config.Brokers.CAFile = proxy.Listener.Addr().String(), filepath.Join(t.TempDir(), "exchanges.pem")
+	testnode.FailOn(t, os.WriteFile(n.Config.Brokers.CAFile, exchange.CA(), 0o600))
 	return n, exchange
 }
 
 // readBack makes a call, and records its answer without the members of some names, at any depth.
 // It always leaves out revisions, which change whenever a record is written again, as in a recovery.
-func (n *testNode) readBack(t *testing.T, method, request string, without ...string) recordedCall {
+func readBack(t *testing.T, n *testnode.Node, method, request string, without ...string) recordedCall {
 	t.Helper()
 	var remove func(any)
 	remove = func(value any) {
@@ -189,19 +190,19 @@ func (n *testNode) readBack(t *testing.T, method, request string, without ...str
 			}
 		}
 	}
-	got := n.answerTo(t, method, request)
+	got := answerTo(t, n, method, request)
 	remove(got)
 	return recordedCall{method, request, got}
 }
 
 // awaitAnswer repeats a call until its answer, printed as a map, has a text. It asks once in a second, to keep the audit log small.
-func (n *testNode) awaitAnswer(t *testing.T, method, request, text string) {
+func awaitAnswer(t *testing.T, n *testnode.Node, method, request, text string) {
 	t.Helper()
 	var next time.Time
 	var got string
-	eventually(t, method+" answers "+text, func() error {
+	testnode.Eventually(t, method+" answers "+text, func() error {
 		if time.Now().After(next) {
-			next, got = time.Now().Add(time.Second), fmt.Sprint(n.callJSON(t, method, request))
+			next, got = time.Now().Add(time.Second), fmt.Sprint(n.CallJSON(t, method, request))
 		}
 		if !strings.Contains(got, text) {
 			return errors.New(got)

@@ -1,6 +1,8 @@
 package daemon_test
 
 import (
+	"crypto/rand"
+	"crypto/x509"
 	"encoding/base64"
 	"fmt"
 	"slices"
@@ -9,14 +11,15 @@ import (
 
 	"golang.org/x/crypto/acme"
 
+	"warder/internal/e2e/testnode"
 	"warder/internal/stubexchange"
 )
 
 // createBaselineRecords stores records of many kinds, and returns calls that read and change them. Add each new kind here.
 // No later release may have a reason to give another answer, so leave texts for people and the results of later checks out of it.
-func (n *testNode) createBaselineRecords(t *testing.T, exchange *stubexchange.Server) (calls []recordedCall) {
-	first := slices.Concat(n.createBaselineTrading(t, exchange), n.createBaselineReceivers(t)) // the halt below becomes a message
-	bodies := requests(t, "default")
+func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) (calls []recordedCall) {
+	first := slices.Concat(createBaselineTrading(t, n, exchange), createBaselineReceivers(t, n)) // the halt below becomes a message
+	bodies := testnode.SampleRequests(t, "default")
 	const trading = `"scope":{"namespace":"trading","credential":"binance"}` // only a credential that can trade can be halted
 	bodies["RiskService/HaltTrading"], bodies["RiskService/ResumeTrading"] = `{`+trading+`,"reason":"none"}`, `{`+trading+`}`
 	for _, method := range []string{
@@ -25,20 +28,20 @@ func (n *testNode) createBaselineRecords(t *testing.T, exchange *stubexchange.Se
 		"RiskService/HaltTrading", "TokenService/RevokeToken", "DeviceService/CreateEnrolmentToken", "ClusterService/CreateJoinToken",
 		"IssuerService/AddIssuer", "RotationService/SetKeySchedule", "ExchangeService/PutExchangeProfile",
 	} {
-		n.callJSON(t, method, bodies[method])
+		n.CallJSON(t, method, bodies[method])
 	}
-	n.addApp(t, "admin")
-	n.addSecurityKey(t, "admin")
+	n.AddApp(t, "admin")
+	n.AddSecurityKey(t, "admin")
 	const admin = `{"principal":{"kind":"PRINCIPAL_KIND_OPERATOR","namespace":"system","name":"admin"}}`
 	const wrapped = `"namespace":"default","name":"wrapped","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256"`
-	n.callJSON(t, "KeyService/CreateKey", `{`+wrapped+`,"custody":"KEY_CUSTODY_HSM","purpose":"KEY_PURPOSE_FIRMWARE",
+	n.CallJSON(t, "KeyService/CreateKey", `{`+wrapped+`,"custody":"KEY_CUSTODY_HSM","purpose":"KEY_PURPOSE_FIRMWARE",
 		"owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"}}`)
-	token := n.callJSON(t, "TokenService/IssueToken", fmt.Sprintf(`{"ttl":"600s","grants":[{"actions":["key.read"],"resource":{"type":"key","namespace":"default","name":%q}}]}`, canaryName))
+	token := n.CallJSON(t, "TokenService/IssueToken", fmt.Sprintf(`{"ttl":"600s","grants":[{"actions":["key.read"],"resource":{"type":"key","namespace":"default","name":%q}}]}`, testnode.CanaryName))
 	bodies["TokenService/InspectToken"] = fmt.Sprintf(`{"token":%q}`, token["token"])
 	const listAudit, firstThree = "AuditService/ListAuditEntries", `{"count":3}`
 	calls = []recordedCall{
-		n.readBack(t, "FactorService/ListFactors", admin),
-		{listAudit, firstThree, map[string]any{"leaves": n.callJSON(t, listAudit, firstThree)["leaves"]}},
+		readBack(t, n, "FactorService/ListFactors", admin),
+		{listAudit, firstThree, map[string]any{"leaves": n.CallJSON(t, listAudit, firstThree)["leaves"]}},
 		{"KeyService/SignWithKey", `{` + wrapped + `,"digest":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}`, nil},
 	}
 
@@ -46,27 +49,27 @@ func (n *testNode) createBaselineRecords(t *testing.T, exchange *stubexchange.Se
 		"IdentityService/ListIdentities", "PolicyService/GetPolicy", "CredentialService/RevealCredential", "KeyService/GetKey", "KeyService/SignWithKey",
 		"RiskService/GetLimit", "RiskService/ListHalts", "TokenService/InspectToken", "RecoveryService/GetRecovery",
 	} {
-		calls = append(calls, n.readBack(t, method, bodies[method], "notLimited"))
+		calls = append(calls, readBack(t, n, method, bodies[method], "notLimited"))
 	}
 	const large = `"namespace":"default","name":"large"`
-	n.callJSON(t, "CredentialService/PutCredential", `{`+large+`,"profile":"static","fields":[{"name":"empty"},{"name":"key","value":"a2V5"}]}`)
-	calls = append(calls, n.readBack(t, "CredentialService/RevealCredential", `{`+large+`}`))
+	n.CallJSON(t, "CredentialService/PutCredential", `{`+large+`,"profile":"static","fields":[{"name":"empty"},{"name":"key","value":"a2V5"}]}`)
+	calls = append(calls, readBack(t, n, "CredentialService/RevealCredential", `{`+large+`}`))
 	const imported = `"namespace":"default","name":"imported"` // its field has {"mount":"secret","path":"imported"}
-	n.callJSON(t, "CredentialService/PutCredential", `{`+imported+`,"profile":"static","fields":[{"name":"warder.vault","value":"eyJtb3VudCI6InNlY3JldCIsInBhdGgiOiJpbXBvcnRlZCJ9"}]}`)
-	n.callJSON(t, "CredentialService/DeleteCredential", `{`+imported+`}`)
-	calls = append(calls, n.readBack(t, "CredentialService/ListVaultFolder", `{"namespace":"default","mount":"secret","deleted":true}`))
+	n.CallJSON(t, "CredentialService/PutCredential", `{`+imported+`,"profile":"static","fields":[{"name":"warder.vault","value":"eyJtb3VudCI6InNlY3JldCIsInBhdGgiOiJpbXBvcnRlZCJ9"}]}`)
+	n.CallJSON(t, "CredentialService/DeleteCredential", `{`+imported+`}`)
+	calls = append(calls, readBack(t, n, "CredentialService/ListVaultFolder", `{"namespace":"default","mount":"secret","deleted":true}`))
 	const postQuantum = `"namespace":"default","name":"post-quantum","algorithm":"KEY_ALGORITHM_ML_DSA_44"`
-	n.callJSON(t, "KeyService/CreateKey", `{`+postQuantum+`,"custody":"KEY_CUSTODY_SEALED","purpose":"KEY_PURPOSE_ORDER",
+	n.CallJSON(t, "KeyService/CreateKey", `{`+postQuantum+`,"custody":"KEY_CUSTODY_SEALED","purpose":"KEY_PURPOSE_ORDER",
 		"owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"}}`)
 	calls = append(calls, recordedCall{"KeyService/SignWithKey", `{` + postQuantum + `,"message":"AA=="}`, nil})
-	calls = append(calls, n.createBaselineEncryption(t, bodies)...)
-	calls = append(calls, n.createBaselineAlerts(t)...)
-	calls = append(calls, n.createBaselineDevices(t, bodies)...)
-	calls = append(calls, n.createBaselineEnrolment(t)...)
-	calls = append(calls, n.createBaselineACME(t))
+	calls = append(calls, createBaselineEncryption(t, n, bodies)...)
+	calls = append(calls, createBaselineAlerts(t, n)...)
+	calls = append(calls, createBaselineDevices(t, n, bodies)...)
+	calls = append(calls, createBaselineEnrolment(t, n)...)
+	calls = append(calls, createBaselineACME(t, n))
 	calls = append(calls, first...)
-	calls = append(calls, n.createBaselineApproval(t), n.createBaselineLogin(t), n.createBaselineProfile(t), n.createBaselinePolicy(t))
-	calls = append(calls, n.createBaselineDatabase(t)...)
+	calls = append(calls, createBaselineApproval(t, n), createBaselineLogin(t, n), createBaselineProfile(t, n), createBaselinePolicy(t, n))
+	calls = append(calls, createBaselineDatabase(t, n)...)
 	for _, method := range []string{"IdentityService/IssueCertificate", "CredentialService/RotateCredential", "RiskService/ResumeTrading", "ClusterService/RotateData"} {
 		calls = append(calls, recordedCall{Method: method, Request: bodies[method]})
 	}
@@ -74,26 +77,26 @@ func (n *testNode) createBaselineRecords(t *testing.T, exchange *stubexchange.Se
 }
 
 // createBaselineDevices stores a device CA, a profile, a revoked and a deleted device, a series of delegated tokens, and the history of the key "wrapped".
-func (n *testNode) createBaselineDevices(t *testing.T, bodies map[string]string) (calls []recordedCall) {
+func createBaselineDevices(t *testing.T, n *testnode.Node, bodies map[string]string) (calls []recordedCall) {
 	for _, method := range []string{"FirmwareService/SignImage", "FirmwareService/ListSignatures", "FirmwareService/CertifyKey"} {
-		bodies[method] = strings.Replace(bodies[method], canaryName, "wrapped", 1)
+		bodies[method] = strings.Replace(bodies[method], testnode.CanaryName, "wrapped", 1)
 	}
 	for _, method := range []string{"DeviceCAService/CreateDeviceCA", "DeviceCAService/PutDeviceProfile", "FleetService/ImportDevices", "FleetService/SetDeviceState",
 		"DelegationService/IssueDelegatedToken", "FirmwareService/SignImage", "FirmwareService/CertifyKey"} {
-		n.callJSON(t, method, bodies[method])
+		n.CallJSON(t, method, bodies[method])
 	}
-	n.callJSON(t, "DeviceCAService/CreateDeviceCA", strings.Replace(bodies["DeviceCAService/CreateDeviceCA"], canaryName, "successor", 1))
-	for _, issuer := range []string{canaryName, "successor"} {
-		n.callJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"default","name":"`+canaryName+`","ca":"`+issuer+`","subject":"CN={name}",
+	n.CallJSON(t, "DeviceCAService/CreateDeviceCA", strings.Replace(bodies["DeviceCAService/CreateDeviceCA"], testnode.CanaryName, "successor", 1))
+	for _, issuer := range []string{testnode.CanaryName, "successor"} {
+		n.CallJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"default","name":"`+testnode.CanaryName+`","ca":"`+issuer+`","subject":"CN={name}",
 			"lifetime":"60s","server":true,"ipAddresses":["192.0.2.40"]}}`)
 	}
 	for _, method := range []string{"FleetService/ImportDevices", "FleetService/DeleteDevice"} {
-		n.callJSON(t, method, strings.ReplaceAll(bodies[method], canaryName, "deleted"))
+		n.CallJSON(t, method, strings.ReplaceAll(bodies[method], testnode.CanaryName, "deleted"))
 	}
 	for _, method := range []string{"DeviceCAService/ListDeviceCAs", "FleetService/GetDevice", "FleetService/ListDevices"} {
-		calls = append(calls, n.readBack(t, method, bodies[method]))
+		calls = append(calls, readBack(t, n, method, bodies[method]))
 	}
-	calls = append(calls, n.readBack(t, "/device-ca/default/"+canaryName+".issuers", ""))
+	calls = append(calls, readBack(t, n, "/device-ca/default/"+testnode.CanaryName+".issuers", ""))
 	for _, method := range []string{"FirmwareService/ListSignatures", "FirmwareService/SignImage", "DelegationService/IssueDelegatedToken"} {
 		calls = append(calls, recordedCall{Method: method, Request: bodies[method]})
 	}
@@ -102,63 +105,94 @@ func (n *testNode) createBaselineDevices(t *testing.T, bodies map[string]string)
 
 // createBaselineEnrolment stores a device with its profile's groups, and a CA that ends soon. EST must still choose the older profile,
 // although this one comes first by name.
-func (n *testNode) createBaselineEnrolment(t *testing.T) []recordedCall {
+func createBaselineEnrolment(t *testing.T, n *testnode.Node) []recordedCall {
 	const name = `"namespace":"assembly","name":"press"`
-	n.callJSON(t, "DeviceCAService/CreateDeviceCA", `{`+name+`,"subject":"CN=presses","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","custody":"KEY_CUSTODY_SEALED",
+	n.CallJSON(t, "DeviceCAService/CreateDeviceCA", `{`+name+`,"subject":"CN=presses","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","custody":"KEY_CUSTODY_SEALED",
 		"lifetime":"864000s","crlLifetime":"604800s"}`)
-	n.callJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{`+name+`,"ca":"press","subject":"CN={name}","lifetime":"604800s","groups":["presses"]}}`)
-	token := n.callJSON(t, "DeviceService/CreateEnrolmentToken", `{`+name+`,"ttl":"3600s","profile":"press","groups":["own"],"revokeEarlier":true}`)["token"]
-	_, csr := newRequest(t)
-	n.checkReason(t, "enrol", n.caller(t, nil), "/warder.v1.DeviceService/EnrolDevice", fmt.Sprintf(`{"token":%q,"csr":%q}`, token, base64.StdEncoding.EncodeToString(csr)), "")
+	n.CallJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{`+name+`,"ca":"press","subject":"CN={name}","lifetime":"604800s","groups":["presses"]}}`)
+	token := n.CallJSON(t, "DeviceService/CreateEnrolmentToken", `{`+name+`,"ttl":"3600s","profile":"press","groups":["own"],"revokeEarlier":true}`)["token"]
+	_, csr := testnode.NewCSR(t)
+	n.CheckReason(t, "enrol", n.Caller(t, nil), "/warder.v1.DeviceService/EnrolDevice", fmt.Sprintf(`{"token":%q,"csr":%q}`, token, base64.StdEncoding.EncodeToString(csr)), "")
 	return []recordedCall{
-		n.readBack(t, "FleetService/GetDevice", `{`+name+`}`, "lastContact"),
-		n.readBack(t, "IdentityService/GetIdentity", `{"principal":{"kind":"PRINCIPAL_KIND_DEVICE",`+name+`}}`),
-		n.readBack(t, "/.well-known/est/cacerts", ""),
+		readBack(t, n, "FleetService/GetDevice", `{`+name+`}`, "lastContact"),
+		readBack(t, n, "IdentityService/GetIdentity", `{"principal":{"kind":"PRINCIPAL_KIND_DEVICE",`+name+`}}`),
+		readBack(t, n, "/.well-known/est/cacerts", ""),
 	}
 }
 
 // createBaselineACME stores an unused key, and an account with a certificate.
-func (n *testNode) createBaselineACME(t *testing.T) recordedCall {
+func createBaselineACME(t *testing.T, n *testnode.Node) recordedCall {
 	const broker = `"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"assembly","name":"broker"}`
-	n.callJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"assembly","name":"servers","ca":"press","subject":"CN={name}",
+	n.CallJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"assembly","name":"servers","ca":"press","subject":"CN={name}",
 		"lifetime":"604800s","server":true,"acme":true}}`)
-	n.callJSON(t, "IdentityService/CreateIdentity", `{`+broker+`}`)
-	n.permit(t, "assembly", "broker", `permit (principal == Workload::"assembly/broker", action == Action::"acme.order", resource);`)
+	n.CallJSON(t, "IdentityService/CreateIdentity", `{`+broker+`}`)
+	n.Permit(t, "assembly", "broker", `permit (principal == Workload::"assembly/broker", action == Action::"acme.order", resource);`)
 	var key map[string]any
 	for range 2 {
-		key = n.callJSON(t, "ACMEService/CreateACMEKey", `{`+broker+`,"profile":"servers","ttl":"86400s"}`)
+		key = n.CallJSON(t, "ACMEService/CreateACMEKey", `{`+broker+`,"profile":"servers","ttl":"86400s"}`)
 	}
 	secret, _ := base64.RawURLEncoding.DecodeString(key["hmacKey"].(string))
-	accountKey, _ := newRequest(t)
-	c := &acme.Client{Key: accountKey, DirectoryURL: key["directoryUrl"].(string), HTTPClient: newESTClient(t, n, nil).Client}
+	accountKey, _ := testnode.NewCSR(t)
+	c := &acme.Client{Key: accountKey, DirectoryURL: key["directoryUrl"].(string), HTTPClient: n.Caller(t, nil).HTTP}
 	_, err := c.Register(t.Context(), &acme.Account{ExternalAccountBinding: &acme.ExternalAccountBinding{KID: key["keyId"].(string), Key: secret}}, acme.AcceptTOS)
-	if err != nil {
-		t.Fatal(err)
-	}
-	acmeFixture{fleetFixture: fleetFixture{&backupFixture{t: t}}}.certificate(c, "mqtt.assembly.example")
-	return n.readBack(t, "ACMEService/ListACMEAccounts", `{"namespace":"assembly"}`)
+	testnode.FailOn(t, err)
+	const name = "mqtt.assembly.example"
+	order, err := c.AuthorizeOrder(t.Context(), acme.DomainIDs(name))
+	testnode.FailOn(t, err)
+	serverKey, _ := testnode.NewCSR(t)
+	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: []string{name}}, serverKey)
+	testnode.FailOn(t, err)
+	_, _, err = c.CreateOrderCert(t.Context(), order.FinalizeURL, request, true)
+	testnode.FailOn(t, err)
+	return readBack(t, n, "ACMEService/ListACMEAccounts", `{"namespace":"assembly"}`)
 }
 
 // createBaselineProfile stores the profile of an exchange, with keys that release 0.2.0 does not know, and a credential for it.
-func (n *testNode) createBaselineProfile(t *testing.T) recordedCall {
+func createBaselineProfile(t *testing.T, n *testnode.Node) recordedCall {
 	const file = `{name: shop, title: Shop, hosts: [shop.example.com], public_hosts: [data.example.com], spot_needs_coins: true,
  sample_url: "https://shop.example.com/balance", secret_fields: {api_key: utf8}, clock: {unit: s, window: 30s},
  schemes: [{name: key, signature_covers: [], place: [{at: "header:Key", value: "cred('api_key')"}]}],
  refusals: [{status: 403, body: '"{message}"'}], endpoints: [{methods: [GET], paths: [/balance], class: read}]}`
-	n.callJSON(t, "ExchangeService/PutExchangeProfile", fmt.Sprintf(`{"file":%q}`, file))
-	n.callJSON(t, "CredentialService/PutCredential", `{"namespace":"shop","name":"key","profile":"shop@1","fields":[{"name":"api_key","value":"a2V5"}]}`)
+	n.CallJSON(t, "ExchangeService/PutExchangeProfile", fmt.Sprintf(`{"file":%q}`, file))
+	n.CallJSON(t, "CredentialService/PutCredential", `{"namespace":"shop","name":"key","profile":"shop@1","fields":[{"name":"api_key","value":"a2V5"}]}`)
 	return recordedCall{"ExchangeService/GetExchangeProfile", `{"profile":"shop@1"}`, map[string]any{
 		"file": file, "profile": map[string]any{"credentials": []any{"shop/key"}, "exchange": map[string]any{"title": "Shop"}},
 	}}
 }
 
 // createBaselinePolicy stores a policy with the actions and types of release 0.3.0. If it does not compile, its namespace denies every call.
-func (n *testNode) createBaselinePolicy(t *testing.T) recordedCall {
-	n.permit(t, "shop", "web", `permit (principal is Workload, action in [Action::"key.encrypt", Action::"key.decrypt", Action::"key.rewrap"], resource);
+func createBaselinePolicy(t *testing.T, n *testnode.Node) recordedCall {
+	n.Permit(t, "shop", "web", `permit (principal is Workload, action in [Action::"key.encrypt", Action::"key.decrypt", Action::"key.rewrap"], resource);
 permit (principal is Workload, action == Action::"database.connect", resource == DatabaseRole::"shop/app");
 forbid (principal == Operator::"shop/guest", action == Action::"database.write", resource is Database);
 forbid (principal == Operator::"shop/guest", action == Action::"trading.close", resource);
 permit (principal == Workload::"shop/web", action == Action::"credential.reveal", resource) when { context.vault_path like "secret/prod/*" };
 permit (principal == Workload::"shop/rotator", action == Action::"credential.rotate", resource);`)
-	return n.readBack(t, "PolicyService/GetPolicy", `{"namespace":"shop","name":"web"}`)
+	return readBack(t, n, "PolicyService/GetPolicy", `{"namespace":"shop","name":"web"}`)
+}
+
+// createBaselineDatabase stores a database, a role and a user. The server will be gone when the calls are repeated.
+func createBaselineDatabase(t *testing.T, n *testnode.Node) []recordedCall {
+	const role, namespace = `"namespace":"shop","name":"app"`, `{"namespace":"shop"}`
+	password := base64.StdEncoding.EncodeToString([]byte(testnode.CanarySecret))
+	n.CallJSON(t, "DatabaseService/PutDatabase", fmt.Sprintf(`{%s,"address":%q,"dbname":"postgres","admin":"warder","password":%q,"tls":"DATABASE_TLS_DISABLE"}`, role, testnode.StartDatabase(t).Address, password))
+	n.CallJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app","addresses":["pooler.invalid"]}`)
+	n.CallJSON(t, "DatabaseService/CreateDatabaseUser", `{`+role+`,"program":"web","start":"1"}`)
+	n.CallJSON(t, "DatabaseService/RotateDatabasePassword", `{`+role+`}`)
+	return []recordedCall{
+		readBack(t, n, "DatabaseService/ListDatabases", namespace, "failure", "survivesOutage"), readBack(t, n, "DatabaseService/ListDatabaseUsers", namespace),
+	}
+}
+
+// createBaselineEncryption stores a key that encrypts, with a lowest version, and returns calls that need it.
+func createBaselineEncryption(t *testing.T, n *testnode.Node, bodies map[string]string) []recordedCall {
+	const key = `"namespace":"default","name":"` + testnode.CanaryName + `-aes"`
+	for _, method := range []string{"EncryptionService/CreateEncryptionKey", "EncryptionService/SetMinKeyVersion"} {
+		n.CallJSON(t, method, bodies[method])
+	}
+	encrypted := n.CallJSON(t, "EncryptionService/Encrypt", `{`+key+`,"plaintext":"ZGF0YQ==","associatedData":"cm93"}`)
+	n.CallJSON(t, "KeyService/RotateKey", `{`+key+`}`)
+	decrypt := fmt.Sprintf(`{%s,"ciphertext":%q,"associatedData":"cm93"}`, key, encrypted["ciphertext"])
+	awaitAnswer(t, n, "KeyService/GetKey", `{`+key+`}`, "encryptions:1 ")
+	return []recordedCall{readBack(t, n, "EncryptionService/Decrypt", decrypt), readBack(t, n, "KeyService/GetKey", `{`+key+`}`)}
 }

@@ -11,21 +11,22 @@ import (
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/e2e/testnode"
 	"warder/internal/stubexchange"
 )
 
 const baselineOwner = `"identity":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"trading","name":"bot"}`
 
 // createBaselineTrading stores limits, accounts, a journal and the states of bots. It returns calls that read them.
-func (n *testNode) createBaselineTrading(t *testing.T, exchange *stubexchange.Server) []recordedCall {
-	n.workload(t, "trading", "bot")
-	return slices.Concat(n.createBaselineFormerAccount(t, exchange), n.createBaselineMissingCoins(t), n.createBaselineAccount(t, exchange),
-		n.createBaselineLimits(t), n.createBaselineJournal(t), n.createBaselineCredit(t), n.createBaselineBotStates(t))
+func createBaselineTrading(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) []recordedCall {
+	n.Workload(t, "trading", "bot")
+	return slices.Concat(createBaselineFormerAccount(t, n, exchange), createBaselineMissingCoins(t, n), createBaselineAccount(t, n, exchange),
+		createBaselineLimits(t, n), createBaselineJournal(t, n), createBaselineCredit(t, n), createBaselineBotStates(t, n))
 }
 
 // readAccount records some members of an account's description.
-func (n *testNode) readAccount(t *testing.T, name string, members ...string) recordedCall {
-	account, kept := n.callJSON(t, "RiskService/GetAccount", `{`+name+`}`), map[string]any{}
+func readAccount(t *testing.T, n *testnode.Node, name string, members ...string) recordedCall {
+	account, kept := n.CallJSON(t, "RiskService/GetAccount", `{`+name+`}`), map[string]any{}
 	for _, member := range members {
 		if kept[member] = account[member]; fmt.Sprint(account[member]) == "[]" {
 			t.Fatalf("the account has no %s: %v", member, account)
@@ -35,52 +36,52 @@ func (n *testNode) readAccount(t *testing.T, name string, members ...string) rec
 }
 
 // awaitAccount lets the node read an account until its description has a text.
-func (n *testNode) awaitAccount(t *testing.T, name, text string) {
-	n.awaitAnswer(t, "RiskService/GetAccount", `{`+name+`,"refresh":true}`, text)
+func awaitAccount(t *testing.T, n *testnode.Node, name, text string) {
+	awaitAnswer(t, n, "RiskService/GetAccount", `{`+name+`,"refresh":true}`, text)
 }
 
-// createBaselineFormerAccount stores coins in the account of an earlier key. It gives realKey a new account, so it must come first.
-func (n *testNode) createBaselineFormerAccount(t *testing.T, exchange *stubexchange.Server) []recordedCall {
+// createBaselineFormerAccount stores coins in the account of an earlier key. It gives RealKey a new account, so it must come first.
+func createBaselineFormerAccount(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) []recordedCall {
 	const name = `"namespace":"trading","name":"moved"`
-	exchange.ReplaceKey(stubexchange.Key{ID: "former-key", Secret: realKey.Secret})
-	putBinanceKey(t, n.client, "trading", "moved", "former-key")
-	n.callJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000"}}`)
-	n.callJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"BTCUSDT","quantity":"0.01"}`)
-	n.awaitAccount(t, name, "readAt")
-	exchange.ReplaceKey(realKey)
-	_, err := n.client.Credentials.RotateCredential(t.Context(), &warderv1.RotateCredentialRequest{Namespace: "trading", Name: "moved", Fields: binanceFields(realKey.ID)})
-	failOn(t, err)
-	n.callJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"BTCUSDT","quantity":"0.02"}`)
-	return []recordedCall{n.readAccount(t, name, "coins", "notices")}
+	exchange.ReplaceKey(stubexchange.Key{ID: "former-key", Secret: testnode.RealKey.Secret})
+	testnode.PutBinanceKey(t, n.Client, "trading", "moved", "former-key")
+	n.CallJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000"}}`)
+	n.CallJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"BTCUSDT","quantity":"0.01"}`)
+	awaitAccount(t, n, name, "readAt")
+	exchange.ReplaceKey(testnode.RealKey)
+	_, err := n.Client.Credentials.RotateCredential(t.Context(), &warderv1.RotateCredentialRequest{Namespace: "trading", Name: "moved", Fields: testnode.BinanceFields(testnode.RealKey.ID)})
+	testnode.FailOn(t, err)
+	n.CallJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"BTCUSDT","quantity":"0.02"}`)
+	return []recordedCall{readAccount(t, n, name, "coins", "notices")}
 }
 
 // createBaselineMissingCoins stores a bot that has lost the coins that its account lacks. The node is sure of that after 15 seconds.
-func (n *testNode) createBaselineMissingCoins(t *testing.T) []recordedCall {
+func createBaselineMissingCoins(t *testing.T, n *testnode.Node) []recordedCall {
 	const name = `"namespace":"trading","name":"lacking"`
-	putBinanceKey(t, n.client, "trading", "lacking", realKey.ID)
-	n.callJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000000"}}`)
-	n.callJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"BTCUSDT","quantity":"12"}`)
-	n.awaitAccount(t, name, "quantity:10 ")
-	return []recordedCall{n.readAccount(t, name, "coins")}
+	testnode.PutBinanceKey(t, n.Client, "trading", "lacking", testnode.RealKey.ID)
+	n.CallJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000000"}}`)
+	n.CallJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"BTCUSDT","quantity":"12"}`)
+	awaitAccount(t, n, name, "quantity:10 ")
+	return []recordedCall{readAccount(t, n, name, "coins")}
 }
 
 // createBaselineAccount stores a credential with an environment, a position limit, and a bot's own coins.
-func (n *testNode) createBaselineAccount(t *testing.T, exchange *stubexchange.Server) []recordedCall {
+func createBaselineAccount(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) []recordedCall {
 	const name = `"namespace":"trading","name":"binance"`
 	exchange.Account("binance").SetBalance("spot", "ETH", 2e15) // or a reading would take the bot's coins away
-	putBinanceKey(t, n.client, "trading", "binance", realKey.ID)
-	n.callJSON(t, "CredentialService/SetCredentialEnvironment", `{`+name+`,"environment":"production"}`)
-	n.callJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","noBorrowing":true,"sellInDoubt":true,"maxDailyLoss":"500","closeOnLoss":true}}`)
-	n.callJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"BTCUSDT","quantity":"0.025"}`)
-	n.callJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"ETHUSDT","quantity":"1000000000000000"}`)
+	testnode.PutBinanceKey(t, n.Client, "trading", "binance", testnode.RealKey.ID)
+	n.CallJSON(t, "CredentialService/SetCredentialEnvironment", `{`+name+`,"environment":"production"}`)
+	n.CallJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","noBorrowing":true,"sellInDoubt":true,"maxDailyLoss":"500","closeOnLoss":true}}`)
+	n.CallJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"BTCUSDT","quantity":"0.025"}`)
+	n.CallJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"ETHUSDT","quantity":"1000000000000000"}`)
 	return []recordedCall{
 		{"CredentialService/GetCredential", `{` + name + `}`, map[string]any{"credential": map[string]any{"environment": "production"}}},
-		n.readBack(t, "RiskService/GetLimit", `{`+name+`}`, "notLimited"), n.readAccount(t, name, "coins"),
+		readBack(t, n, "RiskService/GetLimit", `{`+name+`}`, "notLimited"), readAccount(t, n, name, "coins"),
 	}
 }
 
 // createBaselineLimits stores a limit with each setting that the other ones lack.
-func (n *testNode) createBaselineLimits(t *testing.T) (calls []recordedCall) {
+func createBaselineLimits(t *testing.T, n *testnode.Node) (calls []recordedCall) {
 	for _, l := range []struct{ name, profile, settings string }{
 		{"kraken", "kraken", `"deadMan":"60s"`},
 		{"dedicated", "bybit", `"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","maxDrawdown":"2500","dedicatedAccount":true,"noFeeExcess":true,"withoutQuorum":"3600s"`},
@@ -88,72 +89,72 @@ func (n *testNode) createBaselineLimits(t *testing.T) (calls []recordedCall) {
 		{"hyperliquid", "hyperliquid", `"maxPriceDeviation":"5","allowSlippage":true`},
 	} {
 		name := fmt.Sprintf(`"namespace":"trading","name":%q`, l.name)
-		n.putBaselineKey(t, "trading", l.name, l.profile)
-		n.callJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,`+l.settings+`}}`)
-		calls = append(calls, n.readBack(t, "RiskService/GetLimit", `{`+name+`}`, "notLimited"))
+		putBaselineKey(t, n, "trading", l.name, l.profile)
+		n.CallJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,`+l.settings+`}}`)
+		calls = append(calls, readBack(t, n, "RiskService/GetLimit", `{`+name+`}`, "notLimited"))
 	}
 	return calls
 }
 
-func (n *testNode) putBaselineKey(t *testing.T, namespace, name, profile string) {
-	fields := binanceFields(realKey.ID)
+func putBaselineKey(t *testing.T, n *testnode.Node, namespace, name, profile string) {
+	fields := testnode.BinanceFields(testnode.RealKey.ID)
 	if profile == "hyperliquid" {
-		address, key := realKey.Wallet()
+		address, key := testnode.RealKey.Wallet()
 		fields = []*warderv1.SecretField{{Name: "api_key", Value: []byte(address)}, {Name: "private_key", Value: []byte(key)}}
 	}
-	_, err := n.client.Credentials.PutCredential(t.Context(), &warderv1.PutCredentialRequest{Namespace: namespace, Name: name, Profile: profile, Fields: fields})
-	failOn(t, err)
+	_, err := n.Client.Credentials.PutCredential(t.Context(), &warderv1.PutCredentialRequest{Namespace: namespace, Name: name, Profile: profile, Fields: fields})
+	testnode.FailOn(t, err)
 }
 
 // createBaselineBot stores a credential, a limit, a policy and a workload of one name. order sends a spot order in the form of Binance and MEXC.
-func (n *testNode) createBaselineBot(t *testing.T, name, profile, settings string) (order func(params string, want gateway.Outcome)) {
-	n.putBaselineKey(t, "default", name, profile)
-	n.callJSON(t, "RiskService/SetLimit", fmt.Sprintf(`{"limit":{"namespace":"default","name":%q,"symbols":["BTCUSDT"],%s}}`, name, settings))
-	n.permit(t, "default", name, fmt.Sprintf(`permit (principal == Workload::"default/%s", action == Action::"credential.use", resource);`, name))
-	b := n.botWith(t, name, name)
+func createBaselineBot(t *testing.T, n *testnode.Node, name, profile, settings string) (order func(params string, want gateway.Outcome)) {
+	putBaselineKey(t, n, "default", name, profile)
+	n.CallJSON(t, "RiskService/SetLimit", fmt.Sprintf(`{"limit":{"namespace":"default","name":%q,"symbols":["BTCUSDT"],%s}}`, name, settings))
+	n.Permit(t, "default", name, fmt.Sprintf(`permit (principal == Workload::"default/%s", action == Action::"credential.use", resource);`, name))
+	b := n.BotWith(t, name, name)
 	return func(params string, want gateway.Outcome) {
-		request := b.sign("POST", "/api/v3/order", params)
+		request := b.Sign("POST", "/api/v3/order", params)
 		if profile == "mexc" {
-			request.URL, request.Header = strings.Replace(request.URL, "binance", "mexc", 1), http.Header{"X-Mexc-Apikey": {b.key}}
+			request.URL, request.Header = strings.Replace(request.URL, "binance", "mexc", 1), http.Header{"X-Mexc-Apikey": {b.Key}}
 		}
-		if got := b.send(t, request); got.outcome != want || want == gateway.Answered && got.status != http.StatusOK {
+		if got := b.Send(t, request); got.Outcome != want || want == gateway.Answered && got.Status != http.StatusOK {
 			t.Fatalf("%s sends %s: %+v", name, params, got)
 		}
 	}
 }
 
 // createBaselineJournal stores a day's result, a fill, and an open stop.
-func (n *testNode) createBaselineJournal(t *testing.T) []recordedCall {
+func createBaselineJournal(t *testing.T, n *testnode.Node) []recordedCall {
 	const name = `"namespace":"default","name":"journal"`
 	const request = `{` + name + `}`
-	order := n.createBaselineBot(t, "journal", "binance", `"markets":["spot"],"maxDailyLoss":"500","approveAbove":"1000","noRepeats":true`)
-	order(limitOrder, gateway.Answered)
-	n.awaitAccount(t, name, "quantity:0.000999")
+	order := createBaselineBot(t, n, "journal", "binance", `"markets":["spot"],"maxDailyLoss":"500","approveAbove":"1000","noRepeats":true`)
+	order(testnode.LimitOrder, gateway.Answered)
+	awaitAccount(t, n, name, "quantity:0.000999")
 	order("symbol=BTCUSDT&side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&quantity=0.0009&price=40000&stopPrice=41000", gateway.Answered)
-	n.awaitAccount(t, name, "inOpenSales:0.0009")
-	day := n.callJSON(t, "JournalService/GetResults", request)["days"].([]any)[0].(map[string]any)
+	awaitAccount(t, n, name, "inOpenSales:0.0009")
+	day := n.CallJSON(t, "JournalService/GetResults", request)["days"].([]any)[0].(map[string]any)
 	return []recordedCall{
-		n.readAccount(t, name, "coins"), n.readBack(t, "JournalService/ListFills", request, "notCovered"),
+		readAccount(t, n, name, "coins"), readBack(t, n, "JournalService/ListFills", request, "notCovered"),
 		{"JournalService/GetResults", request, map[string]any{"days": []any{map[string]any{"date": day["date"], "since": day["since"]}}}},
 	}
 }
 
 // createBaselineCredit stores an open purchase at a broker whose orders Warder does not follow.
-func (n *testNode) createBaselineCredit(t *testing.T) []recordedCall {
+func createBaselineCredit(t *testing.T, n *testnode.Node) []recordedCall {
 	const name = `"namespace":"default","name":"credit"`
-	order := n.createBaselineBot(t, "credit", "mexc", `"maxOrderValue":"500","sellInDoubt":true,"rates":[{"kind":"TRADING_RATE_KIND_VALUE_PER_DAY","limit":"10000"}]`)
+	order := createBaselineBot(t, n, "credit", "mexc", `"maxOrderValue":"500","sellInDoubt":true,"rates":[{"kind":"TRADING_RATE_KIND_VALUE_PER_DAY","limit":"10000"}]`)
 	order("symbol=BTCUSDT&side=BUY&type=LIMIT&quantity=0.001&price=49000", gateway.Answered)
-	n.awaitAccount(t, name, "credit:0.001")
-	return []recordedCall{n.readAccount(t, name, "coins")}
+	awaitAccount(t, n, name, "credit:0.001")
+	return []recordedCall{readAccount(t, n, name, "coins")}
 }
 
 // createBaselineBotStates stores an agent's report and a bot's refused order. Its call also shows the other bots as trading.
-func (n *testNode) createBaselineBotStates(t *testing.T) []recordedCall {
-	reporter := n.dial(t, n.workload(t, "trading", "reporter")) // not one of the bots, which would be offline a minute after the report
+func createBaselineBotStates(t *testing.T, n *testnode.Node) []recordedCall {
+	reporter := n.Dial(t, n.Workload(t, "trading", "reporter")) // not one of the bots, which would be offline a minute after the report
 	_, err := client.Service(reporter, warderv1connect.NewAlertServiceClient).ReportAgent(t.Context(), &warderv1.ReportAgentRequest{})
-	failOn(t, err)
-	order := n.createBaselineBot(t, "refused", "binance", `"approveAbove":"10"`)
-	order(limitOrder, gateway.Refused)
+	testnode.FailOn(t, err)
+	order := createBaselineBot(t, n, "refused", "binance", `"approveAbove":"10"`)
+	order(testnode.LimitOrder, gateway.Refused)
 	state := func(credential, state string) any { return map[string]any{"credential": credential, "state": state} }
 	return []recordedCall{{"BotStatusService/ListBotStatuses", `{"namespace":"default"}`, map[string]any{"bots": []any{
 		state("default/crashed", "trading"), state("default/credit", "trading"), state("default/journal", "trading"), state("default/refused", "idle"),
@@ -162,9 +163,9 @@ func (n *testNode) createBaselineBotStates(t *testing.T) []recordedCall {
 
 // createBaselineTurnover stores a bot with a turnover, and an order. reserve sends another, for which the node reserves more than it spends.
 // If the node crashes in the next seconds, the returned call shows that its next process has given the rest back.
-func (n *testNode) createBaselineTurnover(t *testing.T) (reserve func() recordedCall) {
+func createBaselineTurnover(t *testing.T, n *testnode.Node) (reserve func() recordedCall) {
 	const params = "symbol=BTCUSDT&side=BUY&type=LIMIT&quantity=0.001&price=50000"
-	order := n.createBaselineBot(t, "crashed", "mexc", `"countFills":true,"rates":[{"kind":"TRADING_RATE_KIND_VALUE_PER_DAY","limit":"100000"}]`)
+	order := createBaselineBot(t, n, "crashed", "mexc", `"countFills":true,"rates":[{"kind":"TRADING_RATE_KIND_VALUE_PER_DAY","limit":"100000"}]`)
 	order(params, gateway.Answered)
 	return func() recordedCall {
 		order(params, gateway.Answered)

@@ -22,61 +22,62 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/e2e/testnode"
 	"warder/internal/stubreceiver"
 )
 
 const confirmChanges = `@second_factor("each") forbid (principal, action, resource) when { context.loosens || context.reveals };`
 
 // newGuardedFixture returns a node with a bot under a limit and a halt, and with the receiver default/desk.
-func newGuardedFixture(t *testing.T) notifiedFixture {
+func newGuardedFixture(t *testing.T) testnode.NotifiedFixture {
 	t.Parallel()
-	f := notifiedFixture{&backupFixture{t: t, dir: t.TempDir()}, stubreceiver.New(t)}
-	f.node = newTestNode(t, "one")
+	f := testnode.NotifiedFixture{&testnode.Fixture{T: t, Dir: t.TempDir()}, stubreceiver.New(t)}
+	f.Node = testnode.New(t, "one")
 	noBrokers := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(noBrokers.Close)
-	f.node.cfg.Brokers.Proxy, f.node.cfg.Notify.PrivateNetworks = noBrokers.Listener.Addr().String(), []string{"127.0.0.0/8"}
-	f.run = f.node.launch(t)
-	f.node.initCluster(t)
-	n := f.node
-	n.callJSON(t, "CredentialService/PutCredential", `{"namespace":"default","name":"binance","profile":"binance",
-		"fields":[{"name":"api_key","value":"a2V5"},{"name":"secret","value":"`+base64.StdEncoding.EncodeToString([]byte(canarySecret))+`"}]}`)
-	n.workload(t, "default", "bot")
-	f.admin(0, "limit set default/binance --symbols BTCUSDT --markets spot --max-position 1000 --max-daily-loss 100")
-	f.admin(0, "halt --credential default/binance --reduce-only --reason test")
-	f.putReceiver("default", "desk", "slack")
+	f.Node.Config.Brokers.Proxy, f.Node.Config.Notify.PrivateNetworks = noBrokers.Listener.Addr().String(), []string{"127.0.0.0/8"}
+	f.Run = f.Node.Launch(t)
+	f.Node.InitCluster(t)
+	n := f.Node
+	n.CallJSON(t, "CredentialService/PutCredential", `{"namespace":"default","name":"binance","profile":"binance",
+		"fields":[{"name":"api_key","value":"a2V5"},{"name":"secret","value":"`+base64.StdEncoding.EncodeToString([]byte(testnode.CanarySecret))+`"}]}`)
+	n.Workload(t, "default", "bot")
+	runAsAdmin(f, 0, "limit set default/binance --symbols BTCUSDT --markets spot --max-position 1000 --max-daily-loss 100")
+	runAsAdmin(f, 0, "halt --credential default/binance --reduce-only --reason test")
+	putReceiver(f, "default", "desk", "slack")
 	return f
 }
 
-// admin runs a command with the first administrator's certificate.
-func (f notifiedFixture) admin(code int, command string, texts ...string) {
-	f.t.Helper()
-	f.node.wantOutput(f.t, code, strings.Fields(command), texts...)
+// runAsAdmin runs a command with the first administrator's certificate.
+func runAsAdmin(f testnode.NotifiedFixture, code int, command string, texts ...string) {
+	f.T.Helper()
+	f.Node.WantOutput(f.T, code, strings.Fields(command), texts...)
 }
 
-func (f notifiedFixture) putReceiver(namespace, name, kind string, events ...string) {
-	f.t.Helper()
+func putReceiver(f testnode.NotifiedFixture, namespace, name, kind string, events ...string) {
+	f.T.Helper()
 	stored := &warderv1.PutCredentialRequest{Namespace: namespace, Name: name, Profile: "static"}
-	for key, value := range f.receivers.Fields(kind) {
+	for key, value := range f.Receivers.Fields(kind) {
 		stored.Fields = append(stored.Fields, &warderv1.SecretField{Name: key, Value: []byte(value)})
 	}
-	_, err := f.node.client.Credentials.PutCredential(f.t.Context(), stored)
-	f.check(err)
-	_, err = client.Service(f.node.client, warderv1connect.NewNotificationServiceClient).PutReceiver(f.t.Context(),
+	_, err := f.Node.Client.Credentials.PutCredential(f.T.Context(), stored)
+	f.Check(err)
+	_, err = client.Service(f.Node.Client, warderv1connect.NewNotificationServiceClient).PutReceiver(f.T.Context(),
 		&warderv1.PutReceiverRequest{Namespace: namespace, Name: name, Type: kind, Credential: name, Events: events})
-	f.check(err)
+	f.Check(err)
 }
 
 // checkChange returns the dry run of a request in JSON.
 func checkChange(t *testing.T, c *client.Client, procedure, body string) (*warderv1.CheckChangeResponse, error) {
 	t.Helper()
 	method, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName("warder.v1." + strings.Replace(procedure, "/", ".", 1)))
-	failOn(t, err)
+	testnode.FailOn(t, err)
 	input, err := protoregistry.GlobalTypes.FindMessageByName(method.(protoreflect.MethodDescriptor).Input().FullName())
-	failOn(t, err)
+	testnode.FailOn(t, err)
 	message := input.New().Interface()
-	failOn(t, protojson.Unmarshal([]byte(body), message))
+	testnode.FailOn(t, protojson.Unmarshal([]byte(body), message))
 	request, err := proto.Marshal(message)
-	failOn(t, err)
+	testnode.FailOn(t, err)
 	return client.Service(c, warderv1connect.NewChangeServiceClient).CheckChange(t.Context(), &warderv1.CheckChangeRequest{Method: "/warder.v1." + procedure, Request: request})
 }
 
@@ -84,32 +85,32 @@ func checkChange(t *testing.T, c *client.Client, procedure, body string) (*warde
 // Each RPC must ask for a factor of its own, unless this test says why it is harmless.
 func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 	f := newGuardedFixture(t)
-	n, bodies := f.node, requests(t, "default")
+	n, bodies := f.Node, testnode.SampleRequests(t, "default")
 	for _, procedure := range []string{
 		"IdentityService/CreateIdentity", "CredentialService/PutCredential", "KeyService/CreateKey", "EncryptionService/CreateEncryptionKey",
 	} {
-		n.callJSON(t, procedure, bodies[procedure])
+		n.CallJSON(t, procedure, bodies[procedure])
 	}
-	failOn(t, n.admin().put(t.Context(), "default", canaryName, `forbid (principal == Workload::"default/bot", action == Action::"credential.reveal", resource);`))
+	testnode.FailOn(t, n.Admin().Put(t.Context(), "default", testnode.CanaryName, `forbid (principal == Workload::"default/bot", action == Action::"credential.reveal", resource);`))
 	for procedure, body := range bodies { // so that each request would really take effect
 		service, _, _ := strings.Cut(procedure, "/")
 		switch {
 		case service == "RiskService" || procedure == "CredentialService/RotateCredential" || procedure == "CredentialService/SignWithCredential":
-			bodies[procedure] = strings.Replace(body, canaryName, "binance", 1)
+			bodies[procedure] = strings.Replace(body, testnode.CanaryName, "binance", 1)
 		case service == "NotificationService" || strings.HasPrefix(procedure, "CredentialService/De"):
-			bodies[procedure] = strings.ReplaceAll(body, canaryName, "desk")
+			bodies[procedure] = strings.ReplaceAll(body, testnode.CanaryName, "desk")
 		}
 	}
 	bodies["CredentialService/SignWithCredential"] = `{"namespace":"default","name":"binance",
-		"request":{"method":"HTTP_METHOD_POST","url":"https://api.binance.com/api/v3/order?` + limitOrder + `"}}`
-	_, err := n.client.Factors.ProveFactor(t.Context(), &warderv1.ProveFactorRequest{Proof: n.addApp(t, "admin")})
-	failOn(t, err)
-	failOn(t, operatorClient{Client: n.socketClient(t)}.put(t.Context(), "system", "confirm-changes", confirmChanges))
+		"request":{"method":"HTTP_METHOD_POST","url":"https://api.binance.com/api/v3/order?` + testnode.LimitOrder + `"}}`
+	_, err := n.Client.Factors.ProveFactor(t.Context(), &warderv1.ProveFactorRequest{Proof: n.AddApp(t, "admin")})
+	testnode.FailOn(t, err)
+	testnode.FailOn(t, testnode.Operator{Client: n.SocketClient(t)}.Put(t.Context(), "system", "confirm-changes", confirmChanges))
 	settings := func() (all string) {
 		for _, procedure := range []string{
 			"RiskService/ListLimits", "PolicyService/ListPolicies", "AlertService/GetAlertSettings", "IssuerService/ListIssuers", "RiskService/ListHalts",
 		} {
-			answer := n.callJSON(t, procedure, bodies[procedure])
+			answer := n.CallJSON(t, procedure, bodies[procedure])
 			for _, key := range []string{"limits", "policies", "rules", "mutes", "issuers"} {
 				all += fmt.Sprintln(answer[key])
 			}
@@ -133,42 +134,42 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 		strings.Fields("Approve BreakGlass AcknowledgeAlert"),                              // here they name nothing that exists
 	)
 	asked := 0
-	for _, procedure := range procedures(t, bodies) {
+	for _, procedure := range testnode.Procedures(t, bodies) {
 		_, method, _ := strings.Cut(procedure, "/")
-		if dryRun, _ := checkChange(t, n.client, procedure, bodies[procedure]); strings.Contains(dryRun.String(), "uses the action") {
+		if dryRun, _ := checkChange(t, n.Client, procedure, bodies[procedure]); strings.Contains(dryRun.String(), "uses the action") {
 			t.Errorf("the row of %s has no Judge", procedure)
 		}
 		if slices.Contains([]string{"Seal", "StepDown", "RotateAuthority", "DropOldAuthority", "RotateData"}, method) {
 			continue // they are slow, or end the test's connection
 		}
-		got := n.post(t, n.operator, "/warder.v1."+procedure, bodies[procedure])
-		noCanary(t, procedure, got.body, canarySecret, base64.StdEncoding.EncodeToString([]byte(canarySecret)))
-		asksForFactor := bytes.Contains(got.body, []byte("a second factor for each such request"))
+		got := n.Post(t, n.Operator, "/warder.v1."+procedure, bodies[procedure])
+		testnode.NoCanary(t, procedure, got.Body, testnode.CanarySecret, base64.StdEncoding.EncodeToString([]byte(testnode.CanarySecret)))
+		asksForFactor := bytes.Contains(got.Body, []byte("a second factor for each such request"))
 		switch isHarmless := slices.Contains(harmless, method) || strings.HasPrefix(method, "Get") || strings.HasPrefix(method, "List"); {
 		case isHarmless && asksForFactor:
-			t.Errorf("%s is delayed: %s", procedure, got.body)
+			t.Errorf("%s is delayed: %s", procedure, got.Body)
 		case asksForFactor:
 			asked++
-		case got.reason == "SIGNATURE_TOO_BROAD": // a signature that could be used for an entry is refused at once
-		case !isHarmless && got.reason != "UNAUTHENTICATED": // that is for root, or for the holder of a token
-			t.Errorf("%s needs no factor: %d %s", procedure, got.status, got.body)
+		case got.Reason == "SIGNATURE_TOO_BROAD": // a signature that could be used for an entry is refused at once
+		case !isHarmless && got.Reason != "UNAUTHENTICATED": // that is for root, or for the holder of a token
+			t.Errorf("%s needs no factor: %d %s", procedure, got.Status, got.Body)
 		}
 	}
 	if after := settings(); after != before || asked < 45 {
 		t.Errorf("%d RPCs have asked for the factor, and the settings went from\n%s\nto\n%s", asked, before, after)
 	}
-	f.admin(0, "notify test default/desk")
+	runAsAdmin(f, 0, "notify test default/desk")
 }
 
 func TestAFactorCoversOneShownChange(t *testing.T) {
 	f := newGuardedFixture(t)
-	n, ctx := f.node, t.Context()
-	if err := n.admin().put(ctx, "system", "confirm-changes", confirmChanges); !strings.Contains(fmt.Sprint(err), "cannot lock you out") {
+	n, ctx := f.Node, t.Context()
+	if err := n.Admin().Put(ctx, "system", "confirm-changes", confirmChanges); !strings.Contains(fmt.Sprint(err), "cannot lock you out") {
 		t.Fatalf("storing the policy without a factor: %v", err)
 	}
-	useKey := n.addSecurityKey(t, "admin")
-	leaf, err := x509.ParseCertificate(n.operator.certificate.Certificate[0])
-	failOn(t, err)
+	useKey := n.AddSecurityKey(t, "admin")
+	leaf, err := x509.ParseCertificate(n.Operator.Certificate.Certificate[0])
+	testnode.FailOn(t, err)
 	confirm := func(refusal error, shown string) {
 		t.Helper()
 		refused, _ := errors.AsType[*client.Error](refusal)
@@ -176,76 +177,76 @@ func TestAFactorCoversOneShownChange(t *testing.T) {
 			t.Fatalf("want a refusal that shows %q, got %v", shown, refusal)
 		}
 		changes := []string{refused.Change}
-		_, err := n.client.Factors.ProveFactor(ctx, &warderv1.ProveFactorRequest{Changes: changes, Proof: useKey(challenge.SecondFactor(leaf.RawSubjectPublicKeyInfo))})
-		if reasonOf(err) != warderv1.Reason_REASON_FACTOR_REFUSED {
+		_, err := n.Client.Factors.ProveFactor(ctx, &warderv1.ProveFactorRequest{Changes: changes, Proof: useKey(challenge.SecondFactor(leaf.RawSubjectPublicKeyInfo))})
+		if testnode.ReasonOf(err) != warderv1.Reason_REASON_FACTOR_REFUSED {
 			t.Errorf("a signature for no change: %v", err)
 		}
-		_, err = n.client.Factors.ProveFactor(ctx, &warderv1.ProveFactorRequest{Changes: changes, Proof: useKey(challenge.Change(leaf.RawSubjectPublicKeyInfo, changes))})
-		failOn(t, err)
+		_, err = n.Client.Factors.ProveFactor(ctx, &warderv1.ProveFactorRequest{Changes: changes, Proof: useKey(challenge.Change(leaf.RawSubjectPublicKeyInfo, changes))})
+		testnode.FailOn(t, err)
 	}
-	confirm(n.admin().put(ctx, "system", "confirm-changes", confirmChanges), "adds a policy")
-	failOn(t, n.admin().put(ctx, "system", "confirm-changes", confirmChanges))
+	confirm(n.Admin().Put(ctx, "system", "confirm-changes", confirmChanges), "adds a policy")
+	testnode.FailOn(t, n.Admin().Put(ctx, "system", "confirm-changes", confirmChanges))
 
 	set := func(position string) error {
-		_, err := n.client.Risk.SetLimit(ctx, &warderv1.SetLimitRequest{Limit: &warderv1.TradingLimit{
+		_, err := n.Client.Risk.SetLimit(ctx, &warderv1.SetLimitRequest{Limit: &warderv1.TradingLimit{
 			Namespace: "default", Name: "binance", Symbols: []string{"BTCUSDT"}, Markets: []string{"spot"}, MaxPosition: position, MaxDailyLoss: "100",
 		}})
 		return err
 	}
 	needsFactor := func(what string, err error) {
 		t.Helper()
-		if reasonOf(err) != warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED {
+		if testnode.ReasonOf(err) != warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 	confirm(set("2000"), "raises max position from 1000 to 2000")
 	needsFactor("another change with the owner's factor", set("50000"))
-	failOn(t, set("2000"))
-	failOn(t, set("1000"))
+	testnode.FailOn(t, set("2000"))
+	testnode.FailOn(t, set("1000"))
 	needsFactor("the same change again", set("2000"))
 	confirm(set("2000"), "from 1000 to 2000")
-	failOn(t, set("10"))
+	testnode.FailOn(t, set("10"))
 	needsFactor("the same request, which now loosens more", set("2000"))
 
 	for _, command := range []string{
 		"limit delete default/binance --yes", "limit assign default/binance --identity workload:default/bot BTCUSDT=6", "notify remove default/desk",
 		"resume --credential default/binance", "policy delete system/confirm-changes --yes", "credential show default/binance --reveal",
 	} {
-		f.admin(2, command, "a second factor for each such request")
+		runAsAdmin(f, 2, command, "a second factor for each such request")
 	}
-	f.admin(0, "halt --credential default/binance --reason test")
-	f.admin(0, "resume --credential default/binance --exits-only")
-	failOn(t, operatorClient{Client: n.socketClient(t)}.remove(ctx, "system", "confirm-changes"))
+	runAsAdmin(f, 0, "halt --credential default/binance --reason test")
+	runAsAdmin(f, 0, "resume --credential default/binance --exits-only")
+	testnode.FailOn(t, testnode.Operator{Client: n.SocketClient(t)}.Remove(ctx, "system", "confirm-changes"))
 }
 
 func TestReceiversLearnOfWhatLoosens(t *testing.T) {
 	f := newGuardedFixture(t)
-	f.putReceiver("system", "all", "ntfy", "alert", "halt", "loss-limit", "approval") // as 0.3.0 has stored them
-	f.putReceiver("default", "program", "webhook", "alert", "halt", "loss-limit", "approval")
-	f.putReceiver("other", "chat", "discord")
-	f.admin(0, "limit set default/binance --max-position 500")
-	f.admin(0, "limit set default/binance --max-position 50000 --max-daily-loss none")
-	f.admin(0, "notify remove default/desk")
-	f.await("slack", "removes the receiver desk")
-	f.await("ntfy", "removes the receiver desk")
+	putReceiver(f, "system", "all", "ntfy", "alert", "halt", "loss-limit", "approval") // as 0.3.0 has stored them
+	putReceiver(f, "default", "program", "webhook", "alert", "halt", "loss-limit", "approval")
+	putReceiver(f, "other", "chat", "discord")
+	runAsAdmin(f, 0, "limit set default/binance --max-position 500")
+	runAsAdmin(f, 0, "limit set default/binance --max-position 50000 --max-daily-loss none")
+	runAsAdmin(f, 0, "notify remove default/desk")
+	f.Await("slack", "removes the receiver desk")
+	f.Await("ntfy", "removes the receiver desk")
 	want := "operator:system/admin has made this change:\nlimit default/binance: raises max position from 500 to 50000\nlimit default/binance: removes max_daily_loss"
-	if got := f.receivers.Messages("ntfy", "raises risk"); len(got) != 2 || !strings.Contains(got[0].Text, want) {
+	if got := f.Receivers.Messages("ntfy", "raises risk"); len(got) != 2 || !strings.Contains(got[0].Text, want) {
 		t.Errorf("the receiver of system has %v", got)
 	}
-	if got := slices.Concat(f.receivers.Messages("webhook", "raises risk"), f.receivers.Messages("discord", "")); len(got) > 0 {
+	if got := slices.Concat(f.Receivers.Messages("webhook", "raises risk"), f.Receivers.Messages("discord", "")); len(got) > 0 {
 		t.Errorf("an old webhook or another namespace has %v", got)
 	}
-	_, err := f.node.client.Credentials.DeleteCredential(t.Context(), &warderv1.DeleteCredentialRequest{Namespace: "default", Name: "program"})
-	failOn(t, err)
-	f.await("webhook", "changes the credential of the receiver program")
+	_, err := f.Node.Client.Credentials.DeleteCredential(t.Context(), &warderv1.DeleteCredentialRequest{Namespace: "default", Name: "program"})
+	testnode.FailOn(t, err)
+	f.Await("webhook", "changes the credential of the receiver program")
 }
 
 func TestWhatMakesWarderSellMoreNeedsTheRightToClose(t *testing.T) {
 	f := newGuardedFixture(t)
-	n, ctx := f.node, t.Context()
-	f.admin(0, "limit set default/binance --close-on-loss")
-	failOn(t, n.admin().put(ctx, "system", "clerk", `permit (principal == Operator::"system/clerk", action == Action::"limit.write", resource);`))
-	clerk := n.createOperator(t, n.admin(), "system", "clerk")
+	n, ctx := f.Node, t.Context()
+	runAsAdmin(f, 0, "limit set default/binance --close-on-loss")
+	testnode.FailOn(t, n.Admin().Put(ctx, "system", "clerk", `permit (principal == Operator::"system/clerk", action == Action::"limit.write", resource);`))
+	clerk := n.CreateOperator(t, n.Admin(), "system", "clerk")
 	for name, c := range map[string]struct {
 		change    func(*warderv1.TradingLimit)
 		isRefused bool
@@ -257,8 +258,8 @@ func TestWhatMakesWarderSellMoreNeedsTheRightToClose(t *testing.T) {
 		"futures":             {func(l *warderv1.TradingLimit) { l.Markets = []string{"spot", "futures"} }, true},
 		"a lower position":    {func(l *warderv1.TradingLimit) { l.MaxPosition = "900" }, false},
 	} {
-		stored, err := n.client.Risk.GetLimit(ctx, &warderv1.GetLimitRequest{Namespace: "default", Name: "binance"})
-		failOn(t, err)
+		stored, err := n.Client.Risk.GetLimit(ctx, &warderv1.GetLimitRequest{Namespace: "default", Name: "binance"})
+		testnode.FailOn(t, err)
 		c.change(stored.GetLimit())
 		_, err = clerk.Risk.SetLimit(ctx, &warderv1.SetLimitRequest{Limit: stored.GetLimit()})
 		if strings.Contains(fmt.Sprint(err), "also needs trading.close") != c.isRefused || !c.isRefused && err != nil {
@@ -274,32 +275,32 @@ func TestWhatMakesWarderSellMoreNeedsTheRightToClose(t *testing.T) {
 
 func TestApprovalsCanBeUsed(t *testing.T) {
 	t.Parallel()
-	n, _ := startTradingNode(t)
-	ctx, bob := t.Context(), n.createOperator(t, n.admin(), "system", "bob", "admins")
-	n.permit(t, "default", "trade", `permit (principal is Workload, action == Action::"credential.use", resource);`)
-	b := n.bot(t, "bot")
-	n.wantOutput(t, 0, strings.Fields("limit set default/binance --symbols BTCUSDT --value-per-day 1000 --max-cancel-ratio 90"))
+	n, _ := testnode.StartTrading(t)
+	ctx, bob := t.Context(), n.CreateOperator(t, n.Admin(), "system", "bob", "admins")
+	n.Permit(t, "default", "trade", `permit (principal is Workload, action == Action::"credential.use", resource);`)
+	b := n.Bot(t, "bot")
+	n.WantOutput(t, 0, strings.Fields("limit set default/binance --symbols BTCUSDT --value-per-day 1000 --max-cancel-ratio 90"))
 	approved := func(command, shown string, between func()) {
 		t.Helper()
-		_, refusal := n.runCommand(t, strings.Fields(command)...)
-		stored, err := bob.Approvals.GetApproval(ctx, &warderv1.GetApprovalRequest{Hash: pendingHash(t, refusal)})
-		if failOn(t, err); !strings.Contains(stored.GetApproval().GetContent(), shown) {
+		_, refusal := n.RunCommand(t, strings.Fields(command)...)
+		stored, err := bob.Approvals.GetApproval(ctx, &warderv1.GetApprovalRequest{Hash: testnode.PendingHash(t, refusal)})
+		if testnode.FailOn(t, err); !strings.Contains(stored.GetApproval().GetContent(), shown) {
 			t.Errorf("the approver does not see %q in:\n%s", shown, stored.GetApproval().GetContent())
 		}
-		bob.approve(t, stored.GetApproval().GetHash())
+		bob.Approve(t, stored.GetApproval().GetHash())
 		between()
-		n.wantOutput(t, 0, strings.Fields(command))
+		n.WantOutput(t, 0, strings.Fields(command))
 	}
-	failOn(t, bob.put(ctx, "system", "review", `@approvals("1") forbid (principal == Operator::"system/admin", action, resource)
+	testnode.FailOn(t, bob.Put(ctx, "system", "review", `@approvals("1") forbid (principal == Operator::"system/admin", action, resource)
 		when { context.loosens || action == Action::"trading.close" };`))
 
-	dryRun, err := checkChange(t, n.client, "RiskService/DeleteLimit", `{"namespace":"default","name":"binance"}`)
+	dryRun, err := checkChange(t, n.Client, "RiskService/DeleteLimit", `{"namespace":"default","name":"binance"}`)
 	pending, _ := bob.Approvals.ListApprovals(ctx, &warderv1.ListApprovalsRequest{})
 	if err != nil || len(dryRun.GetApprovals()) != 1 || !dryRun.GetEffects()[0].GetNeedsAcceptance() || len(pending.GetApprovals()) > 0 {
 		t.Errorf("the dry run: %v, %v; stored: %v", dryRun, err, pending)
 	}
 	approved("limit set default/binance --value-per-day 5000", "loosens: limit default/binance: raises value per day from 1000 to 5000", func() {
-		if body := b.send(t, b.sign("POST", "/api/v3/order", limitOrder)).body; !strings.Contains(body, "orderId") {
+		if body := b.Send(t, b.Sign("POST", "/api/v3/order", testnode.LimitOrder)).Body; !strings.Contains(body, "orderId") {
 			t.Errorf("the bot's order: %s", body)
 		}
 	})
@@ -313,15 +314,15 @@ func TestAuditRecordHasTheWholeChange(t *testing.T) {
 	for i := range 150 {
 		symbols = append(symbols, fmt.Sprintf("C%d/USDT", i))
 	}
-	f.admin(0, "limit set default/binance --identity workload:default/bot --symbols BTCUSDT")
-	f.node.wantOutput(t, 0, append(strings.Fields("limit set default/binance --identity workload:default/bot --observe --orders-per-second 5 "+
+	runAsAdmin(f, 0, "limit set default/binance --identity workload:default/bot --symbols BTCUSDT")
+	f.Node.WantOutput(t, 0, append(strings.Fields("limit set default/binance --identity workload:default/bot --observe --orders-per-second 5 "+
 		"--value-per-day 9000 --symbols BTCUSDT,"+strings.Join(symbols, ",")), "--trading-hours", "mon-fri 09:00-17:30 Europe/Berlin"))
-	f.admin(2, "limit assign default/binance --identity workload:default/bot BTCUSDT=0.25", "no fresh price") // the record comes first
-	f.admin(0, "resume --credential default/binance --exits-only")
-	f.node.runCommand(t, strings.Fields("close --credential default/binance --yes --reason holiday")...) // the exchange does not answer
-	f.node.callJSON(t, "CredentialService/RotateCredential", `{"namespace":"default","name":"desk","keepOtherFields":true,"keepFromVersion":1}`)
+	runAsAdmin(f, 2, "limit assign default/binance --identity workload:default/bot BTCUSDT=0.25", "no fresh price") // the record comes first
+	runAsAdmin(f, 0, "resume --credential default/binance --exits-only")
+	f.Node.RunCommand(t, strings.Fields("close --credential default/binance --yes --reason holiday")...) // the exchange does not answer
+	f.Node.CallJSON(t, "CredentialService/RotateCredential", `{"namespace":"default","name":"desk","keepOtherFields":true,"keepFromVersion":1}`)
 
-	_, printed := f.node.runCommand(t, "audit", "search")
+	_, printed := f.Node.RunCommand(t, "audit", "search")
 	printed = regexp.MustCompile(`  request \w+\n.*change, continued: `).ReplaceAllString(printed, "")
 	for _, want := range []string{
 		"loosens: limit default/binance for workload:default/bot: the limit is no longer enforced", "limit.observe: true", `limit.symbols[150]: "C149/USDT"`,

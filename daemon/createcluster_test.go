@@ -13,6 +13,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 	"warder/keystore/kv"
 )
 
@@ -30,12 +31,12 @@ func (l *slowLog) Propose(ctx context.Context, entry []byte) ([]byte, error) {
 // An HSM can need a long time to generate keys. So the time limit for requests of the API does not apply to the creation of a cluster.
 func TestInitMayTakeLongerThanOtherRequests(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	n.cfg.Limits.RequestTimeout = time.Second
-	n.wrapLog = func(inner kv.Log) kv.Log { return &slowLog{Log: inner} }
-	run := n.launch(t)
-	n.initCluster(t)
-	if err := run.end(); err != nil {
+	n := testnode.New(t, "one")
+	n.Config.Limits.RequestTimeout = time.Second
+	n.WrapLog = func(inner kv.Log) kv.Log { return &slowLog{Log: inner} }
+	run := n.Launch(t)
+	n.InitCluster(t)
+	if err := run.End(); err != nil {
 		t.Errorf("the node ended with %v", err)
 	}
 }
@@ -44,32 +45,32 @@ func TestInitMayTakeLongerThanOtherRequests(t *testing.T) {
 // can repeat the request, and no key of the first attempt is left in the HSM.
 func TestFailedInitCanBeRepeated(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	run := n.launch(t)
-	obstacle := filepath.Join(n.cfg.DataDir, "node.json.new")
+	n := testnode.New(t, "one")
+	run := n.Launch(t)
+	obstacle := filepath.Join(n.Config.DataDir, "node.json.new")
 	if err := os.Mkdir(obstacle, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.tryInitCluster(t); err == nil {
+	if err := n.TryInitCluster(t); err == nil {
 		t.Fatal("init succeeded without node.json")
 	}
 	select {
-	case err := <-run.ended:
+	case err := <-run.Ended:
 		if err == nil || !strings.Contains(err.Error(), "operator init") {
 			t.Errorf("the node ended with %v", err)
 		}
-	case <-time.After(testTimeout):
+	case <-time.After(testnode.Timeout):
 		t.Fatal("the node did not stop")
 	}
 	if err := os.Remove(obstacle); err != nil {
 		t.Fatal(err)
 	}
-	again := n.launch(t)
-	n.initCluster(t)
-	if keys, err := filepath.Glob(filepath.Join(n.cfg.DataDir, "software-token", "root-*")); err != nil || len(keys) != 1 {
+	again := n.Launch(t)
+	n.InitCluster(t)
+	if keys, err := filepath.Glob(filepath.Join(n.Config.DataDir, "software-token", "root-*")); err != nil || len(keys) != 1 {
 		t.Errorf("the token holds the root keys %v, %v; want one", keys, err)
 	}
-	if err := again.end(); err != nil {
+	if err := again.End(); err != nil {
 		t.Error(err)
 	}
 }
@@ -78,34 +79,34 @@ func TestFailedInitCanBeRepeated(t *testing.T) {
 // member after its next start.
 func TestAdmittedNodeThatCannotStartIsMemberAtNextStart(t *testing.T) {
 	t.Parallel()
-	one, two := newMember(t, "one").startCluster(t), newMember(t, "two")
-	taken, err := net.Listen("tcp", two.cfg.Cluster.Listen)
+	one, two := testnode.NewMember(t, "one").StartCluster(t), testnode.NewMember(t, "two")
+	taken, err := net.Listen("tcp", two.Config.Cluster.Listen)
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := two.launch(t)
-	if err := two.join(t, one); err == nil {
+	run := two.Launch(t)
+	if err := two.Join(t, one); err == nil {
 		t.Fatal("the node joined although its port is in use")
 	}
 	select {
-	case err := <-run.ended:
+	case err := <-run.Ended:
 		if err == nil {
 			t.Error("the node stopped without an error")
 		}
-	case <-time.After(testTimeout):
+	case <-time.After(testnode.Timeout):
 		t.Fatal("the node did not stop")
 	}
 	if err := taken.Close(); err != nil {
 		t.Fatal(err)
 	}
-	again := two.launch(t)
-	eventually(t, "the node is a member", func() error {
-		if two.status(t).GetSealed() {
+	again := two.Launch(t)
+	testnode.Eventually(t, "the node is a member", func() error {
+		if two.Status(t).GetSealed() {
 			return errors.New("sealed")
 		}
 		return nil
 	})
-	if err := again.end(); err != nil {
+	if err := again.End(); err != nil {
 		t.Error(err)
 	}
 }
@@ -113,21 +114,21 @@ func TestAdmittedNodeThatCannotStartIsMemberAtNextStart(t *testing.T) {
 // TestInitAndJoinReportUsedPort creates and joins clusters while another program uses the node's API port. The error must say so.
 func TestInitAndJoinReportUsedPort(t *testing.T) {
 	t.Parallel()
-	other := newMember(t, "one").startCluster(t)
-	for name, request := range map[string]func(n *testNode) error{
-		"init": func(n *testNode) error { return n.tryInitCluster(t) },
-		"join": func(n *testNode) error { return n.join(t, other) },
+	other := testnode.NewMember(t, "one").StartCluster(t)
+	for name, request := range map[string]func(n *testnode.Node) error{
+		"init": func(n *testnode.Node) error { return n.TryInitCluster(t) },
+		"join": func(n *testnode.Node) error { return n.Join(t, other) },
 	} {
-		n := newMember(t, name)
-		used, err := net.Listen("tcp", n.cfg.API.Listen[0])
+		n := testnode.NewMember(t, name)
+		used, err := net.Listen("tcp", n.Config.API.Listen[0])
 		if err != nil {
 			t.Fatal(err)
 		}
-		run := n.launch(t)
+		run := n.Launch(t)
 		if err := request(n); err == nil || !strings.Contains(err.Error(), "address already in use") {
 			t.Errorf("%s: %v; want the reason", name, err)
 		}
-		if err := <-run.ended; err == nil {
+		if err := <-run.Ended; err == nil {
 			t.Errorf("%s: the node stopped without an error", name)
 		}
 		used.Close()
@@ -138,32 +139,32 @@ func TestInitAndJoinReportUsedPort(t *testing.T) {
 // because its data may be the only copy. With node.json back, it must be a member again.
 func TestInitDoesNotOverwriteMemberData(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	run := n.launch(t)
-	n.initCluster(t)
-	if err := run.end(); err != nil {
+	n := testnode.New(t, "one")
+	run := n.Launch(t)
+	n.InitCluster(t)
+	if err := run.End(); err != nil {
 		t.Fatal(err)
 	}
-	identity := filepath.Join(n.cfg.DataDir, "node.json")
+	identity := filepath.Join(n.Config.DataDir, "node.json")
 	if err := os.Rename(identity, identity+".lost"); err != nil {
 		t.Fatal(err)
 	}
-	again := n.launch(t)
-	if err := n.tryInitCluster(t); err == nil {
+	again := n.Launch(t)
+	if err := n.TryInitCluster(t); err == nil {
 		t.Error("init replaced the first cluster")
 	}
-	if err := again.end(); err != nil {
+	if err := again.End(); err != nil {
 		t.Error(err)
 	}
 	if err := os.Rename(identity+".lost", identity); err != nil {
 		t.Fatal(err)
 	}
-	last := n.launch(t)
-	eventually(t, "the node is a member again", func() error {
-		_, err := n.client.Cluster.ListMembers(t.Context(), &warderv1.ListMembersRequest{})
+	last := n.Launch(t)
+	testnode.Eventually(t, "the node is a member again", func() error {
+		_, err := n.Client.Cluster.ListMembers(t.Context(), &warderv1.ListMembersRequest{})
 		return err
 	})
-	if err := last.end(); err != nil {
+	if err := last.End(); err != nil {
 		t.Error(err)
 	}
 }
@@ -171,20 +172,20 @@ func TestInitDoesNotOverwriteMemberData(t *testing.T) {
 // TestRefusedJoinLeavesNoKeysInHSM joins with an invalid token. The node must destroy the root key that it has created for the request.
 func TestRefusedJoinLeavesNoKeysInHSM(t *testing.T) {
 	t.Parallel()
-	one, two := startNode(t), newTestNode(t, "two")
-	run := two.launch(t)
+	one, two := testnode.Start(t), testnode.New(t, "two")
+	run := two.Launch(t)
 	for range 3 {
-		_, err := two.socketClient(t).System.JoinCluster(t.Context(), &warderv1.SystemServiceJoinClusterRequest{
-			Token: "wjt1.nobody.knows", Endpoints: []string{"https://" + one.cfg.API.Advertise}, CaCertificatePem: one.authority,
+		_, err := two.SocketClient(t).System.JoinCluster(t.Context(), &warderv1.SystemServiceJoinClusterRequest{
+			Token: "wjt1.nobody.knows", Endpoints: []string{"https://" + one.Config.API.Advertise}, CaCertificatePem: one.Authority,
 		})
 		if err == nil {
 			t.Fatal("an invalid join token was accepted")
 		}
 	}
-	if err := run.end(); err != nil {
+	if err := run.End(); err != nil {
 		t.Error(err)
 	}
-	if keys, err := filepath.Glob(filepath.Join(two.cfg.DataDir, "software-token", "root-*")); err != nil || len(keys) != 0 {
+	if keys, err := filepath.Glob(filepath.Join(two.Config.DataDir, "software-token", "root-*")); err != nil || len(keys) != 0 {
 		t.Errorf("the token holds the root keys %v, %v; want none", keys, err)
 	}
 }
@@ -193,19 +194,19 @@ func TestRefusedJoinLeavesNoKeysInHSM(t *testing.T) {
 // one must keep working.
 func TestSecondDaemonOnSameDataDirectoryFails(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	second := newTestNode(t, "one")
-	second.cfg.DataDir = n.cfg.DataDir
+	n := testnode.Start(t)
+	second := testnode.New(t, "one")
+	second.Config.DataDir = n.Config.DataDir
 	select {
-	case err := <-second.launch(t).ended:
+	case err := <-second.Launch(t).Ended:
 		if err == nil {
 			t.Error("the second daemon stopped without an error")
 		}
 		t.Log(err)
-	case <-time.After(testTimeout):
+	case <-time.After(testnode.Timeout):
 		t.Fatal("the second daemon did not stop")
 	}
-	if got := n.post(t, n.operator, "/warder.v1.ClusterService/ListMembers", `{}`); got.status != http.StatusOK {
-		t.Errorf("the first daemon: %d %s", got.status, got.body)
+	if got := n.Post(t, n.Operator, "/warder.v1.ClusterService/ListMembers", `{}`); got.Status != http.StatusOK {
+		t.Errorf("the first daemon: %d %s", got.Status, got.Body)
 	}
 }

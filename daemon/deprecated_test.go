@@ -12,59 +12,60 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
+	"warder/internal/e2e/testnode"
 )
 
 // TestRequestsFromBeforeTheFirstRelease sends what release 0.1.0 refuses and earlier programs send.
 func TestRequestsFromBeforeTheFirstRelease(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
+	n := testnode.Start(t)
 	putPolicy := func(t *testing.T, text string) {
 		t.Helper()
-		if _, err := n.client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "default", Name: "old", Text: text}); err != nil {
+		if _, err := n.Client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "default", Name: "old", Text: text}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	key, csr := newRequest(t)
+	key, csr := testnode.NewCSR(t)
 	meter := &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: "default", Name: "meter"}
-	if _, err := n.client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: meter}); err != nil {
+	if _, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: meter}); err != nil {
 		t.Fatal(err)
 	}
 	// certified sends a request for a certificate, and returns a caller with that certificate.
-	certified := func(who caller, procedure, body string) caller {
+	certified := func(who testnode.Caller, procedure, body string) testnode.Caller {
 		t.Helper()
-		got := n.post(t, who, procedure, body)
+		got := n.Post(t, who, procedure, body)
 		var reply struct{ Certificate struct{ ChainPem string } }
-		if err := json.Unmarshal(got.body, &reply); err != nil || reply.Certificate.ChainPem == "" {
-			t.Fatalf("%s: %d %s", procedure, got.status, got.body)
+		if err := json.Unmarshal(got.Body, &reply); err != nil || reply.Certificate.ChainPem == "" {
+			t.Fatalf("%s: %d %s", procedure, got.Status, got.Body)
 		}
-		return n.caller(t, certificateOf(t, reply.Certificate.ChainPem, key))
+		return n.Caller(t, testnode.CertificateOf(t, reply.Certificate.ChainPem, key))
 	}
 
 	const issue = "/warder.v1.IdentityService/IssueCertificate"
-	provisioner := n.workload(t, "default", "provisioner")
+	provisioner := n.Workload(t, "default", "provisioner")
 	putPolicy(t, `permit (principal is Workload, action == Action::"identity.issue-certificate", resource);`)
 	device := certified(provisioner, issue, fmt.Sprintf(`{"principal":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"},"csr":%q}`, csrText(csr)))
 	operator := &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR, Namespace: "default", Name: "ada"}
-	if _, err := n.client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: operator}); err != nil {
+	if _, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: operator}); err != nil {
 		t.Fatal(err)
 	}
-	key, csr = newRequest(t)
-	n.checkReason(t, "an operator's certificate for a workload", provisioner, issue,
+	key, csr = testnode.NewCSR(t)
+	n.CheckReason(t, "an operator's certificate for a workload", provisioner, issue,
 		fmt.Sprintf(`{"principal":{"kind":"PRINCIPAL_KIND_OPERATOR","namespace":"default","name":"ada"},"csr":%q}`, csrText(csr)), "RIGHTS_NOT_HELD")
 
 	const renewDevice = "/warder.v1.DeviceService/RenewDevice"
 	renewal := fmt.Sprintf(`{"csr":%q}`, csrText(csr))
-	n.checkReason(t, "a workload", provisioner, renewDevice, renewal, "PERMISSION_DENIED")
+	n.CheckReason(t, "a workload", provisioner, renewDevice, renewal, "PERMISSION_DENIED")
 	device = certified(device, renewDevice, renewal)
 	putPolicy(t, `permit (principal is Device, action == Action::"device.renew", resource is Device) when { principal == resource };`)
 	device = certified(device, renewDevice, renewal)
 	putPolicy(t, `forbid (principal == Device::"default/meter", action == Action::"device.renew", resource);`)
 	for _, procedure := range []string{renewDevice, "/warder.v1.IdentityService/RenewCertificate"} {
-		n.checkReason(t, "a device that must not renew", device, procedure, renewal, "PERMISSION_DENIED")
+		n.CheckReason(t, "a device that must not renew", device, procedure, renewal, "PERMISSION_DENIED")
 	}
 
 	// An end in the past must not end the revocation.
-	issued, err := n.client.Tokens.IssueToken(t.Context(), &warderv1.IssueTokenRequest{
+	issued, err := n.Client.Tokens.IssueToken(t.Context(), &warderv1.IssueTokenRequest{
 		Ttl:    durationpb.New(time.Minute),
 		Grants: []*warderv1.Grant{{Actions: []string{"key.read"}, Resource: &warderv1.Resource{Type: "namespace", Namespace: "default"}}},
 	})
@@ -72,10 +73,10 @@ func TestRequestsFromBeforeTheFirstRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	revocation := fmt.Sprintf(`{"id":%q,"expiresAt":"2020-01-01T00:00:00Z"}`, issued.GetId())
-	if got := n.post(t, n.operator, "/warder.v1.TokenService/RevokeToken", revocation); got.status != http.StatusOK {
-		t.Fatalf("revoke with expires_at: %d %s", got.status, got.body)
+	if got := n.Post(t, n.Operator, "/warder.v1.TokenService/RevokeToken", revocation); got.Status != http.StatusOK {
+		t.Fatalf("revoke with expires_at: %d %s", got.Status, got.Body)
 	}
-	if got, err := n.client.Tokens.InspectToken(t.Context(), &warderv1.InspectTokenRequest{Token: issued.GetToken()}); err != nil || got.GetActive() {
+	if got, err := n.Client.Tokens.InspectToken(t.Context(), &warderv1.InspectTokenRequest{Token: issued.GetToken()}); err != nil || got.GetActive() {
 		t.Errorf("the revoked token: got %v, %v; want it inactive", got, err)
 	}
 }

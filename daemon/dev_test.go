@@ -12,13 +12,14 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
+	"warder/internal/e2e/testnode"
 )
 
 // launchDev runs "warder server --dev" until the returned function is called.
-func launchDev(t *testing.T, dir, listen string) (stop func() int, output *lockedBuffer) {
+func launchDev(t *testing.T, dir, listen string) (stop func() int, output *testnode.LockedBuffer) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	output, ended := &lockedBuffer{}, make(chan int, 1)
+	output, ended := &testnode.LockedBuffer{}, make(chan int, 1)
 	go func() {
 		ended <- daemon.Main(ctx, []string{"--dev", "--data-dir", dir, "--listen", listen}, daemon.Program{Stdout: output, Stderr: output, Version: "test"})
 	}()
@@ -29,7 +30,7 @@ func launchDev(t *testing.T, dir, listen string) (stop func() int, output *locke
 		return code
 	}
 	t.Cleanup(func() { stop() })
-	eventually(t, "the development node runs", func() error {
+	testnode.Eventually(t, "the development node runs", func() error {
 		if !strings.Contains(output.String(), "The development node runs at https://"+listen) {
 			return fmt.Errorf("the output is %s", output)
 		}
@@ -56,9 +57,9 @@ func devStatus(t *testing.T, dir string) string {
 func TestDevelopmentNodes(t *testing.T) {
 	t.Parallel()
 	one, two := t.TempDir(), t.TempDir()
-	first := newAddress()
+	first := testnode.NewAddress()
 	stop, _ := launchDev(t, one, first)
-	second := newAddress()
+	second := testnode.NewAddress()
 	launchDev(t, two, second)
 	if a, b := devStatus(t, one), devStatus(t, two); a == b || !strings.Contains(a, "development") {
 		t.Errorf("the two nodes are\n%s\nand\n%s", a, b)
@@ -77,7 +78,7 @@ func TestDevelopmentNodes(t *testing.T) {
 	if code := stop(); code != 0 {
 		t.Errorf("the first node ended with %d", code)
 	}
-	stop, _ = launchDev(t, one, newAddress())
+	stop, _ = launchDev(t, one, testnode.NewAddress())
 	devStatus(t, one)
 	stop()
 	files, err := os.ReadDir(filepath.Join(one, "client"))

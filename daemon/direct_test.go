@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 )
 
 // Parts of an answer that differ when the same request is repeated.
@@ -34,12 +35,12 @@ func comparableText(body []byte) string {
 func TestDirectHandlersAnswerLikeConnect(t *testing.T) {
 	t.Parallel()
 	n, bot := benchNode(t)
-	stranger := n.workload(t, "default", "stranger")
+	stranger := n.Workload(t, "default", "stranger")
 	const forDirect, forConnect = "application/json", "application/json; charset=utf-8"
 	number := 0
-	send := func(who caller, procedure, contentType, body string) answer {
+	send := func(who testnode.Caller, procedure, contentType, body string) testnode.Answer {
 		number++
-		return n.send(t, who, procedure, contentType, []byte(strings.ReplaceAll(body, "new-0", fmt.Sprintf("new-%d", number))))
+		return n.Send(t, who, procedure, contentType, []byte(strings.ReplaceAll(body, "new-0", fmt.Sprintf("new-%d", number))))
 	}
 	write := hotRequest{
 		"write", "/warder.v1.CredentialService/PutCredential",
@@ -48,7 +49,7 @@ func TestDirectHandlersAnswerLikeConnect(t *testing.T) {
 	for _, one := range append(hotRequests(), write) {
 		who := bot
 		if one.withoutToken {
-			who.token = ""
+			who.Token = ""
 		}
 		bodies := map[string]string{
 			"valid": one.body, "empty": ``, "no fields": `{}`, "an unknown field": `{"namespace":"default","nmae":"x"}`, "broken": `{"namespace":`,
@@ -58,14 +59,14 @@ func TestDirectHandlersAnswerLikeConnect(t *testing.T) {
 			"a field twice": strings.Replace(one.body, "{", `{"namespace":"default",`, 1),
 		}
 		for name, body := range bodies {
-			for of, caller := range map[string]caller{"a permitted caller": who, "a caller without rights": stranger, "an anonymous caller": n.caller(t, nil)} {
-				before := n.recordedOrCounted(t)
+			for of, caller := range map[string]testnode.Caller{"a permitted caller": who, "a caller without rights": stranger, "an anonymous caller": n.Caller(t, nil)} {
+				before := n.RecordedOrCounted(t)
 				direct, connect := send(caller, one.procedure, forDirect, body), send(caller, one.procedure, forConnect, body)
-				if records := n.recordedOrCounted(t) - before; records != 2 {
+				if records := n.RecordedOrCounted(t) - before; records != 2 {
 					t.Errorf("%s, %s, by %s: %d records; want 2", one.name, name, of, records)
 				}
-				if direct.status != connect.status || direct.reason != connect.reason || comparableText(direct.body) != comparableText(connect.body) {
-					t.Errorf("%s, %s, by %s: %d %s; want %d %s, as from Connect", one.name, name, of, direct.status, direct.body, connect.status, connect.body)
+				if direct.Status != connect.Status || direct.Reason != connect.Reason || comparableText(direct.Body) != comparableText(connect.Body) {
+					t.Errorf("%s, %s, by %s: %d %s; want %d %s, as from Connect", one.name, name, of, direct.Status, direct.Body, connect.Status, connect.Body)
 				}
 			}
 		}
@@ -80,14 +81,14 @@ func TestDirectHandlersAcceptProtobuf(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := n.send(t, bot, revealRPC, "application/proto", body)
+	got := n.Send(t, bot, testnode.RevealRPC, "application/proto", body)
 	var answer warderv1.RevealCredentialResponse
-	if err := proto.Unmarshal(got.body, &answer); err != nil || got.status != http.StatusOK || len(answer.GetFields()) != 1 {
-		t.Errorf("%d %q, %v", got.status, got.body, err)
+	if err := proto.Unmarshal(got.Body, &answer); err != nil || got.Status != http.StatusOK || len(answer.GetFields()) != 1 {
+		t.Errorf("%d %q, %v", got.Status, got.Body, err)
 	}
-	got = n.send(t, bot, revealRPC, "application/proto", body[:len(body)-1])
-	if got.status != http.StatusBadRequest || got.reason != "INVALID_ARGUMENT" {
-		t.Errorf("a truncated message: %d %s", got.status, got.body)
+	got = n.Send(t, bot, testnode.RevealRPC, "application/proto", body[:len(body)-1])
+	if got.Status != http.StatusBadRequest || got.Reason != "INVALID_ARGUMENT" {
+		t.Errorf("a truncated message: %d %s", got.Status, got.Body)
 	}
 }
 
@@ -113,24 +114,24 @@ func TestDirectHandlersLeaveUnusualRequestsToConnect(t *testing.T) {
 		"a truncated body":         {"POST", "Content-Type: application/json\r\n", len(body) + 10, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			before := n.auditRecords(t)
-			got := n.raw(t, bot, fmt.Sprintf("%s %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n%sContent-Length: %d\r\n\r\n%s",
-				odd.method, revealRPC, bot.token, odd.header, odd.length, body), odd.length > len(body))
-			if got.status != odd.status && odd.status != 0 || got.status == http.StatusOK && odd.status != http.StatusOK {
-				t.Errorf("%d %s; want %d", got.status, got.body, odd.status)
+			before := n.AuditRecords(t)
+			got := sendRaw(t, n, bot, fmt.Sprintf("%s %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n%sContent-Length: %d\r\n\r\n%s",
+				odd.method, testnode.RevealRPC, bot.Token, odd.header, odd.length, body), odd.length > len(body))
+			if got.Status != odd.status && odd.status != 0 || got.Status == http.StatusOK && odd.status != http.StatusOK {
+				t.Errorf("%d %s; want %d", got.Status, got.Body, odd.status)
 			}
-			if records := n.auditRecords(t) - before; records != 1 {
+			if records := n.AuditRecords(t) - before; records != 1 {
 				t.Errorf("%d records; want 1", records)
 			}
 		})
 	}
 }
 
-// raw sends the bytes of a request. If truncated is true, it then closes the connection for writing.
-func (n *testNode) raw(t testing.TB, who caller, request string, truncated bool) answer {
+// sendRaw sends the bytes of a request. If truncated is true, it then closes the connection for writing.
+func sendRaw(t testing.TB, n *testnode.Node, who testnode.Caller, request string, truncated bool) testnode.Answer {
 	t.Helper()
-	conn, err := tls.Dial("tcp", n.cfg.API.Advertise, &tls.Config{
-		Certificates: []tls.Certificate{*who.certificate}, NextProtos: []string{"http/1.1"},
+	conn, err := tls.Dial("tcp", n.Config.API.Advertise, &tls.Config{
+		Certificates: []tls.Certificate{*who.Certificate}, NextProtos: []string{"http/1.1"},
 		InsecureSkipVerify: true, //nolint:gosec // the server's name is not what these tests are about
 	})
 	if err != nil {
@@ -154,5 +155,5 @@ func (n *testNode) raw(t testing.TB, who caller, request string, truncated bool)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer{status: response.StatusCode, reason: reasonIn(text), body: text}
+	return testnode.Answer{Status: response.StatusCode, Reason: testnode.ReasonIn(text), Body: text}
 }

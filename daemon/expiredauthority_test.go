@@ -1,7 +1,6 @@
 package daemon_test
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,64 +8,54 @@ import (
 
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/pki"
+	"warder/internal/e2e/testnode"
 )
 
 // longAgo is the clock offset at which a cluster creates an authority that has expired today.
-const longAgo = -pki.RootTTL - oneYear
+const longAgo = -pki.RootTTL - testnode.Year
 
 // newAncientFixture returns a cluster whose clock shows the time longAgo. It has one secret, and is rotating its authority.
-func newAncientFixture(t *testing.T) *backupFixture {
+func newAncientFixture(t *testing.T) *testnode.Fixture {
 	t.Parallel()
-	f := &backupFixture{t: t, dir: t.TempDir()}
-	f.clockOffset.Store(int64(longAgo))
-	f.startEmptyNode("one")
-	f.node.initCluster(t)
-	f.setUpRecovery("shares")
+	f := &testnode.Fixture{T: t, Dir: t.TempDir()}
+	f.ClockOffset.Store(int64(longAgo))
+	f.StartEmptyNode("one")
+	f.Node.InitCluster(t)
+	f.SetUpRecovery("shares")
 	const secret = `{"namespace":"default","name":"old","profile":"static","fields":[{"name":"secret","value":"YW5jaWVudA=="}]}`
-	f.node.checkReason(t, "storing a secret", f.node.operator, warderv1connect.CredentialServicePutCredentialProcedure, secret, "")
-	f.node.checkReason(t, "rotating", f.node.operator, warderv1connect.ClusterServiceRotateAuthorityProcedure, `{}`, "")
+	f.Node.CheckReason(t, "storing a secret", f.Node.Operator, warderv1connect.CredentialServicePutCredentialProcedure, secret, "")
+	f.Node.CheckReason(t, "rotating", f.Node.Operator, warderv1connect.ClusterServiceRotateAuthorityProcedure, `{}`, "")
 	return f
 }
 
 // regainAccess gets an operator's certificate over the local socket, and uses it.
-func (f *backupFixture) regainAccess() {
-	f.t.Helper()
+func regainAccess(f *testnode.Fixture) {
+	f.T.Helper()
 	const context = " --context $DIR/rescue/context.yaml"
-	f.retry("operator certificate admin --socket $SOCKET --out $DIR/rescue")
-	f.retry("credential list" + context)
-	f.warder("credential show default/old --reveal"+context, "ancient")
-	f.warder("audit search --action cluster.rotate-authority --format json"+context, "automatic/RotateAuthority")
-	second := newTestNode(f.t, "second")
-	second.launch(f.t)
-	f.retry("operator join --socket " + filepath.Join(second.cfg.DataDir, "warder.sock") + context)
-}
-
-// retry runs a command until it succeeds.
-func (f *backupFixture) retry(command string) {
-	f.t.Helper()
-	eventually(f.t, command, func() error {
-		if _, stderr, code := f.try(command, ""); code != 0 {
-			return errors.New(stderr)
-		}
-		return nil
-	})
+	f.Retry("operator certificate admin --socket $SOCKET --out $DIR/rescue")
+	f.Retry("credential list" + context)
+	f.Warder("credential show default/old --reveal"+context, "ancient")
+	f.Warder("audit search --action cluster.rotate-authority --format json"+context, "automatic/RotateAuthority")
+	second := testnode.New(f.T, "second")
+	second.Launch(f.T)
+	f.Retry("operator join --socket " + filepath.Join(second.Config.DataDir, "warder.sock") + context)
 }
 
 func TestRestoreReplacesAnExpiredAuthority(t *testing.T) {
 	for _, restore := range []string{"backup restore", "recovery run $SHARES"} {
 		t.Run(strings.Fields(restore)[0], func(t *testing.T) {
 			f := newAncientFixture(t)
-			f.backUp("--socket $SOCKET --to $DIR/export", "full")
-			f.loseDisk()
+			f.BackUp("--socket $SOCKET --to $DIR/export", "full")
+			f.LoseDisk()
 			restore += " --socket $SOCKET --from $DIR/export --yes"
-			f.warder(restore+" --dry-run", "!authority")
-			f.clockOffset.Store(0)
-			f.warder(restore, "authority expired", "warder operator certificate")
-			f.regainAccess()
+			f.Warder(restore+" --dry-run", "!authority")
+			f.ClockOffset.Store(0)
+			f.Warder(restore, "authority expired", "warder operator certificate")
+			regainAccess(f)
 
 			// Somebody may have stolen an old authority's key over the years. Setting the clocks back must not make it useful.
-			roots, err := os.ReadFile(filepath.Join(f.dir, "rescue", "ca.pem"))
-			f.check(err)
+			roots, err := os.ReadFile(filepath.Join(f.Dir, "rescue", "ca.pem"))
+			f.Check(err)
 			if count := strings.Count(string(roots), "BEGIN CERTIFICATE"); count != 1 {
 				t.Errorf("the cluster trusts %d authorities; want only the new one", count)
 			}
@@ -76,8 +65,8 @@ func TestRestoreReplacesAnExpiredAuthority(t *testing.T) {
 
 func TestClusterStartsAfterBothAuthoritiesHaveExpired(t *testing.T) {
 	f := newAncientFixture(t)
-	f.check(f.run.end())
-	f.clockOffset.Store(0)
-	f.run = f.node.launch(t)
-	f.regainAccess()
+	f.Check(f.Run.End())
+	f.ClockOffset.Store(0)
+	f.Run = f.Node.Launch(t)
+	regainAccess(f)
 }

@@ -26,33 +26,34 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/socket"
 	"warder/daemon/secrets"
+	"warder/internal/e2e/testnode"
 )
 
 // notesAs returns a function that calls a method of the notes feature through the Go client, as an identity that the fixture has created.
-func (f *backupFixture) notesAs(name string) func(method, note string) error {
-	f.t.Helper()
-	f.warder("identity create workload:default/" + name + " --out $DIR/" + name)
-	folder := filepath.Join(f.dir, name)
+func notesAs(f *testnode.Fixture, name string) func(method, note string) error {
+	f.T.Helper()
+	f.Warder("identity create workload:default/" + name + " --out $DIR/" + name)
+	folder := filepath.Join(f.Dir, name)
 	certificate, err := tls.LoadX509KeyPair(filepath.Join(folder, "certificate.pem"), filepath.Join(folder, "key.pem"))
-	f.check(err)
+	f.Check(err)
 	authority, err := os.ReadFile(filepath.Join(folder, "ca.pem"))
-	f.check(err)
+	f.Check(err)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(authority)
 	c, err := client.Dial(client.Config{
-		Endpoints: []string{"https://" + f.node.cfg.API.Advertise}, CA: roots, TrustDomain: trustDomain, Certificate: client.StaticCertificate(certificate), Timeout: testTimeout,
+		Endpoints: []string{"https://" + f.Node.Config.API.Advertise}, CA: roots, TrustDomain: testnode.TrustDomain, Certificate: client.StaticCertificate(certificate), Timeout: testnode.Timeout,
 	})
-	f.check(err)
-	f.t.Cleanup(c.Close)
+	f.Check(err)
+	f.T.Cleanup(c.Close)
 	return func(method, note string) error {
-		return client.Service(c, newNoteServiceClient)(client.Linearizable(f.t.Context()), method, &noteRequest{Namespace: "default", Name: note})
+		return client.Service(c, newNoteServiceClient)(client.Linearizable(f.T.Context()), method, &noteRequest{Namespace: "default", Name: note})
 	}
 }
 
 // TestAFeaturePlugsIn uses the feature of notes_test.go through a real node.
 func TestAFeaturePlugsIn(t *testing.T) {
-	f := newBackupFixture(t, notesFeature())
-	call := f.notesAs("writer")
+	f := testnode.NewBackupFixture(t, notesFeature())
+	call := notesAs(f, "writer")
 	wantRefusal := func(err error, reason warderv1.Reason, text string) *client.Error {
 		t.Helper()
 		refusal, ok := errors.AsType[*client.Error](err)
@@ -62,29 +63,29 @@ func TestAFeaturePlugsIn(t *testing.T) {
 		return refusal
 	}
 	wantRefusal(call("WriteNote", "kept"), warderv1.Reason_REASON_PERMISSION_DENIED, "")
-	f.pipe(`permit (principal == Workload::"default/writer", action == Action::"note.write", resource is Note) unless { resource.name == "forbidden" };`, "policy put default/notes -")
+	f.Pipe(`permit (principal == Workload::"default/writer", action == Action::"note.write", resource is Note) unless { resource.name == "forbidden" };`, "policy put default/notes -")
 	wantRefusal(call("WriteNote", "forbidden"), warderv1.Reason_REASON_PERMISSION_DENIED, "")
-	f.check(errors.Join(call("WriteNote", "kept"), call("WriteNote", "deleted")))
-	f.warder("audit search --action note.write", "allow +note.write +note:default/kept", "deny +note.write +note:default/forbidden")
-	f.warder("status", "there are 2 notes")
+	f.Check(errors.Join(call("WriteNote", "kept"), call("WriteNote", "deleted")))
+	f.Warder("audit search --action note.write", "allow +note.write +note:default/kept", "deny +note.write +note:default/forbidden")
+	f.Warder("status", "there are 2 notes")
 
-	old := f.backUp("", "full")
-	f.check(call("DeleteNote", "deleted"))
+	old := f.BackUp("", "full")
+	f.Check(call("DeleteNote", "deleted"))
 	if hint := wantRefusal(call("DeleteNote", "deleted"), warderv1.Reason_REASON_NOT_FOUND, "no such note: default/deleted").Hint; hint != "write it first" {
 		t.Errorf("the hint is %q", hint)
 	}
-	f.backUp("", "incremental")
-	f.loseDisk()
+	f.BackUp("", "incremental")
+	f.LoseDisk()
 	restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
-	f.fails(restore, "note default/deleted was deleted", "!default/kept", "--undo-revocations")
-	f.warder(restore + " --undo-revocations")
-	if count := f.node.metric(t, "warder_notes"); count != 2 {
+	f.Fails(restore, "note default/deleted was deleted", "!default/kept", "--undo-revocations")
+	f.Warder(restore + " --undo-revocations")
+	if count := f.Node.Metric(t, "warder_notes"); count != 2 {
 		t.Errorf("the restored node has %d notes, want 2", count)
 	}
 
-	f.clockOffset.Add(int64(noteLifetime + time.Hour))
-	eventually(t, "the job has deleted the expired notes", func() error {
-		if count := f.node.metric(t, "warder_notes"); count != 0 {
+	f.ClockOffset.Add(int64(noteLifetime + time.Hour))
+	testnode.Eventually(t, "the job has deleted the expired notes", func() error {
+		if count := f.Node.Metric(t, "warder_notes"); count != 0 {
 			return fmt.Errorf("%d are left", count)
 		}
 		return nil
@@ -95,8 +96,8 @@ func TestAFeaturePlugsIn(t *testing.T) {
 func TestAFeatureServesRoutesAndReportsItsHealth(t *testing.T) {
 	t.Parallel()
 	var broken, sealed atomic.Bool
-	n := newTestNode(t, "one")
-	n.features = []daemon.Feature{featureWith(feature.Parts{
+	n := testnode.New(t, "one")
+	n.Features = []daemon.Feature{featureWith(feature.Parts{
 		Routes: []feature.Route{{Path: "/tea/", Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })}},
 		Seal:   func() { sealed.Store(true) },
 		Ready: func() error {
@@ -106,21 +107,21 @@ func TestAFeatureServesRoutesAndReportsItsHealth(t *testing.T) {
 			return nil
 		},
 	})}
-	n.launch(t)
-	n.initCluster(t)
-	if got := n.post(t, n.operator, "/tea/green", ""); got.status != http.StatusTeapot {
-		t.Errorf("the route answers %d %s", got.status, got.body)
+	n.Launch(t)
+	n.InitCluster(t)
+	if got := n.Post(t, n.Operator, "/tea/green", ""); got.Status != http.StatusTeapot {
+		t.Errorf("the route answers %d %s", got.Status, got.Body)
 	}
 	broken.Store(true)
-	if problems := n.status(t).GetProblems(); !slices.Contains(problems, "no water") {
+	if problems := n.Status(t).GetProblems(); !slices.Contains(problems, "no water") {
 		t.Errorf("the status has the problems %q", problems)
 	}
-	request := n.request(t.Context(), n.operator, "/readyz", nil)
+	request := n.Request(t.Context(), n.Operator, "/readyz", nil)
 	request.Method = http.MethodGet
-	if got := n.operator.ask(t, request); got.status != http.StatusServiceUnavailable || strings.Contains(string(got.body), "water") {
-		t.Errorf("/readyz answers %d %s; want 503 without details", got.status, got.body)
+	if got := n.Operator.Ask(t, request); got.Status != http.StatusServiceUnavailable || strings.Contains(string(got.Body), "water") {
+		t.Errorf("/readyz answers %d %s; want 503 without details", got.Status, got.Body)
 	}
-	if n.callJSON(t, "SystemService/Seal", `{}`); !sealed.Load() {
+	if n.CallJSON(t, "SystemService/Seal", `{}`); !sealed.Load() {
 		t.Error("sealing the node did not reach the feature")
 	}
 }
@@ -131,10 +132,10 @@ func featureWith(parts feature.Parts) daemon.Feature {
 
 func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	run := n.launch(t)
-	n.initCluster(t)
-	failOn(t, run.end())
+	n := testnode.New(t, "one")
+	run := n.Launch(t)
+	n.InitCluster(t)
+	testnode.FailOn(t, run.End())
 	for want, invalid := range map[string]daemon.Feature{
 		`"absent" has no part in a restore`: {Name: "absent", New: noteParts},
 		`"nil" has no part in a restore`:    {Name: "nil", New: noteParts, Restore: []backup.RevocationFinder{nil}},
@@ -146,8 +147,8 @@ func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
 		`"socket" is registered twice`:      featureWith(feature.Parts{Authenticators: []access.Authenticator{socket.NewAuthenticator()}}),
 		"warder_sealed":                     featureWith(feature.Parts{Metrics: []prometheus.Collector{feature.Gauge("warder_sealed", "Again.", nil)}}),
 	} {
-		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-		err := daemon.Run(ctx, n.cfg, daemon.WithFeatures(daemon.Program{Stdout: n.output, Stderr: n.output}, invalid))
+		ctx, cancel := context.WithTimeout(t.Context(), testnode.Timeout)
+		err := daemon.Run(ctx, n.Config, daemon.Program{Stdout: n.Output, Stderr: n.Output, Features: []daemon.Feature{invalid}})
 		if cancel(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/internal/e2e/testnode"
 	"warder/internal/format"
 )
 
@@ -19,11 +20,11 @@ import (
 // start, and must not rebuild anything.
 func TestLaterFormatsAreRefusedAndKept(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	run := n.launch(t)
-	n.initCluster(t)
-	n.callJSON(t, "SystemService/GetStatus", `{}`) // starts the audit log
-	failOn(t, run.end())
+	n := testnode.New(t, "one")
+	run := n.Launch(t)
+	n.InitCluster(t)
+	n.CallJSON(t, "SystemService/GetStatus", `{}`) // starts the audit log
+	testnode.FailOn(t, run.End())
 	for _, c := range []struct {
 		file  string
 		raise func([]byte) []byte
@@ -36,40 +37,33 @@ func TestLaterFormatsAreRefusedAndKept(t *testing.T) {
 		{"audit/mark", raiseVersionWithCRC(68)},
 		{"audit/00000000000000000000.seg", raiseVersionWithCRC(40)},
 	} {
-		path := filepath.Join(n.cfg.DataDir, c.file)
+		path := filepath.Join(n.Config.DataDir, c.file)
 		original, err := os.ReadFile(path)
-		failOn(t, err)
+		testnode.FailOn(t, err)
 		later := c.raise(bytes.Clone(original))
-		failOn(t, os.WriteFile(path, later, 0o600))
+		testnode.FailOn(t, os.WriteFile(path, later, 0o600))
 		select {
-		case err = <-n.launch(t).ended:
-		case <-time.After(testTimeout):
+		case err = <-n.Launch(t).Ended:
+		case <-time.After(testnode.Timeout):
 		}
 		if !errors.Is(err, format.ErrUnknown) {
-			t.Fatalf("%s: got %v, want an unknown format\n%s", c.file, err, n.output)
+			t.Fatalf("%s: got %v, want an unknown format\n%s", c.file, err, n.Output)
 		}
 		t.Log(err)
 		if now, err := os.ReadFile(path); !bytes.Equal(now, later) {
 			t.Fatalf("%s was changed or moved: %v", c.file, err)
 		}
-		failOn(t, os.WriteFile(path, original, 0o600))
+		testnode.FailOn(t, os.WriteFile(path, original, 0o600))
 	}
-	n.launch(t)
-	n.awaitReady(t)
-	n.wantNothingRebuilt(t)
+	n.Launch(t)
+	n.AwaitReady(t)
+	wantNothingRebuilt(t, n)
 }
 
-func (n *testNode) wantNothingRebuilt(t *testing.T) {
+func wantNothingRebuilt(t *testing.T, n *testnode.Node) {
 	t.Helper()
-	if aside, _ := filepath.Glob(filepath.Join(n.cfg.DataDir, "*.damaged-*")); len(aside) > 0 {
-		t.Errorf("the node has treated its data as damaged: %v\n%s", aside, n.output)
-	}
-}
-
-func failOn(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
+	if aside, _ := filepath.Glob(filepath.Join(n.Config.DataDir, "*.damaged-*")); len(aside) > 0 {
+		t.Errorf("the node has treated its data as damaged: %v\n%s", aside, n.Output)
 	}
 }
 

@@ -5,13 +5,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"warder/internal/e2e/testnode"
 )
 
 // FuzzRequest sends random bodies to every method, with every content type of Connect, gRPC and gRPC-Web. The caller is an operator,
 // so that authorization does not refuse the requests before they are parsed. None may cause an internal error.
 func FuzzRequest(f *testing.F) {
-	n := startNode(f)
-	bodies := requests(f, "default")
+	n := testnode.Start(f)
+	bodies := testnode.SampleRequests(f, "default")
 	for _, excluded := range []string{"SystemService/Seal", "ClusterService/StepDown", "ClusterService/RotateRoot", "ClusterService/RotateData"} {
 		delete(bodies, excluded) // they have no fields, and make the node unavailable or slow
 	}
@@ -30,9 +32,9 @@ func FuzzRequest(f *testing.F) {
 		if strings.HasSuffix(name, "/TailAudit") && kind != "application/json" {
 			return // this stream does not end
 		}
-		got := n.send(t, n.operator, "/warder.v1."+name, kind, body)
-		if got.status >= 500 && got.status != 501 && got.status != 503 && got.status != 504 || got.reason == "INTERNAL" {
-			t.Errorf("%s as %s: %d %s", name, kind, got.status, got.body)
+		got := n.Send(t, n.Operator, "/warder.v1."+name, kind, body)
+		if got.Status >= 500 && got.Status != 501 && got.Status != 503 && got.Status != 504 || got.Reason == "INTERNAL" {
+			t.Errorf("%s as %s: %d %s", name, kind, got.Status, got.Body)
 		}
 	})
 }

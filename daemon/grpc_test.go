@@ -2,7 +2,6 @@ package daemon_test
 
 import (
 	"bytes"
-	"encoding/binary"
 	"net/http"
 	"testing"
 
@@ -10,6 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"warder/internal/e2e/testnode"
 )
 
 // grpcAnswer is the answer to a request over gRPC.
@@ -20,33 +21,28 @@ type grpcAnswer struct {
 	body            []byte
 }
 
-// framed adds gRPC's prefix to a message.
-func framed(flag byte, message []byte) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{flag}, uint32(len(message))), message...)
-}
-
-func (n *testNode) grpc(t testing.TB, who caller, procedure, timeout string, body []byte) grpcAnswer {
+func callGRPC(t testing.TB, n *testnode.Node, who testnode.Caller, procedure, timeout string, body []byte) grpcAnswer {
 	t.Helper()
-	request := n.request(t.Context(), who, procedure, body)
+	request := n.Request(t.Context(), who, procedure, body)
 	request.ContentLength = -1 // like gRPC's own clients
 	request.Header.Set("Content-Type", "application/grpc+proto")
 	request.Header.Set("Te", "trailers")
 	if timeout != "" {
 		request.Header.Set("Grpc-Timeout", timeout)
 	}
-	got := who.ask(t, request)
+	got := who.Ask(t, request)
 	return grpcAnswer{
-		got.status, got.header.Get("Content-Type"), got.trailer.Get("Grpc-Status"), comparableText([]byte(got.trailer.Get("Grpc-Message"))), got.body,
+		got.Status, got.Header.Get("Content-Type"), got.Trailer.Get("Grpc-Status"), comparableText([]byte(got.Trailer.Get("Grpc-Message"))), got.Body,
 	}
 }
 
 // overHTTP2 returns the caller with a client that uses HTTP/2.
-func (c caller) overHTTP2(t testing.TB) caller {
+func overHTTP2(t testing.TB, c testnode.Caller) testnode.Caller {
 	t.Helper()
-	transport := c.http.Transport.(*http.Transport).Clone()
+	transport := c.HTTP.Transport.(*http.Transport).Clone()
 	transport.ForceAttemptHTTP2 = true
 	t.Cleanup(transport.CloseIdleConnections)
-	c.http = &http.Client{Transport: transport, Timeout: testTimeout}
+	c.HTTP = &http.Client{Transport: transport, Timeout: testnode.Timeout}
 	return c
 }
 
@@ -54,26 +50,26 @@ func (c caller) overHTTP2(t testing.TB) caller {
 func TestGRPCRequestsAreRecorded(t *testing.T) {
 	t.Parallel()
 	n, bot := benchNode(t)
-	bot = bot.overHTTP2(t)
-	good := requestOf(t, revealRPC, `{"namespace":"default","name":"static"}`)
+	bot = overHTTP2(t, bot)
+	good := requestOf(t, testnode.RevealRPC, `{"namespace":"default","name":"static"}`)
 	for name, test := range map[string]struct {
 		body   []byte
 		status string
 	}{
-		"valid":             {framed(0, good), "0"},
-		"empty message":     {framed(0, nil), "3"},
+		"valid":             {testnode.Framed(0, good), "0"},
+		"empty message":     {testnode.Framed(0, nil), "3"},
 		"no message":        {nil, "12"},
 		"truncated prefix":  {[]byte{0, 0}, "13"},
-		"truncated message": {framed(0, good)[:len(good)], "13"},
-		"two messages":      {append(framed(0, good), framed(0, good)...), "12"},
-		"unknown field":     {framed(0, append(bytes.Clone(good), 0xfa, 0x07, 1, 'x')), "3"},
-		"too large":         {framed(0, make([]byte, 520<<10)), "8"},
+		"truncated message": {testnode.Framed(0, good)[:len(good)], "13"},
+		"two messages":      {append(testnode.Framed(0, good), testnode.Framed(0, good)...), "12"},
+		"unknown field":     {testnode.Framed(0, append(bytes.Clone(good), 0xfa, 0x07, 1, 'x')), "3"},
+		"too large":         {testnode.Framed(0, make([]byte, 520<<10)), "8"},
 	} {
-		before := n.recordedOrCounted(t)
-		if got := n.grpc(t, bot, revealRPC, "", test.body); got.status != test.status {
+		before := n.RecordedOrCounted(t)
+		if got := callGRPC(t, n, bot, testnode.RevealRPC, "", test.body); got.status != test.status {
 			t.Errorf("%s: status %s %s; want %s", name, got.status, got.message, test.status)
 		}
-		if records := n.recordedOrCounted(t) - before; records != 1 {
+		if records := n.RecordedOrCounted(t) - before; records != 1 {
 			t.Errorf("%s: %d records; want 1", name, records)
 		}
 	}
@@ -83,15 +79,15 @@ func TestGRPCRequestsAreRecorded(t *testing.T) {
 func TestGRPCTimeouts(t *testing.T) {
 	t.Parallel()
 	n, bot := benchNode(t)
-	bot = bot.overHTTP2(t)
-	body := framed(0, requestOf(t, revealRPC, `{"namespace":"default","name":"static"}`))
+	bot = overHTTP2(t, bot)
+	body := testnode.Framed(0, requestOf(t, testnode.RevealRPC, `{"namespace":"default","name":"static"}`))
 	for timeout, want := range map[string]string{"5S": "0", "5000m": "0", "99999999u": "0", "1n": "4", "0S": "4", "soon": "3", "5": "3", "123456789S": "3"} {
-		before := n.auditRecords(t)
-		got := n.grpc(t, bot, revealRPC, timeout, body)
+		before := n.AuditRecords(t)
+		got := callGRPC(t, n, bot, testnode.RevealRPC, timeout, body)
 		if got.status != want {
 			t.Errorf("%s: status %s %s; want %s", timeout, got.status, got.message, want)
 		}
-		if records := n.auditRecords(t) - before; records != 1 {
+		if records := n.AuditRecords(t) - before; records != 1 {
 			t.Errorf("%s: %d records; want 1", timeout, records)
 		}
 	}

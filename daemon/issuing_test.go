@@ -3,6 +3,8 @@ package daemon_test
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -14,14 +16,16 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"warder/api/challenge"
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/signin/factor/factortest"
+	"warder/internal/e2e/testnode"
 	"warder/internal/stubissuer"
 	"warder/keystore/kv"
 )
@@ -125,69 +129,69 @@ func logFaults() map[string]struct {
 
 // issuingRequests returns a function for every method that issues a secret, a key, a token or a certificate. The function returns a
 // request for a new one, and its caller. Different numbers result in different names.
-func issuingRequests(t testing.TB, n *testNode) map[string]func(number int) (who caller, body string) {
+func issuingRequests(t testing.TB, n *testnode.Node) map[string]func(number int) (who testnode.Caller, body string) {
 	t.Helper()
 	csr := func() string {
-		_, request := newRequest(t)
+		_, request := testnode.NewCSR(t)
 		return base64.StdEncoding.EncodeToString(request)
 	}
-	operator := func(format string) func(int) (caller, string) {
-		return func(number int) (caller, string) {
+	operator := func(format string) func(int) (testnode.Caller, string) {
+		return func(number int) (testnode.Caller, string) {
 			body := strings.ReplaceAll(strings.ReplaceAll(format, "NAME", fmt.Sprintf("issued-%d", number)), "CSR", csr())
-			return n.operator, body
+			return n.Operator, body
 		}
 	}
 	token := func(number int) string {
-		got := n.post(t, n.operator, "/warder.v1.DeviceService/CreateEnrolmentToken", fmt.Sprintf(`{"namespace":"default","name":"device-%d","ttl":"600s"}`, number))
+		got := n.Post(t, n.Operator, "/warder.v1.DeviceService/CreateEnrolmentToken", fmt.Sprintf(`{"namespace":"default","name":"device-%d","ttl":"600s"}`, number))
 		var made struct{ Token string }
-		if err := json.Unmarshal(got.body, &made); err != nil || made.Token == "" {
-			t.Fatalf("an enrolment token: %d %s", got.status, got.body)
+		if err := json.Unmarshal(got.Body, &made); err != nil || made.Token == "" {
+			t.Fatalf("an enrolment token: %d %s", got.Status, got.Body)
 		}
 		return made.Token
 	}
 	const someone = `"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"default","name":"NAME"}`
 	const secret = `"fields":[{"name":"secret","value":"c2VjcmV0"}]`
-	renewal := func(number int) (caller, string) {
-		private, request := newRequest(t)
-		got := n.post(t, n.caller(t, nil), "/warder.v1.DeviceService/EnrolDevice", fmt.Sprintf(`{"token":%q,"csr":%q}`, token(number), base64.StdEncoding.EncodeToString(request)))
+	renewal := func(number int) (testnode.Caller, string) {
+		private, request := testnode.NewCSR(t)
+		got := n.Post(t, n.Caller(t, nil), "/warder.v1.DeviceService/EnrolDevice", fmt.Sprintf(`{"token":%q,"csr":%q}`, token(number), base64.StdEncoding.EncodeToString(request)))
 		var enrolled struct{ Certificate struct{ ChainPem string } }
-		if err := json.Unmarshal(got.body, &enrolled); err != nil || enrolled.Certificate.ChainPem == "" {
-			t.Fatalf("enrol a device: %d %s", got.status, got.body)
+		if err := json.Unmarshal(got.Body, &enrolled); err != nil || enrolled.Certificate.ChainPem == "" {
+			t.Fatalf("enrol a device: %d %s", got.Status, got.Body)
 		}
-		return n.caller(t, certificateOf(t, enrolled.Certificate.ChainPem, private)), fmt.Sprintf(`{"csr":%q}`, csr())
+		return n.Caller(t, testnode.CertificateOf(t, enrolled.Certificate.ChainPem, private)), fmt.Sprintf(`{"csr":%q}`, csr())
 	}
 	const key = `"algorithm":"KEY_ALGORITHM_ED25519","custody":"KEY_CUSTODY_SEALED","purpose":"KEY_PURPOSE_TELEMETRY","owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"x"}`
-	cases := map[string]func(int) (caller, string){
+	cases := map[string]func(int) (testnode.Caller, string){
 		"IdentityService/CreateIdentity":     operator(`{` + someone + `,"csr":"CSR"}`),
 		"IdentityService/IssueCertificate":   operator(`{"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"default","name":"known"},"csr":"CSR"}`),
 		"CredentialService/PutCredential":    operator(`{"namespace":"default","name":"NAME","profile":"static",` + secret + `}`),
 		"CredentialService/RotateCredential": operator(`{"namespace":"default","name":"known",` + secret + `}`),
 		"KeyService/CreateKey":               operator(`{"namespace":"default","name":"NAME",` + key + `}`),
 		"KeyService/RotateKey":               operator(`{"namespace":"default","name":"known"}`),
-		"SystemService/IssueOperatorCertificate": func(number int) (caller, string) {
-			return n.local(t), fmt.Sprintf(`{"name":"issued-%d","csr":%q}`, number, csr())
+		"SystemService/IssueOperatorCertificate": func(number int) (testnode.Caller, string) {
+			return n.Local(t), fmt.Sprintf(`{"name":"issued-%d","csr":%q}`, number, csr())
 		},
-		"IssuerService/ExchangeProof": func(number int) (caller, string) {
+		"IssuerService/ExchangeProof": func(number int) (testnode.Caller, string) {
 			stub, name := stubissuer.New(t), fmt.Sprintf("issued-%d", number)
-			n.workload(t, "default", name)
-			n.post(t, n.operator, "/warder.v1.IssuerService/AddIssuer", addIssuerRequest(stub, "default", name))
-			return n.caller(t, nil), fmt.Sprintf(`{"namespace":"default","name":%q,"proof":%q,"csr":%q}`, name, stub.Token("warder", stubissuer.Claims{"sub": "job"}), csr())
+			n.Workload(t, "default", name)
+			n.Post(t, n.Operator, "/warder.v1.IssuerService/AddIssuer", testnode.AddIssuerRequest(stub, "default", name))
+			return n.Caller(t, nil), fmt.Sprintf(`{"namespace":"default","name":%q,"proof":%q,"csr":%q}`, name, stub.Token("warder", stubissuer.Claims{"sub": "job"}), csr())
 		},
 		"FactorService/CreateInvitation": operator(`{"principal":{"kind":"PRINCIPAL_KIND_OPERATOR","namespace":"system","name":"admin"},"ttl":"60s"}`),
-		"FactorService/AddFactor": func(number int) (caller, string) {
-			invitation := n.invite(t, fmt.Sprintf("person-%d", number))
+		"FactorService/AddFactor": func(number int) (testnode.Caller, string) {
+			invitation := n.Invite(t, fmt.Sprintf("person-%d", number))
 			registration := factortest.NewKey().Register(challenge.Enrolment(invitation))
-			return n.caller(t, nil), fmt.Sprintf(`{"token":%q,"registration":%q}`, invitation, base64.StdEncoding.EncodeToString(registration))
+			return n.Caller(t, nil), fmt.Sprintf(`{"token":%q,"registration":%q}`, invitation, base64.StdEncoding.EncodeToString(registration))
 		},
-		"DeviceService/EnrolDevice": func(number int) (caller, string) {
-			return n.caller(t, nil), fmt.Sprintf(`{"token":%q,"csr":%q}`, token(number), csr())
+		"DeviceService/EnrolDevice": func(number int) (testnode.Caller, string) {
+			return n.Caller(t, nil), fmt.Sprintf(`{"token":%q,"csr":%q}`, token(number), csr())
 		},
 		"IdentityService/RenewCertificate": renewal,
 		"DeviceService/RenewDevice":        renewal,
 		"TokenService/IssueToken":          operator(`{"grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"NAME"}}],"ttl":"60s","maxUses":3}`),
 		"ClusterService/CreateJoinToken":   operator(`{"nodeId":"NAME","hsmFingerprint":"sha256:` + strings.Repeat("0", 64) + `","ttl":"60s"}`),
 	}
-	for procedure, sample := range samples(t) {
+	for procedure, sample := range testnode.Samples(t) {
 		if *sample.Issues {
 			cases[procedure] = operator(strings.NewReplacer("NAMESPACE", "default", "SECRET", "c2VjcmV0").Replace(string(sample.Request)))
 		}
@@ -239,14 +243,14 @@ func otherMethods() []string {
 func TestFailedRequestIssuesNothing(t *testing.T) {
 	t.Parallel()
 	log := &faultyLog{}
-	n := newTestNode(t, "one")
+	n := testnode.New(t, "one")
 	filter := &requestOnlyLog{Log: log}
-	n.wrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return filter }
-	run := n.launch(t)
-	n.initCluster(t)
+	n.WrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return filter }
+	run := n.Launch(t)
+	n.InitCluster(t)
 	filter.rejectBackgroundChanges(true)
-	cases, sampled := issuingRequests(t, n), samples(t)
-	for _, procedure := range procedures(t, requests(t, "default")) {
+	cases, sampled := issuingRequests(t, n), testnode.Samples(t)
+	for _, procedure := range testnode.Procedures(t, testnode.SampleRequests(t, "default")) {
 		if _, found := sampled[procedure]; found { // a sample says itself whether it issues something
 			continue
 		}
@@ -254,13 +258,13 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 			t.Errorf("%s: add it to issuingRequests or to otherMethods, not to both", procedure)
 		}
 	}
-	n.workload(t, "default", "known")
+	n.Workload(t, "default", "known")
 	for _, made := range []string{"CredentialService/PutCredential", "KeyService/CreateKey"} {
 		_, body := cases[made](0)
-		n.mustPost(t, n.operator, "/warder.v1."+made, strings.ReplaceAll(body, "issued-0", "known"))
+		n.MustPost(t, n.Operator, "/warder.v1."+made, strings.ReplaceAll(body, "issued-0", "known"))
 	}
-	n.callJSON(t, "DeviceCAService/CreateDeviceCA", strings.ReplaceAll(requests(t, "default")["DeviceCAService/CreateDeviceCA"], canaryName, "known"))
-	n.callJSON(t, "DeviceCAService/PutDeviceProfile",
+	n.CallJSON(t, "DeviceCAService/CreateDeviceCA", strings.ReplaceAll(testnode.SampleRequests(t, "default")["DeviceCAService/CreateDeviceCA"], testnode.CanaryName, "known"))
+	n.CallJSON(t, "DeviceCAService/PutDeviceProfile",
 		`{"profile":{"namespace":"default","name":"known","ca":"known","subject":"CN={name}","lifetime":"60s","server":true,"acme":true}}`)
 	number := 0
 	for _, procedure := range slices.Sorted(maps.Keys(cases)) {
@@ -268,19 +272,19 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 			for step := 0; ; step++ {
 				number++
 				who, body := cases[procedure](number)
-				before := n.stateHash(t)
+				before := n.StateHash(t)
 				log.arm(step, failure.fault)
-				got := n.post(t, who, "/warder.v1."+procedure, body)
+				got := n.Post(t, who, "/warder.v1."+procedure, body)
 				if !log.disarm() {
-					if got.reason != "" {
-						t.Errorf("%s without a fault: %d %s", procedure, got.status, got.body)
+					if got.Reason != "" {
+						t.Errorf("%s without a fault: %d %s", procedure, got.Status, got.Body)
 					}
 					break
 				}
-				n.checkFailure(t, fmt.Sprintf("%s, change %d %s", procedure, step+1, name), got, failure.reason, before)
-				again := n.post(t, who, "/warder.v1."+procedure, body)
-				if again.reason != "" && (failure.reason != "OUTCOME_UNKNOWN" || again.reason == "INTERNAL" || again.reason == "OUTCOME_UNKNOWN") {
-					t.Errorf("%s, change %d %s: the repeated request got %s", procedure, step+1, name, again.body)
+				checkFailure(t, n, fmt.Sprintf("%s, change %d %s", procedure, step+1, name), got, failure.reason, before)
+				again := n.Post(t, who, "/warder.v1."+procedure, body)
+				if again.Reason != "" && (failure.reason != "OUTCOME_UNKNOWN" || again.Reason == "INTERNAL" || again.Reason == "OUTCOME_UNKNOWN") {
+					t.Errorf("%s, change %d %s: the repeated request got %s", procedure, step+1, name, again.Body)
 				}
 			}
 		}
@@ -288,51 +292,51 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 	for _, procedure := range slices.Sorted(maps.Keys(cases)) {
 		number++
 		who, body := cases[procedure](number)
-		records := n.auditRecords(t)
-		n.postAndDisconnect(t, log, who, "/warder.v1."+procedure, body)
-		if made := n.auditRecords(t) - records; made != 1 {
+		records := n.AuditRecords(t)
+		postAndDisconnect(t, n, log, who, "/warder.v1."+procedure, body)
+		if made := n.AuditRecords(t) - records; made != 1 {
 			t.Errorf("%s, whose caller disconnects: %d records; want 1", procedure, made)
 		}
-		if again := n.post(t, who, "/warder.v1."+procedure, body); again.reason == "INTERNAL" || again.reason == "OUTCOME_UNKNOWN" {
-			t.Errorf("%s, whose caller disconnected: the repeated request got %s", procedure, again.body)
+		if again := n.Post(t, who, "/warder.v1."+procedure, body); again.Reason == "INTERNAL" || again.Reason == "OUTCOME_UNKNOWN" {
+			t.Errorf("%s, whose caller disconnected: the repeated request got %s", procedure, again.Body)
 		}
 	}
-	prepared := map[string]func() answer{}
+	prepared := map[string]func() testnode.Answer{}
 	for procedure, request := range cases {
 		number++
 		who, body := request(number)
-		prepared[procedure] = func() answer { return n.post(t, who, "/warder.v1."+procedure, body) }
+		prepared[procedure] = func() testnode.Answer { return n.Post(t, who, "/warder.v1."+procedure, body) }
 	}
-	before := metricText(t, n.metrics(t), "warder_state_applied_index")
-	breakAudit(t, filepath.Join(n.cfg.DataDir, "audit"))
+	before := testnode.MetricText(t, n.Metrics(t), "warder_state_applied_index")
+	breakAudit(t, filepath.Join(n.Config.DataDir, "audit"))
 	for procedure, ask := range prepared {
 		got := ask()
-		n.checkFailure(t, procedure+", without an audit log", got, "AUDIT_UNAVAILABLE", nil)
-		if got.status != http.StatusServiceUnavailable {
-			t.Errorf("%s, without an audit log: %d %s", procedure, got.status, got.body)
+		checkFailure(t, n, procedure+", without an audit log", got, "AUDIT_UNAVAILABLE", nil)
+		if got.Status != http.StatusServiceUnavailable {
+			t.Errorf("%s, without an audit log: %d %s", procedure, got.Status, got.Body)
 		}
 	}
-	if after := metricText(t, n.metrics(t), "warder_state_applied_index"); after != before {
+	if after := testnode.MetricText(t, n.Metrics(t), "warder_state_applied_index"); after != before {
 		t.Errorf("requests without an audit record changed the state: the applied index was %s and is now %s", before, after)
 	}
-	if err := run.end(); err == nil {
+	if err := run.End(); err == nil {
 		t.Error("a node whose audit log failed stopped without an error")
 	}
 	filter.rejectBackgroundChanges(false)
-	run = n.launch(t)
-	n.awaitReady(t)
+	run = n.Launch(t)
+	n.AwaitReady(t)
 	for procedure, ask := range prepared {
-		if got := ask(); got.reason != "" {
-			t.Errorf("%s, after the restart: %s", procedure, got.body)
+		if got := ask(); got.Reason != "" {
+			t.Errorf("%s, after the restart: %s", procedure, got.Body)
 		}
 	}
-	if err := run.end(); err != nil {
+	if err := run.End(); err != nil {
 		t.Errorf("the node ended with %v", err)
 	}
 }
 
 // postAndDisconnect sends a request and disconnects before the request's first change is proposed.
-func (n *testNode) postAndDisconnect(t *testing.T, log *faultyLog, who caller, procedure, body string) {
+func postAndDisconnect(t *testing.T, n *testnode.Node, log *faultyLog, who testnode.Caller, procedure, body string) {
 	t.Helper()
 	ctx, disconnect := context.WithCancel(t.Context())
 	defer disconnect()
@@ -343,7 +347,7 @@ func (n *testNode) postAndDisconnect(t *testing.T, log *faultyLog, who caller, p
 		<-ctx.Done() // the node has noticed the disconnection
 		return log.Propose(context.WithoutCancel(ctx), entry)
 	})
-	response, err := who.http.Do(n.request(ctx, who, procedure, []byte(body)))
+	response, err := who.HTTP.Do(n.Request(ctx, who, procedure, []byte(body)))
 	if err == nil {
 		response.Body.Close()
 	}
@@ -354,55 +358,20 @@ func (n *testNode) postAndDisconnect(t *testing.T, log *faultyLog, who caller, p
 	}
 }
 
-// metricText returns the value of a metric, as the metrics page shows it.
-func metricText(t testing.TB, page, name string) string {
-	t.Helper()
-	_, after, found := strings.Cut(page, "\n"+name+" ")
-	if !found {
-		t.Fatalf("the metrics page has no %s", name)
-	}
-	text, _, _ := strings.Cut(after, "\n")
-	return text
-}
-
 // checkFailure checks that an answer has the given reason and contains nothing that was to be issued. If before is not nil and the
 // outcome is known, the state's hash must still be before.
-func (n *testNode) checkFailure(t *testing.T, what string, got answer, reason string, before []byte) {
+func checkFailure(t *testing.T, n *testnode.Node, what string, got testnode.Answer, reason string, before []byte) {
 	t.Helper()
-	if got.reason != reason {
-		t.Errorf("%s: %d %s; want %s", what, got.status, got.body, reason)
+	if got.Reason != reason {
+		t.Errorf("%s: %d %s; want %s", what, got.Status, got.Body, reason)
 	}
 	for _, issued := range []string{"BEGIN CERTIFICATE", `"token"`, "eyJ", "wet1.", "wfi1.", "wjt1."} {
-		if bytes.Contains(got.body, []byte(issued)) {
-			t.Errorf("%s: the error contains %q: %s", what, issued, got.body)
+		if bytes.Contains(got.Body, []byte(issued)) {
+			t.Errorf("%s: the error contains %q: %s", what, issued, got.Body)
 		}
 	}
-	if before != nil && reason != "OUTCOME_UNKNOWN" && !bytes.Equal(n.stateHash(t), before) {
+	if before != nil && reason != "OUTCOME_UNKNOWN" && !bytes.Equal(n.StateHash(t), before) {
 		t.Errorf("%s: the state has changed", what)
-	}
-}
-
-// stateHash returns the hash of the cluster's state.
-func (n *testNode) stateHash(t testing.TB) []byte {
-	t.Helper()
-	status, err := n.socketClient(t).System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return status.GetStateHash()
-}
-
-// awaitReady waits until the node is ready.
-func (n *testNode) awaitReady(t testing.TB) {
-	t.Helper()
-	for deadline := time.Now().Add(testTimeout); ; time.Sleep(10 * time.Millisecond) { // the daemon signals this to nobody
-		status, err := n.socketClient(t).System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
-		if err == nil && len(status.GetProblems()) == 0 {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the node does not become ready: %v, %v\n%s", err, status.GetProblems(), n.output)
-		}
 	}
 }
 
@@ -435,5 +404,40 @@ func breakAudit(t testing.TB, dir string) {
 	}
 	if broken == 0 {
 		t.Fatal("no open file of the audit log was found")
+	}
+}
+
+func TestFailedFactorSignInIssuesNothing(t *testing.T) {
+	t.Parallel()
+	n, log := testnode.New(t, "one"), &faultyLog{}
+	filter := &requestOnlyLog{Log: log}
+	n.WrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return filter }
+	n.Launch(t)
+	n.InitCluster(t)
+	filter.rejectBackgroundChanges(true) // one of them would get the fault
+	sign, stranger := n.AddSecurityKey(t, "alice"), n.PersonClient(t, &tls.Certificate{})
+	for name, failure := range logFaults() {
+		for step := range 2 { // use up the proof, store the session
+			key, csr := testnode.NewCSR(t)
+			public, _ := x509.MarshalPKIXPublicKey(key.Public())
+			body := protojson.Format(&warderv1.SignInWithFactorRequest{Csr: csr, Proof: sign(challenge.SignIn(public))})
+			log.arm(step, failure.fault)
+			checkFailure(t, n, name, n.Post(t, n.Caller(t, nil), "/warder.v1.FactorService/SignInWithFactor", body), failure.reason, nil)
+			log.disarm()
+			testnode.FailOn(t, testnode.TryFactor(t, stranger, sign(challenge.SignIn(public)), csr))
+		}
+	}
+
+	// The factor is removed between the two steps.
+	_, csr := testnode.NewCSR(t)
+	proof := n.AddApp(t, "bob")
+	log.arm(1, func(ctx context.Context, entry []byte, inner kv.Log) ([]byte, error) {
+		if _, err := n.Client.Factors.ResetFactors(ctx, &warderv1.ResetFactorsRequest{Principal: testnode.InvitationRequest("bob").GetPrincipal()}); err != nil {
+			return nil, err
+		}
+		return inner.Propose(ctx, entry)
+	})
+	if err := testnode.TryFactor(t, stranger, proof, csr); client.Reason(err) != warderv1.Reason_REASON_FACTOR_REFUSED {
+		t.Errorf("a sign-in during the removal of its factor: %v", err)
 	}
 }

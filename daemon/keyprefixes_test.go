@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"warder/internal/e2e/testnode"
 )
 
 var (
@@ -39,7 +41,7 @@ func keyPrefixes(source string) (prefixes []string) {
 func TestEachKeyPrefixHasOneOwner(t *testing.T) {
 	sources := map[string]string{}
 	for _, root := range []string{"../daemon", "../keystore"} {
-		failOn(t, filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+		testnode.FailOn(t, filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "../daemon/core/migrate/") {
 				return err
 			}

@@ -67,7 +67,7 @@ func runCommand(ctx context.Context, args []string, program Program) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
-	program.hangups = hangups
+	program.Hangups = hangups
 	flags.Usage = func() { fmt.Fprint(program.Stdout, Help()) }
 	switch err := flags.Parse(withTwoDashes(flags, args)); {
 	case err != nil:
@@ -84,7 +84,7 @@ func runCommand(ctx context.Context, args []string, program Program) error {
 	if err != nil || f.check {
 		return err
 	}
-	program.configFile = f.config
+	program.ConfigFile = f.config
 	return Run(ctx, cfg, program)
 }
 

@@ -76,8 +76,8 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 		return nil, errors.Join(err, m.close())
 	}
 	log := upgrade.GuardLog(m.raft, m.store, m.holder, version.Current())
-	if m.program.wrapLog != nil {
-		log = m.program.wrapLog(log)
+	if m.program.WrapLog != nil {
+		log = m.program.WrapLog(log)
 	}
 	m.db = kv.New(m.store, log, m.holder)
 	m.keeper = seal.NewKeeper(seal.Config{

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 )
 
 type alertRule struct {
@@ -62,14 +63,14 @@ func monitoringQueries(t *testing.T) (queries []string) {
 // alert with a wrong name would never fire.
 func TestMonitoringUsesOnlyExportedMetrics(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	eventually(t, "the node has counted a request", func() error {
-		if n.status(t); n.requestsTotal(t) == 0 {
+	n := testnode.Start(t)
+	testnode.Eventually(t, "the node has counted a request", func() error {
+		if n.Status(t); n.RequestsTotal(t) == 0 {
 			return errors.New("it has counted none")
 		}
 		return nil
 	})
-	exported := n.metrics(t)
+	exported := n.Metrics(t)
 	// Texts, ranges, functions, keywords, and the names that Prometheus adds.
 	notFromNode := regexp.MustCompile(`"[^"]*"|\[[^]]*]|\w+( by | )?\(|offset \w+|\b(and|or|unless|Inf|up|job|instance)\b`)
 	names, reasons := regexp.MustCompile(`[a-zA-Z_]\w*`), regexp.MustCompile(`reason[=!~]+"([^"]*)"`)

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 	"warder/internal/stubissuer"
 )
 
@@ -21,13 +22,13 @@ import (
 const markedNamespace, markedName = "faraway", "zebra"
 
 // fillMarkedNamespace stores objects of many kinds, and causes warnings about them.
-func (n *testNode) fillMarkedNamespace(t *testing.T) {
-	bodies := requests(t, markedNamespace)
+func fillMarkedNamespace(t *testing.T, n *testnode.Node) {
+	bodies := testnode.SampleRequests(t, markedNamespace)
 	const object = `"namespace":"faraway","name":"zebra"`
 	const operator = `"principal":{"kind":"PRINCIPAL_KIND_OPERATOR",` + object + `}`
 	const fields = `"fields":[{"name":"api_key","value":"YQ=="},{"name":"secret","value":"YQ=="}]`
 	stub := stubissuer.New(t)
-	_, csr := newRequest(t)
+	_, csr := testnode.NewCSR(t)
 	for _, call := range [][2]string{
 		{"IdentityService/CreateIdentity"}, {"KeyService/CreateKey"}, {"IssuerService/AddIssuer"}, {"RotationService/SetKeySchedule"},
 		{"IdentityService/CreateIdentity", fmt.Sprintf(`{%s,"ttl":"3600s","csr":%q}`, operator, base64.StdEncoding.EncodeToString(csr))},
@@ -44,30 +45,30 @@ func (n *testNode) fillMarkedNamespace(t *testing.T) {
 		if call[1] == "" {
 			call[1] = bodies[call[0]]
 		}
-		n.callJSON(t, call[0], strings.ReplaceAll(call[1], canaryName, markedName))
+		n.CallJSON(t, call[0], strings.ReplaceAll(call[1], testnode.CanaryName, markedName))
 	}
-	n.permit(t, markedNamespace, markedName, `permit (principal is Workload, action, resource); permit (principal == Operator::"faraway/zebra-typo", action, resource);`)
-	n.permit(t, "system", "others", `permit (principal == Workload::"faraway/zebra", action == Action::"key.read", resource);`)
+	n.Permit(t, markedNamespace, markedName, `permit (principal is Workload, action, resource); permit (principal == Operator::"faraway/zebra-typo", action, resource);`)
+	n.Permit(t, "system", "others", `permit (principal == Workload::"faraway/zebra", action == Action::"key.read", resource);`)
 
 	var created warderv1.CreateLeaseResponse
-	failOn(t, json.Unmarshal(n.post(t, n.workload(t, markedNamespace, "zebra-owner"), "/warder.v1.LeaseService/CreateLease", `{`+object+`,"ttl":"7200s"}`).body, &created))
+	testnode.FailOn(t, json.Unmarshal(n.Post(t, n.Workload(t, markedNamespace, "zebra-owner"), "/warder.v1.LeaseService/CreateLease", `{`+object+`,"ttl":"7200s"}`).Body, &created))
 	lease := created.GetFields()[0].GetValue()
-	n.post(t, n.workload(t, markedNamespace, "zebra-thief"), "/warder.v1.LeaseService/RenewLease", fmt.Sprintf(`{"lease":%q,"ttl":"60s"}`, lease))
+	n.Post(t, n.Workload(t, markedNamespace, "zebra-thief"), "/warder.v1.LeaseService/RenewLease", fmt.Sprintf(`{"lease":%q,"ttl":"60s"}`, lease))
 }
 
 // withAllSwitches sets the Boolean fields of a request that widen a list, such as all_namespaces.
 func withAllSwitches(t *testing.T, procedure, body string) string {
 	method, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName("warder.v1." + strings.Replace(procedure, "/", ".", 1)))
-	failOn(t, err)
+	testnode.FailOn(t, err)
 	var request map[string]any
-	failOn(t, json.Unmarshal([]byte(body), &request))
+	testnode.FailOn(t, json.Unmarshal([]byte(body), &request))
 	for i, fields := 0, method.(protoreflect.MethodDescriptor).Input().Fields(); i < fields.Len(); i++ {
 		if field := fields.Get(i); field.Kind() == protoreflect.BoolKind && strings.Contains(string(field.Name()), "namespaces") {
 			request[field.JSONName()] = true
 		}
 	}
 	text, err := json.Marshal(request)
-	failOn(t, err)
+	testnode.FailOn(t, err)
 	return string(text)
 }
 
@@ -76,25 +77,25 @@ func withAllSwitches(t *testing.T, procedure, body string) string {
 func TestNoViewShowsAnotherNamespace(t *testing.T) {
 	t.Parallel()
 	var offset atomic.Int64
-	n := newTestNode(t, "one")
-	n.clock = func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
-	n.cfg.Issuers.PrivateNetworks = []string{"127.0.0.0/8"} // for the stub
-	n.startCluster(t)
-	key, csr := newRequest(t)
-	made, err := n.client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: operatorNamed("own", "anna"), Csr: csr})
-	failOn(t, err)
-	anna := n.caller(t, certificateOf(t, made.GetCertificate().GetChainPem(), key))
+	n := testnode.New(t, "one")
+	n.Clock = func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
+	n.Config.Issuers.PrivateNetworks = []string{"127.0.0.0/8"} // for the stub
+	n.StartCluster(t)
+	key, csr := testnode.NewCSR(t)
+	made, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: testnode.OperatorNamed("own", "anna"), Csr: csr})
+	testnode.FailOn(t, err)
+	anna := n.Caller(t, testnode.CertificateOf(t, made.GetCertificate().GetChainPem(), key))
 	actions := strings.Fields(`system.status cluster.read backup.read identity.read issuer.read policy.read policy.test credential.read key.read device.read
 		database.read limit.read limit.write alert.read notify.read token.inspect trading.halt trading.resume trading.close`)
-	n.permit(t, "system", "readers", `permit (principal in Namespace::"own", action in [Action::"`+strings.Join(actions, `", Action::"`)+`"], resource);
+	n.Permit(t, "system", "readers", `permit (principal in Namespace::"own", action in [Action::"`+strings.Join(actions, `", Action::"`)+`"], resource);
 		forbid (principal in Namespace::"own", action == Action::"policy.read", resource in Namespace::"system");`)
-	warnings := func(who caller) []string {
+	warnings := func(who testnode.Caller) []string {
 		var answers struct {
 			Warnings []string
 			Findings []struct{ Severity, Message string }
 		}
 		for _, procedure := range []string{"SystemService/GetStatus", "DiagnosisService/Diagnose"} {
-			failOn(t, json.Unmarshal(n.post(t, who, "/warder.v1."+procedure, `{}`).body, &answers))
+			testnode.FailOn(t, json.Unmarshal(n.Post(t, who, "/warder.v1."+procedure, `{}`).Body, &answers))
 		}
 		for _, f := range answers.Findings {
 			if f.Severity != "SEVERITY_OK" {
@@ -104,9 +105,9 @@ func TestNoViewShowsAnotherNamespace(t *testing.T) {
 		return answers.Warnings
 	}
 	before := warnings(anna)
-	n.fillMarkedNamespace(t)
+	fillMarkedNamespace(t, n)
 	offset.Store(int64(55 * time.Minute))
-	all := strings.Join(warnings(n.operator), "\n")
+	all := strings.Join(warnings(n.Operator), "\n")
 	for _, want := range []string{"was probably stolen", "is not enforced", "misses notifications", "device CA ends", "zebra-typo", "certificate expires soon"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("the administrator gets no warning with %q:\n%s", want, all)
@@ -119,23 +120,23 @@ func TestNoViewShowsAnotherNamespace(t *testing.T) {
 	}
 
 	check := func(procedure, body string) {
-		got := n.post(t, anna, "/warder.v1."+procedure, body)
+		got := n.Post(t, anna, "/warder.v1."+procedure, body)
 		for _, mark := range []string{markedNamespace, markedName} {
-			if strings.Contains(string(got.body), mark) && !strings.Contains(body, mark) || got.reason == "RATE_LIMITED" {
-				t.Errorf("%s %s: %.600s", procedure, body, got.body)
+			if strings.Contains(string(got.Body), mark) && !strings.Contains(body, mark) || got.Reason == "RATE_LIMITED" {
+				t.Errorf("%s %s: %.600s", procedure, body, got.Body)
 			}
 		}
 	}
 	for _, namespace := range []string{"own", "system", markedNamespace} {
-		bodies := requests(t, namespace)
-		for _, procedure := range procedures(t, bodies) {
+		bodies := testnode.SampleRequests(t, namespace)
+		for _, procedure := range testnode.Procedures(t, bodies) {
 			if procedure != "IdentityService/RenewCertificate" { // it would replace the caller's key
-				check(procedure, withAllSwitches(t, procedure, strings.ReplaceAll(bodies[procedure], canaryName, "zebro"))) // an error may suggest a similar name
+				check(procedure, withAllSwitches(t, procedure, strings.ReplaceAll(bodies[procedure], testnode.CanaryName, "zebro"))) // an error may suggest a similar name
 			}
 		}
 	}
 	for _, procedure := range []string{"RiskService/HaltTrading", "RiskService/CancelOpenOrders", "RiskService/ResumeTrading", "CloseService/ClosePositions"} {
 		check(procedure, `{"scope":{}}`)
 	}
-	n.checkReason(t, "closing in all namespaces", anna, "/warder.v1.CloseService/ClosePositions", `{"scope":{}}`, "NAMESPACE_FOREIGN")
+	n.CheckReason(t, "closing in all namespaces", anna, "/warder.v1.CloseService/ClosePositions", `{"scope":{}}`, "NAMESPACE_FOREIGN")
 }

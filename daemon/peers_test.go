@@ -17,11 +17,12 @@ import (
 	"warder/daemon/core/seal"
 	"warder/hsm/hsmtest"
 	"warder/hsm/softtoken"
+	"warder/internal/e2e/testnode"
 	"warder/internal/version"
 )
 
 // authorizePeer admits a node to the cluster that has keys but no daemon. It returns the node's certificate.
-func (n *testNode) admitNode(t *testing.T, name string) *tls.Certificate {
+func admitNode(t *testing.T, n *testnode.Node, name string) *tls.Certificate {
 	t.Helper()
 	token, err := softtoken.Open(softtoken.Config{NewRSAKey: hsmtest.NewRSAKey})
 	if err != nil {
@@ -39,9 +40,9 @@ func (n *testNode) admitNode(t *testing.T, name string) *tls.Certificate {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key, csr := newRequest(t)
+	key, csr := testnode.NewCSR(t)
 	asked := seal.JoinRequest{
-		Token: n.joinToken(t, name, signer.Fingerprint().String()), Node: name, Address: "127.0.0.1:1",
+		Token: n.JoinToken(t, name, signer.Fingerprint().String()), Node: name, Address: "127.0.0.1:1",
 		Endpoint: "https://127.0.0.1:2", CSR: csr, Root: root, NodeKey: public, AuditKey: make([]byte, ed25519.PublicKeySize),
 	}
 	if asked.Signature, err = signer.Sign(t.Context(), asked.SigningDigest()); err != nil {
@@ -49,30 +50,30 @@ func (n *testNode) admitNode(t *testing.T, name string) *tls.Certificate {
 	}
 	message := core.FromJoinRequest(asked)
 	message.Features = version.Current().FeatureNames()
-	answer, err := n.client.Cluster.JoinCluster(t.Context(), message)
+	answer, err := n.Client.Cluster.JoinCluster(t.Context(), message)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return certificateOf(t, answer.GetNodeCertificatePem(), key)
+	return testnode.CertificateOf(t, answer.GetNodeCertificatePem(), key)
 }
 
 // connectAsNode connects to the node's port for other nodes, and requests the Raft term.
-func (n *testNode) connectAsNode(t *testing.T, certificate *tls.Certificate) error {
+func connectAsNode(t *testing.T, n *testnode.Node, certificate *tls.Certificate) error {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	network, err := transport.Listen(listener, transport.TLS{
-		Certificate: func() *tls.Certificate { return certificate }, Roots: func() *x509.CertPool { return n.roots },
+		Certificate: func() *tls.Certificate { return certificate }, Roots: func() *x509.CertPool { return n.Roots },
 	}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer network.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testnode.Timeout)
 	defer cancel()
-	conn, err := network.Dial(ctx, n.cfg.Node, n.cfg.Cluster.Advertise, transport.Forward)
+	conn, err := network.Dial(ctx, n.Config.Node, n.Config.Cluster.Advertise, transport.Forward)
 	if err != nil {
 		return err
 	}
@@ -88,26 +89,26 @@ func (n *testNode) connectAsNode(t *testing.T, certificate *tls.Certificate) err
 // although it cannot read the list of members.
 func TestSealedNodeRefusesRemovedNode(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	remaining, removed := n.admitNode(t, "stays"), n.admitNode(t, "goes")
+	n := testnode.Start(t)
+	remaining, removed := admitNode(t, n, "stays"), admitNode(t, n, "goes")
 	for _, one := range []*tls.Certificate{remaining, removed} {
-		if err := n.connectAsNode(t, one); err != nil {
+		if err := connectAsNode(t, n, one); err != nil {
 			t.Fatalf("a member: %v", err)
 		}
 	}
-	if _, err := n.client.Cluster.RemoveMember(t.Context(), &warderv1.RemoveMemberRequest{NodeId: "goes"}); err != nil {
+	if _, err := n.Client.Cluster.RemoveMember(t.Context(), &warderv1.RemoveMemberRequest{NodeId: "goes"}); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.connectAsNode(t, removed); err == nil {
+	if err := connectAsNode(t, n, removed); err == nil {
 		t.Error("an unsealed node answers the removed node")
 	}
-	eventually(t, "a sealed node refuses the removed node", func() error {
-		n.seal(t)
-		defer n.unseal(t)
-		if err := n.connectAsNode(t, remaining); err != nil {
+	testnode.Eventually(t, "a sealed node refuses the removed node", func() error {
+		n.Seal(t)
+		defer unseal(t, n)
+		if err := connectAsNode(t, n, remaining); err != nil {
 			t.Fatalf("a sealed node refuses a member: %v", err)
 		}
-		if err := n.connectAsNode(t, removed); err == nil {
+		if err := connectAsNode(t, n, removed); err == nil {
 			return errors.New("the sealed node answers the removed node")
 		}
 		return nil
@@ -118,44 +119,44 @@ func TestSealedNodeRefusesRemovedNode(t *testing.T) {
 // node must still be refused, also by a sealed member.
 func TestRemovedNodeCannotPoseAsItsReplacement(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	removed := n.admitNode(t, "two")
-	if _, err := n.client.Cluster.RemoveMember(t.Context(), &warderv1.RemoveMemberRequest{NodeId: "two"}); err != nil {
+	n := testnode.Start(t)
+	removed := admitNode(t, n, "two")
+	if _, err := n.Client.Cluster.RemoveMember(t.Context(), &warderv1.RemoveMemberRequest{NodeId: "two"}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the member remembers the removal", func() error { // for a second, because certificates contain their time in seconds
-		identity, err := seal.LoadNodeIdentity(n.cfg.DataDir)
+	testnode.Eventually(t, "the member remembers the removal", func() error { // for a second, because certificates contain their time in seconds
+		identity, err := seal.LoadNodeIdentity(n.Config.DataDir)
 		if err == nil && !time.Now().After(identity.Evicted["two"].Add(time.Second)) || len(identity.Evicted) == 0 {
 			err = errors.New("the member has not recorded the removal, or did so less than a second ago")
 		}
 		return err
 	})
-	successor := n.admitNode(t, "two")
+	successor := admitNode(t, n, "two")
 	// Because of the removal, the member may still be closing connections of nodes with this name.
-	eventually(t, "the successor is answered", func() error { return n.connectAsNode(t, successor) })
-	if err := n.connectAsNode(t, removed); err == nil {
+	testnode.Eventually(t, "the successor is answered", func() error { return connectAsNode(t, n, successor) })
+	if err := connectAsNode(t, n, removed); err == nil {
 		t.Error("the removed node is accepted as the new node with its name")
 	}
-	n.seal(t)
-	if err := n.connectAsNode(t, removed); err == nil {
+	n.Seal(t)
+	if err := connectAsNode(t, n, removed); err == nil {
 		t.Error("a sealed member accepts the removed node as the new node with its name")
 	}
-	n.unseal(t)
+	unseal(t, n)
 }
 
 // TestNodeAndCallerCertificatesAreNotInterchangeable connects to the port for nodes with callers' certificates, and calls the API with a
 // node's certificate.
 func TestNodeAndCallerCertificatesAreNotInterchangeable(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	if err := n.connectAsNode(t, n.operator.certificate); err == nil {
+	n := testnode.Start(t)
+	if err := connectAsNode(t, n, n.Operator.Certificate); err == nil {
 		t.Error("an operator's certificate is accepted as a node's")
 	}
-	if err := n.connectAsNode(t, n.workload(t, "default", "node").certificate); err == nil {
+	if err := connectAsNode(t, n, n.Workload(t, "default", "node").Certificate); err == nil {
 		t.Error("a workload's certificate is accepted as a node's")
 	}
-	got := n.post(t, n.caller(t, n.admitNode(t, "two")), "/warder.v1.ClusterService/ListMembers", `{}`)
-	if got.reason != "CERTIFICATE_UNKNOWN" {
-		t.Errorf("a node's certificate is accepted from a caller: %d %s", got.status, got.reason)
+	got := n.Post(t, n.Caller(t, admitNode(t, n, "two")), "/warder.v1.ClusterService/ListMembers", `{}`)
+	if got.Reason != "CERTIFICATE_UNKNOWN" {
+		t.Errorf("a node's certificate is accepted from a caller: %d %s", got.Status, got.Reason)
 	}
 }

@@ -4,29 +4,31 @@ import (
 	"net/http"
 	"testing"
 	"time"
+
+	"warder/internal/e2e/testnode"
 )
 
 func TestProbesAnswerBeforeAndAfterInit(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	n.launch(t)
-	n.awaitProbe(t, "/healthz", http.StatusOK)
-	n.awaitProbe(t, "/readyz", http.StatusServiceUnavailable)
-	n.initCluster(t)
-	n.awaitProbe(t, "/healthz", http.StatusOK)
-	n.awaitProbe(t, "/readyz", http.StatusOK)
+	n := testnode.New(t, "one")
+	n.Launch(t)
+	awaitProbe(t, n, "/healthz", http.StatusOK)
+	awaitProbe(t, n, "/readyz", http.StatusServiceUnavailable)
+	n.InitCluster(t)
+	awaitProbe(t, n, "/healthz", http.StatusOK)
+	awaitProbe(t, n, "/readyz", http.StatusOK)
 }
 
 // awaitProbe waits until a path on the node's metrics address answers with the status.
-func (n *testNode) awaitProbe(t *testing.T, path string, want int) {
+func awaitProbe(t *testing.T, n *testnode.Node, path string, want int) {
 	t.Helper()
-	for deadline := time.Now().Add(testTimeout); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		if response, err := http.Get("http://" + n.cfg.Metrics.Listen + path); err == nil {
+	for deadline := time.Now().Add(testnode.Timeout); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+		if response, err := http.Get("http://" + n.Config.Metrics.Listen + path); err == nil {
 			response.Body.Close()
 			if response.StatusCode == want {
 				return
 			}
 		}
 	}
-	t.Fatalf("%s does not answer %d\n%s", path, want, n.output)
+	t.Fatalf("%s does not answer %d\n%s", path, want, n.Output)
 }

@@ -37,9 +37,12 @@ import (
 func restores(program Program) feature.Restores {
 	all := feature.Restores{"node": {feature.NothingToList}}
 	for _, product := range []feature.Restores{
-		core.Restores, signin.Restores, secrets.Restores, trading.Restores, devices.Restores, alerts.Restores, program.moreRestores,
+		core.Restores, signin.Restores, secrets.Restores, trading.Restores, devices.Restores, alerts.Restores,
 	} {
 		maps.Copy(all, product)
+	}
+	for _, added := range program.Features {
+		all[added.Name] = added.Restore
 	}
 	return all
 }
@@ -95,7 +98,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	}
 	coreParts, err := core.New(n, core.Config{
 		Member: m, WarnOfUnreached: trade.Risk.WarnOfUnreached, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
-		PolicyReviewer: trading.PolicyReviewer(identities, stores.Credentials), WrapDestination: m.program.wrapDestination,
+		PolicyReviewer: trading.PolicyReviewer(identities, stores.Credentials), WrapDestination: m.program.WrapDestination,
 	})
 	if err != nil {
 		return err
@@ -110,8 +113,10 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		secrets.New(n, stores, trade.Risk, trade.Orders),
 		alerts.New(n, observer, stores.Credentials, trade, alerts.Member{Ready: m.ready, Features: func() []feature.Parts { return m.parts }, RPCs: m.rpcsFor}),
 	)
-	if m.program.moreParts != nil {
-		m.parts = append(m.parts, m.program.moreParts(n)...)
+	for _, added := range m.program.Features {
+		parts := added.New(n)
+		parts.Name = added.Name
+		m.parts = append(m.parts, parts)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	archivestorage "warder/api/archive/storage"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/keystore/kv"
 )
@@ -21,18 +22,25 @@ type Program struct {
 	Clock func() time.Time
 	// NewRSAKey creates the RSA keys of a development node's software token. The default generates them, which is slow for tests.
 	NewRSAKey func() (*rsa.PrivateKey, error)
+	// ConfigFile is read again after each signal on Hangups. Main sets both.
+	ConfigFile string
+	Hangups    <-chan os.Signal
 
-	// configFile is read again after each signal on hangups. Main sets both.
-	configFile string
-	hangups    <-chan os.Signal
-	// moreParts and moreRestores add features, for tests. Both may be nil.
-	moreParts    func(*feature.Node) []feature.Parts
-	moreRestores feature.Restores
-	// wrapLog wraps the connection to the replicated log, if it is not nil. Tests use it to make changes fail.
-	wrapLog func(kv.Log) kv.Log
-	// wrapDestination lets tests inject faults into the destination of backups.
-	wrapDestination func(archivestorage.Store) archivestorage.Store
-	// memberClockSkew replaces the allowed difference between the members' clocks, if it is not 0. Tests use it to advance all clocks
-	// at once. Each node would otherwise distrust its clock for seconds after each step.
-	memberClockSkew time.Duration
+	// Only tests set the remaining fields.
+
+	// Features are added to those of the products.
+	Features []Feature
+	// WrapLog and WrapDestination inject faults into the connection to the replicated log, and into the destination of backups.
+	WrapLog         func(kv.Log) kv.Log
+	WrapDestination func(archivestorage.Store) archivestorage.Store
+	// MemberClockSkew replaces the allowed difference between the members' clocks, so that a test can advance all clocks at once.
+	// Each node would otherwise distrust its clock for seconds after each step.
+	MemberClockSkew time.Duration
+}
+
+// Feature is a feature that a test adds to a node.
+type Feature struct {
+	Name    string
+	New     func(*feature.Node) feature.Parts
+	Restore []backup.RevocationFinder
 }

@@ -8,28 +8,29 @@ import (
 	"warder/api/client"
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 )
 
 func TestOnlyTheLocalSocketSetsUpRecovery(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
+	n := testnode.Start(t)
 	key := recovery.NewKey()
-	request := &warderv1.SetUpRecoveryRequest{PublicKey: key.Public().Bytes(), BackupKey: key.BackupKey(), Threshold: 1, Holders: []string{canaryName}}
-	if _, err := n.client.Recovery.SetUpRecovery(t.Context(), request); client.Reason(err) != warderv1.Reason_REASON_UNAUTHENTICATED {
+	request := &warderv1.SetUpRecoveryRequest{PublicKey: key.Public().Bytes(), BackupKey: key.BackupKey(), Threshold: 1, Holders: []string{testnode.CanaryName}}
+	if _, err := n.Client.Recovery.SetUpRecovery(t.Context(), request); client.Reason(err) != warderv1.Reason_REASON_UNAUTHENTICATED {
 		t.Errorf("an administrator over the network: got %v; want UNAUTHENTICATED", err)
 	}
-	if _, err := n.socketClient(t).Recovery.SetUpRecovery(t.Context(), request); err != nil {
+	if _, err := n.SocketClient(t).Recovery.SetUpRecovery(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
 
 	// A status names the holders only to callers who may read the cluster's members.
 	const getStatus = "/warder.v1.SystemService/GetStatus"
-	if got := n.post(t, n.operator, getStatus, `{}`); !bytes.Contains(got.body, []byte(canaryName)) {
-		t.Errorf("an administrator's status lacks the holder: %s", got.body)
+	if got := n.Post(t, n.Operator, getStatus, `{}`); !bytes.Contains(got.Body, []byte(testnode.CanaryName)) {
+		t.Errorf("an administrator's status lacks the holder: %s", got.Body)
 	}
-	n.mustPost(t, n.operator, "/warder.v1.PolicyService/PutPolicy",
+	n.MustPost(t, n.Operator, "/warder.v1.PolicyService/PutPolicy",
 		`{"namespace":"system","name":"status","text":"permit (principal is Workload, action == Action::\"system.status\", resource);"}`)
-	if got := n.post(t, n.workload(t, "system", "monitor"), getStatus, `{}`); got.status != http.StatusOK || bytes.Contains(got.body, []byte(canaryName)) {
-		t.Errorf("a workload's status: got %d %s; want a status without the holder", got.status, got.body)
+	if got := n.Post(t, n.Workload(t, "system", "monitor"), getStatus, `{}`); got.Status != http.StatusOK || bytes.Contains(got.Body, []byte(testnode.CanaryName)) {
+		t.Errorf("a workload's status: got %d %s; want a status without the holder", got.Status, got.Body)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"warder/daemon/core/policy"
+	"warder/internal/e2e/testnode"
 )
 
 var updateReference = flag.Bool("update", false, "rewrite the generated pages in docs/reference")
@@ -121,15 +122,15 @@ func commaSeparated[T any](values []T) string {
 
 func TestReferenceOfMetrics(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	eventually(t, "the node has counted a request", func() error { // a metric with labels appears with its first value
-		if n.status(t); n.requestsTotal(t) == 0 || !strings.Contains(n.metrics(t), "warder_request_seconds") {
+	n := testnode.Start(t)
+	testnode.Eventually(t, "the node has counted a request", func() error { // a metric with labels appears with its first value
+		if n.Status(t); n.RequestsTotal(t) == 0 || !strings.Contains(n.Metrics(t), "warder_request_seconds") {
 			return errors.New("it has counted none")
 		}
 		return nil
 	})
 	textParser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := textParser.TextToMetricFamilies(strings.NewReader(n.metrics(t)))
+	families, err := textParser.TextToMetricFamilies(strings.NewReader(n.Metrics(t)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,12 +9,13 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 )
 
-// reflect opens a reflection stream for a caller.
-func (n *testNode) reflect(t *testing.T, who caller) *grpcreflect.ClientStream {
+// askReflection opens a reflection stream for a caller.
+func askReflection(t *testing.T, n *testnode.Node, who testnode.Caller) *grpcreflect.ClientStream {
 	t.Helper()
-	c := grpcreflect.NewClient(who.overHTTP2(t).http, "https://"+n.cfg.API.Advertise, connect.WithGRPC())
+	c := grpcreflect.NewClient(overHTTP2(t, who).HTTP, "https://"+n.Config.API.Advertise, connect.WithGRPC())
 	stream := c.NewStream(t.Context())
 	t.Cleanup(func() { _, _ = stream.Close() }) // a refused stream is already closed, and returns an error
 	return stream
@@ -25,9 +26,9 @@ func (n *testNode) reflect(t *testing.T, who caller) *grpcreflect.ClientStream {
 // get no further answer on an open stream.
 func TestReflectionRequiresAuthentication(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	bot := n.reflect(t, n.workload(t, "default", "bot"))
-	before := n.auditRecords(t)
+	n := testnode.Start(t)
+	bot := askReflection(t, n, n.Workload(t, "default", "bot"))
+	before := n.AuditRecords(t)
 	services, err := bot.ListServices()
 	if err != nil || !slices.Contains(services, protoreflect.FullName("warder.v1.CredentialService")) {
 		t.Fatalf("the services: %v, %v", services, err)
@@ -36,23 +37,23 @@ func TestReflectionRequiresAuthentication(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Errorf("the service's file: %v, %v", files, err)
 	}
-	if records := n.auditRecords(t) - before; records != 2 {
+	if records := n.AuditRecords(t) - before; records != 2 {
 		t.Errorf("two requests on a stream left %d records", records)
 	}
 
-	strangers := map[string]caller{"no certificate": n.caller(t, nil), "a forged one": n.caller(t, forgedCertificate(t, spiffe("/ns/system/operator/admin")))}
+	strangers := map[string]testnode.Caller{"no certificate": n.Caller(t, nil), "a forged one": n.Caller(t, forgedCertificate(t, spiffe("/ns/system/operator/admin")))}
 	for name, stranger := range strangers {
-		before := n.countedRefusals(t)
-		services, err := n.reflect(t, stranger).ListServices()
+		before := n.CountedRefusals(t)
+		services, err := askReflection(t, n, stranger).ListServices()
 		if err == nil || connect.CodeOf(err) != connect.CodeUnauthenticated {
 			t.Errorf("%s: %v, %v; want it unauthenticated", name, services, err)
 		}
-		if n.countedRefusals(t) == before {
+		if n.CountedRefusals(t) == before {
 			t.Errorf("%s: the refusal is not counted", name)
 		}
 	}
 
-	_, err = n.client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{
+	_, err = n.Client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{
 		Principal: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: "default", Name: "bot"},
 	})
 	if err != nil {

@@ -19,60 +19,37 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-)
-
-const (
-	revealRPC        = "/warder.v1.CredentialService/RevealCredential"
-	issueRevealToken = `{"grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"one"}}],"ttl":"60s"%s}`
-	credentialOne    = `{"namespace":"default","name":"one"}`
+	"warder/internal/e2e/testnode"
 )
 
 // startNodeWithBot returns a node with a credential, and a workload that may read it if it has a token.
-func startNodeWithBot(t *testing.T) (*testNode, caller) {
+func startNodeWithBot(t *testing.T) (*testnode.Node, testnode.Caller) {
 	t.Helper()
-	n := startNode(t)
-	bot := n.workload(t, "default", "bot")
-	_, err := n.client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "default", Name: "bots", Text: `
+	n := testnode.Start(t)
+	bot := n.Workload(t, "default", "bot")
+	_, err := n.Client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "default", Name: "bots", Text: `
 permit (principal == Workload::"default/bot", action in [Action::"credential.reveal", Action::"token.issue"], resource);`})
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.putSecret(t, "default", "one")
+	n.PutSecret(t, "default", "one")
 	return n, bot
-}
-
-func (n *testNode) putSecret(t *testing.T, namespace, name string) {
-	t.Helper()
-	_, err := n.client.Credentials.PutCredential(t.Context(), &warderv1.PutCredentialRequest{
-		Namespace: namespace, Name: name, Profile: "static", Fields: []*warderv1.SecretField{{Name: "secret", Value: []byte("of " + name)}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// checkReason sends a request and checks the reason of the refusal. An empty reason stands for success.
-func (n *testNode) checkReason(t *testing.T, what string, who caller, procedure, body, reason string) {
-	t.Helper()
-	if got := n.post(t, who, procedure, body); got.reason != reason || reason == "" && got.status != http.StatusOK {
-		t.Errorf("%s: status %d, reason %q; want %q\n%s", what, got.status, got.reason, reason, got.body)
-	}
 }
 
 // TestInvalidRequestsAreRefusedWithReason sends invalid requests and checks the reason of each refusal.
 func TestInvalidRequestsAreRefusedWithReason(t *testing.T) {
 	t.Parallel()
 	n, _ := startNodeWithBot(t)
-	n.checkReason(t, "a valid request", n.operator, revealRPC, credentialOne, "")
-	n.checkReason(t, "an unknown field", n.operator, revealRPC, `{"namespace":"default","name":"one","nonsense":1}`, "UNKNOWN_FIELD")
-	n.checkReason(t, "a wrong type", n.operator, revealRPC, `{"namespace":7}`, "INVALID_ARGUMENT")
-	n.checkReason(t, "a broken body", n.operator, revealRPC, `{"namespace":"default"`, "INVALID_ARGUMENT")
-	n.checkReason(t, "a name in upper case", n.operator, revealRPC, `{"namespace":"default","name":"One"}`, "INVALID_ARGUMENT")
-	n.checkReason(t, "a body over the limit", n.operator, revealRPC, `{"name":"`+strings.Repeat("x", 600<<10)+`"}`, "TOO_LARGE")
-	n.checkReason(t, "a missing credential", n.operator, revealRPC, `{"namespace":"default","name":"two"}`, "NOT_FOUND")
-	got := n.send(t, n.operator, revealRPC, "application/proto", []byte{0x0a, 7, 'd', 'e', 'f', 'a', 'u', 'l', 't', 0x12, 3, 'o', 'n', 'e', 0x98, 0x06, 1})
-	if got.reason != "UNKNOWN_FIELD" {
-		t.Errorf("an unknown field in protobuf: %q", got.reason)
+	n.CheckReason(t, "a valid request", n.Operator, testnode.RevealRPC, testnode.CredentialOne, "")
+	n.CheckReason(t, "an unknown field", n.Operator, testnode.RevealRPC, `{"namespace":"default","name":"one","nonsense":1}`, "UNKNOWN_FIELD")
+	n.CheckReason(t, "a wrong type", n.Operator, testnode.RevealRPC, `{"namespace":7}`, "INVALID_ARGUMENT")
+	n.CheckReason(t, "a broken body", n.Operator, testnode.RevealRPC, `{"namespace":"default"`, "INVALID_ARGUMENT")
+	n.CheckReason(t, "a name in upper case", n.Operator, testnode.RevealRPC, `{"namespace":"default","name":"One"}`, "INVALID_ARGUMENT")
+	n.CheckReason(t, "a body over the limit", n.Operator, testnode.RevealRPC, `{"name":"`+strings.Repeat("x", 600<<10)+`"}`, "TOO_LARGE")
+	n.CheckReason(t, "a missing credential", n.Operator, testnode.RevealRPC, `{"namespace":"default","name":"two"}`, "NOT_FOUND")
+	got := n.Send(t, n.Operator, testnode.RevealRPC, "application/proto", []byte{0x0a, 7, 'd', 'e', 'f', 'a', 'u', 'l', 't', 0x12, 3, 'o', 'n', 'e', 0x98, 0x06, 1})
+	if got.Reason != "UNKNOWN_FIELD" {
+		t.Errorf("an unknown field in protobuf: %q", got.Reason)
 	}
 }
 
@@ -80,23 +57,23 @@ func TestInvalidRequestsAreRefusedWithReason(t *testing.T) {
 func TestForgedAndRevokedCertificatesAreRefused(t *testing.T) {
 	t.Parallel()
 	n, bot := startNodeWithBot(t)
-	forged := n.caller(t, forgedCertificate(t, &url.URL{Scheme: "spiffe", Host: trustDomain, Path: "/ns/system/operator/admin"}))
-	n.checkReason(t, "a certificate of another authority", forged, revealRPC, credentialOne, "CERTIFICATE_UNKNOWN")
-	reading := n.withToken(t, bot, fmt.Sprintf(issueRevealToken, ""))
-	n.checkReason(t, "the bot with its token", reading, revealRPC, credentialOne, "")
-	_, err := n.client.Identities.RevokeIdentity(t.Context(), &warderv1.RevokeIdentityRequest{
+	forged := n.Caller(t, forgedCertificate(t, &url.URL{Scheme: "spiffe", Host: testnode.TrustDomain, Path: "/ns/system/operator/admin"}))
+	n.CheckReason(t, "a certificate of another authority", forged, testnode.RevealRPC, testnode.CredentialOne, "CERTIFICATE_UNKNOWN")
+	reading := n.WithToken(t, bot, fmt.Sprintf(testnode.IssueRevealToken, ""))
+	n.CheckReason(t, "the bot with its token", reading, testnode.RevealRPC, testnode.CredentialOne, "")
+	_, err := n.Client.Identities.RevokeIdentity(t.Context(), &warderv1.RevokeIdentityRequest{
 		Principal: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: "default", Name: "bot"},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.checkReason(t, "a revoked identity, on its open connection", reading, revealRPC, credentialOne, "CERTIFICATE_WRONG_KEY")
+	n.CheckReason(t, "a revoked identity, on its open connection", reading, testnode.RevealRPC, testnode.CredentialOne, "CERTIFICATE_WRONG_KEY")
 }
 
 // forgedCertificate returns a self-signed certificate for a name of this cluster.
 func forgedCertificate(t *testing.T, uri *url.URL) *tls.Certificate {
 	t.Helper()
-	key, _ := newRequest(t)
+	key, _ := testnode.NewCSR(t)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), URIs: []*url.URL{uri},
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, IsCA: true, BasicConstraintsValid: true,
@@ -113,27 +90,27 @@ func forgedCertificate(t *testing.T, uri *url.URL) *tls.Certificate {
 func TestTokenLimitsAreEnforced(t *testing.T) {
 	t.Parallel()
 	n, bot := startNodeWithBot(t)
-	n.putSecret(t, "default", "two")
-	n.checkReason(t, "no token", bot, revealRPC, credentialOne, "TOKEN_SCOPE")
-	reading := n.withToken(t, bot, fmt.Sprintf(issueRevealToken, ""))
-	n.checkReason(t, "the token", reading, revealRPC, credentialOne, "")
-	n.checkReason(t, "another object", reading, revealRPC, `{"namespace":"default","name":"two"}`, "TOKEN_SCOPE")
-	n.checkReason(t, "another action", reading, "/warder.v1.CredentialService/GetCredential", credentialOne, "TOKEN_SCOPE")
-	n.checkReason(t, "a new token", reading, "/warder.v1.TokenService/IssueToken", fmt.Sprintf(issueRevealToken, ""), "TOKEN_SCOPE")
+	n.PutSecret(t, "default", "two")
+	n.CheckReason(t, "no token", bot, testnode.RevealRPC, testnode.CredentialOne, "TOKEN_SCOPE")
+	reading := n.WithToken(t, bot, fmt.Sprintf(testnode.IssueRevealToken, ""))
+	n.CheckReason(t, "the token", reading, testnode.RevealRPC, testnode.CredentialOne, "")
+	n.CheckReason(t, "another object", reading, testnode.RevealRPC, `{"namespace":"default","name":"two"}`, "TOKEN_SCOPE")
+	n.CheckReason(t, "another action", reading, "/warder.v1.CredentialService/GetCredential", testnode.CredentialOne, "TOKEN_SCOPE")
+	n.CheckReason(t, "a new token", reading, "/warder.v1.TokenService/IssueToken", fmt.Sprintf(testnode.IssueRevealToken, ""), "TOKEN_SCOPE")
 
-	thief := n.workload(t, "default", "thief")
-	thief.token = reading.token
-	n.checkReason(t, "a stolen token", thief, revealRPC, credentialOne, "TOKEN_NOT_BOUND")
+	thief := n.Workload(t, "default", "thief")
+	thief.Token = reading.Token
+	n.CheckReason(t, "a stolen token", thief, testnode.RevealRPC, testnode.CredentialOne, "TOKEN_NOT_BOUND")
 	broken := reading
-	broken.token = reading.token[:len(reading.token)-4] + "AAAA"
-	n.checkReason(t, "a changed token", broken, revealRPC, credentialOne, "TOKEN_INVALID")
+	broken.Token = reading.Token[:len(reading.Token)-4] + "AAAA"
+	n.CheckReason(t, "a changed token", broken, testnode.RevealRPC, testnode.CredentialOne, "TOKEN_INVALID")
 
-	counted := n.withToken(t, bot, fmt.Sprintf(issueRevealToken, `,"maxUses":3`))
+	counted := n.WithToken(t, bot, fmt.Sprintf(testnode.IssueRevealToken, `,"maxUses":3`))
 	var allowed atomic.Int32
 	var asking sync.WaitGroup
 	for range 20 {
 		asking.Go(func() {
-			if got := n.post(t, counted, revealRPC, credentialOne); got.status == http.StatusOK {
+			if got := n.Post(t, counted, testnode.RevealRPC, testnode.CredentialOne); got.Status == http.StatusOK {
 				allowed.Add(1)
 			}
 		})
@@ -142,61 +119,52 @@ func TestTokenLimitsAreEnforced(t *testing.T) {
 	if allowed.Load() != 3 {
 		t.Errorf("a token with 3 uses was accepted %d times", allowed.Load())
 	}
-	n.checkReason(t, "a used-up token", counted, revealRPC, credentialOne, "TOKEN_USED_UP")
+	n.CheckReason(t, "a used-up token", counted, testnode.RevealRPC, testnode.CredentialOne, "TOKEN_USED_UP")
 
-	id := regexp.MustCompile(`"jti":"([0-9a-f]+)"`).FindStringSubmatch(claimsOf(t, reading.token))
-	if _, err := n.client.Tokens.RevokeToken(t.Context(), &warderv1.RevokeTokenRequest{Id: id[1]}); err != nil {
+	id := regexp.MustCompile(`"jti":"([0-9a-f]+)"`).FindStringSubmatch(testnode.ClaimsOf(t, reading.Token))
+	if _, err := n.Client.Tokens.RevokeToken(t.Context(), &warderv1.RevokeTokenRequest{Id: id[1]}); err != nil {
 		t.Fatal(err)
 	}
-	n.checkReason(t, "a revoked token", reading, revealRPC, credentialOne, "TOKEN_REVOKED")
-}
-
-func claimsOf(t *testing.T, token string) string {
-	t.Helper()
-	text, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	n.CheckReason(t, "a revoked token", reading, testnode.RevealRPC, testnode.CredentialOne, "TOKEN_REVOKED")
 }
 
 // TestWorkloadCannotUseOtherNamespaces lets a workload that has all rights in its namespace request objects of another one.
 func TestWorkloadCannotUseOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	n, _ := startNodeWithBot(t)
-	eve := n.workload(t, "other", "eve")
-	_, err := n.client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "other", Name: "all", Text: `permit (principal, action, resource);`})
+	eve := n.Workload(t, "other", "eve")
+	_, err := n.Client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "other", Name: "all", Text: `permit (principal, action, resource);`})
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.putSecret(t, "other", "mine")
-	own := n.withToken(t, eve, `{"grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"other","name":"mine"}},{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"one"}}],"ttl":"60s"}`)
-	n.checkReason(t, "its own credential", own, revealRPC, `{"namespace":"other","name":"mine"}`, "")
-	n.checkReason(t, "another namespace's credential", own, revealRPC, credentialOne, "NAMESPACE_FOREIGN")
-	n.checkReason(t, "another namespace's missing credential", own, revealRPC, `{"namespace":"default","name":"nothing"}`, "NAMESPACE_FOREIGN")
+	n.PutSecret(t, "other", "mine")
+	own := n.WithToken(t, eve, `{"grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"other","name":"mine"}},{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"one"}}],"ttl":"60s"}`)
+	n.CheckReason(t, "its own credential", own, testnode.RevealRPC, `{"namespace":"other","name":"mine"}`, "")
+	n.CheckReason(t, "another namespace's credential", own, testnode.RevealRPC, testnode.CredentialOne, "NAMESPACE_FOREIGN")
+	n.CheckReason(t, "another namespace's missing credential", own, testnode.RevealRPC, `{"namespace":"default","name":"nothing"}`, "NAMESPACE_FOREIGN")
 }
 
 // TestEnrolmentTokenWorksOnce uses one enrolment token 200 times in parallel, each time with another key.
 func TestEnrolmentTokenWorksOnce(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	made, err := n.client.Devices.CreateEnrolmentToken(t.Context(), enrolmentRequest())
+	n := testnode.Start(t)
+	made, err := n.Client.Devices.CreateEnrolmentToken(t.Context(), enrolmentRequest())
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger := n.caller(t, nil)
+	stranger := n.Caller(t, nil)
 	var enrolled atomic.Int32
 	var attempts sync.WaitGroup
 	for range 200 {
-		_, csr := newRequest(t)
+		_, csr := testnode.NewCSR(t)
 		body := fmt.Sprintf(`{"token":%q,"csr":%q}`, made.GetToken(), base64.StdEncoding.EncodeToString(csr))
 		attempts.Go(func() {
-			got := n.post(t, stranger, "/warder.v1.DeviceService/EnrolDevice", body)
+			got := n.Post(t, stranger, "/warder.v1.DeviceService/EnrolDevice", body)
 			switch {
-			case got.status == http.StatusOK:
+			case got.Status == http.StatusOK:
 				enrolled.Add(1)
-			case strings.Contains(string(got.body), "CERTIFICATE-----"):
-				t.Errorf("a refusal contains a certificate: %s", got.body)
+			case strings.Contains(string(got.Body), "CERTIFICATE-----"):
+				t.Errorf("a refusal contains a certificate: %s", got.Body)
 			}
 		})
 	}
@@ -210,17 +178,17 @@ func TestEnrolmentTokenWorksOnce(t *testing.T) {
 func TestReadsCanBeLinearizable(t *testing.T) {
 	t.Parallel()
 	n, bot := startNodeWithBot(t)
-	reading := n.withToken(t, bot, fmt.Sprintf(issueRevealToken, ""))
+	reading := n.WithToken(t, bot, fmt.Sprintf(testnode.IssueRevealToken, ""))
 	for value, reason := range map[string]string{"linearizable": "", "": "INVALID_ARGUMENT", "eventual": "INVALID_ARGUMENT"} {
-		request := n.request(t.Context(), reading, revealRPC, []byte(credentialOne))
+		request := n.Request(t.Context(), reading, testnode.RevealRPC, []byte(testnode.CredentialOne))
 		request.Header.Set("Warder-Consistency", value)
-		before := n.auditRecords(t)
-		got := reading.ask(t, request)
-		if got.reason != reason || reason == "" && got.status != http.StatusOK || n.auditRecords(t) != before+1 {
-			t.Errorf("%q: %d %s; want %q and one record", value, got.status, got.body, reason)
+		before := n.AuditRecords(t)
+		got := reading.Ask(t, request)
+		if got.Reason != reason || reason == "" && got.Status != http.StatusOK || n.AuditRecords(t) != before+1 {
+			t.Errorf("%q: %d %s; want %q and one record", value, got.Status, got.Body, reason)
 		}
 	}
-	if _, err := n.client.Policies.ListPolicies(client.Linearizable(t.Context()), &warderv1.ListPoliciesRequest{Namespace: "default"}); err != nil {
+	if _, err := n.Client.Policies.ListPolicies(client.Linearizable(t.Context()), &warderv1.ListPoliciesRequest{Namespace: "default"}); err != nil {
 		t.Errorf("with the Go client: %v", err)
 	}
 }
@@ -228,12 +196,12 @@ func TestReadsCanBeLinearizable(t *testing.T) {
 // TestHintsFitTheError checks the hints of errors that share their reason with other errors, but need different advice.
 func TestHintsFitTheError(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	_, remote := n.client.System.Unseal(t.Context(), &warderv1.UnsealRequest{})
-	_, local := n.socketClient(t).Identities.ListIdentities(t.Context(), &warderv1.ListIdentitiesRequest{Namespace: "default"})
-	_, csr := newRequest(t)
-	_, enrolment := n.client.Devices.EnrolDevice(t.Context(), &warderv1.EnrolDeviceRequest{Token: strings.Repeat("A", 64), Csr: csr})
-	_, owner := n.client.Keys.CreateKey(t.Context(), &warderv1.CreateKeyRequest{
+	n := testnode.Start(t)
+	_, remote := n.Client.System.Unseal(t.Context(), &warderv1.UnsealRequest{})
+	_, local := n.SocketClient(t).Identities.ListIdentities(t.Context(), &warderv1.ListIdentitiesRequest{Namespace: "default"})
+	_, csr := testnode.NewCSR(t)
+	_, enrolment := n.Client.Devices.EnrolDevice(t.Context(), &warderv1.EnrolDeviceRequest{Token: strings.Repeat("A", 64), Csr: csr})
+	_, owner := n.Client.Keys.CreateKey(t.Context(), &warderv1.CreateKeyRequest{
 		Namespace: "default", Name: "key", Algorithm: warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519, Custody: warderv1.KeyCustody_KEY_CUSTODY_SEALED,
 		Purpose: warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY, Owner: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: "other", Name: "x"},
 	})

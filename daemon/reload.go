@@ -10,17 +10,17 @@ import (
 
 // reloadOnRequest reads the configuration file again after each SIGHUP, until ctx ends.
 func (e *environment) reloadOnRequest(ctx context.Context) error {
-	wait.OnEach(ctx, e.program.hangups, e.reload)
+	wait.OnEach(ctx, e.program.Hangups, e.reload)
 	return nil
 }
 
 // reload applies the settings that can change while the node runs, and logs those that cannot. An invalid file changes nothing.
 func (e *environment) reload() {
-	if e.program.configFile == "" {
+	if e.program.ConfigFile == "" {
 		e.logger.Warn("SIGHUP changes nothing, because this node has no configuration file")
 		return
 	}
-	next, err := config.Load(e.program.configFile)
+	next, err := config.Load(e.program.ConfigFile)
 	if err != nil {
 		e.logger.Error("cannot reload the configuration; the node keeps its settings", "error", err)
 		return

@@ -14,6 +14,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 )
 
 func csrText(csr []byte) string { return base64.StdEncoding.EncodeToString(csr) }
@@ -22,19 +23,19 @@ func csrText(csr []byte) string { return base64.StdEncoding.EncodeToString(csr) 
 // refused even though a policy permits everything.
 func TestWorkloadCannotGetOperatorCertificate(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
-	bot := n.workload(t, "default", "bot")
+	n := testnode.Start(t)
+	bot := n.Workload(t, "default", "bot")
 	operator := &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR, Namespace: "default", Name: "bot"}
-	if _, err := n.client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: operator}); err != nil {
+	if _, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: operator}); err != nil {
 		t.Fatal(err)
 	}
 	everything := &warderv1.PutPolicyRequest{Namespace: "default", Name: "everything", Text: "permit (principal, action, resource);"}
-	if _, err := n.client.Policies.PutPolicy(t.Context(), everything); err != nil {
+	if _, err := n.Client.Policies.PutPolicy(t.Context(), everything); err != nil {
 		t.Fatal(err)
 	}
-	_, csr := newRequest(t)
+	_, csr := testnode.NewCSR(t)
 	body := fmt.Sprintf(`{"principal":{"kind":"PRINCIPAL_KIND_OPERATOR","namespace":"default","name":"bot"},"csr":%q}`, csrText(csr))
-	n.checkReason(t, "an operator's certificate for a workload", bot, "/warder.v1.IdentityService/IssueCertificate", body, "PERMISSION_DENIED")
+	n.CheckReason(t, "an operator's certificate for a workload", bot, "/warder.v1.IdentityService/IssueCertificate", body, "PERMISSION_DENIED")
 }
 
 // TestEveryCallerCanRenewItsCertificate renews the certificate of a caller of each kind, although a policy forbids everything.
@@ -42,30 +43,30 @@ func TestWorkloadCannotGetOperatorCertificate(t *testing.T) {
 // get none.
 func TestEveryCallerCanRenewItsCertificate(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
+	n := testnode.Start(t)
 	const renew = "/warder.v1.IdentityService/RenewCertificate"
 	forbid := &warderv1.PutPolicyRequest{Namespace: "default", Name: "nothing", Text: `forbid (principal, action, resource) unless { principal in Group::"system/admins" };`}
-	if _, err := n.client.Policies.PutPolicy(t.Context(), forbid); err != nil {
+	if _, err := n.Client.Policies.PutPolicy(t.Context(), forbid); err != nil {
 		t.Fatal(err)
 	}
 	for _, kind := range []warderv1.PrincipalKind{
 		warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR, warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE,
 	} {
 		who := &warderv1.Principal{Kind: kind, Namespace: "default", Name: "same-name"}
-		key, csr := newRequest(t)
-		made, err := n.client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: who, Csr: csr, Ttl: durationpb.New(90 * time.Minute)})
+		key, csr := testnode.NewCSR(t)
+		made, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: who, Csr: csr, Ttl: durationpb.New(90 * time.Minute)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		current := n.caller(t, certificateOf(t, made.GetCertificate().GetChainPem(), key))
+		current := n.Caller(t, testnode.CertificateOf(t, made.GetCertificate().GetChainPem(), key))
 		for range 2 { // the second time with the certificate from the first renewal
-			nextKey, nextCSR := newRequest(t)
-			got := n.post(t, current, renew, fmt.Sprintf(`{"csr":%q}`, csrText(nextCSR)))
+			nextKey, nextCSR := testnode.NewCSR(t)
+			got := n.Post(t, current, renew, fmt.Sprintf(`{"csr":%q}`, csrText(nextCSR)))
 			var renewed struct{ Certificate struct{ ChainPem string } }
-			if err := json.Unmarshal(got.body, &renewed); err != nil || renewed.Certificate.ChainPem == "" {
-				t.Fatalf("%s: %d %s", kind, got.status, got.body)
+			if err := json.Unmarshal(got.Body, &renewed); err != nil || renewed.Certificate.ChainPem == "" {
+				t.Fatalf("%s: %d %s", kind, got.Status, got.Body)
 			}
-			next := certificateOf(t, renewed.Certificate.ChainPem, nextKey)
+			next := testnode.CertificateOf(t, renewed.Certificate.ChainPem, nextKey)
 			leaf, err := x509.ParseCertificate(next.Certificate[0])
 			if err != nil {
 				t.Fatal(err)
@@ -76,20 +77,20 @@ func TestEveryCallerCanRenewItsCertificate(t *testing.T) {
 			if life := leaf.NotAfter.Sub(leaf.NotBefore); life != 91*time.Minute { // including the minute by which NotBefore is set back
 				t.Errorf("%s: the certificate is valid for %s; want as long as the previous one", kind, life)
 			}
-			current = n.caller(t, next)
+			current = n.Caller(t, next)
 		}
 		body := fmt.Sprintf(`{"csr":%q}`, csrText(csr))
-		if _, err := n.client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{Principal: who}); err != nil {
+		if _, err := n.Client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{Principal: who}); err != nil {
 			t.Fatal(err)
 		}
-		n.checkReason(t, "a disabled identity", current, renew, body, "IDENTITY_DISABLED")
-		if _, err := n.client.Identities.EnableIdentity(t.Context(), &warderv1.EnableIdentityRequest{Principal: who}); err != nil {
+		n.CheckReason(t, "a disabled identity", current, renew, body, "IDENTITY_DISABLED")
+		if _, err := n.Client.Identities.EnableIdentity(t.Context(), &warderv1.EnableIdentityRequest{Principal: who}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.client.Identities.RevokeIdentity(t.Context(), &warderv1.RevokeIdentityRequest{Principal: who}); err != nil {
+		if _, err := n.Client.Identities.RevokeIdentity(t.Context(), &warderv1.RevokeIdentityRequest{Principal: who}); err != nil {
 			t.Fatal(err)
 		}
-		n.checkReason(t, "a revoked identity", current, renew, body, "CERTIFICATE_WRONG_KEY")
+		n.CheckReason(t, "a revoked identity", current, renew, body, "CERTIFICATE_WRONG_KEY")
 	}
 }
 
@@ -97,14 +98,14 @@ func TestEveryCallerCanRenewItsCertificate(t *testing.T) {
 // refused.
 func TestNodeWithoutClusterIssuesNoOperatorCertificate(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	run := n.launch(t)
-	_, csr := newRequest(t)
-	_, err := n.socketClient(t).System.IssueOperatorCertificate(t.Context(), &warderv1.IssueOperatorCertificateRequest{Name: "rescue", Csr: csr})
+	n := testnode.New(t, "one")
+	run := n.Launch(t)
+	_, csr := testnode.NewCSR(t)
+	_, err := n.SocketClient(t).System.IssueOperatorCertificate(t.Context(), &warderv1.IssueOperatorCertificateRequest{Name: "rescue", Csr: csr})
 	if client.Reason(err) != warderv1.Reason_REASON_UNINITIALISED {
 		t.Errorf("got %v", err)
 	}
-	if err := run.end(); err != nil {
+	if err := run.End(); err != nil {
 		t.Error(err)
 	}
 }
@@ -113,35 +114,35 @@ func TestNodeWithoutClusterIssuesNoOperatorCertificate(t *testing.T) {
 // operator has a valid certificate any more.
 func TestLocalSocketRestoresOperatorAccess(t *testing.T) {
 	t.Parallel()
-	n, two, run := startTwoNodes(t)
+	n, two, run := testnode.StartTwo(t)
 	defer func() {
-		if err := run.end(); err != nil {
+		if err := run.End(); err != nil {
 			t.Errorf("node two ended with %v", err)
 		}
 	}()
-	local := n.socketClient(t)
-	key, csr := newRequest(t)
+	local := n.SocketClient(t)
+	key, csr := testnode.NewCSR(t)
 	request := &warderv1.IssueOperatorCertificateRequest{Name: "rescue", Csr: csr}
-	if _, err := n.client.System.IssueOperatorCertificate(t.Context(), request); client.Reason(err) != warderv1.Reason_REASON_UNAUTHENTICATED {
+	if _, err := n.Client.System.IssueOperatorCertificate(t.Context(), request); client.Reason(err) != warderv1.Reason_REASON_UNAUTHENTICATED {
 		t.Errorf("over the network: %v", err)
 	}
 	issued, err := local.System.IssueOperatorCertificate(t.Context(), request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	rescue := n.caller(t, certificateOf(t, issued.GetCertificate().GetChainPem(), key))
+	rescue := n.Caller(t, testnode.CertificateOf(t, issued.GetCertificate().GetChainPem(), key))
 	const someone = `{"principal":{"kind":"PRINCIPAL_KIND_OPERATOR","namespace":"system","name":"next"},"groups":["admins"]}`
-	n.checkReason(t, "the operator administers", rescue, "/warder.v1.IdentityService/CreateIdentity", someone, "")
+	n.CheckReason(t, "the operator administers", rescue, "/warder.v1.IdentityService/CreateIdentity", someone, "")
 
-	eventually(t, "the other node's status shows the new certificate", func() error {
-		status, err := two.socketClient(t).System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
+	testnode.Eventually(t, "the other node's status shows the new certificate", func() error {
+		status, err := two.SocketClient(t).System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
 		shown := status.GetRecoveredOperators()
 		if err == nil && (len(shown) != 1 || shown[0].GetPrincipal().GetName() != "rescue" || shown[0].GetNodeId() != "one") {
 			err = fmt.Errorf("the status shows %v", shown)
 		}
 		return err
 	})
-	log, err := n.client.Audit.ListAuditEntries(t.Context(), &warderv1.ListAuditEntriesRequest{})
+	log, err := n.Client.Audit.ListAuditEntries(t.Context(), &warderv1.ListAuditEntriesRequest{})
 	recorded := slices.ContainsFunc(log.GetLeaves(), func(leaf []byte) bool {
 		return bytes.Contains(leaf, []byte("SystemService/IssueOperatorCertificate")) && bytes.Contains(leaf, []byte("rescue"))
 	})
@@ -150,7 +151,7 @@ func TestLocalSocketRestoresOperatorAccess(t *testing.T) {
 	}
 
 	rescued := &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR, Namespace: "system", Name: "rescue"}
-	if _, err := n.client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{Principal: rescued}); err != nil {
+	if _, err := n.Client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{Principal: rescued}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := local.System.IssueOperatorCertificate(t.Context(), request); client.Reason(err) != warderv1.Reason_REASON_ILLEGAL_STATE {

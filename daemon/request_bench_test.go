@@ -9,17 +9,17 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testnode"
 )
 
 // The benchmarks send JSON requests over mutual TLS to a complete node, which fsyncs its audit log before each answer. Node and
 // callers share the process, so the results include the callers' CPU time.
 
 // benchNode returns a node with the objects that hotRequests uses, and a workload with a token for them.
-func benchNode(b testing.TB) (*testNode, caller) {
+func benchNode(b testing.TB) (*testnode.Node, testnode.Caller) {
 	b.Helper()
-	n := startNode(b)
+	n := testnode.Start(b)
 	seed := base64.StdEncoding.EncodeToString([]byte("-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEIIJEYWtGBrhACmb9Dvy+qa8WEf0lQOl1s4CLIAB9m89u\n-----END PRIVATE KEY-----\n"))
 	text := base64.StdEncoding.EncodeToString([]byte("a secret of some length"))
 	for name, body := range map[string]string{
@@ -27,32 +27,25 @@ func benchNode(b testing.TB) (*testNode, caller) {
 		"hmac":   fmt.Sprintf(`"profile":"binance","fields":[{"name":"api_key","value":%q},{"name":"secret","value":%q}]`, text, text),
 		"eddsa":  fmt.Sprintf(`"profile":"binance","fields":[{"name":"api_key","value":%q},{"name":"ed25519_key","value":%q}]`, text, seed),
 	} {
-		n.mustPost(b, n.operator, "/warder.v1.CredentialService/PutCredential", fmt.Sprintf(`{"namespace":"default","name":%q,%s}`, name, body))
+		n.MustPost(b, n.Operator, "/warder.v1.CredentialService/PutCredential", fmt.Sprintf(`{"namespace":"default","name":%q,%s}`, name, body))
 	}
 	for _, custody := range []string{"HSM", "SEALED"} {
-		n.mustPost(b, n.operator, "/warder.v1.KeyService/CreateKey", fmt.Sprintf(
+		n.MustPost(b, n.Operator, "/warder.v1.KeyService/CreateKey", fmt.Sprintf(
 			`{"namespace":"default","name":"key-%d","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","custody":"KEY_CUSTODY_%s","shared":true,"purpose":"KEY_PURPOSE_TELEMETRY","owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"x"}}`,
 			len(custody), custody))
 	}
-	bot := n.workload(b, "default", "bot")
-	_, err := n.client.Policies.PutPolicy(b.Context(), &warderv1.PutPolicyRequest{Namespace: "default", Name: "all", Text: `permit (principal, action, resource);`})
+	bot := n.Workload(b, "default", "bot")
+	_, err := n.Client.Policies.PutPolicy(b.Context(), &warderv1.PutPolicyRequest{Namespace: "default", Name: "all", Text: `permit (principal, action, resource);`})
 	if err != nil {
 		b.Fatal(err)
 	}
-	bot.http.Transport.(*http.Transport).MaxIdleConnsPerHost = 1024
-	return n, n.withToken(b, bot, `{"grants":[
+	bot.HTTP.Transport.(*http.Transport).MaxIdleConnsPerHost = 1024
+	return n, n.WithToken(b, bot, `{"grants":[
 		{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"static"}},
 		{"actions":["credential.sign"],"resource":{"type":"credential","namespace":"default","name":"hmac"}},
 		{"actions":["credential.sign"],"resource":{"type":"credential","namespace":"default","name":"eddsa"}},
 		{"actions":["key.sign"],"resource":{"type":"key","namespace":"default","name":"key-3"}},
 		{"actions":["key.sign"],"resource":{"type":"key","namespace":"default","name":"key-6"}}],"ttl":"3600s"}`)
-}
-
-func (n *testNode) mustPost(t testing.TB, who caller, procedure, body string) {
-	t.Helper()
-	if got := n.post(t, who, procedure, body); got.status != http.StatusOK {
-		t.Fatalf("%s: %d %s", procedure, got.status, got.body)
-	}
 }
 
 // hotRequest is a request that callers send very often.
@@ -66,7 +59,7 @@ func hotRequests() []hotRequest {
 	order := `{"namespace":"default","name":%q,"request":{"method":"HTTP_METHOD_POST","url":"https://api.binance.com/api/v3/order?symbol=LTCBTC&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1&price=0.1"}}`
 	sign := `{"namespace":"default","name":%q,"algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","digest":%q}`
 	return []hotRequest{
-		{"secret-read", revealRPC, `{"namespace":"default","name":"static"}`, false},
+		{"secret-read", testnode.RevealRPC, `{"namespace":"default","name":"static"}`, false},
 		{"token-issue", "/warder.v1.TokenService/IssueToken", `{"grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"static"}}],"ttl":"60s"}`, true},
 		{"broker-sign-hmac", "/warder.v1.CredentialService/SignWithCredential", fmt.Sprintf(order, "hmac"), false},
 		{"broker-sign-ed25519", "/warder.v1.CredentialService/SignWithCredential", fmt.Sprintf(order, "eddsa"), false},
@@ -80,15 +73,15 @@ func BenchmarkRequest(b *testing.B) {
 	for _, one := range hotRequests() {
 		who := bot
 		if one.withoutToken {
-			who.token = ""
+			who.Token = ""
 		}
 		b.Run(one.name, func(b *testing.B) {
 			b.SetParallelism(8)
 			b.ReportAllocs()
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
-					if got := n.post(b, who, one.procedure, one.body); got.status != http.StatusOK {
-						b.Errorf("%d %s", got.status, got.body)
+					if got := n.Post(b, who, one.procedure, one.body); got.Status != http.StatusOK {
+						b.Errorf("%d %s", got.Status, got.Body)
 						return
 					}
 				}
@@ -100,7 +93,7 @@ func BenchmarkRequest(b *testing.B) {
 // BenchmarkDurableWrite stores credentials with different numbers of concurrent callers.
 func BenchmarkDurableWrite(b *testing.B) {
 	n, _ := benchNode(b)
-	n.operator.http.Transport.(*http.Transport).MaxIdleConnsPerHost = 1024
+	n.Operator.HTTP.Transport.(*http.Transport).MaxIdleConnsPerHost = 1024
 	text := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("x", 256)))
 	var made atomic.Int64
 	for _, writers := range []int{1, 16, 64, 256} {
@@ -110,25 +103,12 @@ func BenchmarkDurableWrite(b *testing.B) {
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
 					body := fmt.Sprintf(`{"namespace":"default","name":"w-%d","profile":"static","fields":[{"name":"secret","value":%q}]}`, made.Add(1), text)
-					if got := n.post(b, n.operator, "/warder.v1.CredentialService/PutCredential", body); got.status != http.StatusOK {
-						b.Errorf("%d %s", got.status, got.body)
+					if got := n.Post(b, n.Operator, "/warder.v1.CredentialService/PutCredential", body); got.Status != http.StatusOK {
+						b.Errorf("%d %s", got.Status, got.Body)
 						return
 					}
 				}
 			})
 		})
-	}
-}
-
-// BenchmarkOrder sends orders through the gateway to an exchange in this process.
-func BenchmarkOrder(b *testing.B) {
-	n, _ := startTradingNode(b)
-	n.permit(b, "default", "bots", `permit (principal, action == Action::"credential.use", resource);`)
-	bot := n.bot(b, "bot")
-	b.ReportAllocs()
-	for b.Loop() {
-		if got := bot.send(b, bot.sign("POST", "/api/v3/order", limitOrder)); got.outcome != gateway.Answered {
-			b.Fatalf("got %+v", got)
-		}
 	}
 }

@@ -14,15 +14,18 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/listener"
+	"warder/internal/e2e/testnode"
 	"warder/keystore/kv"
 )
 
-func spiffe(path string) *url.URL { return &url.URL{Scheme: "spiffe", Host: trustDomain, Path: path} }
+func spiffe(path string) *url.URL {
+	return &url.URL{Scheme: "spiffe", Host: testnode.TrustDomain, Path: path}
+}
 
 // loseKeys moves the software token of a stopped node away, so that the node creates a new, empty one.
-func (n *testNode) loseKeys(t *testing.T) {
+func loseKeys(t *testing.T, n *testnode.Node) {
 	t.Helper()
-	token := filepath.Join(n.cfg.DataDir, "software-token")
+	token := filepath.Join(n.Config.DataDir, "software-token")
 	if err := os.Rename(token, token+".away"); err != nil {
 		t.Fatal(err)
 	}
@@ -40,33 +43,33 @@ func wantText(err error, text string) error {
 // a certificate of this cluster must not learn the cause.
 func TestSealedNodeTellsOnlyOperatorsWhy(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	run := n.launch(t)
-	n.initCluster(t)
-	if err := run.end(); err != nil {
+	n := testnode.New(t, "one")
+	run := n.Launch(t)
+	n.InitCluster(t)
+	if err := run.End(); err != nil {
 		t.Fatal(err)
 	}
-	n.loseKeys(t)
-	again := n.launch(t)
+	loseKeys(t, n)
+	again := n.Launch(t)
 	const why = "the keyring is not sealed to this key"
-	eventually(t, "the operator hears that the node is sealed, and why", func() error {
-		_, err := n.client.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
+	testnode.Eventually(t, "the operator hears that the node is sealed, and why", func() error {
+		_, err := n.Client.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
 		if err == nil {
 			t.Fatal("a sealed node answered the request as if it could read its policies")
 		}
 		return wantText(err, "the node is sealed: "+why)
 	})
 	const status = "/warder.v1.SystemService/GetStatus"
-	for name, stranger := range map[string]caller{"no certificate": n.caller(t, nil), "a forged one": n.caller(t, forgedCertificate(t, spiffe("/ns/system/operator/admin")))} {
-		if got := n.post(t, stranger, status, "{}"); got.reason != "SEALED" || strings.Contains(string(got.body), why) {
-			t.Errorf("%s: %s; want SEALED, without the cause", name, got.body)
+	for name, stranger := range map[string]testnode.Caller{"no certificate": n.Caller(t, nil), "a forged one": n.Caller(t, forgedCertificate(t, spiffe("/ns/system/operator/admin")))} {
+		if got := n.Post(t, stranger, status, "{}"); got.Reason != "SEALED" || strings.Contains(string(got.Body), why) {
+			t.Errorf("%s: %s; want SEALED, without the cause", name, got.Body)
 		}
 	}
-	local, err := n.socketClient(t).System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
+	local, err := n.SocketClient(t).System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
 	if problems := strings.Join(local.GetProblems(), "\n"); err != nil || !local.GetSealed() || !strings.Contains(problems, "the node is sealed: ") {
 		t.Errorf("on the socket: %v, %v", problems, err)
 	}
-	if err := again.end(); err != nil {
+	if err := again.End(); err != nil {
 		t.Error(err)
 	}
 }
@@ -94,38 +97,38 @@ func (s *sealing) Propose(ctx context.Context, entry []byte) ([]byte, error) {
 func TestCompletedChangeIsNotReportedAsSealed(t *testing.T) {
 	t.Parallel()
 	log := &sealing{}
-	n := newTestNode(t, "one")
-	n.cfg.Audit.AnchorInterval = 10 * time.Minute
-	n.wrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return log }
-	run := n.launch(t)
-	n.initCluster(t)
-	local, changes := n.socketClient(t), 0
+	n := testnode.New(t, "one")
+	n.Config.Audit.AnchorInterval = 10 * time.Minute
+	n.WrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return log }
+	run := n.Launch(t)
+	n.InitCluster(t)
+	local, changes := n.SocketClient(t), 0
 	seal := func() {
 		if _, err := local.System.Seal(t.Context(), &warderv1.SealRequest{}); err != nil {
 			t.Error(err)
 		}
 	}
-	bodies := requests(t, "default")
-	for _, procedure := range procedures(t, bodies) {
+	bodies := testnode.SampleRequests(t, "default")
+	for _, procedure := range testnode.Procedures(t, bodies) {
 		if strings.HasPrefix(procedure, "SystemService/") || strings.HasPrefix(procedure, "ClusterService/Rotate") {
 			continue
 		}
 		log.seal.Store(&seal)
-		got := n.post(t, n.operator, "/warder.v1."+procedure, bodies[procedure])
+		got := n.Post(t, n.Operator, "/warder.v1."+procedure, bodies[procedure])
 		if log.seal.Swap(nil) != nil {
 			continue // the RPC changed nothing
 		}
 		changes++
-		if got.reason != "" && got.reason != "OUTCOME_UNKNOWN" {
-			t.Errorf("%s has made its change, but answers %s", procedure, got.body)
+		if got.Reason != "" && got.Reason != "OUTCOME_UNKNOWN" {
+			t.Errorf("%s has made its change, but answers %s", procedure, got.Body)
 		}
-		n.unseal(t)
+		unseal(t, n)
 	}
 	t.Logf("%d methods changed something", changes)
 	if changes < 15 {
 		t.Errorf("only %d methods changed something", changes)
 	}
-	if err := run.end(); err != nil {
+	if err := run.End(); err != nil {
 		t.Error(err)
 	}
 }
@@ -134,11 +137,11 @@ func TestCompletedChangeIsNotReportedAsSealed(t *testing.T) {
 func TestSealedNodeRefusesRequests(t *testing.T) {
 	t.Parallel()
 	n, _ := startNodeWithBot(t)
-	local := n.socketClient(t)
+	local := n.SocketClient(t)
 	if _, err := local.System.Seal(t.Context(), &warderv1.SealRequest{}); err != nil {
 		t.Fatal(err)
 	}
-	n.checkReason(t, "a sealed node", n.operator, revealRPC, credentialOne, "SEALED")
+	n.CheckReason(t, "a sealed node", n.Operator, testnode.RevealRPC, testnode.CredentialOne, "SEALED")
 	status, err := local.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
 	if err != nil || !status.GetSealed() || len(status.GetProblems()) == 0 {
 		t.Errorf("the status of a sealed node: %v, %v", status, err)
@@ -146,7 +149,7 @@ func TestSealedNodeRefusesRequests(t *testing.T) {
 	if _, err := local.System.Unseal(t.Context(), &warderv1.UnsealRequest{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.client.Credentials.RevealCredential(t.Context(), &warderv1.RevealCredentialRequest{Namespace: "default", Name: "one"}); err != nil {
+	if _, err := n.Client.Credentials.RevealCredential(t.Context(), &warderv1.RevealCredentialRequest{Namespace: "default", Name: "one"}); err != nil {
 		t.Errorf("after unsealing: %v", err)
 	}
 	for range 20 {
@@ -156,10 +159,10 @@ func TestSealedNodeRefusesRequests(t *testing.T) {
 		if _, err := local.System.Unseal(t.Context(), &warderv1.UnsealRequest{}); err != nil {
 			t.Fatal(err)
 		}
-		n.checkReason(t, "directly after unsealing", n.operator, revealRPC, credentialOne, "")
+		n.CheckReason(t, "directly after unsealing", n.Operator, testnode.RevealRPC, testnode.CredentialOne, "")
 	}
 	_, err = local.System.InitCluster(t.Context(), &warderv1.InitClusterRequest{
-		ClusterName: "again", TrustDomain: trustDomain, OperatorNamespace: "system", OperatorName: "again", OperatorCsr: make([]byte, 64),
+		ClusterName: "again", TrustDomain: testnode.TrustDomain, OperatorNamespace: "system", OperatorName: "again", OperatorCsr: make([]byte, 64),
 	})
 	if client.Reason(err) != warderv1.Reason_REASON_ALREADY_INITIALISED {
 		t.Errorf("a second init: %v", err)

@@ -16,6 +16,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/internal/e2e/testnode"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -23,8 +24,8 @@ import (
 // The watch stores its baselines in this way.
 func TestALoopCanStoreRecordsWhileItsNodeStops(t *testing.T) {
 	t.Parallel()
-	n, result := newTestNode(t, "one"), make(chan error, 1)
-	n.features = append(n.features, daemon.Feature{Name: "last words", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
+	n, result := testnode.New(t, "one"), make(chan error, 1)
+	n.Features = append(n.Features, daemon.Feature{Name: "last words", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
 		return feature.Parts{Loops: []func(context.Context) error{func(ctx context.Context) error {
 			<-ctx.Done()
 			var err error
@@ -35,9 +36,9 @@ func TestALoopCanStoreRecordsWhileItsNodeStops(t *testing.T) {
 			return nil
 		}}}
 	}})
-	run := n.launch(t)
-	n.initCluster(t)
-	if err := errors.Join(run.end(), <-result); err != nil {
+	run := n.Launch(t)
+	n.InitCluster(t)
+	if err := errors.Join(run.End(), <-result); err != nil {
 		t.Error(err)
 	}
 }
@@ -46,52 +47,52 @@ func TestALoopCanStoreRecordsWhileItsNodeStops(t *testing.T) {
 // that the caller lacks a right.
 func TestStoppingNodeReturnsNoPermanentErrors(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	run := n.launch(t)
-	n.initCluster(t)
-	n.mustPost(t, n.operator, "/warder.v1.CredentialService/PutCredential", `{"namespace":"default","name":"one","profile":"binance","fields":[{"name":"api_key","value":"eA=="},{"name":"secret","value":"eA=="}]}`)
+	n := testnode.New(t, "one")
+	run := n.Launch(t)
+	n.InitCluster(t)
+	n.MustPost(t, n.Operator, "/warder.v1.CredentialService/PutCredential", `{"namespace":"default","name":"one","profile":"binance","fields":[{"name":"api_key","value":"eA=="},{"name":"secret","value":"eA=="}]}`)
 	order := `{"namespace":"default","name":"one","request":{"method":"HTTP_METHOD_POST","url":"https://api.binance.com/api/v3/order?symbol=LTCBTC&side=BUY&type=MARKET&quantity=1"}}`
-	bot := n.workload(t, "default", "bot")
-	bot.http.Transport.(*http.Transport).MaxIdleConnsPerHost = 64
-	_, err := n.client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "default", Name: "some", Text: `permit (principal, action in [Action::"credential.sign", Action::"token.issue"], resource);`})
+	bot := n.Workload(t, "default", "bot")
+	bot.HTTP.Transport.(*http.Transport).MaxIdleConnsPerHost = 64
+	_, err := n.Client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "default", Name: "some", Text: `permit (principal, action in [Action::"credential.sign", Action::"token.issue"], resource);`})
 	if err != nil {
 		t.Fatal(err)
 	}
-	bot = n.withToken(t, bot, strings.Replace(fmt.Sprintf(issueRevealToken, ""), "credential.reveal", "credential.sign", 1))
+	bot = n.WithToken(t, bot, strings.Replace(fmt.Sprintf(testnode.IssueRevealToken, ""), "credential.reveal", "credential.sign", 1))
 	for range 6 {
 		ctx, stop := context.WithCancel(t.Context())
 		var all sync.WaitGroup
 		for i := range 48 {
 			all.Go(func() {
 				for ctx.Err() == nil {
-					request := n.request(t.Context(), bot, "/warder.v1.CredentialService/SignWithCredential", []byte(order))
+					request := n.Request(t.Context(), bot, "/warder.v1.CredentialService/SignWithCredential", []byte(order))
 					if i%2 == 0 {
 						request.Header.Set("Warder-Consistency", "linearizable")
 					}
-					response, err := bot.http.Do(request)
+					response, err := bot.HTTP.Do(request)
 					if err != nil {
 						continue // the node is down
 					}
 					text := make([]byte, 4096)
 					length, _ := response.Body.Read(text) // a refusal's beginning holds its reason
 					response.Body.Close()
-					if why := reasonIn(text[:length]); why == "PERMISSION_DENIED" || strings.HasPrefix(why, "CERTIFICATE") || strings.HasPrefix(why, "TOKEN") || why == "INTERNAL" {
+					if why := testnode.ReasonIn(text[:length]); why == "PERMISSION_DENIED" || strings.HasPrefix(why, "CERTIFICATE") || strings.HasPrefix(why, "TOKEN") || why == "INTERNAL" {
 						t.Errorf("a permitted request while the node stops: %d %s", response.StatusCode, text[:length])
 						return
 					}
 				}
 			})
 		}
-		n.awaitReady(t)
-		if err := run.end(); err != nil && !errors.Is(err, context.Canceled) {
+		n.AwaitReady(t)
+		if err := run.End(); err != nil && !errors.Is(err, context.Canceled) {
 			t.Errorf("the node ended with %v", err)
 		}
 		stop()
 		all.Wait()
-		run = n.launch(t)
-		n.awaitReady(t)
+		run = n.Launch(t)
+		n.AwaitReady(t)
 	}
-	if err := run.end(); err != nil {
+	if err := run.End(); err != nil {
 		t.Errorf("the node ended with %v", err)
 	}
 }
@@ -100,11 +101,11 @@ func TestStoppingNodeReturnsNoPermanentErrors(t *testing.T) {
 // open longer than the node's storage, so an answer must not use a closed part.
 func TestStatusRequestsSucceedDuringShutdown(t *testing.T) {
 	t.Parallel()
-	n := newTestNode(t, "one")
-	run := n.launch(t)
-	n.initCluster(t)
+	n := testnode.New(t, "one")
+	run := n.Launch(t)
+	n.InitCluster(t)
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "unix", filepath.Join(n.cfg.DataDir, "warder.sock"))
+		return new(net.Dialer).DialContext(ctx, "unix", filepath.Join(n.Config.DataDir, "warder.sock"))
 	}
 	watcher := &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: 4}}
 	defer watcher.CloseIdleConnections()
@@ -135,13 +136,13 @@ func TestStatusRequestsSucceedDuringShutdown(t *testing.T) {
 		all.Go(func() { watch(http.MethodGet, "/readyz", "") })
 		all.Go(func() { watch(http.MethodPost, "/warder.v1.SystemService/GetStatus", "{}") })
 	}
-	n.awaitReady(t)
+	n.AwaitReady(t)
 	begun.Wait()
-	if err := run.end(); err != nil {
+	if err := run.End(); err != nil {
 		t.Errorf("the node ended with %v", err)
 	}
 	all.Wait()
-	if text := n.output.String(); answers.Load() == 0 || strings.Contains(text, "panic") {
+	if text := n.Output.String(); answers.Load() == 0 || strings.Contains(text, "panic") {
 		t.Errorf("%d answers; the node's log: %s", answers.Load(), text)
 	}
 }

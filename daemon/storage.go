@@ -105,7 +105,7 @@ func (s *storage) openRaft(config cluster.Config) (*cluster.Node, error) {
 	config.Dir, config.Machine, config.Listener = s.dataPath(raftFolder), stateMachine{s.store}, peers
 	config.Moved = func(node string) string { return s.settings().Cluster.MovedTo(node) }
 	config.Clock, config.Logger = s.program.Clock, s.logger
-	config.Timing = cluster.Timing{ClockSkew: cmp.Or(s.program.memberClockSkew, s.cfg.ClockSkew), RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)}
+	config.Timing = cluster.Timing{ClockSkew: cmp.Or(s.program.MemberClockSkew, s.cfg.ClockSkew), RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)}
 	config.TLS.Certificate, config.TLS.Roots, config.TLS.Pinned = s.identity.certificate.Load, s.identity.roots.Load, s.identity.isPinned
 	config.TLS.RefuseVersion1 = s.identity.saved.Load().Migrated // a node that is not migrated yet would skip this node's batches
 	return cluster.Open(config)

@@ -25,6 +25,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/config"
+	"warder/internal/e2e/testnode"
 )
 
 // stubWitness follows C2SP's tlog-witness. TestLitewitness runs a real one.
@@ -89,12 +90,12 @@ func (w *stubWitness) ServeHTTP(response http.ResponseWriter, r *http.Request) {
 }
 
 // register does what the refusals of unknown logs ask for.
-func (w *stubWitness) register(f *backupFixture) {
-	f.t.Helper()
-	stdout, _, _ := f.try("audit verify --witness "+w.Key, "")
+func (w *stubWitness) register(f *testnode.Fixture) {
+	f.T.Helper()
+	stdout, _, _ := f.Try("audit verify --witness "+w.Key, "")
 	logs := regexp.MustCompile(`register the origin (\S+) with the key (\S+)`).FindAllStringSubmatch(stdout, -1)
 	if len(logs) == 0 {
-		f.t.Fatalf("no log is refused:\n%s", stdout)
+		f.T.Fatalf("no log is refused:\n%s", stdout)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -104,152 +105,143 @@ func (w *stubWitness) register(f *backupFixture) {
 }
 
 // whileStopped changes the node's folder.
-func (f *backupFixture) whileStopped(change func(folder string) error) {
-	f.t.Helper()
-	f.check(f.run.end())
-	f.check(change(f.node.cfg.DataDir))
-	f.run = f.node.launch(f.t)
-	f.await("policy list", "")
+func whileStopped(f *testnode.Fixture, change func(folder string) error) {
+	f.T.Helper()
+	f.Check(f.Run.End())
+	f.Check(change(f.Node.Config.DataDir))
+	f.Run = f.Node.Launch(f.T)
+	f.Await("policy list", "")
 }
 
-// snapshot copies the node's whole folder, and returns what puts it back.
-func (f *backupFixture) snapshot() (putBack func()) {
-	saved := filepath.Join(f.t.TempDir(), "snapshot")
+// takeSnapshot copies the node's whole folder, and returns what puts it back.
+func takeSnapshot(f *testnode.Fixture) (putBack func()) {
+	saved := filepath.Join(f.T.TempDir(), "snapshot")
 	copyAll := func(from, to string) error { return exec.Command("cp", "-a", "--sparse=always", from, to).Run() }
-	f.whileStopped(func(folder string) error { return copyAll(folder, saved) })
+	whileStopped(f, func(folder string) error { return copyAll(folder, saved) })
 	return func() {
-		f.whileStopped(func(folder string) error { return errors.Join(os.RemoveAll(folder), copyAll(saved, folder)) })
+		whileStopped(f, func(folder string) error { return errors.Join(os.RemoveAll(folder), copyAll(saved, folder)) })
 	}
 }
 
 // acknowledgeAll runs the commands that "audit verify" suggests, until it succeeds.
-func (f *backupFixture) acknowledgeAll() {
-	f.t.Helper()
+func acknowledgeAll(f *testnode.Fixture) {
+	f.T.Helper()
 	for range 4 {
-		stdout, stderr, code := f.try("audit verify", "")
+		stdout, stderr, code := f.Try("audit verify", "")
 		next := regexp.MustCompile(`warder (audit acknowledge .* --reason) TEXT`).FindStringSubmatch(stderr)
 		if code == 0 {
 			return
 		} else if next == nil {
-			f.t.Fatalf("no command is suggested:\n%s%s", stdout, stderr)
+			f.T.Fatalf("no command is suggested:\n%s%s", stdout, stderr)
 		}
-		f.warder(next[1] + " explained")
+		f.Warder(next[1] + " explained")
 	}
-	f.t.Fatal("the acknowledgements do not end")
-}
-
-func (f *backupFixture) wantExit(code int, command string, patterns ...string) {
-	f.t.Helper()
-	stdout, stderr, got := f.try(command, "")
-	if got != code {
-		f.t.Errorf("warder %s: exit code %d, want %d\n%s%s", command, got, code, stdout, stderr)
-	}
-	f.match(command, stdout+stderr, patterns)
+	f.T.Fatal("the acknowledgements do not end")
 }
 
 func TestVerifyNoticesANodeThatWasPutBack(t *testing.T) {
-	f := newOperatorFixture(t)
-	putBack := f.snapshot()
-	f.putSecret("shop/stolen")
-	f.warder("audit verify", `checkpoint: warder/audit/one/\w+, \d+ entries, root \S{44}; this machine has no checkpoint`)
-	f.warder("audit verify", "continues this machine's checkpoint")
+	f := testnode.NewOperatorFixture(t)
+	putBack := takeSnapshot(f)
+	f.PutSecret("shop/stolen")
+	f.Warder("audit verify", `checkpoint: warder/audit/one/\w+, \d+ entries, root \S{44}; this machine has no checkpoint`)
+	f.Warder("audit verify", "continues this machine's checkpoint")
 	putBack()
-	f.wantExit(1, "audit verify", "one +NOT PROVED", "history was rolled back or rewritten", "the checkpoint that this machine has")
+	f.WantExit(1, "audit verify", "one +NOT PROVED", "history was rolled back or rewritten", "the checkpoint that this machine has")
 	for range 30 {
-		f.warder("policy list")
+		f.Warder("policy list")
 	}
-	f.wantExit(1, "audit verify", "history was rolled back or rewritten", "they do not match", "move its folder audit away")
-	f.warder("audit verify --checkpoints $DIR/another-auditor", "one +proved")
+	f.WantExit(1, "audit verify", "history was rolled back or rewritten", "they do not match", "move its folder audit away")
+	f.Warder("audit verify --checkpoints $DIR/another-auditor", "one +proved")
 
-	f.whileStopped(func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) })
-	f.acknowledgeAll()
-	f.warder("audit verify", "one +proved", "lost: .* acknowledged by operator:system/admin .*: explained")
+	whileStopped(f, func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) })
+	acknowledgeAll(f)
+	f.Warder("audit verify", "one +proved", "lost: .* acknowledged by operator:system/admin .*: explained")
 
-	f.writeFile("damaged", []byte(`[{"log": "x"}]`))
-	f.wantExit(1, "audit verify --checkpoints $DIR/damaged", "no file of checkpoints")
-	f.wantExit(1, "audit verify --checkpoints $DIR/none/file", "cannot save the checkpoints")
+	f.WriteFile("damaged", []byte(`[{"log": "x"}]`))
+	f.WantExit(1, "audit verify --checkpoints $DIR/damaged", "no file of checkpoints")
+	f.WantExit(1, "audit verify --checkpoints $DIR/none/file", "cannot save the checkpoints")
 }
 
 func TestVerifyShowsARestore(t *testing.T) {
-	f := newBackupFixture(t)
-	f.await("audit verify --format json", `"anchors": ?[1-9]`)
-	backup := f.backUp("", "full")
-	f.whileStopped(func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) }) // the backup knows nothing of the next log
-	f.acknowledgeAll()
-	f.loseDisk()
-	f.warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
-	f.await("policy list", "")
-	f.wantExit(1, "audit verify", "restored: .* backup "+backup, `(?s)lost: .*seen: .* by this machine.*lost: `)
-	f.acknowledgeAll()
-	f.warder("audit verify --format json", `"proved": true`, `"backup": "`+backup, `"unanchored": true`)
+	f := testnode.NewBackupFixture(t)
+	f.Await("audit verify --format json", `"anchors": ?[1-9]`)
+	backup := f.BackUp("", "full")
+	whileStopped(f, func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) }) // the backup knows nothing of the next log
+	acknowledgeAll(f)
+	f.LoseDisk()
+	f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
+	f.Await("policy list", "")
+	f.WantExit(1, "audit verify", "restored: .* backup "+backup, `(?s)lost: .*seen: .* by this machine.*lost: `)
+	acknowledgeAll(f)
+	f.Warder("audit verify --format json", `"proved": true`, `"backup": "`+backup, `"unanchored": true`)
 }
 
 func TestVerifyShowsARemovedNode(t *testing.T) {
-	f := newClusterFixture(t, 3, func([]*testNode) {})
-	f.await("audit verify", `(?s)(proved.*){3}`)
-	f.check(f.runs[f.nodes[2]].end()) // it anchors the end of its log
-	f.warder("operator remove three --yes")
-	f.warder("audit verify", `removed: warder/audit/three/`, "!NOT PROVED")
+	f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
+	f.Await("audit verify", `(?s)(proved.*){3}`)
+	f.Check(f.Runs[f.Nodes[2]].End()) // it anchors the end of its log
+	f.Warder("operator remove three --yes")
+	f.Warder("audit verify", `removed: warder/audit/three/`, "!NOT PROVED")
 
 	t.Log("The cluster cannot vouch for entries that only this machine has seen.")
 	const file = ".config/warder/ca.audit.json"
-	f.writeFile(file, regexp.MustCompile(`(three/\w+",\s+"entries": )`).ReplaceAll([]byte(f.readFile(file)), []byte("${1}99")))
-	f.wantExit(1, "audit verify", `three +NOT PROVED .*a log is gone`)
-	f.acknowledgeAll()
+	f.WriteFile(file, regexp.MustCompile(`(three/\w+",\s+"entries": )`).ReplaceAll([]byte(f.ReadFile(file)), []byte("${1}99")))
+	f.WantExit(1, "audit verify", `three +NOT PROVED .*a log is gone`)
+	acknowledgeAll(f.Fixture)
 }
 
 func TestWitnessRefusesANodeThatWasPutBack(t *testing.T) {
-	f, w := newNotifiedFixture(t), newStubWitness(t)
-	f.addReceiver("system/ops", "webhook")
+	f, w := testnode.NewNotifiedFixture(t), newStubWitness(t)
+	f.AddReceiver("system/ops", "webhook")
 	verifyAfresh := func() string {
 		return "audit verify --checkpoints " + filepath.Join(t.TempDir(), "file") + " --witness " + w.Key
 	}
-	f.wantExit(1, verifyAfresh(), "audit.witnesses lacks witness.example")
-	f.node.cfg.Audit.Witnesses = []config.Witness{w.Witness}
-	putBack := f.snapshot()
-	w.register(f.backupFixture)
-	f.putSecret("shop/stolen")
-	f.warder(verifyAfresh(), "one +proved", `cosigned: warder/audit/one/\w+, \d+ entries, by witness.example`)
-	f.warder("status", "!witness")
-	f.wantExit(1, "audit verify --witness "+newStubWitness(t).Key, "no valid cosignature")
+	f.WantExit(1, verifyAfresh(), "audit.witnesses lacks witness.example")
+	f.Node.Config.Audit.Witnesses = []config.Witness{w.Witness}
+	putBack := takeSnapshot(f.Fixture)
+	w.register(f.Fixture)
+	f.PutSecret("shop/stolen")
+	f.Warder(verifyAfresh(), "one +proved", `cosigned: warder/audit/one/\w+, \d+ entries, by witness.example`)
+	f.Warder("status", "!witness")
+	f.WantExit(1, "audit verify --witness "+newStubWitness(t).Key, "no valid cosignature")
 	w.lateBy.Store(600)
-	f.wantExit(1, verifyAfresh(), "the last cosignature of witness.example is old")
+	f.WantExit(1, verifyAfresh(), "the last cosignature of witness.example is old")
 	w.lateBy.Store(0)
 
 	t.Log("An outage stops nothing.")
 	w.isDown.Store(true)
-	f.putSecret("shop/meanwhile")
-	f.wantExit(2, verifyAfresh(), "a witness does not answer the node.*502")
-	f.warder("status", "the witness witness.example does not answer node one")
-	f.warder("audit verify", "one +proved")
+	f.PutSecret("shop/meanwhile")
+	f.WantExit(2, verifyAfresh(), "a witness does not answer the node.*502")
+	f.Warder("status", "the witness witness.example does not answer node one")
+	f.Warder("audit verify", "one +proved")
 	w.isDown.Store(false)
-	f.warder(verifyAfresh(), "one +proved")
+	f.Warder(verifyAfresh(), "one +proved")
 
 	putBack()
-	f.wantExit(1, verifyAfresh(), `witness.example refuses, because it has cosigned \d+ entries, and the log has fewer`)
-	f.await("webhook", "and the log has fewer")
+	f.WantExit(1, verifyAfresh(), `witness.example refuses, because it has cosigned \d+ entries, and the log has fewer`)
+	f.Await("webhook", "and the log has fewer")
 	for range 100 {
-		f.warder("policy list")
+		f.Warder("policy list")
 	}
-	f.wantExit(1, verifyAfresh(), `the log does not continue the \d+ entries that it has cosigned \(status 422\)`)
+	f.WantExit(1, verifyAfresh(), `the log does not continue the \d+ entries that it has cosigned \(status 422\)`)
 	w.isDown.Store(true)
-	f.restart(0)
-	f.fails("diagnose", "the witness witness.example refuses the audit log of node one")
+	f.Restart(0)
+	f.Fails("diagnose", "the witness witness.example refuses the audit log of node one")
 }
 
 func TestAWitnessThatHangsHidesNoRollback(t *testing.T) {
-	f, w := newOperatorFixture(t), newStubWitness(t)
+	f, w := testnode.NewOperatorFixture(t), newStubWitness(t)
 	w.hangs.Store(true)
-	f.node.cfg.Audit.Witnesses = []config.Witness{w.Witness}
-	putBack := f.snapshot()
-	f.putSecret("shop/stolen")
-	f.warder("audit verify")
+	f.Node.Config.Audit.Witnesses = []config.Witness{w.Witness}
+	putBack := takeSnapshot(f)
+	f.PutSecret("shop/stolen")
+	f.Warder("audit verify")
 	putBack()
-	f.wantExit(1, "audit verify --witness "+w.Key, "history was rolled back or rewritten")
+	f.WantExit(1, "audit verify --witness "+w.Key, "history was rolled back or rewritten")
 }
 
 func TestEveryNodeKnowsAWitnesssRefusal(t *testing.T) {
 	w := newStubWitness(t)
-	f := newClusterFixture(t, 2, func(nodes []*testNode) { nodes[1].cfg.Audit.Witnesses = []config.Witness{w.Witness} })
-	f.awaitOutput("status --socket $SOCKET", "witness.example refuses the audit log of node two, because it does not know the log")
+	f := testnode.NewClusterFixture(t, 2, func(nodes []*testnode.Node) { nodes[1].Config.Audit.Witnesses = []config.Witness{w.Witness} })
+	f.AwaitOutput("status --socket $SOCKET", "witness.example refuses the audit log of node two, because it does not know the log")
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"warder/internal/e2e/testnode"
 	"warder/internal/seedtest"
 	"warder/internal/stubissuer"
 	"warder/internal/stubreceiver"
@@ -23,65 +24,65 @@ const writerPermit = `permit (principal == Workload::"shop/ci", action in [
 ], resource);`
 
 func TestWorkloadAppliesItsFolderWithOneApproval(t *testing.T) {
-	f, stub, flags := newIssuerCommands(t)
-	f.warder(storeKey)
-	f.warder("identity create workload:shop/ci")
-	f.warder("issuer add shop/ci --preset jwt --identity workload:shop/ci --require sub=ci --single-use=false" + flags)
-	f.writeFile("proof", []byte(stub.Token("https://"+trustDomain, stubissuer.Claims{"sub": "ci"})))
+	f, stub, flags := testnode.NewIssuerCommands(t)
+	f.Warder(storeKey)
+	f.Warder("identity create workload:shop/ci")
+	f.Warder("issuer add shop/ci --preset jwt --identity workload:shop/ci --require sub=ci --single-use=false" + flags)
+	f.WriteFile("proof", []byte(stub.Token("https://"+testnode.TrustDomain, stubissuer.Claims{"sub": "ci"})))
 	const asJob = " --sign-in shop/ci --proof @$DIR/proof"
 	const apply = "apply $DIR/config/shop --yes --prune" + asJob
 
 	// A permit for everything gives a workload no such right, as in release 0.3.0.
-	f.pipe(`permit (principal == Workload::"shop/ci", action, resource);`, "policy put system/ci -")
-	f.exits(2, "export $DIR/config shop"+asJob, "names Workload and the action")
-	f.pipe(writerPermit, "policy put system/ci -")
-	f.warder("export $DIR/config shop" + asJob)
+	f.Pipe(`permit (principal == Workload::"shop/ci", action, resource);`, "policy put system/ci -")
+	expectExit(f, 2, "export $DIR/config shop"+asJob, "names Workload and the action")
+	f.Pipe(writerPermit, "policy put system/ci -")
+	f.Warder("export $DIR/config shop" + asJob)
 
 	const web, limit = "shop/policies/web.cedar", "shop/limits/main.yaml"
-	f.editConfig("shop/workloads/web.yaml", "{}", web, `permit (principal == Workload::"shop/web"`+revealDB, limit, "symbols: [BTCUSDT]\nmax_position: 100",
-		"shop/issuers/web.yaml", strings.Replace(f.readFile("config/shop/issuers/ci.yaml"), "shop/ci", "shop/web", 1), "shop/policies/other.cedar", otherPermit("a"))
-	f.warder("apply $DIR/config/shop --dry-run"+asJob, "needs 1 approval for the policy system/ci")
-	f.warder("approval list", "!shop/ci")
-	hash := pendingHash(t, f.exits(2, apply, "APPROVAL_REQUIRED", noneDone))
-	f.warder("approval list", "workload:shop/ci +apply +namespace.shop")
-	f.warder("approval show "+hash, "workload:shop/ci", "loosens: policy shop/web", "loosens: issuer shop/web", `\| permit \(principal == Workload::"shop/web"`)
-	f.exits(2, "approval approve "+hash+" --yes"+asJob, "PERMISSION_DENIED")
-	f.warder("approval approve " + hash + " --yes")
+	editConfig(f, "shop/workloads/web.yaml", "{}", web, `permit (principal == Workload::"shop/web"`+revealDB, limit, "symbols: [BTCUSDT]\nmax_position: 100",
+		"shop/issuers/web.yaml", strings.Replace(f.ReadFile("config/shop/issuers/ci.yaml"), "shop/ci", "shop/web", 1), "shop/policies/other.cedar", otherPermit("a"))
+	f.Warder("apply $DIR/config/shop --dry-run"+asJob, "needs 1 approval for the policy system/ci")
+	f.Warder("approval list", "!shop/ci")
+	hash := testnode.PendingHash(t, expectExit(f, 2, apply, "APPROVAL_REQUIRED", noneDone))
+	f.Warder("approval list", "workload:shop/ci +apply +namespace.shop")
+	f.Warder("approval show "+hash, "workload:shop/ci", "loosens: policy shop/web", "loosens: issuer shop/web", `\| permit \(principal == Workload::"shop/web"`)
+	expectExit(f, 2, "approval approve "+hash+" --yes"+asJob, "PERMISSION_DENIED")
+	f.Warder("approval approve " + hash + " --yes")
 
 	// The approval covers this plan, and no other.
-	approved := f.readFile("config/" + web)
-	f.editConfig(web, strings.Replace(approved, "shop/web", "shop/ci", 1))
-	f.exits(2, apply, "APPROVAL_REQUIRED", "!"+hash, noneDone)
-	f.editConfig(web, approved)
-	f.warder(apply, "done: create workload shop/web", "done: create limit", "done: create policy shop/web", "done: create issuer shop/web")
-	f.warder("audit search --action policy.write --format json", `"name":"ci".*PolicyService/PutPolicy`)
+	approved := f.ReadFile("config/" + web)
+	editConfig(f, web, strings.Replace(approved, "shop/web", "shop/ci", 1))
+	expectExit(f, 2, apply, "APPROVAL_REQUIRED", "!"+hash, noneDone)
+	editConfig(f, web, approved)
+	f.Warder(apply, "done: create workload shop/web", "done: create limit", "done: create policy shop/web", "done: create issuer shop/web")
+	f.Warder("audit search --action policy.write --format json", `"name":"ci".*PolicyService/PutPolicy`)
 
 	// What only tightens needs no approval, and the way back does.
-	f.editConfig(limit, "symbols: [BTCUSDT]\nmax_position: 50", web, "")
-	f.warder(apply, "done: update limit shop/main", "done: delete policy shop/web", "!approval")
-	f.editConfig(limit, "symbols: [BTCUSDT]\nmax_position: 100")
-	f.exits(2, apply, "APPROVAL_REQUIRED", noneDone)
-	f.exits(2, "policy delete shop/other --yes"+asJob, "APPROVAL_REQUIRED") // it is an operator's permit
-	f.editConfig(limit, "symbols: [BTCUSDT]\nmax_position: 50", "shop/issuers/ci.yaml", f.readFile("config/shop/issuers/ci.yaml")+"ttl: 5m")
-	f.exits(2, apply+" --accept-risks", "issuer shop/ci: .*lock you out", noneDone)
+	editConfig(f, limit, "symbols: [BTCUSDT]\nmax_position: 50", web, "")
+	f.Warder(apply, "done: update limit shop/main", "done: delete policy shop/web", "!approval")
+	editConfig(f, limit, "symbols: [BTCUSDT]\nmax_position: 100")
+	expectExit(f, 2, apply, "APPROVAL_REQUIRED", noneDone)
+	expectExit(f, 2, "policy delete shop/other --yes"+asJob, "APPROVAL_REQUIRED") // it is an operator's permit
+	editConfig(f, limit, "symbols: [BTCUSDT]\nmax_position: 50", "shop/issuers/ci.yaml", f.ReadFile("config/shop/issuers/ci.yaml")+"ttl: 5m")
+	expectExit(f, 2, apply+" --accept-risks", "issuer shop/ci: .*lock you out", noneDone)
 }
 
 func TestWorkloadStoresAndRotatesSecrets(t *testing.T) {
-	f := notifiedFixture{newOperatorFixture(t), stubreceiver.New(t)}
-	f.warder("identity create workload:shop/ci --out $DIR/ci")
+	f := testnode.NotifiedFixture{testnode.NewOperatorFixture(t), stubreceiver.New(t)}
+	f.Warder("identity create workload:shop/ci --out $DIR/ci")
 	const asJob, password = " --context $DIR/ci/context.yaml", " --field password=env:KEY"
-	f.exits(2, "credential put shop/db --profile static"+password+asJob, "PERMISSION_DENIED")
-	f.pipe(writerPermit, "policy put system/ci -")
-	f.warder("credential put shop/db --profile static" + password + asJob)
-	f.pipe("second", "credential rotate shop/db --field password=-"+asJob, "active version +2")
-	f.warder("credential show shop/db --reveal --field password", `\Asecond`)
+	expectExit(f.Fixture, 2, "credential put shop/db --profile static"+password+asJob, "PERMISSION_DENIED")
+	f.Pipe(writerPermit, "policy put system/ci -")
+	f.Warder("credential put shop/db --profile static" + password + asJob)
+	f.Pipe("second", "credential rotate shop/db --field password=-"+asJob, "active version +2")
+	f.Warder("credential show shop/db --reveal --field password", `\Asecond`)
 
 	// Another key of an exchange may belong to another account.
-	f.warder(storeKey + " --no-check")
-	f.exits(2, "credential update shop/main --no-check --field secret=env:KEY"+asJob, "APPROVAL_REQUIRED")
+	f.Warder(storeKey + " --no-check")
+	expectExit(f.Fixture, 2, "credential update shop/main --no-check --field secret=env:KEY"+asJob, "APPROVAL_REQUIRED")
 
 	// No approval lets it leave its namespace, touch a receiver, or choose where a credential is sent.
-	f.addReceiver("shop/chat", "slack")
+	f.AddReceiver("shop/chat", "slack")
 	for command, cause := range map[string]string{
 		"credential put system/db --profile static" + password:         "own namespace|another namespace",
 		"credential put bank/db --profile static" + password:           "NAMESPACE_FOREIGN",
@@ -91,30 +92,30 @@ func TestWorkloadStoresAndRotatesSecrets(t *testing.T) {
 		"limit assign shop/main --identity workload:shop/ci BTCUSDT=1": "only operators",
 		"identity create operator:shop/eve":                            "never applies to operators",
 	} {
-		f.exits(2, command+asJob, cause, "!APPROVAL_REQUIRED")
+		expectExit(f.Fixture, 2, command+asJob, cause, "!APPROVAL_REQUIRED")
 	}
 	fields := " --no-check --field api_key=env:KEY --field secret=env:KEY"
 	for name, value := range map[string]string{"port": "1", "version": "4.4", "sender_comp_id": "a", "target_comp_id": "b"} {
-		f.writeFile(name, []byte(value))
+		f.WriteFile(name, []byte(value))
 		fields += fmt.Sprintf(" --field %s=@$DIR/%[1]s", name)
 	}
-	f.pipe("127.0.0.1", "credential put shop/gateway --profile fix --field host=-"+fields+asJob)
+	f.Pipe("127.0.0.1", "credential put shop/gateway --profile fix --field host=-"+fields+asJob)
 	for host, want := range map[string]string{"127.0.0.1": "active version +2", "127.0.0.2": "only an operator can change it"} {
 		rotate := "credential rotate shop/gateway --field host=@$DIR/host" + fields + asJob
-		f.writeFile("host", []byte(host))
-		f.warder("approval approve --yes " + pendingHash(t, f.exits(2, rotate)))
-		stdout, stderr, _ := f.try(rotate, "")
-		f.match(rotate, stdout+stderr, []string{want})
+		f.WriteFile("host", []byte(host))
+		f.Warder("approval approve --yes " + testnode.PendingHash(t, expectExit(f.Fixture, 2, rotate)))
+		stdout, stderr, _ := f.Try(rotate, "")
+		f.Match(rotate, stdout+stderr, []string{want})
 	}
-	f.warder("credential delete shop/chat --yes")
-	f.exits(2, "credential put shop/chat --profile static"+password+asJob, "credential of a receiver")
+	f.Warder("credential delete shop/chat --yes")
+	expectExit(f.Fixture, 2, "credential put shop/chat --profile static"+password+asJob, "credential of a receiver")
 }
 
 // chainWorld is a namespace in which the workload shop/ci makes random changes.
 type chainWorld struct {
 	*testing.T
 	*rand.Rand
-	node *testNode
+	node *testnode.Node
 	stub *stubissuer.Issuer
 }
 
@@ -134,7 +135,7 @@ func (w chainWorld) statement() string {
 func (w chainWorld) request() (method, body string) {
 	object := fmt.Sprintf(`"namespace":%q,"name":%q`, w.pick("shop", "shop", "shop", "shop", "system"), w.pick("a", "b", "ci"))
 	groups := w.pick(`[]`, `["red"]`, `["blue"]`, `["red","blue"]`)
-	_, csr := newRequest(w)
+	_, csr := testnode.NewCSR(w)
 	bodies := map[string]string{
 		"IdentityService/CreateIdentity":    fmt.Sprintf(`{"principal":%s,"groups":%s}`, w.principal(), groups),
 		"IdentityService/SetIdentityGroups": fmt.Sprintf(`{"principal":%s,"groups":%s}`, w.principal(), groups),
@@ -143,7 +144,7 @@ func (w chainWorld) request() (method, body string) {
 		"IdentityService/IssueCertificate":  fmt.Sprintf(`{"principal":%s,"csr":%q}`, w.principal(), base64.StdEncoding.EncodeToString(csr)),
 		"PolicyService/PutPolicy":           fmt.Sprintf(`{%s,"text":%q}`, object, w.statement()+w.pick("", w.statement())),
 		"PolicyService/DeletePolicy":        fmt.Sprintf(`{%s}`, object),
-		"IssuerService/AddIssuer":           addIssuerRequest(w.stub, "shop", w.pick("ci", "web", "new")),
+		"IssuerService/AddIssuer":           testnode.AddIssuerRequest(w.stub, "shop", w.pick("ci", "web", "new")),
 		"IssuerService/RemoveIssuer":        fmt.Sprintf(`{"namespace":"shop","name":%q}`, w.pick("ci", "web", "new")),
 		"RiskService/SetLimit": fmt.Sprintf(`{"limit":{"namespace":"shop","name":"main","observe":%s,"rates":[{"kind":"TRADING_RATE_KIND_ORDERS_PER_SECOND","limit":%q}]}}`,
 			w.pick("false", "false", "true"), w.pick("1", "2", "3")),
@@ -169,9 +170,9 @@ func (w chainWorld) change() (method, body string) {
 }
 
 func (w chainWorld) read(method, body string, into any) {
-	text, err := json.Marshal(w.node.callJSON(w.T, method, body))
-	failOn(w.T, err)
-	failOn(w.T, json.Unmarshal(text, into))
+	text, err := json.Marshal(w.node.CallJSON(w.T, method, body))
+	testnode.FailOn(w.T, err)
+	testnode.FailOn(w.T, json.Unmarshal(text, into))
 }
 
 // rights returns what the workloads may do, and their ways to sign in. It asks only what the policies decide, and not what a change does.
@@ -213,7 +214,7 @@ func (w chainWorld) rights(held map[string]bool) (rights map[string]bool, fixed 
 	for _, rate := range []string{"1", "2", "3", "4"} {
 		rights[rate+" orders in a second"] = len(stored.Limits) == 0 || stored.Limits[0].Observe || stored.Limits[0].Rates[0].Limit >= rate
 	}
-	return rights, fixed + fmt.Sprint(w.node.callJSON(w.T, "PolicyService/ListPolicies", `{"namespace":"system"}`))
+	return rights, fixed + fmt.Sprint(w.node.CallJSON(w.T, "PolicyService/ListPolicies", `{"namespace":"system"}`))
 }
 
 // restrict begins a chain: only forbids for their groups keep the workloads from reading, and shop/web may do more than shop/ci.
@@ -223,27 +224,27 @@ func (w chainWorld) restrict() {
 		"a":  `forbid (principal in Group::"shop/red", action == Action::"credential.reveal", resource);`,
 		"b":  `forbid (principal in Group::"shop/blue", action == Action::"key.read", resource);`,
 	} {
-		failOn(w.T, w.node.admin().put(w.Context(), "shop", name, text))
+		testnode.FailOn(w.T, w.node.Admin().Put(w.Context(), "shop", name, text))
 	}
 	for name, groups := range map[string]string{"ci": `["red","blue"]`, "web": `["red"]`} {
 		who := fmt.Sprintf(`"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"shop","name":%q}`, name)
-		w.node.callJSON(w.T, "IdentityService/SetIdentityGroups", fmt.Sprintf(`{%s,"groups":%s}`, who, groups))
-		w.node.callJSON(w.T, "IdentityService/EnableIdentity", "{"+who+"}")
+		w.node.CallJSON(w.T, "IdentityService/SetIdentityGroups", fmt.Sprintf(`{%s,"groups":%s}`, who, groups))
+		w.node.CallJSON(w.T, "IdentityService/EnableIdentity", "{"+who+"}")
 	}
-	w.node.callJSON(w.T, "RiskService/SetLimit", `{"limit":{"namespace":"shop","name":"main","rates":[{"kind":"TRADING_RATE_KIND_ORDERS_PER_SECOND","limit":"2"}]}}`)
+	w.node.CallJSON(w.T, "RiskService/SetLimit", `{"limit":{"namespace":"shop","name":"main","rates":[{"kind":"TRADING_RATE_KIND_ORDERS_PER_SECOND","limit":"2"}]}}`)
 }
 
 // TestNoChainOfAWorkloadsChangesGivesItANewRight lets an operator approve some changes, so that the chains pass through many states.
 func TestNoChainOfAWorkloadsChangesGivesItANewRight(t *testing.T) {
 	t.Parallel()
-	w := chainWorld{t, seedtest.Rand(t), startNode(t), stubissuer.New(t)}
+	w := chainWorld{t, seedtest.Rand(t), testnode.Start(t), stubissuer.New(t)}
 	n, held := w.node, map[string]bool{"ci": true}
-	job := n.workload(t, "shop", "ci")
-	n.workload(t, "shop", "web")
-	n.createOperator(t, n.admin(), "shop", "ann")
-	n.callJSON(t, "CredentialService/PutCredential", `{"namespace":"shop","name":"main","profile":"binance",
+	job := n.Workload(t, "shop", "ci")
+	n.Workload(t, "shop", "web")
+	n.CreateOperator(t, n.Admin(), "shop", "ann")
+	n.CallJSON(t, "CredentialService/PutCredential", `{"namespace":"shop","name":"main","profile":"binance",
 		"fields":[{"name":"api_key","value":"a2V5"},{"name":"secret","value":"a2V5"}]}`)
-	failOn(t, n.admin().put(t.Context(), "system", "ci", writerPermit))
+	testnode.FailOn(t, n.Admin().Put(t.Context(), "system", "ci", writerPermit))
 	before, fixed := w.rights(held)
 	const chainLength = 15
 	steps, outcomes := 90, map[string]int{}
@@ -257,22 +258,22 @@ func TestNoChainOfAWorkloadsChangesGivesItANewRight(t *testing.T) {
 			before, _ = w.rights(held)
 		}
 		method, body := w.change()
-		got, outcome := n.post(t, job, "/warder.v1."+method, body), "alone"
-		if got.reason == "APPROVAL_REQUIRED" {
-			hash := pendingHash(t, string(got.body))
+		got, outcome := n.Post(t, job, "/warder.v1."+method, body), "alone"
+		if got.Reason == "APPROVAL_REQUIRED" {
+			hash := testnode.PendingHash(t, string(got.Body))
 			if outcome = "rejected"; w.IntN(3) == 0 {
-				n.admin().approve(t, hash)
-				got, outcome = n.post(t, job, "/warder.v1."+method, body), "approved"
+				n.Admin().Approve(t, hash)
+				got, outcome = n.Post(t, job, "/warder.v1."+method, body), "approved"
 			} else {
-				n.callJSON(t, "ApprovalService/Reject", fmt.Sprintf(`{"hash":%q}`, hash))
+				n.CallJSON(t, "ApprovalService/Reject", fmt.Sprintf(`{"hash":%q}`, hash))
 			}
-		} else if got.reason != "" {
+		} else if got.Reason != "" {
 			outcome = "refused"
 		}
-		if got.reason == "INTERNAL" || outcome == "approved" && (got.reason == "APPROVAL_REQUIRED" || method == "PlanService/ApplyPlan" && got.reason != "") {
-			t.Fatalf("%s %s, %s: %s", method, body, outcome, got.body)
+		if got.Reason == "INTERNAL" || outcome == "approved" && (got.Reason == "APPROVAL_REQUIRED" || method == "PlanService/ApplyPlan" && got.Reason != "") {
+			t.Fatalf("%s %s, %s: %s", method, body, outcome, got.Body)
 		}
-		if _, name, _ := strings.Cut(body, `"name":"`); method == "IdentityService/IssueCertificate" && got.reason == "" {
+		if _, name, _ := strings.Cut(body, `"name":"`); method == "IdentityService/IssueCertificate" && got.Reason == "" {
 			held[name[:strings.Index(name, `"`)]] = true
 		}
 		outcomes[outcome]++

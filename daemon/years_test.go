@@ -19,41 +19,37 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
-)
-
-const (
-	oneDay  = 24 * time.Hour
-	oneYear = 365 * oneDay
+	"warder/internal/e2e/testnode"
 )
 
 // agingCluster is a cluster of three nodes whose wall clock the test advances. Package synctest cannot run it: the nodes use real
 // sockets, and Raft would send a billion heartbeats.
 type agingCluster struct {
-	nodes []*testNode
-	runs  []*running // nil for a node that is switched off
+	nodes []*testnode.Node
+	runs  []*testnode.Running // nil for a node that is switched off
 	age   atomic.Int64
 }
 
 func startAgingCluster(t *testing.T) *agingCluster {
 	t.Helper()
-	c := &agingCluster{runs: make([]*running, 3)}
+	c := &agingCluster{runs: make([]*testnode.Running, 3)}
 	for i, name := range []string{"one", "two", "three"} {
-		n := newMember(t, name)
-		n.clock = c.now
+		n := testnode.NewMember(t, name)
+		n.Clock = c.now
 		c.nodes = append(c.nodes, n)
 		c.start(t, i)
 		if i == 0 {
-			n.initCluster(t)
-		} else if err := n.join(t, c.nodes[0]); err != nil {
+			n.InitCluster(t)
+		} else if err := n.Join(t, c.nodes[0]); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c.nodes[0].awaitVoters(t, 3)
+	c.nodes[0].AwaitVoters(t, 3)
 	for _, n := range c.nodes {
-		eventually(t, "the nodes pin each other's keys", func() error {
-			saved, err := seal.LoadNodeIdentity(n.cfg.DataDir)
+		testnode.Eventually(t, "the nodes pin each other's keys", func() error {
+			saved, err := seal.LoadNodeIdentity(n.Config.DataDir)
 			if err == nil && len(saved.PeerKeys) != 2 {
-				err = fmt.Errorf("node %s has pinned %v", n.cfg.Node, saved.PeerKeys)
+				err = fmt.Errorf("node %s has pinned %v", n.Config.Node, saved.PeerKeys)
 			}
 			return err
 		})
@@ -66,17 +62,17 @@ func (c *agingCluster) now() time.Time { return time.Now().Add(time.Duration(c.a
 func (c *agingCluster) start(t *testing.T, nodes ...int) {
 	t.Helper()
 	for _, i := range nodes {
-		c.runs[i] = c.nodes[i].launch(t)
+		c.runs[i] = c.nodes[i].Launch(t)
 	}
 }
 
 func (c *agingCluster) stop(t *testing.T, nodes ...int) {
 	t.Helper()
 	for _, i := range nodes {
-		c.runs[i].stop()
+		c.runs[i].Stop()
 	}
 	for _, i := range nodes {
-		if err := c.runs[i].end(); err != nil {
+		if err := c.runs[i].End(); err != nil {
 			t.Fatal(err)
 		}
 		c.runs[i] = nil
@@ -87,7 +83,7 @@ func (c *agingCluster) stop(t *testing.T, nodes ...int) {
 func (c *agingCluster) runUntil(t *testing.T, age time.Duration, operator *renewingOperator) {
 	t.Helper()
 	for time.Duration(c.age.Load()) < age {
-		c.age.Add(int64(25 * oneDay))
+		c.age.Add(int64(25 * testnode.Day))
 		operator.renew(t)
 		c.awaitHealthy(t, operator)
 	}
@@ -100,12 +96,12 @@ func (c *agingCluster) awaitHealthy(t *testing.T, operator *renewingOperator) {
 		if c.runs[i] == nil {
 			continue
 		}
-		eventually(t, fmt.Sprintf("node %s works on day %d", n.cfg.Node, c.age.Load()/int64(oneDay)), func() error {
+		testnode.Eventually(t, fmt.Sprintf("node %s works on day %d", n.Config.Node, c.age.Load()/int64(testnode.Day)), func() error {
 			if _, err := warderv1connect.NewClusterServiceClient(operator.at(n)).ListMembers(t.Context(), &warderv1.ListMembersRequest{}); err != nil {
 				return err
 			}
 			for name, lifetime := range map[string]time.Duration{"node_certificate": pki.NodeTTL, "authority": pki.RootTTL} {
-				expiry := time.Unix(int64(n.metric(t, "warder_"+name+"_expiry_timestamp_seconds")), 0)
+				expiry := time.Unix(int64(n.Metric(t, "warder_"+name+"_expiry_timestamp_seconds")), 0)
 				if left := expiry.Sub(c.now()); left < lifetime/3 {
 					return fmt.Errorf("%s expires in %s", name, left)
 				}
@@ -127,9 +123,9 @@ type renewingOperator struct {
 // newOperator gets an operator's certificate over the local socket of the first node.
 func (c *agingCluster) newOperator(t *testing.T, name string) *renewingOperator {
 	t.Helper()
-	o, local := &renewingOperator{cluster: c}, c.nodes[0].socketClient(t)
-	o.key, o.csr = newRequest(t)
-	eventually(t, "an operator gets a certificate", func() error {
+	o, local := &renewingOperator{cluster: c}, c.nodes[0].SocketClient(t)
+	o.key, o.csr = testnode.NewCSR(t)
+	testnode.Eventually(t, "an operator gets a certificate", func() error {
 		issued, err := local.System.IssueOperatorCertificate(t.Context(), &warderv1.IssueOperatorCertificateRequest{Name: name, Csr: o.csr})
 		if err == nil {
 			o.use(t, issued.GetCertificate())
@@ -140,7 +136,7 @@ func (c *agingCluster) newOperator(t *testing.T, name string) *renewingOperator 
 }
 
 func (o *renewingOperator) use(t *testing.T, issued *warderv1.Certificate) {
-	o.certificate, o.roots = certificateOf(t, issued.GetChainPem(), o.key), x509.NewCertPool()
+	o.certificate, o.roots = testnode.CertificateOf(t, issued.GetChainPem(), o.key), x509.NewCertPool()
 	o.roots.AppendCertsFromPEM([]byte(issued.GetCaCertificatePem()))
 }
 
@@ -149,9 +145,9 @@ func (o *renewingOperator) tlsConfig() *tls.Config {
 }
 
 // at returns a client that opens a new connection for each request, and the node's URL.
-func (o *renewingOperator) at(n *testNode) (*http.Client, string) {
+func (o *renewingOperator) at(n *testnode.Node) (*http.Client, string) {
 	transport := &http.Transport{TLSClientConfig: o.tlsConfig(), DisableKeepAlives: true}
-	return &http.Client{Transport: transport, Timeout: testTimeout}, "https://" + n.cfg.API.Advertise
+	return &http.Client{Transport: transport, Timeout: testnode.Timeout}, "https://" + n.Config.API.Advertise
 }
 
 func (o *renewingOperator) clusterService() warderv1connect.ClusterServiceClient {
@@ -161,7 +157,7 @@ func (o *renewingOperator) clusterService() warderv1connect.ClusterServiceClient
 func (o *renewingOperator) renew(t *testing.T) {
 	t.Helper()
 	identities := warderv1connect.NewIdentityServiceClient(o.at(o.cluster.nodes[0]))
-	eventually(t, "the operator renews its certificate", func() error {
+	testnode.Eventually(t, "the operator renews its certificate", func() error {
 		renewed, err := identities.RenewCertificate(t.Context(), &warderv1.RenewCertificateRequest{Csr: o.csr})
 		if err == nil {
 			o.use(t, renewed.GetCertificate())
@@ -173,7 +169,7 @@ func (o *renewingOperator) renew(t *testing.T) {
 // awaitPhase waits until the rotation of the authority is in the phase, and waits for exactly these nodes.
 func (o *renewingOperator) awaitPhase(t *testing.T, phase warderv1.RotationPhase, nodes ...string) {
 	t.Helper()
-	eventually(t, "the rotation reaches "+phase.String(), func() error {
+	testnode.Eventually(t, "the rotation reaches "+phase.String(), func() error {
 		got, err := o.clusterService().GetRotation(t.Context(), &warderv1.GetRotationRequest{Kind: warderv1.RotationKind_ROTATION_KIND_AUTHORITY})
 		if r := got.GetRotation(); err == nil && (r.GetPhase() != phase || !slices.Equal(r.GetWaitingFor(), nodes)) {
 			err = fmt.Errorf("got %v", r)
@@ -185,14 +181,14 @@ func (o *renewingOperator) awaitPhase(t *testing.T, phase warderv1.RotationPhase
 // findsRotationRecord reports whether a node has recorded that it took this step of a rotation of the authority.
 func (o *renewingOperator) findsRotationRecord(t *testing.T, method string) bool {
 	t.Helper()
-	return slices.ContainsFunc(o.cluster.nodes, func(n *testNode) bool {
+	return slices.ContainsFunc(o.cluster.nodes, func(n *testnode.Node) bool {
 		var found *warderv1.SearchAuditResponse
-		eventually(t, "the node searches its audit log", func() (err error) {
+		testnode.Eventually(t, "the node searches its audit log", func() (err error) {
 			found, err = warderv1connect.NewAuditServiceClient(o.at(n)).SearchAudit(t.Context(), &warderv1.SearchAuditRequest{Action: "cluster.rotate-authority"})
 			return err
 		})
 		return slices.ContainsFunc(found.GetEntries(), func(entry *warderv1.TailAuditResponse) bool {
-			return entry.GetRecord().GetMethod() == method && entry.GetRecord().GetPrincipal().GetName() == n.cfg.Node
+			return entry.GetRecord().GetMethod() == method && entry.GetRecord().GetPrincipal().GetName() == n.Config.Node
 		})
 	})
 }
@@ -222,13 +218,13 @@ func TestClusterRunsForYears(t *testing.T) {
 	firstTokenKey := operator.tokenKeys(t)[0]
 
 	t.Log("three years, in which one node is off until its certificate has expired")
-	c.runUntil(t, oneYear, operator)
+	c.runUntil(t, testnode.Year, operator)
 	c.stop(t, 2)
-	c.runUntil(t, 2*oneYear+60*oneDay, operator)
+	c.runUntil(t, 2*testnode.Year+60*testnode.Day, operator)
 	c.start(t, 2)
 	c.awaitHealthy(t, operator)
-	c.runUntil(t, 3*oneYear, operator)
-	eventually(t, "old token keys are replaced and deleted", func() error {
+	c.runUntil(t, 3*testnode.Year, operator)
+	testnode.Eventually(t, "old token keys are replaced and deleted", func() error {
 		c.age.Add(int64(10 * time.Minute))
 		if keys := operator.tokenKeys(t); len(keys) != 1 || keys[0] == firstTokenKey {
 			return fmt.Errorf("the keys are %v", keys)
@@ -238,7 +234,7 @@ func TestClusterRunsForYears(t *testing.T) {
 
 	t.Log("all nodes are off until their certificates have expired")
 	c.stop(t, 0, 1, 2)
-	c.age.Store(int64(pki.RootTTL - pki.RotateBefore - 40*oneDay))
+	c.age.Store(int64(pki.RootTTL - pki.RotateBefore - 40*testnode.Day))
 	c.start(t, 0, 1, 2)
 	operator = c.newOperator(t, "alice")
 	c.awaitHealthy(t, operator)
@@ -248,14 +244,14 @@ func TestClusterRunsForYears(t *testing.T) {
 	operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_RENEWING)
 	c.stop(t, 0)
 	c.start(t, 0)
-	c.runUntil(t, 7*oneYear, operator)
+	c.runUntil(t, 7*testnode.Year, operator)
 	operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_DONE)
 	for _, method := range []string{"automatic/RotateAuthority", "automatic/DropOldAuthority"} {
 		if !operator.findsRotationRecord(t, method) {
 			t.Errorf("no audit log has a node's record of %s", method)
 		}
 	}
-	c.runUntil(t, pki.RootTTL+60*oneDay, operator)
+	c.runUntil(t, pki.RootTTL+60*testnode.Day, operator)
 
 	t.Log("all nodes are off until the second authority has expired")
 	c.stop(t, 0, 1, 2)
@@ -265,8 +261,8 @@ func TestClusterRunsForYears(t *testing.T) {
 	c.awaitHealthy(t, operator)
 	web, _ := operator.at(c.nodes[0])
 	const grant = `{"grants":[{"actions":["credential.read"],"resource":{"type":"credential","namespace":"system","name":"none"}}],"ttl":"60s"}`
-	bearer := c.nodes[0].withToken(t, caller{http: web}, grant)
-	c.nodes[0].checkReason(t, "a token", bearer, "/warder.v1.CredentialService/GetCredential", `{"namespace":"system","name":"none"}`, "NOT_FOUND")
+	bearer := c.nodes[0].WithToken(t, testnode.Caller{HTTP: web}, grant)
+	c.nodes[0].CheckReason(t, "a token", bearer, "/warder.v1.CredentialService/GetCredential", `{"namespace":"system","name":"none"}`, "NOT_FOUND")
 }
 
 // TestDroppedAuthorityIsRefused drops the old authority at once, while one node is off. That node must come back.
@@ -275,12 +271,12 @@ func TestDroppedAuthorityIsRefused(t *testing.T) {
 	c := startAgingCluster(t)
 	n, operator, late := c.nodes[0], c.newOperator(t, "alice"), c.newOperator(t, "bob")
 	c.stop(t, 2)
-	if _, err := n.client.Cluster.RotateAuthority(t.Context(), &warderv1.RotateAuthorityRequest{}); err != nil {
+	if _, err := n.Client.Cluster.RotateAuthority(t.Context(), &warderv1.RotateAuthorityRequest{}); err != nil {
 		t.Fatal(err)
 	}
 	operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_CONFIRMING, "three")
 	c.age.Add(int64(2 * time.Hour))
-	if warnings := fmt.Sprint(n.status(t).GetWarnings()); !strings.Contains(warnings, "waits for the nodes three") {
+	if warnings := fmt.Sprint(n.Status(t).GetWarnings()); !strings.Contains(warnings, "waits for the nodes three") {
 		t.Errorf("the status does not name the absent node: %s", warnings)
 	}
 
@@ -290,18 +286,18 @@ func TestDroppedAuthorityIsRefused(t *testing.T) {
 	defer web.CloseIdleConnections()
 	check := func(what, reason string, resumed bool) {
 		t.Helper()
-		response, err := web.Do(n.request(t.Context(), caller{}, warderv1connect.SystemServiceGetStatusProcedure, []byte(`{}`)))
+		response, err := web.Do(n.Request(t.Context(), testnode.Caller{}, warderv1connect.SystemServiceGetStatusProcedure, []byte(`{}`)))
 		if err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}
 		defer response.Body.Close()
-		if body, _ := io.ReadAll(response.Body); reasonIn(body) != reason || response.TLS.DidResume != resumed {
-			t.Errorf("%s: got %q, resumed %t; want %q, resumed %t", what, reasonIn(body), response.TLS.DidResume, reason, resumed)
+		if body, _ := io.ReadAll(response.Body); testnode.ReasonIn(body) != reason || response.TLS.DidResume != resumed {
+			t.Errorf("%s: got %q, resumed %t; want %q, resumed %t", what, testnode.ReasonIn(body), response.TLS.DidResume, reason, resumed)
 		}
 	}
 	check("a caller that knows only the old authority", "", false)
 
-	_, err := n.client.Cluster.DropOldAuthority(t.Context(), &warderv1.DropOldAuthorityRequest{})
+	_, err := n.Client.Cluster.DropOldAuthority(t.Context(), &warderv1.DropOldAuthorityRequest{})
 	if client.Reason(err) != warderv1.Reason_REASON_ILLEGAL_STATE {
 		t.Fatalf("an operator drops the authority of its own certificate: %v", err)
 	}
@@ -319,12 +315,12 @@ func TestDroppedAuthorityIsRefused(t *testing.T) {
 	c.awaitHealthy(t, operator)
 
 	t.Log("a removed node loses its pin")
-	eventually(t, "a node is removed", func() error {
+	testnode.Eventually(t, "a node is removed", func() error {
 		_, err := operator.clusterService().RemoveMember(t.Context(), &warderv1.RemoveMemberRequest{NodeId: "three"})
 		return err
 	})
-	eventually(t, "the pin is deleted", func() error {
-		saved, err := seal.LoadNodeIdentity(n.cfg.DataDir)
+	testnode.Eventually(t, "the pin is deleted", func() error {
+		saved, err := seal.LoadNodeIdentity(n.Config.DataDir)
 		if err == nil && saved.PeerKeys["three"] != "" {
 			err = errors.New("node.json still has it")
 		}
@@ -335,14 +331,14 @@ func TestDroppedAuthorityIsRefused(t *testing.T) {
 func TestSealedNodeWarnsOfExpiringCertificates(t *testing.T) {
 	t.Parallel()
 	var c agingCluster
-	n := newTestNode(t, "one")
-	n.clock = c.now
-	n.launch(t)
-	n.initCluster(t)
-	n.seal(t)
-	for want, age := range []time.Duration{0, 300 * oneDay, 9 * oneYear} {
+	n := testnode.New(t, "one")
+	n.Clock = c.now
+	n.Launch(t)
+	n.InitCluster(t)
+	n.Seal(t)
+	for want, age := range []time.Duration{0, 300 * testnode.Day, 9 * testnode.Year} {
 		c.age.Store(int64(age))
-		if warnings := n.status(t).GetWarnings(); strings.Count(fmt.Sprint(warnings), "is valid only until") != want {
+		if warnings := n.Status(t).GetWarnings(); strings.Count(fmt.Sprint(warnings), "is valid only until") != want {
 			t.Errorf("after %s: got %q; want %d warnings about certificates", age, warnings, want)
 		}
 	}
