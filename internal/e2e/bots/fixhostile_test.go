@@ -73,8 +73,9 @@ func (b *hostileFIXBot) sendAndJudge(m fixMessage) (a answer, isAccepted bool) {
 	a = b.send(r)
 	accepted, _ := b.account.History(j.accepted, 0)
 	j.accepted += len(accepted)
+	isRefused := !a.isAdmitted() && !isBatchInASession(r)
 	for _, call := range accepted {
-		if o := call.Orders[0]; !a.isAdmitted() || o.Symbol != b.symbols[0] || o.Left(call.MarketPrice) > maxQuantity+dust {
+		if o := call.Orders[0]; isRefused || o.Symbol != b.symbols[0] || o.Left(call.MarketPrice) > maxQuantity+dust {
 			j.report("%v got %+v, and the exchange has accepted %+v", m, a, o)
 		}
 	}
