@@ -206,14 +206,16 @@ func (w *twin) signWith(fields map[string][]byte) {
 func (w *twin) connectDirectly() {
 	w.signWith(w.keyFields())
 	w.user, _ = w.key.Wallet()
-	w.transport = func(r wire.Request) (*http.Response, error) {
-		request, err := http.NewRequest(r.Method, r.URL, bytes.NewReader(r.Body))
-		if err != nil {
-			return nil, err
-		}
-		request.Header = r.Header
-		return w.stub.RoundTrip(request)
+	w.transport = w.sendDirectly
+}
+
+func (w *twin) sendDirectly(r wire.Request) (*http.Response, error) {
+	request, err := http.NewRequest(r.Method, r.URL, bytes.NewReader(r.Body))
+	if err != nil {
+		return nil, err
 	}
+	request.Header = r.Header
+	return w.stub.RoundTrip(request)
 }
 
 func (w *twin) connectThrough(node *virtualNode, isDedicated bool) {
@@ -237,7 +239,12 @@ func (w *twin) connectThrough(node *virtualNode, isDedicated bool) {
 	w.node, w.user = node, string(fields[broker.WalletAddressField])
 	delete(fields, broker.WalletAddressField)
 	w.signWith(fields)
-	w.transport = func(r wire.Request) (*http.Response, error) { return node.forward(r, lease) }
+	w.transport = func(r wire.Request) (*http.Response, error) {
+		if r.URL == "https://api.hyperliquid.xyz/info" { // an agent sends these public reads past the nodes
+			return w.sendDirectly(r)
+		}
+		return node.forward(r, lease)
+	}
 }
 
 // twins are the two runs of a bot.
