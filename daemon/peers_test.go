@@ -131,6 +131,13 @@ func TestRemovedNodeCannotPoseAsItsReplacement(t *testing.T) {
 		}
 		return err
 	})
+	testnode.Eventually(t, "the rotation after the removal is done", func() error {
+		got, err := n.Client.Cluster.GetRotation(t.Context(), &warderv1.GetRotationRequest{})
+		if phase := got.GetRotation().GetPhase(); err == nil && phase != warderv1.RotationPhase_ROTATION_PHASE_DONE {
+			err = errors.New(phase.String())
+		}
+		return err
+	})
 	successor := admitNode(t, n, "two")
 	// Because of the removal, the member may still be closing connections of nodes with this name.
 	testnode.Eventually(t, "the successor is answered", func() error { return connectAsNode(t, n, successor) })
