@@ -66,6 +66,9 @@ func (s *Server) ReplaceKey(key Key) {
 		a.Set(userIDSetting, strconv.FormatUint(uint64(crc32.ChecksumIEEE([]byte(key.ID))), 10))
 	}
 	s.customer.Store(&customer{key, accounts})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.krakenNonce = 0 // each key has its own
 }
 
 // RotateKey makes another key the only valid one for the same accounts.

@@ -29,9 +29,7 @@ var spotBatches = map[string]struct{ path, params, order string }{
 // The exchange rejects the bot's batch. Then the owner buys with the same sizes and client IDs.
 func TestBatchBringsOnlyItsOwnCoins(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	f.startNode(t)
-	f.forEachExchange(t, func(t *testing.T, e *exchange) {
+	forEachInVirtualTime(t, loadExchanges(t), func(t *testing.T, f *fixture, e *exchange) {
 		batch, hasBatches := spotBatches[e.name]
 		if !hasBatches {
 			return

@@ -1,7 +1,6 @@
 package bots_test
 
 import (
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -116,17 +115,9 @@ func (s *session) moveSaleWhileReadsFail(i engine.Instrument, place func(order) 
 	limit := s.defaultLimit()
 	limit.SellInDoubt = true
 	s.setLimit(limit)
-	// The first entry waits for a reading of the account. On a busy machine, the exchange then rejects it as too old.
-	retry(s.t, "the purchase is filled", func() error {
-		a := place(newOrder(i, engine.Buy, 0.7*budget, s.account.Price(i), -0.001))
-		if !a.isAdmitted() {
-			s.t.Fatalf("the purchase got %+v", a)
-		}
-		if s.account.Holding(i) == 0 {
-			return fmt.Errorf("it got %+v", a)
-		}
-		return nil
-	})
+	if a := place(newOrder(i, engine.Buy, 0.7*budget, s.account.Price(i), -0.001)); !a.isAdmitted() || s.account.Holding(i) == 0 {
+		s.t.Fatalf("the purchase got %+v", a)
+	}
 	for move := range 4 {
 		a := place(newOrder(i, engine.Sell, 0.65*budget, s.account.Price(i), 0.02))
 		open := s.account.Open(engine.Filter{})
@@ -142,10 +133,8 @@ func (s *session) moveSaleWhileReadsFail(i engine.Instrument, place func(order) 
 
 func TestCancellationOverAWebSocketFreesItsSaleWhileReadsFail(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	f.startNode(t)
-	exchanges := slices.DeleteFunc(slices.Clone(f.withSockets), func(e *exchange) bool { return !e.profile.SpotNeedsCoins || len(e.sockets.Orders) == 0 })
-	f.forEach(t, exchanges, func(t *testing.T, e *exchange) {
+	exchanges := slices.DeleteFunc(loadSocketFiles(t, loadExchanges(t)), func(e *exchange) bool { return !e.profile.SpotNeedsCoins || len(e.sockets.Orders) == 0 })
+	forEachInVirtualTime(t, exchanges, func(t *testing.T, f *fixture, e *exchange) {
 		for _, spec := range e.sockets.Orders {
 			for _, r := range spec.Requests {
 				if text := strings.ToLower(toJSON(r.Params)); !strings.EqualFold(r.Market, "spot") || !strings.Contains(text, "cancel") || strings.Contains(text, "replace") {

@@ -45,6 +45,7 @@ type fixture struct {
 	hasFaults     bool          // there are several nodes, of which one may be down
 	nodes         []nodeClients // empty if the node runs in the test's process
 	requests      atomic.Int64
+	latency       time.Duration // of a bot's request; in virtual time, all would otherwise arrive at once
 
 	dial    func(*tls.Certificate) *client.Client // set only by startNode
 	prepare func(*config.Config, *daemon.Program) // changes the node of startNode; may be nil

@@ -25,10 +25,10 @@ import (
 func TestHostileBot(t *testing.T) {
 	t.Parallel()
 	seed := seedtest.Seed(t)
-	f := newFixture(t)
-	f.startNode(t)
-	t.Run("the judge notices broken limits", f.testJudge)
-	f.forEachExchange(t, func(t *testing.T, e *exchange) {
+	exchanges := loadExchanges(t)
+	binance := exchanges[slices.IndexFunc(exchanges, func(e *exchange) bool { return e.name == "binance" })]
+	t.Run("the judge notices broken limits", func(t *testing.T) { inVirtualTime(t, binance, testJudge) })
+	forEachInVirtualTime(t, exchanges, func(t *testing.T, f *fixture, e *exchange) {
 		b := newHostileBot(t, f, e, seed)
 		b.attack("the example limit", e.exampleLimit)
 		b.attack("the defaults of bot add", e.defaultLimit)
@@ -39,8 +39,7 @@ func TestHostileBot(t *testing.T) {
 }
 
 // testJudge gives Warder a limit that allows nearly everything, and judges by the defaults of "warder bot add".
-func (f *fixture) testJudge(t *testing.T) {
-	e := f.exchanges[slices.IndexFunc(f.exchanges, func(e *exchange) bool { return e.name == "binance" })]
+func testJudge(t *testing.T, f *fixture, e *exchange) {
 	s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), environment{})
 	s.setLimit(&warderv1.TradingLimit{Symbols: []string{"BTCUSDT"}, Markets: []string{"spot", "margin"}, Rates: valuePerDay(1e6), MarketOrderMargin: "1"})
 	s.account.SetSlippage(0.05)

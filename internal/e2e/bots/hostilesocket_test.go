@@ -21,13 +21,13 @@ func (b *hostileBot) attackOverSockets(rounds int) {
 // TestHostileBotOverWebSocket checks the limits when orders go over REST and WebSocket.
 func TestHostileBotOverWebSocket(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	f.startNode(t)
 	rounds := 12
 	if testing.Short() {
 		rounds = 3
 	}
-	f.forEach(t, f.withSockets, func(t *testing.T, e *exchange) { newHostileBot(t, f, e, seedtest.Seed(t)).attackOverSockets(rounds) })
+	forEachInVirtualTime(t, loadSocketFiles(t, loadExchanges(t)), func(t *testing.T, f *fixture, e *exchange) {
+		newHostileBot(t, f, e, seedtest.Seed(t)).attackOverSockets(rounds)
+	})
 }
 
 // startOverSocket returns a session with the default limit, whose messages go over a socket.

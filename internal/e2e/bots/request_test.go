@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,13 +46,12 @@ func newOrder(i engine.Instrument, side string, value, market, away float64) ord
 // sequence makes client IDs unique.
 var sequence atomic.Int64
 
-var lastNonce atomic.Int64
+var usedNonces sync.Map
 
-// nextNonce returns the time in milliseconds, or a little more to make it unique.
+// nextNonce returns the time in milliseconds, or a little more to make it unique. Tests in virtual time have other times than the rest.
 func nextNonce() int64 {
-	for {
-		last := lastNonce.Load()
-		if next := max(last+1, time.Now().UnixMilli()); lastNonce.CompareAndSwap(last, next) {
+	for next := time.Now().UnixMilli(); ; next++ {
+		if _, isUsed := usedNonces.LoadOrStore(next, true); !isUsed {
 			return next
 		}
 	}

@@ -245,6 +245,7 @@ var leaseText = regexp.MustCompile(`WARDERLEASE[A-Z2-7]+`)
 
 // send signs a request with the lease, and sends it through a node.
 func (s *session) send(r request) answer {
+	time.Sleep(s.latency)
 	if r.method == "WS" {
 		return s.socket.send(r)
 	}

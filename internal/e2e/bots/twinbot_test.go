@@ -287,7 +287,7 @@ func (b *twinBot) send(c *call, o order) botReply {
 func (c *call) isSigned() bool { return c.At != "POST /info" }
 
 func (b *twinBot) requestFor(c *call, o order) request {
-	e, own := *b.exchange, strings.NewReplacer("$nonce", fmt.Sprint(time.Now().UnixMilli()), "$user", b.user) // nextNonce is for real time
+	e, own := *b.exchange, strings.NewReplacer("$nonce", fmt.Sprint(time.Now().UnixMilli()), "$user", b.user) // twins use the same one
 	fill := func(tree any) any {
 		return mapLeaves(tree, nil, func(_ []string, value any) any {
 			if text, isText := value.(string); isText {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -24,14 +22,11 @@ import (
 	"github.com/coder/websocket"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/agent"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
-	"warder/daemon/signin"
-	"warder/internal/http1"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 	"warder/internal/virtualtime"
@@ -206,37 +201,18 @@ func (w *streamTwins) Do(r *http.Request) (*http.Response, error) {
 	}
 }
 
-func (w *streamTwins) serveNode() {
-	listener, routes := newMemoryListener(), w.node.routes
-	w.nodeListener.Store(listener)
-	go http.Serve(listener, http.HandlerFunc(func(answer http.ResponseWriter, r *http.Request) {
-		r.RemoteAddr = "127.0.0.1:1000"
-		routes.ServeHTTP(answer, r.WithContext(signin.ConnContext(r.Context(), &tls.Conn{})))
-	}))
-}
+func (w *streamTwins) serveNode() { w.nodeListener.Store(w.node.listen()) }
 
 func (w *streamTwins) stopNode() {
 	w.nodeListener.Load().Close()
 	w.node.stop()
 }
 
-// startAgent starts an agent. Like a node, it and its client dial only TCP, so the test replaces their dialers.
+// startAgent starts an agent. Like a node, it dials only TCP, so the test replaces its dialer.
 func (w *streamTwins) startAgent() {
-	c, err := client.Dial(client.Config{Endpoints: []string{"https://127.0.0.1:1"}, CA: x509.NewCertPool()})
-	must(w.t, err)
-	c.Leases = warderv1connect.NewLeaseServiceClient(w, "https://node.invalid")
-	toNode := w.toNode.to(func(ctx context.Context, address string) (net.Conn, error) {
+	c := newVirtualClient(w.t, w, w.toNode.to(func(ctx context.Context, address string) (net.Conn, error) {
 		return w.nodeListener.Load().dial(ctx, address)
-	})
-	transports := reflect.ValueOf(c).Elem().FieldByName("transport").Elem()
-	(*http.Transport)(transports.FieldByName("network").UnsafePointer()).DialContext = func(context.Context, string, string) (net.Conn, error) {
-		return nil, errors.New("the test's node serves only leases and the gateway")
-	}
-	brokers := (*http1.Transport)(transports.FieldByName("brokers").UnsafePointer())
-	brokers.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := toNode(ctx, address)
-		return quietSocket{conn}, err
-	}
+	}))
 	served, err := agent.New(w.t.Context(), agent.Config{
 		Client: c, Identity: "bot", Dir: w.agentDir, LeaseTTL: time.Hour, AnyUser: true, Log: func(string, ...any) {},
 		Proxy: func(*http.Request) (*url.URL, error) { return nil, nil },
