@@ -102,7 +102,7 @@ func (f *workloadFixture) warder(wantCode int, command string, patterns ...strin
 
 // agentCommand returns the agent's arguments in a manifest of deploy/kubernetes, with the test's directories instead of the volumes.
 func (f *workloadFixture) agentCommand(manifest string) string {
-	text, err := os.ReadFile(filepath.Join("..", "deploy", "kubernetes", manifest))
+	text, err := os.ReadFile(filepath.Join("..", "..", "deploy", "kubernetes", manifest))
 	testnode.FailOn(f.t, err)
 	type pod struct {
 		InitContainers []struct{ Args []string } `yaml:"initContainers"`
