@@ -36,7 +36,8 @@ func TestEffectsOfBitgetFuturesOrders(t *testing.T) {
 		{order + `"side":"sell","orderType":"market","reduceOnly":"true"}`, "increases futures sell 2 at market isolated in futures"},
 		{order + `"side":"sell","orderType":"market","tradeSide":"Open"}`, "increases futures sell 2 at market isolated in futures"},
 		{order + `"side":"sell","orderType":"market","tradeSide":"open","reduceOnly":"YES"}`, "refused"},
-		{order + `"side":"buy","orderType":"market","tradeSide":"Close"}`, "increases futures 2 at market isolated"},
+		{order + `"side":"buy","orderType":"market","tradeSide":"Close"}`, "increases futures 2 at market isolated, USDT-FUTURES hedge_mode sell"}, // as ccxt sends it
+		{order + `"side":"buy","orderType":"market","tradeSide":"CLOSE"}`, "increases futures 2 at market isolated"},
 		{order + `"side":"sell","orderType":"limit","price":"51","presetStopLossPrice":"55","presetStopLossExecutePrice":"500"}`,
 			"increases futures sell 2 at 51 isolated in futures with (reduces futures buy at 500 if rises 55)"},
 		{plan + `"planType":"normal_plan","side":"sell","orderType":"limit","price":"44","executePrice":"44","triggerPrice":"45","reduceOnly":"YES"}`,

@@ -107,7 +107,7 @@ attributes: # www.bitget.com/api-doc
     at_market: is('orderType', 'market')
     reduce_only: all(eq(opt(param('reduceOnly')), 'YES'), is('tradeSide', '', 'close'))
     exit_flag: reduceOnly="YES"
-    reduces_in_mode: if(eq(opt(param('tradeSide')), 'close'), cat(upper(param('productType')), ' hedge_mode'), '')
+    reduces_in_mode: if(single(opt(param('tradeSide')), '^[cC]lose$'), cat(upper(param('productType')), ' hedge_mode'), '') # ccxt sends Close
     margin_mode: if(is('marginMode', 'isolated'), 'isolated', 'cross')
     listed_in: if(all(is('tradeSide', '', 'open'), not(is('productType', 'COIN-FUTURES'))), 'futures', '')
     client_id: param('clientOid')
