@@ -216,7 +216,7 @@ const steps = {
     await chooseBot(name);
     await page.getByRole("img", { name: /^Result of each day: -[\d.]+ in [12] days? with readings/ }).waitFor();
     await page.getByRole("img", { name: /^Equity: -[\d.]+ on/ }).waitFor();
-    await see("from ", region("Days, in UTC"));
+    await region("Days, in UTC").getByRole("row").nth(1).waitFor();
     await picture("journal-new", true);
   },
 
