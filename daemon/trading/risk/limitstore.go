@@ -17,7 +17,6 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/internal/version"
 	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 // SetLimit stores a limit, and replaces an existing one with the same credential and identity. If expected is not nil, the stored limit must
@@ -159,20 +158,6 @@ func readLimits(tx *kv.Tx, prefix kv.Key) ([]Limit, error) {
 	found, err := kvread.Collect(tx.Scan(prefix), func(item kv.Item) (Limit, error) { return decodeLimit(item.Value, item.Rev) })
 	slices.SortFunc(found, func(a, b Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
 	return found, err
-}
-
-// Reverts returns the functions that convert this package's records back to earlier formats. No format of this release is reversible.
-func Reverts() map[string]upgrade.Revert { return nil }
-
-// putLimit writes a limit's record.
-func putLimit(tx *kv.Tx, l Limit) error {
-	return kvjson.Put(tx, l.limitScope().key(limitPrefix), l)
-}
-
-func decodeLimit(text []byte, revision uint64) (Limit, error) {
-	l, err := kvjson.Decode[Limit](text)
-	l.Revision = revision
-	return l.WithPairs(), err
 }
 
 // WithPairs returns a limit that knows all spellings of its symbols, as a stored one does.

@@ -10,7 +10,6 @@ import (
 	"io"
 
 	"warder/daemon/core/upgrade"
-	"warder/daemon/exchange/symbol"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -53,10 +52,7 @@ func decodeLimit(record []byte, revision uint64) (Limit, error) {
 	if err := json.NewDecoder(text).Decode(&l); err != nil {
 		return Limit{}, fmt.Errorf("decode a stored limit: %w", err)
 	}
-	for _, name := range l.Symbols {
-		l.pairs = append(l.pairs, symbol.Parse(name))
-	}
-	return l, nil
+	return l.WithPairs(), nil
 }
 
 // Reverts returns the functions that convert this package's records back to earlier formats.
