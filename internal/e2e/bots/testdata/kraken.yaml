@@ -82,3 +82,4 @@ ccxt: # freqtrade/exchange/kraken.py
     exit_params: {trading_agreement: agree}
     stop_types: {limit: limit, market: market}
     stop_params: {stopLossPrice: $stop}
+    pause: 2400 # a move adds 9 to a counter that falls by at most 3.75 each second (docs.kraken.com/exchange/guides/general/ratelimits)
