@@ -100,6 +100,11 @@ func loadExchanges(t *testing.T) (exchanges []*exchange) {
 	return exchanges
 }
 
+func loadExchange(t *testing.T, name string) *exchange {
+	all := loadExchanges(t)
+	return all[slices.IndexFunc(all, func(e *exchange) bool { return e.name == name })]
+}
+
 func (e *exchange) loadProfile(t *testing.T) {
 	t.Helper()
 	if first, found := loadedProfiles.Load(e.name); found {

@@ -25,10 +25,8 @@ import (
 func TestHostileBot(t *testing.T) {
 	t.Parallel()
 	seed := seedtest.Seed(t)
-	exchanges := loadExchanges(t)
-	binance := exchanges[slices.IndexFunc(exchanges, func(e *exchange) bool { return e.name == "binance" })]
-	t.Run("the judge notices broken limits", func(t *testing.T) { inVirtualTime(t, binance, testJudge) })
-	forEachInVirtualTime(t, exchanges, func(t *testing.T, f *fixture, e *exchange) {
+	runInVirtualTime(t, "the judge notices broken limits", loadExchange(t, "binance"), testJudge)
+	forEachInVirtualTime(t, loadExchanges(t), func(t *testing.T, f *fixture, e *exchange) {
 		b := newHostileBot(t, f, e, seed)
 		b.attack("the example limit", e.exampleLimit)
 		b.attack("the defaults of bot add", e.defaultLimit)

@@ -17,15 +17,13 @@ import (
 // count them all, and CancelOpenOrders must remove them all. The key is valid only in the credential's environment.
 func TestOpenOrdersAreSeenAndCancelled(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	f.startNode(t)
-	f.forEachExchange(t, func(t *testing.T, e *exchange) {
+	for _, e := range loadExchanges(t) {
 		environments := e.spec.Environments
 		if len(environments) == 0 {
 			environments = []environment{{}}
 		}
 		for _, env := range environments {
-			t.Run(cmp.Or(env.Name, "default"), func(t *testing.T) {
+			runInVirtualTime(t, e.name+"/"+cmp.Or(env.Name, "default"), e, func(t *testing.T, f *fixture, e *exchange) {
 				s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), env)
 				s.placeEveryKind()
 				if env.Name == environments[0].Name { // other sites need not offer strategies
@@ -33,25 +31,21 @@ func TestOpenOrdersAreSeenAndCancelled(t *testing.T) {
 				}
 				s.checkExposure(2.5) // Warder counts both orders of an OCO, and market orders with a margin
 				s.checkCancelOpen()
-				s.close()
 			})
 		}
-		t.Run("many orders", func(t *testing.T) {
+		runInVirtualTime(t, e.name+"/many orders", e, func(t *testing.T, f *fixture, e *exchange) {
 			s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), environment{})
 			s.placeMany()
 			s.checkExposure(1.01)
 			s.checkCancelOpen()
-			s.close()
 		})
-	})
+	}
 }
 
 // TestStrategyOfTheOwnerLimitsTheBot starts a strategy at Bybit, where one can also lack a size.
 func TestStrategyOfTheOwnerLimitsTheBot(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	f.startNode(t)
-	bybit := f.exchanges[slices.IndexFunc(f.exchanges, func(e *exchange) bool { return e.name == "bybit" })]
+	bybit := loadExchange(t, "bybit")
 	for _, c := range []struct {
 		name       string
 		strategy   engine.Order
@@ -64,8 +58,8 @@ func TestStrategyOfTheOwnerLimitsTheBot(t *testing.T) {
 		{"no size", engine.Order{}, "BTCUSDT", "strategy 1 for BTCUSDT"},
 		{"no size, other symbol", engine.Order{}, "ETHUSDT", `"retCode":0`},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			s := f.newSession(t, bybit, rand.New(rand.NewPCG(1, 1)), environment{})
+		runInVirtualTime(t, c.name, bybit, func(t *testing.T, f *fixture, e *exchange) {
+			s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), environment{})
 			btc, err := s.account.Instrument("linear", "BTCUSDT")
 			must(t, err)
 			o := c.strategy

@@ -7,17 +7,15 @@ import (
 	"strings"
 	"testing"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/symbol"
 	"warder/internal/stubexchange/engine"
 )
 
 func TestPatternHoldsThePositionLimit(t *testing.T) {
-	f := newFixture(t)
-	f.startNode(t)
-	f.forEachExchange(t, func(t *testing.T, e *exchange) {
-		if e.profile.ShareCurrency != "" {
-			return // TestPatternsInCommands has the refusal
-		}
+	t.Parallel()
+	tradesShares := func(e *exchange) bool { return e.profile.ShareCurrency != "" } // TestPatternsInCommands has the refusal
+	forEachInVirtualTime(t, slices.DeleteFunc(loadExchanges(t), tradesShares), func(t *testing.T, f *fixture, e *exchange) {
 		s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), environment{})
 		limit, quote := s.defaultLimit(), symbol.Parse(e.Symbols[0]).Quote
 		limit.Symbols = []string{"*/" + quote, "*/" + quote + ":" + quote}
@@ -33,7 +31,10 @@ func TestPatternHoldsThePositionLimit(t *testing.T) {
 		if a := s.buy(last, 600, 0.01); a.isAdmitted() || !strings.Contains(a.body, "all long positions") {
 			t.Errorf("beyond the limit, for %s: %+v", last.Symbol, a)
 		}
-		f.newUser(t, s.key).run("limit show "+s.credential, first.Symbol, "!cannot show", "!cannot read")
+		account, err := f.operator.Risk.GetAccount(t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: s.credential, Refresh: true})
+		if err != nil || !strings.Contains(account.String(), first.Symbol) || account.GetRefreshError() != "" {
+			t.Errorf("the account is %v, %v; want it read, with %s", account, err, first.Symbol)
+		}
 	})
 }
 

@@ -25,28 +25,34 @@ import (
 	"warder/internal/virtualtime"
 )
 
-// forEachInVirtualTime runs a subtest for each exchange, with a virtual node of its own. Its sessions have the API for credentials,
-// leases and limits, and trade over REST and WebSockets.
+// forEachInVirtualTime calls runInVirtualTime for each exchange.
 func forEachInVirtualTime(t *testing.T, exchanges []*exchange, test func(*testing.T, *fixture, *exchange)) {
 	for _, e := range exchanges {
-		t.Run(e.name, func(t *testing.T) { inVirtualTime(t, e, test) })
+		runInVirtualTime(t, e.name, e, test)
 	}
 }
 
-func inVirtualTime(t *testing.T, e *exchange, test func(*testing.T, *fixture, *exchange)) {
-	virtualtime.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2027, 3, 1, 15, 0, 0, 0, time.UTC))) // exchanges write no times as early as the bubble's
-		stub, err := stubexchange.New(stubexchange.Key{})
-		must(t, err)
-		node := startVirtualNode(t, 1, newMemoryNetwork(t).to(stub.Dial))
-		gateway := node.listen()
-		t.Cleanup(func() { gateway.Close() })
-		toNode := newMemoryNetwork(t).to(gateway.dial)
-		f := &fixture{stubs: map[string]*stubexchange.Server{e.name: stub}, latency: 10 * time.Millisecond}
-		f.operator = newVirtualClient(t, node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller), toNode)
-		f.bot = newVirtualClient(t, node.clientOf(node.bot), toNode)
-		test(t, f, e)
+// runInVirtualTime runs a subtest with a virtual node that reaches one exchange.
+func runInVirtualTime(t *testing.T, name string, e *exchange, test func(*testing.T, *fixture, *exchange)) {
+	t.Run(name, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) { test(t, newVirtualFixture(t, e), e) })
 	})
+}
+
+// newVirtualFixture returns a fixture whose sessions have the API for credentials, leases and limits, and trade over REST and WebSockets.
+func newVirtualFixture(t *testing.T, e *exchange) *fixture {
+	time.Sleep(time.Until(time.Date(2027, 3, 1, 15, 0, 0, 0, time.UTC))) // exchanges write no times as early as the bubble's
+	stub, err := stubexchange.New(stubexchange.Key{})
+	must(t, err)
+	node := startVirtualNode(t, 1, newMemoryNetwork(t).to(stub.Dial))
+	gateway := node.listen()
+	t.Cleanup(func() { gateway.Close() })
+	toNode := newMemoryNetwork(t).to(gateway.dial)
+	return &fixture{
+		stubs: map[string]*stubexchange.Server{e.name: stub}, latency: 10 * time.Millisecond,
+		operator: newVirtualClient(t, node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller), toNode),
+		bot:      newVirtualClient(t, node.clientOf(node.bot), toNode),
+	}
 }
 
 // listen serves the node's gateway until the listener is closed.
