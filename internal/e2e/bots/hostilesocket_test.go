@@ -39,6 +39,7 @@ func (b *hostileBot) startOverSocket(spec *orderSocket) *judge {
 	must(b.t, s.account.SetHedge(spec.Hedge))
 	limit := b.socketLimit()
 	s.setLimit(limit)
+	time.Sleep(2 * time.Second) // exchanges limit how often an address connects
 	var err error
 	s.socket, err = s.openSocket(s.nextClient(), spec)
 	must(b.t, err)
