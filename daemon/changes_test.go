@@ -31,7 +31,7 @@ const confirmChanges = `@second_factor("each") forbid (principal, action, resour
 // newGuardedFixture returns a node with a bot under a limit and a halt, and with the receiver default/desk.
 func newGuardedFixture(t *testing.T) testnode.NotifiedFixture {
 	t.Parallel()
-	f := testnode.NotifiedFixture{&testnode.Fixture{T: t, Dir: t.TempDir()}, stubreceiver.New(t)}
+	f := testnode.NotifiedFixture{Fixture: &testnode.Fixture{T: t, Dir: t.TempDir()}, Receivers: stubreceiver.New(t)}
 	f.Node = testnode.New(t, "one")
 	noBrokers := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(noBrokers.Close)

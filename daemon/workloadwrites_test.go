@@ -68,7 +68,7 @@ func TestWorkloadAppliesItsFolderWithOneApproval(t *testing.T) {
 }
 
 func TestWorkloadStoresAndRotatesSecrets(t *testing.T) {
-	f := testnode.NotifiedFixture{testnode.NewOperatorFixture(t), stubreceiver.New(t)}
+	f := testnode.NotifiedFixture{Fixture: testnode.NewOperatorFixture(t), Receivers: stubreceiver.New(t)}
 	f.Warder("identity create workload:shop/ci --out $DIR/ci")
 	const asJob, password = " --context $DIR/ci/context.yaml", " --field password=env:KEY"
 	expectExit(f.Fixture, 2, "credential put shop/db --profile static"+password+asJob, "PERMISSION_DENIED")

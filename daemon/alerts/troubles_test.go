@@ -53,7 +53,7 @@ func TestAHeartbeatIsPingedAndItsFailureIsTold(t *testing.T) {
 }
 
 func TestAClusterWithBotsWarnsUntilItHasAReceiver(t *testing.T) {
-	f := testnode.NotifiedFixture{testnode.NewBackupFixture(t), stubreceiver.New(t)}
+	f := testnode.NotifiedFixture{Fixture: testnode.NewBackupFixture(t), Receivers: stubreceiver.New(t)}
 	const warning = "no receiver"
 	f.Warder("status", "!"+warning)
 	f.Warder("credential put trading/key --profile binance --field api_key=env:KEY --field secret=env:KEY")

@@ -358,7 +358,7 @@ func TestBrokersFollowTheRotationOfADeviceCA(t *testing.T) {
 }
 
 func TestWarningsAYearBeforeAChainEnds(t *testing.T) {
-	f := testnode.NotifiedFixture{testnode.NewOperatorFixture(t), stubreceiver.New(t)}
+	f := testnode.NotifiedFixture{Fixture: testnode.NewOperatorFixture(t), Receivers: stubreceiver.New(t)}
 	f.Warder("device ca create plant/devices --external")
 	request := f.Warder("device ca show plant/devices --request")
 	for _, left := range []time.Duration{370 * testnode.Day, 360 * testnode.Day} {

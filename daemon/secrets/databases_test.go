@@ -82,7 +82,7 @@ func TestRevokedWorkloadLosesItsDatabaseSession(t *testing.T) {
 
 // newDatabaseFixture starts a node with a database and a receiver.
 func newDatabaseFixture(t *testing.T) (programFixture, testnode.NotifiedFixture, *programs.Postgres) {
-	notified, server := testnode.NotifiedFixture{testnode.NewBackupFixture(t), stubreceiver.New(t)}, testnode.StartDatabase(t)
+	notified, server := testnode.NotifiedFixture{Fixture: testnode.NewBackupFixture(t), Receivers: stubreceiver.New(t)}, testnode.StartDatabase(t)
 	f, loopback := programFixture{notified.Fixture}, []string{"127.0.0.1/32"}
 	f.Node.Config.Databases.PrivateNetworks, f.Node.Config.Notify.PrivateNetworks = loopback, loopback
 	notified.Restart(0)
