@@ -30,7 +30,7 @@ faults: faults-setup $(if $(RUN),,$(FAULT_TARGETS) faults-rest) ## run all end-t
 	$(if $(RUN),$(FAULTS) -timeout 150m -run '$(RUN)' $(FAULT_PACKAGES))
 
 $(FAULT_TARGETS): faults-%: faults-setup
-	$(FAULTS) -timeout 30m -run '^Test($(FAULTS.$*))' $(FAULT_PACKAGES)
+	$(FAULTS) -timeout 90m -run '^Test($(FAULTS.$*))' $(FAULT_PACKAGES)
 
 faults-rest: faults-setup
-	$(FAULTS) -timeout 30m -skip '^Test($(subst $(space),|,$(foreach part,$(FAULT_PARTS),$(FAULTS.$(part)))))' $(FAULT_PACKAGES)
+	$(FAULTS) -timeout 90m -skip '^Test($(subst $(space),|,$(foreach part,$(FAULT_PARTS),$(FAULTS.$(part)))))' $(FAULT_PACKAGES)
