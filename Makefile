@@ -94,7 +94,7 @@ IN_MEMORY = $(shell findmnt -nb -O noro,nonoexec -o AVAIL /dev/shm 2>/dev/null |
 # Collecting garbage less often saves processor time.
 # Many tests mostly wait, so more of them run at once than there are processors. The slowest packages start first.
 test: deps-test ## run the unit and integration tests; SEED= chooses other random cases
-	$(IN_MEMORY) GOGC=400 GOMEMLIMIT=3GiB $(GOTEST) $(TAGS) -short -timeout 20m -p 3 -parallel 6 ./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...
+	$(IN_MEMORY) GOGC=400 GOMEMLIMIT=3GiB $(GOTEST) $(TAGS) -short -timeout 60m -p 3 -parallel 6 ./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...
 
 .PHONY: test-long race-long
 test-long: deps-test ## run the unit and integration tests in their long form
@@ -231,9 +231,13 @@ mcp: demo-programs deps ## run unmodified MCP servers from npm at the simulated 
 
 include deploy/faults.mk
 
-bench: build deps deps-workloads ## measure the speed for docs/reference/performance.md, in about an hour on an idle machine; RUN= selects tests, SIZE= the largest store
+VERSION = $(shell sed -n 's/^const Release = "\(.*\)"$$/\1/p' internal/version/version.go)
+
+bench: deps deps-workloads ## measure the release's build for docs/reference/performance.md, in about an hour on an idle machine; RUN= selects tests, SIZE= the largest store
 	@rm -f $(BUILD)/performance.md
-	WARDER_SPEED_SIZE=$(SIZE) WARDER_SPEED_REPORT=$(CURDIR)/$(BUILD)/performance.md WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
+	$(MAKE) --no-print-directory release FILE=warder_$(VERSION)_linux_$(shell go env GOARCH).tar.gz
+	mkdir -p $(BUILD)/bench && tar -xzf $(BUILD)/release/*.tar.gz -C $(BUILD)/bench
+	WARDER_SPEED_SIZE=$(SIZE) WARDER_SPEED_REPORT=$(CURDIR)/$(BUILD)/performance.md WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/bench/warder \
 		$(GOTEST) -tags e2e -count 1 -timeout 120m -v -run '$(RUN)' ./internal/e2e/speed
 	@echo "the tables are in $(BUILD)/performance.md"
 

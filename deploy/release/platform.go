@@ -53,8 +53,8 @@ func (r *release) platform(ctx context.Context, arch string) (p platform, err er
 // goEnvironment sets every Go variable that affects the compiled code, so that the user's environment cannot change a release.
 func goEnvironment(arch string, more ...string) []string {
 	return append([]string{
-		"GOOS=linux", "GOARCH=" + arch, "GOAMD64=v1", "GOARM=6", "GOARM64=v8.0", "GOFLAGS=-trimpath -buildvcs=false", "GOWORK=off", "GOEXPERIMENT=", "GOFIPS140=off",
-		"CGO_CPPFLAGS=", "CGO_CFLAGS=-O2 -g", "CGO_LDFLAGS=-O2 -g",
+		"GOOS=linux", "GOARCH=" + arch, "GOAMD64=v1", "GOARM=6", "GOARM64=v8.0", "GOWORK=off", "GOEXPERIMENT=", "GOFIPS140=off",
+		"GOFLAGS=-trimpath -buildvcs=false -gcflags=all=-dwarf=false", "CGO_CPPFLAGS=", "CGO_CFLAGS=-O2 -g", "CGO_LDFLAGS=-O2 -g",
 	}, more...)
 }
 

@@ -134,6 +134,29 @@ func measureSignature(t testing.TB, duration time.Duration) float64 {
 	return (ownCPUTime(t) - before).Seconds() * 1e6 / float64(count)
 }
 
+// measureSync returns the median time in µs to overwrite 300 bytes and call fdatasync, at a rate per second. No durable record can cost less.
+func measureSync(t testing.TB, rate int, duration time.Duration) float64 {
+	t.Helper()
+	file, err := os.Create(filepath.Join(t.TempDir(), "sync-baseline"))
+	expectNoError(t, err)
+	defer file.Close()
+	record, interval := make([]byte, 300), time.Second/time.Duration(rate)
+	count := int(duration / interval)
+	_, err = file.Write(make([]byte, count*len(record)))
+	expectNoError(t, errors.Join(err, file.Sync()))
+	timers, closeTimers := newPreciseTimers(t, 1)
+	defer closeTimers()
+	var times []float64
+	for i, start := 0, time.Now(); i < count; i++ {
+		expectNoError(t, timers[0].sleepUntil(start.Add(time.Duration(i)*interval)))
+		began := time.Now()
+		_, err := file.WriteAt(record, int64(i*len(record)))
+		expectNoError(t, errors.Join(err, unix.Fdatasync(int(file.Fd()))))
+		times = append(times, time.Since(began).Seconds()*1e6)
+	}
+	return median(times)
+}
+
 // measureDisk returns how many appends of 300 bytes, each followed by fdatasync, one writer makes per second.
 func measureDisk(t testing.TB, dir string, duration time.Duration) float64 {
 	t.Helper()

@@ -105,26 +105,33 @@ func (r *route) measure(t testing.TB, rate int, duration time.Duration, request 
 func measureLatency(t testing.TB, routes []*route, requests []exchangeRequest, rate int) {
 	t.Helper()
 	duration := time.Duration(shortOrLong(100, 1000)) * time.Millisecond
-	r := &table{title: fmt.Sprintf("Requests to an exchange, %d per second", rate), columns: []string{"request", "route", "p50 ms", "added, µs", "times the last route", "p99 ms", "added, µs", "CPU of the node, µs", "CPU of the agent, µs"}}
+	r := &table{title: fmt.Sprintf("Requests to an exchange, %d per second", rate), columns: []string{"request", "route", "p50 ms", "added, µs", "times the last route", "times that and a sync", "p99 ms", "added, µs", "CPU of the node, µs", "CPU of the agent, µs"}}
 	for _, request := range requests {
 		all, agentCPU := make([]rounds, len(routes)), make([][]float64, len(routes))
 		for _, route := range routes {
 			route.measure(t, 0, duration/2, request) // opens the connections to the node and to the exchange
 		}
+		var syncs, unavoidable []float64
 		for range shortOrLong(1, 7) { // many short rounds, because the speed of a virtual machine changes within seconds
+			syncs = append(syncs, measureSync(t, rate, duration))
 			for i, route := range routes {
 				m, cpu := route.measure(t, rate, duration, request)
 				all[i], agentCPU[i] = append(all[i], m), append(agentCPU[i], cpu)
 			}
 		}
-		r.add(request.name, routes[0].name, spread(all[0].values(p50)), "", "", spread(all[0].values(p99)), "", "", "")
+		r.add(request.name, routes[0].name, spread(all[0].values(p50)), "", "", "", spread(all[0].values(p99)), "", "", "")
 		baseline := added(all[len(all)-1].values(p50), all[0].values(p50))
+		for i, sync := range syncs {
+			unavoidable = append(unavoidable, baseline[i]+sync)
+		}
 		for i, route := range routes[1:] {
 			m := all[i+1]
 			delay := added(m.values(p50), all[0].values(p50))
-			r.add("", route.name, spread(m.values(p50)), spread(delay), spread(ratios(delay, baseline)), spread(m.values(p99)), spread(added(m.values(p99), all[0].values(p99))),
-				spread(m.values(cpu)), spread(agentCPU[i+1]))
+			r.add("", route.name, spread(m.values(p50)), spread(delay), spread(ratios(delay, baseline)), spread(ratios(delay, unavoidable)),
+				spread(m.values(p99)), spread(added(m.values(p99), all[0].values(p99))), spread(m.values(cpu)), spread(agentCPU[i+1]))
 		}
+		r.add("", "one bare sync of the disk", "", spread(syncs), "", "", "", "", "", "")
+		r.add("", "unavoidable: the last route and a sync", "", spread(unavoidable), spread(ratios(unavoidable, baseline)), "1", "", "", "", "")
 	}
 	r.publish(t)
 }

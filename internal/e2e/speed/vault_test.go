@@ -120,26 +120,36 @@ func (v *vaultServer) request(path, body string) []byte {
 type sameJob struct {
 	name            string
 	toNode, toVault []byte
+	signatures      float64 // how many Ed25519 signatures the job needs
 }
 
 // compareWithVault publishes a table of the jobs. Both servers take turns in each round.
-func compareWithVault(t testing.TB, node *server, b *bot, vault *vaultServer, jobs ...sameJob) {
+// It also shows the most that any server could reach: the plain server with the job's Ed25519 signatures.
+func compareWithVault(t testing.TB, cluster *testcluster.Cluster, b *bot, vault *vaultServer, jobs ...sameJob) {
+	node, plain := nodeServer(cluster.Nodes[0]), startPlainServer(t, cluster)
 	duration := time.Duration(shortOrLong(1000, 3000)) * time.Millisecond
-	toNode, toVault := dial(t, node, b.certificate, 64), dial(t, vault.server, nil, 64)
+	toNode, toVault, toPlain := dial(t, node, b.certificate, 64), dial(t, vault.server, nil, 64), dial(t, plain, b.certificate, 64)
 	perCPUSecond := func(m measurement) float64 { return 1e6 / m.cpu }
 	r := &table{title: "A node and Vault, 64 connections", columns: []string{
-		"operation", "node, per CPU-second", "Vault, per CPU-second", "times Vault", "node, per second", "Vault, per second",
+		"operation", "node, per CPU-second", "Vault, per CPU-second", "times Vault", "at most, times Vault", "node, per second", "Vault, per second",
 	}}
 	for _, job := range jobs {
 		var own, other rounds
+		var unavoidable []float64
 		for range 1 + shortOrLong(1, 5) {
 			own = append(own, measure(t, node, toNode, 0, duration, repeated(job.toNode)))
 			other = append(other, measure(t, vault.server, toVault, 0, duration, repeated(job.toVault)))
+			unavoidable = append(unavoidable, measure(t, plain, toPlain, 0, duration/4, repeated(job.toNode)).cpu+job.signatures*measureSignature(t, duration/20))
 		}
 		own, other = own[1:], other[1:] // the first round warms up
 		r.add(job.name, spread(own.values(perCPUSecond)), spread(other.values(perCPUSecond)), spread(ratios(other.values(cpu), own.values(cpu))),
-			spread(own.values(perSecond)), spread(other.values(perSecond)))
+			spread(ratios(other.values(cpu), unavoidable[1:])), spread(own.values(perSecond)), spread(other.values(perSecond)))
 	}
+	r.publish(t)
+	own, _ := testcluster.Memory(t, node.pid)
+	other, _ := testcluster.Memory(t, vault.pid)
+	r = &table{title: "Highest resident memory under that load, MiB", columns: []string{"node", "Vault", "ratio"}}
+	r.add(fmt.Sprint(own>>20), fmt.Sprint(other>>20), formatNumber(float64(own)/float64(other)))
 	r.publish(t)
 }
 
@@ -162,11 +172,11 @@ func TestAgainstVault(t *testing.T) {
 		return vault.call("POST", "secret/data/static", `{"data": {"secret": "a secret of some length"}}`, nil)
 	})
 	encrypt := operation{path: "/warder.v1.EncryptionService/Encrypt", body: fmt.Sprintf(`{"namespace":%q,"name":"data","plaintext":%q}`, namespace, secretValue)}
-	compareWithVault(t, nodeServer(cluster.Nodes[0]), b, vault,
-		sameJob{"read a secret", readSecret.request(b), vault.request("secret/data/static", "")},
-		sameJob{"issue a token", issueToken.request(b), rawhttp.Post("/v1/auth/approle/login", "", `{"role_id":"bot","secret_id":"secret"}`)},
-		sameJob{"sign an order, Ed25519", signEd25519.request(b), vault.request("transit/sign/eddsa", fmt.Sprintf(`{"input":%q}`, secretValue))},
+	compareWithVault(t, cluster, b, vault,
+		sameJob{"read a secret", readSecret.request(b), vault.request("secret/data/static", ""), 0},
+		sameJob{"issue a token", issueToken.request(b), rawhttp.Post("/v1/auth/approle/login", "", `{"role_id":"bot","secret_id":"secret"}`), 1},
+		sameJob{"sign an order, Ed25519", signEd25519.request(b), vault.request("transit/sign/eddsa", fmt.Sprintf(`{"input":%q}`, secretValue)), 1},
 		sameJob{"sign a digest, P-256", signSealedKey.request(b),
-			vault.request("transit/sign/sealed", `{"prehashed":true,"input":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}`)},
-		sameJob{"encrypt 100 bytes", encrypt.request(encrypter), vault.request("transit/encrypt/data", fmt.Sprintf(`{"plaintext":%q}`, secretValue))})
+			vault.request("transit/sign/sealed", `{"prehashed":true,"input":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}`), 0},
+		sameJob{"encrypt 100 bytes", encrypt.request(encrypter), vault.request("transit/encrypt/data", fmt.Sprintf(`{"plaintext":%q}`, secretValue)), 0})
 }
