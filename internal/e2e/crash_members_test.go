@@ -72,17 +72,19 @@ func tryJoin(t testing.TB, cluster *testcluster.Cluster, n *testcluster.Node) er
 }
 
 // verifyAuditLog verifies the audit log of a node that has joined. If the node had to start again with an empty disk, its first log is
-// lost, and verifyAuditLog acknowledges that, as an operator would.
+// lost. A node that was removed earlier may have lost its last entries. verifyAuditLog acknowledges both, as an operator would.
 func verifyAuditLog(t testing.TB, cluster *testcluster.Cluster, n *testcluster.Node) {
 	t.Helper()
-	acknowledge := regexp.MustCompile(`warder (audit acknowledge warder/audit/` + n.ID + `/\S+ --entries \d+)`)
+	acknowledge := regexp.MustCompile(`warder (audit acknowledge warder/audit/(\w+)/\S+ --entries \d+)`)
 	testcluster.Eventually(t, "the audit log of node "+n.ID+" is proved", time.Minute, func() error {
 		out, err := cluster.TryRun("audit", "verify", "--endpoint", n.Endpoint())
 		if err == nil {
 			return nil
 		}
-		if next := acknowledge.FindStringSubmatch(out); next != nil {
-			cluster.Run(t, append(strings.Fields(next[1]), "--reason", "killed while it joined")...)
+		for _, next := range acknowledge.FindAllStringSubmatch(out, -1) {
+			if !slices.ContainsFunc(cluster.Others(n), func(member *testcluster.Node) bool { return member.ID == next[2] }) {
+				cluster.Run(t, append(strings.Fields(next[1]), "--reason", "killed while it joined")...)
+			}
 		}
 		return fmt.Errorf("%w: %s", err, out)
 	})
