@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -32,13 +33,14 @@ func TestGateway(t *testing.T) {
 		} else {
 			route.dialAgent(t)
 		}
+		route.measure(t, 0, 100*time.Millisecond, limitOrder)
 	}
 	requests := []exchangeRequest{
 		limitOrder,
 		{"read", "GET", "/api/v3/account", ""},
 	}
-	measureLatency(t, routes, requests, 1000)
-	measureThroughput(t, routes[1:], requests)
+	most := measureThroughput(t, routes[1:], requests)
+	measureLatency(t, routes, requests, min(1000, max(100, int(most/200)*100))) // at more than half of it, requests mostly wait for each other
 }
 
 const gatewayConnections = 64
@@ -145,9 +147,10 @@ func added(values, direct []float64) []float64 {
 	return all
 }
 
-// measureThroughput sends as many requests as the agent and the node answer.
-func measureThroughput(t testing.TB, routes []*route, requests []exchangeRequest) {
+// measureThroughput sends as many requests as the agent and the node answer. It returns the lowest rate of all routes.
+func measureThroughput(t testing.TB, routes []*route, requests []exchangeRequest) float64 {
 	t.Helper()
+	var rates []float64
 	duration := time.Duration(shortOrLong(100, 1000)) * time.Millisecond
 	r := &table{title: fmt.Sprintf("Requests to an exchange, %d connections, as many as agent and node pass on", gatewayConnections), columns: []string{"request", "route", "per second", "CPU of the node, µs", "per second for each core of the node", "CPU of the agent, µs", "allocations of the node"}}
 	for _, request := range requests {
@@ -159,7 +162,9 @@ func measureThroughput(t testing.TB, routes []*route, requests []exchangeRequest
 				all, agentCPU, perCore = append(all, m), append(agentCPU, cpu), append(perCore, 1e6/m.cpu)
 			}
 			r.add(request.name, route.name, spread(all.values(perSecond)), spread(all.values(cpu)), spread(perCore), spread(agentCPU), all.medianText(allocations))
+			rates = append(rates, median(all.values(perSecond)))
 		}
 	}
 	r.publish(t)
+	return slices.Min(rates)
 }
