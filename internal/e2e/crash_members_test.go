@@ -38,7 +38,7 @@ func killDuringJoin(t *testing.T, cluster *testcluster.Cluster, load *workload.W
 	testcluster.Eventually(t, "node "+added.ID+" is a member", time.Minute, func() error { return tryJoin(t, cluster, added) })
 	resume()
 	load.RecordReadsFrom(t, added)
-	verifyAuditLog(t, cluster, added)
+	verifyAuditLog(t, cluster, added, cluster.Others(added))
 	testcluster.Eventually(t, "node "+added.ID+" is removed", time.Minute, func() error { return tryRemove(t, cluster, added) })
 	cluster.UntrackNode(added)
 	added.Kill()
@@ -71,9 +71,9 @@ func tryJoin(t testing.TB, cluster *testcluster.Cluster, n *testcluster.Node) er
 	return fmt.Errorf("the node is not ready yet: %w: %s", err, out)
 }
 
-// verifyAuditLog verifies the audit log of a node that has joined. If the node had to start again with an empty disk, its first log is
-// lost. A node that was removed earlier may have lost its last entries. verifyAuditLog acknowledges both, as an operator would.
-func verifyAuditLog(t testing.TB, cluster *testcluster.Cluster, n *testcluster.Node) {
+// verifyAuditLog verifies the audit logs through a node. If a joining node had to start again with an empty disk, its first log is
+// lost. A removed node may have lost its last entries. verifyAuditLog acknowledges both, as an operator would.
+func verifyAuditLog(t testing.TB, cluster *testcluster.Cluster, n *testcluster.Node, mustKeepLogs []*testcluster.Node) {
 	t.Helper()
 	acknowledge := regexp.MustCompile(`warder (audit acknowledge warder/audit/(\w+)/\S+ --entries \d+)`)
 	testcluster.Eventually(t, "the audit log of node "+n.ID+" is proved", time.Minute, func() error {
@@ -82,8 +82,8 @@ func verifyAuditLog(t testing.TB, cluster *testcluster.Cluster, n *testcluster.N
 			return nil
 		}
 		for _, next := range acknowledge.FindAllStringSubmatch(out, -1) {
-			if !slices.ContainsFunc(cluster.Others(n), func(member *testcluster.Node) bool { return member.ID == next[2] }) {
-				cluster.Run(t, append(strings.Fields(next[1]), "--reason", "killed while it joined")...)
+			if !slices.ContainsFunc(mustKeepLogs, func(member *testcluster.Node) bool { return member.ID == next[2] }) {
+				cluster.Run(t, append(strings.Fields(next[1]), "--reason", "killed while it joined or left")...)
 			}
 		}
 		return fmt.Errorf("%w: %s", err, out)
@@ -104,7 +104,7 @@ func killDuringRemoval(t *testing.T, cluster *testcluster.Cluster, random *rand.
 	added := cluster.Add(t)
 	testcluster.Eventually(t, "node "+added.ID+" is a member", time.Minute, func() error { return tryJoin(t, cluster, added) })
 	cluster.WaitReady(t, added)
-	verifyAuditLog(t, cluster, added)
+	verifyAuditLog(t, cluster, added, cluster.Others(added))
 	removed := cluster.Nodes[random.IntN(3)]
 	remaining := cluster.Others(removed)
 	victim := remaining[random.IntN(len(remaining))]

@@ -84,6 +84,7 @@ func TestCrash(t *testing.T) {
 			break // the cluster may not be usable any more
 		}
 	}
+	verifyAuditLog(t, cluster, cluster.Nodes[0], cluster.Nodes)
 	load.Finish(t)
 }
 
