@@ -3,23 +3,18 @@ package audit
 import (
 	"cmp"
 	"context"
-	"crypto/ed25519"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
@@ -71,76 +66,6 @@ Exit codes: 0 if all logs are proved; 1 if a log is not proved; 2 if the only pr
 type outsideEvidence struct {
 	memory    *memory
 	witnesses []verify.Witness
-}
-
-// auditLogResult is the result of checking one node's log.
-type auditLogResult struct {
-	Endpoint string `json:"endpoint"`
-	Node     string `json:"node,omitempty"`
-	Proved   bool   `json:"proved"`
-	Entries  uint64 `json:"entries"`
-	Signed   uint64 `json:"signed"`
-	Anchors  int    `json:"anchors"`
-	Denied   uint64 `json:"denied"`
-	Detail   string `json:"detail,omitempty"`
-	// Lost lists the earlier audit logs that the node no longer has.
-	Lost []lostAuditLog `json:"lost,omitempty"`
-	// Deleted is the number of entries that the node's retention has deleted, and Deletion the cluster's record of that.
-	Deleted  uint64         `json:"deleted,omitempty"`
-	Deletion json.Marshaler `json:"deletion,omitempty"`
-	// Log, Key and Root are the log's origin, the node's verifier key, and the root hash of the signed entries.
-	Log  string `json:"log,omitempty"`
-	Key  string `json:"key,omitempty"`
-	Root string `json:"root,omitempty"`
-	// Continues is the time of this machine's last checkpoint, if the log is proved to continue it.
-	Continues    *time.Time    `json:"continues,omitempty"`
-	Cosignatures []cosignature `json:"cosignatures,omitempty"`
-	Restore      *restore      `json:"restore,omitempty"`
-	// Former lists the logs that this machine has seen of nodes that are no members any more. Only the first result has it.
-	Former []lostAuditLog `json:"former,omitempty"`
-
-	deletion         *warderv1.AuditDeletion
-	provedCheckpoint *verify.Checkpoint // nil unless the entries match all evidence
-	err              error
-}
-
-// restore is the restore with which a log began.
-type restore struct {
-	Backup string    `json:"backup"`
-	Time   time.Time `json:"time"`
-}
-
-// lostAuditLog describes an earlier audit log that the node no longer has.
-type lostAuditLog struct {
-	Log            string     `json:"log"`
-	Entries        uint64     `json:"entries"`
-	LastSeen       time.Time  `json:"last_seen"`
-	AcknowledgedBy string     `json:"acknowledged_by,omitempty"`
-	AcknowledgedAt *time.Time `json:"acknowledged_at,omitempty"`
-	Reason         string     `json:"reason,omitempty"`
-	Remembered     uint64     `json:"remembered,omitempty"` // the entries that this machine has seen
-	Unanchored     bool       `json:"unanchored,omitempty"` // the cluster knows nothing of the log
-	Removed        bool       `json:"removed,omitempty"`    // with its node; that needs no acknowledgement
-}
-
-func lostAuditLogs(losses []verify.Loss) (lost []lostAuditLog) {
-	for _, loss := range losses {
-		one := lostAuditLog{Log: loss.Last.Origin.String(), Entries: loss.Last.Size, LastSeen: loss.Last.Time.UTC()}
-		if a := loss.Acknowledged; a != nil {
-			one.AcknowledgedBy, one.AcknowledgedAt, one.Reason = a.By, new(a.Time.UTC()), a.Reason
-		}
-		lost = append(lost, one)
-	}
-	return lost
-}
-
-// auditTrustData contains the public keys and the anchors (sizes and root hashes that the cluster stores) of the nodes' audit logs,
-// and the lost logs that operators have acknowledged. The maps' keys are node IDs.
-type auditTrustData struct {
-	keys         map[string][]ed25519.PublicKey
-	anchors      map[string][]verify.Anchor
-	acknowledged map[string][]verify.Acknowledgement
-	deletions    map[string]*warderv1.AuditDeletion // by origin
 }
 
 func verifyAllLogs(first *session.Client, own outsideEvidence) error {
@@ -220,104 +145,6 @@ func silentEndpoints(c *session.Client, nodes []session.Node) (results []auditLo
 	return results
 }
 
-// acknowledgeHint returns the command with which an operator acknowledges the next lost audit log.
-func acknowledgeHint(lost []lostAuditLog) string {
-	for _, one := range lost {
-		if one.AcknowledgedBy == "" {
-			flags := fmt.Sprint("--entries ", one.Entries)
-			if one.Unanchored {
-				flags += " --unanchored"
-			}
-			return fmt.Sprintf("find out why the log is gone; then: warder audit acknowledge %s %s --reason TEXT", one.Log, flags)
-		}
-	}
-	return ""
-}
-
-// fetchAuditTrustData reads the members' audit keys, the anchors and the acknowledged losses from every endpoint. The reads are
-// linearizable, because a lagging node may lack the newest anchor. Without that anchor, a truncated log could go unnoticed.
-// fetchAuditTrustData skips endpoints that do not answer; verifyNodeLog reports them.
-func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session.Node) (known auditTrustData, err error) {
-	known = auditTrustData{map[string][]ed25519.PublicKey{}, map[string][]verify.Anchor{}, map[string][]verify.Acknowledgement{}, nil}
-	reported := map[verify.Acknowledgement]int{}
-	answered := 0
-	for _, node := range nodes {
-		at, cancel := context.WithTimeout(client.Linearizable(client.At(ctx, node.Endpoint)), 5*time.Second)
-		members, membersErr := c.Cluster.ListMembers(at, &warderv1.ListMembersRequest{})
-		kept, anchorsErr := c.Audit.ListAuditAnchors(at, &warderv1.ListAuditAnchorsRequest{})
-		cancel()
-		if failed := cmp.Or(membersErr, anchorsErr); failed != nil {
-			err = failed
-			continue
-		}
-		reportedHere := map[string]*warderv1.AuditDeletion{}
-		for _, d := range kept.GetDeletions() {
-			reportedHere[d.GetOrigin()] = d
-		}
-		if answered++; answered == 1 {
-			known.deletions = reportedHere
-		}
-		for origin, d := range known.deletions { // the smallest counts, so that no node can excuse its own loss
-			if reportedHere[origin].GetEntries() < d.GetEntries() {
-				known.deletions[origin] = reportedHere[origin]
-			}
-		}
-		for _, m := range members.GetMembers() {
-			if key := m.GetAuditPublicKey(); len(key) == ed25519.PublicKeySize { // else the member has not reported its key yet
-				known.keys[m.GetId()] = append(known.keys[m.GetId()], key)
-			}
-		}
-		if err := addAnchors(known.anchors, kept.GetAnchors()); err != nil {
-			return auditTrustData{}, fmt.Errorf("read the audit log anchors from %s: %w", node.Endpoint, err)
-		}
-		for _, one := range kept.GetAcknowledgements() {
-			a, err := toAcknowledgement(one)
-			if err != nil {
-				return auditTrustData{}, fmt.Errorf("read the acknowledged losses from %s: %w", node.Endpoint, err)
-			}
-			reported[a]++
-		}
-	}
-	if answered == 0 {
-		return auditTrustData{}, cmp.Or(err, errors.New("the cluster lists no members"))
-	}
-	for member := range known.keys { // one node could have left a member out of its list
-		if !slices.ContainsFunc(nodes, func(node session.Node) bool { return node.ID == member }) {
-			return auditTrustData{}, failure.Refusal("verify again; if nobody has added or removed a node, run warder diagnose", "the nodes disagree whether %s is a member", member)
-		}
-	}
-	for a, times := range reported {
-		if times == answered { // every endpoint must report the acknowledgement, so that no node can excuse its own loss
-			known.acknowledged[a.Origin.Node] = append(known.acknowledged[a.Origin.Node], a)
-		}
-	}
-	return known, nil
-}
-
-func toAcknowledgement(one *warderv1.AuditAcknowledgement) (verify.Acknowledgement, error) {
-	origin, err := verify.ParseOrigin(one.GetOrigin())
-	return verify.Acknowledgement{
-		Origin: origin, Entries: one.GetEntries(), Time: one.GetAcknowledgedAt().AsTime(), By: output.Principal(one.GetAcknowledgedBy()), Reason: one.GetReason(),
-	}, err
-}
-
-// addAnchors parses each element of kept and adds it to the anchors map, keyed by node ID.
-func addAnchors(anchors map[string][]verify.Anchor, kept []*warderv1.AuditAnchor) error {
-	for _, one := range kept {
-		origin, err := verify.ParseOrigin(one.GetOrigin())
-		if err != nil {
-			return fmt.Errorf("anchor of node %s: %w", one.GetNodeId(), err)
-		}
-		if len(one.GetRootHash()) != len(verify.Hash{}) {
-			return fmt.Errorf("anchor of node %s: the root hash has the wrong length (%d bytes)", one.GetNodeId(), len(one.GetRootHash()))
-		}
-		anchors[one.GetNodeId()] = append(anchors[one.GetNodeId()], verify.Anchor{
-			Origin: origin, Size: one.GetSize(), Root: verify.Hash(one.GetRootHash()), Time: one.GetAnchoredAt().AsTime(), Note: one.GetCheckpoint(),
-		})
-	}
-	return nil
-}
-
 func verifyNodeLog(ctx context.Context, c *session.Client, node session.Node, known auditTrustData, own outsideEvidence) auditLogResult {
 	v := auditLogResult{Endpoint: node.Address(), Node: node.ID}
 	reply, err := c.Audit.GetAuditCheckpoint(ctx, &warderv1.GetAuditCheckpointRequest{Cosign: len(own.witnesses) > 0})
@@ -372,21 +199,6 @@ func verifyNodeLog(ctx context.Context, c *session.Client, node session.Node, kn
 	return v
 }
 
-// verifierKeys returns each key once, because a verifier refuses duplicates.
-func verifierKeys(node string, keys []ed25519.PublicKey) (texts []string, err error) {
-	if len(keys) == 0 {
-		return nil, fmt.Errorf("the cluster knows no audit key of node %s", node)
-	}
-	for _, key := range keys {
-		text, err := verify.VerifierKey(node, key)
-		if err != nil {
-			return nil, fmt.Errorf("audit key of node %s: %w", node, err)
-		}
-		texts = append(texts, text)
-	}
-	return input.Unique(texts), nil
-}
-
 // entriesPerPage limits one read, so that the response stays below the client's size limit.
 const entriesPerPage = 1000
 
@@ -418,87 +230,4 @@ func auditEntries(ctx context.Context, c *session.Client, node string, start, re
 			}
 		}
 	}
-}
-
-func showAuditLogResults(c *session.Client, verdicts []auditLogResult) error {
-	return c.Show(verdicts, func(t *output.Table) {
-		t.Row("ENDPOINT", "NODE", "VERDICT", "ENTRIES", "SIGNED", "ANCHORS", "DENIED", "DETAIL")
-		for _, v := range verdicts {
-			word := "proved"
-			if !v.Proved {
-				word = "NOT PROVED"
-			}
-			t.Row(v.Endpoint, v.Node, word, v.Entries, v.Signed, v.Anchors, v.Denied, v.Detail)
-		}
-		for _, v := range verdicts {
-			for _, line := range v.history() {
-				t.AppendText(output.Safe(line) + "\n")
-			}
-		}
-	})
-}
-
-// history returns the lines below the table: what the log was compared with, and what has happened to the node's records.
-func (v auditLogResult) history() (lines []string) {
-	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
-	if v.provedCheckpoint != nil {
-		compared := "this machine has no checkpoint of these entries"
-		if v.Continues != nil {
-			compared = "continues this machine's checkpoint of " + v.Continues.Format(time.RFC3339)
-		}
-		add("checkpoint: %s, %d entries, root %s; %s", v.Log, v.Signed, v.Root, compared)
-	}
-	for _, one := range v.Cosignatures {
-		add("cosigned: %s, %d entries, by %s at %s", v.Log, one.Entries, one.Witness, one.Time.Format(time.RFC3339))
-	}
-	if r := v.Restore; r != nil {
-		add("restored: %s began with the restore of backup %s at %s, which has ended all earlier logs", v.Log, r.Backup, r.Time.Format(time.RFC3339))
-	}
-	if d := v.deletion; d != nil {
-		add("deleted: %s, %d entries until %s, by its retention (%s); archived: %s",
-			d.GetOrigin(), d.GetEntries(), output.Time(d.GetUntil()), d.GetRetention(), output.YesNo(d.GetArchived()))
-	}
-	for _, one := range slices.Concat(v.Lost, v.Former) {
-		label, why := "lost", "not acknowledged"
-		if one.AcknowledgedBy != "" {
-			why = fmt.Sprintf("acknowledged by %s at %s: %s", one.AcknowledgedBy, one.AcknowledgedAt.Format(time.RFC3339), one.Reason)
-		} else if one.Removed {
-			label, why = "removed", "its node is no member any more"
-		}
-		add("%s: %s, %d entries, last seen %s, %s", label, one.Log, one.Entries, one.LastSeen.Format(time.RFC3339), why)
-		if one.Remembered > one.Entries {
-			add("seen: %s, %d entries, by this machine", one.Log, one.Remembered)
-		}
-	}
-	return lines
-}
-
-func newAuditAcknowledgeCmd(sess *session.Session) *cobra.Command {
-	request := &warderv1.AcknowledgeAuditLossRequest{}
-	cmd := &cobra.Command{
-		Use:   "acknowledge LOG",
-		Short: "Record that a node's earlier audit log is gone",
-		Long: `Record why a node's earlier audit log is gone, for example because its disk was replaced, or because the node was removed and
-joined again. "warder audit verify" shows the name of the lost log (LOG) and its number of entries.
-
-From then on, "warder audit verify" no longer fails because of this loss. It still shows the loss, your name and your reason.
-You cannot undo an acknowledgement.`,
-		Example: `  warder audit acknowledge warder/audit/n2/0123456789abcdef --entries 5120 \
-      --reason "disk replaced, ticket 42"`,
-		RunE: sess.Call(func(c *session.Client) error {
-			request.Origin = c.Args[0]
-			reply, err := c.Audit.AcknowledgeAuditLoss(c.Context(), request)
-			one := reply.GetAcknowledgement()
-			return c.ShowResponse(reply, err, func(t *output.Table) {
-				t.Row("log", one.GetOrigin())
-				t.Row("entries", one.GetEntries())
-				t.Row("acknowledged by", output.Principal(one.GetAcknowledgedBy()))
-				t.Row("reason", one.GetReason())
-			})
-		}),
-	}
-	cmd.Flags().Uint64Var(&request.Entries, "entries", 0, "number of entries in the lost log, as shown by warder audit verify")
-	cmd.Flags().StringVar(&request.Reason, "reason", "", "why the log is gone")
-	cmd.Flags().BoolVar(&request.Unanchored, "unanchored", false, "the cluster has no anchor of the log, for example because it was restored from an older backup")
-	return command.Require(cmd, "entries", "reason")
 }
