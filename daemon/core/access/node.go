@@ -191,8 +191,8 @@ func (p *Pipeline) recheckNode(g *Grant, refused error) error {
 	if evidence := g.request.Evidence; evidence != nil && evidence.Verified() {
 		cause := p.Seal.WhySealed()
 		for _, known := range []error{
-			seal.ErrSealedByOperator, seal.ErrForeignKeyring, keyring.ErrNotRecipient, hsm.ErrPINRefused, hsm.ErrPINLocked, hsm.ErrPINSource,
-			hsm.ErrModuleMissing, hsm.ErrTokenMissing, hsm.ErrKeyNotFound, hsm.ErrTimeout, hsm.ErrUnavailable,
+			seal.ErrSealedByOperator, seal.ErrNoKeyring, seal.ErrForeignKeyring, keyring.ErrNotRecipient, hsm.ErrPINRefused, hsm.ErrPINLocked,
+			hsm.ErrPINSource, hsm.ErrModuleMissing, hsm.ErrTokenMissing, hsm.ErrKeyNotFound, hsm.ErrTimeout, hsm.ErrUnavailable,
 		} {
 			if errors.Is(cause, known) {
 				return fmt.Errorf("%w: %w", ErrSealed, known)

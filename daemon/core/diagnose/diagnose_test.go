@@ -64,7 +64,8 @@ func TestChecks(t *testing.T) {
 		{"an old release", diagnose.Service(diagnose.ServiceState{Incompatible: errors.ErrUnsupported}), `FAULT .*install the release.*`},
 
 		{"a locked PIN", sealed(hsm.ErrPINLocked), `FAULT .*security officer.*`},
-		{"another token", sealed(keyring.ErrNotRecipient), `FAULT .*replace the node.*`},
+		{"another token", sealed(keyring.ErrNotRecipient), `FAULT .*if the node is new, wait.*replace the node.*`},
+		{"no keyring", sealed(seal.ErrNoKeyring), `FAULT .*wait until the node has caught up.*`},
 		{"a foreign keyring", sealed(seal.ErrForeignKeyring), `FAULT .*attack.*`},
 		{"signs of an attack", append(diagnose.Service(diagnose.ServiceState{LostAuditLogs: 1}), diagnose.Leases(1)...), `WARNING .*audit verify.*\nWARNING .*lease revoke`},
 		{"no data directory", diagnose.Disk(filepath.Join(t.TempDir(), "gone")), `FAULT .*free space.*\nFAULT cannot write.*`},

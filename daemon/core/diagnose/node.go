@@ -69,6 +69,7 @@ const unseal = "run warder operator unseal on the node's machine"
 
 // remedyForKeys returns the remedy for an error of the HSM or of the keyring.
 func remedyForKeys(err error) string {
+	const restoreToken = "put the node's own token back; if it is lost, replace the node: warder operator remove, then warder operator join"
 	switch {
 	case errors.Is(err, hsm.ErrPINRefused), errors.Is(err, hsm.ErrPINSource):
 		return "correct the PIN in the source that hsm.pin names; if the node belongs to a cluster, then " + unseal
@@ -82,8 +83,12 @@ func remedyForKeys(err error) string {
 		return "use a token or firmware that supports the mechanism"
 	case errors.Is(err, hsm.ErrTokenFull):
 		return "delete unused objects from the token"
-	case errors.Is(err, hsm.ErrKeyNotFound), errors.Is(err, keyring.ErrNotRecipient):
-		return "put the node's own token back; if it is lost, replace the node: warder operator remove, then warder operator join"
+	case errors.Is(err, seal.ErrNoKeyring):
+		return "wait until the node has caught up; if it does not, check its connection to the leader"
+	case errors.Is(err, keyring.ErrNotRecipient):
+		return "if the node is new, wait until it has caught up; otherwise " + restoreToken
+	case errors.Is(err, hsm.ErrKeyNotFound):
+		return restoreToken
 	case errors.Is(err, seal.ErrForeignKeyring):
 		return "check that the disk, node.json and the HSM belong to the same node; treat this as an attack until you know the cause"
 	}

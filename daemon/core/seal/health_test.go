@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
 	"warder/internal/virtualtime"
@@ -43,5 +44,16 @@ func TestHSMThatKeepsTheNodeSealedIsNotHealthy(t *testing.T) {
 		if time.Sleep(2 * time.Second); n1.keeper.Sealed() || n1.keeper.HSMError() != nil {
 			t.Errorf("after the repair: %v, %v", n1.keeper.WhySealed(), n1.keeper.HSMError())
 		}
+	})
+}
+
+func TestNewNodeSaysThatItLacksTheKeyring(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		n2 := newEmptyCluster(t).newNode(t, "n2")
+		n2.start(t)
+		if time.Sleep(2 * time.Second); !errors.Is(n2.keeper.WhySealed(), seal.ErrNoKeyring) || n2.keeper.HSMError() != nil {
+			t.Errorf("the node is sealed because of %v, and says of its HSM: %v", n2.keeper.WhySealed(), n2.keeper.HSMError())
+		}
+		wantError(t, "unseal", n2.keeper.Unseal(t.Context()), seal.ErrNoKeyring)
 	})
 }

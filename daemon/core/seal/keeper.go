@@ -23,6 +23,9 @@ const maintenanceInterval = time.Second
 // ErrSealedByOperator means that an operator sealed this node. It stays sealed until an operator unseals it.
 var ErrSealedByOperator = problem.Public(problem.Sealed, "an operator sealed this node: run `warder operator unseal` on it")
 
+// ErrNoKeyring means that the node's copy of the cluster's state has no keyring. That is so until a new node has received its first snapshot.
+var ErrNoKeyring = problem.Public(problem.Sealed, "it has not received the cluster's keyring yet")
+
 // Cluster is the part of the consensus layer that a Keeper uses.
 type Cluster interface {
 	IsLeader() bool
@@ -270,6 +273,9 @@ func (k *Keeper) openKeyring(ctx context.Context) error {
 	sealed, revision, err := k.cfg.Store.SealedKeyring()
 	if err != nil {
 		return fmt.Errorf("read the sealed keyring: %w", err)
+	}
+	if sealed == nil && k.Sealed() {
+		return ErrNoKeyring
 	}
 	k.mu.Lock()
 	current := revision == k.revision

@@ -79,8 +79,8 @@ func findRootKey(ctx context.Context, token hsm.Token, recipients []string) (hsm
 		}
 		return key, err
 	}
-	return nil, fmt.Errorf("%w: the keyring is sealed to %d keys, and HSM token %q has none of them; was this node removed, or its token replaced?",
-		keyring.ErrNotRecipient, len(recipients), token.Info().Label)
+	return nil, fmt.Errorf("%w: the keyring is sealed to %d keys, and HSM token %q has none of them; "+
+		"is this node new and still catching up, was it removed, or was its token replaced?", keyring.ErrNotRecipient, len(recipients), token.Info().Label)
 }
 
 // fingerprintOf returns the fingerprint of a public key in DER SubjectPublicKeyInfo.

@@ -117,15 +117,21 @@ func (m *testMember) Voters(context.Context) ([]string, error) {
 	return slices.Clone(m.cluster.voters), nil
 }
 
-// newTestCluster creates a cluster with one member, n1, which is the leader and has opened the keyring.
-func newTestCluster(t *testing.T) (*testCluster, *testMember) {
+// newEmptyCluster creates a cluster whose store has no records.
+func newEmptyCluster(t *testing.T) *testCluster {
 	t.Helper()
 	store, err := kv.OpenStore(kv.StoreConfig{Dir: filepath.Join(t.TempDir(), "state")})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = store.Close() }) // the test is over: nothing depends on it
-	cluster := &testCluster{store: store, log: &sharedLog{store: store}, leader: "n1", voters: []string{"n1"}}
+	return &testCluster{store: store, log: &sharedLog{store: store}, leader: "n1", voters: []string{"n1"}}
+}
+
+// newTestCluster creates a cluster with one member, n1, which is the leader and has opened the keyring.
+func newTestCluster(t *testing.T) (*testCluster, *testMember) {
+	t.Helper()
+	cluster := newEmptyCluster(t)
 	first := cluster.newNode(t, "n1")
 	ring, err := keyring.New(rand.Reader)
 	if err != nil {
