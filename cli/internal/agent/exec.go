@@ -32,7 +32,8 @@ func newExecCmd(sess *session.Session) *cobra.Command {
 		Use:   "exec COMMAND [ARGUMENT…]",
 		Short: "Run a program with secrets in its environment",
 		Long: `Run a program with the fields of credentials as environment variables. The command passes signals on to the program, and ends with
-its exit code. If it cannot start the program, the code is 127 for a missing one, and otherwise 126.
+its exit code. If it cannot start the program, the code is 127 for a missing one, and otherwise 126. While the program runs, the command
+renews the context's certificate when that is due.
 
 With --env-from, each field becomes a variable of the same name; dots and hyphens become underscores. The command refuses two fields for
 one variable, and fields that would choose the program's code, such as PATH or LD_PRELOAD. --env names any variable, and wins over
@@ -99,26 +100,35 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 		return err
 	}
 	if !o.restart {
-		defer keepDatabaseUsers(w, wanted.credentials())()
+		defer keepRenewing(w, wanted.credentials())()
 		c.ExitCode, _, err = runner.run(newProgram(variables), nil, 0)
 		return err
 	}
 	return runAndRestart(runner, w, wanted, variables, o.stopTimeout, newProgram)
 }
 
-// keepDatabaseUsers renews the users of a program that cannot get new ones, until stop is called.
-func keepDatabaseUsers(w *watcher, names []string) (stop func()) {
-	names = slices.DeleteFunc(names, func(name string) bool { return !client.IsDatabaseUser(name) })
-	if len(names) == 0 {
-		return func() {}
-	}
+// keepRenewing renews the certificate and the database users of a program that keeps its values, until stop is called. Without a valid
+// certificate, the program could not start again.
+func keepRenewing(w *watcher, names []string) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(w.Context())) // a signal is for the program, which may go on
+	var watching sync.WaitGroup
+	if names = slices.DeleteFunc(names, func(name string) bool { return !client.IsDatabaseUser(name) }); len(names) > 0 {
+		watching.Go(func() { keepDatabaseUsers(ctx, w, names) })
+	} else {
+		watching.Go(func() { w.RenewWhileRunning(ctx) })
+	}
+	return func() { cancel(); watching.Wait() }
+}
+
+// keepDatabaseUsers renews the users of a program that cannot get new ones, and the certificate, until ctx ends.
+func keepDatabaseUsers(ctx context.Context, w *watcher, names []string) {
 	first := map[string]string{}
 	for _, name := range names {
 		user, _ := w.store.Get(name)
 		first[name] = user.Fields["PGUSER"]
 	}
 	var watching sync.WaitGroup
+	defer watching.Wait()
 	keepCertificate := sync.OnceFunc(func() { // not from the start, so that a short program gets no notices about it
 		watching.Go(func() {
 			if err := w.keepCertificate(ctx); err != nil {
@@ -126,24 +136,21 @@ func keepDatabaseUsers(w *watcher, names []string) (stop func()) {
 			}
 		})
 	})
-	watching.Go(func() {
-		warned := map[string]bool{}
-		w.store.Run(ctx, func() {
-			keepCertificate()
-			for _, name := range names {
-				user, _ := w.store.Get(name)
-				warning := "the program's user of " + name + " can no longer be renewed; with --restart, the program would get the next one"
-				if user.Fields["PGUSER"] == first[name] {
-					warning = name + " has another address; with --restart, the program would get it"
-				}
-				if user.Version != 1 && !warned[warning] {
-					w.Notice(warning)
-					warned[warning] = true
-				}
+	warned := map[string]bool{}
+	w.store.Run(ctx, func() {
+		keepCertificate()
+		for _, name := range names {
+			user, _ := w.store.Get(name)
+			warning := "the program's user of " + name + " can no longer be renewed; with --restart, the program would get the next one"
+			if user.Fields["PGUSER"] == first[name] {
+				warning = name + " has another address; with --restart, the program would get it"
 			}
-		})
+			if user.Version != 1 && !warned[warning] {
+				w.Notice(warning)
+				warned[warning] = true
+			}
+		}
 	})
-	return func() { cancel(); watching.Wait() }
 }
 
 // runAndRestart runs the program again after each change of its variables, until it ends by itself or may no longer run.

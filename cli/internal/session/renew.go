@@ -164,21 +164,59 @@ func (sess *Session) renewIfDue(ctx context.Context, succeeded bool) {
 	if sessioncert.Read(own) != nil {
 		return // only a new sign-in replaces such a certificate
 	}
-	end := own.NotAfter.UTC().Format(time.RFC3339)
 	if now.After(renewalDueAt(own, sess.renewable.CA)) && succeeded {
-		ctx, cancel := context.WithTimeout(ctx, renewalTimeout)
-		defer cancel()
-		reply, err := sess.Renew(ctx, *sess.renewable)
-		if err == nil {
-			sess.Notice("renewed certificate " + sess.renewable.Certificate + "; it now expires at " + output.Time(reply.GetCertificate().GetNotAfter()))
-			return
+		if err := sess.renewAndTell(ctx, *sess.renewable); err != nil {
+			sess.warnOfFailedRenewal(own, err)
 		}
-		sess.Notice("certificate " + sess.renewable.Certificate + " expires at " + end + " and could not be renewed: " + failure.Summary(err))
 		return
 	}
 	if own.NotAfter.Sub(now) < min(warnBefore, certfile.ValidityPeriod(own)/2) {
-		sess.Notice("certificate " + sess.renewable.Certificate + " expires at " + end + "; renew it with: warder identity renew")
+		sess.Notice("certificate " + sess.renewable.Certificate + " expires at " + own.NotAfter.UTC().Format(time.RFC3339) + "; renew it with: warder identity renew")
 	}
+}
+
+// RenewWhileRunning renews the certificate that renewIfDue would renew, until ctx ends. It is for a command that may outlast the
+// certificate, and shares its output with another program. So it reports only each renewal, and the first of a series of failures.
+func (sess *Session) RenewWhileRunning(ctx context.Context) {
+	if sess.renewable == nil {
+		return
+	}
+	s := *sess.renewable
+	own, err := certfile.Read(s.Certificate)
+	if err != nil || sessioncert.Read(own) != nil {
+		return
+	}
+	var hasFailed bool
+	renewer := Renewer{caFile: s.CA, report: func(string, ...any) {}}
+	renewer.Current = func() (*x509.Certificate, error) {
+		own, err = certfile.Read(s.Certificate)
+		return own, err
+	}
+	renewer.Renew = func(ctx context.Context) error {
+		err := sess.renewAndTell(ctx, s)
+		if err != nil && !hasFailed && ctx.Err() == nil {
+			sess.warnOfFailedRenewal(own, err)
+		}
+		hasFailed = err != nil
+		return err
+	}
+	if err := renewer.run(ctx); err != nil {
+		sess.Noticef("certificate %s is no longer renewed, so this command cannot start again: %s", s.Certificate, failure.Summary(err))
+	}
+}
+
+func (sess *Session) renewAndTell(ctx context.Context, s settings.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, renewalTimeout)
+	defer cancel()
+	reply, err := sess.Renew(ctx, s)
+	if err == nil {
+		sess.Notice("renewed certificate " + s.Certificate + "; it now expires at " + output.Time(reply.GetCertificate().GetNotAfter()))
+	}
+	return err
+}
+
+func (sess *Session) warnOfFailedRenewal(own *x509.Certificate, err error) {
+	sess.Noticef("certificate %s expires at %s and could not be renewed: %s", sess.renewable.Certificate, own.NotAfter.UTC().Format(time.RFC3339), failure.Summary(err))
 }
 
 // hookTimeout limits the --exec command, so that a command that hangs does not block later renewals.
