@@ -213,13 +213,17 @@ func (b *twinBot) rest(what action, c *call, o order) bool {
 	return true
 }
 
-// checkResting forgets the orders that have ended, and what they have sold.
+// checkResting forgets the orders that have ended, and counts what they have bought or sold. passivbot closes all that it holds.
 func (b *twinBot) checkResting() {
 	b.resting = slices.DeleteFunc(b.resting, func(id int) bool {
 		o, _ := b.account.Find(engine.Filter{ID: id})
 		b.send(b.Find, order{Instrument: o.Instrument, existing: o})
-		if !o.IsOpen() && o.Side == engine.Sell && o.Filled > 0 {
+		switch {
+		case o.IsOpen() || o.Filled == 0:
+		case o.Side == engine.Sell:
 			b.amount = roundQuantity(b.amount-o.Filled, b.instrument)
+		default:
+			b.amount = roundQuantity(b.amount+o.Filled, b.instrument)
 		}
 		return !o.IsOpen()
 	})
