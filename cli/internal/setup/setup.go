@@ -117,7 +117,9 @@ func (in *installer) describe(t *output.Table, r result, node string) {
 	if in.toJoin {
 		t.AppendText("As an operator, create a token for this node:\n  warder operator join-token " + output.Safe(node+" "+r.Fingerprint) + " >join-token\n" +
 			"Copy it and your ca.pem to this machine, and run here:\n" +
-			"  sudo warder operator join --join-token @join-token --ca ca.pem --endpoint https://ADDRESS:8443\n")
+			"  sudo warder operator join --join-token @join-token --ca ca.pem --endpoint https://ADDRESS:8443\n\n" +
+			"To restore a backup instead, copy the backups into " + backupDir + ", make the user warder their owner, and run:\n" +
+			"  sudo warder recovery run --from " + backupDir + " --share FILE --share FILE\n")
 		return
 	}
 	if r.Shares != "" {
