@@ -84,6 +84,9 @@ func (b *Book) settleCredit(a *Answer, now time.Time) {
 	case stored != nil:
 		stored.ID = a.Order.ID
 	}
+	if a.State != nil {
+		b.advanceCreditOrder(&a.Order, a.State, now)
+	}
 }
 
 func (b *Book) advanceCreditOrder(wanted *Order, state *trade.ListedOrder, now time.Time) {
