@@ -142,7 +142,7 @@ func (b *Book) applyCreditReport(p *Report, now time.Time) {
 		}
 		o.Asked = p.Began
 		if history, isSearched := p.Searches[o.Key]; isSearched && !history.IsPartial && o.ID == "" {
-			if filled, isKnown := b.largestFill(&o.Order, history.Ended); isKnown {
+			if filled, isKnown := b.largestFill(&o.Order, history.Ended); isKnown && !p.Began.Before(o.shownBy(p.Times)) {
 				o.Filled = filled
 				b.endCreditOrder(c, *o, now)
 			}
