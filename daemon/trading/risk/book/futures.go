@@ -64,15 +64,21 @@ func (b *Book) addFuturesOrder(o *Order, state *trade.ListedOrder, now time.Time
 	if state != nil && (state.Ended || o.IsExit && state.Filled.Sign() > 0) {
 		o.Unshown, o.IsStated = state.Filled, true
 	}
-	if !o.IsExit {
+	if o.IsExit {
+		b.NoteExit(o.Symbol)
+	} else {
 		b.noteOverrun(o, zero, StatedCost(state))
 		o.Value = money.Max(o.Value, StatedCost(state))
 	}
-	for _, entry := range b.Orders {
-		entry.HasStop = entry.HasStop || o.IsExit && entry.isUnshown() && IsSamePair(entry.Symbol, o.Symbol)
-	}
 	if !o.IsExit || o.isUnshown() {
 		b.Orders = append(b.Orders, o)
+	}
+}
+
+// NoteExit notes that an exit from futures or margin may have closed the entries of a symbol that no reading has shown.
+func (b *Book) NoteExit(name string) {
+	for _, entry := range b.Orders {
+		entry.HasStop = entry.HasStop || entry.isUnshown() && IsSamePair(entry.Symbol, name)
 	}
 }
 
@@ -204,13 +210,17 @@ func explain(orders []*Order, change money.Amount) money.Amount {
 }
 
 // offset lets unshown purchases and sales cancel each other, because no reading needs to show the position between them. The orders are
-// the newest first. An exit is filled for at most the position that there was.
+// the newest first. An exit is filled for at most the position that there was. An entry does not cancel one that an exit may have closed
+// before: it would then open a position of its own.
 func offset(orders []*Order, net money.Amount) {
 	for i, o := range slices.Backward(orders) {
 		if o.IsExit && !o.IsStated {
 			o.Unshown = money.Min(o.Unshown, money.Max(zero, signed(net, o.Side).Neg()))
 		}
 		net = net.Add(signed(o.Unshown, o.Side))
-		o.Unshown = explain(orders[i+1:], signed(o.Unshown, o.Side).Neg()).Abs()
+		mayBeClosed := func(e *Order) bool { return !o.IsExit && !e.IsExit && e.HasStop && e.Side != o.Side && e.isUnshown() }
+		o.HasStop = o.HasStop || slices.ContainsFunc(orders[i+1:], mayBeClosed) // its own fill may never appear
+		earlier := slices.DeleteFunc(slices.Clone(orders[i+1:]), mayBeClosed)
+		o.Unshown = explain(earlier, signed(o.Unshown, o.Side).Neg()).Abs()
 	}
 }

@@ -68,6 +68,10 @@ func (l *Ledger) FollowCoveredSale(o Order) *Ticket {
 func (l *Ledger) FollowExit(o Order) *Ticket {
 	t := l.Follow(o)
 	t.answer.Order.Value = zero
+	r, name := t.replica, o.Facts.Symbol
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.addFact(func(b *book.Book) { b.NoteExit(name) }) // a reading can come before the answer
 	return t
 }
 
