@@ -40,7 +40,8 @@ type SaleBounds struct {
 	UsesTurnover bool
 	// UsesCredit means that the bot can save PerDay up, because it may sell what it has ordered.
 	UsesCredit bool
-	// ArrivingCoins means that the bot can also sell coins that arrive while reads fail, as long as no answer states their sale.
+	// ArrivingCoins means that the bot can also sell coins that arrive while reads fail or answers are lost, as long as no answer states
+	// their sale.
 	ArrivingCoins bool
 	// PerSeparatedNode is what each node without quorum can sell. It includes Total.
 	PerSeparatedNode money.Amount

@@ -188,6 +188,7 @@ func (w *world) send(n *node, s step, o *order, settle func(risk.Settlement)) {
 				o.state = ended
 			} else {
 				w.exchange.place(o, s.Rest, s.Slip)
+				w.truth.excuseArrivals(o)
 			}
 		})
 	case "lost", "cut", "unclear":

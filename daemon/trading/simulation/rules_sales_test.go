@@ -53,7 +53,7 @@ func (w *world) hasUnmergedSales() bool {
 	return slices.ContainsFunc(w.truth.admitted, func(o *order) bool { return o.isAlone && o.state != ended })
 }
 
-// excuseArrivals excuses the coins that have arrived while reads fail, as far as no answer has stated their sale.
+// excuseArrivals excuses the coins that have arrived while reads fail or answers are lost, as far as no answer has stated their sale.
 func (t *truth) excuseArrivals(sale *order) {
 	if !t.limit.NoBorrowing || !sale.isInDoubt {
 		return
