@@ -114,10 +114,19 @@ func (t *truth) position(side string, since time.Time) (value float64) {
 	}
 	for _, o := range t.admitted {
 		if o.side == side && t.isEntry(o) && o.state != ended {
-			value += o.estimate * (1 - o.filled/max(o.qty, epsilon))
+			value += t.leastValue(o, since) * (1 - o.filled/max(o.qty, epsilon))
 		}
 	}
 	return value
+}
+
+// leastValue returns the least that an open entry is worth at the prices since some time. A sale follows the market down to its limit price.
+func (t *truth) leastValue(o *order, since time.Time) float64 {
+	if o.side == buy || o.limit == 0 {
+		return o.estimate
+	}
+	low, _ := t.priceRange(o.symbol, period{since, time.Now()})
+	return min(o.estimate, o.qty*max(o.limit, low))
 }
 
 // mayBeUnshown reports whether lagging positions can hide the fill of a resting futures order. The record of release 0.3.0 has no room for

@@ -259,10 +259,10 @@ func (t *truth) noteAnswer(o *order, result *risk.Settlement) {
 	}
 }
 
-// noteEqualOrders notes that two bots have lost the answers to equal orders without client IDs. Nobody can tell these apart.
+// noteEqualOrders notes that two bots have lost the answers to equal orders, with the same client ID or none. Nobody can tell these apart.
 func (t *truth) noteEqualOrders(o *order) {
 	for _, other := range t.admitted {
-		isEqual := other.symbol == o.symbol && other.side == o.side && other.qty == o.qty && other.facts.ClientID+o.facts.ClientID == ""
+		isEqual := other.symbol == o.symbol && other.side == o.side && other.qty == o.qty && other.facts.ClientID == o.facts.ClientID
 		if isEqual && other.bot != o.bot && !other.isAnswered {
 			for bot := range botCount {
 				h := t.holding(bot, o.symbol)
@@ -276,6 +276,7 @@ func (t *truth) noteEqualOrders(o *order) {
 func (t *truth) noteForgotten(o *order) {
 	o.awaitsAnswer, o.isAnswered, o.isEndStated, o.stated, o.statedCost = false, false, false, 0, 0
 	o.isForgotten, o.isCancelled, t.isUnclear = true, false, true
+	t.noteEqualOrders(o)
 }
 
 func (t *truth) noteBackup() {

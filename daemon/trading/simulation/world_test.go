@@ -300,6 +300,7 @@ func (w *world) night(s step) {
 	w.endFaults()
 	w.pass(6 * time.Second)
 	w.tick() // the nodes give back their allowances
+	w.checkState()
 	left := time.Until(time.Now().Truncate(24 * time.Hour).Add(24 * time.Hour))
 	awake := min(left, 6*time.Minute)
 	if s.Type == "down" {
