@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,15 +34,25 @@ func say(f testnode.NotifiedFixture, text string, patterns ...string) {
 
 func sayAt(f testnode.NotifiedFixture, at time.Time, text string, patterns ...string) {
 	f.T.Helper()
-	before := len(f.Receivers.Messages("telegram", ""))
+	before := len(replies(f))
 	f.Receivers.Say(listedUser, text, at)
 	testnode.Eventually(f.T, "the chat has a reply to "+text, func() error {
-		if len(f.Receivers.Messages("telegram", "")) == before {
+		if len(replies(f)) == before {
 			return errors.New(f.Node.Output.String())
 		}
 		return nil
 	})
-	f.Match(text, f.Receivers.Messages("telegram", "")[before].Text, patterns)
+	f.Match(text, replies(f)[before], patterns)
+}
+
+// replies returns the chat's messages without those about changes, which the node sends in the background.
+func replies(f testnode.NotifiedFixture) (texts []string) {
+	for _, message := range f.Receivers.Messages("telegram", "") {
+		if !strings.HasPrefix(message.Text, "Warder: a change") {
+			texts = append(texts, message.Text)
+		}
+	}
+	return texts
 }
 
 // raise raises an alert about a new decoy, and returns its name.
