@@ -148,3 +148,21 @@ func TestNodeWithAWrongClockBecomesNoVoter(t *testing.T) {
 		put(t, c, "n2", "a", "2")
 	})
 }
+
+// Raft runs from Open on, so a node can lead before Run begins to read the clocks. Its first proposal needs a confirmed clock.
+func TestTheOnlyMemberHasAConfirmedClockWhenItLeads(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		node, err := cluster.Open(cluster.Config{
+			ID: "n1", Dir: t.TempDir(), Advertise: "n1.test:7000", Bootstrap: true,
+			Machine: clustertest.NewMachine(), Network: clustertest.NewNetwork().Connect("n1"),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer node.Close()
+		time.Sleep(time.Minute)
+		if err := node.CheckClock(); err != nil || !node.IsLeader() {
+			t.Errorf("the node leads: %t; its clock: %v", node.IsLeader(), err)
+		}
+	})
+}

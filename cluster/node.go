@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -104,6 +105,9 @@ func (n *Node) open() (err error) {
 	n.proposals = &proposalBatcher{observer: n.observer, apply: n.apply}
 	n.localReads = &readBatcher{run: n.requestReadIndex}
 	n.leaderReads = &readBatcher{run: n.confirmReadIndex}
+	if servers := n.servers(); len(servers) == 1 && string(servers[0].ID) == n.id {
+		n.readMemberClocks(context.Background()) // sends no request; the only member can lead before Run reads the clocks
+	}
 	n.accepting.Go(n.acceptStreams)
 	return nil
 }
