@@ -1,6 +1,7 @@
 package daemon_test
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/base64"
@@ -8,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -237,7 +239,47 @@ func TestAWitnessThatHangsHidesNoRollback(t *testing.T) {
 	f.PutSecret("shop/stolen")
 	f.Warder("audit verify")
 	putBack()
-	f.WantExit(1, "audit verify --witness "+w.Key, "history was rolled back or rewritten")
+	// A node stops waiting for its witness at the caller's deadline. Without a delay, its answer can still arrive in time.
+	distant := delayAnswers(t, f.Node.Config.API.Advertise, 100*time.Millisecond)
+	f.WantExit(1, "audit verify --endpoint https://"+distant+" --witness "+w.Key, "history was rolled back or rewritten")
+}
+
+// delayAnswers returns the address of a TCP proxy that delays all that the server sends.
+func delayAnswers(t *testing.T, server string, delay time.Duration) string {
+	proxy, err := net.Listen("tcp", "127.0.0.1:0")
+	testnode.FailOn(t, err)
+	var running sync.WaitGroup
+	t.Cleanup(func() { proxy.Close(); running.Wait() })
+	relay := func(caller net.Conn) {
+		defer caller.Close()
+		upstream, err := net.Dial("tcp", server)
+		if err != nil {
+			return
+		}
+		defer context.AfterFunc(t.Context(), func() { upstream.Close() })()
+		running.Go(func() { _, _ = io.Copy(upstream, caller); upstream.Close() })
+		_, _ = io.Copy(delayedWriter{caller, delay}, upstream)
+	}
+	running.Go(func() {
+		for {
+			caller, err := proxy.Accept()
+			if err != nil {
+				return
+			}
+			running.Go(func() { relay(caller) })
+		}
+	})
+	return proxy.Addr().String()
+}
+
+type delayedWriter struct {
+	io.Writer
+	delay time.Duration
+}
+
+func (w delayedWriter) Write(p []byte) (int, error) {
+	time.Sleep(w.delay)
+	return w.Writer.Write(p)
 }
 
 func TestEveryNodeKnowsAWitnesssRefusal(t *testing.T) {
