@@ -31,15 +31,18 @@ func logon(more string) []byte { return fixMessage("35=A|49=BOT|56=VENUE|34=1|10
 // listenForFIX returns the address of a new listener of the agent.
 func (r *running) listenForFIX(t *testing.T, usesTLS bool) string {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	listener := listenTCP(t)
+	r.serveFIX(t, listener, usesTLS)
+	return listener.Addr().String()
+}
+
+func (r *running) serveFIX(t *testing.T, listener net.Listener, usesTLS bool) {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
 		ended <- r.ServeFIX(ctx, listener, agent.FIXRoute{Address: fixHost + ":9000", UsesTLS: usesTLS})
 	}()
 	t.Cleanup(func() { stop(); must(t, <-ended) })
-	return listener.Addr().String()
 }
 
 // converse sends bytes, and returns all that arrives until the agent closes the connection.
@@ -47,12 +50,18 @@ func converse(t *testing.T, address string, config *tls.Config, data []byte) str
 	t.Helper()
 	conn, err := net.Dial("tcp", address)
 	must(t, err)
-	defer conn.Close()
-	must(t, conn.SetDeadline(time.Now().Add(20*time.Second)))
 	if config != nil {
 		conn = tls.Client(conn, config)
 	}
-	_, err = conn.Write(data)
+	return converseOn(t, conn, data)
+}
+
+// converseOn is converse on an open connection, which it closes.
+func converseOn(t *testing.T, conn net.Conn, data []byte) string {
+	t.Helper()
+	defer conn.Close()
+	must(t, conn.SetDeadline(time.Now().Add(patience)))
+	_, err := conn.Write(data)
 	must(t, err)
 	answer, err := io.ReadAll(conn)
 	if os.IsTimeout(err) {

@@ -135,6 +135,7 @@ type node struct {
 
 	warderv1connect.UnimplementedLeaseServiceHandler
 	recorder
+	listener net.Listener
 	server   *httptest.Server
 	answer   http.HandlerFunc
 	renewals atomic.Int64
@@ -166,9 +167,21 @@ func answerWith(outcome string, status int, body string) http.HandlerFunc {
 	}
 }
 
+func listenTCP(t *testing.T) net.Listener {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	return listener
+}
+
 func newNode(t *testing.T, ca *authority, answer http.HandlerFunc) *node {
 	t.Helper()
-	n := &node{answer: answer}
+	return newNodeOn(t, listenTCP(t), ca, answer)
+}
+
+func newNodeOn(t *testing.T, listener net.Listener, ca *authority, answer http.HandlerFunc) *node {
+	t.Helper()
+	n := &node{listener: listener, answer: answer}
 	mux := http.NewServeMux()
 	mux.Handle(warderv1connect.NewLeaseServiceHandler(n, codec.HandlerOptions(1<<20)...))
 	mux.HandleFunc("/readyz", func(http.ResponseWriter, *http.Request) {})
@@ -176,7 +189,7 @@ func newNode(t *testing.T, ca *authority, answer http.HandlerFunc) *node {
 		n.add(r)
 		n.answer(w, r)
 	})
-	n.server = httptest.NewUnstartedServer(mux)
+	n.server = &httptest.Server{Listener: listener, Config: &http.Server{Handler: mux, ReadHeaderTimeout: patience}}
 	n.server.EnableHTTP2 = true
 	n.server.TLS = &tls.Config{
 		Certificates: []tls.Certificate{ca.issue(t, "spiffe://warder.test/node/n1")}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: ca.pool,
@@ -236,6 +249,9 @@ func (l *logLines) String() string {
 	return strings.Join(slices.Clone(l.lines), "\n")
 }
 
+// patience bounds everything that a test waits for. It is long, because the machine may be busy.
+const patience = 2 * time.Minute
+
 type running struct {
 	*agent.Agent
 	url  string
@@ -246,7 +262,13 @@ type running struct {
 // start starts an agent with a free port. It stops at the end of the test at the latest.
 func start(t *testing.T, ca *authority, configure func(*agent.Config), nodes ...*node) *running {
 	t.Helper()
+	return startOn(t, listenTCP(t), ca, configure, nodes...)
+}
+
+func startOn(t *testing.T, listener net.Listener, ca *authority, configure func(*agent.Config), nodes ...*node) *running {
+	t.Helper()
 	settings := client.Config{CA: ca.pool, TrustDomain: "warder.test", Certificate: client.StaticCertificate(ca.issue(t, identity)), Retry: client.Retry{Attempts: 2}}
+	settings.Timeout, settings.AttemptTimeout, settings.DialTimeout = patience, patience, patience
 	for _, n := range nodes {
 		settings.Endpoints = append(settings.Endpoints, n.server.URL)
 	}
@@ -261,8 +283,6 @@ func start(t *testing.T, ca *authority, configure func(*agent.Config), nodes ...
 		configure(&config)
 	}
 	a, err := agent.New(t.Context(), config)
-	must(t, err)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -283,7 +303,7 @@ func (r *running) send(t *testing.T, method, target, body string, header http.He
 	conn, err := net.Dial("tcp", strings.TrimPrefix(r.url, "http://"))
 	must(t, err)
 	defer conn.Close()
-	must(t, conn.SetDeadline(time.Now().Add(20*time.Second)))
+	must(t, conn.SetDeadline(time.Now().Add(patience)))
 	request, err := http.NewRequest(method, r.url, strings.NewReader(body))
 	must(t, err)
 	request.URL.Opaque = target

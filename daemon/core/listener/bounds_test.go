@@ -57,7 +57,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 				t.Error("a third connection is served")
 			}
 			open[0].Close()
-			deadline := time.Now().Add(10 * time.Second)
+			deadline := time.Now().Add(time.Minute)
 			for {
 				conn, err := tls.Dial("tcp", r.address, clientConfig())
 				if err == nil {
@@ -126,7 +126,7 @@ func TestMemoryIsBounded(t *testing.T) {
 		}
 		writer.Close()
 		<-first
-		for deadline := time.Now().Add(10 * time.Second); full(strings.NewReader(strings.Repeat("x", 60_000))); {
+		for deadline := time.Now().Add(time.Minute); full(strings.NewReader(strings.Repeat("x", 60_000))); {
 			if time.Now().After(deadline) {
 				t.Fatalf("http2 %v: the memory of a finished request is still counted", http2)
 			}
@@ -161,7 +161,7 @@ func TestFramesAreBounded(t *testing.T) {
 	if _, err := io.WriteString(conn, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"+settings+unknown); err != nil {
 		t.Fatal(err)
 	}
-	if err := conn.SetReadDeadline(time.Now().Add(4 * time.Second)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 	for head := make([]byte, 9); ; {

@@ -2,6 +2,7 @@ package listener_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -23,6 +24,7 @@ import (
 	"time"
 
 	"warder/daemon/core/listener"
+	"warder/internal/virtualtime"
 )
 
 func certificate(t testing.TB, name string) *tls.Certificate {
@@ -54,6 +56,13 @@ type running struct {
 
 func serve(t *testing.T, cfg listener.Config) *running {
 	t.Helper()
+	return serveOn(t, cfg, nil)
+}
+
+// serveOn accepts the API's connections from inner, or over TCP if inner is nil.
+func serveOn(t *testing.T, cfg listener.Config, inner net.Listener) *running {
+	t.Helper()
+	cfg.Limits.HeaderTimeout = cmp.Or(cfg.Limits.HeaderTimeout, time.Minute) // the machine may be busy
 	if cfg.Addresses == nil {
 		cfg.Addresses = []string{"127.0.0.1:0"}
 	}
@@ -71,6 +80,9 @@ func serve(t *testing.T, cfg listener.Config) *running {
 	log := &bytes.Buffer{}
 	cfg.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	g, err := listener.Open(cfg)
+	if err == nil && inner != nil {
+		err = g.ReplaceAPIListener(inner)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -316,52 +328,54 @@ func TestHealth(t *testing.T) {
 // TestRequestsCanFinishAtShutdown stops the server while it serves three requests. The short one is answered, the stream is ended, and
 // the one that never finishes is disconnected at the shutdown timeout.
 func TestRequestsCanFinishAtShutdown(t *testing.T) {
-	arrived, release := make(chan string, 3), make(chan struct{})
-	r := serve(t, listener.Config{
-		Limits: listener.Limits{ShutdownTimeout: 300 * time.Millisecond},
-		Stream: func(r *http.Request) bool { return r.URL.Path == "/stream" },
-		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			arrived <- r.URL.Path
-			switch r.URL.Path {
-			case "/stream":
-				<-r.Context().Done()
-			case "/short":
-				<-release
-			case "/stuck":
-				<-r.Context().Done()
-			}
-			_, _ = io.WriteString(w, "done")
-		}),
-	})
-	answers := map[string]chan string{}
-	for _, path := range []string{"/stream", "/short", "/stuck"} {
-		answers[path] = make(chan string, 1)
-		go func() {
-			resp, err := client(t, clientConfig(), false).Get("https://" + r.address + path)
-			if err != nil {
-				answers[path] <- "cut"
-				return
-			}
-			defer resp.Body.Close()
-			body, _ := io.ReadAll(resp.Body)
-			answers[path] <- string(body)
-		}()
-		<-arrived
-	}
-	stopped := make(chan error, 1)
-	go func() { stopped <- r.stop() }()
-	if got := <-answers["/stream"]; got != "done" {
-		t.Errorf("stream: %s", got)
-	}
-	close(release)
-	for path, want := range map[string]string{"/short": "done", "/stuck": "cut"} {
-		if got := <-answers[path]; got != want {
-			t.Errorf("%s: %s", path, got)
+	virtualtime.Test(t, func(t *testing.T) {
+		arrived, release := make(chan string, 3), make(chan struct{})
+		r := serveInMemory(t, listener.Config{
+			Limits: listener.Limits{ShutdownTimeout: 300 * time.Millisecond},
+			Stream: func(r *http.Request) bool { return r.URL.Path == "/stream" },
+			Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				arrived <- r.URL.Path
+				switch r.URL.Path {
+				case "/stream":
+					<-r.Context().Done()
+				case "/short":
+					<-release
+				case "/stuck":
+					<-r.Context().Done()
+				}
+				_, _ = io.WriteString(w, "done")
+			}),
+		})
+		answers := map[string]chan string{}
+		for _, path := range []string{"/stream", "/short", "/stuck"} {
+			answers[path] = make(chan string, 1)
+			go func() {
+				resp, err := r.client(t, false).Get("https://" + r.address + path)
+				if err != nil {
+					answers[path] <- "cut"
+					return
+				}
+				defer resp.Body.Close()
+				body, _ := io.ReadAll(resp.Body)
+				answers[path] <- string(body)
+			}()
+			<-arrived
 		}
-	}
-	if err := <-stopped; err != nil {
-		t.Error(err)
-	}
+		stopped := make(chan error, 1)
+		go func() { stopped <- r.stop() }()
+		if got := <-answers["/stream"]; got != "done" {
+			t.Errorf("stream: %s", got)
+		}
+		close(release)
+		for path, want := range map[string]string{"/short": "done", "/stuck": "cut"} {
+			if got := <-answers[path]; got != want {
+				t.Errorf("%s: %s", path, got)
+			}
+		}
+		if err := <-stopped; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestAnExpiredCertificateEndsItsConnection sends three requests. A client can present a renewed certificate only on a new connection.
