@@ -183,7 +183,7 @@ func (f *fake) serveSocket(t testing.TB, path string) {
 	t.Helper()
 	listener, err := net.Listen("unix", path)
 	must(t, err)
-	server := &http.Server{Handler: f.handler(t, true, f.audit), ReadHeaderTimeout: time.Second}
+	server := &http.Server{Handler: f.handler(t, true, f.audit), ReadHeaderTimeout: time.Minute}
 	done := make(chan struct{})
 	go func() { defer close(done); _ = server.Serve(listener) }()
 	t.Cleanup(func() { _ = server.Close(); <-done })

@@ -40,11 +40,9 @@ func notesAs(f *testnode.Fixture, name string) func(method, note string) error {
 	f.Check(err)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(authority)
-	c, err := client.Dial(client.Config{
-		Endpoints: []string{"https://" + f.Node.Config.API.Advertise}, CA: roots, TrustDomain: testnode.TrustDomain, Certificate: client.StaticCertificate(certificate), Timeout: testnode.Timeout,
+	c := testnode.Dial(f.T, client.Config{
+		Endpoints: []string{"https://" + f.Node.Config.API.Advertise}, CA: roots, TrustDomain: testnode.TrustDomain, Certificate: client.StaticCertificate(certificate),
 	})
-	f.Check(err)
-	f.T.Cleanup(c.Close)
 	return func(method, note string) error {
 		return client.Service(c, newNoteServiceClient)(client.Linearizable(f.T.Context()), method, &noteRequest{Namespace: "default", Name: note})
 	}

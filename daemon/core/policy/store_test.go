@@ -36,7 +36,7 @@ func start(t *testing.T, db *kv.DB, log *slog.Logger) *policy.Store {
 // eventually waits until ok returns true.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(time.Minute); !ok(); time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("this did not happen within 10 s: %s", what)
 		}

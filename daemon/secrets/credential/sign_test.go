@@ -128,7 +128,7 @@ func TestChangesOnOtherNodesRemoveSecretsFromMemory(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- f.Run(ctx) }()
 	use()
-	for deadline := time.Now().Add(20 * time.Second); f.Cached() != 0; time.Sleep(time.Millisecond) { // Run may miss changes that are made before it has started to watch
+	for deadline := time.Now().Add(time.Minute); f.Cached() != 0; time.Sleep(time.Millisecond) { // Run may miss changes that are made before it has started to watch
 		if _, err := elsewhere.Rotate(t.Context(), h, values("api_key", "k", "secret", "s"), 0, now()); err != nil || time.Now().After(deadline) {
 			t.Fatalf("the old secret is still in memory: %v", err)
 		}
@@ -154,7 +154,7 @@ func TestOnlyCachedSecretsSignQuickly(t *testing.T) {
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(time.Minute); !ok(); time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("this did not happen within 10 s: %s", what)
 		}

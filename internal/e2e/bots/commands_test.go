@@ -386,17 +386,8 @@ func TestBotCommands(t *testing.T) {
 
 // checkLeaseIsRevoked presents a lease with the certificate in a directory.
 func (u *user) checkLeaseIsRevoked(dir, lease string) {
-	file := func(name string) string { return filepath.Join(u.dir, dir, name) }
-	authority, err := os.ReadFile(file("ca.pem"))
-	must(u.t, err)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(authority)
-	c, err := client.Dial(client.Config{
-		Endpoints: []string{u.endpoint}, CA: roots, TrustDomain: testcluster.TrustDomain, Certificate: client.CertificateFiles(file("certificate.pem"), file("key.pem")), Timeout: patience,
-	})
-	must(u.t, err)
-	defer c.Close()
-	_, err = c.Leases.RenewLease(u.t.Context(), &warderv1.RenewLeaseRequest{Lease: lease, Ttl: durationpb.New(patience)})
+	c := u.dialBotIn(u.t, filepath.Join(u.dir, dir))
+	_, err := c.Leases.RenewLease(u.t.Context(), &warderv1.RenewLeaseRequest{Lease: lease, Ttl: durationpb.New(patience)})
 	if client.Reason(err) != warderv1.Reason_REASON_LEASE_REVOKED {
 		u.t.Errorf("the lease of the removed bot got %v", err)
 	}

@@ -2,7 +2,6 @@ package bots_test
 
 import (
 	"context"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -16,9 +15,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"warder/api/client"
 	"warder/daemon/exchange/wire"
-	"warder/internal/e2e/testcluster"
 	"warder/internal/stubexchange"
 )
 
@@ -55,17 +52,7 @@ func (u *user) addDerivBot(name, token, flags string, texts ...string) *derivBot
 	t := u.t
 	added := u.add(fmt.Sprintf("bot add %s --out DIR/%[1]s --exchange deriv --symbols R_100,frxEURUSD --budget 100 --field api_key=env:%s --field app_id=env:app_id %s",
 		name, token, flags), texts...)
-	file := func(base string) string { return filepath.Join(u.dir, name, base) }
-	authority, err := os.ReadFile(file("ca.pem"))
-	must(t, err)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(authority)
-	own := &fixture{proxy: u.proxy, caFile: u.caFile, operator: u.operator}
-	own.bot, err = client.Dial(client.Config{
-		Endpoints: []string{u.endpoint}, CA: roots, TrustDomain: testcluster.TrustDomain, Certificate: client.CertificateFiles(file("certificate.pem"), file("key.pem")), Timeout: patience,
-	})
-	must(t, err)
-	t.Cleanup(own.bot.Close)
+	own := &fixture{proxy: u.proxy, caFile: u.caFile, operator: u.operator, bot: u.dialBotIn(t, filepath.Join(u.dir, name))}
 	stub, lease := u.stubs["deriv"], added.Lease.Fields["api_key"]
 	s := &session{
 		fixture: own, exchange: &exchange{name: "deriv"}, t: t, stub: stub, credential: name, leaseFields: map[string][]byte{"api_key": []byte(lease)}, firstRequest: len(stub.Requests()),

@@ -119,6 +119,7 @@ func (f *fixture) startNode(t *testing.T) {
 		Node: "one", DataDir: t.TempDir(), TrustDomain: testcluster.TrustDomain, Dev: true, API: config.API{Listen: []string{testcluster.FreeAddress(t)}},
 		Cluster: config.Cluster{Listen: testcluster.FreeAddress(t)}, Metrics: config.Metrics{Listen: testcluster.FreeAddress(t)},
 		Brokers: config.Brokers{Proxy: f.proxy, CAFile: f.caFile, PrivateNetworks: f.private},
+		Limits:  config.Limits{HeaderTimeout: time.Minute}, Staleness: patience, // the machine may be busy
 	}.ValidateWithDefaults()
 	must(t, err)
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
@@ -140,8 +141,7 @@ func (f *fixture) startNode(t *testing.T) {
 	})
 	socket := filepath.Join(cfg.DataDir, "warder.sock")
 	retry(t, "the node has a socket", func() error { _, err := os.Stat(socket); return err })
-	local, err := client.Dial(client.Config{Endpoints: []string{"unix://" + socket}, Timeout: patience})
-	must(t, err)
+	local := dialPatiently(t, client.Config{Endpoints: []string{"unix://" + socket}})
 	defer local.Close()
 	key, csr, err := testcluster.NewKey()
 	must(t, err)
@@ -152,12 +152,9 @@ func (f *fixture) startNode(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(created.GetCaCertificatePem()))
 	dial := func(certificate *tls.Certificate) *client.Client {
-		c, err := client.Dial(client.Config{
-			Endpoints: []string{"https://" + cfg.API.Advertise}, CA: roots, TrustDomain: cfg.TrustDomain, Certificate: client.StaticCertificate(*certificate), Timeout: patience,
+		return dialPatiently(t, client.Config{
+			Endpoints: []string{"https://" + cfg.API.Advertise}, CA: roots, TrustDomain: cfg.TrustDomain, Certificate: client.StaticCertificate(*certificate),
 		})
-		must(t, err)
-		t.Cleanup(c.Close)
-		return c
 	}
 	certificate, err := testcluster.ParseCertificate(key, created.GetOperatorCertificatePem())
 	must(t, err)
@@ -165,6 +162,25 @@ func (f *fixture) startNode(t *testing.T) {
 	f.contextFile = writeContext(t, f.endpoint, created.GetCaCertificatePem(), created.GetOperatorCertificatePem(), certificate)
 	f.operator, f.dial = dial(certificate), dial
 	f.bot = dial(f.permitBot(t))
+}
+
+// dialPatiently returns a client whose time limits are all patience.
+func dialPatiently(t *testing.T, cfg client.Config) *client.Client {
+	t.Helper()
+	cfg.Timeout, cfg.AttemptTimeout, cfg.DialTimeout = patience, patience, patience
+	c, err := client.Dial(cfg)
+	must(t, err)
+	t.Cleanup(c.Close)
+	return c
+}
+
+// dialBotIn returns a client with the files that "warder bot add" has written.
+func (f *fixture) dialBotIn(t *testing.T, dir string) *client.Client {
+	t.Helper()
+	return dialPatiently(t, client.Config{
+		Endpoints: []string{f.endpoint}, CAFile: filepath.Join(dir, "ca.pem"), TrustDomain: testcluster.TrustDomain,
+		Certificate: client.CertificateFiles(filepath.Join(dir, "certificate.pem"), filepath.Join(dir, "key.pem")),
+	})
 }
 
 // botIdentity is the identity of the bots that the tests implement themselves.

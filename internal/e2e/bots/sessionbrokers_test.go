@@ -2,13 +2,9 @@ package bots_test
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -16,9 +12,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
 	"warder/internal/stubexchange"
 )
 
@@ -75,22 +69,6 @@ func newStakeBot(t *testing.T, f *fixture, e *exchange, broker *sessionBroker) *
 	b.leaseFields = map[string][]byte{"api_key": []byte(b.token)}
 	b.agent = b.startAgent()
 	return b
-}
-
-// dialBotIn returns a client with the files that "warder bot add" has written.
-func (f *fixture) dialBotIn(t *testing.T, dir string) *client.Client {
-	certificate, err := tls.LoadX509KeyPair(filepath.Join(dir, "certificate.pem"), filepath.Join(dir, "key.pem"))
-	must(t, err)
-	authority, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
-	must(t, err)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(authority)
-	c, err := client.Dial(client.Config{
-		Endpoints: []string{f.endpoint}, CA: roots, TrustDomain: testcluster.TrustDomain, Certificate: client.StaticCertificate(certificate), Timeout: patience,
-	})
-	must(t, err)
-	t.Cleanup(c.Close)
-	return c
 }
 
 // newKey ends the customer's session, and returns the flags that give a new one to a command.

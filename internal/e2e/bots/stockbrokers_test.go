@@ -3,7 +3,6 @@
 package bots_test
 
 import (
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,7 +19,6 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
-	"warder/internal/e2e/testcluster"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 )
@@ -53,17 +51,7 @@ func newStockBot(t *testing.T, name, base, flags string) *stockBot {
 	stub.Account(name).SetStrict()
 	u.run("policy delete bots --yes") // it permits every workload to use every credential
 	added := u.add(fmt.Sprintf("bot add trading/stocks --out DIR/stocks --exchange %s --field api_key=env:api_key --field account_id=env:account_id %s", name, flags), "!ccxt")
-	file := func(base string) string { return filepath.Join(u.dir, "stocks", base) }
-	authority, err := os.ReadFile(file("ca.pem"))
-	must(t, err)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(authority)
-	own := &fixture{proxy: u.proxy, caFile: u.caFile}
-	own.bot, err = client.Dial(client.Config{
-		Endpoints: []string{u.endpoint}, CA: roots, TrustDomain: testcluster.TrustDomain, Certificate: client.CertificateFiles(file("certificate.pem"), file("key.pem")), Timeout: patience,
-	})
-	must(t, err)
-	t.Cleanup(own.bot.Close)
+	own := &fixture{proxy: u.proxy, caFile: u.caFile, bot: u.dialBotIn(t, filepath.Join(u.dir, "stocks"))}
 	s := &session{fixture: own, exchange: &exchange{name: name}, t: t, leaseFields: map[string][]byte{"api_key": []byte(added.Lease.Fields["api_key"])}}
 	b := &stockBot{u, stub, stub.Account(name), s.startAgent(), added.Lease.Fields, base, http.Header{"Content-Type": {"application/json"}}}
 	t.Cleanup(func() { b.checkNoSecretSeen(name) })

@@ -100,14 +100,9 @@ func (n *Node) BotWith(t testing.TB, name, credential string) *Bot {
 // Dial returns a client with the caller's certificate.
 func (n *Node) Dial(t testing.TB, who Caller) *client.Client {
 	t.Helper()
-	c, err := client.Dial(client.Config{
+	return Dial(t, client.Config{
 		Endpoints: []string{"https://" + n.Config.API.Advertise}, CA: n.Roots, TrustDomain: TrustDomain, Certificate: client.StaticCertificate(*who.Certificate),
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	return c
 }
 
 // Sign returns a request as Binance's clients sign it, with all parameters in the query.

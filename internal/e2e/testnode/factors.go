@@ -67,13 +67,8 @@ func (n *Node) AddSecurityKey(t *testing.T, name string) func(challenge.Purpose)
 	}
 }
 
-func (n *Node) PersonClient(t *testing.T, certificate *tls.Certificate) *client.Client {
-	c, err := client.Dial(client.Config{
-		Endpoints: []string{"https://" + n.Config.API.Advertise}, CA: n.Roots, TrustDomain: TrustDomain, Certificate: client.StaticCertificate(*certificate), Timeout: Timeout,
-	})
-	FailOn(t, err)
-	t.Cleanup(c.Close)
-	return c
+func (n *Node) PersonClient(t testing.TB, certificate *tls.Certificate) *client.Client {
+	return n.Dial(t, Caller{Certificate: certificate})
 }
 
 func TryFactor(t *testing.T, c *client.Client, proof *warderv1.FactorProof, csr []byte) error {

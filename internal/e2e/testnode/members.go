@@ -31,15 +31,18 @@ func (n *Node) Seal(t *testing.T) {
 	}
 }
 
-// memberRoundTrip lets a leader stay the leader while a busy machine delays its heartbeats for seconds. With the default, it steps down
+// memberRoundTrip lets a leader stay the leader while a busy machine delays its heartbeats for five seconds. With the default, it steps down
 // after 330 ms, and the outcome of a change is then unknown. Single nodes keep the default, because it elects them sooner.
-const memberRoundTrip = 250 * time.Millisecond
+const memberRoundTrip = 500 * time.Millisecond
+
+// memberStaleness outlasts such a delay. It is shorter than Timeout, because tests wait for it to pass after they have cut a member off.
+const memberStaleness = 15 * time.Second
 
 // NewMember is like New, for a cluster of several nodes.
 func NewMember(t *testing.T, name string) *Node {
 	t.Helper()
 	n := New(t, name)
-	n.Config.Cluster.RoundTrip = memberRoundTrip
+	n.Config.Cluster.RoundTrip, n.Config.Staleness = memberRoundTrip, memberStaleness
 	return n
 }
 

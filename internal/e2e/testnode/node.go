@@ -113,7 +113,7 @@ func New(t testing.TB, name string) *Node {
 	cfg, err := config.Config{
 		Node: name, DataDir: t.TempDir(), TrustDomain: TrustDomain, Dev: true, API: config.API{Listen: []string{NewAddress()}},
 		Cluster: config.Cluster{Listen: NewAddress()}, Metrics: config.Metrics{Listen: NewAddress()},
-		Limits:  config.Limits{ConnectionsPerAddress: 1024},
+		Limits: config.Limits{ConnectionsPerAddress: 1024, HeaderTimeout: Timeout}, Staleness: Timeout,
 		Brokers: config.Brokers{Proxy: NewAddress()}, // nothing listens there, so no request reaches a real broker
 	}.ValidateWithDefaults()
 	if err != nil {
@@ -176,12 +176,17 @@ func (n *Node) SocketClient(t testing.TB) *client.Client {
 		}
 		time.Sleep(time.Millisecond) // the daemon signals this to nobody
 	}
-	local, err := client.Dial(client.Config{Endpoints: []string{"unix://" + socket}, Timeout: Timeout})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(local.Close)
-	return local
+	return Dial(t, client.Config{Endpoints: []string{"unix://" + socket}})
+}
+
+// Dial returns a client whose time limits are all [Timeout]. The test closes it at its end.
+func Dial(t testing.TB, cfg client.Config) *client.Client {
+	t.Helper()
+	cfg.Timeout, cfg.AttemptTimeout, cfg.DialTimeout = Timeout, Timeout, Timeout
+	c, err := client.Dial(cfg)
+	FailOn(t, err)
+	t.Cleanup(c.Close)
+	return c
 }
 
 func (n *Node) InitCluster(t testing.TB) {
@@ -206,14 +211,7 @@ func (n *Node) TryInitCluster(t testing.TB) error {
 		t.Fatal("the CA certificate does not parse")
 	}
 	n.Operator = n.Caller(t, CertificateOf(t, answer.GetOperatorCertificatePem(), key))
-	n.Client, err = client.Dial(client.Config{
-		Endpoints: []string{"https://" + n.Config.API.Advertise}, CA: n.Roots, TrustDomain: TrustDomain,
-		Certificate: client.StaticCertificate(*n.Operator.Certificate),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(n.Client.Close)
+	n.Client = n.Dial(t, n.Operator)
 	return nil
 }
 

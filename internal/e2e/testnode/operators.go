@@ -36,14 +36,7 @@ func (n *Node) CreateOperator(t testing.TB, by Operator, namespace, name string,
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := client.Dial(client.Config{
-		Endpoints: []string{"https://" + n.Config.API.Advertise}, CA: n.Roots, TrustDomain: TrustDomain, Timeout: Timeout,
-		Certificate: client.StaticCertificate(*CertificateOf(t, made.GetCertificate().GetChainPem(), key)),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(own.Close)
+	own := n.PersonClient(t, CertificateOf(t, made.GetCertificate().GetChainPem(), key))
 	return Operator{own, made.GetIdentity().GetPrincipal()}
 }
 

@@ -151,7 +151,7 @@ func newNodeFor(t testing.TB, setting, version string) *node {
 	if _, n.lease, err = leases.Issue(request, must(profiles.Get("fix"))); err != nil {
 		t.Fatal(err)
 	}
-	n.client = must(client.Dial(client.Config{Endpoints: []string{server.URL}, CA: roots}))
+	n.client = must(client.Dial(client.Config{Endpoints: []string{server.URL}, CA: roots, DialTimeout: patience}))
 	t.Cleanup(n.client.Close)
 	return n
 }
