@@ -17,7 +17,7 @@ const module = "warder"
 
 // The patterns match the paths of packages within the module.
 const (
-	testPackages    = `.*test|.*/testcluster|internal/e2e(/.*)?|hsm/wycheproof|internal/(stub.*|softtpm|virtualtime)`
+	testPackages    = `.*test|.*/testcluster|internal/e2e(/.*)?|hsm/wycheproof|internal/(stub.*|memnet|softtpm|virtualtime)`
 	programPackages = `cli/(warder|manpages)(/.*)?|deploy/.*` // they put the parts together
 	productPackages = `daemon/[a-z]+`                         // they have the constructors and the services
 	frontEnds       = `daemon/(core/(rpc|feature)|signin/oauth|trading/gateway/(rest|websocket|fix))`
