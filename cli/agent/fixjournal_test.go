@@ -47,7 +47,10 @@ func TestTheJournalOutlastsTheAgent(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		ca, dir, sessions := newAuthority(t), t.TempDir(), make(chan []string, 1)
 		n := newNodeOn(t, memnet.Listen(), ca, sendingNode(sessions))
-		newAgent := func() *memnet.Listener { return startVirtualFIX(t, ca, dir, n) }
+		newAgent := func() *memnet.Listener {
+			listener, _ := startVirtualFIX(t, ca, dir, n)
+			return listener
+		}
 		listener, returning := newAgent(), fixMessage("35=A|49=BOT|56=VENUE|34=31|108=30|553="+lease)
 		// session returns the bot's messages, and checks the position that the node has got.
 		session := func(first []byte, position string, messages ...string) (got []string) {
@@ -118,6 +121,7 @@ type returningBot struct {
 	sessions chan []string
 	holds    chan func() // the node calls one before its next answer
 	listener *memnet.Listener
+	log      *logLines
 	dir      string
 	lease    string
 	conn     *memnet.Conn
@@ -134,7 +138,7 @@ func newReturningBot(t *testing.T) *returningBot {
 		}
 		sendingNode(b.sessions)(w, r)
 	})
-	b.listener = startVirtualFIX(t, ca, b.dir, b.node)
+	b.listener, b.log = startVirtualFIX(t, ca, b.dir, b.node)
 	b.logOn("1", "1 35=A|34=1", "2 35=8|34=2|52=then|17=fill")
 	b.expect("35=A", "17=fill")
 	b.leave()
@@ -327,6 +331,9 @@ func TestANewLeaseTakesOverTheJournalOfItsCredential(t *testing.T) {
 		b.node.server.Close()
 		if got := converseOn(t, dialVirtual(t, b.listener), fixMessage("35=A|49=BOT|56=VENUE|34=50|108=30|553="+b.lease)); got != "" {
 			t.Errorf("without a node, the engine gets %q, which it would take for a report that it lacks", got)
+		}
+		if !strings.Contains(b.log.String(), "gets no reports of an earlier one") {
+			t.Errorf("the log does not say that reports can be missing:\n%s", b.log)
 		}
 	})
 }

@@ -52,7 +52,10 @@ func (l *fixListener) findEarlier(ctx context.Context, key fixSessionKey, logon 
 	}
 	asking, cancel := context.WithTimeout(ctx, credentialWait)
 	defer cancel()
-	credential, _ := l.leases.credentialOf(asking, key.lease) // the Logon shows what is wrong
+	credential, err := l.leases.credentialOf(asking, key.lease)
+	if err != nil { // the Logon goes on, because a node without quorum can still pass exits
+		l.log("the new lease gets no reports of an earlier one, so check your orders; no node has named its credential: %s", messageWithHint(err))
+	}
 	path, isFound := latest[l.sessionName(key, credential)]
 	if !isFound {
 		return nil

@@ -14,8 +14,8 @@ import (
 	"warder/internal/memnet"
 )
 
-// startVirtualFIX starts an agent without sockets, and returns its listener for FIX. The node must listen in memory too.
-func startVirtualFIX(t *testing.T, ca *authority, dir string, n *node) *memnet.Listener {
+// startVirtualFIX starts an agent without sockets, and returns its listener for FIX and its log. The node must listen in memory too.
+func startVirtualFIX(t *testing.T, ca *authority, dir string, n *node) (*memnet.Listener, *logLines) {
 	t.Helper()
 	a := startOn(t, memnet.Listen(), ca, func(c *agent.Config) {
 		c.Dir, c.AnyUser = dir, true // only a socket has a user
@@ -23,7 +23,7 @@ func startVirtualFIX(t *testing.T, ca *authority, dir string, n *node) *memnet.L
 	}, n)
 	listener := memnet.Listen()
 	a.serveFIX(t, listener, false)
-	return listener
+	return listener, a.log
 }
 
 // dialInMemory replaces a client's dialers, which know only TCP.
