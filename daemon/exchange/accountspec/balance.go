@@ -169,12 +169,14 @@ type FlowSpec struct {
 	ID expr.Expression `yaml:"id"`
 	// NotOutflow marks a negative entry that is no withdrawal or transfer, such as one side of a conversion.
 	NotOutflow expr.Expression `yaml:"not_outflow"`
+	// IsFee marks a positive entry that stands for a fee in a coin that the equity lacks.
+	IsFee expr.Expression `yaml:"is_fee"`
 }
 
 func (s *FlowSpec) compile(sc *accountScope) error {
 	s.Request.stopAtOlderRows(&s.Time)
 	return errors.Join(s.Request.compile(sc, listOfRows, "since_ms", "since_s", "since_iso"), sc.Compile(&s.Asset, expr.Text),
-		sc.Compile(&s.Amount, expr.Text), sc.CompileAll(expr.Text, &s.Time, &s.Booked, &s.ID), sc.CompileAll(expr.Bool, &s.Skip, &s.NotOutflow))
+		sc.Compile(&s.Amount, expr.Text), sc.CompileAll(expr.Text, &s.Time, &s.Booked, &s.ID), sc.CompileAll(expr.Bool, &s.Skip, &s.NotOutflow, &s.IsFee))
 }
 
 // Read returns the flows in the rows, for a request with these arguments. It rounds up, so that no loss looks too small.
@@ -187,7 +189,7 @@ func (s *FlowSpec) Read(rows []expr.Row, a Arguments) (flows []trade.Flow, err e
 		if at := r.Time("time", &s.Time); !at.IsZero() && at.Before(a.Since) {
 			continue
 		}
-		flow := trade.Flow{Asset: r.Text(&s.Asset), Amount: trade.RoundUp(r.Exact("amount", &s.Amount, true))}
+		flow := trade.Flow{Asset: r.Text(&s.Asset), Amount: trade.RoundUp(r.Exact("amount", &s.Amount, true)), IsFee: r.IsTrue(&s.IsFee)}
 		if !wire.IsSafeIdentifier(flow.Asset) {
 			flow.Asset = trade.UnknownAsset
 		}

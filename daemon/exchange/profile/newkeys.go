@@ -20,7 +20,7 @@ var keysOf040 = []string{
 	"account.orders.answer.children", "account.orders.cancel_answer.children", "account.unfilled.cancel_answer.children",
 	"account.closing.lots.also", "account.closing.lots.status", "account.closing.lots.max_value", "account.closing.lots.max_limit_qty",
 	"account.closing.lots.max_limit_value", "account.closing.lots.band", "clients.mcp_server",
-	"endpoints.scope", "sockets.messages.scope", "fix.messages.scope",
+	"endpoints.scope", "sockets.messages.scope", "fix.messages.scope", "account.**.is_fee",
 }
 
 // keysOf030 need the feature [version.ProfileKeys].

@@ -92,6 +92,7 @@ const UnknownAsset = "an unknown asset"
 type Flow struct {
 	Asset  string
 	Amount money.Amount // negative if it left the account
+	IsFee  bool         // it was paid in a coin that the equity lacks, so the equity never shows it
 }
 
 // Placement is what a broker's answer says about the order of a request.

@@ -1554,6 +1554,7 @@ account:
       flows:
         - request: {url: "https://fapi.binance.com/fapi/v1/income?startTime={since_ms}&limit=1000", limit: 1000, next_page: {number: page}, no_access: *no_right}
           # The equity lacks BNB. So a fee in it counts as a deposit that is gone at once.
+          is_fee: is('/asset', 'BNB')
           asset: if(is('/asset', 'BNB'), 'BNB', 'USD')
           amount: if(is('/asset', 'BNB'), neg(number('/income')), number('/income'))
           id: field('/tranId')

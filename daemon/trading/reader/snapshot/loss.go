@@ -117,7 +117,10 @@ func (g *reading) sumFlows(ctx context.Context, filter account.Filter, since tim
 				value, err = book.Scale(v.Dollars, flow.Amount, v.Amount), nil
 			}
 			if err == nil {
-				sum.Inflow, sum.Moved[flow.Asset] = sum.Inflow.Add(value), sum.Moved[flow.Asset].Add(flow.Amount)
+				sum.Inflow = sum.Inflow.Add(value)
+				if !flow.IsFee {
+					sum.Moved[flow.Asset] = sum.Moved[flow.Asset].Add(flow.Amount)
+				}
 				continue
 			}
 			if flow.Amount.Sign() > 0 && (ctx.Err() != nil || !g.Before.Formats.Balances) { // the inflow could hide a loss

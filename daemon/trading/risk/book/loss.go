@@ -38,7 +38,7 @@ type Day struct {
 // Flows sums up deposits, withdrawals and transfers.
 type Flows struct {
 	Inflow money.Amount `json:"inflow,omitzero"` // in dollars, at the present prices
-	// Unpriced has the deposits that Inflow lacks, and Moved has the net amounts that it includes. Both are by asset.
+	// Unpriced has the deposits that Inflow lacks, and Moved has the net amounts of its transfers. Both are by asset.
 	Unpriced map[string]money.Amount `json:"unpriced,omitempty"`
 	Moved    map[string]money.Amount `json:"moved,omitempty"`
 }
