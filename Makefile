@@ -6,7 +6,9 @@ SHELL       := /usr/bin/env bash
 BUILD := .build
 BIN   := $(CURDIR)/$(BUILD)/bin
 # With the same flags, all go commands share one build cache. Only a debugger needs DWARF; for one, run `go build` yourself.
-export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false
+# Warder's own packages compile a quarter faster without inlining. Releases and the targets below keep it, for speed: the last flag wins.
+export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-gcflags=warder/...=-dwarf=false -l'
+bench benchmarks simulate race race-long: GOFLAGS += -gcflags=all=-dwarf=false
 # The versions of all tools. They are built from source.
 BUF            := github.com/bufbuild/buf/cmd/buf@v1.75.0
 PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
@@ -61,7 +63,7 @@ internal/e2e/clients/node_modules/.package-lock.json: internal/e2e/clients/packa
 	npm ci --prefix internal/e2e/clients --ignore-scripts --no-audit --no-fund
 	@touch $@
 
-build: ## build .build/warder
+build: ## build .build/warder for trials and tests; `make release` builds the faster program
 	@mkdir -p $(BUILD)
 	@deploy/build-program $(BUILD)/warder ./cli/warder
 

@@ -20,7 +20,7 @@ type target struct {
 func fullTarget(arch string) target {
 	cc := map[string]string{"amd64": "x86_64-linux-gnu-gcc", "arm64": "aarch64-linux-gnu-gcc"}[arch]
 	if arch == runtime.GOARCH {
-		cc = "gcc" // the same compiler; under this name, Go finds the results of "make build" in its cache
+		cc = "gcc" // the same compiler; under this name, Go finds the libraries of "make build" in its cache
 	}
 	return target{"warder", "linux", arch, cc}
 }
