@@ -119,7 +119,8 @@ func (in *installer) describe(t *output.Table, r result, node string) {
 			"Copy it and your ca.pem to this machine, and run here:\n" +
 			"  sudo warder operator join --join-token @join-token --ca ca.pem --endpoint https://ADDRESS:8443\n\n" +
 			"To restore a backup instead, copy the backups into " + backupDir + ", make the user warder their owner, and run:\n" +
-			"  sudo warder recovery run --from " + backupDir + " --share FILE --share FILE\n")
+			"  sudo warder recovery run --from " + backupDir + " --share FILE --share FILE\n" +
+			"If your operator's key was lost too, continue with docs/operate/one-machine.md.\n")
 		return
 	}
 	if r.Shares != "" {

@@ -55,10 +55,26 @@ func TestOneMachine(t *testing.T) {
 	const page = "docs/operate/one-machine.md"
 	build, _, _ := strings.Cut(shellBlocks(t, "README.md", "Install")[0], "\n")
 	run(t, "env", "--chdir", source, "sh", "-c", build)
+	restore := shellBlocks(t, page, "Restore on a new machine")
 	release{dir: absolute(t, source+"/.build/release")}.runScript(t, "debian.sh", map[string]string{
 		"guest.sh": readFile(t, "testdata/setup-guest.sh"), "install.sh": shellBlocks(t, page, "Set it up")[0],
 		"program.sh": strings.Join(shellBlocks(t, page, "Run a program with its secrets"), ""),
+		"restore.sh": strings.Join(restore, ""), "administrator.sh": restore[2],
+		"service.sh": serviceScript(t),
 	})
+}
+
+// serviceScript returns a script that runs its arguments as the service web, with the settings that the guide to secrets recommends.
+func serviceScript(t *testing.T) string {
+	t.Helper()
+	const page = "docs/guides/secrets.md"
+	_, recipe, _ := strings.Cut(readFile(t, source+"/"+page), "**In a systemd service**")
+	recipe, _, _ = strings.Cut(recipe, "\n#")
+	settings := regexp.MustCompile(`\w+=[\w-]+`).FindAllString(recipe, -1)
+	if len(settings) == 0 {
+		t.Fatalf("%s has no settings for a systemd service", page)
+	}
+	return `systemd-run --unit web --uid web --property ` + strings.Join(settings, " --property ") + ` "$@"`
 }
 
 // testOneFile checks that a file that is built alone is the same as in the whole release.
