@@ -49,7 +49,8 @@ func (r *Reader) AmendedEntry(ctx context.Context, change *trade.OrderFacts) (re
 		stop.Side, stop.Market, stop.Kind = trade.OppositeSide(old.Side), old.Market, old.Kind
 	}
 	isCloser := result.Price != old.Price && (old.Price.IsZero() || old.Price.Less(result.Price) == (old.Side == "buy"))
-	addsRisk = old.Qty.Less(result.Qty) || isCloser || len(change.Attached) > 0
+	grows := old.Qty.Less(result.Qty) || old.Qty.Mul(old.Price).Less(result.Qty.Mul(result.Price)) // a sale's value rises with its price
+	addsRisk = grows || isCloser || len(change.Attached) > 0
 	return result, addsRisk, change.Trigger == "" && (old.Trigger == "" || !addsRisk) // another amendment could move the trigger meanwhile
 }
 

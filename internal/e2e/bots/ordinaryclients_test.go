@@ -140,6 +140,28 @@ func TestAmendmentOfAFuturesEntryPassesIfItAddsNoRisk(t *testing.T) {
 	})
 }
 
+func TestAHigherPriceMakesAShortEntryGrow(t *testing.T) {
+	t.Parallel()
+	inMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
+		ask := func(value, factor float64) order {
+			price := w.account.Price(w.instrument) * factor
+			return w.newOrder(engine.Sell, roundQuantity(value/w.instrument.Value(1, price), w.instrument), price)
+		}
+		placed := w.mustPlace(bidding, w.Entry, ask(600, 1.02))
+		amend := func(change order, want gateway.Outcome) {
+			t.Helper()
+			time.Sleep(20 * time.Second)
+			change.existing = placed
+			if reply := w.send(w.Amend, change); reply.outcome != want {
+				t.Errorf("the change to %+v has got %+v", change, reply)
+			}
+		}
+		amend(ask(2000, 4), gateway.Refused)
+		w.haltEntries()
+		amend(ask(500, 1.04), gateway.Answered)
+	})
+}
+
 // freqtrade cancels its stop, sets the leverage, and places the next stop only if that has worked.
 func TestRefusedStepBeforeAStopIsABlockedExit(t *testing.T) {
 	t.Parallel()
