@@ -68,7 +68,8 @@ func (p *remainder) putBack(ctx context.Context, stops bool) {
 			}
 		}
 	}
-	if p.has(func(x *exit) bool { return x.isStop == stops && x.state == unclear && x.wasSent }) {
+	isUnclear := p.has(func(x *exit) bool { return x.isStop == stops && x.state == unclear && x.wasSent })
+	if isUnclear && !p.review(ctx) && sleep(ctx, rateWindow) { // the earlier readings can have used up the exchange's rate
 		p.review(ctx)
 	}
 }
@@ -145,10 +146,10 @@ func (p *remainder) checkDirection(ctx context.Context, x *exit) error {
 }
 
 // review compares the exits with the exchange's lists. Without an answer, it changes nothing.
-func (p *remainder) review(ctx context.Context) {
+func (p *remainder) review(ctx context.Context) (isAnswered bool) {
 	orders, err := p.list(ctx)
 	if err != nil {
-		return
+		return false
 	}
 	for _, x := range filter(p.all, func(x *exit) bool { return x.state != back }) {
 		at := slices.IndexFunc(orders, func(o account.Open) bool { return p.isReplacement(o, x) })
@@ -167,6 +168,7 @@ func (p *remainder) review(ctx context.Context) {
 	for _, o := range filter(orders, p.isOwn) {
 		p.open = append(p.open, p.classify(ctx, o, p.Last))
 	}
+	return true
 }
 
 // isReplacement reports whether an open order is the one that was sent for an exit. Not every order has a client ID.
