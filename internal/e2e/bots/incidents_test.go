@@ -78,13 +78,13 @@ func TestAStopThatFiresAfterARestartRaisesNoAlert(t *testing.T) {
 	for _, m := range markets {
 		t.Run(m.title, func(t *testing.T) {
 			withNewBot(t, m, func(w *twin) {
-				w.run(enter, time.Minute)
-				w.run(moveStop, 3*time.Minute)
+				w.live(enter, time.Minute)
+				w.live(moveStop, 3*time.Minute)
 				w.node.stop()
 				market, coin := w.stub.Market(), w.instrument.Base
 				market.SetAssetPrice(coin, market.AssetPrice(coin)*0.957)
 				w.node.start()
-				if w.run(hold, foreignOrderDelay); w.amount > 0 {
+				if w.live(hold, foreignOrderDelay); w.amount > 0 {
 					w.t.Fatalf("the stop has not fired: %q", w.failures)
 				}
 				w.wantAlerts()
