@@ -184,7 +184,7 @@ alerts: deps $(BIN)/promtool ## test the alert rules, and check the dashboard's 
 fuzz: ## run every fuzz target for a few seconds
 	deploy/fuzz $(FUZZTIME)
 
-E2E := WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) -tags e2e -count 1 -timeout 25m
+E2E := WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) -tags e2e -count 1 -timeout 60m
 # With a crash of the leader, these tests cover signin, secrets, trading and exchange, devices, alerts, and the console.
 SMOKE := TestPeopleSignInWithFactors|TestProgramsGetTheirSecrets|TestTutorial|TestFIXWithQuickFIXGo
 SMOKE := $(SMOKE)|TestPagesAboutDevices|TestAReachedLossLimitSendsANotification|TestConsole
