@@ -50,6 +50,7 @@ var storedByFeature = map[string][]string{
 	version.Release040: {
 		`database "history".*"former_passwords"`, `database-role "addresses"`, `database-user "program"`,
 		`device-profile "ip_addresses".*"server_cas"`, `device-ca "trusted_until"`, `device-entry "token_round"`, `device-enrolment "round"`,
+		`trading-account "lag".*"total":{"result".*"cash":{"asset"`,
 		`trading-limit "bound_market_entries"`, `trading-limit "max_drawdown"`, `notify-receiver "bot"`, `policy "for_workloads"`,
 		`trading-limit "approve_above".*"no_repeats".*"no_account_modes"`, `trading-entries "until"`, `approval "entry"`,
 		`policy vault_path`, `credential-deleted "path"`, `entry ml-dsa-44`,

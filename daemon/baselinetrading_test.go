@@ -123,18 +123,18 @@ func createBaselineBot(t *testing.T, n *testnode.Node, name, profile, settings s
 	}
 }
 
-// createBaselineJournal stores a day's result, a fill, and an open stop.
+// createBaselineJournal stores a day's result, a drawdown, a fill, and an open stop.
 func createBaselineJournal(t *testing.T, n *testnode.Node) []recordedCall {
 	const name = `"namespace":"default","name":"journal"`
 	const request = `{` + name + `}`
-	order := createBaselineBot(t, n, "journal", "binance", `"markets":["spot"],"maxDailyLoss":"500","approveAbove":"1000","noRepeats":true`)
+	order := createBaselineBot(t, n, "journal", "binance", `"markets":["spot"],"maxPosition":"5000","maxDailyLoss":"500","maxDrawdown":"2500","approveAbove":"1000","noRepeats":true,"noAccountModes":true`)
 	order(testnode.LimitOrder, gateway.Answered)
 	awaitAccount(t, n, name, "quantity:0.000999")
 	order("symbol=BTCUSDT&side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&quantity=0.0009&price=40000&stopPrice=41000", gateway.Answered)
 	awaitAccount(t, n, name, "inOpenSales:0.0009")
 	day := n.CallJSON(t, "JournalService/GetResults", request)["days"].([]any)[0].(map[string]any)
 	return []recordedCall{
-		readAccount(t, n, name, "coins"), readBack(t, n, "JournalService/ListFills", request, "notCovered"),
+		readAccount(t, n, name, "coins", "drawdown"), readBack(t, n, "JournalService/ListFills", request, "notCovered"),
 		{"JournalService/GetResults", request, map[string]any{"days": []any{map[string]any{"date": day["date"], "since": day["since"]}}}},
 	}
 }
