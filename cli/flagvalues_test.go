@@ -144,6 +144,7 @@ func TestHelpRefusesWordsThatItDoesNotKnow(t *testing.T) {
 
 func TestHelpShowsTheManual(t *testing.T) {
 	for command, want := range map[string]string{
+		"help firmware": "warder help guides/firmware", "help audit": "warder help operate/audit",
 		"help limits": "## A bot can always get out", "help docs/reference/limits.md": "# Limits of size and rate", "help topics": "operate/install",
 		"help apply": "Usage:", "help guides/apply": "```", "help bot add grid": "--budget", "bot add grid --help": "--budget",
 	} {

@@ -1,7 +1,9 @@
 package command
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 	"slices"
@@ -27,7 +29,7 @@ func newHelpCmd() *cobra.Command {
 			cmd, rest, _ := help.Root().Find(args) // every command has Args, so Find does not fail
 			if len(rest) == 0 || cmd.HasParent() && checkSubcommand(cmd, rest) == nil {
 				cmd.InitDefaultHelpFlag()
-				return cmd.Help()
+				return errors.Join(cmd.Help(), namePages(help.OutOrStdout(), strings.Join(args, " ")))
 			}
 			text, isPage := readTopic(strings.Join(args, " "))
 			if isPage {
@@ -41,6 +43,18 @@ func newHelpCmd() *cobra.Command {
 		},
 		ValidArgsFunction: completeTopic,
 	}
+}
+
+// namePages points to the pages that have the name of a command.
+func namePages(out io.Writer, name string) error {
+	var text string
+	for _, topic := range topics() {
+		if path.Base(topic) == name {
+			text += fmt.Sprintf("\nThe manual has more: warder help %s\n", topic)
+		}
+	}
+	_, err := io.WriteString(out, text)
+	return err
 }
 
 // readTopic returns a page such as "limits", "reference/limits" or "docs/reference/limits.md", or the list of all pages.
