@@ -48,7 +48,7 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
 
   positions          B, long and short each   price of an order  at most 5 % worse than the market's
   one order          1.1 B                    leverage           3
-  orders in a day    20 B                     borrowing          only for --markets margin
+  daily turnover     20 B                     borrowing          only for --markets margin
   loss in a day      B / 5
 
 Only a maximum drawdown ends a slow loss. At a terminal, the command proposes B / 2; otherwise add --max-drawdown.
