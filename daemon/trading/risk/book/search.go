@@ -167,6 +167,10 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 		if isProved { // the holder takes over the ID that this order has held
 			holder.BatchID, o.BatchID = o.BatchID, ""
 		}
+		isDearer := o.IsLimited && o.isPurchase() && !candidate.AtMarket && o.Value.Less(candidate.Notional)
+		if isDearer { // it is another order of that size, whose value this one has not taken from the turnover
+			o.Value, o.HasRefund = candidate.Notional, false
+		}
 		o.ID, o.List = candidate.ID, cmp.Or(candidate.List, o.List)
 		b.advance(o, &candidate, now)
 		break
