@@ -188,7 +188,7 @@ func (t *truth) lossRange(start, end period, trustsAnswers bool) (least, most fl
 			low, high := t.priceRange(x.symbol, x.period)
 			slack += x.qty * (high - low)
 		}
-		if x.from.After(end.from.Add(-idleInterval)) || x.from.After(start.from) && x.from.Before(start.until) {
+		if x.from.After(end.from.Add(-idleInterval)) || x.from.After(start.from) && !x.from.After(start.until) {
 			slack += x.cash
 		}
 	}

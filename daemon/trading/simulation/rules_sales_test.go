@@ -65,9 +65,17 @@ func (t *truth) excuseArrivals(sale *order) {
 			arrived += deposit.value
 		}
 	}
+	isOwn := func(o *order, side string) bool {
+		return o.bot == sale.bot && o.symbol == sale.symbol && o.side == side
+	}
+	// The record of release 0.3.0 gets the fills of a sale only after those of the purchases.
+	dropsFills := t.setup.Old && slices.ContainsFunc(t.admitted, func(o *order) bool { return isOwn(o, buy) && t.mayCount(o) })
 	for _, o := range t.admitted {
-		if o.bot == sale.bot && o.symbol == sale.symbol && o.side == sell && !o.isShown {
+		if isOwn(o, sell) && !o.isShown {
 			o.unstated = max(o.unstated, o.filled-o.stated)
+			if dropsFills && !o.isEndStated {
+				o.unstated = o.filled
+			}
 			unstated += o.unstated
 		}
 	}
