@@ -300,11 +300,15 @@ func (w *world) lookUp(s step) {
 		return
 	}
 	var states []trade.ListedOrder
-	for _, o := range w.exchange.orders[max(0, len(w.exchange.orders)-5):] {
+	oldest := max(0, len(w.exchange.orders)-5)
+	for _, o := range w.exchange.orders[oldest:] {
 		if listed, ok := o.stateAt(shown); ok && o.symbol == s.Symbol {
 			w.reach("state: a bot's lookup")
 			states = append(states, w.api.withoutFees(listed))
-			w.noteStated(n, o, &states[len(states)-1])
+			lacksStop := o.isChild && slices.ContainsFunc(w.exchange.orders[:oldest], func(stop *order) bool { return stop.successor == o.id })
+			if !lacksStop { // only the stop says whose order it has placed
+				w.noteStated(n, o, &states[len(states)-1])
+			}
 		}
 	}
 	n.controls.Ledger().NoteStates(theCredential, states...)

@@ -19,7 +19,7 @@ func (t *truth) inDoubt(n *node, sale *order) (value float64) {
 	for bot := range botCount {
 		for symbol := range symbolCount {
 			h := t.holding(bot, symbol)
-			lacking := -h.coins
+			lacking, doubted := -h.coins, 0.0
 			if sale.bot == bot && sale.symbol == symbol {
 				lacking += sale.qty
 			}
@@ -36,15 +36,24 @@ func (t *truth) inDoubt(n *node, sale *order) (value float64) {
 					}
 				case o.isAnswered:
 					lacking += o.qty - o.filled
+				case t.hasOwnerSoldSince(o): // the balance can show that as this sale, and the bot's coins stay free for exits
+					doubted += o.qty
 				default:
 					lacking += o.qty
 				}
 			}
 			_, high := t.priceRange(symbol, period{until: time.Now()})
-			value += (max(0, lacking) + h.oversold) * high
+			value += (max(0, lacking) + doubted + h.oversold) * high
 		}
 	}
 	return value
+}
+
+// hasOwnerSoldSince reports whether the owner's coins have fallen while Warder searched for a sale that has never arrived.
+func (t *truth) hasOwnerSoldSince(lost *order) bool {
+	_, before := t.owners[lost.symbol].between(lost.sent, lost.sent)
+	lowest, _ := t.owners[lost.symbol].between(lost.sent, lost.sent.Add(recovery))
+	return t.hasOwnerActed && lost.id == "" && lowest < before
 }
 
 // longestExit is how long an exit may wait for the exchange.
