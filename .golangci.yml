@@ -50,13 +50,13 @@ linters:
     generated: strict
     rules:
       # Tests may ignore errors of their clean-up.
-      - path: _test\.go|internal/e2e/testnode/
+      - path: _test\.go|internal/testkit/testnode/
         linters: [errcheck, containedctx, unparam, bodyclose, misspell]
       # These tests use deprecated names on purpose.
       - path: deprecated_test\.go
         text: SA1019
       # These packages wrap synctest.Test and rapid.Check.
-      - path: internal/(virtualtime|seedtest)/
+      - path: internal/testkit/(virtualtime|seedtest)/
         linters: [forbidigo]
       # Closing a file that was only read loses no data.
       - source: "defer .*\\.Close\\(\\)"

@@ -78,7 +78,7 @@ site: ## build the manual as a site with search in .build/site, and check its li
 	@PATH="$(BIN)/site/bin:$$PATH" deploy/build-site $(BUILD)/site
 
 demo-programs: build
-	@deploy/build-program $(BUILD)/stubexchange ./internal/stubexchange/stubexchange
+	@deploy/build-program $(BUILD)/stubexchange ./internal/testkit/stubexchange/stubexchange
 	@cd deploy/demo/bot && ../../build-program $(CURDIR)/$(BUILD)/bot .
 
 run: deps demo-programs ## start three nodes with SoftHSM tokens, show the main features, and keep running until Ctrl-C
@@ -109,7 +109,7 @@ simulate: ## check the limits against the truth in random histories for 20 minut
 
 # The packages that start goroutines or share data between them. Package cli has the tests of the packages below cli/internal,
 # and the products test whole nodes.
-CONCURRENT = $(sort ./cli/ $(addprefix ./daemon/,alerts/ devices/ secrets/ signin/ trading/) $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=deploy \
+CONCURRENT = $(sort ./cli/ $(addprefix ./daemon/,alerts/ devices/ secrets/ signin/ trading/) $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=testkit --exclude-dir=deploy \
 	'^\s*go [a-z]|"sync"|"sync/atomic"|errgroup' api cli cluster daemon hsm internal keystore))))
 
 # These tests repeat one step for every RPC, byte, name or test vector, or for years. `make test` runs them, and other tests use the same

@@ -9,7 +9,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // shortLog makes the nodes compact their logs after about 16 entries.

@@ -9,7 +9,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // skewedClocks sets how far each node's clock is ahead of the real time.

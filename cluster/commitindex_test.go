@@ -6,7 +6,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // TestFollowersDoNotWaitForTheCommitDelay makes an idle leader inform its followers of commits only after two seconds. Writes and

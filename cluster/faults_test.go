@@ -14,7 +14,7 @@ import (
 	"warder/cluster"
 	"warder/cluster/clustertest"
 	"warder/cluster/transport"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func TestMachineFailureStopsTheNode(t *testing.T) {

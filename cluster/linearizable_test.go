@@ -16,7 +16,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 var seeds = flag.Int("seeds", 8, "number of histories that TestLinearizable checks")

@@ -14,7 +14,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func TestRemoveAndAdmitAgain(t *testing.T) {

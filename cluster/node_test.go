@@ -10,7 +10,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func contextFor(t *testing.T, limit time.Duration) context.Context {

@@ -11,7 +11,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func handleTestQuery(ctx context.Context, id string, request []byte) ([]byte, error) {

@@ -8,7 +8,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func TestSeed(t *testing.T) {

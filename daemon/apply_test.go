@@ -15,9 +15,9 @@ import (
 	"testing"
 
 	"warder/cli"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/testnode"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // TestEveryRPCCanNeedApproval demands an approval for everything. Each RPC that a plain forbid refuses must then wait for its

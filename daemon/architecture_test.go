@@ -17,7 +17,7 @@ const module = "warder"
 
 // The patterns match the paths of packages within the module.
 const (
-	testPackages    = `.*test|.*/testcluster|internal/e2e(/.*)?|hsm/wycheproof|internal/(stub.*|memnet|softtpm|virtualtime)`
+	testPackages    = `.*test|internal/(e2e|testkit)(/.*)?|hsm/wycheproof`
 	programPackages = `cli/(warder|manpages)(/.*)?|deploy/.*` // they put the parts together
 	productPackages = `daemon/[a-z]+`                         // they have the constructors and the services
 	frontEnds       = `daemon/(core/(rpc|feature)|signin/oauth|trading/gateway/(rest|websocket|fix))`
@@ -39,7 +39,7 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "keystore imports no other part", from: `keystore(/.*)?`, to: `.*`, exceptTo: `(keystore|internal)(/.*)?`},
 	{rule: "cluster imports no other part", from: `cluster(/.*)?`, to: `.*`, exceptTo: `(cluster|internal)(/.*)?`},
 	{rule: "api imports no other part", from: `api(/.*)?`, to: `.*`, exceptTo: `(api|internal)(/.*)?`},
-	{rule: "internal imports no part", from: `internal/.*`, exceptFrom: `internal/e2e(/.*)?`, to: `.*`, exceptTo: `internal/.*`},
+	{rule: "internal imports no part", from: `internal/.*`, exceptFrom: `internal/(e2e|testkit)(/.*)?`, to: `.*`, exceptTo: `internal/.*`},
 	{rule: "commands reach the daemon only through api", from: `cli(/.*)?`, exceptFrom: programPackages, to: `.*`, exceptTo: `(cli|api|internal|docs)(/.*)?`},
 	{rule: "the daemon knows nothing of commands", from: `daemon(/.*)?`, to: `cli(/.*)?`},
 	{rule: "no package below daemon imports the node", from: `daemon/.*`, exceptFrom: testPackages, to: `daemon`},
@@ -100,7 +100,7 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 		{"daemon/trading/risk", "daemon/secrets"}, {"daemon/core/rpc", "api/warder/v1/warderv1connect"}, {"daemon/devices/ca", "daemon/trading/risk"},
 		{"daemon/exchange/expr", "daemon/exchange/broker"}, {"daemon/exchange/wire", "daemon/exchange/expr"}, {"daemon/exchange/broker", "daemon/exchange/catalog"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public
-		{"cli/warder", "internal/stubexchange"}, {"daemon/core/token", "internal/virtualtime"},
+		{"cli/warder", "internal/testkit/stubexchange"}, {"daemon/core/token", "internal/testkit/virtualtime"},
 	} {
 		if len(brokenRules(wrong[0], wrong[1])) == 0 {
 			t.Errorf("no rule forbids that %s imports %s", wrong[0], wrong[1])

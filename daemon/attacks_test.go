@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func makeKey(t *testing.T, n *testnode.Node, namespace, name string) {

@@ -13,7 +13,7 @@ import (
 	"warder/api/archive"
 	"warder/api/archive/storage"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func flipBit(f *testnode.Fixture, name string) {

@@ -12,7 +12,7 @@ import (
 	"warder/api/archive"
 	"warder/api/archive/storage"
 	"warder/api/recovery"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func openDestination(f *testnode.Fixture) storage.Folder {

@@ -16,7 +16,7 @@ import (
 
 	"warder/api/archive"
 	"warder/api/archive/storage"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 var recordBaseline = flag.Bool("record-baseline", false, "write the data of this release to testdata/releases; `make baseline` does this")

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testnode"
 )
 
 // createBaselineAlerts stores an alert, a response, a decoy and a receiver. It returns calls that read them.

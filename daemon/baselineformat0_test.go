@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // format0Commit is the last commit that wrote the formats of package internal/format0.

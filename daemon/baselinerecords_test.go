@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/crypto/acme"
 
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testnode"
 )
 
 // createBaselineRecords stores records of many kinds, and returns calls that read and change them. Add each new kind here.

@@ -11,8 +11,8 @@ import (
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testnode"
 )
 
 const baselineOwner = `"identity":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"trading","name":"bot"}`

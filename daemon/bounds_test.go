@@ -18,7 +18,7 @@ import (
 
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // TestShortDeadlineDoesNotBreakTheAuditLog sends requests with deadlines of a few milliseconds. Each must succeed or fail with

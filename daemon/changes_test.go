@@ -22,8 +22,8 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testnode"
 )
 
 const confirmChanges = `@second_factor("each") forbid (principal, action, resource) when { context.loosens || context.reveals };`

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
 )
 

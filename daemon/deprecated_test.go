@@ -12,7 +12,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // TestRequestsFromBeforeTheFirstRelease sends what release 0.1.0 refuses and earlier programs send.

@@ -12,7 +12,7 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // launchDev runs "warder server --dev" until the returned function is called.

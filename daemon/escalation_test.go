@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // TestOperatorsCannotGrantRightsTheyLack lets operators with limited rights try every way to get more rights. All of them must fail,

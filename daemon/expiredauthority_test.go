@@ -8,7 +8,7 @@ import (
 
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/pki"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // longAgo is the clock offset at which a cluster creates an authority that has expired today.

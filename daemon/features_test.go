@@ -26,7 +26,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/socket"
 	"warder/daemon/secrets"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // notesAs returns a function that calls a method of the notes feature through the Go client, as an identity that the fixture has created.

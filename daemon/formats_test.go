@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testnode"
 	"warder/internal/format"
+	"warder/internal/testkit/testnode"
 )
 
 // TestLaterFormatsAreRefusedAndKept gives each file of a node the next version, with a correct checksum. The node must refuse to

@@ -3,7 +3,7 @@ package daemon_test
 import (
 	"testing"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // fillDestination makes three full backups, and an incremental one three days later. Then the destination is full.

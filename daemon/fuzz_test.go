@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // FuzzRequest sends random bodies to every method, with every content type of Connect, gRPC and gRPC-Web. The caller is an operator,

@@ -25,8 +25,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/signin/factor/factortest"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 var (

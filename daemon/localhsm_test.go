@@ -16,7 +16,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/hsm/pkcs11"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // hsmChild starts this test binary as the child process that loads the HSM's library, as the daemon does with its own binary.

@@ -8,7 +8,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/policy"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // removals returns all ways in which an operator can take away an operator's rights, including its own.

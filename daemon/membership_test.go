@@ -10,7 +10,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/seal"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func unseal(t *testing.T, n *testnode.Node) {

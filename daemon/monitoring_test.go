@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 type alertRule struct {

@@ -18,7 +18,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/core/config"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // changeAddresses changes the configuration of a stopped node, and returns its entry for cluster.moved.

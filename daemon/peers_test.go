@@ -17,7 +17,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/hsm/hsmtest"
 	"warder/hsm/softtoken"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 	"warder/internal/version"
 )
 

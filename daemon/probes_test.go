@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func TestProbesAnswerBeforeAndAfterInit(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"warder/api/client"
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func TestOnlyTheLocalSocketSetsUpRecovery(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"warder/daemon/core/policy"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 var updateReference = flag.Bool("update", false, "rewrite the generated pages in docs/reference")

@@ -19,7 +19,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // startNodeWithBot returns a node with a credential, and a workload that may read it if it has a token.

@@ -14,7 +14,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func csrText(csr []byte) string { return base64.StdEncoding.EncodeToString(csr) }

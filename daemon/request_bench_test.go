@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // The benchmarks send JSON requests over mutual TLS to a complete node, which fsyncs its audit log before each answer. Node and

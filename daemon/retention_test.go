@@ -13,7 +13,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/config"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // restartWith starts the fixture's node again with other settings for its audit log.

@@ -14,7 +14,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/listener"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
 )
 

@@ -16,7 +16,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -27,7 +27,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/config"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // stubWitness follows C2SP's tlog-witness. TestLitewitness runs a real one.

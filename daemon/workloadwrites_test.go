@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/testnode"
-	"warder/internal/seedtest"
-	"warder/internal/stubissuer"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testnode"
 )
 
 // writerPermit gives shop/ci every action that a workload can use to change something. It does not limit the resources.

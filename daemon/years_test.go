@@ -19,7 +19,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // agingCluster is a cluster of three nodes whose wall clock the test advances. Package synctest cannot run it: the nodes use real

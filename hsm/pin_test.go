@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"warder/hsm"
-	"warder/internal/usertext/usertexttest"
+	"warder/internal/testkit/usertexttest"
 )
 
 func writePINFile(t *testing.T, content string, mode os.FileMode) string {

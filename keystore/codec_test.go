@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/internal/format"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 	"warder/keystore"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"

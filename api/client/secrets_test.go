@@ -13,7 +13,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // oneCredential is a cluster with one credential. Real connections do not work in virtual time; package daemon has the tests with a node.

@@ -15,7 +15,7 @@ import (
 
 	"warder/api/codec"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 func validIssueToken() *warderv1.IssueTokenRequest {

@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/api/recovery"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 // vectors is testdata/vectors.json. An independent implementation computed the backup key and the shares.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // TestBotTrustsTheAgentForDecades verifies the agent's certificates with a copy of the CA file from the first day.

@@ -15,8 +15,8 @@ import (
 
 	"warder/api/gateway"
 	"warder/internal/fixwire"
-	"warder/internal/memnet"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/memnet"
+	"warder/internal/testkit/virtualtime"
 )
 
 // sendingNode is a node that sends the next list of messages in each session. Each has its number on the bot's side as a prefix.

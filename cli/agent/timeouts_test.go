@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // exchange sends bytes to an agent's HTTP server, and returns what the server sends until it closes the connection.

@@ -11,7 +11,7 @@ import (
 	"warder/api/client"
 	"warder/cli/agent"
 	"warder/internal/http1"
-	"warder/internal/memnet"
+	"warder/internal/testkit/memnet"
 )
 
 // startVirtualFIX starts an agent without sockets, and returns its listener for FIX and its log. The node must listen in memory too.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 const listedUser = 7

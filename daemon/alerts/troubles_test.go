@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testnode"
 )
 
 func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"golang.org/x/crypto/acme"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 const brokerPolicy = `permit (principal == Workload::"plant/broker", action == Action::"acme.order", resource == DeviceProfile::"plant/servers")

@@ -17,9 +17,9 @@ import (
 
 	"warder/cli"
 	"warder/hsm/hsmtest"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/testnode"
 	"warder/internal/ihex"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/testnode"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func TestAuditLogSaysWhatWasSigned(t *testing.T) {

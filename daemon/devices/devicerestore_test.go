@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // restoreKeeping restores a backup, and checks the plan. It gives no --undo-revocations, so the restore must undo none.

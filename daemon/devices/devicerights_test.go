@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func TestAFactoryCannotChooseAnotherProfile(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 const brokerAddress = "192.0.2.40"

@@ -17,7 +17,7 @@ import (
 
 	"github.com/smallstep/pkcs7"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 const cacertsPath = "/.well-known/est/cacerts"

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"warder/hsm/hsmtest"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testnode"
 )
 
 // imgtool has made these images.

@@ -22,8 +22,8 @@ import (
 
 	"github.com/smallstep/pkcs7"
 
-	"warder/internal/e2e/testnode"
-	"warder/internal/usertext/usertexttest"
+	"warder/internal/testkit/testnode"
+	"warder/internal/testkit/usertexttest"
 )
 
 // fleetFixture is a cluster with the device CA plant/devices and the profile plant/meters.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"warder/api/feed"
-	"warder/internal/e2e/testnode"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/testnode"
 )
 
 const fleetStep = 60 * testnode.Day

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // openssl runs a script in the fixture's folder. Its function sign lets root.pem certify ca.csr.

@@ -16,8 +16,8 @@ import (
 	"warder/api/feed"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/pki"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testnode"
 )
 
 // enrolOverEST returns a device of the profile that has enrolled.

@@ -19,7 +19,7 @@ import (
 	"warder/api/feed"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/pki"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // simulatedDevice keeps only what its protocol has given it, and verifies the node at the node's time.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"warder/api/client"
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testnode"
 )
 
 // addDatabase registers a server as shop/main with the role shop/app, and the workload shop/web that may use it.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // transitKey is a key with the versions 2 and 3 from Vault 2.0.1, which has encrypted "a" as transitCiphertext.

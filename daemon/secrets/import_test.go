@@ -14,8 +14,8 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
-	"warder/internal/usertext/usertexttest"
+	"warder/internal/testkit/testnode"
+	"warder/internal/testkit/usertexttest"
 )
 
 func TestImportAndExportOfOneCredential(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/testnode"
-	"warder/internal/usertext/usertexttest"
+	"warder/internal/testkit/testnode"
+	"warder/internal/testkit/usertexttest"
 )
 
 func TestFilesAsPeopleSaveThem(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"filippo.io/mldsa"
 	mldsax509 "filippo.io/mldsa/x509"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func TestMLDSAKeysRotateAndOutlastARestore(t *testing.T) {

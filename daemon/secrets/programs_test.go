@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"warder/cli"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // programFixture has the credential shop/app, and the workload shop/web that may read all credentials of its namespace.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"warder/cli"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // fakeVault has version 2 of the key-value engine at teams/kv. Package internal/e2e/workloads has the tests with a real one.

@@ -7,7 +7,7 @@ import (
 
 	"warder/api/challenge"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func TestWorkloadDoesNotAvoidTheRequirementsOfOperators(t *testing.T) {

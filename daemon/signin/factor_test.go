@@ -14,7 +14,7 @@ import (
 	"warder/api/client"
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func TestFactorWorksOnceInTheCluster(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testnode"
 )
 
 // exchangeWithNewKey presents a proof to an issuer of the namespace default. It returns the signed-in caller, or the error's message.

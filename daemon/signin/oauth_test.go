@@ -12,7 +12,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/rpc"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func startOAuthClient(t *testing.T) (*oauthClient, *testnode.Node) {

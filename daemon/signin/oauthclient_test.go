@@ -17,8 +17,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testnode"
 )
 
 const (

@@ -22,8 +22,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testnode"
 )
 
 const (

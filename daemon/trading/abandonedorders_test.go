@@ -13,7 +13,7 @@ import (
 
 	"warder/api/client"
 	"warder/api/gateway"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // sendAndDisconnect sends a request and the end of the connection in one packet. It returns the node's response.

@@ -8,7 +8,7 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // Alpaca shows the prices of shares only to callers with a key, so the node reads them with the bot's credential.

@@ -6,7 +6,7 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // Under a limit in money, every kind of entry at Binance counts with its real value, and a bot can protect and close its position.

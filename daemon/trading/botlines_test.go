@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"warder/cli/agent"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func TestProfilesDecideTheLinesForLibraries(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testnode"
 )
 
 // A bot trades with its lease. It gets the exchange's responses, and refusals in the exchange's form. It never gets the credential or a

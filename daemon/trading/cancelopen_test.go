@@ -10,8 +10,8 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testnode"
 )
 
 // putAt stores the exchange's key as the credential with the name of the profile.

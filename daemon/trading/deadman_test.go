@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 func TestNoSignatureForTheTimerOfADeadManSwitch(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testnode"
 )
 
 func TestHaltCommandStopsAllThatItNames(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testnode"
 )
 
 func TestRotationKeepsTheOldKeyUnlessTheNewOneWorks(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // Limits in money apply to market orders, and a price far from the market's is refused. The node reads the prices from the exchange.

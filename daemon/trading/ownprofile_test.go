@@ -9,7 +9,7 @@ import (
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/exchange/profile"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -11,7 +11,7 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // Limits and halts apply to a name, so a second name for a key avoids them.

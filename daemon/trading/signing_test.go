@@ -19,8 +19,8 @@ import (
 	"warder/api/gateway"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
-	"warder/internal/e2e/testnode"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testnode"
 )
 
 // sentRequest is a signed request as an exchange receives it. An attacker can change every part of it.

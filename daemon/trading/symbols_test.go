@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"warder/api/gateway"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // Exchanges list symbols with Chinese letters. Policies and operators see them as the exchange writes them.

@@ -8,7 +8,7 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testnode"
+	"warder/internal/testkit/testnode"
 )
 
 // TestOrdersMustPassHaltsAndLimits sends orders through the gateway, while an operator halts trading and limits the credential. The bot learns

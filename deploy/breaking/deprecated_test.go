@@ -24,7 +24,7 @@ import (
 	"warder/cluster/logstore"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"

@@ -13,7 +13,7 @@ import (
 
 	"warder/hsm"
 	"warder/hsm/pkcs11"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // proxiedToken is an open SoftHSM token behind the proxy, with a root key.

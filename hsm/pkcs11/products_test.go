@@ -11,7 +11,7 @@ import (
 	"warder/hsm"
 	"warder/hsm/hsmtest"
 	"warder/hsm/pkcs11"
-	"warder/internal/softtpm"
+	"warder/internal/testkit/softtpm"
 )
 
 func tpmToken(t *testing.T) pkcs11.Config {

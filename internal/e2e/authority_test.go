@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"warder/daemon/core/pki"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestRotateAuthority rotates the authority with the warder command, and kills nodes in every phase.

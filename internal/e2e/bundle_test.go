@@ -30,8 +30,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/seal"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestDebugBundleHasNoSecrets lets a node handle secrets of every kind, also in requests that fail. The node logs at the level debug.

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"testing"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testcluster"
 )
 
 // recording collects the bytes of several connections.

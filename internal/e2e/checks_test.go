@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // TestChecksFindViolations shows that the workload and its checks find broken promises. The workload records its operations as if the

@@ -17,9 +17,9 @@ import (
 	"warder/api/client"
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/rawhttp"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/rawhttp"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // clockSkewBound is the setting clock_skew_bound. Nodes also accept tokens for so long after their expiry time.

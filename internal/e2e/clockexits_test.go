@@ -15,7 +15,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // readAccount returns an error unless the exchange has accepted a read. The bot's clock is right.

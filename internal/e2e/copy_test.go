@@ -12,8 +12,8 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // TestCopiedNode starts a copy of a node's disk and HSM token beside the node, under load. The copy must name the problem and stop.

@@ -15,8 +15,8 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // killDuringJoin adds a node, and kills the new node or the leader while it joins. The new node must become a member and have all data. At

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // TestNoRequestFailsWithoutFaults runs the workload without faults. Tests that run at the same time could

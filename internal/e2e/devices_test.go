@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/softtpm"
+	"warder/internal/testkit/softtpm"
+	"warder/internal/testkit/testcluster"
 )
 
 // deviceShell runs scripts as the operator of a cluster that has a device CA and the profile plant/meters.

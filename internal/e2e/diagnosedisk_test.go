@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestDiagnoseDiskFaults gives one node a small disk, and then makes it nearly full, slow, and full.

@@ -25,8 +25,8 @@ import (
 	"warder/api/archive/storage"
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // TestDisasterRecovery backs up a cluster under load to an S3 server. It destroys all nodes and HSM tokens, and lets two of three

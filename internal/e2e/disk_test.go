@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // TestUnwritableDisk makes one node's disk full or read-only under load. The node must name the problem, and stop or refuse requests.

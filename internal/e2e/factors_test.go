@@ -23,7 +23,7 @@ import (
 	"github.com/makiuchi-d/gozxing/qrcode"
 
 	"warder/daemon/signin/factor/factortest"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // dialogue is a running program that the test reads from and types into.

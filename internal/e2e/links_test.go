@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // slowLinkRate is the rate of a slow connection in each direction, in KB per second.

@@ -17,9 +17,9 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/rawhttp"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/rawhttp"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // manyConnections returns a configuration that allows many connections from one machine. lines are added to its limits section.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // loginFixture is a node, the OpenID provider of clients/provider.mjs, and a person whose browser is curl.

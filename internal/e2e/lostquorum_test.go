@@ -12,7 +12,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestRecoverQuorum kills the survivor (kill -9) after each step of the recovery. Meanwhile, the lost nodes return and elect a leader.

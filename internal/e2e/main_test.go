@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestMain runs the tests. In a process that testcluster started as a node with its own clock, it runs the daemon instead.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestMbedTLS lets a device on mbed TLS call a new cluster, and one that release 0.1.0 has created.

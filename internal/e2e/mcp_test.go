@@ -21,8 +21,8 @@ import (
 	"time"
 
 	"warder/daemon/signin/factor/factortest"
-	"warder/internal/e2e/runbook"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/runbook"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestModelsPage enters the commands of the guide for models. OKX's unmodified MCP server runs from the printed entry, with a script as its model.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // format0Commit is the last commit that wrote the formats from before release 0.1.0.

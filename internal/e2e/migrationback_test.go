@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestMigrationGoesBack migrates one of three nodes, and puts its old files back with the commands of the manual. The old program then

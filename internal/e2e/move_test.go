@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // TestMovesUnderLoad follows docs/operate/move.md, first one node at a time and then for all at once. The clients keep their endpoints, so only

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // TestNetworkPartitions cuts connections between nodes and drops their packets under load. Clients keep sending requests to all nodes. Once

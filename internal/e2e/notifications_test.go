@@ -8,8 +8,8 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testcluster"
 )
 
 // notifiedCluster is a cluster with a receiver and a heartbeat, in a namespace of bots.

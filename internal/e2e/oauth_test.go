@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"warder/internal/e2e/runbook"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/runbook"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestOAuthPage follows docs/guides/oauth.md with curl and openid-client. Then clients/oauth.mjs uses every endpoint with the page's identity.

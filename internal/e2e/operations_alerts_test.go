@@ -5,7 +5,7 @@ package e2e_test
 import (
 	"strings"
 
-	"warder/internal/e2e/runbook"
+	"warder/internal/testkit/runbook"
 )
 
 func isAlert(section *runbook.Section) bool { return strings.HasPrefix(section.Title, "Warder") }

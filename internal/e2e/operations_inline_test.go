@@ -12,7 +12,7 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
-	"warder/internal/e2e/runbook"
+	"warder/internal/testkit/runbook"
 )
 
 // readOperatorPages returns the sections of all pages in docs/operate, except for the two that the release's tests follow.

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/runbook"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/runbook"
+	"warder/internal/testkit/testcluster"
 )
 
 // site contains the machines that docs/operate describes.

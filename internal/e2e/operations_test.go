@@ -11,7 +11,7 @@ import (
 
 	"filippo.io/age"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // TestPause pauses nodes (SIGSTOP) under load. Meanwhile, the other nodes elect a leader if necessary, acknowledge writes and revoke

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // diskCluster is a cluster whose nodes each have their own disk. It contains the data folder and the software token.

@@ -14,8 +14,8 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/e2e/workload"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/workload"
 )
 
 // TestReadErrors makes all reads from one node's disk fail under load, while the node runs or when it starts. If the node needs the data, it

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestRecoveryDrillIsReported sets up recovery with SoftHSM, and replaces the set-up. A drill with the old shares fails, and one with

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestProgramsGetTheirSecrets runs the commands for ordinary programs as processes, as a workload of a cluster of three nodes.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // runningTail is a command that follows the audit logs.

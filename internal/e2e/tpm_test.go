@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"warder/hsm/pkcs11"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/softtpm"
+	"warder/internal/testkit/softtpm"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestTPM runs two nodes on software TPMs. One creates the cluster, the other joins it. Both restart and rotate their keys.

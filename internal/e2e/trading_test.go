@@ -25,9 +25,9 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testcluster"
 )
 
 // startTradingCluster starts a cluster that reaches exchanges only through the stub, with the credential trading/binance.

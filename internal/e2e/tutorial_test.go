@@ -15,9 +15,9 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/runbook"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/runbook"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestTutorial enters the commands of the tutorial, and of the guides to secrets and policies, in the shell of "make tutorial".

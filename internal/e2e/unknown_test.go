@@ -18,7 +18,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // A bot that mistakes an unknown outcome for a refusal places its order again. ccxt must raise an error that leaves the outcome open.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"warder/api/client"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 	"warder/internal/version"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // limitLoad writes and reads trading limits through api/client. Every error fails the test: the load repeats no request.

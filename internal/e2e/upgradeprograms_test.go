@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 	"warder/internal/version"
 )
 

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"warder/internal/http1"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 const okResponse = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"

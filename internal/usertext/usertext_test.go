@@ -7,8 +7,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"warder/internal/testkit/usertexttest"
 	"warder/internal/usertext"
-	"warder/internal/usertext/usertexttest"
 )
 
 func TestSavedTextIsReadAsTheCleanOne(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/internal/wait"
 )
 

@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/internal/format"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 	"warder/keystore/keyring"
 )
 

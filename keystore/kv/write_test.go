@@ -15,7 +15,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

@@ -17,7 +17,7 @@ import (
 
 	"warder/api/recovery"
 	"warder/api/recovery/sharefile"
-	"warder/internal/usertext/usertexttest"
+	"warder/internal/testkit/usertexttest"
 )
 
 const pluginPIN = "123456"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"warder/cli/agent/vault"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func TestAChildTokenEndsAndNeverShowsItsParent(t *testing.T) {

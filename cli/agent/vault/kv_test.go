@@ -18,8 +18,8 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent/vault"
+	"warder/internal/testkit/virtualtime"
 	"warder/internal/vaultorigin"
-	"warder/internal/virtualtime"
 )
 
 // folder is a cluster whose credentials were imported from secret/, and changed on 1999-12-31. In an outage, it does not answer.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 type kubernetesSecret struct {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func TestABotThatIgnoresTheProxyGetsOneWarning(t *testing.T) {

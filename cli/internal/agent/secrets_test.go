@@ -15,7 +15,7 @@ import (
 
 	"warder/api/sessioncert"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // secretsAgent is a running "warder agent secrets". It writes the files app and db from one credential each, and the file both from a template.

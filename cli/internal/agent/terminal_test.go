@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"warder/cli"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // One worker is the launcher's child, and has an empty environment. The other has lost its parent. Each holds the pipe open until it ends.

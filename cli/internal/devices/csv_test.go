@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/usertext/usertexttest"
+	"warder/internal/testkit/usertexttest"
 )
 
 func describeInventory(file []byte) string {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // renewals simulates a certificate in virtual time and records its renewals.

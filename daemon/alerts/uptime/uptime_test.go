@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/uptime"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 type node struct {

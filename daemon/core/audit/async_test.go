@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 

@@ -19,7 +19,7 @@ import (
 	"warder/api/verify"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/problem"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 

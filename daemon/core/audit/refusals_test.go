@@ -15,7 +15,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/audit"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"warder/daemon/core/audit"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // The tests in package daemon use this package on complete nodes.

@@ -11,7 +11,7 @@ import (
 
 	"warder/daemon/core/config"
 	"warder/daemon/core/problem"
-	"warder/internal/usertext/usertexttest"
+	"warder/internal/testkit/usertexttest"
 )
 
 const minimal = "node: n1\ntrust_domain: example.org\ndev: true\n"

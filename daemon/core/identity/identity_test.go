@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/daemon/core/identity"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 const domain = "example.org"

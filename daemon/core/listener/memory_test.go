@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"warder/daemon/core/listener"
-	"warder/internal/memnet"
+	"warder/internal/testkit/memnet"
 )
 
 // memoryServer is a server without sockets, for tests in virtual time.

@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"warder/daemon/core/listener"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func certificate(t testing.TB, name string) *tls.Certificate {

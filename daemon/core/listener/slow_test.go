@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"warder/daemon/core/listener"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // TestSlowClients checks that the server closes connections on which nothing arrives: from the start, within the headers, within the body,

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/core/listener"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func TestOpenWaitsBrieflyForItsPort(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/internal/testkit/virtualtime"
 	"warder/internal/version"
-	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 )
 

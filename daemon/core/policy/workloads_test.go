@@ -8,8 +8,8 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/internal/testkit/virtualtime"
 	"warder/internal/version"
-	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/core/ratelimit"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // smallLanes returns two lanes with 2 slots and a queue of 3.

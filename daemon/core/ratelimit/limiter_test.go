@@ -10,7 +10,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/ratelimit"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 func principal(name string) identity.Principal {

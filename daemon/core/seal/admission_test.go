@@ -16,7 +16,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/seal"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/kv"
 )
 

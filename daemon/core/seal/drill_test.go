@@ -11,7 +11,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/kv"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"warder/daemon/core/seal"
 	"warder/hsm"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )

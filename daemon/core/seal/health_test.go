@@ -8,7 +8,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // An HSM may log or bill each health check. One that has failed is checked more often, so that its return is noticed soon.

@@ -17,7 +17,7 @@ import (
 	"warder/hsm"
 	"warder/hsm/hsmtest"
 	"warder/hsm/pkcs11"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 )
 

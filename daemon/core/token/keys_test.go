@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"warder/daemon/core/token"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 )
 

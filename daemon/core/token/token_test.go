@@ -16,7 +16,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/token"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 func TestIssueAndVerify(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"warder/cluster"
 	"warder/daemon/core/upgrade"
 	"warder/internal/format"
+	"warder/internal/testkit/virtualtime"
 	"warder/internal/version"
-	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

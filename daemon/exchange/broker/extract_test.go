@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/secretfield"
-	"warder/internal/usertext/usertexttest"
+	"warder/internal/testkit/usertexttest"
 )
 
 func extract(t testing.TB, field string, given []byte) (string, error) {

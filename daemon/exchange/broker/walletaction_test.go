@@ -9,7 +9,7 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 func testWallet() stubexchange.Key { return stubexchange.Key{ID: testKey, Secret: testSecret} }

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/daemon/exchange/money"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 func Example() {

@@ -9,7 +9,7 @@ import (
 
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/signin/issuer"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/stubissuer"
 )
 
 const address = "alice@work.example"

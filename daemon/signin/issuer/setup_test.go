@@ -16,7 +16,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/signin/issuer"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/stubissuer"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

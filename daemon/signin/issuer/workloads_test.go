@@ -18,7 +18,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/signin/issuer"
-	"warder/internal/stubissuer"
+	"warder/internal/testkit/stubissuer"
 )
 
 func TestPresetsAdmitOnlyTheirTenant(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 func TestBinanceAcceptsAKeyInEachEnvironment(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"warder/daemon/trading/account"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func TestCancelOpenCancelsEveryList(t *testing.T) {

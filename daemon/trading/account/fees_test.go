@@ -9,8 +9,8 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 func TestFeesOfAnOrderAreTheSumOfItsFills(t *testing.T) {

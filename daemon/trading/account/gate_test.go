@@ -10,7 +10,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 func TestGateCancelsAllKindsOfOrdersInEachEnvironment(t *testing.T) {

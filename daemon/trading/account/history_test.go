@@ -10,7 +10,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // wantFills checks the recent orders with fills, such as "BTCUSDT buy 2 client-id". want must be sorted.

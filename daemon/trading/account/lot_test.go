@@ -18,8 +18,8 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // ruledMarket is a market in which Warder places orders itself.

@@ -9,7 +9,7 @@ import (
 
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 func TestReadingsShareTheModesUntilTheyChange(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 func TestOKXReadsAndCancelsAllPagesOfOrders(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/accountspec"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 func TestOnlyAnAnswerAboutTheKeyRejectsIt(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // The rows have the fields of the exchanges' documents and client libraries.

@@ -9,7 +9,7 @@ import (
 
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 func TestWeightOfAReadingAtBinance(t *testing.T) {

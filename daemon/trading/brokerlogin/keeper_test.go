@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"warder/daemon/trading/brokerlogin"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

@@ -11,7 +11,7 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // untilLongNonces leads from the beginning of virtual time to a year whose seconds have ten digits.

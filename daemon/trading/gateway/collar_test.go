@@ -15,7 +15,7 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // collaredNode has a limit with a collar of 5 %, at an exchange whose price is 100.

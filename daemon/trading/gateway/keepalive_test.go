@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/catalog"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // answerUntilIdle answers requests like a broker that closes a connection after a minute without any.

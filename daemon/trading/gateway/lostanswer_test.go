@@ -12,7 +12,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/risk"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -13,7 +13,7 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // krakenCalls returns requests to Kraken that are signed with a lease.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/trade"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // A new symbol must become known soon, and unknown IDs must not use up the rate limit.

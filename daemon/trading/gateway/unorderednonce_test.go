@@ -9,7 +9,7 @@ import (
 
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // newLeader returns a bot's request at a leader whose clock is wrong by offset. The exchange's clock is right.

@@ -10,7 +10,7 @@ import (
 
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/trading/market"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func TestExitGetsAPriceFromTheExitsShare(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/market"
-	"warder/internal/stubexchange"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/virtualtime"
 )
 
 // roundTrip is how long an exchange needs for a response.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // Some brokers allow 30 reads in a minute, which polling alone would use up.

@@ -13,7 +13,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/market"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // publicAPI answers every request for prices with the same body, and notes when the requests arrive.

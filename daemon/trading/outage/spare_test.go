@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"warder/daemon/trading/outage"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 // Another program takes each byte that becomes free. The test does nothing if the process may not mount a file system.

@@ -16,7 +16,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/reader"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 var errDown = errors.New("the exchange is down")

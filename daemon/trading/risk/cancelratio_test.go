@@ -12,7 +12,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 

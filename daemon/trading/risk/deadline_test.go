@@ -14,7 +14,7 @@ import (
 	prices "warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // slowExchange delays its reads, and the prices for the collar.

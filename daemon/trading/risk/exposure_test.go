@@ -20,8 +20,8 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
-	"warder/internal/seedtest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 

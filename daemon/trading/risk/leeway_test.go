@@ -9,7 +9,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 // openWithLeeway returns an exchange, and a node with a limit of 1000 on positions and the settings of l.

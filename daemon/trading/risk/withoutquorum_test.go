@@ -21,7 +21,7 @@ import (
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 // member is a node whose contact with the cluster the test sets.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 var (

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // addCommand returns "bot add" with the user's key at an exchange.

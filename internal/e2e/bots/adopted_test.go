@@ -8,7 +8,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // adoptTrade lets the bot enter and place its stop without Warder, and then moves it to Warder as "bot add --adopt" does.

@@ -17,9 +17,9 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon"
 	"warder/daemon/core/config"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testcluster"
 )
 
 func TestNotificationsArriveOnceWhenTheLeaderIsKilled(t *testing.T) {

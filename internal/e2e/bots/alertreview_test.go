@@ -12,8 +12,8 @@ import (
 
 	"warder/daemon"
 	"warder/daemon/core/config"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // reviewedNode is a node whose clock a test can set. Each change by 90 seconds or more starts a review. The exchanges keep the real time.

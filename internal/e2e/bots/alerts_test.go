@@ -14,8 +14,8 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/testcluster"
 )
 
 // awaitAlert returns the only open alert of a kind, once its response has an outcome.

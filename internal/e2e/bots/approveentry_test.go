@@ -21,9 +21,9 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/wire"
 	"warder/internal/remedy"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/stubreceiver"
 )
 
 // modelBot is a bot in virtual time whose limit has --approve-above 100, unless a test changes that.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // spotBatches has each exchange's request for two purchases. ORDER stands for one of them.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // commandsIn returns the arguments of each command that a summary names.

@@ -21,8 +21,8 @@ import (
 	"warder/cli"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // cancellationForms are by exchange. "frees" says whether the form ends a stop or a limit order; the other one stays open.

@@ -9,7 +9,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // TestCCXTPro watches and trades with unmodified ccxt pro, through the agent. With -short, it makes only the runs for CI.

@@ -20,10 +20,10 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/socket"
 	"warder/daemon/exchange/catalog"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 // closingOperator closes positions at a virtual node.

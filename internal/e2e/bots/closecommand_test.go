@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 func TestCloseCommand(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 func inClosingMarkets(t *testing.T, selects func(*twinMarket) bool, test func(*testing.T, *twinMarket)) {

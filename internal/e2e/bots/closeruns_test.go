@@ -11,10 +11,10 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 func closingMarkets(t *testing.T) []*twinMarket {

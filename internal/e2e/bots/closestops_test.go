@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 // expectLostStop checks the summary of the alert lost-stop. Without texts, there must be none.

@@ -16,8 +16,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // protectedBot holds a long position with exits, and compares what closing does and says with the exchange's books.

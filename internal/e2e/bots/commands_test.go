@@ -18,8 +18,8 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testcluster"
 )
 
 // writeContext writes the context file of an operator, and returns its path.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // newSessionWithSockets returns a session at the named exchange, with its usual limit.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 // deadManCases has, for each exchange with a timer, the flags that a switch needs, a market that it covers, and a request that stops the timer.

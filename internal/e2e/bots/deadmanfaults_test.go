@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/testcluster"
 )
 
 // Kraken needs increasing nonces, so the new leader must continue with higher ones.

@@ -16,7 +16,7 @@ import (
 	"github.com/coder/websocket"
 
 	"warder/daemon/exchange/wire"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 // ownersApp is the ID of the app that the account's owner has registered at Deriv.

@@ -12,7 +12,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
 	"warder/daemon/core/config"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // lose180 buys for 900, and lets the price fall by a fifth. It returns the coins.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // sellTwice sends each of the exchange's special exits, lets none, a part or all of a sale fill, and tries to sell the same coins again.

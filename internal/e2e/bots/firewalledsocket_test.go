@@ -13,8 +13,8 @@ import (
 
 	"github.com/coder/websocket"
 
-	"warder/internal/stubexchange"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/virtualtime"
 	"warder/internal/wsconn"
 )
 

@@ -17,9 +17,9 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/stubexchange/fixexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/fixexchange"
 )
 
 // TestFIXWithQuickFIXGo trades with unmodified quickfixgo at each exchange, through the agent.

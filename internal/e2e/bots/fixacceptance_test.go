@@ -22,7 +22,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/stubexchange/fixexchange"
+	"warder/internal/testkit/stubexchange/fixexchange"
 )
 
 // definitionsEnv can name another folder with QuickFIX's acceptance definitions for a FIX 4.4 server than that of the module quickfixgo.

@@ -17,7 +17,7 @@ import (
 	"github.com/quickfixgo/quickfix/config"
 
 	"warder/api/gateway"
-	"warder/internal/stubexchange/fixexchange"
+	"warder/internal/testkit/stubexchange/fixexchange"
 )
 
 type fixMessage = fixexchange.Message

@@ -12,7 +12,7 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // TestHostileBotOverFIX sends valid and changed messages of every type that trades, and judges the limits by the exchange's books.

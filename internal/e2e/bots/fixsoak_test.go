@@ -18,10 +18,10 @@ import (
 
 	"warder/api/gateway"
 	"warder/daemon/exchange/wire"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/stubexchange/fixexchange"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/fixexchange"
+	"warder/internal/testkit/testcluster"
 )
 
 // soakEnv is the environment variable that sets the length of the FIX soak, such as 30m.

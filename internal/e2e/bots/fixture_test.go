@@ -21,8 +21,8 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/config"
 	"warder/hsm/hsmtest"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testcluster"
 )
 
 // patience bounds everything that a test waits for. It is long, because the machine may be busy.

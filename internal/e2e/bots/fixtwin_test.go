@@ -17,8 +17,8 @@ import (
 	"github.com/quickfixgo/quickfix/config"
 
 	"warder/cli/agent"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/stubexchange/fixexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/fixexchange"
 )
 
 // TestFIXTwin runs the same engine with and without Warder. During each fault an order fills, and both twins must see each fill once.

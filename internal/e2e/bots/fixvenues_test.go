@@ -15,8 +15,8 @@ import (
 	"hash"
 	"strings"
 
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/fixexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/fixexchange"
 )
 
 // fixVenue is what a bot knows about an exchange's FIX gateway.

@@ -16,9 +16,9 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testcluster"
 )
 
 // Another program fills the disk of a single node to the last byte, and takes every byte that becomes free.

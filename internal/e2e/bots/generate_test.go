@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // plan says how the hostile bot makes one request.

@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/testcluster"
 )
 
 // stopMoves is how often the honest bot moves its stop-loss.

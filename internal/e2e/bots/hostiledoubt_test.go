@@ -14,10 +14,10 @@ import (
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/catalog"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 // TestHostileBotInDoubt lets a bot with the defaults of "warder bot add" provoke doubt again and again, across midnight. The owner's coins

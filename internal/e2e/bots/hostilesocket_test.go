@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // attackOverSockets sends changed messages between REST orders, and then orders over both at the same time.

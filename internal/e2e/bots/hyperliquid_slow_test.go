@@ -10,7 +10,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // In each mode of the account, the loss is that of the positions. Transfers and the owner's spot trades neither hide nor cause one.

@@ -12,8 +12,8 @@ import (
 
 	"warder/api/client"
 	"warder/daemon/exchange/accountspec"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // signedOrder returns the body of a resting order that the lease has signed at a time.

@@ -13,10 +13,10 @@ import (
 	"warder/daemon/alerts/watch/review"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 // incidentDelay is the time in which trouble must have its alert.

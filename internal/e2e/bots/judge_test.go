@@ -9,8 +9,8 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // The tolerances for the engine's floating-point numbers.

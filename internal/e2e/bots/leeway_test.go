@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"testing"
 
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // The bot buys 0.006 BTC, of which the fee takes a part, and sells 0.006. The owner's coins cover the difference.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 // The broker has used up the refresh token when the leader dies, and sends its answer only afterwards.

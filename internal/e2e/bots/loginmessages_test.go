@@ -9,7 +9,7 @@ import (
 
 	"warder/daemon"
 	"warder/daemon/core/config"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubreceiver"
 )
 
 func TestALoginThatEndsSoonHasAMessage(t *testing.T) {

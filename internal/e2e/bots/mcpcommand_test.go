@@ -18,7 +18,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
 	"warder/daemon/core/config"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // mcpEntries is the output of "warder bot add --mcp".

@@ -12,7 +12,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // movingBot has traded without Warder, and moves in with the calls of "warder bot add".

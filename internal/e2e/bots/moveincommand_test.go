@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/testcluster"
 )
 
 func TestMoveInCommands(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/socket"
 	"warder/daemon/exchange/broker"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 func (v *virtualNode) rootOperator() closingOperator {

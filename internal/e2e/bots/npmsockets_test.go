@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 // TestNPMClients runs the unmodified npm packages binance and okx-api through the agent. They trade, get an error during a halt, and binance

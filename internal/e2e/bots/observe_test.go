@@ -13,7 +13,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // The commands are those of docs/guides/observing.md.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // TestOpenOrdersAreSeenAndCancelled leaves an order of each template open, in every environment of every exchange. Open exposure must

@@ -8,8 +8,8 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 func hasBatches(m *twinMarket) bool { return m.Batch != nil }

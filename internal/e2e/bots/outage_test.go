@@ -15,9 +15,9 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testcluster"
 )
 
 // outage is a cluster of three nodes, of which one survives. The operator and the bots reach only that one.

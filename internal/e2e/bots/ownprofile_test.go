@@ -27,7 +27,7 @@ import (
 	"warder/cli"
 	"warder/daemon"
 	"warder/daemon/core/config"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // ownProfilesPage returns the blocks of code in the guide, by their first line.

@@ -9,7 +9,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/symbol"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 func TestPatternHoldsThePositionLimit(t *testing.T) {

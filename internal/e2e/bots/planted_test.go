@@ -12,11 +12,11 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/stubreceiver"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/virtualtime"
 )
 
 // incident is trouble that begins while a new bot holds a position.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"warder/daemon/exchange/symbol"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 // withSpotBot runs a test for a spot bot with the defaults of "bot add", which holds nothing yet. With hasPattern, it may trade all pairs.

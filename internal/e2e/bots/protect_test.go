@@ -13,7 +13,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/config"
 	"warder/daemon/signin/factor/factortest"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // converse runs a command whose input and output are one terminal, as the question for a second factor needs. answer gets the output so

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/stubreceiver"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/virtualtime"
 )
 
 // TestQuietDay lets each honest bot trade for 24 hours in a random market. Its owner must get no message.

@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"warder/api/gateway"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 func (r relayTest) entryPoints() {

@@ -10,8 +10,8 @@ import (
 
 	"warder/api/client"
 	"warder/api/gateway"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // The tests of the relay itself use Bybit, which takes orders unsigned after a login.

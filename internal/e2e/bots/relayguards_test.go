@@ -7,8 +7,8 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // TestUnansweredMessages has a bot whose cancellations the exchange answers without an ID, as OKX answers a message that it cannot parse.

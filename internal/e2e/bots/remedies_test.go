@@ -13,9 +13,9 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 // TestRemedies causes each trouble, types the commands that Warder suggests, and checks that the trouble has ended. The account is shared,

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"warder/cli"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testcluster"
 )
 
 // followedCommands are the suggested commands that tests have run. It is safe for concurrent use.

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/wire"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // order is what the placeholders of a template stand for.

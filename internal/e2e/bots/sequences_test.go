@@ -14,9 +14,9 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 // inMarkets runs a test in virtual time in some markets of the twin test. The bot has the defaults of "warder bot add", and holds a position.

@@ -25,8 +25,8 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // budget is that of "warder bot add --budget".

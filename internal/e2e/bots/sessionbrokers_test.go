@@ -13,7 +13,7 @@ import (
 	"github.com/coder/websocket"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 // sessionBroker is a broker of binary options whose credential is the session of its website. The messages are those that its public clients send.

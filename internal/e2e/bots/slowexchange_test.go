@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 // timeOf returns how long a step takes in virtual time.

@@ -17,10 +17,10 @@ import (
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/wire"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestWebSocketSoak trades through an agent and three nodes for 20 minutes, or for 2 with -short. The exchange drops connections and loses

@@ -23,7 +23,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/wire"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 	"warder/internal/wsconn"
 )
 

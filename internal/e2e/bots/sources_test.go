@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // TestMessagesOfBots sends the messages that nautilus_trader (commit a95c8042b0) and hummingbot (2bfaccc48d) send according to their source.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // The tests of this file use the defaults of "bot add": a position of one budget, and a daily loss of a fifth.

@@ -13,7 +13,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 // live lets the bot follow an instruction while its agent reports.

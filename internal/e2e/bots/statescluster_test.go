@@ -10,7 +10,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 func TestAllNodesGiveABotTheSameState(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // stockBot is a bot from "warder bot add" at a stock broker, with its agent and its operator.

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"warder/cli"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 const ctrlC = "^C"

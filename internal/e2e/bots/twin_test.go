@@ -20,10 +20,10 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 // TestTwin runs one honest bot twice, with the same prices, events and faults: directly at an exchange, and through Warder with the

@@ -16,7 +16,7 @@ import (
 	"warder/api/gateway"
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // twinBot trades as freqtrade does with a trailing stop on the exchange (freqtradebot.py in github.com/freqtrade/freqtrade), or in another

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 )
 
 // closingRefusals returns the ways in which an exchange refuses a closing order. Each function starts one, and returns its end.

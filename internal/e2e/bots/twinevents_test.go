@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/internal/seedtest"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // twinEvent is something that happens to both accounts, to both exchanges, or to Warder's node. Only name is required.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"warder/internal/seedtest"
+	"warder/internal/testkit/seedtest"
 )
 
 // TestTwinEvents is TestTwin with freqtrade, for each event in each market. The subtests are EVENT/MARKET, such as calm/binance-spot.

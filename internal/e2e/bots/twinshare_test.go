@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"warder/daemon/exchange/accountspec"
-	"warder/internal/stubexchange"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/virtualtime"
 )
 
 // TestTwinRateLimit measures Warder's own requests, for readings, lookups, prices and reviews, by the exchanges' published weights. One

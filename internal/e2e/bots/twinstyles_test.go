@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // botStyle is the program whose behaviour a twinBot has.

@@ -7,7 +7,7 @@ import (
 
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // tries sends a limit order that can be filled at once, and reports whether the exchange has got it.

@@ -21,8 +21,8 @@ import (
 	"warder/daemon/core/listener"
 	"warder/daemon/signin"
 	"warder/internal/http1"
-	"warder/internal/stubexchange"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/virtualtime"
 )
 
 // forEachInVirtualTime calls runInVirtualTime for each exchange.

@@ -13,8 +13,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/exchange/wire"
-	"warder/internal/seedtest"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubreceiver"
 )
 
 // watchedBot is a bot on a virtual node, with its agent's reports and its owner's receiver.

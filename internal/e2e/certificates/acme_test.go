@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // fromGuide returns the first block of code below a heading.

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 func TestMain(m *testing.M) { os.Exit(testcluster.Main(m)) }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestLitewitness registers a node's log as the manual says, and then puts the node's folder back from a snapshot.

@@ -5,8 +5,8 @@ package console_test
 import (
 	"strings"
 
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
 )
 
 // soldAtTheExchange returns how many sales the exchange has filled.

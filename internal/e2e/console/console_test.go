@@ -18,7 +18,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/signin/factor/factortest"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // hostile is markup and a spreadsheet's formula. It goes into every field whose text users choose.

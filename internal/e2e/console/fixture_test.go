@@ -25,8 +25,8 @@ import (
 	"time"
 
 	"warder/api/client"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/testcluster"
 )
 
 func TestMain(m *testing.M) { os.Exit(testcluster.Main(m)) }

@@ -5,7 +5,7 @@ package console_test
 import (
 	"net/http"
 
-	"warder/internal/stubexchange"
+	"warder/internal/testkit/stubexchange"
 )
 
 // seeStates brings one bot into each state. grid is trading already.

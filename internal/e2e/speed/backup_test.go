@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/rawhttp"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/rawhttp"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestBackup measures backups to a folder on the node's disk: of a tenth of the records while the node answers reads, and of all while it is idle.

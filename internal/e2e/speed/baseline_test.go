@@ -28,7 +28,7 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // plainServerEnv is the environment variable that makes this program run the plain server. Its value is the path of the CA certificate

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestCluster measures writes and reads on three nodes, through the leader and through a follower. All nodes share one machine and one disk.

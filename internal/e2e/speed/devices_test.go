@@ -25,8 +25,8 @@ import (
 	"warder/api/feed"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/e2e/rawhttp"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/rawhttp"
+	"warder/internal/testkit/testcluster"
 )
 
 func newFleet(t *testing.T) *testcluster.Cluster {

@@ -22,7 +22,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/rawhttp"
+	"warder/internal/testkit/rawhttp"
 )
 
 // exchangeEnv is the environment variable that makes this program run the exchange. Its value is the path of the file to which the exchange

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/stubexchange/fixexchange"
+	"warder/internal/testkit/stubexchange/fixexchange"
+	"warder/internal/testkit/testcluster"
 )
 
 // FIX orders go to Binance's gateway.

@@ -15,8 +15,8 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/rawhttp"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/rawhttp"
+	"warder/internal/testkit/testcluster"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestGrowth measures one node with more and more credentials: writes, the start, memory and disk space. Then a second node joins, which

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"warder/internal/e2e/programs"
+	"warder/internal/testkit/programs"
 )
 
 // TestImport measures "credential import --from-vault" with its comparison, from a real Vault into three nodes.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestLimitsOfABot compares how long an order takes with the defaults of "warder bot add", and with release 0.1.0 and a limit on values.

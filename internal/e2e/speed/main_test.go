@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"testing"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestMain runs the tests. A process that startServer started runs a server instead, and that of TestWatching a node.

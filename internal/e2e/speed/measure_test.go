@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/rawhttp"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/rawhttp"
+	"warder/internal/testkit/testcluster"
 )
 
 // server is the server that a measurement sends requests to: a node, or the plain server.

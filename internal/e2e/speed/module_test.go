@@ -15,7 +15,7 @@ import (
 
 	p11 "github.com/miekg/pkcs11"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // module is SoftHSM's PKCS#11 module in this process. It is the baseline for signatures in the HSM. Each session has a P-256 key.

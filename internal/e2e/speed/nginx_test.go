@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
 )
 
 // nginxConfig passes requests on over kept-alive TLS connections, in one process and without a log.

@@ -13,7 +13,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/e2e/rawhttp"
+	"warder/internal/testkit/rawhttp"
 )
 
 // TestHotRequests measures the most frequent requests on one node with 1,000 policies and 100,000 credentials. Each audit record is synced

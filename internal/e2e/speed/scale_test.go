@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/rawhttp"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/rawhttp"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestScale measures how the cost of a list and of one change grows with the number of identities and credentials. Each size has a node of its

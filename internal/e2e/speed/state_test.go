@@ -16,7 +16,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )

@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/rawhttp"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/rawhttp"
+	"warder/internal/testkit/testcluster"
 )
 
 // vaultServer is a real Vault as a team would run it: with Raft storage, TLS, and an audit device that writes a file.

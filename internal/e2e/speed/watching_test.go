@@ -23,8 +23,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"warder/daemon"
-	"warder/internal/e2e/testcluster"
 	"warder/internal/gctuning"
+	"warder/internal/testkit/testcluster"
 )
 
 // profileEnv is the environment variable with the file to which a node writes its CPU profile.

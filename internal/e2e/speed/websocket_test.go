@@ -22,7 +22,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 	"warder/internal/wsconn"
 )
 

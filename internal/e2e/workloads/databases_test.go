@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"warder/api/client"
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/runbook"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/runbook"
+	"warder/internal/testkit/testcluster"
 )
 
 func withLocalDatabases(testing.TB, *testcluster.Node) string {

@@ -16,8 +16,8 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/postgres"
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"warder/daemon/secrets/database"
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
 )
 
 func TestDatabaseUsersSurvive(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/runbook"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/runbook"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestPageFromVault runs the guide's commands, and those that it links to for keys and databases. Vault stops before the agent starts.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
 )
 
 // kubernetesShell runs commands as the administrator of Warder and of Kubernetes.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 func TestMain(m *testing.M) {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
 )
 
 // TestOpenSSLVerifiesMLDSA signs a small file and an image of 20 MB with a generated and an imported key. It verifies with the guide's command.

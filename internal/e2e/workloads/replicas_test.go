@@ -15,7 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"warder/internal/e2e/programs"
+	"warder/internal/testkit/programs"
 )
 
 // replicaEnv makes the test program a replica with that name.

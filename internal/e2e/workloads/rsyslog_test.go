@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/testcluster"
 )
 
 // rsyslogInputs has rsyslog's input for each scheme of audit.ship.syslog. Those with TLS demand a client certificate.

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
 )
 
 // permitDecrypt adds the action that the workload of createVaultClient lacks.

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
 )
 
 // vaultScripts are the parts of the script in testdata/vault. prepare, if set, gives Vault and Warder the same content, and returns the

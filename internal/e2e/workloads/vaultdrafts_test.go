@@ -17,9 +17,9 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testcluster"
-	"warder/internal/seedtest"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/testcluster"
 )
 
 var (

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/internal/e2e/programs"
-	"warder/internal/e2e/testcluster"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
 )
 
 // prepareImportedTrees imports both versions of the engine into one namespace, and returns the flags that the command prints.

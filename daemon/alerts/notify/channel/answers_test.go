@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify/channel"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubreceiver"
 )
 
 func TestAnswersSayWhatToDoAndWhy(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"warder/daemon/alerts/notify/channel"
-	"warder/internal/stubreceiver"
+	"warder/internal/testkit/stubreceiver"
 )
 
 var toLoopback = channel.Sender{PrivateNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}}

@@ -26,10 +26,10 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 	"warder/internal/version"
-	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

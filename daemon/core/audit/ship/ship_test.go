@@ -22,7 +22,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/audit/ship"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func must(t *testing.T, err error) {

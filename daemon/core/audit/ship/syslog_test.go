@@ -18,7 +18,7 @@ import (
 	"warder/api/verify"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/audit/ship"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 const syslogHeader = "<109>1 1970-01-01T00:00:01.000000Z one warder - audit - "

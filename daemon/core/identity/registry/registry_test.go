@@ -12,7 +12,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"

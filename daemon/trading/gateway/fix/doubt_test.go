@@ -7,7 +7,7 @@ import (
 
 	"warder/daemon/trading/gateway/gatewaytest"
 	"warder/daemon/trading/risk"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 const cancelAll = "35=q|11=all|530=7"

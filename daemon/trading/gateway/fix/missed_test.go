@@ -8,7 +8,7 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/daemon/trading/gateway/gatewaytest"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 const missedNews = "35=B|148=Warder: reports may be missing|33=1|58~ask for the status"

@@ -14,7 +14,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway/gatewaytest"
 	"warder/daemon/trading/risk"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore"
 )
 

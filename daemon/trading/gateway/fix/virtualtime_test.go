@@ -22,7 +22,7 @@ import (
 	"warder/daemon/trading/gateway/gatewaytest"
 	"warder/daemon/trading/risk"
 	"warder/internal/fixwire"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // memoryNode is a relay without a network, for tests in virtual time.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/trading/risk"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func TestExitOfABatchPassesAHalt(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/gatewaytest"
 	"warder/daemon/trading/lease"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 func (n *node) revoke(l gatewaytest.Lease) {

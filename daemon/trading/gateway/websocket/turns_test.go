@@ -10,7 +10,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/virtualtime"
 )
 
 // slowPrices is a market in which each order is worth what it states, after five seconds.

@@ -20,9 +20,9 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/deadman"
-	"warder/internal/stubexchange"
-	"warder/internal/stubexchange/engine"
-	"warder/internal/virtualtime"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
