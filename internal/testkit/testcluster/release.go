@@ -11,8 +11,8 @@ import (
 const (
 	FirstRelease       = "0.1.0"
 	firstReleaseCommit = "12c7dcfbdc470bbbd40d70ff63c3811fe6261433"
-	LastRelease        = "0.3.0"
-	lastReleaseCommit  = "565b7ad2cf2eacab907c2af615e2ab924359edea"
+	LastRelease        = "0.4.0"
+	lastReleaseCommit  = "3f292c99a04d79d4fcdacdb8989d45689c91cf12"
 )
 
 // BuildFirstRelease builds the program of [FirstRelease] from the Git history, and returns its path.
