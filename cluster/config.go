@@ -60,7 +60,8 @@ type Config struct {
 	Advertise string // host:port at which the other members reach Listener
 	Machine   Machine
 
-	Listener net.Listener // Open takes ownership of it
+	Listener net.Listener       // Open takes ownership of it
+	Dial     transport.DialFunc // if set, it opens the connections to other members instead of a net.Dialer
 	TLS      TLS
 	// Network is for tests. If it is set, Listener and TLS are not needed.
 	Network transport.Network

@@ -79,7 +79,7 @@ func Open(cfg Config) (*Node, error) {
 		removed: map[string]bool{}, lastMembers: map[string]bool{}, clock: newClockMonitor(cfg.Clock, cfg.Timing.ClockSkew, readStoredTime(cfg.Dir)),
 		duplicateCheck: newDuplicateNodeDetector()}
 	if n.network == nil {
-		if n.network, err = transport.Listen(cfg.Listener, cfg.TLS, cfg.Logger); err != nil {
+		if n.network, err = transport.New(cfg.Listener, cfg.Dial, cfg.TLS, cfg.Logger); err != nil {
 			return nil, errors.Join(err, cfg.Listener.Close())
 		}
 	}

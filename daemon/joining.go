@@ -86,6 +86,7 @@ func (e *environment) requestAdmission(ctx context.Context, keys nodeKeys, reque
 		return seal.NodeIdentity{}, fmt.Errorf("%w: invalid CA certificate", rpc.ErrField)
 	}
 	cluster, err := client.Dial(client.Config{
+		Dial:      e.program.Network.DialFunc,
 		Endpoints: request.GetEndpoints(), CA: roots, Certificate: client.StaticCertificate(certificate), TrustDomain: e.cfg.TrustDomain, Timeout: admissionTimeout,
 	})
 	if err != nil {

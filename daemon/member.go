@@ -145,6 +145,7 @@ func (m *member) anchorAudit(ctx context.Context) error {
 func (m *member) runServices(ctx context.Context) error {
 	defer m.holder.Clear()
 	listeners, err := listener.Open(listener.Config{
+		Network:   m.program.Network,
 		Addresses: m.cfg.API.Listen, ConnContext: signin.ConnContext, Untrusted: m.identity.hasUntrustedIssuer, Clock: m.raft.Now,
 		Certificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return m.identity.certificate.Load(), nil },
 		MinVersion:  minTLSVersion(m.cfg.TLS.MinVersion), MetricsAddress: m.cfg.Metrics.Listen, MetricsHandler: m.metrics.handler(),

@@ -82,6 +82,7 @@ func (s *noCluster) serveProbes(ctx context.Context) error {
 	limits := s.cfg.Limits
 	limits.ShutdownTimeout = 100 * time.Millisecond // the member needs the port next
 	probes, err := listener.Open(listener.Config{
+		Network:        s.program.Network,
 		MetricsAddress: s.cfg.Metrics.Listen, Ready: s.ready, Limits: limits, Logger: s.logger,
 		MetricsHandler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, errNoCluster.Error(), http.StatusServiceUnavailable)

@@ -70,7 +70,8 @@ func (n *node) run(ctx context.Context, started func(context.Context) error) err
 	limits.RequestTimeout = max(limits.RequestTimeout, keyGenerationTimeout)
 	limits.BodyBytes = max(limits.BodyBytes, rpc.MaxMessage) // for the files of a restore
 	socket, err := listener.Open(listener.Config{
-		Socket: n.dataPath(socketName), SocketHandler: http.HandlerFunc(n.serveLocalSocket), Ready: func() error { return n.state().ready() },
+		Network: n.program.Network,
+		Socket:  n.dataPath(socketName), SocketHandler: http.HandlerFunc(n.serveLocalSocket), Ready: func() error { return n.state().ready() },
 		Stream: isStream, Limits: limits, Logger: n.logger,
 	})
 	if err != nil {

@@ -57,6 +57,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	sessions := session.New(session.Config{DB: db, Authority: authority, Registry: identities, Clock: clock})
 	issuers := issuer.New(issuer.Config{
 		DB: db, Sessions: sessions, Audience: audience, PrivateNetworks: config.ParseNetworks(m.cfg.Issuers.PrivateNetworks), Leeway: m.cfg.ClockSkew, Clock: clock,
+		Network: m.program.Network,
 	})
 	tokens, err := token.New(token.Config{DB: db, Identities: identities, Issuer: audience, Leeway: m.cfg.ClockSkew, Clock: clock, CheckOrigin: issuers.CheckOrigin})
 	if err != nil {
@@ -75,7 +76,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	observer := alerts.NewObserver(db, self.Node, clock)
 	n := &feature.Node{
 		Config: m.cfg, Settings: m.settings, Self: self, Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,
-		Cluster: m.raft, DB: db, Holder: m.holder, Keeper: m.keeper, Audit: m.audit, Anchors: audit.NewAnchorStore(db),
+		Network: m.program.Network, Cluster: m.raft, DB: db, Holder: m.holder, Keeper: m.keeper, Audit: m.audit, Anchors: audit.NewAnchorStore(db),
 		Authority: authority, Identities: identities, Tokens: tokens, Policies: policies,
 		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),
 		Access: access.New(access.Config{

@@ -9,6 +9,7 @@ import (
 	archivestorage "warder/api/archive/storage"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/internal/sockets"
 	"warder/keystore/kv"
 )
 
@@ -22,12 +23,14 @@ type Program struct {
 	Clock func() time.Time
 	// NewRSAKey creates the RSA keys of a development node's software token. The default generates them, which is slow for tests.
 	NewRSAKey func() (*rsa.PrivateKey, error)
-	// ConfigFile is read again after each signal on Hangups. Main sets both.
+	// ConfigFile is read again after each signal on Hangups. Main sets ConfigFile, and uses SIGHUP if Hangups is nil.
 	ConfigFile string
 	Hangups    <-chan os.Signal
 
 	// Only tests set the remaining fields.
 
+	// Network replaces the sockets of the operating system, except those to S3.
+	Network sockets.Network
 	// Features are added to those of the products.
 	Features []Feature
 	// WrapLog and WrapDestination inject faults into the connection to the replicated log, and into the destination of backups.

@@ -97,12 +97,13 @@ func (s *storage) openState() (*kv.Store, error) {
 }
 
 func (s *storage) openRaft(config cluster.Config) (*cluster.Node, error) {
-	peers, err := listener.ListenTCP(s.cfg.Cluster.Listen)
+	peers, err := listener.ListenTCP(s.program.Network, s.cfg.Cluster.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("listen for other nodes on %s: %w", s.cfg.Cluster.Listen, err)
 	}
 	config.ID, config.Advertise, config.NonVoting = s.cfg.Node, s.cfg.Cluster.Advertise, s.cfg.Cluster.NonVoting
 	config.Dir, config.Machine, config.Listener = s.dataPath(raftFolder), stateMachine{s.store}, peers
+	config.Dial = s.program.Network.DialFunc
 	config.Moved = func(node string) string { return s.settings().Cluster.MovedTo(node) }
 	config.Clock, config.Logger = s.program.Clock, s.logger
 	config.Timing = cluster.Timing{ClockSkew: cmp.Or(s.program.MemberClockSkew, s.cfg.ClockSkew), RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)}

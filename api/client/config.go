@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"net"
 	"net/url"
 	"strings"
 	"time"
@@ -41,6 +42,8 @@ type Config struct {
 	AttemptTimeout time.Duration
 	// DialTimeout limits the time to connect. The default is 2 s.
 	DialTimeout time.Duration
+	// Dial, if set, opens the connections instead of [net.Dialer.DialContext]. The network is "tcp" or "unix". The client adds TLS.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// MaxResponse is the largest accepted response in bytes. The default is 8 MiB.
 	MaxResponse int
 	// ProveSecondFactor, if set, is called when a node demands a second factor. If it succeeds, the client repeats the call.

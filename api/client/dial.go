@@ -7,6 +7,7 @@ import (
 	"net"
 
 	"warder/internal/http1"
+	"warder/internal/sockets"
 	"warder/internal/usertext"
 )
 
@@ -22,8 +23,16 @@ func readCAFile(path string) (*x509.CertPool, error) {
 	return pool, nil
 }
 
+func (c Config) dialer(settings net.Dialer) sockets.Dialer {
+	settings.Timeout = c.DialTimeout
+	if c.Dial != nil {
+		settings.Control = nil // it needs a socket
+	}
+	return sockets.Network{DialFunc: c.Dial}.Dialer(settings)
+}
+
 // dialNode opens a TLS connection to a node, and offers it the application protocols. It reads [Config].CAFile for each connection.
-func dialNode(ctx context.Context, dialer *net.Dialer, config Config, address string, protocols ...string) (_ net.Conn, err error) {
+func dialNode(ctx context.Context, dialer sockets.Dialer, config Config, address string, protocols ...string) (_ net.Conn, err error) {
 	if config.CAFile != "" {
 		if config.CA, err = readCAFile(config.CAFile); err != nil {
 			return nil, fmt.Errorf("%w: %w", errUntrustedServer, err)

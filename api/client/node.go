@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"warder/internal/sockets"
 	"warder/internal/wait"
 )
 
@@ -46,7 +47,7 @@ func (c *Client) NodeAt(ctx context.Context) (string, error) {
 	if e.base.Port() == "" {
 		address += ":443"
 	}
-	conn, err := dialNode(ctx, &net.Dialer{Timeout: c.config.DialTimeout}, c.config, address)
+	conn, err := dialNode(ctx, c.config.dialer(net.Dialer{}), c.config, address)
 	if err != nil {
 		return "", err
 	}
@@ -65,7 +66,7 @@ func nodeOf(conn net.Conn) string {
 }
 
 // dialNamedNode connects to an address until the named node answers. A balancer may also accept a connection for a node that is down, and then close it.
-func dialNamedNode(ctx context.Context, dialer *net.Dialer, config Config, address, node string) (net.Conn, error) {
+func dialNamedNode(ctx context.Context, dialer sockets.Dialer, config Config, address, node string) (net.Conn, error) {
 	// A request that ends early does not wait for this function's error. So its attempt records who has answered.
 	a, ok := ctx.Value(attemptKey{}).(*attempt)
 	if !ok {

@@ -26,7 +26,7 @@ type transport struct {
 }
 
 func newTransport(config Config, endpoints []*endpoint) *transport {
-	dialer := &net.Dialer{Timeout: config.DialTimeout, KeepAlive: 15 * time.Second}
+	dialer := config.dialer(net.Dialer{KeepAlive: 15 * time.Second})
 	t := &transport{config: config, own: map[*endpoint]*http.Transport{}, network: &http.Transport{
 		DialContext:           dialer.DialContext,
 		TLSClientConfig:       tlsConfig(config),
@@ -66,10 +66,10 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 // newBrokerTransport returns the HTTP/1.1 transport for requests to brokers. With HTTP/1.1, each request has a connection of its own while it runs.
 // With HTTP/2, all requests would wait for the goroutines that read and write the same connection.
 func newBrokerTransport(config Config) *http1.Transport {
-	dialer := &net.Dialer{
-		Timeout: config.DialTimeout, Control: setTCPUserTimeout,
+	dialer := config.dialer(net.Dialer{
+		Control:         setTCPUserTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: maxSilence / 2, Interval: maxSilence / 4, Count: 2},
-	}
+	})
 	// A node waits 5 s for the first request of a connection.
 	return &http1.Transport{IdleTimeout: 90 * time.Second, SpareTimeout: time.Second, Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		return dialNode(ctx, dialer, config, address, "http/1.1")

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"warder/internal/sockets"
 	"warder/internal/unixpeer"
 )
 
@@ -22,8 +23,9 @@ const ChecksUsers = true
 
 // peerUID returns the ID of the user that opened the other end of a local connection.
 func peerUID(conn net.Conn) (uid uint32, err error) {
-	if socket, ok := conn.(*net.UnixConn); ok {
-		return unixpeer.UID(socket)
+	switch conn.(type) {
+	case *net.UnixConn, sockets.Conn:
+		return unixpeer.UID(conn)
 	}
 	peer, err1 := netip.ParseAddrPort(conn.RemoteAddr().String())
 	own, err2 := netip.ParseAddrPort(conn.LocalAddr().String())

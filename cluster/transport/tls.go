@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/internal/http1"
+	"warder/internal/sockets"
 	"warder/internal/wait"
 )
 
@@ -39,6 +41,7 @@ type TLS struct {
 // tlsNetwork is a Network over TCP and TLS 1.3.
 type tlsNetwork struct {
 	listener net.Listener
+	dialer   sockets.Dialer
 	tls      TLS
 	logger   *slog.Logger
 	refusals refusalLog
@@ -53,6 +56,14 @@ type tlsNetwork struct {
 
 // Listen returns a network that accepts connections from listener. The network closes listener.
 func Listen(listener net.Listener, auth TLS, logger *slog.Logger) (Network, error) {
+	return New(listener, nil, auth, logger)
+}
+
+// DialFunc has the form of [net.Dialer.DialContext].
+type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// New is like [Listen]. If dial is not nil, it opens the connections to other members, and the network adds TLS.
+func New(listener net.Listener, dial DialFunc, auth TLS, logger *slog.Logger) (Network, error) {
 	if auth.Certificate == nil || auth.Roots == nil {
 		return nil, errors.New("invalid TLS configuration: Certificate or Roots is missing")
 	}
@@ -60,7 +71,7 @@ func Listen(listener net.Listener, auth TLS, logger *slog.Logger) (Network, erro
 		auth.Clock = time.Now
 	}
 	t := &tlsNetwork{listener: listener, tls: auth, logger: logger, refusals: refusalLog{logger: logger}, accepted: make(chan Stream),
-		streams: map[*tls.Conn]string{}}
+		streams: map[*tls.Conn]string{}, dialer: sockets.Network{DialFunc: dial}.Dialer(net.Dialer{Timeout: handshakeTimeout, KeepAlive: keepAlive})}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.running.Go(t.acceptConnections)
 	if auth.Admit != nil {
@@ -98,8 +109,7 @@ func (t *tlsNetwork) Dial(ctx context.Context, id, addr string, protocol Protoco
 		}
 		return err
 	}
-	dialer := tls.Dialer{NetDialer: &net.Dialer{KeepAlive: keepAlive}, Config: conf}
-	conn, err := dialer.DialContext(ctx, "tcp", addr)
+	conn, err := http1.DialTLS(ctx, t.dialer, "", addr, conf)
 	if err != nil {
 		return nil, fmt.Errorf("connect to node %s at %s: %w", id, addr, err)
 	}

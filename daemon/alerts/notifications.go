@@ -24,7 +24,7 @@ import (
 
 // notifyParts sends messages about alerts, troubles, halts and pending approvals while the node leads.
 func notifyParts(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading, member Member) feature.Parts {
-	sender := channel.Sender{PrivateNetworks: config.ParseNetworks(n.Config.Notify.PrivateNetworks)}
+	sender := channel.Sender{Network: n.Network, PrivateNetworks: config.ParseNetworks(n.Config.Notify.PrivateNetworks)}
 	attempts := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_notifications_total", Help: "Attempts of this node to send a notification."}, []string{"result"})
 	for _, result := range []string{"sent", "failed", "abandoned"} {
 		attempts.WithLabelValues(result)

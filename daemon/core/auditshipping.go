@@ -42,7 +42,7 @@ func newShippers(n *feature.Node) (shippers []*ship.Shipper, err error) {
 		add("file", ship.File(cfg.File), nil)
 	}
 	if scheme, address, found := strings.Cut(cfg.Syslog, "://"); found {
-		server := ship.Server{Address: address}
+		server := ship.Server{Network: n.Network, Address: address}
 		if strings.HasSuffix(scheme, "tls") {
 			server.TLS = settings.Clone()
 			server.TLS.ServerName, _, _ = net.SplitHostPort(address) // the configuration is validated
@@ -54,7 +54,7 @@ func newShippers(n *feature.Node) (shippers []*ship.Shipper, err error) {
 		}
 	}
 	if cfg.OTLP != "" {
-		add("otlp", ship.OTLP{URL: cfg.OTLP, TLS: settings, HeadersFile: cfg.OTLPHeadersFile}, nil)
+		add("otlp", ship.OTLP{Network: n.Network, URL: cfg.OTLP, TLS: settings, HeadersFile: cfg.OTLPHeadersFile}, nil)
 	}
 	return shippers, nil
 }

@@ -31,7 +31,9 @@ func newAuditWitnesses(n *feature.Node) (auditWitnesses, error) {
 		}
 		hash := sha256.Sum256([]byte(one.Key))
 		file := filepath.Join(n.Config.DataDir, "audit-cursors", fmt.Sprintf("witness-%x", hash[:8]))
-		all.Clients = append(all.Clients, witness.New(witness.Config{URL: one.URL, Key: key, Log: n.Audit, LogKey: logKey, File: file, Logger: n.Logger}))
+		all.Clients = append(all.Clients, witness.New(witness.Config{
+			URL: one.URL, Key: key, Log: n.Audit, LogKey: logKey, File: file, Logger: n.Logger, Network: n.Network,
+		}))
 	}
 	return all, nil
 }

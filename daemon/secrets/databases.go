@@ -15,12 +15,14 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/database"
+	"warder/daemon/secrets/database/postgres"
 )
 
 // databaseParts hands out users of databases, ends them, and reports what it cannot end.
 func databaseParts(n *feature.Node) feature.Parts {
 	s := databaseService{database.New(database.Config{
-		DB: n.DB, TrustDomain: n.Self.TrustDomain, PrivateNetworks: config.ParseNetworks(n.Config.Databases.PrivateNetworks), Clock: n.Clock,
+		DB: n.DB, TrustDomain: n.Self.TrustDomain, Clock: n.Clock,
+		Network: postgres.Network{Sockets: n.Network, Private: config.ParseNetworks(n.Config.Databases.PrivateNetworks)},
 		AuditEnd: func(ctx context.Context, u database.User) error {
 			resource := policy.Resource{Type: policy.DatabaseRole, Namespace: u.Database.Namespace, Name: u.Role}
 			if u.Role.IsZero() {

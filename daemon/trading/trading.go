@@ -76,7 +76,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		return nil, err
 	}
 	profiles := credentials.Profiles().Registry()
-	connections := gateway.NewConnections(n.Config.Brokers.Proxy, roots, profiles, config.ParseNetworks(n.Config.Brokers.PrivateNetworks)...)
+	connections := gateway.NewConnections(n.Network, n.Config.Brokers.Proxy, roots, profiles, config.ParseNetworks(n.Config.Brokers.PrivateNetworks)...)
 	connections.Clock = n.Clock
 	prices, logins := market.New(market.Config{Fetch: connections.Fetch, Logger: n.Logger}), newLogins(n, credentials, connections)
 	t := &Trading{credentials: credentials, connections: connections}

@@ -8,11 +8,13 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+
+	"warder/internal/sockets"
 )
 
 // DialTLS connects to a host:port, and completes the TLS handshake. proxy is the host:port of an HTTP proxy, or empty for a direct
 // connection. The dialer's Timeout must be set. It applies once to the TCP connection, and once more to the handshake.
-func DialTLS(ctx context.Context, dialer *net.Dialer, proxy, address string, config *tls.Config) (_ net.Conn, err error) {
+func DialTLS(ctx context.Context, dialer sockets.Dialer, proxy, address string, config *tls.Config) (_ net.Conn, err error) {
 	config = config.Clone()
 	if config.ServerName, _, err = net.SplitHostPort(address); err != nil {
 		return nil, err
@@ -21,7 +23,7 @@ func DialTLS(ctx context.Context, dialer *net.Dialer, proxy, address string, con
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialer.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, dialer.Settings.Timeout)
 	defer cancel()
 	if proxy != "" {
 		err = openTunnel(ctx, newConnection(socket), address)

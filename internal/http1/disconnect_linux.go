@@ -5,10 +5,16 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"warder/internal/sockets"
 )
 
 // isClosedByPeer reports whether the other side has closed the socket, even if unread data remains. It does not block.
 func isClosedByPeer(conn net.Conn) (closed bool) {
+	if replaced, ok := conn.(sockets.Conn); ok {
+		_, closed = replaced.Poll()
+		return closed
+	}
 	socket, ok := conn.(syscall.Conn)
 	if !ok {
 		return false

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"warder/internal/http1"
+	"warder/internal/sockets"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -45,7 +46,7 @@ func newFixture(t *testing.T, answer func(conn net.Conn, number int32)) *fixture
 	f.url = server.URL
 	f.Transport = &http1.Transport{IdleTimeout: time.Hour, Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		f.dials.Add(1)
-		return http1.DialTLS(ctx, &net.Dialer{Timeout: time.Minute}, "", address, server.Client().Transport.(*http.Transport).TLSClientConfig)
+		return http1.DialTLS(ctx, sockets.Dialer{Settings: net.Dialer{Timeout: time.Minute}}, "", address, server.Client().Transport.(*http.Transport).TLSClientConfig)
 	}}
 	t.Cleanup(server.Close)
 	t.Cleanup(f.CloseIdleConnections)
@@ -308,7 +309,7 @@ func TestDialTLSErrors(t *testing.T) {
 	defer untrusted.Close()
 	defer proxy.Close()
 	for through, want := range map[string]string{"": "unknown authority", proxy.Listener.Addr().String(): "with status 404"} {
-		_, err := http1.DialTLS(t.Context(), &net.Dialer{Timeout: time.Minute}, through, untrusted.Listener.Addr().String(), &tls.Config{})
+		_, err := http1.DialTLS(t.Context(), sockets.Dialer{Settings: net.Dialer{Timeout: time.Minute}}, through, untrusted.Listener.Addr().String(), &tls.Config{})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
@@ -322,7 +323,7 @@ func TestRequestToAProxyHasAUserAgent(t *testing.T) {
 		userAgent = r.UserAgent()
 		w.WriteHeader(http.StatusForbidden)
 	}))
-	_, err := http1.DialTLS(t.Context(), &net.Dialer{Timeout: time.Minute}, proxy.Listener.Addr().String(), "broker.test:443", &tls.Config{})
+	_, err := http1.DialTLS(t.Context(), sockets.Dialer{Settings: net.Dialer{Timeout: time.Minute}}, proxy.Listener.Addr().String(), "broker.test:443", &tls.Config{})
 	proxy.Close() // waits for the handler
 	if userAgent != "warder" {
 		t.Errorf("the proxy got the User-Agent %q, and DialTLS returned %v", userAgent, err)

@@ -6,10 +6,15 @@ import (
 	"net"
 
 	"golang.org/x/sys/unix"
+
+	"warder/internal/sockets"
 )
 
 // UID returns the user ID of the process that connected (SO_PEERCRED, unix(7)).
 func UID(conn net.Conn) (uint32, error) {
+	if local, ok := conn.(sockets.Conn); ok {
+		return local.PeerUID(), nil
+	}
 	socket, ok := conn.(*net.UnixConn)
 	if !ok {
 		return 0, errors.New("not a unix connection")

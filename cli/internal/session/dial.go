@@ -157,7 +157,10 @@ func (sess *Session) ConfigWithoutToken(s settings.Context) (client.Config, erro
 // baseClientConfig returns the client's timeout and retries. 14 attempts take about three seconds, which is longer than the election of
 // a new leader.
 func (sess *Session) baseClientConfig() client.Config {
-	return client.Config{Timeout: sess.Flags.Timeout, Retry: client.Retry{Attempts: 14}, WaitForApproval: sess.approvalProgress(), BeforeCall: sess.beforeCall}
+	return client.Config{
+		Dial: sess.Env.Network.DialFunc, Timeout: sess.Flags.Timeout, Retry: client.Retry{Attempts: 14},
+		WaitForApproval: sess.approvalProgress(), BeforeCall: sess.beforeCall,
+	}
 }
 
 // DialNodeToSeal returns a client for the node that the user wants to seal. The default is the node on this machine.

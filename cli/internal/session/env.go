@@ -10,6 +10,7 @@ import (
 	"warder/api/archive/storage"
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/sockets"
 )
 
 // OfflineBackups reads backups without a cluster. It needs the daemon's code, which this package does not import.
@@ -56,6 +57,8 @@ type Env struct {
 	Getenv func(string) string
 	// LookupEnv also tells a variable that is empty from one that is not set. It may be nil.
 	LookupEnv func(string) (string, bool)
+	// Network is where commands listen and dial. Only tests set it.
+	Network sockets.Network
 	// Exit ends the process if a command does not return soon after its context has ended. It may be nil.
 	Exit func(code int)
 	// Server runs the daemon with the arguments after "server" and returns its exit code. It is nil in a build without the daemon.

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/token"
+	"warder/internal/sockets"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -29,6 +30,7 @@ type Node struct {
 	URL      string           // where callers reach this node
 	Clock    func() time.Time // see [cluster.Node.Now]
 	Logger   *slog.Logger
+	Network  sockets.Network // for each connection that a feature opens
 	// Observe counts a finished request in the metrics. reason is "unspecified" if the request succeeded.
 	Observe func(method, reason string, took time.Duration)
 

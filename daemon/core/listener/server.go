@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/config"
 	"warder/daemon/core/ratelimit"
 	"warder/internal/http1"
+	"warder/internal/sockets"
 )
 
 // Limits bound the connections, memory and time that callers can use. Zero fields get the defaults. An address is one IPv4 address or an
@@ -52,9 +53,10 @@ type Config struct {
 	// the response, so that the client can present a renewed certificate. It is optional.
 	Untrusted func(*x509.Certificate) bool
 
-	Limits Limits
-	Clock  func() time.Time // default time.Now; decides whether a client's certificate has expired
-	Logger *slog.Logger     // optional
+	Network sockets.Network // optional; tests replace it
+	Limits  Limits
+	Clock   func() time.Time // default time.Now; decides whether a client's certificate has expired
+	Logger  *slog.Logger     // optional
 }
 
 func (c Config) withDefaults() (Config, error) {
@@ -114,7 +116,7 @@ func Open(cfg Config) (*Server, error) {
 func (s *Server) open() error {
 	connections, memory := s.newConnectionPool(), s.newMemoryPool()
 	for _, address := range s.cfg.Addresses {
-		inner, err := ListenTCP(address)
+		inner, err := ListenTCP(s.cfg.Network, address)
 		if err != nil {
 			return fmt.Errorf("listen for API requests on %s: %w", address, err)
 		}
@@ -130,14 +132,14 @@ func (s *Server) open() error {
 		s.add("api", &limitedListener{inner, connections, s.cfg.Logger}, server)
 	}
 	if s.cfg.Socket != "" {
-		inner, err := listenSocket(s.cfg.Socket, s.cfg.Logger)
+		inner, err := listenSocket(s.cfg.Network, s.cfg.Socket, s.cfg.Logger)
 		if err != nil {
 			return err
 		}
 		s.add("socket", inner, s.newHTTPServer(s.cfg.SocketHandler, s.newMemoryPool()))
 	}
 	if s.cfg.MetricsAddress != "" {
-		inner, err := ListenTCP(s.cfg.MetricsAddress)
+		inner, err := ListenTCP(s.cfg.Network, s.cfg.MetricsAddress)
 		if err != nil {
 			return fmt.Errorf("listen for metrics requests on %s: %w", s.cfg.MetricsAddress, err)
 		}

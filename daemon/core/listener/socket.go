@@ -1,6 +1,7 @@
 package listener
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"warder/internal/sockets"
 	"warder/internal/unixpeer"
 )
 
@@ -18,14 +20,14 @@ import (
 const maxSocketPath = 107
 
 // listenSocket opens the Unix socket with mode 0600. It replaces a socket that a dead process left.
-func listenSocket(path string, logger *slog.Logger) (net.Listener, error) {
+func listenSocket(network sockets.Network, path string, logger *slog.Logger) (net.Listener, error) {
 	if len(path) > maxSocketPath {
 		return nil, fmt.Errorf("unix socket %s: the path has %d bytes, but only %d are allowed: choose a shorter data directory", path, len(path), maxSocketPath)
 	}
-	if err := removeDeadSocket(path); err != nil {
+	if err := removeDeadSocket(network, path); err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("unix", path)
+	listener, err := network.Listen("unix", path)
 	if err != nil {
 		return nil, fmt.Errorf("listen on the unix socket: %w", err)
 	}
@@ -36,7 +38,7 @@ func listenSocket(path string, logger *slog.Logger) (net.Listener, error) {
 }
 
 // removeDeadSocket removes a socket that no process listens on. It removes nothing else.
-func removeDeadSocket(path string) error {
+func removeDeadSocket(network sockets.Network, path string) error {
 	info, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -47,7 +49,7 @@ func removeDeadSocket(path string) error {
 	if info.Mode().Type() != fs.ModeSocket {
 		return fmt.Errorf("unix socket: %s exists and is not a socket: move it away", path)
 	}
-	conn, err := net.DialTimeout("unix", path, time.Second)
+	conn, err := network.Dialer(net.Dialer{Timeout: time.Second}).DialContext(context.Background(), "unix", path)
 	if err == nil {
 		return errors.Join(fmt.Errorf("unix socket: another process listens on %s: stop it first", path), conn.Close())
 	}

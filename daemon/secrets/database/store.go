@@ -14,7 +14,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -68,14 +67,13 @@ func (id ID) String() string { return id.Namespace.String() + "/" + id.Name.Stri
 
 func (id ID) key(prefix string) kv.Key { return kv.K(prefix, id.Namespace.String(), id.Name.String()) }
 
-// Config configures a [Store]. Only PrivateNetworks is optional.
+// Config configures a [Store]. Only Network is optional.
 type Config struct {
 	DB *kv.DB
 	// TrustDomain marks the names of this cluster's users.
 	TrustDomain string
-	// PrivateNetworks are the addresses that the store may connect to, besides all public ones.
-	PrivateNetworks []netip.Prefix
-	Clock           func() time.Time
+	Network     postgres.Network
+	Clock       func() time.Time
 	// AuditEnd records that a node ends a user without a request.
 	AuditEnd func(context.Context, User) error
 	// AuditFailover records that a database has got the address of a promoted standby.
@@ -110,9 +108,9 @@ func (s *Store) withConn(ctx context.Context, d *Database, kind error, use func(
 	var conn *postgres.Conn
 	var err error
 	if passwords := append(d.passwords(), d.FormerPasswords...); d.isPinned {
-		conn, err = d.Connect(ctx, s.cfg.PrivateNetworks, passwords...)
+		conn, err = d.Connect(ctx, s.cfg.Network, passwords...)
 	} else {
-		conn, err = d.ConnectToWriter(ctx, s.cfg.PrivateNetworks, d.History, passwords...)
+		conn, err = d.ConnectToWriter(ctx, s.cfg.Network, d.History, passwords...)
 	}
 	if err != nil {
 		return serverError(kind, err)

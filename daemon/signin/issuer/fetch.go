@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"warder/internal/publicip"
+	"warder/internal/sockets"
 )
 
 // Limits of one request to an issuer.
@@ -29,7 +30,10 @@ const (
 )
 
 // fetcher reads documents from issuers.
-type fetcher struct{ privateNetworks []netip.Prefix }
+type fetcher struct {
+	network         sockets.Network
+	privateNetworks []netip.Prefix
+}
 
 // probe fills in a new issuer's missing addresses by OIDC discovery. It then checks that the issuer has usable keys.
 func (f fetcher) probe(ctx context.Context, issuer *Issuer) (err error) {
@@ -101,7 +105,7 @@ func (f fetcher) get(ctx context.Context, address, ca string) ([]byte, error) {
 		return nil, err
 	}
 	transport := &http.Transport{
-		DialContext: (&net.Dialer{Timeout: fetchTimeout, Control: f.checkAddress}).DialContext, TLSHandshakeTimeout: fetchTimeout,
+		DialContext: f.network.Dialer(net.Dialer{Timeout: fetchTimeout, Control: f.checkAddress}).DialContext, TLSHandshakeTimeout: fetchTimeout,
 		TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxHeaders,
 	}
 	response, err := transport.RoundTrip(request)

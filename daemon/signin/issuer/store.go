@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
+	"warder/internal/sockets"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -35,6 +36,7 @@ type Config struct {
 	Audience string
 	// PrivateNetworks are the addresses from which keys may be fetched, besides all public ones.
 	PrivateNetworks []netip.Prefix
+	Network         sockets.Network // optional; tests replace it
 	// Leeway is the allowed difference between an issuer's clock and Clock.
 	Leeway time.Duration
 	Clock  func() time.Time
@@ -49,7 +51,7 @@ type Store struct {
 
 // New returns a store.
 func New(cfg Config) *Store {
-	return &Store{cfg: cfg, keys: newKeyCache(fetcher{cfg.PrivateNetworks}, cfg.Clock), refusals: refusalLog{latest: map[ID]issuerRefusals{}}}
+	return &Store{cfg: cfg, keys: newKeyCache(fetcher{cfg.Network, cfg.PrivateNetworks}, cfg.Clock), refusals: refusalLog{latest: map[ID]issuerRefusals{}}}
 }
 
 // Add registers an issuer, and returns it with its defaults and discovered addresses. It reads the issuer's keys once, so that a mistake

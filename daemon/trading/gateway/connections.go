@@ -25,6 +25,7 @@ import (
 	"warder/daemon/trading/market"
 	"warder/internal/http1"
 	"warder/internal/publicip"
+	"warder/internal/sockets"
 )
 
 // Connections are a node's connections to brokers, with what is left of the brokers' rate limits. They are safe for concurrent use.
@@ -45,16 +46,16 @@ type Connections struct {
 
 // NewConnections returns a connection pool for brokers. proxy is the host:port of an HTTP proxy, or empty.
 // roots verify the brokers' certificates; nil selects the system's roots. private are the networks that hosts may be in, besides the internet.
-func NewConnections(proxy string, roots *x509.CertPool, profiles *catalog.Registry, private ...netip.Prefix) *Connections {
+func NewConnections(network sockets.Network, proxy string, roots *x509.CertPool, profiles *catalog.Registry, private ...netip.Prefix) *Connections {
 	return &Connections{
-		Clock: time.Now, transport: newTransport(proxy, roots, private...), budgets: newBudgets(), profiles: profiles, lastUsed: map[string]time.Time{},
+		Clock: time.Now, transport: newTransport(network, proxy, roots, private...), budgets: newBudgets(), profiles: profiles, lastUsed: map[string]time.Time{},
 		clocks:    &brokerClocks{hosts: map[string]hostClock{}, asked: map[string]*timeRequest{}},
 		responses: ratelimit.NewPool("room for responses of exchanges", maxResponses, maxResponsesToOneNetwork),
 	}
 }
 
-func newTransport(proxy string, roots *x509.CertPool, private ...netip.Prefix) *http1.Transport {
-	dialer := &net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}
+func newTransport(network sockets.Network, proxy string, roots *x509.CertPool, private ...netip.Prefix) *http1.Transport {
+	dialer := net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}
 	if proxy == "" { // a configured proxy may have a private address
 		dialer.Control = publicip.Allowing(private...) // a broker's DNS could lead the node into its own network
 	}
@@ -65,7 +66,7 @@ func newTransport(proxy string, roots *x509.CertPool, private ...netip.Prefix) *
 				return nil, err
 			}
 		}
-		return http1.DialTLS(ctx, dialer, proxy, address, config)
+		return http1.DialTLS(ctx, network.Dialer(dialer), proxy, address, config)
 	}}
 }
 

@@ -13,11 +13,12 @@ import (
 	"time"
 
 	"warder/daemon/exchange/catalog"
+	"warder/internal/sockets"
 )
 
 // connectionsTo returns connections that trust a test server, and may use its private address.
 func connectionsTo(t *testing.T, server *httptest.Server) *Connections {
-	c := NewConnections("", nil, &catalog.Registry{})
+	c := NewConnections(sockets.Network{}, "", nil, &catalog.Registry{})
 	c.transport.Dial = func(_ context.Context, address string) (net.Conn, error) {
 		return tls.Dial("tcp", address, server.Client().Transport.(*http.Transport).TLSClientConfig)
 	}

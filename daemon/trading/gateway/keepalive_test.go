@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/catalog"
+	"warder/internal/sockets"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -33,7 +34,7 @@ func TestRareOrdersNeedNoNewConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	virtualtime.Test(t, func(t *testing.T) {
-		brokers := NewConnections("", nil, profiles)
+		brokers := NewConnections(sockets.Network{}, "", nil, profiles)
 		defer brokers.Close()
 		var connections atomic.Int32
 		brokers.transport.Dial = func(context.Context, string) (net.Conn, error) {

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
 	"warder/internal/publicip"
+	"warder/internal/sockets"
 )
 
 func TestTokensAndFIXNeedTheListOfPrivateNetworks(t *testing.T) {
@@ -20,7 +21,7 @@ func TestTokensAndFIXNeedTheListOfPrivateNetworks(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AddCert(server.Certificate())
 	for network, want := range map[string]error{"10.0.0.0/8": publicip.ErrNotPublic, "127.0.0.0/8": nil} {
-		c := gateway.NewConnections("", roots, new(catalog.Registry), netip.MustParsePrefix(network))
+		c := gateway.NewConnections(sockets.Network{}, "", roots, new(catalog.Registry), netip.MustParsePrefix(network))
 		defer c.Close()
 		if _, _, err := c.SendForTokens(t.Context(), wire.Request{Method: http.MethodPost, URL: server.URL + "/token", Header: http.Header{}}); !errors.Is(err, want) {
 			t.Errorf("a request for tokens with %s: got %v, want %v", network, err, want)

@@ -17,6 +17,7 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
 	"warder/internal/http1"
+	"warder/internal/sockets"
 )
 
 // recordedConn keeps all written bytes instead of sending them.
@@ -82,7 +83,7 @@ func FuzzSentRequest(f *testing.F) {
 func TestCallerDisconnectsWhileTheNodeConnects(t *testing.T) {
 	for class, wantSent := range map[broker.Class]bool{broker.ClassTrade: false, broker.ClassCancel: true} {
 		ctx, disconnect := context.WithCancel(t.Context())
-		brokers := NewConnections("", nil, nil)
+		brokers := NewConnections(sockets.Network{}, "", nil, nil)
 		var sent bytes.Buffer
 		brokers.transport.Dial = func(context.Context, string) (net.Conn, error) {
 			disconnect()

@@ -30,6 +30,7 @@ import (
 	"warder/daemon/trading/leased"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
+	"warder/internal/sockets"
 	"warder/keystore"
 )
 
@@ -98,7 +99,7 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 
 	logger := slog.New(slog.NewTextHandler(&n.logged, nil))
 	n.Path = New(Config{
-		Access: n.access.Pipeline, Profiles: profiles, Credentials: credential.New(n.access.DB, profiles), Brokers: NewConnections("", nil, profiles),
+		Access: n.access.Pipeline, Profiles: profiles, Credentials: credential.New(n.access.DB, profiles), Brokers: NewConnections(sockets.Network{}, "", nil, profiles),
 		Risk: risk.New(risk.Config{
 			DB: n.access.DB, Current: n.access.CheckNodeCurrent, CheckClock: n.access.CheckClock, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
 			Market: statedPrices{}, IsLeader: func() bool { return true }, Clock: func() time.Time { return n.now },

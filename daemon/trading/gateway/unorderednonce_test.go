@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/internal/sockets"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -16,7 +17,7 @@ import (
 func newLeader(signed, elected time.Time, offset time.Duration) *order {
 	profiles := must(builtinProfiles())
 	profile, clock := must(profiles.Get("hyperliquid")), func() time.Time { return time.Now().Add(offset) }
-	n := &testNode{Path: &Path{cfg: Config{Brokers: NewConnections("", nil, profiles), Clock: clock, LeadsFor: func() time.Duration { return time.Since(elected) }}}}
+	n := &testNode{Path: &Path{cfg: Config{Brokers: NewConnections(sockets.Network{}, "", nil, profiles), Clock: clock, LeadsFor: func() time.Duration { return time.Since(elected) }}}}
 	n.cfg.Brokers.Clock = clock
 	n.answerHTTP(func(*http.Request) string { return httpResponse(dateHeader(time.Now()), "") })
 	body := fmt.Sprintf(`{"action":{"type":"scheduleCancel"},"nonce":%d}`, signed.UnixMilli())

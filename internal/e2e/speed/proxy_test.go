@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"warder/internal/http1"
+	"warder/internal/sockets"
 )
 
 // proxyEnv is the environment variable that makes this program run a plain proxy. Its value is "agent" or "node", a space, and the address
@@ -35,7 +36,7 @@ func runProxy(in io.Reader, out io.Writer) error {
 	}
 	tunnel := ""
 	transport := &http1.Transport{IdleTimeout: time.Hour, Dial: func(ctx context.Context, address string) (net.Conn, error) {
-		return http1.DialTLS(ctx, &net.Dialer{Timeout: time.Minute}, tunnel, address, &tls.Config{InsecureSkipVerify: true})
+		return http1.DialTLS(ctx, sockets.Dialer{Settings: net.Dialer{Timeout: time.Minute}}, tunnel, address, &tls.Config{InsecureSkipVerify: true})
 	}}
 	role, next, _ := strings.Cut(os.Getenv(proxyEnv), " ")
 	if role == "node" {

@@ -72,7 +72,7 @@ func (f *storeFixture) startCluster() {
 	db, log := keystoretest.Open(f.T)
 	f.check(db.Update(f.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }))
 	f.config = database.Config{
-		DB: db, TrustDomain: "test", PrivateNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")},
+		DB: db, TrustDomain: "test", Network: postgres.Network{Private: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}},
 		Clock: func() time.Time { return time.Now().Add(f.ahead) }, AuditEnd: func(context.Context, database.User) error { return nil },
 		AuditFailover: func(context.Context, database.Database) error { return nil },
 	}

@@ -1,112 +1,143 @@
-// Package memnet connects a test's clients and servers without sockets, on which virtual time would stand still.
+// Package memnet runs a test in virtual time, with a network in memory. On real sockets, virtual time would stand still.
 //
-// Give the server the result of [Listen], and let the client call [Listener.Dial].
+//	memnet.Test(t, func(t *testing.T) {
+//		server := memnet.NewServer(t, handler)
+//		conn, err := memnet.Of(t).Dial(t.Context(), "tcp", server.Listener.Addr().String())
+//	})
+//
+// Outside [Test], the same functions use the operating system's sockets. So end-to-end tests and benchmarks can share a fixture.
 package memnet
 
 import (
-	"bytes"
-	"context"
-	"errors"
+	"crypto/tls"
 	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
 	"sync"
-	"syscall"
+	"testing"
 	"time"
+
+	"warder/internal/http1"
+	"warder/internal/sockets"
+	"warder/internal/testkit/virtualtime"
 )
 
-// Listener accepts the connections of its method Dial.
-type Listener struct {
-	conns  chan net.Conn
-	closed chan struct{}
-	once   sync.Once
+// Start is the time at which each [Test] begins: a Wednesday, while the stock markets of New York are open.
+var Start = time.Date(2026, time.June, 3, 15, 0, 0, 0, time.UTC)
+
+// networks has the *network of each running test, by the test's name.
+var networks sync.Map
+
+// Test runs a test in virtual time, with a network of its own. The function must call neither t.Run nor t.Parallel.
+func Test(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	TestAt(t, Start, test)
 }
 
-// Listen returns an open listener.
-func Listen() *Listener {
-	return &Listener{conns: make(chan net.Conn), closed: make(chan struct{})}
+// TestAt is like [Test], but begins at another time. Pass time.Now() if another program, such as openssl, checks the test's dates.
+func TestAt(t *testing.T, start time.Time, test func(*testing.T)) {
+	t.Helper()
+	virtualtime.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(start.Round(0)))
+		n := newNetwork()
+		networks.Store(t.Name(), n)
+		t.Cleanup(func() {
+			networks.Delete(t.Name())
+			n.close()
+			time.Sleep(time.Hour) // time stops after the test, so goroutines that wait for a timeout must end now
+		})
+		test(t)
+	})
 }
 
-// Dial waits until the listener accepts a new [Conn]. It has the form of [net.Dialer.DialContext], and ignores the address.
-func (l *Listener) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
-	client, server := &Conn{}, &Conn{}
-	server.Conn, client.outgoing = bufferedPipe()
-	client.Conn, server.outgoing = bufferedPipe()
-	select {
-	case l.conns <- server:
-		return client, nil
-	case <-l.closed:
-		return nil, errors.Join(syscall.ECONNREFUSED, client.Close(), server.Close())
-	case <-ctx.Done():
-		return nil, errors.Join(ctx.Err(), client.Close(), server.Close())
+func networkOf(t testing.TB) *network {
+	stored, _ := networks.Load(t.Name())
+	n, _ := stored.(*network)
+	return n
+}
+
+// IsVirtual reports whether [Test] runs the test.
+func IsVirtual(t testing.TB) bool { return networkOf(t) != nil }
+
+// Of returns the test's network.
+func Of(t testing.TB) sockets.Network {
+	if !IsVirtual(t) {
+		return sockets.Network{}
 	}
+	return From(t, loopback.String())
 }
 
-// Accept implements net.Listener.
-func (l *Listener) Accept() (net.Conn, error) {
-	select {
-	case conn := <-l.conns:
-		return conn, nil
-	case <-l.closed:
-		return nil, net.ErrClosed
+// From returns the network of a [Test] for a machine with another IP address than 127.0.0.1.
+func From(t testing.TB, ip string) sockets.Network {
+	n := networkOf(t)
+	return sockets.Network{ListenFunc: n.listen, DialFunc: n.dialFrom(netip.MustParseAddr(ip))}
+}
+
+// AddHost gives a name an IP address in the network of a [Test]. At first, only localhost has one.
+func AddHost(t testing.TB, name, ip string) {
+	n := networkOf(t)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.hosts[name] = netip.MustParseAddr(ip)
+}
+
+// Route passes the connections to a host:port in the network of a [Test] to a function, which may open a real socket.
+// Virtual time stands still while a goroutine waits for such a socket.
+func Route(t testing.TB, address string, dial sockets.DialFunc) {
+	n := networkOf(t)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.routes[address] = dial
+}
+
+// Listen listens at a free port of 127.0.0.1 until the test ends.
+func Listen(t testing.TB) net.Listener {
+	t.Helper()
+	listener, err := Of(t).Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = listener.Close() }) // the test may have closed it
+	return listener
 }
 
-// Close refuses further connections. Those that are open stay open.
-func (l *Listener) Close() error {
-	l.once.Do(func() { close(l.closed) })
-	return nil
+// DialTLS is like [tls.Dial].
+func DialTLS(t testing.TB, address string, config *tls.Config) (*tls.Conn, error) {
+	conn, err := http1.DialTLS(t.Context(), Of(t).Dialer(net.Dialer{Timeout: time.Minute}), "", address, config)
+	secure, _ := conn.(*tls.Conn)
+	return secure, err
 }
 
-// Addr returns a placeholder on the loopback interface.
-func (*Listener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} }
-
-// Conn is one end of a connection. As with TCP, writes are buffered, and each direction can end alone. Close both ends.
-type Conn struct {
-	net.Conn // the incoming direction
-	outgoing net.Conn
+// Client returns an HTTP client in the test's network.
+func Client(t testing.TB) *http.Client {
+	return &http.Client{Transport: &http.Transport{DialContext: Of(t).DialFunc, DisableKeepAlives: true}}
 }
 
-// Write blocks while the buffer is full.
-func (c *Conn) Write(p []byte) (int, error) { return c.outgoing.Write(p) }
-
-// CloseWrite makes the other end read io.EOF after the buffered data.
-func (c *Conn) CloseWrite() error { return c.outgoing.Close() }
-
-// Close implements net.Conn.
-func (c *Conn) Close() error { return errors.Join(c.Conn.Close(), c.CloseWrite()) }
-
-// SetWriteDeadline implements net.Conn.
-func (c *Conn) SetWriteDeadline(t time.Time) error { return c.outgoing.SetWriteDeadline(t) }
-
-// SetDeadline implements net.Conn.
-func (c *Conn) SetDeadline(t time.Time) error {
-	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
+// NewUnstartedServer is like [httptest.NewUnstartedServer]. The test closes the server at its end.
+func NewUnstartedServer(t testing.TB, handler http.Handler) *httptest.Server {
+	t.Helper()
+	server := &httptest.Server{Listener: Listen(t), Config: &http.Server{Handler: handler}}
+	t.Cleanup(server.Close)
+	return server
 }
 
-// The buffer of one direction.
-const bufferedPackets, packetBytes = 64, 16 << 10
+// NewServer is like [httptest.NewServer]. The test closes the server at its end.
+func NewServer(t testing.TB, handler http.Handler) *httptest.Server {
+	t.Helper()
+	return startServer(t, handler, (*httptest.Server).Start)
+}
 
-// bufferedPipe returns one direction of a connection. Its goroutines end when both ends are closed.
-func bufferedPipe() (reader, writer net.Conn) {
-	writer, source := net.Pipe()
-	sink, reader := net.Pipe()
-	packets := make(chan []byte, bufferedPackets)
-	go func() {
-		defer close(packets)
-		for buffer := make([]byte, packetBytes); ; {
-			size, err := source.Read(buffer)
-			if err != nil {
-				return
-			}
-			packets <- bytes.Clone(buffer[:size])
-		}
-	}()
-	go func() {
-		defer sink.Close()
-		for packet := range packets {
-			if _, err := sink.Write(packet); err != nil {
-				_ = source.Close() // the reader has left, so further writes fail
-			}
-		}
-	}()
-	return reader, writer
+// NewTLSServer is like [httptest.NewTLSServer]. The test closes the server at its end.
+func NewTLSServer(t testing.TB, handler http.Handler) *httptest.Server {
+	t.Helper()
+	return startServer(t, handler, (*httptest.Server).StartTLS)
+}
+
+func startServer(t testing.TB, handler http.Handler, start func(*httptest.Server)) *httptest.Server {
+	t.Helper()
+	server := NewUnstartedServer(t, handler)
+	start(server)
+	server.Client().Transport.(*http.Transport).DialContext = Of(t).DialFunc
+	return server
 }

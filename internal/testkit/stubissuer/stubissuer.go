@@ -11,12 +11,13 @@ import (
 	"encoding/pem"
 	"maps"
 	"net/http"
-	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"warder/internal/testkit/memnet"
 )
 
 // Issuer signs tokens, and serves OIDC discovery and its keys over HTTPS on loopback. A node reaches it only if the setting
@@ -34,8 +35,7 @@ type Issuer struct {
 // New starts an issuer that signs with ES256. It stops at the end of the test.
 func New(t testing.TB) *Issuer {
 	mux := http.NewServeMux()
-	server := httptest.NewTLSServer(mux)
-	t.Cleanup(server.Close)
+	server := memnet.NewTLSServer(t, mux)
 	i := &Issuer{URL: server.URL, KeysURL: server.URL + "/keys", CA: certificatePEM(server.Certificate().Raw), t: t}
 	i.RotateKey(jose.ES256)
 	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) {

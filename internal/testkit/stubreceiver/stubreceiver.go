@@ -25,6 +25,8 @@ import (
 	"sync"
 	"testing"
 	"unicode/utf16"
+
+	"warder/internal/testkit/memnet"
 )
 
 // Secret is a part of every secret and secret address of the receivers.
@@ -77,7 +79,7 @@ func (s *Server) Refuse(kind string, answer http.HandlerFunc) {
 func New(t testing.TB) *Server {
 	t.Helper()
 	s := &Server{refusals: map[string]http.HandlerFunc{}, news: make(chan struct{}), ended: t.Context().Done()}
-	s.web = httptest.NewUnstartedServer(http.HandlerFunc(s.serveHTTP))
+	s.web = memnet.NewUnstartedServer(t, http.HandlerFunc(s.serveHTTP))
 	s.web.Config.ErrorLog = log.New(io.Discard, "", 0)
 	s.web.StartTLS()
 	t.Cleanup(s.web.Close)
@@ -89,7 +91,7 @@ func New(t testing.TB) *Server {
 // listenForMail starts a mail server, and returns its address.
 func (s *Server) listenForMail(t testing.TB, wrap func(net.Conn) net.Conn) string {
 	t.Helper()
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	listener, err := memnet.Of(t).Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

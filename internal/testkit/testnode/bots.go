@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,6 +20,7 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 )
 
@@ -40,8 +40,7 @@ func StartTradingWith(t testing.TB, key stubexchange.Key) (*Node, *stubexchange.
 	if err != nil {
 		t.Fatal(err)
 	}
-	proxy := httptest.NewServer(exchange)
-	t.Cleanup(proxy.Close)
+	proxy := memnet.NewServer(t, exchange)
 	n := New(t, "one")
 	n.Config.Brokers.Proxy = strings.TrimPrefix(proxy.URL, "http://")
 	n.Config.Brokers.CAFile = filepath.Join(t.TempDir(), "exchanges.pem")
@@ -142,14 +141,12 @@ const LimitOrder = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=
 
 // NewRotationFixture starts a node with an adjustable clock and simulated exchanges. The files key, secret and wrong are for --field.
 func NewRotationFixture(t *testing.T, setUp ...func(*stubexchange.Server)) (*Fixture, *stubexchange.Server) {
-	t.Parallel()
 	exchange, err := stubexchange.New(RealKey)
 	FailOn(t, err)
 	for _, change := range setUp {
 		change(exchange)
 	}
-	proxy := httptest.NewServer(exchange)
-	t.Cleanup(proxy.Close)
+	proxy := memnet.NewServer(t, exchange)
 	f := &Fixture{T: t, Dir: t.TempDir(), Node: New(t, "one")}
 	for name, text := range map[string]string{"ca.pem": string(exchange.CA()), "key": RealKey.ID, "secret": RealKey.Secret, "wrong": "wrongSecretThatNobodyHasIssued00"} {
 		f.WriteFile(name, []byte(text))

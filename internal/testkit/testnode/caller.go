@@ -21,6 +21,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/rpc"
+	"warder/internal/testkit/memnet"
 )
 
 // Caller is a client of the API.
@@ -62,6 +63,7 @@ func CertificateOf(t testing.TB, chain string, key *ecdsa.PrivateKey) *tls.Certi
 func (n *Node) Caller(t testing.TB, certificate *tls.Certificate) Caller {
 	t.Helper()
 	transport := &http.Transport{
+		DialContext: memnet.Of(t).Dial,
 		TLSClientConfig: &tls.Config{
 			InsecureSkipVerify: true, //nolint:gosec // these tests do not check the server
 			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -80,7 +82,7 @@ func (n *Node) Caller(t testing.TB, certificate *tls.Certificate) Caller {
 func (n *Node) Local(t testing.TB) Caller {
 	t.Helper()
 	transport := &http.Transport{DialTLSContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", filepath.Join(n.Config.DataDir, "warder.sock"))
+		return memnet.Of(t).Dial(ctx, "unix", filepath.Join(n.Config.DataDir, "warder.sock"))
 	}}
 	t.Cleanup(transport.CloseIdleConnections)
 	return Caller{HTTP: &http.Client{Transport: transport, Timeout: Timeout}}

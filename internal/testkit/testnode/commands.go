@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"warder/cli"
+	"warder/internal/testkit/memnet"
 )
 
 // RunCommand runs a warder command as an operator against the node. It returns the exit code and the output.
@@ -32,7 +33,9 @@ func (n *Node) RunCommand(t *testing.T, args ...string) (code int, printed strin
 	args = append(args, "--endpoint", "https://"+n.Config.API.Advertise, "--trust-domain", TrustDomain, "--timeout", Timeout.String(),
 		"--ca", filepath.Join(dir, "ca"), "--certificate", filepath.Join(dir, "certificate"), "--key-file", filepath.Join(dir, "key"))
 	var out bytes.Buffer
-	code = cli.Run(t.Context(), cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
+	code = cli.Run(t.Context(), cli.Env{
+		Args: args, Network: memnet.Of(t), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
+	})
 	return code, out.String()
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -20,6 +19,7 @@ import (
 	"warder/cli"
 	"warder/daemon"
 	"warder/daemon/trading/rules"
+	"warder/internal/testkit/memnet"
 )
 
 // Fixture is a cluster that a test uses through the command line. Its backups go to a folder in Dir.
@@ -36,7 +36,6 @@ type Fixture struct {
 
 // NewBackupFixture is like NewOperatorFixture, and also sets up recovery shares.
 func NewBackupFixture(t *testing.T, features ...daemon.Feature) *Fixture {
-	t.Parallel()
 	f := &Fixture{T: t, Dir: t.TempDir(), Features: features}
 	f.StartEmptyNode("one")
 	f.Warder("operator init --socket $SOCKET")
@@ -53,8 +52,7 @@ func (f *Fixture) SetUpRecovery(folder string) {
 func (f *Fixture) StartEmptyNode(name string) {
 	f.Node = New(f.T, name)
 	f.Node.Features = f.Features
-	noBrokers := httptest.NewServer(http.NotFoundHandler()) // setting a limit asks the broker for its symbols
-	f.T.Cleanup(noBrokers.Close)
+	noBrokers := memnet.NewServer(f.T, http.NotFoundHandler()) // setting a limit asks the broker for its symbols
 	f.Node.Config.Brokers.Proxy = noBrokers.Listener.Addr().String()
 	f.Node.Config.Backup.Destination, f.Node.Config.Audit.AnchorInterval = filepath.Join(f.Dir, "backups"), 10*time.Minute
 	f.Node.Clock = func() time.Time { return time.Now().Add(time.Duration(f.ClockOffset.Load())) }
@@ -93,7 +91,8 @@ func (f *Fixture) Try(command, stdin string) (stdout, stderr string, code int) {
 		command += " -- " + program
 	}
 	code = cli.Run(f.T.Context(), cli.Env{
-		Args: strings.Fields(os.Expand(command, getenv)), Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Getenv: getenv,
+		Network: memnet.Of(f.T),
+		Args:    strings.Fields(os.Expand(command, getenv)), Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Getenv: getenv,
 		OfflineBackups: daemon.OfflineBackups{}, CheckBrokers: daemon.CheckBrokerProfiles, CheckProfile: daemon.CheckProfile,
 		OldRules: rules.OldRules{}, Server: func(context.Context, []string) int { return 1 }, // upgrade check only asks whether there is one
 	})
@@ -176,7 +175,6 @@ func (s fillableStore) Delete(ctx context.Context, name string) error {
 
 // NewOperatorFixture starts a cluster of one node, whose first operator runs the commands.
 func NewOperatorFixture(t *testing.T) *Fixture {
-	t.Parallel()
 	f := &Fixture{T: t, Dir: t.TempDir()}
 	f.StartEmptyNode("one")
 	f.Warder("operator init --socket $SOCKET")

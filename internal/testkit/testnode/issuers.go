@@ -3,11 +3,11 @@ package testnode
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
 
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubissuer"
 )
 
@@ -21,8 +21,7 @@ func AddIssuerRequest(stub *stubissuer.Issuer, namespace, name string) string {
 func NewFixtureWithIssuers(t *testing.T) *Fixture {
 	f := &Fixture{T: t, Dir: t.TempDir(), Node: New(t, "one")}
 	f.Node.Config.Issuers.PrivateNetworks = []string{"127.0.0.0/8"}
-	noBrokers := httptest.NewServer(http.NotFoundHandler()) // setting a limit asks the broker for its symbols
-	t.Cleanup(noBrokers.Close)
+	noBrokers := memnet.NewServer(t, http.NotFoundHandler()) // setting a limit asks the broker for its symbols
 	f.Node.Config.Brokers.Proxy = noBrokers.Listener.Addr().String()
 	f.Node.Config.Backup.Destination = filepath.Join(f.Dir, "backups")
 	f.Run = f.Node.Launch(t)
@@ -33,7 +32,6 @@ func NewFixtureWithIssuers(t *testing.T) *Fixture {
 
 // NewIssuerCommands returns the command line of a cluster with the issuer system/sso for people. flags point to the stub.
 func NewIssuerCommands(t *testing.T) (f *Fixture, stub *stubissuer.Issuer, flags string) {
-	t.Parallel()
 	f, stub = NewFixtureWithIssuers(t), stubissuer.New(t)
 	f.Check(os.WriteFile(filepath.Join(f.Dir, "issuer.pem"), []byte(stub.CA), 0o600))
 	flags = " --issuer-ca $DIR/issuer.pem --url " + stub.URL

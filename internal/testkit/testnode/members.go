@@ -135,7 +135,6 @@ type clusterFixture struct {
 
 // NewClusterFixture starts a cluster of count nodes. prepare may change their configurations before they start.
 func NewClusterFixture(t *testing.T, count int, prepare func(nodes []*Node)) *clusterFixture {
-	t.Parallel()
 	f := &clusterFixture{Fixture: &Fixture{T: t, Dir: t.TempDir()}, Runs: map[*Node]*Running{}}
 	for _, name := range []string{"one", "two", "three"} {
 		f.Nodes = append(f.Nodes, NewMember(t, name))

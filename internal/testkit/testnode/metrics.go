@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"warder/internal/testkit/memnet"
 )
 
 // AuditRecords returns how many requests have a separate audit record. It reads the metrics, because that leaves no audit record.
@@ -74,7 +76,7 @@ func (n *Node) Metrics(t testing.TB) string {
 		t.Fatal(err)
 	}
 	request.Header.Set("Accept-Encoding", "identity") // some tests read the page after every request, and compression is slow
-	response, err := http.DefaultClient.Do(request)
+	response, err := memnet.Client(t).Do(request)
 	if err != nil {
 		t.Fatal(err)
 	}

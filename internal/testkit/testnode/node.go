@@ -20,6 +20,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/config"
 	"warder/hsm/hsmtest"
+	"warder/internal/testkit/memnet"
 	"warder/keystore/kv"
 )
 
@@ -136,7 +137,7 @@ func (n *Node) Launch(t testing.TB) *Running {
 	cfg := n.Config
 	program := daemon.Program{
 		Stdout: n.Output, Stderr: n.Output, Clock: n.Clock, Version: "test", ConfigFile: filepath.Join(cfg.DataDir, "warder.yaml"), Hangups: n.Hangups,
-		Features: n.Features, WrapLog: n.WrapLog, WrapDestination: n.wrapDestination,
+		Network: memnet.Of(t), Features: n.Features, WrapLog: n.WrapLog, WrapDestination: n.wrapDestination,
 		NewRSAKey: hsmtest.NewRSAKey, // generating a key takes longer than most tests
 	}
 	if n.Clock != nil { // the test advances the clocks of all nodes together
@@ -183,6 +184,7 @@ func (n *Node) SocketClient(t testing.TB) *client.Client {
 func Dial(t testing.TB, cfg client.Config) *client.Client {
 	t.Helper()
 	cfg.Timeout, cfg.AttemptTimeout, cfg.DialTimeout = Timeout, Timeout, Timeout
+	cfg.Dial = memnet.Of(t).DialFunc
 	c, err := client.Dial(cfg)
 	FailOn(t, err)
 	t.Cleanup(c.Close)

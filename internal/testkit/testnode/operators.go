@@ -105,7 +105,6 @@ type approvalFixture struct{ *Fixture }
 const AsBob = " --context $DIR/bob/context.yaml"
 
 func NewApprovalFixture(t *testing.T, actions ...string) approvalFixture {
-	t.Parallel()
 	f := approvalFixture{&Fixture{T: t, Dir: t.TempDir()}}
 	f.StartEmptyNode("one")
 	f.Warder("operator init --socket $SOCKET")

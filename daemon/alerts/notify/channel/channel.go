@@ -25,6 +25,7 @@ import (
 	"unicode"
 
 	"warder/internal/publicip"
+	"warder/internal/sockets"
 )
 
 // Timeout bounds one attempt.
@@ -197,6 +198,7 @@ const (
 type Sender struct {
 	// PrivateNetworks are the addresses that it may connect to, besides all public ones. Link-local addresses are always refused.
 	PrivateNetworks []netip.Prefix
+	Network         sockets.Network // optional; tests replace it
 }
 
 func (s Sender) isListed(address string) bool {
@@ -248,7 +250,7 @@ func (s Sender) Send(ctx context.Context, c *Channel, m Message) (result Result,
 // connect calls use with a connection to a channel's server, if its address is permitted. Its errors are safe to show.
 func (s Sender) connect(ctx context.Context, c *Channel, use func(net.Conn, *tls.Config) error) error {
 	dialer := net.Dialer{Control: func(_, address string, _ syscall.RawConn) error { return s.checkResolved(c, address) }}
-	conn, err := dialer.DialContext(ctx, "tcp", c.hostPort())
+	conn, err := s.Network.Dialer(dialer).DialContext(ctx, "tcp", c.hostPort())
 	if err != nil {
 		return describe(ctx, err, "cannot connect to the receiver")
 	}

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"warder/internal/sockets"
 	"warder/internal/usertext"
 )
 
@@ -19,7 +20,8 @@ import (
 type OTLP struct {
 	URL         string // such as https://collector:4318/v1/logs
 	TLS         *tls.Config
-	HeadersFile string // has lines of "Name: value", for authentication; read for each batch; may be empty
+	HeadersFile string          // has lines of "Name: value", for authentication; read for each batch; may be empty
+	Network     sockets.Network // optional; tests replace it
 }
 
 type object = map[string]any
@@ -53,7 +55,7 @@ func (o OTLP) Send(ctx context.Context, records []Record) error {
 	if err != nil {
 		return err
 	}
-	response, err := (&http.Transport{TLSClientConfig: o.TLS, DisableKeepAlives: true}).RoundTrip(request) // follows no redirects
+	response, err := (&http.Transport{DialContext: o.Network.Dial, TLSClientConfig: o.TLS, DisableKeepAlives: true}).RoundTrip(request) // follows no redirects
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"net"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/sockets"
 )
 
 // Conn is a connection to a syslog server.
@@ -18,21 +19,21 @@ type Conn interface {
 
 // Server is a syslog server.
 type Server struct {
-	Address string      // host:port
-	TLS     *tls.Config // nil for plain TCP
+	Address string          // host:port
+	TLS     *tls.Config     // nil for plain TCP
+	Network sockets.Network // optional; tests replace it
 }
 
 // Dial connects to the server.
 func (s Server) Dial(ctx context.Context) (Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
-	dialed, err := new(net.Dialer).DialContext(ctx, "tcp", s.Address)
+	socket, err := s.Network.Dial(ctx, "tcp", s.Address)
 	if err != nil {
 		return nil, err
 	}
-	socket := dialed.(*net.TCPConn)
 	if s.TLS == nil {
-		return socket, nil
+		return socket.(Conn), nil
 	}
 	conn := tls.Client(socket, s.TLS)
 	if err := conn.HandshakeContext(ctx); err != nil {
@@ -44,7 +45,7 @@ func (s Server) Dial(ctx context.Context) (Conn, error) {
 
 type tlsConn struct {
 	*tls.Conn
-	socket *net.TCPConn
+	socket net.Conn
 }
 
 // Close does not wait for a server that reads nothing, as [tls.Conn.Close] does.

@@ -25,20 +25,22 @@ import (
 	"warder/api/verify"
 	"warder/daemon/core/audit"
 	"warder/internal/durable"
+	"warder/internal/sockets"
 	"warder/internal/wait"
 )
 
 // Timeout bounds one submission.
 const Timeout = 5 * time.Second
 
-// Config configures a Client. Every field is required.
+// Config configures a Client. Only Network is optional.
 type Config struct {
-	URL    string // the witness's prefix for submissions
-	Key    verify.Witness
-	Log    *audit.Log
-	LogKey string // the node's, as an operator registers it with the witness
-	File   string // for the client's position
-	Logger *slog.Logger
+	URL     string // the witness's prefix for submissions
+	Key     verify.Witness
+	Log     *audit.Log
+	LogKey  string // the node's, as an operator registers it with the witness
+	File    string // for the client's position
+	Logger  *slog.Logger
+	Network sockets.Network
 }
 
 // Refusal says why a witness does not cosign a log, and what an operator can do.
@@ -203,7 +205,7 @@ func (c *Client) post(ctx context.Context, from uint64, proof []verify.Hash, che
 	if err != nil {
 		return 0, nil, err
 	}
-	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	response, err := (&http.Transport{DialContext: c.Network.Dial, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"warder/internal/publicip"
+	"warder/internal/sockets"
 )
 
 // TLS says how connections are protected. The values are those of libpq's sslmode.
@@ -102,13 +103,19 @@ var adminSettings = map[string]string{
 	"lock_timeout": "500ms", "statement_timeout": "10s",
 }
 
+// Network says how a node reaches servers.
+type Network struct {
+	Sockets sockets.Network
+	Private []netip.Prefix // the addresses that it may connect to, besides all public ones
+}
+
 // Conn is an administrator's connection to a server. It is not safe for concurrent use.
 type Conn struct {
 	History History
 
 	pg               *pgconn.PgConn
 	server           Server
-	private          []netip.Prefix
+	network          Network
 	passwords        []string
 	password         string // that the server has accepted
 	isStandby        bool
@@ -118,9 +125,9 @@ type Conn struct {
 }
 
 // Connect logs in at the primary server as the administrator, with the first of the passwords that it accepts. It connects only to public
-// addresses and to those in private.
-func (s Server) Connect(ctx context.Context, private []netip.Prefix, passwords ...string) (*Conn, error) {
-	c, err := s.logIn(ctx, private, passwords)
+// addresses and to those in network.Private.
+func (s Server) Connect(ctx context.Context, network Network, passwords ...string) (*Conn, error) {
+	c, err := s.logIn(ctx, network, passwords)
 	if err == nil && c.isStandby {
 		c.Close()
 		return nil, fmt.Errorf("%s is a standby; give the address of the primary server to warder database put", s.Address)
@@ -128,8 +135,8 @@ func (s Server) Connect(ctx context.Context, private []netip.Prefix, passwords .
 	return c, err
 }
 
-func (s Server) logIn(ctx context.Context, private []netip.Prefix, passwords []string) (c *Conn, err error) {
-	c = &Conn{server: s, private: private, passwords: passwords}
+func (s Server) logIn(ctx context.Context, network Network, passwords []string) (c *Conn, err error) {
+	c = &Conn{server: s, network: network, passwords: passwords}
 	for _, c.password = range passwords {
 		if c.pg, err = c.openAsAdmin(ctx, s.Address, s.DBName); !IsWrongPassword(err) {
 			break
@@ -137,7 +144,7 @@ func (s Server) logIn(ctx context.Context, private []netip.Prefix, passwords []s
 	}
 	if s.SpareDBName != "" && hasCode(err, codeNoDatabase, codeNoPrivilege, codeTooManyConnections, codeClosedDatabase) {
 		s.DBName, s.SpareDBName = s.SpareDBName, ""
-		if spare, failure := s.logIn(ctx, private, passwords); failure == nil {
+		if spare, failure := s.logIn(ctx, network, passwords); failure == nil {
 			return spare, nil
 		}
 	}
@@ -189,7 +196,7 @@ func (c *Conn) open(ctx context.Context, address, dbname, user, password string,
 		return nil, err
 	}
 	config.Database, config.User, config.Password, config.RuntimeParams = dbname, user, password, settings
-	config.DialFunc = (&net.Dialer{Control: c.checkAddress}).DialContext
+	config.DialFunc = c.network.Sockets.Dialer(net.Dialer{Control: c.checkAddress}).DialContext
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	if _, isUnknown := errors.AsType[x509.UnknownAuthorityError](err); isUnknown {
 		return nil, fmt.Errorf("%w; give the server's CA certificate to warder database put", err)
@@ -203,10 +210,10 @@ func (c *Conn) checkAddress(_, address string, _ syscall.RawConn) error {
 	if err != nil {
 		return err
 	}
-	if err := publicip.Check(to.Addr(), c.private...); err != nil {
+	if err := publicip.Check(to.Addr(), c.network.Private...); err != nil {
 		return fmt.Errorf("%w; to allow it, add it to databases.private_networks, and restart each node", err)
 	}
-	if c.server.TLS == NoTLS && !slices.ContainsFunc(c.private, func(p netip.Prefix) bool { return p.Contains(to.Addr().Unmap()) }) {
+	if c.server.TLS == NoTLS && !slices.ContainsFunc(c.network.Private, func(p netip.Prefix) bool { return p.Contains(to.Addr().Unmap()) }) {
 		return errors.New("only addresses in the node's setting databases.private_networks may go without TLS")
 	}
 	return nil

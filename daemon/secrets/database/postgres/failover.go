@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,13 +47,13 @@ func (c *Conn) readState(ctx context.Context) error {
 
 // ConnectToWriter is like [Server.Connect]. But if the server is gone or has become a standby, it connects to the standby that was promoted
 // in its place. last is the server's history. [Conn.Server] then has both addresses exchanged.
-func (s Server) ConnectToWriter(ctx context.Context, private []netip.Prefix, last History, passwords ...string) (*Conn, error) {
-	c, err := s.Connect(ctx, private, passwords...)
+func (s Server) ConnectToWriter(ctx context.Context, network Network, last History, passwords ...string) (*Conn, error) {
+	c, err := s.Connect(ctx, network, passwords...)
 	refusal, hasAnswered := errors.AsType[*pgconn.PgError](err)
 	if err == nil || hasAnswered && !strings.HasPrefix(refusal.Code, classShutdown) { // such a server may still accept writes
 		return c, err
 	}
-	gone := &Conn{server: s, private: private, passwords: passwords}
+	gone := &Conn{server: s, network: network, passwords: passwords}
 	defer gone.Close()
 	writers := gone.Rivals(ctx)
 	switch {
@@ -96,7 +95,7 @@ func (c *Conn) standbys(ctx context.Context) []other {
 			server := c.server
 			server.Address, server.Standbys = address, nil
 			logins.Go(func() {
-				conn, err := server.logIn(ctx, c.private, c.passwords)
+				conn, err := server.logIn(ctx, c.network, c.passwords)
 				c.others[i] = other{address, conn, err}
 			})
 		}

@@ -49,7 +49,7 @@ func TestRefusalOfHashedPasswordsIsExplained(t *testing.T) {
 		}
 	}()
 	server := postgres.Server{Address: listener.Addr().String(), DBName: "shop", Admin: "warder", TLS: postgres.NoTLS}
-	conn, err := server.Connect(t.Context(), []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, "password")
+	conn, err := server.Connect(t.Context(), postgres.Network{Private: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}}, "password")
 	if err != nil {
 		t.Fatal(err)
 	}

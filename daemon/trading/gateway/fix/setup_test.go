@@ -35,6 +35,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/fixwire"
+	"warder/internal/sockets"
 	"warder/keystore"
 )
 
@@ -112,7 +113,7 @@ func newNodeFor(t testing.TB, setting, version string) *node {
 	t.Cleanup(proxy.Close)
 
 	var logged bytes.Buffer
-	logger, brokers := slog.New(slog.NewTextHandler(&logged, nil)), gateway.NewConnections(proxy.Listener.Addr().String(), roots, profiles)
+	logger, brokers := slog.New(slog.NewTextHandler(&logged, nil)), gateway.NewConnections(sockets.Network{}, proxy.Listener.Addr().String(), roots, profiles)
 	n.credentials = credential.New(n.access.DB, profiles)
 	now := time.Now() // it stands still for the limits, so that no window ends during a test
 	n.risk = risk.New(risk.Config{

@@ -28,6 +28,7 @@ import (
 	"warder/daemon/trading/leased"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
+	"warder/internal/sockets"
 	"warder/internal/wsconn"
 )
 
@@ -80,7 +81,7 @@ func New(t *testing.T, profile string, values credential.Values, prices risk.Mar
 		},
 	})
 	check(t, n.Risk.Reload(t.Context()))
-	n.Brokers = gateway.NewConnections("no port", nil, n.Profiles) // this proxy is no address, so nothing can be dialed
+	n.Brokers = gateway.NewConnections(sockets.Network{}, "no port", nil, n.Profiles) // this proxy is no address, so nothing can be dialed
 	n.Path = gateway.New(gateway.Config{
 		Access: n.access.Pipeline, Profiles: n.Profiles, Credentials: credentials, Brokers: n.Brokers, Risk: n.Risk,
 		IsLeader: isLeader, Explain: Explain, Clock: time.Now, Logger: logger,
