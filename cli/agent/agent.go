@@ -23,6 +23,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/http1"
+	"warder/internal/sockets"
 	"warder/internal/wait"
 )
 
@@ -54,6 +55,8 @@ type Config struct {
 	SystemCAs string
 	// Proxy returns the proxy for a request that goes to the internet directly. It has the form of [http.ProxyFromEnvironment].
 	Proxy func(*http.Request) (*url.URL, error)
+	// Network is where the agent dials other hosts than nodes. It is optional.
+	Network sockets.Network
 	// Roots are the CA certificates for requests that go to a broker directly. Nil means the system's roots.
 	Roots *x509.CertPool
 	// Log writes a line to the log. The lines contain no secrets, signatures or queries.

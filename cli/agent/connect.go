@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"warder/internal/publicip"
+	"warder/internal/sockets"
 )
 
 // serveConnect answers a request to the HTTPS proxy. The agent decrypts connections to brokers, because it must find the lease in each
@@ -173,7 +174,7 @@ func (a *Agent) relay(client, server net.Conn) {
 
 // dial connects to a host:port that does not belong to a broker. It uses the proxy that Config.Proxy returns, if any.
 func (a *Agent) dial(ctx context.Context, address string) (net.Conn, error) {
-	dialer := &net.Dialer{Timeout: headerTimeout}
+	dialer := a.config.Network.Dialer(net.Dialer{Timeout: headerTimeout})
 	proxy, err := a.config.Proxy(&http.Request{URL: &url.URL{Scheme: "https", Host: address}})
 	if err != nil {
 		return nil, err
@@ -182,13 +183,13 @@ func (a *Agent) dial(ctx context.Context, address string) (net.Conn, error) {
 		return dialThroughProxy(ctx, dialer, proxy, address)
 	}
 	if a.config.AnyUser {
-		dialer.Control = publicip.DialControl // users in a container could otherwise reach private addresses through the agent
+		dialer.Settings.Control = publicip.DialControl // users in a container could otherwise reach private addresses through the agent
 	}
 	return dialer.DialContext(ctx, "tcp", address)
 }
 
 // dialThroughProxy connects through an HTTP proxy (RFC 9110, section 9.3.6).
-func dialThroughProxy(ctx context.Context, dialer *net.Dialer, proxy *url.URL, address string) (net.Conn, error) {
+func dialThroughProxy(ctx context.Context, dialer sockets.Dialer, proxy *url.URL, address string) (net.Conn, error) {
 	if proxy.Scheme != "http" {
 		return nil, fmt.Errorf("the agent connects only through proxies with the scheme http, not %s", proxy.Scheme)
 	}

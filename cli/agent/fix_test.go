@@ -18,6 +18,7 @@ import (
 	"warder/api/gateway"
 	"warder/cli/agent"
 	"warder/internal/fixwire"
+	"warder/internal/testkit/memnet"
 )
 
 const fixHost = "fix.broker.test"
@@ -31,34 +32,23 @@ func logon(more string) []byte { return fixMessage("35=A|49=BOT|56=VENUE|34=1|10
 // listenForFIX returns the address of a new listener of the agent.
 func (r *running) listenForFIX(t *testing.T, usesTLS bool) string {
 	t.Helper()
-	listener := listenTCP(t)
-	r.serveFIX(t, listener, usesTLS)
-	return listener.Addr().String()
-}
-
-func (r *running) serveFIX(t *testing.T, listener net.Listener, usesTLS bool) {
+	listener := memnet.Listen(t)
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
 		ended <- r.ServeFIX(ctx, listener, agent.FIXRoute{Address: fixHost + ":9000", UsesTLS: usesTLS})
 	}()
 	t.Cleanup(func() { stop(); must(t, <-ended) })
+	return listener.Addr().String()
 }
 
 // converse sends bytes, and returns all that arrives until the agent closes the connection.
 func converse(t *testing.T, address string, config *tls.Config, data []byte) string {
 	t.Helper()
-	conn, err := net.Dial("tcp", address)
-	must(t, err)
+	conn := net.Conn(dial(t, address))
 	if config != nil {
 		conn = tls.Client(conn, config)
 	}
-	return converseOn(t, conn, data)
-}
-
-// converseOn is converse on an open connection, which it closes.
-func converseOn(t *testing.T, conn net.Conn, data []byte) string {
-	t.Helper()
 	defer conn.Close()
 	must(t, conn.SetDeadline(time.Now().Add(patience)))
 	_, err := conn.Write(data)
@@ -83,69 +73,75 @@ func echoOnce(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestFIXGoesToANodeThatIsUp(t *testing.T) {
-	ca := newAuthority(t)
-	down, up := newNode(t, ca, nil), newNode(t, ca, echoOnce)
-	a := start(t, ca, func(c *agent.Config) { c.FIXHosts = []string{fixHost} }, down, up)
-	down.server.CloseClientConnections()
-	down.server.Close()
-	roots := x509.NewCertPool()
-	authority, err := os.ReadFile(a.CAFile())
-	must(t, err)
-	roots.AppendCertsFromPEM(authority)
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		down, up := newNode(t, ca, nil), newNode(t, ca, echoOnce)
+		a := start(t, ca, func(c *agent.Config) { c.FIXHosts = []string{fixHost} }, down, up)
+		down.server.CloseClientConnections()
+		down.server.Close()
+		roots := x509.NewCertPool()
+		authority, err := os.ReadFile(a.CAFile())
+		must(t, err)
+		roots.AppendCertsFromPEM(authority)
 
-	first := logon("|553=" + lease)
-	for _, config := range []*tls.Config{nil, {RootCAs: roots, ServerName: fixHost}} {
-		address := a.listenForFIX(t, config != nil)
-		for _, position := range []string{"0 0", "5 7"} {
-			if got := converse(t, address, config, append(first[:len(first):len(first)], "early"...)); got != "early" {
-				t.Errorf("the bot has got %q", got)
-			}
-			header := up.take(t).Header
-			if header.Get(gateway.URLHeader) != "fix://"+fixHost+":9000" || header.Get(gateway.LeaseHeader) != lease ||
-				header.Get(gateway.LoginHeader) != base64.StdEncoding.EncodeToString(first) || header.Get(gateway.FIXPositionHeader) != position {
-				t.Errorf("the node has got %v, want the position %s", header, position)
+		first := logon("|553=" + lease)
+		for _, config := range []*tls.Config{nil, {RootCAs: roots, ServerName: fixHost}} {
+			address := a.listenForFIX(t, config != nil)
+			for _, position := range []string{"0 0", "5 7"} {
+				if got := converse(t, address, config, append(first[:len(first):len(first)], "early"...)); got != "early" {
+					t.Errorf("the bot has got %q", got)
+				}
+				header := up.take(t).Header
+				if header.Get(gateway.URLHeader) != "fix://"+fixHost+":9000" || header.Get(gateway.LeaseHeader) != lease ||
+					header.Get(gateway.LoginHeader) != base64.StdEncoding.EncodeToString(first) || header.Get(gateway.FIXPositionHeader) != position {
+					t.Errorf("the node has got %v, want the position %s", header, position)
+				}
 			}
 		}
-	}
-	if log := a.log.String(); !strings.Contains(log, "the node is stopping") || strings.Contains(log, lease) {
-		t.Errorf("the log is %s", log)
-	}
+		if log := a.log.String(); !strings.Contains(log, "the node is stopping") || strings.Contains(log, lease) {
+			t.Errorf("the log is %s", log)
+		}
+	})
 }
 
 func TestTheAgentLogsThatABotMayHaveMissedFills(t *testing.T) {
-	ca := newAuthority(t)
-	a := start(t, ca, func(*agent.Config) {}, newNode(t, ca, echoOnce))
-	news := fixMessage("35=B|148=" + gateway.FIXMissedHeadline + "|33=1|58=the cause")
-	got := converse(t, a.listenForFIX(t, false), nil, append(logon("|553="+lease), news...))
-	if log := a.log.String(); !strings.Contains(got, "58=the cause") || !strings.Contains(log, "may have missed fills: the cause") {
-		t.Errorf("the bot has got %s, and the log is %s", got, log)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		a := start(t, ca, func(*agent.Config) {}, newNode(t, ca, echoOnce))
+		news := fixMessage("35=B|148=" + gateway.FIXMissedHeadline + "|33=1|58=the cause")
+		got := converse(t, a.listenForFIX(t, false), nil, append(logon("|553="+lease), news...))
+		if log := a.log.String(); !strings.Contains(got, "58=the cause") || !strings.Contains(log, "may have missed fills: the cause") {
+			t.Errorf("the bot has got %s, and the log is %s", got, log)
+		}
+	})
 }
 
 func TestARefusedFIXLogonIsExplained(t *testing.T) {
-	ca := newAuthority(t)
-	n := newNode(t, ca, func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set(gateway.MessageHeader, base64.StdEncoding.EncodeToString([]byte("Warder: the lease\x01 is revoked")))
-		answerWith("refused", http.StatusForbidden, "")(w, r)
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		n := newNode(t, ca, func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set(gateway.MessageHeader, base64.StdEncoding.EncodeToString([]byte("Warder: the lease\x01 is revoked")))
+			answerWith("refused", http.StatusForbidden, "")(w, r)
+		})
+		a := start(t, ca, func(c *agent.Config) { c.RequireToken = true }, n)
+		address, token := a.listenForFIX(t, false), "|57="+a.Token()
+		for want, first := range map[string][]byte{
+			"the token is missing or wrong": logon("|57=wrong|553=" + lease),
+			"the Logon has no lease":        logon(token + "|553=key"),
+			"the lease? is revoked":         logon(token + "|553=" + lease),
+		} {
+			got := converse(t, address, nil, first)
+			if !strings.Contains(got, "|35=5|49=VENUE|56=BOT|") || !strings.Contains(got, want) || !strings.Contains(a.log.String(), want) {
+				t.Errorf("want %q; the bot has got %s, and the log is %s", want, got, a.log)
+			}
+		}
+		if n.take(t).Header.Get(gateway.FIXTokenHeader) != "true" {
+			t.Error("the node does not learn that 57 is the token")
+		}
+		for want, first := range map[string]string{"the limit is 4000": "8=FIX.4.4\x019=4001\x01", "write --fix tls://": "\x16", "must be a Logon": string(fixMessage("35=D"))} {
+			if got := converse(t, address, nil, []byte(first)); got != "" || !strings.Contains(a.log.String(), want) {
+				t.Errorf("want %q; the bot has got %q, and the log is %s", want, got, a.log)
+			}
+		}
 	})
-	a := start(t, ca, func(c *agent.Config) { c.RequireToken = true }, n)
-	address, token := a.listenForFIX(t, false), "|57="+a.Token()
-	for want, first := range map[string][]byte{
-		"the token is missing or wrong": logon("|57=wrong|553=" + lease),
-		"the Logon has no lease":        logon(token + "|553=key"),
-		"the lease? is revoked":         logon(token + "|553=" + lease),
-	} {
-		got := converse(t, address, nil, first)
-		if !strings.Contains(got, "|35=5|49=VENUE|56=BOT|") || !strings.Contains(got, want) || !strings.Contains(a.log.String(), want) {
-			t.Errorf("want %q; the bot has got %s, and the log is %s", want, got, a.log)
-		}
-	}
-	if n.take(t).Header.Get(gateway.FIXTokenHeader) != "true" {
-		t.Error("the node does not learn that 57 is the token")
-	}
-	for want, first := range map[string]string{"the limit is 4000": "8=FIX.4.4\x019=4001\x01", "write --fix tls://": "\x16", "must be a Logon": string(fixMessage("35=D"))} {
-		if got := converse(t, address, nil, []byte(first)); got != "" || !strings.Contains(a.log.String(), want) {
-			t.Errorf("want %q; the bot has got %q, and the log is %s", want, got, a.log)
-		}
-	}
 }

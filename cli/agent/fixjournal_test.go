@@ -14,9 +14,9 @@ import (
 	"github.com/coder/websocket"
 
 	"warder/api/gateway"
+	"warder/cli/agent"
 	"warder/internal/fixwire"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 )
 
 // sendingNode is a node that sends the next list of messages in each session. Each has its number on the bot's side as a prefix.
@@ -44,19 +44,18 @@ func sendingNode(sessions chan []string) http.HandlerFunc {
 }
 
 func TestTheJournalOutlastsTheAgent(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		ca, dir, sessions := newAuthority(t), t.TempDir(), make(chan []string, 1)
-		n := newNodeOn(t, memnet.Listen(), ca, sendingNode(sessions))
-		newAgent := func() *memnet.Listener {
-			listener, _ := startVirtualFIX(t, ca, dir, n)
-			return listener
+		n := newNode(t, ca, sendingNode(sessions))
+		newAgent := func() string {
+			return start(t, ca, func(c *agent.Config) { c.Dir = dir }, n).listenForFIX(t, false)
 		}
-		listener, returning := newAgent(), fixMessage("35=A|49=BOT|56=VENUE|34=31|108=30|553="+lease)
+		address, returning := newAgent(), fixMessage("35=A|49=BOT|56=VENUE|34=31|108=30|553="+lease)
 		// session returns the bot's messages, and checks the position that the node has got.
 		session := func(first []byte, position string, messages ...string) (got []string) {
 			t.Helper()
 			sessions <- messages
-			reader := fixwire.NewReader(strings.NewReader(strings.ReplaceAll(converseOn(t, dialVirtual(t, listener), first), "|", "\x01")), 2<<20)
+			reader := fixwire.NewReader(strings.NewReader(strings.ReplaceAll(converse(t, address, nil, first), "|", "\x01")), 2<<20)
 			for m, err := reader.Next(); err == nil; m, err = reader.Next() {
 				got = append(got, strings.Join(strings.Fields(strings.Join([]string{
 					fixwire.Peek(m, 35), fixwire.Peek(m, 34), fixwire.Peek(m, 43), fixwire.Peek(m, 122), fixwire.Peek(m, 36),
@@ -80,7 +79,7 @@ func TestTheJournalOutlastsTheAgent(t *testing.T) {
 		file, err := os.OpenFile(files[0], os.O_APPEND|os.O_WRONLY, 0)
 		must(t, err)
 		defer file.Close()
-		listener = newAgent()
+		address = newAgent()
 		expect(session(returning, "50 40 30 4", "unsent")) // an engine would take a Logout for the report that it lacks
 		_, err = file.WriteString("a record that was cut short")
 		must(t, err)
@@ -89,7 +88,7 @@ func TestTheJournalOutlastsTheAgent(t *testing.T) {
 
 		// The bot finds the number too low, so both begin again.
 		sessions <- []string{"7 35=A|34=7", "wait"}
-		conn := dialVirtual(t, listener)
+		conn := dial(t, address)
 		must(t, conn.SetDeadline(time.Now().Add(patience)))
 		_, err = conn.Write(returning)
 		must(t, err)
@@ -120,17 +119,17 @@ type returningBot struct {
 	node     *node
 	sessions chan []string
 	holds    chan func() // the node calls one before its next answer
-	listener *memnet.Listener
+	address  string
 	log      *logLines
 	dir      string
 	lease    string
-	conn     *memnet.Conn
+	conn     botConn
 	reader   *fixwire.Reader
 }
 
 func newReturningBot(t *testing.T) *returningBot {
 	ca, b := newAuthority(t), &returningBot{t: t, sessions: make(chan []string, 1), holds: make(chan func(), 1), dir: t.TempDir(), lease: lease}
-	b.node = newNodeOn(t, memnet.Listen(), ca, func(w http.ResponseWriter, r *http.Request) {
+	b.node = newNode(t, ca, func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case hold := <-b.holds:
 			hold()
@@ -138,7 +137,8 @@ func newReturningBot(t *testing.T) *returningBot {
 		}
 		sendingNode(b.sessions)(w, r)
 	})
-	b.listener, b.log = startVirtualFIX(t, ca, b.dir, b.node)
+	a := start(t, ca, func(c *agent.Config) { c.Dir = b.dir }, b.node)
+	b.address, b.log = a.listenForFIX(t, false), a.log
 	b.logOn("1", "1 35=A|34=1", "2 35=8|34=2|52=then|17=fill")
 	b.expect("35=A", "17=fill")
 	b.leave()
@@ -148,7 +148,7 @@ func newReturningBot(t *testing.T) *returningBot {
 // logOn returns the position and the highest number passed on, as the node gets them.
 func (b *returningBot) logOn(number string, answers ...string) string {
 	b.sessions <- answers
-	conn := dialVirtual(b.t, b.listener)
+	conn := dial(b.t, b.address)
 	must(b.t, conn.SetDeadline(time.Now().Add(patience)))
 	b.conn, b.reader = conn, fixwire.NewReader(conn, 1000)
 	b.send("35=A|49=BOT|56=VENUE|34=" + number + "|108=30|553=" + b.lease)
@@ -189,7 +189,7 @@ func (b *returningBot) leave() {
 }
 
 func TestTheNextNodeLearnsWhatTheLastOneMayHaveHad(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		for want, messages := range map[string][]string{
 			"50 40 33 3, 33": {"35=0|34=32", "35=5|34=33"},
 			"50 40 31 3, 33": {"35=D|34=32", "35=0|34=33"},
@@ -219,7 +219,7 @@ func TestTheNextNodeLearnsWhatTheLastOneMayHaveHad(t *testing.T) {
 }
 
 func TestAReturningBotLearnsWhyTheExchangeRefusesIt(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		for _, countsLogout := range []bool{true, false} {
 			b := newReturningBot(t)
 			b.logOn("31", "answered")
@@ -250,7 +250,7 @@ func newNamedBot(t *testing.T) *returningBot {
 }
 
 func TestARefusedLeaseLeavesTheJournalOfAnotherOneAlone(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		b := newNamedBot(t)
 		for _, c := range []struct{ name, lease, outcome, position string }{
 			{"a revoked lease or a mistyped secret", lease + "A2", "refused", "50 40 30 2"},
@@ -261,7 +261,7 @@ func TestARefusedLeaseLeavesTheJournalOfAnotherOneAlone(t *testing.T) {
 			if c.outcome != "" {
 				b.sessions <- []string{c.outcome}
 			}
-			if got := converseOn(t, dialVirtual(t, b.listener), fixMessage("35=A|49=BOT|56=VENUE|34=31|108=30|553="+c.lease)); got != "" {
+			if got := converse(t, b.address, nil, fixMessage("35=A|49=BOT|56=VENUE|34=31|108=30|553="+c.lease)); got != "" {
 				t.Errorf("with %s, the engine gets %q, which it would take for a report that it lacks", c.name, got)
 			}
 			if c.outcome != "" && b.node.take(t).Header.Get(gateway.FIXPositionHeader) != c.position {
@@ -277,7 +277,7 @@ func TestARefusedLeaseLeavesTheJournalOfAnotherOneAlone(t *testing.T) {
 }
 
 func TestANewLeaseLearnsWhyTheExchangeRefusesIt(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		b := newNamedBot(t)
 		b.lease = lease + "A2"
 		b.logOn("31", "answered")
@@ -291,9 +291,9 @@ func TestANewLeaseLearnsWhyTheExchangeRefusesIt(t *testing.T) {
 }
 
 func TestANewLeaseDoesNotGoOnFromNumbersThatWereUsedDuringItsLogon(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		b := newNamedBot(t)
-		late := dialVirtual(t, b.listener)
+		late := dial(t, b.address)
 		must(t, late.SetDeadline(time.Now().Add(patience)))
 		arrived, release := make(chan struct{}), make(chan struct{})
 		b.holds <- func() { close(arrived); <-release }
@@ -314,7 +314,7 @@ func TestANewLeaseDoesNotGoOnFromNumbersThatWereUsedDuringItsLogon(t *testing.T)
 }
 
 func TestANewLeaseTakesOverTheJournalOfItsCredential(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		b := newNamedBot(t)
 		for i, newLease := range []string{lease + "A2", lease + "B2", lease} {
 			b.lease = newLease
@@ -329,7 +329,7 @@ func TestANewLeaseTakesOverTheJournalOfItsCredential(t *testing.T) {
 
 		b.lease = lease + "C2"
 		b.node.server.Close()
-		if got := converseOn(t, dialVirtual(t, b.listener), fixMessage("35=A|49=BOT|56=VENUE|34=50|108=30|553="+b.lease)); got != "" {
+		if got := converse(t, b.address, nil, fixMessage("35=A|49=BOT|56=VENUE|34=50|108=30|553="+b.lease)); got != "" {
 			t.Errorf("without a node, the engine gets %q, which it would take for a report that it lacks", got)
 		}
 		if !strings.Contains(b.log.String(), "gets no reports of an earlier one") {

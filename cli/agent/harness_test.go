@@ -29,6 +29,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/agent"
+	"warder/internal/testkit/memnet"
 )
 
 const (
@@ -135,7 +136,6 @@ type node struct {
 
 	warderv1connect.UnimplementedLeaseServiceHandler
 	recorder
-	listener net.Listener
 	server   *httptest.Server
 	answer   http.HandlerFunc
 	renewals atomic.Int64
@@ -167,21 +167,9 @@ func answerWith(outcome string, status int, body string) http.HandlerFunc {
 	}
 }
 
-func listenTCP(t *testing.T) net.Listener {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	return listener
-}
-
 func newNode(t *testing.T, ca *authority, answer http.HandlerFunc) *node {
 	t.Helper()
-	return newNodeOn(t, listenTCP(t), ca, answer)
-}
-
-func newNodeOn(t *testing.T, listener net.Listener, ca *authority, answer http.HandlerFunc) *node {
-	t.Helper()
-	n := &node{listener: listener, answer: answer}
+	n := &node{answer: answer}
 	mux := http.NewServeMux()
 	mux.Handle(warderv1connect.NewLeaseServiceHandler(n, codec.HandlerOptions(1<<20)...))
 	mux.HandleFunc("/readyz", func(http.ResponseWriter, *http.Request) {})
@@ -189,28 +177,26 @@ func newNodeOn(t *testing.T, listener net.Listener, ca *authority, answer http.H
 		n.add(r)
 		n.answer(w, r)
 	})
-	n.server = &httptest.Server{Listener: listener, Config: &http.Server{Handler: mux, ReadHeaderTimeout: patience}}
+	n.server = memnet.NewUnstartedServer(t, mux)
 	n.server.EnableHTTP2 = true
 	n.server.TLS = &tls.Config{
 		Certificates: []tls.Certificate{ca.issue(t, "spiffe://warder.test/node/n1")}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: ca.pool,
 	}
 	n.server.StartTLS()
-	t.Cleanup(n.server.Close)
 	return n
 }
 
 // newInternet starts an HTTP proxy that connects every request to handler, whatever its host is. It returns the proxy for the agent.
 func newInternet(t *testing.T, ca *authority, handler http.HandlerFunc) func(*http.Request) (*url.URL, error) {
 	t.Helper()
-	broker := httptest.NewUnstartedServer(handler)
+	broker := memnet.NewUnstartedServer(t, handler)
 	broker.TLS = &tls.Config{GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		certificate := ca.issue(t, hello.ServerName)
 		return &certificate, nil
 	}}
 	broker.StartTLS()
-	t.Cleanup(broker.Close)
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		server, err := net.Dial("tcp", broker.Listener.Addr().String())
+	proxy := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		server, err := memnet.Of(t).Dial(r.Context(), "tcp", broker.Listener.Addr().String())
 		if err != nil || r.Method != http.MethodConnect {
 			t.Errorf("the proxy got %s, %v", r.Method, err)
 			return
@@ -225,7 +211,6 @@ func newInternet(t *testing.T, ca *authority, handler http.HandlerFunc) func(*ht
 		_, _ = io.Copy(conn, server)
 		_ = conn.Close()
 	}))
-	t.Cleanup(proxy.Close)
 	address, err := url.Parse(proxy.URL)
 	must(t, err)
 	return http.ProxyURL(address)
@@ -249,7 +234,7 @@ func (l *logLines) String() string {
 	return strings.Join(slices.Clone(l.lines), "\n")
 }
 
-// patience bounds everything that a test waits for. It is long, because the machine may be busy.
+// patience bounds everything that a test waits for.
 const patience = 2 * time.Minute
 
 type running struct {
@@ -262,13 +247,13 @@ type running struct {
 // start starts an agent with a free port. It stops at the end of the test at the latest.
 func start(t *testing.T, ca *authority, configure func(*agent.Config), nodes ...*node) *running {
 	t.Helper()
-	return startOn(t, listenTCP(t), ca, configure, nodes...)
+	return startOn(t, memnet.Listen(t), ca, configure, nodes...)
 }
 
 func startOn(t *testing.T, listener net.Listener, ca *authority, configure func(*agent.Config), nodes ...*node) *running {
 	t.Helper()
 	settings := client.Config{CA: ca.pool, TrustDomain: "warder.test", Certificate: client.StaticCertificate(ca.issue(t, identity)), Retry: client.Retry{Attempts: 2}}
-	settings.Timeout, settings.AttemptTimeout, settings.DialTimeout = patience, patience, patience
+	settings.Dial = memnet.Of(t).Dial
 	for _, n := range nodes {
 		settings.Endpoints = append(settings.Endpoints, n.server.URL)
 	}
@@ -276,7 +261,7 @@ func startOn(t *testing.T, listener net.Listener, ca *authority, configure func(
 	must(t, err)
 	lines := &logLines{}
 	config := agent.Config{
-		Client: c, Identity: identity, Dir: t.TempDir(), LeaseTTL: time.Hour, Roots: ca.pool, Log: lines.add,
+		Client: c, Identity: identity, Dir: t.TempDir(), LeaseTTL: time.Hour, Roots: ca.pool, Log: lines.add, Network: memnet.Of(t),
 		Proxy: func(*http.Request) (*url.URL, error) { return nil, nil },
 	}
 	if configure != nil {
@@ -300,8 +285,7 @@ func startOn(t *testing.T, listener net.Listener, ca *authority, configure func(
 // send sends a request whose target has exactly the given bytes, and returns the response with its body.
 func (r *running) send(t *testing.T, method, target, body string, header http.Header) (*http.Response, string) {
 	t.Helper()
-	conn, err := net.Dial("tcp", strings.TrimPrefix(r.url, "http://"))
-	must(t, err)
+	conn := dial(t, r.url)
 	defer conn.Close()
 	must(t, conn.SetDeadline(time.Now().Add(patience)))
 	request, err := http.NewRequest(method, r.url, strings.NewReader(body))
@@ -319,4 +303,25 @@ func (r *running) send(t *testing.T, method, target, body string, header http.He
 	text, err := io.ReadAll(response.Body)
 	must(t, err)
 	return response, string(text)
+}
+
+// botConn is a connection whose directions can end one by one.
+type botConn interface {
+	net.Conn
+	CloseWrite() error
+}
+
+// dial connects to an address or URL of the agent. The test closes the connection at its end.
+func dial(t *testing.T, address string) botConn {
+	t.Helper()
+	conn, err := memnet.Of(t).Dial(t.Context(), "tcp", strings.TrimPrefix(address, "http://"))
+	must(t, err)
+	t.Cleanup(func() { conn.Close() })
+	return conn.(botConn)
+}
+
+func dialTLS(t *testing.T, address string, config *tls.Config) (*tls.Conn, error) {
+	t.Helper()
+	conn := tls.Client(dial(t, address), config)
+	return conn, conn.Handshake()
 }

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"warder/cli/agent"
+	"warder/internal/testkit/memnet"
 )
 
 const addedHost = "api.added.test"
@@ -30,8 +31,8 @@ func readCA(t *testing.T, dir string) (tls.Certificate, *x509.CertPool) {
 }
 
 // handshake connects to an address of the agent, and verifies its certificate for host.
-func handshake(address, host string, roots *x509.CertPool) error {
-	conn, err := tls.Dial("tcp", strings.TrimPrefix(address, "http://"), &tls.Config{ServerName: host, RootCAs: roots})
+func handshake(t *testing.T, address, host string, roots *x509.CertPool) error {
+	conn, err := dialTLS(t, address, &tls.Config{ServerName: host, RootCAs: roots})
 	if err == nil {
 		_ = conn.Close()
 	}
@@ -39,85 +40,91 @@ func handshake(address, host string, roots *x509.CertPool) error {
 }
 
 func TestANewHostKeepsTheTrustOfRunningBots(t *testing.T) {
-	ca, dir := newAuthority(t), t.TempDir()
-	n := newNode(t, ca, answerWith("answered", http.StatusOK, ""))
-	shared := func(c *agent.Config) { c.Dir, c.FIXHosts = dir, []string{fixHost} }
-	start(t, ca, shared, n).stop()
+	memnet.Test(t, func(t *testing.T) {
+		ca, dir := newAuthority(t), t.TempDir()
+		n := newNode(t, ca, answerWith("answered", http.StatusOK, ""))
+		shared := func(c *agent.Config) { c.Dir, c.FIXHosts = dir, []string{fixHost} }
+		start(t, ca, shared, n).stop()
 
-	// The CA was created when the machine had another name, by a program that derives key identifiers differently.
-	old, _ := readCA(t, dir)
-	old.Leaf.RawSubject, old.Leaf.Subject.CommonName, old.Leaf.SubjectKeyId = nil, "Warder agent on another machine", []byte("identifier")
-	der, err := x509.CreateCertificate(rand.Reader, old.Leaf, old.Leaf, old.Leaf.PublicKey, old.PrivateKey)
-	must(t, err)
-	botsCopy := filepath.Join(t.TempDir(), "copy.pem")
-	for _, path := range []string{botsCopy, filepath.Join(dir, "ca.pem")} {
-		must(t, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
-	}
-	_, oldRoots := readCA(t, dir)
-	earlier := start(t, ca, shared, n)
-
-	upgraded := newNode(t, ca, answerWith("answered", http.StatusOK, ""))
-	upgraded.moreHosts = []string{addedHost}
-	a := start(t, ca, shared, upgraded)
-	widened, newRoots := readCA(t, dir)
-	if !bytes.Equal(widened.Leaf.SubjectKeyId, old.Leaf.SubjectKeyId) {
-		t.Error("the key identifier has changed, by which OpenSSL finds the CA")
-	}
-	response, err := proxyClient(t, a, botsCopy).Get("https://" + brokerHost + "/?key=" + lease)
-	must(t, err)
-	response.Body.Close()
-
-	fix := a.listenForFIX(t, true)
-	for _, roots := range []*x509.CertPool{oldRoots, newRoots} {
-		for _, address := range []string{a.url, earlier.url, fix} {
-			must(t, handshake(address, brokerHost, roots))
+		// The CA was created when the machine had another name, by a program that derives key identifiers differently.
+		old, _ := readCA(t, dir)
+		old.Leaf.RawSubject, old.Leaf.Subject.CommonName, old.Leaf.SubjectKeyId = nil, "Warder agent on another machine", []byte("identifier")
+		der, err := x509.CreateCertificate(rand.Reader, old.Leaf, old.Leaf, old.Leaf.PublicKey, old.PrivateKey)
+		must(t, err)
+		botsCopy := filepath.Join(t.TempDir(), "copy.pem")
+		for _, path := range []string{botsCopy, filepath.Join(dir, "ca.pem")} {
+			must(t, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
 		}
-		must(t, handshake(fix, fixHost, roots))
-		nameless, err := tls.Dial("tcp", fix, &tls.Config{InsecureSkipVerify: true}) // sends no server name for an IP address
-		must(t, err)
-		_, err = nameless.ConnectionState().PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, DNSName: fixHost})
-		nameless.Close()
-		must(t, err)
-	}
-	must(t, handshake(a.url, addedHost, newRoots))
-	if invalid, _ := errors.AsType[x509.CertificateInvalidError](handshake(a.url, addedHost, oldRoots)); invalid.Reason != x509.CANotAuthorizedForThisName {
-		t.Errorf("the old CA file must not be valid for the new host: %v", invalid)
-	}
+		_, oldRoots := readCA(t, dir)
+		earlier := start(t, ca, shared, n)
 
-	start(t, ca, func(c *agent.Config) { c.Dir, c.FIXHosts = dir, []string{"fix.added.test"} }, n)
-	_, lastRoots := readCA(t, dir)
-	must(t, handshake(a.url, addedHost, lastRoots)) // an agent with other hosts takes none away
+		upgraded := newNode(t, ca, answerWith("answered", http.StatusOK, ""))
+		upgraded.moreHosts = []string{addedHost}
+		a := start(t, ca, shared, upgraded)
+		widened, newRoots := readCA(t, dir)
+		if !bytes.Equal(widened.Leaf.SubjectKeyId, old.Leaf.SubjectKeyId) {
+			t.Error("the key identifier has changed, by which OpenSSL finds the CA")
+		}
+		response, err := proxyClient(t, a, botsCopy).Get("https://" + brokerHost + "/?key=" + lease)
+		must(t, err)
+		response.Body.Close()
+
+		fix := a.listenForFIX(t, true)
+		for _, roots := range []*x509.CertPool{oldRoots, newRoots} {
+			for _, address := range []string{a.url, earlier.url, fix} {
+				must(t, handshake(t, address, brokerHost, roots))
+			}
+			must(t, handshake(t, fix, fixHost, roots))
+			nameless, err := dialTLS(t, fix, &tls.Config{InsecureSkipVerify: true}) // sends no server name
+			must(t, err)
+			_, err = nameless.ConnectionState().PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, DNSName: fixHost})
+			nameless.Close()
+			must(t, err)
+		}
+		must(t, handshake(t, a.url, addedHost, newRoots))
+		if invalid, _ := errors.AsType[x509.CertificateInvalidError](handshake(t, a.url, addedHost, oldRoots)); invalid.Reason != x509.CANotAuthorizedForThisName {
+			t.Errorf("the old CA file must not be valid for the new host: %v", invalid)
+		}
+
+		start(t, ca, func(c *agent.Config) { c.Dir, c.FIXHosts = dir, []string{"fix.added.test"} }, n)
+		_, lastRoots := readCA(t, dir)
+		must(t, handshake(t, a.url, addedHost, lastRoots)) // an agent with other hosts takes none away
+	})
 }
 
 func TestTheLogNamesTheCAFileWhenABotRejectsTheCertificate(t *testing.T) {
-	ca, lines := newAuthority(t), make(chan string, 16)
-	a := start(t, ca, func(c *agent.Config) {
-		c.Log = func(format string, args ...any) { lines <- fmt.Sprintf(format, args...) }
-	}, newNode(t, ca, nil))
-	if handshake(a.url, brokerHost, x509.NewCertPool()) == nil {
-		t.Fatal("a bot that trusts no CA has accepted the certificate")
-	}
-	line := <-lines
-	for !strings.Contains(line, "TLS handshake error") {
-		line = <-lines
-	}
-	if !strings.Contains(line, "must trust the current "+a.CAFile()) {
-		t.Errorf("the log names no next step: %s", line)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca, lines := newAuthority(t), make(chan string, 16)
+		a := start(t, ca, func(c *agent.Config) {
+			c.Log = func(format string, args ...any) { lines <- fmt.Sprintf(format, args...) }
+		}, newNode(t, ca, nil))
+		if handshake(t, a.url, brokerHost, x509.NewCertPool()) == nil {
+			t.Fatal("a bot that trusts no CA has accepted the certificate")
+		}
+		line := <-lines
+		for !strings.Contains(line, "TLS handshake error") {
+			line = <-lines
+		}
+		if !strings.Contains(line, "must trust the current "+a.CAFile()) {
+			t.Errorf("the log names no next step: %s", line)
+		}
+	})
 }
 
 func TestADeletedCAGetsANewKey(t *testing.T) {
-	for _, file := range []string{"ca.pem", "ca.key"} {
-		ca, dir := newAuthority(t), t.TempDir()
-		n, inDir := newNode(t, ca, nil), func(c *agent.Config) { c.Dir = dir }
-		start(t, ca, inDir, n).stop()
-		stolen, _ := readCA(t, dir)
-		must(t, os.Remove(filepath.Join(dir, file)))
-		a := start(t, ca, inDir, n)
-		replaced, roots := readCA(t, dir)
-		if bytes.Equal(replaced.Leaf.RawSubjectPublicKeyInfo, stolen.Leaf.RawSubjectPublicKeyInfo) {
-			t.Errorf("without %s, the CA has kept its key", file)
+	memnet.Test(t, func(t *testing.T) {
+		for _, file := range []string{"ca.pem", "ca.key"} {
+			ca, dir := newAuthority(t), t.TempDir()
+			n, inDir := newNode(t, ca, nil), func(c *agent.Config) { c.Dir = dir }
+			start(t, ca, inDir, n).stop()
+			stolen, _ := readCA(t, dir)
+			must(t, os.Remove(filepath.Join(dir, file)))
+			a := start(t, ca, inDir, n)
+			replaced, roots := readCA(t, dir)
+			if bytes.Equal(replaced.Leaf.RawSubjectPublicKeyInfo, stolen.Leaf.RawSubjectPublicKeyInfo) {
+				t.Errorf("without %s, the CA has kept its key", file)
+			}
+			must(t, handshake(t, a.url, brokerHost, roots))
 		}
-		must(t, handshake(a.url, brokerHost, roots))
-	}
+	})
 }

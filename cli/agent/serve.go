@@ -183,7 +183,8 @@ func (a *Agent) newDirectProxy(wait time.Duration) *httputil.ReverseProxy {
 		Transport: &http.Transport{
 			TLSClientConfig: &tls.Config{RootCAs: a.config.Roots, MinVersion: tls.VersionTLS12, VerifyConnection: a.refuseSelfConnection},
 			Proxy:           a.config.Proxy, ForceAttemptHTTP2: true, DisableCompression: true,
-			DialContext: (&net.Dialer{Timeout: headerTimeout}).DialContext, TLSHandshakeTimeout: headerTimeout, ResponseHeaderTimeout: wait,
+			DialContext:         a.config.Network.Dialer(net.Dialer{Timeout: headerTimeout}).DialContext,
+			TLSHandshakeTimeout: headerTimeout, ResponseHeaderTimeout: wait,
 			MaxIdleConnsPerHost: 16, IdleConnTimeout: idleTimeout,
 		},
 		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {

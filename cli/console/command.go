@@ -63,7 +63,7 @@ func serve(first *session.Client, wantedPort uint16, noBrowser bool) error {
 	if err := checkCluster(ctx, nodes.client()); err != nil {
 		return err
 	}
-	listeners, port, err := securitykey.ListenOnLocalhost(wantedPort)
+	listeners, port, err := securitykey.ListenOnLocalhost(first.Env.Network, wantedPort)
 	if err != nil {
 		return failure.New("choose another --port, or leave it out", "listen on localhost: %w", err)
 	}

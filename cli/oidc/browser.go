@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/oauth2"
+
+	"warder/internal/sockets"
 )
 
 const callbackPath = "/callback"
@@ -27,7 +29,7 @@ func (f Flow) WithBrowser(ctx context.Context, port uint16, open func(address st
 	if err != nil {
 		return "", err
 	}
-	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+	listener, err := f.Network.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
 		return "", fmt.Errorf("listen for the browser: %w", err)
 	}
@@ -67,7 +69,7 @@ func (c callback) serve(listener net.Listener) (stop func()) {
 }
 
 // Receive listens at an http URL on loopback until stop is called, and passes on the parameters with which a browser comes back.
-func Receive(redirectURL, state string) (received <-chan url.Values, stop func(), err error) {
+func Receive(network sockets.Network, redirectURL, state string) (received <-chan url.Values, stop func(), err error) {
 	address, err := url.Parse(redirectURL)
 	if err != nil {
 		return nil, nil, err
@@ -76,7 +78,7 @@ func Receive(redirectURL, state string) (received <-chan url.Values, stop func()
 	if address.Scheme != "http" || host == "" {
 		return nil, nil, errors.New("this command receives only http on loopback")
 	}
-	listener, err := net.Listen("tcp", net.JoinHostPort(host, cmp.Or(address.Port(), "80")))
+	listener, err := network.Listen("tcp", net.JoinHostPort(host, cmp.Or(address.Port(), "80")))
 	if err != nil {
 		return nil, nil, err
 	}

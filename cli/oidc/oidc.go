@@ -16,6 +16,7 @@ import (
 	"golang.org/x/oauth2"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/sockets"
 )
 
 // Flow is one sign-in at a provider.
@@ -25,6 +26,8 @@ type Flow struct {
 	Nonce string
 	// Fresh asks the provider to authenticate the person again, even if they have a session there.
 	Fresh bool
+	// Network is where the flow reaches the provider, and listens for the browser.
+	Network sockets.Network
 }
 
 // WithDeviceCode calls show with an address and a code, and returns the ID token when the person has entered the code there.
@@ -69,7 +72,9 @@ func (f Flow) configure(ctx context.Context) (context.Context, *oauth2.Config, e
 		roots.AppendCertsFromPEM([]byte(p.GetCaCertificatePem()))
 	}
 	client := &http.Client{
-		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true},
+		Transport: &http.Transport{
+			DialContext: f.Network.DialFunc, Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true,
+		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Timeout:       30 * time.Second,
 	}

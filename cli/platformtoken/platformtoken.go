@@ -14,6 +14,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"warder/internal/sockets"
 )
 
 // GitHubURLVariable is set in a job of GitHub Actions that may request tokens.
@@ -25,26 +27,26 @@ const (
 )
 
 // GitHub returns the token of a job of GitHub Actions.
-func GitHub(ctx context.Context, audience string, getenv func(string) string) (string, error) {
+func GitHub(ctx context.Context, network sockets.Network, audience string, getenv func(string) string) (string, error) {
 	if getenv(GitHubURLVariable) == "" {
 		return "", errors.New("$" + GitHubURLVariable + ` is not set: give the job the permission "id-token: write"`)
 	}
 	return request{
 		address: getenv(GitHubURLVariable), query: url.Values{"audience": {audience}}, field: "value", proxy: http.ProxyFromEnvironment,
 		header: http.Header{"Authorization": {"Bearer " + getenv("ACTIONS_ID_TOKEN_REQUEST_TOKEN")}},
-	}.send(ctx)
+	}.send(ctx, network)
 }
 
 // Google returns the token of the default service account in Google Cloud.
-func Google(ctx context.Context, audience string, getenv func(string) string) (string, error) {
+func Google(ctx context.Context, network sockets.Network, audience string, getenv func(string) string) (string, error) {
 	return request{
 		address: "http://" + cmp.Or(getenv("GCE_METADATA_HOST"), metadataAddress) + "/computeMetadata/v1/instance/service-accounts/default/identity",
 		query:   url.Values{"audience": {audience}, "format": {"full"}}, header: http.Header{"Metadata-Flavor": {"Google"}},
-	}.send(ctx)
+	}.send(ctx, network)
 }
 
 // Azure returns the token of a virtual machine's managed identity. If the machine has several, $AZURE_CLIENT_ID chooses one.
-func Azure(ctx context.Context, audience string, getenv func(string) string) (string, error) {
+func Azure(ctx context.Context, network sockets.Network, audience string, getenv func(string) string) (string, error) {
 	query := url.Values{"api-version": {"2018-02-01"}, "resource": {audience}}
 	if id := getenv("AZURE_CLIENT_ID"); id != "" {
 		query.Set("client_id", id)
@@ -52,7 +54,7 @@ func Azure(ctx context.Context, audience string, getenv func(string) string) (st
 	return request{
 		address: cmp.Or(getenv("AZURE_POD_IDENTITY_AUTHORITY_HOST"), "http://"+metadataAddress) + "/metadata/identity/oauth2/token",
 		query:   query, header: http.Header{"Metadata": {"true"}}, field: "access_token",
-	}.send(ctx)
+	}.send(ctx, network)
 }
 
 // request is a GET request for a token.
@@ -64,7 +66,7 @@ type request struct {
 	proxy   func(*http.Request) (*url.URL, error) // nil for metadata services, because a proxy would get its own machine's token
 }
 
-func (r request) send(ctx context.Context) (string, error) {
+func (r request) send(ctx context.Context, network sockets.Network) (string, error) {
 	get, err := http.NewRequestWithContext(ctx, http.MethodGet, r.address, nil)
 	if err != nil {
 		return "", fmt.Errorf("invalid address of the token service: %w", err)
@@ -72,7 +74,8 @@ func (r request) send(ctx context.Context) (string, error) {
 	query := get.URL.Query()
 	maps.Copy(query, r.query)
 	get.URL.RawQuery, get.Header = query.Encode(), r.header
-	response, err := (&http.Transport{Proxy: r.proxy, DisableKeepAlives: true}).RoundTrip(get) // follows no redirects
+	transport := &http.Transport{DialContext: network.DialFunc, Proxy: r.proxy, DisableKeepAlives: true}
+	response, err := transport.RoundTrip(get) // follows no redirects
 	if err != nil {
 		return "", fmt.Errorf("ask %s for a token: %w", get.URL.Host, err)
 	}

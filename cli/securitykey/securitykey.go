@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"warder/api/challenge"
+	"warder/internal/sockets"
 )
 
 //go:embed page
@@ -48,10 +49,10 @@ type Request struct {
 
 // Ask serves the page, and calls show with its URL. It passes the key's response to submit, and returns submit's error.
 // The page shows whether submit succeeded.
-func Ask(ctx context.Context, request Request, show func(url string), submit func(response []byte) error) error {
+func Ask(ctx context.Context, network sockets.Network, request Request, show func(url string), submit func(response []byte) error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeLimit, ErrTimeout)
 	defer cancel()
-	listeners, port, err := ListenOnLocalhost(0)
+	listeners, port, err := ListenOnLocalhost(network, 0)
 	if err != nil {
 		return fmt.Errorf("serve the page for the security key: %w", err)
 	}
@@ -77,14 +78,14 @@ func Ask(ctx context.Context, request Request, show func(url string), submit fun
 
 // ListenOnLocalhost listens on the same port of 127.0.0.1 and ::1, or on a free one if wanted is 0. Browsers try both addresses.
 // If one stayed free, another local user could listen there and receive the request.
-func ListenOnLocalhost(wanted uint16) (listeners []net.Listener, port string, err error) {
+func ListenOnLocalhost(network sockets.Network, wanted uint16) (listeners []net.Listener, port string, err error) {
 	for range 10 {
-		v4, err := net.Listen("tcp4", "127.0.0.1:"+strconv.Itoa(int(wanted)))
+		v4, err := network.Listen("tcp4", "127.0.0.1:"+strconv.Itoa(int(wanted)))
 		if err != nil {
 			return nil, "", err
 		}
 		port = strconv.Itoa(v4.Addr().(*net.TCPAddr).Port)
-		v6, err := net.Listen("tcp6", "[::1]:"+port)
+		v6, err := network.Listen("tcp6", "[::1]:"+port)
 		if err == nil {
 			return []net.Listener{v4, v6}, port, nil
 		}

@@ -105,7 +105,7 @@ func (e enrolment) addSecurityKey(ctx context.Context) (reply *warderv1.AddFacto
 	show := func(url string) {
 		e.Logf("To add your security key, open this page in a browser on this machine:\n\n  %s\n", url)
 	}
-	err = securitykey.Ask(ctx, page, show, func(registration []byte) (err error) {
+	err = securitykey.Ask(ctx, e.Env.Network, page, show, func(registration []byte) (err error) {
 		e.request.Factor = &warderv1.AddFactorRequest_Registration{Registration: registration}
 		reply, err = e.Factors.AddFactor(ctx, e.request)
 		return err

@@ -83,7 +83,7 @@ func exchangeIDToken(ctx context.Context, c *session.Client, csr *x509.Certifica
 		return nil, err
 	}
 	key := sha256.Sum256(csr.RawSubjectPublicKeyInfo)
-	flow := oidc.Flow{Provider: provider, Nonce: hex.EncodeToString(key[:]), Fresh: o.fresh}
+	flow := oidc.Flow{Provider: provider, Nonce: hex.EncodeToString(key[:]), Fresh: o.fresh, Network: c.Env.Network}
 	var token string
 	if o.device {
 		token, err = flow.WithDeviceCode(ctx, func(address, code string) {

@@ -217,6 +217,7 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 		LeaseTTL: o.leaseTTL, KeptKey: bot.LeaseKey, AnyUser: o.anyUser, SystemCAs: sess.Getenv("SSL_CERT_FILE"), Proxy: http.ProxyFromEnvironment, Log: sess.Noticef,
 		Credential: bot.Credential, ExchangeKeys: exchangeKeys, FIXHosts: routes.tlsHosts(), RefuseRealKeys: bot.RefusesRealKeys && !o.allowRealKeys,
 		RequireToken: o.requireToken || agent.NeedsToken(strings.TrimPrefix(o.listen, "unix://")) || routes.needToken(),
+		Network:      sess.Env.Network,
 	})
 	if err != nil {
 		c.Close()
@@ -262,22 +263,22 @@ func agentDirectory(sess *session.Session, identity string) string {
 // openListener listens on the printed address if that is preferred and free, and otherwise on that of --listen.
 func (o *agentOptions) openListener(ctx context.Context, sess *session.Session, printed string) (net.Listener, error) {
 	if o.prefersPrinted && printed != "" {
-		listener, err := listenLocally(ctx, "--listen", printed)
+		listener, err := listenLocally(ctx, sess, "--listen", printed)
 		if err == nil {
 			return listener, nil
 		}
 		sess.Noticef("the agent uses another port, so a bot must take its address from WARDER_AGENT or HTTPS_PROXY, and not call %s (%v)", printed, err)
 	}
-	return listenLocally(ctx, "--listen", o.listen)
+	return listenLocally(ctx, sess, "--listen", o.listen)
 }
 
 // listenLocally listens on a loopback address or on a Unix socket. It refuses other addresses: anyone who reaches the agent could trade.
-func listenLocally(ctx context.Context, flag, address string) (net.Listener, error) {
+func listenLocally(ctx context.Context, sess *session.Session, flag, address string) (net.Listener, error) {
 	hint := "give " + flag + " a loopback address such as 127.0.0.1:8450, or unix:///path"
 	network := "tcp"
 	if path, found := strings.CutPrefix(address, "unix://"); found {
 		network, address = "unix", path
-		if conn, err := net.Dial(network, path); err == nil {
+		if conn, err := sess.Env.Network.Dial(context.WithoutCancel(ctx), network, path); err == nil {
 			_ = conn.Close()
 			return nil, failure.New("stop the other agent, or choose another path", "another agent listens on %s", path)
 		} else if info, err := os.Lstat(path); err == nil && info.Mode().Type() == os.ModeSocket {
@@ -289,7 +290,7 @@ func listenLocally(ctx context.Context, flag, address string) (net.Listener, err
 			return nil, failure.New(hint, "the agent cannot listen on %q: other machines could use it", address)
 		}
 	}
-	listener, err := (&net.ListenConfig{}).Listen(ctx, network, address)
+	listener, err := sess.Env.Network.Listen(network, address)
 	if err != nil {
 		return nil, failure.New("give "+flag+" an address that is free", "listen: %w", err)
 	}

@@ -183,7 +183,7 @@ func (o kubernetesOptions) connect(c *session.Client) (*kubernetes.Client, error
 	} else if len(own.URIs) != 1 {
 		return nil, failure.New("choose the context file of a workload: --context FILE", "the certificate does not name one identity")
 	}
-	api, err := kubernetes.NewClient(o.server, o.accountDir, own.URIs[0].String())
+	api, err := kubernetes.NewClient(c.Env.Network, o.server, o.accountDir, own.URIs[0].String())
 	if err != nil {
 		return nil, failure.New(hint, "--server: %w", err)
 	}

@@ -85,7 +85,7 @@ func (o vaultOptions) startVault(w *watcher) (serve func(context.Context) error,
 			return nil, err
 		}
 	}
-	listener, err := listenLocally(w.Context(), "--vault-listen", o.listen)
+	listener, err := listenLocally(w.Context(), w.Session, "--vault-listen", o.listen)
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/sockets"
 )
 
 // benchResult is the result of measuring one operation.
@@ -46,7 +47,7 @@ func (b *benchOptions) measure(ctx context.Context, first *session.Client, o ben
 			return benchResult{}, err
 		}
 	}
-	before, err := cpuSeconds(ctx, b.metrics)
+	before, err := cpuSeconds(ctx, first.Env.Network, b.metrics)
 	if err != nil {
 		return benchResult{}, err
 	}
@@ -55,7 +56,7 @@ func (b *benchOptions) measure(ctx context.Context, first *session.Client, o ben
 		return runWorker(ctx, began.Add(b.duration), o, clients[i%len(clients)])
 	})
 	took := time.Since(began)
-	after, err := cpuSeconds(ctx, b.metrics)
+	after, err := cpuSeconds(ctx, first.Env.Network, b.metrics)
 	if err != nil {
 		return benchResult{}, err
 	}
@@ -128,10 +129,10 @@ func quantile(sorted []time.Duration, q float64) float64 {
 }
 
 // cpuSeconds returns the sum of the CPU times on the nodes' metrics pages.
-func cpuSeconds(ctx context.Context, urls []string) (float64, error) {
+func cpuSeconds(ctx context.Context, network sockets.Network, urls []string) (float64, error) {
 	sum := 0.0
 	for _, url := range urls {
-		page, err := fetchMetricsPage(ctx, url)
+		page, err := fetchMetricsPage(ctx, network, url)
 		if err != nil {
 			return 0, failure.New("give --metrics as http://host:port/metrics; metrics.listen in the node's configuration has host and port", "metrics page %s: %w", url, err)
 		}
@@ -147,14 +148,15 @@ func cpuSeconds(ctx context.Context, urls []string) (float64, error) {
 // maxPage is the largest accepted metrics page in bytes.
 const maxPage = 4 << 20
 
-func fetchMetricsPage(ctx context.Context, url string) ([]byte, error) {
+func fetchMetricsPage(ctx context.Context, network sockets.Network, url string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return nil, err
 	}
-	response, err := http.DefaultClient.Do(request)
+	transport := &http.Transport{DialContext: network.DialFunc, Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
+	response, err := (&http.Client{Transport: transport}).Do(request)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ The time can be late by as long as the request took.`,
 				return err
 			}
 			for _, endpoint := range c.Endpoints() {
-				now, failed := fetchTime(c.Context(), endpoint, roots, c.Flags.Timeout)
+				now, failed := fetchTime(c.Session, endpoint, roots)
 				if failed == nil {
 					return c.Show(map[string]time.Time{"time": now}, func(t *output.Table) { t.Row(now.Format(time.RFC3339)) })
 				}
@@ -43,8 +43,8 @@ The time can be late by as long as the request took.`,
 	}
 }
 
-func fetchTime(ctx context.Context, endpoint string, roots []byte, timeout time.Duration) (time.Time, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+func fetchTime(sess *session.Session, endpoint string, roots []byte) (time.Time, error) {
+	ctx, cancel := context.WithTimeout(sess.Context(), sess.Flags.Timeout)
 	defer cancel()
 	nonce := rand.Text()
 	endpoint, _, _ = strings.Cut(endpoint, "#")
@@ -53,7 +53,10 @@ func fetchTime(ctx context.Context, endpoint string, roots []byte, timeout time.
 		return time.Time{}, err
 	}
 	// Without a clock, the node's certificate cannot be verified. The request has no secret, and the answer is signed.
-	response, err := (&http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}).RoundTrip(request)
+	transport := &http.Transport{
+		DialContext: sess.Env.Network.DialFunc, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true,
+	}
+	response, err := transport.RoundTrip(request)
 	if err != nil {
 		return time.Time{}, err
 	}

@@ -20,6 +20,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"warder/internal/sockets"
 )
 
 // AccountDir is where a pod finds its service account.
@@ -27,20 +29,21 @@ const AccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
 // Client sends requests to one API server.
 type Client struct {
-	server *url.URL
-	dir    string // with the files token and ca.crt
-	owner  string
+	network sockets.Network
+	server  *url.URL
+	dir     string // with the files token and ca.crt
+	owner   string
 }
 
 // NewClient returns a client that manages the Secrets of owner. With HTTPS, it uses the files token and ca.crt in accountDir.
 // Plain HTTP is for "kubectl proxy", and so only for a loopback address.
-func NewClient(server, accountDir, owner string) (*Client, error) {
+func NewClient(network sockets.Network, server, accountDir, owner string) (*Client, error) {
 	parsed, err := url.Parse(server)
 	if err != nil || parsed.Host == "" || parsed.User != nil ||
 		parsed.Scheme != "https" && (parsed.Scheme != "http" || !net.ParseIP(parsed.Hostname()).IsLoopback()) {
 		return nil, errors.New("the API server needs an https URL, or an http URL with a loopback address")
 	}
-	return &Client{parsed, accountDir, owner}, nil
+	return &Client{network, parsed, accountDir, owner}, nil
 }
 
 // statusError is a refusal by the API server.
@@ -76,7 +79,7 @@ func (c *Client) do(ctx context.Context, method, path, query string, body any) (
 		return nil, err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	transport := &http.Transport{DisableKeepAlives: true} // it follows no redirect, and uses no proxy
+	transport := &http.Transport{DialContext: c.network.DialFunc, DisableKeepAlives: true} // it follows no redirect, and uses no proxy
 	if c.server.Scheme == "https" {
 		if err := c.useAccount(request, transport); err != nil {
 			return nil, err

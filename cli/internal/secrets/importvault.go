@@ -43,7 +43,7 @@ type vaultImport struct {
 }
 
 func importFromVault(sess *session.Session, o vaultImportOptions) error {
-	source, err := vaultsource.New(sess.Getenv, sess.Home())
+	source, err := vaultsource.New(sess.Env.Network, sess.Getenv, sess.Home())
 	if err != nil {
 		return err
 	}

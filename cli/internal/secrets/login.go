@@ -87,7 +87,7 @@ func awaitCode(c *session.Client, begun *warderv1.BeginBrokerLoginResponse, noBr
 	}
 	ctx, cancel := context.WithTimeout(c.Context(), browserTime)
 	defer cancel()
-	received, stop, err := oidc.Receive(begun.GetRedirectUrl(), begun.GetState())
+	received, stop, err := oidc.Receive(c.Env.Network, begun.GetRedirectUrl(), begun.GetState())
 	if err == nil {
 		defer stop()
 	}

@@ -49,7 +49,7 @@ func (sess *Session) AskForFactor(ctx context.Context, p FactorPrompt) error {
 		sess.OpenBrowser(url, p.NoBrowser)
 	}
 	page := securitykey.Request{Title: p.Title, Cluster: p.Cluster, Challenge: p.Purpose.Challenge(p.Nonce)}
-	return securitykey.Ask(ctx, page, show, func(assertion []byte) error {
+	return securitykey.Ask(ctx, sess.Env.Network, page, show, func(assertion []byte) error {
 		return p.Submit(&warderv1.FactorProof{Nonce: p.Nonce, Assertion: assertion})
 	})
 }

@@ -21,6 +21,7 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"
 	"warder/cli/platformtoken"
+	"warder/internal/sockets"
 )
 
 const (
@@ -154,7 +155,7 @@ func (sess *Session) readProof(ctx context.Context, s settings.Context) (proof s
 // fetchPlatformToken gets a token from the source PLATFORM or PLATFORM:AUDIENCE.
 func (sess *Session) fetchPlatformToken(ctx context.Context, s settings.Context, source string) (string, error) {
 	platform, audience, _ := strings.Cut(source, ":")
-	fetch := map[string]func(context.Context, string, func(string) string) (string, error){
+	fetch := map[string]func(context.Context, sockets.Network, string, func(string) string) (string, error){
 		"github": platformtoken.GitHub, "google": platformtoken.Google, "azure": platformtoken.Azure,
 	}[platform]
 	if fetch == nil { // do not quote the source: it may be a token
@@ -169,7 +170,7 @@ func (sess *Session) fetchPlatformToken(ctx context.Context, s settings.Context,
 	}
 	ctx, cancel := context.WithTimeout(ctx, sess.Flags.Timeout)
 	defer cancel()
-	token, err := fetch(ctx, audience, sess.Getenv)
+	token, err := fetch(ctx, sess.Env.Network, audience, sess.Getenv)
 	if err != nil {
 		return "", failure.New("check that the command runs on that platform and has an identity there", "--proof %s: %w", platform, err)
 	}

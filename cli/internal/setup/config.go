@@ -130,7 +130,7 @@ func (in *installer) listeners() (api []string, cluster string) {
 func (in *installer) checkPorts() error {
 	api, cluster := in.listeners()
 	for _, address := range append(api, cluster) {
-		listener, err := new(net.ListenConfig).Listen(in.Context(), "tcp", address)
+		listener, err := in.Env.Network.Listen("tcp", address)
 		if err != nil {
 			return failure.New("stop the program that uses the port, such as warder server --dev, or correct --address", "the node could not %w", err)
 		}

@@ -18,6 +18,7 @@ import (
 
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
+	"warder/internal/sockets"
 	"warder/internal/usertext"
 	"warder/internal/wait"
 )
@@ -38,7 +39,7 @@ type Client struct {
 }
 
 // New returns a client for the server that the variables of the vault or bao command name. The caller must close it.
-func New(getenv func(string) string, home string) (*Client, error) {
+func New(network sockets.Network, getenv func(string) string, home string) (*Client, error) {
 	variable := func(name string) string {
 		if getenv("BAO_ADDR") == "" { // the other variables of OpenBao are for another server then
 			return getenv("VAULT_" + name)
@@ -63,7 +64,9 @@ func New(getenv func(string) string, home string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport := &http.Transport{TLSClientConfig: config, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: concurrentRequests}
+	transport := &http.Transport{
+		DialContext: network.DialFunc, TLSClientConfig: config, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: concurrentRequests,
+	}
 	c.http = &http.Client{Transport: transport, Timeout: requestTimeout, CheckRedirect: followStandby}
 	if isDisabled, err := strconv.ParseBool(cmp.Or(variable("DISABLE_REDIRECTS"), "false")); err != nil {
 		return nil, failure.New("set it to true or false", "invalid VAULT_DISABLE_REDIRECTS")
