@@ -1,4 +1,4 @@
-# The parts of `make faults`. A part has the tests whose names match its pattern. Part "rest" has all others, so no test is left out.
+# The parts of the suite faults. A part has the tests whose names match its pattern. Part "rest" has all others, so no test is left out.
 FAULTS.crash    := Crash|NoRequestFails|Pause|ChecksFind
 FAULTS.disk     := PowerCut|UnwritableDisk|SyncErrors|ReadErrors|DamagedFiles|CopiedNode|RestoredOldDisk
 FAULTS.network  := NetworkPartitions|SlowNetwork|TradingLimitHolds|IdleAndSlowClients|Overload
@@ -15,7 +15,7 @@ FAULTS.days     := TwinDays
 FAULTS.quiet    := QuietDay|QuietSessions
 FAULTS.manual   := OperationsPage|Tutorial|PagesAbout|OAuthPage|Console|DeviceClients|TradingClients|MbedTLS|TPM|Replay
 FAULT_PARTS     := crash disk network machine state recovery upgrade socket fix hostile honest twin days quiet manual
-FAULT_PACKAGES  := ./internal/e2e ./internal/e2e/bots ./internal/e2e/console ./cli/agent ./daemon/alerts/watch/detect
+FAULT_PACKAGES   = ./internal/e2e ./internal/e2e/bots ./internal/e2e/console ./daemon/alerts/watch/detect $(sort $(dir $(call tagged,e2e.*root)))
 
 # The tests get their own mount namespace. Otherwise a container that starts meanwhile would inherit their mounts.
 # A test could then not mount its disk again after a simulated power cut.
@@ -26,7 +26,8 @@ space := $() $()
 .PHONY: faults faults-setup faults-rest $(FAULT_TARGETS)
 faults-setup: demo-programs deps-test deps-s3 deps-faults deps-clients
 
-faults: faults-setup $(if $(RUN),,$(FAULT_TARGETS) faults-rest) ## run all end-to-end tests, as root; faults-PART runs a part, RUN= selects tests, SEED= other faults
+# Run all end-to-end tests, as root; faults-PART runs a part, RUN= selects tests, SEED= other faults.
+faults: faults-setup $(if $(RUN),,$(FAULT_TARGETS) faults-rest)
 	$(if $(RUN),$(FAULTS) -timeout 150m -run '$(RUN)' $(FAULT_PACKAGES))
 
 $(FAULT_TARGETS): faults-%: faults-setup

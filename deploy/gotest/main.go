@@ -1,5 +1,5 @@
-// Gotest runs `go test` with its arguments. After a failure, it ends with a summary that names each failed test, its message and the
-// command that repeats it.
+// Gotest runs `go test -vet=off` with its arguments. After a failure, it ends with a summary that names each failed test, its message and the
+// command that repeats it. With -costs as its first argument, it also lists the packages that have taken the most CPU time.
 package main
 
 import (
@@ -11,24 +11,47 @@ import (
 )
 
 func main() {
-	if err := run(os.Args[1:]); err != nil {
+	var err error
+	switch args := os.Args[1:]; {
+	case slices.Index(args, measureTool) == 0:
+		err = runTool(args[1:])
+	case slices.Index(args, measureTest) == 0:
+		err = runTest(args[1:])
+	case slices.Index(args, "-costs") == 0:
+		err = run(args[1:], true)
+	default:
+		err = run(args, false)
+	}
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() { // the program has said why
+		os.Exit(exit.ExitCode())
+	} else if err != nil {
 		fmt.Fprintln(os.Stderr, "go test:", err)
 		os.Exit(1)
 	}
 }
 
-func run(args []string) error {
-	command := exec.Command("go", append([]string{"test", "-json", "-fullpath"}, args...)...)
+func run(args []string, withCosts bool) error {
+	command := exec.Command("go", append([]string{"test", "-json", "-fullpath", "-vet=off"}, args...)...)
 	command.Stderr = os.Stderr
 	events, err := command.StdoutPipe()
 	if err != nil {
 		return err
+	}
+	var costs *os.File
+	if withCosts {
+		if costs, err = measureCosts(command); err != nil {
+			return err
+		}
+		defer func() { _, _ = costs.Close(), os.Remove(costs.Name()) }() // only a temporary file
 	}
 	if err := command.Start(); err != nil {
 		return err
 	}
 	failures, started := readEvents(events, os.Stdout, slices.Contains(args, "-v"))
 	err = command.Wait()
+	if withCosts {
+		printCosts(os.Stdout, costs, cpuTime(command.ProcessState))
+	}
 	printSummary(os.Stdout, failures, args)
 	if err == nil && started == 0 {
 		return errors.New("no test has run; check the names in RUN or -run")

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/txtar"
 )
@@ -51,7 +53,7 @@ func expect(t *testing.T, output string, wanted ...string) {
 
 func TestSummaryNamesEachFailure(t *testing.T) {
 	run := sampleModule(t)
-	tail, passed := run(os.Args[0], "-vet=off", "-short", "-tags", "e2e", "./mixed", "./broken", "./panics")
+	tail, passed := run(os.Args[0], "-costs", "-short", "-tags", "e2e", "./mixed", "./broken", "./panics")
 	_, summary, _ := strings.Cut(tail, "\n4 failed:\n")
 	expect(t, summary, "FAIL warder/mixed TestNoisy\n", "got 1, want 2\n", "FAIL warder/mixed TestTable/it's_(bad)\n", "the row is wrong\n",
 		"FAIL warder/broken\n", "undefined: missing", "FAIL warder/panics TestPanics\n", "panic: in a goroutine",
@@ -62,31 +64,49 @@ func TestSummaryNamesEachFailure(t *testing.T) {
 
 	_, command, _ := strings.Cut(summary, "the row is wrong\n    repeat: ")
 	command, _, _ = strings.Cut(command, "\n")
-	if again, _ := run("sh", "-c", command); !strings.Contains(again, "the row is wrong") || strings.Contains(again, "TestNoisy") {
+	if again, _ := run("sh", "-c", command+" -vet=off"); !strings.Contains(again, "the row is wrong") || strings.Contains(again, "TestNoisy") {
 		t.Errorf("%s did not repeat exactly its test:\n%s", command, again)
 	}
 }
 
+// A stall could make a real timeout pass before its test begins. So the events are recorded: go test -json -timeout=2s ./hangs
 func TestSummaryNamesATestThatHangs(t *testing.T) {
-	tail, _ := sampleModule(t)(os.Args[0], "-vet=off", "-timeout=2s", "./hangs")
-	expect(t, tail, "1 failed:\nFAIL warder/hangs TestHangs\n    panic: test timed out")
+	events, err := os.Open("testdata/hangs.jsonl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer events.Close()
+	var out strings.Builder
+	failures, _ := readEvents(events, &out, false)
+	printSummary(&out, failures, nil)
+	expect(t, out.String(), "1 failed:\nFAIL warder/hangs TestHangs\n    panic: test timed out")
 }
 
 func TestSummaryOfManyFailuresFits(t *testing.T) {
-	tail, _ := sampleModule(t)(os.Args[0], "-vet=off", "./many")
+	tail, _ := sampleModule(t)(os.Args[0], "./many")
 	for i := range 100 {
 		expect(t, tail, fmt.Sprintf("TestMany/row%d ", i), fmt.Sprintf("message %d.", i), fmt.Sprintf("'^TestMany$/^row%d$'", i))
 	}
 }
 
-func TestSuccessPrintsOnlyPackages(t *testing.T) {
-	if tail, passed := sampleModule(t)(os.Args[0], "-vet=off", "./fine"); !passed || !strings.HasPrefix(tail, "ok  \twarder/fine") || strings.Count(tail, "\n") != 1 {
+func TestSuccessPrintsOnlyPackagesAndCosts(t *testing.T) {
+	want := regexp.MustCompile(`^ok  \twarder/fine.*\n\n  CPU s.*\n[ \d.]+fine\n.*\(1\)\n.*total.*\n$`)
+	if tail, passed := sampleModule(t)(os.Args[0], "-costs", "-count=1", "./fine"); !passed || !want.MatchString(tail) {
 		t.Errorf("passed: %v\n%s", passed, tail)
 	}
 }
 
+func TestCostsListTheTenDearestPackages(t *testing.T) {
+	var records, out strings.Builder
+	for i := range time.Duration(12) {
+		fmt.Fprintf(&records, "%d 0 \"p%d\"\n0 %d \"p%[2]d\"\n", time.Second, i, i*time.Second)
+	}
+	printCosts(&out, strings.NewReader(records.String()), 90*time.Second)
+	expect(t, strings.Join(strings.Fields(out.String()), " "), "run 12.0 1.0 11.0 p11 11.0", " p2 78.0 12.0 66.0 all", "(12) 90.0 total")
+}
+
 func TestRunWithoutAnyTestFails(t *testing.T) {
-	if tail, passed := sampleModule(t)(os.Args[0], "-vet=off", "-run", "TestTypo", "./fine"); passed || !strings.Contains(tail, "no test has run") {
+	if tail, passed := sampleModule(t)(os.Args[0], "-run", "TestTypo", "./fine"); passed || !strings.Contains(tail, "no test has run") {
 		t.Errorf("passed: %v\n%s", passed, tail)
 	}
 }

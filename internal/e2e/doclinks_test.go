@@ -19,6 +19,9 @@ var (
 	pageInProgram = regexp.MustCompile(`(?:^|[^\w/.-]|\.\./)(docs/[\w/-]+\.md(?:#[\w-]+)?)`)
 )
 
+// notSource lists the folders that tools write.
+var notSource = []string{".git", ".build", ".demo", "node_modules"}
+
 // TestLinksResolve checks the relative links in all Markdown files, and the pages that code, scripts and configuration files name.
 func TestLinksResolve(t *testing.T) {
 	project := os.DirFS("../..")
@@ -34,7 +37,7 @@ func TestLinksResolve(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if entry.IsDir() && slices.Contains([]string{".git", ".build", ".demo", "node_modules"}, entry.Name()) {
+		if entry.IsDir() && slices.Contains(notSource, entry.Name()) {
 			return fs.SkipDir
 		}
 		if !entry.Type().IsRegular() || !slices.Contains([]string{".md", ".go", ".proto", ".yaml", ".service", ".sh", ".mjs", ""}, path.Ext(file)) {

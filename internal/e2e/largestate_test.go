@@ -33,7 +33,7 @@ const (
 // WARDER_STATE_MIB sets another size, at least 100. The test needs up to ten times as much disk space.
 func TestCatchUpWithLargeState(t *testing.T) {
 	if testing.Short() {
-		t.Skip("takes minutes; make faults runs it")
+		t.Skip("takes minutes; the suite faults runs it")
 	}
 	mib, err := strconv.ParseInt(cmp.Or(os.Getenv("WARDER_STATE_MIB"), "4096"), 10, 64)
 	if err != nil {

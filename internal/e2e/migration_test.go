@@ -24,7 +24,7 @@ const format0Commit = "3136432c1e21bc36ddfeefb1883ed9119659b05c"
 // keeps the old program until the others have migrated and accepted changes.
 func TestMigration(t *testing.T) {
 	if testing.Short() {
-		t.Skip("builds the old program and takes minutes; make faults runs it")
+		t.Skip("builds the old program and takes minutes; the suite faults runs it")
 	}
 	old := testcluster.BuildCommit(t, format0Commit)
 	tokens := testcluster.NewSoftHSMWithoutProxy(t)

@@ -17,7 +17,7 @@ import (
 // needs that node for its majority. In the second attempt, no node can join while a member has the old program.
 func TestMigrationGoesBack(t *testing.T) {
 	if testing.Short() {
-		t.Skip("builds the old program; make faults runs it")
+		t.Skip("builds the old program; the suite faults runs it")
 	}
 	old := testcluster.BuildCommit(t, format0Commit)
 	c := testcluster.New(t, testcluster.Options{Format0Program: old, RoundTrip: "150ms"})

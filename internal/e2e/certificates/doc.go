@@ -1,2 +1,3 @@
-// Package certificates tests Warder with real ACME clients, an MQTT broker and a witness. "make certificates" installs them, and runs the tests.
+// Package certificates tests Warder with real ACME clients, an MQTT broker and a witness.
+// "make e2e SUITE=certificates" installs them, and runs the tests.
 package certificates

@@ -1,3 +1,3 @@
 // Package workloads tests Warder with the programs of a team that comes from Vault: PostgreSQL, Vault and its clients, sops, and
-// Kubernetes. "make workloads" installs them, and runs the tests.
+// Kubernetes. "make e2e SUITE=workloads" installs them, and runs the tests.
 package workloads

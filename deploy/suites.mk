@@ -1,0 +1,61 @@
+# The suites of `make e2e` that need no root.
+E2E := WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) $(QUICK_LINK) -tags e2e -count 1 -timeout 60m
+# With a crash of the leader, these tests cover signin, secrets, trading and exchange, devices, alerts, and the console.
+SMOKE := TestPeopleSignInWithFactors|TestProgramsGetTheirSecrets|TestTutorial|TestFIXWithQuickFIXGo
+SMOKE := $(SMOKE)|TestPagesAboutDevices|TestAReachedLossLimitSendsANotification|TestConsole
+
+.PHONY: smoke short packages
+# Run one short end-to-end test of each product.
+smoke: demo-programs deps-test deps-clients
+	$(E2E) -short -p 3 -parallel 3 -run '^TestCrash$$/^leader$$|^($(SMOKE))$$' ./internal/e2e/console ./internal/e2e ./internal/e2e/bots
+
+# $(call tagged,CONSTRAINT) lists the test files outside internal/e2e whose build constraint matches a regular expression.
+tagged = $(shell grep -rlE --include='*_test.go' --exclude-dir=e2e --exclude-dir=node_modules '^//go:build $1' \
+	./api ./cli ./cluster ./daemon ./deploy ./hsm ./internal ./keystore)
+# Those that need root belong to the suite faults.
+PACKAGE_FILES = $(filter-out $(call tagged,.*root),$(call tagged,e2e))
+PACKAGE_TESTS = $(shell sed -En 's/^func (Test\w+)\(\w+ \*testing\.T\).*/\1/p' $(PACKAGE_FILES) | paste -sd '|')
+
+# Run the tests with the tag e2e outside internal/e2e.
+packages: demo-programs deps-test deps-clients
+	$(E2E) -run '$(or $(RUN),^($(PACKAGE_TESTS))$$)' $(sort $(dir $(PACKAGE_FILES)))
+
+# Run the end-to-end tests and the measurements in their short form, and the demo.
+# The measurements use all processors, and run alone.
+short: demo-programs deps-test deps-clients deps-s3 deps-workloads packages
+	$(E2E) -short -parallel 3 ./internal/e2e
+	$(E2E) -run 'TestHonestBot|TestDerivClient' ./internal/e2e/bots
+	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXAcceptance|TestFIXGarbled|TestHostileBotOverFIX|WithoutQuorum' ./internal/e2e/bots
+	$(E2E) -run TestConsoleApprovesAnEntry ./internal/e2e/console
+	$(E2E) -short ./internal/e2e/speed
+	deploy/demo/demo
+
+.PHONY: workloads
+# Run the tests with real databases, Vault and Kubernetes; RUN= selects tests.
+workloads: build deps-test deps-workloads
+	$(E2E) -parallel 2 -run '$(RUN)' ./internal/e2e/workloads
+
+$(BIN)/caddy:
+	deploy/fetch-program $@
+
+# Debian's package certbot would add a timer to the machine, so the tests start the program from python3-certbot.
+.PHONY: deps-certificates certificates
+# Install ACME clients, Mosquitto and a witness for the tests; needs micromamba.
+deps-certificates: deps $(BIN)/caddy
+	@deploy/install-packages python3-certbot lego mosquitto mosquitto-clients openssh-client
+	@deploy/install-programs $(BIN)/programs traefik
+	@$(INSTALL_TOOLS) filippo.io/torchwood/cmd/litewitness@$(TORCHWOOD) filippo.io/torchwood/cmd/witnessctl@$(TORCHWOOD)
+
+# Run the tests with real ACME clients and a real witness; RUN= selects tests.
+certificates: build deps-certificates
+	$(E2E) -run '$(RUN)' ./internal/e2e/certificates
+
+# Debian's Node.js ignores the agent as its proxy.
+WITH_NODE_24 := PATH="$(BIN)/node24/bin:$$PATH"
+
+.PHONY: mcp
+# Run unmodified MCP servers from npm at the simulated exchange; needs micromamba.
+mcp: demo-programs deps
+	@deploy/install-programs $(BIN)/node24 nodejs=24
+	$(WITH_NODE_24) npm ci --prefix internal/e2e/clients/mcp --ignore-scripts --prefer-offline --no-audit --no-fund
+	$(WITH_NODE_24) WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) -tags e2e,mcp -count 1 -run 'TestModelsPage|TestMCPServer' ./internal/e2e
