@@ -3,7 +3,6 @@ package client_test
 import (
 	"crypto/x509"
 	"errors"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -13,41 +12,48 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
 )
 
 func TestLinearizableCallsHaveAHeader(t *testing.T) {
-	ca := newAuthority(t)
-	n := newNode(t, ca)
-	if _, err := dial(t, ca, nil, n).System.GetStatus(client.Linearizable(t.Context()), &warderv1.GetStatusRequest{}); err != nil {
-		t.Fatal(err)
-	}
-	if header := <-n.headers; header.Get("Warder-Consistency") != "linearizable" {
-		t.Errorf("the request's headers are %v", header)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		n := newNode(t, ca)
+		if _, err := dial(t, ca, nil, n).System.GetStatus(client.Linearizable(t.Context()), &warderv1.GetStatusRequest{}); err != nil {
+			t.Fatal(err)
+		}
+		if header := <-n.headers; header.Get("Warder-Consistency") != "linearizable" {
+			t.Errorf("the request's headers are %v", header)
+		}
+	})
 }
 
 func TestRequestThatCannotBeEncodedIsNotSent(t *testing.T) {
-	ca := newAuthority(t)
-	n := newNode(t, ca)
-	_, err := dial(t, ca, nil, n).Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Text: "Gr\xfc\xdfe"})
-	if err == nil || !strings.Contains(err.Error(), "not sent") || !strings.Contains(err.Error(), "UTF-8") || errors.Is(err, client.ErrOutcomeUnknown) {
-		t.Errorf("got %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		n := newNode(t, ca)
+		_, err := dial(t, ca, nil, n).Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Text: "Gr\xfc\xdfe"})
+		if err == nil || !strings.Contains(err.Error(), "not sent") || !strings.Contains(err.Error(), "UTF-8") || errors.Is(err, client.ErrOutcomeUnknown) {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 func TestAtCallsOneEndpoint(t *testing.T) {
-	ca := newAuthority(t)
-	first, second := newNode(t, ca), newNode(t, ca)
-	c := dial(t, ca, nil, first, second)
-	for _, n := range []*node{second, first, second} {
-		reply, err := c.System.GetStatus(client.At(t.Context(), n.server.URL), &warderv1.GetStatusRequest{})
-		if err != nil || reply.GetNodeId() != n.server.URL {
-			t.Errorf("got %q, %v", reply.GetNodeId(), err)
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first, second := newNode(t, ca), newNode(t, ca)
+		c := dial(t, ca, nil, first, second)
+		for _, n := range []*node{second, first, second} {
+			reply, err := c.System.GetStatus(client.At(t.Context(), n.server.URL), &warderv1.GetStatusRequest{})
+			if err != nil || reply.GetNodeId() != n.server.URL {
+				t.Errorf("got %q, %v", reply.GetNodeId(), err)
+			}
 		}
-	}
-	if _, err := c.System.GetStatus(client.At(t.Context(), "https://elsewhere:1"), &warderv1.GetStatusRequest{}); err == nil {
-		t.Error("At accepts an endpoint that the client does not have")
-	}
+		if _, err := c.System.GetStatus(client.At(t.Context(), "https://elsewhere:1"), &warderv1.GetStatusRequest{}); err == nil {
+			t.Error("At accepts an endpoint that the client does not have")
+		}
+	})
 }
 
 func TestInvalidEndpointsAreRefused(t *testing.T) {
@@ -83,25 +89,27 @@ func FuzzDial(f *testing.F) {
 }
 
 func TestUnixSocket(t *testing.T) {
-	n := &node{headers: make(chan http.Header, 1)}
-	n.server = &httptest.Server{URL: "local"}
-	path := filepath.Join(t.TempDir(), "warder.sock")
-	listener, err := net.Listen("unix", path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := &http.Server{Handler: n.handler(), ReadHeaderTimeout: time.Second}
-	go func() { _ = server.Serve(listener) }()
-	t.Cleanup(func() { _ = server.Close() })
-	c, err := client.Dial(client.Config{Endpoints: []string{"unix://" + path}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	if got, err := status(t, c); err != nil || got != "local" {
-		t.Errorf("got %q, %v", got, err)
-	}
-	if header := <-n.headers; header.Get("Accept-Encoding") == "gzip" || header.Get("Content-Encoding") != "" {
-		t.Errorf("the client offers compression: %v", header)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		n := &node{headers: make(chan http.Header, 1)}
+		n.server = &httptest.Server{URL: "local"}
+		path := filepath.Join(t.TempDir(), "warder.sock")
+		listener, err := memnet.Of(t).Listen("unix", path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		server := &http.Server{Handler: n.handler(), ReadHeaderTimeout: time.Second}
+		go func() { _ = server.Serve(listener) }()
+		t.Cleanup(func() { _ = server.Close() })
+		c, err := client.Dial(client.Config{Endpoints: []string{"unix://" + path}, Dial: memnet.Of(t).Dial})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(c.Close)
+		if got, err := status(t, c); err != nil || got != "local" {
+			t.Errorf("got %q, %v", got, err)
+		}
+		if header := <-n.headers; header.Get("Accept-Encoding") == "gzip" || header.Get("Content-Encoding") != "" {
+			t.Errorf("the client offers compression: %v", header)
+		}
+	})
 }

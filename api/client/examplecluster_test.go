@@ -43,13 +43,14 @@ func exampleCluster() (config client.Config, stop func()) {
 	mux := http.NewServeMux()
 	mux.Handle(warderv1connect.NewCredentialServiceHandler(exampleNode{}))
 	mux.Handle(warderv1connect.NewTokenServiceHandler(exampleNode{}))
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		hasToken := strings.HasSuffix(r.Header.Get("Authorization"), " example-token")
 		mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), hasTokenKey{}, hasToken)))
 	}))
-	server.EnableHTTP2 = true
-	server.StartTLS()
 	authorities := x509.NewCertPool()
 	authorities.AddCert(server.Certificate())
-	return client.Config{Endpoints: []string{server.URL}, CA: authorities}, server.Close
+	// Examples run in real time, so a stall of the machine must reach no limit. HTTP/2 would add one for pings.
+	return client.Config{
+		Endpoints: []string{server.URL}, CA: authorities, Timeout: time.Hour, AttemptTimeout: time.Hour, DialTimeout: time.Hour,
+	}, server.Close
 }

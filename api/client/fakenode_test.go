@@ -23,6 +23,7 @@ import (
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/testkit/memnet"
 )
 
 const trustDomain = "warder.test"
@@ -151,7 +152,7 @@ func newNode(t *testing.T, ca *authority) *node {
 
 func (n *node) serve(t *testing.T, ca *authority, handler http.Handler) {
 	t.Helper()
-	n.server = httptest.NewUnstartedServer(handler)
+	n.server = memnet.NewUnstartedServer(t, handler)
 	n.server.EnableHTTP2 = true
 	n.server.TLS = &tls.Config{
 		Certificates: []tls.Certificate{ca.issue(t, "spiffe://"+trustDomain+"/node/n1", time.Now().Add(time.Hour))},
@@ -159,13 +160,12 @@ func (n *node) serve(t *testing.T, ca *authority, handler http.Handler) {
 	}
 	n.server.Config.ErrorLog = nil
 	n.server.StartTLS()
-	t.Cleanup(n.server.Close)
 }
 
 func dial(t *testing.T, ca *authority, configure func(*client.Config), nodes ...*node) *client.Client {
 	t.Helper()
 	config := client.Config{
-		CA: ca.pool, TrustDomain: trustDomain, Timeout: 3 * time.Second,
+		CA: ca.pool, TrustDomain: trustDomain, Timeout: 3 * time.Second, Dial: memnet.Of(t).Dial,
 		Certificate: client.StaticCertificate(ca.issue(t, "spiffe://"+trustDomain+"/ns/a/workload/bot", time.Now().Add(time.Hour))),
 	}
 	for _, n := range nodes {

@@ -12,177 +12,204 @@ import (
 	"warder/api/client"
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
 )
 
 func TestLaterCallsUseTheNodeThatAnswered(t *testing.T) {
-	ca := newAuthority(t)
-	first, second := newNode(t, ca), newNode(t, ca)
-	c := dial(t, ca, nil, first, second)
-	first.refuse(warderv1.Reason_REASON_NO_LEADER)
-	for range 3 {
-		if got, err := status(t, c); err != nil || got != second.server.URL {
-			t.Fatalf("got %q, %v", got, err)
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first, second := newNode(t, ca), newNode(t, ca)
+		c := dial(t, ca, nil, first, second)
+		first.refuse(warderv1.Reason_REASON_NO_LEADER)
+		for range 3 {
+			if got, err := status(t, c); err != nil || got != second.server.URL {
+				t.Fatalf("got %q, %v", got, err)
+			}
 		}
-	}
-	if first.calls.Load() != 1 || second.calls.Load() != 3 {
-		t.Errorf("calls: %d and %d, want 1 and 3", first.calls.Load(), second.calls.Load())
-	}
+		if first.calls.Load() != 1 || second.calls.Load() != 3 {
+			t.Errorf("calls: %d and %d, want 1 and 3", first.calls.Load(), second.calls.Load())
+		}
+	})
 }
 
 func TestAnUnreachableNodeIsSkipped(t *testing.T) {
-	ca := newAuthority(t)
-	first, second := newNode(t, ca), newNode(t, ca)
-	c := dial(t, ca, nil, first, second)
-	first.server.Close()
-	if got, err := status(t, c); err != nil || got != second.server.URL {
-		t.Fatalf("got %q, %v", got, err)
-	}
-	second.server.Close()
-	c = dial(t, ca, nil, first, second) // on a connection that was open, the change might have left
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-	defer cancel()
-	_, err := c.Policies.PutPolicy(ctx, &warderv1.PutPolicyRequest{})
-	if !errors.Is(err, client.ErrUnreachable) {
-		t.Errorf("got %v, want ErrUnreachable", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first, second := newNode(t, ca), newNode(t, ca)
+		c := dial(t, ca, nil, first, second)
+		first.server.Close()
+		if got, err := status(t, c); err != nil || got != second.server.URL {
+			t.Fatalf("got %q, %v", got, err)
+		}
+		second.server.Close()
+		c = dial(t, ca, nil, first, second) // on a connection that was open, the change might have left
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		defer cancel()
+		_, err := c.Policies.PutPolicy(ctx, &warderv1.PutPolicyRequest{})
+		if !errors.Is(err, client.ErrUnreachable) {
+			t.Errorf("got %v, want ErrUnreachable", err)
+		}
+	})
 }
 
 func TestPermanentErrorsAreNotRetried(t *testing.T) {
-	ca := newAuthority(t)
-	first, second := newNode(t, ca), newNode(t, ca)
-	c := dial(t, ca, nil, first, second)
-	for _, why := range []warderv1.Reason{warderv1.Reason_REASON_PERMISSION_DENIED, warderv1.Reason_REASON_NOT_FOUND, warderv1.Reason_REASON_INTERNAL} {
-		first.calls.Store(0)
-		first.refuse(why)
-		_, err := status(t, c)
-		if client.Reason(err) != why || !errors.Is(err, client.ReasonError(why)) || first.calls.Load() != 1 || second.calls.Load() != 0 {
-			t.Errorf("%s: got %v after %d and %d calls", why, err, first.calls.Load(), second.calls.Load())
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first, second := newNode(t, ca), newNode(t, ca)
+		c := dial(t, ca, nil, first, second)
+		for _, why := range []warderv1.Reason{warderv1.Reason_REASON_PERMISSION_DENIED, warderv1.Reason_REASON_NOT_FOUND, warderv1.Reason_REASON_INTERNAL} {
+			first.calls.Store(0)
+			first.refuse(why)
+			_, err := status(t, c)
+			if client.Reason(err) != why || !errors.Is(err, client.ReasonError(why)) || first.calls.Load() != 1 || second.calls.Load() != 0 {
+				t.Errorf("%s: got %v after %d and %d calls", why, err, first.calls.Load(), second.calls.Load())
+			}
 		}
-	}
+	})
 }
 
 // TestLaterCallsUseTheNodeThatRefused checks that a node that refuses a request counts as a node that answers.
 func TestLaterCallsUseTheNodeThatRefused(t *testing.T) {
-	ca := newAuthority(t)
-	first, second := newNode(t, ca), newNode(t, ca)
-	c := dial(t, ca, nil, first, second)
-	first.refuse(warderv1.Reason_REASON_STALE)
-	second.refuse(warderv1.Reason_REASON_NOT_FOUND)
-	for range 3 {
-		if _, err := status(t, c); !errors.Is(err, client.ErrNotFound) {
-			t.Fatalf("got %v", err)
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first, second := newNode(t, ca), newNode(t, ca)
+		c := dial(t, ca, nil, first, second)
+		first.refuse(warderv1.Reason_REASON_STALE)
+		second.refuse(warderv1.Reason_REASON_NOT_FOUND)
+		for range 3 {
+			if _, err := status(t, c); !errors.Is(err, client.ErrNotFound) {
+				t.Fatalf("got %v", err)
+			}
 		}
-	}
-	if first.calls.Load() != 1 || second.calls.Load() != 3 {
-		t.Errorf("calls: %d and %d, want 1 and 3", first.calls.Load(), second.calls.Load())
-	}
+		if first.calls.Load() != 1 || second.calls.Load() != 3 {
+			t.Errorf("calls: %d and %d, want 1 and 3", first.calls.Load(), second.calls.Load())
+		}
+	})
 }
 
 func TestEachNodeIsAskedOnceIfAllAreSealed(t *testing.T) {
-	ca := newAuthority(t)
-	first, second := newNode(t, ca), newNode(t, ca)
-	c := dial(t, ca, nil, first, second)
-	first.refuse(warderv1.Reason_REASON_SEALED)
-	second.refuse(warderv1.Reason_REASON_SEALED)
-	_, err := status(t, c)
-	if !errors.Is(err, client.ErrSealed) || first.calls.Load() != 1 || second.calls.Load() != 1 {
-		t.Errorf("got %v after %d and %d calls", err, first.calls.Load(), second.calls.Load())
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first, second := newNode(t, ca), newNode(t, ca)
+		c := dial(t, ca, nil, first, second)
+		first.refuse(warderv1.Reason_REASON_SEALED)
+		second.refuse(warderv1.Reason_REASON_SEALED)
+		_, err := status(t, c)
+		if !errors.Is(err, client.ErrSealed) || first.calls.Load() != 1 || second.calls.Load() != 1 {
+			t.Errorf("got %v after %d and %d calls", err, first.calls.Load(), second.calls.Load())
+		}
+	})
 }
 
 func TestOnlyIdempotentCallsAreRepeatedAfterALostAnswer(t *testing.T) {
-	ca := newAuthority(t)
-	first, second := newNode(t, ca), newNode(t, ca)
-	c := dial(t, ca, nil, first, second)
-	first.answerWith(func(context.Context) error { panic(http.ErrAbortHandler) })
-	if got, err := status(t, c); err != nil || got != second.server.URL {
-		t.Errorf("an idempotent call: got %q, %v", got, err)
-	}
-	second.answerWith(func(context.Context) error { panic(http.ErrAbortHandler) })
-	first.calls.Store(0)
-	second.calls.Store(0)
-	_, err := c.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{})
-	if !errors.Is(err, client.ErrOutcomeUnknown) {
-		t.Errorf("a change: got %v, want ErrOutcomeUnknown", err)
-	}
-	if calls := first.calls.Load() + second.calls.Load(); calls != 1 {
-		t.Errorf("the change was sent %d times", calls)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first, second := newNode(t, ca), newNode(t, ca)
+		c := dial(t, ca, nil, first, second)
+		first.answerWith(func(context.Context) error { panic(http.ErrAbortHandler) })
+		if got, err := status(t, c); err != nil || got != second.server.URL {
+			t.Errorf("an idempotent call: got %q, %v", got, err)
+		}
+		second.answerWith(func(context.Context) error { panic(http.ErrAbortHandler) })
+		first.calls.Store(0)
+		second.calls.Store(0)
+		_, err := c.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{})
+		if !errors.Is(err, client.ErrOutcomeUnknown) {
+			t.Errorf("a change: got %v, want ErrOutcomeUnknown", err)
+		}
+		if calls := first.calls.Load() + second.calls.Load(); calls != 1 {
+			t.Errorf("the change was sent %d times", calls)
+		}
+	})
 }
 
 // TestANodeThatClosesTheConnectionIsNotUnreachable checks the error for a connection that the node closes: the node may have
 // processed the request.
 func TestANodeThatClosesTheConnectionIsNotUnreachable(t *testing.T) {
-	ca := newAuthority(t)
-	n := newNode(t, ca)
-	n.answerWith(func(context.Context) error { panic(http.ErrAbortHandler) })
-	c := dial(t, ca, func(config *client.Config) { config.Retry.Attempts = 1 }, n)
-	if _, err := status(t, c); err == nil || errors.Is(err, client.ErrUnreachable) {
-		t.Errorf("got %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		n := newNode(t, ca)
+		n.answerWith(func(context.Context) error { panic(http.ErrAbortHandler) })
+		c := dial(t, ca, func(config *client.Config) { config.Retry.Attempts = 1 }, n)
+		if _, err := status(t, c); err == nil || errors.Is(err, client.ErrUnreachable) {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 // TestAChangeIsRepeatedIfItHadNoEffect uses a reason that means that nothing was done.
 func TestAChangeIsRepeatedIfItHadNoEffect(t *testing.T) {
-	ca := newAuthority(t)
-	first := newNode(t, ca)
-	c := dial(t, ca, nil, first)
-	first.answerWith(func(context.Context) error {
-		if first.calls.Load() < 4 {
-			return reason.New(warderv1.Reason_REASON_NO_LEADER, "no leader")
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first := newNode(t, ca)
+		c := dial(t, ca, nil, first)
+		first.answerWith(func(context.Context) error {
+			if first.calls.Load() < 4 {
+				return reason.New(warderv1.Reason_REASON_NO_LEADER, "no leader")
+			}
+			return nil
+		})
+		if _, err := c.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{}); err != nil {
+			t.Errorf("got %v", err)
 		}
-		return nil
 	})
-	if _, err := c.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{}); err != nil {
-		t.Errorf("got %v", err)
-	}
 }
 
 func TestNodeThatHangs(t *testing.T) {
-	ca := newAuthority(t)
-	first, second := newNode(t, ca), newNode(t, ca)
-	c := dial(t, ca, func(config *client.Config) { config.AttemptTimeout = 100 * time.Millisecond }, first, second)
-	first.answerWith(func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
-	if got, err := status(t, c); err != nil || got != second.server.URL {
-		t.Errorf("got %q, %v", got, err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first, second := newNode(t, ca), newNode(t, ca)
+		c := dial(t, ca, func(config *client.Config) { config.AttemptTimeout = 100 * time.Millisecond }, first, second)
+		first.answerWith(func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
+		if got, err := status(t, c); err != nil || got != second.server.URL {
+			t.Errorf("got %q, %v", got, err)
+		}
+	})
 }
 
 // TestAChangeIsNotCutShort makes a change that takes longer than AttemptTimeout. That limit must apply only to idempotent
 // calls.
 func TestAChangeIsNotCutShort(t *testing.T) {
-	ca := newAuthority(t)
-	c := dial(t, ca, func(config *client.Config) { config.AttemptTimeout = time.Nanosecond }, newNode(t, ca))
-	if _, err := c.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{}); err != nil {
-		t.Error(err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		slow := newNode(t, ca)
+		slow.answerWith(func(context.Context) error { time.Sleep(2 * time.Second); return nil })
+		c := dial(t, ca, func(config *client.Config) { config.AttemptTimeout = time.Second }, slow)
+		if _, err := c.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{}); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestTheClientWaitsAsLongAsTheServerSays(t *testing.T) {
-	ca := newAuthority(t)
-	first, second := newNode(t, ca), newNode(t, ca)
-	c := dial(t, ca, nil, first, second)
-	const pause = 60 * time.Millisecond
-	first.answerWith(func(context.Context) error {
-		if first.calls.Load() > 1 {
-			return nil
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first, second := newNode(t, ca), newNode(t, ca)
+		c := dial(t, ca, nil, first, second)
+		const pause = 60 * time.Millisecond
+		first.answerWith(func(context.Context) error {
+			if first.calls.Load() > 1 {
+				return nil
+			}
+			return reason.With(&warderv1.ErrorInfo{Reason: warderv1.Reason_REASON_RATE_LIMITED, RetryAfter: durationpb.New(pause)}, "slow down")
+		})
+		began := time.Now()
+		if got, err := status(t, c); err != nil || got != first.server.URL || time.Since(began) < pause {
+			t.Errorf("got %q, %v after %s", got, err, time.Since(began))
 		}
-		return reason.With(&warderv1.ErrorInfo{Reason: warderv1.Reason_REASON_RATE_LIMITED, RetryAfter: durationpb.New(pause)}, "slow down")
 	})
-	began := time.Now()
-	if got, err := status(t, c); err != nil || got != first.server.URL || time.Since(began) < pause {
-		t.Errorf("got %q, %v after %s", got, err, time.Since(began))
-	}
 }
 
 func TestAttemptsAreLimited(t *testing.T) {
-	ca := newAuthority(t)
-	first := newNode(t, ca)
-	c := dial(t, ca, func(config *client.Config) { config.Retry.Attempts = 3 }, first)
-	first.refuse(warderv1.Reason_REASON_OVERLOADED)
-	_, err := status(t, c)
-	var failure *client.Error
-	if !errors.As(err, &failure) || failure.Attempts != 3 || first.calls.Load() != 3 || failure.Hint == "" {
-		t.Errorf("got %v after %d calls", err, first.calls.Load())
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		first := newNode(t, ca)
+		c := dial(t, ca, func(config *client.Config) { config.Retry.Attempts = 3 }, first)
+		first.refuse(warderv1.Reason_REASON_OVERLOADED)
+		_, err := status(t, c)
+		var failure *client.Error
+		if !errors.As(err, &failure) || failure.Attempts != 3 || first.calls.Load() != 3 || failure.Hint == "" {
+			t.Errorf("got %v after %d calls", err, first.calls.Load())
+		}
+	})
 }

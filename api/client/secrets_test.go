@@ -16,7 +16,7 @@ import (
 	"warder/internal/testkit/virtualtime"
 )
 
-// oneCredential is a cluster with one credential. Real connections do not work in virtual time; package daemon has the tests with a node.
+// oneCredential is a cluster with one credential. Package daemon has the tests with a node.
 type oneCredential struct {
 	warderv1connect.CredentialServiceClient
 	mu       sync.Mutex

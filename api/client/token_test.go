@@ -13,63 +13,69 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 func TestTokenSource(t *testing.T) {
-	ca := newAuthority(t)
-	n := newNode(t, ca)
-	issuer := dial(t, ca, nil, n)
-	source := client.NewTokenSource(issuer, nil, time.Minute)
-	c := dial(t, ca, func(config *client.Config) { config.Token = source.Token }, n)
-	var callers sync.WaitGroup
-	for range 3 {
-		callers.Go(func() {
-			if _, err := status(t, c); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	callers.Wait()
-	if n.calls.Load() != 4 {
-		t.Errorf("%d calls, want 3 and one for the token", n.calls.Load())
-	}
-	with := 0
-	for range 4 {
-		if header := <-n.headers; header.Get("Authorization") == "Bearer token-1" {
-			with++
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		n := newNode(t, ca)
+		issuer := dial(t, ca, nil, n)
+		source := client.NewTokenSource(issuer, nil, time.Minute)
+		c := dial(t, ca, func(config *client.Config) { config.Token = source.Token }, n)
+		var callers sync.WaitGroup
+		for range 3 {
+			callers.Go(func() {
+				if _, err := status(t, c); err != nil {
+					t.Error(err)
+				}
+			})
 		}
-	}
-	if with != 3 {
-		t.Errorf("%d calls had the token, want 3", with)
-	}
+		callers.Wait()
+		if n.calls.Load() != 4 {
+			t.Errorf("%d calls, want 3 and one for the token", n.calls.Load())
+		}
+		with := 0
+		for range 4 {
+			if header := <-n.headers; header.Get("Authorization") == "Bearer token-1" {
+				with++
+			}
+		}
+		if with != 3 {
+			t.Errorf("%d calls had the token, want 3", with)
+		}
+	})
 }
 
 // TestAClientIssuesItsOwnTokens configures a client to issue its own tokens. The call that issues a token must itself be sent
 // without one.
 func TestAClientIssuesItsOwnTokens(t *testing.T) {
-	ca := newAuthority(t)
-	var source *client.TokenSource
-	c := dial(t, ca, func(config *client.Config) {
-		config.Token = func(ctx context.Context) (string, error) { return source.Token(ctx) }
-	}, newNode(t, ca))
-	source = client.NewTokenSource(c, nil, time.Minute)
-	if _, err := status(t, c); err != nil {
-		t.Error(err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		var source *client.TokenSource
+		c := dial(t, ca, func(config *client.Config) {
+			config.Token = func(ctx context.Context) (string, error) { return source.Token(ctx) }
+		}, newNode(t, ca))
+		source = client.NewTokenSource(c, nil, time.Minute)
+		if _, err := status(t, c); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestAnErrorSaysThatTheTokenWasRefused(t *testing.T) {
-	ca := newAuthority(t)
-	n := newNode(t, ca)
-	n.refuse(warderv1.Reason_REASON_PERMISSION_DENIED)
-	_, refused := status(t, dial(t, ca, nil, n))
-	c := dial(t, ca, func(config *client.Config) {
-		config.Token = func(context.Context) (string, error) { return "", refused }
-	}, n)
-	if _, err := status(t, c); !errors.Is(err, client.ErrPermissionDenied) || !strings.Contains(err.Error(), "cannot get a token: refused by the test") {
-		t.Errorf("got %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := newAuthority(t)
+		n := newNode(t, ca)
+		n.refuse(warderv1.Reason_REASON_PERMISSION_DENIED)
+		_, refused := status(t, dial(t, ca, nil, n))
+		c := dial(t, ca, func(config *client.Config) {
+			config.Token = func(context.Context) (string, error) { return "", refused }
+		}, n)
+		if _, err := status(t, c); !errors.Is(err, client.ErrPermissionDenied) || !strings.Contains(err.Error(), "cannot get a token: refused by the test") {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 // issuer issues tokens that are valid for a minute, until it is told to fail.
@@ -85,7 +91,7 @@ func (i *issuer) IssueToken(context.Context, *warderv1.IssueTokenRequest) (*ward
 }
 
 func TestTokensThatAreIssuedTogetherAreReplacedApart(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		tokens, sources := &issuer{}, make([]*client.TokenSource, 60)
 		for i := range sources {
 			sources[i] = client.NewTokenSource(&client.Client{Tokens: tokens}, nil, time.Minute)
@@ -106,7 +112,7 @@ func TestTokensThatAreIssuedTogetherAreReplacedApart(t *testing.T) {
 }
 
 func TestATokenIsUsedUntilItExpires(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		tokens := &issuer{}
 		source := client.NewTokenSource(&client.Client{Tokens: tokens}, nil, time.Minute)
 		if _, err := source.Token(t.Context()); err != nil {

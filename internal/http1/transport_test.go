@@ -18,12 +18,14 @@ import (
 
 	"warder/internal/http1"
 	"warder/internal/sockets"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/virtualtime"
 )
 
 const okResponse = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 
 // fixture is a transport with a TLS server. The server passes the raw connection to the test's answer function after each request.
+// The sockets are real, because the transport checks them with system calls.
 type fixture struct {
 	*http1.Transport
 	url             string
@@ -46,7 +48,7 @@ func newFixture(t *testing.T, answer func(conn net.Conn, number int32)) *fixture
 	f.url = server.URL
 	f.Transport = &http1.Transport{IdleTimeout: time.Hour, Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		f.dials.Add(1)
-		return http1.DialTLS(ctx, sockets.Dialer{Settings: net.Dialer{Timeout: time.Minute}}, "", address, server.Client().Transport.(*http.Transport).TLSClientConfig)
+		return http1.DialTLS(ctx, sockets.Dialer{Settings: net.Dialer{Timeout: time.Hour}}, "", address, server.Client().Transport.(*http.Transport).TLSClientConfig)
 	}}
 	t.Cleanup(server.Close)
 	t.Cleanup(f.CloseIdleConnections)
@@ -133,6 +135,11 @@ func TestConnectionThatTheServerClosedIsNotUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.NotFoundHandler()}}
+	accepted := make(chan net.Conn, 1)
+	server.Config.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+		accepted <- conn
+		return ctx
+	}
 	server.Start()
 	defer server.Close()
 	transport := &http1.Transport{IdleTimeout: time.Hour, Dial: func(context.Context, string) (net.Conn, error) {
@@ -141,9 +148,9 @@ func TestConnectionThatTheServerClosedIsNotUsed(t *testing.T) {
 	defer transport.CloseIdleConnections()
 	for range 3 {
 		if _, err := get(t.Context(), transport, "https://broker"); err != nil {
-			t.Error(err)
+			t.Fatal(err)
 		}
-		server.CloseClientConnections()
+		(<-accepted).Close()
 	}
 }
 
@@ -305,27 +312,29 @@ func TestHeaderWithLineBreakIsRefused(t *testing.T) {
 }
 
 func TestDialTLSErrors(t *testing.T) {
-	untrusted, proxy := httptest.NewTLSServer(nil), httptest.NewServer(http.NotFoundHandler())
-	defer untrusted.Close()
-	defer proxy.Close()
-	for through, want := range map[string]string{"": "unknown authority", proxy.Listener.Addr().String(): "with status 404"} {
-		_, err := http1.DialTLS(t.Context(), sockets.Dialer{Settings: net.Dialer{Timeout: time.Minute}}, through, untrusted.Listener.Addr().String(), &tls.Config{})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
+	memnet.Test(t, func(t *testing.T) {
+		untrusted, proxy := memnet.NewTLSServer(t, nil), memnet.NewServer(t, http.NotFoundHandler())
+		for through, want := range map[string]string{"": "unknown authority", proxy.Listener.Addr().String(): "with status 404"} {
+			_, err := http1.DialTLS(t.Context(), memnet.Of(t).Dialer(net.Dialer{Timeout: time.Minute}), through, untrusted.Listener.Addr().String(), &tls.Config{})
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %q", err, want)
+			}
 		}
-	}
+	})
 }
 
 // A proxy may refuse requests without a User-Agent.
 func TestRequestToAProxyHasAUserAgent(t *testing.T) {
-	var userAgent string
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		userAgent = r.UserAgent()
-		w.WriteHeader(http.StatusForbidden)
-	}))
-	_, err := http1.DialTLS(t.Context(), sockets.Dialer{Settings: net.Dialer{Timeout: time.Minute}}, proxy.Listener.Addr().String(), "broker.test:443", &tls.Config{})
-	proxy.Close() // waits for the handler
-	if userAgent != "warder" {
-		t.Errorf("the proxy got the User-Agent %q, and DialTLS returned %v", userAgent, err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		var userAgent string
+		proxy := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			userAgent = r.UserAgent()
+			w.WriteHeader(http.StatusForbidden)
+		}))
+		_, err := http1.DialTLS(t.Context(), memnet.Of(t).Dialer(net.Dialer{Timeout: time.Minute}), proxy.Listener.Addr().String(), "broker.test:443", &tls.Config{})
+		proxy.Close() // waits for the handler
+		if userAgent != "warder" {
+			t.Errorf("the proxy got the User-Agent %q, and DialTLS returned %v", userAgent, err)
+		}
+	})
 }

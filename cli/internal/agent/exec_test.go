@@ -12,31 +12,34 @@ import (
 	"time"
 
 	"warder/cli"
+	"warder/internal/testkit/memnet"
 )
 
 func TestSecretsOverrideInheritedVariables(t *testing.T) {
-	n := startNode(t)
-	n.writeContext(t, 24*time.Hour)
-	names := []string{"EMPTY", "OTHER", "PASSWORD", "WARDER_TOKEN", "api_key"}
-	for _, name := range names {
-		t.Setenv(name, "inherited")
-	}
-	for flags, want := range map[string]string{
-		"--env-from app":                            "EMPTY=,OTHER=inherited,PASSWORD=secret of app,api_key=key",
-		"--env-from app --restart":                  "EMPTY=,OTHER=inherited,PASSWORD=secret of app,api_key=key",
-		"--env OTHER=db:PASSWORD":                   "EMPTY=inherited,OTHER=secret of db,PASSWORD=inherited,api_key=inherited",
-		"--env PASSWORD=db:PASSWORD --env-from app": "EMPTY=,OTHER=inherited,PASSWORD=secret of db,api_key=key",
-		"--env WARDER_TOKEN=db:api.key":             "EMPTY=inherited,OTHER=inherited,PASSWORD=inherited,WARDER_TOKEN=key,api_key=inherited",
-	} {
-		got := n.run(t.Context(), "exec "+flags+" -- env") // a shell would hide a variable that is passed twice
-		variables := slices.DeleteFunc(strings.Split(got.stdout, "\n"), func(line string) bool {
-			name, _, _ := strings.Cut(line, "=")
-			return !slices.Contains(names, name)
-		})
-		if slices.Sort(variables); got.code != 0 || strings.Join(variables, ",") != want {
-			t.Errorf("%s: the program gets %q, want %q; exit code %d: %s", flags, variables, want, got.code, got.stderr)
+	memnet.Test(t, func(t *testing.T) {
+		n := startNode(t)
+		n.writeContext(t, 24*time.Hour)
+		names := []string{"EMPTY", "OTHER", "PASSWORD", "WARDER_TOKEN", "api_key"}
+		for _, name := range names {
+			t.Setenv(name, "inherited")
 		}
-	}
+		for flags, want := range map[string]string{
+			"--env-from app":                            "EMPTY=,OTHER=inherited,PASSWORD=secret of app,api_key=key",
+			"--env-from app --restart":                  "EMPTY=,OTHER=inherited,PASSWORD=secret of app,api_key=key",
+			"--env OTHER=db:PASSWORD":                   "EMPTY=inherited,OTHER=secret of db,PASSWORD=inherited,api_key=inherited",
+			"--env PASSWORD=db:PASSWORD --env-from app": "EMPTY=,OTHER=inherited,PASSWORD=secret of db,api_key=key",
+			"--env WARDER_TOKEN=db:api.key":             "EMPTY=inherited,OTHER=inherited,PASSWORD=inherited,WARDER_TOKEN=key,api_key=inherited",
+		} {
+			got := n.run(t.Context(), "exec "+flags+" -- env") // a shell would hide a variable that is passed twice
+			variables := slices.DeleteFunc(strings.Split(got.stdout, "\n"), func(line string) bool {
+				name, _, _ := strings.Cut(line, "=")
+				return !slices.Contains(names, name)
+			})
+			if slices.Sort(variables); got.code != 0 || strings.Join(variables, ",") != want {
+				t.Errorf("%s: the program gets %q, want %q; exit code %d: %s", flags, variables, want, got.code, got.stderr)
+			}
+		}
+	})
 }
 
 // The test takes a second, because virtual time stands still while a program runs.
@@ -44,23 +47,27 @@ func TestProgramIsStoppedAtMaxAge(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	n.writeContext(t, 24*time.Hour)
-	n.answers = 1
-	got := n.run(t.Context(), "exec --env-from app --restart --refresh 1s --max-age 1001ms -- sleep 60")
-	if got.code != 2 || !strings.Contains(got.stderr, "has not confirmed the secret for too long") {
+	var got result
+	for attempt := 0; attempt < 5 && !n.isSealed(); attempt++ { // after a stall, the secret can be too old before the program starts
+		got = n.run(t.Context(), "exec --env-from app --restart --refresh 1s --max-age 1001ms -- sh -c", "touch $DIR/sealed; sleep 180")
+	}
+	if !n.isSealed() || got.code != 2 || !strings.Contains(got.stderr, "has not confirmed the secret for too long") {
 		t.Errorf("exit code %d: %s", got.code, got.stderr)
 	}
 }
 
 func TestProgramThatCannotStartGivesTheExitCodeOfAShell(t *testing.T) {
-	n := startNode(t)
-	n.writeContext(t, 24*time.Hour)
-	for program, want := range map[string]int{"no-such-program": 127, "$DIR/missing": 127, "$DIR/context.yaml": 126} {
-		for _, flags := range []string{"", "--restart"} {
-			if got := n.run(t.Context(), "exec --env-from app "+flags+" -- "+program); got.code != want || !strings.Contains(got.stderr, "start the program") {
-				t.Errorf("%s %s: exit code %d, want %d: %s", flags, program, got.code, want, got.stderr)
+	memnet.Test(t, func(t *testing.T) {
+		n := startNode(t)
+		n.writeContext(t, 24*time.Hour)
+		for program, want := range map[string]int{"no-such-program": 127, "$DIR/missing": 127, "$DIR/context.yaml": 126} {
+			for _, flags := range []string{"", "--restart"} {
+				if got := n.run(t.Context(), "exec --env-from app "+flags+" -- "+program); got.code != want || !strings.Contains(got.stderr, "start the program") {
+					t.Errorf("%s %s: exit code %d, want %d: %s", flags, program, got.code, want, got.stderr)
+				}
 			}
 		}
-	}
+	})
 }
 
 // The shell does not pass SIGTERM on, as "npm start" does not. The test is not parallel, because it signals its own process.
@@ -72,7 +79,8 @@ func TestTerminationReachesTheProgramsChildren(t *testing.T) {
 	check(t, err)
 	defer output.Close()
 	code := cli.Run(t.Context(), cli.Env{
-		Args:   []string{"exec", "--context", filepath.Join(n.dir, "context.yaml"), "--env-from", "app", "--restart", "--stop-timeout", "1m", "--", "sh", "-c", `sh -c "$0" $PPID; true`, server},
+		Args: append(strings.Fields("exec --env-from app --restart --timeout 1h --stop-timeout 1h --context"),
+			filepath.Join(n.dir, "context.yaml"), "sh", "-c", `sh -c "$0" $PPID; true`, server),
 		Stdout: output, Stderr: output, Getenv: func(string) string { return "" },
 	})
 	if text, _ := os.ReadFile(output.Name()); code != 128+int(syscall.SIGTERM) || !strings.Contains(string(text), "stopped") {

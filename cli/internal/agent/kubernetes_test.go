@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"path"
 	"strings"
 	"sync"
@@ -16,7 +15,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 type kubernetesSecret struct {
@@ -42,11 +41,7 @@ type apiServer struct {
 
 func startAPIServer(t *testing.T) *apiServer {
 	s := &apiServer{secrets: map[string]*kubernetesSecret{}}
-	server := httptest.NewUnstartedServer(s)
-	server.Config.SetKeepAlivesEnabled(false)
-	server.Start()
-	t.Cleanup(server.Close)
-	s.url = server.URL
+	s.url = memnet.NewServer(t, s).URL
 	return s
 }
 
@@ -96,8 +91,8 @@ func (s *apiServer) password(name string) (value string) {
 }
 
 func TestKubernetesSecretsOutlastAnOutageButNoRevocation(t *testing.T) {
-	n, api := startNode(t), startAPIServer(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		n, api := startNode(t), startAPIServer(t)
 		n.writeContext(t, year)
 		ctx, stop := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -126,59 +121,65 @@ func TestKubernetesSecretsOutlastAnOutageButNoRevocation(t *testing.T) {
 }
 
 func TestKubernetesSecretThatChangesItsOwnerDuringAWrite(t *testing.T) {
-	n, api := startNode(t), startAPIServer(t)
-	n.writeContext(t, year)
-	command := "agent kubernetes --once --server " + api.url + " --secret shop/db="
-	if got := n.run(t.Context(), command+"db"); got.code != 0 {
-		t.Fatal(got.stderr)
-	}
-	api.change(func() {
-		api.afterGet = func(s *kubernetesSecret) { s.Metadata.Annotations["warder/owner"] = "another" }
+	memnet.Test(t, func(t *testing.T) {
+		n, api := startNode(t), startAPIServer(t)
+		n.writeContext(t, year)
+		command := "agent kubernetes --once --server " + api.url + " --secret shop/db="
+		if got := n.run(t.Context(), command+"db"); got.code != 0 {
+			t.Fatal(got.stderr)
+		}
+		api.change(func() {
+			api.afterGet = func(s *kubernetesSecret) { s.Metadata.Annotations["warder/owner"] = "another" }
+		})
+		if got := n.run(t.Context(), command+"app"); got.code != 1 || !strings.Contains(got.stderr, "does not belong to") || api.password("db") != "secret of db" {
+			t.Errorf("the Secret has %q; exit code %d: %s", api.password("db"), got.code, got.stderr)
+		}
 	})
-	if got := n.run(t.Context(), command+"app"); got.code != 1 || !strings.Contains(got.stderr, "does not belong to") || api.password("db") != "secret of db" {
-		t.Errorf("the Secret has %q; exit code %d: %s", api.password("db"), got.code, got.stderr)
-	}
 }
 
 func TestKubernetesAgentStartsAfterARevocation(t *testing.T) {
-	n, api := startNode(t), startAPIServer(t)
-	n.writeContext(t, year)
-	command := "agent kubernetes --once --server " + api.url + " --secret shop/db="
-	n.run(t.Context(), command+"db")
-	n.fail("bd", warderv1.Reason_REASON_NOT_FOUND)
-	if got := n.run(t.Context(), command+"bd"); got.code != 1 || !strings.Contains(got.stderr, "shop/bd") || api.password("db") == "" {
-		t.Errorf("a misspelt credential must fail, and delete nothing: exit code %d: %s", got.code, got.stderr)
-	}
-	n.fail("db", warderv1.Reason_REASON_NOT_FOUND)
-	if got := n.run(t.Context(), command+"db --secret shop/app=app"); got.code != 1 || api.password("db") != "" || api.password("app") == "" {
-		t.Errorf("only the Secret of the deleted credential must be missing: exit code %d: %s", got.code, got.stderr)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		n, api := startNode(t), startAPIServer(t)
+		n.writeContext(t, year)
+		command := "agent kubernetes --once --server " + api.url + " --secret shop/db="
+		n.run(t.Context(), command+"db")
+		n.fail("bd", warderv1.Reason_REASON_NOT_FOUND)
+		if got := n.run(t.Context(), command+"bd"); got.code != 1 || !strings.Contains(got.stderr, "shop/bd") || api.password("db") == "" {
+			t.Errorf("a misspelt credential must fail, and delete nothing: exit code %d: %s", got.code, got.stderr)
+		}
+		n.fail("db", warderv1.Reason_REASON_NOT_FOUND)
+		if got := n.run(t.Context(), command+"db --secret shop/app=app"); got.code != 1 || api.password("db") != "" || api.password("app") == "" {
+			t.Errorf("only the Secret of the deleted credential must be missing: exit code %d: %s", got.code, got.stderr)
+		}
+	})
 }
 
 func TestKubernetesErrors(t *testing.T) {
-	n, api := startNode(t), startAPIServer(t)
-	n.writeContext(t, year)
-	api.refusal = `a webhook refuses "secret of db", or c2VjcmV0IG9mIGRi`
-	for flags, want := range map[string]string{
-		"":                      "no Secret given",
-		"--secret db=db":        "the namespace of Secret db is unknown",
-		"--secret shop/../x=db": "small letters",
-		"--secret shop/db=":     "one credential",
-		"--secret shop/db=db --secret shop/db=app":                "one credential",
-		"--secret shop/a=db,shop/b=app":                           "repeat the flag",
-		"--secret shop/a=db,app":                                  "repeat the flag",
-		"--key shop/a:k=db:PASSWORD,shop/a:l=db:PASSWORD":         "repeat the flag",
-		"--secret shop/a=db --type shop/a=x,shop/b=y":             "repeat the flag",
-		"--secret shop/a=shop/":                                   "one credential",
-		"--secret shop/a=/db":                                     "one credential",
-		"--key shop/db=db:PASSWORD":                               "each key",
-		"--key shop/db:key=db:PASWORD":                            "has no field PASWORD",
-		"--secret shop/db=db --type shop/bd=x":                    "needs one type, and --secret",
-		"--secret shop/db=db --server http://api.example.invalid": "loopback",
-		"--secret shop/db=db":                                     `a webhook refuses "[secret]", or [secret]`,
-	} {
-		if got := n.run(t.Context(), "agent kubernetes --service-account $DIR --server "+api.url+" "+flags); got.code != 1 || !strings.Contains(got.stderr, want) {
-			t.Errorf("%s: exit code %d: %s", flags, got.code, got.stderr)
+	memnet.Test(t, func(t *testing.T) {
+		n, api := startNode(t), startAPIServer(t)
+		n.writeContext(t, year)
+		api.refusal = `a webhook refuses "secret of db", or c2VjcmV0IG9mIGRi`
+		for flags, want := range map[string]string{
+			"":                      "no Secret given",
+			"--secret db=db":        "the namespace of Secret db is unknown",
+			"--secret shop/../x=db": "small letters",
+			"--secret shop/db=":     "one credential",
+			"--secret shop/db=db --secret shop/db=app":                "one credential",
+			"--secret shop/a=db,shop/b=app":                           "repeat the flag",
+			"--secret shop/a=db,app":                                  "repeat the flag",
+			"--key shop/a:k=db:PASSWORD,shop/a:l=db:PASSWORD":         "repeat the flag",
+			"--secret shop/a=db --type shop/a=x,shop/b=y":             "repeat the flag",
+			"--secret shop/a=shop/":                                   "one credential",
+			"--secret shop/a=/db":                                     "one credential",
+			"--key shop/db=db:PASSWORD":                               "each key",
+			"--key shop/db:key=db:PASWORD":                            "has no field PASWORD",
+			"--secret shop/db=db --type shop/bd=x":                    "needs one type, and --secret",
+			"--secret shop/db=db --server http://api.example.invalid": "loopback",
+			"--secret shop/db=db":                                     `a webhook refuses "[secret]", or [secret]`,
+		} {
+			if got := n.run(t.Context(), "agent kubernetes --service-account $DIR --server "+api.url+" "+flags); got.code != 1 || !strings.Contains(got.stderr, want) {
+				t.Errorf("%s: exit code %d: %s", flags, got.code, got.stderr)
+			}
 		}
-	}
+	})
 }

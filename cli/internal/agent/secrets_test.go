@@ -15,7 +15,7 @@ import (
 
 	"warder/api/sessioncert"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 // secretsAgent is a running "warder agent secrets". It writes the files app and db from one credential each, and the file both from a template.
@@ -29,8 +29,8 @@ type secretsAgent struct {
 
 // withAgent runs test in virtual time. The agent reads every 25 minutes, and its certificate expires after lifetime.
 func withAgent(t *testing.T, lifetime time.Duration, test func(*testing.T, *secretsAgent), extensions ...pkix.Extension) {
-	n := startNode(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		n := startNode(t)
 		n.writeContext(t, lifetime, extensions...)
 		check(t, os.WriteFile(filepath.Join(n.dir, "template"), []byte(`{{ secret "app" "PASSWORD" }} {{ secret "db" "PASSWORD" }}`), 0o600))
 		ctx, stop := context.WithCancel(t.Context())

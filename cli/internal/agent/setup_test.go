@@ -12,16 +12,13 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -29,41 +26,33 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cli"
+	"warder/internal/sockets"
+	"warder/internal/testkit/memnet"
 )
-
-func TestMain(m *testing.M) {
-	// The first call starts goroutines that never end, so it must not happen in virtual time.
-	first := make(chan os.Signal, 1)
-	signal.Notify(first, syscall.SIGHUP)
-	signal.Stop(first)
-	m.Run()
-}
 
 // node is a fake node that reveals the credentials shop/app and shop/db, and renews no certificate.
 type node struct {
 	warderv1connect.UnimplementedCredentialServiceHandler
+	network  sockets.Network
 	dir      string
 	rotation atomic.Pointer[rotation]
 
 	mu       sync.Mutex
 	failures map[string]warderv1.Reason // by the credential's name
-	answers  int                        // how many more reads succeed before the node is sealed; negative for all
 }
 
-// startNode must be called outside virtual time. The node closes each connection after one request, because virtual time stands still
-// while a goroutine waits for the network.
+// startNode starts a node in the test's network. Virtual time stands still while a program runs, so some tests use real time.
 func startNode(t *testing.T) *node {
 	dir, err := os.MkdirTemp("", "") // t.TempDir may be too long for the path of a Unix socket
 	check(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	n := &node{dir: dir, failures: map[string]warderv1.Reason{}, answers: -1}
-	listener, err := net.Listen("unix", filepath.Join(dir, "socket"))
+	n := &node{network: memnet.Of(t), dir: dir, failures: map[string]warderv1.Reason{}}
+	listener, err := n.network.Listen("unix", filepath.Join(dir, "socket"))
 	check(t, err)
 	mux := http.NewServeMux()
 	mux.Handle(warderv1connect.NewCredentialServiceHandler(n))
 	mux.Handle(warderv1connect.NewTurnServiceHandler(n))
 	server := &http.Server{Handler: mux}
-	server.SetKeepAlivesEnabled(false)
 	go server.Serve(listener)
 	t.Cleanup(func() { server.Close() })
 	return n
@@ -73,19 +62,24 @@ func (n *node) RevealCredential(_ context.Context, request *warderv1.RevealCrede
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	why := n.failures[request.GetName()]
-	if n.answers == 0 {
+	if n.isSealed() {
 		why = warderv1.Reason_REASON_SEALED
 	}
 	if why != noFailure {
 		return nil, reason.New(why, "the test says so")
 	}
-	n.answers--
 	if r := n.rotation.Load(); r != nil {
 		return r.reveal(request.GetVersion())
 	}
 	return &warderv1.RevealCredentialResponse{Version: 1, Fields: []*warderv1.SecretField{
 		{Name: "PASSWORD", Value: []byte("secret of " + request.GetName())}, {Name: "api.key", Value: []byte("key")}, {Name: "EMPTY"},
 	}}, nil
+}
+
+// isSealed reports whether a program has created the file $DIR/sealed.
+func (n *node) isSealed() bool {
+	_, err := os.Stat(filepath.Join(n.dir, "sealed"))
+	return err == nil
 }
 
 const noFailure = warderv1.Reason_REASON_UNSPECIFIED
@@ -125,13 +119,15 @@ type result struct {
 
 // run runs "warder COMMAND ARGUMENT…". It splits command into words, and replaces $DIR with the node's directory.
 func (n *node) run(ctx context.Context, command string, args ...string) result {
-	args = append(strings.Fields("--timeout=1m "+command), args...)
+	args = append(strings.Fields("--timeout=1h "+command), args...)
 	for i, arg := range args {
 		args[i] = strings.ReplaceAll(arg, "$DIR", n.dir)
 	}
 	variables := map[string]string{"WARDER_CONTEXT": filepath.Join(n.dir, "context.yaml")}
 	var stdout, stderr bytes.Buffer
-	code := cli.Run(ctx, cli.Env{Args: args, Stdout: &stdout, Stderr: &stderr, Getenv: func(name string) string { return variables[name] }})
+	code := cli.Run(ctx, cli.Env{
+		Args: args, Network: n.network, Stdout: &stdout, Stderr: &stderr, Getenv: func(name string) string { return variables[name] },
+	})
 	return result{code, stdout.String(), stderr.String()}
 }
 

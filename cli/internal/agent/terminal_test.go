@@ -25,11 +25,12 @@ func TestRestartAtATerminalEndsTheLaunchersWorkers(t *testing.T) {
 	check(t, err)
 	defer reader.Close()
 	const launcher = `[ "$PASSWORD" != rotated ] || exit 7
-		worker='sleep 20; echo left running'; env -i /bin/sh -c "$worker" & (sh -c "$worker" &); read -r line; echo "$line"; wait`
+		worker='sleep 180; echo left running'; env -i /bin/sh -c "$worker" & (sh -c "$worker" &); read -r line; echo "$line"; wait`
 	code := make(chan int)
 	go func() {
 		exit := cli.Run(t.Context(), cli.Env{
-			Args:  append(strings.Fields("exec --env-from app --restart --refresh 1s --spread 1ms --context"), filepath.Join(n.dir, "context.yaml"), "sh", "-c", launcher),
+			Args: append(strings.Fields("exec --env-from app --restart --refresh 1s --spread 1ms --timeout 1h --context"),
+				filepath.Join(n.dir, "context.yaml"), "sh", "-c", launcher),
 			Stdin: terminal, Stdout: writer, Stderr: writer, Getenv: func(string) string { return "" },
 		})
 		writer.Close()

@@ -16,7 +16,7 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 // TakeTurn gives each program the last moment that it accepts.
@@ -54,8 +54,8 @@ func TestFilesWaitForTheirTurn(t *testing.T) {
 		"nothing restarts":  {"", time.Hour, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := startNode(t)
-			virtualtime.Test(t, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				n := startNode(t)
 				n.writeContext(t, year)
 				ctx, stop := context.WithCancel(t.Context())
 				var running sync.WaitGroup
