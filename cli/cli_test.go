@@ -1,47 +1,29 @@
 package cli_test
 
 import (
-	"context"
 	"errors"
-	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"warder/cli"
-	"warder/daemon/trading/rules"
+	"warder/internal/testkit/memnet"
 )
-
-func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"warder": func() {
-		os.Exit(cli.Run(context.Background(), cli.Env{
-			Args: os.Args[1:], Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Version: "v9", ServerHelp: "the daemon's help\n",
-			Server:   func(_ context.Context, args []string) int { fmt.Println("server", strings.Join(args, " ")); return 3 },
-			HSMChild: func(context.Context) int { fmt.Println("child"); return 4 },
-			OldRules: rules.OldRules{},
-		}))
-	}})
-}
 
 // TestScripts runs each script in testdata with its own fake node. The operator's context and key are in $WORK, the node's
 // address is in $NODE and its unix socket in $SOCKET.
 func TestScripts(t *testing.T) {
-	params := scriptParams(t)
-	params.Dir = "testdata"
-	testscript.Run(t, params)
+	runScripts(t, "testdata/*.txtar")
 }
 
 // scriptParams returns the fake node and the commands that scripts use.
-func scriptParams(t *testing.T) testscript.Params {
+func scriptParams() testscript.Params {
 	return testscript.Params{
 		Setup: func(env *testscript.Env) error {
-			t := env.T().(testing.TB)
+			t := env.T().(*scriptTest).T
 			f := newFake(t)
 			files, err := f.operatorContext()
 			if err != nil {
@@ -52,22 +34,23 @@ func scriptParams(t *testing.T) testscript.Params {
 					return err
 				}
 			}
-			dir := t.TempDir() // $WORK may be too long for the path of a unix socket (108 bytes)
-			socket := filepath.Join(dir, "s")
+			socket := filepath.Join(t.TempDir(), "s")
 			f.serveSocket(t, socket)
 			env.Setenv("NODE", f.server.URL)
 			env.Setenv("SOCKET", socket)
 			env.Setenv("METRICS", serveMetrics(t))
-			env.Setenv("SILENT", startUnresponsiveServer(t))
+			env.Setenv("SILENT", "https://"+memnet.Listen(t).Addr().String()) // never answers
 			env.Setenv("HOME", env.WorkDir)
 			env.Setenv("XDG_CONFIG_HOME", "")
-			env.Values["fake"] = f
+			t.Setenv("HOME", env.WorkDir)
+			t.Chdir(env.WorkDir)
+			env.Values["fake"], env.Values["shell"] = f, &shell{t: t}
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			// tamper changes an entry of the node's audit log.
 			"tamper": func(ts *testscript.TestScript, _ bool, _ []string) {
-				ts.Value("fake").(*fake).audit.tamper(t)
+				ts.Value("fake").(*fake).audit.tamper(shellOf(ts).t)
 			},
 			// forget makes the node's audit log look as if it was started again.
 			"forget": func(ts *testscript.TestScript, _ bool, _ []string) {
@@ -75,7 +58,7 @@ func scriptParams(t *testing.T) testscript.Params {
 			},
 			// join adds a second node, n2, which the context does not list. Its address is in $SECOND.
 			"join": func(ts *testscript.TestScript, _ bool, _ []string) {
-				f := ts.Value("fake").(*fake)
+				f, t := ts.Value("fake").(*fake), shellOf(ts).t
 				second := f.serve(t, "n2", newFakeAudit(t, "n2", 1))
 				f.second.Store(second)
 				ts.Setenv("SECOND", second.URL)
@@ -106,26 +89,14 @@ func scriptParams(t *testing.T) testscript.Params {
 			},
 			// code runs warder and compares its exit code: code 2 warder …
 			"code": checkExitCode,
+			// with CONDITION warder … runs warder under one of the conditions in script_test.go.
+			"with": func(ts *testscript.TestScript, negated bool, args []string) {
+				runWarder(ts, negated, args[0], args[2:])
+			},
+			"warder":    func(ts *testscript.TestScript, negated bool, args []string) { runWarder(ts, negated, "", args) },
+			"own-env":   setVariables,
+			"own-stdin": setStdin,
+			"own-ttyin": typeAtTerminal,
 		},
-	}
-}
-
-// startUnresponsiveServer returns the address of a server that accepts connections but never answers.
-func startUnresponsiveServer(t testing.TB) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	t.Cleanup(func() { must(t, listener.Close()) })
-	return "https://" + listener.Addr().String()
-}
-
-func checkExitCode(ts *testscript.TestScript, _ bool, args []string) {
-	err := ts.Exec(args[1], args[2:]...)
-	got := "0"
-	if err != nil {
-		got = strings.TrimPrefix(err.Error(), "exit status ")
-	}
-	if got != args[0] {
-		ts.Fatalf("exit code %s, want %s", got, args[0])
 	}
 }

@@ -11,14 +11,12 @@ import (
 	"encoding/pem"
 	"fmt"
 	"math/big"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -29,6 +27,7 @@ import (
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/testkit/memnet"
 )
 
 const trustDomain = "warder.test"
@@ -53,6 +52,7 @@ type fake struct {
 	sealed atomic.Bool
 	behind atomic.Int32 // how many more times GetStatus reports a problem
 
+	latency       atomic.Int64 // how long each request takes
 	statusTimeout atomic.Int64 // how long the last caller of GetStatus would have waited
 
 	recovery fakeRecovery
@@ -88,7 +88,7 @@ func newFake(t testing.TB) *fake {
 // serve starts a node. It has its own audit log and shares all other state with the other nodes.
 func (f *fake) serve(t testing.TB, node string, log *fakeAudit) *httptest.Server {
 	t.Helper()
-	server := &httptest.Server{Listener: listenOnReservedPort(t), Config: &http.Server{Handler: f.handler(t, false, log), ReadHeaderTimeout: time.Minute}}
+	server := memnet.NewUnstartedServer(t, f.handler(t, false, log))
 	pool := x509.NewCertPool()
 	pool.AddCert(f.ca)
 	nodeKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -99,24 +99,7 @@ func (f *fake) serve(t testing.TB, node string, log *fakeAudit) *httptest.Server
 	}
 	server.EnableHTTP2 = true
 	server.StartTLS()
-	t.Cleanup(server.Close)
 	return server
-}
-
-// listenOnReservedPort returns a listener whose port stays taken until the test ends. So no other test's node answers for a stopped one.
-func listenOnReservedPort(t testing.TB) net.Listener {
-	t.Helper()
-	// This socket does not listen, so the port refuses connections once the listener is closed.
-	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
-	must(t, err)
-	t.Cleanup(func() { must(t, syscall.Close(socket)) })
-	must(t, syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
-	must(t, syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
-	address, err := syscall.Getsockname(socket)
-	must(t, err)
-	listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", address.(*syscall.SockaddrInet4).Port))
-	must(t, err)
-	return listener
 }
 
 func must(t testing.TB, err error) {
@@ -181,7 +164,7 @@ func (f *fake) fromCSR(csr []byte, path string) (*warderv1.Certificate, error) {
 // serveSocket serves the node's API on a unix socket.
 func (f *fake) serveSocket(t testing.TB, path string) {
 	t.Helper()
-	listener, err := net.Listen("unix", path)
+	listener, err := memnet.Of(t).Listen("unix", path)
 	must(t, err)
 	server := &http.Server{Handler: f.handler(t, true, f.audit), ReadHeaderTimeout: time.Minute}
 	done := make(chan struct{})
@@ -192,16 +175,18 @@ func (f *fake) serveSocket(t testing.TB, path string) {
 // serveMetrics serves a metrics page and returns its address.
 func serveMetrics(t testing.TB) string {
 	t.Helper()
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = fmt.Fprint(w, "# TYPE process_cpu_seconds_total counter\nprocess_cpu_seconds_total 12.5\n")
 	}))
-	t.Cleanup(server.Close)
 	return server.URL + "/metrics"
 }
 
+// sharedChecker compiles the rules of each request once for all tests.
+var sharedChecker = sync.OnceValues(func() (*codec.Checker, error) { return codec.NewChecker() })
+
 func (f *fake) handler(t testing.TB, local bool, log *fakeAudit) http.Handler {
 	t.Helper()
-	checker, err := codec.NewChecker()
+	checker, err := sharedChecker()
 	must(t, err)
 	options := append(codec.HandlerOptions(1<<20), connect.WithInterceptors(checker.Interceptor()))
 	mux := http.NewServeMux()
@@ -220,6 +205,7 @@ func (f *fake) handler(t testing.TB, local bool, log *fakeAudit) http.Handler {
 	mux.Handle(warderv1connect.NewAuditServiceHandler(log, options...))
 	mux.Handle(warderv1connect.NewRiskServiceHandler(f.risk, options...))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		time.Sleep(time.Duration(f.latency.Load()))
 		enrol := strings.HasSuffix(r.URL.Path, "/EnrolDevice")
 		if !local && !enrol && len(r.TLS.PeerCertificates) == 0 {
 			refuse := reason.New(warderv1.Reason_REASON_UNAUTHENTICATED, "no client certificate")

@@ -37,14 +37,21 @@ func allCommands(cmd *cobra.Command) []*cobra.Command {
 
 func commandTree() []*cobra.Command { return allCommands(cli.Commands(helpEnv(io.Discard))) }
 
+// helpTexts keeps the results of helpOf, because each run builds all commands.
+var helpTexts = map[string]string{}
+
 // helpOf returns what "warder help COMMAND" prints.
 func helpOf(t *testing.T, cmd *cobra.Command) string {
 	t.Helper()
+	if text, found := helpTexts[cmd.CommandPath()]; found {
+		return text
+	}
 	var out bytes.Buffer
 	args := append([]string{"help"}, strings.Fields(cmd.CommandPath())[1:]...)
 	if code := cli.Run(t.Context(), helpEnv(&out, args...)); code != 0 {
 		t.Fatalf("warder %s: exit code %d\n%s", strings.Join(args, " "), code, &out)
 	}
+	helpTexts[cmd.CommandPath()] = out.String()
 	return out.String()
 }
 

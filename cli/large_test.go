@@ -8,16 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rogpeppe/go-internal/testscript"
-
 	"warder/cli"
 	"warder/internal/testkit/virtualtime"
 )
 
 func TestLargeInputIsRefusedWithinBounds(t *testing.T) {
-	params := scriptParams(t)
-	params.Dir = "testdata/large"
-	testscript.Run(t, params)
+	if testing.Short() {
+		t.Skip("testdata/toolarge.txtar checks the same limits with smaller files")
+	}
+	runScripts(t, "testdata/large/*.txtar")
 }
 
 // interrupt runs a command whose stdin blocks, and ends its context. It returns when the process would have been ended, or zero.

@@ -5,7 +5,6 @@ package cli_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net"
 	"os"
@@ -15,16 +14,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-
-	"github.com/rogpeppe/go-internal/testscript"
 
 	"warder/internal/version"
 )
 
 // releases lists the earlier releases, the newest first.
 var releases = []struct{ name, commit string }{
+	{"0.4.0", "3f292c99a04d79d4fcdacdb8989d45689c91cf12"},
 	{"0.3.0", "565b7ad2cf2eacab907c2af615e2ab924359edea"},
 	{"0.2.0", "2610a74d2932d92abfed22b8a2918039c184596a"},
 	{"0.1.0", "12c7dcfbdc470bbbd40d70ff63c3811fe6261433"},
@@ -33,7 +30,7 @@ var releases = []struct{ name, commit string }{
 
 const differencesFile = "../deploy/breaking/script-differences.txt"
 
-// The scripts' program is this test binary. Without a name server, it cannot reach a host that an old script names.
+// The client for S3 does not use the test's network. Without a name server, it cannot reach a host that an old script names.
 func init() {
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("the scripts must not look up hosts")
@@ -42,19 +39,17 @@ func init() {
 
 // TestBreakingOldScripts runs the scripts of the earlier releases against this source. The lines that fail must be exactly the justified ones.
 func TestBreakingOldScripts(t *testing.T) {
-	failures := &scriptFailures{lines: map[string]string{}}
-	params := scriptParams(t)
-	params.Files, params.ContinueOnError = writeOldScripts(t), true
-	t.Run("run", func(t *testing.T) { testscript.RunT(&scriptRun{T: t, failures: failures}, params) })
+	failures := scriptFailures{}
+	(&scriptTest{T: t, takeLog: failures.add}).runAll(readOldScripts(t))
 
 	justified := readDifferences(t)
-	for _, place := range slices.Sorted(maps.Keys(failures.lines)) {
+	for _, place := range slices.Sorted(maps.Keys(failures)) {
 		if !justified[place] {
-			t.Errorf("%s now fails; mend the program, or justify the difference in %s\n%s", place, differencesFile, failures.lines[place])
+			t.Errorf("%s now fails; mend the program, or justify the difference in %s\n%s", place, differencesFile, failures[place])
 		}
 	}
 	for _, place := range slices.Sorted(maps.Keys(justified)) {
-		if _, fails := failures.lines[place]; !fails {
+		if _, fails := failures[place]; !fails {
 			t.Errorf("%s does not fail; remove it from %s", place, differencesFile)
 		}
 	}
@@ -72,15 +67,13 @@ func TestBreakingListsEveryRelease(t *testing.T) {
 	}
 }
 
-// writeOldScripts writes the scripts to files such as 0.1.0-key.txtar. It leaves out those that TestScripts or a newer release already has.
-func writeOldScripts(t *testing.T) (files []string) {
-	current, err := filepath.Glob("testdata/*.txtar")
-	must(t, err)
-	seen, dir := map[string]bool{}, t.TempDir()
-	for _, file := range current {
-		text, err := os.ReadFile(file)
-		must(t, err)
-		seen[string(text)] = true
+// readOldScripts returns the scripts by names such as 0.1.0-key.txtar. It leaves out those that this source or a newer release also has.
+func readOldScripts(t *testing.T) map[string]string {
+	scripts, seen := map[string]string{}, map[string]bool{}
+	for _, pattern := range []string{"testdata/*.txtar", "testdata/large/*.txtar"} {
+		for _, text := range readScripts(t, pattern) {
+			seen[withoutWording(text)] = true
+		}
 	}
 	for _, release := range releases {
 		names := strings.Fields(readHistory(t, "ls-tree", "-r", "--full-tree", "--name-only", release.commit, "cli/testdata"))
@@ -88,14 +81,27 @@ func writeOldScripts(t *testing.T) (files []string) {
 			t.Fatalf("release %s has no scripts in cli/testdata", release.name)
 		}
 		for _, name := range names {
-			if text := readHistory(t, "show", release.commit+":"+name); !seen[text] {
+			if text := inProcess(withoutWording(readHistory(t, "show", release.commit+":"+name))); !seen[text] {
 				seen[text] = true
-				files = append(files, filepath.Join(dir, release.name+"-"+path.Base(name)))
-				must(t, os.WriteFile(files[len(files)-1], []byte(withoutWording(text)), 0o600))
+				scripts[release.name+"-"+path.Base(name)] = text
 			}
 		}
 	}
-	return files
+	return scripts
+}
+
+// inProcess rewrites the lines that start warder as a process, which could not reach the fake node. Each line keeps its number.
+func inProcess(script string) string {
+	for _, rule := range [][2]string{
+		{`exec (warder .*) &\n`, "with four-at-once $1\n"},
+		{`exec script -qec '(warder .*)' /dev/null`, "with terminal $1"},
+		{`exec sh -c '(warder .*) 2>/dev/tty'`, "with terminal-stderr $1"},
+		{`exec sh -c 'umask 0; (warder .*)'`, "with umask-0 $1"},
+		{`\nexec warder `, "\nwarder "},
+	} {
+		script = regexp.MustCompile(rule[0]).ReplaceAllString(script, rule[1])
+	}
+	return script
 }
 
 func readHistory(t *testing.T, args ...string) string {
@@ -113,7 +119,7 @@ func readHistory(t *testing.T, args ...string) string {
 }
 
 var (
-	runsProgram  = regexp.MustCompile(`^(\[\S+\] +)*(! +)?(warder|code|exec|wait)\b`)
+	runsProgram  = regexp.MustCompile(`^(\[\S+\] +)*(! +)?(warder|code|exec|wait|with)\b`)
 	checksOutput = regexp.MustCompile(`^(\[\S+\] +)*(! +)?(stdout|stderr|ttyout) (.*)`)
 	// printsData matches the commands whose stdout is for programs.
 	printsData = regexp.MustCompile(`--format[ =]json|--curl|--reveal.*--field|--field.*--reveal`)
@@ -187,34 +193,13 @@ func readDifferences(t *testing.T) map[string]bool {
 }
 
 // scriptFailures collects the log of each line that has failed, by its place.
-type scriptFailures struct {
-	mu    sync.Mutex
-	lines map[string]string
-}
-
-// scriptRun is a test in which a failed line of a script is recorded, and is not yet an error.
-type scriptRun struct {
-	*testing.T
-	failures *scriptFailures
-}
-
-func (r *scriptRun) Run(name string, run func(testscript.T)) {
-	r.T.Run(name, func(t *testing.T) { run(&scriptRun{t, r.failures}) })
-}
-
-func (r *scriptRun) Verbose() bool { return false }
-
-// FailNow does nothing: with ContinueOnError, testscript calls it only after a script's last line.
-func (r *scriptRun) FailNow() {}
+type scriptFailures map[string]string
 
 var failedLine = regexp.MustCompile(`(?m)^FAIL: \S*?([^/\s]+\.txtar:\d+): .*`)
 
-func (r *scriptRun) Log(args ...any) {
-	r.failures.mu.Lock()
-	defer r.failures.mu.Unlock()
-	log := fmt.Sprint(args...)
+func (f scriptFailures) add(log string) {
 	for _, at := range failedLine.FindAllStringSubmatchIndex(log, -1) {
 		command := max(0, strings.LastIndex(log[:at[0]], "> warder"), strings.LastIndex(log[:at[0]], "> code"), strings.LastIndex(log[:at[0]], "> exec"))
-		r.failures.lines[log[at[2]:at[3]]] = log[command:at[1]]
+		f[log[at[2]:at[3]]] = log[command:at[1]]
 	}
 }

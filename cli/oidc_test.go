@@ -1,4 +1,4 @@
-package oidc_test
+package cli_test
 
 import (
 	"encoding/pem"

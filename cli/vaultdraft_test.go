@@ -1,4 +1,4 @@
-package vaultdraft_test
+package cli_test
 
 import (
 	"fmt"

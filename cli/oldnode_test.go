@@ -1,4 +1,4 @@
-package oldnode_test
+package cli_test
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package vaultsource_test
+package cli_test
 
 import (
 	"encoding/pem"
