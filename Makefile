@@ -75,9 +75,8 @@ deps-workloads: deps
 	@deploy/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 opentofu=1.11.5 terraform-provider-vault=5.9.0 postgresql=18.6 kubernetes-server kubernetes-client etcd nginx
 	@deploy/install-programs $(BIN)/openssl35 openssl=3.5
 
-internal/e2e/clients/node_modules/.package-lock.json: internal/e2e/clients/package-lock.json
-	@command -v npm >/dev/null || deploy/install-packages nodejs npm
-	npm ci --prefix internal/e2e/clients --ignore-scripts --prefer-offline --no-audit --no-fund
+%/node_modules/.package-lock.json: %/package-lock.json
+	deploy/install-node-modules $(CACHE) $*
 	@touch $@
 
 build: ## build .build/warder for trials and tests; `make release` builds the faster program
@@ -276,11 +275,6 @@ clients-check: deps-lint
 	for target in darwin/arm64 windows/amd64 linux/arm; do export CGO_ENABLED=0 GOOS=$${target%/*} GOARCH=$${target#*/} && \
 		go build -o /dev/null ./cli/warder && \
 		$(BIN)/golangci-lint run --tests=false --enable-only govet $$(go list -deps ./cli/warder | sed -n 's|^warder/|./|p') || exit 1; done
-
-cli/console/node_modules/.package-lock.json: cli/console/package-lock.json
-	@command -v npm >/dev/null || deploy/install-packages nodejs npm
-	npm ci --prefix cli/console --ignore-scripts --prefer-offline --no-audit --no-fund
-	@touch $@
 
 .PHONY: console-check
 # Check the types of the console's scripts, and lint them.
