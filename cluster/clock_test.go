@@ -9,6 +9,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -54,7 +55,7 @@ func checkProposeFails(t *testing.T, c *clustertest.Cluster, id string) {
 }
 
 func TestNodeWithAWrongClockProposesNothing(t *testing.T) {
-	for _, one := range []struct {
+	for i, one := range []struct {
 		name  string
 		ahead time.Duration
 		want  string
@@ -64,7 +65,8 @@ func TestNodeWithAWrongClockProposesNothing(t *testing.T) {
 		{"thirty days ahead", 30 * 24 * time.Hour, "720h0m0s ahead"},
 		{"just above the limit", 31 * time.Second, "31s ahead"},
 	} {
-		for _, role := range []string{"leader", "follower"} {
+		roles := []string{"leader", "follower"}
+		for _, role := range seedtest.Size(roles[i%2:][:1], roles) {
 			t.Run(one.name+", "+role, func(t *testing.T) {
 				runWithClocks(t, 3, func(t *testing.T, c *clustertest.Cluster, s *skewedClocks) {
 					skewed := c.Leader()
@@ -76,7 +78,7 @@ func TestNodeWithAWrongClockProposesNothing(t *testing.T) {
 						t.Errorf("after the clock has changed: got %v, want an error with %q", err, one.want)
 					}
 					checkProposeFails(t, c, skewed)
-					time.Sleep(time.Minute)
+					time.Sleep(seedtest.Size(7*time.Second, time.Minute))
 					for _, id := range c.IDs() {
 						if id != skewed {
 							put(t, c, id, "a", id)
@@ -98,7 +100,7 @@ func TestNodeWithAWrongClockProposesNothing(t *testing.T) {
 func TestSmallClockDifferenceIsAllowed(t *testing.T) {
 	runWithClocks(t, 3, func(t *testing.T, c *clustertest.Cluster, s *skewedClocks) {
 		s.set("n1", 29*time.Second)
-		time.Sleep(time.Minute)
+		time.Sleep(seedtest.Size(10*time.Second, time.Minute))
 		for _, id := range c.IDs() {
 			put(t, c, id, "a", id)
 		}

@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -16,10 +17,11 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/virtualtime"
 )
 
-var seeds = flag.Int("seeds", 8, "number of histories that TestLinearizable checks")
+var seeds = flag.Int("seeds", 0, "number of histories that TestLinearizable checks; by default 8, or 2 with -short")
 
 type operation struct {
 	key   string
@@ -154,8 +156,8 @@ func history(t *testing.T, seed uint64, barrier bool) []porcupine.Operation {
 }
 
 func TestLinearizable(t *testing.T) {
-	total := 0
-	for seed := range uint64(*seeds) {
+	total, histories := 0, cmp.Or(*seeds, seedtest.Size(2, 8))
+	for seed := range uint64(histories) {
 		virtualtime.Test(t, func(t *testing.T) {
 			events := history(t, seed, true)
 			total += len(events)
@@ -164,7 +166,7 @@ func TestLinearizable(t *testing.T) {
 			}
 		})
 	}
-	t.Logf("%d operations in %d histories", total, *seeds)
+	t.Logf("%d operations in %d histories", total, histories)
 }
 
 // TestCheckerDetectsStaleReads omits the barriers, to show that TestLinearizable would detect stale reads.

@@ -14,6 +14,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -165,7 +166,7 @@ func TestStoppingLeaderTransfersLeadership(t *testing.T) {
 
 // Followers forward proposals to a stopping leader until they learn of the new term. None of these proposals may fail.
 func TestStoppingLeaderFailsNoForwardedProposal(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range seedtest.Size[uint64](4, 20) {
 		virtualtime.Test(t, func(t *testing.T) {
 			c := clustertest.New(t, 3)
 			leader, followers := c.Leader(), c.Followers()
@@ -310,7 +311,7 @@ func TestNodeWithAPartOfTheLogDoesNotElectItself(t *testing.T) {
 // TestLeaderFailsWhileAVoterIsAdded stops the leader at different moments while it makes a fourth node a voter. Three of four
 // voters are left. They must elect a leader, even if the new voter never heard that its promotion was committed.
 func TestLeaderFailsWhileAVoterIsAdded(t *testing.T) {
-	for after := range 12 {
+	for after := 0; after < 12; after += seedtest.Size(3, 1) {
 		t.Run(fmt.Sprint(after, "ms"), func(t *testing.T) {
 			virtualtime.Test(t, func(t *testing.T) {
 				c := clustertest.New(t, 3)
@@ -448,7 +449,7 @@ func remove(t *testing.T, path string) {
 func TestStopDuringProposals(t *testing.T) {
 	for _, hang := range []time.Duration{time.Second, 7 * time.Second, 30 * time.Second} {
 		t.Run(hang.String(), func(t *testing.T) {
-			for range 10 {
+			for range seedtest.Size(3, 10) {
 				virtualtime.Test(t, func(t *testing.T) { stopDuringProposals(t, hang) })
 			}
 		})

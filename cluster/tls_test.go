@@ -4,42 +4,42 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
+	"warder/internal/testkit/memnet"
 )
 
-// TestOverTLS runs three nodes over TCP and TLS on loopback, in real time.
+// TestOverTLS runs three nodes with the real transport.
 func TestOverTLS(t *testing.T) {
-	nodes, stop := startOverTLS(t, 3)
-	ctx := contextFor(t, time.Minute)
-	for i, one := range nodes {
-		if err := one.propose(ctx, fmt.Appendf(nil, "put a %d", i)); err != nil {
-			t.Fatal(err)
-		}
-		for _, other := range nodes {
-			if err := other.node.Barrier(ctx); err != nil {
+	memnet.Test(t, func(t *testing.T) {
+		nodes, stop := startOverTLS(t, 3)
+		ctx := contextFor(t, time.Minute)
+		for i, one := range nodes {
+			if err := one.propose(ctx, fmt.Appendf(nil, "put a %d", i)); err != nil {
 				t.Fatal(err)
 			}
-			if got := other.machine.Get("a"); got != fmt.Sprint(i) {
-				t.Errorf("read %q, want %d", got, i)
+			for _, other := range nodes {
+				if err := other.node.Barrier(ctx); err != nil {
+					t.Fatal(err)
+				}
+				if got := other.machine.Get("a"); got != fmt.Sprint(i) {
+					t.Errorf("read %q, want %d", got, i)
+				}
 			}
 		}
-	}
-	big := append([]byte("put big "), make([]byte, 4<<20)...)
-	if err := nodes[1].propose(ctx, big); err != nil {
-		t.Errorf("entry of 4 MiB: %v", err)
-	}
-	stop(0) // the leader
-	began := time.Now()
-	if err := nodes[2].propose(ctx, []byte("put b 1")); err != nil {
-		t.Fatal(err)
-	}
-	t.Logf("a write after the leader has stopped took %v", time.Since(began))
+		big := append([]byte("put big "), make([]byte, 4<<20)...)
+		if err := nodes[1].propose(ctx, big); err != nil {
+			t.Errorf("entry of 4 MiB: %v", err)
+		}
+		stop(0) // the leader
+		if err := nodes[2].propose(ctx, []byte("put b 1")); err != nil {
+			t.Fatal(err)
+		}
+	})
 }
 
 // tlsNode is a node that communicates over TCP and TLS.
@@ -64,13 +64,10 @@ func startOverTLS(t testing.TB, count int) (nodes []tlsNode, stop func(i int)) {
 	var stops []func()
 	for i := range count {
 		id := fmt.Sprintf("n%d", i+1)
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		listener := memnet.Listen(t)
 		auth, machine := ca.NodeTLS(id), clustertest.NewMachine()
 		node, err := cluster.Open(cluster.Config{ID: id, Dir: filepath.Join(dir, id), Advertise: listener.Addr().String(),
-			Machine: machine, Listener: listener, TLS: auth, Bootstrap: i == 0})
+			Machine: machine, Listener: listener, Dial: memnet.Of(t).DialFunc, TLS: auth, Bootstrap: i == 0})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -2,7 +2,6 @@ package hsm_test
 
 import (
 	"bytes"
-	"crypto/rand"
 	"crypto/rsa"
 	"crypto/sha256"
 	"crypto/x509"
@@ -12,10 +11,11 @@ import (
 	"testing"
 
 	"warder/hsm"
+	"warder/hsm/hsmtest"
 )
 
 func TestEncryptOAEP(t *testing.T) {
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	key, err := hsmtest.NewRSAKey()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestEncryptOAEP(t *testing.T) {
 		if plain, err := rsa.DecryptOAEP(fn, nil, key, sealed, nil); err != nil || string(plain) != "plain" {
 			t.Errorf("%s: decrypted to %q, error %v; want %q", h, plain, err, "plain")
 		}
-		if _, err := hsm.EncryptOAEP(&key.PublicKey, h, make([]byte, 256)); !errors.Is(err, hsm.ErrBadInput) {
+		if _, err := hsm.EncryptOAEP(&key.PublicKey, h, make([]byte, key.Size())); !errors.Is(err, hsm.ErrBadInput) {
 			t.Errorf("%s: encrypting a plaintext that is too long: got %v, want %v", h, err, hsm.ErrBadInput)
 		}
 	}
@@ -44,7 +44,7 @@ func TestEncryptOAEP(t *testing.T) {
 }
 
 func TestFingerprint(t *testing.T) {
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	key, err := hsmtest.NewRSAKey()
 	if err != nil {
 		t.Fatal(err)
 	}

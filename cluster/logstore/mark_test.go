@@ -7,42 +7,46 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"warder/internal/testkit/virtualtime"
 )
 
 // TestMarkIsLoweredBeforeEntriesAreDeleted makes writing the mark fail while the end of the log is being deleted. The entries
 // must still be there. If they were deleted first, a crash before the mark is lowered would leave a mark above the end of the
 // log, and the node would refuse to start.
 func TestMarkIsLoweredBeforeEntriesAreDeleted(t *testing.T) {
-	dir := t.TempDir()
-	store, err := Open(Config{Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := uint64(1); i <= 9; i++ {
-		if err := store.Log.StoreLog(&raft.Log{Index: i, Term: 1}); err != nil {
+	virtualtime.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		store, err := Open(Config{Dir: dir})
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	if err := store.Log.mark.raise(store.Log.lastPosition); err != nil {
-		t.Fatal(err)
-	}
-	if err := store.Log.mark.close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := store.Log.DeleteRange(5, 9); err == nil {
-		t.Error("DeleteRange succeeded although the mark could not be written")
-	}
-	_ = store.Abandon() // the mark's file is closed already
-	store, err = Open(Config{Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if last, err := store.Log.LastIndex(); err != nil || last != 9 {
-		t.Errorf("the log ends at %d, error %v; want 9", last, err)
-	}
-	if err := store.Close(); err != nil {
-		t.Error(err)
-	}
+		for i := uint64(1); i <= 9; i++ {
+			if err := store.Log.StoreLog(&raft.Log{Index: i, Term: 1}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := store.Log.mark.raise(store.Log.lastPosition); err != nil {
+			t.Fatal(err)
+		}
+		if err := store.Log.mark.close(); err != nil {
+			t.Fatal(err)
+		}
+		if err := store.Log.DeleteRange(5, 9); err == nil {
+			t.Error("DeleteRange succeeded although the mark could not be written")
+		}
+		_ = store.Abandon() // the mark's file is closed already
+		store, err = Open(Config{Dir: dir})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if last, err := store.Log.LastIndex(); err != nil || last != 9 {
+			t.Errorf("the log ends at %d, error %v; want 9", last, err)
+		}
+		if err := store.Close(); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestMarkIsSynced writes the mark to a device that accepts writes but cannot be synced. Writing the mark must fail.

@@ -13,6 +13,7 @@ import (
 
 	"warder/cluster/logstore"
 	"warder/internal/format"
+	"warder/internal/testkit/virtualtime"
 )
 
 func open(t testing.TB, dir string) (*logstore.Store, error) {
@@ -128,34 +129,36 @@ func TestReopenedStoreHasTheSameContent(t *testing.T) {
 
 // TestDamage damages every file at many positions. The store must open with exactly the stored content, or return ErrDamaged.
 func TestDamage(t *testing.T) {
-	original := t.TempDir()
-	want := fill(t, original)
-	detected, harmless := 0, 0
-	for _, name := range files(t, original) {
-		data, err := os.ReadFile(filepath.Join(original, name))
-		must(t, err)
-		for change, changed := range damagedCopies(name, data) {
-			dir := t.TempDir()
-			must(t, os.CopyFS(dir, os.DirFS(original)))
-			write(t, filepath.Join(dir, name), changed)
-			got, err := reopen(t, dir)
-			switch {
-			case errors.Is(err, logstore.ErrDamaged):
-				detected++
-			case err != nil:
-				t.Errorf("%s of %s: got %v, want ErrDamaged", change, name, err)
-			case got != want:
-				t.Errorf("%s of %s was not detected", change, name)
-			default:
-				harmless++
+	virtualtime.Test(t, func(t *testing.T) {
+		original := t.TempDir()
+		want := fill(t, original)
+		detected, harmless := 0, 0
+		for _, name := range files(t, original) {
+			data, err := os.ReadFile(filepath.Join(original, name))
+			must(t, err)
+			for change, changed := range damagedCopies(name, data) {
+				dir := t.TempDir()
+				must(t, os.CopyFS(dir, os.DirFS(original)))
+				write(t, filepath.Join(dir, name), changed)
+				got, err := reopen(t, dir)
+				switch {
+				case errors.Is(err, logstore.ErrDamaged):
+					detected++
+				case err != nil:
+					t.Errorf("%s of %s: got %v, want ErrDamaged", change, name, err)
+				case got != want:
+					t.Errorf("%s of %s was not detected", change, name)
+				default:
+					harmless++
+				}
+				must(t, os.RemoveAll(dir))
 			}
-			must(t, os.RemoveAll(dir))
 		}
-	}
-	t.Logf("%d changes were detected, %d were harmless", detected, harmless)
-	if detected < 100 {
-		t.Errorf("only %d changes were detected, want at least 100", detected)
-	}
+		t.Logf("%d changes were detected, %d were harmless", detected, harmless)
+		if detected < 100 {
+			t.Errorf("only %d changes were detected, want at least 100", detected)
+		}
+	})
 }
 
 func reopen(t *testing.T, dir string) (string, error) {
@@ -216,44 +219,48 @@ func write(t *testing.T, path string, data []byte) {
 // TestStoreOpensAfterACrash copies a store's files after each write, without closing the store. The copy must open and have all
 // acknowledged entries.
 func TestStoreOpensAfterACrash(t *testing.T) {
-	dir := t.TempDir()
-	store := mustOpen(t, dir)
-	for i := uint64(1); i <= 30; i++ {
-		must(t, store.Log.StoreLogs(entries(i, i, i/10+1)))
-		if i%10 == 0 {
-			must(t, store.Log.DeleteRange(i-3, i))
-			must(t, store.Log.StoreLogs(entries(i-3, i, i/10+1)))
+	virtualtime.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		store := mustOpen(t, dir)
+		for i := uint64(1); i <= 30; i++ {
+			must(t, store.Log.StoreLogs(entries(i, i, i/10+1)))
+			if i%10 == 0 {
+				must(t, store.Log.DeleteRange(i-3, i))
+				must(t, store.Log.StoreLogs(entries(i-3, i, i/10+1)))
+			}
+			copied := t.TempDir()
+			must(t, os.CopyFS(copied, os.DirFS(dir)))
+			again := mustOpen(t, copied)
+			if last, err := again.Log.LastIndex(); err != nil || last != i {
+				t.Fatalf("after a crash, the log ends at %d, error %v; want %d", last, err, i)
+			}
+			must(t, again.Close())
+			must(t, os.RemoveAll(copied))
 		}
-		copied := t.TempDir()
-		must(t, os.CopyFS(copied, os.DirFS(dir)))
-		again := mustOpen(t, copied)
-		if last, err := again.Log.LastIndex(); err != nil || last != i {
-			t.Fatalf("after a crash, the log ends at %d, error %v; want %d", last, err, i)
-		}
-		must(t, again.Close())
-		must(t, os.RemoveAll(copied))
-	}
-	must(t, store.Abandon())
+		must(t, store.Abandon())
+	})
 }
 
 // TestCrashBeforeTheOldLogIsDeleted stores a snapshot that is newer than the whole log, and does not delete the log. The next
 // entry must still be accepted.
 func TestCrashBeforeTheOldLogIsDeleted(t *testing.T) {
-	dir := t.TempDir()
-	store := mustOpen(t, dir)
-	must(t, store.Log.StoreLogs(entries(1, 10, 1)))
-	sink, err := store.Snapshots.Create(raft.SnapshotVersionMax, 100, 1, raft.Configuration{}, 1, nil)
-	must(t, err)
-	must(t, sink.Close())
-	must(t, store.Abandon())
-	store = mustOpen(t, dir)
-	must(t, store.Log.StoreLogs(entries(101, 102, 1)))
-	must(t, store.Close())
-	store = mustOpen(t, dir)
-	if first, err := store.Log.FirstIndex(); err != nil || first != 101 {
-		t.Errorf("the log begins at %d, error %v, want 101", first, err)
-	}
-	must(t, store.Close())
+	virtualtime.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		store := mustOpen(t, dir)
+		must(t, store.Log.StoreLogs(entries(1, 10, 1)))
+		sink, err := store.Snapshots.Create(raft.SnapshotVersionMax, 100, 1, raft.Configuration{}, 1, nil)
+		must(t, err)
+		must(t, sink.Close())
+		must(t, store.Abandon())
+		store = mustOpen(t, dir)
+		must(t, store.Log.StoreLogs(entries(101, 102, 1)))
+		must(t, store.Close())
+		store = mustOpen(t, dir)
+		if first, err := store.Log.FirstIndex(); err != nil || first != 101 {
+			t.Errorf("the log begins at %d, error %v, want 101", first, err)
+		}
+		must(t, store.Close())
+	})
 }
 
 func TestIncompleteSnapshotIsDeleted(t *testing.T) {

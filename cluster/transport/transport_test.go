@@ -18,15 +18,14 @@ import (
 
 	"warder/cluster/clustertest"
 	"warder/cluster/transport"
+	"warder/internal/http1"
+	"warder/internal/testkit/memnet"
 )
 
 func listen(t *testing.T, auth transport.TLS) (transport.Network, string) {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	network, err := transport.Listen(listener, auth, slog.New(slog.DiscardHandler))
+	listener := memnet.Listen(t)
+	network, err := transport.New(listener, memnet.Of(t).DialFunc, auth, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,29 +45,31 @@ func contextFor(t *testing.T) context.Context {
 }
 
 func TestStreamsAreAuthenticated(t *testing.T) {
-	ca := clustertest.NewCA(t, "example.test")
-	server, addr := listen(t, ca.NodeTLS("n1"))
-	client, _ := listen(t, ca.NodeTLS("n2"))
-	for _, protocol := range []transport.Protocol{transport.Raft, transport.Forward} {
-		conn, err := client.Dial(contextFor(t), "n1", addr, protocol)
-		if err != nil {
-			t.Fatal(err)
+	memnet.Test(t, func(t *testing.T) {
+		ca := clustertest.NewCA(t, "example.test")
+		server, addr := listen(t, ca.NodeTLS("n1"))
+		client, _ := listen(t, ca.NodeTLS("n2"))
+		for _, protocol := range []transport.Protocol{transport.Raft, transport.Forward} {
+			conn, err := client.Dial(contextFor(t), "n1", addr, protocol)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := conn.Write([]byte("x")); err != nil {
+				t.Fatal(err)
+			}
+			stream, err := server.Accept()
+			if err != nil || stream.Peer != "n2" || stream.Protocol != protocol {
+				t.Fatalf("got peer %q, protocol %q, error %v", stream.Peer, stream.Protocol, err)
+			}
+			server.Disconnect("n2")
+			if err := conn.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := io.ReadAll(conn); errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Error("the stream is still open after Disconnect")
+			}
 		}
-		if _, err := conn.Write([]byte("x")); err != nil {
-			t.Fatal(err)
-		}
-		stream, err := server.Accept()
-		if err != nil || stream.Peer != "n2" || stream.Protocol != protocol {
-			t.Fatalf("got peer %q, protocol %q, error %v", stream.Peer, stream.Protocol, err)
-		}
-		server.Disconnect("n2")
-		if err := conn.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := io.ReadAll(conn); errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Error("the stream is still open after Disconnect")
-		}
-	}
+	})
 }
 
 // TestInvalidPeersAreRefused checks both sides of a connection. In each case, one side must refuse the other.
@@ -101,32 +102,34 @@ func TestInvalidPeersAreRefused(t *testing.T) {
 		"client is a server only":   {ca.NodeTLS("n1"), ca.WithUsage(x509.ExtKeyUsageServerAuth).NodeTLS("n2"), "n1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server, addr := listen(t, row.server)
-			client, _ := listen(t, row.client)
-			greeted := make(chan struct{})
-			go func() {
-				defer close(greeted)
-				if stream, err := server.Accept(); err == nil {
-					_, _ = stream.Write([]byte{1}) // if the client can read this byte, the test fails
+			memnet.TestAt(t, time.Now(), func(t *testing.T) {
+				server, addr := listen(t, row.server)
+				client, _ := listen(t, row.client)
+				greeted := make(chan struct{})
+				go func() {
+					defer close(greeted)
+					if stream, err := server.Accept(); err == nil {
+						_, _ = stream.Write([]byte{1}) // if the client can read this byte, the test fails
+					}
+				}()
+				ctx := contextFor(t)
+				conn, err := client.Dial(ctx, row.dialedID, addr, transport.Raft)
+				if err == nil { // in TLS 1.3, a client learns only from its first read that it was refused
+					deadline, _ := ctx.Deadline()
+					if err := conn.SetReadDeadline(deadline); err != nil {
+						t.Fatal(err)
+					}
+					_, err = conn.Read(make([]byte, 1))
 				}
-			}()
-			ctx := contextFor(t)
-			conn, err := client.Dial(ctx, row.dialedID, addr, transport.Raft)
-			if err == nil { // in TLS 1.3, a client learns only from its first read that it was refused
-				deadline, _ := ctx.Deadline()
-				if err := conn.SetReadDeadline(deadline); err != nil {
-					t.Fatal(err)
+				if err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+					t.Errorf("the client got a stream: %v", err)
 				}
-				_, err = conn.Read(make([]byte, 1))
-			}
-			if err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-				t.Errorf("the client got a stream: %v", err)
-			}
-			select {
-			case <-greeted:
-				t.Error("the server accepted a stream")
-			default:
-			}
+				select {
+				case <-greeted:
+					t.Error("the server accepted a stream")
+				default:
+				}
+			})
 		})
 	}
 }
@@ -147,55 +150,58 @@ func withoutRoots(auth transport.TLS) transport.TLS {
 }
 
 func TestRenewedCertificateNeedsNoRestart(t *testing.T) {
-	ca := clustertest.NewCA(t, "example.test")
-	current := ca.WithTime(time.Now().Add(-48 * time.Hour)).NodeTLS("n1")
-	auth := current
-	auth.Certificate = func() *tls.Certificate { return current.Certificate() }
-	_, addr := listen(t, auth)
-	client, _ := listen(t, ca.NodeTLS("n2"))
-	if _, err := client.Dial(contextFor(t), "n1", addr, transport.Raft); err == nil {
-		t.Fatal("an expired certificate was accepted")
-	}
-	current = ca.NodeTLS("n1")
-	if _, err := client.Dial(contextFor(t), "n1", addr, transport.Raft); err != nil {
-		t.Fatal(err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := clustertest.NewCA(t, "example.test")
+		current := ca.WithTime(time.Now().Add(-48 * time.Hour)).NodeTLS("n1")
+		auth := current
+		auth.Certificate = func() *tls.Certificate { return current.Certificate() }
+		_, addr := listen(t, auth)
+		client, _ := listen(t, ca.NodeTLS("n2"))
+		if _, err := client.Dial(contextFor(t), "n1", addr, transport.Raft); err == nil {
+			t.Fatal("an expired certificate was accepted")
+		}
+		current = ca.NodeTLS("n1")
+		if _, err := client.Dial(contextFor(t), "n1", addr, transport.Raft); err != nil {
+			t.Fatal(err)
+		}
+	})
 }
 
 // TestRefusalsDoNotFillTheLog checks that a removed node, which tries to connect again and again, does not fill the log.
 func TestRefusalsDoNotFillTheLog(t *testing.T) {
-	ca := clustertest.NewCA(t, "example.test")
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var log bytes.Buffer
-	server, err := transport.Listen(listener, withAdmitRefusing(ca.NodeTLS("n1")), slog.New(slog.NewTextHandler(&log, nil)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	removed, _ := listen(t, ca.NodeTLS("n2"))
-	const attempts = 50
-	for range attempts {
-		if conn, err := removed.Dial(contextFor(t), "n1", listener.Addr().String(), transport.Raft); err == nil {
-			_, _ = conn.Read(make([]byte, 1)) // TLS 1.3 reports the refusal with the first read
+	memnet.Test(t, func(t *testing.T) {
+		ca := clustertest.NewCA(t, "example.test")
+		listener := memnet.Listen(t)
+		var log bytes.Buffer
+		server, err := transport.Listen(listener, withAdmitRefusing(ca.NodeTLS("n1")), slog.New(slog.NewTextHandler(&log, nil)))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if err := server.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if lines := strings.Count(log.String(), "refused a connection"); lines == 0 || lines > attempts/2 {
-		t.Errorf("%d attempts left %d lines in the log", attempts, lines)
-	}
+		removed, _ := listen(t, ca.NodeTLS("n2"))
+		const attempts = 50
+		for range attempts {
+			if conn, err := removed.Dial(contextFor(t), "n1", listener.Addr().String(), transport.Raft); err == nil {
+				_, _ = conn.Read(make([]byte, 1)) // TLS 1.3 reports the refusal with the first read
+			}
+		}
+		if err := server.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if lines := strings.Count(log.String(), "refused a connection"); lines == 0 || lines > attempts/2 {
+			t.Errorf("%d attempts left %d lines in the log", attempts, lines)
+		}
+	})
 }
 
 func TestTLS12IsRefused(t *testing.T) {
-	ca := clustertest.NewCA(t, "example.test")
-	_, addr := listen(t, ca.NodeTLS("n1"))
-	conn, err := tls.Dial("tcp", addr, &tls.Config{MaxVersion: tls.VersionTLS12, InsecureSkipVerify: true})
-	if err == nil {
-		t.Errorf("TLS 1.2 was accepted: %v", conn.Close())
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ca := clustertest.NewCA(t, "example.test")
+		_, addr := listen(t, ca.NodeTLS("n1"))
+		_, err := http1.DialTLS(t.Context(), memnet.Of(t).Dialer(net.Dialer{Timeout: time.Minute}), "", addr, &tls.Config{MaxVersion: tls.VersionTLS12, InsecureSkipVerify: true})
+		if err == nil || !strings.Contains(err.Error(), "protocol version") {
+			t.Errorf("got %v, want a refusal of the version", err)
+		}
+	})
 }
 
 func FuzzNodeID(f *testing.F) {
@@ -217,46 +223,50 @@ func FuzzNodeID(f *testing.F) {
 // TestIdleConnectionsDoNotBlockOtherNodes opens 300 connections from one address and sends nothing. A member at another address
 // must still be able to connect.
 func TestIdleConnectionsDoNotBlockOtherNodes(t *testing.T) {
-	ca := clustertest.NewCA(t, "example.test")
-	_, addr := listen(t, ca.NodeTLS("n1"))
-	client, _ := listen(t, ca.NodeTLS("n2"))
-	attacker := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}}
-	for range 300 { // more than the limit of concurrent handshakes
-		conn, err := attacker.DialContext(contextFor(t), "tcp", addr)
-		if err != nil {
-			t.Fatal(err)
+	memnet.Test(t, func(t *testing.T) {
+		ca := clustertest.NewCA(t, "example.test")
+		_, addr := listen(t, ca.NodeTLS("n1"))
+		client, _ := listen(t, ca.NodeTLS("n2"))
+		idle := memnet.From(t, "127.0.0.2")
+		for range 300 { // more than the limit of concurrent handshakes
+			conn, err := idle.Dial(contextFor(t), "tcp", addr)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
 		}
-		defer conn.Close()
-	}
-	conn, err := client.Dial(contextFor(t), "n1", addr, transport.Raft)
-	if err != nil {
-		t.Fatalf("a member cannot connect: %v", err)
-	}
-	if err := conn.Close(); err != nil {
-		t.Error(err)
-	}
+		conn, err := client.Dial(contextFor(t), "n1", addr, transport.Raft)
+		if err != nil {
+			t.Fatalf("a member cannot connect: %v", err)
+		}
+		if err := conn.Close(); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestVersion1CanBeRefused(t *testing.T) {
-	ca := clustertest.NewCA(t, "example.test")
-	for _, refuse := range []bool{false, true} {
-		auth, other := ca.NodeTLS("n1"), ca.NodeTLS("n2")
-		auth.RefuseVersion1 = refuse
-		_, addr := listen(t, auth)
-		present, _ := listen(t, other)
-		if _, err := present.Dial(contextFor(t), "n1", addr, transport.Raft); err != nil {
-			t.Errorf("RefuseVersion1 is %t, and this program is refused: %v", refuse, err)
+	memnet.Test(t, func(t *testing.T) {
+		ca := clustertest.NewCA(t, "example.test")
+		for _, refuse := range []bool{false, true} {
+			auth, other := ca.NodeTLS("n1"), ca.NodeTLS("n2")
+			auth.RefuseVersion1 = refuse
+			_, addr := listen(t, auth)
+			present, _ := listen(t, other)
+			if _, err := present.Dial(contextFor(t), "n1", addr, transport.Raft); err != nil {
+				t.Errorf("RefuseVersion1 is %t, and this program is refused: %v", refuse, err)
+			}
+			earlier := &tls.Config{
+				InsecureSkipVerify: true, //nolint:gosec // the test does not check the server
+				NextProtos:         []string{string(transport.Raft)}, Certificates: []tls.Certificate{*other.Certificate()},
+			}
+			conn, err := http1.DialTLS(t.Context(), memnet.Of(t).Dialer(net.Dialer{Timeout: time.Minute}), "", addr, earlier)
+			if err == nil {
+				_ = conn.Close()
+			}
+			if (err != nil) != refuse {
+				t.Errorf("RefuseVersion1 is %t, and an earlier program gets %v", refuse, err)
+			}
 		}
-		earlier := tls.Dialer{Config: &tls.Config{
-			InsecureSkipVerify: true, //nolint:gosec // the test does not check the server
-			NextProtos:         []string{string(transport.Raft)}, Certificates: []tls.Certificate{*other.Certificate()},
-		}}
-		conn, err := earlier.DialContext(contextFor(t), "tcp", addr)
-		if err == nil {
-			_ = conn.Close()
-		}
-		if (err != nil) != refuse {
-			t.Errorf("RefuseVersion1 is %t, and an earlier program gets %v", refuse, err)
-		}
-	}
+	})
 }

@@ -144,7 +144,10 @@ func testCanceledContext(t *testing.T, token hsm.Token) {
 }
 
 func testConcurrency(t *testing.T, token hsm.Token, key hsm.RootKey) {
-	const callers, each = 12, 4
+	callers, each := 12, 4
+	if testing.Short() {
+		callers, each = 6, 1
+	}
 	ctx := t.Context()
 	node, err := token.NodeKey(ctx)
 	if err != nil {

@@ -54,7 +54,11 @@ func testCustody(t *testing.T, token, other hsm.Token) {
 func testFirmwareKeys(t *testing.T, token hsm.Token, importer hsm.KeyImporter, other hsm.Token, id hsm.KEKID) {
 	for _, name := range []hsm.SigningAlgorithm{hsm.ECDSAP256SHA256, hsm.ECDSAP384SHA384, hsm.RSA3072PKCS1SHA256, hsm.RSA3072PSSSHA256} {
 		algorithm, _ := signing.ByName(name)
-		private, err := algorithm.Generate()
+		generate := algorithm.Generate
+		if algorithm.Bits == hsm.RSABits {
+			generate = func() (crypto.Signer, error) { return NewRSAKey() }
+		}
+		private, err := generate()
 		if err != nil {
 			t.Fatal(err)
 		}

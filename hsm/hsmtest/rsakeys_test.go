@@ -5,11 +5,12 @@ import (
 
 	"warder/hsm"
 	"warder/hsm/hsmtest"
+	"warder/internal/testkit/seedtest"
 )
 
 func TestNewRSAKeyReturnsDifferentKeys(t *testing.T) {
 	seen := map[string]bool{}
-	for range 200 {
+	for range seedtest.Size(12, 200) {
 		key, err := hsmtest.NewRSAKey()
 		if err != nil {
 			t.Fatal(err)

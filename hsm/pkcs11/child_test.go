@@ -35,7 +35,7 @@ func runParent(args string) int {
 		return 2
 	}
 	token, err := pkcs11.Open(context.Background(), pkcs11.Config{
-		Module: a.Module, Label: a.Label, Env: a.Env, PIN: pinOf(userPIN), Timeout: time.Minute, Executable: []string{os.Args[0], childVerb},
+		Module: a.Module, Label: a.Label, Env: a.Env, PIN: pinOf(userPIN), Timeout: time.Hour, Executable: []string{os.Args[0], childVerb},
 	})
 	if err != nil {
 		fmt.Println(err)

@@ -154,39 +154,32 @@ func TestDeviceRecoversWithoutRestart(t *testing.T) {
 
 func TestHangingChildIsReplaced(t *testing.T) {
 	t.Parallel()
-	b := newProxiedToken(t, func(c *pkcs11.Config) { c.Timeout = 5 * time.Second })
-	b.fail(t, "!C_Decrypt hang 0")
-	errs := make(chan error, 6) // more callers than there are sessions
-	for range cap(errs) {
-		go func() { errs <- b.decrypt(t.Context()) }()
+	b := newProxiedToken(t, func(c *pkcs11.Config) { c.Timeout = 6 * time.Second }) // the start and the new key may take six times as long
+	logins := b.count(t, "C_Login")
+	b.fail(t, "C_Decrypt hang 0")
+	if err := b.decrypt(t.Context()); !errors.Is(err, hsm.ErrTimeout) {
+		t.Errorf("got %v, want %v", err, hsm.ErrTimeout)
 	}
-	late := 0
-	for range cap(errs) {
-		err := <-errs
-		switch {
-		case errors.Is(err, hsm.ErrTimeout):
-			late++
-		case err != nil:
-			t.Errorf("another call failed: %v", err)
-		}
+	b.fail(t)
+	eventually(t, "the token works again", func() bool { return b.decrypt(t.Context()) == nil })
+	if b.count(t, "C_Login") == logins {
+		t.Error("no new child has logged in")
 	}
-	if late != 1 {
-		t.Errorf("%d calls timed out, want 1", late)
-	}
-	b.waitWorking(t)
 }
 
 func TestCanceledCallDoesNotKillChild(t *testing.T) {
 	t.Parallel()
 	b := newProxiedToken(t, nil)
 	logins := b.count(t, "C_Login")
-	b.fail(t, "C_Decrypt sleep 300")
+	b.fail(t, "C_Decrypt wait 0")
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
 	defer cancel()
 	if err := b.decrypt(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a canceled call returned %v, want %v", err, context.DeadlineExceeded)
 	}
-	b.fail(t)
+	if err := os.Remove(b.faults); err != nil {
+		t.Fatal(err)
+	}
 	b.waitWorking(t)
 	if n := b.count(t, "C_Login"); n != logins {
 		t.Errorf("%d more logins: the child was replaced", n-logins)

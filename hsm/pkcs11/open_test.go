@@ -136,7 +136,6 @@ func TestOpenReturnsWhenContextEnds(t *testing.T) {
 	p.fail(t, "C_Initialize hang 0")
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	p.config.Timeout = 100 * time.Millisecond
 	if _, err := pkcs11.Open(ctx, p.config); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v, want %v", err, context.DeadlineExceeded)
 	}

@@ -16,8 +16,8 @@ import (
 
 func tpmToken(t *testing.T) pkcs11.Config {
 	t.Helper()
-	tpm := softtpm.Start(t)
-	config := pkcs11.Config{Module: tpm.Module, Label: label, PIN: pinOf(userPIN), Env: tpm.Env, Timeout: time.Minute, Executable: []string{os.Args[0], childVerb}}
+	tpm := softtpm.Start(t, knownPrimes(t)...)
+	config := pkcs11.Config{Module: tpm.Module, Label: label, PIN: pinOf(userPIN), Env: tpm.Env, Timeout: time.Hour, Executable: []string{os.Args[0], childVerb}}
 	if err := pkcs11.CreateToken(t.Context(), config); err != nil {
 		t.Fatal(err)
 	}
@@ -68,6 +68,9 @@ func TestImitatedProducts(t *testing.T) {
 	t.Parallel()
 	for _, product := range []string{"yubihsm", "kms", "cloudhsm", "luna", "opensc"} {
 		t.Run(product, func(t *testing.T) {
+			if product == "kms" {
+				skipSlowNSSKeys(t)
+			}
 			t.Parallel()
 			hsmtest.Run(t, func(t *testing.T) hsm.Token {
 				token := open(t, imitation(t, product))

@@ -40,7 +40,7 @@ func compile(t testing.TB, out, source string, flags ...string) {
 	if err != nil {
 		t.Fatalf("finding the PKCS#11 headers: %v", err)
 	}
-	args := []string{"-shared", "-fPIC", "-O1", "-I" + strings.TrimSpace(string(headers)), "-o", out, source, "-ldl"}
+	args := []string{"-shared", "-fPIC", "-I" + strings.TrimSpace(string(headers)), "-o", out, source, "-ldl"}
 	run(t, "", program(t, "gcc", "gcc"), append(args, flags...)...)
 }
 

@@ -97,16 +97,22 @@ func softHSM(t testing.TB) string {
 	return module(t, "softhsm2", "/usr/lib/softhsm/libsofthsm2.so", "/usr/lib/x86_64-linux-gnu/softhsm/libsofthsm2.so", "/usr/lib/aarch64-linux-gnu/softhsm/libsofthsm2.so")
 }
 
-// softToken initializes a SoftHSM token in a folder of its own. The module process makes RSA keys from known primes, because
-// generating them would take most of the tests' time.
-func softToken(t testing.TB) pkcs11.Config {
+// knownPrimes returns the variables with which a process makes RSA keys from known primes. Generating them would take most of the tests' time.
+func knownPrimes(t testing.TB) []string {
 	t.Helper()
-	dir, shared := t.TempDir(), librariesDir(t)
-	tokens, conf := filepath.Join(dir, "tokens"), filepath.Join(dir, "softhsm2.conf")
 	primes, err := filepath.Abs("../hsmtest/testdata/primes.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
+	dir := librariesDir(t)
+	return []string{"LD_PRELOAD=" + filepath.Join(dir, rsaKeysLibrary), "RSA_PRIMES=" + primes, "RSA_COUNT=" + filepath.Join(dir, "rsakeys.count")}
+}
+
+// softToken initializes a SoftHSM token in a folder of its own.
+func softToken(t testing.TB) pkcs11.Config {
+	t.Helper()
+	dir := t.TempDir()
+	tokens, conf := filepath.Join(dir, "tokens"), filepath.Join(dir, "softhsm2.conf")
 	if err := os.Mkdir(tokens, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -115,11 +121,8 @@ func softToken(t testing.TB) pkcs11.Config {
 		t.Fatal(err)
 	}
 	c := pkcs11.Config{
-		Module: softHSM(t), Label: label, PIN: pinOf(userPIN), Executable: []string{os.Args[0], childVerb}, Timeout: time.Minute,
-		Env: []string{
-			"SOFTHSM2_CONF=" + conf, "LD_PRELOAD=" + filepath.Join(shared, rsaKeysLibrary),
-			"RSA_PRIMES=" + primes, "RSA_COUNT=" + filepath.Join(shared, "rsakeys.count"),
-		},
+		Module: softHSM(t), Label: label, PIN: pinOf(userPIN), Executable: []string{os.Args[0], childVerb}, Timeout: time.Hour,
+		Env: append([]string{"SOFTHSM2_CONF=" + conf}, knownPrimes(t)...),
 	}
 	initToken(t, c.Env[0], label)
 	return c

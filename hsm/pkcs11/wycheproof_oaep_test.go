@@ -21,7 +21,10 @@ import (
 func TestWycheproofDecrypt(t *testing.T) {
 	t.Parallel()
 	t.Run("SoftHSM, SHA-1", func(t *testing.T) { decryptVectors(t, open(t, softToken(t)), hsm.SHA1) })
-	t.Run("NSS, SHA-256", func(t *testing.T) { decryptVectors(t, open(t, nssToken(t)), hsm.SHA256) })
+	t.Run("NSS, SHA-256", func(t *testing.T) {
+		skipSlowNSSKeys(t)
+		decryptVectors(t, open(t, nssToken(t)), hsm.SHA256)
+	})
 }
 
 func decryptVectors(t *testing.T, token hsm.Token, want hsm.Hash) {

@@ -89,6 +89,7 @@ func TestWycheproofKWP(t *testing.T) {
 // TestWycheproofKW runs vectors of AES-KW (RFC 3394) on NSS, which adds a padding of its own (see wrapPadded). Vectors with
 // 8-byte keys are not applicable.
 func TestWycheproofKW(t *testing.T) {
+	skipSlowNSSKeys(t)
 	t.Parallel()
 	c := importKnownKEK(t, open(t, nssToken(t)))
 	pad := 8 - len(c.pkcs8)%8

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
@@ -108,7 +109,11 @@ func (t *token) GenerateWrapped(ctx context.Context, id hsm.KEKID, alg hsm.Signi
 	if err := cmp.Or(t.checkOpen(ctx), err); err != nil {
 		return hsm.WrappedKey{}, err
 	}
-	key, err := algorithm.Generate()
+	generate := algorithm.Generate
+	if algorithm.Bits == hsm.RSABits {
+		generate = func() (crypto.Signer, error) { return t.newRSAKey() }
+	}
+	key, err := generate()
 	if err != nil {
 		return hsm.WrappedKey{}, fmt.Errorf("%w: generating a device key: %w", hsm.ErrUnavailable, err)
 	}

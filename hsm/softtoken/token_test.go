@@ -28,7 +28,7 @@ func TestContract(t *testing.T) {
 	})
 	t.Run("files", func(t *testing.T) {
 		hsmtest.Run(t, func(t *testing.T) hsm.Token {
-			return open(t, softtoken.Config{Dir: filepath.Join(t.TempDir(), "token")})
+			return open(t, softtoken.Config{Dir: filepath.Join(t.TempDir(), "token"), NewRSAKey: hsmtest.NewRSAKey})
 		})
 	})
 }
@@ -99,5 +99,12 @@ func eachFile(t *testing.T, dir string, visit func(path string, mode fs.FileMode
 			t.Fatal(err)
 		}
 		visit(filepath.Join(dir, e.Name()), info.Mode())
+	}
+}
+
+func TestTokenGeneratesItsOwnKeysByDefault(t *testing.T) {
+	key, err := open(t, softtoken.Config{}).CreateRootKey(t.Context(), "root")
+	if err != nil || key.Public().N.BitLen() != hsm.RSABits {
+		t.Errorf("got no key of %d bits: %v", hsm.RSABits, err)
 	}
 }

@@ -2,6 +2,8 @@ package keystoretest
 
 import (
 	"crypto/rand"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"warder/keystore/keyring"
@@ -17,7 +19,14 @@ func Open(t testing.TB) (*kv.DB, *FaultyLog) {
 	}
 	keys := &keyring.Holder{}
 	keys.Set(ring)
-	return OpenAt(t, TempDir(t), keys)
+	db, log := OpenAt(t, TempDir(t), keys)
+	t.Cleanup(func() { // before Close, which would take longer than most tests to hash this megabyte of Badger's statistics
+		files, _ := filepath.Glob(filepath.Join(log.dir, "*", "DISCARD"))
+		for _, file := range files {
+			_ = os.Remove(file) // the whole directory is deleted next
+		}
+	})
+	return db, log
 }
 
 // OpenAt opens the store in dir. If keys is empty, the node is sealed. It closes the store when the test ends. To open dir

@@ -17,6 +17,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 	"golang.org/x/sys/unix"
 
+	"warder/internal/testkit/seedtest"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -120,7 +121,8 @@ func (files tree) damages(name string) []damage {
 	size := min(files[name].size, int64(len(files[name].data))+16) // the rest are zeros
 	all := []damage{{"deleted", func(t *testing.T, file string) { must(t, os.Remove(file)) }}}
 	random := rand.New(rand.NewPCG(1, uint64(size)))
-	for _, offset := range []int64{0, 7, size / 2, size - 5, size - 1, random.Int64N(size), random.Int64N(size)} {
+	offsets := []int64{0, 7, size / 2, size - 5, size - 1, random.Int64N(size), random.Int64N(size)}
+	for _, offset := range seedtest.Size(offsets[1:4], offsets) {
 		if offset < 0 || offset >= size {
 			continue
 		}
@@ -262,7 +264,7 @@ func TestChangedRowsAreDetected(t *testing.T) {
 	} {
 		dir := files.write(t)
 		opt := badger.DefaultOptions(filepath.Join(dir, "gen-000001")).WithLogger(nil).WithCompression(options.None).WithBlockCacheSize(0)
-		db, err := badger.Open(opt)
+		db, err := badger.Open(opt.WithMemTableSize(16 << 20))
 		must(t, err)
 		must(t, errors.Join(db.Update(tamper), db.Close()))
 		readTree(t, dir).mustBeDamaged(t, name)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/internal/testkit/seedtest"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -42,7 +43,7 @@ func TestKilledStoreOpensAgain(t *testing.T) {
 			dir, reference := keystoretest.TempDir(t), newStore(t)
 			startWriter(t, reference)
 			hashes, missing := map[uint64][32]byte{}, 0
-			for round := range 8 {
+			for round := 0; round < seedtest.Size(3, 8) || mode == "background" && missing == 0 && round < 20; round++ {
 				applied := killWriter(t, mode+":"+dir, time.Duration(round)*10*time.Millisecond)
 				for i := reference.Applied() + 1; i <= applied+1; i++ { // the entry after the last printed one may be applied, too
 					fill(t, reference, i, i)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -96,48 +97,50 @@ func TestResealIsDoneAfterACompletePass(t *testing.T) {
 // TestStaleKeyIsRetriedWithNewKeyring proposes a change that is encrypted with a retired data key, and changes the node's
 // keyring at different times.
 func TestStaleKeyIsRetriedWithNewKeyring(t *testing.T) {
-	expired, cancel := context.WithTimeout(t.Context(), 0)
-	defer cancel()
 	type node struct {
 		db                  *kv.DB
 		keys                *keys
 		first, second, last *keyring.Keyring // the floor refuses the active data keys of first and second
 	}
 	for name, c := range map[string]struct {
-		ctx             context.Context
+		timeout         time.Duration
 		afterEncryption func(node)
 		runs            int
 		want            error
 	}{
-		"new keyring before the refusal": {t.Context(), func(n node) { n.keys.ring.Store(n.last) }, 2, nil},
-		"new keyring after the refusal":  {t.Context(), func(n node) { go func() { n.keys.ring.Store(n.last); n.db.WakeWatchers() }() }, 2, nil},
-		"no new keyring":                 {t.Context(), func(node) {}, 1, kv.ErrStaleKey},
-		"context expired":                {expired, func(node) {}, 0, context.DeadlineExceeded},
-		"node sealed":                    {t.Context(), func(n node) { n.keys.ring.Store(nil) }, 1, errNodeSealed},
-		"always another retired keyring": {t.Context(), func(n node) {
+		"new keyring before the refusal": {time.Hour, func(n node) { n.keys.ring.Store(n.last) }, 2, nil},
+		"new keyring after the refusal":  {time.Hour, func(n node) { go func() { n.keys.ring.Store(n.last); n.db.WakeWatchers() }() }, 2, nil},
+		"no new keyring":                 {time.Hour, func(node) {}, 1, kv.ErrStaleKey},
+		"context expired":                {0, func(node) {}, 0, context.DeadlineExceeded},
+		"node sealed":                    {time.Hour, func(n node) { n.keys.ring.Store(nil) }, 1, errNodeSealed},
+		"always another retired keyring": {time.Hour, func(n node) {
 			if !n.keys.ring.CompareAndSwap(n.first, n.second) {
 				n.keys.ring.Store(n.first)
 			}
 		}, 16, kv.ErrStaleKey},
 	} {
 		t.Run(name, func(t *testing.T) {
-			db, log, held := openDB(t)
-			n := node{db: db, keys: held, first: held.ring.Load()}
-			n.second = withNewKey(t, n.first)
-			n.last = withNewKey(t, n.second)
-			held.ring.Store(n.second)
-			update(t, db, func(tx *kv.Tx) { tx.SetMinDataKeyID(n.last.ActiveKeyID()) })
-			log.before = func() { c.afterEncryption(n) }
-			runs := 0
-			err := db.Update(c.ctx, func(tx *kv.Tx) error { runs++; tx.Put(kv.K("k"), []byte("v")); return nil })
-			if !errors.Is(err, c.want) || runs != c.runs {
-				t.Errorf("Update ran %d times, want %d; it returned %v, want %v", runs, c.runs, err, c.want)
-			}
-			if c.want == nil {
-				if v, _, err := get(t, db, kv.K("k")); v != "v" || err != nil {
-					t.Errorf("the record is %q, error %v", v, err)
+			virtualtime.Test(t, func(t *testing.T) {
+				db, log, held := openDB(t)
+				n := node{db: db, keys: held, first: held.ring.Load()}
+				n.second = withNewKey(t, n.first)
+				n.last = withNewKey(t, n.second)
+				held.ring.Store(n.second)
+				update(t, db, func(tx *kv.Tx) { tx.SetMinDataKeyID(n.last.ActiveKeyID()) })
+				log.before = func() { c.afterEncryption(n) }
+				runs := 0
+				ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
+				defer cancel()
+				err := db.Update(ctx, func(tx *kv.Tx) error { runs++; tx.Put(kv.K("k"), []byte("v")); return nil })
+				if !errors.Is(err, c.want) || runs != c.runs {
+					t.Errorf("Update ran %d times, want %d; it returned %v, want %v", runs, c.runs, err, c.want)
 				}
-			}
+				if c.want == nil {
+					if v, _, err := get(t, db, kv.K("k")); v != "v" || err != nil {
+						t.Errorf("the record is %q, error %v", v, err)
+					}
+				}
+			})
 		})
 	}
 }
@@ -145,16 +148,18 @@ func TestStaleKeyIsRetriedWithNewKeyring(t *testing.T) {
 // TestWaitForNewKeyringEndsWithContext cancels the context of a change that waits for a new keyring. The error must say that
 // the change was not made.
 func TestWaitForNewKeyringEndsWithContext(t *testing.T) {
-	db, log, held := openDB(t)
-	next := withNewKey(t, held.ring.Load())
-	update(t, db, func(tx *kv.Tx) { tx.SetMinDataKeyID(next.ActiveKeyID()) })
-	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-	defer cancel()
-	log.before = cancel
-	err := db.Update(ctx, func(tx *kv.Tx) error { tx.Put(kv.K("k"), nil); return nil })
-	if !errors.Is(err, kv.ErrStaleKey) || !errors.Is(err, context.Canceled) {
-		t.Errorf("%v, want %v and %v", err, kv.ErrStaleKey, context.Canceled)
-	}
+	virtualtime.Test(t, func(t *testing.T) {
+		db, log, held := openDB(t)
+		next := withNewKey(t, held.ring.Load())
+		update(t, db, func(tx *kv.Tx) { tx.SetMinDataKeyID(next.ActiveKeyID()) })
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		log.before = cancel
+		err := db.Update(ctx, func(tx *kv.Tx) error { tx.Put(kv.K("k"), nil); return nil })
+		if !errors.Is(err, kv.ErrStaleKey) || !errors.Is(err, context.Canceled) {
+			t.Errorf("%v, want %v and %v", err, kv.ErrStaleKey, context.Canceled)
+		}
+	})
 }
 
 // hookedKeys calls a function before it returns the keyring for the first time.

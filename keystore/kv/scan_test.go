@@ -31,7 +31,7 @@ func TestOpenScanDoesNotBlockWrites(t *testing.T) {
 			select {
 			case err := <-written:
 				must(t, err)
-			case <-time.After(time.Minute): // a deadlock
+			case <-time.After(5 * time.Minute): // a deadlock
 				t.Error("writes wait for the scan")
 			}
 			if _, _, err := tx.Get(item.Key); err != nil {

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"testing"
 
+	"warder/internal/testkit/seedtest"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -108,7 +109,7 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 		if _, _, err := kv.VerifySnapshot(bytes.NewReader(b)); !errors.Is(err, kv.ErrDamaged) {
 			t.Errorf("%s at byte %d: VerifySnapshot returns %v, want %v", damage, at, err, kv.ErrDamaged)
 		}
-		if at%9 != 0 { // Restore is slower
+		if at%seedtest.Size(45, 9) != 0 { // Restore is slower
 			return
 		}
 		if err := s.Restore(bytes.NewReader(b)); !errors.Is(err, kv.ErrDamaged) {
@@ -271,6 +272,9 @@ func TestRestoredStoreIsSynced(t *testing.T) {
 }
 
 func TestRestoreDoesNotKeepLargeValuesInMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("only a snapshot that is much larger than Badger's own buffers shows the bound")
+	}
 	const mib = 96
 	from, s := newStore(t), newStore(t)
 	for i := range mib {

@@ -51,7 +51,10 @@ func openStore(t testing.TB, dir string) *kv.Store {
 }
 
 // newStore opens an empty store.
-func newStore(t testing.TB) *kv.Store { return openStore(t, keystoretest.TempDir(t)) }
+func newStore(t testing.TB) *kv.Store {
+	db, _ := keystoretest.Open(t)
+	return db.Store()
+}
 
 func encode(t testing.TB, batches ...kv.Batch) [][]byte {
 	t.Helper()

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
+	"warder/internal/testkit/memnet"
 	"warder/internal/version"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -104,111 +105,123 @@ func (f *fixture) wantSent(want ...string) {
 }
 
 func TestEachEventIsSentOnceByTwoLeaders(t *testing.T) {
-	f := newFixture(t)
-	one, two := f.newNode(), f.newNode()
-	f.happen(notify.Halt, "before the receiver")
-	f.put(one, "a")
-	f.happen(notify.Halt, "first")
-	f.happen(notify.Alert, "second")
-	f.run(6, time.Hour, one, two)
-	f.run(2, time.Second, f.newNode())
-	f.wantSent("first", "second")
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		one, two := f.newNode(), f.newNode()
+		f.happen(notify.Halt, "before the receiver")
+		f.put(one, "a")
+		f.happen(notify.Halt, "first")
+		f.happen(notify.Alert, "second")
+		f.run(6, time.Hour, one, two)
+		f.run(2, time.Second, f.newNode())
+		f.wantSent("first", "second")
+	})
 }
 
 func TestReceiversGetOnlyTheirEvents(t *testing.T) {
-	f := newFixture(t)
-	n := f.newNode()
-	f.put(n, "a")
-	f.put(n, "system", notify.Alert)
-	f.happen(notify.Alert, "for system", identity.MustName("b"))
-	f.happen(notify.Approval, "for nobody", identity.MustName("b"))
-	f.happen(notify.Halt, "for a")
-	f.run(4, time.Second, n)
-	f.wantSent("for a", "for system")
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		n := f.newNode()
+		f.put(n, "a")
+		f.put(n, "system", notify.Alert)
+		f.happen(notify.Alert, "for system", identity.MustName("b"))
+		f.happen(notify.Approval, "for nobody", identity.MustName("b"))
+		f.happen(notify.Halt, "for a")
+		f.run(4, time.Second, n)
+		f.wantSent("for a", "for system")
+	})
 }
 
 func TestRetriesAreBoundedAndOutlastTheEvent(t *testing.T) {
-	f := newFixture(t)
-	n := f.newNode()
-	f.put(n, "a")
-	f.answer = func() error { return errors.New("down") }
-	f.happen(notify.Halt, "x")
-	f.run(3, time.Second, n)
-	f.wantSent("x")
-	f.events = nil
-	f.run(20, 10*time.Minute, n)
-	f.wantSent(slices.Repeat([]string{"x"}, notify.MaxAttempts)...)
-	f.answer = func() error { return nil }
-	f.happen(notify.Halt, "y")
-	f.run(2, time.Second, n)
-	f.wantProblem(n, "given up (1)")
-	f.test(n)
-	f.wantProblem(n, "")
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		n := f.newNode()
+		f.put(n, "a")
+		f.answer = func() error { return errors.New("down") }
+		f.happen(notify.Halt, "x")
+		f.run(3, time.Second, n)
+		f.wantSent("x")
+		f.events = nil
+		f.run(20, 10*time.Minute, n)
+		f.wantSent(slices.Repeat([]string{"x"}, notify.MaxAttempts)...)
+		f.answer = func() error { return nil }
+		f.happen(notify.Halt, "y")
+		f.run(2, time.Second, n)
+		f.wantProblem(n, "given up (1)")
+		f.test(n)
+		f.wantProblem(n, "")
+	})
 }
 
 func TestAnAttemptWithoutResultIsRepeatedLater(t *testing.T) {
-	f := newFixture(t)
-	dead, next := f.newNode(), f.newNode()
-	f.put(dead, "a")
-	f.happen(notify.Halt, "x")
-	sending, release := make(chan bool), make(chan bool)
-	f.answer = func() error { sending <- true; <-release; return nil }
-	if err := dead.Step(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	<-sending
-	f.answer = func() error { return nil }
-	f.run(5, 5*time.Second, next)
-	f.wantSent("x")
-	f.run(5, 5*time.Second, next)
-	close(release)
-	dead.Wait()
-	f.run(2, time.Hour, dead, next)
-	f.wantSent("x", "x")
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		dead, next := f.newNode(), f.newNode()
+		f.put(dead, "a")
+		f.happen(notify.Halt, "x")
+		sending, release := make(chan bool), make(chan bool)
+		f.answer = func() error { sending <- true; <-release; return nil }
+		if err := dead.Step(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		<-sending
+		f.answer = func() error { return nil }
+		f.run(5, 5*time.Second, next)
+		f.wantSent("x")
+		f.run(5, 5*time.Second, next)
+		close(release)
+		dead.Wait()
+		f.run(2, time.Hour, dead, next)
+		f.wantSent("x", "x")
+	})
 }
 
 func TestARotationCannotRedirectSecrets(t *testing.T) {
-	f := newFixture(t)
-	n := f.newNode()
-	test := func() error {
-		return n.Test(t.Context(), identity.MustName("a"), identity.MustName("r"), identity.Principal{})
-	}
-	f.put(n, "a")
-	if err := test(); err != nil {
-		t.Error(err)
-	}
-	if f.url = "https://one.invalid/b"; test() == nil {
-		t.Error("another channel at the same server gets messages")
-	}
-	f.sent, f.url = nil, "https://two.invalid/a"
-	f.happen(notify.Halt, "x")
-	f.run(1, time.Minute, n)
-	if err := test(); !errors.Is(err, notify.ErrNotSent) {
-		t.Errorf("the test returned %v", err)
-	}
-	f.wantSent()
-	f.put(n, "a")
-	f.run(1, time.Second, n)
-	f.wantSent("x")
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		n := f.newNode()
+		test := func() error {
+			return n.Test(t.Context(), identity.MustName("a"), identity.MustName("r"), identity.Principal{})
+		}
+		f.put(n, "a")
+		if err := test(); err != nil {
+			t.Error(err)
+		}
+		if f.url = "https://one.invalid/b"; test() == nil {
+			t.Error("another channel at the same server gets messages")
+		}
+		f.sent, f.url = nil, "https://two.invalid/a"
+		f.happen(notify.Halt, "x")
+		f.run(1, time.Minute, n)
+		if err := test(); !errors.Is(err, notify.ErrNotSent) {
+			t.Errorf("the test returned %v", err)
+		}
+		f.wantSent()
+		f.put(n, "a")
+		f.run(1, time.Second, n)
+		f.wantSent("x")
+	})
 }
 
 func TestOnlyAReceiverOfAlertsHearsANamespace(t *testing.T) {
-	f := newFixture(t)
-	n := f.newNode()
-	want := func(namespace string, want bool) {
-		t.Helper()
-		if got, err := notify.HasReceiver(t.Context(), f.db, identity.MustName(namespace)); got != want || err != nil {
-			t.Errorf("%s: got %t, %v", namespace, got, err)
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		n := f.newNode()
+		want := func(namespace string, want bool) {
+			t.Helper()
+			if got, err := notify.HasReceiver(t.Context(), f.db, identity.MustName(namespace)); got != want || err != nil {
+				t.Errorf("%s: got %t, %v", namespace, got, err)
+			}
 		}
-	}
-	if err := f.putHeartbeat(n); err != nil {
-		t.Fatal(err)
-	}
-	f.put(n, "b")
-	f.put(n, "system", notify.Halt)
-	want("a", false)
-	want("b", true)
-	want("system", false)
-	f.put(n, "system")
-	want("a", true)
+		if err := f.putHeartbeat(n); err != nil {
+			t.Fatal(err)
+		}
+		f.put(n, "b")
+		f.put(n, "system", notify.Halt)
+		want("a", false)
+		want("b", true)
+		want("system", false)
+		f.put(n, "system")
+		want("a", true)
+	})
 }

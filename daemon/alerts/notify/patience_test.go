@@ -6,6 +6,7 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
+	"warder/internal/testkit/memnet"
 )
 
 // The owner must still hear of a halt that has ended while the receiver was down.
@@ -24,20 +25,22 @@ func TestAMessageWhoseEventIsOverIsTriedForHalfAnHour(t *testing.T) {
 		"too few attempts because of a pause": {channel.Result{Wait: 40 * time.Minute}, 39, true, []string{"x"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, n := newFailing(t, "down", c.result)
-			if c.isOver {
-				f.events = nil
-			}
-			f.run(c.downFor, time.Minute, n)
-			if lost := f.receiver(n).History.Lost; int(lost) != 1-len(c.wantSent) {
-				t.Errorf("%d messages were given up", lost)
-			}
-			f.answerWith("", channel.Result{})
-			if c.result.IsGone {
-				f.test(n)
-			}
-			f.run(notify.MaxAttempts, time.Minute, n)
-			f.wantSent(c.wantSent...)
+			memnet.Test(t, func(t *testing.T) {
+				f, n := newFailing(t, "down", c.result)
+				if c.isOver {
+					f.events = nil
+				}
+				f.run(c.downFor, time.Minute, n)
+				if lost := f.receiver(n).History.Lost; int(lost) != 1-len(c.wantSent) {
+					t.Errorf("%d messages were given up", lost)
+				}
+				f.answerWith("", channel.Result{})
+				if c.result.IsGone {
+					f.test(n)
+				}
+				f.run(notify.MaxAttempts, time.Minute, n)
+				f.wantSent(c.wantSent...)
+			})
 		})
 	}
 }

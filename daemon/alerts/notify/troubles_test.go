@@ -9,6 +9,7 @@ import (
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/core/identity"
+	"warder/internal/testkit/memnet"
 )
 
 // leader looks for troubles every ten seconds.
@@ -36,37 +37,41 @@ func (l *leader) see(d time.Duration, texts ...string) {
 }
 
 func TestATroubleIsSentOnceEachTimeThatItLasts(t *testing.T) {
-	f := newFixture(t)
-	l := f.newLeader()
-	f.put(l.notifier, "a")
-	for range 3 {
-		l.see(40*time.Second, "down")
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		l := f.newLeader()
+		f.put(l.notifier, "a")
+		for range 3 {
+			l.see(40*time.Second, "down")
+			l.see(10 * time.Second)
+		}
+		f.wantSent()
+		l.see(time.Minute, "down")
+		f.wantSent("down")
+		for range 2 { // each leader begins without sightings
+			f.now, l = f.now.Add(48*time.Hour), f.newLeader()
+			l.see(70*time.Second, "down")
+		}
+		f.wantSent("down")
 		l.see(10 * time.Second)
-	}
-	f.wantSent()
-	l.see(time.Minute, "down")
-	f.wantSent("down")
-	for range 2 { // each leader begins without sightings
-		f.now, l = f.now.Add(48*time.Hour), f.newLeader()
-		l.see(70*time.Second, "down")
-	}
-	f.wantSent("down")
-	l.see(10 * time.Second)
-	l.see(time.Minute, "down")
-	f.wantSent("down", "down")
+		l.see(time.Minute, "down")
+		f.wantSent("down", "down")
+	})
 }
 
 func TestANewReceiverLearnsOfPresentTroublesOnly(t *testing.T) {
-	f := newFixture(t)
-	l := f.newLeader()
-	l.announce("over")
-	l.see(time.Minute, "lasts")
-	f.now = f.now.Add(time.Hour)
-	f.put(l.notifier, "a")
-	l.see(30*time.Second, "lasts")
-	if f.wantSent("lasts"); strings.Contains(f.last.Title, "delayed") {
-		t.Errorf("the title is %q", f.last.Title)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		l := f.newLeader()
+		l.announce("over")
+		l.see(time.Minute, "lasts")
+		f.now = f.now.Add(time.Hour)
+		f.put(l.notifier, "a")
+		l.see(30*time.Second, "lasts")
+		if f.wantSent("lasts"); strings.Contains(f.last.Title, "delayed") {
+			t.Errorf("the title is %q", f.last.Title)
+		}
+	})
 }
 
 func (l *leader) announce(text string) {
@@ -79,41 +84,47 @@ func (l *leader) announce(text string) {
 }
 
 func TestAnnouncementsAreSentOnceAndBounded(t *testing.T) {
-	f := newFixture(t)
-	l := f.newLeader()
-	f.put(l.notifier, "a")
-	for _, text := range strings.Fields("1 1 2 3 4 5 6") {
-		l.announce(text)
-	}
-	fifth := f.last.Text
-	if !strings.Contains(fifth, "5 times within an hour") {
-		t.Errorf("the last message is %q", fifth)
-	}
-	for _, text := range []string{"7", "8"} {
-		f.now = f.now.Add(23 * time.Hour)
-		l.announce(text)
-	}
-	l.see(time.Minute)
-	f.wantSent("1", "2", "3", "4", fifth, "7", "8")
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		l := f.newLeader()
+		f.put(l.notifier, "a")
+		for _, text := range strings.Fields("1 1 2 3 4 5 6") {
+			l.announce(text)
+		}
+		fifth := f.last.Text
+		if !strings.Contains(fifth, "5 times within an hour") {
+			t.Errorf("the last message is %q", fifth)
+		}
+		for _, text := range []string{"7", "8"} {
+			f.now = f.now.Add(23 * time.Hour)
+			l.announce(text)
+		}
+		l.see(time.Minute)
+		f.wantSent("1", "2", "3", "4", fifth, "7", "8")
+	})
 }
 
 func TestTroublesNeedTheFeature(t *testing.T) {
-	f := newFixtureWithoutFeatures(t)
-	l := f.newLeader()
-	f.put(l.notifier, "a")
-	l.announce("over")
-	l.see(time.Minute, "down")
-	f.wantSent()
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixtureWithoutFeatures(t)
+		l := f.newLeader()
+		f.put(l.notifier, "a")
+		l.announce("over")
+		l.see(time.Minute, "down")
+		f.wantSent()
+	})
 }
 
 func TestAnEventCanLeaveNamespacesOut(t *testing.T) {
-	f := newFixture(t)
-	n := f.newNode()
-	for _, namespace := range []string{"a", "b", "system"} {
-		f.put(n, namespace)
-	}
-	f.happen(notify.Alert, "x")
-	f.events[0].Except = []identity.Name{identity.MustName("a"), identity.MustName("system")}
-	n.SendDirectly(t.Context(), slices.Clone(f.events), notify.Attempts{})
-	f.wantSent("x")
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		n := f.newNode()
+		for _, namespace := range []string{"a", "b", "system"} {
+			f.put(n, namespace)
+		}
+		f.happen(notify.Alert, "x")
+		f.events[0].Except = []identity.Name{identity.MustName("a"), identity.MustName("system")}
+		n.SendDirectly(t.Context(), slices.Clone(f.events), notify.Attempts{})
+		f.wantSent("x")
+	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/audit"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -92,32 +93,34 @@ func anchor(t *testing.T, store *audit.AnchorStore, db *kv.DB, l *audit.Log) err
 
 // TestRewrittenLogIsDetected replaces a log with another one that has the same ID but other records.
 func TestRewrittenLogIsDetected(t *testing.T) {
-	db, dir, other := openDB(t), keystoretest.TempDir(t), keystoretest.TempDir(t)
-	store := audit.NewAnchorStore(db)
-	closeLog(t, open(t, testConfig(dir)))
-	copyDir(t, dir, other)
-	l := open(t, testConfig(dir))
-	fill(t, l, 10)
-	must(t, anchor(t, store, db, l))
-	anchors, err := store.List(t.Context(), "n1")
-	must(t, err)
-	if report := verifyLog(t, l, anchors...); report.Anchors != len(anchors) {
-		t.Errorf("the log matches %d of %d anchors", report.Anchors, len(anchors))
-	}
-	closeLog(t, l)
-
-	rewritten := open(t, testConfig(other))
-	for i := range 12 {
-		_, err := rewritten.Append(t.Context(), testRecord(100+i))
+	memnet.Test(t, func(t *testing.T) {
+		db, dir, other := openDB(t), keystoretest.TempDir(t), keystoretest.TempDir(t)
+		store := audit.NewAnchorStore(db)
+		closeLog(t, open(t, testConfig(dir)))
+		copyDir(t, dir, other)
+		l := open(t, testConfig(dir))
+		fill(t, l, 10)
+		must(t, anchor(t, store, db, l))
+		anchors, err := store.List(t.Context(), "n1")
 		must(t, err)
-	}
-	if err := anchor(t, store, db, rewritten); !errors.Is(err, verify.ErrRewritten) {
-		t.Errorf("Run returns %v, want %v", err, verify.ErrRewritten)
-	}
-	if err := rewritten.Healthy(); !errors.Is(err, verify.ErrRewritten) {
-		t.Errorf("Healthy returns %v, want %v", err, verify.ErrRewritten)
-	}
-	rewritten.Close()
+		if report := verifyLog(t, l, anchors...); report.Anchors != len(anchors) {
+			t.Errorf("the log matches %d of %d anchors", report.Anchors, len(anchors))
+		}
+		closeLog(t, l)
+
+		rewritten := open(t, testConfig(other))
+		for i := range 12 {
+			_, err := rewritten.Append(t.Context(), testRecord(100+i))
+			must(t, err)
+		}
+		if err := anchor(t, store, db, rewritten); !errors.Is(err, verify.ErrRewritten) {
+			t.Errorf("Run returns %v, want %v", err, verify.ErrRewritten)
+		}
+		if err := rewritten.Healthy(); !errors.Is(err, verify.ErrRewritten) {
+			t.Errorf("Healthy returns %v, want %v", err, verify.ErrRewritten)
+		}
+		rewritten.Close()
+	})
 }
 
 // TestLastRecordsAreAnchoredWhenNodeStops stops a node after it has written records without an anchor. Nobody would notice if
@@ -246,16 +249,18 @@ func TestLostLogIsReportedAfterAFailedAnchor(t *testing.T) {
 // TestLogOfAnotherNodeIsRefused opens one node's log as another node. It first deletes the checkpoint, whose signature would
 // already reveal the other node.
 func TestLogOfAnotherNodeIsRefused(t *testing.T) {
-	dir := keystoretest.TempDir(t)
-	l := open(t, testConfig(dir))
-	fill(t, l, 3)
-	closeLog(t, l)
-	must(t, os.Remove(filepath.Join(dir, "checkpoint")))
-	cfg := testConfig(dir)
-	cfg.Node = "n2"
-	if _, err := audit.Open(cfg); !errors.Is(err, audit.ErrDamaged) {
-		t.Errorf("opening the log of n1 as n2: got %v, want %v", err, audit.ErrDamaged)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		dir := keystoretest.TempDir(t)
+		l := open(t, testConfig(dir))
+		fill(t, l, 3)
+		closeLog(t, l)
+		must(t, os.Remove(filepath.Join(dir, "checkpoint")))
+		cfg := testConfig(dir)
+		cfg.Node = "n2"
+		if _, err := audit.Open(cfg); !errors.Is(err, audit.ErrDamaged) {
+			t.Errorf("opening the log of n1 as n2: got %v, want %v", err, audit.ErrDamaged)
+		}
+	})
 }
 
 // The member that gets the acknowledgement has not received the first anchor of the node's new log yet.

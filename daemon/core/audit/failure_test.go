@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"warder/daemon/core/audit"
+	"warder/internal/testkit/memnet"
 	"warder/keystore/keystoretest"
 )
 
@@ -44,28 +45,30 @@ func TestFailedWriteIsFinal(t *testing.T) {
 	for _, step := range []string{"write segment", "sync segment", "allocate segment", "sync allocated", "sync hashes",
 		"create segment", "sync header", "sync directory"} {
 		t.Run(strings.ReplaceAll(step, " ", "-"), func(t *testing.T) {
-			dir := keystoretest.TempDir(t)
-			cfg := testConfig(dir)
-			cfg.CheckpointEvery, cfg.MarkEvery = time.Hour, time.Hour
-			armed := false
-			cfg.SetProbe(func(s string) error {
-				if armed && s == step {
-					armed = false
-					return errDisk
+			memnet.Test(t, func(t *testing.T) {
+				dir := keystoretest.TempDir(t)
+				cfg := testConfig(dir)
+				cfg.CheckpointEvery, cfg.MarkEvery = time.Hour, time.Hour
+				armed := false
+				cfg.SetProbe(func(s string) error {
+					if armed && s == step {
+						armed = false
+						return errDisk
+					}
+					return nil
+				})
+				l := open(t, cfg)
+				acknowledged := 0
+				if step == "write segment" || step == "sync segment" {
+					acknowledged = 3
+					fill(t, l, acknowledged) // the other steps happen only with the first record
 				}
-				return nil
+				armed = true
+				if _, err := l.Append(t.Context(), testRecord(acknowledged)); !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, errDisk) {
+					t.Errorf("Append returns %v, want %v", err, errDisk)
+				}
+				wantFailed(t, l, dir, acknowledged)
 			})
-			l := open(t, cfg)
-			acknowledged := 0
-			if step == "write segment" || step == "sync segment" {
-				acknowledged = 3
-				fill(t, l, acknowledged) // the other steps happen only with the first record
-			}
-			armed = true
-			if _, err := l.Append(t.Context(), testRecord(acknowledged)); !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, errDisk) {
-				t.Errorf("Append returns %v, want %v", err, errDisk)
-			}
-			wantFailed(t, l, dir, acknowledged)
 		})
 	}
 }
@@ -75,25 +78,27 @@ func TestFailedWriteIsFinal(t *testing.T) {
 func TestFailureInBackgroundIsFinal(t *testing.T) {
 	for _, step := range []string{"write mark", "sync mark", "trim segment"} {
 		t.Run(strings.ReplaceAll(step, " ", "-"), func(t *testing.T) {
-			dir := keystoretest.TempDir(t)
-			cfg := testConfig(dir)
-			cfg.CheckpointEvery, cfg.MarkEvery, cfg.SegmentBytes = time.Hour, time.Millisecond, 1
-			var failing atomic.Bool
-			cfg.SetProbe(func(s string) error {
-				if failing.Load() && s == step {
-					return errDisk
+			memnet.Test(t, func(t *testing.T) {
+				dir := keystoretest.TempDir(t)
+				cfg := testConfig(dir)
+				cfg.CheckpointEvery, cfg.MarkEvery, cfg.SegmentBytes = time.Hour, time.Millisecond, 1
+				var failing atomic.Bool
+				cfg.SetProbe(func(s string) error {
+					if failing.Load() && s == step {
+						return errDisk
+					}
+					return nil
+				})
+				l := open(t, cfg)
+				fill(t, l, 3)
+				failing.Store(true)
+				acknowledged, err := appendUntilError(t, l)
+				if !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, errDisk) {
+					t.Fatalf("Append returns %v, want %v", err, errDisk)
 				}
-				return nil
+				failing.Store(false)
+				wantFailed(t, l, dir, 3+acknowledged)
 			})
-			l := open(t, cfg)
-			fill(t, l, 3)
-			failing.Store(true)
-			acknowledged, err := appendUntilError(t, l)
-			if !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, errDisk) {
-				t.Fatalf("Append returns %v, want %v", err, errDisk)
-			}
-			failing.Store(false)
-			wantFailed(t, l, dir, 3+acknowledged)
 		})
 	}
 }
@@ -111,42 +116,46 @@ func appendUntilError(t testing.TB, l *audit.Log) (acknowledged int, err error) 
 
 // TestFullDisk fills a file system of 256 KiB. It does nothing if the test process may not mount one.
 func TestFullDisk(t *testing.T) {
-	disk := t.TempDir()
-	if err := unix.Mount("tmpfs", disk, "tmpfs", 0, "size=256k"); err != nil {
-		t.Logf("cannot mount a small file system: %v", err)
-		return
-	}
-	t.Cleanup(func() { must(t, unix.Unmount(disk, unix.MNT_DETACH)) })
-	dir := filepath.Join(disk, "audit")
-	l := open(t, testConfig(dir))
-	acknowledged, err := appendUntilError(t, l)
-	if !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, unix.ENOSPC) {
-		t.Fatalf("Append returns %v after %d entries, want %v", err, acknowledged, unix.ENOSPC)
-	}
-	must(t, unix.Mount("tmpfs", disk, "tmpfs", unix.MS_REMOUNT, "size=8m"))
-	wantFailed(t, l, dir, acknowledged)
+	memnet.Test(t, func(t *testing.T) {
+		disk := t.TempDir()
+		if err := unix.Mount("tmpfs", disk, "tmpfs", 0, "size=256k"); err != nil {
+			t.Logf("cannot mount a small file system: %v", err)
+			return
+		}
+		t.Cleanup(func() { must(t, unix.Unmount(disk, unix.MNT_DETACH)) })
+		dir := filepath.Join(disk, "audit")
+		l := open(t, testConfig(dir))
+		acknowledged, err := appendUntilError(t, l)
+		if !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, unix.ENOSPC) {
+			t.Fatalf("Append returns %v after %d entries, want %v", err, acknowledged, unix.ENOSPC)
+		}
+		must(t, unix.Mount("tmpfs", disk, "tmpfs", unix.MS_REMOUNT, "size=8m"))
+		wantFailed(t, l, dir, acknowledged)
+	})
 }
 
 // TestFileThatCannotBeWritten makes the open segment immutable (chattr +i). Some file systems still allow writes through an
 // open descriptor. There, the test deletes the file instead.
 func TestFileThatCannotBeWritten(t *testing.T) {
-	dir := t.TempDir()
-	l := open(t, testConfig(dir))
-	defer l.Close()
-	fill(t, l, 2)
-	path := filepath.Join(dir, firstSegment)
-	if immutableFilesAreReadOnly(t) {
-		must(t, setImmutable(path, true))
-		t.Cleanup(func() { must(t, setImmutable(path, false)) })
-	} else {
-		must(t, os.Remove(path))
-	}
-	if n, err := appendUntilError(t, l); n != 0 || !errors.Is(err, audit.ErrUnavailable) {
-		t.Errorf("Append returns %v after %d entries, want %v", err, n, audit.ErrUnavailable)
-	}
-	if err := l.Healthy(); !errors.Is(err, audit.ErrUnavailable) {
-		t.Errorf("Healthy returns %v, want %v", err, audit.ErrUnavailable)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		l := open(t, testConfig(dir))
+		defer l.Close()
+		fill(t, l, 2)
+		path := filepath.Join(dir, firstSegment)
+		if immutableFilesAreReadOnly(t) {
+			must(t, setImmutable(path, true))
+			t.Cleanup(func() { must(t, setImmutable(path, false)) })
+		} else {
+			must(t, os.Remove(path))
+		}
+		if n, err := appendUntilError(t, l); n != 0 || !errors.Is(err, audit.ErrUnavailable) {
+			t.Errorf("Append returns %v after %d entries, want %v", err, n, audit.ErrUnavailable)
+		}
+		if err := l.Healthy(); !errors.Is(err, audit.ErrUnavailable) {
+			t.Errorf("Healthy returns %v, want %v", err, audit.ErrUnavailable)
+		}
+	})
 }
 
 // immutableFilesAreReadOnly reports whether the file system refuses writes through descriptors that were opened before the file
@@ -183,31 +192,35 @@ func setImmutable(path string, immutable bool) error {
 }
 
 func TestDeletedFileIsNoticed(t *testing.T) {
-	for _, file := range []string{firstSegment, "mark"} {
-		dir := keystoretest.TempDir(t)
-		l := open(t, testConfig(dir))
-		fill(t, l, 2)
-		must(t, os.Remove(filepath.Join(dir, file)))
-		for range 2 {
-			if _, err := l.Append(t.Context(), testRecord(2)); !errors.Is(err, audit.ErrUnavailable) {
-				t.Errorf("Append without %s: got %v, want %v", file, err, audit.ErrUnavailable)
+	memnet.Test(t, func(t *testing.T) {
+		for _, file := range []string{firstSegment, "mark"} {
+			dir := keystoretest.TempDir(t)
+			l := open(t, testConfig(dir))
+			fill(t, l, 2)
+			must(t, os.Remove(filepath.Join(dir, file)))
+			for range 2 {
+				if _, err := l.Append(t.Context(), testRecord(2)); !errors.Is(err, audit.ErrUnavailable) {
+					t.Errorf("Append without %s: got %v, want %v", file, err, audit.ErrUnavailable)
+				}
 			}
+			if err := l.Healthy(); !errors.Is(err, audit.ErrUnavailable) {
+				t.Errorf("Healthy without %s: got %v, want %v", file, err, audit.ErrUnavailable)
+			}
+			l.Close()
 		}
-		if err := l.Healthy(); !errors.Is(err, audit.ErrUnavailable) {
-			t.Errorf("Healthy without %s: got %v, want %v", file, err, audit.ErrUnavailable)
-		}
-		l.Close()
-	}
+	})
 }
 
 // TestMovedDirectoryIsNoticed renames the log's directory, as a log rotation tool could.
 func TestMovedDirectoryIsNoticed(t *testing.T) {
-	dir := filepath.Join(keystoretest.TempDir(t), "audit")
-	l := open(t, testConfig(dir))
-	defer l.Close()
-	fill(t, l, 1)
-	_, err := l.SignNow() // so that the log has nothing to write, and must notice it by itself
-	must(t, err)
-	must(t, os.Rename(dir, dir+".old"))
-	waitForFailure(t, l, audit.ErrUnavailable)
+	memnet.Test(t, func(t *testing.T) {
+		dir := filepath.Join(keystoretest.TempDir(t), "audit")
+		l := open(t, testConfig(dir))
+		defer l.Close()
+		fill(t, l, 1)
+		_, err := l.SignNow() // so that the log has nothing to write, and must notice it by itself
+		must(t, err)
+		must(t, os.Rename(dir, dir+".old"))
+		waitForFailure(t, l, audit.ErrUnavailable)
+	})
 }

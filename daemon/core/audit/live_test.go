@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"warder/daemon/core/audit"
+	"warder/internal/testkit/seedtest"
 	"warder/keystore/keystoretest"
 )
 
@@ -46,7 +47,7 @@ func TestVerifyWhileWriting(t *testing.T) {
 	cfg.SegmentBytes = 1
 	l := open(t, cfg)
 	acknowledged, wait := appendInBackground(t, l, 500)
-	for range 20 {
+	for range seedtest.Size(5, 20) {
 		verifyLog(t, l)
 	}
 	wait()

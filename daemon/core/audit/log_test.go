@@ -19,6 +19,7 @@ import (
 	"warder/api/verify"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/problem"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
@@ -56,6 +57,7 @@ func open(t testing.TB, cfg audit.Config) *audit.Log {
 	t.Helper()
 	l, err := audit.Open(cfg)
 	must(t, err)
+	t.Cleanup(func() { _ = l.Close() }) // the test may have closed it, or made it fail
 	return l
 }
 
@@ -192,23 +194,25 @@ func TestLogWithSeveralSegments(t *testing.T) {
 
 // TestDamageToOldSegmentIsDetectedInBackground flips a bit in a segment that Open does not check before it returns.
 func TestDamageToOldSegmentIsDetectedInBackground(t *testing.T) {
-	dir := keystoretest.TempDir(t)
-	cfg := testConfig(dir)
-	cfg.SegmentBytes, cfg.VerifySegments = 1, 1
-	l := open(t, cfg)
-	fillConcurrently(t, l, 1000)
-	closeLog(t, l)
-	segments, _ := filepath.Glob(filepath.Join(dir, "*.seg"))
-	flipBit(t, segments[0], 1000)
-	l = open(t, cfg)
-	defer l.Close()
-	waitForFailure(t, l, audit.ErrDamaged)
-	if err := l.Healthy(); !errors.Is(err, audit.ErrDamaged) || !strings.Contains(err.Error(), filepath.Base(segments[0])) {
-		t.Errorf("Healthy returns %v, want an error that names the segment", err)
-	}
-	if _, err := l.Append(t.Context(), testRecord(0)); !errors.Is(err, audit.ErrUnavailable) {
-		t.Errorf("Append returns %v, want %v", err, audit.ErrUnavailable)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		dir := keystoretest.TempDir(t)
+		cfg := testConfig(dir)
+		cfg.SegmentBytes, cfg.VerifySegments = 1, 1
+		l := open(t, cfg)
+		fillConcurrently(t, l, 1000)
+		closeLog(t, l)
+		segments, _ := filepath.Glob(filepath.Join(dir, "*.seg"))
+		flipBit(t, segments[0], 1000)
+		l = open(t, cfg)
+		defer l.Close()
+		waitForFailure(t, l, audit.ErrDamaged)
+		if err := l.Healthy(); !errors.Is(err, audit.ErrDamaged) || !strings.Contains(err.Error(), filepath.Base(segments[0])) {
+			t.Errorf("Healthy returns %v, want an error that names the segment", err)
+		}
+		if _, err := l.Append(t.Context(), testRecord(0)); !errors.Is(err, audit.ErrUnavailable) {
+			t.Errorf("Append returns %v, want %v", err, audit.ErrUnavailable)
+		}
+	})
 }
 
 // waitForFailure waits until the log fails by itself.
@@ -225,31 +229,33 @@ func waitForFailure(t testing.TB, l *audit.Log, want error) {
 
 // TestReplacedOldSegmentIsDetectedInBackground replaces an old segment with a valid one from another copy of the log.
 func TestReplacedOldSegmentIsDetectedInBackground(t *testing.T) {
-	dir, other := keystoretest.TempDir(t), keystoretest.TempDir(t)
-	closeLog(t, open(t, testConfig(dir)))
-	copyDir(t, dir, other) // so that both logs have the same ID
-	for i, where := range []string{dir, other} {
-		cfg := testConfig(where)
-		cfg.SegmentBytes = 1
-		l := open(t, cfg)
-		for range 500 {
-			_, err := l.Append(t.Context(), testRecord(i))
-			must(t, err)
+	memnet.Test(t, func(t *testing.T) {
+		dir, other := keystoretest.TempDir(t), keystoretest.TempDir(t)
+		closeLog(t, open(t, testConfig(dir)))
+		copyDir(t, dir, other) // so that both logs have the same ID
+		for i, where := range []string{dir, other} {
+			cfg := testConfig(where)
+			cfg.SegmentBytes = 1
+			l := open(t, cfg)
+			for range 500 {
+				_, err := l.Append(t.Context(), testRecord(i))
+				must(t, err)
+			}
+			closeLog(t, l)
 		}
-		closeLog(t, l)
-	}
-	segments, _ := filepath.Glob(filepath.Join(other, "*.seg"))
-	if len(segments) < 2 {
-		t.Fatalf("the log has %d segments, want several", len(segments))
-	}
-	content, err := os.ReadFile(segments[0])
-	must(t, err)
-	must(t, os.WriteFile(filepath.Join(dir, filepath.Base(segments[0])), content, 0o600))
-	cfg := testConfig(dir)
-	cfg.VerifySegments = 1
-	l := open(t, cfg)
-	defer l.Close()
-	waitForFailure(t, l, audit.ErrDamaged)
+		segments, _ := filepath.Glob(filepath.Join(other, "*.seg"))
+		if len(segments) < 2 {
+			t.Fatalf("the log has %d segments, want several", len(segments))
+		}
+		content, err := os.ReadFile(segments[0])
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(dir, filepath.Base(segments[0])), content, 0o600))
+		cfg := testConfig(dir)
+		cfg.VerifySegments = 1
+		l := open(t, cfg)
+		defer l.Close()
+		waitForFailure(t, l, audit.ErrDamaged)
+	})
 }
 
 func TestTailWaitsForNewRecords(t *testing.T) {
@@ -308,13 +314,15 @@ func TestCheckpointIsSignedEverySecondIfLogHasGrown(t *testing.T) {
 }
 
 func TestRelaxedModeWritesAllRecords(t *testing.T) {
-	dir := keystoretest.TempDir(t)
-	cfg := testConfig(dir)
-	cfg.Mode = audit.Relaxed
-	l := open(t, cfg)
-	fill(t, l, 500)
-	closeLog(t, l)
-	verifyDir(t, dir, 500)
+	memnet.Test(t, func(t *testing.T) {
+		dir := keystoretest.TempDir(t)
+		cfg := testConfig(dir)
+		cfg.Mode = audit.Relaxed
+		l := open(t, cfg)
+		fill(t, l, 500)
+		closeLog(t, l)
+		verifyDir(t, dir, 500)
+	})
 }
 
 func TestInvalidRecordsAreRefused(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/audit"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
@@ -173,31 +174,33 @@ func TestRefusalsAreNotWrittenToAlmostFullDisk(t *testing.T) {
 // TestRefuseDoesNotWaitForDisk checks that Refuse returns while a disk sync hangs, and that it returns an error after the log
 // has failed.
 func TestRefuseDoesNotWaitForDisk(t *testing.T) {
-	cfg := testConfig(keystoretest.TempDir(t))
-	syncing, proceed := make(chan struct{}), make(chan error)
-	cfg.SetProbe(func(step string) error {
-		if step != "sync segment" {
-			return nil
+	memnet.Test(t, func(t *testing.T) {
+		cfg := testConfig(keystoretest.TempDir(t))
+		syncing, proceed := make(chan struct{}), make(chan error)
+		cfg.SetProbe(func(step string) error {
+			if step != "sync segment" {
+				return nil
+			}
+			syncing <- struct{}{}
+			return <-proceed
+		})
+		l := open(t, cfg)
+		appended := make(chan error, 1)
+		go func() {
+			_, err := l.Append(t.Context(), testRecord(0))
+			appended <- err
+		}()
+		<-syncing
+		refuse(t, l, refusal("10.0.0.7", "unauthenticated"))
+		proceed <- os.ErrInvalid
+		if err := <-appended; !errors.Is(err, audit.ErrUnavailable) {
+			t.Errorf("Append returns %v, want %v", err, audit.ErrUnavailable)
 		}
-		syncing <- struct{}{}
-		return <-proceed
+		if err := l.CountRefusal(refusal("10.0.0.7", "unauthenticated")); !errors.Is(err, audit.ErrUnavailable) {
+			t.Errorf("Refuse after the failure: got %v, want %v", err, audit.ErrUnavailable)
+		}
+		l.Close()
 	})
-	l := open(t, cfg)
-	appended := make(chan error, 1)
-	go func() {
-		_, err := l.Append(t.Context(), testRecord(0))
-		appended <- err
-	}()
-	<-syncing
-	refuse(t, l, refusal("10.0.0.7", "unauthenticated"))
-	proceed <- os.ErrInvalid
-	if err := <-appended; !errors.Is(err, audit.ErrUnavailable) {
-		t.Errorf("Append returns %v, want %v", err, audit.ErrUnavailable)
-	}
-	if err := l.CountRefusal(refusal("10.0.0.7", "unauthenticated")); !errors.Is(err, audit.ErrUnavailable) {
-		t.Errorf("Refuse after the failure: got %v, want %v", err, audit.ErrUnavailable)
-	}
-	l.Close()
 }
 
 func TestSharedRecordSurvivesAClockThatIsSetBack(t *testing.T) {

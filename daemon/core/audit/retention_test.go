@@ -16,6 +16,8 @@ import (
 	"warder/api/verify"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/config"
+	"warder/internal/testkit/memnet"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
@@ -43,7 +45,6 @@ func newRetained(t *testing.T) *retained {
 	r.cfg.Inputs[verify.NoteRetention], r.cfg.Inputs[verify.NoteArchived] = verify.Text, verify.Flag
 	r.Retainer = &audit.Retainer{Anchors: audit.NewAnchorStore(db), Archive: r, Needed: func() uint64 { return r.shipped }, Logger: slog.New(slog.DiscardHandler)}
 	r.Log = open(t, r.cfg)
-	t.Cleanup(func() { _ = r.Log.Close() }) // a test may have closed it
 	return r
 }
 
@@ -121,28 +122,31 @@ func folderSize(t *testing.T, dir string) (size int64) {
 
 func TestYearOfPolling(t *testing.T) {
 	const pollsPerWeek, week = 2016, 7 * day // one in five minutes
+	weeks := seedtest.Size[uint64](14, 52)
 	for name, rule := range map[string]config.Retention{"age": {MaxAge: 28 * day}, "size": {MaxBytes: 3 << 20}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := newRetained(t)
-			for i := range 52 {
-				r.poll(pollsPerWeek, week)
-				must(t, r.Apply(t.Context(), rule))
-				if size := folderSize(t, r.cfg.Dir); size > 3<<20*5/4+1<<20 { // the last segment ends with up to 1 MiB of zeros
-					t.Fatalf("after %d weeks, the log has %d bytes", i+1, size)
+			memnet.Test(t, func(t *testing.T) {
+				r := newRetained(t)
+				for i := range weeks {
+					r.poll(pollsPerWeek, week)
+					must(t, r.Apply(t.Context(), rule))
+					if size := folderSize(t, r.cfg.Dir); size > 3<<20*5/4+1<<20 { // the last segment ends with up to 1 MiB of zeros
+						t.Fatalf("after %d weeks, the log has %d bytes", i+1, size)
+					}
 				}
-			}
-			start := r.Log.Start()
-			if kept := r.cfg.Clock().Sub(start.Until); kept < 28*day || uint64(len(r.copies)) < start.Index || start.Index < 40*pollsPerWeek {
-				t.Errorf("the log keeps %s from entry %d on, and the archive has %d entries", kept, start.Index, len(r.copies))
-			}
-			must(t, r.verify(r.Log, r.evidence(r.Log)))
-			closeLog(t, r.Log)
-			hashes, err := filepath.Glob(filepath.Join(r.cfg.Dir, "hashes*"))
-			must(t, errors.Join(err, os.Remove(hashes[0]))) // they can be rebuilt
-			r.Log = open(t, r.cfg)
-			r.poll(10, day)
-			must(t, r.verify(r.Log, r.evidence(r.Log)))
+				start := r.Log.Start()
+				if kept := r.cfg.Clock().Sub(start.Until); kept < 28*day || uint64(len(r.copies)) < start.Index || start.Index < (weeks-12)*pollsPerWeek {
+					t.Errorf("the log keeps %s from entry %d on, and the archive has %d entries", kept, start.Index, len(r.copies))
+				}
+				must(t, r.verify(r.Log, r.evidence(r.Log)))
+				closeLog(t, r.Log)
+				hashes, err := filepath.Glob(filepath.Join(r.cfg.Dir, "hashes*"))
+				must(t, errors.Join(err, os.Remove(hashes[0]))) // they can be rebuilt
+				r.Log = open(t, r.cfg)
+				r.poll(10, day)
+				must(t, r.verify(r.Log, r.evidence(r.Log)))
+			})
 		})
 	}
 }
@@ -174,53 +178,57 @@ func TestWhatRetentionKeeps(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := newRetained(t)
-			must(t, r.Apply(t.Context(), bySize)) // makes the segments small
-			for range 10 {
-				r.poll(500, day)
-			}
-			c.prepare(r)
-			if err := r.Apply(t.Context(), c.rule); !errors.Is(err, r.archiveError) || r.Log.Start().Index > 0 != c.deletes {
-				t.Errorf("the log begins with entry %d: %v", r.Log.Start().Index, err)
-			}
+			memnet.Test(t, func(t *testing.T) {
+				r := newRetained(t)
+				must(t, r.Apply(t.Context(), bySize)) // makes the segments small
+				for range 10 {
+					r.poll(500, day)
+				}
+				c.prepare(r)
+				if err := r.Apply(t.Context(), c.rule); !errors.Is(err, r.archiveError) || r.Log.Start().Index > 0 != c.deletes {
+					t.Errorf("the log begins with entry %d: %v", r.Log.Start().Index, err)
+				}
+			})
 		})
 	}
 }
 
 func TestDeletionCannotHideALoss(t *testing.T) {
 	t.Parallel()
-	r := newRetained(t)
-	for range 3 {
-		r.poll(100, 2*day)
-		must(t, r.Apply(t.Context(), config.Retention{MaxAge: day}))
-	}
-	if _, err := r.Log.Entries(0, 1); !errors.Is(err, audit.ErrDeleted) || r.Log.Healthy() != nil {
-		t.Errorf("reading a deleted entry: %v", err)
-	}
-	for want, change := range map[error]func(*verify.Evidence){
-		nil:                 func(*verify.Evidence) {},
-		verify.ErrBeginning: func(e *verify.Evidence) { e.Deleted-- },
-		verify.ErrRewritten: func(e *verify.Evidence) { e.StartHashes[0][0]++ },
-		verify.ErrChanged:   func(e *verify.Evidence) { e.Anchors = e.Anchors[:1] },
-		verify.ErrLost: func(e *verify.Evidence) {
-			e.Anchors = append(e.Anchors, verify.Anchor{Origin: verify.Origin{Node: "n1"}, Size: 1})
-		},
-	} {
-		e := r.evidence(r.Log)
-		if change(&e); !errors.Is(r.verify(r.Log, e), want) {
-			t.Errorf("got %v, want %v", r.verify(r.Log, e), want)
+	memnet.Test(t, func(t *testing.T) {
+		r := newRetained(t)
+		for range 3 {
+			r.poll(100, 2*day)
+			must(t, r.Apply(t.Context(), config.Retention{MaxAge: day}))
 		}
-	}
-	closeLog(t, r.Log)
-	segments, err := filepath.Glob(filepath.Join(r.cfg.Dir, "*.seg"))
-	must(t, err)
-	for _, file := range []string{segments[0], filepath.Join(r.cfg.Dir, "start")} {
-		must(t, os.Rename(file, file+".away"))
-		if _, err := audit.Open(r.cfg); !errors.Is(err, audit.ErrDamaged) {
-			t.Errorf("without %s: %v", file, err)
+		if _, err := r.Log.Entries(0, 1); !errors.Is(err, audit.ErrDeleted) || r.Log.Healthy() != nil {
+			t.Errorf("reading a deleted entry: %v", err)
 		}
-		must(t, os.Rename(file+".away", file))
-	}
+		for want, change := range map[error]func(*verify.Evidence){
+			nil:                 func(*verify.Evidence) {},
+			verify.ErrBeginning: func(e *verify.Evidence) { e.Deleted-- },
+			verify.ErrRewritten: func(e *verify.Evidence) { e.StartHashes[0][0]++ },
+			verify.ErrChanged:   func(e *verify.Evidence) { e.Anchors = e.Anchors[:1] },
+			verify.ErrLost: func(e *verify.Evidence) {
+				e.Anchors = append(e.Anchors, verify.Anchor{Origin: verify.Origin{Node: "n1"}, Size: 1})
+			},
+		} {
+			e := r.evidence(r.Log)
+			if change(&e); !errors.Is(r.verify(r.Log, e), want) {
+				t.Errorf("got %v, want %v", r.verify(r.Log, e), want)
+			}
+		}
+		closeLog(t, r.Log)
+		segments, err := filepath.Glob(filepath.Join(r.cfg.Dir, "*.seg"))
+		must(t, err)
+		for _, file := range []string{segments[0], filepath.Join(r.cfg.Dir, "start")} {
+			must(t, os.Rename(file, file+".away"))
+			if _, err := audit.Open(r.cfg); !errors.Is(err, audit.ErrDamaged) {
+				t.Errorf("without %s: %v", file, err)
+			}
+			must(t, os.Rename(file+".away", file))
+		}
+	})
 }
 
 func TestCrashDuringDeletion(t *testing.T) {

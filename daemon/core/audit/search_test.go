@@ -10,6 +10,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/audit"
+	"warder/internal/testkit/memnet"
 	"warder/keystore/keystoretest"
 )
 
@@ -78,45 +79,49 @@ func TestSearchReturnsMatchingRecords(t *testing.T) {
 
 // TestSearchSkipsSegmentsOfOtherTimes removes the files of old segments. A search for later records must work without them.
 func TestSearchSkipsSegmentsOfOtherTimes(t *testing.T) {
-	dir := keystoretest.TempDir(t)
-	cfg := testConfig(dir)
-	cfg.SegmentBytes = 1 // raised to the minimum of 64 KiB
-	l := open(t, cfg)
-	fillConcurrently(t, l, 1000)
-	late := testRecord(0)
-	late.Time = late.Time.Add(time.Hour)
-	if _, err := l.Append(t.Context(), late); err != nil {
-		t.Fatal(err)
-	}
-	segments, err := filepath.Glob(filepath.Join(dir, "*.seg"))
-	if err != nil || len(segments) < 3 {
-		t.Fatalf("the log has %d segments, want several; %v", len(segments), err)
-	}
-	if err := os.Remove(segments[0]); err != nil {
-		t.Fatal(err)
-	}
-	if got, _ := searchAll(t, l, audit.Query{Since: late.Time}, 0); !slices.Equal(got, []uint64{1000}) {
-		t.Errorf("a search for the last record returns %v", got)
-	}
-	if _, err := l.Search(t.Context(), audit.Query{}, 0, 0); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a search that needs the removed segment returns %v, want %v", err, os.ErrNotExist)
-	}
-	closeLog(t, l)
+	memnet.Test(t, func(t *testing.T) {
+		dir := keystoretest.TempDir(t)
+		cfg := testConfig(dir)
+		cfg.SegmentBytes = 1 // raised to the minimum of 64 KiB
+		l := open(t, cfg)
+		fillConcurrently(t, l, 1000)
+		late := testRecord(0)
+		late.Time = late.Time.Add(time.Hour)
+		if _, err := l.Append(t.Context(), late); err != nil {
+			t.Fatal(err)
+		}
+		segments, err := filepath.Glob(filepath.Join(dir, "*.seg"))
+		if err != nil || len(segments) < 3 {
+			t.Fatalf("the log has %d segments, want several; %v", len(segments), err)
+		}
+		if err := os.Remove(segments[0]); err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := searchAll(t, l, audit.Query{Since: late.Time}, 0); !slices.Equal(got, []uint64{1000}) {
+			t.Errorf("a search for the last record returns %v", got)
+		}
+		if _, err := l.Search(t.Context(), audit.Query{}, 0, 0); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("a search that needs the removed segment returns %v, want %v", err, os.ErrNotExist)
+		}
+		closeLog(t, l)
+	})
 }
 
 // TestSearchReadsOnlyAPartAtOnce searches for a record that does not exist. Each page must read only a part of the log.
 func TestSearchReadsOnlyAPartAtOnce(t *testing.T) {
-	cfg := testConfig(keystoretest.TempDir(t))
-	cfg.Mode = audit.Relaxed
-	l := open(t, cfg)
-	fill(t, l, 60_000)
-	closeLog(t, l) // so that every record is on disk
-	l = open(t, cfg)
-	defer closeLog(t, l)
-	if got, pages := searchAll(t, l, audit.Query{RequestID: "none"}, 0); len(got) > 0 || pages < 2 {
-		t.Errorf("found %d records on %d pages, want none on several", len(got), pages)
-	}
-	if page, err := l.Search(t.Context(), audit.Query{}, 0, 1<<20); err != nil || len(page.Entries) > audit.MaxFound || !page.More {
-		t.Errorf("one page has %d records, more: %v; %v", len(page.Entries), page.More, err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		cfg := testConfig(keystoretest.TempDir(t))
+		cfg.Mode = audit.Relaxed
+		l := open(t, cfg)
+		fill(t, l, 60_000)
+		closeLog(t, l) // so that every record is on disk
+		l = open(t, cfg)
+		defer closeLog(t, l)
+		if got, pages := searchAll(t, l, audit.Query{RequestID: "none"}, 0); len(got) > 0 || pages < 2 {
+			t.Errorf("found %d records on %d pages, want none on several", len(got), pages)
+		}
+		if page, err := l.Search(t.Context(), audit.Query{}, 0, 1<<20); err != nil || len(page.Entries) > audit.MaxFound || !page.More {
+			t.Errorf("one page has %d records, more: %v; %v", len(page.Entries), page.More, err)
+		}
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"warder/daemon/core/audit"
+	"warder/internal/testkit/memnet"
 	"warder/keystore/keystoretest"
 )
 
@@ -51,39 +52,41 @@ func breakSync(dir, suffix string) error {
 // TestEveryFailedSyncIsReported makes each sync fail in the kernel, one at a time, while all writes succeed. The caller that relies on
 // the sync must get an error.
 func TestEveryFailedSyncIsReported(t *testing.T) {
-	appendOne := func(l *audit.Log) error {
-		_, err := l.Append(t.Context(), testRecord(0))
-		return err
-	}
-	sign := func(l *audit.Log) error {
-		if err := appendOne(l); err != nil {
+	memnet.Test(t, func(t *testing.T) {
+		appendOne := func(l *audit.Log) error {
+			_, err := l.Append(t.Context(), testRecord(0))
 			return err
 		}
-		_, err := l.SignNow() // updates the mark before it signs
-		return err
-	}
-	for step, test := range map[string]struct {
-		file string
-		call func(*audit.Log) error
-	}{
-		"sync segment": {".seg", appendOne}, "sync allocated": {".seg", appendOne}, "sync header": {".seg", appendOne}, "sync hashes": {"hashes", appendOne}, "sync mark": {"mark", sign},
-	} {
-		dir := keystoretest.TempDir(t)
-		cfg := testConfig(dir)
-		cfg.CheckpointEvery, cfg.MarkEvery = time.Hour, time.Hour // so that only this goroutine causes disk operations
-		broken, breakErr := false, error(nil)
-		cfg.SetProbe(func(at string) error {
-			if at == step && !broken {
-				broken, breakErr = true, breakSync(dir, test.file)
+		sign := func(l *audit.Log) error {
+			if err := appendOne(l); err != nil {
+				return err
 			}
-			return nil
-		})
-		l := open(t, cfg)
-		if err := test.call(l); !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, unix.EINVAL) || !broken || breakErr != nil {
-			t.Errorf("%s: reached %v, %v; the caller got %v, want %v", step, broken, breakErr, err, audit.ErrUnavailable)
+			_, err := l.SignNow() // updates the mark before it signs
+			return err
 		}
-		if err := l.Close(); !errors.Is(err, audit.ErrUnavailable) {
-			t.Errorf("%s: Close returns %v, want %v", step, err, audit.ErrUnavailable)
+		for step, test := range map[string]struct {
+			file string
+			call func(*audit.Log) error
+		}{
+			"sync segment": {".seg", appendOne}, "sync allocated": {".seg", appendOne}, "sync header": {".seg", appendOne}, "sync hashes": {"hashes", appendOne}, "sync mark": {"mark", sign},
+		} {
+			dir := keystoretest.TempDir(t)
+			cfg := testConfig(dir)
+			cfg.CheckpointEvery, cfg.MarkEvery = time.Hour, time.Hour // so that only this goroutine causes disk operations
+			broken, breakErr := false, error(nil)
+			cfg.SetProbe(func(at string) error {
+				if at == step && !broken {
+					broken, breakErr = true, breakSync(dir, test.file)
+				}
+				return nil
+			})
+			l := open(t, cfg)
+			if err := test.call(l); !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, unix.EINVAL) || !broken || breakErr != nil {
+				t.Errorf("%s: reached %v, %v; the caller got %v, want %v", step, broken, breakErr, err, audit.ErrUnavailable)
+			}
+			if err := l.Close(); !errors.Is(err, audit.ErrUnavailable) {
+				t.Errorf("%s: Close returns %v, want %v", step, err, audit.ErrUnavailable)
+			}
 		}
-	}
+	})
 }

@@ -15,16 +15,16 @@ import (
 	"time"
 
 	"warder/daemon/core/listener"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 // TestSlowClients checks that the server closes connections on which nothing arrives: from the start, within the headers, within the body,
 // and after a request.
 func TestSlowClients(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		const timeout = 2 * time.Second
 		handled := make(chan error, 1)
-		r := serveInMemory(t, listener.Config{
+		r := serve(t, listener.Config{
 			Limits: listener.Limits{HeaderTimeout: timeout, RequestTimeout: timeout, IdleTimeout: timeout},
 			Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 				_, err := io.ReadAll(r.Body)
@@ -70,15 +70,15 @@ func wantClosed(t *testing.T, name string, conn net.Conn) {
 
 // TestSlowHandlerLosesItsContext checks that a request's context ends at its timeout.
 func TestSlowHandlerLosesItsContext(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
-		r := serveInMemory(t, listener.Config{
+	memnet.Test(t, func(t *testing.T) {
+		r := serve(t, listener.Config{
 			Limits: listener.Limits{RequestTimeout: 50 * time.Millisecond},
 			Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				<-r.Context().Done()
 				fmt.Fprint(w, context.Cause(r.Context()))
 			}),
 		})
-		if _, body := fetch(t, r.client(t, false), "GET", "https://"+r.address, nil); body != context.DeadlineExceeded.Error() {
+		if _, body := fetch(t, client(t, clientConfig(), false), "GET", "https://"+r.address, nil); body != context.DeadlineExceeded.Error() {
 			t.Errorf("answer %q", body)
 		}
 	})
@@ -86,9 +86,9 @@ func TestSlowHandlerLosesItsContext(t *testing.T) {
 
 // TestStreamOutlivesTheRequestTimeout opens streams with and without a request body.
 func TestStreamOutlivesTheRequestTimeout(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		const timeout = 50 * time.Millisecond
-		r := serveInMemory(t, listener.Config{
+		r := serve(t, listener.Config{
 			Limits: listener.Limits{RequestTimeout: timeout},
 			Stream: func(*http.Request) bool { return true },
 			Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -102,7 +102,7 @@ func TestStreamOutlivesTheRequestTimeout(t *testing.T) {
 		})
 		for _, http2 := range []bool{false, true} {
 			for _, body := range []string{"", "x"} {
-				if _, text := fetch(t, r.client(t, http2), "POST", "https://"+r.address, strings.NewReader(body)); text != "still here" {
+				if _, text := fetch(t, client(t, clientConfig(), http2), "POST", "https://"+r.address, strings.NewReader(body)); text != "still here" {
 					t.Errorf("http2 %v, body %q: %q", http2, body, text)
 				}
 			}
@@ -114,9 +114,9 @@ func TestStreamOutlivesTheRequestTimeout(t *testing.T) {
 func TestAStreamEndsIfItsClientDoesNotRead(t *testing.T) {
 	for _, http2 := range []bool{false, true} {
 		t.Run(fmt.Sprintf("http2 %v", http2), func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
 				ended := make(chan struct{})
-				r := serveInMemory(t, listener.Config{
+				r := serve(t, listener.Config{
 					Limits: listener.Limits{RequestTimeout: 200 * time.Millisecond},
 					Stream: func(*http.Request) bool { return true },
 					Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -129,7 +129,7 @@ func TestAStreamEndsIfItsClientDoesNotRead(t *testing.T) {
 						}
 					}),
 				})
-				resp, err := r.client(t, http2).Get("https://" + r.address)
+				resp, err := client(t, clientConfig(), http2).Get("https://" + r.address)
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -29,6 +30,7 @@ func TestOnlyTheOwnerCanUseTheSocket(t *testing.T) {
 	cfg := listener.Config{Addresses: []string{}, Socket: path, SocketHandler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, r.URL.Path)
 	})}
+	cfg.Limits = listener.Limits{HeaderTimeout: time.Hour, RequestTimeout: time.Hour} // only a real socket has a user, so time is real too
 	r := serve(t, cfg)
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("socket: %v, %v", info.Mode(), err)

@@ -2,23 +2,20 @@ package listener_test
 
 import (
 	"errors"
-	"net"
 	"net/http"
 	"syscall"
 	"testing"
 	"time"
 
 	"warder/daemon/core/listener"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 func TestOpenWaitsBrieflyForItsPort(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
-		earlier, err := net.Listen("tcp", "127.0.0.77:0") // no other test uses this address
-		if err != nil {
-			t.Fatal(err)
-		}
+	memnet.Test(t, func(t *testing.T) {
+		earlier := memnet.Listen(t)
 		cfg := listener.Config{MetricsAddress: earlier.Addr().String(), MetricsHandler: http.NotFoundHandler(), Ready: func() error { return nil }}
+		cfg.Network = memnet.Of(t)
 		if _, err := listener.Open(cfg); !errors.Is(err, syscall.EADDRINUSE) {
 			t.Errorf("a port that stays in use: got %v", err)
 		}

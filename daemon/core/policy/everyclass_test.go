@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"warder/daemon/core/policy"
+	"warder/internal/testkit/seedtest"
 )
 
 func allClasses() []string {
@@ -96,7 +97,7 @@ func TestEveryClassMeansEveryRequest(t *testing.T) {
 		return pick(rng, "("+l+" && "+r+")", "("+l+" || "+r+")", "!("+l+")", "(if "+l+" then "+r+" else "+term(depth-1)+")")
 	}
 	every := 0
-	for range 1500 {
+	for range seedtest.Size(300, 1500) {
 		var text strings.Builder
 		for range 1 + rng.IntN(3) {
 			fmt.Fprintf(&text, "%s (principal, action, resource is Credential) %s { %s };\n", pick(rng, "permit", "permit", "forbid"), pick(rng, "when", "unless"), term(2))
@@ -123,7 +124,7 @@ func TestEveryClassMeansEveryRequest(t *testing.T) {
 			}
 		}
 	}
-	if every < 50 {
+	if every < seedtest.Size(10, 50) {
 		t.Errorf("only %d of the random sets permit every class, so the test proves little", every)
 	}
 }

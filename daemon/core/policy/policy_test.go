@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/internal/testkit/seedtest"
 )
 
 func name(t testing.TB, s string) identity.Name {
@@ -317,7 +318,7 @@ func allows(t *testing.T, set *policy.Set, r policy.Request) bool {
 func TestIndexDoesNotChangeDecisions(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	allowed, asked := 0, 0
-	for range 25 {
+	for range seedtest.Size(8, 25) {
 		set := compile(t, randomDocs(t, rng)...)
 		for range 200 {
 			asked++
@@ -335,7 +336,7 @@ func TestIndexDoesNotChangeDecisions(t *testing.T) {
 func TestForbidNeverPermitsMore(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	denied := 0
-	for range 15 {
+	for range seedtest.Size(5, 15) {
 		docs := randomDocs(t, rng)
 		before := compile(t, docs...)
 		after := compile(t, append(docs, doc(t, pick(rng, "a", "b", "system")+"/more", pick(rng,

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
+	"warder/internal/testkit/memnet"
 )
 
 // keepingRecorder keeps the slices that were written to it, so that a test sees whether they were wiped.
@@ -30,33 +31,35 @@ func (k *keepingRecorder) Write(b []byte) (int, error) {
 
 // TestRequestsAndResponsesAreWiped reveals a secret by a direct handler, and looks at the memory of the request and the response.
 func TestRequestsAndResponsesAreWiped(t *testing.T) {
-	s := newServer(t)
-	s.PutPolicy(t, "default", rpctest.PermitAll)
-	operator := accesstest.CallerNamed(identity.Operator, "default", "op")
-	if response := s.Post(operator, "CredentialService/PutCredential", `{"namespace":"default","name":"one","profile":"static","fields":[{"name":"password","value":"eA=="}]}`); response.Code != http.StatusOK {
-		t.Fatalf("%d %s", response.Code, response.Body)
-	}
-	const request = `{"namespace":"default","name":"one"}`
-	sent := httptest.NewRequest(http.MethodPost, "/warder.v1.CredentialService/RevealCredential", strings.NewReader(request))
-	sent.Header.Set("Content-Type", "application/json")
-	response := &keepingRecorder{ResponseRecorder: httptest.NewRecorder()}
-	s.ServeAs(operator).ServeHTTP(response, sent)
-	if response.Code != http.StatusOK || len(response.written) == 0 {
-		t.Fatalf("%d %s", response.Code, response.Body)
-	}
-	for _, written := range response.written {
-		if len(bytes.Trim(written, "\x00")) > 0 {
-			t.Errorf("the response is still in memory: %q", written)
+	memnet.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		s.PutPolicy(t, "default", rpctest.PermitAll)
+		operator := accesstest.CallerNamed(identity.Operator, "default", "op")
+		if response := s.Post(operator, "CredentialService/PutCredential", `{"namespace":"default","name":"one","profile":"static","fields":[{"name":"password","value":"eA=="}]}`); response.Code != http.StatusOK {
+			t.Fatalf("%d %s", response.Code, response.Body)
 		}
-	}
-	body := []byte(request)
-	reveal := rpc.NewFastPath("RevealCredential", func(context.Context, *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
-		return &warderv1.RevealCredentialResponse{}, nil
+		const request = `{"namespace":"default","name":"one"}`
+		sent := httptest.NewRequest(http.MethodPost, "/warder.v1.CredentialService/RevealCredential", strings.NewReader(request))
+		sent.Header.Set("Content-Type", "application/json")
+		response := &keepingRecorder{ResponseRecorder: httptest.NewRecorder()}
+		s.ServeAs(operator).ServeHTTP(response, sent)
+		if response.Code != http.StatusOK || len(response.written) == 0 {
+			t.Fatalf("%d %s", response.Code, response.Body)
+		}
+		for _, written := range response.written {
+			if len(bytes.Trim(written, "\x00")) > 0 {
+				t.Errorf("the response is still in memory: %q", written)
+			}
+		}
+		body := []byte(request)
+		reveal := rpc.NewFastPath("RevealCredential", func(context.Context, *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
+			return &warderv1.RevealCredentialResponse{}, nil
+		})
+		err := s.RPC.ServeFastPath(t.Context(), reveal, "/warder.v1.CredentialService/RevealCredential", operator, body)
+		if err != nil || len(bytes.Trim(body, "\x00")) > 0 {
+			t.Errorf("the request is still in memory: %q, %v", body, err)
+		}
 	})
-	err := s.RPC.ServeFastPath(t.Context(), reveal, "/warder.v1.CredentialService/RevealCredential", operator, body)
-	if err != nil || len(bytes.Trim(body, "\x00")) > 0 {
-		t.Errorf("the request is still in memory: %q, %v", body, err)
-	}
 }
 
 // slotRecorder notes how many requests occupy a concurrency slot while the response is sent.
@@ -76,42 +79,46 @@ func (r *slotRecorder) Write(b []byte) (int, error) {
 // TestASlowReaderOccupiesNoSlot checks that a request has freed its slot before its response is sent, because a caller can take long to
 // read it.
 func TestASlowReaderOccupiesNoSlot(t *testing.T) {
-	s := newServer(t)
-	s.PutPolicy(t, "default", rpctest.PermitAll)
-	operator := accesstest.CallerNamed(identity.Operator, "default", "op")
-	for method, body := range map[string]string{ // with a direct handler, and with Connect's
-		"CredentialService/PutCredential": `{"namespace":"default","name":"one","profile":"static","fields":[{"name":"password","value":"eA=="}]}`,
-		"PolicyService/GetPolicySchema":   `{}`,
-	} {
-		request := httptest.NewRequest(http.MethodPost, "/warder.v1."+method, strings.NewReader(body))
-		request.Header.Set("Content-Type", "application/json")
-		response := &slotRecorder{ResponseRecorder: httptest.NewRecorder(), lanes: s.Lanes}
-		s.ServeAs(operator).ServeHTTP(response, request)
-		if response.Code != http.StatusOK || response.used != 0 {
-			t.Errorf("%s: status %d; %d slots were in use", method, response.Code, response.used)
+	memnet.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		s.PutPolicy(t, "default", rpctest.PermitAll)
+		operator := accesstest.CallerNamed(identity.Operator, "default", "op")
+		for method, body := range map[string]string{ // with a direct handler, and with Connect's
+			"CredentialService/PutCredential": `{"namespace":"default","name":"one","profile":"static","fields":[{"name":"password","value":"eA=="}]}`,
+			"PolicyService/GetPolicySchema":   `{}`,
+		} {
+			request := httptest.NewRequest(http.MethodPost, "/warder.v1."+method, strings.NewReader(body))
+			request.Header.Set("Content-Type", "application/json")
+			response := &slotRecorder{ResponseRecorder: httptest.NewRecorder(), lanes: s.Lanes}
+			s.ServeAs(operator).ServeHTTP(response, request)
+			if response.Code != http.StatusOK || response.used != 0 {
+				t.Errorf("%s: status %d; %d slots were in use", method, response.Code, response.used)
+			}
 		}
-	}
+	})
 }
 
 // TestNothingIsSentWithoutARecord closes the audit log. The handler of a permitted request must not run, and every request must get
 // the same refusal and be counted once.
 func TestNothingIsSentWithoutARecord(t *testing.T) {
-	s := newServer(t)
-	s.PutPolicy(t, "default", rpctest.PermitAll)
-	operator := accesstest.CallerNamed(identity.Operator, "default", "op")
-	if err := s.Audit.Close(); err != nil {
-		t.Fatal(err)
-	}
-	const put = `{"namespace":"default","name":"one","profile":"static","fields":[{"name":"password","value":"eA=="}]}`
-	for method, body := range map[string]string{"CredentialService/PutCredential": put, "KeyService/GetKey": `{"`, "KeyService/Nothing": `{}`} {
-		s.Observed = nil
-		response := s.Post(operator, method, body)
-		if response.Code != http.StatusServiceUnavailable || !slices.Equal(s.Observed, []string{"audit_unavailable"}) || strings.Contains(response.Body.String(), "404") {
-			t.Errorf("%s: %d %s, counted as %v", method, response.Code, response.Body, s.Observed)
+	memnet.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		s.PutPolicy(t, "default", rpctest.PermitAll)
+		operator := accesstest.CallerNamed(identity.Operator, "default", "op")
+		if err := s.Audit.Close(); err != nil {
+			t.Fatal(err)
 		}
-	}
-	stored, err := s.Credentials.List(t.Context(), identity.MustName("default"))
-	if err != nil || len(stored) > 0 {
-		t.Errorf("a request without a record has stored %v, %v", stored, err)
-	}
+		const put = `{"namespace":"default","name":"one","profile":"static","fields":[{"name":"password","value":"eA=="}]}`
+		for method, body := range map[string]string{"CredentialService/PutCredential": put, "KeyService/GetKey": `{"`, "KeyService/Nothing": `{}`} {
+			s.Observed = nil
+			response := s.Post(operator, method, body)
+			if response.Code != http.StatusServiceUnavailable || !slices.Equal(s.Observed, []string{"audit_unavailable"}) || strings.Contains(response.Body.String(), "404") {
+				t.Errorf("%s: %d %s, counted as %v", method, response.Code, response.Body, s.Observed)
+			}
+		}
+		stored, err := s.Credentials.List(t.Context(), identity.MustName("default"))
+		if err != nil || len(stored) > 0 {
+			t.Errorf("a request without a record has stored %v, %v", stored, err)
+		}
+	})
 }

@@ -92,48 +92,56 @@ func TestDrillProofWorksOnce(t *testing.T) {
 }
 
 func TestDrillMustOpenTheCurrentKeyring(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	key, setup := newRecoverySetup(t)
-	n1.setUpRecovery(t, setup)
-	_, old, err := n1.keeper.StartDrill(t.Context())
-	mustSucceed(t, err)
-	cluster.join(t, n1, "n2")
-	drill, challenge, err := n1.keeper.StartDrill(t.Context())
-	mustSucceed(t, err)
-	challenge.KeyringEntry = old.KeyringEntry
-	proof, err := key.Prove(challenge)
-	mustSucceed(t, err)
-	_, err = n1.keeper.FinishDrill(t.Context(), drill, proof)
-	wantError(t, "the secret of an older keyring", err, seal.ErrDrillFailed)
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		key, setup := newRecoverySetup(t)
+		n1.setUpRecovery(t, setup)
+		_, old, err := n1.keeper.StartDrill(t.Context())
+		mustSucceed(t, err)
+		cluster.join(t, n1, "n2")
+		drill, challenge, err := n1.keeper.StartDrill(t.Context())
+		mustSucceed(t, err)
+		challenge.KeyringEntry = old.KeyringEntry
+		proof, err := key.Prove(challenge)
+		mustSucceed(t, err)
+		_, err = n1.keeper.FinishDrill(t.Context(), drill, proof)
+		wantError(t, "the secret of an older keyring", err, seal.ErrDrillFailed)
+	})
 }
 
 func TestDrillDetectsAWrongBackupKey(t *testing.T) {
-	_, n1 := newTestCluster(t)
-	key, setup := newRecoverySetup(t)
-	setup.BackupKey[0] ^= 1
-	n1.setUpRecovery(t, setup)
-	wantError(t, "drill", n1.drill(t, key), seal.ErrDrillFailed)
+	virtualtime.Test(t, func(t *testing.T) {
+		_, n1 := newTestCluster(t)
+		key, setup := newRecoverySetup(t)
+		setup.BackupKey[0] ^= 1
+		n1.setUpRecovery(t, setup)
+		wantError(t, "drill", n1.drill(t, key), seal.ErrDrillFailed)
+	})
 }
 
 func TestDrillDetectsAWrongCustodyKey(t *testing.T) {
-	_, n1 := newTestCluster(t)
-	key, setup := newRecoverySetup(t)
-	n1.setUpRecovery(t, setup)
-	n1.moveCustodyTo(t, hsmtest.NewFake(t))
-	if err := n1.drill(t, key); err == nil || !strings.Contains(err.Error(), "custody key differs") {
-		t.Errorf("got %v; want an error about the custody key", err)
-	}
+	virtualtime.Test(t, func(t *testing.T) {
+		_, n1 := newTestCluster(t)
+		key, setup := newRecoverySetup(t)
+		n1.setUpRecovery(t, setup)
+		n1.moveCustodyTo(t, hsmtest.NewFake(t))
+		if err := n1.drill(t, key); err == nil || !strings.Contains(err.Error(), "custody key differs") {
+			t.Errorf("got %v; want an error about the custody key", err)
+		}
+	})
 }
 
 func TestDrillDoesNotDecryptTheTransportKeyForTheNode(t *testing.T) {
-	_, n1 := newTestCluster(t)
-	key, setup := newRecoverySetup(t)
-	n1.setUpRecovery(t, setup)
-	_, challenge, err := n1.keeper.StartDrill(t.Context())
-	mustSucceed(t, err)
-	challenge.KeyringEntry = challenge.EncryptedTransportKey
-	_, err = key.Prove(challenge)
-	wantError(t, "the transport key as keyring entry", err, recovery.ErrDecrypt)
+	virtualtime.Test(t, func(t *testing.T) {
+		_, n1 := newTestCluster(t)
+		key, setup := newRecoverySetup(t)
+		n1.setUpRecovery(t, setup)
+		_, challenge, err := n1.keeper.StartDrill(t.Context())
+		mustSucceed(t, err)
+		challenge.KeyringEntry = challenge.EncryptedTransportKey
+		_, err = key.Prove(challenge)
+		wantError(t, "the transport key as keyring entry", err, recovery.ErrDecrypt)
+	})
 }
 
 func TestDrillIsOverdueAfterAYear(t *testing.T) {

@@ -30,14 +30,16 @@ func checkNoSharedKeys(c *testMember, known *keyring.Keyring) error {
 }
 
 func TestEvictingAnUnknownNodeFails(t *testing.T) {
-	_, n1 := newTestCluster(t)
-	before := n1.keeper.Epoch()
-	if err := n1.keeper.Evict(t.Context(), "n9"); !errors.Is(err, seal.ErrNoMember) {
-		t.Errorf("evicting an unknown node: got %v; want %v", err, seal.ErrNoMember)
-	}
-	if n1.keeper.Epoch() != before {
-		t.Error("the keyring was sealed again")
-	}
+	virtualtime.Test(t, func(t *testing.T) {
+		_, n1 := newTestCluster(t)
+		before := n1.keeper.Epoch()
+		if err := n1.keeper.Evict(t.Context(), "n9"); !errors.Is(err, seal.ErrNoMember) {
+			t.Errorf("evicting an unknown node: got %v; want %v", err, seal.ErrNoMember)
+		}
+		if n1.keeper.Epoch() != before {
+			t.Error("the keyring was sealed again")
+		}
+	})
 }
 
 // TestEvictionDuringRotation evicts a member while a rotation is blocked in one of its phases. The evicted member has either done
@@ -214,25 +216,27 @@ func TestEvictedSince(t *testing.T) {
 }
 
 func TestRotationDoesNotWaitForEvictedNode(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	n2 := cluster.join(t, n1, "n2")
-	n2.stop()
-	if _, err := n1.keeper.StartRotation(t.Context(), seal.RotateData, ""); err != nil {
-		t.Fatal(err)
-	}
-	cluster.mu.Lock()
-	cluster.voters = []string{"n1"}
-	cluster.mu.Unlock()
-	if err := n1.keeper.Evict(t.Context(), "n2"); err != nil {
-		t.Fatal(err)
-	}
-	n1.waitRotationDone(t)
-	n2.start(t)
-	eventually(t, "the evicted node cannot open the keyring", func() error {
-		if err := n2.keeper.Unseal(t.Context()); !errors.Is(err, keyring.ErrNotRecipient) {
-			return fmt.Errorf("unseal: got %w, want %w", err, keyring.ErrNotRecipient)
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		n2 := cluster.join(t, n1, "n2")
+		n2.stop()
+		if _, err := n1.keeper.StartRotation(t.Context(), seal.RotateData, ""); err != nil {
+			t.Fatal(err)
 		}
-		return nil
+		cluster.mu.Lock()
+		cluster.voters = []string{"n1"}
+		cluster.mu.Unlock()
+		if err := n1.keeper.Evict(t.Context(), "n2"); err != nil {
+			t.Fatal(err)
+		}
+		n1.waitRotationDone(t)
+		n2.start(t)
+		eventually(t, "the evicted node cannot open the keyring", func() error {
+			if err := n2.keeper.Unseal(t.Context()); !errors.Is(err, keyring.ErrNotRecipient) {
+				return fmt.Errorf("unseal: got %w, want %w", err, keyring.ErrNotRecipient)
+			}
+			return nil
+		})
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/seal"
 	"warder/hsm"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
@@ -20,6 +21,7 @@ import (
 // TestConcurrentUnsealsLogInOnce lets operators unseal a node while its keeper is logging in. There must be one login, because each
 // login with a wrong PIN brings the HSM closer to locking it.
 func TestConcurrentUnsealsLogInOnce(t *testing.T) {
+	// Virtual time would stand still while the callers wait for a mutex.
 	cluster, n1 := newTestCluster(t)
 	n2 := cluster.join(t, n1, "n2")
 	n2.stop()
@@ -49,32 +51,35 @@ func TestConcurrentUnsealsLogInOnce(t *testing.T) {
 
 // TestSealWhileHSMCloses stops a node whose HSM takes long to close. Operators and requests must not wait for the HSM.
 func TestSealWhileHSMCloses(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	n2 := cluster.join(t, n1, "n2")
-	n2.stop()
-	n2.closing = newGate()
-	n2.start(t)
-	n2.waitUnsealed(t)
-	n2.stopRun()
-	<-n2.closing.reached
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		n2.keeper.Seal()
-		_, _ = n2.keeper.Token() // the result does not matter, only that it does not wait
-	}()
-	select {
-	case <-done:
-	case <-time.After(10 * time.Second):
-		t.Error("Seal and Token wait for the HSM")
-	}
-	close(n2.closing.open)
-	<-done
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		n2 := cluster.join(t, n1, "n2")
+		n2.stop()
+		n2.closing = newGate()
+		n2.start(t)
+		n2.waitUnsealed(t)
+		n2.stopRun()
+		<-n2.closing.reached
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			n2.keeper.Seal()
+			_, _ = n2.keeper.Token() // the result does not matter, only that it does not wait
+		}()
+		select {
+		case <-done:
+		case <-time.After(10 * time.Second):
+			t.Error("Seal and Token wait for the HSM")
+		}
+		close(n2.closing.open)
+		<-done
+	})
 }
 
 // TestConcurrentUnsealsOfDifferentKeyrings delays an unseal until the cluster has a newer keyring, which a second unseal opens. Both
 // must succeed.
 func TestConcurrentUnsealsOfDifferentKeyrings(t *testing.T) {
+	// Virtual time would stand still while the callers wait for a mutex.
 	cluster, n1 := newTestCluster(t)
 	n2 := cluster.join(t, n1, "n2")
 	n2.stop()
@@ -109,28 +114,30 @@ func TestConcurrentUnsealsOfDifferentKeyrings(t *testing.T) {
 
 // TestOlderKeyringIsRefused writes back a sealed keyring from before an eviction. The evicted node could open it.
 func TestOlderKeyringIsRefused(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	cluster.join(t, n1, "n2").stop()
-	older, _, err := cluster.store.SealedKeyring()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := n1.keeper.Evict(t.Context(), "n2"); err != nil {
-		t.Fatal(err)
-	}
-	cluster.removeVoter("n2")
-	n1.waitRotationDone(t)
-	n1.waitUnsealed(t)
-	before, ring := n1.keeper.Epoch(), n1.activeDataKey(t)
-	if err := n1.db.Update(t.Context(), func(tx *kv.Tx) error { tx.PutKeyring(older); return nil }); err != nil {
-		t.Fatal(err)
-	}
-	if err := n1.keeper.Unseal(t.Context()); !errors.Is(err, seal.ErrForeignKeyring) {
-		t.Errorf("unsealing with an older keyring: got %v; want %v", err, seal.ErrForeignKeyring)
-	}
-	if n1.keeper.Epoch() < before || n1.activeDataKey(t) < ring {
-		t.Error("the node uses the older keyring")
-	}
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		cluster.join(t, n1, "n2").stop()
+		older, _, err := cluster.store.SealedKeyring()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := n1.keeper.Evict(t.Context(), "n2"); err != nil {
+			t.Fatal(err)
+		}
+		cluster.removeVoter("n2")
+		n1.waitRotationDone(t)
+		n1.waitUnsealed(t)
+		before, ring := n1.keeper.Epoch(), n1.activeDataKey(t)
+		if err := n1.db.Update(t.Context(), func(tx *kv.Tx) error { tx.PutKeyring(older); return nil }); err != nil {
+			t.Fatal(err)
+		}
+		if err := n1.keeper.Unseal(t.Context()); !errors.Is(err, seal.ErrForeignKeyring) {
+			t.Errorf("unsealing with an older keyring: got %v; want %v", err, seal.ErrForeignKeyring)
+		}
+		if n1.keeper.Epoch() < before || n1.activeDataKey(t) < ring {
+			t.Error("the node uses the older keyring")
+		}
+	})
 }
 
 func (m *testMember) activeDataKey(t *testing.T) uint32 {
@@ -209,54 +216,58 @@ func TestSealNotifiesWatchers(t *testing.T) {
 // TestForgedKeyringIsRefused replaces the sealed keyring by one that an attacker made and sealed to the node's public root key. An
 // attacker with access to the disk can do this.
 func TestForgedKeyringIsRefused(t *testing.T) {
-	_, n1 := newTestCluster(t)
-	forged, err := keyring.New(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before := n1.keeper.Epoch()
-	err = n1.db.Update(t.Context(), func(tx *kv.Tx) error {
-		members, err := seal.Members(tx)
+	virtualtime.Test(t, func(t *testing.T) {
+		_, n1 := newTestCluster(t)
+		forged, err := keyring.New(rand.Reader)
 		if err != nil {
-			return err
+			t.Fatal(err)
 		}
-		return seal.InitCluster(tx, forged, clusterID, members[0], nil)
+		before := n1.keeper.Epoch()
+		err = n1.db.Update(t.Context(), func(tx *kv.Tx) error {
+			members, err := seal.Members(tx)
+			if err != nil {
+				return err
+			}
+			return seal.InitCluster(tx, forged, clusterID, members[0], nil)
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := n1.keeper.Unseal(t.Context()); !errors.Is(err, seal.ErrForeignKeyring) {
+			t.Errorf("unsealing with a forged keyring: got %v; want %v", err, seal.ErrForeignKeyring)
+		}
+		if ring, err := n1.holder.Keyring(); err == nil && ring.Commitment() == forged.Commitment() || n1.keeper.Epoch() != before {
+			t.Error("the node uses the forged keyring")
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := n1.keeper.Unseal(t.Context()); !errors.Is(err, seal.ErrForeignKeyring) {
-		t.Errorf("unsealing with a forged keyring: got %v; want %v", err, seal.ErrForeignKeyring)
-	}
-	if ring, err := n1.holder.Keyring(); err == nil && ring.Commitment() == forged.Commitment() || n1.keeper.Epoch() != before {
-		t.Error("the node uses the forged keyring")
-	}
 }
 
 func TestRefusedPINIsTriedOnce(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	n2 := cluster.newNode(t, "n2")
-	refused := fmt.Errorf("%w: test", hsm.ErrPINRefused)
-	n2.loginErr.Store(&refused)
-	n2.identity.Commitment = n1.identity.Commitment
-	n2.signKeyringBinding(t)
-	n2.start(t)
-	eventually(t, "the first login", func() error {
-		if n2.logins.Load() == 0 {
-			return errors.New("not yet")
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		n2 := cluster.newNode(t, "n2")
+		refused := fmt.Errorf("%w: test", hsm.ErrPINRefused)
+		n2.loginErr.Store(&refused)
+		n2.identity.Commitment = n1.identity.Commitment
+		n2.signKeyringBinding(t)
+		n2.start(t)
+		eventually(t, "the first login", func() error {
+			if n2.logins.Load() == 0 {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+		for i := range 20 { // each change wakes the keeper
+			n1.writeRecord(t, "wake", fmt.Sprint(i))
 		}
-		return nil
+		n2.db.WakeWatchers()
+		if got := n2.logins.Load(); got != 1 {
+			t.Errorf("%d logins with a refused PIN, want 1", got)
+		}
+		if err := n2.keeper.Unseal(t.Context()); !errors.Is(err, hsm.ErrPINRefused) || n2.logins.Load() != 2 {
+			t.Errorf("unsealing by an operator: %v after %d logins in all; want 2", err, n2.logins.Load())
+		}
 	})
-	for i := range 20 { // each change wakes the keeper
-		n1.writeRecord(t, "wake", fmt.Sprint(i))
-	}
-	n2.db.WakeWatchers()
-	if got := n2.logins.Load(); got != 1 {
-		t.Errorf("%d logins with a refused PIN, want 1", got)
-	}
-	if err := n2.keeper.Unseal(t.Context()); !errors.Is(err, hsm.ErrPINRefused) || n2.logins.Load() != 2 {
-		t.Errorf("unsealing by an operator: %v after %d logins in all; want 2", err, n2.logins.Load())
-	}
 }
 
 // TestRefusedPINIsNotTriedLater checks that the keeper does not send a refused PIN again, even after hours. An HSM locks its PIN
@@ -269,9 +280,9 @@ func TestRefusedPINIsNotTriedLater(t *testing.T) {
 			n1.logins.Store(0)
 			n1.loginErr.Store(&refused)
 			n1.start(t)
-			time.Sleep(2 * time.Hour)
+			time.Sleep(seedtest.Size(11*time.Minute, 2*time.Hour))
 			if got := n1.logins.Load(); got != 1 {
-				t.Errorf("after %v: %d logins in two hours, want 1", refused, got)
+				t.Errorf("after %v: %d logins, want 1", refused, got)
 			}
 			n1.stop()
 		}

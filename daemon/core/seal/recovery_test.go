@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"warder/api/recovery"
 	"warder/daemon/core/seal"
@@ -131,39 +132,43 @@ func TestReplacedRecoveryKeyKnowsNoDataKey(t *testing.T) {
 }
 
 func TestInvalidRecoverySetupsAreRefused(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	key, first := newRecoverySetup(t)
-	n1.setUpRecovery(t, first)
-	for name, c := range map[string]struct {
-		change func(*seal.RecoverySetup)
-		want   error
-	}{
-		"names no key to replace": {func(s *seal.RecoverySetup) { s.Replaces = "" }, seal.ErrRecoveryChanged},
-		"short public key":        {func(s *seal.RecoverySetup) { s.PublicKey = s.PublicKey[1:] }, seal.ErrInvalidRecovery},
-		"no backup key":           {func(s *seal.RecoverySetup) { s.BackupKey = nil }, seal.ErrInvalidRecovery},
-		"threshold too high":      {func(s *seal.RecoverySetup) { s.Threshold = 4 }, seal.ErrInvalidRecovery},
-		"half a transport key":    {func(s *seal.RecoverySetup) { s.TransportKey.EncryptedPrivate = nil }, seal.ErrInvalidRecovery},
-	} {
-		_, setup := newRecoverySetup(t)
-		setup.Replaces = key.ID()
-		c.change(&setup)
-		_, err := n1.keeper.SetUpRecovery(t.Context(), setup)
-		wantError(t, name, err, c.want)
-	}
-	_, err := cluster.openWith(t, key)
-	mustSucceed(t, err)
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		key, first := newRecoverySetup(t)
+		n1.setUpRecovery(t, first)
+		for name, c := range map[string]struct {
+			change func(*seal.RecoverySetup)
+			want   error
+		}{
+			"names no key to replace": {func(s *seal.RecoverySetup) { s.Replaces = "" }, seal.ErrRecoveryChanged},
+			"short public key":        {func(s *seal.RecoverySetup) { s.PublicKey = s.PublicKey[1:] }, seal.ErrInvalidRecovery},
+			"no backup key":           {func(s *seal.RecoverySetup) { s.BackupKey = nil }, seal.ErrInvalidRecovery},
+			"threshold too high":      {func(s *seal.RecoverySetup) { s.Threshold = 4 }, seal.ErrInvalidRecovery},
+			"half a transport key":    {func(s *seal.RecoverySetup) { s.TransportKey.EncryptedPrivate = nil }, seal.ErrInvalidRecovery},
+		} {
+			_, setup := newRecoverySetup(t)
+			setup.Replaces = key.ID()
+			c.change(&setup)
+			_, err := n1.keeper.SetUpRecovery(t.Context(), setup)
+			wantError(t, name, err, c.want)
+		}
+		_, err := cluster.openWith(t, key)
+		mustSucceed(t, err)
+	})
 }
 
 func TestRecoveryCanExcludeTheCustodyKey(t *testing.T) {
-	_, n1 := newTestCluster(t)
-	key, setup := newRecoverySetup(t)
-	setup.TransportKey = nil
-	record := n1.setUpRecovery(t, setup)
-	mustSucceed(t, n1.drill(t, key))
-	if record.HasCustodyKey() || n1.hsm.Calls("ExportKEK") > 0 {
-		t.Error("the HSM has exported the custody key")
-	}
-	wantError(t, "recovering", seal.RecoverCustodyKey(t.Context(), record, key, hsmtest.NewFake(t)), seal.ErrNoCustody)
+	virtualtime.Test(t, func(t *testing.T) {
+		_, n1 := newTestCluster(t)
+		key, setup := newRecoverySetup(t)
+		setup.TransportKey = nil
+		record := n1.setUpRecovery(t, setup)
+		mustSucceed(t, n1.drill(t, key))
+		if record.HasCustodyKey() || n1.hsm.Calls("ExportKEK") > 0 {
+			t.Error("the HSM has exported the custody key")
+		}
+		wantError(t, "recovering", seal.RecoverCustodyKey(t.Context(), record, key, hsmtest.NewFake(t)), seal.ErrNoCustody)
+	})
 }
 
 func TestRecoveredCustodyKeySignsInANewHSM(t *testing.T) {
@@ -214,7 +219,7 @@ func openSoftHSM(t *testing.T) hsm.Token {
 	self, err := os.Executable()
 	mustSucceed(t, err)
 	token, err := pkcs11.Open(t.Context(), pkcs11.Config{
-		Module: modules[installed], Label: label, Env: create.Env, Executable: []string{self, childVerb},
+		Module: modules[installed], Label: label, Env: create.Env, Executable: []string{self, childVerb}, Timeout: time.Hour,
 		PIN: func(context.Context) ([]byte, error) { return []byte(pin), nil },
 	})
 	mustSucceed(t, err)

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
@@ -34,46 +35,50 @@ func (m *testMember) waitPhase(t *testing.T, phase seal.Phase, voters ...string)
 // TestNewRootKeyIsGeneratedOnce lets a member fail to publish its new root key several times. The member must not generate a key for
 // each attempt, because that would fill its HSM.
 func TestNewRootKeyIsGeneratedOnce(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	n2 := cluster.join(t, n1, "n2")
-	before := n2.hsm.Calls("CreateRootKey")
-	n2.log.failing.Store(true)
-	refused := n2.log.failures.Load()
-	if _, err := n1.keeper.StartRotation(t.Context(), seal.RotateRoot, ""); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "n2 tries three times", func() error {
-		n2.db.WakeWatchers()
-		if n2.log.failures.Load() < refused+3 {
-			return errors.New("not yet")
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		n2 := cluster.join(t, n1, "n2")
+		before := n2.hsm.Calls("CreateRootKey")
+		n2.log.failing.Store(true)
+		refused := n2.log.failures.Load()
+		if _, err := n1.keeper.StartRotation(t.Context(), seal.RotateRoot, ""); err != nil {
+			t.Fatal(err)
 		}
-		return nil
+		eventually(t, "n2 tries three times", func() error {
+			n2.db.WakeWatchers()
+			if n2.log.failures.Load() < refused+3 {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+		n2.log.failing.Store(false)
+		n1.waitRotationDone(t)
+		if made := n2.hsm.Calls("CreateRootKey") - before; made != 1 {
+			t.Errorf("n2 generated %d root keys for one rotation, want 1", made)
+		}
 	})
-	n2.log.failing.Store(false)
-	n1.waitRotationDone(t)
-	if made := n2.hsm.Calls("CreateRootKey") - before; made != 1 {
-		t.Errorf("n2 generated %d root keys for one rotation, want 1", made)
-	}
 }
 
 // TestRotationWaitsForDestructionOfReplacedKey lets a member fail to destroy its replaced root key. The next rotation must wait until
 // the key is destroyed, and then both replaced keys must be gone.
 func TestRotationWaitsForDestructionOfReplacedKey(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	n2 := cluster.join(t, n1, "n2")
-	first := n2.keeper.RootFingerprint()
-	n2.hsm.Fail("DestroyKey", hsmtest.Fault{Err: hsm.ErrUnavailable})
-	rotateRoot(t, n1)
-	second := n2.keeper.RootFingerprint()
-	if _, err := n1.keeper.StartRotation(t.Context(), seal.RotateRoot, ""); err != nil {
-		t.Fatal(err)
-	}
-	n1.waitPhase(t, seal.PhaseCollect, "n2")
-	n2.hsm.ClearFaults()
-	n1.waitRotationDone(t)
-	for _, old := range []string{first, second} {
-		eventually(t, "the replaced keys are destroyed", func() error { return n2.checkRotated(t, seal.RotateRoot, old) })
-	}
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		n2 := cluster.join(t, n1, "n2")
+		first := n2.keeper.RootFingerprint()
+		n2.hsm.Fail("DestroyKey", hsmtest.Fault{Err: hsm.ErrUnavailable})
+		rotateRoot(t, n1)
+		second := n2.keeper.RootFingerprint()
+		if _, err := n1.keeper.StartRotation(t.Context(), seal.RotateRoot, ""); err != nil {
+			t.Fatal(err)
+		}
+		n1.waitPhase(t, seal.PhaseCollect, "n2")
+		n2.hsm.ClearFaults()
+		n1.waitRotationDone(t)
+		for _, old := range []string{first, second} {
+			eventually(t, "the replaced keys are destroyed", func() error { return n2.checkRotated(t, seal.RotateRoot, old) })
+		}
+	})
 }
 
 // rotateRoot rotates the root keys of all members.
@@ -109,32 +114,34 @@ func hsmFingerprint(root seal.RootKey) []byte {
 
 // TestConcurrentStartsBeginOneRotation starts many rotations at the same time on two nodes.
 func TestConcurrentStartsBeginOneRotation(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	n2 := cluster.join(t, n1, "n2")
-	cluster.join(t, n1, "n3").stop() // without n3, no rotation can end
-	var began atomic.Int32
-	var asking sync.WaitGroup
-	for i := range 40 {
-		c, kind := []*testMember{n1, n2}[i%2], []seal.RotationKind{seal.RotateRoot, seal.RotateData}[i/2%2]
-		asking.Go(func() {
-			_, err := c.keeper.StartRotation(context.Background(), kind, "")
-			switch {
-			case err == nil:
-				began.Add(1)
-			case !errors.Is(err, seal.ErrRotating) && !errors.Is(err, seal.ErrKeyringOutdated) && !errors.Is(err, kv.ErrConflict):
-				t.Errorf("a concurrent attempt failed with an unexpected error: %v", err)
-			}
-		})
-	}
-	asking.Wait()
-	if began.Load() != 1 {
-		t.Errorf("%d rotations started, want 1", began.Load())
-	}
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		n2 := cluster.join(t, n1, "n2")
+		cluster.join(t, n1, "n3").stop() // without n3, no rotation can end
+		var began atomic.Int32
+		var asking sync.WaitGroup
+		for i := range 40 {
+			c, kind := []*testMember{n1, n2}[i%2], []seal.RotationKind{seal.RotateRoot, seal.RotateData}[i/2%2]
+			asking.Go(func() {
+				_, err := c.keeper.StartRotation(context.Background(), kind, "")
+				switch {
+				case err == nil:
+					began.Add(1)
+				case !errors.Is(err, seal.ErrRotating) && !errors.Is(err, seal.ErrKeyringOutdated) && !errors.Is(err, kv.ErrConflict):
+					t.Errorf("a concurrent attempt failed with an unexpected error: %v", err)
+				}
+			})
+		}
+		asking.Wait()
+		if began.Load() != 1 {
+			t.Errorf("%d rotations started, want 1", began.Load())
+		}
+	})
 }
 
 // pause lets every keeper run many rounds. The test must run in virtual time.
 func pause() {
-	time.Sleep(time.Minute)
+	time.Sleep(seedtest.Size(6*time.Second, time.Minute))
 	synctest.Wait()
 }
 
@@ -362,28 +369,30 @@ func TestOldDataKeysRemainUntilNoRecordUsesThem(t *testing.T) {
 }
 
 func TestRotationsReplaceEveryKey(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	n2 := cluster.join(t, n1, "n2")
-	for i := range 40 {
-		n1.writeRecord(t, fmt.Sprint(i), fmt.Sprint("value ", i))
-	}
-	for _, kind := range []seal.RotationKind{seal.RotateRoot, seal.RotateData, seal.RotateRoot} {
-		before := map[string]string{"n1": n1.keeper.RootFingerprint(), "n2": n2.keeper.RootFingerprint()}
-		if _, err := n2.keeper.StartRotation(t.Context(), kind, ""); err != nil {
-			t.Fatal(err)
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		n2 := cluster.join(t, n1, "n2")
+		for i := range 40 {
+			n1.writeRecord(t, fmt.Sprint(i), fmt.Sprint("value ", i))
 		}
-		n1.waitRotationDone(t)
-		for _, c := range []*testMember{n1, n2} {
-			eventually(t, c.name+" completes its rotation", func() error { return c.checkRotated(t, kind, before[c.name]) })
-			for i := range 40 {
-				c.checkRecord(t, fmt.Sprint(i), fmt.Sprint("value ", i))
+		for _, kind := range []seal.RotationKind{seal.RotateRoot, seal.RotateData, seal.RotateRoot} {
+			before := map[string]string{"n1": n1.keeper.RootFingerprint(), "n2": n2.keeper.RootFingerprint()}
+			if _, err := n2.keeper.StartRotation(t.Context(), kind, ""); err != nil {
+				t.Fatal(err)
+			}
+			n1.waitRotationDone(t)
+			for _, c := range []*testMember{n1, n2} {
+				eventually(t, c.name+" completes its rotation", func() error { return c.checkRotated(t, kind, before[c.name]) })
+				for i := range 40 {
+					c.checkRecord(t, fmt.Sprint(i), fmt.Sprint("value ", i))
+				}
 			}
 		}
-	}
-	used, err := n1.db.KeysInUse(t.Context())
-	if err != nil || len(used) != 1 || used[2] == 0 {
-		t.Errorf("number of records for each data key: got %v, error %v; want records only for key 2", used, err)
-	}
+		used, err := n1.db.KeysInUse(t.Context())
+		if err != nil || len(used) != 1 || used[2] == 0 {
+			t.Errorf("number of records for each data key: got %v, error %v; want records only for key 2", used, err)
+		}
+	})
 }
 
 // checkRotated returns an error unless the member has completed a rotation. After a root rotation, its HSM must have a new root key
@@ -410,36 +419,38 @@ func (m *testMember) checkRotated(t *testing.T, kind seal.RotationKind, before s
 }
 
 func TestRotationWaitsForEveryVoter(t *testing.T) {
-	cluster, n1 := newTestCluster(t)
-	n2 := cluster.join(t, n1, "n2")
-	for kind, phase := range map[seal.RotationKind]seal.Phase{seal.RotateRoot: seal.PhaseCollect, seal.RotateData: seal.PhaseDistribute} {
-		n2.stop()
-		if _, err := n1.keeper.StartRotation(t.Context(), kind, ""); err != nil {
-			t.Fatal(err)
-		}
-		eventually(t, "the other voters do their part", func() error {
-			status, err := n1.keeper.RotationStatus(t.Context())
-			if err == nil && !slices.Equal(status.Waiting, []string{"n2"}) {
-				err = fmt.Errorf("the rotation is in phase %s and waits for %v", status.Phase, status.Waiting)
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, n1 := newTestCluster(t)
+		n2 := cluster.join(t, n1, "n2")
+		for kind, phase := range map[seal.RotationKind]seal.Phase{seal.RotateRoot: seal.PhaseCollect, seal.RotateData: seal.PhaseDistribute} {
+			n2.stop()
+			if _, err := n1.keeper.StartRotation(t.Context(), kind, ""); err != nil {
+				t.Fatal(err)
 			}
-			return err
-		})
-		for i := range 20 { // each change wakes the leader's keeper
-			n1.writeRecord(t, "wake", fmt.Sprint(i))
-		}
-		if status, err := n1.keeper.RotationStatus(t.Context()); err != nil || status.Phase != phase {
-			t.Errorf("without n2, the %s rotation is in phase %s, error %v; want phase %s", kind, status.Phase, err, phase)
-		}
-		if _, err := n1.keeper.StartRotation(t.Context(), seal.RotateData, ""); !errors.Is(err, seal.ErrRotating) {
-			t.Errorf("starting a second rotation: got %v; want %v", err, seal.ErrRotating)
-		}
-		n2.start(t)
-		n1.waitRotationDone(t)
-		eventually(t, "n2 opens the newest keyring", func() error {
-			if n2.keeper.Epoch() != n1.keeper.Epoch() {
-				return fmt.Errorf("it has opened epoch %d, and n1 epoch %d", n2.keeper.Epoch(), n1.keeper.Epoch())
+			eventually(t, "the other voters do their part", func() error {
+				status, err := n1.keeper.RotationStatus(t.Context())
+				if err == nil && !slices.Equal(status.Waiting, []string{"n2"}) {
+					err = fmt.Errorf("the rotation is in phase %s and waits for %v", status.Phase, status.Waiting)
+				}
+				return err
+			})
+			for i := range 20 { // each change wakes the leader's keeper
+				n1.writeRecord(t, "wake", fmt.Sprint(i))
 			}
-			return nil
-		})
-	}
+			if status, err := n1.keeper.RotationStatus(t.Context()); err != nil || status.Phase != phase {
+				t.Errorf("without n2, the %s rotation is in phase %s, error %v; want phase %s", kind, status.Phase, err, phase)
+			}
+			if _, err := n1.keeper.StartRotation(t.Context(), seal.RotateData, ""); !errors.Is(err, seal.ErrRotating) {
+				t.Errorf("starting a second rotation: got %v; want %v", err, seal.ErrRotating)
+			}
+			n2.start(t)
+			n1.waitRotationDone(t)
+			eventually(t, "n2 opens the newest keyring", func() error {
+				if n2.keeper.Epoch() != n1.keeper.Epoch() {
+					return fmt.Errorf("it has opened epoch %d, and n1 epoch %d", n2.keeper.Epoch(), n1.keeper.Epoch())
+				}
+				return nil
+			})
+		}
+	})
 }

@@ -94,7 +94,7 @@ func decodeJSON(t *testing.T, part string, into any) {
 func TestEveryChangedByteIsRefused(t *testing.T) {
 	c := newCluster(t)
 	raw, _ := c.issue(t, newRequest())
-	for i := range len(raw) {
+	for i := len(raw) - 1; i >= 0; i -= seedtest.Size(7, 1) {
 		for _, flip := range []byte{1, 2, 0x20, 0x80} {
 			changed := []byte(raw)
 			changed[i] ^= flip

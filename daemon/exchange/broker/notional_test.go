@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/wire"
+	"warder/internal/testkit/seedtest"
 )
 
 // multiply multiplies two numbers as policies see them, in hundred-millionths.
@@ -26,7 +27,7 @@ func TestMultiplyFixedPoint(t *testing.T) {
 		return rng.Int64() >> rng.IntN(63)
 	}
 	saturated := 0
-	for range 200_000 {
+	for range seedtest.Size(10_000, 200_000) {
 		a, b := pick(), pick()
 		want := new(big.Int).Mul(big.NewInt(a), big.NewInt(b))
 		want.Add(want, big.NewInt(99999999)).Quo(want, big.NewInt(100000000))

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/testkit/seedtest"
 )
 
 // similarNames returns names that exchanges use for the attributes of an order, and some names that no exchange uses.
@@ -120,13 +121,14 @@ func TestSimilarParameterNames(t *testing.T) {
 			t.Errorf("%s: the additional parameter changes the attribute %s: %s %s %s", c.profile.Name, attribute, r.Method, r.URL, r.Body)
 		}
 	}
-	for _, c := range moneyMovingCalls(t) {
+	for i, c := range moneyMovingCalls(t) {
 		nested := map[string]string{}
-		for _, alias := range similarNames() {
+		for j, alias := range similarNames() {
 			nested[alias] = "7777777"
 			spellings := []string{alias, strings.ToUpper(alias), strings.ToUpper(alias[:1]) + alias[1:], strings.ToLower(alias)}
 			slices.Sort(spellings)
-			for _, name := range slices.Compact(spellings) {
+			spellings = slices.Compact(spellings)
+			for _, name := range seedtest.Size(spellings[(i+j)%len(spellings):][:1], spellings) {
 				for _, r := range withParameter(c.request, name, "7777777") {
 					try(c, r)
 				}

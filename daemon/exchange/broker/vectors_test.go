@@ -38,9 +38,15 @@ func profile(t testing.TB, name string) *broker.Profile {
 	return p
 }
 
-// readVectors reads a file of test vectors.
+// parsedVectors has the vectors of each file that a test has read.
+var parsedVectors sync.Map
+
+// readVectors reads a file of test vectors. All tests share their maps.
 func readVectors(t testing.TB, file string) []broker.Vector {
 	t.Helper()
+	if list, isParsed := parsedVectors.Load(file); isParsed {
+		return slices.Clone(list.([]broker.Vector))
+	}
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -49,6 +55,7 @@ func readVectors(t testing.TB, file string) []broker.Vector {
 	if err := json.Unmarshal(text, &list); err != nil {
 		t.Fatal(err)
 	}
+	parsedVectors.Store(file, slices.Clone(list))
 	return list
 }
 

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/signin/issuer"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubissuer"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -65,6 +66,7 @@ func newFixture(t testing.TB) *fixture {
 func (f *fixture) restart(privateNetwork string) {
 	f.Store = issuer.New(issuer.Config{
 		DB: f.db, Sessions: f, Audience: audience, PrivateNetworks: []netip.Prefix{netip.MustParsePrefix(privateNetwork)}, Leeway: leeway, Clock: f.now,
+		Network: memnet.Of(f.t),
 	})
 }
 

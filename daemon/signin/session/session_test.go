@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/signin/authn/mtls"
 	"warder/daemon/signin/session"
+	"warder/internal/testkit/memnet"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -156,201 +157,219 @@ func (n *node) expect(connection *mtls.Connection, want error) identity.SignIn {
 }
 
 func TestUnknownTimeOfASignInStaysUnknown(t *testing.T) {
-	n := newLeader(t)
-	if got := n.expect(n.connect(n.start(n.request("alice"))), nil).Time; !got.IsZero() {
-		t.Errorf("the sign-in has the time %v; want none", got)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		n := newLeader(t)
+		if got := n.expect(n.connect(n.start(n.request("alice"))), nil).Time; !got.IsZero() {
+			t.Errorf("the sign-in has the time %v; want none", got)
+		}
+	})
 }
 
 func TestEndedSessionStaysEnded(t *testing.T) {
-	n, ctx := newLeader(t), t.Context()
-	other := n.connect(n.start(n.request("other")))
-	for name, end := range map[string]func(identity.Principal, registry.KeyHash) error{
-		"signed-out": func(p identity.Principal, key registry.KeyHash) error { return n.End(ctx, p, key) },
-		"removed":    func(identity.Principal, registry.KeyHash) error { return n.EndAllByIssuer(ctx, "issuer-of-removed") },
-		"revoked": func(p identity.Principal, _ registry.KeyHash) error {
-			_, err := n.Registry.Revoke(ctx, p)
-			return err
-		},
-		"disabled": func(p identity.Principal, _ registry.KeyHash) error {
-			_, err1 := n.Registry.SetState(ctx, p, registry.Disabled)
-			_, err2 := n.Registry.SetState(ctx, p, registry.Enabled)
-			return errors.Join(err1, err2)
-		},
-	} {
-		t.Log(name)
-		r := n.request(name)
-		certificate := n.start(r)
-		open := n.connect(certificate)
-		n.expect(open, nil)
-		n.check(end(r.Principal, certificate.Key))
-		n.expect(open, session.ErrEnded)
-		n.expect(other, nil)
+	memnet.Test(t, func(t *testing.T) {
+		n, ctx := newLeader(t), t.Context()
+		other := n.connect(n.start(n.request("other")))
+		for name, end := range map[string]func(identity.Principal, registry.KeyHash) error{
+			"signed-out": func(p identity.Principal, key registry.KeyHash) error { return n.End(ctx, p, key) },
+			"removed":    func(identity.Principal, registry.KeyHash) error { return n.EndAllByIssuer(ctx, "issuer-of-removed") },
+			"revoked": func(p identity.Principal, _ registry.KeyHash) error {
+				_, err := n.Registry.Revoke(ctx, p)
+				return err
+			},
+			"disabled": func(p identity.Principal, _ registry.KeyHash) error {
+				_, err1 := n.Registry.SetState(ctx, p, registry.Disabled)
+				_, err2 := n.Registry.SetState(ctx, p, registry.Enabled)
+				return errors.Join(err1, err2)
+			},
+		} {
+			t.Log(name)
+			r := n.request(name)
+			certificate := n.start(r)
+			open := n.connect(certificate)
+			n.expect(open, nil)
+			n.check(end(r.Principal, certificate.Key))
+			n.expect(open, session.ErrEnded)
+			n.expect(other, nil)
 
-		// Neither a new session nor a registration of the same key makes the old certificate valid.
-		r.Epoch = n.request(name).Epoch
-		n.expect(n.connect(n.start(r)), nil)
-		n.register(r)
-		n.expect(n.connect(certificate), session.ErrEnded)
-	}
+			// Neither a new session nor a registration of the same key makes the old certificate valid.
+			r.Epoch = n.request(name).Epoch
+			n.expect(n.connect(n.start(r)), nil)
+			n.register(r)
+			n.expect(n.connect(certificate), session.ErrEnded)
+		}
+	})
 }
 
 func TestSessionDoesNotRestoreRevokedCertificate(t *testing.T) {
-	n := newLeader(t)
-	r := n.request("alice")
-	ordinary := n.register(r)
-	_, err := n.Registry.Revoke(t.Context(), r.Principal)
-	n.check(err)
-	r.Epoch++
-	n.start(r)
-	n.expect(n.connect(ordinary), mtls.ErrWrongKey)
+	memnet.Test(t, func(t *testing.T) {
+		n := newLeader(t)
+		r := n.request("alice")
+		ordinary := n.register(r)
+		_, err := n.Registry.Revoke(t.Context(), r.Principal)
+		n.check(err)
+		r.Epoch++
+		n.start(r)
+		n.expect(n.connect(ordinary), mtls.ErrWrongKey)
+	})
 }
 
 func TestLaggingNodeAcceptsNewSession(t *testing.T) {
-	leader := newLeader(t)
-	follower, log := leader.newFollower()
-	r := leader.request("alice")
-	certificate := leader.start(r)
-	open := follower.connect(certificate)
-	log.FailBarriers(1)
-	follower.expect(open, access.ErrStale)
-	follower.expect(open, nil)
+	memnet.Test(t, func(t *testing.T) {
+		leader := newLeader(t)
+		follower, log := leader.newFollower()
+		r := leader.request("alice")
+		certificate := leader.start(r)
+		open := follower.connect(certificate)
+		log.FailBarriers(1)
+		follower.expect(open, access.ErrStale)
+		follower.expect(open, nil)
 
-	leader.check(leader.End(t.Context(), r.Principal, certificate.Key))
-	var reported []string
-	leader.check(follower.DB.View(t.Context(), func(earlier *kv.Tx) error {
-		return leader.DB.View(t.Context(), func(later *kv.Tx) error {
-			return session.FindRevocations(earlier, later, func(object, _ string) { reported = append(reported, object) })
-		})
-	}))
-	if !slices.Equal(reported, []string{"session of operator:default/alice"}) {
-		t.Errorf("a restore of the follower's state would report %q", reported)
-	}
+		leader.check(leader.End(t.Context(), r.Principal, certificate.Key))
+		var reported []string
+		leader.check(follower.DB.View(t.Context(), func(earlier *kv.Tx) error {
+			return leader.DB.View(t.Context(), func(later *kv.Tx) error {
+				return session.FindRevocations(earlier, later, func(object, _ string) { reported = append(reported, object) })
+			})
+		}))
+		if !slices.Equal(reported, []string{"session of operator:default/alice"}) {
+			t.Errorf("a restore of the follower's state would report %q", reported)
+		}
 
-	follower.check(follower.DB.Barrier(t.Context()))
-	log.FailBarriers(1) // a connection must cause only one barrier
-	follower.expect(open, session.ErrEnded)
+		follower.check(follower.DB.Barrier(t.Context()))
+		log.FailBarriers(1) // a connection must cause only one barrier
+		follower.expect(open, session.ErrEnded)
+	})
 }
 
 func TestInvalidSignInGetsNoCertificate(t *testing.T) {
-	n := newLeader(t)
-	owner := n.request("alice")
-	n.start(owner)
-	used := errors.New("the code was used before")
-	for want, change := range map[error]func(*session.Request){
-		registry.ErrEpoch:   func(r *session.Request) { r.Epoch++ },
-		pki.ErrRequest:      func(r *session.Request) { r.TTL = session.MaxTTL + time.Second },
-		session.ErrInvalid:  func(r *session.Request) { r.SignIn.Method = identity.MethodCertificate },
-		session.ErrKeyInUse: func(r *session.Request) { r.CSR, r.SignIn.Subject = owner.CSR, "mallory" },
-		used:                func(r *session.Request) { r.InTransaction = func(*kv.Tx) error { return used } },
-	} {
-		r := n.request("alice")
-		change(&r)
-		if certificate, err := n.Start(t.Context(), r); !errors.Is(err, want) || certificate.DER != nil {
-			t.Errorf("got %v, want %v and no certificate", err, want)
+	memnet.Test(t, func(t *testing.T) {
+		n := newLeader(t)
+		owner := n.request("alice")
+		n.start(owner)
+		used := errors.New("the code was used before")
+		for want, change := range map[error]func(*session.Request){
+			registry.ErrEpoch:   func(r *session.Request) { r.Epoch++ },
+			pki.ErrRequest:      func(r *session.Request) { r.TTL = session.MaxTTL + time.Second },
+			session.ErrInvalid:  func(r *session.Request) { r.SignIn.Method = identity.MethodCertificate },
+			session.ErrKeyInUse: func(r *session.Request) { r.CSR, r.SignIn.Subject = owner.CSR, "mallory" },
+			used:                func(r *session.Request) { r.InTransaction = func(*kv.Tx) error { return used } },
+		} {
+			r := n.request("alice")
+			change(&r)
+			if certificate, err := n.Start(t.Context(), r); !errors.Is(err, want) || certificate.DER != nil {
+				t.Errorf("got %v, want %v and no certificate", err, want)
+			}
 		}
-	}
+	})
 }
 
 func TestSessionsAreBoundedForEachIdentity(t *testing.T) {
-	n := newLeader(t)
-	fill := func(when string, want int32) {
-		t.Helper()
-		var started atomic.Int32
-		var group sync.WaitGroup
-		for range 2 * limit {
-			r := n.request("alice")
-			group.Go(func() {
-				if _, err := n.Start(t.Context(), r); err == nil {
-					started.Add(1)
-				} else if !errors.Is(err, session.ErrTooMany) {
-					t.Error(err)
-				}
-			})
+	memnet.Test(t, func(t *testing.T) {
+		n := newLeader(t)
+		fill := func(when string, want int32) {
+			t.Helper()
+			var started atomic.Int32
+			var group sync.WaitGroup
+			for range 2 * limit {
+				r := n.request("alice")
+				group.Go(func() {
+					if _, err := n.Start(t.Context(), r); err == nil {
+						started.Add(1)
+					} else if !errors.Is(err, session.ErrTooMany) {
+						t.Error(err)
+					}
+				})
+			}
+			if group.Wait(); started.Load() != want {
+				t.Errorf("%s: %d sessions started, want %d", when, started.Load(), want)
+			}
 		}
-		if group.Wait(); started.Load() != want {
-			t.Errorf("%s: %d sessions started, want %d", when, started.Load(), want)
-		}
-	}
-	r := n.request("alice")
-	first := n.connect(n.start(r))
-	fill("at first", limit-1)
-	n.start(n.request("bob"))
+		r := n.request("alice")
+		first := n.connect(n.start(r))
+		fill("at first", limit-1)
+		n.start(n.request("bob"))
 
-	n.now = n.now.Add(40 * time.Minute)
-	second := n.connect(n.start(r)) // a session can continue at the limit
-	n.expect(first, nil)
+		n.now = n.now.Add(40 * time.Minute)
+		second := n.connect(n.start(r)) // a session can continue at the limit
+		n.expect(first, nil)
 
-	n.now = n.now.Add(40 * time.Minute)
-	n.check(n.Sweep(t.Context()))
-	n.expect(first, mtls.ErrExpired)
-	n.expect(second, nil)
-	fill("after the others have expired", limit-1)
+		n.now = n.now.Add(40 * time.Minute)
+		n.check(n.Sweep(t.Context()))
+		n.expect(first, mtls.ErrExpired)
+		n.expect(second, nil)
+		fill("after the others have expired", limit-1)
 
-	_, err := n.Registry.Revoke(t.Context(), r.Principal)
-	n.check(errors.Join(err, n.Sweep(t.Context())))
-	fill("after a revocation", limit)
+		_, err := n.Registry.Revoke(t.Context(), r.Principal)
+		n.check(errors.Join(err, n.Sweep(t.Context())))
+		fill("after a revocation", limit)
+	})
 }
 
 func TestSecondFactorCountsForOneKey(t *testing.T) {
-	n := newLeader(t)
-	for _, c := range []struct {
-		issue func(session.Request) pki.Certificate
-		want  []string
-	}{{n.start, []string{"pwd", "totp"}}, {n.register, []string{"totp"}}} {
-		r := n.request("alice")
-		certificate := c.issue(r)
-		own, other := n.connect(certificate), n.connect(c.issue(n.request("alice")))
-		n.expect(own, nil)
-		n.check(n.AddFactor(t.Context(), r.Principal, certificate.Key, "totp", nil))
-		if got := n.expect(own, nil); !got.SecondFactorTime.Equal(n.now) || !slices.Equal(got.Factors, c.want) {
-			t.Errorf("got %+v, want the factors %v", got, c.want)
+	memnet.Test(t, func(t *testing.T) {
+		n := newLeader(t)
+		for _, c := range []struct {
+			issue func(session.Request) pki.Certificate
+			want  []string
+		}{{n.start, []string{"pwd", "totp"}}, {n.register, []string{"totp"}}} {
+			r := n.request("alice")
+			certificate := c.issue(r)
+			own, other := n.connect(certificate), n.connect(c.issue(n.request("alice")))
+			n.expect(own, nil)
+			n.check(n.AddFactor(t.Context(), r.Principal, certificate.Key, "totp", nil))
+			if got := n.expect(own, nil); !got.SecondFactorTime.Equal(n.now) || !slices.Equal(got.Factors, c.want) {
+				t.Errorf("got %+v, want the factors %v", got, c.want)
+			}
+			if got := n.expect(other, nil); !got.SecondFactorTime.IsZero() {
+				t.Errorf("another key of the identity has a second factor: %+v", got)
+			}
+			if err := n.AddFactor(t.Context(), r.Principal, registry.KeyHash{}, "totp", nil); !errors.Is(err, session.ErrEnded) {
+				t.Errorf("a factor for an unknown key: %v", err)
+			}
+			if allocations := testing.AllocsPerRun(100, func() { n.certificates.Authenticate(t.Context(), own) }); allocations != 0 {
+				t.Errorf("a request on an open connection allocates %v times", allocations)
+			}
 		}
-		if got := n.expect(other, nil); !got.SecondFactorTime.IsZero() {
-			t.Errorf("another key of the identity has a second factor: %+v", got)
-		}
-		if err := n.AddFactor(t.Context(), r.Principal, registry.KeyHash{}, "totp", nil); !errors.Is(err, session.ErrEnded) {
-			t.Errorf("a factor for an unknown key: %v", err)
-		}
-		if allocations := testing.AllocsPerRun(100, func() { n.certificates.Authenticate(t.Context(), own) }); allocations != 0 {
-			t.Errorf("a request on an open connection allocates %v times", allocations)
-		}
-	}
+	})
 }
 
 func TestRotationOfTheAuthorityOutlastsSessions(t *testing.T) {
-	n := newLeader(t)
-	r := n.request("alice")
-	r.TTL = session.MaxTTL
-	old := n.start(r)
-	n.check(n.Authority.StartRotation(t.Context(), n.Registry))
-	status, err := n.Authority.RotationStatus(t.Context(), n.Registry)
-	n.check(err)
-	if status.DropAfter.Before(old.NotAfter) {
-		t.Errorf("the old authority is dropped at %s, but a session lasts until %s", status.DropAfter, old.NotAfter)
-	}
-	if err := n.Authority.DropOld(t.Context(), n.parse(n.start(r))); !errors.Is(err, pki.ErrSessionDrop) {
-		t.Errorf("dropping the old authority from a session: %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		n := newLeader(t)
+		r := n.request("alice")
+		r.TTL = session.MaxTTL
+		old := n.start(r)
+		n.check(n.Authority.StartRotation(t.Context(), n.Registry))
+		status, err := n.Authority.RotationStatus(t.Context(), n.Registry)
+		n.check(err)
+		if status.DropAfter.Before(old.NotAfter) {
+			t.Errorf("the old authority is dropped at %s, but a session lasts until %s", status.DropAfter, old.NotAfter)
+		}
+		if err := n.Authority.DropOld(t.Context(), n.parse(n.start(r))); !errors.Is(err, pki.ErrSessionDrop) {
+			t.Errorf("dropping the old authority from a session: %v", err)
+		}
+	})
 }
 
 // A policy may test only sign_in.factors, so the removal of a factor must change that list too.
 func TestRemovedFactorNoLongerCounts(t *testing.T) {
-	n := newLeader(t)
-	withKey := n.request("alice")
-	withKey.SignIn = identity.SignIn{Method: identity.MethodSecurityKey, Subject: "spare", Factors: []string{"security-key"}}
-	for _, c := range []struct {
-		certificate pki.Certificate
-		want        []string
-	}{
-		{n.start(n.request("alice")), []string{"pwd"}},
-		{n.start(withKey), []string{"security-key"}},
-		{n.register(n.request("alice")), nil},
-	} {
-		n.check(n.AddFactor(t.Context(), withKey.Principal, c.certificate.Key, "totp", nil))
-		n.check(n.EndByFactor(t.Context(), withKey.Principal, identity.MustName("phone")))
-		if got := n.expect(n.connect(c.certificate), nil); !got.SecondFactorTime.IsZero() || !slices.Equal(got.Factors, c.want) {
-			t.Errorf("got %+v, want the factors %v and no recent second factor", got, c.want)
+	memnet.Test(t, func(t *testing.T) {
+		n := newLeader(t)
+		withKey := n.request("alice")
+		withKey.SignIn = identity.SignIn{Method: identity.MethodSecurityKey, Subject: "spare", Factors: []string{"security-key"}}
+		for _, c := range []struct {
+			certificate pki.Certificate
+			want        []string
+		}{
+			{n.start(n.request("alice")), []string{"pwd"}},
+			{n.start(withKey), []string{"security-key"}},
+			{n.register(n.request("alice")), nil},
+		} {
+			n.check(n.AddFactor(t.Context(), withKey.Principal, c.certificate.Key, "totp", nil))
+			n.check(n.EndByFactor(t.Context(), withKey.Principal, identity.MustName("phone")))
+			if got := n.expect(n.connect(c.certificate), nil); !got.SecondFactorTime.IsZero() || !slices.Equal(got.Factors, c.want) {
+				t.Errorf("got %+v, want the factors %v and no recent second factor", got, c.want)
+			}
 		}
-	}
+	})
 }

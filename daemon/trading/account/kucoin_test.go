@@ -9,6 +9,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange/engine"
 )
 
@@ -16,9 +17,11 @@ import (
 func forEachKuCoinAccount(t *testing.T, test func(t *testing.T, x stubAccount)) {
 	for _, setting := range [][2]string{{"hf", "true"}, {"hf", "false"}, {"accountMode", "UNIFIED"}} {
 		t.Run(setting[0]+"="+setting[1], func(t *testing.T) {
-			x := openStub(t, "kucoin", "production")
-			x.books.Set(setting[0], setting[1])
-			test(t, x)
+			memnet.Test(t, func(t *testing.T) {
+				x := openStub(t, "kucoin", "production")
+				x.books.Set(setting[0], setting[1])
+				test(t, x)
+			})
 		})
 	}
 }
@@ -77,38 +80,44 @@ func TestKuCoinReadsPositionsAndTransfers(t *testing.T) {
 }
 
 func TestKuCoinDoesNotKnowAnOrder(t *testing.T) {
-	if _, err := openStub(t, "kucoin", "production").LookUp(t.Context(), "spot", "BTC-USDT", "99"); !errors.Is(err, account.ErrNotFound) {
-		t.Errorf("got %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		if _, err := openStub(t, "kucoin", "production").LookUp(t.Context(), "spot", "BTC-USDT", "99"); !errors.Is(err, account.ErrNotFound) {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 func TestKuCoinTellsWithdrawalsFromInnerTransfers(t *testing.T) {
-	x := openStub(t, "kucoin", "production")
-	for rights, want := range map[string]bool{"General,InnerTransfer,Spot": false, "General,InnerTransfer,Transfer,Spot": true} {
-		x.books.Set("permission", rights)
-		if got, err := x.CheckKey(t.Context()); err != nil || !got.IsKnown || got.MayWithdraw != want {
-			t.Errorf("%s: got %+v, %v", rights, got, err)
+	memnet.Test(t, func(t *testing.T) {
+		x := openStub(t, "kucoin", "production")
+		for rights, want := range map[string]bool{"General,InnerTransfer,Spot": false, "General,InnerTransfer,Transfer,Spot": true} {
+			x.books.Set("permission", rights)
+			if got, err := x.CheckKey(t.Context()); err != nil || !got.IsKnown || got.MayWithdraw != want {
+				t.Errorf("%s: got %+v, %v", rights, got, err)
+			}
 		}
-	}
+	})
 }
 
 func TestKuCoinWorksWithoutItsAbandonedEndpoint(t *testing.T) {
-	for _, answer := range []fixedAnswer{{404, "Not Found"}, {200, `{"code":"401000","msg":"The interface has been deprecated"}`}} {
-		x := openStub(t, "kucoin", "production")
-		x.books.Set("hf", "true")
-		x.replaced["//api.kucoin.com/api/v1/orders"] = answer
-		x.place(t, "spot", "BTC-USDT", engine.Order{Side: engine.Buy, Qty: 1, Price: 1})
-		if open, err := x.OpenOrders(t.Context(), account.Filter{}); err != nil || len(open) != 1 {
-			t.Errorf("%v: got the open orders %+v, %v", answer, open, err)
+	memnet.Test(t, func(t *testing.T) {
+		for _, answer := range []fixedAnswer{{404, "Not Found"}, {200, `{"code":"401000","msg":"The interface has been deprecated"}`}} {
+			x := openStub(t, "kucoin", "production")
+			x.books.Set("hf", "true")
+			x.replaced["//api.kucoin.com/api/v1/orders"] = answer
+			x.place(t, "spot", "BTC-USDT", engine.Order{Side: engine.Buy, Qty: 1, Price: 1})
+			if open, err := x.OpenOrders(t.Context(), account.Filter{}); err != nil || len(open) != 1 {
+				t.Errorf("%v: got the open orders %+v, %v", answer, open, err)
+			}
+			if _, err := x.LookUp(t.Context(), "spot", "BTC-USDT", "999"); !errors.Is(err, account.ErrNotFound) {
+				t.Errorf("%v: an unknown order got %v", answer, err)
+			}
+			_, cancelErr := x.CancelOpen(t.Context(), account.Filter{})
+			_, recentErr := x.Recent(t.Context(), "spot", "BTC-USDT", time.Now().Add(-time.Hour))
+			_, historyErr := x.RecentOrders(t.Context(), []string{"BTC/USDT"}, time.Now().Add(-time.Hour))
+			if err := errors.Join(cancelErr, recentErr, historyErr); err != nil || len(x.books.Open(engine.Filter{})) > 0 {
+				t.Errorf("%v: %v; these orders are open: %+v", answer, err, x.books.Open(engine.Filter{}))
+			}
 		}
-		if _, err := x.LookUp(t.Context(), "spot", "BTC-USDT", "999"); !errors.Is(err, account.ErrNotFound) {
-			t.Errorf("%v: an unknown order got %v", answer, err)
-		}
-		_, cancelErr := x.CancelOpen(t.Context(), account.Filter{})
-		_, recentErr := x.Recent(t.Context(), "spot", "BTC-USDT", time.Now().Add(-time.Hour))
-		_, historyErr := x.RecentOrders(t.Context(), []string{"BTC/USDT"}, time.Now().Add(-time.Hour))
-		if err := errors.Join(cancelErr, recentErr, historyErr); err != nil || len(x.books.Open(engine.Filter{})) > 0 {
-			t.Errorf("%v: %v; these orders are open: %+v", answer, err, x.books.Open(engine.Filter{}))
-		}
-	}
+	})
 }

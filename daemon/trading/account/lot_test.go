@@ -18,6 +18,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 )
@@ -96,7 +97,9 @@ type ruledAccount struct {
 
 func forRuledMarkets(t *testing.T, test func(*ruledAccount)) {
 	for _, m := range ruledMarkets() {
-		t.Run(m.exchange+"/"+m.market, func(t *testing.T) { test(openRuled(t, m)) })
+		t.Run(m.exchange+"/"+m.market, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) { test(openRuled(t, m)) })
+		})
 	}
 }
 
@@ -316,33 +319,37 @@ func TestTestOrderBidsWithinTheBand(t *testing.T) {
 
 // Bitget lists the sizes of its coin futures in coins, and a unified account counts dollars.
 func TestSizesInAnotherUnitAreLeftOut(t *testing.T) {
-	x := openRuled(t, ruledMarket{exchange: "bitget", market: "COIN-FUTURES", stubMarket: "COIN-FUTURES", symbol: "BTCUSD"})
-	x.books.Set("account", "unified")
-	x.stub.SetRules(x.exchange, x.instrument, engine.Rules{Status: engine.OnlyReduce, MaxMarketQty: 5})
-	if lot, err := x.lot(); err != nil || lot.Status != accountspec.ReduceOnly || !lot.MaxQty.IsZero() {
-		t.Errorf("got %+v, %v", lot, err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		x := openRuled(t, ruledMarket{exchange: "bitget", market: "COIN-FUTURES", stubMarket: "COIN-FUTURES", symbol: "BTCUSD"})
+		x.books.Set("account", "unified")
+		x.stub.SetRules(x.exchange, x.instrument, engine.Rules{Status: engine.OnlyReduce, MaxMarketQty: 5})
+		if lot, err := x.lot(); err != nil || lot.Status != accountspec.ReduceOnly || !lot.MaxQty.IsZero() {
+			t.Errorf("got %+v, %v", lot, err)
+		}
+	})
 }
 
 // Kraken states the status of the whole exchange apart from that of its pairs.
 func TestStatusOfTheWholeExchange(t *testing.T) {
-	x := openRuled(t, ruledMarket{exchange: "kraken", market: "spot", stubMarket: "spot", symbol: "XBTUSD"})
-	x.stub.SetRules(x.exchange, x.instrument, engine.Rules{Status: engine.OnlyLimit})
-	x.symbol = "XXBTZUSD" // as positions name it
-	for status, want := range map[string]accountspec.MarketStatus{
-		"online": accountspec.LimitOnly, "cancel_only": accountspec.CancelOnly, "maintenance": accountspec.Halted, "": accountspec.LimitOnly,
-	} {
-		x.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
-			switch {
-			case r.Path != "/0/public/SystemStatus":
-				return nil
-			case status == "":
-				return &stubexchange.Response{Status: http.StatusBadGateway}
+	memnet.Test(t, func(t *testing.T) {
+		x := openRuled(t, ruledMarket{exchange: "kraken", market: "spot", stubMarket: "spot", symbol: "XBTUSD"})
+		x.stub.SetRules(x.exchange, x.instrument, engine.Rules{Status: engine.OnlyLimit})
+		x.symbol = "XXBTZUSD" // as positions name it
+		for status, want := range map[string]accountspec.MarketStatus{
+			"online": accountspec.LimitOnly, "cancel_only": accountspec.CancelOnly, "maintenance": accountspec.Halted, "": accountspec.LimitOnly,
+		} {
+			x.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
+				switch {
+				case r.Path != "/0/public/SystemStatus":
+					return nil
+				case status == "":
+					return &stubexchange.Response{Status: http.StatusBadGateway}
+				}
+				return &stubexchange.Response{Status: http.StatusOK, Body: map[string]any{"result": map[string]any{"status": status}}}
 			}
-			return &stubexchange.Response{Status: http.StatusOK, Body: map[string]any{"result": map[string]any{"status": status}}}
+			if lot, err := x.lot(); err != nil || lot.Status != want {
+				t.Errorf("%q: got %q, %v; want %q", status, lot.Status, err, want)
+			}
 		}
-		if lot, err := x.lot(); err != nil || lot.Status != want {
-			t.Errorf("%q: got %q, %v; want %q", status, lot.Status, err, want)
-		}
-	}
+	})
 }

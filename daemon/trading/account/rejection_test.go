@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/accountspec"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 )
 
@@ -27,29 +28,31 @@ func TestOnlyAnAnswerAboutTheKeyRejectsIt(t *testing.T) {
 		"tradestation":   {http.StatusForbidden, `{"Error":"Forbidden"}`},
 	} {
 		t.Run(exchange, func(t *testing.T) {
-			x := openStub(t, exchange, cmp.Or(map[string]string{"alpaca": "live", "oanda": "live", "tradestation": "live"}[exchange], "production"))
-			if _, err := x.CheckKey(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			other, err := stubexchange.NewKey()
-			if err != nil {
-				t.Fatal(err)
-			}
-			x.stub.ReplaceKey(other)
-			if exchange == "tradestation" { // its token outlives the key
-				x.replaced["https"] = fixedAnswer{http.StatusUnauthorized, "Unauthorized"}
-			}
-			if _, err := x.CheckKey(t.Context()); !errors.Is(err, accountspec.ErrKeyRejected) {
-				t.Errorf("an unknown key: got %v, want a rejection", err)
-			}
-			for _, answer := range []fixedAnswer{
-				unclear, {http.StatusForbidden, "<html>blocked</html>"}, {http.StatusTooManyRequests, "{}"}, {http.StatusBadGateway, "{}"}, {http.StatusOK, ""},
-			} {
-				x.replaced["https"] = answer
-				if _, err := x.CheckKey(t.Context()); err == nil || errors.Is(err, accountspec.ErrKeyRejected) {
-					t.Errorf("the answer %v: got %v, want an error that is no rejection", answer, err)
+			memnet.Test(t, func(t *testing.T) {
+				x := openStub(t, exchange, cmp.Or(map[string]string{"alpaca": "live", "oanda": "live", "tradestation": "live"}[exchange], "production"))
+				if _, err := x.CheckKey(t.Context()); err != nil {
+					t.Fatal(err)
 				}
-			}
+				other, err := stubexchange.NewKey()
+				if err != nil {
+					t.Fatal(err)
+				}
+				x.stub.ReplaceKey(other)
+				if exchange == "tradestation" { // its token outlives the key
+					x.replaced["https"] = fixedAnswer{http.StatusUnauthorized, "Unauthorized"}
+				}
+				if _, err := x.CheckKey(t.Context()); !errors.Is(err, accountspec.ErrKeyRejected) {
+					t.Errorf("an unknown key: got %v, want a rejection", err)
+				}
+				for _, answer := range []fixedAnswer{
+					unclear, {http.StatusForbidden, "<html>blocked</html>"}, {http.StatusTooManyRequests, "{}"}, {http.StatusBadGateway, "{}"}, {http.StatusOK, ""},
+				} {
+					x.replaced["https"] = answer
+					if _, err := x.CheckKey(t.Context()); err == nil || errors.Is(err, accountspec.ErrKeyRejected) {
+						t.Errorf("the answer %v: got %v, want an error that is no rejection", answer, err)
+					}
+				}
+			})
 		})
 	}
 }

@@ -76,6 +76,7 @@ func openStub(t *testing.T, exchange, environment string) stubAccount {
 	must(err)
 	replaced := map[string]fixedAnswer{}
 	send := func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
+		time.Sleep(time.Millisecond) // each nonce must be higher than the last
 		signed, err := call.Resign(fields, time.Now())
 		if err != nil {
 			return 0, nil, err

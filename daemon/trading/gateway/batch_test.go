@@ -17,6 +17,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 )
 
 const closingOrder = `{"symbol":"BTCUSDT","side":"SELL","type":"LIMIT","quantity":"9","price":"110","reduceOnly":"true"}`
@@ -49,79 +50,87 @@ func (n *testNode) limitTurnover(value int64) {
 }
 
 func TestEachPartOfABatchIsCountedAndRecorded(t *testing.T) {
-	n := newTestNode(t, "binance")
-	var observed, sent []string
-	n.cfg.Observe = func(o Observed) {
-		observed = append(observed, fmt.Sprint(o.Purpose, " ", describeOrders(o.Call.Orders()), " ", o.Settlement.BatchIDs, " ", o.Refusal != nil))
-	}
-	n.limitTurnover(500)
-	result := n.send(placingAll(&sent), n.binanceBatch(bid(3), bid(4), closingOrder, bid(2)))
-	if refused := result.RefusedParts; !slices.Equal(sent, []string{"3", "9", "2"}) || len(refused.Refusals) != 1 || refused.Refusals[0].Place != 1 {
-		t.Fatalf("the exchange got %v, and the bot %+v", sent, result)
-	}
-	if result.Outcome != protocol.Answered || result.Reason == "unspecified" {
-		t.Errorf("the metrics get %s and %s", result.Outcome, result.Reason)
-	}
-	if want := []string{
-		fmt.Sprint(ToExit, " [sell 9 BTCUSDT at 110] [9] false"), fmt.Sprint(ToEnter, " [buy 3 BTCUSDT at 100 buy 2 BTCUSDT at 100] [3 2] false"),
-		fmt.Sprint(ToEnter, " [buy 4 BTCUSDT at 100] [] true"),
-	}; !slices.Equal(observed, want) {
-		t.Errorf("observed %q, want %q", observed, want)
-	}
-	if got := n.send(unreachable(t), n.binanceBatch(bid(1), bid(1))); got.Outcome != protocol.Refused || got.RefusedParts.AnswerForAll() == nil {
-		t.Errorf("entries beyond the turnover got %+v", got)
-	}
-	var recorded []string
-	for _, record := range n.access.AuditRecords(t) {
-		text := string(fmt.Append(nil, record.Decision == verify.Allow))
-		for _, input := range record.Inputs {
-			if strings.HasPrefix(input.Name, verify.NoteOrder) {
-				text += " " + strings.Fields(input.Text)[1]
-			}
+	memnet.Test(t, func(t *testing.T) {
+		n := newTestNode(t, "binance")
+		var observed, sent []string
+		n.cfg.Observe = func(o Observed) {
+			observed = append(observed, fmt.Sprint(o.Purpose, " ", describeOrders(o.Call.Orders()), " ", o.Settlement.BatchIDs, " ", o.Refusal != nil))
 		}
-		recorded = append(recorded, text)
-	}
-	if want := []string{"true 9 3 2", "true", "false 4", "false 1 1"}; !slices.Equal(recorded, want) {
-		t.Errorf("the audit log has %q, want %q", recorded, want)
-	}
+		n.limitTurnover(500)
+		result := n.send(placingAll(&sent), n.binanceBatch(bid(3), bid(4), closingOrder, bid(2)))
+		if refused := result.RefusedParts; !slices.Equal(sent, []string{"3", "9", "2"}) || len(refused.Refusals) != 1 || refused.Refusals[0].Place != 1 {
+			t.Fatalf("the exchange got %v, and the bot %+v", sent, result)
+		}
+		if result.Outcome != protocol.Answered || result.Reason == "unspecified" {
+			t.Errorf("the metrics get %s and %s", result.Outcome, result.Reason)
+		}
+		if want := []string{
+			fmt.Sprint(ToExit, " [sell 9 BTCUSDT at 110] [9] false"), fmt.Sprint(ToEnter, " [buy 3 BTCUSDT at 100 buy 2 BTCUSDT at 100] [3 2] false"),
+			fmt.Sprint(ToEnter, " [buy 4 BTCUSDT at 100] [] true"),
+		}; !slices.Equal(observed, want) {
+			t.Errorf("observed %q, want %q", observed, want)
+		}
+		if got := n.send(unreachable(t), n.binanceBatch(bid(1), bid(1))); got.Outcome != protocol.Refused || got.RefusedParts.AnswerForAll() == nil {
+			t.Errorf("entries beyond the turnover got %+v", got)
+		}
+		var recorded []string
+		for _, record := range n.access.AuditRecords(t) {
+			text := string(fmt.Append(nil, record.Decision == verify.Allow))
+			for _, input := range record.Inputs {
+				if strings.HasPrefix(input.Name, verify.NoteOrder) {
+					text += " " + strings.Fields(input.Text)[1]
+				}
+			}
+			recorded = append(recorded, text)
+		}
+		if want := []string{"true 9 3 2", "true", "false 4", "false 1 1"}; !slices.Equal(recorded, want) {
+			t.Errorf("the audit log has %q, want %q", recorded, want)
+		}
+	})
 }
 
 func TestBatchThatIsNotSentCountsNothing(t *testing.T) {
-	n := newTestNode(t, "binance")
-	n.limitTurnover(500)
-	if got := n.send(failing(ErrNotSent), n.binanceBatch(bid(2), bid(3), closingOrder, bid(1))); got.Outcome != protocol.Unsent || got.RefusedParts != nil {
-		t.Errorf("got %+v, want a failure of the whole batch", got)
-	}
-	var sent []string
-	if n.send(placingAll(&sent), n.binanceBatch(bid(4), bid(2), bid(1))); !slices.Equal(sent, []string{"4", "1"}) {
-		t.Errorf("the exchange got %v", sent)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		n := newTestNode(t, "binance")
+		n.limitTurnover(500)
+		if got := n.send(failing(ErrNotSent), n.binanceBatch(bid(2), bid(3), closingOrder, bid(1))); got.Outcome != protocol.Unsent || got.RefusedParts != nil {
+			t.Errorf("got %+v, want a failure of the whole batch", got)
+		}
+		var sent []string
+		if n.send(placingAll(&sent), n.binanceBatch(bid(4), bid(2), bid(1))); !slices.Equal(sent, []string{"4", "1"}) {
+			t.Errorf("the exchange got %v", sent)
+		}
+	})
 }
 
 func TestPolicyDeniesAWholeBatch(t *testing.T) {
-	n := newTestNode(t, "binance")
-	n.access.PutPolicy(t, "default", `permit (principal, action, resource) unless { context has side && context.side == "buy" };`)
-	if got := n.send(unreachable(t), n.binanceBatch(closingOrder, bid(1))); !errors.Is(got.Err, access.ErrDenied) || got.RefusedParts != nil {
-		t.Errorf("got %+v", got)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		n := newTestNode(t, "binance")
+		n.access.PutPolicy(t, "default", `permit (principal, action, resource) unless { context has side && context.side == "buy" };`)
+		if got := n.send(unreachable(t), n.binanceBatch(closingOrder, bid(1))); !errors.Is(got.Err, access.ErrDenied) || got.RefusedParts != nil {
+			t.Errorf("got %+v", got)
+		}
+	})
 }
 
 func TestHaltTakesTheEntriesOutOfAWaitingBatch(t *testing.T) {
-	n := newTestNode(t, "kraken")
-	release := n.holdTurn()
-	n.nonce++
-	const order = `{"type":"%s","ordertype":"limit","volume":"%d","price":"100","leverage":"2","reduce_only":%v}`
-	batch := n.signed(wire.Request{
-		Method: "POST", URL: "https://api.kraken.com/0/private/AddOrderBatch", Header: http.Header{"Content-Type": {"application/json"}},
-		Body: fmt.Appendf(nil, `{"nonce":%d,"pair":"XBTUSD","orders":[`+order+`,`+order+`]}`, n.nonce, "buy", 1, false, "sell", 2, true),
+	memnet.Test(t, func(t *testing.T) {
+		n := newTestNode(t, "kraken")
+		release := n.holdTurn()
+		n.nonce++
+		const order = `{"type":"%s","ordertype":"limit","volume":"%d","price":"100","leverage":"2","reduce_only":%v}`
+		batch := n.signed(wire.Request{
+			Method: "POST", URL: "https://api.kraken.com/0/private/AddOrderBatch", Header: http.Header{"Content-Type": {"application/json"}},
+			Body: fmt.Appendf(nil, `{"nonce":%d,"pair":"XBTUSD","orders":[`+order+`,`+order+`]}`, n.nonce, "buy", 1, false, "sell", 2, true),
+		})
+		var sent []string
+		done := make(chan Result)
+		go func() { done <- n.send(placingAll(&sent), batch) }()
+		n.waitForQueue(1)
+		must(n.cfg.Risk.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
+		release()
+		if got := <-done; !slices.Equal(sent, []string{"2"}) || got.RefusedParts == nil || !strings.Contains(got.RefusedParts.Refusals[0].Message, "halted") {
+			t.Errorf("the exchange got %v, and the bot %+v", sent, got)
+		}
 	})
-	var sent []string
-	done := make(chan Result)
-	go func() { done <- n.send(placingAll(&sent), batch) }()
-	n.waitForQueue(1)
-	must(n.cfg.Risk.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
-	release()
-	if got := <-done; !slices.Equal(sent, []string{"2"}) || got.RefusedParts == nil || !strings.Contains(got.RefusedParts.Refusals[0].Message, "halted") {
-		t.Errorf("the exchange got %v, and the bot %+v", sent, got)
-	}
 }

@@ -3,19 +3,23 @@ package gateway
 import (
 	"net/http"
 	"testing"
+
+	"warder/internal/testkit/memnet"
 )
 
 func TestFollowerTriesOnlyAKeyThatIsNotStored(t *testing.T) {
-	n := newTestNode(t, "kraken")
-	n.nonces.isLeader = func() bool { return false }
-	n.cfg.IsLeader = n.nonces.isLeader
-	n.answerHTTP(func(*http.Request) string { return httpResponse("", `{"error":[],"result":{}}`) })
-	of := Account{Credential: n.credential, Profile: n.profile}
-	if _, _, err := n.CheckKey(t.Context(), of, nil); err == nil {
-		t.Error("a follower has used a nonce of the stored key")
-	}
-	of.Key = must(n.profile.DecodeFields(map[string][]byte{"api_key": []byte("TheNextKey"), "secret": []byte("c2VjcmV0")}))
-	if _, _, err := n.CheckKey(t.Context(), of, nil); err != nil {
-		t.Errorf("a follower cannot try a new key: %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		n := newTestNode(t, "kraken")
+		n.nonces.isLeader = func() bool { return false }
+		n.cfg.IsLeader = n.nonces.isLeader
+		n.answerHTTP(func(*http.Request) string { return httpResponse("", `{"error":[],"result":{}}`) })
+		of := Account{Credential: n.credential, Profile: n.profile}
+		if _, _, err := n.CheckKey(t.Context(), of, nil); err == nil {
+			t.Error("a follower has used a nonce of the stored key")
+		}
+		of.Key = must(n.profile.DecodeFields(map[string][]byte{"api_key": []byte("TheNextKey"), "secret": []byte("c2VjcmV0")}))
+		if _, _, err := n.CheckKey(t.Context(), of, nil); err != nil {
+			t.Errorf("a follower cannot try a new key: %v", err)
+		}
+	})
 }

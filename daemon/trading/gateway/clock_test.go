@@ -11,18 +11,14 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
-
-// untilLongNonces leads from the beginning of virtual time to a year whose seconds have ten digits.
-const untilLongNonces = 1000 * 24 * time.Hour
 
 // withWrongClock runs a test with nodes whose clocks are wrong. The clocks of the bot and of the exchange are right.
 func withWrongClock(t *testing.T, profile string, test func(*testing.T, *testNode)) {
 	for _, offset := range []time.Duration{-10 * time.Second, 70 * time.Second, 3 * time.Hour, -3 * time.Hour} {
 		t.Run(offset.String(), func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
-				time.Sleep(untilLongNonces)
+			memnet.Test(t, func(t *testing.T) {
 				n := newTestNode(t, profile)
 				n.cfg.Clock = func() time.Time { return time.Now().Add(offset) }
 				n.cfg.Brokers.Clock = n.cfg.Clock
@@ -99,8 +95,7 @@ func TestNoncesAreTheExchangesTime(t *testing.T) {
 }
 
 func TestDoubtfulDatesAreIgnored(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
-		time.Sleep(untilLongNonces)
+	memnet.Test(t, func(t *testing.T) {
 		n := newTestNode(t, "kraken")
 		for name, header := range map[string]string{
 			"from a cache": dateHeader(time.Now().Add(-time.Minute)) + "Age: 60\r\n", "far ahead": dateHeader(time.Now().Add(time.Hour)),
@@ -124,8 +119,7 @@ func TestDoubtfulDatesAreIgnored(t *testing.T) {
 
 // Three answers in a row have a date in the next year. A broker that saw such a nonce would refuse the key for a year.
 func TestWrongDatesNeverBecomeNonces(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
-		time.Sleep(untilLongNonces)
+	memnet.Test(t, func(t *testing.T) {
 		n := newTestNode(t, "kraken")
 		n.answerHTTP(func(r *http.Request) string {
 			if nonce, _ := strconv.ParseInt(r.Form.Get("nonce"), 10, 64); nonce > time.Now().UnixMilli()+1 { // a repeated read has the next one
@@ -151,8 +145,7 @@ func TestWrongDatesNeverBecomeNonces(t *testing.T) {
 func TestKeyWorksAfterANonceFromTheFuture(t *testing.T) {
 	for name, isSent := range map[string]bool{"sent": true, "not sent": false} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
-				time.Sleep(untilLongNonces)
+			memnet.Test(t, func(t *testing.T) {
 				n, future := newTestNode(t, "kraken"), time.Now().Add(time.Hour)
 				_, turn, err := n.nonces.waitForTurn(t.Context(), n.credential, nonceUser{}, readPriority, n.ownCall(n.kraken("Balance", "")), func() time.Time { return future })
 				if err != nil {

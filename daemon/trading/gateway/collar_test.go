@@ -15,7 +15,7 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 // collaredNode has a limit with a collar of 5 %, at an exchange whose price is 100.
@@ -25,7 +25,7 @@ type collaredNode struct {
 }
 
 func withCollar(t *testing.T, limit risk.Limit, test func(*testing.T, *collaredNode)) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		n, logger := &collaredNode{testNode: newTestNode(t, "binance")}, slog.New(slog.DiscardHandler)
 		prices := market.New(market.Config{Logger: logger, Fetch: func(ctx context.Context, _ string) ([]byte, time.Time, error) {
 			asked, delay := time.Now(), time.Duration(n.tickerDelay.Load())

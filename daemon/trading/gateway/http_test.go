@@ -4,13 +4,13 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"strings"
 	"testing"
 
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/wire"
+	"warder/internal/testkit/memnet"
 )
 
 // Bots that request long responses at the same time must not use up the node's memory, nor prevent short responses such as those to orders.
@@ -42,22 +42,23 @@ func TestLongResponsesShareTheirMemory(t *testing.T) {
 // A server that ignores the body of a GET request takes it for the beginning of the next request, and would execute that with the credential of
 // another bot. So no other request may follow on the connection.
 func TestNothingFollowsTheBodyOfAGetRequest(t *testing.T) {
-	requests := make(chan string, 2)
-	server := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { requests <- r.RemoteAddr }))
-	defer server.Close()
-	connections := connectionsTo(t, server)
-	for _, body := range []string{"a=DELETE /v2/positions?a=", ""} {
-		request, err := newRequest(t.Context(), &wire.Request{Method: http.MethodGet, URL: server.URL, Body: []byte(body)})
-		if err != nil {
-			t.Fatal(err)
+	memnet.Test(t, func(t *testing.T) {
+		requests := make(chan string, 2)
+		server := memnet.NewTLSServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { requests <- r.RemoteAddr }))
+		connections := connectionsTo(t, server)
+		for _, body := range []string{"a=DELETE /v2/positions?a=", ""} {
+			request, err := newRequest(t.Context(), &wire.Request{Method: http.MethodGet, URL: server.URL, Body: []byte(body)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			response, err := connections.roundTrip(request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = response.Body.Close()
 		}
-		response, err := connections.roundTrip(request)
-		if err != nil {
-			t.Fatal(err)
+		if first, second := <-requests, <-requests; first == second {
+			t.Error("both requests used the same connection")
 		}
-		_ = response.Body.Close()
-	}
-	if first, second := <-requests, <-requests; first == second {
-		t.Error("both requests used the same connection")
-	}
+	})
 }

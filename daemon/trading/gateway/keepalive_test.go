@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"bufio"
-	"context"
 	"io"
 	"net"
 	"net/http"
@@ -10,9 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/catalog"
-	"warder/internal/sockets"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 // answerUntilIdle answers requests like a broker that closes a connection after a minute without any.
@@ -29,20 +26,12 @@ func answerUntilIdle(conn net.Conn) {
 }
 
 func TestRareOrdersNeedNoNewConnection(t *testing.T) {
-	profiles, err := catalog.Builtin()
-	if err != nil {
-		t.Fatal(err)
-	}
-	virtualtime.Test(t, func(t *testing.T) {
-		brokers := NewConnections(sockets.Network{}, "", nil, profiles)
-		defer brokers.Close()
+	memnet.Test(t, func(t *testing.T) {
 		var connections atomic.Int32
-		brokers.transport.Dial = func(context.Context, string) (net.Conn, error) {
+		brokers := connectionsServedBy(t, func(conn net.Conn) {
 			connections.Add(1)
-			node, exchange := net.Pipe()
-			go answerUntilIdle(exchange)
-			return node, nil
-		}
+			answerUntilIdle(conn)
+		})
 		go brokers.KeepAlive(t.Context())
 		for _, c := range []struct {
 			pause time.Duration

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -32,24 +33,26 @@ func TestOnlyALostAnswerLetsASearchBringCoins(t *testing.T) {
 		"no memory for the answer":  {failing(ratelimit.ErrOverloaded), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := newTestNode(t, "binance")
-			n.enableAccountLimits()
-			stub := must(stubexchange.New(stubexchange.Key{ID: realKey, Secret: "c2VjcmV0"}))
-			n.answerHTTP(func(r *http.Request) string {
-				r.URL.Host = r.Host
-				response := must(stub.RoundTrip(r))
-				defer response.Body.Close()
-				return httpResponse("", string(must(io.ReadAll(response.Body))))
+			memnet.Test(t, func(t *testing.T) {
+				n := newTestNode(t, "binance")
+				n.enableAccountLimits()
+				stub := must(stubexchange.New(stubexchange.Key{ID: realKey, Secret: "c2VjcmV0"}))
+				n.answerHTTP(func(r *http.Request) string {
+					r.URL.Host = r.Host
+					response := must(stub.RoundTrip(r))
+					defer response.Body.Close()
+					return httpResponse("", string(must(io.ReadAll(response.Body))))
+				})
+				n.send(transportFunc(func(signed *broker.Signed) (Response, error) {
+					_ = must(stub.RoundTrip(must(newRequest(t.Context(), &signed.Request)))).Body.Close()
+					return c.result(signed)
+				}), n.binance("POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.002&newClientOrderId=one"))
+				must(n.cfg.Risk.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}))
+				sale := n.send(answering(http.StatusOK, "{}"), n.binance("POST", "/api/v3/order", "symbol=BTCUSDT&side=SELL&type=MARKET&quantity=0.001"))
+				if (sale.Outcome == protocol.Answered) != c.isLost || !c.isLost && !strings.Contains(sale.Message, "it has 0 of BTCUSDT after fees") {
+					t.Errorf("the sale got the outcome %s: %s", sale.Outcome, sale.Message)
+				}
 			})
-			n.send(transportFunc(func(signed *broker.Signed) (Response, error) {
-				_ = must(stub.RoundTrip(must(newRequest(t.Context(), &signed.Request)))).Body.Close()
-				return c.result(signed)
-			}), n.binance("POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.002&newClientOrderId=one"))
-			must(n.cfg.Risk.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}))
-			sale := n.send(answering(http.StatusOK, "{}"), n.binance("POST", "/api/v3/order", "symbol=BTCUSDT&side=SELL&type=MARKET&quantity=0.001"))
-			if (sale.Outcome == protocol.Answered) != c.isLost || !c.isLost && !strings.Contains(sale.Message, "it has 0 of BTCUSDT after fees") {
-				t.Errorf("the sale got the outcome %s: %s", sale.Outcome, sale.Message)
-			}
 		})
 	}
 }

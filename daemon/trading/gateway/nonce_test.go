@@ -13,7 +13,7 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 // krakenCalls returns requests to Kraken that are signed with a lease.
@@ -60,7 +60,7 @@ func krakenCalls(t *testing.T, count int) (calls []broker.LeasedCall) {
 // One bot sends many requests at once to an exchange that answers slowly. Another bot waits for one of them at most.
 func TestABotCannotFillTheQueue(t *testing.T) {
 	calls := krakenCalls(t, 11) // in real time, because Kraken's nonces are the time
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		s := newNonceQueues(nil)
 		of := credential.Handle{Namespace: identity.MustName("default"), Name: identity.MustName("kraken")}
 		send := func(name string, call broker.LeasedCall) {
@@ -88,29 +88,31 @@ func TestABotCannotFillTheQueue(t *testing.T) {
 
 // Kraken would refuse the bot's own nonce.
 func TestAnOvertakenEntryGetsNoFreshNonce(t *testing.T) {
-	n := newTestNode(t, "kraken")
-	const order = "&pair=XBTUSD&ordertype=limit&volume=0.001&price=50000&type="
-	now := time.Now()
-	send := func(age time.Duration, method, params string) Result {
-		return n.send(answering(http.StatusOK, `{"error":[]}`), n.signed(wire.Request{
-			Method: "POST", URL: "https://api.kraken.com/0/private/" + method, Body: fmt.Appendf(nil, "nonce=%d%s", now.Add(-age).UnixMilli(), params),
-			Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}},
-		}))
-	}
-	for _, c := range []struct {
-		age            time.Duration
-		method, params string
-		want           error
-	}{
-		{11 * time.Second, "AddOrder", order + "buy", nil}, // late, but in its order
-		{0, "OpenOrders", "", nil},
-		{10 * time.Second, "AddOrder", order + "buy", broker.ErrClock},
-		{9 * time.Second, "AddOrder", order + "sell", nil},
-		{8 * time.Second, "CancelOrder", "&txid=O1", nil},
-		{time.Second, "AddOrder", order + "buy", nil},
-	} {
-		if result := send(c.age, c.method, c.params); !errors.Is(result.Err, c.want) {
-			t.Errorf("%s%s, %s old: got %v, want %v", c.method, c.params, c.age, result.Err, c.want)
+	memnet.Test(t, func(t *testing.T) {
+		n := newTestNode(t, "kraken")
+		const order = "&pair=XBTUSD&ordertype=limit&volume=0.001&price=50000&type="
+		now := time.Now()
+		send := func(age time.Duration, method, params string) Result {
+			return n.send(answering(http.StatusOK, `{"error":[]}`), n.signed(wire.Request{
+				Method: "POST", URL: "https://api.kraken.com/0/private/" + method, Body: fmt.Appendf(nil, "nonce=%d%s", now.Add(-age).UnixMilli(), params),
+				Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}},
+			}))
 		}
-	}
+		for _, c := range []struct {
+			age            time.Duration
+			method, params string
+			want           error
+		}{
+			{11 * time.Second, "AddOrder", order + "buy", nil}, // late, but in its order
+			{0, "OpenOrders", "", nil},
+			{10 * time.Second, "AddOrder", order + "buy", broker.ErrClock},
+			{9 * time.Second, "AddOrder", order + "sell", nil},
+			{8 * time.Second, "CancelOrder", "&txid=O1", nil},
+			{time.Second, "AddOrder", order + "buy", nil},
+		} {
+			if result := send(c.age, c.method, c.params); !errors.Is(result.Err, c.want) {
+				t.Errorf("%s%s, %s old: got %v, want %v", c.method, c.params, c.age, result.Err, c.want)
+			}
+		}
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -83,137 +84,147 @@ const (
 )
 
 func TestABotStopsNoStrategyOutsideItsLimit(t *testing.T) {
-	const asSpotGrid = atOKX + `tradingBot/grid/stop-order-algo [{"instId":"BTC-USDT","algoOrdType":"grid",`
-	for profile, requests := range map[string]map[string]string{
-		"okx": {
-			stopFuturesGrid: "the market futures is not allowed",
-			asSpotGrid + `"algoId":"2","stopType":"2"}]`:                                    "the market futures is not allowed",
-			asSpotGrid + `"algoId":"3","stopType":"2"}]`:                                    notItsStrategy,
-			asSpotGrid + `"algoId":"1","stopType":"1"}]`:                                    "without selling",
-			asSpotGrid + `"algoId":"1","stopType":"2"}]`:                                    "",
-			atOKX + `tradingBot/dca/stop {"algoId":"4","instId":"BTC-USDT","stopType":"2"}`: notItsStrategy,
-			atOKX + `tradingBot/signal/stop-order-algo [{"algoId":"5"}]`:                    notItsStrategy,
-			atOKX + `tradingBot/recurring/pause {"algoId":"6"}`:                             notItsStrategy,
-			atOKX + `copytrading/stop-copy-trading {"uniqueCode":"7","instId":"BTC-USDT"}`:  notItsStrategy,
-			atOKX + `trade/cancel-algos [{"algoId":"8","instId":"BTC-USDT-SWAP"}]`:          notItsStrategy,
-			atOKX + `trade/cancel-algos [{"algoId":"9","instId":"BTC-USDT"}]`:               "",
-			atOKX + `trade/cancel-order {"ordId":"10","instId":"ETH-USDT"}`:                 "",
-		},
-		"bybit": {
-			atBybit + `strategy/stop {"strategyId":"1"}`: "", atBybit + `strategy/stop {"strategyId":"2"}`: notItsStrategy,
-			atBybit + `strategy/stop {"strategyId":"3"}`: "",
-		},
-		"binance": {
-			"DELETE api.binance.com/sapi/v1/algo/futures/order?algoId=2": notItsStrategy, "DELETE api.binance.com/sapi/v1/algo/spot/order?algoId=1": "",
-		},
-		"bingx":  {"POST open-api.bingx.com/openApi/swap/v1/twap/cancelOrder?mainOrderId=1&symbol=BTC-USDT": notItsStrategy},
-		"bitget": {`POST api.bitget.com/api/v3/trade/grid/close-bot {"botId":"1","category":"SPOT"}`: notItsStrategy},
-	} {
-		n := scopedNode(t, profile)
-		must(n.cfg.Risk.Halt(t.Context(), risk.Halt{Reason: "test"}))
-		for request := range requests {
-			n.expect(request, "")
+	memnet.Test(t, func(t *testing.T) {
+		const asSpotGrid = atOKX + `tradingBot/grid/stop-order-algo [{"instId":"BTC-USDT","algoOrdType":"grid",`
+		for profile, requests := range map[string]map[string]string{
+			"okx": {
+				stopFuturesGrid: "the market futures is not allowed",
+				asSpotGrid + `"algoId":"2","stopType":"2"}]`:                                    "the market futures is not allowed",
+				asSpotGrid + `"algoId":"3","stopType":"2"}]`:                                    notItsStrategy,
+				asSpotGrid + `"algoId":"1","stopType":"1"}]`:                                    "without selling",
+				asSpotGrid + `"algoId":"1","stopType":"2"}]`:                                    "",
+				atOKX + `tradingBot/dca/stop {"algoId":"4","instId":"BTC-USDT","stopType":"2"}`: notItsStrategy,
+				atOKX + `tradingBot/signal/stop-order-algo [{"algoId":"5"}]`:                    notItsStrategy,
+				atOKX + `tradingBot/recurring/pause {"algoId":"6"}`:                             notItsStrategy,
+				atOKX + `copytrading/stop-copy-trading {"uniqueCode":"7","instId":"BTC-USDT"}`:  notItsStrategy,
+				atOKX + `trade/cancel-algos [{"algoId":"8","instId":"BTC-USDT-SWAP"}]`:          notItsStrategy,
+				atOKX + `trade/cancel-algos [{"algoId":"9","instId":"BTC-USDT"}]`:               "",
+				atOKX + `trade/cancel-order {"ordId":"10","instId":"ETH-USDT"}`:                 "",
+			},
+			"bybit": {
+				atBybit + `strategy/stop {"strategyId":"1"}`: "", atBybit + `strategy/stop {"strategyId":"2"}`: notItsStrategy,
+				atBybit + `strategy/stop {"strategyId":"3"}`: "",
+			},
+			"binance": {
+				"DELETE api.binance.com/sapi/v1/algo/futures/order?algoId=2": notItsStrategy, "DELETE api.binance.com/sapi/v1/algo/spot/order?algoId=1": "",
+			},
+			"bingx":  {"POST open-api.bingx.com/openApi/swap/v1/twap/cancelOrder?mainOrderId=1&symbol=BTC-USDT": notItsStrategy},
+			"bitget": {`POST api.bitget.com/api/v3/trade/grid/close-bot {"botId":"1","category":"SPOT"}`: notItsStrategy},
+		} {
+			n := scopedNode(t, profile)
+			must(n.cfg.Risk.Halt(t.Context(), risk.Halt{Reason: "test"}))
+			for request := range requests {
+				n.expect(request, "")
+			}
+			n.limitTo(trade.Spot, risk.Limit{MaxValue: money.Int(100)})
+			for request, refusal := range requests {
+				n.expect(request, refusal)
+			}
 		}
-		n.limitTo(trade.Spot, risk.Limit{MaxValue: money.Int(100)})
-		for request, refusal := range requests {
-			n.expect(request, refusal)
-		}
-	}
+	})
 }
 
 // MEXC's documentation gives close_all no parameter.
 func TestClosingAllPositionsNeedsALimitForAllSymbols(t *testing.T) {
-	const closeAll = `POST api.mexc.com/api/v1/private/position/close_all {"symbol":"BTC_USDT"}`
-	n := scopedNode(t, "mexc")
-	n.expect(closeAll, "")
-	n.limitTo(trade.Futures, risk.Limit{})
-	n.expect(closeAll, "symbol")
+	memnet.Test(t, func(t *testing.T) {
+		const closeAll = `POST api.mexc.com/api/v1/private/position/close_all {"symbol":"BTC_USDT"}`
+		n := scopedNode(t, "mexc")
+		n.expect(closeAll, "")
+		n.limitTo(trade.Futures, risk.Limit{})
+		n.expect(closeAll, "symbol")
+	})
 }
 
 func TestOnlyAnEnforcedLimitGuardsAStrategyAndOnlyFromBots(t *testing.T) {
-	n := scopedNode(t, "okx")
-	call := n.ownCall(n.written(stopFuturesGrid))
-	sign := func() error {
-		return n.cfg.Risk.CheckCall(t.Context(), n.bot.Principal, n.credential, n.profile, call.Call)
-	}
-	n.limitTo(trade.Spot, risk.Limit{Observe: true})
-	n.expect(stopFuturesGrid, "")
-	if records := fmt.Sprint(n.access.AuditRecords(t)); !strings.Contains(records, "it would stop a strategy") || sign() != nil {
-		t.Errorf("an observing limit: signing: %v; the records: %s", sign(), records)
-	}
-	n.limitTo(trade.Futures, risk.Limit{})
-	n.expect(stopFuturesGrid, "")
+	memnet.Test(t, func(t *testing.T) {
+		n := scopedNode(t, "okx")
+		call := n.ownCall(n.written(stopFuturesGrid))
+		sign := func() error {
+			return n.cfg.Risk.CheckCall(t.Context(), n.bot.Principal, n.credential, n.profile, call.Call)
+		}
+		n.limitTo(trade.Spot, risk.Limit{Observe: true})
+		n.expect(stopFuturesGrid, "")
+		if records := fmt.Sprint(n.access.AuditRecords(t)); !strings.Contains(records, "it would stop a strategy") || sign() != nil {
+			t.Errorf("an observing limit: signing: %v; the records: %s", sign(), records)
+		}
+		n.limitTo(trade.Futures, risk.Limit{})
+		n.expect(stopFuturesGrid, "")
 
-	n.limitTo(trade.Spot, risk.Limit{})
-	if err := sign(); !errors.Is(err, risk.ErrLimit) {
-		t.Errorf("the bot gets a signature for it: %v", err)
-	}
-	afterHalt := n.Canceller(&access.Request{Evidence: n.bot}, Account{Credential: n.credential, Profile: n.profile})
-	if status, _, err := afterHalt(t.Context(), call); status != http.StatusOK {
-		t.Errorf("a halt does not stop it: %d, %v", status, err)
-	}
+		n.limitTo(trade.Spot, risk.Limit{})
+		if err := sign(); !errors.Is(err, risk.ErrLimit) {
+			t.Errorf("the bot gets a signature for it: %v", err)
+		}
+		afterHalt := n.Canceller(&access.Request{Evidence: n.bot}, Account{Credential: n.credential, Profile: n.profile})
+		if status, _, err := afterHalt(t.Context(), call); status != http.StatusOK {
+			t.Errorf("a halt does not stop it: %d, %v", status, err)
+		}
+	})
 }
 
 func TestABotChangesNoSettingOfTheWholeAccount(t *testing.T) {
-	const whole, futures = "setting of the whole account", "POST fapi.binance.com/fapi/v1/"
-	for _, c := range []struct {
-		profile  string
-		market   trade.MarketKind
-		requests map[string]string
-	}{
-		{"bybit", trade.Spot, map[string]string{
-			atBybit + `account/set-collateral-switch {"coin":"BTC","collateralSwitch":"OFF"}`:                     whole,
-			atBybit + `account/set-collateral-switch-batch {"request":[{"coin":"BTC","collateralSwitch":"OFF"}]}`: whole,
-			atBybit + `account/set-margin-mode {"setMarginMode":"ISOLATED_MARGIN"}`:                               "market futures",
-			atBybit + `account/mmp-reset {"baseCoin":"BTC"}`:                                                      "market options",
-		}},
-		{"bybit", trade.Futures, map[string]string{
-			atBybit + `account/set-margin-mode {"setMarginMode":"PORTFOLIO_MARGIN"}`: whole,
-			// freqtrade, passivbot and hummingbot send these at their start.
-			atBybit + `account/set-margin-mode {"setMarginMode":"ISOLATED_MARGIN"}`:                                         "",
-			atBybit + `position/switch-mode {"category":"linear","coin":"USDT","mode":3}`:                                   "",
-			atBybit + `position/set-leverage {"category":"linear","symbol":"BTCUSDT","buyLeverage":"2","sellLeverage":"2"}`: "",
-		}},
-		{"okx", trade.Spot, map[string]string{atOKX + `account/set-auto-repay {"autoRepay":false,"instId":"BTC-USDT"}`: whole}},
-		{"binance", trade.Futures, map[string]string{
-			futures + "multiAssetsMargin?multiAssetsMargin=true": whole, futures + "feeBurn?feeBurn=true&symbol=BTCUSDT": whole,
-			futures + "positionSide/dual?dualSidePosition=true": "", futures + "marginType?symbol=BTCUSDT&marginType=ISOLATED": "",
-		}},
-		{"bitget", trade.Futures, map[string]string{`POST api.bitget.com/api/v2/mix/account/set-all-leverage {"productType":"USDT-FUTURES","leverage":"2"}`: whole}},
-		{"gate", trade.Futures, map[string]string{
-			`POST api.gateio.ws/api/v4/unified/collateral_currencies {"collateral_type":1}`: whole,
-		}},
-	} {
-		n := scopedNode(t, c.profile)
-		for request := range c.requests {
-			n.expect(request, "")
+	memnet.Test(t, func(t *testing.T) {
+		const whole, futures = "setting of the whole account", "POST fapi.binance.com/fapi/v1/"
+		for _, c := range []struct {
+			profile  string
+			market   trade.MarketKind
+			requests map[string]string
+		}{
+			{"bybit", trade.Spot, map[string]string{
+				atBybit + `account/set-collateral-switch {"coin":"BTC","collateralSwitch":"OFF"}`:                     whole,
+				atBybit + `account/set-collateral-switch-batch {"request":[{"coin":"BTC","collateralSwitch":"OFF"}]}`: whole,
+				atBybit + `account/set-margin-mode {"setMarginMode":"ISOLATED_MARGIN"}`:                               "market futures",
+				atBybit + `account/mmp-reset {"baseCoin":"BTC"}`:                                                      "market options",
+			}},
+			{"bybit", trade.Futures, map[string]string{
+				atBybit + `account/set-margin-mode {"setMarginMode":"PORTFOLIO_MARGIN"}`: whole,
+				// freqtrade, passivbot and hummingbot send these at their start.
+				atBybit + `account/set-margin-mode {"setMarginMode":"ISOLATED_MARGIN"}`:                                         "",
+				atBybit + `position/switch-mode {"category":"linear","coin":"USDT","mode":3}`:                                   "",
+				atBybit + `position/set-leverage {"category":"linear","symbol":"BTCUSDT","buyLeverage":"2","sellLeverage":"2"}`: "",
+			}},
+			{"okx", trade.Spot, map[string]string{atOKX + `account/set-auto-repay {"autoRepay":false,"instId":"BTC-USDT"}`: whole}},
+			{"binance", trade.Futures, map[string]string{
+				futures + "multiAssetsMargin?multiAssetsMargin=true": whole, futures + "feeBurn?feeBurn=true&symbol=BTCUSDT": whole,
+				futures + "positionSide/dual?dualSidePosition=true": "", futures + "marginType?symbol=BTCUSDT&marginType=ISOLATED": "",
+			}},
+			{"bitget", trade.Futures, map[string]string{`POST api.bitget.com/api/v2/mix/account/set-all-leverage {"productType":"USDT-FUTURES","leverage":"2"}`: whole}},
+			{"gate", trade.Futures, map[string]string{
+				`POST api.gateio.ws/api/v4/unified/collateral_currencies {"collateral_type":1}`: whole,
+			}},
+		} {
+			n := scopedNode(t, c.profile)
+			for request := range c.requests {
+				n.expect(request, "")
+			}
+			n.limitTo(c.market, risk.Limit{})
+			for request, refusal := range c.requests {
+				n.expect(request, refusal)
+			}
 		}
-		n.limitTo(c.market, risk.Limit{})
-		for request, refusal := range c.requests {
-			n.expect(request, refusal)
-		}
-	}
+	})
 }
 
 func TestNoAccountModesLeavesOnlyTheSettingsOfASymbol(t *testing.T) {
-	const whole, futures = "setting of the whole account", "POST fapi.binance.com/fapi/v1/"
-	for profile, requests := range map[string]map[string]string{
-		"binance": {
-			futures + "positionSide/dual?dualSidePosition=true":                whole,
-			futures + "positionSide/dual?dualSidePosition=true&symbol=BTCUSDT": whole, // Binance ignores the symbol
-			futures + "marginType?symbol=BTCUSDT&marginType=ISOLATED":          "",
-		},
-		"bybit": {
-			atBybit + `account/set-margin-mode {"setMarginMode":"ISOLATED_MARGIN"}`:            whole,
-			atBybit + `position/switch-mode {"category":"linear","coin":"USDT","mode":3}`:      whole,
-			atBybit + `position/switch-mode {"category":"linear","symbol":"BTCUSDT","mode":3}`: "",
-		},
-		"bingx": {"POST open-api.bingx.com/openApi/swap/v1/positionSide/dual?dualSidePosition=true&symbol=BTC-USDT": whole},
-	} {
-		n := scopedNode(t, profile)
-		n.limitTo(trade.Futures, risk.Limit{NoAccountModes: true})
-		for request, refusal := range requests {
-			n.expect(request, refusal)
+	memnet.Test(t, func(t *testing.T) {
+		const whole, futures = "setting of the whole account", "POST fapi.binance.com/fapi/v1/"
+		for profile, requests := range map[string]map[string]string{
+			"binance": {
+				futures + "positionSide/dual?dualSidePosition=true":                whole,
+				futures + "positionSide/dual?dualSidePosition=true&symbol=BTCUSDT": whole, // Binance ignores the symbol
+				futures + "marginType?symbol=BTCUSDT&marginType=ISOLATED":          "",
+			},
+			"bybit": {
+				atBybit + `account/set-margin-mode {"setMarginMode":"ISOLATED_MARGIN"}`:            whole,
+				atBybit + `position/switch-mode {"category":"linear","coin":"USDT","mode":3}`:      whole,
+				atBybit + `position/switch-mode {"category":"linear","symbol":"BTCUSDT","mode":3}`: "",
+			},
+			"bingx": {"POST open-api.bingx.com/openApi/swap/v1/positionSide/dual?dualSidePosition=true&symbol=BTC-USDT": whole},
+		} {
+			n := scopedNode(t, profile)
+			n.limitTo(trade.Futures, risk.Limit{NoAccountModes: true})
+			for request, refusal := range requests {
+				n.expect(request, refusal)
+			}
 		}
-	}
+	})
 }

@@ -17,7 +17,7 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
 	"warder/internal/http1"
-	"warder/internal/sockets"
+	"warder/internal/testkit/memnet"
 )
 
 // recordedConn keeps all written bytes instead of sending them.
@@ -81,20 +81,22 @@ func FuzzSentRequest(f *testing.F) {
 }
 
 func TestCallerDisconnectsWhileTheNodeConnects(t *testing.T) {
-	for class, wantSent := range map[broker.Class]bool{broker.ClassTrade: false, broker.ClassCancel: true} {
-		ctx, disconnect := context.WithCancel(t.Context())
-		brokers := NewConnections(sockets.Network{}, "", nil, nil)
-		var sent bytes.Buffer
-		brokers.transport.Dial = func(context.Context, string) (net.Conn, error) {
-			disconnect()
-			node, exchange := net.Pipe()
-			return recordedConn{node, &sent}, exchange.Close()
+	memnet.Test(t, func(t *testing.T) {
+		for class, wantSent := range map[broker.Class]bool{broker.ClassTrade: false, broker.ClassCancel: true} {
+			ctx, disconnect := context.WithCancel(t.Context())
+			brokers := NewConnections(memnet.Of(t), "", nil, nil)
+			var sent bytes.Buffer
+			brokers.transport.Dial = func(context.Context, string) (net.Conn, error) {
+				disconnect()
+				node, exchange := net.Pipe()
+				return recordedConn{node, &sent}, exchange.Close()
+			}
+			signed := &broker.Signed{Class: class, Request: wire.Request{Method: "POST", URL: "https://exchange.test/"}}
+			_, err := brokers.Send(ctx, signed, netip.Prefix{})
+			if (sent.Len() > 0) != wantSent || errors.Is(err, ErrNotSent) == wantSent {
+				t.Errorf("%s: %d bytes were sent, and the error is %v", class, sent.Len(), err)
+			}
+			brokers.Close()
 		}
-		signed := &broker.Signed{Class: class, Request: wire.Request{Method: "POST", URL: "https://exchange.test/"}}
-		_, err := brokers.Send(ctx, signed, netip.Prefix{})
-		if (sent.Len() > 0) != wantSent || errors.Is(err, ErrNotSent) == wantSent {
-			t.Errorf("%s: %d bytes were sent, and the error is %v", class, sent.Len(), err)
-		}
-		brokers.Close()
-	}
+	})
 }

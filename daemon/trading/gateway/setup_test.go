@@ -4,6 +4,10 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +16,7 @@ import (
 	"net/http"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,6 +36,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/sockets"
+	"warder/internal/testkit/memnet"
 	"warder/keystore"
 )
 
@@ -52,6 +58,7 @@ type testNode struct {
 	claims     *lease.Claims
 	lease      map[string][]byte
 	nonce      int64
+	respond    atomic.Pointer[func(*http.Request) string]
 	now        time.Time // for the trading limits; it stands still, so that no window ends during a test
 }
 
@@ -99,7 +106,7 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 
 	logger := slog.New(slog.NewTextHandler(&n.logged, nil))
 	n.Path = New(Config{
-		Access: n.access.Pipeline, Profiles: profiles, Credentials: credential.New(n.access.DB, profiles), Brokers: NewConnections(sockets.Network{}, "", nil, profiles),
+		Access: n.access.Pipeline, Profiles: profiles, Credentials: credential.New(n.access.DB, profiles), Brokers: connectionsServedBy(t, n.serveHTTP),
 		Risk: risk.New(risk.Config{
 			DB: n.access.DB, Current: n.access.CheckNodeCurrent, CheckClock: n.access.CheckClock, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
 			Market: statedPrices{}, IsLeader: func() bool { return true }, Clock: func() time.Time { return n.now },
@@ -108,7 +115,6 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 		IsLeader: func() bool { return true }, Explain: explain, Clock: time.Now, Logger: logger,
 	})
 	n.answerHTTP(func(*http.Request) string { return httpResponse("", "{}") })
-	t.Cleanup(n.cfg.Brokers.Close)
 	if err := n.cfg.Risk.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -218,18 +224,35 @@ func (n *testNode) holdTurn() (release func()) {
 	}
 }
 
-// answerHTTP connects the node to a broker in memory. respond returns the bytes of a response, after which the broker closes the connection.
-func (n *testNode) answerHTTP(respond func(*http.Request) string) {
-	n.cfg.Brokers.transport.Dial = func(context.Context, string) (net.Conn, error) {
-		node, exchange := net.Pipe()
-		go func() {
-			defer exchange.Close()
-			if request, err := http.ReadRequest(bufio.NewReader(exchange)); err == nil && request.ParseForm() == nil {
-				_, _ = io.WriteString(exchange, respond(request))
-			}
-		}()
-		return node, nil
+// answerHTTP sets the exchange's answers. respond returns the bytes of a response, after which the exchange closes the connection.
+func (n *testNode) answerHTTP(respond func(*http.Request) string) { n.respond.Store(&respond) }
+
+func (n *testNode) serveHTTP(conn net.Conn) {
+	defer conn.Close()
+	if request, err := http.ReadRequest(bufio.NewReader(conn)); err == nil && request.ParseForm() == nil {
+		_, _ = io.WriteString(conn, (*n.respond.Load())(request))
 	}
+}
+
+// connectionsServedBy returns connections for which every exchange is one TLS server of the test.
+func connectionsServedBy(t *testing.T, serve func(net.Conn)) *Connections {
+	profiles, key, roots := must(builtinProfiles()), ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), x509.NewCertPool()
+	template := &x509.Certificate{DNSNames: profiles.Hosts(), NotAfter: time.Now().AddDate(1, 0, 0)}
+	der := must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))
+	roots.AddCert(must(x509.ParseCertificate(der)))
+	listener := tls.NewListener(memnet.Listen(t), &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}})
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			go serve(conn)
+		}
+	}()
+	network := memnet.Of(t)
+	dial := func(ctx context.Context, kind, _ string) (net.Conn, error) {
+		return network.Dial(ctx, kind, listener.Addr().String())
+	}
+	c := NewConnections(sockets.Network{DialFunc: dial}, "", roots, profiles, netip.MustParsePrefix("127.0.0.1/32"))
+	t.Cleanup(c.Close)
+	return c
 }
 
 func httpResponse(headers, body string) string {

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"warder/daemon/exchange/trade"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 // A new symbol must become known soon, and unknown IDs must not use up the rate limit.
 func TestSymbolListsAreReadWhenNeeded(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		old, added := trade.ListedSymbol{ID: "1"}, trade.ListedSymbol{ID: "2"}
 		one, two := trade.SymbolTable{old: old}, trade.SymbolTable{old: old, added: added}
 		cache := &symbolCache{}

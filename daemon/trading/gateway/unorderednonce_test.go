@@ -9,15 +9,15 @@ import (
 
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
-	"warder/internal/sockets"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/memnet"
 )
 
 // newLeader returns a bot's request at a leader whose clock is wrong by offset. The exchange's clock is right.
-func newLeader(signed, elected time.Time, offset time.Duration) *order {
+func newLeader(t *testing.T, signed, elected time.Time, offset time.Duration) *order {
 	profiles := must(builtinProfiles())
 	profile, clock := must(profiles.Get("hyperliquid")), func() time.Time { return time.Now().Add(offset) }
-	n := &testNode{Path: &Path{cfg: Config{Brokers: NewConnections(sockets.Network{}, "", nil, profiles), Clock: clock, LeadsFor: func() time.Duration { return time.Since(elected) }}}}
+	n := &testNode{Path: &Path{cfg: Config{Clock: clock, LeadsFor: func() time.Duration { return time.Since(elected) }}}}
+	n.cfg.Brokers = connectionsServedBy(t, n.serveHTTP)
 	n.cfg.Brokers.Clock = clock
 	n.answerHTTP(func(*http.Request) string { return httpResponse(dateHeader(time.Now()), "") })
 	body := fmt.Sprintf(`{"action":{"type":"scheduleCancel"},"nonce":%d}`, signed.UnixMilli())
@@ -26,11 +26,9 @@ func newLeader(signed, elected time.Time, offset time.Duration) *order {
 
 // A new leader does not know which nonces the former one has seen. So no request may pass at both.
 func TestOnlyOneLeaderSendsARequest(t *testing.T) {
-	must(builtinProfiles())
-	virtualtime.Test(t, func(t *testing.T) {
-		time.Sleep(untilLongNonces)
+	memnet.Test(t, func(t *testing.T) {
 		send := func(signed, elected time.Time) error {
-			return newLeader(signed, elected, 0).excludeOtherLeaders(t.Context(), false)
+			return newLeader(t, signed, elected, 0).excludeOtherLeaders(t.Context(), false)
 		}
 		for _, botAhead := range []time.Duration{-time.Second, 0, 4 * time.Second} {
 			signed := time.Now().Add(botAhead)
@@ -47,7 +45,6 @@ func TestOnlyOneLeaderSendsARequest(t *testing.T) {
 
 // The cluster's clocks are wrong. One leader knows the exchange's time, and the other has not learned it yet.
 func TestOnlyOneLeaderSendsARequestByEitherClock(t *testing.T) {
-	must(builtinProfiles())
 	for name, c := range map[string]struct {
 		cluster, bot time.Duration
 		firstKnows   bool
@@ -58,11 +55,11 @@ func TestOnlyOneLeaderSendsARequestByEitherClock(t *testing.T) {
 		"the cluster and the bot are ahead": {4 * time.Second, 4 * time.Second, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
-				time.Sleep(untilLongNonces + 700*time.Millisecond)
+			memnet.Test(t, func(t *testing.T) {
+				time.Sleep(700 * time.Millisecond)
 				signed := time.Now().Add(c.bot)
 				send := func(elected time.Time, knows bool) error {
-					o := newLeader(signed, elected, c.cluster)
+					o := newLeader(t, signed, elected, c.cluster)
 					if knows {
 						o.cfg.Brokers.askForTime(t.Context(), o.hosts())
 						o.botAhead = o.cfg.Brokers.clocks.correction(o.hosts(), o.cfg.Clock())
@@ -83,11 +80,10 @@ func TestOnlyOneLeaderSendsARequestByEitherClock(t *testing.T) {
 
 // The node's clock is wrong, and it knows the exchange's time only from a date that was 0.9 s old.
 func TestCancellationDoesNotWaitForTheExchangesSecond(t *testing.T) {
-	must(builtinProfiles())
-	virtualtime.Test(t, func(t *testing.T) {
-		time.Sleep(untilLongNonces + 900*time.Millisecond)
+	memnet.Test(t, func(t *testing.T) {
+		time.Sleep(900 * time.Millisecond)
 		signed := time.Now()
-		o := newLeader(signed, signed.Add(-time.Hour), -10*time.Second)
+		o := newLeader(t, signed, signed.Add(-time.Hour), -10*time.Second)
 		body := fmt.Sprintf(`{"action":{"type":"cancel","cancels":[{"a":0,"o":1}]},"nonce":%d}`, signed.UnixMilli())
 		o.call.Call = must(o.profile.Parse(accountspec.PublicRequest("https://api.hyperliquid.xyz/exchange", body)))
 		o.cfg.Brokers.askForTime(t.Context(), o.hosts())

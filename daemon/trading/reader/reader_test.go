@@ -16,6 +16,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/reader"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -71,39 +72,43 @@ func holds(r *reader.Reader) bool {
 }
 
 func TestAnOpenedAccountAlwaysAsks(t *testing.T) {
-	e, r := open()
-	opened, _ := r.Open(t.Context())
-	for _, e.err = range []error{nil, nil, errDown, nil} {
-		if _, err := opened.OpenOrders(t.Context(), account.Filter{}); !errors.Is(err, e.err) {
-			t.Errorf("got %v, want %v", err, e.err)
+	memnet.Test(t, func(t *testing.T) {
+		e, r := open()
+		opened, _ := r.Open(t.Context())
+		for _, e.err = range []error{nil, nil, errDown, nil} {
+			if _, err := opened.OpenOrders(t.Context(), account.Filter{}); !errors.Is(err, e.err) {
+				t.Errorf("got %v, want %v", err, e.err)
+			}
 		}
-	}
-	if e.reads != 4 || e.lists != 3 {
-		t.Errorf("the exchange got %d reads and the watcher %d lists, want 4 and 3", e.reads, e.lists)
-	}
+		if e.reads != 4 || e.lists != 3 {
+			t.Errorf("the exchange got %d reads and the watcher %d lists, want 4 and 3", e.reads, e.lists)
+		}
+	})
 }
 
 func TestShareServesOnlyFreshAnswers(t *testing.T) {
-	e, r := open()
-	for _, step := range []struct {
-		name         string
-		wait, maxAge time.Duration
-		answer, want error
-		reads        int
-	}{
-		{"the first call", 0, time.Minute, nil, nil, 1},
-		{"a new answer at the same instant", 0, 0, nil, nil, 2},
-		{"a young answer", 59 * time.Second, time.Minute, errDown, nil, 2},
-		{"an old answer", time.Second, time.Minute, errDown, errDown, 3},
-		{"during the pause", reader.Pause - 1, 0, nil, errDown, 3},
-		{"after the pause", 1, 0, nil, nil, 4},
-		{"after the clock was set back", -time.Hour, time.Minute, nil, nil, 5},
-	} {
-		e.now, e.err = e.now.Add(step.wait), step.answer
-		if err := r.Share(t.Context(), "orders", e.now.Add(-step.maxAge), e.read); !errors.Is(err, step.want) || e.reads != step.reads {
-			t.Fatalf("%s: got %v after %d reads, want %v after %d", step.name, err, e.reads, step.want, step.reads)
+	memnet.Test(t, func(t *testing.T) {
+		e, r := open()
+		for _, step := range []struct {
+			name         string
+			wait, maxAge time.Duration
+			answer, want error
+			reads        int
+		}{
+			{"the first call", 0, time.Minute, nil, nil, 1},
+			{"a new answer at the same instant", 0, 0, nil, nil, 2},
+			{"a young answer", 59 * time.Second, time.Minute, errDown, nil, 2},
+			{"an old answer", time.Second, time.Minute, errDown, errDown, 3},
+			{"during the pause", reader.Pause - 1, 0, nil, errDown, 3},
+			{"after the pause", 1, 0, nil, nil, 4},
+			{"after the clock was set back", -time.Hour, time.Minute, nil, nil, 5},
+		} {
+			e.now, e.err = e.now.Add(step.wait), step.answer
+			if err := r.Share(t.Context(), "orders", e.now.Add(-step.maxAge), e.read); !errors.Is(err, step.want) || e.reads != step.reads {
+				t.Fatalf("%s: got %v after %d reads, want %v after %d", step.name, err, e.reads, step.want, step.reads)
+			}
 		}
-	}
+	})
 }
 
 func TestASharedReadOutlastsItsCallerButNotItsDeadline(t *testing.T) {
@@ -152,60 +157,66 @@ func TestAnExitPassesAFullQueue(t *testing.T) {
 }
 
 func TestEveryReadingKeepsThePositions(t *testing.T) {
-	_, r := open()
-	opened, _ := r.Open(t.Context())
-	for _, f := range []account.Filter{{}, {Symbols: []string{"ETHUSDT"}}, {Symbols: []string{"BTCUSDT"}, Kinds: []trade.MarketKind{trade.Margin}}} {
-		if _, err := opened.Positions(t.Context(), f); err != nil || !holds(r) {
-			t.Errorf("the position is unknown after a reading of %v: %v", f, err)
+	memnet.Test(t, func(t *testing.T) {
+		_, r := open()
+		opened, _ := r.Open(t.Context())
+		for _, f := range []account.Filter{{}, {Symbols: []string{"ETHUSDT"}}, {Symbols: []string{"BTCUSDT"}, Kinds: []trade.MarketKind{trade.Margin}}} {
+			if _, err := opened.Positions(t.Context(), f); err != nil || !holds(r) {
+				t.Errorf("the position is unknown after a reading of %v: %v", f, err)
+			}
 		}
-	}
+	})
 }
 
 func TestANewKeyDropsTheAnswers(t *testing.T) {
-	e, r := open()
-	stop := trade.OrderFacts{Symbol: "BTCUSDT", Effect: trade.Reduces, ClientID: "stop"}
-	r.NoteSent(&stop, "7")
-	if !r.HasMode(t.Context(), "one-way") || !r.RefreshPositions(t.Context(), "BTCUSDT", false) || !holds(r) {
-		t.Fatal("the reader has not learned the mode and the position")
-	}
-	e.revision, e.modes = 1, nil
-	if r.HadMode(t.Context(), "one-way") || holds(r) {
-		t.Error("the answers to the earlier key still count")
-	}
-	e.meanwhile = func() {
-		e.revision++
-		r.HadMode(t.Context(), "one-way")
-	}
-	if !r.RefreshPositions(t.Context(), "BTCUSDT", false) || holds(r) {
-		t.Error("a read that began with the earlier key counts")
-	}
-	if r.ExitID("BTCUSDT", "stop") != "7" {
-		t.Error("the bot can no longer move its stop after a rotation")
-	}
-	e.readers.Forget(credential.Handle{})
-	if e.readers.Of(credential.Handle{}).ExitID("BTCUSDT", "stop") != "" {
-		t.Error("the stop of a deleted credential is still known")
-	}
+	memnet.Test(t, func(t *testing.T) {
+		e, r := open()
+		stop := trade.OrderFacts{Symbol: "BTCUSDT", Effect: trade.Reduces, ClientID: "stop"}
+		r.NoteSent(&stop, "7")
+		if !r.HasMode(t.Context(), "one-way") || !r.RefreshPositions(t.Context(), "BTCUSDT", false) || !holds(r) {
+			t.Fatal("the reader has not learned the mode and the position")
+		}
+		e.revision, e.modes = 1, nil
+		if r.HadMode(t.Context(), "one-way") || holds(r) {
+			t.Error("the answers to the earlier key still count")
+		}
+		e.meanwhile = func() {
+			e.revision++
+			r.HadMode(t.Context(), "one-way")
+		}
+		if !r.RefreshPositions(t.Context(), "BTCUSDT", false) || holds(r) {
+			t.Error("a read that began with the earlier key counts")
+		}
+		if r.ExitID("BTCUSDT", "stop") != "7" {
+			t.Error("the bot can no longer move its stop after a rotation")
+		}
+		e.readers.Forget(credential.Handle{})
+		if e.readers.Of(credential.Handle{}).ExitID("BTCUSDT", "stop") != "" {
+			t.Error("the stop of a deleted credential is still known")
+		}
+	})
 }
 
 func TestModesOutlastFailures(t *testing.T) {
-	e, r := open()
-	want := func(when string, has bool, reads int) {
-		t.Helper()
-		if got := r.HasMode(t.Context(), "one-way"); got != has || e.reads != reads {
-			t.Fatalf("%s: got %t after %d reads, want %t after %d", when, got, e.reads, has, reads)
+	memnet.Test(t, func(t *testing.T) {
+		e, r := open()
+		want := func(when string, has bool, reads int) {
+			t.Helper()
+			if got := r.HasMode(t.Context(), "one-way"); got != has || e.reads != reads {
+				t.Fatalf("%s: got %t after %d reads, want %t after %d", when, got, e.reads, has, reads)
+			}
 		}
-	}
-	e.err, e.stored = errDown, e.modes
-	want("with another node's modes", true, 1)
-	e.now = e.now.Add(59 * time.Second)
-	want("soon after the failure", true, 1)
-	e.now, e.err = e.now.Add(time.Second), nil
-	want("a minute later", true, 2)
-	e.modes = []string{"hedge"}
-	r.ForgetModes()
-	want("after a change", false, 3)
-	if len(e.stored) != 1 || e.stored[0] != "hedge" {
-		t.Errorf("the other nodes have the modes %v", e.stored)
-	}
+		e.err, e.stored = errDown, e.modes
+		want("with another node's modes", true, 1)
+		e.now = e.now.Add(59 * time.Second)
+		want("soon after the failure", true, 1)
+		e.now, e.err = e.now.Add(time.Second), nil
+		want("a minute later", true, 2)
+		e.modes = []string{"hedge"}
+		r.ForgetModes()
+		want("after a change", false, 3)
+		if len(e.stored) != 1 || e.stored[0] != "hedge" {
+			t.Errorf("the other nodes have the modes %v", e.stored)
+		}
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 )
 
 // wallet is the part of the exchange that shows balances, and names the account of the key.
@@ -89,34 +90,36 @@ func ofEther(o trade.OrderFacts) trade.OrderFacts {
 }
 
 func TestCoinsSoldByHandStopCounting(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{}, 0)
-	e.trade(n, spot("buy", 90))
-	e.setBalance(90)
-	e.readFor(n, time.Minute)
-	stop := e.rest(n, spot("sell", 90)) // it locks nothing
-	e.setBalance(10)
-	e.price = 60
-	e.readFor(n, 2*time.Minute) // the lists may lack a fill of the stop
-	e.want(n, 90, 0, "have left the account")
-	e.readFor(n, time.Minute)
-	e.want(n, 10, 40, "warder limit assign trading/binance --identity workload:trading/one BTCUSDT=1")
-	if notices := n.Ledger().Notices(func(credential.Handle) bool { return true }); len(notices) != 1 {
-		t.Errorf("the node's notices are %q", notices)
-	}
-	e.refuse(n, spot("buy", 1), "8 of the bots' 9 BTC have left the account")
-	e.rest(n, ofEther(spot("buy", 150))) // the budget is free
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{}, 0)
+		e.trade(n, spot("buy", 90))
+		e.setBalance(90)
+		e.readFor(n, time.Minute)
+		stop := e.rest(n, spot("sell", 90)) // it locks nothing
+		e.setBalance(10)
+		e.price = 60
+		e.readFor(n, 2*time.Minute) // the lists may lack a fill of the stop
+		e.want(n, 90, 0, "have left the account")
+		e.readFor(n, time.Minute)
+		e.want(n, 10, 40, "warder limit assign trading/binance --identity workload:trading/one BTCUSDT=1")
+		if notices := n.Ledger().Notices(func(credential.Handle) bool { return true }); len(notices) != 1 {
+			t.Errorf("the node's notices are %q", notices)
+		}
+		e.refuse(n, spot("buy", 1), "8 of the bots' 9 BTC have left the account")
+		e.rest(n, ofEther(spot("buy", 150))) // the budget is free
 
-	stop.Ended = true
-	e.setBalance(500) // the owner's
-	e.readFor(n, time.Minute)
-	e.refuse(n, spot("sell", 11), ownCoins)
-	e.trade(n, spot("sell", 10))
-	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
-		t.Fatal(err)
-	}
-	e.readFor(n, 20*time.Second)
-	e.want(n, 0, 40, "")
-	e.trade(n, spot("buy", 1))
+		stop.Ended = true
+		e.setBalance(500) // the owner's
+		e.readFor(n, time.Minute)
+		e.refuse(n, spot("sell", 11), ownCoins)
+		e.trade(n, spot("sell", 10))
+		if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
+			t.Fatal(err)
+		}
+		e.readFor(n, 20*time.Second)
+		e.want(n, 0, 40, "")
+		e.trade(n, spot("buy", 1))
+	})
 }
 
 func TestBalancesThatTakeNoCoinsAway(t *testing.T) {
@@ -141,222 +144,213 @@ func TestBalancesThatTakeNoCoinsAway(t *testing.T) {
 		"the balance cannot be read": func(e *exchange, _ *risk.Controls) { e.balancesErr = errNoReads },
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, n := openWithBalance(t, risk.Limit{}, 0)
-			e.trade(n, spot("buy", 50))
-			happen(e, n)
-			e.readFor(n, 3*time.Minute)
-			e.want(n, 50, 0, "")
-			e.trade(n, spot("buy", 1))
-		})
-	}
-}
-
-func TestCoinsThatComeBackAreTheBotsAgain(t *testing.T) {
-	for name, c := range map[string]struct {
-		pause   time.Duration
-		balance int64
-		isBack  bool
-	}{
-		"the balance was wrong": {time.Minute, 80, true},
-		"the owner deposits":    {time.Minute, 130, false},
-		"only some come back":   {time.Minute, 60, false},
-		"much later":            {time.Hour, 80, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			e, n := openWithBalance(t, risk.Limit{}, 30)
-			e.trade(n, spot("buy", 50))
-			e.setBalance(80)
-			e.readFor(n, 3*time.Minute)
-			e.setBalance(0)
-			e.readFor(n, time.Minute)
-			e.want(n, 0, 0, "have left the account")
-			e.wait(c.pause)
-			e.setBalance(c.balance)
-			if e.price = 90; !c.isBack {
-				e.refuse(n, spot("sell", 1), ownCoins)
-				return
-			}
-			e.refuse(n, spot("sell", 51), ownCoins)
-			e.want(n, 50, 50, "are in the account again")
-			e.trade(n, spot("sell", 50))
-			e.trade(n, spot("buy", 1))
+			memnet.Test(t, func(t *testing.T) {
+				e, n := openWithBalance(t, risk.Limit{}, 0)
+				e.trade(n, spot("buy", 50))
+				happen(e, n)
+				e.readFor(n, 3*time.Minute)
+				e.want(n, 50, 0, "")
+				e.trade(n, spot("buy", 1))
+			})
 		})
 	}
 }
 
 func TestSaleThatWarderCannotFollowCountsWithItsPrice(t *testing.T) {
-	sale := with(spot("sell", 50), func(o *trade.OrderFacts) { o.List = "" })
-	open := func() (*exchange, *risk.Controls, *trade.ListedOrder) {
-		e, n := openWithBalance(t, risk.Limit{Dedicated: true}, 0)
-		e.trade(n, spot("buy", 50))
-		e.setBalance(50)
-		e.readFor(n, 3*time.Minute)
-		return e, n, e.rest(n, sale)
-	}
-	for _, pause := range []time.Duration{0, 10 * time.Minute} {
-		e, n, placed := open()
-		e.readFor(n, pause)
-		e.price = 70
-		e.fill(placed)
-		e.price = 100
+	memnet.Test(t, func(t *testing.T) {
+		sale := with(spot("sell", 50), func(o *trade.OrderFacts) { o.List = "" })
+		open := func() (*exchange, *risk.Controls, *trade.ListedOrder) {
+			e, n := openWithBalance(t, risk.Limit{Dedicated: true}, 0)
+			e.trade(n, spot("buy", 50))
+			e.setBalance(50)
+			e.readFor(n, 3*time.Minute)
+			return e, n, e.rest(n, sale)
+		}
+		for _, pause := range []time.Duration{0, 10 * time.Minute} {
+			e, n, placed := open()
+			e.readFor(n, pause)
+			e.price = 70
+			e.fill(placed)
+			e.price = 100
+			e.setBalance(0)
+			e.readFor(n, 3*time.Minute)
+			e.want(n, 0, 150, "")
+			e.trade(n, spot("buy", 100))
+		}
+
+		e, n, placed := open() // the exchange does not list it
+		placed.Ended, e.price = true, 80
 		e.setBalance(0)
 		e.readFor(n, 3*time.Minute)
-		e.want(n, 0, 150, "")
-		e.trade(n, spot("buy", 100))
-	}
+		e.want(n, 0, 100, "have left the account")
 
-	e, n, placed := open() // the exchange does not list it
-	placed.Ended, e.price = true, 80
-	e.setBalance(0)
-	e.readFor(n, 3*time.Minute)
-	e.want(n, 0, 100, "have left the account")
-
-	e, n, _ = open()
-	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)}) // the account is shared again
-	e.readFor(n, time.Minute)
-	e.refuse(n, spot("sell", 50), ownCoins)
+		e, n, _ = open()
+		e.limit(n, risk.Limit{MaxPosition: money.Int(1000)}) // the account is shared again
+		e.readFor(n, time.Minute)
+		e.refuse(n, spot("sell", 50), ownCoins)
+	})
 }
 
 func TestSaleOfUnknownOutcomeExplainsTheBalance(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{}, 50)
-	e.trade(n, spot("buy", 50))
-	e.readFor(n, time.Minute)
-	e.lose(n, spot("sell", 30))
-	e.setBalance(20)
-	e.readFor(n, time.Minute)
-	e.want(n, 50, 0, "")
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{}, 50)
+		e.trade(n, spot("buy", 50))
+		e.readFor(n, time.Minute)
+		e.lose(n, spot("sell", 30))
+		e.setBalance(20)
+		e.readFor(n, time.Minute)
+		e.want(n, 50, 0, "")
+	})
 }
 
 func TestSmallDifferenceStopsNothing(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{}, 0)
-	e.price = 1
-	e.trade(n, spot("buy", 1000))
-	e.setBalance(999)
-	e.readFor(n, 3*time.Minute)
-	e.want(n, 999, 0, "")
-	e.trade(n, spot("buy", 1))
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{}, 0)
+		e.price = 1
+		e.trade(n, spot("buy", 1000))
+		e.setBalance(999)
+		e.readFor(n, 3*time.Minute)
+		e.want(n, 999, 0, "")
+		e.trade(n, spot("buy", 1))
+	})
 }
 
 func TestSplitThatTheExchangeDoesNotName(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{}, 20)
-	e.trade(n, spot("buy", 80))
-	e.setBalance(100)
-	e.readFor(n, time.Minute)
-	e.setBalance(1000)
-	e.price = 10
-	e.wait(5 * time.Second)
-	e.want(n, 800, 0, "as in a split")
-	e.refuse(n, spot("buy", 1), "warder limit assign")
-	e.refuse(n, spot("sell", 801), ownCoins)
-	e.trade(n, spot("sell", 800))
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{}, 20)
+		e.trade(n, spot("buy", 80))
+		e.setBalance(100)
+		e.readFor(n, time.Minute)
+		e.setBalance(1000)
+		e.price = 10
+		e.wait(5 * time.Second)
+		e.want(n, 800, 0, "as in a split")
+		e.refuse(n, spot("buy", 1), "warder limit assign")
+		e.refuse(n, spot("sell", 801), ownCoins)
+		e.trade(n, spot("sell", 800))
+	})
 }
 
 func TestCrashIsNoSplit(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{}, 80)
-	e.trade(n, spot("buy", 80))
-	e.readFor(n, time.Minute)
-	e.price = 50
-	e.wait(5 * time.Second)
-	e.want(n, 80, 400, "")
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{}, 80)
+		e.trade(n, spot("buy", 80))
+		e.readFor(n, time.Minute)
+		e.price = 50
+		e.wait(5 * time.Second)
+		e.want(n, 80, 400, "")
+	})
 }
 
 func TestConvertedCoinsNeedNoPrice(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{}, 50)
-	e.trade(n, spot("buy", 50))
-	e.readFor(n, time.Minute)
-	e.setBalance(0)
-	e.delisted = "BTCUSDT"
-	for range 2 {
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{}, 50)
+		e.trade(n, spot("buy", 50))
+		e.readFor(n, time.Minute)
+		e.setBalance(0)
+		e.delisted = "BTCUSDT"
+		for range 2 {
+			e.wait(time.Minute)
+			e.refuse(n, ofEther(spot("buy", 1)), "the price of BTCUSDT")
+		}
 		e.wait(time.Minute)
-		e.refuse(n, ofEther(spot("buy", 1)), "the price of BTCUSDT")
-	}
-	e.wait(time.Minute)
-	e.trade(n, ofEther(spot("buy", 1)))
+		e.trade(n, ofEther(spot("buy", 1)))
+	})
 }
 
 func TestDedicatedAccountCountsItsBalance(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{Dedicated: true}, 70)
-	e.refuse(n, spot("buy", 31), "at most 1000, of which 700 is held")
-	e.limit(n, risk.Limit{Identity: bot("one"), MaxPosition: money.Int(800)})
-	e.refuse(n, spot("buy", 11), "at most 800, of which 700 is held")
-	e.price = 90
-	e.readFor(n, time.Minute)
-	e.want(n, 70, 70, "")
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{Dedicated: true}, 70)
+		e.refuse(n, spot("buy", 31), "at most 1000, of which 700 is held")
+		e.limit(n, risk.Limit{Identity: bot("one"), MaxPosition: money.Int(800)})
+		e.refuse(n, spot("buy", 11), "at most 800, of which 700 is held")
+		e.price = 90
+		e.readFor(n, time.Minute)
+		e.want(n, 70, 70, "")
 
-	e.setBalance(40) // by hand
-	e.readFor(n, time.Minute)
-	e.want(n, 40, 70, "have left the account")
-	e.price = 80
-	e.trade(n, spot("sell", 30))
-	e.readFor(n, time.Minute) // the balance lags
-	e.want(n, 10, 110, "have left the account")
-	e.setBalance(10)
-	e.trade(n, spot("buy", 1))
+		e.setBalance(40) // by hand
+		e.readFor(n, time.Minute)
+		e.want(n, 40, 70, "have left the account")
+		e.price = 80
+		e.trade(n, spot("sell", 30))
+		e.readFor(n, time.Minute) // the balance lags
+		e.want(n, 10, 110, "have left the account")
+		e.setBalance(10)
+		e.trade(n, spot("buy", 1))
 
-	e.balancesErr = errNoReads
-	e.wait(time.Minute)
-	e.refuse(n, spot("buy", 1), "balances: ")
+		e.balancesErr = errNoReads
+		e.wait(time.Minute)
+		e.refuse(n, spot("buy", 1), "balances: ")
+	})
 }
 
 func TestRotationToAnotherAccount(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{SellInDoubt: true}, 500)
-	e.trade(n, spot("buy", 50))
-	e.price = 90
-	e.readFor(n, time.Minute)
-	e.keyRevision, e.accountID, e.equity = 2, "second", 5e8
-	e.refuse(n, spot("sell", 1), ownCoins)
-	e.want(n, 0, 50, "belongs to another account")
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{SellInDoubt: true}, 500)
+		e.trade(n, spot("buy", 50))
+		e.price = 90
+		e.readFor(n, time.Minute)
+		e.keyRevision, e.accountID, e.equity = 2, "second", 5e8
+		e.refuse(n, spot("sell", 1), ownCoins)
+		e.want(n, 0, 50, "belongs to another account")
 
-	e.keyRevision, e.accountID = 3, "first"
-	e.trade(n, spot("sell", 50))
+		e.keyRevision, e.accountID = 3, "first"
+		e.trade(n, spot("sell", 50))
+	})
 }
 
 func TestRotationWithinTheAccount(t *testing.T) {
-	for _, readErr := range []error{nil, errNoReads} {
-		e, n := openWithBalance(t, risk.Limit{}, 500)
-		e.trade(n, spot("buy", 50))
-		e.readFor(n, time.Minute)
-		e.keyRevision, e.err = 2, readErr
-		e.trade(n, spot("sell", 20))
-		if readErr != nil {
-			e.refuse(n, spot("buy", 1), "the account of the new key")
+	memnet.Test(t, func(t *testing.T) {
+		for _, readErr := range []error{nil, errNoReads} {
+			e, n := openWithBalance(t, risk.Limit{}, 500)
+			e.trade(n, spot("buy", 50))
+			e.readFor(n, time.Minute)
+			e.keyRevision, e.err = 2, readErr
+			e.trade(n, spot("sell", 20))
+			if readErr != nil {
+				e.refuse(n, spot("buy", 1), "the account of the new key")
+			}
+			e.err = nil
+			e.readFor(n, time.Minute)
+			e.want(n, 30, 0, "")
 		}
-		e.err = nil
-		e.readFor(n, time.Minute)
-		e.want(n, 30, 0, "")
-	}
+	})
 }
 
 func TestFeesInAThirdCoinAreALoss(t *testing.T) {
-	for delisted, want := range map[string]int64{"": 7, "BNB": 1} {
-		e, n := openWithBalance(t, risk.Limit{}, 500)
-		e.delisted = delisted
-		order := e.rest(n, spot("buy", 50))
-		e.fill(order)
-		order.OtherFee, order.OtherFeeAsset = amount(t, "0.07"), "BNB"
-		e.readFor(n, time.Minute)
-		e.want(n, 50, want, "")
-	}
+	memnet.Test(t, func(t *testing.T) {
+		for delisted, want := range map[string]int64{"": 7, "BNB": 1} {
+			e, n := openWithBalance(t, risk.Limit{}, 500)
+			e.delisted = delisted
+			order := e.rest(n, spot("buy", 50))
+			e.fill(order)
+			order.OtherFee, order.OtherFeeAsset = amount(t, "0.07"), "BNB"
+			e.readFor(n, time.Minute)
+			e.want(n, 50, want, "")
+		}
+	})
 }
 
 func TestDepositWithoutAPriceHidesNoLoss(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{}, 0)
-	e.delisted = "ODD"
-	e.status(n)
-	e.equity -= 150e8
-	e.readFor(n, time.Minute)
-	for range 2 {
-		e.equity, e.flows[e.now().Add(time.Second)] = e.equity+500e8, trade.Flow{Asset: "ODD", Amount: money.Int(5)}
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{}, 0)
+		e.delisted = "ODD"
+		e.status(n)
+		e.equity -= 150e8
 		e.readFor(n, time.Minute)
-		e.want(n, 0, 150, "ODD has no price")
-	}
-	e.delisted, e.equity = "", e.equity+20e8
-	e.readFor(n, time.Minute)
-	e.want(n, 0, 130, "ODD has no price")
-	e.trade(n, futures("buy", 1))
-	if notices := e.status(n).Notices; len(notices) != 1 {
-		t.Errorf("the notices are %q", notices)
-	}
+		for range 2 {
+			e.equity, e.flows[e.now().Add(time.Second)] = e.equity+500e8, trade.Flow{Asset: "ODD", Amount: money.Int(5)}
+			e.readFor(n, time.Minute)
+			e.want(n, 0, 150, "ODD has no price")
+		}
+		e.delisted, e.equity = "", e.equity+20e8
+		e.readFor(n, time.Minute)
+		e.want(n, 0, 130, "ODD has no price")
+		e.trade(n, futures("buy", 1))
+		if notices := e.status(n).Notices; len(notices) != 1 {
+			t.Errorf("the notices are %q", notices)
+		}
+	})
 }
 
 // fillAtOnce sends an order that is filled at once. The answer states that, or only has the ID.
@@ -372,36 +366,40 @@ func (e *exchange) fillAtOnce(n *risk.Controls, o trade.OrderFacts, isStated boo
 }
 
 func TestFillCountsUntilThePositionsShowIt(t *testing.T) {
-	for lag, isStated := range map[time.Duration]bool{10 * time.Minute: true, 40 * time.Second: false} {
-		e, n := openWithBalance(t, risk.Limit{}, 0)
-		e.latePositions = []trade.Position{}
-		e.fillAtOnce(n, futures("buy", 90), isStated)
-		e.readFor(n, lag)
-		e.refuse(n, futures("buy", 11), "of which 900 is held")
-		e.latePositions = nil
-		e.wait(5 * time.Second)
-		e.refuse(n, futures("buy", 11), "of which 900 is held")
-		e.fillAtOnce(n, futures("buy", 10), isStated)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		for lag, isStated := range map[time.Duration]bool{10 * time.Minute: true, 40 * time.Second: false} {
+			e, n := openWithBalance(t, risk.Limit{}, 0)
+			e.latePositions = []trade.Position{}
+			e.fillAtOnce(n, futures("buy", 90), isStated)
+			e.readFor(n, lag)
+			e.refuse(n, futures("buy", 11), "of which 900 is held")
+			e.latePositions = nil
+			e.wait(5 * time.Second)
+			e.refuse(n, futures("buy", 11), "of which 900 is held")
+			e.fillAtOnce(n, futures("buy", 10), isStated)
+		}
+	})
 }
 
 // No reading shows a position that was opened and closed between two of them.
 func TestClosedFillsDoNotWaitForAReading(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{}, 0)
-	for range 4 {
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithBalance(t, risk.Limit{}, 0)
+		for range 4 {
+			e.fillAtOnce(n, futures("buy", 90), true)
+			e.fillAtOnce(n, reducing(futures("sell", 90)), false)
+			e.wait(3 * time.Second)
+		}
+		e.latePositions = []trade.Position{}
+		e.fillAtOnce(n, reducing(futures("sell", 90)), false) // there is nothing to close
 		e.fillAtOnce(n, futures("buy", 90), true)
-		e.fillAtOnce(n, reducing(futures("sell", 90)), false)
-		e.wait(3 * time.Second)
-	}
-	e.latePositions = []trade.Position{}
-	e.fillAtOnce(n, reducing(futures("sell", 90)), false) // there is nothing to close
-	e.fillAtOnce(n, futures("buy", 90), true)
-	e.wait(10 * time.Second)
-	e.refuse(n, futures("buy", 90), "of which 900 is held")
+		e.wait(10 * time.Second)
+		e.refuse(n, futures("buy", 90), "of which 900 is held")
 
-	e.rest(n, with(reducing(futures("sell", 90)), func(o *trade.OrderFacts) { o.Trigger = "90" })) // it fires before a reading has shown the position
-	e.readFor(n, 140*time.Second)
-	e.trade(n, futures("buy", 90))
+		e.rest(n, with(reducing(futures("sell", 90)), func(o *trade.OrderFacts) { o.Trigger = "90" })) // it fires before a reading has shown the position
+		e.readFor(n, 140*time.Second)
+		e.trade(n, futures("buy", 90))
+	})
 }
 
 // A fall in price and a balance that is larger than expected do not yet make a split. It would give the bot the owner's coins, and hide its loss.
@@ -441,13 +439,15 @@ func TestCrashWithOtherChangesIsNoSplit(t *testing.T) {
 		}, 80, 160},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, n := openWithBalance(t, risk.Limit{}, 20)
-			e.trade(n, spot("buy", 80))
-			e.setBalance(100)
-			e.readFor(n, 3*time.Minute)
-			c.happen(e, n)
-			e.wait(5 * time.Second)
-			e.want(n, c.tenths, c.loss, "")
+			memnet.Test(t, func(t *testing.T) {
+				e, n := openWithBalance(t, risk.Limit{}, 20)
+				e.trade(n, spot("buy", 80))
+				e.setBalance(100)
+				e.readFor(n, 3*time.Minute)
+				c.happen(e, n)
+				e.wait(5 * time.Second)
+				e.want(n, c.tenths, c.loss, "")
+			})
 		})
 	}
 }
@@ -468,61 +468,69 @@ func openWithShares(t *testing.T) (*exchange, *risk.Controls, func(side string, 
 }
 
 func TestSplitBeforeTheFirstPurchaseKeepsTheBotsShares(t *testing.T) {
-	e, n, shares := openWithShares(t)
-	e.splits = []trade.Split{{ID: "1", Asset: "AAPL", Old: money.Int(10), New: money.Int(100)}}
-	e.balances["AAPL"], e.price = money.Int(100), 10
-	e.readFor(n, time.Minute)
-	e.trade(n, shares("buy", 5))
-	e.balances["AAPL"] = money.Int(105)
-	e.wait(time.Minute)
-	e.readFor(n, time.Minute)
-	e.refuse(n, shares("sell", 6), ownCoins)
-	e.trade(n, shares("sell", 5))
+	memnet.Test(t, func(t *testing.T) {
+		e, n, shares := openWithShares(t)
+		e.splits = []trade.Split{{ID: "1", Asset: "AAPL", Old: money.Int(10), New: money.Int(100)}}
+		e.balances["AAPL"], e.price = money.Int(100), 10
+		e.readFor(n, time.Minute)
+		e.trade(n, shares("buy", 5))
+		e.balances["AAPL"] = money.Int(105)
+		e.wait(time.Minute)
+		e.readFor(n, time.Minute)
+		e.refuse(n, shares("sell", 6), ownCoins)
+		e.trade(n, shares("sell", 5))
+	})
 }
 
 func TestDepositThatTheEquityShowsFirstHidesNoLoss(t *testing.T) {
-	e, n := openWithBalance(t, risk.Limit{}, 0)
-	e.delisted = "ODD"
-	e.status(n)
-	e.equity -= 150e8
-	e.readFor(n, 2*time.Minute)
-	e.equity += 500e8
-	e.readFor(n, time.Minute)
-	e.flows[e.now()] = trade.Flow{Asset: "ODD", Amount: money.Int(5)}
-	e.readFor(n, 6*time.Minute)
-	e.want(n, 0, 150, "ODD has no price")
-}
-
-func TestSplitThatIsListedEarlyWaitsForItsShares(t *testing.T) {
-	e, n, shares := openWithShares(t)
-	e.trade(n, shares("buy", 5))
-	e.balances["AAPL"] = money.Int(15)
-	e.readFor(n, 3*time.Minute)
-	e.splits = []trade.Split{{ID: "1", Asset: "AAPL", Old: money.Int(15), New: money.Int(150)}}
-	e.trade(n, shares("sell", 1))
-	e.balances["AAPL"] = money.Int(14)
-	e.readFor(n, 3*time.Minute)
-	e.want(n, 40, 0, "")
-	e.balances["AAPL"], e.price = money.Int(140), 10
-	e.readFor(n, time.Minute)
-	e.want(n, 400, 0, "a split has turned")
-}
-
-// The count moves its start forward, and then no longer reads the older deposits. A new one must not pass for them.
-func TestRepeatedDepositWithoutAPriceHidesNoLoss(t *testing.T) {
-	for _, pause := range []time.Duration{9 * time.Minute, 19 * time.Minute, 20 * time.Minute, 21 * time.Minute} {
+	memnet.Test(t, func(t *testing.T) {
 		e, n := openWithBalance(t, risk.Limit{}, 0)
 		e.delisted = "ODD"
 		e.status(n)
 		e.equity -= 150e8
-		e.wait(time.Minute)
-		e.status(n)
-		for _, minutes := range []time.Duration{pause / time.Minute, 1} {
-			e.equity, e.flows[e.now().Add(time.Second)] = e.equity+500e8, trade.Flow{Asset: "ODD", Amount: money.Int(5)}
-			for range minutes {
-				e.wait(time.Minute)
-				e.want(n, 0, 150, "ODD has no price")
+		e.readFor(n, 2*time.Minute)
+		e.equity += 500e8
+		e.readFor(n, time.Minute)
+		e.flows[e.now()] = trade.Flow{Asset: "ODD", Amount: money.Int(5)}
+		e.readFor(n, 6*time.Minute)
+		e.want(n, 0, 150, "ODD has no price")
+	})
+}
+
+func TestSplitThatIsListedEarlyWaitsForItsShares(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		e, n, shares := openWithShares(t)
+		e.trade(n, shares("buy", 5))
+		e.balances["AAPL"] = money.Int(15)
+		e.readFor(n, 3*time.Minute)
+		e.splits = []trade.Split{{ID: "1", Asset: "AAPL", Old: money.Int(15), New: money.Int(150)}}
+		e.trade(n, shares("sell", 1))
+		e.balances["AAPL"] = money.Int(14)
+		e.readFor(n, 3*time.Minute)
+		e.want(n, 40, 0, "")
+		e.balances["AAPL"], e.price = money.Int(140), 10
+		e.readFor(n, time.Minute)
+		e.want(n, 400, 0, "a split has turned")
+	})
+}
+
+// The count moves its start forward, and then no longer reads the older deposits. A new one must not pass for them.
+func TestRepeatedDepositWithoutAPriceHidesNoLoss(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		for _, pause := range []time.Duration{9 * time.Minute, 19 * time.Minute, 20 * time.Minute, 21 * time.Minute} {
+			e, n := openWithBalance(t, risk.Limit{}, 0)
+			e.delisted = "ODD"
+			e.status(n)
+			e.equity -= 150e8
+			e.wait(time.Minute)
+			e.status(n)
+			for _, minutes := range []time.Duration{pause / time.Minute, 1} {
+				e.equity, e.flows[e.now().Add(time.Second)] = e.equity+500e8, trade.Flow{Asset: "ODD", Amount: money.Int(5)}
+				for range minutes {
+					e.wait(time.Minute)
+					e.want(n, 0, 150, "ODD has no price")
+				}
 			}
 		}
-	}
+	})
 }

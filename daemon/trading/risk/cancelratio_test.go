@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
@@ -38,18 +39,20 @@ func limitCancelRatio(t testing.TB, n *node) {
 }
 
 func TestCancelRatio(t *testing.T) {
-	n := openNode(t)
-	limitCancelRatio(t, n)
-	sendMany(t, n, broker.ClassCancel, 80) // the ratio does not apply to the first orders
-	sendMany(t, n, broker.ClassTrade, 101)
-	sendMany(t, n, broker.ClassCancel, 1)
-	_, err := n.Reserve(t.Context(), request(order(money.Int(1))))
-	if !errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), "81 cancellations for 101 orders; orders are allowed again at 12:10 UTC") {
-		t.Errorf("an order above the ratio: got %v", err)
-	}
-	sendMany(t, n, broker.ClassCancel, 20)
-	advance(10*time.Minute, n)
-	sendMany(t, n, broker.ClassTrade, 101)
+	memnet.Test(t, func(t *testing.T) {
+		n := openNode(t)
+		limitCancelRatio(t, n)
+		sendMany(t, n, broker.ClassCancel, 80) // the ratio does not apply to the first orders
+		sendMany(t, n, broker.ClassTrade, 101)
+		sendMany(t, n, broker.ClassCancel, 1)
+		_, err := n.Reserve(t.Context(), request(order(money.Int(1))))
+		if !errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), "81 cancellations for 101 orders; orders are allowed again at 12:10 UTC") {
+			t.Errorf("an order above the ratio: got %v", err)
+		}
+		sendMany(t, n, broker.ClassCancel, 20)
+		advance(10*time.Minute, n)
+		sendMany(t, n, broker.ClassTrade, 101)
+	})
 }
 
 // A bot cannot hide its cancellations by sending them to another node.

@@ -7,6 +7,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 )
 
 // buyUntilRefused buys futures for 10 dollars each until a limit refuses one, and returns the dollars spent. It stops at 3000.
@@ -58,35 +59,39 @@ func TestAChangedLimitAppliesToWhatANodeHasReserved(t *testing.T) {
 		"same order lowered":             {before: limits{rate(risk.SameOrderPerMinute, 100)}, after: limits{rate(risk.SameOrderPerMinute, 5)}, want: 40},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, _ := openExchange(t)
-			n, other := e.node(), e.node()
-			for _, l := range c.before {
-				e.limit(other, l)
-			}
-			e.rest(n, futures("buy", 1))
-			if c.deletes {
-				if err := other.DeleteLimit(t.Context(), binance, identity.Principal{}); err != nil {
-					t.Fatal(err)
+			memnet.Test(t, func(t *testing.T) {
+				e, _ := openExchange(t)
+				n, other := e.node(), e.node()
+				for _, l := range c.before {
+					e.limit(other, l)
 				}
-			}
-			for _, l := range c.after {
-				e.limit(other, l)
-			}
-			if spent := e.buyUntilRefused(n); spent != c.want {
-				t.Errorf("the bot has spent %d dollars after the change, want %d", spent, c.want)
-			}
+				e.rest(n, futures("buy", 1))
+				if c.deletes {
+					if err := other.DeleteLimit(t.Context(), binance, identity.Principal{}); err != nil {
+						t.Fatal(err)
+					}
+				}
+				for _, l := range c.after {
+					e.limit(other, l)
+				}
+				if spent := e.buyUntilRefused(n); spent != c.want {
+					t.Errorf("the bot has spent %d dollars after the change, want %d", spent, c.want)
+				}
+			})
 		})
 	}
 }
 
 func TestALoweredOpenExposureAppliesToWhatANodeHasReserved(t *testing.T) {
-	n, book := openNode(t), &orderBook{}
-	limitRates(t, n, map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(1000)})
-	if _, isAllowed := book.check(t, n, listedOrder(money.Int(1))); !isAllowed {
-		t.Fatal("the first order was refused")
-	}
-	limitRates(t, n, map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(5)})
-	book.fill(t, n, "after the limit was lowered from 1000 to 5", 4)
+	memnet.Test(t, func(t *testing.T) {
+		n, book := openNode(t), &orderBook{}
+		limitRates(t, n, map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(1000)})
+		if _, isAllowed := book.check(t, n, listedOrder(money.Int(1))); !isAllowed {
+			t.Fatal("the first order was refused")
+		}
+		limitRates(t, n, map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(5)})
+		book.fill(t, n, "after the limit was lowered from 1000 to 5", 4)
+	})
 }
 
 func TestAnUnsentOrderFreesNoMoreThanALoweredLimitAllows(t *testing.T) {
@@ -97,16 +102,18 @@ func TestAnUnsentOrderFreesNoMoreThanALoweredLimitAllows(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, _ := openExchange(t)
-			n := e.node()
-			e.limit(n, limit(money.Int(1000)))
-			unsent := e.reserve(n, bot("one"), futures("buy", 50), "")
-			e.limit(n, limit(money.Int(55)))
-			e.refuse(n, futures("buy", 1), "at most 55")
-			unsent.Settle(e.now(), risk.Settlement{})
-			if spent := e.buyUntilRefused(n); spent != 50 {
-				t.Errorf("the bot has spent %d dollars, want 50", spent)
-			}
+			memnet.Test(t, func(t *testing.T) {
+				e, _ := openExchange(t)
+				n := e.node()
+				e.limit(n, limit(money.Int(1000)))
+				unsent := e.reserve(n, bot("one"), futures("buy", 50), "")
+				e.limit(n, limit(money.Int(55)))
+				e.refuse(n, futures("buy", 1), "at most 55")
+				unsent.Settle(e.now(), risk.Settlement{})
+				if spent := e.buyUntilRefused(n); spent != 50 {
+					t.Errorf("the bot has spent %d dollars, want 50", spent)
+				}
+			})
 		})
 	}
 }

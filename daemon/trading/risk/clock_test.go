@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 )
 
 func rates(rates ...risk.Rate) risk.Limit {
@@ -37,16 +38,18 @@ func TestToleratedClockError(t *testing.T) {
 		"daily loss":             {risk.Limit{MaxDailyLoss: money.Int(1000)}, halfSecond},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, _ := openExchange(t)
-			n := e.node()
-			e.limit(n, c.limit)
-			for offset, want := range map[time.Duration]error{c.tolerated: nil, -c.tolerated: nil, c.tolerated + 1: risk.ErrClock, -c.tolerated - 1: risk.ErrClock} {
-				e.clockSkew = offset
-				if _, err := n.Reserve(t.Context(), request(futures("buy", 1))); !errors.Is(err, want) {
-					t.Errorf("an entry with a clock error of %s: got %v, want %v", offset, err, want)
+			memnet.Test(t, func(t *testing.T) {
+				e, _ := openExchange(t)
+				n := e.node()
+				e.limit(n, c.limit)
+				for offset, want := range map[time.Duration]error{c.tolerated: nil, -c.tolerated: nil, c.tolerated + 1: risk.ErrClock, -c.tolerated - 1: risk.ErrClock} {
+					e.clockSkew = offset
+					if _, err := n.Reserve(t.Context(), request(futures("buy", 1))); !errors.Is(err, want) {
+						t.Errorf("an entry with a clock error of %s: got %v, want %v", offset, err, want)
+					}
+					e.refuse(n, reducing(futures("sell", 1)), "")
 				}
-				e.refuse(n, reducing(futures("sell", 1)), "")
-			}
+			})
 		})
 	}
 }

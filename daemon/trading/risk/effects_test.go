@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/hours"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 )
 
 // Whatever stops entries, a bot can move its stops and close its positions.
@@ -32,128 +33,140 @@ func TestExitsAlwaysPass(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, _ := openExchange(t)
-			n := e.node()
-			e.trade(n, spot("buy", 90)) // without any limit
-			stopEntries(e, n)
-			if _, err := n.Reserve(t.Context(), request(spot("buy", 1))); err == nil {
-				t.Fatal("an entry has passed")
-			}
-			for range 60 {
-				e.rest(n, trade.OrderFacts{Symbol: "BTCUSDT", Effect: trade.Setting, Leverage: money.Int(2)}).Ended = true
-				e.rest(n, reducing(futures("sell", 0))).Ended = true
-				e.rest(n, spot("sell", 90)).Ended = true
-			}
-			e.trade(n, spot("sell", 90))
-			if _, err := n.Reserve(t.Context(), request(spot("sell", 90))); err == nil {
-				t.Error("the bot has sold its coins twice")
-			}
+			memnet.Test(t, func(t *testing.T) {
+				e, _ := openExchange(t)
+				n := e.node()
+				e.trade(n, spot("buy", 90)) // without any limit
+				stopEntries(e, n)
+				if _, err := n.Reserve(t.Context(), request(spot("buy", 1))); err == nil {
+					t.Fatal("an entry has passed")
+				}
+				for range 60 {
+					e.rest(n, trade.OrderFacts{Symbol: "BTCUSDT", Effect: trade.Setting, Leverage: money.Int(2)}).Ended = true
+					e.rest(n, reducing(futures("sell", 0))).Ended = true
+					e.rest(n, spot("sell", 90)).Ended = true
+				}
+				e.trade(n, spot("sell", 90))
+				if _, err := n.Reserve(t.Context(), request(spot("sell", 90))); err == nil {
+					t.Error("the bot has sold its coins twice")
+				}
+			})
 		})
 	}
 }
 
 func TestExitsMeetSymbolsAndPrices(t *testing.T) {
-	e, _ := openExchange(t)
-	n := e.node()
-	e.trade(n, spot("buy", 10))
-	e.limit(n, risk.Limit{MaxPriceDeviation: money.Int(5), BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: money.Int(50)}}})
-	at := func(price int64) func(*trade.OrderFacts) {
-		return func(o *trade.OrderFacts) { o.Price, o.AtMarket = money.FromUnits(price), false }
-	}
-	e.refuse(n, with(spot("sell", 10), at(90e8)), "10% worse")
-	e.refuse(n, with(reducing(futures("sell", 10)), at(90e8)), "10% worse")
-	e.refuse(n, with(reducing(futures("sell", 10)), func(o *trade.OrderFacts) { o.Symbol = "XRPUSDT" }), "XRPUSDT is not allowed")
-	entry := with(futures("buy", 10), at(100e8))
-	entry.Attached = []trade.OrderFacts{with(futures("sell", 10), at(1e8))}
-	e.refuse(n, entry, "at least 50, and is 1")
-	e.limit(n, risk.Limit{MaxValue: money.Int(1000)})
-	e.refuse(n, reducing(spot("", 0)), "what the bot has not bought")
-	e.limit(n, risk.Limit{NoMarketOrders: true})
-	e.refuse(n, reducing(futures("sell", 10)), "market orders are not allowed")
-	e.trade(n, with(spot("sell", 10), at(99e8))) // the refused sale has kept no coins
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		n := e.node()
+		e.trade(n, spot("buy", 10))
+		e.limit(n, risk.Limit{MaxPriceDeviation: money.Int(5), BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: money.Int(50)}}})
+		at := func(price int64) func(*trade.OrderFacts) {
+			return func(o *trade.OrderFacts) { o.Price, o.AtMarket = money.FromUnits(price), false }
+		}
+		e.refuse(n, with(spot("sell", 10), at(90e8)), "10% worse")
+		e.refuse(n, with(reducing(futures("sell", 10)), at(90e8)), "10% worse")
+		e.refuse(n, with(reducing(futures("sell", 10)), func(o *trade.OrderFacts) { o.Symbol = "XRPUSDT" }), "XRPUSDT is not allowed")
+		entry := with(futures("buy", 10), at(100e8))
+		entry.Attached = []trade.OrderFacts{with(futures("sell", 10), at(1e8))}
+		e.refuse(n, entry, "at least 50, and is 1")
+		e.limit(n, risk.Limit{MaxValue: money.Int(1000)})
+		e.refuse(n, reducing(spot("", 0)), "what the bot has not bought")
+		e.limit(n, risk.Limit{NoMarketOrders: true})
+		e.refuse(n, reducing(futures("sell", 10)), "market orders are not allowed")
+		e.trade(n, with(spot("sell", 10), at(99e8))) // the refused sale has kept no coins
+	})
 }
 
 func TestExitsHaveARateOfTheirOwn(t *testing.T) {
-	e, _ := openExchange(t)
-	n := e.node()
-	e.limit(n, risk.Limit{Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Int(1)}})
-	for range 20 {
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		n := e.node()
+		e.limit(n, risk.Limit{Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Int(1)}})
+		for range 20 {
+			e.rest(n, reducing(futures("sell", 1)))
+		}
+		e.refuse(n, reducing(futures("sell", 1)), "at most 20 that reduce")
+		e.reserve(n, bot("two"), reducing(futures("sell", 1)), "")
+		e.rest(n, futures("buy", 1))
+		e.wait(time.Second)
 		e.rest(n, reducing(futures("sell", 1)))
-	}
-	e.refuse(n, reducing(futures("sell", 1)), "at most 20 that reduce")
-	e.reserve(n, bot("two"), reducing(futures("sell", 1)), "")
-	e.rest(n, futures("buy", 1))
-	e.wait(time.Second)
-	e.rest(n, reducing(futures("sell", 1)))
+	})
 }
 
 func TestLeverageMarketsAndBorrowing(t *testing.T) {
-	e, _ := openExchange(t)
-	n := e.node()
-	e.limit(n, risk.Limit{MaxLeverage: money.Int(3), MarginModes: []string{"isolated"}, NoBorrowing: true, Markets: []trade.MarketKind{trade.Futures, trade.Margin}})
-	setting := func(o trade.OrderFacts) trade.OrderFacts { o.Effect = trade.Setting; return o }
-	for _, c := range []struct {
-		order   trade.OrderFacts
-		refusal string
-	}{
-		{setting(trade.OrderFacts{Symbol: "BTCUSDT", Leverage: money.Int(3), MarginMode: "isolated"}), ""},
-		{setting(trade.OrderFacts{}), ""},
-		{setting(trade.OrderFacts{Leverage: money.FromUnits(3e8 + 1)}), "at most 3, and the request sets 3.00000001"},
-		{setting(trade.OrderFacts{Leverage: trade.UnknownLeverage}), "with certainty"},
-		{setting(trade.OrderFacts{MarginMode: "cross"}), "cross is not allowed"},
-		{setting(trade.OrderFacts{Symbol: "XRPUSDT"}), "XRPUSDT is not allowed"},
-		{setting(trade.OrderFacts{Borrows: true}), "borrowing"},
-		{with(futures("buy", 1), func(o *trade.OrderFacts) { o.Leverage = money.Int(5) }), "sets 5"},
-		{with(spot("buy", 1), func(o *trade.OrderFacts) { o.Kind, o.Borrows = trade.Margin, true }), "borrowing"},
-		{with(reducing(futures("sell", 1)), func(o *trade.OrderFacts) { o.Leverage, o.Borrows = money.Int(5), true }), ""},
-		{spot("buy", 1), "the market spot is not allowed"},
-		{with(spot("buy", 1), func(o *trade.OrderFacts) { o.Kind = "" }), "none of them"},
-	} {
-		e.refuse(n, c.order, c.refusal)
-	}
-	for _, borrows := range []bool{false, true} {
-		transfer := request(trade.OrderFacts{Symbol: "USDT", Borrows: borrows})
-		transfer.Class = broker.ClassTransfer
-		if _, err := n.Reserve(t.Context(), transfer); errors.Is(err, risk.ErrLimit) != borrows {
-			t.Errorf("a transfer that borrows (%t): %v", borrows, err)
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		n := e.node()
+		e.limit(n, risk.Limit{MaxLeverage: money.Int(3), MarginModes: []string{"isolated"}, NoBorrowing: true, Markets: []trade.MarketKind{trade.Futures, trade.Margin}})
+		setting := func(o trade.OrderFacts) trade.OrderFacts { o.Effect = trade.Setting; return o }
+		for _, c := range []struct {
+			order   trade.OrderFacts
+			refusal string
+		}{
+			{setting(trade.OrderFacts{Symbol: "BTCUSDT", Leverage: money.Int(3), MarginMode: "isolated"}), ""},
+			{setting(trade.OrderFacts{}), ""},
+			{setting(trade.OrderFacts{Leverage: money.FromUnits(3e8 + 1)}), "at most 3, and the request sets 3.00000001"},
+			{setting(trade.OrderFacts{Leverage: trade.UnknownLeverage}), "with certainty"},
+			{setting(trade.OrderFacts{MarginMode: "cross"}), "cross is not allowed"},
+			{setting(trade.OrderFacts{Symbol: "XRPUSDT"}), "XRPUSDT is not allowed"},
+			{setting(trade.OrderFacts{Borrows: true}), "borrowing"},
+			{with(futures("buy", 1), func(o *trade.OrderFacts) { o.Leverage = money.Int(5) }), "sets 5"},
+			{with(spot("buy", 1), func(o *trade.OrderFacts) { o.Kind, o.Borrows = trade.Margin, true }), "borrowing"},
+			{with(reducing(futures("sell", 1)), func(o *trade.OrderFacts) { o.Leverage, o.Borrows = money.Int(5), true }), ""},
+			{spot("buy", 1), "the market spot is not allowed"},
+			{with(spot("buy", 1), func(o *trade.OrderFacts) { o.Kind = "" }), "none of them"},
+		} {
+			e.refuse(n, c.order, c.refusal)
 		}
-	}
+		for _, borrows := range []bool{false, true} {
+			transfer := request(trade.OrderFacts{Symbol: "USDT", Borrows: borrows})
+			transfer.Class = broker.ClassTransfer
+			if _, err := n.Reserve(t.Context(), transfer); errors.Is(err, risk.ErrLimit) != borrows {
+				t.Errorf("a transfer that borrows (%t): %v", borrows, err)
+			}
+		}
+	})
 }
 
 func TestFlagThatDependsOnTheAccountsMode(t *testing.T) {
-	e, _ := openExchange(t)
-	n := e.node()
-	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
-		t.Fatal(err)
-	}
-	in := func(mode string, effect trade.Effect) trade.OrderFacts {
-		return with(futures("sell", 1), func(o *trade.OrderFacts) {
-			o.ReducesInMode, o.Effect, o.ChangesAccountMode = mode, effect, effect == trade.Setting
-		})
-	}
-	e.modes = []string{"hedge"}
-	e.refuse(n, in("one-way", trade.Increases), "halted")
-	e.refuse(n, in("one-way", trade.Setting), "halted")
-	e.rest(n, in("hedge", trade.Setting))
-	e.rest(n, in("hedge", trade.Increases))
-	e.modes = []string{"one-way"} // by the owner
-	e.wait(2 * time.Minute)
-	e.refuse(n, in("hedge", trade.Increases), "halted")
-	e.err = errors.New("the exchange is down")
-	e.wait(time.Hour)
-	e.rest(e.node(), in("one-way", trade.Increases))
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		n := e.node()
+		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
+			t.Fatal(err)
+		}
+		in := func(mode string, effect trade.Effect) trade.OrderFacts {
+			return with(futures("sell", 1), func(o *trade.OrderFacts) {
+				o.ReducesInMode, o.Effect, o.ChangesAccountMode = mode, effect, effect == trade.Setting
+			})
+		}
+		e.modes = []string{"hedge"}
+		e.refuse(n, in("one-way", trade.Increases), "halted")
+		e.refuse(n, in("one-way", trade.Setting), "halted")
+		e.rest(n, in("hedge", trade.Setting))
+		e.rest(n, in("hedge", trade.Increases))
+		e.modes = []string{"one-way"} // by the owner
+		e.wait(2 * time.Minute)
+		e.refuse(n, in("hedge", trade.Increases), "halted")
+		e.err = errors.New("the exchange is down")
+		e.wait(time.Hour)
+		e.rest(e.node(), in("one-way", trade.Increases))
+	})
 }
 
 func TestStoppingAStrategyIsNeverRefused(t *testing.T) {
-	n := openNode(t)
-	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "a test"}); err != nil {
-		t.Fatal(err)
-	}
-	r := request()
-	r.Effect, n.currentErr = trade.Stops, errors.New("the node is stale")
-	if _, err := n.Reserve(t.Context(), r); err != nil {
-		t.Error(err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		n := openNode(t)
+		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "a test"}); err != nil {
+			t.Fatal(err)
+		}
+		r := request()
+		r.Effect, n.currentErr = trade.Stops, errors.New("the node is stale")
+		if _, err := n.Reserve(t.Context(), r); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestLimitMustFitItsBroker(t *testing.T) {
@@ -190,18 +203,20 @@ func TestLimitMustFitItsBroker(t *testing.T) {
 
 // Release 0.1.0 stored limits whose symbols have different currencies, and it would ignore a position limit.
 func TestLimitsAndTheFirstRelease(t *testing.T) {
-	n := openNode(t)
-	limit := risk.Limit{Credential: binance, Symbols: []string{"ETHBTC", "BTCUSDT", "BTCUSDC"}, MaxValue: money.Int(1000)}
-	if _, err := n.SetLimit(t.Context(), limit, nil); err != nil {
-		t.Fatal(err)
-	}
-	for name, isAllowed := range map[string]bool{"ETHBTC": false, "BTCUSDT": true, "BTCUSDC": true} {
-		if _, err := n.Reserve(t.Context(), request(with(order(money.Int(1)), func(o *trade.OrderFacts) { o.Symbol = name }))); (err == nil) != isAllowed {
-			t.Errorf("%s: %v", name, err)
+	memnet.Test(t, func(t *testing.T) {
+		n := openNode(t)
+		limit := risk.Limit{Credential: binance, Symbols: []string{"ETHBTC", "BTCUSDT", "BTCUSDC"}, MaxValue: money.Int(1000)}
+		if _, err := n.SetLimit(t.Context(), limit, nil); err != nil {
+			t.Fatal(err)
 		}
-	}
-	limit.MaxPosition = money.Int(1)
-	if _, err := n.SetLimit(t.Context(), limit, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
-		t.Errorf("a position limit before all nodes know it: %v", err)
-	}
+		for name, isAllowed := range map[string]bool{"ETHBTC": false, "BTCUSDT": true, "BTCUSDC": true} {
+			if _, err := n.Reserve(t.Context(), request(with(order(money.Int(1)), func(o *trade.OrderFacts) { o.Symbol = name }))); (err == nil) != isAllowed {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+		limit.MaxPosition = money.Int(1)
+		if _, err := n.SetLimit(t.Context(), limit, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
+			t.Errorf("a position limit before all nodes know it: %v", err)
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 )
 
 // An exchange states the sum of an order's fees again at each reading. All coins cost 100, and each of three fills pays a fee worth 0.6.
@@ -24,19 +25,21 @@ func TestFeesOfSeveralFillsCountOnce(t *testing.T) {
 		"the quote currency":     {"buy", "", func(o *trade.ListedOrder, fills int64) { o.QuoteFee = money.FromUnits(fills * 0.6e8) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, n := openWithBalance(t, risk.Limit{}, 500)
-			if e.delisted = c.delisted; c.side == "sell" {
-				e.trade(n, spot("buy", 90))
-			}
-			order := e.rest(n, spot(c.side, 90))
-			for fills := int64(1); fills <= 3; fills++ {
-				order.Filled, order.Cost, order.Ended = money.Int(3*fills), money.Int(300*fills), fills == 3
-				c.pay(order, fills)
-				e.readFor(n, time.Minute)
-				if got, want := e.status(n).Loss, money.FromUnits(fills*0.6e8); got != want {
-					t.Fatalf("after %d fills, the loss is %s, want %s", fills, got, want)
+			memnet.Test(t, func(t *testing.T) {
+				e, n := openWithBalance(t, risk.Limit{}, 500)
+				if e.delisted = c.delisted; c.side == "sell" {
+					e.trade(n, spot("buy", 90))
 				}
-			}
+				order := e.rest(n, spot(c.side, 90))
+				for fills := int64(1); fills <= 3; fills++ {
+					order.Filled, order.Cost, order.Ended = money.Int(3*fills), money.Int(300*fills), fills == 3
+					c.pay(order, fills)
+					e.readFor(n, time.Minute)
+					if got, want := e.status(n).Loss, money.FromUnits(fills*0.6e8); got != want {
+						t.Fatalf("after %d fills, the loss is %s, want %s", fills, got, want)
+					}
+				}
+			})
 		})
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/hours"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 	"warder/keystore/kv"
 )
 
@@ -57,46 +58,50 @@ func TestLimitsOfOneOrder(t *testing.T) {
 		{"during the trading hours", risk.Limit{Hours: allowed}, order(money.Int(1)), ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			n := openNode(t)
-			c.limit.Credential = handle("trading", "binance")
-			if _, err := n.SetLimit(t.Context(), c.limit, nil); err != nil {
-				t.Fatal(err)
-			}
-			_, err := n.Reserve(t.Context(), request(c.order))
-			if (c.refusal == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), c.refusal)) {
-				t.Errorf("got %v, want %q", err, c.refusal)
-			}
-			if _, err := n.Reserve(t.Context(), request(order(money.FromUnits(1)), c.order)); c.refusal != "" && !errors.Is(err, risk.ErrLimit) {
-				t.Errorf("the second order of a list: %v", err)
-			}
+			memnet.Test(t, func(t *testing.T) {
+				n := openNode(t)
+				c.limit.Credential = handle("trading", "binance")
+				if _, err := n.SetLimit(t.Context(), c.limit, nil); err != nil {
+					t.Fatal(err)
+				}
+				_, err := n.Reserve(t.Context(), request(c.order))
+				if (c.refusal == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), c.refusal)) {
+					t.Errorf("got %v, want %q", err, c.refusal)
+				}
+				if _, err := n.Reserve(t.Context(), request(order(money.FromUnits(1)), c.order)); c.refusal != "" && !errors.Is(err, risk.ErrLimit) {
+					t.Errorf("the second order of a list: %v", err)
+				}
+			})
 		})
 	}
 }
 
 // TestLimitOfOneIdentity checks that a limit for one identity applies in addition to the credential's limit, and to nobody else.
 func TestLimitOfOneIdentity(t *testing.T) {
-	n := openNode(t)
-	of := handle("trading", "binance")
-	for _, l := range []risk.Limit{
-		{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(5)},
-		{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(2), Identity: bot("two")},
-		{Credential: handle("trading", "okx"), Symbols: []string{"BTCUSDT"}, MaxValue: money.FromUnits(1)},
-	} {
-		if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
-			t.Fatal(err)
+	memnet.Test(t, func(t *testing.T) {
+		n := openNode(t)
+		of := handle("trading", "binance")
+		for _, l := range []risk.Limit{
+			{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(5)},
+			{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(2), Identity: bot("two")},
+			{Credential: handle("trading", "okx"), Symbols: []string{"BTCUSDT"}, MaxValue: money.FromUnits(1)},
+		} {
+			if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	for _, c := range []struct {
-		who   string
-		value money.Amount
-		ok    bool
-	}{{"one", money.Int(5), true}, {"one", money.Int(6), false}, {"two", money.Int(2), true}, {"two", money.Int(3), false}} {
-		r := request(order(c.value))
-		r.Principal = bot(c.who)
-		if _, err := n.Reserve(t.Context(), r); (err == nil) != c.ok {
-			t.Errorf("an order of bot %s with the value %s: %v", c.who, c.value, err)
+		for _, c := range []struct {
+			who   string
+			value money.Amount
+			ok    bool
+		}{{"one", money.Int(5), true}, {"one", money.Int(6), false}, {"two", money.Int(2), true}, {"two", money.Int(3), false}} {
+			r := request(order(c.value))
+			r.Principal = bot(c.who)
+			if _, err := n.Reserve(t.Context(), r); (err == nil) != c.ok {
+				t.Errorf("an order of bot %s with the value %s: %v", c.who, c.value, err)
+			}
 		}
-	}
+	})
 }
 
 // Release 0.1.0 parses only the usual spelling, so that one must be stored.
@@ -114,121 +119,129 @@ func TestTradingHoursAsPeopleWriteThem(t *testing.T) {
 
 // TestTradingHours checks the borders of trading hours, also across midnight and at the change to summer time.
 func TestTradingHours(t *testing.T) {
-	for _, c := range []struct {
-		hours, at string
-		ok        bool
-	}{
-		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T08:00:00Z", true}, // 09:00 in winter
-		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T07:59:59Z", false},
-		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-30T07:00:00Z", true}, // 09:00 in summer
-		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T16:29:59Z", true},
-		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T16:30:00Z", false},
-		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-01T12:00:00Z", false}, // Sunday
-		{"sun-thu 22:00-04:00 UTC", "2026-03-01T23:00:00Z", true},
-		{"sun-thu 22:00-04:00 UTC", "2026-03-02T03:59:00Z", true},
-		{"sun-thu 22:00-04:00 UTC", "2026-03-02T04:00:00Z", false},
-		{"sun-thu 22:00-04:00 UTC", "2026-03-01T03:00:00Z", false}, // the night that began on Saturday
-		{"sat-mon 00:00-24:00 UTC", "2026-03-02T23:59:00Z", true},
-		{"sat-mon 00:00-24:00 UTC", "2026-03-03T00:00:00Z", false},
-	} {
-		n := openNode(t)
-		allowed, err := hours.Parse(c.hours)
-		if err != nil {
-			t.Fatal(err)
+	memnet.Test(t, func(t *testing.T) {
+		for _, c := range []struct {
+			hours, at string
+			ok        bool
+		}{
+			{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T08:00:00Z", true}, // 09:00 in winter
+			{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T07:59:59Z", false},
+			{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-30T07:00:00Z", true}, // 09:00 in summer
+			{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T16:29:59Z", true},
+			{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T16:30:00Z", false},
+			{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-01T12:00:00Z", false}, // Sunday
+			{"sun-thu 22:00-04:00 UTC", "2026-03-01T23:00:00Z", true},
+			{"sun-thu 22:00-04:00 UTC", "2026-03-02T03:59:00Z", true},
+			{"sun-thu 22:00-04:00 UTC", "2026-03-02T04:00:00Z", false},
+			{"sun-thu 22:00-04:00 UTC", "2026-03-01T03:00:00Z", false}, // the night that began on Saturday
+			{"sat-mon 00:00-24:00 UTC", "2026-03-02T23:59:00Z", true},
+			{"sat-mon 00:00-24:00 UTC", "2026-03-03T00:00:00Z", false},
+		} {
+			n := openNode(t)
+			allowed, err := hours.Parse(c.hours)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Hours: allowed}, nil); err != nil {
+				t.Fatal(err)
+			}
+			if n.now, err = time.Parse(time.RFC3339, c.at); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); (err == nil) != c.ok {
+				t.Errorf("%s at %s: %v", c.hours, c.at, err)
+			}
 		}
-		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Hours: allowed}, nil); err != nil {
-			t.Fatal(err)
+		for _, bad := range []string{"always", "mon 09:00 UTC", "mon 09:00-25:00 UTC", "mon 24:00-09:00 UTC", "mon 9:0-10:00 UTC", "mon-xyz 09:00-10:00 UTC", "mon 09:00-10:00 Local", "mon 09:00-10:00 ../etc"} {
+			if _, err := hours.Parse(bad); err == nil {
+				t.Errorf("%q: %v", bad, err)
+			}
 		}
-		if n.now, err = time.Parse(time.RFC3339, c.at); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); (err == nil) != c.ok {
-			t.Errorf("%s at %s: %v", c.hours, c.at, err)
-		}
-	}
-	for _, bad := range []string{"always", "mon 09:00 UTC", "mon 09:00-25:00 UTC", "mon 24:00-09:00 UTC", "mon 9:0-10:00 UTC", "mon-xyz 09:00-10:00 UTC", "mon 09:00-10:00 Local", "mon 09:00-10:00 ../etc"} {
-		if _, err := hours.Parse(bad); err == nil {
-			t.Errorf("%q: %v", bad, err)
-		}
-	}
+	})
 }
 
 func TestInvalidLimits(t *testing.T) {
-	n := openNode(t)
-	for name, l := range map[string]risk.Limit{
-		"nothing":                            {},
-		"money without symbols":              {MaxValue: money.FromUnits(1)},
-		"money per day without symbols":      {Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.FromUnits(1)}},
-		"a quantity for another symbol":      {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"B": {MaxQuantity: money.FromUnits(1)}}},
-		"a quantity of 0":                    {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MaxQuantity: money.Amount{}}}},
-		"a lowest price above the highest":   {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MinPrice: money.FromUnits(2), MaxPrice: money.FromUnits(1)}}},
-		"an unknown rate":                    {Rates: map[risk.Rate]money.Amount{"orders-per-year": money.FromUnits(1)}},
-		"no orders":                          {Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: {}}},
-		"a symbol with white space":          {Symbols: []string{"A B"}},
-		"more symbols than a limit can have": {Symbols: make([]string, risk.MaxSymbols+1)},
-	} {
-		l.Credential = handle("trading", "binance")
-		if _, err := n.SetLimit(t.Context(), l, nil); !errors.Is(err, risk.ErrInvalid) {
-			t.Errorf("%s: %v", name, err)
+	memnet.Test(t, func(t *testing.T) {
+		n := openNode(t)
+		for name, l := range map[string]risk.Limit{
+			"nothing":                            {},
+			"money without symbols":              {MaxValue: money.FromUnits(1)},
+			"money per day without symbols":      {Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.FromUnits(1)}},
+			"a quantity for another symbol":      {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"B": {MaxQuantity: money.FromUnits(1)}}},
+			"a quantity of 0":                    {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MaxQuantity: money.Amount{}}}},
+			"a lowest price above the highest":   {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MinPrice: money.FromUnits(2), MaxPrice: money.FromUnits(1)}}},
+			"an unknown rate":                    {Rates: map[risk.Rate]money.Amount{"orders-per-year": money.FromUnits(1)}},
+			"no orders":                          {Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: {}}},
+			"a symbol with white space":          {Symbols: []string{"A B"}},
+			"more symbols than a limit can have": {Symbols: make([]string, risk.MaxSymbols+1)},
+		} {
+			l.Credential = handle("trading", "binance")
+			if _, err := n.SetLimit(t.Context(), l, nil); !errors.Is(err, risk.ErrInvalid) {
+				t.Errorf("%s: %v", name, err)
+			}
 		}
-	}
+	})
 }
 
 // TestChangesOfLimits checks that a limit can be replaced, listed and deleted, and that a change can depend on the limit's revision.
 func TestChangesOfLimits(t *testing.T) {
-	n := openNode(t)
-	l := risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(1)}
-	none := uint64(0)
-	stored, err := n.SetLimit(t.Context(), l, &none)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := n.SetLimit(t.Context(), l, &none); !errors.Is(err, kv.ErrConflict) {
-		t.Errorf("create a limit that exists: %v", err)
-	}
-	l.MaxValue = money.Int(2)
-	if _, err := n.SetLimit(t.Context(), l, &stored.Revision); err != nil {
-		t.Error(err)
-	}
-	if all, err := n.Limits(t.Context(), identity.MustName("trading")); err != nil || len(all) != 1 || all[0].MaxValue != money.Int(2) {
-		t.Errorf("got %+v, %v", all, err)
-	}
-	if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); err != nil {
-		t.Error(err)
-	}
-	if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); !errors.Is(err, risk.ErrNotFound) {
-		t.Errorf("delete a limit twice: %v", err)
-	}
-	if _, err := n.Reserve(t.Context(), request(order(money.Int(9)))); err != nil {
-		t.Errorf("an order after the limit was deleted: %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		n := openNode(t)
+		l := risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(1)}
+		none := uint64(0)
+		stored, err := n.SetLimit(t.Context(), l, &none)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.SetLimit(t.Context(), l, &none); !errors.Is(err, kv.ErrConflict) {
+			t.Errorf("create a limit that exists: %v", err)
+		}
+		l.MaxValue = money.Int(2)
+		if _, err := n.SetLimit(t.Context(), l, &stored.Revision); err != nil {
+			t.Error(err)
+		}
+		if all, err := n.Limits(t.Context(), identity.MustName("trading")); err != nil || len(all) != 1 || all[0].MaxValue != money.Int(2) {
+			t.Errorf("got %+v, %v", all, err)
+		}
+		if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); err != nil {
+			t.Error(err)
+		}
+		if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); !errors.Is(err, risk.ErrNotFound) {
+			t.Errorf("delete a limit twice: %v", err)
+		}
+		if _, err := n.Reserve(t.Context(), request(order(money.Int(9)))); err != nil {
+			t.Errorf("an order after the limit was deleted: %v", err)
+		}
+	})
 }
 
 // TestSigningWithALimit checks that a caller cannot get around a limit or a halt with a signed request.
 func TestSigningWithALimit(t *testing.T) {
-	n := openNode(t)
-	read := request()
-	read.Class = broker.ClassRead
-	check := func(r risk.Request, couldTrade bool, want error) {
-		t.Helper()
-		if err := n.CheckSigning(t.Context(), r, couldTrade); !errors.Is(err, want) {
-			t.Errorf("class %s, could trade %v: got %v, want %v", r.Class, couldTrade, err, want)
+	memnet.Test(t, func(t *testing.T) {
+		n := openNode(t)
+		read := request()
+		read.Class = broker.ClassRead
+		check := func(r risk.Request, couldTrade bool, want error) {
+			t.Helper()
+			if err := n.CheckSigning(t.Context(), r, couldTrade); !errors.Is(err, want) {
+				t.Errorf("class %s, could trade %v: got %v, want %v", r.Class, couldTrade, err, want)
+			}
 		}
-	}
-	check(request(order(money.FromUnits(1))), false, nil)
-	check(read, true, nil)
-	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}}, nil); err != nil {
-		t.Fatal(err)
-	}
-	check(request(order(money.FromUnits(1))), false, risk.ErrLimit)
-	check(read, true, risk.ErrLimit)
-	check(read, false, nil)
-	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
-		t.Fatal(err)
-	}
-	check(request(order(money.FromUnits(1))), false, risk.ErrHalted)
-	check(read, true, risk.ErrHalted)
-	check(read, false, nil)
+		check(request(order(money.FromUnits(1))), false, nil)
+		check(read, true, nil)
+		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}}, nil); err != nil {
+			t.Fatal(err)
+		}
+		check(request(order(money.FromUnits(1))), false, risk.ErrLimit)
+		check(read, true, risk.ErrLimit)
+		check(read, false, nil)
+		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
+			t.Fatal(err)
+		}
+		check(request(order(money.FromUnits(1))), false, risk.ErrHalted)
+		check(read, true, risk.ErrHalted)
+		check(read, false, nil)
+	})
 }
 
 func TestAmounts(t *testing.T) {

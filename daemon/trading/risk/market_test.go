@@ -9,6 +9,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 )
 
 // market has one price for all symbols. 0 means that the price is unknown.
@@ -73,53 +74,59 @@ func TestValueOfMarketOrders(t *testing.T) {
 		{"a day", risk.Limit{Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(330)}}, 3},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			n := openNode(t)
-			n.market.last = money.Int(100)
-			c.limit.Credential, c.limit.Symbols = handle("trading", "binance"), []string{"BTCUSDT"}
-			if _, err := n.SetLimit(t.Context(), c.limit, nil); err != nil {
-				t.Fatal(err)
-			}
-			for i := range 4 {
-				if _, err := n.Reserve(t.Context(), request(marketOrder())); (err == nil) != (i < c.allowed) || err != nil && !errors.Is(err, risk.ErrLimit) {
-					t.Errorf("order %d: %v", i+1, err)
+			memnet.Test(t, func(t *testing.T) {
+				n := openNode(t)
+				n.market.last = money.Int(100)
+				c.limit.Credential, c.limit.Symbols = handle("trading", "binance"), []string{"BTCUSDT"}
+				if _, err := n.SetLimit(t.Context(), c.limit, nil); err != nil {
+					t.Fatal(err)
 				}
-			}
+				for i := range 4 {
+					if _, err := n.Reserve(t.Context(), request(marketOrder())); (err == nil) != (i < c.allowed) || err != nil && !errors.Is(err, risk.ErrLimit) {
+						t.Errorf("order %d: %v", i+1, err)
+					}
+				}
+			})
 		})
 	}
 }
 
 // TestPriceCollar checks that a price that is too far from the market's is refused, and every price if the market's is unknown.
 func TestPriceCollar(t *testing.T) {
-	n := openNode(t)
-	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxPriceDeviation: money.Int(10)}, nil); err != nil {
-		t.Fatal(err)
-	}
-	check := func(price money.Amount, refusal string) {
-		t.Helper()
-		_, err := n.Reserve(t.Context(), request(order(money.Int(1)), order(price)))
-		if (refusal == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), refusal)) {
-			t.Errorf("an order at %s: got %v, want %q", price, err, refusal)
+	memnet.Test(t, func(t *testing.T) {
+		n := openNode(t)
+		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxPriceDeviation: money.Int(10)}, nil); err != nil {
+			t.Fatal(err)
 		}
-	}
-	check(money.Int(100), "the price is unknown")
-	n.market.last = money.Int(100)
-	check(money.Int(110), "")
-	check(money.Int(111), "at most 10% worse than the market's price, and this one is 11% worse")
+		check := func(price money.Amount, refusal string) {
+			t.Helper()
+			_, err := n.Reserve(t.Context(), request(order(money.Int(1)), order(price)))
+			if (refusal == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), refusal)) {
+				t.Errorf("an order at %s: got %v, want %q", price, err, refusal)
+			}
+		}
+		check(money.Int(100), "the price is unknown")
+		n.market.last = money.Int(100)
+		check(money.Int(110), "")
+		check(money.Int(111), "at most 10% worse than the market's price, and this one is 11% worse")
+	})
 }
 
 // TestHaltWhileWaitingForAPrice checks that an order is refused if trading is halted while the node fetches the price.
 func TestHaltWhileWaitingForAPrice(t *testing.T) {
-	n := openNode(t)
-	n.market.last = money.Int(1)
-	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(100)}, nil); err != nil {
-		t.Fatal(err)
-	}
-	n.market.onAccess = func() {
-		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
-			t.Error(err)
+	memnet.Test(t, func(t *testing.T) {
+		n := openNode(t)
+		n.market.last = money.Int(1)
+		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(100)}, nil); err != nil {
+			t.Fatal(err)
 		}
-	}
-	if _, err := n.Reserve(t.Context(), request(marketOrder())); !errors.Is(err, risk.ErrHalted) {
-		t.Errorf("got %v", err)
-	}
+		n.market.onAccess = func() {
+			if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
+				t.Error(err)
+			}
+		}
+		if _, err := n.Reserve(t.Context(), request(marketOrder())); !errors.Is(err, risk.ErrHalted) {
+			t.Errorf("got %v", err)
+		}
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 )
 
 // observe sends an order of the bot "one" that is filled at once. It fails unless the reason for a refusal contains wouldRefuse.
@@ -27,116 +28,132 @@ func (e *exchange) observe(n *risk.Controls, o trade.OrderFacts, wouldRefuse str
 }
 
 func TestObservingWaitsForItsFeature(t *testing.T) {
-	e, _ := openExchange(t)
-	if _, err := e.node().SetLimit(t.Context(), risk.Limit{Credential: binance, Symbols: []string{"BTCUSDT"}, Observe: true}, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
-		t.Errorf("got %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		if _, err := e.node().SetLimit(t.Context(), risk.Limit{Credential: binance, Symbols: []string{"BTCUSDT"}, Observe: true}, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 func TestObservingLimitRefusesNothing(t *testing.T) {
-	e, _ := openExchange(t)
-	e.upgrade()
-	n := e.node()
-	limit := risk.Limit{MaxPosition: money.Int(250), Markets: []trade.MarketKind{trade.Spot}, Observe: true}
-	e.limit(n, limit)
-	if seen := e.observe(n, spot("buy", 10), ""); seen.Value != money.Int(100) || seen.Position != money.Int(100) {
-		t.Errorf("after the first order: %+v", seen)
-	}
-	e.wait(time.Minute)
-	if seen := e.observe(n, spot("buy", 20), "all long positions: at most 250"); seen.Value != money.Int(200) || seen.Position != money.Int(300) {
-		t.Errorf("after the second order: %+v", seen)
-	}
-	e.observe(n, futures("buy", 1), "the market futures is not allowed")
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		e.upgrade()
+		n := e.node()
+		limit := risk.Limit{MaxPosition: money.Int(250), Markets: []trade.MarketKind{trade.Spot}, Observe: true}
+		e.limit(n, limit)
+		if seen := e.observe(n, spot("buy", 10), ""); seen.Value != money.Int(100) || seen.Position != money.Int(100) {
+			t.Errorf("after the first order: %+v", seen)
+		}
+		e.wait(time.Minute)
+		if seen := e.observe(n, spot("buy", 20), "all long positions: at most 250"); seen.Value != money.Int(200) || seen.Position != money.Int(300) {
+			t.Errorf("after the second order: %+v", seen)
+		}
+		e.observe(n, futures("buy", 1), "the market futures is not allowed")
 
-	limit.Observe = false
-	e.limit(n, limit)
-	e.wait(time.Minute)
-	e.refuse(n, spot("buy", 1), "all long positions: at most 250")
-	e.trade(n, spot("sell", 30)) // also what it has bought beyond the limit
-	e.refuse(n, spot("sell", 1), ownCoins)
+		limit.Observe = false
+		e.limit(n, limit)
+		e.wait(time.Minute)
+		e.refuse(n, spot("buy", 1), "all long positions: at most 250")
+		e.trade(n, spot("sell", 30)) // also what it has bought beyond the limit
+		e.refuse(n, spot("sell", 1), ownCoins)
+	})
 }
 
 func TestObservingLossLimitHaltsNothing(t *testing.T) {
-	e, _ := openExchange(t)
-	e.upgrade()
-	n := e.node()
-	limit := risk.Limit{MaxDailyLoss: money.Int(200), CloseOnLoss: true, Observe: true}
-	e.limit(n, limit)
-	e.observe(n, futures("buy", 1), "")
-	e.equity -= 300e8
-	e.wait(2 * time.Minute)
-	if seen := e.observe(n, futures("buy", 1), "the daily loss may be at most 200"); seen.Loss != money.Int(300) || len(n.Halts()) > 0 {
-		t.Errorf("got %+v and the halts %v", seen, n.Halts())
-	}
-	limit.Observe = false
-	e.limit(n, limit)
-	e.wait(2 * time.Minute)
-	if e.refuse(n, futures("buy", 1), byLossLimit); n.Reload(t.Context()) != nil || len(n.Halts()) != 1 {
-		t.Errorf("the enforced limit has the halts %v", n.Halts())
-	}
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		e.upgrade()
+		n := e.node()
+		limit := risk.Limit{MaxDailyLoss: money.Int(200), CloseOnLoss: true, Observe: true}
+		e.limit(n, limit)
+		e.observe(n, futures("buy", 1), "")
+		e.equity -= 300e8
+		e.wait(2 * time.Minute)
+		if seen := e.observe(n, futures("buy", 1), "the daily loss may be at most 200"); seen.Loss != money.Int(300) || len(n.Halts()) > 0 {
+			t.Errorf("got %+v and the halts %v", seen, n.Halts())
+		}
+		limit.Observe = false
+		e.limit(n, limit)
+		e.wait(2 * time.Minute)
+		if e.refuse(n, futures("buy", 1), byLossLimit); n.Reload(t.Context()) != nil || len(n.Halts()) != 1 {
+			t.Errorf("the enforced limit has the halts %v", n.Halts())
+		}
+	})
 }
 
 func TestObservingLossLimitRefusesNothingBesideAnEnforcedLimit(t *testing.T) {
-	e, _ := openExchange(t)
-	e.upgrade()
-	n := e.node()
-	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200), Observe: true})
-	e.limit(n, risk.Limit{Identity: bot("one"), MaxPosition: money.Int(1000)})
-	e.observe(n, futures("buy", 1), "")
-	e.equity -= 300e8
-	e.wait(2 * time.Minute)
-	e.observe(n, futures("buy", 1), "the daily loss may be at most 200")
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		e.upgrade()
+		n := e.node()
+		e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200), Observe: true})
+		e.limit(n, risk.Limit{Identity: bot("one"), MaxPosition: money.Int(1000)})
+		e.observe(n, futures("buy", 1), "")
+		e.equity -= 300e8
+		e.wait(2 * time.Minute)
+		e.observe(n, futures("buy", 1), "the daily loss may be at most 200")
+	})
 }
 
 func TestHaltsAndOtherLimitsApplyBesideAnObservingLimit(t *testing.T) {
-	e, _ := openExchange(t)
-	e.upgrade()
-	n := e.node()
-	e.limit(n, risk.Limit{MaxValue: money.Int(50), Observe: true})
-	e.limit(n, risk.Limit{Identity: bot("one"), MaxValue: money.Int(150), Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(250)}})
-	e.refuse(n, spot("buy", 20), "at most 150")
-	e.observe(n, spot("buy", 10), "at most 50")
-	e.observe(n, spot("buy", 10), "at most 50") // each order counts once
-	e.refuse(n, spot("buy", 10), "value per day")
-	e.haltEntries(n)
-	e.refuse(n, spot("buy", 1), "halted")
-	e.observe(n, spot("sell", 20), "")
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		e.upgrade()
+		n := e.node()
+		e.limit(n, risk.Limit{MaxValue: money.Int(50), Observe: true})
+		e.limit(n, risk.Limit{Identity: bot("one"), MaxValue: money.Int(150), Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(250)}})
+		e.refuse(n, spot("buy", 20), "at most 150")
+		e.observe(n, spot("buy", 10), "at most 50")
+		e.observe(n, spot("buy", 10), "at most 50") // each order counts once
+		e.refuse(n, spot("buy", 10), "value per day")
+		e.haltEntries(n)
+		e.refuse(n, spot("buy", 1), "halted")
+		e.observe(n, spot("sell", 20), "")
+	})
 }
 
 func TestObservingLimitNeedsNoReading(t *testing.T) {
-	e, _ := openExchange(t)
-	e.upgrade()
-	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: money.Int(250), Observe: true})
-	e.err = errors.New("the exchange is down")
-	e.observe(n, futures("buy", 1), "no fresh reading")
-	if err := n.CheckSigning(t.Context(), request(spot("buy", 1)), false); err != nil {
-		t.Errorf("signing an order: %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		e.upgrade()
+		n := e.node()
+		e.limit(n, risk.Limit{MaxPosition: money.Int(250), Observe: true})
+		e.err = errors.New("the exchange is down")
+		e.observe(n, futures("buy", 1), "no fresh reading")
+		if err := n.CheckSigning(t.Context(), request(spot("buy", 1)), false); err != nil {
+			t.Errorf("signing an order: %v", err)
+		}
+	})
 }
 
 func TestObservingLimitLoosensNothing(t *testing.T) {
 	observing := risk.Limit{Dedicated: true, MaxDailyLoss: money.Int(200), Observe: true}
 	t.Run("beside an enforced limit", func(t *testing.T) {
-		e, _ := openExchange(t)
-		e.upgrade()
-		n := e.node()
-		e.limit(n, risk.Limit{Identity: bot("one"), MaxPosition: money.Int(1000)})
-		e.limit(n, observing)
-		e.refuse(n, spot("sell", 30), ownCoins)
-		if all, err := n.LimitsOfBots(binance, identity.Principal{}); err != nil || all[0].AreDedicated() {
-			t.Errorf("closing would sell the owner's coins (%v)", err)
-		}
+		memnet.Test(t, func(t *testing.T) {
+			e, _ := openExchange(t)
+			e.upgrade()
+			n := e.node()
+			e.limit(n, risk.Limit{Identity: bot("one"), MaxPosition: money.Int(1000)})
+			e.limit(n, observing)
+			e.refuse(n, spot("sell", 30), ownCoins)
+			if all, err := n.LimitsOfBots(binance, identity.Principal{}); err != nil || all[0].AreDedicated() {
+				t.Errorf("closing would sell the owner's coins (%v)", err)
+			}
+		})
 	})
 	t.Run("under a halt", func(t *testing.T) {
-		e, _ := openExchange(t)
-		e.upgrade()
-		n := e.node()
-		e.limit(n, observing)
-		e.observe(n, spot("sell", 30), "")
-		if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace}, ReduceOnly: true, Reason: "news"}); err != nil {
-			t.Fatal(err)
-		}
-		e.refuse(n, spot("sell", 30), "news")
+		memnet.Test(t, func(t *testing.T) {
+			e, _ := openExchange(t)
+			e.upgrade()
+			n := e.node()
+			e.limit(n, observing)
+			e.observe(n, spot("sell", 30), "")
+			if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace}, ReduceOnly: true, Reason: "news"}); err != nil {
+				t.Fatal(err)
+			}
+			e.refuse(n, spot("sell", 30), "news")
+		})
 	})
 }

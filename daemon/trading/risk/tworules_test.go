@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/trade"
 	prices "warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/memnet"
 )
 
 // inBothOrders runs test twice. The strict limit is first the credential's, and then that of the bot "one". The other limit is the weak one.
@@ -19,7 +20,9 @@ func inBothOrders(t *testing.T, name string, strict, weak risk.Limit, test func(
 	for i, owner := range []string{"credential", "identity"} {
 		limits := []risk.Limit{strict, weak}
 		limits[1-i].Identity = bot("one")
-		t.Run(name+" of the "+owner, func(t *testing.T) { test(t, limits) })
+		t.Run(name+" of the "+owner, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) { test(t, limits) })
+		})
 	}
 }
 
@@ -110,17 +113,19 @@ func TestLargerMarginCounts(t *testing.T) {
 
 // Only the credential's limit can bound the open exposure and the loss.
 func TestLimitOfAnIdentityLeavesTheBoundsOfTheAccount(t *testing.T) {
-	e, _ := openExchange(t)
-	n := e.node()
-	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(100), Rates: map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(150)}})
-	e.limit(n, risk.Limit{MaxValue: money.Int(1000000), MaxPosition: money.Int(1000000), Identity: bot("one")})
-	e.rest(n, futures("buy", 10))
-	e.refuse(n, futures("buy", 10), "exposure")
-	e.equity -= 100e8
-	e.wait(time.Hour)
-	e.refuse(n, futures("buy", 1), "loss")
-	e.wait(30 * 24 * time.Hour)
-	e.refuse(e.node(), futures("buy", 1), "loss")
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		n := e.node()
+		e.limit(n, risk.Limit{MaxDailyLoss: money.Int(100), Rates: map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(150)}})
+		e.limit(n, risk.Limit{MaxValue: money.Int(1000000), MaxPosition: money.Int(1000000), Identity: bot("one")})
+		e.rest(n, futures("buy", 10))
+		e.refuse(n, futures("buy", 10), "exposure")
+		e.equity -= 100e8
+		e.wait(time.Hour)
+		e.refuse(n, futures("buy", 1), "loss")
+		e.wait(30 * 24 * time.Hour)
+		e.refuse(e.node(), futures("buy", 1), "loss")
+	})
 }
 
 // unpricedMarket is the market of a broker that publishes no prices.
@@ -153,17 +158,19 @@ func TestLowestPriceOfAnotherLimitGivesASaleNoValue(t *testing.T) {
 }
 
 func TestOrdersOfAllIdentitiesUseTheCredentialsLimit(t *testing.T) {
-	e, _ := openExchange(t)
-	n := e.node()
-	perDay := func(most money.Amount) map[risk.Rate]money.Amount {
-		return map[risk.Rate]money.Amount{risk.ValuePerDay: most}
-	}
-	e.limit(n, risk.Limit{Rates: perDay(money.Int(300))})
-	e.limit(n, risk.Limit{Rates: perDay(money.Int(100)), Identity: bot("one")})
-	e.rest(n, futures("buy", 10))
-	e.refuse(n, futures("buy", 10), "and identity") // must use nothing of the credential's limit
-	e.reserve(n, bot("two"), futures("buy", 20), "")
-	e.reserve(n, bot("two"), futures("buy", 1), "of credential trading/binance: ")
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		n := e.node()
+		perDay := func(most money.Amount) map[risk.Rate]money.Amount {
+			return map[risk.Rate]money.Amount{risk.ValuePerDay: most}
+		}
+		e.limit(n, risk.Limit{Rates: perDay(money.Int(300))})
+		e.limit(n, risk.Limit{Rates: perDay(money.Int(100)), Identity: bot("one")})
+		e.rest(n, futures("buy", 10))
+		e.refuse(n, futures("buy", 10), "and identity") // must use nothing of the credential's limit
+		e.reserve(n, bot("two"), futures("buy", 20), "")
+		e.reserve(n, bot("two"), futures("buy", 1), "of credential trading/binance: ")
+	})
 }
 
 // The stricter of two halts decides, whichever is older or wider. Resuming one leaves the other, and neither ends with time or a restart.
@@ -176,25 +183,27 @@ func TestTwoHalts(t *testing.T) {
 				continue
 			}
 			t.Run(complete.String()+" and "+partial.String(), func(t *testing.T) {
-				e, _ := openExchange(t)
-				n := e.node()
-				halts := []risk.Halt{{Scope: complete, Reason: "complete"}, {Scope: partial, Reason: "partial", ReduceOnly: true}}
-				for k := range halts {
-					if _, err := n.Halt(t.Context(), halts[(i+j+k)%2]); err != nil {
+				memnet.Test(t, func(t *testing.T) {
+					e, _ := openExchange(t)
+					n := e.node()
+					halts := []risk.Halt{{Scope: complete, Reason: "complete"}, {Scope: partial, Reason: "partial", ReduceOnly: true}}
+					for k := range halts {
+						if _, err := n.Halt(t.Context(), halts[(i+j+k)%2]); err != nil {
+							t.Fatal(err)
+						}
+						e.wait(time.Minute)
+					}
+					e.refuse(n, exit, "complete")
+					e.wait(400 * 24 * time.Hour)
+					e.refuse(n, exit, "complete")
+					n = e.node()
+					e.refuse(n, exit, "complete")
+					if err := n.Resume(t.Context(), complete); err != nil {
 						t.Fatal(err)
 					}
-					e.wait(time.Minute)
-				}
-				e.refuse(n, exit, "complete")
-				e.wait(400 * 24 * time.Hour)
-				e.refuse(n, exit, "complete")
-				n = e.node()
-				e.refuse(n, exit, "complete")
-				if err := n.Resume(t.Context(), complete); err != nil {
-					t.Fatal(err)
-				}
-				e.refuse(n, exit, "")
-				e.refuse(n, entry, "partial")
+					e.refuse(n, exit, "")
+					e.refuse(n, entry, "partial")
+				})
 			})
 		}
 	}

@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -20,7 +21,7 @@ import (
 )
 
 var (
-	histories      = flag.Uint64("histories", usualHistories, "how many histories TestSimulation runs")
+	histories      = flag.Uint64("histories", 0, "how many histories TestSimulation runs; by default 1000, or 40 with -short")
 	first          = flag.Uint64("first", 1, "the number of its first history")
 	duration       = flag.Duration("duration", 0, "if set, TestSimulation runs histories for this long instead")
 	examples       = flag.Int("examples", 1, "how many failures of each kind TestSimulation shrinks")
@@ -84,12 +85,13 @@ func (t *tally) add(number uint64, o outcome) (toShrink []violation) {
 func TestSimulation(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is small, and the collector would take a tenth of the time
 	seed, began, accounts := seedtest.Seed(t), time.Now(), regexp.MustCompile(*onlyAccount)
+	count := cmp.Or(*histories, seedtest.Size[uint64](40, usualHistories))
 	total := &tally{reached: map[string]int{}, failing: map[string][]uint64{}}
 	isWanted := func(number uint64) bool {
 		if total.hasFailed.Load() && flag.Lookup("test.failfast").Value.String() == "true" {
 			return false
 		}
-		return *duration == 0 && number < *first+*histories || time.Since(began) < *duration
+		return *duration == 0 && number < *first+count || time.Since(began) < *duration
 	}
 	var next atomic.Uint64
 	next.Store(*first - 1)
@@ -130,7 +132,7 @@ func TestSimulation(t *testing.T) {
 
 // TestHistoryRepeatsItself checks that a failure can be shrunk and replayed, also from its text.
 func TestHistoryRepeatsItself(t *testing.T) {
-	for number := range uint64(5) {
+	for number := range seedtest.Size[uint64](1, 5) {
 		h := generate(seedtest.Seed(t), number, historyLength)
 		first := run(t, h, runOptions{dir: t.TempDir()})
 		if second := run(t, must(parseHistory(h.String())), runOptions{dir: t.TempDir()}); !maps.Equal(first.reached, second.reached) {

@@ -8,6 +8,7 @@
  *
  *   FUNCTION rv 0x30            the function returns this code and does nothing
  *   FUNCTION sleep 250          the function waits 250 ms before it starts
+ *   FUNCTION wait 0             the function waits until the file of faults is deleted
  *   FUNCTION hang 0             the function never returns
  *   FUNCTION crash 0            the function crashes with SIGSEGV
  *   FUNCTION drop 0             all sessions are closed before the function starts, as if the token was reset
@@ -108,6 +109,9 @@ static int fault(const char *name, CK_MECHANISM_TYPE mechanism, struct lie *lie,
 	else if (strcmp(kind, "hang") == 0)
 		for (;;)
 			pause();
+	else if (strcmp(kind, "wait") == 0)
+		while (access(path, F_OK) == 0)
+			usleep(1000);
 	else if (strcmp(kind, "crash") == 0)
 		raise(SIGSEGV);
 	else if (strcmp(kind, "sleep") == 0)

@@ -1,6 +1,7 @@
 /*
  * Makes RSA key generation fast in tests. Preloaded into a process, it replaces OpenSSL's RSA_generate_key_ex, which SoftHSM
- * calls, by one that multiplies known primes. The keys protect nothing. Every key has 3,072 bits, whatever the caller asks for.
+ * and swtpm call, by one that multiplies known primes. The keys protect nothing.
+ * There is one key of 2,048 bits. Every other key has 3,072 bits, whatever the caller asks for.
  *
  * RSA_PRIMES  a file with one prime in hexadecimal on each line
  * RSA_COUNT   a file that grows by one byte for each key, so that all processes of a test get different keys
@@ -30,6 +31,13 @@ int RSA_set0_crt_params(RSA *, BIGNUM *dmp1, BIGNUM *dmq1, BIGNUM *iqmp);
 
 #define PRIMES 48
 
+static const char *short_primes[] = {
+	"FE1C303278F6AC2EDCF429E0C98C6E0A297B366CF0557EB52A036FFB4C93E61EC81966517AEEDE18B9C0B7B6E6D7167BAE8233AFA7AE2C6F48DE25CA8221107E"
+	"7CE426B91D980A836E8C58FA48A896A217BADCC9B8446F7F0DEAE373F2558D7AFD1BC97CE20A6511775D6E60AB5548F46E02E3AB1DD3DD0A468948F644CF2B73",
+	"EFA8EC619FB1BC3B5BFC03ED677E7F066592586F5CE61DEB823728B574C6AF9B7C9FBD7FBF86AFF156A764568D7574BD05DFCB53E3D27A83B9A2B1E6F4F3DD05"
+	"322F3FF81C71E677B7FD6039FC76FACBFC3AA33D4069734950F9DE5F1A61FEF7D27E2DFE8E98C73D6957DE30FAE1BAB9764618368C8DF10E69A74007BDDF80FF",
+};
+
 /* next returns the number of this key, from 0. */
 static int next(void)
 {
@@ -54,8 +62,8 @@ int RSA_generate_key_ex(RSA *rsa, int bits, BIGNUM *e, void *callback)
 	/* Pair 0 is (0, 1); 1 and 2 are (0, 2) and (1, 2); and so on. */
 	for (first %= PRIMES * (PRIMES - 1) / 2; first >= second; second++)
 		first -= second;
-	BN_hex2bn(&p, primes[first]);
-	BN_hex2bn(&q, primes[second]);
+	BN_hex2bn(&p, bits == 2048 ? short_primes[0] : primes[first]);
+	BN_hex2bn(&q, bits == 2048 ? short_primes[1] : primes[second]);
 	BN_mul(n, p, q, ctx);
 	BN_sub_word(p1 = BN_dup(p), 1);
 	BN_sub_word(q1 = BN_dup(q), 1);

@@ -21,14 +21,15 @@ type TPM struct {
 }
 
 // Start starts a new TPM, which runs until the test ends.
-func Start(t testing.TB) *TPM {
+// env has further variables for swtpm.
+func Start(t testing.TB, env ...string) *TPM {
 	t.Helper()
 	modules, _ := filepath.Glob("/usr/lib/*/libtpm2_pkcs11.so.1") // the pattern is valid
 	if len(modules) == 0 {
 		t.Fatal("tpm2-pkcs11 is not installed: run make deps-test")
 	}
 	for range 20 {
-		if port, ok := listen(t); ok {
+		if port, ok := listen(t, env); ok {
 			tcti := fmt.Sprintf("swtpm:host=127.0.0.1,port=%d", port)
 			return &TPM{Module: modules[0], tcti: tcti, Env: []string{"TPM2_PKCS11_TCTI=" + tcti, "TPM2_PKCS11_STORE=" + t.TempDir()}}
 		}
@@ -38,7 +39,7 @@ func Start(t testing.TB) *TPM {
 }
 
 // listen starts swtpm on a free port. It fails if another process has taken that port, or the next one, which swtpm also needs.
-func listen(t testing.TB) (port int, ok bool) {
+func listen(t testing.TB, env []string) (port int, ok bool) {
 	t.Helper()
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -49,6 +50,7 @@ func listen(t testing.TB) (port int, ok bool) {
 	pidFile := filepath.Join(dir, "pid") // swtpm writes it when it listens
 	cmd := exec.Command("swtpm", "socket", "--tpm2", "--tpmstate", "dir="+dir, "--flags", "not-need-init,startup-clear", "--pid", "file="+pidFile,
 		"--server", fmt.Sprintf("type=tcp,port=%d", port), "--ctrl", fmt.Sprintf("type=tcp,port=%d", port+1))
+	cmd.Env = append(os.Environ(), env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	_ = free.Close()
 	if err := cmd.Start(); err != nil {

@@ -2,9 +2,7 @@ package channel_test
 
 import (
 	"fmt"
-	"net"
 	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"net/textproto"
 	"slices"
@@ -13,6 +11,7 @@ import (
 	"testing"
 
 	"warder/daemon/alerts/notify/channel"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubreceiver"
 )
 
@@ -30,6 +29,7 @@ func attempt(t *testing.T, sender channel.Sender, kind string, fields channel.Fi
 	if err != nil {
 		t.Fatal(err)
 	}
+	sender.Network = memnet.Of(t)
 	return sender.Send(t.Context(), c, m)
 }
 
@@ -41,39 +41,43 @@ func wantError(t *testing.T, err error, text string) {
 }
 
 func TestTextStaysText(t *testing.T) {
-	const text = "<!channel> <b>&amp; *a* [x](https://example.com) /start 💥 ü\n.\nMAIL FROM:<x@example.com>"
-	receivers := stubreceiver.New(t)
-	for _, kind := range slices.DeleteFunc(channel.Types(), func(kind string) bool { return kind == channel.Heartbeat }) {
-		for _, m := range []channel.Message{
-			{ID: "a", Title: "Wärder <@all>", Text: text},
-			{ID: "b", Title: "title\r\nBcc: c@example.com", Text: strings.Repeat("<💥", 5000)},
-			{ID: "c", Title: "@everyone", Text: strings.Repeat("<", 5000)},
-			{ID: "d", Title: "```", Text: strings.Repeat("`", 5000)},
-		} {
-			if err := send(t, toLoopback, kind, receivers.Fields(kind), m); err != nil {
-				t.Errorf("%s: %v", kind, err)
+	memnet.Test(t, func(t *testing.T) {
+		const text = "<!channel> <b>&amp; *a* [x](https://example.com) /start 💥 ü\n.\nMAIL FROM:<x@example.com>"
+		receivers := stubreceiver.New(t)
+		for _, kind := range slices.DeleteFunc(channel.Types(), func(kind string) bool { return kind == channel.Heartbeat }) {
+			for _, m := range []channel.Message{
+				{ID: "a", Title: "Wärder <@all>", Text: text},
+				{ID: "b", Title: "title\r\nBcc: c@example.com", Text: strings.Repeat("<💥", 5000)},
+				{ID: "c", Title: "@everyone", Text: strings.Repeat("<", 5000)},
+				{ID: "d", Title: "```", Text: strings.Repeat("`", 5000)},
+			} {
+				if err := send(t, toLoopback, kind, receivers.Fields(kind), m); err != nil {
+					t.Errorf("%s: %v", kind, err)
+				}
+			}
+			if got := receivers.Messages(kind, ""); len(got) != 4 || got[0].Text != "Wärder <@all>\n"+text {
+				t.Errorf("%s got %.300q", kind, got)
 			}
 		}
-		if got := receivers.Messages(kind, ""); len(got) != 4 || got[0].Text != "Wärder <@all>\n"+text {
-			t.Errorf("%s got %.300q", kind, got)
-		}
-	}
+	})
 }
 
 func TestFailuresShowNoSecret(t *testing.T) {
-	receivers := stubreceiver.New(t)
-	for kind, wrong := range map[string]string{"webhook": "secret", "slack": "url", "discord": "url", "ntfy": "token", "telegram": "token", "email": "password"} {
-		fields := receivers.Fields(kind)
-		wantError(t, send(t, channel.Sender{}, kind, fields, channel.Message{}), "notify.private_networks")
-		fields[wrong] += "BBBB"
-		wantError(t, send(t, toLoopback, kind, fields, channel.Message{}), "answered with the")
-		fields = receivers.Fields(kind)
-		delete(fields, "ca")
-		wantError(t, send(t, toLoopback, kind, fields, channel.Message{}), "certificate is not valid")
-		if got := receivers.Messages(kind, ""); len(got) != 0 {
-			t.Errorf("%s got %q", kind, got)
+	memnet.Test(t, func(t *testing.T) {
+		receivers := stubreceiver.New(t)
+		for kind, wrong := range map[string]string{"webhook": "secret", "slack": "url", "discord": "url", "ntfy": "token", "telegram": "token", "email": "password"} {
+			fields := receivers.Fields(kind)
+			wantError(t, send(t, channel.Sender{}, kind, fields, channel.Message{}), "notify.private_networks")
+			fields[wrong] += "BBBB"
+			wantError(t, send(t, toLoopback, kind, fields, channel.Message{}), "answered with the")
+			fields = receivers.Fields(kind)
+			delete(fields, "ca")
+			wantError(t, send(t, toLoopback, kind, fields, channel.Message{}), "certificate is not valid")
+			if got := receivers.Messages(kind, ""); len(got) != 0 {
+				t.Errorf("%s got %q", kind, got)
+			}
 		}
-	}
+	})
 }
 
 // TestAddressesThatAreRefusedForCertain connects to nothing.
@@ -92,77 +96,80 @@ func TestAddressesThatAreRefusedForCertain(t *testing.T) {
 }
 
 func TestHeartbeat(t *testing.T) {
-	receivers := stubreceiver.New(t)
-	fields := receivers.Fields(channel.Heartbeat)
-	wantError(t, send(t, channel.Sender{}, channel.Heartbeat, fields, channel.Message{}), "notify.private_networks")
-	if err := send(t, toLoopback, channel.Heartbeat, fields, channel.Message{}); err != nil || len(receivers.Messages(channel.Heartbeat, "")) != 1 {
-		t.Errorf("got %v and %v", err, receivers.Messages(channel.Heartbeat, ""))
-	}
-	fields["url"] += "B"
-	wantError(t, send(t, toLoopback, channel.Heartbeat, fields, channel.Message{}), "knows no check")
-	for want, answer := range map[string]http.HandlerFunc{
-		"too many": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "OK (rate limited)") },
-		"404":      http.NotFound,
-		"302":      func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/login", http.StatusFound) },
-	} {
-		server := httptest.NewServer(answer)
-		wantError(t, send(t, toLoopback, channel.Heartbeat, channel.Fields{"url": server.URL}, channel.Message{}), want)
-		server.Close()
-	}
+	memnet.Test(t, func(t *testing.T) {
+		receivers := stubreceiver.New(t)
+		fields := receivers.Fields(channel.Heartbeat)
+		wantError(t, send(t, channel.Sender{}, channel.Heartbeat, fields, channel.Message{}), "notify.private_networks")
+		if err := send(t, toLoopback, channel.Heartbeat, fields, channel.Message{}); err != nil || len(receivers.Messages(channel.Heartbeat, "")) != 1 {
+			t.Errorf("got %v and %v", err, receivers.Messages(channel.Heartbeat, ""))
+		}
+		fields["url"] += "B"
+		wantError(t, send(t, toLoopback, channel.Heartbeat, fields, channel.Message{}), "knows no check")
+		for want, answer := range map[string]http.HandlerFunc{
+			"too many": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "OK (rate limited)") },
+			"404":      http.NotFound,
+			"302":      func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/login", http.StatusFound) },
+		} {
+			server := memnet.NewServer(t, answer)
+			wantError(t, send(t, toLoopback, channel.Heartbeat, channel.Fields{"url": server.URL}, channel.Message{}), want)
+			server.Close()
+		}
+	})
 }
 
 func TestMailServerThatBeginsWithTLS(t *testing.T) {
-	receivers := stubreceiver.New(t)
-	fields := receivers.Fields("email")
-	fields["server"] = receivers.SMTPS()
-	if err := send(t, toLoopback, "email", fields, channel.Message{Title: "title", Text: "text"}); err != nil {
-		t.Error(err)
-	}
-	delete(fields, "ca")
-	wantError(t, send(t, toLoopback, "email", fields, channel.Message{}), "certificate is not valid")
-	if got := receivers.Messages("email", ""); len(got) != 1 || got[0].Text != "title\ntext" {
-		t.Errorf("got %q", got)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		receivers := stubreceiver.New(t)
+		fields := receivers.Fields("email")
+		fields["server"] = receivers.SMTPS()
+		if err := send(t, toLoopback, "email", fields, channel.Message{Title: "title", Text: "text"}); err != nil {
+			t.Error(err)
+		}
+		delete(fields, "ca")
+		wantError(t, send(t, toLoopback, "email", fields, channel.Message{}), "certificate is not valid")
+		if got := receivers.Messages("email", ""); len(got) != 1 || got[0].Text != "title\ntext" {
+			t.Errorf("got %q", got)
+		}
+	})
 }
 
 func TestRedirectsAreNotFollowed(t *testing.T) {
-	var requests atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		requests.Add(1)
-		http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
-	}))
-	defer server.Close()
-	wantError(t, send(t, toLoopback, "slack", channel.Fields{"url": server.URL}, channel.Message{}), "307")
-	if requests.Load() != 1 {
-		t.Errorf("the server got %d requests", requests.Load())
-	}
+	memnet.Test(t, func(t *testing.T) {
+		var requests atomic.Int32
+		server := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			requests.Add(1)
+			http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
+		}))
+		wantError(t, send(t, toLoopback, "slack", channel.Fields{"url": server.URL}, channel.Message{}), "307")
+		if requests.Load() != 1 {
+			t.Errorf("the server got %d requests", requests.Load())
+		}
+	})
 }
 
 func TestPasswordNeedsTLS(t *testing.T) {
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	afterHello := make(chan string, 1)
-	go func() {
-		conn, err := listener.Accept()
-		if err != nil {
-			return
+	memnet.Test(t, func(t *testing.T) {
+		listener := memnet.Listen(t)
+		afterHello := make(chan string, 1)
+		go func() {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			defer conn.Close()
+			text := textproto.NewConn(conn)
+			_ = text.PrintfLine("220 plain")
+			_, _ = text.ReadLine()
+			_ = text.PrintfLine("250-plain\r\n250 AUTH PLAIN")
+			line, _ := text.ReadLine()
+			afterHello <- line
+		}()
+		fields := channel.Fields{"server": "smtp://" + listener.Addr().String(), "from": "a@example.com", "to": "b@example.com", "username": "a", "password": "canary"}
+		wantError(t, send(t, toLoopback, "email", fields, channel.Message{}), "offers no TLS")
+		if line := <-afterHello; line != "" {
+			t.Errorf("the server got %q", line)
 		}
-		defer conn.Close()
-		text := textproto.NewConn(conn)
-		_ = text.PrintfLine("220 plain")
-		_, _ = text.ReadLine()
-		_ = text.PrintfLine("250-plain\r\n250 AUTH PLAIN")
-		line, _ := text.ReadLine()
-		afterHello <- line
-	}()
-	fields := channel.Fields{"server": "smtp://" + listener.Addr().String(), "from": "a@example.com", "to": "b@example.com", "username": "a", "password": "canary"}
-	wantError(t, send(t, toLoopback, "email", fields, channel.Message{}), "offers no TLS")
-	if line := <-afterHello; line != "" {
-		t.Errorf("the server got %q", line)
-	}
+	})
 }
 
 // FuzzNew checks that no error repeats a field. It connects to nothing.

@@ -9,7 +9,6 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -22,6 +21,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/audit/ship"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -84,58 +84,60 @@ func TestOutagesAndRestartsLoseNothing(t *testing.T) {
 }
 
 func TestOTLP(t *testing.T) {
-	answers := make(chan string, 1)
-	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var request struct {
-			ResourceLogs []struct {
-				ScopeLogs []struct {
-					LogRecords []struct {
-						TimeUnixNano string
-						Body         struct{ StringValue string }
+	memnet.Test(t, func(t *testing.T) {
+		answers := make(chan string, 1)
+		collector := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			var request struct {
+				ResourceLogs []struct {
+					ScopeLogs []struct {
+						LogRecords []struct {
+							TimeUnixNano string
+							Body         struct{ StringValue string }
+						}
 					}
 				}
 			}
+			if err := json.NewDecoder(r.Body).Decode(&request); err != nil || r.Header.Get("Authorization") != "Bearer a:b" ||
+				fmt.Sprint(request) != `{[{[{[{1000000000 {{"index":0}}} {1000000000 {{"index":1}}}]}]}]}` {
+				t.Errorf("got %v with %v: %v", request, r.Header, err)
+			}
+			if answer := <-answers; answer == "redirect" {
+				http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
+			} else {
+				_, _ = io.WriteString(w, answer)
+			}
+		}))
+		receiver := ship.OTLP{Network: memnet.Of(t), URL: collector.URL + "/v1/logs", HeadersFile: filepath.Join(t.TempDir(), "headers")}
+		must(t, os.WriteFile(receiver.HeadersFile, []byte("\ufeffAuthorization: Bearer a:b\r\n\r\n"), 0o600))
+		for answer, isConfirmed := range map[string]bool{
+			"": true, `{"partialSuccess":{}}`: true, `{"partialSuccess":{"rejectedLogRecords":"1"}}`: false,
+			`{"partialSuccess":{"rejectedLogRecords":1.0}}`: false, "<html>sign in</html>": false, "redirect": false,
+		} {
+			answers <- answer
+			if err := receiver.Send(t.Context(), twoRecords()); (err == nil) != isConfirmed {
+				t.Errorf("the answer %q: %v", answer, err)
+			}
 		}
-		if err := json.NewDecoder(r.Body).Decode(&request); err != nil || r.Header.Get("Authorization") != "Bearer a:b" ||
-			fmt.Sprint(request) != `{[{[{[{1000000000 {{"index":0}}} {1000000000 {{"index":1}}}]}]}]}` {
-			t.Errorf("got %v with %v: %v", request, r.Header, err)
+		must(t, os.WriteFile(receiver.HeadersFile, []byte("Bearer hunter2:\n"), 0o600))
+		if err := receiver.Send(t.Context(), twoRecords()); err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("a malformed header: %v", err)
 		}
-		if answer := <-answers; answer == "redirect" {
-			http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
-		} else {
-			_, _ = io.WriteString(w, answer)
-		}
-	}))
-	defer collector.Close()
-	receiver := ship.OTLP{URL: collector.URL + "/v1/logs", HeadersFile: filepath.Join(t.TempDir(), "headers")}
-	must(t, os.WriteFile(receiver.HeadersFile, []byte("\ufeffAuthorization: Bearer a:b\r\n\r\n"), 0o600))
-	for answer, isConfirmed := range map[string]bool{
-		"": true, `{"partialSuccess":{}}`: true, `{"partialSuccess":{"rejectedLogRecords":"1"}}`: false,
-		`{"partialSuccess":{"rejectedLogRecords":1.0}}`: false, "<html>sign in</html>": false, "redirect": false,
-	} {
-		answers <- answer
-		if err := receiver.Send(t.Context(), twoRecords()); (err == nil) != isConfirmed {
-			t.Errorf("the answer %q: %v", answer, err)
-		}
-	}
-	must(t, os.WriteFile(receiver.HeadersFile, []byte("Bearer hunter2:\n"), 0o600))
-	if err := receiver.Send(t.Context(), twoRecords()); err == nil || strings.Contains(err.Error(), "hunter2") {
-		t.Errorf("a malformed header: %v", err)
-	}
+	})
 }
 
 func TestOTLPSplitsABatchThatIsTooLarge(t *testing.T) {
-	accepted := make(chan string, 2)
-	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if body, _ := io.ReadAll(r.Body); strings.Count(string(body), "index") > 1 {
-			w.WriteHeader(http.StatusRequestEntityTooLarge)
-		} else {
-			accepted <- string(body)
+	memnet.Test(t, func(t *testing.T) {
+		accepted := make(chan string, 2)
+		collector := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if body, _ := io.ReadAll(r.Body); strings.Count(string(body), "index") > 1 {
+				w.WriteHeader(http.StatusRequestEntityTooLarge)
+			} else {
+				accepted <- string(body)
+			}
+		}))
+		must(t, ship.OTLP{Network: memnet.Of(t), URL: collector.URL}.Send(t.Context(), twoRecords()))
+		if len(accepted) != 2 || !strings.Contains(<-accepted, `index\":0`) || !strings.Contains(<-accepted, `index\":1`) {
+			t.Error("the collector must get each record once, in their order")
 		}
-	}))
-	defer collector.Close()
-	must(t, ship.OTLP{URL: collector.URL}.Send(t.Context(), twoRecords()))
-	if len(accepted) != 2 || !strings.Contains(<-accepted, `index\":0`) || !strings.Contains(<-accepted, `index\":1`) {
-		t.Error("the collector must get each record once, in their order")
-	}
+	})
 }

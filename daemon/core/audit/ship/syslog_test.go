@@ -18,6 +18,7 @@ import (
 	"warder/api/verify"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/audit/ship"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -470,20 +471,22 @@ const (
 )
 
 func TestRELPNeedsAnAcknowledgementOfEachRecord(t *testing.T) {
-	for answers, isDelivered := range map[string]bool{
-		relpOpened + firstAccepted + secondAccepted + "4 rsp 0\n": true, relpOpened + secondAccepted + firstAccepted: true,
-		"": false, relpOpened: false, relpOpened + firstAccepted: false, relpOpened + firstAccepted + firstAccepted: false,
-		relpOpened + firstAccepted + "3 rsp 6 500 no\n": false, relpOpened + firstAccepted + "3 rsp 0\n": false, relpOpened + firstAccepted + "3 rsp 6 200": false,
-		relpOpened + firstAccepted + "0 serverclose 0\n" + secondAccepted: false, "1 rsp 999999999 200": false, "HTTP/1.1 400 Bad Request\r\n": false,
-	} {
-		sent, err := sendRELP(t.Context(), answers)
-		if (err == nil) != isDelivered || err != nil && strings.Contains(err.Error(), "\n") { // status shows it in one line
-			t.Errorf("after %q: %v", answers, err)
+	memnet.Test(t, func(t *testing.T) {
+		for answers, isDelivered := range map[string]bool{
+			relpOpened + firstAccepted + secondAccepted + "4 rsp 0\n": true, relpOpened + secondAccepted + firstAccepted: true,
+			"": false, relpOpened: false, relpOpened + firstAccepted: false, relpOpened + firstAccepted + firstAccepted: false,
+			relpOpened + firstAccepted + "3 rsp 6 500 no\n": false, relpOpened + firstAccepted + "3 rsp 0\n": false, relpOpened + firstAccepted + "3 rsp 6 200": false,
+			relpOpened + firstAccepted + "0 serverclose 0\n" + secondAccepted: false, "1 rsp 999999999 200": false, "HTTP/1.1 400 Bad Request\r\n": false,
+		} {
+			sent, err := sendRELP(t.Context(), answers)
+			if (err == nil) != isDelivered || err != nil && strings.Contains(err.Error(), "\n") { // status shows it in one line
+				t.Errorf("after %q: %v", answers, err)
+			}
+			if want := "\n2 syslog 67 " + syslogHeader + "{\"index\":0}\n3 syslog 67 " + syslogHeader + "{\"index\":1}\n4 close 0\n"; isDelivered && !strings.HasSuffix(sent, want) {
+				t.Errorf("sent %q", sent)
+			}
 		}
-		if want := "\n2 syslog 67 " + syslogHeader + "{\"index\":0}\n3 syslog 67 " + syslogHeader + "{\"index\":1}\n4 close 0\n"; isDelivered && !strings.HasSuffix(sent, want) {
-			t.Errorf("sent %q", sent)
-		}
-	}
+	})
 }
 
 func FuzzRELPAnswers(f *testing.F) {

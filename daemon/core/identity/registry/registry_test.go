@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/keystoretest"
@@ -339,7 +340,7 @@ func TestConcurrentRevocationsAreVisible(t *testing.T) {
 			t.Fatal(err)
 		}
 		changing.Go(func() {
-			for epoch := uint64(2); epoch < 20; epoch++ {
+			for epoch := uint64(2); epoch < seedtest.Size[uint64](6, 20); epoch++ {
 				if now, err := r.Revoke(t.Context(), bot); err != nil || now.Epoch != epoch {
 					t.Errorf("%s: got epoch %d, %v; want %d", bot, now.Epoch, err, epoch)
 					return

@@ -11,7 +11,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
@@ -35,7 +34,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/fixwire"
-	"warder/internal/sockets"
+	"warder/internal/testkit/memnet"
 	"warder/keystore"
 )
 
@@ -86,7 +85,6 @@ func explain(err error) (warderv1.Reason, string) {
 }
 
 func newNode(t *testing.T) *node {
-	t.Parallel()
 	return newNodeFor(t, "4.4", "FIX.4.4")
 }
 
@@ -100,20 +98,18 @@ func newNodeFor(t testing.TB, setting, version string) *node {
 	}
 	n.access.PutPolicy(t, "default", `permit (principal, action, resource);`)
 
-	server, roots := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { n.relay.ServeHTTP(w, r) })), x509.NewCertPool()
+	server, roots := memnet.NewUnstartedServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { n.relay.ServeHTTP(w, r) })), x509.NewCertPool()
 	server.StartTLS()
-	t.Cleanup(server.Close)
 	roots.AddCert(server.Certificate())
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	proxy := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
 			_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\n\r\n")
 			n.dialed <- tls.Server(conn, &tls.Config{Certificates: server.TLS.Certificates})
 		}
 	}))
-	t.Cleanup(proxy.Close)
 
 	var logged bytes.Buffer
-	logger, brokers := slog.New(slog.NewTextHandler(&logged, nil)), gateway.NewConnections(sockets.Network{}, proxy.Listener.Addr().String(), roots, profiles)
+	logger, brokers := slog.New(slog.NewTextHandler(&logged, nil)), gateway.NewConnections(memnet.Of(t), proxy.Listener.Addr().String(), roots, profiles)
 	n.credentials = credential.New(n.access.DB, profiles)
 	now := time.Now() // it stands still for the limits, so that no window ends during a test
 	n.risk = risk.New(risk.Config{
@@ -152,7 +148,7 @@ func newNodeFor(t testing.TB, setting, version string) *node {
 	if _, n.lease, err = leases.Issue(request, must(profiles.Get("fix"))); err != nil {
 		t.Fatal(err)
 	}
-	n.client = must(client.Dial(client.Config{Endpoints: []string{server.URL}, CA: roots, DialTimeout: patience}))
+	n.client = must(client.Dial(client.Config{Endpoints: []string{server.URL}, CA: roots, Dial: memnet.Of(t).DialFunc}))
 	t.Cleanup(n.client.Close)
 	return n
 }

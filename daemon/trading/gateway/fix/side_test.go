@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/internal/fixwire"
+	"warder/internal/testkit/memnet"
 )
 
 // testSide is a side that records what it writes and delivers.
@@ -49,38 +50,44 @@ func (s *testSide) after(d time.Duration) error {
 }
 
 func TestSendingTimeIsThePeersTime(t *testing.T) {
-	s := newTestSide(t)
-	s.peerClock = func() time.Time { return time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC) }
-	if err := s.send(typeHeartbeat, nil); err != nil || !strings.HasPrefix(s.written[0].Get(tagSendingTime), "20300102-03:04:05") {
-		t.Errorf("the side has written %v: %v", s.written, err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		s := newTestSide(t)
+		s.peerClock = func() time.Time { return time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC) }
+		if err := s.send(typeHeartbeat, nil); err != nil || !strings.HasPrefix(s.written[0].Get(tagSendingTime), "20300102-03:04:05") {
+			t.Errorf("the side has written %v: %v", s.written, err)
+		}
+	})
 }
 
 func TestASilentPeerIsTestedAndThenDropped(t *testing.T) {
-	s := newTestSide(t)
-	if err := errors.Join(s.after(0), s.after(29500*time.Millisecond), s.after(time.Minute)); err != nil {
-		t.Fatal(err)
-	}
-	if len(s.written) != 2 || s.written[0].Type() != typeHeartbeat || s.written[1].Type() != typeTestRequest {
-		t.Fatalf("written: %v", s.written)
-	}
-	if err := s.after(2 * time.Minute); !errors.Is(err, errSilent) {
-		t.Errorf("without an answer: %v", err)
-	}
-	if err := errors.Join(s.receiveText("35=0|34=2"), s.after(2*time.Minute)); err != nil {
-		t.Errorf("after an answer: %v", err)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		s := newTestSide(t)
+		if err := errors.Join(s.after(0), s.after(29500*time.Millisecond), s.after(time.Minute)); err != nil {
+			t.Fatal(err)
+		}
+		if len(s.written) != 2 || s.written[0].Type() != typeHeartbeat || s.written[1].Type() != typeTestRequest {
+			t.Fatalf("written: %v", s.written)
+		}
+		if err := s.after(2 * time.Minute); !errors.Is(err, errSilent) {
+			t.Errorf("without an answer: %v", err)
+		}
+		if err := errors.Join(s.receiveText("35=0|34=2"), s.after(2*time.Minute)); err != nil {
+			t.Errorf("after an answer: %v", err)
+		}
+	})
 }
 
 func TestAGapThatTheBotLeavesEndsTheSession(t *testing.T) {
-	s := newTestSide(t)
-	s.isAcceptor = true
-	if err := errors.Join(s.receiveText("35=8|34=5"), s.after(0)); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.after(2 * gapTimeout); !errors.Is(err, errGap) || s.handled.Load() != 5 {
-		t.Errorf("got %v, and the next session would begin after %d", err, s.handled.Load())
-	}
+	memnet.Test(t, func(t *testing.T) {
+		s := newTestSide(t)
+		s.isAcceptor = true
+		if err := errors.Join(s.receiveText("35=8|34=5"), s.after(0)); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.after(2 * gapTimeout); !errors.Is(err, errGap) || s.handled.Load() != 5 {
+			t.Errorf("got %v, and the next session would begin after %d", err, s.handled.Load())
+		}
+	})
 }
 
 func TestALongGapNeedsBoundedMemory(t *testing.T) {
