@@ -64,12 +64,10 @@ func Main(ctx context.Context, args []string, program Program) int {
 func runCommand(ctx context.Context, args []string, program Program) error {
 	var f serverFlags
 	flags := f.flags()
-	if program.Hangups == nil {
-		hangups := make(chan os.Signal, 1)
-		signal.Notify(hangups, syscall.SIGHUP)
-		defer signal.Stop(hangups)
-		program.Hangups = hangups
-	}
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+	program.Hangups = hangups
 	flags.Usage = func() { fmt.Fprint(program.Stdout, Help()) }
 	switch err := flags.Parse(withTwoDashes(flags, args)); {
 	case err != nil:

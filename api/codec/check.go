@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"buf.build/go/protovalidate"
 	"connectrpc.com/connect"
@@ -21,6 +22,16 @@ type Checker struct{ validator protovalidate.Validator }
 
 // NewChecker compiles the rules of the given messages. The rules of other messages are compiled when Check first sees them.
 func NewChecker(messages ...proto.Message) (*Checker, error) {
+	if len(messages) == 0 {
+		return sharedChecker()
+	}
+	return newChecker(messages)
+}
+
+// sharedChecker lets all servers of a process compile a message's rules once.
+var sharedChecker = sync.OnceValues(func() (*Checker, error) { return newChecker(nil) })
+
+func newChecker(messages []proto.Message) (*Checker, error) {
 	validator, err := protovalidate.New(protovalidate.WithMessages(messages...), protovalidate.WithFailFast())
 	if err != nil {
 		return nil, fmt.Errorf("compile the validation rules of warder.v1: %w", err)
