@@ -53,84 +53,98 @@ func rewriteBackup(f *testnode.Fixture, id string, to storage.Store, author *arc
 }
 
 func TestLaterBackupWithWrongStateDoesNotPreventARestore(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	good := f.BackUp("", "full")
-	rewriteBackup(f, f.BackUp("--full", "full"), openDestination(f), backupKey(f), func(m *archive.Manifest) { m.StateHash[0] ^= 1 })
-	f.Fails("backup verify", "does not match the hash")
-	f.LoseDisk()
-	restore := "backup restore --socket $SOCKET --from $DIR/backups --yes "
-	f.Fails(restore, "does not match the hash")
-	f.Fails(restore+good, "cannot search the later backup", "--undo-revocations")
-	f.Warder(restore + good + " --undo-revocations")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		good := f.BackUp("", "full")
+		rewriteBackup(f, f.BackUp("--full", "full"), openDestination(f), backupKey(f), func(m *archive.Manifest) { m.StateHash[0] ^= 1 })
+		f.Fails("backup verify", "does not match the hash")
+		f.LoseDisk()
+		restore := "backup restore --socket $SOCKET --from $DIR/backups --yes "
+		f.Fails(restore, "does not match the hash")
+		f.Fails(restore+good, "cannot search the later backup", "--undo-revocations")
+		f.Warder(restore + good + " --undo-revocations")
+	})
 }
 
 func TestBackupFromAWrongClockIsNotTheNewest(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	f.PutSecret("leaked")
-	first, nextYear := f.BackUp("", "full"), time.Now().AddDate(1, 0, 0)
-	rewriteBackup(f, first, openDestination(f), backupKey(f), func(m *archive.Manifest) { m.ID, m.Time = archive.NewID(nextYear), nextYear })
-	f.Warder("credential delete leaked --yes")
-	f.BackUp("", "incremental")
-	f.LoseDisk()
-	restore := "backup restore --socket $SOCKET --from $DIR/backups --dry-run "
-	f.Warder(restore+first, "leaked was deleted", "in the future")
-	f.Fails(restore, "in the future")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.PutSecret("leaked")
+		first, nextYear := f.BackUp("", "full"), time.Now().AddDate(1, 0, 0)
+		rewriteBackup(f, first, openDestination(f), backupKey(f), func(m *archive.Manifest) { m.ID, m.Time = archive.NewID(nextYear), nextYear })
+		f.Warder("credential delete leaked --yes")
+		f.BackUp("", "incremental")
+		f.LoseDisk()
+		restore := "backup restore --socket $SOCKET --from $DIR/backups --dry-run "
+		f.Warder(restore+first, "leaked was deleted", "in the future")
+		f.Fails(restore, "in the future")
+	})
 }
 
 func TestForgedCopyDoesNotSpoilTheNextRestore(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	attacker, err := archive.NewKey([]byte("attacker"))
-	f.Check(err)
-	rewriteBackup(f, f.BackUp("", "full"), storage.Folder{Path: filepath.Join(f.Dir, "forged")}, attacker, func(m *archive.Manifest) { m.Version = "\x1b[2J" })
-	f.Warder("backup list --from $DIR/forged", "!\x1b")
-	f.LoseDisk()
-	f.Fails("backup restore --socket $SOCKET --from $DIR/forged --dry-run", "the backup is forged")
-	f.Warder("backup restore --socket $SOCKET --from $DIR/backups --dry-run")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		attacker, err := archive.NewKey([]byte("attacker"))
+		f.Check(err)
+		rewriteBackup(f, f.BackUp("", "full"), storage.Folder{Path: filepath.Join(f.Dir, "forged")}, attacker, func(m *archive.Manifest) { m.Version = "\x1b[2J" })
+		f.Warder("backup list --from $DIR/forged", "!\x1b")
+		f.LoseDisk()
+		f.Fails("backup restore --socket $SOCKET --from $DIR/forged --dry-run", "the backup is forged")
+		f.Warder("backup restore --socket $SOCKET --from $DIR/backups --dry-run")
+	})
 }
 
 func TestVerifyNoticesThatTheNewestBackupIsGone(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	f.BackUp("", "full")
-	newest := f.BackUp("", "incremental")
-	f.Check(openDestination(f).Delete(t.Context(), "manifests/"+newest+".json"))
-	f.Fails("backup verify", newest)
-	f.Warder("status", "a backup failed")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.BackUp("", "full")
+		newest := f.BackUp("", "incremental")
+		f.Check(openDestination(f).Delete(t.Context(), "manifests/"+newest+".json"))
+		f.Fails("backup verify", newest)
+		f.Warder("status", "a backup failed")
+	})
 }
 
 func TestNewSharesNeedANewBackup(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	old := f.BackUp("", "full")
-	f.SetUpRecovery("new")
-	f.Warder("status", "cannot open the last verified backup")
-	f.Warder("backup schedule --every 7d")
-	testnode.Eventually(t, "a scheduled backup", func() error {
-		m, err := archive.Load(t.Context(), openDestination(f), "")
-		if err == nil && m.ID == old {
-			return archive.ErrNotFound
-		}
-		return err
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		old := f.BackUp("", "full")
+		f.SetUpRecovery("new")
+		f.Warder("status", "cannot open the last verified backup")
+		f.Warder("backup schedule --every 7d")
+		testnode.Eventually(t, "a scheduled backup", func() error {
+			m, err := archive.Load(t.Context(), openDestination(f), "")
+			if err == nil && m.ID == old {
+				return archive.ErrNotFound
+			}
+			return err
+		})
+		f.BackUp("", "incremental")
+		f.Warder("status", "!backup")
 	})
-	f.BackUp("", "incremental")
-	f.Warder("status", "!backup")
 }
 
 // The restored schedule would delete backups that the operator has decided to keep.
 func TestRestoreListsALongerRetention(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	f.BackUp("", "full")
-	f.Warder("backup schedule --keep 1d")
-	old := f.BackUp("", "incremental")
-	f.Warder("backup schedule --keep 365d")
-	f.BackUp("", "incremental")
-	f.LoseDisk()
-	f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes "+old, "keep backups longer", "--undo-revocations")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.BackUp("", "full")
+		f.Warder("backup schedule --keep 1d")
+		old := f.BackUp("", "incremental")
+		f.Warder("backup schedule --keep 365d")
+		f.BackUp("", "incremental")
+		f.LoseDisk()
+		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes "+old, "keep backups longer", "--undo-revocations")
+	})
 }
 
 func TestNameInATarFileCannotControlTheTerminal(t *testing.T) {
-	f := &testnode.Fixture{T: t, Dir: t.TempDir(), Node: testnode.New(t, "unused")}
-	var file strings.Builder
-	f.Check(tar.NewWriter(&file).WriteHeader(&tar.Header{Name: "\x1b[2J" + strings.Repeat("too long", 40)}))
-	if _, stderr, code := f.Try("backup list --from -", file.String()); code == 0 || strings.Contains(stderr, "\x1b") {
-		t.Errorf("exit code %d: %q", code, stderr)
-	}
+	testnode.Test(t, func(t *testing.T) {
+		f := &testnode.Fixture{T: t, Dir: t.TempDir(), Node: testnode.New(t, "unused")}
+		var file strings.Builder
+		f.Check(tar.NewWriter(&file).WriteHeader(&tar.Header{Name: "\x1b[2J" + strings.Repeat("too long", 40)}))
+		if _, stderr, code := f.Try("backup list --from -", file.String()); code == 0 || strings.Contains(stderr, "\x1b") {
+			t.Errorf("exit code %d: %q", code, stderr)
+		}
+	})
 }

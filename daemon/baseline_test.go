@@ -16,6 +16,7 @@ import (
 
 	"warder/api/archive"
 	"warder/api/archive/storage"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )
 
@@ -61,7 +62,7 @@ func backupsArchive(release string) string {
 // release gave, and must accept changes. Without the folder "state", the node has to read the release's snapshot and Raft log.
 func TestDataOfEveryReleaseOpens(t *testing.T) {
 	if *recordBaseline {
-		writeBaseline(t) // before the parallel tests, because one of them reads the backups
+		memnet.TestAt(t, time.Now(), writeBaseline) // before the parallel tests, because one of them reads the backups
 	}
 	t.Parallel()
 	if *format0Program != "" {
@@ -74,8 +75,8 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 		}
 	}
 	for _, file := range archives {
-		t.Run(filepath.Base(file), func(t *testing.T) { checkBaseline(t, file) })
-		t.Run(filepath.Base(file)+" without state", func(t *testing.T) { checkBaseline(t, file, "--exclude=./state") })
+		testnode.Subtest(t, filepath.Base(file), func(t *testing.T) { checkBaseline(t, file) })
+		testnode.Subtest(t, filepath.Base(file)+" without state", func(t *testing.T) { checkBaseline(t, file, "--exclude=./state") })
 	}
 }
 
@@ -88,7 +89,7 @@ func TestBackupsOfEveryReleaseOpen(t *testing.T) {
 		t.Fatalf("%s is missing", backupsArchive("0.1.0"))
 	}
 	for _, file := range files {
-		t.Run(filepath.Base(file), func(t *testing.T) {
+		testnode.Subtest(t, filepath.Base(file), func(t *testing.T) {
 			f := &testnode.Fixture{T: t, Dir: t.TempDir(), Node: testnode.New(t, "new")}
 			testnode.RunTar(t, "--no-same-owner", "-xzf", file, "-C", f.Dir)
 			ids, err := archive.IDs(t.Context(), storage.Folder{Path: filepath.Join(f.Dir, "backups")})
@@ -128,6 +129,7 @@ func launchWithBaseline(t *testing.T, n *testnode.Node, dir string) (b baseline)
 	key, err := x509.ParsePKCS8PrivateKey(b.Key)
 	testnode.FailOn(t, err)
 	n.Operator = n.Caller(t, &tls.Certificate{Certificate: b.Certificate, PrivateKey: key})
+	time.Sleep(time.Until(b.Recorded)) // commands also check the time
 	age := time.Since(b.Recorded)
 	n.Clock = func() time.Time { return time.Now().Add(-age) }
 	n.Launch(t)

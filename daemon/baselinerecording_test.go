@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -19,6 +18,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/testnode"
 	"warder/internal/version"
@@ -166,8 +166,7 @@ func (b baseline) write(t *testing.T, dir string) {
 func newNodeWithStubExchange(t *testing.T) (*testnode.Node, *stubexchange.Server) {
 	exchange, err := stubexchange.New(testnode.RealKey)
 	testnode.FailOn(t, err)
-	proxy := httptest.NewServer(exchange)
-	t.Cleanup(proxy.Close)
+	proxy := memnet.NewServer(t, exchange)
 	n := testnode.New(t, "one")
 	n.Config.Brokers.Proxy, n.Config.Brokers.CAFile = proxy.Listener.Addr().String(), filepath.Join(t.TempDir(), "exchanges.pem")
 	testnode.FailOn(t, os.WriteFile(n.Config.Brokers.CAFile, exchange.CA(), 0o600))

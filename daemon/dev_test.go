@@ -12,6 +12,8 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
+	"warder/hsm/hsmtest"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )
 
@@ -21,7 +23,9 @@ func launchDev(t *testing.T, dir, listen string) (stop func() int, output *testn
 	ctx, cancel := context.WithCancel(t.Context())
 	output, ended := &testnode.LockedBuffer{}, make(chan int, 1)
 	go func() {
-		ended <- daemon.Main(ctx, []string{"--dev", "--data-dir", dir, "--listen", listen}, daemon.Program{Stdout: output, Stderr: output, Version: "test"})
+		ended <- daemon.Main(ctx, []string{"--dev", "--data-dir", dir, "--listen", listen}, daemon.Program{
+			Stdout: output, Stderr: output, Version: "test", Network: memnet.Of(t), NewRSAKey: hsmtest.NewRSAKey,
+		})
 	}()
 	stop = func() int {
 		cancel()
@@ -44,7 +48,8 @@ func devStatus(t *testing.T, dir string) string {
 	t.Helper()
 	var out, errs bytes.Buffer
 	code := cli.Run(t.Context(), cli.Env{
-		Args: []string{"status", "--context", filepath.Join(dir, "client", "context.yaml")}, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs,
+		Network: memnet.Of(t),
+		Args:    []string{"status", "--context", filepath.Join(dir, "client", "context.yaml")}, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs,
 		Getenv: func(string) string { return "" },
 	})
 	if code != 0 {
@@ -55,41 +60,42 @@ func devStatus(t *testing.T, dir string) string {
 
 // TestDevelopmentNodes runs two development nodes at the same time, and then starts one of them again on other ports.
 func TestDevelopmentNodes(t *testing.T) {
-	t.Parallel()
-	one, two := t.TempDir(), t.TempDir()
-	first := testnode.NewAddress()
-	stop, _ := launchDev(t, one, first)
-	second := testnode.NewAddress()
-	launchDev(t, two, second)
-	if a, b := devStatus(t, one), devStatus(t, two); a == b || !strings.Contains(a, "development") {
-		t.Errorf("the two nodes are\n%s\nand\n%s", a, b)
-	}
-	host, text, _ := strings.Cut(second, ":")
-	var port int
-	if _, err := fmt.Sscan(text, &port); err != nil {
-		t.Fatal(err)
-	}
-	answer, err := http.Get(fmt.Sprintf("http://%s:%d/metrics", host, port+2)) //nolint:gosec,noctx // the test's own node
-	if err != nil || answer.StatusCode != http.StatusOK {
-		t.Fatalf("metrics: %v, %v", answer, err)
-	}
-	_ = answer.Body.Close()
-
-	if code := stop(); code != 0 {
-		t.Errorf("the first node ended with %d", code)
-	}
-	stop, _ = launchDev(t, one, testnode.NewAddress())
-	devStatus(t, one)
-	stop()
-	files, err := os.ReadDir(filepath.Join(one, "client"))
-	if err != nil || len(files) != 4 {
-		t.Errorf("the client's folder: %v, %v", files, err)
-	}
-	for _, file := range files {
-		if info, err := file.Info(); err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v, %v; want mode 0600", file.Name(), info.Mode(), err)
+	testnode.Test(t, func(t *testing.T) {
+		one, two := t.TempDir(), t.TempDir()
+		first := testnode.NewAddress()
+		stop, _ := launchDev(t, one, first)
+		second := testnode.NewAddress()
+		launchDev(t, two, second)
+		if a, b := devStatus(t, one), devStatus(t, two); a == b || !strings.Contains(a, "development") {
+			t.Errorf("the two nodes are\n%s\nand\n%s", a, b)
 		}
-	}
+		host, text, _ := strings.Cut(second, ":")
+		var port int
+		if _, err := fmt.Sscan(text, &port); err != nil {
+			t.Fatal(err)
+		}
+		answer, err := memnet.Client(t).Get(fmt.Sprintf("http://%s:%d/metrics", host, port+2)) //nolint:gosec,noctx // the test's own node
+		if err != nil || answer.StatusCode != http.StatusOK {
+			t.Fatalf("metrics: %v, %v", answer, err)
+		}
+		_ = answer.Body.Close()
+
+		if code := stop(); code != 0 {
+			t.Errorf("the first node ended with %d", code)
+		}
+		stop, _ = launchDev(t, one, testnode.NewAddress())
+		devStatus(t, one)
+		stop()
+		files, err := os.ReadDir(filepath.Join(one, "client"))
+		if err != nil || len(files) != 4 {
+			t.Errorf("the client's folder: %v, %v", files, err)
+		}
+		for _, file := range files {
+			if info, err := file.Info(); err != nil || info.Mode().Perm() != 0o600 {
+				t.Errorf("%s: %v, %v; want mode 0600", file.Name(), info.Mode(), err)
+			}
+		}
+	})
 }
 
 func TestDevelopmentAddresses(t *testing.T) {

@@ -16,7 +16,6 @@ const longAgo = -pki.RootTTL - testnode.Year
 
 // newAncientFixture returns a cluster whose clock shows the time longAgo. It has one secret, and is rotating its authority.
 func newAncientFixture(t *testing.T) *testnode.Fixture {
-	t.Parallel()
 	f := &testnode.Fixture{T: t, Dir: t.TempDir()}
 	f.ClockOffset.Store(int64(longAgo))
 	f.StartEmptyNode("one")
@@ -43,7 +42,7 @@ func regainAccess(f *testnode.Fixture) {
 
 func TestRestoreReplacesAnExpiredAuthority(t *testing.T) {
 	for _, restore := range []string{"backup restore", "recovery run $SHARES"} {
-		t.Run(strings.Fields(restore)[0], func(t *testing.T) {
+		testnode.Subtest(t, strings.Fields(restore)[0], func(t *testing.T) {
 			f := newAncientFixture(t)
 			f.BackUp("--socket $SOCKET --to $DIR/export", "full")
 			f.LoseDisk()
@@ -64,9 +63,11 @@ func TestRestoreReplacesAnExpiredAuthority(t *testing.T) {
 }
 
 func TestClusterStartsAfterBothAuthoritiesHaveExpired(t *testing.T) {
-	f := newAncientFixture(t)
-	f.Check(f.Run.End())
-	f.ClockOffset.Store(0)
-	f.Run = f.Node.Launch(t)
-	regainAccess(f)
+	testnode.Test(t, func(t *testing.T) {
+		f := newAncientFixture(t)
+		f.Check(f.Run.End())
+		f.ClockOffset.Store(0)
+		f.Run = f.Node.Launch(t)
+		regainAccess(f)
+	})
 }

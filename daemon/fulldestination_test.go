@@ -18,31 +18,35 @@ func fillDestination(f *testnode.Fixture) (ids []string) {
 }
 
 func TestFullDestinationLosesOnlyExpiredBackups(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	f.PutSecret(testnode.CanaryName)
-	ids := fillDestination(f)
-	f.Fails("backup create", "add space", "--keep") // without a schedule, nothing expires
-	f.Warder("backup schedule --every 1d --keep 4d")
-	f.Fails("backup create", "add space", "--keep")
-	f.Warder("status", "add space")
-	f.Warder("backup verify " + ids[0])
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.PutSecret(testnode.CanaryName)
+		ids := fillDestination(f)
+		f.Fails("backup create", "add space", "--keep") // without a schedule, nothing expires
+		f.Warder("backup schedule --every 1d --keep 4d")
+		f.Fails("backup create", "add space", "--keep")
+		f.Warder("status", "add space")
+		f.Warder("backup verify " + ids[0])
 
-	f.Warder("backup schedule --keep 2d")
-	f.BackUp("", "incremental")
-	f.Warder("backup list", "!(?m)^"+ids[0])
-	for _, id := range ids[1:] {
-		f.Warder("backup verify " + id)
-	}
-	f.Warder("backup audit one", testnode.CanaryName)
-	f.Warder("status", "!backup")
+		f.Warder("backup schedule --keep 2d")
+		f.BackUp("", "incremental")
+		f.Warder("backup list", "!(?m)^"+ids[0])
+		for _, id := range ids[1:] {
+			f.Warder("backup verify " + id)
+		}
+		f.Warder("backup audit one", testnode.CanaryName)
+		f.Warder("status", "!backup")
+	})
 }
 
 // An expired backup may be the only one that still works.
 func TestFullDestinationWithoutTheVerifiedBackupLosesNothing(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	ids := fillDestination(f)
-	f.Warder("backup schedule --every 1d --keep 2d")
-	f.Check(openDestination(f).Delete(t.Context(), "data/"+ids[2]+"/state-000000"))
-	f.Fails("backup create", "add space", "last verified backup")
-	f.Warder("backup verify " + ids[0])
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		ids := fillDestination(f)
+		f.Warder("backup schedule --every 1d --keep 2d")
+		f.Check(openDestination(f).Delete(t.Context(), "data/"+ids[2]+"/state-000000"))
+		f.Fails("backup create", "add space", "last verified backup")
+		f.Warder("backup verify " + ids[0])
+	})
 }

@@ -48,49 +48,51 @@ func overHTTP2(t testing.TB, c testnode.Caller) testnode.Caller {
 
 // TestGRPCRequestsAreRecorded sends valid and malformed gRPC requests. Each must leave one audit record.
 func TestGRPCRequestsAreRecorded(t *testing.T) {
-	t.Parallel()
-	n, bot := benchNode(t)
-	bot = overHTTP2(t, bot)
-	good := requestOf(t, testnode.RevealRPC, `{"namespace":"default","name":"static"}`)
-	for name, test := range map[string]struct {
-		body   []byte
-		status string
-	}{
-		"valid":             {testnode.Framed(0, good), "0"},
-		"empty message":     {testnode.Framed(0, nil), "3"},
-		"no message":        {nil, "12"},
-		"truncated prefix":  {[]byte{0, 0}, "13"},
-		"truncated message": {testnode.Framed(0, good)[:len(good)], "13"},
-		"two messages":      {append(testnode.Framed(0, good), testnode.Framed(0, good)...), "12"},
-		"unknown field":     {testnode.Framed(0, append(bytes.Clone(good), 0xfa, 0x07, 1, 'x')), "3"},
-		"too large":         {testnode.Framed(0, make([]byte, 520<<10)), "8"},
-	} {
-		before := n.RecordedOrCounted(t)
-		if got := callGRPC(t, n, bot, testnode.RevealRPC, "", test.body); got.status != test.status {
-			t.Errorf("%s: status %s %s; want %s", name, got.status, got.message, test.status)
+	testnode.Test(t, func(t *testing.T) {
+		n, bot := benchNode(t)
+		bot = overHTTP2(t, bot)
+		good := requestOf(t, testnode.RevealRPC, `{"namespace":"default","name":"static"}`)
+		for name, test := range map[string]struct {
+			body   []byte
+			status string
+		}{
+			"valid":             {testnode.Framed(0, good), "0"},
+			"empty message":     {testnode.Framed(0, nil), "3"},
+			"no message":        {nil, "12"},
+			"truncated prefix":  {[]byte{0, 0}, "13"},
+			"truncated message": {testnode.Framed(0, good)[:len(good)], "13"},
+			"two messages":      {append(testnode.Framed(0, good), testnode.Framed(0, good)...), "12"},
+			"unknown field":     {testnode.Framed(0, append(bytes.Clone(good), 0xfa, 0x07, 1, 'x')), "3"},
+			"too large":         {testnode.Framed(0, make([]byte, 520<<10)), "8"},
+		} {
+			before := n.RecordedOrCounted(t)
+			if got := callGRPC(t, n, bot, testnode.RevealRPC, "", test.body); got.status != test.status {
+				t.Errorf("%s: status %s %s; want %s", name, got.status, got.message, test.status)
+			}
+			if records := n.RecordedOrCounted(t) - before; records != 1 {
+				t.Errorf("%s: %d records; want 1", name, records)
+			}
 		}
-		if records := n.RecordedOrCounted(t) - before; records != 1 {
-			t.Errorf("%s: %d records; want 1", name, records)
-		}
-	}
+	})
 }
 
 // TestGRPCTimeouts sends requests with enough time, with too little, and with malformed timeouts.
 func TestGRPCTimeouts(t *testing.T) {
-	t.Parallel()
-	n, bot := benchNode(t)
-	bot = overHTTP2(t, bot)
-	body := testnode.Framed(0, requestOf(t, testnode.RevealRPC, `{"namespace":"default","name":"static"}`))
-	for timeout, want := range map[string]string{"5S": "0", "5000m": "0", "99999999u": "0", "1n": "4", "0S": "4", "soon": "3", "5": "3", "123456789S": "3"} {
-		before := n.AuditRecords(t)
-		got := callGRPC(t, n, bot, testnode.RevealRPC, timeout, body)
-		if got.status != want {
-			t.Errorf("%s: status %s %s; want %s", timeout, got.status, got.message, want)
+	testnode.Test(t, func(t *testing.T) {
+		n, bot := benchNode(t)
+		bot = overHTTP2(t, bot)
+		body := testnode.Framed(0, requestOf(t, testnode.RevealRPC, `{"namespace":"default","name":"static"}`))
+		for timeout, want := range map[string]string{"5S": "0", "5000m": "0", "99999999u": "0", "0n": "4", "0S": "4", "soon": "3", "5": "3", "123456789S": "3"} {
+			before := n.AuditRecords(t)
+			got := callGRPC(t, n, bot, testnode.RevealRPC, timeout, body)
+			if got.status != want {
+				t.Errorf("%s: status %s %s; want %s", timeout, got.status, got.message, want)
+			}
+			if records := n.AuditRecords(t) - before; records != 1 {
+				t.Errorf("%s: %d records; want 1", timeout, records)
+			}
 		}
-		if records := n.AuditRecords(t) - before; records != 1 {
-			t.Errorf("%s: %d records; want 1", timeout, records)
-		}
-	}
+	})
 }
 
 // requestOf converts a request from JSON to binary protobuf.

@@ -241,98 +241,99 @@ func otherMethods() []string {
 // The test then disconnects callers before the answer, and makes the audit log fail. It also fails if a method is neither in
 // issuingRequests nor in otherMethods.
 func TestFailedRequestIssuesNothing(t *testing.T) {
-	t.Parallel()
-	log := &faultyLog{}
-	n := testnode.New(t, "one")
-	filter := &requestOnlyLog{Log: log}
-	n.WrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return filter }
-	run := n.Launch(t)
-	n.InitCluster(t)
-	filter.rejectBackgroundChanges(true)
-	cases, sampled := issuingRequests(t, n), testnode.Samples(t)
-	for _, procedure := range testnode.Procedures(t, testnode.SampleRequests(t, "default")) {
-		if _, found := sampled[procedure]; found { // a sample says itself whether it issues something
-			continue
+	testnode.Test(t, func(t *testing.T) {
+		log := &faultyLog{}
+		n := testnode.New(t, "one")
+		filter := &requestOnlyLog{Log: log}
+		n.WrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return filter }
+		run := n.Launch(t)
+		n.InitCluster(t)
+		filter.rejectBackgroundChanges(true)
+		cases, sampled := issuingRequests(t, n), testnode.Samples(t)
+		for _, procedure := range testnode.Procedures(t, testnode.SampleRequests(t, "default")) {
+			if _, found := sampled[procedure]; found { // a sample says itself whether it issues something
+				continue
+			}
+			if _, issues := cases[procedure]; issues == slices.Contains(otherMethods(), procedure) {
+				t.Errorf("%s: add it to issuingRequests or to otherMethods, not to both", procedure)
+			}
 		}
-		if _, issues := cases[procedure]; issues == slices.Contains(otherMethods(), procedure) {
-			t.Errorf("%s: add it to issuingRequests or to otherMethods, not to both", procedure)
+		n.Workload(t, "default", "known")
+		for _, made := range []string{"CredentialService/PutCredential", "KeyService/CreateKey"} {
+			_, body := cases[made](0)
+			n.MustPost(t, n.Operator, "/warder.v1."+made, strings.ReplaceAll(body, "issued-0", "known"))
 		}
-	}
-	n.Workload(t, "default", "known")
-	for _, made := range []string{"CredentialService/PutCredential", "KeyService/CreateKey"} {
-		_, body := cases[made](0)
-		n.MustPost(t, n.Operator, "/warder.v1."+made, strings.ReplaceAll(body, "issued-0", "known"))
-	}
-	n.CallJSON(t, "DeviceCAService/CreateDeviceCA", strings.ReplaceAll(testnode.SampleRequests(t, "default")["DeviceCAService/CreateDeviceCA"], testnode.CanaryName, "known"))
-	n.CallJSON(t, "DeviceCAService/PutDeviceProfile",
-		`{"profile":{"namespace":"default","name":"known","ca":"known","subject":"CN={name}","lifetime":"60s","server":true,"acme":true}}`)
-	number := 0
-	for _, procedure := range slices.Sorted(maps.Keys(cases)) {
-		for name, failure := range logFaults() {
-			for step := 0; ; step++ {
-				number++
-				who, body := cases[procedure](number)
-				before := n.StateHash(t)
-				log.arm(step, failure.fault)
-				got := n.Post(t, who, "/warder.v1."+procedure, body)
-				if !log.disarm() {
-					if got.Reason != "" {
-						t.Errorf("%s without a fault: %d %s", procedure, got.Status, got.Body)
+		n.CallJSON(t, "DeviceCAService/CreateDeviceCA", strings.ReplaceAll(testnode.SampleRequests(t, "default")["DeviceCAService/CreateDeviceCA"], testnode.CanaryName, "known"))
+		n.CallJSON(t, "DeviceCAService/PutDeviceProfile",
+			`{"profile":{"namespace":"default","name":"known","ca":"known","subject":"CN={name}","lifetime":"60s","server":true,"acme":true}}`)
+		number := 0
+		for _, procedure := range slices.Sorted(maps.Keys(cases)) {
+			for name, failure := range logFaults() {
+				for step := 0; ; step++ {
+					number++
+					who, body := cases[procedure](number)
+					before := n.StateHash(t)
+					log.arm(step, failure.fault)
+					got := n.Post(t, who, "/warder.v1."+procedure, body)
+					if !log.disarm() {
+						if got.Reason != "" {
+							t.Errorf("%s without a fault: %d %s", procedure, got.Status, got.Body)
+						}
+						break
 					}
-					break
-				}
-				checkFailure(t, n, fmt.Sprintf("%s, change %d %s", procedure, step+1, name), got, failure.reason, before)
-				again := n.Post(t, who, "/warder.v1."+procedure, body)
-				if again.Reason != "" && (failure.reason != "OUTCOME_UNKNOWN" || again.Reason == "INTERNAL" || again.Reason == "OUTCOME_UNKNOWN") {
-					t.Errorf("%s, change %d %s: the repeated request got %s", procedure, step+1, name, again.Body)
+					checkFailure(t, n, fmt.Sprintf("%s, change %d %s", procedure, step+1, name), got, failure.reason, before)
+					again := n.Post(t, who, "/warder.v1."+procedure, body)
+					if again.Reason != "" && (failure.reason != "OUTCOME_UNKNOWN" || again.Reason == "INTERNAL" || again.Reason == "OUTCOME_UNKNOWN") {
+						t.Errorf("%s, change %d %s: the repeated request got %s", procedure, step+1, name, again.Body)
+					}
 				}
 			}
 		}
-	}
-	for _, procedure := range slices.Sorted(maps.Keys(cases)) {
-		number++
-		who, body := cases[procedure](number)
-		records := n.AuditRecords(t)
-		postAndDisconnect(t, n, log, who, "/warder.v1."+procedure, body)
-		if made := n.AuditRecords(t) - records; made != 1 {
-			t.Errorf("%s, whose caller disconnects: %d records; want 1", procedure, made)
+		for _, procedure := range slices.Sorted(maps.Keys(cases)) {
+			number++
+			who, body := cases[procedure](number)
+			records := n.AuditRecords(t)
+			postAndDisconnect(t, n, log, who, "/warder.v1."+procedure, body)
+			if made := n.AuditRecords(t) - records; made != 1 {
+				t.Errorf("%s, whose caller disconnects: %d records; want 1", procedure, made)
+			}
+			if again := n.Post(t, who, "/warder.v1."+procedure, body); again.Reason == "INTERNAL" || again.Reason == "OUTCOME_UNKNOWN" {
+				t.Errorf("%s, whose caller disconnected: the repeated request got %s", procedure, again.Body)
+			}
 		}
-		if again := n.Post(t, who, "/warder.v1."+procedure, body); again.Reason == "INTERNAL" || again.Reason == "OUTCOME_UNKNOWN" {
-			t.Errorf("%s, whose caller disconnected: the repeated request got %s", procedure, again.Body)
+		prepared := map[string]func() testnode.Answer{}
+		for procedure, request := range cases {
+			number++
+			who, body := request(number)
+			prepared[procedure] = func() testnode.Answer { return n.Post(t, who, "/warder.v1."+procedure, body) }
 		}
-	}
-	prepared := map[string]func() testnode.Answer{}
-	for procedure, request := range cases {
-		number++
-		who, body := request(number)
-		prepared[procedure] = func() testnode.Answer { return n.Post(t, who, "/warder.v1."+procedure, body) }
-	}
-	before := testnode.MetricText(t, n.Metrics(t), "warder_state_applied_index")
-	breakAudit(t, filepath.Join(n.Config.DataDir, "audit"))
-	for procedure, ask := range prepared {
-		got := ask()
-		checkFailure(t, n, procedure+", without an audit log", got, "AUDIT_UNAVAILABLE", nil)
-		if got.Status != http.StatusServiceUnavailable {
-			t.Errorf("%s, without an audit log: %d %s", procedure, got.Status, got.Body)
+		before := testnode.MetricText(t, n.Metrics(t), "warder_state_applied_index")
+		breakAudit(t, filepath.Join(n.Config.DataDir, "audit"))
+		for procedure, ask := range prepared {
+			got := ask()
+			checkFailure(t, n, procedure+", without an audit log", got, "AUDIT_UNAVAILABLE", nil)
+			if got.Status != http.StatusServiceUnavailable {
+				t.Errorf("%s, without an audit log: %d %s", procedure, got.Status, got.Body)
+			}
 		}
-	}
-	if after := testnode.MetricText(t, n.Metrics(t), "warder_state_applied_index"); after != before {
-		t.Errorf("requests without an audit record changed the state: the applied index was %s and is now %s", before, after)
-	}
-	if err := run.End(); err == nil {
-		t.Error("a node whose audit log failed stopped without an error")
-	}
-	filter.rejectBackgroundChanges(false)
-	run = n.Launch(t)
-	n.AwaitReady(t)
-	for procedure, ask := range prepared {
-		if got := ask(); got.Reason != "" {
-			t.Errorf("%s, after the restart: %s", procedure, got.Body)
+		if after := testnode.MetricText(t, n.Metrics(t), "warder_state_applied_index"); after != before {
+			t.Errorf("requests without an audit record changed the state: the applied index was %s and is now %s", before, after)
 		}
-	}
-	if err := run.End(); err != nil {
-		t.Errorf("the node ended with %v", err)
-	}
+		if err := run.End(); err == nil {
+			t.Error("a node whose audit log failed stopped without an error")
+		}
+		filter.rejectBackgroundChanges(false)
+		run = n.Launch(t)
+		n.AwaitReady(t)
+		for procedure, ask := range prepared {
+			if got := ask(); got.Reason != "" {
+				t.Errorf("%s, after the restart: %s", procedure, got.Body)
+			}
+		}
+		if err := run.End(); err != nil {
+			t.Errorf("the node ended with %v", err)
+		}
+	})
 }
 
 // postAndDisconnect sends a request and disconnects before the request's first change is proposed.
@@ -408,36 +409,37 @@ func breakAudit(t testing.TB, dir string) {
 }
 
 func TestFailedFactorSignInIssuesNothing(t *testing.T) {
-	t.Parallel()
-	n, log := testnode.New(t, "one"), &faultyLog{}
-	filter := &requestOnlyLog{Log: log}
-	n.WrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return filter }
-	n.Launch(t)
-	n.InitCluster(t)
-	filter.rejectBackgroundChanges(true) // one of them would get the fault
-	sign, stranger := n.AddSecurityKey(t, "alice"), n.PersonClient(t, &tls.Certificate{})
-	for name, failure := range logFaults() {
-		for step := range 2 { // use up the proof, store the session
-			key, csr := testnode.NewCSR(t)
-			public, _ := x509.MarshalPKIXPublicKey(key.Public())
-			body := protojson.Format(&warderv1.SignInWithFactorRequest{Csr: csr, Proof: sign(challenge.SignIn(public))})
-			log.arm(step, failure.fault)
-			checkFailure(t, n, name, n.Post(t, n.Caller(t, nil), "/warder.v1.FactorService/SignInWithFactor", body), failure.reason, nil)
-			log.disarm()
-			testnode.FailOn(t, testnode.TryFactor(t, stranger, sign(challenge.SignIn(public)), csr))
+	testnode.Test(t, func(t *testing.T) {
+		n, log := testnode.New(t, "one"), &faultyLog{}
+		filter := &requestOnlyLog{Log: log}
+		n.WrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return filter }
+		n.Launch(t)
+		n.InitCluster(t)
+		filter.rejectBackgroundChanges(true) // one of them would get the fault
+		sign, stranger := n.AddSecurityKey(t, "alice"), n.PersonClient(t, &tls.Certificate{})
+		for name, failure := range logFaults() {
+			for step := range 2 { // use up the proof, store the session
+				key, csr := testnode.NewCSR(t)
+				public, _ := x509.MarshalPKIXPublicKey(key.Public())
+				body := protojson.Format(&warderv1.SignInWithFactorRequest{Csr: csr, Proof: sign(challenge.SignIn(public))})
+				log.arm(step, failure.fault)
+				checkFailure(t, n, name, n.Post(t, n.Caller(t, nil), "/warder.v1.FactorService/SignInWithFactor", body), failure.reason, nil)
+				log.disarm()
+				testnode.FailOn(t, testnode.TryFactor(t, stranger, sign(challenge.SignIn(public)), csr))
+			}
 		}
-	}
 
-	// The factor is removed between the two steps.
-	_, csr := testnode.NewCSR(t)
-	proof := n.AddApp(t, "bob")
-	log.arm(1, func(ctx context.Context, entry []byte, inner kv.Log) ([]byte, error) {
-		if _, err := n.Client.Factors.ResetFactors(ctx, &warderv1.ResetFactorsRequest{Principal: testnode.InvitationRequest("bob").GetPrincipal()}); err != nil {
-			return nil, err
+		// The factor is removed between the two steps.
+		_, csr := testnode.NewCSR(t)
+		proof := n.AddApp(t, "bob")
+		log.arm(1, func(ctx context.Context, entry []byte, inner kv.Log) ([]byte, error) {
+			if _, err := n.Client.Factors.ResetFactors(ctx, &warderv1.ResetFactorsRequest{Principal: testnode.InvitationRequest("bob").GetPrincipal()}); err != nil {
+				return nil, err
+			}
+			return inner.Propose(ctx, entry)
+		})
+		if err := testnode.TryFactor(t, stranger, proof, csr); client.Reason(err) != warderv1.Reason_REASON_FACTOR_REFUSED {
+			t.Errorf("a sign-in during the removal of its factor: %v", err)
 		}
-		return inner.Propose(ctx, entry)
 	})
-	if err := testnode.TryFactor(t, stranger, proof, csr); client.Reason(err) != warderv1.Reason_REASON_FACTOR_REFUSED {
-		t.Errorf("a sign-in during the removal of its factor: %v", err)
-	}
 }

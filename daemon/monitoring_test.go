@@ -62,32 +62,33 @@ func monitoringQueries(t *testing.T) (queries []string) {
 // TestMonitoringUsesOnlyExportedMetrics looks up every name in the alerts and the dashboard among a node's metrics and labels. An
 // alert with a wrong name would never fire.
 func TestMonitoringUsesOnlyExportedMetrics(t *testing.T) {
-	t.Parallel()
-	n := testnode.Start(t)
-	testnode.Eventually(t, "the node has counted a request", func() error {
-		if n.Status(t); n.RequestsTotal(t) == 0 {
-			return errors.New("it has counted none")
-		}
-		return nil
-	})
-	exported := n.Metrics(t)
-	// Texts, ranges, functions, keywords, and the names that Prometheus adds.
-	notFromNode := regexp.MustCompile(`"[^"]*"|\[[^]]*]|\w+( by | )?\(|offset \w+|\b(and|or|unless|Inf|up|job|instance)\b`)
-	names, reasons := regexp.MustCompile(`[a-zA-Z_]\w*`), regexp.MustCompile(`reason[=!~]+"([^"]*)"`)
-	for _, query := range monitoringQueries(t) {
-		for _, name := range names.FindAllString(notFromNode.ReplaceAllString(query, " "), -1) {
-			if !regexp.MustCompile(`(?m)^` + name + `[ {]|[{,]` + name + `="`).MatchString(exported) {
-				t.Errorf("the node exports no metric or label %s for: %s", name, query)
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		testnode.Eventually(t, "the node has counted a request", func() error {
+			if n.Status(t); n.RequestsTotal(t) == 0 {
+				return errors.New("it has counted none")
 			}
-		}
-		for _, match := range reasons.FindAllStringSubmatch(query, -1) {
-			for reason := range strings.SplitSeq(match[1], "|") {
-				if _, ok := warderv1.Reason_value["REASON_"+strings.ToUpper(reason)]; !ok {
-					t.Errorf("there is no reason %s for: %s", reason, query)
+			return nil
+		})
+		exported := n.Metrics(t)
+		// Texts, ranges, functions, keywords, and the names that Prometheus adds.
+		notFromNode := regexp.MustCompile(`"[^"]*"|\[[^]]*]|\w+( by | )?\(|offset \w+|\b(and|or|unless|Inf|up|job|instance)\b`)
+		names, reasons := regexp.MustCompile(`[a-zA-Z_]\w*`), regexp.MustCompile(`reason[=!~]+"([^"]*)"`)
+		for _, query := range monitoringQueries(t) {
+			for _, name := range names.FindAllString(notFromNode.ReplaceAllString(query, " "), -1) {
+				if !regexp.MustCompile(`(?m)^` + name + `[ {]|[{,]` + name + `="`).MatchString(exported) {
+					t.Errorf("the node exports no metric or label %s for: %s", name, query)
+				}
+			}
+			for _, match := range reasons.FindAllStringSubmatch(query, -1) {
+				for reason := range strings.SplitSeq(match[1], "|") {
+					if _, ok := warderv1.Reason_value["REASON_"+strings.ToUpper(reason)]; !ok {
+						t.Errorf("there is no reason %s for: %s", reason, query)
+					}
 				}
 			}
 		}
-	}
+	})
 }
 
 func TestEveryAlertIsExplainedAndTested(t *testing.T) {

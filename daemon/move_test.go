@@ -18,6 +18,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/core/config"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )
 
@@ -45,90 +46,97 @@ func reload(t *testing.T, n *testnode.Node, cfg any, text string) {
 }
 
 func TestOnlyNodeMovesAndGrows(t *testing.T) {
-	f := testnode.NewClusterFixture(t, 1, func([]*testnode.Node) {})
-	f.Check(f.Runs[f.Node].End())
-	changeAddresses(f.Node)
-	_, port, _ := net.SplitHostPort(f.Node.Config.API.Advertise)
-	reachable := f.Node.Config.API.Advertise
-	f.Node.Config.API.Advertise = "Warder.example.org:" + port
-	f.Start(f.Node)
-	f.AwaitMembers()
-	if names := certificateOnDisk(t, f.Node).Leaf.DNSNames; !slices.Equal(names, []string{"warder.example.org"}) {
-		t.Errorf("the certificate has the names %q", names)
-	}
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewClusterFixture(t, 1, func([]*testnode.Node) {})
+		f.Check(f.Runs[f.Node].End())
+		changeAddresses(f.Node)
+		_, port, _ := net.SplitHostPort(f.Node.Config.API.Advertise)
+		reachable := f.Node.Config.API.Advertise
+		f.Node.Config.API.Advertise = "Warder.example.org:" + port
+		f.Start(f.Node)
+		f.AwaitMembers()
+		if names := certificateOnDisk(t, f.Node).Leaf.DNSNames; !slices.Equal(names, []string{"warder.example.org"}) {
+			t.Errorf("the certificate has the names %q", names)
+		}
 
-	f.Check(f.Runs[f.Node].End())
-	changeAddresses(f.Node)
-	f.Node.Config.API = config.API{Listen: []string{reachable}, Advertise: reachable}
-	f.Start(f.Node)
-	f.AwaitMembers()
-	f.Nodes = append(f.Nodes, testnode.NewMember(t, "two"))
-	f.Add(f.Nodes[1])
-	f.AwaitMembers()
-	if names := certificateOnDisk(t, f.Node).Leaf.DNSNames; len(names) > 0 {
-		t.Errorf("the certificate keeps the names %q", names)
-	}
-	f.PutSecret("shop/db")
+		f.Check(f.Runs[f.Node].End())
+		changeAddresses(f.Node)
+		f.Node.Config.API = config.API{Listen: []string{reachable}, Advertise: reachable}
+		f.Start(f.Node)
+		f.AwaitMembers()
+		f.Nodes = append(f.Nodes, testnode.NewMember(t, "two"))
+		f.Add(f.Nodes[1])
+		f.AwaitMembers()
+		if names := certificateOnDisk(t, f.Node).Leaf.DNSNames; len(names) > 0 {
+			t.Errorf("the certificate keeps the names %q", names)
+		}
+		f.PutSecret("shop/db")
+	})
 }
 
 func TestAllNodesMove(t *testing.T) {
-	f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
-	f.PutSecret("shop/db")
-	var moved []string
-	for _, n := range f.Nodes {
-		f.Check(f.Runs[n].End())
-		moved = append(moved, changeAddresses(n))
-	}
-	if err := <-f.Node.Launch(t).Ended; !errors.Is(err, cluster.ErrDuplicate) || !strings.Contains(err.Error(), "cluster.moved to ["+moved[0]+"]") {
-		t.Errorf("without cluster.moved, the node ends with %v", err)
-	}
-	for _, n := range f.Nodes {
-		n.Config.Cluster.Moved = moved
-		f.Start(n)
-	}
-	f.AwaitMembers()
-	for _, n := range f.Nodes {
-		f.Check(f.Runs[n].End())
-		n.Config.Cluster.Moved = nil
-		f.Start(n)
-	}
-	f.AwaitMembers()
-	f.Warder("credential show shop/db --reveal", testnode.CanarySecret)
-	f.Warder("audit verify", `one +proved`, `two +proved`, `three +proved`)
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
+		f.PutSecret("shop/db")
+		var moved []string
+		for _, n := range f.Nodes {
+			f.Check(f.Runs[n].End())
+			moved = append(moved, changeAddresses(n))
+		}
+		if err := <-f.Node.Launch(t).Ended; !errors.Is(err, cluster.ErrDuplicate) || !strings.Contains(err.Error(), "cluster.moved to ["+moved[0]+"]") {
+			t.Errorf("without cluster.moved, the node ends with %v", err)
+		}
+		for _, n := range f.Nodes {
+			n.Config.Cluster.Moved = moved
+			f.Start(n)
+		}
+		f.AwaitMembers()
+		for _, n := range f.Nodes {
+			f.Check(f.Runs[n].End())
+			n.Config.Cluster.Moved = nil
+			f.Start(n)
+		}
+		f.AwaitMembers()
+		f.Warder("credential show shop/db --reveal", testnode.CanarySecret)
+		f.Warder("audit verify", `one +proved`, `two +proved`, `three +proved`)
+	})
 }
 
 // The node that stays has the longer log, so it must reach the other one to become the leader.
 func TestOneOfTwoNodesMoves(t *testing.T) {
-	f := testnode.NewClusterFixture(t, 2, func([]*testnode.Node) {})
-	moving := f.Nodes[1]
-	f.Check(f.Runs[moving].End())
-	moving.Config.Cluster.Moved = []string{changeAddresses(moving)}
-	f.Node.Config.Cluster.Moved = moving.Config.Cluster.Moved
-	reload(t, f.Node, f.Node.Config, "changed=cluster.moved")
-	f.Start(moving)
-	f.AwaitMembers()
-	f.PutSecret("shop/db")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewClusterFixture(t, 2, func([]*testnode.Node) {})
+		moving := f.Nodes[1]
+		f.Check(f.Runs[moving].End())
+		moving.Config.Cluster.Moved = []string{changeAddresses(moving)}
+		f.Node.Config.Cluster.Moved = moving.Config.Cluster.Moved
+		reload(t, f.Node, f.Node.Config, "changed=cluster.moved")
+		f.Start(moving)
+		f.AwaitMembers()
+		f.PutSecret("shop/db")
+	})
 }
 
 func TestReload(t *testing.T) {
-	t.Parallel()
-	n := testnode.Start(t)
-	reload(t, n, map[string]string{"nod": "one"}, "the node keeps its settings")
-	changed := n.Config
-	changed.Log.Level, changed.API.Listen, changed.Brokers.Proxy = "warn", []string{testnode.NewAddress()}, "hidden.example.org:3128"
-	reload(t, n, changed, `only after a restart" node=one keys="api.listen brokers.proxy"`)
-	if logged := n.Output.String(); strings.Contains(logged, "was reloaded") || strings.Contains(logged, "hidden") {
-		t.Errorf("the log has a line below its level, or a value:\n%s", logged)
-	}
-	reload(t, n, n.Config, "changed=log.level")
-	if _, err := n.Client.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{}); err != nil {
-		t.Error(err)
-	}
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		reload(t, n, map[string]string{"nod": "one"}, "the node keeps its settings")
+		changed := n.Config
+		changed.Log.Level, changed.API.Listen, changed.Brokers.Proxy = "warn", []string{testnode.NewAddress()}, "hidden.example.org:3128"
+		reload(t, n, changed, `only after a restart" node=one keys="api.listen brokers.proxy"`)
+		if logged := n.Output.String(); strings.Contains(logged, "was reloaded") || strings.Contains(logged, "hidden") {
+			t.Errorf("the log has a line below its level, or a value:\n%s", logged)
+		}
+		reload(t, n, n.Config, "changed=log.level")
+		if _, err := n.Client.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{}); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // startBalancer passes each TCP connection to the next of the first count nodes, and returns its address.
 func startBalancer(t *testing.T, nodes []*testnode.Node, count *atomic.Int32) string {
-	listener, err := net.Listen("tcp", testnode.NewAddress())
+	listener, err := memnet.Of(t).Listen("tcp", testnode.NewAddress())
 	testnode.FailOn(t, err)
 	var running sync.WaitGroup
 	t.Cleanup(func() { _ = listener.Close(); running.Wait() })
@@ -138,7 +146,7 @@ func startBalancer(t *testing.T, nodes []*testnode.Node, count *atomic.Int32) st
 			if err != nil {
 				return
 			}
-			node, err := net.Dial("tcp", nodes[turn%int(count.Load())].Config.API.Listen[0])
+			node, err := memnet.Of(t).Dial(t.Context(), "tcp", nodes[turn%int(count.Load())].Config.API.Listen[0])
 			if err != nil {
 				_ = client.Close()
 				continue
@@ -152,7 +160,7 @@ func startBalancer(t *testing.T, nodes []*testnode.Node, count *atomic.Int32) st
 
 func TestCommandsBehindALoadBalancer(t *testing.T) {
 	for name, isAdvertised := range map[string]bool{"that the nodes advertise": true, "that the nodes do not know": false} {
-		t.Run(name, func(t *testing.T) {
+		testnode.Subtest(t, name, func(t *testing.T) {
 			var balancer string
 			var served atomic.Int32
 			served.Store(3)

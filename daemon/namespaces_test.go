@@ -75,68 +75,69 @@ func withAllSwitches(t *testing.T, procedure, body string) string {
 // TestNoViewShowsAnotherNamespace calls every RPC as an operator whom a policy of "system" permits to read and to halt everywhere. No answer
 // may name the other namespace or its objects, and no warning may stem from there.
 func TestNoViewShowsAnotherNamespace(t *testing.T) {
-	t.Parallel()
-	var offset atomic.Int64
-	n := testnode.New(t, "one")
-	n.Clock = func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
-	n.Config.Issuers.PrivateNetworks = []string{"127.0.0.0/8"} // for the stub
-	n.StartCluster(t)
-	key, csr := testnode.NewCSR(t)
-	made, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: testnode.OperatorNamed("own", "anna"), Csr: csr})
-	testnode.FailOn(t, err)
-	anna := n.Caller(t, testnode.CertificateOf(t, made.GetCertificate().GetChainPem(), key))
-	actions := strings.Fields(`system.status cluster.read backup.read identity.read issuer.read policy.read policy.test credential.read key.read device.read
+	testnode.Test(t, func(t *testing.T) {
+		var offset atomic.Int64
+		n := testnode.New(t, "one")
+		n.Clock = func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
+		n.Config.Issuers.PrivateNetworks = []string{"127.0.0.0/8"} // for the stub
+		n.StartCluster(t)
+		key, csr := testnode.NewCSR(t)
+		made, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: testnode.OperatorNamed("own", "anna"), Csr: csr})
+		testnode.FailOn(t, err)
+		anna := n.Caller(t, testnode.CertificateOf(t, made.GetCertificate().GetChainPem(), key))
+		actions := strings.Fields(`system.status cluster.read backup.read identity.read issuer.read policy.read policy.test credential.read key.read device.read
 		database.read limit.read limit.write alert.read notify.read token.inspect trading.halt trading.resume trading.close`)
-	n.Permit(t, "system", "readers", `permit (principal in Namespace::"own", action in [Action::"`+strings.Join(actions, `", Action::"`)+`"], resource);
+		n.Permit(t, "system", "readers", `permit (principal in Namespace::"own", action in [Action::"`+strings.Join(actions, `", Action::"`)+`"], resource);
 		forbid (principal in Namespace::"own", action == Action::"policy.read", resource in Namespace::"system");`)
-	warnings := func(who testnode.Caller) []string {
-		var answers struct {
-			Warnings []string
-			Findings []struct{ Severity, Message string }
+		warnings := func(who testnode.Caller) []string {
+			var answers struct {
+				Warnings []string
+				Findings []struct{ Severity, Message string }
+			}
+			for _, procedure := range []string{"SystemService/GetStatus", "DiagnosisService/Diagnose"} {
+				testnode.FailOn(t, json.Unmarshal(n.Post(t, who, "/warder.v1."+procedure, `{}`).Body, &answers))
+			}
+			for _, f := range answers.Findings {
+				if f.Severity != "SEVERITY_OK" {
+					answers.Warnings = append(answers.Warnings, f.Message)
+				}
+			}
+			return answers.Warnings
 		}
-		for _, procedure := range []string{"SystemService/GetStatus", "DiagnosisService/Diagnose"} {
-			testnode.FailOn(t, json.Unmarshal(n.Post(t, who, "/warder.v1."+procedure, `{}`).Body, &answers))
-		}
-		for _, f := range answers.Findings {
-			if f.Severity != "SEVERITY_OK" {
-				answers.Warnings = append(answers.Warnings, f.Message)
+		before := warnings(anna)
+		fillMarkedNamespace(t, n)
+		offset.Store(int64(55 * time.Minute))
+		all := strings.Join(warnings(n.Operator), "\n")
+		for _, want := range []string{"was probably stolen", "is not enforced", "misses notifications", "device CA ends", "zebra-typo", "certificate expires soon"} {
+			if !strings.Contains(all, want) {
+				t.Errorf("the administrator gets no warning with %q:\n%s", want, all)
 			}
 		}
-		return answers.Warnings
-	}
-	before := warnings(anna)
-	fillMarkedNamespace(t, n)
-	offset.Store(int64(55 * time.Minute))
-	all := strings.Join(warnings(n.Operator), "\n")
-	for _, want := range []string{"was probably stolen", "is not enforced", "misses notifications", "device CA ends", "zebra-typo", "certificate expires soon"} {
-		if !strings.Contains(all, want) {
-			t.Errorf("the administrator gets no warning with %q:\n%s", want, all)
+		for _, warning := range warnings(anna) {
+			if !slices.Contains(before, warning) {
+				t.Errorf("the other namespace causes the warning: %s", warning)
+			}
 		}
-	}
-	for _, warning := range warnings(anna) {
-		if !slices.Contains(before, warning) {
-			t.Errorf("the other namespace causes the warning: %s", warning)
-		}
-	}
 
-	check := func(procedure, body string) {
-		got := n.Post(t, anna, "/warder.v1."+procedure, body)
-		for _, mark := range []string{markedNamespace, markedName} {
-			if strings.Contains(string(got.Body), mark) && !strings.Contains(body, mark) || got.Reason == "RATE_LIMITED" {
-				t.Errorf("%s %s: %.600s", procedure, body, got.Body)
+		check := func(procedure, body string) {
+			got := n.Post(t, anna, "/warder.v1."+procedure, body)
+			for _, mark := range []string{markedNamespace, markedName} {
+				if strings.Contains(string(got.Body), mark) && !strings.Contains(body, mark) || got.Reason == "RATE_LIMITED" {
+					t.Errorf("%s %s: %.600s", procedure, body, got.Body)
+				}
 			}
 		}
-	}
-	for _, namespace := range []string{"own", "system", markedNamespace} {
-		bodies := testnode.SampleRequests(t, namespace)
-		for _, procedure := range testnode.Procedures(t, bodies) {
-			if procedure != "IdentityService/RenewCertificate" { // it would replace the caller's key
-				check(procedure, withAllSwitches(t, procedure, strings.ReplaceAll(bodies[procedure], testnode.CanaryName, "zebro"))) // an error may suggest a similar name
+		for _, namespace := range []string{"own", "system", markedNamespace} {
+			bodies := testnode.SampleRequests(t, namespace)
+			for _, procedure := range testnode.Procedures(t, bodies) {
+				if procedure != "IdentityService/RenewCertificate" { // it would replace the caller's key
+					check(procedure, withAllSwitches(t, procedure, strings.ReplaceAll(bodies[procedure], testnode.CanaryName, "zebro"))) // an error may suggest a similar name
+				}
 			}
 		}
-	}
-	for _, procedure := range []string{"RiskService/HaltTrading", "RiskService/CancelOpenOrders", "RiskService/ResumeTrading", "CloseService/ClosePositions"} {
-		check(procedure, `{"scope":{}}`)
-	}
-	n.CheckReason(t, "closing in all namespaces", anna, "/warder.v1.CloseService/ClosePositions", `{"scope":{}}`, "NAMESPACE_FOREIGN")
+		for _, procedure := range []string{"RiskService/HaltTrading", "RiskService/CancelOpenOrders", "RiskService/ResumeTrading", "CloseService/ClosePositions"} {
+			check(procedure, `{"scope":{}}`)
+		}
+		n.CheckReason(t, "closing in all namespaces", anna, "/warder.v1.CloseService/ClosePositions", `{"scope":{}}`, "NAMESPACE_FOREIGN")
+	})
 }

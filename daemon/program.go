@@ -23,7 +23,7 @@ type Program struct {
 	Clock func() time.Time
 	// NewRSAKey creates the RSA keys of a development node's software token. The default generates them, which is slow for tests.
 	NewRSAKey func() (*rsa.PrivateKey, error)
-	// ConfigFile is read again after each signal on Hangups. Main sets ConfigFile, and uses SIGHUP if Hangups is nil.
+	// ConfigFile is read again after each signal on Hangups. Main sets both.
 	ConfigFile string
 	Hangups    <-chan os.Signal
 

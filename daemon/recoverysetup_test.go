@@ -12,25 +12,26 @@ import (
 )
 
 func TestOnlyTheLocalSocketSetsUpRecovery(t *testing.T) {
-	t.Parallel()
-	n := testnode.Start(t)
-	key := recovery.NewKey()
-	request := &warderv1.SetUpRecoveryRequest{PublicKey: key.Public().Bytes(), BackupKey: key.BackupKey(), Threshold: 1, Holders: []string{testnode.CanaryName}}
-	if _, err := n.Client.Recovery.SetUpRecovery(t.Context(), request); client.Reason(err) != warderv1.Reason_REASON_UNAUTHENTICATED {
-		t.Errorf("an administrator over the network: got %v; want UNAUTHENTICATED", err)
-	}
-	if _, err := n.SocketClient(t).Recovery.SetUpRecovery(t.Context(), request); err != nil {
-		t.Fatal(err)
-	}
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		key := recovery.NewKey()
+		request := &warderv1.SetUpRecoveryRequest{PublicKey: key.Public().Bytes(), BackupKey: key.BackupKey(), Threshold: 1, Holders: []string{testnode.CanaryName}}
+		if _, err := n.Client.Recovery.SetUpRecovery(t.Context(), request); client.Reason(err) != warderv1.Reason_REASON_UNAUTHENTICATED {
+			t.Errorf("an administrator over the network: got %v; want UNAUTHENTICATED", err)
+		}
+		if _, err := n.SocketClient(t).Recovery.SetUpRecovery(t.Context(), request); err != nil {
+			t.Fatal(err)
+		}
 
-	// A status names the holders only to callers who may read the cluster's members.
-	const getStatus = "/warder.v1.SystemService/GetStatus"
-	if got := n.Post(t, n.Operator, getStatus, `{}`); !bytes.Contains(got.Body, []byte(testnode.CanaryName)) {
-		t.Errorf("an administrator's status lacks the holder: %s", got.Body)
-	}
-	n.MustPost(t, n.Operator, "/warder.v1.PolicyService/PutPolicy",
-		`{"namespace":"system","name":"status","text":"permit (principal is Workload, action == Action::\"system.status\", resource);"}`)
-	if got := n.Post(t, n.Workload(t, "system", "monitor"), getStatus, `{}`); got.Status != http.StatusOK || bytes.Contains(got.Body, []byte(testnode.CanaryName)) {
-		t.Errorf("a workload's status: got %d %s; want a status without the holder", got.Status, got.Body)
-	}
+		// A status names the holders only to callers who may read the cluster's members.
+		const getStatus = "/warder.v1.SystemService/GetStatus"
+		if got := n.Post(t, n.Operator, getStatus, `{}`); !bytes.Contains(got.Body, []byte(testnode.CanaryName)) {
+			t.Errorf("an administrator's status lacks the holder: %s", got.Body)
+		}
+		n.MustPost(t, n.Operator, "/warder.v1.PolicyService/PutPolicy",
+			`{"namespace":"system","name":"status","text":"permit (principal is Workload, action == Action::\"system.status\", resource);"}`)
+		if got := n.Post(t, n.Workload(t, "system", "monitor"), getStatus, `{}`); got.Status != http.StatusOK || bytes.Contains(got.Body, []byte(testnode.CanaryName)) {
+			t.Errorf("a workload's status: got %d %s; want a status without the holder", got.Status, got.Body)
+		}
+	})
 }

@@ -121,37 +121,38 @@ func commaSeparated[T any](values []T) string {
 }
 
 func TestReferenceOfMetrics(t *testing.T) {
-	t.Parallel()
-	n := testnode.Start(t)
-	testnode.Eventually(t, "the node has counted a request", func() error { // a metric with labels appears with its first value
-		if n.Status(t); n.RequestsTotal(t) == 0 || !strings.Contains(n.Metrics(t), "warder_request_seconds") {
-			return errors.New("it has counted none")
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		testnode.Eventually(t, "the node has counted a request", func() error { // a metric with labels appears with its first value
+			if n.Status(t); n.RequestsTotal(t) == 0 || !strings.Contains(n.Metrics(t), "warder_request_seconds") {
+				return errors.New("it has counted none")
+			}
+			return nil
+		})
+		textParser := expfmt.NewTextParser(model.UTF8Validation)
+		families, err := textParser.TextToMetricFamilies(strings.NewReader(n.Metrics(t)))
+		if err != nil {
+			t.Fatal(err)
 		}
-		return nil
+		var page strings.Builder
+		page.WriteString("# Metrics\n\n" +
+			"A node exports these at `/metrics` on `metrics.listen`, beside those of Go and of the process. No label contains a caller's or a secret's name.\n" +
+			"The methods `gateway/rest`, `gateway/websocket` and `gateway/fix` count the requests and messages of bots, and `unknown` malformed ones. See also [the alerts](../operate/alerts.md).\n\n" +
+			"| metric | type | meaning |\n| --- | --- | --- |\n")
+		for _, name := range slices.Sorted(maps.Keys(families)) {
+			if !strings.HasPrefix(name, "warder_") {
+				continue
+			}
+			family := families[name]
+			var labels []string
+			for _, label := range family.GetMetric()[0].GetLabel() {
+				labels = append(labels, label.GetName())
+			}
+			if len(labels) > 0 {
+				name += "{" + strings.Join(labels, ",") + "}"
+			}
+			fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, strings.ToLower(family.GetType().String()), family.GetHelp())
+		}
+		checkReference(t, "metrics.md", page.String())
 	})
-	textParser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := textParser.TextToMetricFamilies(strings.NewReader(n.Metrics(t)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var page strings.Builder
-	page.WriteString("# Metrics\n\n" +
-		"A node exports these at `/metrics` on `metrics.listen`, beside those of Go and of the process. No label contains a caller's or a secret's name.\n" +
-		"The methods `gateway/rest`, `gateway/websocket` and `gateway/fix` count the requests and messages of bots, and `unknown` malformed ones. See also [the alerts](../operate/alerts.md).\n\n" +
-		"| metric | type | meaning |\n| --- | --- | --- |\n")
-	for _, name := range slices.Sorted(maps.Keys(families)) {
-		if !strings.HasPrefix(name, "warder_") {
-			continue
-		}
-		family := families[name]
-		var labels []string
-		for _, label := range family.GetMetric()[0].GetLabel() {
-			labels = append(labels, label.GetName())
-		}
-		if len(labels) > 0 {
-			name += "{" + strings.Join(labels, ",") + "}"
-		}
-		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, strings.ToLower(family.GetType().String()), family.GetHelp())
-	}
-	checkReference(t, "metrics.md", page.String())
 }

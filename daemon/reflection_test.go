@@ -25,41 +25,42 @@ func askReflection(t *testing.T, n *testnode.Node, who testnode.Caller) *grpcref
 // callers, which must fail. Each request on a stream must have a separate audit record. After the workload is disabled, it must
 // get no further answer on an open stream.
 func TestReflectionRequiresAuthentication(t *testing.T) {
-	t.Parallel()
-	n := testnode.Start(t)
-	bot := askReflection(t, n, n.Workload(t, "default", "bot"))
-	before := n.AuditRecords(t)
-	services, err := bot.ListServices()
-	if err != nil || !slices.Contains(services, protoreflect.FullName("warder.v1.CredentialService")) {
-		t.Fatalf("the services: %v, %v", services, err)
-	}
-	files, err := bot.FileContainingSymbol("warder.v1.CredentialService")
-	if err != nil || len(files) == 0 {
-		t.Errorf("the service's file: %v, %v", files, err)
-	}
-	if records := n.AuditRecords(t) - before; records != 2 {
-		t.Errorf("two requests on a stream left %d records", records)
-	}
-
-	strangers := map[string]testnode.Caller{"no certificate": n.Caller(t, nil), "a forged one": n.Caller(t, forgedCertificate(t, spiffe("/ns/system/operator/admin")))}
-	for name, stranger := range strangers {
-		before := n.CountedRefusals(t)
-		services, err := askReflection(t, n, stranger).ListServices()
-		if err == nil || connect.CodeOf(err) != connect.CodeUnauthenticated {
-			t.Errorf("%s: %v, %v; want it unauthenticated", name, services, err)
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		bot := askReflection(t, n, n.Workload(t, "default", "bot"))
+		before := n.AuditRecords(t)
+		services, err := bot.ListServices()
+		if err != nil || !slices.Contains(services, protoreflect.FullName("warder.v1.CredentialService")) {
+			t.Fatalf("the services: %v, %v", services, err)
 		}
-		if n.CountedRefusals(t) == before {
-			t.Errorf("%s: the refusal is not counted", name)
+		files, err := bot.FileContainingSymbol("warder.v1.CredentialService")
+		if err != nil || len(files) == 0 {
+			t.Errorf("the service's file: %v, %v", files, err)
 		}
-	}
+		if records := n.AuditRecords(t) - before; records != 2 {
+			t.Errorf("two requests on a stream left %d records", records)
+		}
 
-	_, err = n.Client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{
-		Principal: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: "default", Name: "bot"},
+		strangers := map[string]testnode.Caller{"no certificate": n.Caller(t, nil), "a forged one": n.Caller(t, forgedCertificate(t, spiffe("/ns/system/operator/admin")))}
+		for name, stranger := range strangers {
+			before := n.CountedRefusals(t)
+			services, err := askReflection(t, n, stranger).ListServices()
+			if err == nil || connect.CodeOf(err) != connect.CodeUnauthenticated {
+				t.Errorf("%s: %v, %v; want it unauthenticated", name, services, err)
+			}
+			if n.CountedRefusals(t) == before {
+				t.Errorf("%s: the refusal is not counted", name)
+			}
+		}
+
+		_, err = n.Client.Identities.DisableIdentity(t.Context(), &warderv1.DisableIdentityRequest{
+			Principal: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: "default", Name: "bot"},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if services, err := bot.ListServices(); err == nil {
+			t.Errorf("a disabled caller still gets answers: %v", services)
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if services, err := bot.ListServices(); err == nil {
-		t.Errorf("a disabled caller still gets answers: %v", services)
-	}
 }

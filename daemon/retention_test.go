@@ -57,103 +57,116 @@ func checkAllIndexes(t *testing.T, lines string, count int) {
 }
 
 func TestRetentionBySize(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	f.PutSecret("shop/db")
-	f.Warder("diagnose --verbose", `the audit log has .* the disk will be full in \d+ days`)
-	restartWith(f, config.Audit{Retention: config.Retention{MaxBytes: 1 << 20}, Ship: config.Ship{File: filepath.Join(f.Dir, "siem", "audit.jsonl")}})
-	f.DestinationFull.Store(true)
-	flood(f)
-	f.Await("status", `audit records wait for audit.ship.file`)
-	f.Check(os.Mkdir(filepath.Join(f.Dir, "siem"), 0o700))
-	f.Await("status", `keeps more audit records than audit.retention allows \(make a backup`)
-	f.Warder("audit verify", "proved", "!deleted")
-	segment := filepath.Join(f.Node.Config.DataDir, "audit", "00000000000000000000.seg")
-	f.Check(os.Rename(segment, segment+".1"))
-	f.Fails("diagnose", "1 segments of the audit log were renamed")
-	f.Check(os.Rename(segment+".1", segment))
-
-	f.DestinationFull.Store(false)
-	f.ClockOffset.Add(int64(time.Minute))
-	f.Await("audit verify", `(?s)one +proved.*deleted: warder/audit/one/.*\(max_bytes 1048576\); archived: yes`)
-	f.Warder("audit search --action audit.delete", `audit.delete .* entries 0 to \d+ \(max_bytes 1048576\)`)
-	f.Warder("audit search --action credential.write", "shop/db")
-	f.Warder("audit tail --limit 1", `\A[1-9]\d+ `)
-	f.Fails("audit tail --from 1", "retention has deleted")
-	checkAllIndexes(t, f.Warder("audit search --format json"), 6000)
-	testnode.Eventually(t, "all records are shipped", func() error {
-		if lines := strings.Count(f.ReadFile("siem/audit.jsonl"), "\n"); lines < 6000 {
-			return fmt.Errorf("%d lines", lines)
-		}
-		return nil
-	})
-	checkAllIndexes(t, f.ReadFile("siem/audit.jsonl"), 6000)
-
-	restartWith(f, config.Audit{})
-	f.Warder("backup create")
-	f.Warder("backup audit one", "credential.write")
-	f.Check(os.RemoveAll(filepath.Join(f.Dir, "backups")))
-	f.Warder("backup create")
-	if stdout, stderr, _ := f.Try("audit search --action credential.write", ""); stdout != "" || !strings.Contains(stderr, "warning: entries 0 to ") {
-		t.Errorf("without the backups: %s%s", stdout, stderr)
+	if testing.Short() {
+		t.Skip("it fills several segments of the log; package audit has the quick tests")
 	}
-	f.Warder("audit verify", "one +proved")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.PutSecret("shop/db")
+		f.Warder("diagnose --verbose", `the audit log has .* the disk will be full in \d+ days`)
+		restartWith(f, config.Audit{Retention: config.Retention{MaxBytes: 1 << 20}, Ship: config.Ship{File: filepath.Join(f.Dir, "siem", "audit.jsonl")}})
+		f.DestinationFull.Store(true)
+		flood(f)
+		f.Await("status", `audit records wait for audit.ship.file`)
+		f.Check(os.Mkdir(filepath.Join(f.Dir, "siem"), 0o700))
+		f.Await("status", `keeps more audit records than audit.retention allows \(make a backup`)
+		f.Warder("audit verify", "proved", "!deleted")
+		segment := filepath.Join(f.Node.Config.DataDir, "audit", "00000000000000000000.seg")
+		f.Check(os.Rename(segment, segment+".1"))
+		f.Fails("diagnose", "1 segments of the audit log were renamed")
+		f.Check(os.Rename(segment+".1", segment))
+
+		f.DestinationFull.Store(false)
+		f.ClockOffset.Add(int64(time.Minute))
+		f.Await("audit verify", `(?s)one +proved.*deleted: warder/audit/one/.*\(max_bytes 1048576\); archived: yes`)
+		f.Warder("audit search --action audit.delete", `audit.delete .* entries 0 to \d+ \(max_bytes 1048576\)`)
+		f.Warder("audit search --action credential.write", "shop/db")
+		f.Warder("audit tail --limit 1", `\A[1-9]\d+ `)
+		f.Fails("audit tail --from 1", "retention has deleted")
+		checkAllIndexes(t, f.Warder("audit search --format json"), 6000)
+		testnode.Eventually(t, "all records are shipped", func() error {
+			if lines := strings.Count(f.ReadFile("siem/audit.jsonl"), "\n"); lines < 6000 {
+				return fmt.Errorf("%d lines", lines)
+			}
+			return nil
+		})
+		checkAllIndexes(t, f.ReadFile("siem/audit.jsonl"), 6000)
+
+		restartWith(f, config.Audit{})
+		f.Warder("backup create")
+		f.Warder("backup audit one", "credential.write")
+		f.Check(os.RemoveAll(filepath.Join(f.Dir, "backups")))
+		f.Warder("backup create")
+		if stdout, stderr, _ := f.Try("audit search --action credential.write", ""); stdout != "" || !strings.Contains(stderr, "warning: entries 0 to ") {
+			t.Errorf("without the backups: %s%s", stdout, stderr)
+		}
+		f.Warder("audit verify", "one +proved")
+	})
 }
 
 func TestRetentionByAgeWithoutBackups(t *testing.T) {
-	f := testnode.NewOperatorFixture(t)
-	f.Node.Config.Backup.Destination = ""
-	restartWith(f, config.Audit{})
-	f.PutSecret("shop/db")
-	f.ClockOffset.Add(int64(25 * time.Hour))
-	f.Await("audit search --action credential.write", "shop/db")
-	f.Node.Config.Audit.Retention.MaxAge = 24 * time.Hour
-	reload(t, f.Node, f.Node.Config, "changed=audit.retention.max_age")
-	testnode.Eventually(t, "the log has ended its old segment", func() error {
-		if segments, err := filepath.Glob(filepath.Join(f.Node.Config.DataDir, "audit", "*.seg")); len(segments) < 2 {
-			return fmt.Errorf("%v: %w", segments, err)
-		}
-		return nil
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Node.Config.Backup.Destination = ""
+		restartWith(f, config.Audit{})
+		f.PutSecret("shop/db")
+		f.ClockOffset.Add(int64(25 * time.Hour))
+		f.Await("audit search --action credential.write", "shop/db")
+		f.Node.Config.Audit.Retention.MaxAge = 24 * time.Hour
+		reload(t, f.Node, f.Node.Config, "changed=audit.retention.max_age")
+		testnode.Eventually(t, "the log has ended its old segment", func() error {
+			if segments, err := filepath.Glob(filepath.Join(f.Node.Config.DataDir, "audit", "*.seg")); len(segments) < 2 {
+				return fmt.Errorf("%v: %w", segments, err)
+			}
+			return nil
+		})
+		f.ClockOffset.Add(int64(25 * time.Hour)) // that segment ends with today's records
+		f.Await("audit verify", `(?s)one +proved.*\(max_age 1d\); archived: no`)
+		f.Warder("audit search --action credential.write", `\A\z`)
 	})
-	f.ClockOffset.Add(int64(25 * time.Hour)) // that segment ends with today's records
-	f.Await("audit verify", `(?s)one +proved.*\(max_age 1d\); archived: no`)
-	f.Warder("audit search --action credential.write", `\A\z`)
 }
 
 func TestSearchAfterARecovery(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	f.PutSecret("shop/before")
-	f.Await("audit verify --format json", `"anchors": ?[1-9]`)
-	f.Warder("backup create")
-	f.LoseDisk()
-	f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
-	f.Await("policy list", "")
-	f.PutSecret("shop/after")
-	f.Warder("audit search --since 1d --action credential.write", `\A.*shop/before.*\n.*shop/after.*\n\z`)
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.PutSecret("shop/before")
+		f.Await("audit verify --format json", `"anchors": ?[1-9]`)
+		f.Warder("backup create")
+		f.LoseDisk()
+		f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
+		f.Await("policy list", "")
+		f.PutSecret("shop/after")
+		f.Warder("audit search --since 1d --action credential.write", `\A.*shop/before.*\n.*shop/after.*\n\z`)
+	})
 }
 
 func TestDiagnoseNamesARenamedSegment(t *testing.T) {
-	f := testnode.NewOperatorFixture(t)
-	f.PutSecret("shop/db")
-	segment := filepath.Join(f.Node.Config.DataDir, "audit", "00000000000000000000.seg")
-	f.Check(os.Rename(segment, segment+".1"))
-	testnode.Eventually(t, "the log has failed", func() error {
-		if f.Node.Metric(t, "warder_audit_healthy") != 0 {
-			return errors.New("it is healthy")
-		}
-		return nil
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.PutSecret("shop/db")
+		segment := filepath.Join(f.Node.Config.DataDir, "audit", "00000000000000000000.seg")
+		f.Check(os.Rename(segment, segment+".1"))
+		testnode.Eventually(t, "the log has failed", func() error {
+			if f.Node.Metric(t, "warder_audit_healthy") != 0 {
+				return errors.New("it is healthy")
+			}
+			return nil
+		})
+		f.Fails("diagnose", "audit log", "renamed", "!check the network")
+		f.Fails("diagnose --socket $SOCKET", "audit log", "!check the network")
 	})
-	f.Fails("diagnose", "audit log", "renamed", "!check the network")
-	f.Fails("diagnose --socket $SOCKET", "audit log", "!check the network")
 }
 
 func TestLostDestinationIsNoticed(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	f.Warder("backup create")
-	f.Check(os.Rename(filepath.Join(f.Dir, "backups"), filepath.Join(f.Dir, "unmounted")))
-	if stdout, _, _ := f.Try("diagnose", ""); !strings.Contains(stdout, "the last verified backup is not in") {
-		t.Errorf("diagnose: %s", stdout)
-	}
-	f.Fails("audit search --action credential.reval", "unknown action", "!not every node answered")
-	f.Warder("backup create")
-	f.Warder("diagnose", "!is not in")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.Warder("backup create")
+		f.Check(os.Rename(filepath.Join(f.Dir, "backups"), filepath.Join(f.Dir, "unmounted")))
+		if stdout, _, _ := f.Try("diagnose", ""); !strings.Contains(stdout, "the last verified backup is not in") {
+			t.Errorf("diagnose: %s", stdout)
+		}
+		f.Fails("audit search --action credential.reval", "unknown action", "!not every node answered")
+		f.Warder("backup create")
+		f.Warder("diagnose", "!is not in")
+	})
 }

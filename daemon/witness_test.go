@@ -11,7 +11,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,6 +26,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/config"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )
 
@@ -49,8 +49,7 @@ func newStubWitness(t *testing.T) *stubWitness {
 	key := append([]byte{4}, public...)
 	hash := sha256.Sum256(append([]byte("witness.example\n"), key...))
 	w := &stubWitness{private: private, id: hash[:4], keys: map[string]string{}, last: map[string]verify.Checkpoint{}}
-	server := httptest.NewServer(w)
-	t.Cleanup(server.Close)
+	server := memnet.NewServer(t, w)
 	w.Witness = config.Witness{URL: server.URL, Key: fmt.Sprintf("witness.example+%x+%s", w.id, base64.StdEncoding.EncodeToString(key))}
 	return w
 }
@@ -142,117 +141,127 @@ func acknowledgeAll(f *testnode.Fixture) {
 }
 
 func TestVerifyNoticesANodeThatWasPutBack(t *testing.T) {
-	f := testnode.NewOperatorFixture(t)
-	putBack := takeSnapshot(f)
-	f.PutSecret("shop/stolen")
-	f.Warder("audit verify", `checkpoint: warder/audit/one/\w+, \d+ entries, root \S{44}; this machine has no checkpoint`)
-	f.Warder("audit verify", "continues this machine's checkpoint")
-	putBack()
-	f.WantExit(1, "audit verify", "one +NOT PROVED", "history was rolled back or rewritten", "the checkpoint that this machine has")
-	for range 30 {
-		f.Warder("policy list")
-	}
-	f.WantExit(1, "audit verify", "history was rolled back or rewritten", "they do not match", "move its folder audit away")
-	f.Warder("audit verify --checkpoints $DIR/another-auditor", "one +proved")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		putBack := takeSnapshot(f)
+		f.PutSecret("shop/stolen")
+		f.Warder("audit verify", `checkpoint: warder/audit/one/\w+, \d+ entries, root \S{44}; this machine has no checkpoint`)
+		f.Warder("audit verify", "continues this machine's checkpoint")
+		putBack()
+		f.WantExit(1, "audit verify", "one +NOT PROVED", "history was rolled back or rewritten", "the checkpoint that this machine has")
+		for range 30 {
+			f.Warder("policy list")
+		}
+		f.WantExit(1, "audit verify", "history was rolled back or rewritten", "they do not match", "move its folder audit away")
+		f.Warder("audit verify --checkpoints $DIR/another-auditor", "one +proved")
 
-	whileStopped(f, func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) })
-	acknowledgeAll(f)
-	f.Warder("audit verify", "one +proved", "lost: .* acknowledged by operator:system/admin .*: explained")
+		whileStopped(f, func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) })
+		acknowledgeAll(f)
+		f.Warder("audit verify", "one +proved", "lost: .* acknowledged by operator:system/admin .*: explained")
 
-	f.WriteFile("damaged", []byte(`[{"log": "x"}]`))
-	f.WantExit(1, "audit verify --checkpoints $DIR/damaged", "no file of checkpoints")
-	f.WantExit(1, "audit verify --checkpoints $DIR/none/file", "cannot save the checkpoints")
+		f.WriteFile("damaged", []byte(`[{"log": "x"}]`))
+		f.WantExit(1, "audit verify --checkpoints $DIR/damaged", "no file of checkpoints")
+		f.WantExit(1, "audit verify --checkpoints $DIR/none/file", "cannot save the checkpoints")
+	})
 }
 
 func TestVerifyShowsARestore(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	f.Await("audit verify --format json", `"anchors": ?[1-9]`)
-	backup := f.BackUp("", "full")
-	whileStopped(f, func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) }) // the backup knows nothing of the next log
-	acknowledgeAll(f)
-	f.LoseDisk()
-	f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
-	f.Await("policy list", "")
-	f.WantExit(1, "audit verify", "restored: .* backup "+backup, `(?s)lost: .*seen: .* by this machine.*lost: `)
-	acknowledgeAll(f)
-	f.Warder("audit verify --format json", `"proved": true`, `"backup": "`+backup, `"unanchored": true`)
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.Await("audit verify --format json", `"anchors": ?[1-9]`)
+		backup := f.BackUp("", "full")
+		whileStopped(f, func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) }) // the backup knows nothing of the next log
+		acknowledgeAll(f)
+		f.LoseDisk()
+		f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
+		f.Await("policy list", "")
+		f.WantExit(1, "audit verify", "restored: .* backup "+backup, `(?s)lost: .*seen: .* by this machine.*lost: `)
+		acknowledgeAll(f)
+		f.Warder("audit verify --format json", `"proved": true`, `"backup": "`+backup, `"unanchored": true`)
+	})
 }
 
 func TestVerifyShowsARemovedNode(t *testing.T) {
-	f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
-	f.Await("audit verify", `(?s)(proved.*){3}`)
-	f.Check(f.Runs[f.Nodes[2]].End()) // it anchors the end of its log
-	f.Warder("operator remove three --yes")
-	f.Warder("audit verify", `removed: warder/audit/three/`, "!NOT PROVED")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
+		f.Await("audit verify", `(?s)(proved.*){3}`)
+		f.Check(f.Runs[f.Nodes[2]].End()) // it anchors the end of its log
+		f.Warder("operator remove three --yes")
+		f.Warder("audit verify", `removed: warder/audit/three/`, "!NOT PROVED")
 
-	t.Log("The cluster cannot vouch for entries that only this machine has seen.")
-	const file = ".config/warder/ca.audit.json"
-	f.WriteFile(file, regexp.MustCompile(`(three/\w+",\s+"entries": )`).ReplaceAll([]byte(f.ReadFile(file)), []byte("${1}99")))
-	f.WantExit(1, "audit verify", `three +NOT PROVED .*a log is gone`)
-	acknowledgeAll(f.Fixture)
+		t.Log("The cluster cannot vouch for entries that only this machine has seen.")
+		const file = ".config/warder/ca.audit.json"
+		f.WriteFile(file, regexp.MustCompile(`(three/\w+",\s+"entries": )`).ReplaceAll([]byte(f.ReadFile(file)), []byte("${1}99")))
+		f.WantExit(1, "audit verify", `three +NOT PROVED .*a log is gone`)
+		acknowledgeAll(f.Fixture)
+	})
 }
 
 func TestWitnessRefusesANodeThatWasPutBack(t *testing.T) {
-	f, w := testnode.NewNotifiedFixture(t), newStubWitness(t)
-	f.AddReceiver("system/ops", "webhook")
-	verifyAfresh := func() string {
-		return "audit verify --checkpoints " + filepath.Join(t.TempDir(), "file") + " --witness " + w.Key
-	}
-	f.WantExit(1, verifyAfresh(), "audit.witnesses lacks witness.example")
-	f.Node.Config.Audit.Witnesses = []config.Witness{w.Witness}
-	putBack := takeSnapshot(f.Fixture)
-	w.register(f.Fixture)
-	f.PutSecret("shop/stolen")
-	f.Warder(verifyAfresh(), "one +proved", `cosigned: warder/audit/one/\w+, \d+ entries, by witness.example`)
-	f.Warder("status", "!witness")
-	f.WantExit(1, "audit verify --witness "+newStubWitness(t).Key, "no valid cosignature")
-	w.lateBy.Store(600)
-	f.WantExit(1, verifyAfresh(), "the last cosignature of witness.example is old")
-	w.lateBy.Store(0)
+	testnode.Test(t, func(t *testing.T) {
+		f, w := testnode.NewNotifiedFixture(t), newStubWitness(t)
+		f.AddReceiver("system/ops", "webhook")
+		verifyAfresh := func() string {
+			return "audit verify --checkpoints " + filepath.Join(t.TempDir(), "file") + " --witness " + w.Key
+		}
+		f.WantExit(1, verifyAfresh(), "audit.witnesses lacks witness.example")
+		f.Node.Config.Audit.Witnesses = []config.Witness{w.Witness}
+		putBack := takeSnapshot(f.Fixture)
+		w.register(f.Fixture)
+		f.PutSecret("shop/stolen")
+		f.Warder(verifyAfresh(), "one +proved", `cosigned: warder/audit/one/\w+, \d+ entries, by witness.example`)
+		f.Warder("status", "!witness")
+		f.WantExit(1, "audit verify --witness "+newStubWitness(t).Key, "no valid cosignature")
+		w.lateBy.Store(600)
+		f.WantExit(1, verifyAfresh(), "the last cosignature of witness.example is old")
+		w.lateBy.Store(0)
 
-	t.Log("An outage stops nothing.")
-	w.isDown.Store(true)
-	f.PutSecret("shop/meanwhile")
-	f.WantExit(2, verifyAfresh(), "a witness does not answer the node.*502")
-	f.Warder("status", "the witness witness.example does not answer node one")
-	f.Warder("audit verify", "one +proved")
-	w.isDown.Store(false)
-	f.Warder(verifyAfresh(), "one +proved")
+		t.Log("An outage stops nothing.")
+		w.isDown.Store(true)
+		f.PutSecret("shop/meanwhile")
+		f.WantExit(2, verifyAfresh(), "a witness does not answer the node.*502")
+		f.Warder("status", "the witness witness.example does not answer node one")
+		f.Warder("audit verify", "one +proved")
+		w.isDown.Store(false)
+		f.Warder(verifyAfresh(), "one +proved")
 
-	putBack()
-	f.WantExit(1, verifyAfresh(), `witness.example refuses, because it has cosigned \d+ entries, and the log has fewer`)
-	f.Await("webhook", "and the log has fewer")
-	for range 100 {
-		f.Warder("policy list")
-	}
-	f.WantExit(1, verifyAfresh(), `the log does not continue the \d+ entries that it has cosigned \(status 422\)`)
-	w.isDown.Store(true)
-	f.Restart(0)
-	f.Fails("diagnose", "the witness witness.example refuses the audit log of node one")
+		putBack()
+		f.WantExit(1, verifyAfresh(), `witness.example refuses, because it has cosigned \d+ entries, and the log has fewer`)
+		f.Await("webhook", "and the log has fewer")
+		for range 100 {
+			f.Warder("policy list")
+		}
+		f.WantExit(1, verifyAfresh(), `the log does not continue the \d+ entries that it has cosigned \(status 422\)`)
+		w.isDown.Store(true)
+		f.Restart(0)
+		f.Fails("diagnose", "the witness witness.example refuses the audit log of node one")
+	})
 }
 
 func TestAWitnessThatHangsHidesNoRollback(t *testing.T) {
-	f, w := testnode.NewOperatorFixture(t), newStubWitness(t)
-	w.hangs.Store(true)
-	f.Node.Config.Audit.Witnesses = []config.Witness{w.Witness}
-	putBack := takeSnapshot(f)
-	f.PutSecret("shop/stolen")
-	f.Warder("audit verify")
-	putBack()
-	// A node stops waiting for its witness at the caller's deadline. Without a delay, its answer can still arrive in time.
-	distant := delayAnswers(t, f.Node.Config.API.Advertise, 100*time.Millisecond)
-	f.WantExit(1, "audit verify --endpoint https://"+distant+" --witness "+w.Key, "history was rolled back or rewritten")
+	testnode.Test(t, func(t *testing.T) {
+		f, w := testnode.NewOperatorFixture(t), newStubWitness(t)
+		w.hangs.Store(true)
+		f.Node.Config.Audit.Witnesses = []config.Witness{w.Witness}
+		putBack := takeSnapshot(f)
+		f.PutSecret("shop/stolen")
+		f.Warder("audit verify")
+		putBack()
+		// A node stops waiting for its witness at the caller's deadline. Without a delay, its answer can still arrive in time.
+		distant := delayAnswers(t, f.Node.Config.API.Advertise, 100*time.Millisecond)
+		f.WantExit(1, "audit verify --endpoint https://"+distant+" --witness "+w.Key, "history was rolled back or rewritten")
+	})
 }
 
 // delayAnswers returns the address of a TCP proxy that delays all that the server sends.
 func delayAnswers(t *testing.T, server string, delay time.Duration) string {
-	proxy, err := net.Listen("tcp", "127.0.0.1:0")
+	proxy, err := memnet.Of(t).Listen("tcp", "127.0.0.1:0")
 	testnode.FailOn(t, err)
 	var running sync.WaitGroup
 	t.Cleanup(func() { proxy.Close(); running.Wait() })
 	relay := func(caller net.Conn) {
 		defer caller.Close()
-		upstream, err := net.Dial("tcp", server)
+		upstream, err := memnet.Of(t).Dial(t.Context(), "tcp", server)
 		if err != nil {
 			return
 		}
@@ -283,7 +292,9 @@ func (w delayedWriter) Write(p []byte) (int, error) {
 }
 
 func TestEveryNodeKnowsAWitnesssRefusal(t *testing.T) {
-	w := newStubWitness(t)
-	f := testnode.NewClusterFixture(t, 2, func(nodes []*testnode.Node) { nodes[1].Config.Audit.Witnesses = []config.Witness{w.Witness} })
-	f.AwaitOutput("status --socket $SOCKET", "witness.example refuses the audit log of node two, because it does not know the log")
+	testnode.Test(t, func(t *testing.T) {
+		w := newStubWitness(t)
+		f := testnode.NewClusterFixture(t, 2, func(nodes []*testnode.Node) { nodes[1].Config.Audit.Witnesses = []config.Witness{w.Witness} })
+		f.AwaitOutput("status --socket $SOCKET", "witness.example refuses the audit log of node two, because it does not know the log")
+	})
 }

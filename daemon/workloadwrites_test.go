@@ -24,91 +24,95 @@ const writerPermit = `permit (principal == Workload::"shop/ci", action in [
 ], resource);`
 
 func TestWorkloadAppliesItsFolderWithOneApproval(t *testing.T) {
-	f, stub, flags := testnode.NewIssuerCommands(t)
-	f.Warder(storeKey)
-	f.Warder("identity create workload:shop/ci")
-	f.Warder("issuer add shop/ci --preset jwt --identity workload:shop/ci --require sub=ci --single-use=false" + flags)
-	f.WriteFile("proof", []byte(stub.Token("https://"+testnode.TrustDomain, stubissuer.Claims{"sub": "ci"})))
-	const asJob = " --sign-in shop/ci --proof @$DIR/proof"
-	const apply = "apply $DIR/config/shop --yes --prune" + asJob
+	testnode.Test(t, func(t *testing.T) {
+		f, stub, flags := testnode.NewIssuerCommands(t)
+		f.Warder(storeKey)
+		f.Warder("identity create workload:shop/ci")
+		f.Warder("issuer add shop/ci --preset jwt --identity workload:shop/ci --require sub=ci --single-use=false" + flags)
+		f.WriteFile("proof", []byte(stub.Token("https://"+testnode.TrustDomain, stubissuer.Claims{"sub": "ci"})))
+		const asJob = " --sign-in shop/ci --proof @$DIR/proof"
+		const apply = "apply $DIR/config/shop --yes --prune" + asJob
 
-	// A permit for everything gives a workload no such right, as in release 0.3.0.
-	f.Pipe(`permit (principal == Workload::"shop/ci", action, resource);`, "policy put system/ci -")
-	expectExit(f, 2, "export $DIR/config shop"+asJob, "names Workload and the action")
-	f.Pipe(writerPermit, "policy put system/ci -")
-	f.Warder("export $DIR/config shop" + asJob)
+		// A permit for everything gives a workload no such right, as in release 0.3.0.
+		f.Pipe(`permit (principal == Workload::"shop/ci", action, resource);`, "policy put system/ci -")
+		expectExit(f, 2, "export $DIR/config shop"+asJob, "names Workload and the action")
+		f.Pipe(writerPermit, "policy put system/ci -")
+		f.Warder("export $DIR/config shop" + asJob)
 
-	const web, limit = "shop/policies/web.cedar", "shop/limits/main.yaml"
-	editConfig(f, "shop/workloads/web.yaml", "{}", web, `permit (principal == Workload::"shop/web"`+revealDB, limit, "symbols: [BTCUSDT]\nmax_position: 100",
-		"shop/issuers/web.yaml", strings.Replace(f.ReadFile("config/shop/issuers/ci.yaml"), "shop/ci", "shop/web", 1), "shop/policies/other.cedar", otherPermit("a"))
-	f.Warder("apply $DIR/config/shop --dry-run"+asJob, "needs 1 approval for the policy system/ci")
-	f.Warder("approval list", "!shop/ci")
-	hash := testnode.PendingHash(t, expectExit(f, 2, apply, "APPROVAL_REQUIRED", noneDone))
-	f.Warder("approval list", "workload:shop/ci +apply +namespace.shop")
-	f.Warder("approval show "+hash, "workload:shop/ci", "loosens: policy shop/web", "loosens: issuer shop/web", `\| permit \(principal == Workload::"shop/web"`)
-	expectExit(f, 2, "approval approve "+hash+" --yes"+asJob, "PERMISSION_DENIED")
-	f.Warder("approval approve " + hash + " --yes")
+		const web, limit = "shop/policies/web.cedar", "shop/limits/main.yaml"
+		editConfig(f, "shop/workloads/web.yaml", "{}", web, `permit (principal == Workload::"shop/web"`+revealDB, limit, "symbols: [BTCUSDT]\nmax_position: 100",
+			"shop/issuers/web.yaml", strings.Replace(f.ReadFile("config/shop/issuers/ci.yaml"), "shop/ci", "shop/web", 1), "shop/policies/other.cedar", otherPermit("a"))
+		f.Warder("apply $DIR/config/shop --dry-run"+asJob, "needs 1 approval for the policy system/ci")
+		f.Warder("approval list", "!shop/ci")
+		hash := testnode.PendingHash(t, expectExit(f, 2, apply, "APPROVAL_REQUIRED", noneDone))
+		f.Warder("approval list", "workload:shop/ci +apply +namespace.shop")
+		f.Warder("approval show "+hash, "workload:shop/ci", "loosens: policy shop/web", "loosens: issuer shop/web", `\| permit \(principal == Workload::"shop/web"`)
+		expectExit(f, 2, "approval approve "+hash+" --yes"+asJob, "PERMISSION_DENIED")
+		f.Warder("approval approve " + hash + " --yes")
 
-	// The approval covers this plan, and no other.
-	approved := f.ReadFile("config/" + web)
-	editConfig(f, web, strings.Replace(approved, "shop/web", "shop/ci", 1))
-	expectExit(f, 2, apply, "APPROVAL_REQUIRED", "!"+hash, noneDone)
-	editConfig(f, web, approved)
-	f.Warder(apply, "done: create workload shop/web", "done: create limit", "done: create policy shop/web", "done: create issuer shop/web")
-	f.Warder("audit search --action policy.write --format json", `"name":"ci".*PolicyService/PutPolicy`)
+		// The approval covers this plan, and no other.
+		approved := f.ReadFile("config/" + web)
+		editConfig(f, web, strings.Replace(approved, "shop/web", "shop/ci", 1))
+		expectExit(f, 2, apply, "APPROVAL_REQUIRED", "!"+hash, noneDone)
+		editConfig(f, web, approved)
+		f.Warder(apply, "done: create workload shop/web", "done: create limit", "done: create policy shop/web", "done: create issuer shop/web")
+		f.Warder("audit search --action policy.write --format json", `"name":"ci".*PolicyService/PutPolicy`)
 
-	// What only tightens needs no approval, and the way back does.
-	editConfig(f, limit, "symbols: [BTCUSDT]\nmax_position: 50", web, "")
-	f.Warder(apply, "done: update limit shop/main", "done: delete policy shop/web", "!approval")
-	editConfig(f, limit, "symbols: [BTCUSDT]\nmax_position: 100")
-	expectExit(f, 2, apply, "APPROVAL_REQUIRED", noneDone)
-	expectExit(f, 2, "policy delete shop/other --yes"+asJob, "APPROVAL_REQUIRED") // it is an operator's permit
-	editConfig(f, limit, "symbols: [BTCUSDT]\nmax_position: 50", "shop/issuers/ci.yaml", f.ReadFile("config/shop/issuers/ci.yaml")+"ttl: 5m")
-	expectExit(f, 2, apply+" --accept-risks", "issuer shop/ci: .*lock you out", noneDone)
+		// What only tightens needs no approval, and the way back does.
+		editConfig(f, limit, "symbols: [BTCUSDT]\nmax_position: 50", web, "")
+		f.Warder(apply, "done: update limit shop/main", "done: delete policy shop/web", "!approval")
+		editConfig(f, limit, "symbols: [BTCUSDT]\nmax_position: 100")
+		expectExit(f, 2, apply, "APPROVAL_REQUIRED", noneDone)
+		expectExit(f, 2, "policy delete shop/other --yes"+asJob, "APPROVAL_REQUIRED") // it is an operator's permit
+		editConfig(f, limit, "symbols: [BTCUSDT]\nmax_position: 50", "shop/issuers/ci.yaml", f.ReadFile("config/shop/issuers/ci.yaml")+"ttl: 5m")
+		expectExit(f, 2, apply+" --accept-risks", "issuer shop/ci: .*lock you out", noneDone)
+	})
 }
 
 func TestWorkloadStoresAndRotatesSecrets(t *testing.T) {
-	f := testnode.NotifiedFixture{Fixture: testnode.NewOperatorFixture(t), Receivers: stubreceiver.New(t)}
-	f.Warder("identity create workload:shop/ci --out $DIR/ci")
-	const asJob, password = " --context $DIR/ci/context.yaml", " --field password=env:KEY"
-	expectExit(f.Fixture, 2, "credential put shop/db --profile static"+password+asJob, "PERMISSION_DENIED")
-	f.Pipe(writerPermit, "policy put system/ci -")
-	f.Warder("credential put shop/db --profile static" + password + asJob)
-	f.Pipe("second", "credential rotate shop/db --field password=-"+asJob, "active version +2")
-	f.Warder("credential show shop/db --reveal --field password", `\Asecond`)
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NotifiedFixture{Fixture: testnode.NewOperatorFixture(t), Receivers: stubreceiver.New(t)}
+		f.Warder("identity create workload:shop/ci --out $DIR/ci")
+		const asJob, password = " --context $DIR/ci/context.yaml", " --field password=env:KEY"
+		expectExit(f.Fixture, 2, "credential put shop/db --profile static"+password+asJob, "PERMISSION_DENIED")
+		f.Pipe(writerPermit, "policy put system/ci -")
+		f.Warder("credential put shop/db --profile static" + password + asJob)
+		f.Pipe("second", "credential rotate shop/db --field password=-"+asJob, "active version +2")
+		f.Warder("credential show shop/db --reveal --field password", `\Asecond`)
 
-	// Another key of an exchange may belong to another account.
-	f.Warder(storeKey + " --no-check")
-	expectExit(f.Fixture, 2, "credential update shop/main --no-check --field secret=env:KEY"+asJob, "APPROVAL_REQUIRED")
+		// Another key of an exchange may belong to another account.
+		f.Warder(storeKey + " --no-check")
+		expectExit(f.Fixture, 2, "credential update shop/main --no-check --field secret=env:KEY"+asJob, "APPROVAL_REQUIRED")
 
-	// No approval lets it leave its namespace, touch a receiver, or choose where a credential is sent.
-	f.AddReceiver("shop/chat", "slack")
-	for command, cause := range map[string]string{
-		"credential put system/db --profile static" + password:         "own namespace|another namespace",
-		"credential put bank/db --profile static" + password:           "NAMESPACE_FOREIGN",
-		"credential update shop/chat --field url=env:KEY":              "credential of a receiver",
-		"credential set-environment shop/main testnet":                 "only operators",
-		"credential delete shop/db --yes":                              "PERMISSION_DENIED|TOKEN",
-		"limit assign shop/main --identity workload:shop/ci BTCUSDT=1": "only operators",
-		"identity create operator:shop/eve":                            "never applies to operators",
-	} {
-		expectExit(f.Fixture, 2, command+asJob, cause, "!APPROVAL_REQUIRED")
-	}
-	fields := " --no-check --field api_key=env:KEY --field secret=env:KEY"
-	for name, value := range map[string]string{"port": "1", "version": "4.4", "sender_comp_id": "a", "target_comp_id": "b"} {
-		f.WriteFile(name, []byte(value))
-		fields += fmt.Sprintf(" --field %s=@$DIR/%[1]s", name)
-	}
-	f.Pipe("127.0.0.1", "credential put shop/gateway --profile fix --field host=-"+fields+asJob)
-	for host, want := range map[string]string{"127.0.0.1": "active version +2", "127.0.0.2": "only an operator can change it"} {
-		rotate := "credential rotate shop/gateway --field host=@$DIR/host" + fields + asJob
-		f.WriteFile("host", []byte(host))
-		f.Warder("approval approve --yes " + testnode.PendingHash(t, expectExit(f.Fixture, 2, rotate)))
-		stdout, stderr, _ := f.Try(rotate, "")
-		f.Match(rotate, stdout+stderr, []string{want})
-	}
-	f.Warder("credential delete shop/chat --yes")
-	expectExit(f.Fixture, 2, "credential put shop/chat --profile static"+password+asJob, "credential of a receiver")
+		// No approval lets it leave its namespace, touch a receiver, or choose where a credential is sent.
+		f.AddReceiver("shop/chat", "slack")
+		for command, cause := range map[string]string{
+			"credential put system/db --profile static" + password:         "own namespace|another namespace",
+			"credential put bank/db --profile static" + password:           "NAMESPACE_FOREIGN",
+			"credential update shop/chat --field url=env:KEY":              "credential of a receiver",
+			"credential set-environment shop/main testnet":                 "only operators",
+			"credential delete shop/db --yes":                              "PERMISSION_DENIED|TOKEN",
+			"limit assign shop/main --identity workload:shop/ci BTCUSDT=1": "only operators",
+			"identity create operator:shop/eve":                            "never applies to operators",
+		} {
+			expectExit(f.Fixture, 2, command+asJob, cause, "!APPROVAL_REQUIRED")
+		}
+		fields := " --no-check --field api_key=env:KEY --field secret=env:KEY"
+		for name, value := range map[string]string{"port": "1", "version": "4.4", "sender_comp_id": "a", "target_comp_id": "b"} {
+			f.WriteFile(name, []byte(value))
+			fields += fmt.Sprintf(" --field %s=@$DIR/%[1]s", name)
+		}
+		f.Pipe("127.0.0.1", "credential put shop/gateway --profile fix --field host=-"+fields+asJob)
+		for host, want := range map[string]string{"127.0.0.1": "active version +2", "127.0.0.2": "only an operator can change it"} {
+			rotate := "credential rotate shop/gateway --field host=@$DIR/host" + fields + asJob
+			f.WriteFile("host", []byte(host))
+			f.Warder("approval approve --yes " + testnode.PendingHash(t, expectExit(f.Fixture, 2, rotate)))
+			stdout, stderr, _ := f.Try(rotate, "")
+			f.Match(rotate, stdout+stderr, []string{want})
+		}
+		f.Warder("credential delete shop/chat --yes")
+		expectExit(f.Fixture, 2, "credential put shop/chat --profile static"+password+asJob, "credential of a receiver")
+	})
 }
 
 // chainWorld is a namespace in which the workload shop/ci makes random changes.
@@ -236,59 +240,60 @@ func (w chainWorld) restrict() {
 
 // TestNoChainOfAWorkloadsChangesGivesItANewRight lets an operator approve some changes, so that the chains pass through many states.
 func TestNoChainOfAWorkloadsChangesGivesItANewRight(t *testing.T) {
-	t.Parallel()
-	w := chainWorld{t, seedtest.Rand(t), testnode.Start(t), stubissuer.New(t)}
-	n, held := w.node, map[string]bool{"ci": true}
-	job := n.Workload(t, "shop", "ci")
-	n.Workload(t, "shop", "web")
-	n.CreateOperator(t, n.Admin(), "shop", "ann")
-	n.CallJSON(t, "CredentialService/PutCredential", `{"namespace":"shop","name":"main","profile":"binance",
+	testnode.Test(t, func(t *testing.T) {
+		w := chainWorld{t, seedtest.Rand(t), testnode.Start(t), stubissuer.New(t)}
+		n, held := w.node, map[string]bool{"ci": true}
+		job := n.Workload(t, "shop", "ci")
+		n.Workload(t, "shop", "web")
+		n.CreateOperator(t, n.Admin(), "shop", "ann")
+		n.CallJSON(t, "CredentialService/PutCredential", `{"namespace":"shop","name":"main","profile":"binance",
 		"fields":[{"name":"api_key","value":"a2V5"},{"name":"secret","value":"a2V5"}]}`)
-	testnode.FailOn(t, n.Admin().Put(t.Context(), "system", "ci", writerPermit))
-	before, fixed := w.rights(held)
-	const chainLength = 15
-	steps, outcomes := 90, map[string]int{}
-	if !testing.Short() {
-		steps = 1500
-	}
-	for i := range steps {
-		if i%chainLength == 0 {
-			w.restrict()
-			held = map[string]bool{"ci": true} // the job starts without its earlier certificates
-			before, _ = w.rights(held)
+		testnode.FailOn(t, n.Admin().Put(t.Context(), "system", "ci", writerPermit))
+		before, fixed := w.rights(held)
+		const chainLength = 15
+		steps, outcomes := 90, map[string]int{}
+		if !testing.Short() {
+			steps = 1500
 		}
-		method, body := w.change()
-		got, outcome := n.Post(t, job, "/warder.v1."+method, body), "alone"
-		if got.Reason == "APPROVAL_REQUIRED" {
-			hash := testnode.PendingHash(t, string(got.Body))
-			if outcome = "rejected"; w.IntN(3) == 0 {
-				n.Admin().Approve(t, hash)
-				got, outcome = n.Post(t, job, "/warder.v1."+method, body), "approved"
-			} else {
-				n.CallJSON(t, "ApprovalService/Reject", fmt.Sprintf(`{"hash":%q}`, hash))
+		for i := range steps {
+			if i%chainLength == 0 {
+				w.restrict()
+				held = map[string]bool{"ci": true} // the job starts without its earlier certificates
+				before, _ = w.rights(held)
 			}
-		} else if got.Reason != "" {
-			outcome = "refused"
-		}
-		if got.Reason == "INTERNAL" || outcome == "approved" && (got.Reason == "APPROVAL_REQUIRED" || method == "PlanService/ApplyPlan" && got.Reason != "") {
-			t.Fatalf("%s %s, %s: %s", method, body, outcome, got.Body)
-		}
-		if _, name, _ := strings.Cut(body, `"name":"`); method == "IdentityService/IssueCertificate" && got.Reason == "" {
-			held[name[:strings.Index(name, `"`)]] = true
-		}
-		outcomes[outcome]++
-		after, nowFixed := w.rights(held)
-		if nowFixed != fixed {
-			t.Fatalf("%s %s has changed an operator or the namespace system", method, body)
-		}
-		for right, isHeld := range after {
-			if isHeld && !before[right] && outcome != "approved" {
-				t.Fatalf("%s %s (%s) has given a new right: %s", method, body, outcome, right)
+			method, body := w.change()
+			got, outcome := n.Post(t, job, "/warder.v1."+method, body), "alone"
+			if got.Reason == "APPROVAL_REQUIRED" {
+				hash := testnode.PendingHash(t, string(got.Body))
+				if outcome = "rejected"; w.IntN(3) == 0 {
+					n.Admin().Approve(t, hash)
+					got, outcome = n.Post(t, job, "/warder.v1."+method, body), "approved"
+				} else {
+					n.CallJSON(t, "ApprovalService/Reject", fmt.Sprintf(`{"hash":%q}`, hash))
+				}
+			} else if got.Reason != "" {
+				outcome = "refused"
 			}
+			if got.Reason == "INTERNAL" || outcome == "approved" && (got.Reason == "APPROVAL_REQUIRED" || method == "PlanService/ApplyPlan" && got.Reason != "") {
+				t.Fatalf("%s %s, %s: %s", method, body, outcome, got.Body)
+			}
+			if _, name, _ := strings.Cut(body, `"name":"`); method == "IdentityService/IssueCertificate" && got.Reason == "" {
+				held[name[:strings.Index(name, `"`)]] = true
+			}
+			outcomes[outcome]++
+			after, nowFixed := w.rights(held)
+			if nowFixed != fixed {
+				t.Fatalf("%s %s has changed an operator or the namespace system", method, body)
+			}
+			for right, isHeld := range after {
+				if isHeld && !before[right] && outcome != "approved" {
+					t.Fatalf("%s %s (%s) has given a new right: %s", method, body, outcome, right)
+				}
+			}
+			before = after
 		}
-		before = after
-	}
-	if len(outcomes) != 4 {
-		t.Errorf("the chain has reached only these outcomes: %v", outcomes)
-	}
+		if len(outcomes) != 4 {
+			t.Errorf("the chain has reached only these outcomes: %v", outcomes)
+		}
+	})
 }

@@ -19,20 +19,23 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
+	"warder/internal/sockets"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )
 
 // agingCluster is a cluster of three nodes whose wall clock the test advances. Package synctest cannot run it: the nodes use real
 // sockets, and Raft would send a billion heartbeats.
 type agingCluster struct {
-	nodes []*testnode.Node
-	runs  []*testnode.Running // nil for a node that is switched off
-	age   atomic.Int64
+	nodes   []*testnode.Node
+	runs    []*testnode.Running // nil for a node that is switched off
+	age     atomic.Int64
+	network sockets.Network
 }
 
 func startAgingCluster(t *testing.T) *agingCluster {
 	t.Helper()
-	c := &agingCluster{runs: make([]*testnode.Running, 3)}
+	c := &agingCluster{network: memnet.Of(t), runs: make([]*testnode.Running, 3)}
 	for i, name := range []string{"one", "two", "three"} {
 		n := testnode.NewMember(t, name)
 		n.Clock = c.now
@@ -146,7 +149,7 @@ func (o *renewingOperator) tlsConfig() *tls.Config {
 
 // at returns a client that opens a new connection for each request, and the node's URL.
 func (o *renewingOperator) at(n *testnode.Node) (*http.Client, string) {
-	transport := &http.Transport{TLSClientConfig: o.tlsConfig(), DisableKeepAlives: true}
+	transport := &http.Transport{DialContext: o.cluster.network.Dial, TLSClientConfig: o.tlsConfig(), DisableKeepAlives: true}
 	return &http.Client{Transport: transport, Timeout: testnode.Timeout}, "https://" + n.Config.API.Advertise
 }
 
@@ -212,134 +215,137 @@ func (o *renewingOperator) tokenKeys(t *testing.T) (keys []string) {
 
 // TestClusterRunsForYears leaves a cluster alone, except that an operator renews its own certificate and nodes are switched off and on.
 func TestClusterRunsForYears(t *testing.T) {
-	t.Parallel()
-	c := startAgingCluster(t)
-	operator := c.newOperator(t, "alice")
-	firstTokenKey := operator.tokenKeys(t)[0]
+	testnode.Test(t, func(t *testing.T) {
+		c := startAgingCluster(t)
+		operator := c.newOperator(t, "alice")
+		firstTokenKey := operator.tokenKeys(t)[0]
 
-	t.Log("three years, in which one node is off until its certificate has expired")
-	c.runUntil(t, testnode.Year, operator)
-	c.stop(t, 2)
-	c.runUntil(t, 2*testnode.Year+60*testnode.Day, operator)
-	c.start(t, 2)
-	c.awaitHealthy(t, operator)
-	c.runUntil(t, 3*testnode.Year, operator)
-	testnode.Eventually(t, "old token keys are replaced and deleted", func() error {
-		c.age.Add(int64(10 * time.Minute))
-		if keys := operator.tokenKeys(t); len(keys) != 1 || keys[0] == firstTokenKey {
-			return fmt.Errorf("the keys are %v", keys)
+		t.Log("three years, in which one node is off until its certificate has expired")
+		c.runUntil(t, testnode.Year, operator)
+		c.stop(t, 2)
+		c.runUntil(t, 2*testnode.Year+60*testnode.Day, operator)
+		c.start(t, 2)
+		c.awaitHealthy(t, operator)
+		c.runUntil(t, 3*testnode.Year, operator)
+		testnode.Eventually(t, "old token keys are replaced and deleted", func() error {
+			c.age.Add(int64(10 * time.Minute))
+			if keys := operator.tokenKeys(t); len(keys) != 1 || keys[0] == firstTokenKey {
+				return fmt.Errorf("the keys are %v", keys)
+			}
+			return nil
+		})
+
+		t.Log("all nodes are off until their certificates have expired")
+		c.stop(t, 0, 1, 2)
+		c.age.Store(int64(pki.RootTTL - pki.RotateBefore - 40*testnode.Day))
+		c.start(t, 0, 1, 2)
+		operator = c.newOperator(t, "alice")
+		c.awaitHealthy(t, operator)
+
+		t.Log("the cluster rotates its authority, and outlives the first one")
+		c.runUntil(t, pki.RootTTL-pki.RotateBefore, operator)
+		operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_RENEWING)
+		c.stop(t, 0)
+		c.start(t, 0)
+		c.runUntil(t, 7*testnode.Year, operator)
+		operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_DONE)
+		for _, method := range []string{"automatic/RotateAuthority", "automatic/DropOldAuthority"} {
+			if !operator.findsRotationRecord(t, method) {
+				t.Errorf("no audit log has a node's record of %s", method)
+			}
 		}
-		return nil
+		c.runUntil(t, pki.RootTTL+60*testnode.Day, operator)
+
+		t.Log("all nodes are off until the second authority has expired")
+		c.stop(t, 0, 1, 2)
+		c.age.Store(int64(2 * pki.RootTTL))
+		c.start(t, 0, 1, 2)
+		operator = c.newOperator(t, "alice")
+		c.awaitHealthy(t, operator)
+		web, _ := operator.at(c.nodes[0])
+		const grant = `{"grants":[{"actions":["credential.read"],"resource":{"type":"credential","namespace":"system","name":"none"}}],"ttl":"60s"}`
+		bearer := c.nodes[0].WithToken(t, testnode.Caller{HTTP: web}, grant)
+		c.nodes[0].CheckReason(t, "a token", bearer, "/warder.v1.CredentialService/GetCredential", `{"namespace":"system","name":"none"}`, "NOT_FOUND")
 	})
-
-	t.Log("all nodes are off until their certificates have expired")
-	c.stop(t, 0, 1, 2)
-	c.age.Store(int64(pki.RootTTL - pki.RotateBefore - 40*testnode.Day))
-	c.start(t, 0, 1, 2)
-	operator = c.newOperator(t, "alice")
-	c.awaitHealthy(t, operator)
-
-	t.Log("the cluster rotates its authority, and outlives the first one")
-	c.runUntil(t, pki.RootTTL-pki.RotateBefore, operator)
-	operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_RENEWING)
-	c.stop(t, 0)
-	c.start(t, 0)
-	c.runUntil(t, 7*testnode.Year, operator)
-	operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_DONE)
-	for _, method := range []string{"automatic/RotateAuthority", "automatic/DropOldAuthority"} {
-		if !operator.findsRotationRecord(t, method) {
-			t.Errorf("no audit log has a node's record of %s", method)
-		}
-	}
-	c.runUntil(t, pki.RootTTL+60*testnode.Day, operator)
-
-	t.Log("all nodes are off until the second authority has expired")
-	c.stop(t, 0, 1, 2)
-	c.age.Store(int64(2 * pki.RootTTL))
-	c.start(t, 0, 1, 2)
-	operator = c.newOperator(t, "alice")
-	c.awaitHealthy(t, operator)
-	web, _ := operator.at(c.nodes[0])
-	const grant = `{"grants":[{"actions":["credential.read"],"resource":{"type":"credential","namespace":"system","name":"none"}}],"ttl":"60s"}`
-	bearer := c.nodes[0].WithToken(t, testnode.Caller{HTTP: web}, grant)
-	c.nodes[0].CheckReason(t, "a token", bearer, "/warder.v1.CredentialService/GetCredential", `{"namespace":"system","name":"none"}`, "NOT_FOUND")
 }
 
 // TestDroppedAuthorityIsRefused drops the old authority at once, while one node is off. That node must come back.
 func TestDroppedAuthorityIsRefused(t *testing.T) {
-	t.Parallel()
-	c := startAgingCluster(t)
-	n, operator, late := c.nodes[0], c.newOperator(t, "alice"), c.newOperator(t, "bob")
-	c.stop(t, 2)
-	if _, err := n.Client.Cluster.RotateAuthority(t.Context(), &warderv1.RotateAuthorityRequest{}); err != nil {
-		t.Fatal(err)
-	}
-	operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_CONFIRMING, "three")
-	c.age.Add(int64(2 * time.Hour))
-	if warnings := fmt.Sprint(n.Status(t).GetWarnings()); !strings.Contains(warnings, "waits for the nodes three") {
-		t.Errorf("the status does not name the absent node: %s", warnings)
-	}
-
-	settings := late.tlsConfig()
-	settings.ClientSessionCache = tls.NewLRUClientSessionCache(1)
-	web := &http.Client{Transport: &http.Transport{TLSClientConfig: settings}}
-	defer web.CloseIdleConnections()
-	check := func(what, reason string, resumed bool) {
-		t.Helper()
-		response, err := web.Do(n.Request(t.Context(), testnode.Caller{}, warderv1connect.SystemServiceGetStatusProcedure, []byte(`{}`)))
-		if err != nil {
-			t.Fatalf("%s: %v", what, err)
+	testnode.Test(t, func(t *testing.T) {
+		c := startAgingCluster(t)
+		n, operator, late := c.nodes[0], c.newOperator(t, "alice"), c.newOperator(t, "bob")
+		c.stop(t, 2)
+		if _, err := n.Client.Cluster.RotateAuthority(t.Context(), &warderv1.RotateAuthorityRequest{}); err != nil {
+			t.Fatal(err)
 		}
-		defer response.Body.Close()
-		if body, _ := io.ReadAll(response.Body); testnode.ReasonIn(body) != reason || response.TLS.DidResume != resumed {
-			t.Errorf("%s: got %q, resumed %t; want %q, resumed %t", what, testnode.ReasonIn(body), response.TLS.DidResume, reason, resumed)
+		operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_CONFIRMING, "three")
+		c.age.Add(int64(2 * time.Hour))
+		if warnings := fmt.Sprint(n.Status(t).GetWarnings()); !strings.Contains(warnings, "waits for the nodes three") {
+			t.Errorf("the status does not name the absent node: %s", warnings)
 		}
-	}
-	check("a caller that knows only the old authority", "", false)
 
-	_, err := n.Client.Cluster.DropOldAuthority(t.Context(), &warderv1.DropOldAuthorityRequest{})
-	if client.Reason(err) != warderv1.Reason_REASON_ILLEGAL_STATE {
-		t.Fatalf("an operator drops the authority of its own certificate: %v", err)
-	}
-	operator.renew(t)
-	if _, err := operator.clusterService().DropOldAuthority(t.Context(), &warderv1.DropOldAuthorityRequest{}); err != nil {
-		t.Fatal(err)
-	}
-	operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_DROPPING, "three")
-	check("the open connection", "CERTIFICATE_UNKNOWN", false)
-	check("a resumed session, after the node has closed that connection", "CERTIFICATE_UNKNOWN", true)
-
-	operator.renew(t) // it now trusts only the new authority
-	c.start(t, 2)
-	operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_DONE)
-	c.awaitHealthy(t, operator)
-
-	t.Log("a removed node loses its pin")
-	testnode.Eventually(t, "a node is removed", func() error {
-		_, err := operator.clusterService().RemoveMember(t.Context(), &warderv1.RemoveMemberRequest{NodeId: "three"})
-		return err
-	})
-	testnode.Eventually(t, "the pin is deleted", func() error {
-		saved, err := seal.LoadNodeIdentity(n.Config.DataDir)
-		if err == nil && saved.PeerKeys["three"] != "" {
-			err = errors.New("node.json still has it")
+		settings := late.tlsConfig()
+		settings.ClientSessionCache = tls.NewLRUClientSessionCache(1)
+		web := &http.Client{Transport: &http.Transport{DialContext: memnet.Of(t).Dial, TLSClientConfig: settings}}
+		defer web.CloseIdleConnections()
+		check := func(what, reason string, resumed bool) {
+			t.Helper()
+			response, err := web.Do(n.Request(t.Context(), testnode.Caller{}, warderv1connect.SystemServiceGetStatusProcedure, []byte(`{}`)))
+			if err != nil {
+				t.Fatalf("%s: %v", what, err)
+			}
+			defer response.Body.Close()
+			if body, _ := io.ReadAll(response.Body); testnode.ReasonIn(body) != reason || response.TLS.DidResume != resumed {
+				t.Errorf("%s: got %q, resumed %t; want %q, resumed %t", what, testnode.ReasonIn(body), response.TLS.DidResume, reason, resumed)
+			}
 		}
-		return err
+		check("a caller that knows only the old authority", "", false)
+
+		_, err := n.Client.Cluster.DropOldAuthority(t.Context(), &warderv1.DropOldAuthorityRequest{})
+		if client.Reason(err) != warderv1.Reason_REASON_ILLEGAL_STATE {
+			t.Fatalf("an operator drops the authority of its own certificate: %v", err)
+		}
+		operator.renew(t)
+		if _, err := operator.clusterService().DropOldAuthority(t.Context(), &warderv1.DropOldAuthorityRequest{}); err != nil {
+			t.Fatal(err)
+		}
+		operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_DROPPING, "three")
+		check("the open connection", "CERTIFICATE_UNKNOWN", false)
+		check("a resumed session, after the node has closed that connection", "CERTIFICATE_UNKNOWN", true)
+
+		operator.renew(t) // it now trusts only the new authority
+		c.start(t, 2)
+		operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_DONE)
+		c.awaitHealthy(t, operator)
+
+		t.Log("a removed node loses its pin")
+		testnode.Eventually(t, "a node is removed", func() error {
+			_, err := operator.clusterService().RemoveMember(t.Context(), &warderv1.RemoveMemberRequest{NodeId: "three"})
+			return err
+		})
+		testnode.Eventually(t, "the pin is deleted", func() error {
+			saved, err := seal.LoadNodeIdentity(n.Config.DataDir)
+			if err == nil && saved.PeerKeys["three"] != "" {
+				err = errors.New("node.json still has it")
+			}
+			return err
+		})
 	})
 }
 
 func TestSealedNodeWarnsOfExpiringCertificates(t *testing.T) {
-	t.Parallel()
-	var c agingCluster
-	n := testnode.New(t, "one")
-	n.Clock = c.now
-	n.Launch(t)
-	n.InitCluster(t)
-	n.Seal(t)
-	for want, age := range []time.Duration{0, 300 * testnode.Day, 9 * testnode.Year} {
-		c.age.Store(int64(age))
-		if warnings := n.Status(t).GetWarnings(); strings.Count(fmt.Sprint(warnings), "is valid only until") != want {
-			t.Errorf("after %s: got %q; want %d warnings about certificates", age, warnings, want)
+	testnode.Test(t, func(t *testing.T) {
+		var c agingCluster
+		n := testnode.New(t, "one")
+		n.Clock = c.now
+		n.Launch(t)
+		n.InitCluster(t)
+		n.Seal(t)
+		for want, age := range []time.Duration{0, 300 * testnode.Day, 9 * testnode.Year} {
+			c.age.Store(int64(age))
+			if warnings := n.Status(t).GetWarnings(); strings.Count(fmt.Sprint(warnings), "is valid only until") != want {
+				t.Errorf("after %s: got %q; want %d warnings about certificates", age, warnings, want)
+			}
 		}
-	}
+	})
 }

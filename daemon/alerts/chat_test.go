@@ -73,82 +73,89 @@ func raise(f testnode.NotifiedFixture, namespace, response string) (alert string
 }
 
 func TestAChatCanOnlyLowerRisk(t *testing.T) {
-	f := newChatFixture(t, "trading")
-	f.Receivers.Say(listedUser+1, "/halt", f.Node.Clock())
-	sayAt(f, f.Node.Clock().Add(-time.Hour), "/halt", "five minutes old")
-	say(f, "/halt other/key", "only in the namespace trading")
-	f.PutSecret("other/typo")
-	say(f, "/halt typo", "has failed", "!other/")
-	f.Warder("halt --credential other/* --reason elsewhere")
-	say(f, "/status", "Bots: 0", "Halts: 0", "Open alerts: 0")
+	testnode.Test(t, func(t *testing.T) {
+		f := newChatFixture(t, "trading")
+		f.Receivers.Say(listedUser+1, "/halt", f.Node.Clock())
+		sayAt(f, f.Node.Clock().Add(-time.Hour), "/halt", "five minutes old")
+		say(f, "/halt other/key", "only in the namespace trading")
+		f.PutSecret("other/typo")
+		say(f, "/halt typo", "has failed", "!other/")
+		f.Warder("halt --credential other/* --reason elsewhere")
+		say(f, "/status", "Bots: 0", "Halts: 0", "Open alerts: 0")
 
-	say(f, "/halt@warder_bot", `Halted: trading \(reduce-only\): by Telegram user 7`)
-	say(f, "/resume", "no command of Warder")
-	f.Warder("halt --credential trading/key --reason strict")
-	say(f, "/halt key", "halted completely")
-	say(f, "/status", "Halts: 2", `trading/key \(only cancellations pass\)`, "!elsewhere")
+		say(f, "/halt@warder_bot", `Halted: trading \(reduce-only\): by Telegram user 7`)
+		say(f, "/resume", "no command of Warder")
+		f.Warder("halt --credential trading/key --reason strict")
+		say(f, "/halt key", "halted completely")
+		say(f, "/status", "Halts: 2", `trading/key \(only cancellations pass\)`, "!elsewhere")
 
-	alert := raise(f, "trading", "notify")
-	say(f, "/status", "Open alerts: 1", alert)
-	say(f, "/ack "+alert, "is acknowledged")
-	alert = raise(f, "other", "notify")
-	say(f, "/ack "+alert, "only in the namespace trading")
-	say(f, "/status", "Open alerts: 0")
+		alert := raise(f, "trading", "notify")
+		say(f, "/status", "Open alerts: 1", alert)
+		say(f, "/ack "+alert, "is acknowledged")
+		alert = raise(f, "other", "notify")
+		say(f, "/ack "+alert, "only in the namespace trading")
+		say(f, "/status", "Open alerts: 0")
 
-	f.Pipe(`forbid (principal, action == Action::"trading.halt", resource) when { principal.sign_in.method == "telegram" };`, "policy put system/no-chat -")
-	say(f, "/halt", "no policy permits")
-	f.Warder("audit search --format json", `(?s)telegram/OldCommand.*RiskService/HaltTrading.*telegram/UnknownCommand.*AlertService/AcknowledgeAlert`, `method=telegram`)
+		f.Pipe(`forbid (principal, action == Action::"trading.halt", resource) when { principal.sign_in.method == "telegram" };`, "policy put system/no-chat -")
+		say(f, "/halt", "no policy permits")
+		f.Warder("audit search --format json", `(?s)telegram/OldCommand.*RiskService/HaltTrading.*telegram/UnknownCommand.*AlertService/AcknowledgeAlert`, `method=telegram`)
+	})
 }
 
 func TestAChatIgnoresTheCommandsOfOtherBots(t *testing.T) {
-	f := newChatFixture(t, "trading")
-	for _, name := range []string{"other_bot", "warder_bot2", "warder"} {
-		f.Receivers.Say(listedUser, "/halt@"+name, f.Node.Clock())
-	}
-	say(f, "/help@WARDER_BOT", "/halt@Warder_bot refuses all entries")
-	say(f, "/status", "Halts: 0")
+	testnode.Test(t, func(t *testing.T) {
+		f := newChatFixture(t, "trading")
+		for _, name := range []string{"other_bot", "warder_bot2", "warder"} {
+			f.Receivers.Say(listedUser, "/halt@"+name, f.Node.Clock())
+		}
+		say(f, "/help@WARDER_BOT", "/halt@Warder_bot refuses all entries")
+		say(f, "/status", "Halts: 0")
 
-	f.Receivers.Refuse("name", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
-	say(f, "/halt@other_bot", "without the name")
-	say(f, "/status", "Halts: 0")
-	say(f, "/halt", `Only "warder resume --credential 'trading/\*'" ends that`)
+		f.Receivers.Refuse("name", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
+		say(f, "/halt@other_bot", "without the name")
+		say(f, "/status", "Halts: 0")
+		say(f, "/halt", `Only "warder resume --credential 'trading/\*'" ends that`)
+	})
 }
 
 func TestAChatAndTheMetricsShowTheStatesOfBots(t *testing.T) {
-	f := newChatFixture(t, "trading")
-	for _, namespace := range []string{"trading", "other"} {
-		f.Warder("identity create workload:" + namespace + "/key --group warder-bots")
-	}
-	say(f, "/status", "Bots: 1", "trading/key: blocked by Warder. The bot is incomplete", "warder bot add", "!other/key")
-	f.Warder("status", "other/key is blocked by Warder")
-	f.Match("the metrics", f.Node.Metrics(t), []string{`warder_bots{state="blocked"} 2\n`, `warder_bots{state="trading"} 0\n`})
+	testnode.Test(t, func(t *testing.T) {
+		f := newChatFixture(t, "trading")
+		for _, namespace := range []string{"trading", "other"} {
+			f.Warder("identity create workload:" + namespace + "/key --group warder-bots")
+		}
+		say(f, "/status", "Bots: 1", "trading/key: blocked by Warder. The bot is incomplete", "warder bot add", "!other/key")
+		f.Warder("status", "other/key is blocked by Warder")
+		f.Match("the metrics", f.Node.Metrics(t), []string{`warder_bots{state="blocked"} 2\n`, `warder_bots{state="trading"} 0\n`})
+	})
 }
 
 func TestAChatEndsNoThrottleAndEndsWithItsOperator(t *testing.T) {
-	f := newChatFixture(t, "system")
-	say(f, "/halt", "Halted: all trading")
-	alert := raise(f, "system", "throttle")
-	say(f, "/ack "+alert, "only the warder command")
-	f.Warder("alert list", alert)
-	f.Warder("audit search --format json", "telegram/AcknowledgeAlert")
-	f.Warder("operator certificate rescue --socket $SOCKET --out $DIR/rescue")
-	f.Warder("identity revoke operator:system/admin --yes --context $DIR/rescue/context.yaml")
-	say(f, "/status", "was revoked", "!Halts: ")
+	testnode.Test(t, func(t *testing.T) {
+		f := newChatFixture(t, "system")
+		say(f, "/halt", "Halted: all trading")
+		alert := raise(f, "system", "throttle")
+		say(f, "/ack "+alert, "only the warder command")
+		f.Warder("alert list", alert)
+		f.Warder("audit search --format json", "telegram/AcknowledgeAlert")
+		f.Warder("operator certificate rescue --socket $SOCKET --out $DIR/rescue")
+		f.Warder("identity revoke operator:system/admin --yes --context $DIR/rescue/context.yaml")
+		say(f, "/status", "was revoked", "!Halts: ")
+	})
 }
 
 func TestAConflictWithAnotherProgramEndsThePolling(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the node waits five seconds for the second conflict")
-	}
-	f := testnode.NewNotifiedFixture(t)
-	f.Receivers.Refuse("updates", func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, `{"ok":false,"error_code":409,"description":"Conflict: terminated by other getUpdates request"}`, http.StatusConflict)
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewNotifiedFixture(t)
+		f.Receivers.Refuse("updates", func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, `{"ok":false,"error_code":409,"description":"Conflict: terminated by other getUpdates request"}`, http.StatusConflict)
+		})
+		f.AddReceiver("system/phone", "telegram", "command_users=7")
+		f.Warder("notify add system/phone --type telegram --commands")
+		f.Await("telegram", "run warder notify add again with --commands")
+		f.Warder("status", "freqtrade")
+		f.Receivers.Refuse("updates", nil)
+		f.Warder("notify add system/phone --type telegram --commands")
+		say(f, "/help", "/halt")
 	})
-	f.AddReceiver("system/phone", "telegram", "command_users=7")
-	f.Warder("notify add system/phone --type telegram --commands")
-	f.Await("telegram", "run warder notify add again with --commands")
-	f.Warder("status", "freqtrade")
-	f.Receivers.Refuse("updates", nil)
-	f.Warder("notify add system/phone --type telegram --commands")
-	say(f, "/help", "/halt")
 }

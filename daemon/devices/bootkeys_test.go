@@ -18,6 +18,7 @@ import (
 	"warder/cli"
 	"warder/hsm/hsmtest"
 	"warder/internal/ihex"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testcluster"
 	"warder/internal/testkit/testnode"
 )
@@ -31,7 +32,7 @@ const (
 func runAtTerminal(f *testnode.Fixture, typed, command string, wantCode int, patterns ...string) {
 	f.T.Helper()
 	var output bytes.Buffer
-	env := cli.Env{Args: strings.Fields(strings.ReplaceAll(command, "$DIR", f.Dir) + " --timeout 1m"), Stdin: strings.NewReader(""), Stdout: &output, Stderr: &output}
+	env := cli.Env{Network: memnet.Of(f.T), Args: strings.Fields(strings.ReplaceAll(command, "$DIR", f.Dir) + " --timeout 1m"), Stdin: strings.NewReader(""), Stdout: &output, Stderr: &output}
 	env.Getenv = func(name string) string {
 		return map[string]string{"HOME": f.Dir, "WARDER_ENDPOINT": "https://" + f.Node.Config.API.Advertise}[name]
 	}
@@ -49,136 +50,144 @@ func runAtTerminal(f *testnode.Fixture, typed, command string, wantCode int, pat
 }
 
 func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
-	f := testnode.NewOperatorFixture(t)
-	f.Warder("key create boot" + bootKeyFlags)
-	shipped, _ := pem.Decode([]byte(f.Warder("key show --public boot")))
-	files := 0
-	sign := func(flags string) string {
-		files++
-		return fmt.Sprintf("firmware sign boot %s --out $DIR/%d%s", newerImage, files, flags)
-	}
-	wantBoots := func(want bool) {
-		t.Helper()
-		if bootloaderAccepts([]byte(f.ReadFile(fmt.Sprint(files))), shipped.Bytes) != want {
-			t.Errorf("a shipped device must boot image %d: %v", files, want)
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Warder("key create boot" + bootKeyFlags)
+		shipped, _ := pem.Decode([]byte(f.Warder("key show --public boot")))
+		files := 0
+		sign := func(flags string) string {
+			files++
+			return fmt.Sprintf("firmware sign boot %s --out $DIR/%d%s", newerImage, files, flags)
 		}
-	}
-	runAtTerminal(f, "no question", sign(""), 0, "!warning|Which")
-	const depends = `version 1 has signed 1 image \(the last has version 1.2.0\+0\) and 0 digests, last at`
-	runAtTerminal(f, "no", "key rotate boot", 1, "(?s)"+depends+".*does not know which devices.*--key-version.*Type yes")
-	f.Warder("key show boot", "active version +1")
-	runAtTerminal(f, "yes", "key rotate boot", 0, "active version +2")
-	runAtTerminal(f, "", "key rotate boot", 0, depends, "version 2 has signed 0 images", "!version 3 has signed", "warning: devices that trust an earlier version")
-	runAtTerminal(f, "no", "key rotate boot --yes", 0, "active version +4")
+		wantBoots := func(want bool) {
+			t.Helper()
+			if bootloaderAccepts([]byte(f.ReadFile(fmt.Sprint(files))), shipped.Bytes) != want {
+				t.Errorf("a shipped device must boot image %d: %v", files, want)
+			}
+		}
+		runAtTerminal(f, "no question", sign(""), 0, "!warning|Which")
+		const depends = `version 1 has signed 1 image \(the last has version 1.2.0\+0\) and 0 digests, last at`
+		runAtTerminal(f, "no", "key rotate boot", 1, "(?s)"+depends+".*does not know which devices.*--key-version.*Type yes")
+		f.Warder("key show boot", "active version +1")
+		runAtTerminal(f, "yes", "key rotate boot", 0, "active version +2")
+		runAtTerminal(f, "", "key rotate boot", 0, depends, "version 2 has signed 0 images", "!version 3 has signed", "warning: devices that trust an earlier version")
+		runAtTerminal(f, "no", "key rotate boot --yes", 0, "active version +4")
 
-	runAtTerminal(f, "", sign(""), 0, "warning: version 4 of key default/boot signs.*--key-version")
-	wantBoots(false)
-	runAtTerminal(f, "", sign(" --key-version 1"), 0, "key version +1", "!warning")
-	wantBoots(true)
-	runAtTerminal(f, "1", sign(""), 0, "Type one of 1 2 3 4", "!warning")
-	wantBoots(true)
-	runAtTerminal(f, "5", sign(""), 1, "did not choose")
-	f.Fails(sign(" --key-version 5"), "NOT_FOUND")
-	f.Fails("firmware sign boot "+olderImage+" --key-version 2 --out $DIR/older", "is a rollback")
-	f.Warder("key sign boot - --key-version 1 --format json", `"version": 1`)
-	runAtTerminal(f, "", "key sign boot -", 0, "warning: version 4")
-	if certificate := f.Warder("firmware certify boot --subject CN=old --key-version 1"); certificate != f.Warder("key show boot --pem --version 1") {
-		t.Error("version 1 has not got the certificate")
-	}
-	f.Warder("agent sign boot --key-version 1 --input $DIR/1 -- openssl dgst -sha256 -engine pkcs11 -keyform engine -sign pkcs11:token=warder -out $DIR/sig $DIR/1")
-	f.Warder("firmware list boot", ` 1 +grant `)
-	f.Warder("audit search --action key.sign", "allow.*version 1.*level grant")
+		runAtTerminal(f, "", sign(""), 0, "warning: version 4 of key default/boot signs.*--key-version")
+		wantBoots(false)
+		runAtTerminal(f, "", sign(" --key-version 1"), 0, "key version +1", "!warning")
+		wantBoots(true)
+		runAtTerminal(f, "1", sign(""), 0, "Type one of 1 2 3 4", "!warning")
+		wantBoots(true)
+		runAtTerminal(f, "5", sign(""), 1, "did not choose")
+		f.Fails(sign(" --key-version 5"), "NOT_FOUND")
+		f.Fails("firmware sign boot "+olderImage+" --key-version 2 --out $DIR/older", "is a rollback")
+		f.Warder("key sign boot - --key-version 1 --format json", `"version": 1`)
+		runAtTerminal(f, "", "key sign boot -", 0, "warning: version 4")
+		if certificate := f.Warder("firmware certify boot --subject CN=old --key-version 1"); certificate != f.Warder("key show boot --pem --version 1") {
+			t.Error("version 1 has not got the certificate")
+		}
+		f.Warder("agent sign boot --key-version 1 --input $DIR/1 -- openssl dgst -sha256 -engine pkcs11 -keyform engine -sign pkcs11:token=warder -out $DIR/sig $DIR/1")
+		f.Warder("firmware list boot", ` 1 +grant `)
+		f.Warder("audit search --action key.sign", "allow.*version 1.*level grant")
 
-	runAtTerminal(f, "no", "key destroy boot 1", 1, "(?s)version 1 has signed 3 images .* and 2 digests.*never take another update.*Type yes")
-	f.Fails("key destroy boot 1", "has signed 3 images", "add --yes")
-	f.Warder("key destroy boot 4 --yes")
-	f.Fails(sign(" --key-version 4"), "KEY_DESTROYED")
-	runAtTerminal(f, "1", sign(""), 0, "Type one of 1 2 3:")
-	wantBoots(true)
+		runAtTerminal(f, "no", "key destroy boot 1", 1, "(?s)version 1 has signed 3 images .* and 2 digests.*never take another update.*Type yes")
+		f.Fails("key destroy boot 1", "has signed 3 images", "add --yes")
+		f.Warder("key destroy boot 4 --yes")
+		f.Fails(sign(" --key-version 4"), "KEY_DESTROYED")
+		runAtTerminal(f, "1", sign(""), 0, "Type one of 1 2 3:")
+		wantBoots(true)
 
-	f.Warder("key create order --purpose order --owner workload:default/build")
-	runAtTerminal(f, "no", "key rotate order", 0, "!warning|Type yes")
-	f.Fails("key sign order - --key-version 1", "only a key for firmware")
+		f.Warder("key create order --purpose order --owner workload:default/build")
+		runAtTerminal(f, "no", "key rotate order", 0, "!warning|Type yes")
+		f.Fails("key sign order - --key-version 1", "only a key for firmware")
+	})
 }
 
 func TestScheduleKeepsTheVersionsOfABootKey(t *testing.T) {
-	f, _ := testnode.NewRotationFixture(t)
-	f.Warder("key create boot" + bootKeyFlags)
-	f.Warder("firmware sign boot " + olderImage + " --out $DIR/1")
-	f.Warder("rotation schedule boot --every 1d")
-	for version := 2; version <= 3; version++ { // the hourly jobs that delete things run too
-		f.ClockOffset.Add(int64(25 * time.Hour))
-		f.AwaitOutput("key show boot", fmt.Sprint("active version +", version))
-	}
-	f.Warder("key show boot", "!destroyed")
-	f.Warder("firmware sign boot " + newerImage + " --key-version 1 --out $DIR/2")
+	testnode.Test(t, func(t *testing.T) {
+		f, _ := testnode.NewRotationFixture(t)
+		f.Warder("key create boot" + bootKeyFlags)
+		f.Warder("firmware sign boot " + olderImage + " --out $DIR/1")
+		f.Warder("rotation schedule boot --every 1d")
+		for version := 2; version <= 3; version++ { // the hourly jobs that delete things run too
+			f.ClockOffset.Add(int64(25 * time.Hour))
+			f.AwaitOutput("key show boot", fmt.Sprint("active version +", version))
+		}
+		f.Warder("key show boot", "!destroyed")
+		f.Warder("firmware sign boot " + newerImage + " --key-version 1 --out $DIR/2")
+	})
 }
 
 func TestSignedImagesKeepTheirOptions(t *testing.T) {
-	f := testnode.NewOperatorFixture(t)
-	private := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)) // imgtool has signed the samples with it
-	der, err := x509.MarshalPKCS8PrivateKey(private)
-	f.Check(err)
-	f.WriteFile("private", der)
-	f.Warder("key import boot $DIR/private --custody sealed" + bootKeyFlags)
-	const sign = "firmware sign boot " + sampleImages
-	for out, input := range map[string]string{
-		"sha512.bin": "sha512.bin", "pure-unsigned.bin": "pure-unsigned.bin", "confirmed.hex": "confirmed.hex", "plain.bin": "plain.hex",
-		"plain.hex": "plain.bin --hex-address 0xfff0", "full-key.bin": "plain.bin --public-key-format full",
-	} {
-		f.Warder(sign + input + " --out $DIR/" + out)
-		want, err := os.ReadFile(sampleImages + "signed/" + out)
-		if memory, notHex := ihex.Parse(want); notHex == nil { // imgtool ends its lines elsewhere
-			want = memory.Encode()
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		private := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)) // imgtool has signed the samples with it
+		der, err := x509.MarshalPKCS8PrivateKey(private)
+		f.Check(err)
+		f.WriteFile("private", der)
+		f.Warder("key import boot $DIR/private --custody sealed" + bootKeyFlags)
+		const sign = "firmware sign boot " + sampleImages
+		for out, input := range map[string]string{
+			"sha512.bin": "sha512.bin", "pure-unsigned.bin": "pure-unsigned.bin", "confirmed.hex": "confirmed.hex", "plain.bin": "plain.hex",
+			"plain.hex": "plain.bin --hex-address 0xfff0", "full-key.bin": "plain.bin --public-key-format full",
+		} {
+			f.Warder(sign + input + " --out $DIR/" + out)
+			want, err := os.ReadFile(sampleImages + "signed/" + out)
+			if memory, notHex := ihex.Parse(want); notHex == nil { // imgtool ends its lines elsewhere
+				want = memory.Encode()
+			}
+			if err != nil || f.ReadFile(out) != string(want) {
+				t.Errorf("%s differs from the file of imgtool (%v)", out, err)
+			}
 		}
-		if err != nil || f.ReadFile(out) != string(want) {
-			t.Errorf("%s differs from the file of imgtool (%v)", out, err)
+		runAtTerminal(f, "", sign+"full-key.bin --out $DIR/other", 0, "warning: the input is signed with ECDSA")
+
+		runAtTerminal(f, "", sign+"plain.bin --out $DIR/at-0.hex", 0, "warning: .* begins at 0.*--hex-address")
+		if memory, err := ihex.Parse([]byte(f.ReadFile("at-0.hex"))); err != nil || string(memory.Segments[0].Data) != f.ReadFile("plain.bin") {
+			t.Errorf("the HEX file without an address differs from the binary (%v)", err)
 		}
-	}
-	runAtTerminal(f, "", sign+"full-key.bin --out $DIR/other", 0, "warning: the input is signed with ECDSA")
 
-	runAtTerminal(f, "", sign+"plain.bin --out $DIR/at-0.hex", 0, "warning: .* begins at 0.*--hex-address")
-	if memory, err := ihex.Parse([]byte(f.ReadFile("at-0.hex"))); err != nil || string(memory.Segments[0].Data) != f.ReadFile("plain.bin") {
-		t.Errorf("the HEX file without an address differs from the binary (%v)", err)
-	}
+		// A pure signature covers more than Ed25519 keys sign otherwise.
+		large := slices.Concat([]byte(f.ReadFile("plain.bin")[:32]), make([]byte, 200<<10))
+		binary.LittleEndian.PutUint32(large[12:], 200<<10)
+		sum := sha512.Sum512(large)
+		f.WriteFile("large", slices.Concat(large, []byte{7, 0x69, 77, 0, 0x12, 0, 64, 0}, sum[:], []byte{0x25, 0, 1, 0, 1}))
+		f.Warder("firmware sign boot $DIR/large --out $DIR/large.bin", fmt.Sprintf("digest +%x", sum))
+		if !strings.HasSuffix(f.ReadFile("large.bin"), string(ed25519.Sign(private, large))) {
+			t.Error("the large image has no pure signature")
+		}
 
-	// A pure signature covers more than Ed25519 keys sign otherwise.
-	large := slices.Concat([]byte(f.ReadFile("plain.bin")[:32]), make([]byte, 200<<10))
-	binary.LittleEndian.PutUint32(large[12:], 200<<10)
-	sum := sha512.Sum512(large)
-	f.WriteFile("large", slices.Concat(large, []byte{7, 0x69, 77, 0, 0x12, 0, 64, 0}, sum[:], []byte{0x25, 0, 1, 0, 1}))
-	f.Warder("firmware sign boot $DIR/large --out $DIR/large.bin", fmt.Sprintf("digest +%x", sum))
-	if !strings.HasSuffix(f.ReadFile("large.bin"), string(ed25519.Sign(private, large))) {
-		t.Error("the large image has no pure signature")
-	}
-
-	f.Warder("key create p256" + bootKeyFlags)
-	f.WriteFile("damaged", []byte(strings.Replace(f.ReadFile("plain.bin"), "text", "TExt", 1)))
-	for arguments, cause := range map[string]string{
-		"$DIR/damaged --out $DIR/x":                     "it is damaged",
-		sampleImages + "nearly-full.bin --out $DIR/x":   "swap trailer(.|\n)*--trailer-size",
-		sampleImages + "pure.bin --out $DIR/x":          "--pure, which needs a key for ed25519",
-		sampleImages + "confirmed.hex --out $DIR/x.bin": "has a gap",
-	} {
-		f.Fails("firmware sign p256 "+arguments, cause)
-	}
-	f.Warder("firmware list p256", "!exact")
-	if written, _ := filepath.Glob(f.Dir + "/x*"); len(written) > 0 {
-		t.Errorf("a refused command has written %s", written)
-	}
-	f.Warder("firmware sign p256 " + sampleImages + "nearly-full.bin --trailer-size 432 --out $DIR/x")
+		f.Warder("key create p256" + bootKeyFlags)
+		f.WriteFile("damaged", []byte(strings.Replace(f.ReadFile("plain.bin"), "text", "TExt", 1)))
+		for arguments, cause := range map[string]string{
+			"$DIR/damaged --out $DIR/x":                     "it is damaged",
+			sampleImages + "nearly-full.bin --out $DIR/x":   "swap trailer(.|\n)*--trailer-size",
+			sampleImages + "pure.bin --out $DIR/x":          "--pure, which needs a key for ed25519",
+			sampleImages + "confirmed.hex --out $DIR/x.bin": "has a gap",
+		} {
+			f.Fails("firmware sign p256 "+arguments, cause)
+		}
+		f.Warder("firmware list p256", "!exact")
+		if written, _ := filepath.Glob(f.Dir + "/x*"); len(written) > 0 {
+			t.Errorf("a refused command has written %s", written)
+		}
+		f.Warder("firmware sign p256 " + sampleImages + "nearly-full.bin --trailer-size 432 --out $DIR/x")
+	})
 }
 
 // TestToolChoosesTheSalt asks for the longest salt, as mkimage does. Some versions of U-Boot verify no other.
 func TestToolChoosesTheSalt(t *testing.T) {
-	f := testnode.NewOperatorFixture(t)
-	key, err := hsmtest.NewRSAKey()
-	f.Check(err)
-	f.WriteFile("rsa", pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
-	f.WriteFile("tool", []byte(`dgst="openssl dgst -sha256 -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:350"
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		key, err := hsmtest.NewRSAKey()
+		f.Check(err)
+		f.WriteFile("rsa", pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
+		f.WriteFile("tool", []byte(`dgst="openssl dgst -sha256 -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:350"
 		$dgst -engine pkcs11 -keyform engine -sign pkcs11:token=warder -out $1.sig $1 && $dgst -prverify $1 -signature $1.sig $1`))
-	for _, custody := range []string{"hsm", "sealed"} {
-		f.Warder("key import " + custody + " $DIR/rsa --algorithm rsa-3072-pss-sha256 --custody " + custody + bootKeyFlags)
-		f.Warder("agent sign "+custody+" --input $DIR/rsa -- sh $DIR/tool $DIR/rsa", "Verified OK")
-	}
+		for _, custody := range []string{"hsm", "sealed"} {
+			f.Warder("key import " + custody + " $DIR/rsa --algorithm rsa-3072-pss-sha256 --custody " + custody + bootKeyFlags)
+			f.Warder("agent sign "+custody+" --input $DIR/rsa -- sh $DIR/tool $DIR/rsa", "Verified OK")
+		}
+	})
 }

@@ -31,112 +31,118 @@ func (f fleetFixture) refusesRenewal(want string, devices ...*simulatedDevice) {
 }
 
 func TestRestoreKeepsWhatLaterBackupsHaveRevoked(t *testing.T) {
-	f := setUpFleet(testnode.NewBackupFixture(t), "")
-	passTime(f.Fixture, 0)
-	enrol := func(name string) *simulatedDevice { return f.enrolOverEST(name, "meters") }
-	stolen, paused, honest, moved, scrapped := enrol("stolen"), enrol("paused"), enrol("honest"), enrol("moved"), enrol("scrapped")
-	f.Warder("device revoke plant/scrapped --yes")
-	f.Pipe(f.Warder("device token plant/plain --group meters"), "device enrol --enrolment-token - --out $DIR/plain")
-	used, lost, spare := f.token("invited"), f.token("waiting"), f.token("spare")
-	backup := f.BackUp("", "full")
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "")
+		passTime(f.Fixture, 0)
+		enrol := func(name string) *simulatedDevice { return f.enrolOverEST(name, "meters") }
+		stolen, paused, honest, moved, scrapped := enrol("stolen"), enrol("paused"), enrol("honest"), enrol("moved"), enrol("scrapped")
+		f.Warder("device revoke plant/scrapped --yes")
+		f.Pipe(f.Warder("device token plant/plain --group meters"), "device enrol --enrolment-token - --out $DIR/plain")
+		used, lost, spare := f.token("invited"), f.token("waiting"), f.token("spare")
+		backup := f.BackUp("", "full")
 
-	first := map[string]*tls.Certificate{}
-	for _, d := range []*simulatedDevice{stolen, paused, honest} {
-		first[d.name] = d.certificate
-		f.Check(d.renewOverEST(""))
-		f.Check(d.signReading())
-	}
-	formerHardware, invited, returned := *moved, newDevice(f.Fixture, "invited", "meters"), enrol("scrapped")
-	f.Check(moved.renewOverEST(strings.TrimSpace(f.Warder("device token plant/moved --re-enrol"))))
-	invited.anchors = moved.anchors
-	f.Check(invited.renewOverEST(used))
-	added, addedStolen, addedPaused := enrol("added"), enrol("added-stolen"), enrol("added-paused")
-	f.Warder("device token plant/waiting --revoke-earlier")
-	for _, command := range []string{
-		"device revoke plant/stolen --yes", "device revoke plant/added-stolen --yes", "device suspend plant/paused", "device suspend plant/added-paused",
-		"identity revoke device:plant/plain --yes",
-	} {
-		f.Warder(command)
-	}
-	f.BackUp("", "incremental")
-	f.restoreKeeping(backup, "keeps +device plant/stolen was revoked", "keeps +device plant/paused was suspended", "keeps +device plant/added has enrolled",
-		"keeps +enrolment token of device:plant/invited", "!honest", "!spare")
+		first := map[string]*tls.Certificate{}
+		for _, d := range []*simulatedDevice{stolen, paused, honest} {
+			first[d.name] = d.certificate
+			f.Check(d.renewOverEST(""))
+			f.Check(d.signReading())
+		}
+		formerHardware, invited, returned := *moved, newDevice(f.Fixture, "invited", "meters"), enrol("scrapped")
+		f.Check(moved.renewOverEST(strings.TrimSpace(f.Warder("device token plant/moved --re-enrol"))))
+		invited.anchors = moved.anchors
+		f.Check(invited.renewOverEST(used))
+		added, addedStolen, addedPaused := enrol("added"), enrol("added-stolen"), enrol("added-paused")
+		f.Warder("device token plant/waiting --revoke-earlier")
+		for _, command := range []string{
+			"device revoke plant/stolen --yes", "device revoke plant/added-stolen --yes", "device suspend plant/paused", "device suspend plant/added-paused",
+			"identity revoke device:plant/plain --yes",
+		} {
+			f.Warder(command)
+		}
+		f.BackUp("", "incremental")
+		f.restoreKeeping(backup, "keeps +device plant/stolen was revoked", "keeps +device plant/paused was suspended", "keeps +device plant/added has enrolled",
+			"keeps +enrolment token of device:plant/invited", "!honest", "!spare")
 
-	revoked := []*tls.Certificate{first["stolen"], stolen.certificate, formerHardware.certificate, scrapped.certificate, returned.certificate, addedStolen.certificate}
-	f.wantRevoked(append(revoked, first["paused"], paused.certificate, addedPaused.certificate)...)
-	f.refusesRenewal("restore has lost the profile", added)
-	f.Pipe("name\nadded\nadded-stolen\nadded-paused\n", "device import - -n plant --profile meters")
-	f.refusesRenewal("revoked", stolen, &formerHardware, scrapped, returned, addedStolen)
-	f.refusesRenewal("suspended", paused, addedPaused)
-	f.Fails("identity renew --context $DIR/plain/context.yaml", "CERTIFICATE_WRONG_KEY")
-	for _, token := range []string{used, lost} {
-		f.refuses(nil, enrolPath, token, newDeviceKey(t).csr, "^401 ")
-	}
-	if count, _ := verifyArchive(f.Fixture, stolen); count != 0 {
-		t.Error("a reading of the revoked device verifies")
-	}
+		revoked := []*tls.Certificate{first["stolen"], stolen.certificate, formerHardware.certificate, scrapped.certificate, returned.certificate, addedStolen.certificate}
+		f.wantRevoked(append(revoked, first["paused"], paused.certificate, addedPaused.certificate)...)
+		f.refusesRenewal("restore has lost the profile", added)
+		f.Pipe("name\nadded\nadded-stolen\nadded-paused\n", "device import - -n plant --profile meters")
+		f.refusesRenewal("revoked", stolen, &formerHardware, scrapped, returned, addedStolen)
+		f.refusesRenewal("suspended", paused, addedPaused)
+		f.Fails("identity renew --context $DIR/plain/context.yaml", "CERTIFICATE_WRONG_KEY")
+		for _, token := range []string{used, lost} {
+			f.refuses(nil, enrolPath, token, newDeviceKey(t).csr, "^401 ")
+		}
+		if count, _ := verifyArchive(f.Fixture, stolen); count != 0 {
+			t.Error("a reading of the revoked device verifies")
+		}
 
-	t.Log("The others go on, and a new revocation names all that they got after the backup.")
-	f.obtain(nil, enrolPath, spare, newDeviceKey(t))
-	f.Warder("device resume plant/paused")
-	f.Warder("device resume plant/added-paused")
-	f.Warder("device revoke plant/honest --yes")
-	f.wantRevoked(append(revoked, first["honest"], honest.certificate)...)
-	if count, _ := verifyArchive(f.Fixture, honest); count != 0 {
-		t.Error("a reading from after the backup verifies")
-	}
-	f.Check(invited.signReading())
-	for _, d := range []*simulatedDevice{paused, moved, invited, added, addedPaused} {
-		f.Check(d.renewOverEST(""))
-		f.Check(d.signReading())
-	}
+		t.Log("The others go on, and a new revocation names all that they got after the backup.")
+		f.obtain(nil, enrolPath, spare, newDeviceKey(t))
+		f.Warder("device resume plant/paused")
+		f.Warder("device resume plant/added-paused")
+		f.Warder("device revoke plant/honest --yes")
+		f.wantRevoked(append(revoked, first["honest"], honest.certificate)...)
+		if count, _ := verifyArchive(f.Fixture, honest); count != 0 {
+			t.Error("a reading from after the backup verifies")
+		}
+		f.Check(invited.signReading())
+		for _, d := range []*simulatedDevice{paused, moved, invited, added, addedPaused} {
+			f.Check(d.renewOverEST(""))
+			f.Check(d.signReading())
+		}
+	})
 }
 
 func TestRestoreKeepsHardwareOut(t *testing.T) {
-	base := testnode.NewBackupFixture(t)
-	genuine := manufacturer(base, "maker")
-	f := setUpFleet(base, "--manufacturer $DIR/maker")
-	f.Pipe("name,id\nswapped,A\nheld,B\nrepaired,R\n", "device import - -n plant --profile meters")
-	f.obtain(genuine("R"), enrolPath, "", newDeviceKey(t))
-	token := regexp.MustCompile(`wet1\.\S+`).FindString(f.Warder("device replace plant/repaired --yes"))
-	backup := f.BackUp("", "full")
-	f.obtain(genuine("A"), enrolPath, "", newDeviceKey(t))
-	f.obtain(genuine("C"), enrolPath, "", newDeviceKey(t))
-	f.obtain(genuine("D"), enrolPath, "", newDeviceKey(t))
-	repaired := f.obtain(nil, enrolPath, token, newDeviceKey(t))
-	f.Warder("device replace plant/swapped --id A2 --yes")
-	f.Warder("device replace plant/c --id C2 --yes")
-	f.Warder("device suspend plant/held")
-	f.BackUp("", "incremental")
-	f.restoreKeeping(backup)
-	for _, id := range []string{"A", "B", "C", "R"} {
-		f.refuses(genuine(id), enrolPath, "", newDeviceKey(t).csr, "^403 ")
-	}
-	f.obtain(genuine("A2"), enrolPath, "", newDeviceKey(t))
-	f.obtain(genuine("D"), enrolPath, "", newDeviceKey(t))
-	f.obtain(repaired, renewPath, "", newDeviceKey(t))
+	testnode.Test(t, func(t *testing.T) {
+		base := testnode.NewBackupFixture(t)
+		genuine := manufacturer(base, "maker")
+		f := setUpFleet(base, "--manufacturer $DIR/maker")
+		f.Pipe("name,id\nswapped,A\nheld,B\nrepaired,R\n", "device import - -n plant --profile meters")
+		f.obtain(genuine("R"), enrolPath, "", newDeviceKey(t))
+		token := regexp.MustCompile(`wet1\.\S+`).FindString(f.Warder("device replace plant/repaired --yes"))
+		backup := f.BackUp("", "full")
+		f.obtain(genuine("A"), enrolPath, "", newDeviceKey(t))
+		f.obtain(genuine("C"), enrolPath, "", newDeviceKey(t))
+		f.obtain(genuine("D"), enrolPath, "", newDeviceKey(t))
+		repaired := f.obtain(nil, enrolPath, token, newDeviceKey(t))
+		f.Warder("device replace plant/swapped --id A2 --yes")
+		f.Warder("device replace plant/c --id C2 --yes")
+		f.Warder("device suspend plant/held")
+		f.BackUp("", "incremental")
+		f.restoreKeeping(backup)
+		for _, id := range []string{"A", "B", "C", "R"} {
+			f.refuses(genuine(id), enrolPath, "", newDeviceKey(t).csr, "^403 ")
+		}
+		f.obtain(genuine("A2"), enrolPath, "", newDeviceKey(t))
+		f.obtain(genuine("D"), enrolPath, "", newDeviceKey(t))
+		f.obtain(repaired, renewPath, "", newDeviceKey(t))
+	})
 }
 
 // The first restore undoes a revocation, as earlier releases did. The second one finds it in a backup that is not the newest.
 func TestRestoreSearchesTheBackupsBeforeAnEarlierRestore(t *testing.T) {
-	f := setUpFleet(testnode.NewBackupFixture(t), "")
-	passTime(f.Fixture, 0)
-	stolen, paused := f.enrolOverEST("stolen", "meters"), f.enrolOverEST("paused", "meters")
-	backup := f.BackUp("", "full")
-	f.Warder("device revoke plant/stolen --yes")
-	f.Warder("device suspend plant/paused")
-	f.BackUp("", "incremental")
-	before := f.crl()
-	f.LoseDisk()
-	restore := "backup restore " + backup + " --socket $SOCKET --from $DIR/backups --yes --readmit-devices"
-	f.Fails(restore, "--undo-revocations", "undoes +device plant/stolen", "!keeps")
-	f.Warder(restore + " --undo-revocations")
-	if f.crl().Number.Cmp(before.Number) <= 0 {
-		t.Error("the list's number has fallen")
-	}
-	first := stolen.certificate
-	f.Check(stolen.renewOverEST(""))
-	f.restoreKeeping(f.BackUp("", "full"), "keeps +device plant/stolen was revoked", "!paused")
-	f.wantRevoked(first, stolen.certificate)
-	f.Check(paused.renewOverEST(""))
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "")
+		passTime(f.Fixture, 0)
+		stolen, paused := f.enrolOverEST("stolen", "meters"), f.enrolOverEST("paused", "meters")
+		backup := f.BackUp("", "full")
+		f.Warder("device revoke plant/stolen --yes")
+		f.Warder("device suspend plant/paused")
+		f.BackUp("", "incremental")
+		before := f.crl()
+		f.LoseDisk()
+		restore := "backup restore " + backup + " --socket $SOCKET --from $DIR/backups --yes --readmit-devices"
+		f.Fails(restore, "--undo-revocations", "undoes +device plant/stolen", "!keeps")
+		f.Warder(restore + " --undo-revocations")
+		if f.crl().Number.Cmp(before.Number) <= 0 {
+			t.Error("the list's number has fallen")
+		}
+		first := stolen.certificate
+		f.Check(stolen.renewOverEST(""))
+		f.restoreKeeping(f.BackUp("", "full"), "keeps +device plant/stolen was revoked", "!paused")
+		f.wantRevoked(first, stolen.certificate)
+		f.Check(paused.renewOverEST(""))
+	})
 }

@@ -90,100 +90,110 @@ func (f brokerFixture) renewBroker(issuer string, devices ...*simulatedDevice) {
 }
 
 func TestServersMoveLast(t *testing.T) {
-	f := newBrokerFixture(t)
-	first := f.enrolOverEST("first", "meters")
-	f.Warder("device ca create plant/second")
-	f.Warder("device ca create plant/third")
-	noticesOf(f.fleetFixture.Fixture, "device ca rotate plant/devices --to second", "profile brokers get certificates from the CA devices .* on "+time.Now().UTC().Add(20*testnode.Day).Format(time.DateOnly))
-	f.Warder("device profile put plant/lamps --issuer second --lifetime 30d")
-	second, lamp := f.enrolOverEST("second", "meters"), f.enrolOverEST("lamp", "lamps")
-	f.renewBroker("devices", first, second, lamp)
-	f.Warder("device ca rotate plant/second --to third")
-	third := f.enrolOverEST("third", "meters")
-	f.skip(19 * testnode.Day)
-	f.renewBroker("devices", first, second, third, lamp)
-	f.skip(2 * testnode.Day)
-	f.renewBroker("second", second, third, lamp)
-	f.skip(10 * testnode.Day)
-	f.renewBroker("third", third)
+	testnode.Test(t, func(t *testing.T) {
+		f := newBrokerFixture(t)
+		first := f.enrolOverEST("first", "meters")
+		f.Warder("device ca create plant/second")
+		f.Warder("device ca create plant/third")
+		noticesOf(f.fleetFixture.Fixture, "device ca rotate plant/devices --to second", "profile brokers get certificates from the CA devices .* on "+time.Now().UTC().Add(20*testnode.Day).Format(time.DateOnly))
+		f.Warder("device profile put plant/lamps --issuer second --lifetime 30d")
+		second, lamp := f.enrolOverEST("second", "meters"), f.enrolOverEST("lamp", "lamps")
+		f.renewBroker("devices", first, second, lamp)
+		f.Warder("device ca rotate plant/second --to third")
+		third := f.enrolOverEST("third", "meters")
+		f.skip(19 * testnode.Day)
+		f.renewBroker("devices", first, second, third, lamp)
+		f.skip(2 * testnode.Day)
+		f.renewBroker("second", second, third, lamp)
+		f.skip(10 * testnode.Day)
+		f.renewBroker("third", third)
+	})
 }
 
 func TestServersWaitOnlyWhereThatHelps(t *testing.T) {
-	f := newBrokerFixture(t)
-	d := f.enrolOverEST("meter", "meters")
-	f.Warder("device ca create plant/second")
-	const put = "device profile put plant/brokers --server --renew-after-expiry 90d --lifetime 5d --ip " + brokerAddress + " --issuer "
+	testnode.Test(t, func(t *testing.T) {
+		f := newBrokerFixture(t)
+		d := f.enrolOverEST("meter", "meters")
+		f.Warder("device ca create plant/second")
+		const put = "device profile put plant/brokers --server --renew-after-expiry 90d --lifetime 5d --ip " + brokerAddress + " --issuer "
 
-	t.Log("A return to the first CA does not move the servers to the second.")
-	f.Warder("device ca rotate plant/devices --to second")
-	noticesOf(f.fleetFixture.Fixture, "device ca rotate plant/second --to devices", "!warning")
-	f.renewBroker("devices", d)
+		t.Log("A return to the first CA does not move the servers to the second.")
+		f.Warder("device ca rotate plant/devices --to second")
+		noticesOf(f.fleetFixture.Fixture, "device ca rotate plant/second --to devices", "!warning")
+		f.renewBroker("devices", d)
 
-	t.Log("The servers wait for devices that have not moved.")
-	f.Warder("device ca create plant/third")
-	noticesOf(f.fleetFixture.Fixture, put+"third", "from the CA devices")
-	f.Warder("device ca delete plant/second --yes")
-	f.skip(25 * testnode.Day)
-	f.renewBroker("devices", d)
+		t.Log("The servers wait for devices that have not moved.")
+		f.Warder("device ca create plant/third")
+		noticesOf(f.fleetFixture.Fixture, put+"third", "from the CA devices")
+		f.Warder("device ca delete plant/second --yes")
+		f.skip(25 * testnode.Day)
+		f.renewBroker("devices", d)
 
-	t.Log("A stolen CA signs nothing more.")
-	noticesOf(f.fleetFixture.Fixture, "device ca rotate plant/devices --to third --servers-now", "!warning")
-	f.renewBroker("third")
+		t.Log("A stolen CA signs nothing more.")
+		noticesOf(f.fleetFixture.Fixture, "device ca rotate plant/devices --to third --servers-now", "!warning")
+		f.renewBroker("third")
+	})
 }
 
 func TestServersUnderOneRootMoveAtOnce(t *testing.T) {
-	f := newBrokerFixture(t)
-	root := newMakersRoot(f.fleetFixture.Fixture, "Acme", 9*testnode.Year)
-	f.Warder("device ca create plant/second --external")
-	for _, name := range []string{"devices", "second"} {
-		f.WriteFile("chain", certify(f.fleetFixture.Fixture, root, f.Warder("device ca show --request plant/"+name), time.Now().Add(8*testnode.Year)))
-		f.Warder("device ca install plant/" + name + " $DIR/chain")
-	}
-	d := f.enrolOverEST("meter", "meters")
-	noticesOf(f.fleetFixture.Fixture, "device ca rotate plant/devices --to second", "!warning")
-	f.renewBroker("second", d)
+	testnode.Test(t, func(t *testing.T) {
+		f := newBrokerFixture(t)
+		root := newMakersRoot(f.fleetFixture.Fixture, "Acme", 9*testnode.Year)
+		f.Warder("device ca create plant/second --external")
+		for _, name := range []string{"devices", "second"} {
+			f.WriteFile("chain", certify(f.fleetFixture.Fixture, root, f.Warder("device ca show --request plant/"+name), time.Now().Add(8*testnode.Year)))
+			f.Warder("device ca install plant/" + name + " $DIR/chain")
+		}
+		d := f.enrolOverEST("meter", "meters")
+		noticesOf(f.fleetFixture.Fixture, "device ca rotate plant/devices --to second", "!warning")
+		f.renewBroker("second", d)
+	})
 }
 
 func TestAddressesOfAProfile(t *testing.T) {
-	f := newFleetFixture(t, "--server --ip 2001:DB8::1,::ffff:192.0.2.40")
-	if leaf := f.obtain(nil, enrolPath, f.token("a"), newDeviceKey(t)).Leaf; errors.Join(leaf.VerifyHostname("2001:db8::1"), leaf.VerifyHostname(brokerAddress)) != nil {
-		t.Errorf("the certificate has %v", leaf.IPAddresses)
-	}
-	const put = "device profile put plant/brokers --issuer devices --server "
-	f.Fails(put+"--dns "+brokerAddress, "with --ip")
-	for _, address := range []string{"broker.example", "192.0.2.0/24", "192.0.2.40:8883", "fe80::1%eth0", "0.0.0.0", "224.0.0.1"} {
-		f.Fails(put+"--ip "+address, "not the IP address of one host")
-	}
-	_, lab, _ := net.ParseCIDR("10.0.0.0/8")
-	f.installUnder("lab", func(root *x509.Certificate) { root.PermittedIPRanges = []*net.IPNet{lab} })
-	f.Fails("device ca rotate plant/devices --to lab", "IP address .* not permitted")
+	testnode.Test(t, func(t *testing.T) {
+		f := newFleetFixture(t, "--server --ip 2001:DB8::1,::ffff:192.0.2.40")
+		if leaf := f.obtain(nil, enrolPath, f.token("a"), newDeviceKey(t)).Leaf; errors.Join(leaf.VerifyHostname("2001:db8::1"), leaf.VerifyHostname(brokerAddress)) != nil {
+			t.Errorf("the certificate has %v", leaf.IPAddresses)
+		}
+		const put = "device profile put plant/brokers --issuer devices --server "
+		f.Fails(put+"--dns "+brokerAddress, "with --ip")
+		for _, address := range []string{"broker.example", "192.0.2.0/24", "192.0.2.40:8883", "fe80::1%eth0", "0.0.0.0", "224.0.0.1"} {
+			f.Fails(put+"--ip "+address, "not the IP address of one host")
+		}
+		_, lab, _ := net.ParseCIDR("10.0.0.0/8")
+		f.installUnder("lab", func(root *x509.Certificate) { root.PermittedIPRanges = []*net.IPNet{lab} })
+		f.Fails("device ca rotate plant/devices --to lab", "IP address .* not permitted")
+	})
 }
 
 func TestCommandsKeepTheDeviceCA(t *testing.T) {
-	f := newFleetFixture(t, "")
-	asDevice, first := f.enrol("a"), f.Warder("device ca show plant/devices --pem")
-	want := func(path, text string) {
-		t.Helper()
-		if got := f.ReadFile(path); got != text {
-			t.Errorf("%s has\n%s\nwant\n%s", path, got, text)
+	testnode.Test(t, func(t *testing.T) {
+		f := newFleetFixture(t, "")
+		asDevice, first := f.enrol("a"), f.Warder("device ca show plant/devices --pem")
+		want := func(path, text string) {
+			t.Helper()
+			if got := f.ReadFile(path); got != text {
+				t.Errorf("%s has\n%s\nwant\n%s", path, got, text)
+			}
 		}
-	}
-	want("a/device-ca.pem", first)
-	f.Warder("device ca create plant/second")
-	f.Warder("device ca rotate plant/devices --to second")
-	both := f.Warder("device ca show plant/second --pem") + first
-	f.Warder("identity renew" + asDevice)
-	want("a/device-ca.pem", both)
-	f.Check(os.Remove(f.Dir + "/a/device-ca.pem")) // like a device that enrolled with an earlier release
-	f.Warder("identity renew" + asDevice)
-	want("a/device-ca.pem", both)
-	f.Warder("identity renew --out $DIR/b" + asDevice)
-	want("b/device-ca.pem", both)
-	key := f.ReadFile("a/key.pem")
-	f.WriteFile("a/device-ca.pem", []byte(key))
-	noticesOf(f.Fixture, "identity renew"+asDevice, "device-ca.pem was not updated")
-	want("a/device-ca.pem", key)
-	if strings.Contains(f.ReadFile("a/ca.pem"), first) {
-		t.Error("the device CA verifies nodes")
-	}
+		want("a/device-ca.pem", first)
+		f.Warder("device ca create plant/second")
+		f.Warder("device ca rotate plant/devices --to second")
+		both := f.Warder("device ca show plant/second --pem") + first
+		f.Warder("identity renew" + asDevice)
+		want("a/device-ca.pem", both)
+		f.Check(os.Remove(f.Dir + "/a/device-ca.pem")) // like a device that enrolled with an earlier release
+		f.Warder("identity renew" + asDevice)
+		want("a/device-ca.pem", both)
+		f.Warder("identity renew --out $DIR/b" + asDevice)
+		want("b/device-ca.pem", both)
+		key := f.ReadFile("a/key.pem")
+		f.WriteFile("a/device-ca.pem", []byte(key))
+		noticesOf(f.Fixture, "identity renew"+asDevice, "device-ca.pem was not updated")
+		want("a/device-ca.pem", key)
+		if strings.Contains(f.ReadFile("a/ca.pem"), first) {
+			t.Error("the device CA verifies nodes")
+		}
+	})
 }

@@ -47,36 +47,37 @@ type agingDevice struct {
 // TestFleetLivesForDecades begins with a cluster and devices that release 0.2.0 has made; testdata/record-fleet says how. Some devices sleep
 // for three years whenever their renewal is due. Package synctest cannot run a node with sockets, so the test sets the node's clock.
 func TestFleetLivesForDecades(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a node reads its clock once in a second")
-	}
-	t.Parallel()
-	f := openRecordedFleet(t)
-	events := f.plan()
-	for f.elapsed = 0; f.elapsed < 25*testnode.Year && !t.Failed(); f.elapsed += fleetStep {
-		passTime(f.Fixture, f.born+f.elapsed)
-		for _, event := range events[f.elapsed] {
-			event()
+	testnode.Test(t, func(t *testing.T) {
+		if testing.Short() {
+			t.Skip("a node reads its clock once in a second")
 		}
-		f.maintainCAs()
-		f.runDevices()
-		f.checkBroker()
-	}
-	for _, d := range f.devices {
-		count, err := verifyArchive(f.Fixture, d.simulatedDevice)
-		if f.seen["an archived reading"] += count; d.revoked && (count > 0 || len(d.readings) > 0 && !errors.Is(err, feed.ErrRevoked)) || !d.revoked && err != nil {
-			t.Errorf("%s, revoked %t: %d archived readings verify: %v", d.name, d.revoked, count, err)
+		f := openRecordedFleet(t)
+		events := f.plan()
+		for f.elapsed = 0; f.elapsed < 25*testnode.Year && !t.Failed(); f.elapsed += fleetStep {
+			passTime(f.Fixture, f.born+f.elapsed)
+			for _, event := range events[f.elapsed] {
+				event()
+			}
+			f.maintainCAs()
+			f.runDevices()
+			f.checkBroker()
 		}
-	}
-	t.Log(f.seen)
-	for _, what := range []string{
-		"a renewal after three years", "a lost answer", "a certificate that a restore lost", "a refused return", "a new root", "a deleted CA", "an archived reading",
-		"a kept revocation", "a verified broker", "a broker that waits for a device", "a broker that has moved", "a listed certificate",
-	} {
-		if f.seen[what] == 0 {
-			t.Errorf("the run lacks %s", what)
+		for _, d := range f.devices {
+			count, err := verifyArchive(f.Fixture, d.simulatedDevice)
+			if f.seen["an archived reading"] += count; d.revoked && (count > 0 || len(d.readings) > 0 && !errors.Is(err, feed.ErrRevoked)) || !d.revoked && err != nil {
+				t.Errorf("%s, revoked %t: %d archived readings verify: %v", d.name, d.revoked, count, err)
+			}
 		}
-	}
+		t.Log(f.seen)
+		for _, what := range []string{
+			"a renewal after three years", "a lost answer", "a certificate that a restore lost", "a refused return", "a new root", "a deleted CA", "an archived reading",
+			"a kept revocation", "a verified broker", "a broker that waits for a device", "a broker that has moved", "a listed certificate",
+		} {
+			if f.seen[what] == 0 {
+				t.Errorf("the run lacks %s", what)
+			}
+		}
+	})
 }
 
 func openRecordedFleet(t *testing.T) *agingFleet {

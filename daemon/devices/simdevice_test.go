@@ -19,6 +19,7 @@ import (
 	"warder/api/feed"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/pki"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )
 
@@ -48,7 +49,7 @@ func (d *simulatedDevice) send(path, token string, body []byte) ([]byte, error) 
 	if request.Header.Set("Content-Type", "application/json"); token != "" {
 		request.SetBasicAuth("device", token)
 	}
-	response, err := (&http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).RoundTrip(request)
+	response, err := (&http.Transport{DialContext: memnet.Of(d.t).Dial, TLSClientConfig: config, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/api/client"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/programs"
 	"warder/internal/testkit/stubreceiver"
 	"warder/internal/testkit/testnode"
@@ -55,29 +56,31 @@ func (f programFixture) awaitOutput(command, text string, want bool) {
 }
 
 func TestRevokedWorkloadLosesItsDatabaseSession(t *testing.T) {
-	f, server := programFixture{testnode.NewBackupFixture(t)}, testnode.StartDatabase(t)
-	if _, stderr, code := f.Try(putDatabase(server), testnode.CanarySecret); code == 0 || !strings.Contains(stderr, "databases.private_networks") {
-		t.Errorf("a private address that is not listed: exit code %d, %s", code, stderr)
-	}
-	f.Node.Config.Databases.PrivateNetworks = []string{"127.0.0.1/32"}
-	testnode.NotifiedFixture{Fixture: f.Fixture}.Restart(0)
-	f.addDatabase(server)
-	f.Warder("database rotate shop/main", "rotated")
-	session, user := f.openSession(server)
-	_, err := session.Query("CREATE TABLE orders AS SELECT 1")
-	f.Check(err)
-	f.Warder("database users --namespace shop", user+" +app +workload:shop/web +active")
-	f.Warder("audit search --action database.connect --format json", user)
+	testnode.TestFromNow(t, func(t *testing.T) {
+		f, server := programFixture{testnode.NewBackupFixture(t)}, testnode.StartDatabase(t)
+		if _, stderr, code := f.Try(putDatabase(server), testnode.CanarySecret); code == 0 || !strings.Contains(stderr, "databases.private_networks") {
+			t.Errorf("a private address that is not listed: exit code %d, %s", code, stderr)
+		}
+		f.Node.Config.Databases.PrivateNetworks = []string{"127.0.0.1/32"}
+		testnode.NotifiedFixture{Fixture: f.Fixture}.Restart(0)
+		f.addDatabase(server)
+		f.Warder("database rotate shop/main", "rotated")
+		session, user := f.openSession(server)
+		_, err := session.Query("CREATE TABLE orders AS SELECT 1")
+		f.Check(err)
+		f.Warder("database users --namespace shop", user+" +app +workload:shop/web +active")
+		f.Warder("audit search --action database.connect --format json", user)
 
-	f.Warder("identity revoke workload:shop/web --yes")
-	f.awaitOutput("database users --namespace shop", user, false)
-	if _, err := session.Query("INSERT INTO orders VALUES (2)"); err == nil {
-		t.Error("the revoked workload still writes")
-	}
-	if got := server.SQL(t, "postgres", "SELECT tableowner, (SELECT count(*) FROM pg_roles WHERE rolname = '"+user+"') FROM pg_tables WHERE tablename = 'orders'"); got != "app 0" {
-		t.Errorf("the table's owner and the number of users: %s", got)
-	}
-	f.Warder("audit search --action database.revoke --format json", "EndDatabaseUser", user)
+		f.Warder("identity revoke workload:shop/web --yes")
+		f.awaitOutput("database users --namespace shop", user, false)
+		if _, err := session.Query("INSERT INTO orders VALUES (2)"); err == nil {
+			t.Error("the revoked workload still writes")
+		}
+		if got := server.SQL(t, "postgres", "SELECT tableowner, (SELECT count(*) FROM pg_roles WHERE rolname = '"+user+"') FROM pg_tables WHERE tablename = 'orders'"); got != "app 0" {
+			t.Errorf("the table's owner and the number of users: %s", got)
+		}
+		f.Warder("audit search --action database.revoke --format json", "EndDatabaseUser", user)
+	})
 }
 
 // newDatabaseFixture starts a node with a database and a receiver.
@@ -92,90 +95,92 @@ func newDatabaseFixture(t *testing.T) (programFixture, testnode.NotifiedFixture,
 }
 
 func TestProgramsGetTheNewAddressOfTheirDatabase(t *testing.T) {
-	f, notified, server := newDatabaseFixture(t)
-	p := f.start("exec --env-from database/shop/app --restart --refresh 1s -- sh -c", `echo "$PGHOST:$PGPORT"; exec sleep 600`)
-	p.await(&p.stdout, server.Address+"\n$")
-	dir := filepath.Join(f.Dir, "web")
-	web, err := client.Dial(client.Config{
-		Endpoints: []string{"https://" + f.Node.Config.API.Advertise}, CAFile: filepath.Join(dir, "ca.pem"), TrustDomain: testnode.TrustDomain, Timeout: testnode.Timeout,
-		AttemptTimeout: testnode.Timeout, Certificate: client.CertificateFiles(filepath.Join(dir, "certificate.pem"), filepath.Join(dir, "key.pem")),
+	testnode.TestFromNow(t, func(t *testing.T) {
+		f, notified, server := newDatabaseFixture(t)
+		p := f.start("exec --env-from database/shop/app --restart --refresh 1s -- sh -c", `echo "$PGHOST:$PGPORT"; exec sleep 600`)
+		p.await(&p.stdout, server.Address+"\n$")
+		dir := filepath.Join(f.Dir, "web")
+		web, err := client.Dial(client.Config{
+			Dial:      memnet.Of(t).Dial,
+			Endpoints: []string{"https://" + f.Node.Config.API.Advertise}, CAFile: filepath.Join(dir, "ca.pem"), TrustDomain: testnode.TrustDomain, Timeout: testnode.Timeout,
+			AttemptTimeout: testnode.Timeout, Certificate: client.CertificateFiles(filepath.Join(dir, "certificate.pem"), filepath.Join(dir, "key.pem")),
+		})
+		f.Check(err)
+		defer web.Close()
+		user, err := web.CreateDatabaseUser(t.Context(), "shop/app")
+		f.Check(err)
+
+		byName := strings.Replace(server.Address, "127.0.0.1", "localhost", 1)
+		standby := server.StartStandby(t)
+		f.Pipe(testnode.CanarySecret, strings.Replace(putDatabase(server), server.Address, byName, 1)+" --tls verify-ca --standby "+standby.Address)
+		p.await(&p.stdout, byName+"\n$")
+		if lease, err := web.RenewDatabaseUser(t.Context(), "shop/app", user.GetUser(), 0); !lease.GetReplace() { // all that release 0.3.0 reads
+			t.Errorf("the holder of a user with the former address gets %v, %v", lease, err)
+		}
+
+		server.Crash()
+		standby.Promote(t)
+		p.await(&p.stdout, standby.Address+"\n$")
+		f.Warder("status", "shop/main has failed over to "+standby.Address)
+		f.Warder("audit search --action database.write --format json", "FollowDatabaseFailover")
+		notified.Await("slack", "has failed over")
+
+		f.Warder("database role put shop/app --database main --rights-of app --address pooler.invalid:6432", "address +pooler.invalid:6432")
+		p.await(&p.stdout, "pooler.invalid:6432\n$")
+		f.Warder("identity revoke workload:shop/web --yes")
+		p.expectEnd(2, "the program was stopped")
 	})
-	f.Check(err)
-	defer web.Close()
-	user, err := web.CreateDatabaseUser(t.Context(), "shop/app")
-	f.Check(err)
-
-	byName := strings.Replace(server.Address, "127.0.0.1", "localhost", 1)
-	standby := server.StartStandby(t)
-	f.Pipe(testnode.CanarySecret, strings.Replace(putDatabase(server), server.Address, byName, 1)+" --tls verify-ca --standby "+standby.Address)
-	p.await(&p.stdout, byName+"\n$")
-	if lease, err := web.RenewDatabaseUser(t.Context(), "shop/app", user.GetUser(), 0); !lease.GetReplace() { // all that release 0.3.0 reads
-		t.Errorf("the holder of a user with the former address gets %v, %v", lease, err)
-	}
-
-	server.Crash()
-	standby.Promote(t)
-	p.await(&p.stdout, standby.Address+"\n$")
-	f.Warder("status", "shop/main has failed over to "+standby.Address)
-	f.Warder("audit search --action database.write --format json", "FollowDatabaseFailover")
-	notified.Await("slack", "has failed over")
-
-	f.Warder("database role put shop/app --database main --rights-of app --address pooler.invalid:6432", "address +pooler.invalid:6432")
-	p.await(&p.stdout, "pooler.invalid:6432\n$")
-	f.Warder("identity revoke workload:shop/web --yes")
-	p.expectEnd(2, "the program was stopped")
 }
 
 func TestAgentThatKeepsRestartingLocksNobodyOut(t *testing.T) {
-	f, _, server := newDatabaseFixture(t)
-	f.Warder("database role put shop/app --database main --rights-of app --max-users 2")
-	const agent = "agent secrets --file $DIR/url=database/shop/app:DATABASE_URL"
-	for range 4 {
-		f.openSession(server)
-	}
-	f.Warder("database revoke shop/app --yes", "dropped +2")
-	for i := range 2 {
-		p := f.start(agent + fmt.Sprint(" --file $DIR/user", i, "=database/shop/app:PGUSER"))
-		defer p.exitCode()
-		defer p.stop()
-		p.await(&p.stderr, "the certificate expires")
-	}
-	f.start(agent+" --once").expectEnd(2, "the limit is 2") // programs that run keep their users
+	testnode.TestFromNow(t, func(t *testing.T) {
+		f, _, server := newDatabaseFixture(t)
+		f.Warder("database role put shop/app --database main --rights-of app --max-users 2")
+		const agent = "agent secrets --file $DIR/url=database/shop/app:DATABASE_URL"
+		for range 4 {
+			f.openSession(server)
+		}
+		f.Warder("database revoke shop/app --yes", "dropped +2")
+		for i := range 2 {
+			p := f.start(agent + fmt.Sprint(" --file $DIR/user", i, "=database/shop/app:PGUSER"))
+			defer p.exitCode()
+			defer p.stop()
+			p.await(&p.stderr, "the certificate expires")
+		}
+		f.start(agent+" --once").expectEnd(2, "the limit is 2") // programs that run keep their users
+	})
 }
 
 func TestDatabaseTroublesAndRestore(t *testing.T) {
-	f, notified, server := newDatabaseFixture(t)
-	awaitMessage := func(text string) {
-		if !testing.Short() { // each takes several rounds of periodic jobs
-			notified.Await("slack", text)
+	testnode.TestFromNow(t, func(t *testing.T) {
+		f, notified, server := newDatabaseFixture(t)
+		old := f.BackUp("", "full")
+		session, unknown := f.openSession(server)
+
+		f.Warder("database rotate shop/main")
+		f.BackUp("", "incremental")
+		f.LoseDisk()
+		restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
+		f.Fails(restore, "database shop/main has a newer password")
+		f.Warder(restore + " --undo-revocations")
+		f.awaitOutput("status", "can neither renew nor end", true)
+		notified.Await("slack", "can neither renew nor end")
+		f.Warder("database list --namespace shop", "password authentication failed.*warder database put")
+		server.SQL(t, "postgres", "ALTER ROLE warder PASSWORD 'reset'")
+		f.Pipe("reset", putDatabase(server))
+		f.awaitOutput("database users --namespace shop", unknown, true)
+		f.ClockOffset.Add(int64(5 * time.Minute))
+		f.awaitOutput("database users --namespace shop", unknown, false)
+		if _, err := session.Query("SELECT 1"); err == nil {
+			t.Error("a user that the backup does not know still has its session")
 		}
-	}
-	old := f.BackUp("", "full")
-	session, unknown := f.openSession(server)
 
-	f.Warder("database rotate shop/main")
-	f.BackUp("", "incremental")
-	f.LoseDisk()
-	restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
-	f.Fails(restore, "database shop/main has a newer password")
-	f.Warder(restore + " --undo-revocations")
-	f.awaitOutput("status", "can neither renew nor end", true)
-	awaitMessage("can neither renew nor end")
-	f.Warder("database list --namespace shop", "password authentication failed.*warder database put")
-	server.SQL(t, "postgres", "ALTER ROLE warder PASSWORD 'reset'")
-	f.Pipe("reset", putDatabase(server))
-	f.awaitOutput("database users --namespace shop", unknown, true)
-	f.ClockOffset.Add(int64(5 * time.Minute))
-	f.awaitOutput("database users --namespace shop", unknown, false)
-	if _, err := session.Query("SELECT 1"); err == nil {
-		t.Error("a user that the backup does not know still has its session")
-	}
-
-	_, stuck := f.openSession(server)
-	server.SQL(t, "postgres", "CREATE TABLE theirs ()", "GRANT SELECT ON theirs TO "+stuck)
-	f.Warder("database revoke shop/app --yes --user "+stuck, "locked +"+stuck+".*theirs")
-	f.Warder("status", "shop/main has users that Warder cannot drop")
-	awaitMessage("cannot drop")
-	server.SQL(t, "postgres", "DROP TABLE theirs")
-	f.awaitOutput("database users --namespace shop", stuck, false)
+		_, stuck := f.openSession(server)
+		server.SQL(t, "postgres", "CREATE TABLE theirs ()", "GRANT SELECT ON theirs TO "+stuck)
+		f.Warder("database revoke shop/app --yes --user "+stuck, "locked +"+stuck+".*theirs")
+		f.Warder("status", "shop/main has users that Warder cannot drop")
+		notified.Await("slack", "cannot drop")
+		server.SQL(t, "postgres", "DROP TABLE theirs")
+		f.awaitOutput("database users --namespace shop", stuck, false)
+	})
 }

@@ -17,103 +17,105 @@ const (
 )
 
 func TestKeysThatEncrypt(t *testing.T) {
-	f := testnode.NewBackupFixture(t)
-	store := func(name, stdin, command string, patterns ...string) {
-		t.Helper()
-		f.WriteFile(name, []byte(f.Pipe(stdin, command, patterns...)))
-	}
-	f.Says("key create cards --purpose encryption", `algorithm +aes-256-gcm`, "warder backup create", "!owner")
-	store("one", "\x00\xff\r\n", "key encrypt cards --associated-data row-7", `^vault:v1:\S+\n$`)
-	if got := f.Warder("key decrypt cards $DIR/one --associated-data row-7"); got != "\x00\xff\r\n" {
-		t.Errorf("decrypted %q", got)
-	}
-	f.Fails("key decrypt cards $DIR/one --associated-data row-8", "other associated data")
-	f.Pipe(f.Pipe("", "key encrypt cards"), "key decrypt cards", `^$`)
-	large := strings.Repeat("x", 1<<20)
-	if f.Pipe(f.Pipe(f.Pipe(large, "key encrypt cards"), "key rewrap cards"), "key decrypt cards") != large {
-		t.Error("1 MiB does not decrypt")
-	}
-	f.WriteFile("large", []byte(large+"x"))
-	f.Fails("key encrypt cards $DIR/large", "key data-key")
-	store("wrapped", "", "key data-key cards --out $DIR/data.key")
-	if f.Warder("key decrypt cards $DIR/wrapped --out $DIR/again.key", `^$`); len(f.ReadFile("data.key")) != 32 || f.ReadFile("data.key") != f.ReadFile("again.key") {
-		t.Error("the data key does not decrypt")
-	}
-	f.Fails("key data-key cards --out=", "--out is empty")
-	f.Fails("key decrypt cards $DIR/wrapped --out=", "--out is empty")
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		store := func(name, stdin, command string, patterns ...string) {
+			t.Helper()
+			f.WriteFile(name, []byte(f.Pipe(stdin, command, patterns...)))
+		}
+		f.Says("key create cards --purpose encryption", `algorithm +aes-256-gcm`, "warder backup create", "!owner")
+		store("one", "\x00\xff\r\n", "key encrypt cards --associated-data row-7", `^vault:v1:\S+\n$`)
+		if got := f.Warder("key decrypt cards $DIR/one --associated-data row-7"); got != "\x00\xff\r\n" {
+			t.Errorf("decrypted %q", got)
+		}
+		f.Fails("key decrypt cards $DIR/one --associated-data row-8", "other associated data")
+		f.Pipe(f.Pipe("", "key encrypt cards"), "key decrypt cards", `^$`)
+		large := strings.Repeat("x", 1<<20)
+		if f.Pipe(f.Pipe(f.Pipe(large, "key encrypt cards"), "key rewrap cards"), "key decrypt cards") != large {
+			t.Error("1 MiB does not decrypt")
+		}
+		f.WriteFile("large", []byte(large+"x"))
+		f.Fails("key encrypt cards $DIR/large", "key data-key")
+		store("wrapped", "", "key data-key cards --out $DIR/data.key")
+		if f.Warder("key decrypt cards $DIR/wrapped --out $DIR/again.key", `^$`); len(f.ReadFile("data.key")) != 32 || f.ReadFile("data.key") != f.ReadFile("again.key") {
+			t.Error("the data key does not decrypt")
+		}
+		f.Fails("key data-key cards --out=", "--out is empty")
+		f.Fails("key decrypt cards $DIR/wrapped --out=", "--out is empty")
 
-	// Each key has one purpose.
-	f.Warder("key create signer --custody sealed --owner workload:default/web")
-	f.Fails("key create signer --purpose encryption", "ALREADY_EXISTS")
-	f.Fails("key create other", "--owner is required")
-	f.Fails("key create other --purpose encryption --custody hsm", "custody sealed")
-	for _, command := range []string{"encrypt signer $DIR/one", "decrypt signer $DIR/one", "data-key signer", "min-version signer 1"} {
-		f.Fails("key "+command, "never encrypts")
-	}
-	f.Fails("key sign cards $DIR/one", "never signs")
-	f.Fails("key show cards --public", "has no public key")
-	f.Fails("device ca create ca --subject CN=x --custody sealed --algorithm aes-256-gcm", "INVALID_ARGUMENT")
-	f.Fails("key encrypt missing $DIR/one", "--purpose encryption")
+		// Each key has one purpose.
+		f.Warder("key create signer --custody sealed --owner workload:default/web")
+		f.Fails("key create signer --purpose encryption", "ALREADY_EXISTS")
+		f.Fails("key create other", "--owner is required")
+		f.Fails("key create other --purpose encryption --custody hsm", "custody sealed")
+		for _, command := range []string{"encrypt signer $DIR/one", "decrypt signer $DIR/one", "data-key signer", "min-version signer 1"} {
+			f.Fails("key "+command, "never encrypts")
+		}
+		f.Fails("key sign cards $DIR/one", "never signs")
+		f.Fails("key show cards --public", "has no public key")
+		f.Fails("device ca create ca --subject CN=x --custody sealed --algorithm aes-256-gcm", "INVALID_ARGUMENT")
+		f.Fails("key encrypt missing $DIR/one", "--purpose encryption")
 
-	// A permit for all actions does not decrypt, and no action includes another.
-	const web = " --associated-data row-7 --context $DIR/web/context.yaml"
-	permit := func(actions string) {
-		f.Pipe(`permit (principal == Workload::"default/web", action`+actions+`, resource);`, "policy put default/web -")
-	}
-	f.Warder("identity create workload:default/web --out $DIR/web")
-	permit("")
-	f.Pipe("x", "key encrypt cards"+web)
-	f.Fails("key decrypt cards $DIR/one"+web, "PERMISSION_DENIED")
-	for _, permitted := range []string{"encrypt", "decrypt", "rewrap"} {
-		permit(` in [Action::"token.issue", Action::"key.` + permitted + `"]`)
-		for _, verb := range []string{"encrypt", "decrypt", "rewrap"} {
-			if _, stderr, code := f.Try("key "+verb+" cards $DIR/one"+web, ""); (code == 0) != (verb == permitted) {
-				t.Errorf("%s with a permit for %s: exit code %d\n%s", verb, permitted, code, stderr)
+		// A permit for all actions does not decrypt, and no action includes another.
+		const web = " --associated-data row-7 --context $DIR/web/context.yaml"
+		permit := func(actions string) {
+			f.Pipe(`permit (principal == Workload::"default/web", action`+actions+`, resource);`, "policy put default/web -")
+		}
+		f.Warder("identity create workload:default/web --out $DIR/web")
+		permit("")
+		f.Pipe("x", "key encrypt cards"+web)
+		f.Fails("key decrypt cards $DIR/one"+web, "PERMISSION_DENIED")
+		for _, permitted := range []string{"encrypt", "decrypt", "rewrap"} {
+			permit(` in [Action::"token.issue", Action::"key.` + permitted + `"]`)
+			for _, verb := range []string{"encrypt", "decrypt", "rewrap"} {
+				if _, stderr, code := f.Try("key "+verb+" cards $DIR/one"+web, ""); (code == 0) != (verb == permitted) {
+					t.Errorf("%s with a permit for %s: exit code %d\n%s", verb, permitted, code, stderr)
+				}
 			}
 		}
-	}
 
-	f.WriteFile("sample", []byte(transitCiphertext+"\n"))
-	f.WriteFile("transit", []byte(transitKey))
-	f.WriteFile("hmac", []byte(strings.Replace(transitKey, "kLUr", "AAAA", 1)))
-	f.Fails("key import moved $DIR/hmac --purpose encryption --verify $DIR/sample", "does not decrypt", "encryption-key")
-	f.Fails("key import moved $DIR/hmac --purpose encryption --verify=", "--verify is empty")
-	f.Fails("key import moved $DIR/hmac --owner workload:default/web --verify $DIR/sample", "--verify needs --purpose encryption")
-	f.Fails("key show moved", "NOT_FOUND")
-	f.Says("key import moved $DIR/transit --purpose encryption --verify $DIR/sample", `active version +3`, `version 2 +retired, imported`, "!while Vault still runs")
-	f.Says("key import moved $DIR/transit --purpose encryption", `active version +3`, "while Vault still runs")
-	f.Pipe(transitCiphertext, "key decrypt moved", `^a$`)
-	f.Pipe(transitCiphertext+"\n\n"+transitCiphertext+"\n", "key rewrap moved", `^vault:v3:\S+\n\nvault:v3:\S+\n$`)
-	f.WriteFile("lines", []byte(transitCiphertext+"\n"+testnode.CanarySecret))
-	f.Fails("key rewrap moved $DIR/lines", "line 2: invalid ciphertext", "!vault:v3", "!"+testnode.CanarySecret)
+		f.WriteFile("sample", []byte(transitCiphertext+"\n"))
+		f.WriteFile("transit", []byte(transitKey))
+		f.WriteFile("hmac", []byte(strings.Replace(transitKey, "kLUr", "AAAA", 1)))
+		f.Fails("key import moved $DIR/hmac --purpose encryption --verify $DIR/sample", "does not decrypt", "encryption-key")
+		f.Fails("key import moved $DIR/hmac --purpose encryption --verify=", "--verify is empty")
+		f.Fails("key import moved $DIR/hmac --owner workload:default/web --verify $DIR/sample", "--verify needs --purpose encryption")
+		f.Fails("key show moved", "NOT_FOUND")
+		f.Says("key import moved $DIR/transit --purpose encryption --verify $DIR/sample", `active version +3`, `version 2 +retired, imported`, "!while Vault still runs")
+		f.Says("key import moved $DIR/transit --purpose encryption", `active version +3`, "while Vault still runs")
+		f.Pipe(transitCiphertext, "key decrypt moved", `^a$`)
+		f.Pipe(transitCiphertext+"\n\n"+transitCiphertext+"\n", "key rewrap moved", `^vault:v3:\S+\n\nvault:v3:\S+\n$`)
+		f.WriteFile("lines", []byte(transitCiphertext+"\n"+testnode.CanarySecret))
+		f.Fails("key rewrap moved $DIR/lines", "line 2: invalid ciphertext", "!vault:v3", "!"+testnode.CanarySecret)
 
-	old := f.BackUp("", "full")
-	f.Says("key rotate cards", `active version +2`, "warder backup create")
-	store("two", f.ReadFile("one"), "key rewrap cards --associated-data row-7", `^vault:v2:`)
-	f.Fails("key min-version cards 3", "above the newest")
-	f.Warder("key min-version cards 2", `lowest version +2`)
-	f.Fails("key decrypt cards $DIR/one --associated-data row-7", "below the key's lowest version")
-	f.Says("key destroy cards 1 --yes", "all data that version 1 has encrypted is lost")
-	f.Fails("key destroy cards 1 --yes", "version 1 of key default/cards")
-	f.Fails("key decrypt cards $DIR/one --associated-data row-7", "KEY_DESTROYED", "is lost")
-	f.Warder("key decrypt cards $DIR/two --associated-data row-7")
-	f.Warder("backup create")
+		old := f.BackUp("", "full")
+		f.Says("key rotate cards", `active version +2`, "warder backup create")
+		store("two", f.ReadFile("one"), "key rewrap cards --associated-data row-7", `^vault:v2:`)
+		f.Fails("key min-version cards 3", "above the newest")
+		f.Warder("key min-version cards 2", `lowest version +2`)
+		f.Fails("key decrypt cards $DIR/one --associated-data row-7", "below the key's lowest version")
+		f.Says("key destroy cards 1 --yes", "all data that version 1 has encrypted is lost")
+		f.Fails("key destroy cards 1 --yes", "version 1 of key default/cards")
+		f.Fails("key decrypt cards $DIR/one --associated-data row-7", "KEY_DESTROYED", "is lost")
+		f.Warder("key decrypt cards $DIR/two --associated-data row-7")
+		f.Warder("backup create")
 
-	// A restore names the versions that it loses, and their numbers are not used again.
-	f.LoseDisk()
-	f.Warder("backup restore "+old+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
-		"key default/cards version 2 was created: after this restore, nothing can decrypt", "key default/cards got the lowest version 2", "!moved", "!device-key")
-	f.Retry("key decrypt cards $DIR/one --associated-data row-7")
-	f.Pipe("x", "key encrypt cards")
-	f.Warder("rotation schedule cards --every 1d")
-	f.ClockOffset.Store(int64(25 * time.Hour))
-	f.AwaitOutput("key show cards", `(?s)active version +1002.*encryptions: \d`)
-	f.Warder("key rotate cards", `active version +1003`)
-	f.Warder("key rotate signer", `active version +2`)
-	f.Fails("key decrypt cards $DIR/two --associated-data row-7", "no such version", "restored backup")
+		// A restore names the versions that it loses, and their numbers are not used again.
+		f.LoseDisk()
+		f.Warder("backup restore "+old+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
+			"key default/cards version 2 was created: after this restore, nothing can decrypt", "key default/cards got the lowest version 2", "!moved", "!device-key")
+		f.Retry("key decrypt cards $DIR/one --associated-data row-7")
+		f.Pipe("x", "key encrypt cards")
+		f.Warder("rotation schedule cards --every 1d")
+		f.ClockOffset.Store(int64(25 * time.Hour))
+		f.AwaitOutput("key show cards", `(?s)active version +1002.*encryptions: \d`)
+		f.Warder("key rotate cards", `active version +1003`)
+		f.Warder("key rotate signer", `active version +2`)
+		f.Fails("key decrypt cards $DIR/two --associated-data row-7", "no such version", "restored backup")
 
-	// A new version does not wait for the next scheduled backup.
-	before := strings.Count(f.Warder("backup list"), "\n")
-	f.Warder("backup schedule --every 7d")
-	f.AwaitOutput("backup list", fmt.Sprintf(`(.*\n){%d}`, before+1))
+		// A new version does not wait for the next scheduled backup.
+		before := strings.Count(f.Warder("backup list"), "\n")
+		f.Warder("backup schedule --every 7d")
+		f.AwaitOutput("backup list", fmt.Sprintf(`(.*\n){%d}`, before+1))
+	})
 }

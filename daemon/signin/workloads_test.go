@@ -9,7 +9,6 @@ import (
 	"encoding/pem"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -22,6 +21,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubissuer"
 	"warder/internal/testkit/testnode"
 )
@@ -82,7 +82,7 @@ func (f *workloadFixture) addIssuer(preset, claim, value string, changes ...func
 
 func (f *workloadFixture) run(ctx context.Context, command string, output *testnode.LockedBuffer) int {
 	getenv := func(name string) string { return f.env[name] }
-	return cli.Run(ctx, cli.Env{Args: strings.Fields(os.Expand(command+" --timeout 1m", getenv)), Stdout: output, Stderr: output, Getenv: getenv})
+	return cli.Run(ctx, cli.Env{Network: memnet.Of(f.t), Args: strings.Fields(os.Expand(command+" --timeout 1m", getenv)), Stdout: output, Stderr: output, Getenv: getenv})
 }
 
 // warder runs a command, and checks its exit code and that its output matches all patterns.
@@ -119,7 +119,7 @@ func (f *workloadFixture) agentCommand(manifest string) string {
 
 // serveTokens imitates the token services of GitHub Actions, Google Cloud and Azure.
 func (f *workloadFixture) serveTokens() {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := memnet.NewServer(f.t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch path, query := r.URL.Path, r.URL.Query(); {
 		case path == "/github" && r.Header.Get("Authorization") == "Bearer runner" && query.Has("api-version"):
 			fmt.Fprintf(w, `{"value":%q}`, f.issuer.Token(query.Get("audience"), stubissuer.GitHubActions("74")))
@@ -131,171 +131,175 @@ func (f *workloadFixture) serveTokens() {
 			w.WriteHeader(http.StatusBadRequest)
 		}
 	}))
-	f.t.Cleanup(server.Close)
 	f.env["ACTIONS_ID_TOKEN_REQUEST_URL"], f.env["ACTIONS_ID_TOKEN_REQUEST_TOKEN"] = server.URL+"/github?api-version=2.0", "runner"
 	f.env["GCE_METADATA_HOST"], f.env["AZURE_POD_IDENTITY_AUTHORITY_HOST"] = server.Listener.Addr().String(), server.URL
 }
 
 func TestJobGetsAPasswordWithOneCommand(t *testing.T) {
-	t.Parallel()
-	f := newWorkloadFixture(t, testnode.Start(t))
-	f.serveTokens()
-	f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitLab("74"))
-	authority := stubissuer.NewAuthority(t)
-	key, _ := testnode.NewCSR(t)
-	f.write("svid.pem", authority.SVID("spiffe://mesh.example/bot", key.Public()))
-	f.write("svid.key", f.encodeKey(key))
+	testnode.Test(t, func(t *testing.T) {
+		f := newWorkloadFixture(t, testnode.Start(t))
+		f.serveTokens()
+		f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitLab("74"))
+		authority := stubissuer.NewAuthority(t)
+		key, _ := testnode.NewCSR(t)
+		f.write("svid.pem", authority.SVID("spiffe://mesh.example/bot", key.Public()))
+		f.write("svid.key", f.encodeKey(key))
 
-	f.addIssuer("github-actions", "repository_id", "74")
-	f.addIssuer("gitlab", "project_id", "74")
-	f.addIssuer("google", "sub", "74")
-	f.addIssuer("azure", "oid", "74", func(s *warderv1.IssuerSettings) { s.Audience = "api://warder" })
-	f.addIssuer("spiffe-x509", "sub", "spiffe://mesh.example/bot", func(s *warderv1.IssuerSettings) { s.Url, s.Keys = "spiffe://mesh.example", authority.PEM() })
-	for _, issuer := range []string{
-		"github-actions", "gitlab --proof env:ID_TOKEN", "google --proof google", "azure --proof azure:api://warder",
-		"spiffe-x509 --proof svid:$DIR/svid.pem,$DIR/svid.key",
-	} {
-		for range 2 { // a job has several commands
-			f.warder(0, revealPassword+" $CA --sign-in trading/"+issuer, "^"+testnode.CanarySecret+"$")
+		f.addIssuer("github-actions", "repository_id", "74")
+		f.addIssuer("gitlab", "project_id", "74")
+		f.addIssuer("google", "sub", "74")
+		f.addIssuer("azure", "oid", "74", func(s *warderv1.IssuerSettings) { s.Audience = "api://warder" })
+		f.addIssuer("spiffe-x509", "sub", "spiffe://mesh.example/bot", func(s *warderv1.IssuerSettings) { s.Url, s.Keys = "spiffe://mesh.example", authority.PEM() })
+		for _, issuer := range []string{
+			"github-actions", "gitlab --proof env:ID_TOKEN", "google --proof google", "azure --proof azure:api://warder",
+			"spiffe-x509 --proof svid:$DIR/svid.pem,$DIR/svid.key",
+		} {
+			for range 2 { // a job has several commands
+				f.warder(0, revealPassword+" $CA --sign-in trading/"+issuer, "^"+testnode.CanarySecret+"$")
+			}
 		}
-	}
-	if files, _ := os.ReadDir(f.env["HOME"]); len(files) > 0 {
-		t.Errorf("the jobs have left files: %v", files)
-	}
-	f.warder(2, revealPassword+" $CA --sign-in trading/google --proof env:ID_TOKEN", "warder issuer show trading/google")
-	if output := f.warder(1, revealPassword+" $CA --sign-in trading/gitlab --proof $ID_TOKEN"); strings.Contains(output, f.env["ID_TOKEN"]) {
-		t.Error("the error contains the token")
-	}
+		if files, _ := os.ReadDir(f.env["HOME"]); len(files) > 0 {
+			t.Errorf("the jobs have left files: %v", files)
+		}
+		f.warder(2, revealPassword+" $CA --sign-in trading/google --proof env:ID_TOKEN", "warder issuer show trading/google")
+		if output := f.warder(1, revealPassword+" $CA --sign-in trading/gitlab --proof $ID_TOKEN"); strings.Contains(output, f.env["ID_TOKEN"]) {
+			t.Error("the error contains the token")
+		}
 
-	const byJob = `.* by workload:trading/bot +issuer=trading/github-actions +subject=repo:acme/shop:ref:refs/heads/main .*request (\w+)`
-	log := f.warder(0, "audit search $ADMIN", "ExchangeProof"+byJob, "credential.reveal"+byJob, "EndSession")
-	if request := regexp.MustCompile("credential.reveal" + byJob).FindStringSubmatch(log); request != nil {
-		f.warder(0, "policy explain $ADMIN --incident "+request[1], "method=jwt", `(?i)now +allow`)
-	}
-	const test = "policy test workload:trading/bot credential.reveal credential:trading/db $ADMIN --signed-in issuer=trading/gitlab"
-	f.warder(0, test+" --signed-in age=599")
-	f.warder(2, test+" --signed-in age=600", "principal.sign_in.age < 600")
+		const byJob = `.* by workload:trading/bot +issuer=trading/github-actions +subject=repo:acme/shop:ref:refs/heads/main .*request (\w+)`
+		log := f.warder(0, "audit search $ADMIN", "ExchangeProof"+byJob, "credential.reveal"+byJob, "EndSession")
+		if request := regexp.MustCompile("credential.reveal" + byJob).FindStringSubmatch(log); request != nil {
+			f.warder(0, "policy explain $ADMIN --incident "+request[1], "method=jwt", `(?i)now +allow`)
+		}
+		const test = "policy test workload:trading/bot credential.reveal credential:trading/db $ADMIN --signed-in issuer=trading/gitlab"
+		f.warder(0, test+" --signed-in age=599")
+		f.warder(2, test+" --signed-in age=600", "principal.sign_in.age < 600")
+	})
 }
 
 // TestSessionCannotBeProlonged signs in like an init container, and uses the context on another node.
 func TestSessionCannotBeProlonged(t *testing.T) {
-	t.Parallel()
-	one, two, _ := testnode.StartTwo(t)
-	f := newWorkloadFixture(t, one)
-	f.addIssuer("kubernetes", "sub", "system:serviceaccount:trading:bot", func(s *warderv1.IssuerSettings) { s.Ttl = durationpb.New(10 * time.Minute) })
-	f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
-	f.warder(0, f.agentCommand("agent-init.yaml"))
-	f.write("context.yaml", "somebody's context")
-	f.warder(1, f.agentCommand("agent-init.yaml")+" --out $DIR", "context.yaml exists")
+	testnode.Test(t, func(t *testing.T) {
+		one, two, _ := testnode.StartTwo(t)
+		f := newWorkloadFixture(t, one)
+		f.addIssuer("kubernetes", "sub", "system:serviceaccount:trading:bot", func(s *warderv1.IssuerSettings) { s.Ttl = durationpb.New(10 * time.Minute) })
+		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
+		f.warder(0, f.agentCommand("agent-init.yaml"))
+		f.write("context.yaml", "somebody's context")
+		f.warder(1, f.agentCommand("agent-init.yaml")+" --out $DIR", "context.yaml exists")
 
-	f.env["WARDER_CONTEXT"], f.env["WARDER_ENDPOINT"] = f.env["DIR"]+"/pod/context.yaml", "https://"+two.Config.API.Advertise
-	f.warder(0, revealPassword+" --linearizable", testnode.CanarySecret)
-	f.warder(0, "whoami", "signed in with +jwt", "issuer +trading/kubernetes", "subject +system:serviceaccount:trading:bot")
-	f.warder(2, "identity renew --out $DIR/renewed", "cannot be renewed")
-	f.warder(2, "identity issue workload:trading/bot --out $DIR/issued", "PERMISSION_DENIED")
+		f.env["WARDER_CONTEXT"], f.env["WARDER_ENDPOINT"] = f.env["DIR"]+"/pod/context.yaml", "https://"+two.Config.API.Advertise
+		f.warder(0, revealPassword+" --linearizable", testnode.CanarySecret)
+		f.warder(0, "whoami", "signed in with +jwt", "issuer +trading/kubernetes", "subject +system:serviceaccount:trading:bot")
+		f.warder(2, "identity renew --out $DIR/renewed", "cannot be renewed")
+		f.warder(2, "identity issue workload:trading/bot --out $DIR/issued", "PERMISSION_DENIED")
 
-	pair, err := tls.LoadX509KeyPair(f.env["DIR"]+"/pod/session.pem", f.env["DIR"]+"/pod/session.pem")
-	testnode.FailOn(t, err)
-	pod := two.Caller(t, &pair)
-	var issued struct {
-		Token     string
-		ExpiresAt time.Time
-	}
-	got := two.Post(t, pod, "/warder.v1.TokenService/IssueToken",
-		`{"ttl":"3600s","grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"trading","name":"db"}}]}`)
-	if err := json.Unmarshal(got.Body, &issued); err != nil || issued.Token == "" || issued.ExpiresAt.After(pair.Leaf.NotAfter) {
-		t.Errorf("got %s; want a token that expires by %s", got.Body, pair.Leaf.NotAfter)
-	}
-	two.Post(t, pod, "/warder.v1.IdentityService/EndSession", `{}`)
-	f.env["WARDER_TOKEN"] = issued.Token
-	f.warder(2, revealPassword, "SESSION_ENDED")
+		pair, err := tls.LoadX509KeyPair(f.env["DIR"]+"/pod/session.pem", f.env["DIR"]+"/pod/session.pem")
+		testnode.FailOn(t, err)
+		pod := two.Caller(t, &pair)
+		var issued struct {
+			Token     string
+			ExpiresAt time.Time
+		}
+		got := two.Post(t, pod, "/warder.v1.TokenService/IssueToken",
+			`{"ttl":"3600s","grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"trading","name":"db"}}]}`)
+		if err := json.Unmarshal(got.Body, &issued); err != nil || issued.Token == "" || issued.ExpiresAt.After(pair.Leaf.NotAfter) {
+			t.Errorf("got %s; want a token that expires by %s", got.Body, pair.Leaf.NotAfter)
+		}
+		two.Post(t, pod, "/warder.v1.IdentityService/EndSession", `{}`)
+		f.env["WARDER_TOKEN"] = issued.Token
+		f.warder(2, revealPassword, "SESSION_ENDED")
+	})
 }
 
 func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
-	t.Parallel()
-	n := testnode.New(t, "one")
-	n.Clock = func() time.Time { return time.Now().Add(-4 * time.Minute) } // for the agent, each new certificate is due at once
-	n.Launch(t)
-	n.InitCluster(t)
-	f := newWorkloadFixture(t, n)
-	f.addIssuer("kubernetes", "/kubernetes.io/namespace", "trading", func(s *warderv1.IssuerSettings) { s.Ttl = durationpb.New(6 * time.Minute) })
-	writeToken := func(namespace string) {
-		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes(namespace, "bot"), stubissuer.Claims{"iat": n.Clock().Unix(), "nbf": nil}))
-	}
-	var log testnode.LockedBuffer
-	awaitLog := func(pattern string) {
-		testnode.Eventually(t, pattern, func() error {
-			if !regexp.MustCompile(pattern).MatchString(log.String()) {
-				return fmt.Errorf("the agent has logged:\n%s", &log)
-			}
-			return nil
-		})
-	}
-	writeToken("trading")
-	ctx, stop := context.WithCancel(t.Context())
-	command, ended := f.agentCommand("agent-sidecar.yaml")+" --listen 127.0.0.1:0", make(chan int)
-	go func() { ended <- f.run(ctx, command, &log) }()
-	defer func() {
-		stop()
-		if code := <-ended; code != 0 {
-			t.Errorf("the agent has ended with exit code %d:\n%s", code, &log)
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.New(t, "one")
+		n.Clock = func() time.Time { return time.Now().Add(-4 * time.Minute) } // for the agent, each new certificate is due at once
+		n.Launch(t)
+		n.InitCluster(t)
+		f := newWorkloadFixture(t, n)
+		f.addIssuer("kubernetes", "/kubernetes.io/namespace", "trading", func(s *warderv1.IssuerSettings) { s.Ttl = durationpb.New(6 * time.Minute) })
+		writeToken := func(namespace string) {
+			f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes(namespace, "bot"), stubissuer.Claims{"iat": n.Clock().Unix(), "nbf": nil}))
 		}
-	}()
-	awaitLog("the agent listens")
+		var log testnode.LockedBuffer
+		awaitLog := func(pattern string) {
+			testnode.Eventually(t, pattern, func() error {
+				if !regexp.MustCompile(pattern).MatchString(log.String()) {
+					return fmt.Errorf("the agent has logged:\n%s", &log)
+				}
+				return nil
+			})
+		}
+		writeToken("trading")
+		ctx, stop := context.WithCancel(t.Context())
+		command, ended := f.agentCommand("agent-sidecar.yaml")+" --listen 127.0.0.1:0", make(chan int)
+		go func() { ended <- f.run(ctx, command, &log) }()
+		defer func() {
+			stop()
+			if code := <-ended; code != 0 {
+				t.Errorf("the agent has ended with exit code %d:\n%s", code, &log)
+			}
+		}()
+		awaitLog("the agent listens")
 
-	const reveal = revealPassword + " --context $DIR/pod/context.yaml"
-	writeToken("foreign")
-	awaitLog("could not be renewed")
-	f.warder(0, reveal, "^"+testnode.CanarySecret+"$") // the command does not try to renew the certificate
-	f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN", "can sign in again.*warder identity disable workload:trading/bot")
-	f.warder(2, reveal, "SESSION_ENDED")
+		const reveal = revealPassword + " --context $DIR/pod/context.yaml"
+		writeToken("foreign")
+		awaitLog("could not be renewed")
+		f.warder(0, reveal, "^"+testnode.CanarySecret+"$") // the command does not try to renew the certificate
+		f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN", "can sign in again.*warder identity disable workload:trading/bot")
+		f.warder(2, reveal, "SESSION_ENDED")
 
-	writeToken("trading")
-	awaitLog("(?s)could not be renewed.*renewed the certificate")
-	f.warder(0, reveal, testnode.CanarySecret)
+		writeToken("trading")
+		awaitLog("(?s)could not be renewed.*renewed the certificate")
+		f.warder(0, reveal, testnode.CanarySecret)
+	})
 }
 
 // TestPolicyOfTheGuideForBranches signs in with both forms of GitHub's subjects, and from a branch whose name is not ASCII.
 func TestPolicyOfTheGuideForBranches(t *testing.T) {
-	t.Parallel()
-	f := newWorkloadFixture(t, testnode.Start(t))
-	f.addIssuer("github-actions", "repository_id", "456")
-	page, err := os.ReadFile("../../docs/guides/sign-in.md")
-	testnode.FailOn(t, err)
-	policy := regexp.MustCompile("(?s)only jobs on the main branch.*?```cedar(.*?)```").FindSubmatch(page)[1]
-	f.write("main.cedar", strings.NewReplacer("shop/db", "trading/db", "shop/github", "trading/github-actions").Replace(string(policy)))
-	f.warder(0, "policy put trading/main $DIR/main.cedar $ADMIN")
-	for subject, code := range map[string]int{
-		"repo:acme/shop:ref:refs/heads/main": 0, "repo:acme@123/shop@456:ref:refs/heads/main": 0, "repo:acme@123/shop@456:ref:refs/heads/größe": 2,
-	} {
-		f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": subject})
-		f.warder(code, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN", map[int]string{0: testnode.CanarySecret, 2: "PERMISSION_DENIED"}[code])
-	}
-	f.warder(0, "policy delete trading/main --yes $ADMIN")
-	f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": "repo:acme/shop:ref:refs/heads/修正"})
-	f.warder(0, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN", testnode.CanarySecret)
-	f.warder(0, "audit search $ADMIN", "heads/gr%C3%B6%C3%9Fe")
-	f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": "repo:acme/shop:ref:\u009b2J"})
-	f.warder(2, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN")
+	testnode.Test(t, func(t *testing.T) {
+		f := newWorkloadFixture(t, testnode.Start(t))
+		f.addIssuer("github-actions", "repository_id", "456")
+		page, err := os.ReadFile("../../docs/guides/sign-in.md")
+		testnode.FailOn(t, err)
+		policy := regexp.MustCompile("(?s)only jobs on the main branch.*?```cedar(.*?)```").FindSubmatch(page)[1]
+		f.write("main.cedar", strings.NewReplacer("shop/db", "trading/db", "shop/github", "trading/github-actions").Replace(string(policy)))
+		f.warder(0, "policy put trading/main $DIR/main.cedar $ADMIN")
+		for subject, code := range map[string]int{
+			"repo:acme/shop:ref:refs/heads/main": 0, "repo:acme@123/shop@456:ref:refs/heads/main": 0, "repo:acme@123/shop@456:ref:refs/heads/größe": 2,
+		} {
+			f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": subject})
+			f.warder(code, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN", map[int]string{0: testnode.CanarySecret, 2: "PERMISSION_DENIED"}[code])
+		}
+		f.warder(0, "policy delete trading/main --yes $ADMIN")
+		f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": "repo:acme/shop:ref:refs/heads/修正"})
+		f.warder(0, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN", testnode.CanarySecret)
+		f.warder(0, "audit search $ADMIN", "heads/gr%C3%B6%C3%9Fe")
+		f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": "repo:acme/shop:ref:\u009b2J"})
+		f.warder(2, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN")
+	})
 }
 
 func TestImportKeepsWhatAnEmptyValueWouldErase(t *testing.T) {
-	t.Parallel()
-	f := newWorkloadFixture(t, testnode.Start(t))
-	const export = "credential export trading/db --type env $ADMIN"
-	for _, step := range []struct{ file, flags, want string }{
-		{"password=\nuser=ann\nnote=\n", "update", "note=''\npassword='" + testnode.CanarySecret + "'\nuser='ann'\n"},
-		{"password=\n", "update", "note=''\npassword='" + testnode.CanarySecret + "'\nuser='ann'\n"},
-		{"password=\nhost=db\n", "replace", "host='db'\npassword='" + testnode.CanarySecret + "'\n"},
-		{"password=\n", "update --allow-empty", "host='db'\npassword=''\n"},
-	} {
-		f.write("new.env", step.file)
-		output := f.warder(0, "credential import $DIR/new.env trading/db $ADMIN --existing "+step.flags)
-		if got := f.warder(0, export); got != step.want || strings.Contains(output, "keeps its password") == strings.Contains(step.flags, "--allow-empty") {
-			t.Errorf("%+v: the credential has %q after:\n%s", step, got, output)
+	testnode.Test(t, func(t *testing.T) {
+		f := newWorkloadFixture(t, testnode.Start(t))
+		const export = "credential export trading/db --type env $ADMIN"
+		for _, step := range []struct{ file, flags, want string }{
+			{"password=\nuser=ann\nnote=\n", "update", "note=''\npassword='" + testnode.CanarySecret + "'\nuser='ann'\n"},
+			{"password=\n", "update", "note=''\npassword='" + testnode.CanarySecret + "'\nuser='ann'\n"},
+			{"password=\nhost=db\n", "replace", "host='db'\npassword='" + testnode.CanarySecret + "'\n"},
+			{"password=\n", "update --allow-empty", "host='db'\npassword=''\n"},
+		} {
+			f.write("new.env", step.file)
+			output := f.warder(0, "credential import $DIR/new.env trading/db $ADMIN --existing "+step.flags)
+			if got := f.warder(0, export); got != step.want || strings.Contains(output, "keeps its password") == strings.Contains(step.flags, "--allow-empty") {
+				t.Errorf("%+v: the credential has %q after:\n%s", step, got, output)
+			}
 		}
-	}
-	f.write("secret.yaml", "apiVersion: v1\nkind: Secret\nmetadata:\n  name: shop.db\ndata:\n  password: aXQncyAkNQ==\n")
-	f.warder(0, "credential import $DIR/secret.yaml -n trading $ADMIN", "is a Kubernetes Secret")
-	f.warder(0, "credential export trading/shop-db --type env $ADMIN", `password="it's \\\$5"`, "warning: dotenv")
+		f.write("secret.yaml", "apiVersion: v1\nkind: Secret\nmetadata:\n  name: shop.db\ndata:\n  password: aXQncyAkNQ==\n")
+		f.warder(0, "credential import $DIR/secret.yaml -n trading $ADMIN", "is a Kubernetes Secret")
+		f.warder(0, "credential export trading/shop-db --type env $ADMIN", `password="it's \\\$5"`, "warning: dotenv")
+	})
 }

@@ -66,72 +66,75 @@ func listOpenOrders(r *stubexchange.Request) *stubexchange.Response {
 
 // The node reads all markets, and counts the unfilled parts of orders for the limit's symbols. Package internal/e2e/bots tests the other exchanges.
 func TestOpenExposureIsReadFromTheExchange(t *testing.T) {
-	t.Parallel()
-	n, exchange := testnode.StartTrading(t)
-	exchange.Answer = listOpenOrders
-	n.Permit(t, "default", "bots", `permit (principal, action == Action::"credential.use", resource);`)
-	b := n.Bot(t, "bot")
-	for _, c := range []struct{ limit, refusal string }{{"1049", "of which 1000 is used, and the request needs 50"}, {"1050", ""}} {
-		if err := limitExposure(t, n, "binance", c.limit, "BTCUSDT"); err != nil {
-			t.Fatal(err)
+	testnode.Test(t, func(t *testing.T) {
+		n, exchange := testnode.StartTrading(t)
+		exchange.Answer = listOpenOrders
+		n.Permit(t, "default", "bots", `permit (principal, action == Action::"credential.use", resource);`)
+		b := n.Bot(t, "bot")
+		for _, c := range []struct{ limit, refusal string }{{"1049", "of which 1000 is used, and the request needs 50"}, {"1050", ""}} {
+			if err := limitExposure(t, n, "binance", c.limit, "BTCUSDT"); err != nil {
+				t.Fatal(err)
+			}
+			if got := b.Send(t, b.Sign("POST", "/api/v3/order", testnode.LimitOrder)); (got.Outcome == gateway.Answered) != (c.refusal == "") || !strings.Contains(got.Body, c.refusal) {
+				t.Errorf("with a limit of %s: got %+v, want %q", c.limit, got, c.refusal)
+			}
 		}
-		if got := b.Send(t, b.Sign("POST", "/api/v3/order", testnode.LimitOrder)); (got.Outcome == gateway.Answered) != (c.refusal == "") || !strings.Contains(got.Body, c.refusal) {
-			t.Errorf("with a limit of %s: got %+v, want %q", c.limit, got, c.refusal)
+		putAt(t, n, "htx", testnode.RealKey, "secret", false)
+		if err := limitExposure(t, n, "htx", "1000", "btcusdt"); err == nil || !strings.Contains(err.Error(), "cannot read the value of open orders at HTX") {
+			t.Errorf("a limit that would refuse every order: got %v", err)
 		}
-	}
-	putAt(t, n, "htx", testnode.RealKey, "secret", false)
-	if err := limitExposure(t, n, "htx", "1000", "btcusdt"); err == nil || !strings.Contains(err.Error(), "cannot read the value of open orders at HTX") {
-		t.Errorf("a limit that would refuse every order: got %v", err)
-	}
+	})
 }
 
 // The node reads the open orders on its own authority, so the bot needs no right to read.
 func TestBotTradesWithinItsOpenExposure(t *testing.T) {
-	t.Parallel()
-	n, _ := testnode.StartTrading(t)
-	n.Permit(t, "default", "bots", `permit (principal, action == Action::"credential.use", resource) when { context.class != "read" };`)
-	if err := limitExposure(t, n, "binance", "50", "BTCUSDT"); err != nil {
-		t.Fatal(err)
-	}
-	b := n.Bot(t, "bot")
-	if got := b.Send(t, b.Sign("POST", "/sapi/v1/margin/order", testnode.LimitOrder)); !strings.Contains(got.Body, "cannot see whether this kind of order is still open") {
-		t.Errorf("an order that Binance lists elsewhere: got %+v", got)
-	}
-	window := time.Now().Truncate(10 * time.Minute)
-	for range 2 {
-		testnode.Eventually(t, "a filled order no longer counts", func() error {
-			if got := b.Send(t, b.Sign("POST", "/api/v3/order", testnode.LimitOrder)); got.Outcome != gateway.Answered {
-				return fmt.Errorf("got %+v", got)
-			}
-			return nil
-		})
-	}
-	b.Send(t, b.Sign("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=1"))
-	shown, err := n.Client.Risk.GetLimit(t.Context(), &warderv1.GetLimitRequest{Namespace: "default", Name: "binance"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if l := shown.GetLimit(); time.Since(window) < 10*time.Minute && (l.GetOrdersSent() != 2 || l.GetCancelsSent() != 1) {
-		t.Errorf("got %v, want 2 orders and 1 cancellation", l)
-	}
+	testnode.Test(t, func(t *testing.T) {
+		n, _ := testnode.StartTrading(t)
+		n.Permit(t, "default", "bots", `permit (principal, action == Action::"credential.use", resource) when { context.class != "read" };`)
+		if err := limitExposure(t, n, "binance", "50", "BTCUSDT"); err != nil {
+			t.Fatal(err)
+		}
+		b := n.Bot(t, "bot")
+		if got := b.Send(t, b.Sign("POST", "/sapi/v1/margin/order", testnode.LimitOrder)); !strings.Contains(got.Body, "cannot see whether this kind of order is still open") {
+			t.Errorf("an order that Binance lists elsewhere: got %+v", got)
+		}
+		window := time.Now().Truncate(10 * time.Minute)
+		for range 2 {
+			testnode.Eventually(t, "a filled order no longer counts", func() error {
+				if got := b.Send(t, b.Sign("POST", "/api/v3/order", testnode.LimitOrder)); got.Outcome != gateway.Answered {
+					return fmt.Errorf("got %+v", got)
+				}
+				return nil
+			})
+		}
+		b.Send(t, b.Sign("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=1"))
+		shown, err := n.Client.Risk.GetLimit(t.Context(), &warderv1.GetLimitRequest{Namespace: "default", Name: "binance"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if l := shown.GetLimit(); time.Since(window) < 10*time.Minute && (l.GetOrdersSent() != 2 || l.GetCancelsSent() != 1) {
+			t.Errorf("got %v, want 2 orders and 1 cancellation", l)
+		}
+	})
 }
 
 func TestOrdersWithAMisleadingValueAreRefused(t *testing.T) {
-	t.Parallel()
-	n, _ := testnode.StartTrading(t)
-	n.Permit(t, "default", "bots", permitBots)
-	putAt(t, n, "bybit", testnode.RealKey, "secret", false)
-	if err := limitExposure(t, n, "bybit", "1000", "BABYDOGEUSDT"); err != nil {
-		t.Fatal(err)
-	}
-	b := n.BotWith(t, "bot", "bybit")
-	for name, order := range map[string]string{
-		"a quantity that is too large for Warder's numbers": `"orderType":"Limit","qty":"100000000000000","price":"0.000000001"`,
-		"an amount of money that looks like few coins":      `"orderType":"Market","qty":"1001","triggerPrice":"1","orderFilter":"StopOrder"`,
-	} {
-		got := b.Send(t, postToBybit(b, "/v5/order/create", `{"category":"spot","symbol":"BABYDOGEUSDT","side":"Buy",`+order+`}`))
-		if !strings.Contains(got.Body, "exceeds a trading limit") {
-			t.Errorf("%s: got %+v", name, got)
+	testnode.Test(t, func(t *testing.T) {
+		n, _ := testnode.StartTrading(t)
+		n.Permit(t, "default", "bots", permitBots)
+		putAt(t, n, "bybit", testnode.RealKey, "secret", false)
+		if err := limitExposure(t, n, "bybit", "1000", "BABYDOGEUSDT"); err != nil {
+			t.Fatal(err)
 		}
-	}
+		b := n.BotWith(t, "bot", "bybit")
+		for name, order := range map[string]string{
+			"a quantity that is too large for Warder's numbers": `"orderType":"Limit","qty":"100000000000000","price":"0.000000001"`,
+			"an amount of money that looks like few coins":      `"orderType":"Market","qty":"1001","triggerPrice":"1","orderFilter":"StopOrder"`,
+		} {
+			got := b.Send(t, postToBybit(b, "/v5/order/create", `{"category":"spot","symbol":"BABYDOGEUSDT","side":"Buy",`+order+`}`))
+			if !strings.Contains(got.Body, "exceeds a trading limit") {
+				t.Errorf("%s: got %+v", name, got)
+			}
+		}
+	})
 }

@@ -274,135 +274,138 @@ func putCredential(t *testing.T, n *testnode.Node, name, profile string) {
 // TestSignatureCannotBeUsedForAnotherRequest lets callers with few rights change a signed request into another one. Either the
 // exchange must refuse the changed request, or Warder must refuse to sign the original.
 func TestSignatureCannotBeUsedForAnotherRequest(t *testing.T) {
-	t.Parallel()
-	n := testnode.Start(t)
-	n.Permit(t, "default", "tokens", `permit (principal, action == Action::"token.issue", resource);`)
-	number := 0
-	for name, r := range attacks() {
-		number++
-		bot, desk, credential := fmt.Sprintf("bot-%d", number), fmt.Sprintf("desk-%d", number), fmt.Sprintf("c-%d", number)
-		t.Run(name, func(t *testing.T) {
-			putCredential(t, n, credential, r.profile)
-			n.Permit(t, "default", bot, fmt.Sprintf(`permit (principal == Workload::"default/%s", action == Action::"credential.sign", resource) when { %s };`, bot, r.permit))
-			n.Permit(t, "default", desk, fmt.Sprintf(`permit (principal == Workload::"default/%s", action in [Action::"credential.sign", Action::"credential.reveal"], resource);`, desk))
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		n.Permit(t, "default", "tokens", `permit (principal, action == Action::"token.issue", resource);`)
+		number := 0
+		for name, r := range attacks() {
+			number++
+			bot, desk, credential := fmt.Sprintf("bot-%d", number), fmt.Sprintf("desk-%d", number), fmt.Sprintf("c-%d", number)
+			testnode.Case(t, name, func() {
+				putCredential(t, n, credential, r.profile)
+				n.Permit(t, "default", bot, fmt.Sprintf(`permit (principal == Workload::"default/%s", action == Action::"credential.sign", resource) when { %s };`, bot, r.permit))
+				n.Permit(t, "default", desk, fmt.Sprintf(`permit (principal == Workload::"default/%s", action in [Action::"credential.sign", Action::"credential.reveal"], resource);`, desk))
 
-			got := signRequest(t, n, newSigner(t, n, bot, credential, `"credential.sign"`), credential, r.request)
-			if got.Reason == "" {
-				forged := sentRequestOf(t, got)
-				if !r.accepts(forged) {
-					t.Fatalf("the exchange refuses the unchanged signed request: %+v", forged)
+				got := signRequest(t, n, newSigner(t, n, bot, credential, `"credential.sign"`), credential, r.request)
+				if got.Reason == "" {
+					forged := sentRequestOf(t, got)
+					if !r.accepts(forged) {
+						t.Fatalf("the exchange refuses the unchanged signed request: %+v", forged)
+					}
+					r.forge(&forged)
+					if r.accepts(forged) {
+						t.Fatalf("the exchange accepts the changed request %s %s %s, but the caller is only permitted: %s", forged.method, forged.path, forged.body, r.permit)
+					}
 				}
-				r.forge(&forged)
-				if r.accepts(forged) {
-					t.Fatalf("the exchange accepts the changed request %s %s %s, but the caller is only permitted: %s", forged.method, forged.path, forged.body, r.permit)
+				if want := map[bool]string{true: "", false: "SIGNATURE_TOO_BROAD"}[r.signs]; got.Reason != want {
+					t.Errorf("a caller with few rights got %q, want %q: %s", got.Reason, want, got.Body)
 				}
-			}
-			if want := map[bool]string{true: "", false: "SIGNATURE_TOO_BROAD"}[r.signs]; got.Reason != want {
-				t.Errorf("a caller with few rights got %q, want %q: %s", got.Reason, want, got.Body)
-			}
-			// A caller with every right on the credential must always get the signature.
-			got = signRequest(t, n, newSigner(t, n, desk, credential, `"credential.sign","credential.reveal"`), credential, r.request)
-			if got.Reason != "" || !r.accepts(sentRequestOf(t, got)) {
-				t.Errorf("a caller with every right got %s", got.Body)
-			}
-		})
-	}
+				// A caller with every right on the credential must always get the signature.
+				got = signRequest(t, n, newSigner(t, n, desk, credential, `"credential.sign","credential.reveal"`), credential, r.request)
+				if got.Reason != "" || !r.accepts(sentRequestOf(t, got)) {
+					t.Errorf("a caller with every right got %s", got.Body)
+				}
+			})
+		}
+	})
 }
 
 // TestAttacksThroughTheGateway lets the same callers sign with a lease, change the signed request, and send it to the gateway. The gateway must
 // decide about the request that it gets, also where the exchange's signature would not show the change.
 func TestAttacksThroughTheGateway(t *testing.T) {
-	t.Parallel()
-	n, exchange := testnode.StartTrading(t)
-	profiles, err := catalog.Builtin()
-	if err != nil {
-		t.Fatal(err)
-	}
-	number := 0
-	for name, r := range attacks() {
-		number++
-		bot, credential := fmt.Sprintf("bot-%d", number), fmt.Sprintf("c-%d", number)
-		t.Run(name, func(t *testing.T) {
-			profile, err := profiles.Get(r.profile)
-			if err != nil {
-				t.Fatal(err)
-			}
-			putCredential(t, n, credential, r.profile)
-			n.Permit(t, "default", bot, fmt.Sprintf(`permit (principal == Workload::"default/%s", action == Action::"credential.use", resource) when { %s };`, bot, r.permit))
-			b := n.BotWith(t, bot, credential)
-			lease, err := profile.DecodeFields(b.Fields)
-			if err != nil {
-				t.Fatal(err)
-			}
-			method, rest, _ := strings.Cut(r.request, " ")
-			target, body, _ := strings.Cut(rest, " ")
-			unsigned := wire.Request{Method: method, URL: target, Body: []byte(body), Header: http.Header{}}
-			if body != "" {
-				unsigned.Header.Set("Content-Type", "application/json")
-			}
-			call, err := profile.Parse(unsigned)
-			if err != nil {
-				if !strings.Contains(name, "in its query") { // Warder refuses such a request altogether
+	testnode.Test(t, func(t *testing.T) {
+		n, exchange := testnode.StartTrading(t)
+		profiles, err := catalog.Builtin()
+		if err != nil {
+			t.Fatal(err)
+		}
+		number := 0
+		for name, r := range attacks() {
+			number++
+			bot, credential := fmt.Sprintf("bot-%d", number), fmt.Sprintf("c-%d", number)
+			testnode.Case(t, name, func() {
+				profile, err := profiles.Get(r.profile)
+				if err != nil {
 					t.Fatal(err)
 				}
-				return
-			}
-			signed, err := call.Sign(lease, time.Now())
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got := b.Send(t, client.BrokerRequest{Method: signed.Method, URL: signed.URL, Header: signed.Header, Body: signed.Body, Lease: b.Text}); got.Outcome == gateway.Refused {
-				t.Errorf("the unchanged request was refused: %s", got.Body)
-			}
-			before := len(exchange.Requests())
-			forged := toSentRequest(t, signed)
-			r.forge(&forged)
-			changed := client.BrokerRequest{Method: forged.method, URL: "https://" + forged.host + forged.path, Header: signed.Header, Body: []byte(forged.body), Lease: b.Text}
-			if forged.query != "" {
-				changed.URL += "?" + forged.query
-			}
-			if forged.body != "" {
-				changed.Header.Set("Content-Type", "application/json")
-			}
-			isForged := func(r stubexchange.Request) bool { return r.Method == forged.method && r.Path == forged.path } // the node sends its own too
-			if got := b.Send(t, changed); got.Outcome != gateway.Refused || slices.ContainsFunc(exchange.Requests()[before:], isForged) {
-				t.Errorf("the changed request %s %s %s: %+v", changed.Method, changed.URL, changed.Body, got)
-			}
-		})
-	}
+				putCredential(t, n, credential, r.profile)
+				n.Permit(t, "default", bot, fmt.Sprintf(`permit (principal == Workload::"default/%s", action == Action::"credential.use", resource) when { %s };`, bot, r.permit))
+				b := n.BotWith(t, bot, credential)
+				lease, err := profile.DecodeFields(b.Fields)
+				if err != nil {
+					t.Fatal(err)
+				}
+				method, rest, _ := strings.Cut(r.request, " ")
+				target, body, _ := strings.Cut(rest, " ")
+				unsigned := wire.Request{Method: method, URL: target, Body: []byte(body), Header: http.Header{}}
+				if body != "" {
+					unsigned.Header.Set("Content-Type", "application/json")
+				}
+				call, err := profile.Parse(unsigned)
+				if err != nil {
+					if !strings.Contains(name, "in its query") { // Warder refuses such a request altogether
+						t.Fatal(err)
+					}
+					return
+				}
+				signed, err := call.Sign(lease, time.Now())
+				if err != nil {
+					t.Fatal(err)
+				}
+				if got := b.Send(t, client.BrokerRequest{Method: signed.Method, URL: signed.URL, Header: signed.Header, Body: signed.Body, Lease: b.Text}); got.Outcome == gateway.Refused {
+					t.Errorf("the unchanged request was refused: %s", got.Body)
+				}
+				before := len(exchange.Requests())
+				forged := toSentRequest(t, signed)
+				r.forge(&forged)
+				changed := client.BrokerRequest{Method: forged.method, URL: "https://" + forged.host + forged.path, Header: signed.Header, Body: []byte(forged.body), Lease: b.Text}
+				if forged.query != "" {
+					changed.URL += "?" + forged.query
+				}
+				if forged.body != "" {
+					changed.Header.Set("Content-Type", "application/json")
+				}
+				isForged := func(r stubexchange.Request) bool { return r.Method == forged.method && r.Path == forged.path } // the node sends its own too
+				if got := b.Send(t, changed); got.Outcome != gateway.Refused || slices.ContainsFunc(exchange.Requests()[before:], isForged) {
+					t.Errorf("the changed request %s %s %s: %+v", changed.Method, changed.URL, changed.Body, got)
+				}
+			})
+		}
+	})
 }
 
 // TestBrokerRequestsAreRecorded checks that the audit log has method and path of each broker request, signed or refused, but
 // neither query nor body.
 func TestBrokerRequestsAreRecorded(t *testing.T) {
-	t.Parallel()
-	n := testnode.Start(t)
-	n.MustPost(t, n.Operator, "/warder.v1.CredentialService/PutCredential", `{"namespace":"default","name":"okx","profile":"okx","fields":[{"name":"api_key","value":"eA=="},{"name":"secret","value":"eA=="},{"name":"passphrase","value":"eA=="}]}`)
-	n.Permit(t, "default", "tokens", `permit (principal, action == Action::"token.issue", resource);`)
-	bot := newSigner(t, n, "bot", "okx", `"credential.sign"`)
-	tail := func() string {
-		log := string(n.Post(t, n.Operator, "/warder.v1.AuditService/TailAudit", `{}`).Body)
-		return strings.ReplaceAll(log, `", "`, `","`) // protojson adds spaces at random
-	}
-	for _, c := range []struct{ request, reason, recorded string }{
-		{`GET https://www.okx.com/api/v5/account/config?x=in-the-query`, "", `"brokerMethod":"GET","brokerPath":"/api/v5/account/config"`},
-		{`POST https://www.okx.com/api/v5/trade/cancel-order {"instId":"BTC-USDT","ordId":"in-the-body"}`, "", `"brokerMethod":"POST","brokerPath":"/api/v5/trade/cancel-order"`},
-		{`DELETE https://www.okx.com/api/v5/no/such?x=in-the-query`, "ENDPOINT_UNKNOWN", `"brokerMethod":"DELETE","brokerPath":"/api/v5/no/such"`},
-		{`GET https://www.okx.com?x=/in-the-query`, "INVALID_ARGUMENT", `"brokerMethod":"GET","brokerPath":"/"`},
-		{`GET https://www.okx.com/` + strings.Repeat("long/", 100), "ENDPOINT_UNKNOWN", `"brokerPath":"/` + strings.Repeat("long/", 50) + `long"`},
-	} {
-		if got := signRequest(t, n, n.Operator, "okx", c.request); got.Reason != c.reason {
-			t.Errorf("%s: %d %s", c.request, got.Status, got.Body)
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		n.MustPost(t, n.Operator, "/warder.v1.CredentialService/PutCredential", `{"namespace":"default","name":"okx","profile":"okx","fields":[{"name":"api_key","value":"eA=="},{"name":"secret","value":"eA=="},{"name":"passphrase","value":"eA=="}]}`)
+		n.Permit(t, "default", "tokens", `permit (principal, action == Action::"token.issue", resource);`)
+		bot := newSigner(t, n, "bot", "okx", `"credential.sign"`)
+		tail := func() string {
+			log := string(n.Post(t, n.Operator, "/warder.v1.AuditService/TailAudit", `{}`).Body)
+			return strings.ReplaceAll(log, `", "`, `","`) // protojson adds spaces at random
 		}
-		if !strings.Contains(tail(), c.recorded) {
-			t.Errorf("%s: the audit log lacks %s", c.request, c.recorded)
+		for _, c := range []struct{ request, reason, recorded string }{
+			{`GET https://www.okx.com/api/v5/account/config?x=in-the-query`, "", `"brokerMethod":"GET","brokerPath":"/api/v5/account/config"`},
+			{`POST https://www.okx.com/api/v5/trade/cancel-order {"instId":"BTC-USDT","ordId":"in-the-body"}`, "", `"brokerMethod":"POST","brokerPath":"/api/v5/trade/cancel-order"`},
+			{`DELETE https://www.okx.com/api/v5/no/such?x=in-the-query`, "ENDPOINT_UNKNOWN", `"brokerMethod":"DELETE","brokerPath":"/api/v5/no/such"`},
+			{`GET https://www.okx.com?x=/in-the-query`, "INVALID_ARGUMENT", `"brokerMethod":"GET","brokerPath":"/"`},
+			{`GET https://www.okx.com/` + strings.Repeat("long/", 100), "ENDPOINT_UNKNOWN", `"brokerPath":"/` + strings.Repeat("long/", 50) + `long"`},
+		} {
+			if got := signRequest(t, n, n.Operator, "okx", c.request); got.Reason != c.reason {
+				t.Errorf("%s: %d %s", c.request, got.Status, got.Body)
+			}
+			if !strings.Contains(tail(), c.recorded) {
+				t.Errorf("%s: the audit log lacks %s", c.request, c.recorded)
+			}
 		}
-	}
-	if got := signRequest(t, n, bot, "okx", `POST https://www.okx.com/api/v5/asset/withdrawal {"ccy":"BTC","amt":"1","dest":"4","toAddr":"in-the-body"}`); got.Reason != "PERMISSION_DENIED" {
-		t.Errorf("a bot without rights: %s", got.Body)
-	}
-	log := tail()
-	if !strings.Contains(log, `"brokerPath":"/api/v5/asset/withdrawal"`) || strings.Contains(log, "in-the-query") || strings.Contains(log, "in-the-body") {
-		t.Errorf("the audit log lacks the path, or contains the query or the body:\n%s", log)
-	}
+		if got := signRequest(t, n, bot, "okx", `POST https://www.okx.com/api/v5/asset/withdrawal {"ccy":"BTC","amt":"1","dest":"4","toAddr":"in-the-body"}`); got.Reason != "PERMISSION_DENIED" {
+			t.Errorf("a bot without rights: %s", got.Body)
+		}
+		log := tail()
+		if !strings.Contains(log, `"brokerPath":"/api/v5/asset/withdrawal"`) || strings.Contains(log, "in-the-query") || strings.Contains(log, "in-the-body") {
+			t.Errorf("the audit log lacks the path, or contains the query or the body:\n%s", log)
+		}
+	})
 }

@@ -12,18 +12,23 @@ import (
 
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
+	"warder/cli/internal/session"
 )
 
 // childRunner runs the user's programs, one at a time, and passes signals on to them.
 type childRunner struct {
 	signals chan os.Signal
+	wait    func(*exec.Cmd) error
 	// wasTerminated means that the caller has sent SIGTERM, or SIGINT while the program was being stopped. Many programs survive a SIGINT.
 	wasTerminated bool
 }
 
 // newChildRunner takes over the signals until close is called. So no signal is lost between two programs.
-func newChildRunner() *childRunner {
-	r := &childRunner{signals: make(chan os.Signal, 8)}
+func newChildRunner(env session.Env) *childRunner {
+	r := &childRunner{signals: make(chan os.Signal, 8), wait: env.WaitForProgram}
+	if r.wait == nil {
+		r.wait = (*exec.Cmd).Wait
+	}
 	signal.Notify(r.signals, forwardedSignals...)
 	return r
 }
@@ -42,7 +47,7 @@ func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time
 		return 0, false, failure.New("check the command after --", "%w", startError{err})
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- program.Wait() }()
+	go func() { ended <- r.wait(program) }()
 	var kill <-chan time.Time
 	var wasSignalled bool
 	for { // an error from a signal means that the program has exited

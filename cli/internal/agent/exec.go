@@ -94,7 +94,7 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 	if own := "PGHOST=" + c.Getenv("PGHOST"); own != "PGHOST=" && !slices.Contains(variables, own) && slices.ContainsFunc(wanted.whole, client.IsDatabaseUser) {
 		c.Notice("PGHOST is replaced; to send programs to a pooler, give its address to: warder database role put --address")
 	}
-	runner := newChildRunner()
+	runner := newChildRunner(c.Env)
 	defer runner.close()
 	if err := c.Context().Err(); err != nil { // a signal has arrived before the runner took over
 		return err

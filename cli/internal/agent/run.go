@@ -71,7 +71,7 @@ exchange's key stand for a lease that the command creates at each start. So the 
 					sess.Notice(warning)
 				}
 			}
-			runner := newChildRunner()
+			runner := newChildRunner(sess.Env)
 			defer runner.close()
 			if err := sess.CheckInterrupted(); err != nil {
 				return err

@@ -123,7 +123,7 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 		return reply.GetSignature(), err
 	}
 	c.HandleSignals()
-	switch c.ExitCode, err = runWithToken(c.Context(), tool, module, key); {
+	switch c.ExitCode, err = runWithToken(c.Context(), c.Env, tool, module, key); {
 	case err == nil && failed.Load() != nil:
 		return fmt.Errorf("a signature has failed: %w", *failed.Load())
 	case err == nil && c.ExitCode == 0 && made.Load() == 0:
@@ -142,7 +142,7 @@ func quoteIfNeeded(argument string) string {
 }
 
 // runWithToken runs the tool with a socket that only this user can reach, and returns its exit code.
-func runWithToken(ctx context.Context, tool *exec.Cmd, module string, key p11.Key) (int, error) {
+func runWithToken(ctx context.Context, env session.Env, tool *exec.Cmd, module string, key p11.Key) (int, error) {
 	dir, err := os.MkdirTemp("", "warder-")
 	if err != nil {
 		return 0, err
@@ -160,7 +160,7 @@ func runWithToken(ctx context.Context, tool *exec.Cmd, module string, key p11.Ke
 	serving.Go(func() { p11.Serve(ctx, listener, key) })
 	tool.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WARDER_") })
 	tool.Env = append(tool.Env, "P11_KIT_SERVER_ADDRESS=unix:path="+socket, "PKCS11_MODULE_PATH="+module, "RAUC_PKCS11_MODULE="+module)
-	runner := newChildRunner()
+	runner := newChildRunner(env)
 	defer runner.close()
 	code, _, err := runner.run(tool, nil, 0)
 	return code, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os/exec"
 	"time"
 
 	"warder/api/archive"
@@ -59,6 +60,8 @@ type Env struct {
 	LookupEnv func(string) (string, bool)
 	// Network is where commands listen and dial. Only tests set it.
 	Network sockets.Network
+	// WaitForProgram replaces [exec.Cmd.Wait] for the programs that a command runs, which would stop virtual time. Only tests set it.
+	WaitForProgram func(*exec.Cmd) error
 	// Exit ends the process if a command does not return soon after its context has ended. It may be nil.
 	Exit func(code int)
 	// Server runs the daemon with the arguments after "server" and returns its exit code. It is nil in a build without the daemon.

@@ -34,6 +34,9 @@ func (c *conn) Poll() (isReadable, isClosedByPeer bool) {
 
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.in.read(p)
+	if n > 0 {
+		time.Sleep(c.in.latency)
+	}
 	return n, c.wrap("read", err)
 }
 
@@ -78,6 +81,7 @@ const bufferBytes = 1 << 20
 
 // pipe is one direction of a connection.
 type pipe struct {
+	latency        time.Duration
 	mu             sync.Mutex
 	changed        sync.Cond
 	buffer         bytes.Buffer
@@ -100,8 +104,8 @@ func (e *pipeEnd) err() error {
 	return nil
 }
 
-func newPipe() *pipe {
-	p := &pipe{}
+func newPipe(latency time.Duration) *pipe {
+	p := &pipe{latency: latency}
 	p.changed.L = &p.mu
 	return p
 }

@@ -82,6 +82,15 @@ func AddHost(t testing.TB, name, ip string) {
 	n.hosts[name] = netip.MustParseAddr(ip)
 }
 
+// SetLatency delays the data of the connections that a [Test] opens from now on. By default, data arrives at once, so a loop of requests
+// lets no time pass.
+func SetLatency(t testing.TB, latency time.Duration) {
+	n := networkOf(t)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.latency = latency
+}
+
 // Route passes the connections to a host:port in the network of a [Test] to a function, which may open a real socket.
 // Virtual time stands still while a goroutine waits for such a socket.
 func Route(t testing.TB, address string, dial sockets.DialFunc) {
@@ -111,7 +120,7 @@ func DialTLS(t testing.TB, address string, config *tls.Config) (*tls.Conn, error
 
 // Client returns an HTTP client in the test's network.
 func Client(t testing.TB) *http.Client {
-	return &http.Client{Transport: &http.Transport{DialContext: Of(t).DialFunc, DisableKeepAlives: true}}
+	return &http.Client{Transport: &http.Transport{DialContext: Of(t).DialFunc, DisableKeepAlives: true, DisableCompression: true}}
 }
 
 // NewUnstartedServer is like [httptest.NewUnstartedServer]. The test closes the server at its end.

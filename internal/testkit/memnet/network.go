@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
+	"time"
 
 	"warder/internal/sockets"
 )
@@ -28,6 +29,7 @@ type network struct {
 	listeners map[string]*listener // by address
 	conns     map[*conn]bool       // the open ones
 	usedPorts int
+	latency   time.Duration
 }
 
 func newNetwork() *network {
@@ -133,7 +135,7 @@ func (n *network) connect(source netip.Addr, to net.Addr) (*conn, error) {
 	if l == nil || len(l.waiting) == backlog {
 		return nil, syscall.ECONNREFUSED
 	}
-	up, down := newPipe(), newPipe()
+	up, down := newPipe(n.latency), newPipe(n.latency)
 	client := &conn{network: n, local: from, remote: to, in: down, out: up}
 	server := &conn{network: n, local: to, remote: from, in: up, out: down}
 	n.conns[client], n.conns[server] = true, true

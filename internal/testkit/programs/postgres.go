@@ -8,7 +8,6 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -23,7 +22,10 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"warder/internal/sockets"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/virtualtime"
 )
 
 // Postgres is a real PostgreSQL server. It asks for passwords, offers TLS with a certificate for 127.0.0.1, logs every statement, and
@@ -191,14 +193,21 @@ func (p *Postgres) Start(t testing.TB) {
 	p.Stop = sync.OnceFunc(func() { _, _ = server.Process.Signal(syscall.SIGINT), server.Wait() }) // it ends its sessions
 	p.Crash = func() { _ = server.Process.Signal(syscall.SIGQUIT); p.Stop() }
 	t.Cleanup(p.Stop)
-	testcluster.Eventually(t, "PostgreSQL accepts connections", 2*time.Minute, func() error {
+	if memnet.IsVirtual(t) {
+		memnet.Route(t, p.Address, sockets.Network{}.Dial)
+	}
+	const attempts, pause = 6000, 20 * time.Millisecond
+	for attempt := 1; ; attempt++ {
 		session, err := p.Connect("postgres", "", "postgres")
-		if err != nil {
-			return fmt.Errorf("%w\n%s", err, p.Log(t))
+		if err == nil {
+			session.Close()
+			return
 		}
-		session.Close()
-		return nil
-	})
+		if attempt == attempts {
+			t.Fatalf("PostgreSQL accepts no connections: %v\n%s", err, p.Log(t))
+		}
+		virtualtime.SleepRealTime(pause)
+	}
 }
 
 // Log returns all that the server has logged.

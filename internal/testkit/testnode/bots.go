@@ -125,6 +125,7 @@ type SentTo struct {
 
 func (b *Bot) Send(t testing.TB, r client.BrokerRequest) SentTo {
 	t.Helper()
+	passMoment(t)
 	response, err := b.SendToBroker(t.Context(), r)
 	if err != nil {
 		t.Fatal(err)

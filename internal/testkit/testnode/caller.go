@@ -140,6 +140,7 @@ func (n *Node) Request(ctx context.Context, who Caller, procedure string, body [
 // Ask sends a request and reads the complete answer.
 func (c Caller) Ask(t testing.TB, request *http.Request) Answer {
 	t.Helper()
+	passMoment(t)
 	response, err := c.HTTP.Do(request)
 	if err != nil {
 		t.Fatalf("%s: %v", request.URL.Path, err)

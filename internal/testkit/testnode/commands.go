@@ -33,6 +33,7 @@ func (n *Node) RunCommand(t *testing.T, args ...string) (code int, printed strin
 	args = append(args, "--endpoint", "https://"+n.Config.API.Advertise, "--trust-domain", TrustDomain, "--timeout", Timeout.String(),
 		"--ca", filepath.Join(dir, "ca"), "--certificate", filepath.Join(dir, "certificate"), "--key-file", filepath.Join(dir, "key"))
 	var out bytes.Buffer
+	passMoment(t)
 	code = cli.Run(t.Context(), cli.Env{
 		Args: args, Network: memnet.Of(t), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
 	})

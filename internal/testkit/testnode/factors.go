@@ -62,6 +62,7 @@ func (n *Node) AddSecurityKey(t *testing.T, name string) func(challenge.Purpose)
 	FailOn(t, err)
 	_, csr := NewCSR(t)
 	return func(purpose challenge.Purpose) *warderv1.FactorProof {
+		passMoment(t) // the time makes a nonce unique
 		refusal, _ := reason.Info(TryFactor(t, stranger, nil, csr))
 		return &warderv1.FactorProof{Nonce: refusal.GetNonce(), Assertion: key.Sign(purpose.Challenge(refusal.GetNonce()))}
 	}

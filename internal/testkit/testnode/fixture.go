@@ -90,6 +90,7 @@ func (f *Fixture) Try(command, stdin string) (stdout, stderr string, code int) {
 	if command = own + " --timeout 1m"; hasProgram {
 		command += " -- " + program
 	}
+	passMoment(f.T)
 	code = cli.Run(f.T.Context(), cli.Env{
 		Network: memnet.Of(f.T),
 		Args:    strings.Fields(os.Expand(command, getenv)), Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Getenv: getenv,

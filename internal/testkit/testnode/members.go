@@ -31,11 +31,10 @@ func (n *Node) Seal(t *testing.T) {
 	}
 }
 
-// memberRoundTrip lets a leader stay the leader while a busy machine delays its heartbeats for five seconds. With the default, it steps down
-// after 330 ms, and the outcome of a change is then unknown. Single nodes keep the default, because it elects them sooner.
+// memberRoundTrip makes heartbeats rare, so that a second of virtual time costs little. Single nodes keep the default.
 const memberRoundTrip = 500 * time.Millisecond
 
-// memberStaleness outlasts such a delay. It is shorter than Timeout, because tests wait for it to pass after they have cut a member off.
+// memberStaleness outlasts an election. It is shorter than Timeout, because tests wait for it to pass after they have cut a member off.
 const memberStaleness = 15 * time.Second
 
 // NewMember is like New, for a cluster of several nodes.
@@ -115,15 +114,14 @@ func (n *Node) StateHash(t testing.TB) []byte {
 // AwaitReady waits until the node is ready.
 func (n *Node) AwaitReady(t testing.TB) {
 	t.Helper()
-	for deadline := time.Now().Add(Timeout); ; time.Sleep(10 * time.Millisecond) { // the daemon signals this to nobody
-		status, err := n.SocketClient(t).System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
-		if err == nil && len(status.GetProblems()) == 0 {
-			return
+	local := n.SocketClient(t)
+	Eventually(t, "the node becomes ready", func() error {
+		status, err := local.System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
+		if len(status.GetProblems()) > 0 || err != nil {
+			return errors.Join(err, fmt.Errorf("%v\n%s", status.GetProblems(), n.Output))
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the node does not become ready: %v, %v\n%s", err, status.GetProblems(), n.Output)
-		}
-	}
+		return nil
+	})
 }
 
 // clusterFixture is a cluster of several nodes, which the tests use through the command line.

@@ -25,20 +25,18 @@ import (
 )
 
 // Eventually repeats ask until it returns nil.
-func Eventually(t *testing.T, what string, ask func() error) {
+func Eventually(t testing.TB, what string, ask func() error) {
 	t.Helper()
-	tick, limit := time.NewTicker(20*time.Millisecond), time.After(Timeout)
-	defer tick.Stop()
-	for {
+	for start := time.Now(); ; {
 		err := ask()
 		if err == nil {
 			return
 		}
-		select {
-		case <-limit:
+		waited := time.Since(start)
+		if waited > Timeout {
 			t.Fatalf("%s: %v", what, err)
-		case <-tick.C:
 		}
+		time.Sleep(min(20*time.Millisecond+waited/2, 500*time.Millisecond))
 	}
 }
 
@@ -162,7 +160,7 @@ func (r *Running) End() error {
 	return err
 }
 
-// Timeout bounds everything that a test waits for. It is long, because the machine may be busy.
+// Timeout bounds everything that a test waits for.
 const Timeout = time.Minute
 
 // SocketClient returns a client of the node's local socket.

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/sockets"
-	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/programs"
 )
 
@@ -23,7 +21,6 @@ func StartDatabase(t *testing.T) *programs.Postgres {
 	server := programs.StartPostgres(t, programs.DebianPostgres(t))
 	server.SQL(t, "postgres", "CREATE ROLE app; GRANT CREATE ON SCHEMA public TO app; SET log_statement = none", "CREATE ROLE warder LOGIN CREATEROLE PASSWORD '"+CanarySecret+"'",
 		"GRANT app TO warder WITH ADMIN OPTION")
-	memnet.Route(t, server.Address, sockets.Network{}.Dial)
 	return server
 }
 

@@ -27,6 +27,13 @@ func Subtest(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { Test(t, test) })
 }
 
+// passMoment lets virtual time pass before a request or a command, so that no two have the same time.
+func passMoment(t testing.TB) {
+	if memnet.IsVirtual(t) {
+		time.Sleep(5 * time.Millisecond) // this keeps an administrator within the rate limit
+	}
+}
+
 // Case replaces t.Run inside [Test], for cases that share their nodes. It names the first case that fails, and ends the test there.
 func Case(t *testing.T, name string, run func()) {
 	t.Helper()
