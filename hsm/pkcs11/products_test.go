@@ -38,6 +38,9 @@ func imitation(t *testing.T, product string) pkcs11.Config {
 }
 
 func TestTPMContract(t *testing.T) {
+	if testing.Short() {
+		t.Skip("swtpm is slow; the short form has TestTPMKeepsKeysApart")
+	}
 	t.Parallel()
 	hsmtest.Run(t, func(t *testing.T) hsm.Token { return open(t, tpmToken(t)) })
 }

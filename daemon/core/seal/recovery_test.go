@@ -173,7 +173,12 @@ func TestRecoveryCanExcludeTheCustodyKey(t *testing.T) {
 
 func TestRecoveredCustodyKeySignsInANewHSM(t *testing.T) {
 	t.Run("software token", func(t *testing.T) { testCustodyRecovery(t, hsmtest.NewFake(t), hsmtest.NewFake(t)) })
-	t.Run("SoftHSM", func(t *testing.T) { testCustodyRecovery(t, openSoftHSM(t), openSoftHSM(t)) })
+	t.Run("SoftHSM", func(t *testing.T) {
+		if testing.Short() {
+			t.Skip("SoftHSM takes seconds for its RSA keys")
+		}
+		testCustodyRecovery(t, openSoftHSM(t), openSoftHSM(t))
+	})
 }
 
 func testCustodyRecovery(t *testing.T, lost, replacement hsm.Token) {

@@ -287,22 +287,6 @@ func TestLostPurchaseIsFoundByItsAmountOfMoney(t *testing.T) {
 	})
 }
 
-// A bot can read the client ID of the owner's order, and repeat it in an order whose answer gets lost.
-func TestClientIDOfALargerPurchaseBringsNoCoins(t *testing.T) {
-	memnet.Test(t, func(t *testing.T) {
-		for _, size := range []trade.OrderFacts{{Qty: money.FromUnits(1e7)}, {QuoteQty: money.Int(10)}} {
-			e, _ := openExchange(t)
-			n := e.node()
-			owners := with(spot("buy", 500), func(o *trade.OrderFacts) { o.ClientID = "web-1" })
-			e.fill(e.place(owners))
-			copied := with(owners, func(o *trade.OrderFacts) { o.Qty, o.QuoteQty = size.Qty, size.QuoteQty })
-			e.reserve(n, bot("one"), copied, "").Settle(e.now(), risk.Settlement{IsSent: true})
-			e.haltEntries(n)
-			e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
-		}
-	})
-}
-
 // The exchange's clock may be behind, but an older order can also be the owner's.
 func TestOlderPurchaseBringsNoCoins(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
@@ -359,45 +343,6 @@ func TestSaleInABatchIsNotTakenForTheOwners(t *testing.T) {
 		reserved.Settle(e.now(), risk.Settlement{IsSent: true, IsAnswered: true, BatchIDs: []string{"3", "4"}})
 		e.refuse(n, spot("sell", 5), "it has 0.4 of BTCUSDT")
 		e.trade(n, spot("sell", 4))
-	})
-}
-
-// The orders of a batch can share a client ID. A large order must not pass for a small one, whether it sells or buys.
-func TestSameClientIDWithAnotherSizeIsAnotherOrder(t *testing.T) {
-	memnet.Test(t, func(t *testing.T) {
-		for side, refusal := range map[string]string{"sell": ownCoins, "buy": "at most 1000"} {
-			e, _ := openExchange(t)
-			n := e.node()
-			e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
-			e.trade(n, spot("buy", 50))
-			named := func(tenths int64) trade.OrderFacts {
-				return with(spot(side, tenths), func(o *trade.OrderFacts) { o.ClientID = "same" })
-			}
-			e.reserve(n, bot("one"), named(40), "").Settle(e.now(), risk.Settlement{IsSent: true})
-			e.fill(e.place(named(1)))
-			e.fill(e.place(named(40)))
-			for range 3 {
-				e.refuse(n, spot(side, 40), refusal)
-				e.wait(2 * time.Minute)
-			}
-		}
-	})
-}
-
-// A bot must not get coins twice by repeating the name of an order that has ended.
-func TestRepeatedClientIDBringsNoCoins(t *testing.T) {
-	memnet.Test(t, func(t *testing.T) {
-		e, _ := openExchange(t)
-		n := e.node()
-		e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
-		purchase := with(spot("buy", 10), func(o *trade.OrderFacts) { o.ClientID = "same" })
-		e.trade(n, purchase)
-		e.status(n)
-		e.reserve(n, bot("one"), purchase, "").Settle(e.now(), risk.Settlement{IsSent: true})
-		for _, wait := range []time.Duration{0, 10 * time.Second, time.Hour} {
-			e.wait(wait)
-			e.refuse(n, spot("sell", 11), "it has 1 of BTCUSDT")
-		}
 	})
 }
 
