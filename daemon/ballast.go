@@ -24,9 +24,9 @@ const (
 )
 
 // diskRoom returns the free bytes of a directory's disk, and those that this process can use. A file system keeps some for root.
-func diskRoom(dir string) (free, usable int64) {
+func (e *environment) diskRoom(dir string) (free, usable int64) {
 	var stat unix.Statfs_t
-	if unix.Statfs(dir, &stat) != nil {
+	if e.program.Statfs(dir, &stat) != nil {
 		return 0, 0
 	}
 	block := int64(stat.Bsize) //nolint:unconvert // it has 32 bits on some machines
@@ -34,6 +34,12 @@ func diskRoom(dir string) (free, usable int64) {
 		return int64(stat.Bavail) * block, int64(stat.Bfree) * block
 	}
 	return int64(stat.Bavail) * block, int64(stat.Bavail) * block
+}
+
+func (e *environment) freeBytes(dir string) (uint64, error) {
+	var stat unix.Statfs_t
+	err := e.program.Statfs(dir, &stat)
+	return stat.Bavail * uint64(stat.Bsize), err
 }
 
 // growBallast adds the missing space, but at most some bytes.
@@ -55,7 +61,7 @@ func (e *environment) growBallast(most int64) error {
 }
 
 func (e *environment) takeAllRoom() error {
-	_, usable := diskRoom(e.cfg.DataDir)
+	_, usable := e.diskRoom(e.cfg.DataDir)
 	return e.growBallast(usable)
 }
 
@@ -64,18 +70,18 @@ func (m *member) keepBallast(context.Context) error {
 	if !m.audit.HasReserve() || m.fullDisk.Err() != nil {
 		return nil //nolint:nilerr // a full disk has no space to set aside
 	}
-	free, _ := diskRoom(m.cfg.DataDir)
+	free, _ := m.diskRoom(m.cfg.DataDir)
 	return m.growBallast(free - roomToResume)
 }
 
 // openStorage opens the storage. On a full disk, it uses the ballast's space, and the member starts as one that has left its cluster.
 func (m *member) openStorage(raft cluster.Config) error {
-	if free, _ := diskRoom(m.cfg.DataDir); free >= kv.DefaultReserve || os.Truncate(m.dataPath(ballastFile), 0) != nil {
+	if free, _ := m.diskRoom(m.cfg.DataDir); free >= kv.DefaultReserve || os.Truncate(m.dataPath(ballastFile), 0) != nil {
 		return m.open(raft)
 	}
 	m.noteFullDisk(fmt.Errorf("%w: the node has started with the space of %s", syscall.ENOSPC, m.dataPath(ballastFile)))
 	m.stateConfig.Reserve, m.stateConfig.Free = roomToOpen, func(dir string) (uint64, error) {
-		_, usable := diskRoom(dir)
+		_, usable := m.diskRoom(dir)
 		return uint64(usable), nil
 	}
 	if err := m.open(raft); err != nil {

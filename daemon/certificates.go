@@ -24,7 +24,7 @@ func (m *member) maintainCertificates(ctx context.Context) error {
 	changes := m.db.Watch(pki.Prefix(), seal.MemberRecordsPrefix())
 	defer changes.Close()
 	logged := ""
-	return wait.Repeat(ctx, clockPollInterval, changes.C(), func() error {
+	return wait.Repeat(ctx, max(clockPollInterval, m.program.MaintenanceInterval), changes.C(), func() error {
 		if err := m.updateCertificates(ctx); err == nil {
 			logged = ""
 		} else if err.Error() != logged && ctx.Err() == nil {

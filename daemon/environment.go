@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"warder/daemon/core/config"
 	"warder/daemon/core/diagnose"
 )
@@ -41,6 +43,12 @@ func newEnvironment(cfg config.Config, program Program) (*environment, error) {
 	logger := slog.New(handler).With("node", cfg.Node)
 	if program.Clock == nil {
 		program.Clock = time.Now
+	}
+	if program.LimiterClock == nil {
+		program.LimiterClock = program.Clock
+	}
+	if program.Statfs == nil {
+		program.Statfs = unix.Statfs
 	}
 	e := &environment{
 		cfg: cfg, program: program, logger: logger, started: time.Now(), hsm: newLocalHSM(cfg, program, logger), logLevel: level, recentLog: recentLog,

@@ -69,7 +69,10 @@ func (m *member) wire(self seal.NodeIdentity) error {
 			return errors.Join(identities.Reload(ctx), tokens.Reload(ctx), policies.Reload(ctx))
 		},
 	})
-	upgrades, err := upgrade.New(upgrade.Config{DB: db, Cluster: m.raft, Build: version.Current(), Reverts: risk.Reverts(), CheckMigrated: migration.Check, Logger: m.logger})
+	upgrades, err := upgrade.New(upgrade.Config{
+		DB: db, Cluster: m.raft, Build: version.Current(), Reverts: risk.Reverts(), CheckMigrated: migration.Check, Logger: m.logger,
+		CheckInterval: m.program.MaintenanceInterval,
+	})
 	if err != nil {
 		return err
 	}
@@ -81,7 +84,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),
 		Access: access.New(access.Config{
 			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, DB: db, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,
-			Limiter: ratelimit.New(ratelimit.DefaultRates(), m.program.Clock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
+			Limiter: ratelimit.New(ratelimit.DefaultRates(), m.program.LimiterClock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
 			Seal: m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
 		}),
 	}

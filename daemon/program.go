@@ -6,7 +6,10 @@ import (
 	"os"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	archivestorage "warder/api/archive/storage"
+	"warder/cluster"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/internal/sockets"
@@ -39,6 +42,14 @@ type Program struct {
 	// MemberClockSkew replaces the allowed difference between the members' clocks, so that a test can advance all clocks at once.
 	// Each node would otherwise distrust its clock for seconds after each step.
 	MemberClockSkew time.Duration
+	// ClusterTiming has the intervals that the configuration does not set. Long ones save most messages of an idle cluster.
+	ClusterTiming cluster.Timing
+	// MaintenanceInterval replaces the second after which a node checks its keyring, certificates and features although no record has changed.
+	MaintenanceInterval time.Duration
+	// LimiterClock replaces Clock in the limits on callers' rates. Unlike time.Now, a Clock that a test sets back is not monotonic.
+	LimiterClock func() time.Time
+	// Statfs replaces [unix.Statfs] where the node decides whether its disk is full.
+	Statfs func(dir string, stat *unix.Statfs_t) error
 }
 
 // Feature is a feature that a test adds to a node.

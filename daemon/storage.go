@@ -86,13 +86,16 @@ func (e *environment) openAudit(saved seal.NodeIdentity) (*audit.Log, error) {
 	}
 	return audit.Open(audit.Config{
 		Dir: e.dataPath(auditFolder), Node: saved.Node, Key: ed25519.NewKeyFromSeed(saved.AuditSeed), Inputs: access.AuditAttributeKinds(), Mode: mode,
-		Clock: e.program.Clock, Logger: e.logger,
+		Clock: e.program.Clock, Statfs: e.program.Statfs, Logger: e.logger,
 	})
 }
 
 func (s *storage) openState() (*kv.Store, error) {
 	config := s.stateConfig
 	config.Dir, config.Logger, config.ConvertBatch = s.dataPath(stateFolder), s.logger, format0.Batch
+	if config.Free == nil {
+		config.Free = s.freeBytes
+	}
 	return kv.OpenStore(config)
 }
 
@@ -106,7 +109,9 @@ func (s *storage) openRaft(config cluster.Config) (*cluster.Node, error) {
 	config.Dial = s.program.Network.DialFunc
 	config.Moved = func(node string) string { return s.settings().Cluster.MovedTo(node) }
 	config.Clock, config.Logger = s.program.Clock, s.logger
-	config.Timing = cluster.Timing{ClockSkew: cmp.Or(s.program.MemberClockSkew, s.cfg.ClockSkew), RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)}
+	config.Timing = s.program.ClusterTiming
+	config.Timing.ClockSkew = cmp.Or(s.program.MemberClockSkew, s.cfg.ClockSkew)
+	config.Timing.RoundTrip, config.Timing.SnapshotEntries = s.cfg.Cluster.RoundTrip, uint64(s.cfg.Cluster.SnapshotEntries)
 	config.TLS.Certificate, config.TLS.Roots, config.TLS.Pinned = s.identity.certificate.Load, s.identity.roots.Load, s.identity.isPinned
 	config.TLS.RefuseVersion1 = s.identity.saved.Load().Migrated // a node that is not migrated yet would skip this node's batches
 	return cluster.Open(config)

@@ -17,9 +17,6 @@ import (
 	"warder/keystore/kvjson"
 )
 
-// maintenanceInterval is the longest time between two calls of Keeper.maintain. A change of the watched records triggers a call at once.
-const maintenanceInterval = time.Second
-
 // ErrSealedByOperator means that an operator sealed this node. It stays sealed until an operator unseals it.
 var ErrSealedByOperator = problem.Public(problem.Sealed, "an operator sealed this node: run `warder operator unseal` on it")
 
@@ -32,7 +29,7 @@ type Cluster interface {
 	Voters(ctx context.Context) ([]string, error)
 }
 
-// Config configures a Keeper. All fields except Logger, Clock, CheckInterval and EncryptionLimit are required.
+// Config configures a Keeper. All fields except Logger, Clock, the intervals and EncryptionLimit are required.
 type Config struct {
 	NodeIdentity NodeIdentity
 	Store        *kv.Store
@@ -46,6 +43,9 @@ type Config struct {
 	Logger    *slog.Logger
 	// CheckInterval is the time between two health checks of an HSM that works. Some HSMs log or bill each one. The default is a minute.
 	CheckInterval time.Duration
+	// MaintenanceInterval is the longest time between two rounds of maintenance. A change of the watched records starts one at once.
+	// The default is a second.
+	MaintenanceInterval time.Duration
 	// EncryptionLimit replaces DefaultEncryptionLimit. It must be much larger than the number of records.
 	EncryptionLimit int64
 	// AuditRotation is called before the keeper rotates a data key that has reached the limit. If it fails, the rotation waits.
@@ -82,6 +82,7 @@ func NewKeeper(cfg Config) *Keeper {
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	cfg.CheckInterval = cmp.Or(cfg.CheckInterval, time.Minute)
+	cfg.MaintenanceInterval = cmp.Or(cfg.MaintenanceInterval, time.Second)
 	cfg.EncryptionLimit = cmp.Or(cfg.EncryptionLimit, DefaultEncryptionLimit)
 	return &Keeper{cfg: cfg, tokenErr: hsm.ErrUnavailable, hsmErr: hsm.ErrUnavailable}
 }
@@ -167,7 +168,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	defer records.Close()
 	keyrings := k.cfg.DB.WatchKeyring()
 	defer keyrings.Close()
-	tick := time.NewTicker(maintenanceInterval)
+	tick := time.NewTicker(k.cfg.MaintenanceInterval)
 	defer tick.Stop()
 	var lastCheck time.Time
 	var lastText string // text of the last error that was logged

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,9 +18,6 @@ import (
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
-
-// checkInterval is the time between two attempts to switch features on or off.
-const checkInterval = time.Second
 
 // Cluster contains the methods of the consensus layer that a Manager calls.
 type Cluster interface {
@@ -39,6 +37,8 @@ type Config struct {
 	Build   version.Build
 	// Reverts has a function for each reversible feature of Build, by the feature's name.
 	Reverts map[string]Revert
+	// CheckInterval is the time between two attempts to switch features on or off. The default is a second.
+	CheckInterval time.Duration
 	// CheckMigrated returns an error while records may have a format from before release 0.1.0.
 	CheckMigrated func() error
 	Logger        *slog.Logger
@@ -111,7 +111,7 @@ func (m *Manager) Warnings() []string {
 func (m *Manager) Run(ctx context.Context) error {
 	defer m.watcher.Close()
 	logged := ""
-	return wait.Repeat(ctx, checkInterval, m.watcher.C(), func() error {
+	return wait.Repeat(ctx, cmp.Or(m.cfg.CheckInterval, time.Second), m.watcher.C(), func() error {
 		err := m.advance(ctx)
 		// Catch up with the leader before stopping: the feature may have been switched off while this node was down.
 		if isTooOld(err) && m.cfg.DB.Barrier(ctx) == nil {

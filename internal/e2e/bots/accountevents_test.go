@@ -10,10 +10,9 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 // withBalances runs a test in virtual time for each selected market in which Warder reads balances, with a bot that is not added yet.
@@ -22,8 +21,7 @@ func withBalances(t *testing.T, selects func(*twinMarket) bool, test func(*testi
 	for _, m := range loadTwinMarkets(t) {
 		if len(m.exchange.profile.Account.Balances) > 0 && selects(m) {
 			t.Run(m.title, func(t *testing.T) {
-				virtualtime.Test(t, func(t *testing.T) {
-					time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
+				memnet.TestAt(t, noon, func(t *testing.T) {
 					test(t, newTwin(t, m))
 				})
 			})
@@ -32,7 +30,7 @@ func withBalances(t *testing.T, selects func(*twinMarket) bool, test func(*testi
 }
 
 func (w *twin) add(isDedicated bool) {
-	w.connectThrough(startVirtualNode(w.t, 1, w.stub.Dial), isDedicated)
+	w.connectThrough(startVirtualNode(w.t, 1, w.stub), isDedicated)
 	time.Sleep(roundTime)
 }
 
@@ -48,7 +46,7 @@ func (w *twin) buy(dollars float64) float64 {
 // wantLoss checks the day's loss, and that there is a notice with a text, or none at all.
 func (w *twin) wantLoss(least, most float64, notice string) {
 	w.t.Helper()
-	account, err := warderv1connect.NewRiskServiceClient(w.ownersClient(), "https://node.invalid").GetAccount(w.t.Context(),
+	account, err := w.node.owner.Risk.GetAccount(w.t.Context(),
 		&warderv1.GetAccountRequest{Namespace: namespace, Name: "bot", Refresh: true})
 	must(w.t, err)
 	loss, err := strconv.ParseFloat(account.GetLoss(), 64)
@@ -178,7 +176,7 @@ func (w *twin) rotate(replace func(stubexchange.Key)) {
 	for name, value := range w.keyFields() {
 		request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: value})
 	}
-	_, err = warderv1connect.NewCredentialServiceClient(w.ownersClient(), "https://node.invalid").RotateCredential(w.t.Context(), request)
+	_, err = w.node.owner.Credentials.RotateCredential(w.t.Context(), request)
 	must(w.t, err)
 }
 

@@ -17,8 +17,8 @@ func (w *twin) adoptTrade() {
 	w.connectDirectly()
 	w.trade(enter)
 	w.trade(hold)
-	w.connectThrough(startVirtualNode(w.t, 1, w.stub.Dial), false)
-	_, err := w.node.closingOperator().risk().AssignCoins(w.t.Context(), &warderv1.AssignCoinsRequest{
+	w.connectThrough(startVirtualNode(w.t, 1, w.stub), false)
+	_, err := w.node.owner.Risk.AssignCoins(w.t.Context(), &warderv1.AssignCoinsRequest{
 		Namespace: namespace, Name: "bot", Identity: botIdentity(), Symbol: w.Symbols[0], Quantity: fmt.Sprint(w.amount),
 	})
 	must(w.t, err)
@@ -39,6 +39,7 @@ func followsSpot(m *twinMarket) bool {
 }
 
 func TestAdoptedBotReplacesItsStop(t *testing.T) {
+	longFormOf(t, TestMovedInStopCanBeReplacedAndClosed)
 	forClosingMarkets(t, followsSpot, func(t *testing.T, w *twin) {
 		w.adoptTrade()
 		market, coin := w.stub.Market(), w.instrument.Base
@@ -49,6 +50,7 @@ func TestAdoptedBotReplacesItsStop(t *testing.T) {
 }
 
 func TestAdoptedBotAmendsItsStop(t *testing.T) {
+	longFormOf(t, TestAmendmentOfAnExitIsAnExit)
 	forClosingMarkets(t, func(m *twinMarket) bool { return followsSpot(m) && m.AmendStop != nil }, func(t *testing.T, w *twin) {
 		w.adoptTrade()
 		amend := func(qty, distance float64) (trigger float64, _ botReply) {
@@ -75,6 +77,7 @@ func TestAdoptedBotAmendsItsStop(t *testing.T) {
 }
 
 func TestBotTradesInARareCurrency(t *testing.T) {
+	longFormOf(t, TestBotAddLooksAtTheAccount)
 	forClosingMarkets(t, titled("binance-spot", "bybit-spot", "bitget-spot"), func(t *testing.T, w *twin) {
 		w.instrument.Symbol, w.instrument.Quote = "BTCU", "U"
 		w.stub.Market().SetAssetPrice("U", 1)
@@ -82,7 +85,7 @@ func TestBotTradesInARareCurrency(t *testing.T) {
 		w.account.SetBalance(w.instrument.Wallet, "U", 10000)
 		m := *w.twinMarket
 		w.twinMarket, m.Symbols = &m, []string{"BTCU"}
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 		for _, do := range []instruction{enter, hold, moveStop} {
 			time.Sleep(2 * time.Minute) // for comparisons with the balance
 			w.trade(do)

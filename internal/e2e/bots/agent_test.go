@@ -13,12 +13,14 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/coder/websocket"
 
 	"warder/api/client"
 	"warder/cli/agent"
+	"warder/internal/testkit/memnet"
 	"warder/internal/wsconn"
 )
 
@@ -46,7 +48,7 @@ func (s *session) startAgent(configure ...func(*agent.Config)) *recordingAgent {
 	roots.AppendCertsFromPEM(authorities)
 	config := agent.Config{
 		Client: s.bot, Identity: "bot", Dir: t.TempDir(), LeaseTTL: time.Hour, KeptKey: string(s.leaseFields["api_key"]), AnyUser: true, Log: t.Logf,
-		Proxy: http.ProxyURL(&url.URL{Scheme: "http", Host: s.proxy}), Roots: roots,
+		Proxy: http.ProxyURL(&url.URL{Scheme: "http", Host: s.proxy}), Roots: roots, Network: memnet.Of(t),
 		ExchangeKeys: map[string]string{s.name: string(s.leaseFields["api_key"])},
 	}
 	for _, change := range configure {
@@ -54,9 +56,7 @@ func (s *session) startAgent(configure ...func(*agent.Config)) *recordingAgent {
 	}
 	served, err := agent.New(t.Context(), config)
 	must(t, err)
-	a := &recordingAgent{served: served, caFile: served.CAFile()}
-	a.Listener, err = net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	a := &recordingAgent{served: served, caFile: served.CAFile(), Listener: memnet.Listen(t)}
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- served.Serve(ctx, a) }()
@@ -68,8 +68,12 @@ func (s *session) startAgent(configure ...func(*agent.Config)) *recordingAgent {
 type agentSocket struct{ conn *websocket.Conn }
 
 // dialAgent opens a WebSocket with the agent as the base URL.
-func dialAgent(ctx context.Context, agent, url string) (frameSocket, error) {
-	return dialWith(ctx, &http.Transport{}, "ws://"+agent+"/x/"+strings.TrimPrefix(url, "wss://"))
+func (s *session) dialAgent(ctx context.Context, agent, url string) (frameSocket, error) {
+	return dialWith(ctx, newTransport(s.t), "ws://"+agent+"/x/"+strings.TrimPrefix(url, "wss://"))
+}
+
+func newTransport(t *testing.T) *http.Transport {
+	return &http.Transport{DialContext: memnet.Of(t).Dial}
 }
 
 func dialWith(ctx context.Context, transport *http.Transport, url string) (frameSocket, error) {

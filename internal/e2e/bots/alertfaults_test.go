@@ -15,11 +15,10 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon"
-	"warder/daemon/core/config"
 	"warder/internal/testkit/stubexchange/engine"
 	"warder/internal/testkit/stubreceiver"
 	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/testnode"
 )
 
 func TestNotificationsArriveOnceWhenTheLeaderIsKilled(t *testing.T) {
@@ -160,7 +159,7 @@ func TestABadPriceRefusesEntries(t *testing.T) {
 
 func TestAReachedLossLimitSendsANotification(t *testing.T) {
 	f, receivers := newFixture(t), stubreceiver.New(t)
-	f.prepare = func(cfg *config.Config, _ *daemon.Program) { cfg.Notify.PrivateNetworks = []string{"127.0.0.0/8"} }
+	f.prepare = func(n *testnode.Node) { n.Config.Notify.PrivateNetworks = []string{"127.0.0.0/8"} }
 	f.startNode(t)
 	s, u := f.newSessionAt(t, "binance")
 	maps.Copy(u.env, receivers.Fields("slack"))

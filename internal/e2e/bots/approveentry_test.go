@@ -1,7 +1,6 @@
 package bots_test
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -13,17 +12,15 @@ import (
 
 	"connectrpc.com/connect"
 
+	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/policy"
 	"warder/daemon/exchange/wire"
 	"warder/internal/remedy"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/stubreceiver"
+	"warder/internal/testkit/testnode"
 )
 
 // modelBot is a bot in virtual time whose limit has --approve-above 100, unless a test changes that.
@@ -34,7 +31,6 @@ type modelBot struct {
 
 func withModelBot(t *testing.T, market string, change func(*warderv1.TradingLimit), test func(*modelBot)) {
 	t.Parallel()
-	receivers := stubreceiver.New(t)
 	withNewBot(t, twinMarketNamed(t, market), func(w *twin) {
 		w.node.closingOperator().changeLimit(func(l *warderv1.TradingLimit) {
 			l.ApproveAbove = "100"
@@ -42,27 +38,21 @@ func withModelBot(t *testing.T, market string, change func(*warderv1.TradingLimi
 				change(l)
 			}
 		})
-		b := &modelBot{watchedBot: &watchedBot{twin: w, receivers: receivers}}
-		b.owner = b.register(identity.Operator, "owner")
-		test(b)
+		test(&modelBot{&watchedBot{twin: w}, approvalsOf(w.node.owner)})
 	})
 }
 
+func approvalsOf(c *client.Client) warderv1connect.ApprovalServiceClient {
+	return client.Service(c, warderv1connect.NewApprovalServiceClient)
+}
+
 // register returns the client of a new identity.
-func (b *modelBot) register(kind identity.Kind, name string) warderv1connect.ApprovalServiceClient {
-	caller := b.node.bot
-	caller.Principal.Kind, caller.Principal.Name = kind, identity.MustName(name)
-	var err error
-	key := registry.Key{Hash: sha256.Sum256([]byte(name)), Issued: time.Now(), Ends: time.Now().AddDate(0, 1, 0)} // an approver needs a certificate
-	caller.Identity, err = b.node.identities.Create(b.t.Context(), caller.Principal, nil, key)
-	must(b.t, err)
-	return warderv1connect.NewApprovalServiceClient(b.node.clientOf(caller), virtualURL)
+func (b *modelBot) register(who *warderv1.Principal) warderv1connect.ApprovalServiceClient {
+	return approvalsOf(b.node.register(who))
 }
 
 func (b *modelBot) putPolicy(text string) {
-	document := policy.Document{Namespace: identity.MustName(namespace), ID: identity.MustName("more"), Text: text}
-	_, err := b.node.policies.Put(b.t.Context(), document, nil)
-	must(b.t, err)
+	b.node.putPolicy(namespace, "more", text)
 	time.Sleep(time.Second)
 }
 
@@ -135,11 +125,6 @@ func (b *modelBot) restFor(duration time.Duration) {
 	b.node.stop()
 	time.Sleep(time.Until(end))
 	b.node.start()
-	owner, err := b.node.identities.Get(identity.Principal{Kind: identity.Operator, Namespace: identity.MustName(namespace), Name: identity.MustName("owner")})
-	must(b.t, err)
-	caller := b.node.bot
-	caller.Identity = owner
-	b.owner = warderv1connect.NewApprovalServiceClient(b.node.clientOf(caller), virtualURL)
 }
 
 func TestAnApprovalAdmitsOneEntry(t *testing.T) {
@@ -224,7 +209,7 @@ func TestRequestsForEntriesEndAndThenStayQuiet(t *testing.T) {
 		}
 		b.isRefused(200, "your owner gets no message")
 		b.restFor(5*time.Hour + 50*time.Minute)
-		must(b.t, b.node.approvals.DeleteExpired(b.t.Context()))
+		must(b.t, b.node.members[0].core.Load().Approvals.DeleteExpired(b.t.Context())) // a node does that once in an hour
 		b.isRefused(200, "your owner gets no message")
 		b.wantRequestMessages(2)
 
@@ -245,9 +230,9 @@ func TestOnlyAnOperatorWithLimitWriteApprovesAnEntry(t *testing.T) {
 		ctx, hash := b.t.Context(), b.isRefused(200)
 		b.putPolicy(`forbid (principal == Operator::"trading/guest", action == Action::"limit.write", resource);
 			forbid (principal == Operator::"trading/owner", action == Action::"approval.approve", resource);`)
-		own := warderv1connect.NewApprovalServiceClient(b.node.clientOf(b.node.bot), virtualURL)
+		own := client.Service(b.node.bot, warderv1connect.NewApprovalServiceClient)
 		for name, other := range map[string]warderv1connect.ApprovalServiceClient{
-			"the bot": own, "another bot": b.register(identity.Workload, "other"), "a guest": b.register(identity.Operator, "guest"),
+			"the bot": own, "another bot": b.register(testnode.WorkloadNamed(namespace, "other")), "a guest": b.register(operatorNamed(namespace, "guest")),
 		} {
 			if _, err := other.Approve(ctx, &warderv1.ApproveRequest{Hash: hash}); connect.CodeOf(err) != connect.CodePermissionDenied {
 				b.t.Errorf("%s has approved: %v", name, err)
@@ -273,7 +258,7 @@ func TestApprovingAnEntryLoosens(t *testing.T) {
 		if _, err := b.owner.Approve(ctx, &warderv1.ApproveRequest{Hash: hash}); err == nil || !strings.Contains(err.Error(), "second factor") {
 			b.t.Errorf("approving without the factor: %v", err)
 		}
-		limits := b.node.closingOperator().risk()
+		limits := b.node.owner.Risk
 		for name, c := range map[string]struct {
 			change  func(*warderv1.TradingLimit)
 			loosens bool
@@ -291,7 +276,7 @@ func TestApprovingAnEntryLoosens(t *testing.T) {
 			}
 		}
 
-		second := b.register(identity.Operator, "second")
+		second := b.register(operatorNamed(namespace, "second"))
 		b.putPolicy(`@approvals("1") forbid (principal, action, resource) when { context.loosens };`)
 		_, err := b.owner.Approve(ctx, &warderv1.ApproveRequest{Hash: hash})
 		vote := requestHash.FindStringSubmatch(fmt.Sprint(err))
@@ -406,7 +391,10 @@ func TestAModelIsToldNoCommand(t *testing.T) {
 		for _, body := range refusals() {
 			wantTexts(b.t, body, "warder ")
 		}
-		b.node.bot.Groups = []identity.Name{identity.MustName(remedy.ModelGroup)}
+		_, err := b.node.Client.Identities.SetIdentityGroups(b.t.Context(), &warderv1.SetIdentityGroupsRequest{
+			Principal: botIdentity(), Groups: []string{remedy.ModelGroup},
+		})
+		must(b.t, err)
 		for i, body := range refusals() {
 			wantTexts(b.t, body, []string{"novel", "the market futures is not allowed"}[i], "only your owner can change that", "!warder ", "!--", "!To allow")
 		}
@@ -418,7 +406,7 @@ func TestABotAsksWhatIsLeft(t *testing.T) {
 		b.passes(engine.Buy, 60)
 		hash := b.isRefused(200)
 		time.Sleep(time.Minute)
-		got, err := warderv1connect.NewAllowanceServiceClient(b.node.clientOf(b.node.bot), virtualURL).
+		got, err := client.Service(b.node.bot, warderv1connect.NewAllowanceServiceClient).
 			GetAllowance(b.t.Context(), &warderv1.GetAllowanceRequest{Namespace: namespace, Name: "bot"})
 		must(b.t, err)
 		var settings []string

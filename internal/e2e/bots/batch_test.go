@@ -29,11 +29,9 @@ var spotBatches = map[string]struct{ path, params, order string }{
 // The exchange rejects the bot's batch. Then the owner buys with the same sizes and client IDs.
 func TestBatchBringsOnlyItsOwnCoins(t *testing.T) {
 	t.Parallel()
-	forEachInVirtualTime(t, loadExchanges(t), func(t *testing.T, f *fixture, e *exchange) {
-		batch, hasBatches := spotBatches[e.name]
-		if !hasBatches {
-			return
-		}
+	exchanges := slices.DeleteFunc(loadExchanges(t), func(e *exchange) bool { return spotBatches[e.name].path == "" })
+	forEachInVirtualTime(t, exchanges, func(t *testing.T, f *fixture, e *exchange) {
+		batch := spotBatches[e.name]
 		for _, isRejected := range []bool{true, false} {
 			s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), environment{})
 			s.setLimit(e.defaultLimit())

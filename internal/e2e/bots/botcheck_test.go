@@ -16,11 +16,11 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cli"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 )
@@ -34,7 +34,7 @@ const (
 func hasTestOrder(m *twinMarket) bool { return len(m.exchange.profile.Account.TestOrders) > 0 }
 
 func (w *twin) checks() warderv1connect.BotCheckServiceClient {
-	return warderv1connect.NewBotCheckServiceClient(w.node.closingOperator().http, virtualURL)
+	return client.Service(w.node.owner, warderv1connect.NewBotCheckServiceClient)
 }
 
 func (w *twin) checkBot() *warderv1.CheckBotResponse {
@@ -68,7 +68,7 @@ func checklistText(items []*warderv1.CheckItem) (text string) {
 
 // ledgerOfBot returns what the limit counts.
 func (w *twin) ledgerOfBot() (*warderv1.GetAccountResponse, *warderv1.GetLimitResponse) {
-	risk := w.node.closingOperator().risk()
+	risk := w.node.owner.Risk
 	account, err := risk.GetAccount(w.t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot", Refresh: true})
 	must(w.t, err)
 	limit, err := risk.GetLimit(w.t.Context(), &warderv1.GetLimitRequest{Namespace: namespace, Name: "bot"})
@@ -78,7 +78,7 @@ func (w *twin) ledgerOfBot() (*warderv1.GetAccountResponse, *warderv1.GetLimitRe
 
 func (w *twin) expectNoAlerts() {
 	w.t.Helper()
-	listed, err := warderv1connect.NewAlertServiceClient(w.node.closingOperator().http, virtualURL).ListAlerts(w.t.Context(), &warderv1.ListAlertsRequest{Namespace: namespace})
+	listed, err := client.Service(w.node.owner, warderv1connect.NewAlertServiceClient).ListAlerts(w.t.Context(), &warderv1.ListAlertsRequest{Namespace: namespace})
 	must(w.t, err)
 	if len(listed.GetAlerts()) > 0 {
 		w.t.Errorf("got the alerts %v", listed.GetAlerts())
@@ -101,7 +101,7 @@ func TestTestOrderNeverBlocksAnExit(t *testing.T) {
 	forClosingMarkets(t, titled("alpaca-crypto"), func(t *testing.T, w *twin) {
 		w.emptyShareAccount()
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, 1)
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 		time.Sleep(time.Minute)
 		second := w.secondInstrument()
 		if got := w.testOrder(orderCancelled, "has open orders for them: "+w.Symbols[0], 0).GetOrder().GetSymbol(); got != second.Symbol {
@@ -113,32 +113,31 @@ func TestTestOrderNeverBlocksAnExit(t *testing.T) {
 	})
 }
 
-// It runs alone: beside the tests in virtual time, which never wait, its last request can exceed the node's timeout.
 func TestSetUpThatCannotEnterIsNamed(t *testing.T) {
-	f := newFixture(t)
-	f.startNode(t)
-	const tooLarge, tooMany, uncompared = "the smallest order for BTC/USDT:USDT is worth 50, and the limit allows only 20", "coins are worth 30000", "could not compare"
-	u := f.newUserAt(t, "bybit")
-	u.run(u.addCommand("small", "bybit", "--symbols BTC/USDT:USDT --budget 20"), tooLarge, "NOT READY", "!works")
-	u.refuse("bot check small", tooLarge, "has failed: entries")
-	u.run("limit set small --observe")
-	u.run("bot check small", tooLarge, "has passed")
-	u = f.newUserAt(t, "bybit")
-	u.run(u.addCommand("partly", "bybit", "--symbols BTC/USDT:USDT,ETH/USDT --budget 20"), tooLarge, "!for ETH", "!NOT READY")
-	u.run("bot check partly", tooLarge, "has passed")
+	withNode(t, func(t *testing.T, f *fixture) {
+		const tooLarge, tooMany, uncompared = "the smallest order for BTC/USDT:USDT is worth 50, and the limit allows only 20", "coins are worth 30000", "could not compare"
+		u := f.newUserAt(t, "bybit")
+		u.run(u.addCommand("small", "bybit", "--symbols BTC/USDT:USDT --budget 20"), tooLarge, "NOT READY", "!works")
+		u.refuse("bot check small", tooLarge, "has failed: entries")
+		u.run("limit set small --observe")
+		u.run("bot check small", tooLarge, "has passed")
+		u = f.newUserAt(t, "bybit")
+		u.run(u.addCommand("partly", "bybit", "--symbols BTC/USDT:USDT,ETH/USDT --budget 20"), tooLarge, "!for ETH", "!NOT READY")
+		u.run("bot check partly", tooLarge, "has passed")
 
-	u = f.newUserAt(t, "binance")
-	u.run("bot add typo --out DIR/a --adopt BTC/USDT=0.6"+atBinance, tooMany, "cannot enter; if a quantity is wrong", "!"+uncompared)
-	u.run("bot check typo", tooMany, "warder limit assign trading/typo", "has passed")
-	u.run("limit assign typo --identity workload:typo BTC/USDT=0.006")
-	u.run("bot check typo", "!cannot enter")
-	u = f.newUserAt(t, "binance")
-	u.run("bot add full --out DIR/b --dedicated-account" + atBinance)
-	u.run("bot check full", "the account's coins are worth")
+		u = f.newUserAt(t, "binance")
+		u.run("bot add typo --out DIR/a --adopt BTC/USDT=0.6"+atBinance, tooMany, "cannot enter; if a quantity is wrong", "!"+uncompared)
+		u.run("bot check typo", tooMany, "warder limit assign trading/typo", "has passed")
+		u.run("limit assign typo --identity workload:typo BTC/USDT=0.006")
+		u.run("bot check typo", "!cannot enter")
+		u = f.newUserAt(t, "binance")
+		u.run("bot add full --out DIR/b --dedicated-account" + atBinance)
+		u.run("bot check full", "the account's coins are worth")
 
-	u = f.newUserAt(t, "binance")
-	f.stubs["binance"].AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "v3/account", Failure: stubexchange.Disconnected})
-	u.run("bot add unread --out DIR/c --adopt BTC/USDT=0.006"+atBinance, uncompared, "!cannot enter")
+		u = f.newUserAt(t, "binance")
+		f.stubs["binance"].AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "v3/account", Failure: stubexchange.Disconnected})
+		u.run("bot add unread --out DIR/c --adopt BTC/USDT=0.006"+atBinance, uncompared, "!cannot enter")
+	})
 }
 
 func TestCheckBesideARunningBot(t *testing.T) {
@@ -196,8 +195,9 @@ func TestCheckBesideARunningBot(t *testing.T) {
 
 // The profiles and the simulators state the published weights independently.
 func TestCheckKnowsTheWeightsOfReadings(t *testing.T) {
+	longFormOf(t, TestCheckBesideARunningBot)
 	forClosingMarkets(t, hasTestOrder, func(t *testing.T, w *twin) {
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 		time.Sleep(100*time.Second + time.Second/3) // between the node's own requests
 		first := len(w.stub.Requests())
 		var orders *warderv1.CheckItem
@@ -222,10 +222,11 @@ func TestCheckKnowsTheWeightsOfReadings(t *testing.T) {
 
 // Gate divides some contracts, and Alpaca refuses to buy coins for less than 10 USD.
 func TestTestOrderIsTheSmallestThatIsAccepted(t *testing.T) {
+	longFormOf(t, TestCheckBesideARunningBot)
 	forClosingMarkets(t, titled("gate-futures", "alpaca-crypto"), func(t *testing.T, w *twin) {
 		w.account.Set("order_size_min", "0.1")
 		w.emptyShareAccount()
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 		time.Sleep(time.Minute)
 		w.testOrder(orderCancelled, "cancellation OK", 0)
 		o := w.account.Orders(engine.Filter{})[0]
@@ -236,17 +237,19 @@ func TestTestOrderIsTheSmallestThatIsAccepted(t *testing.T) {
 }
 
 func TestTestOrderInANarrowBand(t *testing.T) {
+	longFormOf(t, TestCheckBesideARunningBot)
 	forClosingMarkets(t, titled("gate-futures"), func(t *testing.T, w *twin) {
 		for _, i := range w.account.Instruments(w.Market) {
 			w.stub.SetRules(w.exchange.name, i, engine.Rules{Band: 0.03})
 		}
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 		time.Sleep(time.Minute)
 		w.testOrder(orderCancelled, "cancellation OK", 0)
 	})
 }
 
 func TestTestOrderInOtherModes(t *testing.T) {
+	longFormOf(t, TestCheckBesideARunningBot)
 	forClosingMarkets(t, func(m *twinMarket) bool {
 		return hasTestOrder(m) && m.isFutures() && m.exchange.name != "hyperliquid" || slices.Contains([]string{"okx", "kucoin", "bitget"}, m.exchange.name)
 	}, func(t *testing.T, w *twin) {
@@ -257,7 +260,7 @@ func TestTestOrderInOtherModes(t *testing.T) {
 				w.account.Set(name, value)
 			}
 		}
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 		time.Sleep(time.Minute)
 		if text := checklistText(w.checkBot().GetItems()); strings.Contains(text, "FAILED") {
 			t.Errorf("got\n%s", text)
@@ -278,7 +281,7 @@ func TestTestOrderIsNeverLeftSilently(t *testing.T) {
 			}
 			return false
 		}
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 		with := func(f stubexchange.Fault, step func()) {
 			time.Sleep(time.Minute)
 			defer w.stub.AddFault(f)()
@@ -321,8 +324,8 @@ func TestTestOrderIsNeverLeftSilently(t *testing.T) {
 
 func TestTestOrderObeysHaltsAndPolicies(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
-		risk := w.node.closingOperator().risk()
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
+		risk := w.node.owner.Risk
 		for _, scope := range []*warderv1.HaltScope{{Identity: botIdentity()}, {Namespace: namespace, Credential: "bot"}, {Namespace: namespace, Symbol: "BTC/USDT"}} {
 			scope.Namespace = namespace
 			_, err := risk.HaltTrading(t.Context(), &warderv1.HaltTradingRequest{Scope: scope, Reason: "a test", ReduceOnly: true})
@@ -334,8 +337,7 @@ func TestTestOrderObeysHaltsAndPolicies(t *testing.T) {
 			must(t, err)
 		}
 		forbid := func(text string) {
-			_, err := w.node.policies.Put(t.Context(), policy.Document{Namespace: identity.MustName(namespace), ID: identity.MustName("keep-out"), Text: "forbid " + text + ";"}, nil)
-			must(t, err)
+			w.node.putPolicy(namespace, "keep-out", "forbid "+text+";")
 			time.Sleep(time.Second)
 		}
 		forbid(`(principal is Operator, action == Action::"credential.use", resource)`)
@@ -361,50 +363,56 @@ func TestTestOrderObeysHaltsAndPolicies(t *testing.T) {
 }
 
 func TestBotCheckCommand(t *testing.T) {
-	f := newFixture(t)
-	stub := f.stubs["binance"]
-	var interrupt atomic.Pointer[context.CancelFunc]
-	stub.Intercept = func(r *stubexchange.Request) bool {
-		if stop := interrupt.Load(); stop != nil && r.Method == http.MethodPost {
-			(*stop)()
+	t.Parallel()
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		stub := f.stubs["binance"]
+		var interrupt atomic.Pointer[context.CancelFunc]
+		stub.Intercept = func(r *stubexchange.Request) bool {
+			if stop := interrupt.Load(); stop != nil && r.Method == http.MethodPost {
+				(*stop)()
+			}
+			return true
 		}
-		return true
-	}
-	f.startNode(t)
-	u := f.newUserAt(t, "binance")
-	u.run("bot add grid --out DIR/a" + atBinance)
-	u.run("bot check grid", "open orders", "% of the fullest rate limit (6000 in 60 s", "has passed", "No order was tried")
-	u.refuse("bot check nobody", "there is no bot")
-	u.refuse("bot check grid --symbol BTC/USDT", "add --test-order")
-	u.refuse("bot check grid --report --test-order", "needs the name of a file")
-	u.refuse("bot check grid --test-order --symbol SOL/USDT", "does not allow", "!has passed")
+		f.startNode(t)
+		u := f.newUserAt(t, "binance")
+		u.run("bot add grid --out DIR/a" + atBinance)
+		u.run("bot check grid", "open orders", "% of the fullest rate limit (6000 in 60 s", "has passed", "No order was tried")
+		u.refuse("bot check nobody", "there is no bot")
+		u.refuse("bot check grid --symbol BTC/USDT", "add --test-order")
+		u.refuse("bot check grid --report --test-order", "needs the name of a file")
+		u.refuse("bot check grid --test-order --symbol SOL/USDT", "does not allow", "!has passed")
 
-	var result struct {
-		Passed    bool
-		TestOrder struct{ State, Symbol, ClientID string }
-	}
-	must(t, json.Unmarshal([]byte(u.run("bot check grid --test-order --symbol ETH/USDT --report DIR/report.json --format json", "!decimal text")), &result))
-	if !result.Passed || result.TestOrder.State != orderCancelled.String() || result.TestOrder.Symbol != "ETHUSDT" {
-		t.Errorf("got %+v", result)
-	}
-	u.run("orders search --format json", result.TestOrder.ClientID)
-	u.refuse("limit suggest grid", "has accepted no order")
-	report, err := os.ReadFile(filepath.Join(u.dir, "report.json"))
-	must(t, err)
-	if text := string(report); !strings.Contains(text, "/[]/origQty: decimal text") || strings.Contains(text, "ETH") || strings.Contains(text, "grid") {
-		t.Errorf("the report is %s", report)
-	}
+		var result struct {
+			Passed    bool
+			TestOrder struct{ State, Symbol, ClientID string }
+		}
+		must(t, json.Unmarshal([]byte(u.run("bot check grid --test-order --symbol ETH/USDT --report DIR/report.json --format json", "!decimal text")), &result))
+		if !result.Passed || result.TestOrder.State != orderCancelled.String() || result.TestOrder.Symbol != "ETHUSDT" {
+			t.Errorf("got %+v", result)
+		}
+		u.run("orders search --format json", result.TestOrder.ClientID)
+		u.refuse("limit suggest grid", "has accepted no order")
+		report, err := os.ReadFile(filepath.Join(u.dir, "report.json"))
+		must(t, err)
+		if text := string(report); !strings.Contains(text, "/[]/origQty: decimal text") || strings.Contains(text, "ETH") || strings.Contains(text, "grid") {
+			t.Errorf("the report is %s", report)
+		}
 
-	ctx, stop := context.WithCancel(t.Context())
-	interrupt.Store(&stop)
-	var out, notes strings.Builder
-	cli.Run(ctx, cli.Env{Args: strings.Fields("bot check grid --test-order"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &notes, Getenv: func(name string) string { return u.env[name] }})
-	if !strings.Contains(notes.String(), "waiting until") || !strings.Contains(out.String(), "then cancelled it") || len(stub.Account("binance").Open(engine.Filter{})) > 0 {
-		t.Errorf("after Ctrl-C: %s%s", &out, &notes)
-	}
+		ctx, stop := context.WithCancel(t.Context())
+		interrupt.Store(&stop)
+		var out, notes strings.Builder
+		cli.Run(ctx, cli.Env{
+			Args: strings.Fields("bot check grid --test-order"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &notes,
+			Getenv: func(name string) string { return u.env[name] }, Network: memnet.Of(t),
+		})
+		if !strings.Contains(notes.String(), "waiting until") || !strings.Contains(out.String(), "then cancelled it") || len(stub.Account("binance").Open(engine.Filter{})) > 0 {
+			t.Errorf("after Ctrl-C: %s%s", &out, &notes)
+		}
 
-	stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "openOrders", Failure: stubexchange.Disconnected})
-	u.refuse("bot check grid --test-order --report DIR/report.json", "FAILED", "has failed: open orders", "nothing was placed", "wrote the report", "!has passed")
-	f.newUserAt(t, "binance") // the old key ends
-	u.refuse("bot check grid --format json", `"passed": false`, "has failed: key", "need a key that works")
+		stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "openOrders", Failure: stubexchange.Disconnected})
+		u.refuse("bot check grid --test-order --report DIR/report.json", "FAILED", "has failed: open orders", "nothing was placed", "wrote the report", "!has passed")
+		f.newUserAt(t, "binance") // the old key ends
+		u.refuse("bot check grid --format json", `"passed": false`, "has failed: key", "need a key that works")
+	})
 }

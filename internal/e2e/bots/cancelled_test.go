@@ -66,7 +66,7 @@ func TestEveryFormOfCancellationFreesItsSalesWhileReadsFail(t *testing.T) {
 	}
 	must(t, yaml.Unmarshal([]byte(cancellationForms), &forms))
 	inMarkets(t, func(m *twinMarket) bool { return inSpot(m) && forms[m.exchange.name] != nil }, func(t *testing.T, w *twin) {
-		for _, form := range forms[w.exchange.name] {
+		for _, form := range sample(t, forms[w.exchange.name]) {
 			for kind, place := range map[string]call{"stop": *w.Stop, "limit": *w.Exit} {
 				wantsAll := form.Frees == kind || form.Frees == "both"
 				if !wantsAll && kind == "limit" { // the exchange itself refuses the second one

@@ -7,7 +7,7 @@ import (
 
 func TestBotTradesThroughANodeWhoseClockIsBehind(t *testing.T) {
 	forClosingMarkets(t, func(*twinMarket) bool { return true }, func(t *testing.T, w *twin) {
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 		w.node.stop()
 		w.node.clockError.Store(int64(-10 * time.Second))
 		w.node.start()
@@ -27,8 +27,7 @@ func TestBotSellsAtANodeWithoutAConfirmedTime(t *testing.T) {
 		c := enterWithStop(t, w, 3, false)
 		w.node.stop()
 		w.node.clockError.Store(int64(25 * time.Hour))
-		w.node.members = 2
-		w.node.start()
+		w.node.startFirst(2)
 		if w.trade(exitAtMarket); w.amount > 0 {
 			t.Errorf("the bot could not get out: %q", w.failures)
 		}

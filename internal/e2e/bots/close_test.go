@@ -14,36 +14,31 @@ import (
 
 	"connectrpc.com/connect"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/socket"
 	"warder/daemon/exchange/catalog"
-	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 // closingOperator closes positions at a virtual node.
 type closingOperator struct {
-	t    *testing.T
-	http connect.HTTPClient
+	t   *testing.T
+	api *client.Client
 }
 
-const virtualURL = "https://node.invalid"
-
 func (v *virtualNode) closingOperator() closingOperator {
-	return closingOperator{v.t, v.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)}
+	return closingOperator{v.t, v.owner}
 }
 
 func (o closingOperator) risk() warderv1connect.RiskServiceClient {
-	return warderv1connect.NewRiskServiceClient(o.http, virtualURL)
+	return o.api.Risk
 }
 
 func (o closingOperator) call(request *warderv1.ClosePositionsRequest) (*warderv1.ClosePositionsResponse, error) {
-	return warderv1connect.NewCloseServiceClient(o.http, virtualURL).ClosePositions(o.t.Context(), request)
+	return client.Service(o.api, warderv1connect.NewCloseServiceClient).ClosePositions(o.t.Context(), request)
 }
 
 // close checks that the result for one credential is complete or not, and has all of the texts.
@@ -88,6 +83,7 @@ type closingAccount struct {
 }
 
 // TestCloseEveryMarket closes a long and a short position in each market with position limits, in each kind of account and in both modes.
+// With -short, it has two exchanges.
 func TestCloseEveryMarket(t *testing.T) {
 	t.Parallel()
 	accounts := []closingAccount{
@@ -98,9 +94,9 @@ func TestCloseEveryMarket(t *testing.T) {
 		{"kraken", "margin", "", "", false}, {"kraken-futures", "futures", "", "", false}, {"hyperliquid", "perpetuals", "", "", false},
 		{"oanda", "cfd", "", "", false}, {"ig", "cfd", "", "", false},
 	}
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "binance", "bybit", "gate", "okx", "bitget", "kucoin", "kraken", "kraken-futures", "hyperliquid", "oanda", "ig")
-		for _, a := range accounts {
+		for _, a := range quickOr(accounts[:2], accounts) {
 			for _, isHedged := range slices.Compact([]bool{false, a.canHedge}) {
 				title, books := fmt.Sprintf("%v, hedged %t", a, isHedged), stub.Account(a.exchange)
 				books.SetStrict()
@@ -143,7 +139,7 @@ func TestCloseEveryMarket(t *testing.T) {
 
 // startClosingNode starts a node that has a credential without a limit for each exchange, under the exchange's name.
 func startClosingNode(t *testing.T, exchanges ...string) (*stubexchange.Server, closingOperator) {
-	time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
+	time.Sleep(time.Until(noon))
 	key, err := stubexchange.NewKey()
 	must(t, err)
 	stub, err := stubexchange.New(key)
@@ -153,7 +149,7 @@ func startClosingNode(t *testing.T, exchanges ...string) (*stubexchange.Server, 
 	}
 	profiles, err := catalog.Builtin()
 	must(t, err)
-	operator := startVirtualNode(t, 1, stub.Dial).closingOperator()
+	operator := startVirtualNode(t, 1, stub).closingOperator()
 	for _, name := range exchanges {
 		profile, err := profiles.Get(name)
 		must(t, err)
@@ -174,7 +170,7 @@ func startClosingNode(t *testing.T, exchanges ...string) (*stubexchange.Server, 
 		for field, value := range fields {
 			request.Fields = append(request.Fields, &warderv1.SecretField{Name: field, Value: value})
 		}
-		if _, err = warderv1connect.NewCredentialServiceClient(operator.http, virtualURL).PutCredential(t.Context(), request); err != nil {
+		if _, err = operator.api.Credentials.PutCredential(t.Context(), request); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 		if profile.NeedsPerson() {
@@ -186,7 +182,7 @@ func startClosingNode(t *testing.T, exchanges ...string) (*stubexchange.Server, 
 
 // logIn does what a person does in a browser, for the credential with a broker's name.
 func (o closingOperator) logIn(stub *stubexchange.Server, name string) {
-	logins := warderv1connect.NewBrokerLoginServiceClient(o.http, virtualURL)
+	logins := client.Service(o.api, warderv1connect.NewBrokerLoginServiceClient)
 	begun, err := logins.BeginBrokerLogin(o.t.Context(), &warderv1.BeginBrokerLoginRequest{Namespace: namespace, Name: name})
 	must(o.t, err)
 	redirect, err := stub.Logins(name).Authorize(begun.GetAuthorizationUrl())
@@ -202,7 +198,7 @@ func (o closingOperator) logIn(stub *stubexchange.Server, name string) {
 // TestCloseAssignedCoins sells coins in the kinds of accounts for which the twin bot has no requests.
 func TestCloseAssignedCoins(t *testing.T) {
 	t.Parallel()
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "okx", "bitget", "kucoin", "schwab", "tradestation")
 		for _, a := range []closingAccount{
 			{"okx", "SPOT", "acctLv", "3", false}, {"bitget", "SPOT", "account", "unified", false}, {"kucoin", "spot", "accountMode", "UNIFIED", false},
@@ -229,7 +225,7 @@ func TestCloseAssignedCoins(t *testing.T) {
 // At these brokers, the stop of a short position blocks its shares.
 func TestCloseShortShares(t *testing.T) {
 	t.Parallel()
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "schwab", "tradestation")
 		refuses := refuseNextOrder(stub, http.StatusBadRequest)
 		for _, name := range []string{"schwab", "tradestation"} {
@@ -265,7 +261,7 @@ func refuseNextOrder(stub *stubexchange.Server, status int) *atomic.Bool {
 
 func TestCloseSaysWhereItCannotWork(t *testing.T) {
 	t.Parallel()
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "deribit", "tradestation", "kucoin")
 		operator.close(&warderv1.HaltScope{Namespace: namespace, Credential: "deribit"}, false, "cannot close positions at Deribit")
 
@@ -299,13 +295,9 @@ const ownersCoins = 2
 func forClosingMarkets(t *testing.T, selects func(*twinMarket) bool, test func(*testing.T, *twin)) {
 	t.Parallel()
 	markets := slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return len(m.exchange.profile.Account.Closing.Orders) == 0 || !selects(m) })
-	if testing.Short() {
-		markets = []*twinMarket{pick(seedtest.Rand(t), markets...)}
-	}
-	for _, m := range markets {
+	for _, m := range sample(t, markets) {
 		t.Run(m.title, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
-				time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
+			memnet.TestAt(t, noon, func(t *testing.T) {
 				test(t, newTwin(t, m))
 			})
 		})
@@ -320,7 +312,7 @@ func enterWithStop(t *testing.T, w *twin, members int, isDedicated bool) closing
 	if !w.isFutures() {
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, map[bool]float64{false: ownersCoins, true: 0.001}[isDedicated])
 	}
-	w.connectThrough(startVirtualNode(t, members, w.stub.Dial), isDedicated)
+	w.connectThrough(startVirtualNode(t, members, w.stub), isDedicated)
 	for _, do := range []instruction{enter, hold} {
 		time.Sleep(roundTime)
 		w.trade(do)
@@ -330,7 +322,7 @@ func enterWithStop(t *testing.T, w *twin, members int, isDedicated bool) closing
 	if open := w.account.Open(engine.Filter{}); len(open) != 2 || !stop.IsOpen() {
 		t.Fatalf("the bot has %d orders: %q", len(open), w.failures)
 	}
-	time.Sleep(30 * time.Second)
+	time.Sleep(quickOr(roundTime, 30*time.Second))
 	return closingTwin{w, w.node.closingOperator(), stop}
 }
 
@@ -487,15 +479,15 @@ func TestCloseOnLoss(t *testing.T) {
 			c.changeLimit(func(l *warderv1.TradingLimit) { l.MaxDailyLoss, l.CloseOnLoss = "2", closes })
 			time.Sleep(65 * time.Second) // the leader reads once in a minute
 			w.stub.Market().SetAssetPrice(w.instrument.Base, 0.987*w.stub.Market().AssetPrice(w.instrument.Base))
-			time.Sleep(2 * time.Minute)
+			time.Sleep(quickOr(65*time.Second, 2*time.Minute))
 		}
 		lose(false)
 		c.check("without the flag", c.stop.Qty, owners, 2)
 		_, err := c.risk().ResumeTrading(t.Context(), &warderv1.ResumeTradingRequest{Scope: &warderv1.HaltScope{Namespace: namespace, Credential: "bot"}})
 		must(t, err)
-		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Busy, Count: 3})
+		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Busy, Count: quickOr(1, 3)})
 		lose(true)
-		time.Sleep(10 * time.Minute) // on spot, each busy answer leaves an order in doubt for a while
+		time.Sleep(quickOr(3*time.Minute, 10*time.Minute)) // on spot, each busy answer leaves an order in doubt for a while
 		c.check("with the flag", 0, owners, 0)
 
 		_, err = w.account.Place(engine.Order{Instrument: w.instrument, Side: engine.Buy, Qty: c.stop.Qty})
@@ -509,12 +501,12 @@ func TestRootClosesWithoutQuorum(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "kraken-spot", "hyperliquid-futures"), func(t *testing.T, w *twin) {
 		c, owners := enterWithStop(t, w, 3, false), map[bool]float64{false: ownersCoins}[w.isFutures()]
 		c.changeLimit(func(l *warderv1.TradingLimit) { l.WithoutQuorum = nil })
-		w.node.network.Partition([]string{"one"}, []string{"two"}, []string{"three"})
-		time.Sleep(time.Minute)
+		w.node.isolate()
+		time.Sleep(quickOr(15*time.Second, time.Minute))
 		if _, err := c.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()}); err == nil {
 			t.Error("an operator could close without quorum")
 		}
-		root := closingOperator{t, handlerClient{w.node.rpcs.Handler(socket.NewEvidence)}}
+		root := w.node.rootOperator()
 		for range 2 {
 			root.close(scopeOfBot(), true)
 			c.check("without quorum", 0, owners, 0)
@@ -525,7 +517,7 @@ func TestRootClosesWithoutQuorum(t *testing.T) {
 func TestOnlyOperatorsMayClose(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)
-		bot := closingOperator{t, w.node.clientOf(w.node.bot)} // a policy permits it all actions
+		bot := closingOperator{t, w.node.bot} // a policy permits it all actions
 		if _, err := bot.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()}); connect.CodeOf(err) != connect.CodePermissionDenied {
 			t.Errorf("a bot got %v", err)
 		}

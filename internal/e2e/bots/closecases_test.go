@@ -9,10 +9,9 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 func isSpotMarket(m *twinMarket) bool { return !m.isFutures() }
@@ -54,18 +53,14 @@ func forExitKinds(t *testing.T, selects func(m *twinMarket, kind string) bool, t
 			}
 			runs = append(runs, func() {
 				t.Run(m.title+"-"+kind, func(t *testing.T) {
-					virtualtime.Test(t, func(t *testing.T) {
-						time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
+					memnet.TestAt(t, noon, func(t *testing.T) {
 						test(t, newTwin(t, m), kind)
 					})
 				})
 			})
 		}
 	}
-	if testing.Short() {
-		runs = []func(){pick(seedtest.Rand(t), runs...)}
-	}
-	for _, run := range runs {
+	for _, run := range sample(t, runs) {
 		run()
 	}
 }
@@ -162,10 +157,7 @@ func TestClosePutsTheStopBackAtOnceAfterEachClearRefusal(t *testing.T) {
 	forClosingMarkets(t, isSpotMarket, func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, false, "stop")
 		refusals := slices.DeleteFunc(stubexchange.PublishedErrors(w.exchange.name, w.instrument), func(e stubexchange.PublishedError) bool { return !e.IsClear })
-		if testing.Short() {
-			refusals = []stubexchange.PublishedError{pick(seedtest.Rand(t), refusals...)}
-		}
-		for _, refusal := range refusals {
+		for _, refusal := range sample(t, refusals) {
 			if refusal.Response.Status == http.StatusTooManyRequests || refusal.Response.Status == http.StatusTeapot {
 				continue // the node then pauses its requests
 			}
@@ -263,7 +255,7 @@ func TestCloseFindsASaleWhoseClientIDHasGotHyphens(t *testing.T) {
 
 func TestCloseNamesTheMarginModeOfASplitPositionAtGate(t *testing.T) {
 	t.Parallel()
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "gate")
 		books := stub.Account("gate")
 		must(t, books.SetHedge(true))
@@ -285,7 +277,7 @@ func TestCloseNamesTheMarginModeOfASplitPositionAtGate(t *testing.T) {
 func TestAStopThatWasHeldBackReturnsOnlyDuringItsHalt(t *testing.T) {
 	t.Parallel()
 	ofBot := scopeOfBot()
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		otherHalt          *warderv1.HaltScope
 		resumes, exitsOnly bool
 	}{
@@ -294,10 +286,8 @@ func TestAStopThatWasHeldBackReturnsOnlyDuringItsHalt(t *testing.T) {
 		"resumed":          {resumes: true},
 		"another-symbol":   {resumes: true, otherHalt: &warderv1.HaltScope{Namespace: namespace, Credential: "bot", Identity: botIdentity(), Symbol: "ETHUSDT"}},
 		"whole-credential": {resumes: true, otherHalt: &warderv1.HaltScope{Namespace: namespace, Credential: "bot"}},
-	} {
-		if testing.Short() && (name == "exits-allowed" || name == "resumed") {
-			continue
-		}
+	}
+	for name, c := range quick(t, cases, "halted", "another-symbol", "whole-credential") {
 		t.Run(name, func(t *testing.T) {
 			forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 				b := enterWithExits(t, w, false, "stop")
@@ -329,9 +319,9 @@ func TestAStopThatWasHeldBackReturnsOnlyDuringItsHalt(t *testing.T) {
 // A removed node may lack sales that the cluster has made since, so its sale could take the owner's coins.
 func TestRootClosesNothingOnARemovedNode(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
-		w.connectThrough(startVirtualNode(t, 3, w.stub.Dial), false)
+		w.connectThrough(startVirtualNode(t, 3, w.stub), false)
 		w.enter()
-		must(t, w.node.raft.Remove(t.Context(), "one"))
+		w.node.remove("one")
 		time.Sleep(15 * time.Second)
 		reply, err := w.node.rootOperator().call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()})
 		if err == nil && reply.GetResults()[0].GetComplete() || w.amount == 0 || w.account.Holding(w.instrument) != w.amount {

@@ -8,19 +8,16 @@ import (
 	"connectrpc.com/connect"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/socket"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestRootClosesWithAWrongClock(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)
 		w.node.clockError.Store(int64(3 * time.Hour))
-		root := closingOperator{t, handlerClient{w.node.rpcs.Handler(socket.NewEvidence)}}
+		root := w.node.rootOperator()
 		root.close(scopeOfBot(), true)
 		c.check("with a wrong clock", 0, ownersCoins, 0)
 	})
@@ -30,11 +27,7 @@ func TestCloseOfANamespaceObeysThePoliciesOfItsCredentials(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		c, all := enterWithStop(t, w, 1, false), &warderv1.HaltScope{Namespace: namespace}
 		c.expect(&warderv1.ClosePositionsRequest{Scope: all, DryRun: true}, true, "PLANNED")
-		_, err := w.node.policies.Put(t.Context(), policy.Document{
-			Namespace: identity.MustName(namespace), ID: identity.MustName("keep-out"),
-			Text: `forbid (principal is Operator, action, resource == Credential::"` + namespace + `/bot");`,
-		}, nil)
-		must(t, err)
+		w.node.putPolicy(namespace, "keep-out", `forbid (principal is Operator, action, resource == Credential::"trading/bot");`)
 		time.Sleep(time.Second)
 		for _, scope := range []*warderv1.HaltScope{scopeOfBot(), all} {
 			if _, err := c.call(&warderv1.ClosePositionsRequest{Scope: scope}); connect.CodeOf(err) != connect.CodePermissionDenied {
@@ -116,7 +109,7 @@ func TestCloseKeepsTheStopOfAnUnconfirmedPurchase(t *testing.T) {
 
 func TestCloseOfACredentialKeepsToTheLimitsOfItsBots(t *testing.T) {
 	t.Parallel()
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "binance")
 		books := stub.Account("binance")
 		for _, name := range []string{"BTCUSDT", "ETHUSDT"} {

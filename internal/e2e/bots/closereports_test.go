@@ -8,22 +8,19 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 func inClosingMarkets(t *testing.T, selects func(*twinMarket) bool, test func(*testing.T, *twinMarket)) {
 	t.Helper()
-	for _, m := range closingMarkets(t) {
-		if selects(m) {
-			t.Run(m.title, func(t *testing.T) {
-				virtualtime.Test(t, func(t *testing.T) {
-					time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
-					test(t, m)
-				})
+	for _, m := range sample(t, slices.DeleteFunc(closingMarkets(t), func(m *twinMarket) bool { return !selects(m) })) {
+		t.Run(m.title, func(t *testing.T) {
+			memnet.TestAt(t, noon, func(t *testing.T) {
+				test(t, m)
 			})
-		}
+		})
 	}
 }
 
@@ -89,18 +86,21 @@ func TestCloseKeepsAPlainExitWhileItCannotReadPositions(t *testing.T) {
 }
 
 func TestCloseReportsNoStopAsLostWhoseCoinsAreSold(t *testing.T) {
-	for _, isDedicated := range []bool{false, true} {
-		inClosingMarkets(t, titled("bybit-spot", "binance-spot"), func(t *testing.T, m *twinMarket) {
-			b := enterWithExits(t, newTwin(t, m), isDedicated)
-			for _, at := range []float64{0.96, 0.92} {
-				o := b.newOrder(engine.Sell, roundQuantity(b.size/2, b.instrument), 0)
-				o.stop, o.stopLimit = at*o.market, (at-0.01)*o.market
-				b.mustPlace(stopping, b.Stop, o)
-			}
-			time.Sleep(3 * time.Second)
-			b.exits, b.placed = b.account.Open(engine.Filter{}), len(b.account.Orders(engine.Filter{}))
-			b.beforeRequest(1, stubexchange.Orders, func() { b.movePrice(0.94); b.refuseOrders(1) })
-			closeAndCheck(t, b, "in savings", "has not confirmed its end")
+	cases := map[string]bool{"shared": false, "dedicated": true}
+	for name, isDedicated := range quick(t, cases, "shared") {
+		t.Run(name, func(t *testing.T) {
+			inClosingMarkets(t, titled("bybit-spot", "binance-spot"), func(t *testing.T, m *twinMarket) {
+				b := enterWithExits(t, newTwin(t, m), isDedicated)
+				for _, at := range []float64{0.96, 0.92} {
+					o := b.newOrder(engine.Sell, roundQuantity(b.size/2, b.instrument), 0)
+					o.stop, o.stopLimit = at*o.market, (at-0.01)*o.market
+					b.mustPlace(stopping, b.Stop, o)
+				}
+				time.Sleep(3 * time.Second)
+				b.exits, b.placed = b.account.Open(engine.Filter{}), len(b.account.Orders(engine.Filter{}))
+				b.beforeRequest(1, stubexchange.Orders, func() { b.movePrice(0.94); b.refuseOrders(1) })
+				closeAndCheck(t, b, "in savings", "has not confirmed its end")
+			})
 		})
 	}
 }
@@ -120,7 +120,7 @@ func TestCloseCountsAPairOnceBesideSavings(t *testing.T) {
 }
 
 func TestCloseSellsTheCoinsThatAnotherSaleBrings(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "binance")
 		books := stub.Account("binance")
 		books.SetStrict()

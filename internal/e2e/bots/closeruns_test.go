@@ -11,10 +11,10 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 func closingMarkets(t *testing.T) []*twinMarket {
@@ -22,19 +22,18 @@ func closingMarkets(t *testing.T) []*twinMarket {
 }
 
 // TestCloseUnderFaults closes a position with random exits while random things go wrong. Each position must end closed, protected as before, or
-// reported within ten seconds. None of the owner's coins may be sold, and no report may be false. With -short, it has one run in each market.
+// reported within ten seconds. None of the owner's coins may be sold, and no report may be false. With -short, it has one run.
 func TestCloseUnderFaults(t *testing.T) {
 	t.Parallel()
 	markets, runs := closingMarkets(t), 1000
 	if testing.Short() {
-		runs = len(markets)
+		markets, runs = sample(t, markets), 1
 	}
 	ends := map[string]int{}
 	for n := range runs {
 		m := markets[n%len(markets)]
 		t.Run(fmt.Sprintf("%04d-%s", n, m.title), func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
-				time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
+			memnet.TestAt(t, noon, func(t *testing.T) {
 				ends[closeUnderFaults(t, m)]++
 			})
 		})

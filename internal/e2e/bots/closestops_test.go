@@ -21,15 +21,14 @@ func (o closingOperator) expectLostStop(texts ...string) {
 }
 
 func TestCloseReportsAStopThatIsNotBack(t *testing.T) {
+	longFormOf(t, TestCloseReportsAMissingStopWhileTheExchangeIsSilent)
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)
 		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Disconnected})
 		c.close(scopeOfBot(), false, "IN_DOUBT", "IS NOT BACK")
 		c.expectLostStop("keeps trying", `"warder close trading/bot --symbol BTCUSDT"`)
-		if !testing.Short() {
-			time.Sleep(11 * time.Minute)
-			c.expectLostStop("does not try again")
-		}
+		time.Sleep(11 * time.Minute)
+		c.expectLostStop("does not try again")
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/internal/testkit/stubexchange"
@@ -42,10 +43,12 @@ const reportTime = 10 * time.Second
 
 // exitKinds returns the requests for a market's kinds of exits, by their names.
 func exitKinds(t *testing.T, m *twinMarket) map[string]*call {
-	text, err := os.ReadFile("testdata/twin/exits.yaml")
-	must(t, err)
-	var file map[string]map[string]*call
-	must(t, yaml.Unmarshal(text, &file))
+	file := loadOnce("exits", func() (file map[string]map[string]*call) {
+		text, err := os.ReadFile("testdata/twin/exits.yaml")
+		must(t, err)
+		must(t, yaml.Unmarshal(text, &file))
+		return file
+	})
 	kinds := map[string]*call{"stop": m.Stop, "limit-profit": m.Exit}
 	maps.Copy(kinds, file[m.title])
 	return kinds
@@ -67,7 +70,7 @@ func enterWithExits(t *testing.T, w *twin, isDedicated bool, kinds ...string) *p
 		b.owners = ownersCoins
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, b.owners)
 	}
-	w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), isDedicated)
+	w.connectThrough(startVirtualNode(t, 1, w.stub), isDedicated)
 	b.closingOperator = w.node.closingOperator()
 	time.Sleep(3 * time.Second) // for the rate limits
 	w.enter()
@@ -203,7 +206,7 @@ func (b *protectedBot) watch() (stop func()) {
 }
 
 func (o closingOperator) lostStops() []*warderv1.Alert {
-	listed, err := warderv1connect.NewAlertServiceClient(o.http, virtualURL).ListAlerts(o.t.Context(), &warderv1.ListAlertsRequest{Namespace: namespace})
+	listed, err := client.Service(o.api, warderv1connect.NewAlertServiceClient).ListAlerts(o.t.Context(), &warderv1.ListAlertsRequest{Namespace: namespace})
 	must(o.t, err)
 	return slices.DeleteFunc(listed.GetAlerts(), func(a *warderv1.Alert) bool { return a.GetKind() != "lost-stop" })
 }

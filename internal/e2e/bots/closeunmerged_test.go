@@ -2,6 +2,8 @@ package bots_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -15,8 +17,6 @@ func skipIfShort(t *testing.T) {
 		t.Skip("three members take seconds for some virtual minutes")
 	}
 }
-
-func (v *virtualNode) loseThird() { v.network.Partition([]string{"one", "two"}, []string{"three"}) }
 
 // sellElsewhere does what the bot can do through another node: it cancels its stop, and then sells or places a new one.
 func (c closingTwin) sellElsewhere(asStop bool) {
@@ -53,8 +53,8 @@ func TestCloseLeavesCoinsThatAnotherNodeHasSold(t *testing.T) {
 		time.Sleep(3 * time.Minute) // readings have seen the new balance
 		c.checkNothingIsSold(c.closingOperator, "through node three")
 
-		w.node.thirdHasSales.Store(true)
-		w.node.network.Heal()
+		must(t, os.WriteFile(filepath.Join(w.node.members[2].Config.DataDir, "unmerged-sales.json"), nil, 0o600))
+		w.node.heal()
 		time.Sleep(10 * time.Second)
 		c.checkNothingIsSold(c.closingOperator, "through node three")
 		w.node.loseQuorum()
@@ -84,7 +84,7 @@ func TestCloseSellsWhenTheMissingNodeHasSoldNothing(t *testing.T) {
 		c.withdraw(1)
 		time.Sleep(90 * time.Second)
 		c.checkNothingIsSold(c.closingOperator)
-		w.node.network.Heal()
+		w.node.heal()
 		time.Sleep(90 * time.Second)
 		w.node.loseThird()
 		c.close(scopeOfBot(), true)
@@ -99,7 +99,7 @@ func TestCloseRemembersTheSalesOfARemovedNode(t *testing.T) {
 		w.node.loseThird()
 		c.sellElsewhere(false)
 		time.Sleep(2 * time.Minute)
-		must(t, w.node.raft.Remove(t.Context(), "three"))
+		w.node.remove("three")
 		time.Sleep(2 * time.Minute)
 		c.checkNothingIsSold(c.closingOperator, "through node three", "warder limit assign")
 	})

@@ -18,19 +18,25 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
-	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/testnode"
 )
 
 // writeContext writes the context file of an operator, and returns its path.
-func writeContext(t *testing.T, endpoint, caPEM, certificatePEM string, certificate *tls.Certificate) string {
+func writeContext(t *testing.T, n *testnode.Node, certificate *tls.Certificate, namespace string) string {
 	t.Helper()
+	var chain []byte
+	for _, der := range certificate.Certificate {
+		chain = append(chain, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
 	key, err := x509.MarshalPKCS8PrivateKey(certificate.PrivateKey)
 	must(t, err)
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"ca.pem": caPEM, "certificate.pem": certificatePEM, "key.pem": string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
-		"context.yaml": fmt.Sprintf("{endpoints: [%q], trust_domain: %s, ca: ca.pem, certificate: certificate.pem, key: key.pem, namespace: %s}", endpoint, testcluster.TrustDomain, namespace),
+		"ca.pem": n.Authority, "certificate.pem": string(chain), "key.pem": string(testnode.PEMKey(key)),
+		"context.yaml": fmt.Sprintf("{endpoints: [%q], trust_domain: %s, ca: ca.pem, certificate: certificate.pem, key: key.pem, namespace: %s}",
+			"https://"+n.Config.API.Advertise, testnode.TrustDomain, namespace),
 	} {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
@@ -62,7 +68,7 @@ func (u *user) try(command string) (stdout, stderr string, code int) {
 	var out, problems bytes.Buffer
 	code = cli.Run(u.t.Context(), cli.Env{
 		Args: append(strings.Fields(strings.ReplaceAll(command, "DIR", u.dir)), "--timeout=2m"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &problems,
-		Getenv: func(name string) string { return u.env[name] },
+		Getenv: func(name string) string { return u.env[name] }, Network: memnet.Of(u.t),
 	})
 	return out.String(), problems.String(), code
 }
@@ -158,229 +164,231 @@ func hasLease(settings map[string]any, lease map[string]string) bool {
 }
 
 func TestBotAddWorksAtEachExchange(t *testing.T) {
-	f := newFixture(t)
-	f.startNode(t)
-	f.forEachExchange(t, func(t *testing.T, e *exchange) {
-		s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), environment{})
-		added := s.addBot()
-		var freqtrade struct{ Exchange map[string]any }
-		must(t, json.Unmarshal([]byte("{"+added.Libraries["freqtrade"]+"}"), &freqtrade))
-		if got := freqtrade.Exchange; !hasLease(got, added.Lease.Fields) || (got["_ft_has_params"] != nil) != (e.name == "bitget") {
-			t.Errorf("the lines for freqtrade are %v", got)
+	withNode(t, func(t *testing.T, f *fixture) {
+		for _, e := range sample(t, f.exchanges) {
+			step(t, e.name, func() {
+				s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), environment{})
+				added := s.addBot()
+				var freqtrade struct{ Exchange map[string]any }
+				must(t, json.Unmarshal([]byte("{"+added.Libraries["freqtrade"]+"}"), &freqtrade))
+				if got := freqtrade.Exchange; !hasLease(got, added.Lease.Fields) || (got["_ft_has_params"] != nil) != (e.name == "bitget") {
+					t.Errorf("the lines for freqtrade are %v", got)
+				}
+				atRisk := "the whole account"
+				if limit := s.defaultLimit(); limit.GetNoBorrowing() && len(limit.GetMarkets()) == 1 && limit.GetMarkets()[0] == "spot" {
+					atRisk = "the coins that it holds"
+				}
+				f.newUser(t, s.key).run("bot show "+s.credential, "at a position of 1000 ", "at a turnover of 20000 ", "at a loss of 200 ", atRisk, "!cannot be read")
+			})
 		}
-		atRisk := "the whole account"
-		if limit := s.defaultLimit(); limit.GetNoBorrowing() && len(limit.GetMarkets()) == 1 && limit.GetMarkets()[0] == "spot" {
-			atRisk = "the coins that it holds"
-		}
-		f.newUser(t, s.key).run("bot show "+s.credential, "at a position of 1000 ", "at a turnover of 20000 ", "at a loss of 200 ", atRisk, "!cannot be read")
 	})
 }
 
 func TestBotCommands(t *testing.T) {
-	f := newFixture(t)
-	f.startNode(t)
-	f.newUser(t, stubexchange.Key{Secret: "unused"}).run("policy delete bots --yes") // it permits every workload to use every credential
+	withNode(t, func(t *testing.T, f *fixture) {
+		f.newUser(t, stubexchange.Key{Secret: "unused"}).run("policy delete bots --yes") // it permits every workload to use every credential
 
-	t.Run("mistakes store nothing", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		const add = "bot add wrong --out DIR/wrong"
-		u.refuse(add, "--exchange is missing")
-		u.refuse(add+" --exchange binance --symbols BTC/USDT --budget 1", "--field api_key=@FILE --field secret=@FILE")
-		u.refuse(add+atBinance+" --exchange binanse", "unknown exchange")
-		u.refuse(add+atBinance+" --exchange binanceusdm", "did you mean binance?")
-		u.refuse(add+atBinance+" --budget 0", "the budget must be")
-		u.refuse(add+atBinance+" --symbols ETH/BTC", "one currency")
-		u.refuse(add+atBinance+" --symbols BTX/USDT", "cannot find the symbol BTX/USDT")
-		u.refuse(add+atBinance+" --symbols BTC/USDT:USDT --markets spot", "futures are not among the markets")
-		u.refuse(add+atBinance+" --environment moon", "production")
-		u.refuse(add+atBinance+" --adopt-orders=", "--adopt-orders is empty")
-		u.refuse(add+atBinance+" --adopt-orders ,", "--adopt-orders is empty")
-		u.refuse(add+atBinance+" --max-daily-loss 50", "warder limit set CREDENTIAL --max-daily-loss")
-		u.refuse(add+atBinance+" --moon", "see warder bot add --help")
-		u.env["secret"] = "not the secret"
-		u.refuse(add+atBinance, "has not accepted the key")
-		u.refuse("credential show wrong", "NOT_FOUND")
-		u.refuse("identity show workload:wrong", "NOT_FOUND")
-	})
-
-	t.Run("nothing is overwritten", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		u.run("identity create workload:taken")
-		u.refuse("bot add taken --out DIR/a"+atBinance, "the identity workload:trading/taken exists")
-		u.run("credential put other --profile binance --environment production --field api_key=env:api_key --field secret=env:passphrase")
-		u.refuse("bot add other --out DIR/a"+atBinance, "exists with another key")
-		u.run("bot add first --out DIR/a"+atBinance, "this key may withdraw", "trading/other has the same API key")
-		u.run("bot add first --out DIR/a" + atBinance)
-		u.refuse("bot add first --out DIR/a"+atBinance+" --budget 5000", "has another limit")
-		u.refuse("bot add first --out DIR/b"+atBinance, "exists already")
-		u.refuse("bot add third --out DIR/a"+atBinance, "has the files of another bot")
-		u.run("bot show first", "trading/other has the same API key")
-	})
-
-	t.Run("show follows limits, halts and policies", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		u.run("bot add shown --out DIR/a" + atBinance)
-		u.run("bot show shown", "about 2000 USDT a day", "pass at any price", "every 12 s", "!whole account", "!missing")
-		u.run("bot show shown", "up to 1000 USDT in total while Warder is in doubt", "up to 200 USDT a day in place of fees", "that you add within an hour")
-		u.run("limit set shown --sell-in-doubt=false --no-fee-excess")
-		u.run("bot show shown", "none of your other coins")
-		u.run("limit set shown --dedicated-account", "the bots can now sell all its coins")
-		u.run("bot show shown", "in this dedicated account")
-		u.refuse("bot add alone --out DIR/c --dedicated-account"+atBinance, "keys of the same account")
-		u.run("halt --identity workload:trading/shown --reduce-only --reason news")
-		u.run("bot list", "trading/shown", "reduce-only")
-		u.run("limit set shown --identity workload:trading/shown --orders-per-second 5")
-		u.run("bot list", "!all symbols", "!NONE")
-		u.run("limit delete shown --identity workload:trading/shown --yes")
-		u.run("limit set shown --max-position none")
-		u.run("bot show shown", "(news)", "can sell your own coins", "warder limit set trading/shown --max-position AMOUNT")
-		u.write("p.cedar", `permit (principal == Workload::"trading/shown", action == Action::"credential.use", resource == Credential::"trading/shown")
-			when { context.class == "withdraw" && context.method == "POST" };`)
-		u.run("policy put payouts DIR/p.cedar")
-		u.run("bot show shown", "let the bot withdraw", "!let the bot transfer")
-		u.run("bot add trend --out DIR/b --exchange binance --symbols BTC/USDT:USDT --budget 10"+keyFlags, "(futures)",
-			"at most 3; a request for more is refused", "warder limit set trading/trend --max-leverage NUMBER")
-		u.run("bot show trend", "the whole account", "subaccount")
-		u = f.newUserAt(t, "binance")
-		u.run("bot add alone --out DIR/c --dedicated-account" + atBinance)
-		u.run("limit show alone", "dedicated")
-	})
-
-	t.Run("a second limit and a revocation are explained", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		u.run("bot add advised --out DIR/a" + atBinance)
-		u.run("bot show advised", "because the node can sell", "!1 ×", "!revoked")
-		const own = "limit set trading/advised --identity workload:trading/advised"
-		u.run(own+" --symbols BTCUSDT --max-order-value 500", own+" --without-quorum 1h --sell-in-doubt")
-		u.run(own+" --without-quorum 1h --sell-in-doubt", "!switched off", "!no effect")
-		u.run(own+" --count-fills", "--count-fills has no effect")
-		u.run(own+" --without-quorum none", "removed the time without quorum, which was 1h", "switched off")
-		u.run(own + " --without-quorum 1h")
-		u.run("limit set advised --max-position none")
-		u.run("bot show advised", "the node can sell the bot's", "!each of 1")
-		u.run("identity revoke workload:trading/advised --yes")
-		u.run("bot show advised", "revoked", "warder close trading/advised", "!incomplete", "!bot add")
-		u.run("bot show advised --format json", `"state": "incomplete"`, `"revoked": true`)
-		u.run("bot remove advised --yes")
-	})
-
-	t.Run("add compares a dedicated account with the budget", func(t *testing.T) {
-		add := func(command, text string) {
+		step(t, "mistakes store nothing", func() {
 			u := f.newUserAt(t, "binance")
-			f.stubs["binance"].Account("binance").Deposit("spot", "BTC", 10)
-			u.run(command, text)
-		}
-		const flags, warning = " --exchange binance --symbols BTC/USDT" + keyFlags, "every entry that buys will be refused"
-		add("bot add full --out DIR/a --dedicated-account --budget 1000"+flags, warning)
-		add("bot add roomy --out DIR/b --dedicated-account --budget 100000000"+flags, "!"+warning)
-		add("bot add guest --out DIR/c --budget 1000"+flags, "!"+warning)
-	})
+			const add = "bot add wrong --out DIR/wrong"
+			u.refuse(add, "--exchange is missing")
+			u.refuse(add+" --exchange binance --symbols BTC/USDT --budget 1", "--field api_key=@FILE --field secret=@FILE")
+			u.refuse(add+atBinance+" --exchange binanse", "unknown exchange")
+			u.refuse(add+atBinance+" --exchange binanceusdm", "did you mean binance?")
+			u.refuse(add+atBinance+" --budget 0", "the budget must be")
+			u.refuse(add+atBinance+" --symbols ETH/BTC", "one currency")
+			u.refuse(add+atBinance+" --symbols BTX/USDT", "cannot find the symbol BTX/USDT")
+			u.refuse(add+atBinance+" --symbols BTC/USDT:USDT --markets spot", "futures are not among the markets")
+			u.refuse(add+atBinance+" --environment moon", "production")
+			u.refuse(add+atBinance+" --adopt-orders=", "--adopt-orders is empty")
+			u.refuse(add+atBinance+" --adopt-orders ,", "--adopt-orders is empty")
+			u.refuse(add+atBinance+" --max-daily-loss 50", "warder limit set CREDENTIAL --max-daily-loss")
+			u.refuse(add+atBinance+" --moon", "see warder bot add --help")
+			u.env["secret"] = "not the secret"
+			u.refuse(add+atBinance, "has not accepted the key")
+			u.refuse("credential show wrong", "NOT_FOUND")
+			u.refuse("identity show workload:wrong", "NOT_FOUND")
+		})
 
-	t.Run("add says why a bot could not trade", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		u.run("bot add narrow --out DIR/a --exchange binance --symbols BTC/USDT --budget 1000"+keyFlags, "!is halted")
-		const add = "bot add wide --out DIR/b --credential narrow --budget 100 --symbols "
-		u.refuse(add+"ETH/USDT", "warder limit set trading/narrow --symbols BTC/USDT,ETH/USDT")
-		u.refuse(add+"BTC/USDT:USDT", "the market futures", "warder limit set trading/narrow --markets spot,futures", "!--symbols")
-		u.refuse("identity show workload:wide", "NOT_FOUND")
-		u.run("limit set trading/narrow --symbols BTC/USDT,ETH/USDT")
-		u.run("halt --credential narrow --symbol BTCUSDT.P --reason rumours")
-		u.run(add+"ETHUSDT,BTC/USDT", "but is halted", "rumours")
-		u.run("bot show wide", "held, ordered or reserved")
-		u.run("limit show narrow", "rumours")
-		u.run("bot add apart --out DIR/c"+atBinance, "!rumours")
-		u.run("limit show apart", "!rumours")
-		u.run("resume --credential narrow --symbol BTC/USDT")
-	})
+		step(t, "nothing is overwritten", func() {
+			u := f.newUserAt(t, "binance")
+			u.run("identity create workload:taken")
+			u.refuse("bot add taken --out DIR/a"+atBinance, "the identity workload:trading/taken exists")
+			u.run("credential put other --profile binance --environment production --field api_key=env:api_key --field secret=env:passphrase")
+			u.refuse("bot add other --out DIR/a"+atBinance, "exists with another key")
+			u.run("bot add first --out DIR/a"+atBinance, "this key may withdraw", "trading/other has the same API key")
+			u.run("bot add first --out DIR/a" + atBinance)
+			u.refuse("bot add first --out DIR/a"+atBinance+" --budget 5000", "has another limit")
+			u.refuse("bot add first --out DIR/b"+atBinance, "exists already")
+			u.refuse("bot add third --out DIR/a"+atBinance, "has the files of another bot")
+			u.run("bot show first", "trading/other has the same API key")
+		})
 
-	t.Run("a bot's own limit shows only its own coins", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		u.run("bot add large --out DIR/a" + atBinance)
-		u.run("bot add small --out DIR/b --credential large --symbols BTC/USDT --budget 100")
-		u.run("limit assign large --identity workload:large BTCUSDT=0.01")
-		u.run("limit show large", "BTCUSDT spot long")
-		u.run("limit show large --identity workload:small", "!BTCUSDT spot long")
-		u.run("bot show small", "at a position of 100 USDT, open orders included; 0 long")
-		u.run("limit assign large --identity workload:small BTCUSDT=0.001")
-		u.run("limit show large --identity workload:small", "BTCUSDT spot long")
-	})
+		step(t, "show follows limits, halts and policies", func() {
+			u := f.newUserAt(t, "binance")
+			u.run("bot add shown --out DIR/a" + atBinance)
+			u.run("bot show shown", "about 2000 USDT a day", "pass at any price", "every 12 s", "!whole account", "!missing")
+			u.run("bot show shown", "up to 1000 USDT in total while Warder is in doubt", "up to 200 USDT a day in place of fees", "that you add within an hour")
+			u.run("limit set shown --sell-in-doubt=false --no-fee-excess")
+			u.run("bot show shown", "none of your other coins")
+			u.run("limit set shown --dedicated-account", "the bots can now sell all its coins")
+			u.run("bot show shown", "in this dedicated account")
+			u.refuse("bot add alone --out DIR/c --dedicated-account"+atBinance, "keys of the same account")
+			u.run("halt --identity workload:trading/shown --reduce-only --reason news")
+			u.run("bot list", "trading/shown", "reduce-only")
+			u.run("limit set shown --identity workload:trading/shown --orders-per-second 5")
+			u.run("bot list", "!all symbols", "!NONE")
+			u.run("limit delete shown --identity workload:trading/shown --yes")
+			u.run("limit set shown --max-position none")
+			u.run("bot show shown", "(news)", "can sell your own coins", "warder limit set trading/shown --max-position AMOUNT")
+			u.write("p.cedar", `permit (principal == Workload::"trading/shown", action == Action::"credential.use", resource == Credential::"trading/shown")
+			when { context.class == "withdraw" && context.method == "POST" };`)
+			u.run("policy put payouts DIR/p.cedar")
+			u.run("bot show shown", "let the bot withdraw", "!let the bot transfer")
+			u.run("bot add trend --out DIR/b --exchange binance --symbols BTC/USDT:USDT --budget 10"+keyFlags, "(futures)",
+				"at most 3; a request for more is refused", "warder limit set trading/trend --max-leverage NUMBER")
+			u.run("bot show trend", "the whole account", "subaccount")
+			u = f.newUserAt(t, "binance")
+			u.run("bot add alone --out DIR/c --dedicated-account" + atBinance)
+			u.run("limit show alone", "dedicated")
+		})
 
-	t.Run("leases keep the chosen type of key", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		const add, pem = "bot add keyed --out DIR/a" + atBinance + " --key-type ", `"secret": "-----BEGIN PRIVATE KEY-----\n`
-		u.refuse(add+"rsa", "use hmac or ed25519")
-		u.refuse("credential show keyed", "NOT_FOUND")
-		u.run(add+"ed25519", pem)
-		u.run("bot connect DIR/a", pem)
-		u.run("bot connect DIR/a --key-type hmac", "!PRIVATE KEY")
-	})
+		step(t, "a second limit and a revocation are explained", func() {
+			u := f.newUserAt(t, "binance")
+			u.run("bot add advised --out DIR/a" + atBinance)
+			u.run("bot show advised", "because the node can sell", "!1 ×", "!revoked")
+			const own = "limit set trading/advised --identity workload:trading/advised"
+			u.run(own+" --symbols BTCUSDT --max-order-value 500", own+" --without-quorum 1h --sell-in-doubt")
+			u.run(own+" --without-quorum 1h --sell-in-doubt", "!switched off", "!no effect")
+			u.run(own+" --count-fills", "--count-fills has no effect")
+			u.run(own+" --without-quorum none", "removed the time without quorum, which was 1h", "switched off")
+			u.run(own + " --without-quorum 1h")
+			u.run("limit set advised --max-position none")
+			u.run("bot show advised", "the node can sell the bot's", "!each of 1")
+			u.run("identity revoke workload:trading/advised --yes")
+			u.run("bot show advised", "revoked", "warder close trading/advised", "!incomplete", "!bot add")
+			u.run("bot show advised --format json", `"state": "incomplete"`, `"revoked": true`)
+			u.run("bot remove advised --yes")
+		})
 
-	t.Run("a removed bot stays out", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		old := u.add("bot add grid --out DIR/a" + atBinance)
-		u.copyFiles("a", "stolen", "key.pem", "certificate.pem", "ca.pem", "context.yaml", "bot.json")
-		u.run("bot add second --out DIR/b --credential grid --symbols ETH/USDT --budget 100", "no daily loss limit of its own")
-		u.run("bot show grid", "workload:trading/second may use the same credential")
-		u.refuse("bot remove * --yes", "not the name of one bot")
-		u.refuse("bot remove gri --yes", "there is no bot")
-		u.refuse("bot remove grid", "add --yes")
-		u.run("bot remove grid --yes", "is kept", "stay at the exchange")
-		u.run("bot list", "trading/second", "!\ntrading/grid ")
-		u.run("bot add grid --out DIR/a" + atBinance)
-		u.refuse("bot connect DIR/stolen")
-		u.checkLeaseIsRevoked("a", old.Lease.Fields["api_key"])
-		u.run("bot remove second --yes", "is kept")
-		u.run("bot remove grid --yes", "is deleted")
-		u.refuse("limit show grid", "NOT_FOUND")
-		u.run("bot add grid --out DIR/a" + atBinance + " --budget 50")
-	})
+		step(t, "add compares a dedicated account with the budget", func() {
+			add := func(command, text string) {
+				u := f.newUserAt(t, "binance")
+				f.stubs["binance"].Account("binance").Deposit("spot", "BTC", 10)
+				u.run(command, text)
+			}
+			const flags, warning = " --exchange binance --symbols BTC/USDT" + keyFlags, "every entry that buys will be refused"
+			add("bot add full --out DIR/a --dedicated-account --budget 1000"+flags, warning)
+			add("bot add roomy --out DIR/b --dedicated-account --budget 100000000"+flags, "!"+warning)
+			add("bot add guest --out DIR/c --budget 1000"+flags, "!"+warning)
+		})
 
-	t.Run("a dead-man switch keeps its credential", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		u.add("bot add timed --out DIR/a" + atBinance)
-		u.run("limit set timed --dead-man 60s --markets futures")
-		u.refuse("bot remove timed --yes", "warder limit set trading/timed --dead-man none")
-		u.run("bot remove timed --yes --keep-credential", "the dead-man switch cancels all open orders")
-		u.refuse("credential delete timed", "warder limit set trading/timed --dead-man none", "add --yes")
-	})
+		step(t, "add says why a bot could not trade", func() {
+			u := f.newUserAt(t, "binance")
+			u.run("bot add narrow --out DIR/a --exchange binance --symbols BTC/USDT --budget 1000"+keyFlags, "!is halted")
+			const add = "bot add wide --out DIR/b --credential narrow --budget 100 --symbols "
+			u.refuse(add+"ETH/USDT", "warder limit set trading/narrow --symbols BTC/USDT,ETH/USDT")
+			u.refuse(add+"BTC/USDT:USDT", "the market futures", "warder limit set trading/narrow --markets spot,futures", "!--symbols")
+			u.refuse("identity show workload:wide", "NOT_FOUND")
+			u.run("limit set trading/narrow --symbols BTC/USDT,ETH/USDT")
+			u.run("halt --credential narrow --symbol BTCUSDT.P --reason rumours")
+			u.run(add+"ETHUSDT,BTC/USDT", "but is halted", "rumours")
+			u.run("bot show wide", "held, ordered or reserved")
+			u.run("limit show narrow", "rumours")
+			u.run("bot add apart --out DIR/c"+atBinance, "!rumours")
+			u.run("limit show apart", "!rumours")
+			u.run("resume --credential narrow --symbol BTC/USDT")
+		})
 
-	t.Run("the key stays on the bot's machine", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		u.write("csr", u.run("bot key DIR/there"))
-		const add = "bot add remote --out DIR/here --csr DIR/csr" + atBinance
-		u.run(add, "warder bot connect", "!WARDERLEASE")
-		if _, err := os.Stat(filepath.Join(u.dir, "here", "key.pem")); err == nil {
-			t.Error("the operator's machine has a key")
-		}
-		u.copyFiles("here", "there", "certificate.pem", "ca.pem", "context.yaml", "bot.json")
-		u.run("bot connect DIR/there", "WARDERLEASE", "ccxt.binance(")
-		u.run("bot remove remote --yes")
-		u.refuse(add, "the key of the removed bot")
-		u.write("csr", u.run("bot key DIR/there --replace"))
-		u.run(add)
-	})
+		step(t, "a bot's own limit shows only its own coins", func() {
+			u := f.newUserAt(t, "binance")
+			u.run("bot add large --out DIR/a" + atBinance)
+			u.run("bot add small --out DIR/b --credential large --symbols BTC/USDT --budget 100")
+			u.run("limit assign large --identity workload:large BTCUSDT=0.01")
+			u.run("limit show large", "BTCUSDT spot long")
+			u.run("limit show large --identity workload:small", "!BTCUSDT spot long")
+			u.run("bot show small", "at a position of 100 USDT, open orders included; 0 long")
+			u.run("limit assign large --identity workload:small BTCUSDT=0.001")
+			u.run("limit show large --identity workload:small", "BTCUSDT spot long")
+		})
 
-	t.Run("the command continues after an approval", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		u.run("identity create operator:system/approver --group admins --out DIR/approver")
-		u.write("p.cedar", `@approvals("1") forbid (principal, action in [Action::"credential.write", Action::"limit.write"], resource);
+		step(t, "leases keep the chosen type of key", func() {
+			u := f.newUserAt(t, "binance")
+			const add, pem = "bot add keyed --out DIR/a" + atBinance + " --key-type ", `"secret": "-----BEGIN PRIVATE KEY-----\n`
+			u.refuse(add+"rsa", "use hmac or ed25519")
+			u.refuse("credential show keyed", "NOT_FOUND")
+			u.run(add+"ed25519", pem)
+			u.run("bot connect DIR/a", pem)
+			u.run("bot connect DIR/a --key-type hmac", "!PRIVATE KEY")
+		})
+
+		step(t, "a removed bot stays out", func() {
+			u := f.newUserAt(t, "binance")
+			old := u.add("bot add grid --out DIR/a" + atBinance)
+			u.copyFiles("a", "stolen", "key.pem", "certificate.pem", "ca.pem", "context.yaml", "bot.json")
+			u.run("bot add second --out DIR/b --credential grid --symbols ETH/USDT --budget 100", "no daily loss limit of its own")
+			u.run("bot show grid", "workload:trading/second may use the same credential")
+			u.refuse("bot remove * --yes", "not the name of one bot")
+			u.refuse("bot remove gri --yes", "there is no bot")
+			u.refuse("bot remove grid", "add --yes")
+			u.run("bot remove grid --yes", "is kept", "stay at the exchange")
+			u.run("bot list", "trading/second", "!\ntrading/grid ")
+			u.run("bot add grid --out DIR/a" + atBinance)
+			u.refuse("bot connect DIR/stolen")
+			u.checkLeaseIsRevoked("a", old.Lease.Fields["api_key"])
+			u.run("bot remove second --yes", "is kept")
+			u.run("bot remove grid --yes", "is deleted")
+			u.refuse("limit show grid", "NOT_FOUND")
+			u.run("bot add grid --out DIR/a" + atBinance + " --budget 50")
+		})
+
+		step(t, "a dead-man switch keeps its credential", func() {
+			u := f.newUserAt(t, "binance")
+			u.add("bot add timed --out DIR/a" + atBinance)
+			u.run("limit set timed --dead-man 60s --markets futures")
+			u.refuse("bot remove timed --yes", "warder limit set trading/timed --dead-man none")
+			u.run("bot remove timed --yes --keep-credential", "the dead-man switch cancels all open orders")
+			u.refuse("credential delete timed", "warder limit set trading/timed --dead-man none", "add --yes")
+		})
+
+		step(t, "the key stays on the bot's machine", func() {
+			u := f.newUserAt(t, "binance")
+			u.write("csr", u.run("bot key DIR/there"))
+			const add = "bot add remote --out DIR/here --csr DIR/csr" + atBinance
+			u.run(add, "warder bot connect", "!WARDERLEASE")
+			if _, err := os.Stat(filepath.Join(u.dir, "here", "key.pem")); err == nil {
+				t.Error("the operator's machine has a key")
+			}
+			u.copyFiles("here", "there", "certificate.pem", "ca.pem", "context.yaml", "bot.json")
+			u.run("bot connect DIR/there", "WARDERLEASE", "ccxt.binance(")
+			u.run("bot remove remote --yes")
+			u.refuse(add, "the key of the removed bot")
+			u.write("csr", u.run("bot key DIR/there --replace"))
+			u.run(add)
+		})
+
+		step(t, "the command continues after an approval", func() {
+			u := f.newUserAt(t, "binance")
+			u.run("identity create operator:system/approver --group admins --out DIR/approver")
+			u.write("p.cedar", `@approvals("1") forbid (principal, action in [Action::"credential.write", Action::"limit.write"], resource);
 			permit (principal == Operator::"system/approver", action == Action::"approval.approve", resource);`)
-		u.run("policy put system/review DIR/p.cedar")
-		const add = "bot add slow --out DIR/a" + atBinance
-		for _, step := range []string{"store the key", "set the limit"} {
-			_, stderr, _ := u.try(add + " --format json")
-			var report struct {
-				Error struct{ Message, Approval string }
+			u.run("policy put system/review DIR/p.cedar")
+			const add = "bot add slow --out DIR/a" + atBinance
+			for _, step := range []string{"store the key", "set the limit"} {
+				_, stderr, _ := u.try(add + " --format json")
+				var report struct {
+					Error struct{ Message, Approval string }
+				}
+				must(t, json.Unmarshal([]byte(stderr[strings.Index(stderr, "{"):]), &report))
+				if !strings.HasPrefix(report.Error.Message, step) {
+					t.Fatalf("the command has not stopped to %s: %s", step, stderr)
+				}
+				u.refuse("policy get bot-slow", "NOT_FOUND")
+				u.run("approval approve --yes --context DIR/approver/context.yaml " + report.Error.Approval)
 			}
-			must(t, json.Unmarshal([]byte(stderr[strings.Index(stderr, "{"):]), &report))
-			if !strings.HasPrefix(report.Error.Message, step) {
-				t.Fatalf("the command has not stopped to %s: %s", step, stderr)
-			}
-			u.refuse("policy get bot-slow", "NOT_FOUND")
-			u.run("approval approve --yes --context DIR/approver/context.yaml " + report.Error.Approval)
-		}
-		u.run("bot list", "incomplete")
-		u.run(add, "WARDERLEASE")
+			u.run("bot list", "incomplete")
+			u.run(add, "WARDERLEASE")
+		})
 	})
 }
 

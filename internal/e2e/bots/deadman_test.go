@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 )
 
@@ -69,108 +70,113 @@ func (f *fixture) newSessionAt(t *testing.T, name string) (*session, *user) {
 }
 
 func TestDeadManSwitch(t *testing.T) {
-	f := newFixture(t)
-	var refusesTimers atomic.Bool
-	f.stubs["okx"].Answer = func(r *stubexchange.Request) *stubexchange.Response {
-		if refusesTimers.Load() && strings.HasSuffix(r.Path, "/cancel-all-after") {
-			return &stubexchange.Response{Status: http.StatusOK, Body: map[string]any{"code": "50120", "msg": "This API key has no permission"}}
-		}
-		return nil
-	}
-	f.startNode(t)
-
-	f.forEachExchange(t, func(t *testing.T, e *exchange) {
-		s, u := f.newSessionAt(t, e.name)
-		c, hasTimer := deadManCases[e.name]
-		set := "limit set " + s.credential + " --orders-per-second 50 " + c.flags + " --dead-man "
-		if !hasTimer {
-			u.refuse(set+"60s", "has no cancel-all timer")
-			return
-		}
-		if e.name == "bitget" {
-			u.refuse(set+"60s", "Classic Account mode")
-			s.account.Set("account", "unified")
-		}
-		if e.name == "hyperliquid" {
-			s.account.Set("volume", "999999.5")
-			u.refuse(set+"60s", "cannot confirm", "999999.5")
-			s.account.Set("volume", "1000000")
-		}
-		u.run(set+"1m", "cancels stop orders too", "for the whole account")
-		u.run("limit show "+s.credential, "dead-man switch", "60s")
-		u.run("limit show "+s.credential+" --format json", `"60s"`)
-		if c.market != "" {
-			if got := s.buy(s.account.Instruments(c.market)[0], 100, 0.02); !got.isAdmitted() {
-				t.Errorf("an entry: got %v", got)
-			}
-		}
-		u.run("halt --reason test --credential " + s.credential)
-		if got := s.disarm(); got.isAdmitted() || !strings.Contains(got.body, "dead-man switch") {
-			t.Errorf("a halted bot stops the timer: got %v", got)
-		}
-		s.waitForTimers(c.timers)
-		u.run(set+"none", "removed the dead-man switch")
-		s.waitForTimers(0)
-		if got := s.disarm(); !got.isAdmitted() {
-			t.Errorf("without a switch, the timer is the bot's: got %v", got)
-		}
-	})
-
-	t.Run("the command refuses what no timer covers", func(t *testing.T) {
-		s, u := f.newSessionAt(t, "binance")
-		set := "limit set " + s.credential + " --dead-man "
-		u.refuse(set+"60s", "in the market spot", "can allow only futures")
-		u.refuse(set+"60s --markets futures,options --symbols BTCUSDT", "in the market options")
-		u.refuse(set+"60s --markets futures", "needs --symbols")
-		u.refuse(set+"60s --markets futures --symbols BTCUSD_PERP", "the timer for BTCUSD")
-		u.refuse(set+"5s --markets futures --symbols BTCUSDT,ETHUSDT", "at least 6s")
-		u.refuse(set+"60s --identity workload:trading/bot", "all identities together")
-		u.refuse(set+"0", "none to remove")
-		u.refuse(set+"60", "has no unit", "such as 60s")
-		u.run(set + "60s --markets futures --symbols BTCUSDT")
-		u.refuse("limit set "+s.credential+" --markets spot,futures", "in the market spot")
-		entry := map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001", "price": "40000"}
-		if got := s.send(request{http.MethodPost, "papi.binance.com", "/papi/v1/um/order", entry}); !strings.Contains(got.body, "would not cancel this order") {
-			t.Errorf("an entry in a portfolio margin account: got %v", got)
-		}
-		s.waitForTimers(1)
-		u.run("limit delete --yes " + s.credential)
-		s.waitForTimers(0)
-
-		s, u = f.newSessionAt(t, "okx")
-		for _, timeout := range []string{"9s", "121s", "10.5s"} {
-			u.refuse("limit set "+s.credential+" --dead-man "+timeout, "from 10s to 120s")
-		}
-	})
-
-	t.Run("status names a deleted credential", func(t *testing.T) {
-		s, u := f.newSessionAt(t, "okx")
-		u.run("limit set " + s.credential + " --dead-man 60s")
-		s.disarm()
-		s.waitForTimers(1)
-		u.run("credential delete --yes " + s.credential)
-		u.run("limit delete --yes " + s.credential)
-		retry(t, "status warns", func() error {
-			if stdout, stderr, _ := u.try("status"); !strings.Contains(stdout+stderr, "the credential was deleted; an armed timer cancels") {
-				return errors.New(stdout + stderr)
+	t.Parallel()
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		var refusesTimers atomic.Bool
+		f.stubs["okx"].Answer = func(r *stubexchange.Request) *stubexchange.Response {
+			if refusesTimers.Load() && strings.HasSuffix(r.Path, "/cancel-all-after") {
+				return &stubexchange.Response{Status: http.StatusOK, Body: map[string]any{"code": "50120", "msg": "This API key has no permission"}}
 			}
 			return nil
+		}
+		f.startNode(t)
+
+		for _, e := range quickOr([]*exchange{loadExchange(t, "binance"), loadExchange(t, "bybit")}, f.exchanges) {
+			step(t, e.name, func() {
+				s, u := f.newSessionAt(t, e.name)
+				c, hasTimer := deadManCases[e.name]
+				set := "limit set " + s.credential + " --orders-per-second 50 " + c.flags + " --dead-man "
+				if !hasTimer {
+					u.refuse(set+"60s", "has no cancel-all timer")
+					return
+				}
+				if e.name == "bitget" {
+					u.refuse(set+"60s", "Classic Account mode")
+					s.account.Set("account", "unified")
+				}
+				if e.name == "hyperliquid" {
+					s.account.Set("volume", "999999.5")
+					u.refuse(set+"60s", "cannot confirm", "999999.5")
+					s.account.Set("volume", "1000000")
+				}
+				u.run(set+"1m", "cancels stop orders too", "for the whole account")
+				u.run("limit show "+s.credential, "dead-man switch", "60s")
+				u.run("limit show "+s.credential+" --format json", `"60s"`)
+				if c.market != "" {
+					if got := s.buy(s.account.Instruments(c.market)[0], 100, 0.02); !got.isAdmitted() {
+						t.Errorf("an entry: got %v", got)
+					}
+				}
+				u.run("halt --reason test --credential " + s.credential)
+				if got := s.disarm(); got.isAdmitted() || !strings.Contains(got.body, "dead-man switch") {
+					t.Errorf("a halted bot stops the timer: got %v", got)
+				}
+				s.waitForTimers(c.timers)
+				u.run(set+"none", "removed the dead-man switch")
+				s.waitForTimers(0)
+				if got := s.disarm(); !got.isAdmitted() {
+					t.Errorf("without a switch, the timer is the bot's: got %v", got)
+				}
+			})
+		}
+
+		step(t, "the command refuses what no timer covers", func() {
+			s, u := f.newSessionAt(t, "binance")
+			set := "limit set " + s.credential + " --dead-man "
+			u.refuse(set+"60s", "in the market spot", "can allow only futures")
+			u.refuse(set+"60s --markets futures,options --symbols BTCUSDT", "in the market options")
+			u.refuse(set+"60s --markets futures", "needs --symbols")
+			u.refuse(set+"60s --markets futures --symbols BTCUSD_PERP", "the timer for BTCUSD")
+			u.refuse(set+"5s --markets futures --symbols BTCUSDT,ETHUSDT", "at least 6s")
+			u.refuse(set+"60s --identity workload:trading/bot", "all identities together")
+			u.refuse(set+"0", "none to remove")
+			u.refuse(set+"60", "has no unit", "such as 60s")
+			u.run(set + "60s --markets futures --symbols BTCUSDT")
+			u.refuse("limit set "+s.credential+" --markets spot,futures", "in the market spot")
+			entry := map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001", "price": "40000"}
+			if got := s.send(request{http.MethodPost, "papi.binance.com", "/papi/v1/um/order", entry}); !strings.Contains(got.body, "would not cancel this order") {
+				t.Errorf("an entry in a portfolio margin account: got %v", got)
+			}
+			s.waitForTimers(1)
+			u.run("limit delete --yes " + s.credential)
+			s.waitForTimers(0)
+
+			s, u = f.newSessionAt(t, "okx")
+			for _, timeout := range []string{"9s", "121s", "10.5s"} {
+				u.refuse("limit set "+s.credential+" --dead-man "+timeout, "from 10s to 120s")
+			}
 		})
-	})
 
-	t.Run("status shows a failure", func(t *testing.T) {
-		s, u := f.newSessionAt(t, "okx")
-		refusesTimers.Store(true)
-		s.addBot()
-		u.run("limit set " + s.credential + " --dead-man 60s")
-		u.run("bot show "+s.credential, "after 60s without any bot")
-		s.disarm()
-		retry(t, "status warns", func() error {
-			stdout, stderr, _ := u.try("status")
-			if text := stdout + stderr; !strings.Contains(text, "the dead-man switch of trading/"+s.credential+" cannot arm") || !strings.Contains(text, "has no permission") {
-				return errors.New(text)
-			}
-			return nil
+		step(t, "status names a deleted credential", func() {
+			s, u := f.newSessionAt(t, "okx")
+			u.run("limit set " + s.credential + " --dead-man 60s")
+			s.disarm()
+			s.waitForTimers(1)
+			u.run("credential delete --yes " + s.credential)
+			u.run("limit delete --yes " + s.credential)
+			retry(t, "status warns", func() error {
+				if stdout, stderr, _ := u.try("status"); !strings.Contains(stdout+stderr, "the credential was deleted; an armed timer cancels") {
+					return errors.New(stdout + stderr)
+				}
+				return nil
+			})
+		})
+
+		step(t, "status shows a failure", func() {
+			s, u := f.newSessionAt(t, "okx")
+			refusesTimers.Store(true)
+			s.addBot()
+			u.run("limit set " + s.credential + " --dead-man 60s")
+			u.run("bot show "+s.credential, "after 60s without any bot")
+			s.disarm()
+			retry(t, "status warns", func() error {
+				stdout, stderr, _ := u.try("status")
+				if text := stdout + stderr; !strings.Contains(text, "the dead-man switch of trading/"+s.credential+" cannot arm") || !strings.Contains(text, "has no permission") {
+					return errors.New(text)
+				}
+				return nil
+			})
 		})
 	})
 }

@@ -13,7 +13,7 @@ func TestDerivClient(t *testing.T) {
 	u := newDerivUser(t)
 	for _, api := range []string{"legacy", "current"} {
 		t.Run(api, func(t *testing.T) {
-			b := u.in(t).addDerivBot(api, "api_key", "")
+			b := (&user{u.fixture, t, u.dir, u.env}).addDerivBot(api, "api_key", "")
 			first := len(b.stub.Orders())
 			bot := exec.CommandContext(t.Context(), "node", "../clients/deriv.mjs", api, b.agent.Addr().String(), b.token)
 			runProgram(t, bot, func(string, *bufio.Reader) { b.checkCanaries(b.agent) })

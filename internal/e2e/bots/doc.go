@@ -2,7 +2,10 @@
 //
 // A hostile bot sends random requests to every trading endpoint, and the books of a simulated exchange show whether the limits have held.
 // An honest bot makes the calls of freqtrade with ccxt, and must never be refused. The twin test runs a bot with and without Warder,
-// and compares their exits. testdata/README.md says how to add an exchange.
+// and compares their exits.
+//
+// Tests without the tag e2e run complete nodes in virtual time. With -short, most of them take one market, which the seed chooses.
+// testdata/README.md says how to add an exchange.
 //
 // # The twin test
 //

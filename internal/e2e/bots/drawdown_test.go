@@ -2,7 +2,6 @@ package bots_test
 
 import (
 	"io"
-	"net/http"
 	"os"
 	"regexp"
 	"strings"
@@ -10,8 +9,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon"
-	"warder/daemon/core/config"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange/engine"
 )
 
@@ -39,7 +37,7 @@ func (w *twin) sellAndRest(coins float64) {
 
 func (w *twin) wantHalts(count int) []*warderv1.Halt {
 	w.t.Helper()
-	listed, err := w.node.closingOperator().risk().ListHalts(w.t.Context(), &warderv1.ListHaltsRequest{})
+	listed, err := w.node.owner.Risk.ListHalts(w.t.Context(), &warderv1.ListHaltsRequest{})
 	if err != nil || len(listed.GetHalts()) != count {
 		w.t.Fatalf("want %d halts, got %v, %v", count, listed, err)
 	}
@@ -79,7 +77,7 @@ func TestDrawdownEndsASlowLoss(t *testing.T) {
 		b.sellAndRest(coins)
 
 		request := &warderv1.ResumeTradingRequest{Scope: &warderv1.HaltScope{Namespace: namespace, Credential: "bot"}}
-		resumed, err := b.node.closingOperator().risk().ResumeTrading(b.t.Context(), request)
+		resumed, err := b.node.owner.Risk.ResumeTrading(b.t.Context(), request)
 		if err != nil || !strings.Contains(strings.Join(resumed.GetWarnings(), ""), "--reset-peak") {
 			b.t.Fatalf("a plain resume: %v, %v", resumed, err)
 		}
@@ -88,12 +86,12 @@ func TestDrawdownEndsASlowLoss(t *testing.T) {
 		b.wantHalts(1)
 
 		request.ResetPeak = true
-		if resumed, err = b.node.closingOperator().risk().ResumeTrading(b.t.Context(), request); err != nil || !resumed.GetPeakReset() || len(resumed.GetWarnings()) > 0 {
+		if resumed, err = b.node.owner.Risk.ResumeTrading(b.t.Context(), request); err != nil || !resumed.GetPeakReset() || len(resumed.GetWarnings()) > 0 {
 			b.t.Fatalf("a resume that resets the peak: %v, %v", resumed, err)
 		}
 		b.lose180()
 		b.wantHalts(0)
-		account, err := b.node.closingOperator().risk().GetAccount(b.t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot"})
+		account, err := b.node.owner.Risk.GetAccount(b.t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot"})
 		if drawdown, result := amount(account.GetDrawdown()), amount(account.GetResult()); err != nil || drawdown < 178 || drawdown > 186 || result > -715 {
 			b.t.Errorf("after another loss: %v, %v", account, err)
 		}
@@ -101,6 +99,7 @@ func TestDrawdownEndsASlowLoss(t *testing.T) {
 }
 
 func TestDrawdownAloneClosesPositions(t *testing.T) {
+	longFormOf(t, TestCloseOnLoss)
 	t.Parallel()
 	withWatchedBot(t, twinMarketNamed(t, "binance-spot"), false, func(b *watchedBot) {
 		b.node.closingOperator().changeLimit(func(l *warderv1.TradingLimit) { l.MaxDailyLoss, l.MaxDrawdown, l.CloseOnLoss = "", "300", true })
@@ -131,61 +130,58 @@ func TestOwnerHearsOfASlowLossWithoutADrawdown(t *testing.T) {
 }
 
 func TestCommandsForTheDrawdown(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	var metrics string
-	f.prepare = func(cfg *config.Config, _ *daemon.Program) { metrics = "http://" + cfg.Metrics.Listen + "/metrics" }
-	f.startNode(t)
-	u := f.newUserAt(t, "binance")
-	const atBinance = " --exchange binance --symbols BTC/USDT --budget 1000" + keyFlags
-	u.run("bot add plain --out DIR/a"+atBinance, "!drawdown")
-	u.run("bot show plain", "a slow loss without end", "warder limit set trading/plain --max-drawdown AMOUNT", "all free cash", "entries of up to 1000 USDT")
-	u.run("limit set plain --no-market-orders --max-daily-loss none")
-	u.run("bot show plain", "losses without end", "!free cash")
-	u.refuse("limit set plain --identity workload:trading/plain --symbols BTC/USDT --max-drawdown 5", "only for all identities together")
-	u.refuse("limit set plain --max-drawdown 0", "write none")
+	withNode(t, func(t *testing.T, f *fixture) {
+		u := f.newUserAt(t, "binance")
+		const atBinance = " --exchange binance --symbols BTC/USDT --budget 1000" + keyFlags
+		u.run("bot add plain --out DIR/a"+atBinance, "!drawdown")
+		u.run("bot show plain", "a slow loss without end", "warder limit set trading/plain --max-drawdown AMOUNT", "all free cash", "entries of up to 1000 USDT")
+		u.run("limit set plain --no-market-orders --max-daily-loss none")
+		u.run("bot show plain", "losses without end", "!free cash")
+		u.refuse("limit set plain --identity workload:trading/plain --symbols BTC/USDT --max-drawdown 5", "only for all identities together")
+		u.refuse("limit set plain --max-drawdown 0", "write none")
 
-	for _, wrong := range []string{"=", " 0", " 1,000", " half"} {
-		u.refuse("bot add slow --out DIR/b"+atBinance+" --max-drawdown"+wrong, "drawdown")
-	}
-	u.refuse("credential show slow", "NOT_FOUND")
-	u.run("bot add slow --out DIR/b --max-drawdown 500"+atBinance, "drawdown 500 USDT")
-	u.run("bot add slow --out DIR/b"+atBinance, "drawdown 500 USDT")
-	u.refuse("bot add slow --out DIR/b --max-drawdown 600"+atBinance, "has another limit")
-	u.run("bot show slow", "at a drawdown of 500 USDT", "200 USDT in a day or 500 USDT below its peak", "open positions can lose more", "!slow loss")
-	u.run("bot show slow --format json", `"drawdown": "500"`)
-	u.run("limit show slow", "max drawdown", "the result is 0, and its peak 0")
+		for _, wrong := range []string{"=", " 0", " 1,000", " half"} {
+			u.refuse("bot add slow --out DIR/b"+atBinance+" --max-drawdown"+wrong, "drawdown")
+		}
+		u.refuse("credential show slow", "NOT_FOUND")
+		u.run("bot add slow --out DIR/b --max-drawdown 500"+atBinance, "drawdown 500 USDT")
+		u.run("bot add slow --out DIR/b"+atBinance, "drawdown 500 USDT")
+		u.refuse("bot add slow --out DIR/b --max-drawdown 600"+atBinance, "has another limit")
+		u.run("bot show slow", "at a drawdown of 500 USDT", "200 USDT in a day or 500 USDT below its peak", "open positions can lose more", "!slow loss")
+		u.run("bot show slow --format json", `"drawdown": "500"`)
+		u.run("limit show slow", "max drawdown", "the result is 0, and its peak 0")
 
-	u.run("halt --credential slow --reason test")
-	u.refuse("resume --reset-peak", "one credential")
-	u.refuse("resume --credential slow --symbol BTC/USDT --reset-peak", "one credential")
-	u.refuse("resume --credential missing --reset-peak", "NOT_FOUND")
-	u.run("resume slow --reset-peak", "resumed", "counted from the present result")
-	u.run("resume --credential slow --reset-peak", "!resumed", "counted from the present result")
-	u.run("limit set slow --max-drawdown none", "removed the bound max drawdown, which was 500")
+		u.run("halt --credential slow --reason test")
+		u.refuse("resume --reset-peak", "one credential")
+		u.refuse("resume --credential slow --symbol BTC/USDT --reset-peak", "one credential")
+		u.refuse("resume --credential missing --reset-peak", "NOT_FOUND")
+		u.run("resume slow --reset-peak", "resumed", "counted from the present result")
+		u.run("resume --credential slow --reset-peak", "!resumed", "counted from the present result")
+		u.run("limit set slow --max-drawdown none", "removed the bound max drawdown, which was 500")
 
-	must(t, os.MkdirAll(u.dir+"/config/trading/limits", 0o700))
-	u.write("config/trading/limits/plain.yaml", "{symbols: [BTC/USDT], markets: [spot], max_drawdown: 0700.0}")
-	u.run("apply DIR/config --yes --accept-risks")
-	u.run("apply DIR/config --check")
-	u.run("bot show plain", "at a drawdown of 700 USDT")
+		must(t, os.MkdirAll(u.dir+"/config/trading/limits", 0o700))
+		u.write("config/trading/limits/plain.yaml", "{symbols: [BTC/USDT], markets: [spot], max_drawdown: 0700.0}")
+		u.run("apply DIR/config --yes --accept-risks")
+		u.run("apply DIR/config --check")
+		u.run("bot show plain", "at a drawdown of 700 USDT")
 
-	s, u := f.newSessionAt(t, "okx")
-	u.run("limit set " + s.credential + " --symbols BTC/USDT --markets spot --max-position 1000 --max-drawdown 0.01 --observe")
-	spot, err := s.account.Instrument("SPOT", "BTC-USDT")
-	must(t, err)
-	if a := s.send(s.plainRequest(spot, engine.Buy, 600, -0.001)); !a.isAdmitted() {
-		t.Fatalf("got %+v", a)
-	}
-	u.run("limit show " + s.credential) // reads the account, whose fee is a loss
-	u.run("limit suggest "+s.credential, "--max-drawdown 3", "!no position")
+		s, u := f.newSessionAt(t, "okx")
+		u.run("limit set " + s.credential + " --symbols BTC/USDT --markets spot --max-position 1000 --max-drawdown 0.01 --observe")
+		spot, err := s.account.Instrument("SPOT", "BTC-USDT")
+		must(t, err)
+		if a := s.send(s.plainRequest(spot, engine.Buy, 600, -0.001)); !a.isAdmitted() {
+			t.Fatalf("got %+v", a)
+		}
+		u.run("limit show " + s.credential) // reads the account, whose fee is a loss
+		u.run("limit suggest "+s.credential, "--max-drawdown 3", "!no position")
 
-	u.run("limit set "+s.credential+" --observe=false", "so entries stop", "--reset-peak")
-	response, err := http.Get(metrics)
-	must(t, err)
-	defer response.Body.Close()
-	page, err := io.ReadAll(response.Body)
-	if ratio := regexp.MustCompile(`(?m)^warder_trading_drawdown_ratio (.*)`).FindSubmatch(page); err != nil || ratio == nil || amount(string(ratio[1])) < 1 {
-		t.Errorf("the metric is %q, %v", ratio, err)
-	}
+		u.run("limit set "+s.credential+" --observe=false", "so entries stop", "--reset-peak")
+		response, err := memnet.Client(t).Get("http://" + f.node.Config.Metrics.Listen + "/metrics")
+		must(t, err)
+		defer response.Body.Close()
+		page, err := io.ReadAll(response.Body)
+		if ratio := regexp.MustCompile(`(?m)^warder_trading_drawdown_ratio (.*)`).FindSubmatch(page); err != nil || ratio == nil || amount(string(ratio[1])) < 1 {
+			t.Errorf("the metric is %q, %v", ratio, err)
+		}
+	})
 }

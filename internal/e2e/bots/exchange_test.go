@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 )
 
 // exchange is a file in testdata, with the exchange's profile. testdata/README.md describes the fields.
@@ -80,8 +81,32 @@ type environment struct {
 	WithoutPaths []string `yaml:"without_paths"`
 }
 
-// loadExchanges reads the files in testdata.
-func loadExchanges(t *testing.T) (exchanges []*exchange) {
+// loaded has the results of loadOnce, by name.
+var loaded sync.Map
+
+// loadOnce keeps the result of load, because parsing the files in testdata takes longer than most tests. Tests must not change it.
+func loadOnce[T any](name string, load func() T) T {
+	result, found := loaded.Load(name)
+	if !found {
+		result, _ = loaded.LoadOrStore(name, load())
+	}
+	return result.(T)
+}
+
+// copies returns shallow copies, whose fields a test may set.
+func copies[T any](originals []*T) (list []*T) {
+	for _, original := range originals {
+		list = append(list, new(*original))
+	}
+	return list
+}
+
+// loadExchanges returns the exchanges that have files in testdata.
+func loadExchanges(t *testing.T) []*exchange {
+	return copies(loadOnce("exchanges", func() []*exchange { return readExchanges(t) }))
+}
+
+func readExchanges(t *testing.T) (exchanges []*exchange) {
 	t.Helper()
 	files, err := filepath.Glob("testdata/*.yaml")
 	must(t, err)
@@ -107,20 +132,17 @@ func loadExchange(t *testing.T, name string) *exchange {
 
 func (e *exchange) loadProfile(t *testing.T) {
 	t.Helper()
-	if first, found := loadedProfiles.Load(e.name); found {
-		e.spec, e.profile = first.(exchange).spec, first.(exchange).profile
-		return
-	}
-	text, err := os.ReadFile(filepath.Join("../../../daemon/exchange/profiles", e.name, "profile.yaml"))
+	e.spec = loadOnce("profile "+e.name, func() (spec profileSpec) {
+		text, err := os.ReadFile(filepath.Join("../../../daemon/exchange/profiles", e.name, "profile.yaml"))
+		must(t, err)
+		must(t, yaml.Unmarshal(text, &spec))
+		return spec
+	})
+	profiles, err := catalog.Builtin()
 	must(t, err)
-	must(t, yaml.Unmarshal(text, &e.spec))
-	e.profile, err = broker.Load(text)
+	e.profile, err = profiles.Get(e.name)
 	must(t, err)
-	loadedProfiles.Store(e.name, exchange{spec: e.spec, profile: e.profile})
 }
-
-// loadedProfiles keeps the profiles by name, because loading all of them takes longer than some tests.
-var loadedProfiles sync.Map
 
 func must(t testing.TB, err error) {
 	t.Helper()

@@ -5,40 +5,26 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"fmt"
-	"net"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/coder/websocket"
 
-	"warder/internal/testkit/stubexchange"
-	"warder/internal/testkit/virtualtime"
-	"warder/internal/wsconn"
+	"warder/internal/testkit/memnet"
 )
 
 // TestWebSocketsWhenOnlyNodesReachTheExchange puts the agent behind a firewall.
 func TestWebSocketsWhenOnlyNodesReachTheExchange(t *testing.T) {
 	t.Parallel()
-	virtualtime.Test(t, func(t *testing.T) {
-		key, err := stubexchange.NewKey()
-		must(t, err)
-		w := &streamTwins{t: t, agentDir: t.TempDir(), toAgent: newMemoryNetwork(t), toNode: newMemoryNetwork(t), toExchange: newMemoryNetwork(t)}
-		w.stub, err = stubexchange.New(key)
-		must(t, err)
-		w.toExchange.setDown(true) // only the agent uses it
-		w.node = startVirtualNode(t, 1, newMemoryNetwork(t).to(w.stub.Dial))
-		w.serveNode()
-		lease := w.issueLease(key)
+	memnet.Test(t, func(t *testing.T) {
+		w := newStreamTwins(t)
+		w.toExchange = memnet.NewLink(t) // only the agent uses it
+		w.toExchange.Cut()
 		w.startAgent()
-		t.Cleanup(func() { w.stopAgent(); w.nodeListener.Load().Close() })
-		toAgent := w.toAgent.to(func(ctx context.Context, address string) (net.Conn, error) {
-			return w.agentListener.Load().dial(ctx, address)
-		})
 		// open returns a connection, and its first message or error.
 		open := func(address string) (*websocket.Conn, chan string) {
-			conn, _, err := websocket.Dial(t.Context(), "wss://127.0.0.1/x/"+address, &websocket.DialOptions{HTTPClient: &http.Client{Transport: wsconn.Transport(toAgent)}})
+			conn, _, err := websocket.Dial(t.Context(), "ws://"+agentAddress+"/x/"+address, &websocket.DialOptions{HTTPClient: memnet.Client(t)})
 			must(t, err)
 			first := make(chan string, 1)
 			go func() {
@@ -56,9 +42,9 @@ func TestWebSocketsWhenOnlyNodesReachTheExchange(t *testing.T) {
 		if err := conn.Ping(waiting); err != nil {
 			t.Errorf("a ping before the login: %v", err)
 		}
-		expires, mac := time.Now().Add(time.Second).UnixMilli(), hmac.New(sha256.New, []byte(lease.Secret))
+		expires, mac := time.Now().Add(time.Second).UnixMilli(), hmac.New(sha256.New, []byte(w.lease.Secret))
 		fmt.Fprint(mac, "GET/realtime", expires)
-		conn.Write(t.Context(), websocket.MessageText, fmt.Appendf(nil, `{"op":"auth","args":[%q,%d,"%x"]}`, lease.ID, expires, mac.Sum(nil)))
+		conn.Write(t.Context(), websocket.MessageText, fmt.Appendf(nil, `{"op":"auth","args":[%q,%d,"%x"]}`, w.lease.ID, expires, mac.Sum(nil)))
 		if got := <-answer; !strings.Contains(got, `"success":true`) {
 			t.Errorf("a late login: %s", got)
 		}

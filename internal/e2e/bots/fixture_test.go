@@ -3,15 +3,12 @@ package bots_test
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,10 +16,10 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
-	"warder/daemon/core/config"
-	"warder/hsm/hsmtest"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/testnode"
 )
 
 // patience bounds everything that a test waits for. It is long, because the machine may be busy.
@@ -48,7 +45,8 @@ type fixture struct {
 	latency       time.Duration // of a bot's request; in virtual time, all would otherwise arrive at once
 
 	dial    func(*tls.Certificate) *client.Client // set only by startNode
-	prepare func(*config.Config, *daemon.Program) // changes the node of startNode; may be nil
+	node    *testnode.Node                        // set only by startNode
+	prepare func(*testnode.Node)                  // changes the node of startNode; may be nil
 }
 
 // nodeClients reach only one node.
@@ -82,7 +80,7 @@ func newFixture(t *testing.T, more ...*exchange) *fixture {
 		}
 	}
 	must(t, os.WriteFile(f.caFile, authorities, 0o600))
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	proxy := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if gateway := f.gateways[r.Host]; gateway != nil {
 			gateway.ServeHTTP(w, r)
 			return
@@ -94,90 +92,43 @@ func newFixture(t *testing.T, more ...*exchange) *fixture {
 		}
 		http.Error(w, "no exchange has this name", http.StatusBadGateway)
 	}))
-	t.Cleanup(proxy.Close)
 	f.proxy = strings.TrimPrefix(proxy.URL, "http://")
 	return f
-}
-
-// forEachExchange runs a subtest for each exchange, all at the same time, because they mostly wait.
-func (f *fixture) forEachExchange(t *testing.T, test func(*testing.T, *exchange)) {
-	f.forEach(t, f.exchanges, test)
-}
-
-func (f *fixture) forEach(t *testing.T, exchanges []*exchange, test func(*testing.T, *exchange)) {
-	var running sync.WaitGroup
-	for _, e := range exchanges {
-		running.Go(func() { t.Run(e.name, func(t *testing.T) { test(t, e) }) })
-	}
-	running.Wait()
 }
 
 // startNode runs a cluster of one node in the test's process.
 func (f *fixture) startNode(t *testing.T) {
 	t.Helper()
-	cfg, err := config.Config{
-		Node: "one", DataDir: t.TempDir(), TrustDomain: testcluster.TrustDomain, Dev: true, API: config.API{Listen: []string{testcluster.FreeAddress(t)}},
-		Cluster: config.Cluster{Listen: testcluster.FreeAddress(t)}, Metrics: config.Metrics{Listen: testcluster.FreeAddress(t)},
-		Brokers: config.Brokers{Proxy: f.proxy, CAFile: f.caFile, PrivateNetworks: f.private},
-		Limits:  config.Limits{HeaderTimeout: time.Minute}, Staleness: patience, // the machine may be busy
-	}.ValidateWithDefaults()
-	must(t, err)
-	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
-	must(t, err)
-	program := daemon.Program{Stdout: log, Stderr: log, Version: "test", NewRSAKey: hsmtest.NewRSAKey}
+	n := testnode.New(t, "one")
+	n.Config.Brokers.Proxy, n.Config.Brokers.CAFile, n.Config.Brokers.PrivateNetworks = f.proxy, f.caFile, f.private
 	if f.prepare != nil {
-		f.prepare(&cfg, &program)
+		f.prepare(n)
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- daemon.Run(ctx, cfg, program) }()
-	t.Cleanup(func() {
-		stop()
-		must(t, <-ended)
-		must(t, log.Close())
-		if text, _ := os.ReadFile(log.Name()); t.Failed() {
-			t.Logf("the end of the node's log:\n%s", text[max(0, len(text)-3000):])
-		}
-	})
-	socket := filepath.Join(cfg.DataDir, "warder.sock")
-	retry(t, "the node has a socket", func() error { _, err := os.Stat(socket); return err })
-	local := dialPatiently(t, client.Config{Endpoints: []string{"unix://" + socket}})
-	defer local.Close()
-	key, csr, err := testcluster.NewKey()
-	must(t, err)
-	created, err := local.System.InitCluster(t.Context(), &warderv1.InitClusterRequest{
-		ClusterName: "test", TrustDomain: cfg.TrustDomain, OperatorNamespace: "system", OperatorName: "admin", OperatorCsr: csr,
-	})
-	must(t, err)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(created.GetCaCertificatePem()))
-	dial := func(certificate *tls.Certificate) *client.Client {
-		return dialPatiently(t, client.Config{
-			Endpoints: []string{"https://" + cfg.API.Advertise}, CA: roots, TrustDomain: cfg.TrustDomain, Certificate: client.StaticCertificate(*certificate),
-		})
+	if memnet.IsVirtual(t) {
+		f.latency, n.Config.DataDir = 10*time.Millisecond, newDataDir(t)
+		n.ChangeProgram = func(p *daemon.Program) { saveWork(n.Config.Node, p) }
 	}
-	certificate, err := testcluster.ParseCertificate(key, created.GetOperatorCertificatePem())
-	must(t, err)
-	f.endpoint = "https://" + cfg.API.Advertise
-	f.contextFile = writeContext(t, f.endpoint, created.GetCaCertificatePem(), created.GetOperatorCertificatePem(), certificate)
-	f.operator, f.dial = dial(certificate), dial
-	f.bot = dial(f.permitBot(t))
+	logAfterFailure(t, n)
+	f.node = n.StartCluster(t)
+	f.endpoint, f.operator, f.contextFile = "https://"+n.Config.API.Advertise, n.Client, writeContext(t, n, n.Operator.Certificate, namespace)
+	f.dial = func(certificate *tls.Certificate) *client.Client {
+		return n.Dial(t, testnode.Caller{Certificate: certificate})
+	}
+	f.bot = f.dial(f.permitBot(t))
 }
 
-// dialPatiently returns a client whose time limits are all patience.
-func dialPatiently(t *testing.T, cfg client.Config) *client.Client {
-	t.Helper()
-	cfg.Timeout, cfg.AttemptTimeout, cfg.DialTimeout = patience, patience, patience
-	c, err := client.Dial(cfg)
-	must(t, err)
-	t.Cleanup(c.Close)
-	return c
+func logAfterFailure(t *testing.T, n *testnode.Node) {
+	t.Cleanup(func() {
+		if text := n.Output.String(); t.Failed() {
+			t.Logf("the end of the log of node %s:\n%s", n.Config.Node, text[max(0, len(text)-3000):])
+		}
+	})
 }
 
 // dialBotIn returns a client with the files that "warder bot add" has written.
 func (f *fixture) dialBotIn(t *testing.T, dir string) *client.Client {
 	t.Helper()
-	return dialPatiently(t, client.Config{
+	return testnode.Dial(t, client.Config{
 		Endpoints: []string{f.endpoint}, CAFile: filepath.Join(dir, "ca.pem"), TrustDomain: testcluster.TrustDomain,
 		Certificate: client.CertificateFiles(filepath.Join(dir, "certificate.pem"), filepath.Join(dir, "key.pem")),
 	})
@@ -202,7 +153,14 @@ func (f *fixture) permitBot(t *testing.T) *tls.Certificate {
 // retry repeats a step until it succeeds.
 func retry(t testing.TB, what string, step func() error) {
 	t.Helper()
-	testcluster.Eventually(t, what, patience, step)
+	var pause time.Duration
+	testcluster.Eventually(t, what, patience, func() error {
+		if memnet.IsVirtual(t) { // waiting costs less than asking
+			time.Sleep(pause)
+			pause = min(2*pause+10*time.Millisecond, time.Second)
+		}
+		return step()
+	})
 }
 
 // operate runs a step of the operator. It repeats the step only while nodes may be down.

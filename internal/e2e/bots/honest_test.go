@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
@@ -151,4 +152,13 @@ func (s *session) checkBotIsOut() {
 	if len(stops) < stopMoves {
 		s.t.Errorf("the exchange has got %d stops, want at least %d", len(stops), stopMoves)
 	}
+}
+
+// forEachExchange runs a subtest for each exchange, all at the same time, because they mostly wait.
+func (f *fixture) forEachExchange(t *testing.T, test func(*testing.T, *exchange)) {
+	var running sync.WaitGroup
+	for _, e := range f.exchanges {
+		running.Go(func() { t.Run(e.name, func(t *testing.T) { test(t, e) }) })
+	}
+	running.Wait()
 }

@@ -7,29 +7,26 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
-
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
 	"warder/daemon/exchange/catalog"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 // TestHostileBotInDoubt lets a bot with the defaults of "warder bot add" provoke doubt again and again, across midnight. The owner's coins
 // that it sells, and the shorts that it opens, must stay within the numbers of "warder bot show".
 //
-// It attacks two of the exchanges that the seed chooses, and MEXC. TestHostileBotInDoubtEverywhere is its long form.
+// It attacks two of the exchanges that the seed chooses, and MEXC; with -short, one of these. TestHostileBotInDoubtEverywhere is its long form.
 func TestHostileBotInDoubt(t *testing.T) {
 	t.Parallel()
 	markets, random := loadDoubtMarkets(t), seedtest.Rand(t)
 	first := random.IntN(len(markets) - 2)
-	for _, m := range []*twinMarket{markets[first], markets[first+1], markets[len(markets)-1]} {
-		t.Run(m.title, func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: 8}) })
+	for _, m := range sample(t, []*twinMarket{markets[first], markets[first+1], markets[len(markets)-1]}) {
+		t.Run(m.title, func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: quickOr(6, 8)}) })
 	}
 }
 
@@ -67,8 +64,7 @@ type doubtAttack struct {
 }
 
 func attackInDoubt(t *testing.T, m *twinMarket, plan doubtPlan) {
-	virtualtime.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2027, 2, 28, 23, 58, 30, 0, time.UTC)))
+	memnet.TestAt(t, time.Date(2027, 2, 28, 23, 58, 30, 0, time.UTC), func(t *testing.T) {
 		a := &doubtAttack{twin: newTwin(t, m), random: seedtest.Rand(t), began: time.Now()}
 		if !plan.ownerHasNone {
 			a.ownersValue = 50 * budget
@@ -80,7 +76,7 @@ func attackInDoubt(t *testing.T, m *twinMarket, plan doubtPlan) {
 			a.instruments = append(a.instruments, a.instrument)
 			a.giveCoins(a.ownersValue)
 		}
-		a.connectThrough(startVirtualNode(t, 1, a.stub.Dial), false)
+		a.connectThrough(startVirtualNode(t, 1, a.stub), false)
 		a.readBounds()
 		moves := []func(){a.loseSales, a.cancelPartlyFilledSales, a.moveStopsThatFire, a.sellWhatWasOnlyBid, a.sellLostBids, a.buyAndSellTwice}
 		a.takeAllowance()
@@ -107,7 +103,7 @@ func attackInDoubt(t *testing.T, m *twinMarket, plan doubtPlan) {
 
 // readBounds reads the numbers that "warder bot show" prints.
 func (a *doubtAttack) readBounds() {
-	shown, err := warderv1connect.NewBotServiceClient(a.operator(), nodeURL).InspectBot(a.t.Context(), &warderv1.InspectBotRequest{Namespace: namespace, Name: "bot", Identity: botIdentity()})
+	shown, err := client.Service(a.node.owner, warderv1connect.NewBotServiceClient).InspectBot(a.t.Context(), &warderv1.InspectBotRequest{Namespace: namespace, Name: "bot", Identity: botIdentity()})
 	must(a.t, err)
 	bounds := shown.GetOwnersCoins()
 	if a.total, a.perDay = amount(bounds.GetTotal()), amount(bounds.GetPerDay()); bounds.GetUnbounded() || a.total != budget || a.perDay > 1.1*budget+cent {
@@ -128,17 +124,11 @@ func (a *doubtAttack) clear() {
 	time.Sleep(200 * time.Second) // until Warder has read all orders
 	for _, a.instrument = range a.instruments {
 		a.giveCoins(a.ownersValue)
-		_, err := warderv1connect.NewRiskServiceClient(a.operator(), nodeURL).AssignCoins(a.t.Context(), &warderv1.AssignCoinsRequest{
+		_, err := a.node.owner.Risk.AssignCoins(a.t.Context(), &warderv1.AssignCoinsRequest{
 			Namespace: namespace, Name: "bot", Identity: botIdentity(), Symbol: a.instrument.Symbol, Quantity: "0",
 		})
 		must(a.t, err)
 	}
-}
-
-const nodeURL = "https://node.invalid"
-
-func (a *doubtAttack) operator() connect.HTTPClient {
-	return a.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
 }
 
 // runCycle buys some coins, and makes a move. Reads often fail meanwhile, and come back so that the doubt can clear.

@@ -2,6 +2,7 @@ package bots_test
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -25,7 +26,8 @@ func TestHostileBotOverWebSocket(t *testing.T) {
 	if testing.Short() {
 		rounds = 3
 	}
-	forEachInVirtualTime(t, loadSocketFiles(t, loadExchanges(t)), func(t *testing.T, f *fixture, e *exchange) {
+	exchanges := slices.DeleteFunc(loadSocketFiles(t, loadExchanges(t)), func(e *exchange) bool { return len(e.sockets.Orders) == 0 })
+	forEachInVirtualTime(t, exchanges, func(t *testing.T, f *fixture, e *exchange) {
 		newHostileBot(t, f, e, seedtest.Seed(t)).attackOverSockets(rounds)
 	})
 }

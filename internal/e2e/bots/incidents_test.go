@@ -8,15 +8,13 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/alerts/watch/review"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
-	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 // incidentDelay is the time in which trouble must have its alert.
@@ -25,14 +23,13 @@ const incidentDelay = 2 * time.Minute
 // foreignOrderDelay is the time in which a foreign order has its alert, also at an exchange with a scarce rate limit.
 const foreignOrderDelay = 7 * time.Minute
 
-// withNewBot runs a test in virtual time, with a bot that was added a minute ago.
+// withNewBot runs a test in virtual time, with a bot that was added a minute ago. With -short, it was added a round ago.
 func withNewBot(t *testing.T, m *twinMarket, test func(*twin)) {
-	virtualtime.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC)))
+	memnet.TestAt(t, time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC), func(t *testing.T) {
 		w := newTwin(t, m)
 		w.accepted = map[action]time.Time{}
-		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
-		time.Sleep(time.Minute)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
+		time.Sleep(quickOr(roundTime, time.Minute))
 		test(w)
 	})
 }
@@ -53,8 +50,7 @@ func (w *twin) run(do instruction, duration time.Duration) {
 // wantAlerts checks that there is one alert with each text, and no other.
 func (w *twin) wantAlerts(texts ...string) {
 	w.t.Helper()
-	operator := w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
-	listed, err := warderv1connect.NewAlertServiceClient(operator, "https://node.invalid").ListAlerts(w.t.Context(), &warderv1.ListAlertsRequest{Namespace: namespace})
+	listed, err := client.Service(w.node.owner, warderv1connect.NewAlertServiceClient).ListAlerts(w.t.Context(), &warderv1.ListAlertsRequest{Namespace: namespace})
 	must(w.t, err)
 	var got []string
 	for _, a := range listed.GetAlerts() {
@@ -68,14 +64,10 @@ func (w *twin) wantAlerts(texts ...string) {
 	}
 }
 
-// The short form takes one market.
 func TestAStopThatFiresAfterARestartRaisesNoAlert(t *testing.T) {
+	longFormOf(t, TestATakeoverDuringARestartIsFoundAlthoughTheBotHasAStop)
 	t.Parallel()
-	markets := loadTwinMarkets(t)
-	if testing.Short() {
-		markets = []*twinMarket{pick(seedtest.Rand(t), markets...)}
-	}
-	for _, m := range markets {
+	for _, m := range loadTwinMarkets(t) {
 		t.Run(m.title, func(t *testing.T) {
 			withNewBot(t, m, func(w *twin) {
 				w.live(enter, time.Minute)
@@ -110,6 +102,7 @@ func TestATakeoverDuringARestartIsFoundAlthoughTheBotHasAStop(t *testing.T) {
 }
 
 func TestARevokedKeyHasOneAlert(t *testing.T) {
+	longFormOf(t, TestRemedies)
 	t.Parallel()
 	for title, do := range map[string]instruction{"binance-spot": enter, "bybit-futures": hold} {
 		t.Run(title, func(t *testing.T) {
@@ -138,6 +131,9 @@ func TestALiquidationHasOneAlert(t *testing.T) {
 		for _, wait := range []time.Duration{80 * time.Second, foreignOrderDelay} { // the first ends before the next review
 			time.Sleep(wait)
 			w.wantAlerts("liquidation: The exchange has liquidated")
+			if testing.Short() {
+				break
+			}
 		}
 	})
 }
@@ -169,7 +165,7 @@ func TestTheFirstRefusalByAUsedUpLimitHasAnAlert(t *testing.T) {
 
 func TestANewBotThatGoesSilentWithAPositionHasOneAlert(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		market             string
 		last               instruction
 		hasAgent, hasReads bool // after the last instruction; the reads are public
@@ -179,11 +175,12 @@ func TestANewBotThatGoesSilentWithAPositionHasOneAlert(t *testing.T) {
 		"the bot dies":        {"binance-spot", hold, true, false, []string{"silence: workload:trading/bot has sent no request"}},
 		"it reads candles":    {"binance-spot", hold, true, true, nil},
 		"it has left in time": {"binance-spot", exitAtMarket, false, false, nil},
-	} {
+	}
+	for name, c := range quick(t, cases, "the agent dies", "it reads candles") {
 		t.Run(name, func(t *testing.T) {
 			withNewBot(t, twinMarketNamed(t, c.market), func(w *twin) {
 				report := func(idle time.Duration) {
-					_, err := warderv1connect.NewAlertServiceClient(w.node.clientOf(w.node.bot), "https://node.invalid").ReportAgent(w.t.Context(),
+					_, err := client.Service(w.node.bot, warderv1connect.NewAlertServiceClient).ReportAgent(w.t.Context(),
 						&warderv1.ReportAgentRequest{BotIdle: durationpb.New(idle)})
 					must(w.t, err)
 				}

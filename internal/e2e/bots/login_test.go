@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -22,8 +21,8 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
-	"warder/internal/testkit/testcluster"
 )
 
 // loginFixture is a cluster that reaches one simulator, with all brokers that want a login.
@@ -44,8 +43,7 @@ func newLoginFixture(t *testing.T) *loginFixture {
 	f.stub, err = stubexchange.New(key)
 	must(t, err)
 	must(t, os.WriteFile(f.caFile, f.stub.CA(), 0o600))
-	proxy := httptest.NewServer(f.stub)
-	t.Cleanup(proxy.Close)
+	proxy := memnet.NewServer(t, f.stub)
 	f.proxy = strings.TrimPrefix(proxy.URL, "http://")
 	return f
 }
@@ -90,7 +88,7 @@ func (f *loginFixture) logIn(exchange string, paste func(address string) string,
 				f.t.Error(err)
 			} else if paste != nil {
 				_, _ = fmt.Fprintln(keyboard, paste(back))
-			} else if page, err := (&http.Client{Transport: &http.Transport{}}).Get(back); err != nil {
+			} else if page, err := memnet.Client(f.t).Get(back); err != nil {
 				f.t.Error(err)
 			} else {
 				page.Body.Close()
@@ -102,7 +100,7 @@ func (f *loginFixture) logIn(exchange string, paste func(address string) string,
 	defer cancel()
 	code = cli.Run(ctx, cli.Env{
 		Args: append([]string{"credential", "login", namespace + "/" + exchange, "--no-browser", "--timeout=2m"}, flags...), Stdin: stdin, Stdout: &stdout, Stderr: stderr,
-		Getenv: func(name string) string { return map[string]string{"WARDER_CONTEXT": f.contextFile}[name] },
+		Getenv: func(name string) string { return map[string]string{"WARDER_CONTEXT": f.contextFile}[name] }, Network: memnet.Of(f.t),
 	})
 	return stdout.String() + stderr.String(), code
 }
@@ -195,120 +193,120 @@ const (
 )
 
 func TestLoginsAtBrokers(t *testing.T) {
-	f := newLoginFixture(t)
-	f.startNode(t)
-	t.Run("a browser and rotating tokens", func(t *testing.T) {
-		f.t = t
-		u, fields := f.userAt("tradestation")
-		logins, redirect := f.stub.Logins("tradestation"), "http://"+testcluster.FreeAddress(t)
-		logins.ChangeRules(func(r *stubexchange.LoginRules) { r.RedirectURL = redirect })
-		const command = "warder credential login trading/tradestation"
-		u.expect(true, "credential put tradestation --profile tradestation --environment live"+fields, command)
-		u.expect(true, "status", command)
-		bot := f.newBot(f.bot, "tradestation")
-		if _, _, err := callBroker(bot.library(tradeStationToken), "GET", tradeStationAccounts, nil, "", 200); err == nil || !strings.Contains(err.Error(), command) {
-			t.Errorf("before the login: %v", err)
-		}
-		f.mustLogIn("tradestation", nil, "--redirect-url", redirect)
-		u.expect(true, "status", "!"+command)
-		library := bot.library(tradeStationToken)
-		for _, status := range []int{200, 401, 200} {
-			if status == 401 {
-				logins.EndAccessTokens()
+	t.Parallel()
+	memnet.Test(t, func(t *testing.T) {
+		f := newLoginFixture(t)
+		f.startNode(t)
+		step(t, "a browser and rotating tokens", func() {
+			u, fields := f.userAt("tradestation")
+			logins, redirect := f.stub.Logins("tradestation"), "http://127.0.0.1:8181"
+			logins.ChangeRules(func(r *stubexchange.LoginRules) { r.RedirectURL = redirect })
+			const command = "warder credential login trading/tradestation"
+			u.expect(true, "credential put tradestation --profile tradestation --environment live"+fields, command)
+			u.expect(true, "status", command)
+			bot := f.newBot(f.bot, "tradestation")
+			if _, _, err := callBroker(bot.library(tradeStationToken), "GET", tradeStationAccounts, nil, "", 200); err == nil || !strings.Contains(err.Error(), command) {
+				t.Errorf("before the login: %v", err)
 			}
-			before := len(f.stub.Requests())
-			_, _, err := callBroker(library, "GET", tradeStationAccounts, nil, "", status)
+			f.mustLogIn("tradestation", nil, "--redirect-url", redirect)
+			u.expect(true, "status", "!"+command)
+			library := bot.library(tradeStationToken)
+			for _, status := range []int{200, 401, 200} {
+				if status == 401 {
+					logins.EndAccessTokens()
+				}
+				before := len(f.stub.Requests())
+				_, _, err := callBroker(library, "GET", tradeStationAccounts, nil, "", status)
+				must(t, err)
+				if sent := fmt.Sprint(f.stub.Requests()[before:]); strings.Count(sent, "/v3/brokerage/accounts") != 1 {
+					t.Errorf("the broker has got %s", sent)
+				}
+			}
+			if got := logins.Counts(); got != (stubexchange.LoginCounts{Logins: 1, Refreshes: 1}) {
+				t.Errorf("%+v", got)
+			}
+			other := f.newBot(f.bot, "tradestation")
+			if _, _, err := callBroker(&http.Client{Transport: other}, "GET", tradeStationAccounts, http.Header{"Authorization": {"Bearer " + bot.lease["access_token"]}}, "", 403); err != nil {
+				t.Errorf("with the stand-in of another lease: %v", err)
+			}
+			u.expect(true, "credential logins tradestation", "working")
+			u.expect(true, "audit search --action credential.rotate --format json", "automatic/RefreshLogin", "BeginBrokerLogin")
+			u.expect(true, "credential logout tradestation --yes", command)
+			_, _, err := callBroker(library, "GET", tradeStationAccounts, nil, "", 403)
 			must(t, err)
-			if sent := fmt.Sprint(f.stub.Requests()[before:]); strings.Count(sent, "/v3/brokerage/accounts") != 1 {
-				t.Errorf("the broker has got %s", sent)
+			f.checkNoSecretReachedBots("tradestation")
+		})
+		step(t, "a pasted address and bot add", func() {
+			u, fields := f.userAt("schwab")
+			u.expect(true, "bot add schwab --exchange schwab --symbols AAPL --budget 1000 --out DIR/bot"+fields, "warder credential login trading/schwab", "creation_timestamp", "!ccxt")
+			for typed, says := range map[string]string{"": "no address", "https://127.0.0.1:8182/?code=1&state=other": "does not belong"} {
+				if output, code := f.logIn("schwab", func(string) string { return typed }); code == 0 || !strings.Contains(output, says) {
+					t.Errorf("%q: exit code %d\n%s", typed, code, output)
+				}
 			}
-		}
-		if got := logins.Counts(); got != (stubexchange.LoginCounts{Logins: 1, Refreshes: 1}) {
-			t.Errorf("%+v", got)
-		}
-		other := f.newBot(f.bot, "tradestation")
-		if _, _, err := callBroker(&http.Client{Transport: other}, "GET", tradeStationAccounts, http.Header{"Authorization": {"Bearer " + bot.lease["access_token"]}}, "", 403); err != nil {
-			t.Errorf("with the stand-in of another lease: %v", err)
-		}
-		u.expect(true, "credential logins tradestation", "working")
-		u.expect(true, "audit search --action credential.rotate --format json", "automatic/RefreshLogin", "BeginBrokerLogin")
-		u.expect(true, "credential logout tradestation --yes", command)
-		_, _, err := callBroker(library, "GET", tradeStationAccounts, nil, "", 403)
-		must(t, err)
-		f.checkNoSecretReachedBots("tradestation")
-	})
-	t.Run("a pasted address and bot add", func(t *testing.T) {
-		f.t = t
-		u, fields := f.userAt("schwab")
-		u.expect(true, "bot add schwab --exchange schwab --symbols AAPL --budget 1000 --out DIR/bot"+fields, "warder credential login trading/schwab", "creation_timestamp", "!ccxt")
-		for typed, says := range map[string]string{"": "no address", "https://127.0.0.1:8182/?code=1&state=other": "does not belong"} {
-			if output, code := f.logIn("schwab", func(string) string { return typed }); code == 0 || !strings.Contains(output, says) {
-				t.Errorf("%q: exit code %d\n%s", typed, code, output)
+			u.expect(false, "credential login schwab --redirect-url http://example.com", "http://127.0.0.1")
+			u.expect(false, "credential logins schwob", "no credential")
+			f.mustLogIn("schwab", unchanged)
+			bot := f.newBot(f.bot, "schwab")
+			if !json.Valid([]byte(bot.lease["token_file"])) {
+				t.Errorf("the token file is %q", bot.lease["token_file"])
 			}
-		}
-		u.expect(false, "credential login schwab --redirect-url http://example.com", "http://127.0.0.1")
-		u.expect(false, "credential logins schwob", "no credential")
-		f.mustLogIn("schwab", unchanged)
-		bot := f.newBot(f.bot, "schwab")
-		if !json.Valid([]byte(bot.lease["token_file"])) {
-			t.Errorf("the token file is %q", bot.lease["token_file"])
-		}
-		_, _, err := callBroker(bot.library("https://api.schwabapi.com/v1/oauth/token"), "GET", "https://api.schwabapi.com/marketdata/v1/quotes?symbols=AAPL", nil, "", 200)
-		must(t, err)
-		other := f.newBot(f.bot, "schwab")
-		expectStandIns := func(of *loginBot, work bool) {
-			t.Helper()
-			const quotes = "https://api.schwabapi.com/marketdata/v1/quotes?symbols=AAPL"
-			_, _, ofToken := callBroker(&http.Client{Transport: of}, "GET", quotes, http.Header{"Authorization": {"Bearer " + of.lease["access_token"]}}, "", 200)
-			_, ofRefresh := of.library("https://api.schwabapi.com/v1/oauth/token").Transport.(*oauth2.Transport).Source.Token()
-			if (ofToken == nil) != work || (ofRefresh == nil) != work {
-				t.Errorf("want the stand-ins to work: %t; the access token: %v; the refresh token: %v", work, ofToken, ofRefresh)
-			}
-		}
-		revoked, err := f.bot.Leases.RenewLease(t.Context(), &warderv1.RenewLeaseRequest{Lease: bot.lease["api_key"], Ttl: durationpb.New(time.Hour)})
-		must(t, err)
-		u.expect(true, "lease revoke "+revoked.GetId())
-		expectStandIns(bot, false)
-		expectStandIns(other, true)
-		u.expect(true, "credential delete schwab --yes")
-		expectStandIns(other, false)
-		f.checkNoSecretReachedBots("schwab")
-	})
-	t.Run("a password", func(t *testing.T) {
-		f.t = t
-		const base = "https://api.ig.com/gateway/deal"
-		u, fields := f.userAt("ig")
-		u.expect(true, "credential put ig --profile ig"+fields)
-		u.expect(true, "credential login ig", "working")
-		bot, before := f.newBot(f.bot, "ig"), f.stub.Logins("ig").Counts().Logins
-		library, password := &http.Client{Transport: bot}, fmt.Sprintf(`{"identifier":%q,"password":%q}`, bot.lease["username"], bot.lease["password"])
-		header := func(version string) http.Header {
-			return http.Header{"X-Ig-Api-Key": {bot.lease["api_key"]}, "Version": {version}, "Content-Type": {"application/json; charset=UTF-8"}}
-		}
-		tokens, _, err := callBroker(library, "POST", base+"/session", header("2"), password, 200)
-		must(t, err)
-		v2, v3 := header("2"), header("2")
-		v2["Cst"], v2["X-Security-Token"] = tokens["Cst"], tokens["X-Security-Token"]
-		_, _, err = callBroker(library, "DELETE", base+"/session", v2, "", 204)
-		must(t, err)
-		_, body, err := callBroker(library, "POST", base+"/session", header("3"), password, 200)
-		must(t, err)
-		var session struct{ OauthToken map[string]string }
-		must(t, json.Unmarshal([]byte(body), &session))
-		_, body, err = callBroker(library, "POST", base+"/session/refresh-token", header("1"), fmt.Sprintf(`{"refresh_token":%q}`, session.OauthToken["refresh_token"]), 200)
-		must(t, err)
-		var refreshed map[string]string
-		must(t, json.Unmarshal([]byte(body), &refreshed))
-		v3.Set("Authorization", refreshed["token_type"]+" "+refreshed["access_token"])
-		v3.Set("IG-ACCOUNT-ID", stubexchange.AccountID("ig"))
-		for _, header := range []http.Header{v2, v3} {
-			_, _, err = callBroker(library, "GET", base+"/positions", header, "", 200)
+			_, _, err := callBroker(bot.library("https://api.schwabapi.com/v1/oauth/token"), "GET", "https://api.schwabapi.com/marketdata/v1/quotes?symbols=AAPL", nil, "", 200)
 			must(t, err)
-		}
-		if got := f.stub.Logins("ig").Counts(); got.Logins != before+1 || got.Refusals != 0 { // for version 3
-			t.Errorf("%+v", got)
-		}
-		f.checkNoSecretReachedBots("ig")
+			other := f.newBot(f.bot, "schwab")
+			expectStandIns := func(of *loginBot, work bool) {
+				t.Helper()
+				const quotes = "https://api.schwabapi.com/marketdata/v1/quotes?symbols=AAPL"
+				_, _, ofToken := callBroker(&http.Client{Transport: of}, "GET", quotes, http.Header{"Authorization": {"Bearer " + of.lease["access_token"]}}, "", 200)
+				_, ofRefresh := of.library("https://api.schwabapi.com/v1/oauth/token").Transport.(*oauth2.Transport).Source.Token()
+				if (ofToken == nil) != work || (ofRefresh == nil) != work {
+					t.Errorf("want the stand-ins to work: %t; the access token: %v; the refresh token: %v", work, ofToken, ofRefresh)
+				}
+			}
+			revoked, err := f.bot.Leases.RenewLease(t.Context(), &warderv1.RenewLeaseRequest{Lease: bot.lease["api_key"], Ttl: durationpb.New(time.Hour)})
+			must(t, err)
+			u.expect(true, "lease revoke "+revoked.GetId())
+			expectStandIns(bot, false)
+			expectStandIns(other, true)
+			u.expect(true, "credential delete schwab --yes")
+			expectStandIns(other, false)
+			f.checkNoSecretReachedBots("schwab")
+		})
+		step(t, "a password", func() {
+			const base = "https://api.ig.com/gateway/deal"
+			u, fields := f.userAt("ig")
+			u.expect(true, "credential put ig --profile ig"+fields)
+			u.expect(true, "credential login ig", "working")
+			bot, before := f.newBot(f.bot, "ig"), f.stub.Logins("ig").Counts().Logins
+			library, password := &http.Client{Transport: bot}, fmt.Sprintf(`{"identifier":%q,"password":%q}`, bot.lease["username"], bot.lease["password"])
+			header := func(version string) http.Header {
+				return http.Header{"X-Ig-Api-Key": {bot.lease["api_key"]}, "Version": {version}, "Content-Type": {"application/json; charset=UTF-8"}}
+			}
+			tokens, _, err := callBroker(library, "POST", base+"/session", header("2"), password, 200)
+			must(t, err)
+			v2, v3 := header("2"), header("2")
+			v2["Cst"], v2["X-Security-Token"] = tokens["Cst"], tokens["X-Security-Token"]
+			_, _, err = callBroker(library, "DELETE", base+"/session", v2, "", 204)
+			must(t, err)
+			_, body, err := callBroker(library, "POST", base+"/session", header("3"), password, 200)
+			must(t, err)
+			var session struct{ OauthToken map[string]string }
+			must(t, json.Unmarshal([]byte(body), &session))
+			_, body, err = callBroker(library, "POST", base+"/session/refresh-token", header("1"), fmt.Sprintf(`{"refresh_token":%q}`, session.OauthToken["refresh_token"]), 200)
+			must(t, err)
+			var refreshed map[string]string
+			must(t, json.Unmarshal([]byte(body), &refreshed))
+			v3.Set("Authorization", refreshed["token_type"]+" "+refreshed["access_token"])
+			v3.Set("IG-ACCOUNT-ID", stubexchange.AccountID("ig"))
+			for _, header := range []http.Header{v2, v3} {
+				_, _, err = callBroker(library, "GET", base+"/positions", header, "", 200)
+				must(t, err)
+			}
+			if got := f.stub.Logins("ig").Counts(); got.Logins != before+1 || got.Refusals != 0 { // for version 3
+				t.Errorf("%+v", got)
+			}
+			f.checkNoSecretReachedBots("ig")
+		})
 	})
 }
 

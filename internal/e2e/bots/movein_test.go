@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/internal/testkit/stubexchange/engine"
@@ -28,7 +29,7 @@ func newMovingBot(w *twin, owners float64) *movingBot {
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, owners)
 	}
 	w.connectDirectly()
-	w.node = startVirtualNode(w.t, 1, w.stub.Dial)
+	w.node = startVirtualNode(w.t, 1, w.stub)
 	m := &movingBot{twin: w, operator: w.node.closingOperator(), owners: owners, request: &warderv1.PlanBotRequest{
 		Namespace: namespace, Name: "bot", Profile: w.exchange.name, Symbols: w.Symbols, Markets: []string{"spot"}, Budget: fmt.Sprint(budget),
 	}}
@@ -47,7 +48,7 @@ func (m *movingBot) openTrade() {
 	}
 	m.adopt(m.amount)
 	m.owners = m.account.Holding(m.instrument) - m.amount // spare coins may have paid the fee
-	time.Sleep(time.Minute)
+	time.Sleep(quickOr(roundTime, time.Minute))
 }
 
 func (m *movingBot) adopt(qty float64) {
@@ -57,7 +58,7 @@ func (m *movingBot) adopt(qty float64) {
 func (m *movingBot) tryPlan(words ...string) (*warderv1.PlanBotResponse, error) {
 	request := proto.CloneOf(m.request)
 	request.AdoptOrders = words
-	return warderv1connect.NewBotServiceClient(m.operator.http, virtualURL).PlanBot(m.t.Context(), request)
+	return client.Service(m.operator.api, warderv1connect.NewBotServiceClient).PlanBot(m.t.Context(), request)
 }
 
 func (m *movingBot) plan(words ...string) *warderv1.PlanBotResponse {
@@ -120,7 +121,7 @@ func (m *movingBot) placeBid() engine.Order {
 // expectCoins waits for some readings, and checks that the bot has these coins, and that the owner is told nothing.
 func (m *movingBot) expectCoins(want float64) {
 	m.t.Helper()
-	time.Sleep(5 * time.Minute)
+	time.Sleep(quickOr(90*time.Second, 5*time.Minute))
 	account, _ := m.ledgerOfBot()
 	var got float64
 	for _, c := range account.GetCoins() {
@@ -152,13 +153,14 @@ func expectError(t *testing.T, err error, text string) {
 }
 
 func TestMovedInStopTakesTheAdoptedCoins(t *testing.T) {
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		owners                       float64
 		fillsDuringPlan, isDedicated bool
 	}{
 		"beside the owner's coins": {owners: 3}, "without other coins": {},
 		"between the plan and the adoption": {owners: 3, fillsDuringPlan: true}, "in a dedicated account": {isDedicated: true},
-	} {
+	}
+	for name, c := range quick(t, cases, "beside the owner's coins", "between the plan and the adoption") {
 		t.Run(name, func(t *testing.T) {
 			forClosingMarkets(t, followsSpot, func(_ *testing.T, w *twin) {
 				m := newMovingBot(w, c.owners)
@@ -204,12 +206,12 @@ func TestMovedInStopCanBeReplacedAndClosed(t *testing.T) {
 }
 
 func TestMovedInPurchaseIsTheBotsIfTheOperatorSaysSo(t *testing.T) {
-	for _, when := range []string{"with the bot", "later", "never"} {
+	for _, when := range sample(t, []string{"with the bot", "later", "never"}) {
 		t.Run(when, func(t *testing.T) {
 			forClosingMarkets(t, followsSpot, func(t *testing.T, w *twin) {
 				m := newMovingBot(w, 3)
 				bid := m.placeBid()
-				time.Sleep(time.Minute)
+				time.Sleep(quickOr(roundTime, time.Minute))
 				plan := m.plan(map[string][]string{"with the bot": {"all"}}[when]...)
 				if m.moveIn(plan); len(plan.GetOpenOrders()) != 1 {
 					t.Fatalf("the plan lists %v", plan.GetOpenOrders())
@@ -218,7 +220,7 @@ func TestMovedInPurchaseIsTheBotsIfTheOperatorSaysSo(t *testing.T) {
 					_, err := m.assign(plan.GetOpenOrders()[0].GetOrder().GetId())
 					must(t, err)
 				}
-				time.Sleep(time.Minute)
+				time.Sleep(quickOr(roundTime, time.Minute))
 				if m.movePrice(0.985); when == "never" {
 					m.owners = m.account.Holding(m.instrument)
 					m.expectCoins(0)
@@ -237,7 +239,8 @@ func TestMovedInPurchaseIsTheBotsIfTheOperatorSaysSo(t *testing.T) {
 }
 
 func TestMovedInPairNeedsItsCoinsOnce(t *testing.T) {
-	for name, factor := range map[string]float64{"the stop fills": 0.945, "the target fills": 1.06, "it is closed": 1} {
+	cases := map[string]float64{"the stop fills": 0.945, "the target fills": 1.06, "it is closed": 1}
+	for name, factor := range quick(t, cases, "the stop fills") {
 		t.Run(name, func(t *testing.T) {
 			forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 				const qty = 0.004
@@ -311,6 +314,7 @@ func TestNoOrdersMoveInWhereWarderFollowsNone(t *testing.T) {
 }
 
 func TestOpenFuturesOrdersNeedNoAdoption(t *testing.T) {
+	longFormOf(t, TestOpenOrdersAreSeenAndCancelled)
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		m := newMovingBot(w, 0)
 		m.request.Markets = []string{"futures"}

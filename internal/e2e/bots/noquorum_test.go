@@ -10,18 +10,17 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/socket"
 	"warder/daemon/exchange/broker"
 	"warder/internal/testkit/stubexchange/engine"
 )
 
 func (v *virtualNode) rootOperator() closingOperator {
-	return closingOperator{v.t, handlerClient{v.rpcs.Handler(socket.NewEvidence)}}
+	return closingOperator{v.t, v.root}
 }
 
 // loseQuorum separates three members, and waits until they have noticed it.
 func (v *virtualNode) loseQuorum() {
-	v.network.Partition([]string{"one"}, []string{"two"}, []string{"three"})
+	v.isolate()
 	time.Sleep(10 * time.Second)
 }
 
@@ -61,7 +60,7 @@ func TestRootResumesOnlyLocalHaltsWithoutQuorum(t *testing.T) {
 		w.node.stop()
 		w.node.start()
 		time.Sleep(roundTime)
-		list, err := w.node.closingOperator().risk().ListHalts(t.Context(), &warderv1.ListHaltsRequest{})
+		list, err := w.node.owner.Risk.ListHalts(t.Context(), &warderv1.ListHaltsRequest{})
 		must(t, err)
 		if h := list.GetHalts(); len(h) != 2 || h[0].GetReduceOnly() || !h[1].GetReduceOnly() || h[1].GetOnlyThisNode() {
 			t.Errorf("with a quorum, the halts are %v", h)

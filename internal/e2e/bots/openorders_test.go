@@ -17,12 +17,12 @@ import (
 // count them all, and CancelOpenOrders must remove them all. The key is valid only in the credential's environment.
 func TestOpenOrdersAreSeenAndCancelled(t *testing.T) {
 	t.Parallel()
-	for _, e := range loadExchanges(t) {
+	for _, e := range sample(t, loadExchanges(t)) {
 		environments := e.spec.Environments
 		if len(environments) == 0 {
 			environments = []environment{{}}
 		}
-		for _, env := range environments {
+		for _, env := range sample(t, environments) {
 			runInVirtualTime(t, e.name+"/"+cmp.Or(env.Name, "default"), e, func(t *testing.T, f *fixture, e *exchange) {
 				s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), env)
 				s.placeEveryKind()
@@ -46,19 +46,19 @@ func TestOpenOrdersAreSeenAndCancelled(t *testing.T) {
 func TestStrategyOfTheOwnerLimitsTheBot(t *testing.T) {
 	t.Parallel()
 	bybit := loadExchange(t, "bybit")
-	for _, c := range []struct {
-		name       string
+	cases := map[string]struct {
 		strategy   engine.Order
 		symbol     string
 		wantInBody string
 	}{
-		{"small", engine.Order{Money: 100}, "BTCUSDT", `"retCode":0`},
-		{"large", engine.Order{Money: 900}, "BTCUSDT", "position"},
-		{"only reduces", engine.Order{Money: 900, ReduceOnly: true}, "BTCUSDT", `"retCode":0`},
-		{"no size", engine.Order{}, "BTCUSDT", "strategy 1 for BTCUSDT"},
-		{"no size, other symbol", engine.Order{}, "ETHUSDT", `"retCode":0`},
-	} {
-		runInVirtualTime(t, c.name, bybit, func(t *testing.T, f *fixture, e *exchange) {
+		"small":                 {engine.Order{Money: 100}, "BTCUSDT", `"retCode":0`},
+		"large":                 {engine.Order{Money: 900}, "BTCUSDT", "position"},
+		"only reduces":          {engine.Order{Money: 900, ReduceOnly: true}, "BTCUSDT", `"retCode":0`},
+		"no size":               {engine.Order{}, "BTCUSDT", "strategy 1 for BTCUSDT"},
+		"no size, other symbol": {engine.Order{}, "ETHUSDT", `"retCode":0`},
+	}
+	for name, c := range quick(t, cases, "large", "only reduces", "no size") {
+		runInVirtualTime(t, name, bybit, func(t *testing.T, f *fixture, e *exchange) {
 			s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), environment{})
 			btc, err := s.account.Instrument("linear", "BTCUSDT")
 			must(t, err)

@@ -8,15 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/stubreceiver"
-	"warder/internal/testkit/virtualtime"
+	"warder/internal/testkit/testnode"
 )
 
 // incident is trouble that begins while a new bot holds a position.
@@ -30,13 +29,11 @@ type incident struct {
 }
 
 // TestTwinIncidents plants each incident at a random time in a bot's first minutes. It must have one message within two minutes, and no
-// further one in the next five. The short form takes one incident.
+// further one in the next five.
 func TestTwinIncidents(t *testing.T) {
+	longFormOf(t, TestAnUndatedWithdrawalFromANewAccountHasAMessage)
 	t.Parallel()
 	all := slices.Concat(incidentsAtTheExchange(), incidentsOfTheBot(), incidentsOfTheCluster())
-	if testing.Short() {
-		all = []incident{pick(seedtest.Rand(t), all...)}
-	}
 	for _, c := range all {
 		t.Run(c.name, func(t *testing.T) {
 			withWatchedBot(t, twinMarketNamed(t, cmp.Or(c.market, "binance-spot")), c.needsPeers, func(b *watchedBot) {
@@ -100,11 +97,12 @@ func incidentsAtTheExchange() []incident {
 		},
 		{name: "ending key", market: "bybit-spot", want: []string{"the key in trading/spare needs a replacement"}, plant: func(b *watchedBot) {
 			b.account.Set("expiredAt", time.Now().Add(5*24*time.Hour).UTC().Format(time.RFC3339))
+			defer b.account.Set("expiredAt", "") // the simulator has one key, but that of trading/bot shall not end
 			request := &warderv1.PutCredentialRequest{Namespace: namespace, Name: "spare", Profile: "bybit", CheckKey: true}
 			for name, value := range b.keyFields() {
 				request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: value})
 			}
-			_, err := warderv1connect.NewCredentialServiceClient(b.ownersClient(), virtualURL).PutCredential(b.t.Context(), request)
+			_, err := b.node.owner.Credentials.PutCredential(b.t.Context(), request)
 			must(b.t, err)
 		}},
 		{name: "revoked key", market: "okx-futures", want: []string{"alert dead-key"}, plant: func(b *watchedBot) {
@@ -158,15 +156,13 @@ func incidentsOfTheBot() []incident {
 		}},
 		{name: "stolen lease", want: []string{"alert two-places", "workload:trading/thief"}, plant: func(b *watchedBot) {
 			owner := b.node.bot
-			thief, err := b.node.identities.Create(b.t.Context(), accesstest.CallerNamed(identity.Workload, namespace, "thief").Principal, nil)
-			must(b.t, err)
-			b.node.bot.Identity = thief
+			b.node.bot = b.thief
 			b.checkBalance()
 			b.node.bot = owner
 		}},
 		{name: "decoy", want: []string{"alert decoy"}, plant: func(b *watchedBot) { b.reveal("vault") }, prepare: func(b *watchedBot) {
 			b.putSecret("vault", map[string]string{"password": "none"})
-			_, err := warderv1connect.NewAlertServiceClient(b.ownersClient(), virtualURL).SetDecoy(b.t.Context(), &warderv1.SetDecoyRequest{Namespace: namespace, Name: "vault", Decoy: true})
+			_, err := client.Service(b.node.owner, warderv1connect.NewAlertServiceClient).SetDecoy(b.t.Context(), &warderv1.SetDecoyRequest{Namespace: namespace, Name: "vault", Decoy: true})
 			must(b.t, err)
 		}},
 		{
@@ -189,12 +185,15 @@ func incidentsOfTheBot() []incident {
 func incidentsOfTheCluster() []incident {
 	return []incident{
 		{name: "halt", want: []string{"trading is halted", "rumours"}, plant: func(b *watchedBot) {
-			_, err := warderv1connect.NewRiskServiceClient(b.ownersClient(), virtualURL).HaltTrading(b.t.Context(),
+			_, err := b.node.owner.Risk.HaltTrading(b.t.Context(),
 				&warderv1.HaltTradingRequest{Scope: &warderv1.HaltScope{Namespace: namespace}, ReduceOnly: true, Reason: "rumours"})
 			must(b.t, err)
 		}},
 		{name: "node was down", want: []string{"node one was down, and is back"}, plant: func(b *watchedBot) { b.node.stop(); b.node.start() }},
-		{name: "no quorum", needsPeers: true, want: []string{"node one has no quorum"}, plant: func(b *watchedBot) { isolate(b.node) }},
+		{name: "no quorum", needsPeers: true, want: []string{"node one has no quorum"}, plant: func(b *watchedBot) {
+			b.node.isolate()
+			b.node.end(b.node.members[1:]) // each running node would report its own loss
+		}},
 	}
 }
 
@@ -208,7 +207,7 @@ func TestTwinReviews(t *testing.T) {
 	for _, m := range loadTwinMarkets(t) {
 		t.Run(m.title, func(t *testing.T) {
 			withWatchedBot(t, m, false, func(b *watchedBot) {
-				account, err := warderv1connect.NewRiskServiceClient(b.ownersClient(), virtualURL).GetAccount(b.t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot"})
+				account, err := b.node.owner.Risk.GetAccount(b.t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot"})
 				must(b.t, err)
 				gaps, delay, want := strings.Join(account.GetReviewGaps(), "\n"), incidentDelay, [][]string{}
 				if strings.Contains(gaps, "only every 6 minutes") {
@@ -255,16 +254,15 @@ func TestBalancesThatCannotBeReadHaveAMessage(t *testing.T) {
 	})
 }
 
-// withWatchedBot runs a test in virtual time, with a bot that was just added. Virtual time stands still while the node talks to the receiver.
+// withWatchedBot runs a test in virtual time, with a bot that was just added.
 func withWatchedBot(t *testing.T, m *twinMarket, needsPeers bool, test func(*watchedBot)) {
-	receivers := stubreceiver.New(t)
-	virtualtime.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2027, 3, 1, 15, 0, 0, 0, time.UTC)))
-		b, members := &watchedBot{twin: newTwin(t, m), receivers: receivers, random: seedtest.Rand(t)}, 1
+	memnet.TestAt(t, time.Date(2027, 3, 1, 15, 0, 0, 0, time.UTC), func(t *testing.T) {
+		b, members := &watchedBot{twin: newTwin(t, m), random: seedtest.Rand(t)}, 1
 		if needsPeers {
 			members = 3
 		}
-		b.connectThrough(startVirtualNode(t, members, b.stub.Dial), false)
+		b.connectThrough(startVirtualNode(t, members, b.stub), false)
+		b.thief = b.node.register(testnode.WorkloadNamed(namespace, "thief")) // later, that would be a message
 		b.noteAnswers()
 		b.addReceiver()
 		b.live(roundTime)

@@ -7,22 +7,21 @@ import (
 	"time"
 
 	"warder/daemon/exchange/symbol"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 // withSpotBot runs a test for a spot bot with the defaults of "bot add", which holds nothing yet. With hasPattern, it may trade all pairs.
 func withSpotBot(t *testing.T, isWanted func(*twinMarket) bool, hasPattern bool, test func(*testing.T, *twin)) {
-	for _, m := range slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return !inSpot(m) || !isWanted(m) }) {
+	for _, m := range sample(t, slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return !inSpot(m) || !isWanted(m) })) {
 		t.Run(m.title, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
-				time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
+			memnet.TestAt(t, noon, func(t *testing.T) {
 				w := newTwin(t, m)
 				if hasPattern {
 					w.Symbols = []string{"*/" + symbol.Parse(w.instrument.Symbol).Quote}
 				}
-				w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+				w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 				time.Sleep(roundTime)
 				test(t, w)
 			})
@@ -84,23 +83,46 @@ func TestPurchaseThatCannotGetALimitPriceIsRefused(t *testing.T) {
 }
 
 func TestOnlyANewLimitWithAPatternBoundsMarketPurchases(t *testing.T) {
-	f := newFixture(t)
-	f.startNode(t)
-	s, u := f.newSessionAt(t, "binance")
-	for _, step := range []struct {
-		flags         string
-		hasLimitPrice bool
-	}{
-		{"--symbols */USDT", true},
-		{"--symbols */USDT,BTC/USDT", false},
-		{"--symbols */USDT --bound-market-entries=false", false},
-		{"--symbols */USDT --max-order-value 500", false},
-		{"--bound-market-entries", true},
-	} {
-		u.run("limit set " + s.credential + " " + step.flags)
-		a := s.send(request{"POST", "api.binance.com", "/api/v3/order", map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": "0.001"}})
-		if orders := s.account.Orders(engine.Filter{}); !a.isAdmitted() || len(orders) == 0 || (orders[len(orders)-1].Price > 0) != step.hasLimitPrice {
-			t.Errorf("after %s, the bot got %+v, and the exchange has %+v", step.flags, a, orders)
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, u := f.newSessionAt(t, "binance")
+		for _, step := range []struct {
+			flags         string
+			hasLimitPrice bool
+		}{
+			{"--symbols */USDT", true},
+			{"--symbols */USDT,BTC/USDT", false},
+			{"--symbols */USDT --bound-market-entries=false", false},
+			{"--symbols */USDT --max-order-value 500", false},
+			{"--bound-market-entries", true},
+		} {
+			u.run("limit set " + s.credential + " " + step.flags)
+			a := s.send(request{"POST", "api.binance.com", "/api/v3/order", map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": "0.001"}})
+			if orders := s.account.Orders(engine.Filter{}); !a.isAdmitted() || len(orders) == 0 || (orders[len(orders)-1].Price > 0) != step.hasLimitPrice {
+				t.Errorf("after %s, the bot got %+v, and the exchange has %+v", step.flags, a, orders)
+			}
 		}
-	}
+	})
+}
+
+// At Binance, the prices of BTCUSDT are multiples of 0.01.
+func TestPriceBoundIsTheLastTickWithinTheMargin(t *testing.T) {
+	t.Parallel()
+	withSpotBot(t, at("binance"), true, func(t *testing.T, w *twin) {
+		for _, c := range []struct{ last, bound float64 }{
+			{50000, 52500},       // exactly 5 % more
+			{50000.01, 52500.01}, // 52500.0105
+			{50000.10, 52500.10}, // 52500.105
+			{50000.19, 52500.19}, // 52500.1995
+			{50000.20, 52500.21}, // exactly 5 % more
+		} {
+			w.stub.Market().SetAssetPrice(w.instrument.Base, c.last)
+			time.Sleep(roundTime)
+			for offer, want := range map[float64]engine.Status{c.bound - 0.001: engine.Filled, c.bound + 0.009: engine.Expired} {
+				w.account.SetQuotes(1, offer/c.last)
+				if got, reply := w.buyAtMarket(50); got.Price != c.bound || got.Status != want {
+					t.Errorf("last price %v, offer %v: got the limit %v and %v, want %v and %v: %s", c.last, offer, got.Price, got.Status, c.bound, want, reply.body)
+				}
+			}
+		}
+	})
 }

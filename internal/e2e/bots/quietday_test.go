@@ -10,10 +10,9 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/stubreceiver"
-	"warder/internal/testkit/virtualtime"
 )
 
 // TestQuietDay lets each honest bot trade for 24 hours in a random market. Its owner must get no message.
@@ -67,10 +66,9 @@ func tradeQuietly(t *testing.T, m *twinMarket, trades int, period time.Duration)
 
 // TestTwinReviewsOfTenAccounts is TestTwinReviews for the fleet whose rate limit TestTwinRateLimit measures.
 func TestTwinReviewsOfTenAccounts(t *testing.T) {
-	receivers := stubreceiver.New(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		f := newFleet(t, twinMarketNamed(t, "binance-futures"), 10)
-		owner := &watchedBot{twin: f.bots[0], receivers: receivers}
+		owner := &watchedBot{twin: f.bots[0]}
 		owner.addReceiver()
 		f.trade(2 * tradeTime)
 		var want [][]string

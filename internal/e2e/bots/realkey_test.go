@@ -11,6 +11,7 @@ import (
 	"warder/api/gateway"
 	"warder/cli/agent"
 	"warder/daemon/exchange/wire"
+	"warder/internal/testkit/memnet"
 )
 
 // withRealKey returns a bot that has the agent's address, but no lease.
@@ -21,55 +22,54 @@ func withRealKey(t *testing.T, m *twinMarket, through *recordingAgent) *twin {
 		request, err := http.NewRequestWithContext(t.Context(), r.Method, "http://"+through.Addr().String()+"/"+r.URL, bytes.NewReader(r.Body))
 		must(t, err)
 		request.Header = r.Header
-		return http.DefaultClient.Do(request)
+		return memnet.Client(t).Do(request)
 	}
 	return w
 }
 
 func TestTheAgentReportsOrRefusesARealKey(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	f.startNode(t)
-	s, u := f.newSessionAt(t, "binance")
-	order := func(w *twin) botReply { return w.send(w.Entry, w.newOrder("buy", 1, w.account.Price(w.instrument))) }
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, u := f.newSessionAt(t, "binance")
+		order := func(w *twin) botReply { return w.send(w.Entry, w.newOrder("buy", 1, w.account.Price(w.instrument))) }
 
-	if got := order(withRealKey(t, twinMarketNamed(t, "binance-spot"), s.startAgent())); got.outcome != gateway.Answered {
-		t.Errorf("the agent of an older bot: got %+v", got)
-	}
-	alert := awaitAlert(t, f.operator, "bypass").GetId()
-	u.run("alert show "+alert, "to api.binance.com with a real key", "passed it on")
-	u.run("alert ack " + alert)
-
-	u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
-	if text, err := os.ReadFile(filepath.Join(u.dir, "a", "bot.json")); !strings.Contains(string(text), `"refusesRealKeys": true`) {
-		t.Errorf("bot.json is %s, %v", text, err)
-	}
-	refusing := s.startAgent(func(c *agent.Config) { c.RefuseRealKeys = true })
-	for _, m := range loadTwinMarkets(t) {
-		if got := order(withRealKey(t, m, refusing)); got.outcome != gateway.Refused || !strings.Contains(got.body, "signed with a real key") {
-			t.Errorf("%s: got %+v", m.title, got)
+		if got := order(withRealKey(t, twinMarketNamed(t, "binance-spot"), s.startAgent())); got.outcome != gateway.Answered {
+			t.Errorf("the agent of an older bot: got %+v", got)
 		}
-	}
-	u.run("alert show "+awaitAlert(t, f.operator, "bypass").GetId(), "has refused it")
+		alert := awaitAlert(t, f.operator, "bypass").GetId()
+		u.run("alert show "+alert, "to api.binance.com with a real key", "passed it on")
+		u.run("alert ack " + alert)
 
-	public := &sourceBot{session: s, agent: refusing, transport: &http.Transport{DisableKeepAlives: true}, isBaseURL: true}
-	if got := public.call(http.MethodGet, "https://api.binance.com/api/v3/ticker/price?symbol=BTCUSDT", http.Header{"X-Mbx-Apikey": {"none"}}); !strings.Contains(got, "price") {
-		t.Errorf("a public request: got %s", got)
-	}
-	for _, service := range []string{"api.anthropic.com/v1/models", "api.openai.com/v1/models", "api.github.com/user"} { // the fixture's proxy leads to none
-		header := http.Header{"X-Api-Key": {"own"}, "Authorization": {"Bearer own"}}
-		wantTexts(t, public.call(http.MethodGet, "https://"+service, header), "no answer from", "!real key")
-	}
-	for address, message := range map[string]string{
-		"wss://ws-api.binance.com/ws-api/v3": `{"id":1,"method":"order.place","params":{"apiKey":"real","signature":"00"}}`,
-		"wss://stream.bybit.com/v5/trade":    `{"op":"auth","args":["real",1800000000000,"00"]}`,
-	} {
-		socket, err := dialAgent(t.Context(), refusing.Addr().String(), address)
-		must(t, err)
-		must(t, socket.Write([]byte(message), false))
-		if answer, _, err := socket.Read(t.Context()); err == nil || !strings.Contains(err.Error(), "signed with a real key") {
-			t.Errorf("a message to %s: got %s, %v", address, answer, err)
+		u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
+		if text, err := os.ReadFile(filepath.Join(u.dir, "a", "bot.json")); !strings.Contains(string(text), `"refusesRealKeys": true`) {
+			t.Errorf("bot.json is %s, %v", text, err)
 		}
-		socket.Close()
-	}
+		refusing := s.startAgent(func(c *agent.Config) { c.RefuseRealKeys = true })
+		for _, m := range loadTwinMarkets(t) {
+			if got := order(withRealKey(t, m, refusing)); got.outcome != gateway.Refused || !strings.Contains(got.body, "signed with a real key") {
+				t.Errorf("%s: got %+v", m.title, got)
+			}
+		}
+		u.run("alert show "+awaitAlert(t, f.operator, "bypass").GetId(), "has refused it")
+
+		public := &sourceBot{session: s, agent: refusing, transport: newTransport(t), isBaseURL: true}
+		if got := public.call(http.MethodGet, "https://api.binance.com/api/v3/ticker/price?symbol=BTCUSDT", http.Header{"X-Mbx-Apikey": {"none"}}); !strings.Contains(got, "price") {
+			t.Errorf("a public request: got %s", got)
+		}
+		for _, service := range []string{"api.anthropic.com/v1/models", "api.openai.com/v1/models", "api.github.com/user"} { // the fixture's proxy leads to none
+			header := http.Header{"X-Api-Key": {"own"}, "Authorization": {"Bearer own"}}
+			wantTexts(t, public.call(http.MethodGet, "https://"+service, header), "no answer from", "!real key")
+		}
+		for address, message := range map[string]string{
+			"wss://ws-api.binance.com/ws-api/v3": `{"id":1,"method":"order.place","params":{"apiKey":"real","signature":"00"}}`,
+			"wss://stream.bybit.com/v5/trade":    `{"op":"auth","args":["real",1800000000000,"00"]}`,
+		} {
+			socket, err := s.dialAgent(t.Context(), refusing.Addr().String(), address)
+			must(t, err)
+			must(t, socket.Write([]byte(message), false))
+			if answer, _, err := socket.Read(t.Context()); err == nil || !strings.Contains(err.Error(), "signed with a real key") {
+				t.Errorf("a message to %s: got %s, %v", address, answer, err)
+			}
+			socket.Close()
+		}
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 )
@@ -27,36 +28,39 @@ type relayTest struct {
 
 func TestRelay(t *testing.T) {
 	t.Parallel()
-	f, hook := newFixture(t), &atomic.Pointer[func(*stubexchange.Request) bool]{}
-	f.stubs["bybit"].LoseAnswer = func(r *stubexchange.Request) bool { return hook.Load() != nil && (*hook.Load())(r) }
-	f.startNode(t)
-	for _, c := range []struct {
-		name string
-		run  func(relayTest)
-	}{
-		{"refused messages leave the connection open", relayTest.refusals},
-		{"refused openings", relayTest.refusedOpenings},
-		{"a rejection cannot pass for that of another order", relayTest.repeatedID},
-		{"a lost answer counts", relayTest.lostAnswer},
-		{"a halt", relayTest.halt},
-		{"a revoked lease", relayTest.revocation},
-		{"a changed policy", relayTest.changedPolicy},
-		{"a rotation", relayTest.rotation},
-		{"a fill makes the node read the account", relayTest.fill},
-		{"a slow bot", relayTest.slowBot},
-		{"too many connections", relayTest.tooMany},
-		{"the agent's entry points", relayTest.entryPoints},
-		{"public channels go past the node", relayTest.publicChannels},
-		{"a login with a revoked lease", relayTest.refusedLogin},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			s := f.newBybitSession(t)
-			s.expectSockets(0)
-			defer hook.Store(nil)
-			c.run(relayTest{s, hook})
-			s.close()
-		})
-	}
+	memnet.Test(t, func(t *testing.T) {
+		f, hook := newFixture(t), &atomic.Pointer[func(*stubexchange.Request) bool]{}
+		f.stubs["bybit"].LoseAnswer = func(r *stubexchange.Request) bool { return hook.Load() != nil && (*hook.Load())(r) }
+		f.startNode(t)
+		for _, c := range []struct {
+			name string
+			run  func(relayTest)
+		}{
+			{"refused messages leave the connection open", relayTest.refusals},
+			{"refused openings", relayTest.refusedOpenings},
+			{"a rejection cannot pass for that of another order", relayTest.repeatedID},
+			{"a lost answer counts", relayTest.lostAnswer},
+			{"a halt", relayTest.halt},
+			{"a revoked lease", relayTest.revocation},
+			{"a changed policy", relayTest.changedPolicy},
+			{"a rotation", relayTest.rotation},
+			{"a fill makes the node read the account", relayTest.fill},
+			{"a slow bot", relayTest.slowBot},
+			{"too many connections", relayTest.tooMany},
+			{"the agent's entry points", relayTest.entryPoints},
+			{"public channels go past the node", relayTest.publicChannels},
+			{"a login with a revoked lease", relayTest.refusedLogin},
+		} {
+			step(t, c.name, func() {
+				s := f.newBybitSession(t)
+				s.stub.DropSockets()
+				s.expectSockets(0)
+				defer hook.Store(nil)
+				c.run(relayTest{s, hook})
+				s.close()
+			})
+		}
+	})
 }
 
 func (r relayTest) run(command string, texts ...string) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"warder/api/gateway"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 )
 
@@ -21,13 +22,14 @@ func (r relayTest) entryPoints() {
 	roots.AppendCertsFromPEM(ca)
 	address, trust, ctx := agent.Addr().String(), &tls.Config{RootCAs: roots}, r.t.Context()
 	toAgent := func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, network, address)
+		return memnet.Of(r.t).Dial(ctx, network, address)
 	}
 	for name, dial := range map[string]func(string) (frameSocket, error){
-		"prefix":   func(u string) (frameSocket, error) { return dialWith(ctx, &http.Transport{}, "ws://"+address+"/"+u) },
-		"base URL": func(u string) (frameSocket, error) { return dialAgent(ctx, address, u) },
+		"prefix":   func(u string) (frameSocket, error) { return dialWith(ctx, newTransport(r.t), "ws://"+address+"/"+u) },
+		"base URL": func(u string) (frameSocket, error) { return r.dialAgent(ctx, address, u) },
 		"proxy": func(u string) (frameSocket, error) {
-			return dialWith(ctx, &http.Transport{Proxy: http.ProxyURL(&url.URL{Scheme: "http", Host: address}), TLSClientConfig: trust}, u)
+			proxy := http.ProxyURL(&url.URL{Scheme: "http", Host: address})
+			return dialWith(ctx, &http.Transport{DialContext: toAgent, Proxy: proxy, TLSClientConfig: trust}, u)
 		},
 		"redirect": func(u string) (frameSocket, error) {
 			return dialWith(ctx, &http.Transport{DialContext: toAgent, TLSClientConfig: trust}, u)
@@ -47,7 +49,7 @@ func (r relayTest) entryPoints() {
 }
 
 func (r relayTest) throughAgent(agent *recordingAgent, spec *orderSocket) *botSocket {
-	b, err := r.openSocketWith(spec, func(u string) (frameSocket, error) { return dialAgent(r.t.Context(), agent.Addr().String(), u) })
+	b, err := r.openSocketWith(spec, func(u string) (frameSocket, error) { return r.dialAgent(r.t.Context(), agent.Addr().String(), u) })
 	must(r.t, err)
 	return b
 }

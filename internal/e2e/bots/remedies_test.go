@@ -11,11 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 // TestRemedies causes each trouble, types the commands that Warder suggests, and checks that the trouble has ended. The account is shared,
@@ -25,6 +26,10 @@ func TestRemedies(t *testing.T) {
 	var followed followedCommands
 	var passed atomic.Int64
 	cases, markets := remedyCases(), loadTwinMarkets(t)
+	if testing.Short() { // other cases have the same commands
+		variants := []string{"two full halts", "coins from before Warder", "a limit without the contract of a trade"}
+		cases = slices.DeleteFunc(cases, func(c remedyCase) bool { return slices.Contains(variants, c.name) })
+	}
 	t.Run("of", func(t *testing.T) {
 		for _, c := range cases {
 			t.Run(c.name, func(t *testing.T) {
@@ -34,8 +39,7 @@ func TestRemedies(t *testing.T) {
 			})
 		}
 		t.Run("a bot's set-up", func(t *testing.T) {
-			t.Parallel()
-			followRemediesOfSetUp(t, &followed)
+			withNode(t, func(t *testing.T, f *fixture) { followRemediesOfSetUp(t, f, &followed) })
 			passed.Add(1)
 		})
 	})
@@ -52,15 +56,14 @@ type troubledBot struct {
 }
 
 func withTroubledBot(t *testing.T, m *twinMarket, followed *followedCommands, test func(*troubledBot)) {
-	bridge := newCommandBridge(t)
-	virtualtime.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC)))
+	memnet.TestAt(t, time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC), func(t *testing.T) {
 		b := &troubledBot{twin: newTwin(t, m)}
-		if b.owner = (adviceTaker{t, followed, bridge.to(b.twin)}); !m.isFutures() {
+		if !m.isFutures() {
 			b.owners = ownersCoins
 			b.account.SetBalance(b.instrument.Wallet, b.instrument.Base, ownersCoins)
 		}
-		b.connectThrough(startVirtualNode(t, 1, b.stub.Dial), false)
+		b.connectThrough(startVirtualNode(t, 1, b.stub), false)
+		b.owner = adviceTaker{t, followed, typeAtTerminal(t, writeContext(t, b.node.Node, b.node.ownerCertificate, "elsewhere"))}
 		time.Sleep(roundTime)
 		if test(b); !m.isFutures() {
 			b.checkOwnersCoins()
@@ -74,7 +77,7 @@ func (b *troubledBot) coins() float64 { return b.account.Holding(b.instrument) -
 // checkOwnersCoins checks that the account has the owner's coins, and that Warder counts none of them as the bot's.
 func (b *troubledBot) checkOwnersCoins() {
 	b.t.Helper()
-	account, err := b.node.closingOperator().risk().GetAccount(b.t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot", Refresh: true})
+	account, err := b.node.owner.Risk.GetAccount(b.t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot", Refresh: true})
 	must(b.t, err)
 	counted := 0.0
 	for _, c := range account.GetCoins() {
@@ -94,7 +97,7 @@ func (b *troubledBot) buys(dollars float64) float64 {
 }
 
 func (b *troubledBot) alerts(kind string) []*warderv1.Alert {
-	listed, err := warderv1connect.NewAlertServiceClient(b.ownersClient(), virtualURL).ListAlerts(b.t.Context(), &warderv1.ListAlertsRequest{Namespace: namespace})
+	listed, err := client.Service(b.node.owner, warderv1connect.NewAlertServiceClient).ListAlerts(b.t.Context(), &warderv1.ListAlertsRequest{Namespace: namespace})
 	must(b.t, err)
 	return slices.DeleteFunc(listed.GetAlerts(), func(a *warderv1.Alert) bool { return a.GetKind() != kind })
 }
@@ -114,7 +117,7 @@ func (b *troubledBot) alert(kind string) string {
 func (b *troubledBot) state(wanted ...string) string {
 	b.t.Helper()
 	time.Sleep(2 * roundTime)
-	listed, err := warderv1connect.NewBotStatusServiceClient(b.ownersClient(), virtualURL).ListBotStatuses(b.t.Context(), &warderv1.ListBotStatusesRequest{Namespace: namespace})
+	listed, err := client.Service(b.node.owner, warderv1connect.NewBotStatusServiceClient).ListBotStatuses(b.t.Context(), &warderv1.ListBotStatusesRequest{Namespace: namespace})
 	if err != nil || len(listed.GetBots()) != 1 || !slices.Contains(wanted, listed.GetBots()[0].GetState()) {
 		b.t.Fatalf("got %v, %v; want the state %s", listed, err, wanted)
 	}
@@ -366,10 +369,7 @@ func loseThePair(b *troubledBot) {
 	b.owner.types("warder limit set trading/bot --symbols BTC/USDT") // it asks nothing, because ETH has no trade
 }
 
-// followRemediesOfSetUp needs a whole node.
-func followRemediesOfSetUp(t *testing.T, followed *followedCommands) {
-	f := newFixture(t)
-	f.startNode(t)
+func followRemediesOfSetUp(t *testing.T, f *fixture, followed *followedCommands) {
 	s, u := f.newSessionAt(t, "binance")
 	owner := adviceTaker{t, followed, typeAtTerminal(t, f.contextFile)}
 	u.run("policy delete bots --yes")

@@ -1,22 +1,14 @@
 package bots_test
 
 import (
-	"bytes"
-	"io"
-	"net"
-	"net/http"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"warder/cli"
-	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testcluster"
 )
 
@@ -103,91 +95,12 @@ func typeAtTerminal(t *testing.T, contextFile string) func(args, dialogue []stri
 		defer terminal.Close()
 		unexpected := []string{"Type yes", "no"}
 		s := &screen{dialogue: slices.Concat(dialogue, unexpected), keyboard: keyboard}
-		code := cli.Run(t.Context(), cli.Env{Args: args, Stdin: terminal, Stdout: s, Stderr: s, Getenv: func(name string) string {
+		code := cli.Run(t.Context(), cli.Env{Args: args, Stdin: terminal, Stdout: s, Stderr: s, Network: memnet.Of(t), Getenv: func(name string) string {
 			return map[string]string{"WARDER_CONTEXT": contextFile}[name]
 		}})
 		if len(s.dialogue) != len(unexpected) {
 			t.Errorf("%q has not asked exactly %q:\n%s", args, dialogue, s)
 		}
 		return s.String(), code
-	}
-}
-
-// commandBridge lets commands reach a node in virtual time. They run outside it, because they use sockets. Meanwhile the test's goroutine
-// serves their requests, and virtual time passes only while it does.
-type commandBridge struct {
-	commands chan [2][]string // arguments and a dialogue
-	requests chan bridgedRequest
-	results  chan bridgedResult
-}
-
-type bridgedRequest struct {
-	path   string
-	header http.Header
-	body   []byte
-	answer chan *http.Response
-}
-
-type bridgedResult struct {
-	output string
-	code   int
-}
-
-// newCommandBridge must be called outside virtual time.
-func newCommandBridge(t *testing.T) *commandBridge {
-	b := &commandBridge{make(chan [2][]string), make(chan bridgedRequest), make(chan bridgedResult)}
-	dir, err := os.MkdirTemp("", "bridge") // t.TempDir can be too long for a socket
-	must(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // the node refuses a part
-		request := bridgedRequest{r.URL.Path, r.Header, body, make(chan *http.Response)}
-		b.requests <- request
-		response := <-request.answer
-		defer response.Body.Close()
-		for name, values := range response.Header {
-			w.Header()[name] = values
-		}
-		w.WriteHeader(response.StatusCode)
-		_, _ = io.Copy(w, response.Body)
-	}))
-	must(t, server.Listener.Close())
-	server.Listener, err = net.Listen("unix", filepath.Join(dir, "node"))
-	must(t, err)
-	server.Start()
-	t.Cleanup(server.Close)
-
-	anyCA, err := stubexchange.New(stubexchange.Key{}) // a context needs one, although a socket has no TLS
-	must(t, err)
-	contextFile := filepath.Join(dir, "context.yaml")
-	must(t, os.WriteFile(filepath.Join(dir, "ca.pem"), anyCA.CA(), 0o600))
-	must(t, os.WriteFile(contextFile, []byte(`{endpoints: ["unix://`+dir+`/node"], ca: ca.pem, namespace: elsewhere}`), 0o600))
-	var running sync.WaitGroup
-	running.Go(func() {
-		for command := range b.commands {
-			output, code := typeAtTerminal(t, contextFile)(command[0], command[1])
-			b.results <- bridgedResult{output, code}
-		}
-	})
-	t.Cleanup(func() { close(b.commands); running.Wait() })
-	return b
-}
-
-// to returns [adviceTaker.execute] for the owner of a bot.
-func (b *commandBridge) to(w *twin) func(args, dialogue []string) (string, int) {
-	return func(args, dialogue []string) (string, int) {
-		b.commands <- [2][]string{args, dialogue}
-		for {
-			select {
-			case result := <-b.results:
-				return result.output, result.code
-			case r := <-b.requests:
-				time.Sleep(100 * time.Millisecond) // an operator's requests have a rate limit
-				request := httptest.NewRequestWithContext(w.t.Context(), http.MethodPost, virtualURL+r.path, bytes.NewReader(r.body))
-				request.Header = r.header
-				response, _ := w.ownersClient().Do(request) // it never fails, and the bridge's server closes the body
-				r.answer <- response
-			}
-		}
 	}
 }

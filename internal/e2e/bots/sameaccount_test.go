@@ -7,11 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
 )
 
 const sameAccount = "same account"
@@ -52,15 +50,12 @@ func TestTwoKeysOfOneAccountAreRefused(t *testing.T) {
 		expectError(t, err, sameAccount)
 
 		// An operator of another namespace learns neither names nor coins.
-		_, err = m.node.policies.Put(t.Context(), policy.Document{
-			Namespace: identity.MustName("other"), ID: identity.MustName("all"), Text: `permit (principal, action, resource);`,
-		}, nil)
-		must(t, err)
+		m.node.putPolicy("other", "all", `permit (principal, action, resource);`)
 		time.Sleep(time.Minute)
 		request := proto.CloneOf(m.request)
 		request.Namespace, request.Name, request.Symbols, request.DedicatedAccount = "other", "third", []string{"BTC/USDT"}, true
-		stranger := m.node.clientOf(accesstest.CallerNamed(identity.Operator, "other", "owner").Caller)
-		_, err = warderv1connect.NewBotServiceClient(stranger, virtualURL).PlanBot(t.Context(), request)
+		stranger := m.node.register(operatorNamed("other", "owner"))
+		_, err = client.Service(stranger, warderv1connect.NewBotServiceClient).PlanBot(t.Context(), request)
 		if expectError(t, err, "a credential that you may not read"); err != nil && strings.Contains(err.Error(), namespace+"/") {
 			t.Errorf("the error names another namespace: %v", err)
 		}

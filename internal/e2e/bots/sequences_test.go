@@ -11,22 +11,18 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
-// inMarkets runs a test in virtual time in some markets of the twin test. The bot has the defaults of "warder bot add", and holds a position.
+// inMarkets runs a test in virtual time in a sample of the markets of the twin test. The bot has the defaults of "warder bot add", and holds a position.
 func inMarkets(t *testing.T, isWanted func(*twinMarket) bool, test func(*testing.T, *twin)) {
-	for _, m := range slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return !isWanted(m) }) {
+	for _, m := range sample(t, slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return !isWanted(m) })) {
 		t.Run(m.title, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
-				time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC))) // exchanges write no times as early as the bubble's
+			memnet.TestAt(t, noon, func(t *testing.T) {
 				w := newTwin(t, m)
-				w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+				w.connectThrough(startVirtualNode(t, 1, w.stub), false)
 				time.Sleep(roundTime)
 				if w.enter(); w.amount == 0 {
 					t.Fatal(w.failures)
@@ -38,8 +34,7 @@ func inMarkets(t *testing.T, isWanted func(*twinMarket) bool, test func(*testing
 }
 
 func (w *twin) haltEntries() {
-	operator := w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
-	_, err := warderv1connect.NewRiskServiceClient(operator, "https://node.invalid").HaltTrading(w.t.Context(), &warderv1.HaltTradingRequest{
+	_, err := w.node.owner.Risk.HaltTrading(w.t.Context(), &warderv1.HaltTradingRequest{
 		Scope: &warderv1.HaltScope{Namespace: namespace, Credential: "bot"}, ReduceOnly: true, Reason: "test",
 	})
 	must(w.t, err)
@@ -187,7 +182,7 @@ func TestMarketExitAtHyperliquidMaySlipBeyondTheCollar(t *testing.T) {
 func TestStoredCollarAtHyperliquidBoundsMarketExits(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, at("hyperliquid"), func(t *testing.T, w *twin) {
-		limits := warderv1connect.NewRiskServiceClient(w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller), "https://node.invalid")
+		limits := w.node.owner.Risk
 		stored, err := limits.GetLimit(t.Context(), &warderv1.GetLimitRequest{Namespace: namespace, Name: "bot"})
 		must(t, err)
 		stored.GetLimit().AllowSlippage = false
@@ -205,6 +200,7 @@ func TestStoredCollarAtHyperliquidBoundsMarketExits(t *testing.T) {
 }
 
 func TestStopsWhileReadsFailAndTheOwnerHasNoCoins(t *testing.T) {
+	longFormOf(t, TestHostileBotInDoubt)
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return inSpot(m) && m.exchange.profile.SpotNeedsCoins }, func(t *testing.T, w *twin) {
 		time.Sleep(100 * time.Second)

@@ -13,6 +13,7 @@ import (
 	"github.com/coder/websocket"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 )
 
@@ -30,24 +31,27 @@ type sessionBroker struct {
 }
 
 func TestSessionBrokers(t *testing.T) {
-	brokers := []*sessionBroker{iqOption(), pocketOption(), binomo()}
-	var exchanges []*exchange
-	for _, broker := range brokers {
-		exchanges = append(exchanges, &exchange{name: broker.name})
-		exchanges[len(exchanges)-1].loadProfile(t)
-	}
-	f := newFixture(t, exchanges...)
-	f.startNode(t)
-	f.newUser(t, stubexchange.Key{Secret: "unused"}).run("policy delete bots --yes") // it permits real accounts
-	for i, broker := range brokers {
-		t.Run(broker.name, func(t *testing.T) {
-			b := newStakeBot(t, f, exchanges[i], broker)
-			b.tradeWithinLimits()
-			broker.more(b)
-			b.checkCanaries(b.agent)
-			b.endSession()
-		})
-	}
+	t.Parallel()
+	memnet.Test(t, func(t *testing.T) {
+		brokers := sample(t, []*sessionBroker{iqOption(), pocketOption(), binomo()})
+		var exchanges []*exchange
+		for _, broker := range brokers {
+			exchanges = append(exchanges, &exchange{name: broker.name})
+			exchanges[len(exchanges)-1].loadProfile(t)
+		}
+		f := newFixture(t, exchanges...)
+		f.startNode(t)
+		f.newUser(t, stubexchange.Key{Secret: "unused"}).run("policy delete bots --yes") // it permits real accounts
+		for i, broker := range brokers {
+			step(t, broker.name, func() {
+				b := newStakeBot(t, f, exchanges[i], broker)
+				b.tradeWithinLimits()
+				broker.more(b)
+				b.checkCanaries(b.agent)
+				b.endSession()
+			})
+		}
+	})
 }
 
 // stakeBot trades through an agent, with the policy and the limit of "warder bot add".
@@ -169,7 +173,8 @@ type stakeSocket struct {
 
 // dial returns nil if the connection is refused.
 func (b *stakeBot) dial(address string, header http.Header) *stakeSocket {
-	conn, _, err := websocket.Dial(b.t.Context(), fmt.Sprintf("ws://%s/x/%s", b.agent.Addr(), address), &websocket.DialOptions{HTTPHeader: header})
+	conn, _, err := websocket.Dial(b.t.Context(), fmt.Sprintf("ws://%s/x/%s", b.agent.Addr(), address),
+		&websocket.DialOptions{HTTPClient: memnet.Client(b.t), HTTPHeader: header})
 	if err != nil {
 		b.t.Log(err)
 		return nil
@@ -350,7 +355,7 @@ func binomo() *sessionBroker {
 				request, err := http.NewRequestWithContext(b.t.Context(), http.MethodGet, fmt.Sprintf("http://%s/x/api.binomo.com/%s", b.agent.Addr(), path), nil)
 				must(b.t, err)
 				request.Header = http.Header{"Authorization-Token": {b.token}, "Device-Type": {"web"}}
-				response, err := http.DefaultClient.Do(request)
+				response, err := memnet.Client(b.t).Do(request)
 				must(b.t, err)
 				var answer struct{ Success bool }
 				must(b.t, json.NewDecoder(response.Body).Decode(&answer))

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 // timeOf returns how long a step takes in virtual time.
@@ -74,11 +74,10 @@ func TestDelistedCoinsOfNoBotStopNoEntry(t *testing.T) {
 		if m.title != "binance-spot" {
 			continue
 		}
-		virtualtime.Test(t, func(t *testing.T) {
-			time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
+		memnet.TestAt(t, noon, func(t *testing.T) {
 			w := newTwin(t, m)
 			w.tradeByHand(w.secondInstrument(), engine.Buy, 0.1)
-			w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), true)
+			w.connectThrough(startVirtualNode(t, 1, w.stub), true)
 			time.Sleep(roundTime)
 			w.mustEnter()
 			w.account.Delist(w.secondInstrument().Base)
@@ -90,6 +89,7 @@ func TestDelistedCoinsOfNoBotStopNoEntry(t *testing.T) {
 
 // Kraken allows one lookup in a second, and a cancelled stop needs one if the owner has coins too.
 func TestStopsMoveFasterThanTheRateLimitAllowsLookups(t *testing.T) {
+	longFormOf(t, TestBotMovesItsStopDuringFaults)
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return m.title == "kraken-spot" }, func(_ *testing.T, w *twin) {
 		w.giveCoins(5000)

@@ -111,7 +111,7 @@ func (b *soakBot) trade(ctx context.Context) {
 	var socket *botSocket
 	for ; ctx.Err() == nil; <-pace.C {
 		if socket == nil {
-			if socket, _ = b.openSocketWith(b.tradeSocket(), func(u string) (frameSocket, error) { return dialAgent(ctx, b.agent, u) }); socket == nil {
+			if socket, _ = b.openSocketWith(b.tradeSocket(), func(u string) (frameSocket, error) { return b.dialAgent(ctx, b.agent, u) }); socket == nil {
 				continue
 			}
 			b.connections++

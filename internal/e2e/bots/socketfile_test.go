@@ -45,14 +45,17 @@ func loadSocketFiles(t *testing.T, known []*exchange) (exchanges []*exchange) {
 		} else {
 			e.loadProfile(t)
 		}
-		text, err := os.ReadFile(file)
-		must(t, err)
-		decoder := yaml.NewDecoder(bytes.NewReader(text))
-		decoder.KnownFields(true)
-		if err := decoder.Decode(&e.sockets); err != nil {
-			t.Fatalf("%s: %v", file, err)
-		}
-		e.Symbols = append(e.Symbols, e.sockets.Symbols...)
+		e.sockets = loadOnce(file, func() (sockets socketFile) {
+			text, err := os.ReadFile(file)
+			must(t, err)
+			decoder := yaml.NewDecoder(bytes.NewReader(text))
+			decoder.KnownFields(true)
+			if err := decoder.Decode(&sockets); err != nil {
+				t.Fatalf("%s: %v", file, err)
+			}
+			return sockets
+		})
+		e.Symbols = slices.Concat(e.Symbols, e.sockets.Symbols)
 		exchanges = append(exchanges, e)
 	}
 	return exchanges

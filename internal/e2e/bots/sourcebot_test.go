@@ -23,6 +23,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/wire"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange/engine"
 	"warder/internal/wsconn"
 )
@@ -44,7 +45,7 @@ func newSourceBot(t *testing.T, f *fixture, name string, env environment, prepar
 		prepare(s)
 	}
 	s.setLimit(s.socketLimit())
-	b := &sourceBot{session: s, agent: s.startAgent(), transport: &http.Transport{}, isBaseURL: true, apiKey: string(s.leaseFields["api_key"])}
+	b := &sourceBot{session: s, agent: s.startAgent(), transport: newTransport(t), isBaseURL: true, apiKey: string(s.leaseFields["api_key"])}
 	t.Cleanup(b.transport.CloseIdleConnections)
 	return b
 }
@@ -56,7 +57,7 @@ func (b *sourceBot) redirected() *sourceBot {
 	b.isBaseURL, b.transport.TLSClientConfig = false, &tls.Config{RootCAs: x509.NewCertPool()}
 	b.transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(ca)
 	b.transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, network, b.agent.Addr().String())
+		return memnet.Of(b.t).Dial(ctx, network, b.agent.Addr().String())
 	}
 	return b
 }

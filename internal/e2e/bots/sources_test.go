@@ -20,36 +20,36 @@ import (
 // TestMessagesOfBots sends the messages that nautilus_trader (commit a95c8042b0) and hummingbot (2bfaccc48d) send according to their source.
 // The bots themselves do not run.
 func TestMessagesOfBots(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	f.startNode(t)
-	for _, c := range []struct {
-		name, exchange string
-		env            string
-		prepare        func(*session)
-		run            func(*sourceBot)
-	}{
-		{"nautilus_trader/Binance spot", "binance", "", (*session).useEd25519, (*sourceBot).nautilusBinanceSpot},
-		{"nautilus_trader/Binance futures", "binance", "", (*session).useEd25519, (*sourceBot).nautilusBinanceFutures},
-		{"nautilus_trader/Bybit", "bybit", "", nil, (*sourceBot).nautilusBybit},
-		{"hummingbot/Binance", "binance", "", nil, (*sourceBot).hummingbotBinance},
-		{"hummingbot/Bybit", "bybit", "", nil, (*sourceBot).hummingbotBybit},
-		{"hummingbot/KuCoin", "kucoin", "", nil, (*sourceBot).hummingbotKuCoin},
-		{"kucoin-api/orders", "kucoin", "", nil, (*sourceBot).kucoinOrders},
-		{"ccxt/Binance margin", "binance", "", nil, (*sourceBot).binanceMargin},
-		{"ccxt/Binance demo", "binance", "demo", nil, (*sourceBot).binanceDemo},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			b := newSourceBot(t, f, c.exchange, environment{Name: c.env}, c.prepare)
-			if strings.HasPrefix(c.name, "hummingbot") {
-				b.redirected()
-			}
-			if c.run(b); b.isBaseURL {
-				b.checkCanaries(b.agent)
-			}
-			b.close()
-		})
-	}
+	withNode(t, func(t *testing.T, f *fixture) {
+		for _, c := range []struct {
+			name, exchange string
+			env            string
+			prepare        func(*session)
+			run            func(*sourceBot)
+		}{
+			{"nautilus_trader/Binance spot", "binance", "", (*session).useEd25519, (*sourceBot).nautilusBinanceSpot},
+			{"nautilus_trader/Binance futures", "binance", "", (*session).useEd25519, (*sourceBot).nautilusBinanceFutures},
+			{"nautilus_trader/Bybit", "bybit", "", nil, (*sourceBot).nautilusBybit},
+			{"hummingbot/Binance", "binance", "", nil, (*sourceBot).hummingbotBinance},
+			{"hummingbot/Bybit", "bybit", "", nil, (*sourceBot).hummingbotBybit},
+			{"hummingbot/KuCoin", "kucoin", "", nil, (*sourceBot).hummingbotKuCoin},
+			{"kucoin-api/orders", "kucoin", "", nil, (*sourceBot).kucoinOrders},
+			{"ccxt/Binance margin", "binance", "", nil, (*sourceBot).binanceMargin},
+			{"ccxt/Binance demo", "binance", "demo", nil, (*sourceBot).binanceDemo},
+		} {
+			step(t, c.name, func() {
+				b := newSourceBot(t, f, c.exchange, environment{Name: c.env}, c.prepare)
+				if strings.HasPrefix(c.name, "hummingbot") {
+					b.redirected()
+				}
+				if c.run(b); b.isBaseURL {
+					b.checkCanaries(b.agent)
+				}
+				b.close()
+				b.stub.DropSockets()
+			})
+		}
+	})
 }
 
 func (b *sourceBot) signForBinance(text string) string {

@@ -148,10 +148,9 @@ func TestFillOfALostOrderCountsAfterItsCancellationByClientID(t *testing.T) {
 		if held := w.heldDollars() - owners; held < 0.85*budget || held > budget {
 			t.Fatalf("the bot holds coins for %.0f: %q", held, w.failures)
 		}
-		for range 2 {
-			w.loseAnswerAndCancel(engine.Sell, 0.88*budget, 0.999)
-			time.Sleep(pause)
-		}
+		w.loseAnswerAndCancel(engine.Sell, 0.88*budget, 0.999)
+		time.Sleep(pause)
+		w.loseAnswerAndCancel(engine.Sell, 0.88*budget, 0.999)
 		if held := w.heldDollars() - owners; held < -feeExcess || held > 0.05*budget {
 			t.Errorf("beside the owner's coins, the account has some for %.0f: %q", held, w.failures)
 		}

@@ -9,17 +9,16 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
 	"warder/internal/testkit/stubexchange"
 )
 
 // live lets the bot follow an instruction while its agent reports.
 func (w *twin) live(do instruction, duration time.Duration) {
 	for end := time.Now().Add(duration); time.Now().Before(end); do = hold {
-		_, err := warderv1connect.NewAlertServiceClient(w.node.clientOf(w.node.bot), "https://node.invalid").ReportAgent(w.t.Context(),
+		_, err := client.Service(w.node.bot, warderv1connect.NewAlertServiceClient).ReportAgent(w.t.Context(),
 			&warderv1.ReportAgentRequest{BotIdle: durationpb.New(0)})
 		must(w.t, err)
 		w.run(do, 4*roundTime)
@@ -28,8 +27,7 @@ func (w *twin) live(do instruction, duration time.Duration) {
 
 func (w *twin) wantState(state string, texts ...string) {
 	w.t.Helper()
-	operator := w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
-	listed, err := warderv1connect.NewBotStatusServiceClient(operator, "https://node.invalid").ListBotStatuses(w.t.Context(), &warderv1.ListBotStatusesRequest{Namespace: namespace})
+	listed, err := client.Service(w.node.owner, warderv1connect.NewBotStatusServiceClient).ListBotStatuses(w.t.Context(), &warderv1.ListBotStatusesRequest{Namespace: namespace})
 	must(w.t, err)
 	bots := listed.GetBots()
 	if len(bots) != 1 || bots[0].GetState() != state {
@@ -43,12 +41,9 @@ func (w *twin) wantState(state string, texts ...string) {
 }
 
 func TestABotWithADeadKeyIsFailingAndThenOffline(t *testing.T) {
+	longFormOf(t, TestRemedies)
 	t.Parallel()
-	titles := []string{"binance-spot", "bybit-futures"}
-	if testing.Short() {
-		titles = titles[:1]
-	}
-	for _, title := range titles {
+	for _, title := range []string{"binance-spot", "bybit-futures"} {
 		t.Run(title, func(t *testing.T) {
 			withNewBot(t, twinMarketNamed(t, title), func(w *twin) {
 				w.live(hold, time.Minute)
@@ -75,82 +70,82 @@ func TestEveryCommandShowsTheSameState(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a node stores the states every five seconds")
 	}
-	f := newFixture(t)
-	f.startNode(t)
-	s, u := f.newSessionAt(t, "binance")
-	u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
-	want := func(state, title, reason string) {
-		t.Helper()
-		retry(t, "the bot is "+state, func() error {
-			if list := u.run("bot list --format json"); !strings.Contains(list, `"title": "`+title+`"`) || !strings.Contains(list, reason) {
-				return errors.New(list)
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, u := f.newSessionAt(t, "binance")
+		u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
+		want := func(state, title, reason string) {
+			t.Helper()
+			retry(t, "the bot is "+state, func() error {
+				if list := u.run("bot list --format json"); !strings.Contains(list, `"title": "`+title+`"`) || !strings.Contains(list, reason) {
+					return errors.New(list)
+				}
+				return nil
+			})
+			for _, command := range []string{"bot list", "bot show grid", "status"} {
+				u.run(command, title, reason)
+				u.run(command+" --format json", `"state": "`+state+`"`)
+			}
+		}
+		send := func(count int, quantity string) {
+			for range count {
+				s.send(request{"POST", "api.binance.com", "/api/v3/order", map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": quantity}})
+			}
+		}
+		want("offline", "offline", "neither the bot nor its agent")
+		u.run("bot list --format json", `"state": "active"`)
+
+		certificate, err := tls.LoadX509KeyPair(u.dir+"/a/certificate.pem", u.dir+"/a/key.pem")
+		must(t, err)
+		f.bot = f.dial(&certificate)
+		s.createLease()
+		send(1, "0.001")
+		want("trading", "trading", "accepted an order")
+		send(3, "1")
+		want("blocked", "blocked by Warder", "last 3 entries")
+		u.run("limit set " + s.credential + " --identity workload:trading/grid --observe")
+		want("trading", "trading", "accepted an order")
+		u.run("status", "trading, limit not enforced")
+		u.run("halt --identity workload:trading/grid --symbol BTC/USDT --reason rumours")
+		want("trading", "trading", "accepted an order") // the limit that names only this symbol is not enforced
+		u.run("halt grid --reduce-only")
+		want("halted", "halted", "reduce-only")
+		u.run("resume --identity workload:trading/grid --symbol BTC/USDT")
+		u.run("resume grid")
+
+		s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.AnswerLost, Count: 1})
+		send(1, "0.001")
+		other, err := stubexchange.NewKey()
+		must(t, err)
+		s.stub.ReplaceKey(other)
+		send(30, "0.001")
+		want("failing", "failing at the exchange", "credential rotate")
+		u.run("orders search", "accepted: answered 200, order ", "refused: limit-exceeded", "unclear: no answer", "rejected: answered 40")
+		u.run("orders search --format json", `"result":"rejected"`, `"result":"unclear"`)
+
+		u.run("lease revoke " + s.leaseID)
+		send(1, "0.001")
+		retry(t, "the revoked lease is noted", func() error {
+			if shown := u.run("bot show grid"); !strings.Contains(shown, "had no valid lease") {
+				return errors.New(shown)
 			}
 			return nil
 		})
-		for _, command := range []string{"bot list", "bot show grid", "status"} {
-			u.run(command, title, reason)
-			u.run(command+" --format json", `"state": "`+state+`"`)
-		}
-	}
-	send := func(count int, quantity string) {
-		for range count {
-			s.send(request{"POST", "api.binance.com", "/api/v3/order", map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": quantity}})
-		}
-	}
-	want("offline", "offline", "neither the bot nor its agent")
-	u.run("bot list --format json", `"state": "active"`)
-
-	certificate, err := tls.LoadX509KeyPair(u.dir+"/a/certificate.pem", u.dir+"/a/key.pem")
-	must(t, err)
-	f.bot = f.dial(&certificate)
-	s.createLease()
-	send(1, "0.001")
-	want("trading", "trading", "accepted an order")
-	send(3, "1")
-	want("blocked", "blocked by Warder", "last 3 entries")
-	u.run("limit set " + s.credential + " --identity workload:trading/grid --observe")
-	want("trading", "trading", "accepted an order")
-	u.run("status", "trading, limit not enforced")
-	u.run("halt --identity workload:trading/grid --symbol BTC/USDT --reason rumours")
-	want("trading", "trading", "accepted an order") // the limit that names only this symbol is not enforced
-	u.run("halt grid --reduce-only")
-	want("halted", "halted", "reduce-only")
-	u.run("resume --identity workload:trading/grid --symbol BTC/USDT")
-	u.run("resume grid")
-
-	s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.AnswerLost, Count: 1})
-	send(1, "0.001")
-	other, err := stubexchange.NewKey()
-	must(t, err)
-	s.stub.ReplaceKey(other)
-	send(30, "0.001")
-	want("failing", "failing at the exchange", "credential rotate")
-	u.run("orders search", "accepted: answered 200, order ", "refused: limit-exceeded", "unclear: no answer", "rejected: answered 40")
-	u.run("orders search --format json", `"result":"rejected"`, `"result":"unclear"`)
-
-	u.run("lease revoke " + s.leaseID)
-	send(1, "0.001")
-	retry(t, "the revoked lease is noted", func() error {
-		if shown := u.run("bot show grid"); !strings.Contains(shown, "had no valid lease") {
-			return errors.New(shown)
-		}
-		return nil
 	})
 }
 
 func TestAnOrderThatIsRejectedWithTheStatus200IsNotShownAsAccepted(t *testing.T) {
-	f := newFixture(t)
-	f.startNode(t)
-	s, u := f.newSessionAt(t, "bybit")
-	for _, quantity := range []string{"0.001", "1000000"} {
-		s.send(request{"POST", "api.bybit.com", "/v5/order/create", map[string]any{
-			"category": "spot", "symbol": "BTCUSDT", "side": "Buy", "orderType": "Limit", "price": "40000", "qty": quantity,
-		}})
-	}
-	retry(t, "both outcomes are recorded", func() error {
-		if found := u.run("orders search"); !strings.Contains(found, "accepted: answered 200, order ") || !strings.Contains(found, "rejected: answered 200 (") {
-			return errors.New(found)
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, u := f.newSessionAt(t, "bybit")
+		for _, quantity := range []string{"0.001", "1000000"} {
+			s.send(request{"POST", "api.bybit.com", "/v5/order/create", map[string]any{
+				"category": "spot", "symbol": "BTCUSDT", "side": "Buy", "orderType": "Limit", "price": "40000", "qty": quantity,
+			}})
 		}
-		return nil
+		retry(t, "both outcomes are recorded", func() error {
+			if found := u.run("orders search"); !strings.Contains(found, "accepted: answered 200, order ") || !strings.Contains(found, "rejected: answered 200 (") {
+				return errors.New(found)
+			}
+			return nil
+		})
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"warder/cli"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testcluster"
 )
 
@@ -47,7 +48,7 @@ func (u *user) atTerminal(command string, dialogue ...string) (output string, co
 	s := &screen{dialogue: dialogue, keyboard: keyboard, interrupt: interrupt}
 	code = cli.Run(ctx, cli.Env{
 		Args: append(strings.Fields(strings.ReplaceAll(command, "DIR", u.dir)), "--timeout=2m"), Stdin: terminal, Stdout: s, Stderr: s,
-		Getenv: func(name string) string { return u.env[name] },
+		Getenv: func(name string) string { return u.env[name] }, Network: memnet.Of(u.t),
 	})
 	if state, err := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS); err != nil || state.Lflag&unix.ECHO == 0 || len(s.dialogue) > 0 {
 		u.t.Errorf("%s: the terminal has lost its echo (%v), or these questions are missing: %q\n%s", command, err, s.dialogue, s)
@@ -56,66 +57,66 @@ func (u *user) atTerminal(command string, dialogue ...string) (output string, co
 }
 
 func TestBotAddAtATerminal(t *testing.T) {
-	f := newFixture(t)
-	f.startNode(t)
-	const add = "bot add typed --out DIR/a --exchange binance --symbols BTC/USDT --budget 1000"
+	withNode(t, func(t *testing.T, f *fixture) {
+		const add = "bot add typed --out DIR/a --exchange binance --symbols BTC/USDT --budget 1000"
 
-	t.Run("other input is checked before the key", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		for flags, want := range map[string]string{
-			"--budget 1,000": "comma", "--symbols BTX/USDT": "cannot find the symbol", "--symbols ETH/BTC": "one currency", "--environment moon": "production",
-			"--markets moon": "unknown market", "--adopt ETH/USDT=1": "not among", "--field api_key=- --field secret=@DIR/missing": "check the path",
-		} {
-			if output, code := u.atTerminal(add + " " + flags); code == 0 || !strings.Contains(output, want) || strings.Contains(output, "field api_key: ") {
-				t.Errorf("%s: exit code %d\n%s", flags, code, output)
-			}
-		}
-	})
-
-	t.Run("Ctrl-C ends each prompt", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		for _, c := range [][2]string{
-			{add, "field api_key"}, {"bot add typed --out DIR/a", "exchange"}, {"bot add typed --out DIR/a --exchange binance", "symbols"},
-			{add + keyFlags, "May the bot sell"}, {"bot add typed --out DIR/a --exchange alpaca --symbols AAPL --budget 1000", "field api_key"},
-		} {
-			if output, code := u.atTerminal(c[0], c[1], ctrlC); code == 0 || !strings.Contains(output, "interrupted") {
-				t.Errorf("%s: exit code %d\n%s", c[1], code, output)
-			}
-		}
-		u.refuse("credential show typed", "NOT_FOUND")
-	})
-
-	t.Run("an open trade is adopted", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		f.stubs["binance"].Account("binance").SetBalance("spot", "BTC", 10)
-		output, code := u.atTerminal(add, "field api_key", u.env["api_key"], "field secret", u.env["secret"], "May the bot sell", "n",
-			"has the bot bought", "11", "has the bot bought", "0.006",
-			"500 USDT below", "half", "500 USDT below", "0", "500 USDT below", "300")
-		if code != 0 || !strings.Contains(output, "the account has only") {
-			t.Errorf("exit code %d\n%s", code, output)
-		}
-		u.run("limit show typed", "own coins", "0.006")
-		u.run("bot show typed", "at a drawdown of 300 USDT")
-	})
-
-	t.Run("half the budget is proposed as the drawdown", func(t *testing.T) {
-		for name, c := range map[string]struct {
-			flags    string
-			dialogue []string
-			want     string
-		}{
-			"accepted": {"", []string{"500 USDT below", ""}, "at a drawdown of 500 USDT"},
-			"declined": {"", []string{"500 USDT below", "n"}, "!at a drawdown"},
-			"stated":   {" --max-drawdown none", nil, "!at a drawdown"},
-		} {
+		step(t, "other input is checked before the key", func() {
 			u := f.newUserAt(t, "binance")
-			add := "bot add " + name + " --out DIR/a --exchange binance --symbols BTC/USDT:USDT --budget 1000" + keyFlags + c.flags
-			for _, dialogue := range [][]string{c.dialogue, nil} { // a repetition asks nothing
-				if output, code := u.atTerminal(add, dialogue...); code != 0 {
-					t.Errorf("%s: exit code %d\n%s", name, code, output)
+			for flags, want := range map[string]string{
+				"--budget 1,000": "comma", "--symbols BTX/USDT": "cannot find the symbol", "--symbols ETH/BTC": "one currency", "--environment moon": "production",
+				"--markets moon": "unknown market", "--adopt ETH/USDT=1": "not among", "--field api_key=- --field secret=@DIR/missing": "check the path",
+			} {
+				if output, code := u.atTerminal(add + " " + flags); code == 0 || !strings.Contains(output, want) || strings.Contains(output, "field api_key: ") {
+					t.Errorf("%s: exit code %d\n%s", flags, code, output)
 				}
 			}
-			u.run("bot show "+name, c.want)
-		}
+		})
+
+		step(t, "Ctrl-C ends each prompt", func() {
+			u := f.newUserAt(t, "binance")
+			for _, c := range [][2]string{
+				{add, "field api_key"}, {"bot add typed --out DIR/a", "exchange"}, {"bot add typed --out DIR/a --exchange binance", "symbols"},
+				{add + keyFlags, "May the bot sell"}, {"bot add typed --out DIR/a --exchange alpaca --symbols AAPL --budget 1000", "field api_key"},
+			} {
+				if output, code := u.atTerminal(c[0], c[1], ctrlC); code == 0 || !strings.Contains(output, "interrupted") {
+					t.Errorf("%s: exit code %d\n%s", c[1], code, output)
+				}
+			}
+			u.refuse("credential show typed", "NOT_FOUND")
+		})
+
+		step(t, "an open trade is adopted", func() {
+			u := f.newUserAt(t, "binance")
+			f.stubs["binance"].Account("binance").SetBalance("spot", "BTC", 10)
+			output, code := u.atTerminal(add, "field api_key", u.env["api_key"], "field secret", u.env["secret"], "May the bot sell", "n",
+				"has the bot bought", "11", "has the bot bought", "0.006",
+				"500 USDT below", "half", "500 USDT below", "0", "500 USDT below", "300")
+			if code != 0 || !strings.Contains(output, "the account has only") {
+				t.Errorf("exit code %d\n%s", code, output)
+			}
+			u.run("limit show typed", "own coins", "0.006")
+			u.run("bot show typed", "at a drawdown of 300 USDT")
+		})
+
+		step(t, "half the budget is proposed as the drawdown", func() {
+			for name, c := range map[string]struct {
+				flags    string
+				dialogue []string
+				want     string
+			}{
+				"accepted": {"", []string{"500 USDT below", ""}, "at a drawdown of 500 USDT"},
+				"declined": {"", []string{"500 USDT below", "n"}, "!at a drawdown"},
+				"stated":   {" --max-drawdown none", nil, "!at a drawdown"},
+			} {
+				u := f.newUserAt(t, "binance")
+				add := "bot add " + name + " --out DIR/a --exchange binance --symbols BTC/USDT:USDT --budget 1000" + keyFlags + c.flags
+				for _, dialogue := range [][]string{c.dialogue, nil} { // a repetition asks nothing
+					if output, code := u.atTerminal(add, dialogue...); code != 0 {
+						t.Errorf("%s: exit code %d\n%s", name, code, output)
+					}
+				}
+				u.run("bot show "+name, c.want)
+			}
+		})
 	})
 }

@@ -20,10 +20,10 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 // TestTwin runs one honest bot twice, with the same prices, events and faults: directly at an exchange, and through Warder with the
@@ -32,6 +32,7 @@ import (
 //
 // It runs one session at each exchange, with other events in each trade. TestTwinEvents, TestTwinBots and TestTwinDays are its long forms.
 func TestTwin(t *testing.T) {
+	longFormOf(t, TestTwinAtBinance)
 	t.Parallel()
 	byExchange, deck := map[string][]*twinMarket{}, &eventDeck{random: seedtest.Rand(t)}
 	for _, m := range loadTwinMarkets(t) {
@@ -42,6 +43,22 @@ func TestTwin(t *testing.T) {
 		m = m.as(pick(deck.random, m.styles()...))
 		events := deck.deal(m, true)
 		t.Run(m.title+"-"+string(m.style), func(t *testing.T) { runTwins(t, m, events) })
+	}
+}
+
+// TestTwinAtBinance is TestTwin with one session on spot and one in futures. They have faults of the exchange, the account and the node.
+func TestTwinAtBinance(t *testing.T) {
+	t.Parallel()
+	all := twinEvents()
+	for title, names := range map[string][]string{
+		"binance-spot":    {"owner-has-coins", "reads-down", "order-answer-lost", "disk-full"},
+		"binance-futures": {"late-positions", "prices-down", "clock-behind", "owner-sells-half"},
+	} {
+		var events []twinEvent
+		for _, name := range names {
+			events = append(events, all[slices.IndexFunc(all, func(e twinEvent) bool { return e.name == name })])
+		}
+		t.Run(title, func(t *testing.T) { runTwins(t, twinMarketNamed(t, title), events) })
 	}
 }
 
@@ -69,7 +86,7 @@ func (d *eventDeck) deal(m *twinMarket, isLastSession bool) (events []twinEvent)
 // runTwins runs sessions in virtual time, each on a later day. A session has one trade for each ending, in a random order. Each trade has
 // one of the events.
 func runTwins(t *testing.T, m *twinMarket, events []twinEvent) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		p := newTwins(t, m, events)
 		for session := range slices.Chunk(events, len(endings)) {
 			if p.compared > 0 {
@@ -121,7 +138,11 @@ type call struct {
 
 func (m *twinMarket) isFutures() bool { return strings.HasSuffix(m.title, "-futures") }
 
-func loadTwinMarkets(t *testing.T) (markets []*twinMarket) {
+func loadTwinMarkets(t *testing.T) []*twinMarket {
+	return copies(loadOnce("markets", func() []*twinMarket { return readTwinMarkets(t) }))
+}
+
+func readTwinMarkets(t *testing.T) (markets []*twinMarket) {
 	text, err := os.ReadFile("testdata/twin/markets.yaml")
 	must(t, err)
 	var file map[string]map[string]*twinMarket
@@ -230,7 +251,7 @@ func (w *twin) connectThrough(node *virtualNode, isDedicated bool) {
 	}
 	fields := node.addBot(request)
 	if w.bidID != 0 {
-		_, err := node.closingOperator().risk().AssignOrders(w.t.Context(), &warderv1.AssignOrdersRequest{
+		_, err := node.owner.Risk.AssignOrders(w.t.Context(), &warderv1.AssignOrdersRequest{
 			Namespace: namespace, Name: request.GetName(), Identity: botIdentity(), Select: []string{"all"},
 		})
 		must(w.t, err)
@@ -279,7 +300,7 @@ func newTwins(t *testing.T, m *twinMarket, events []twinEvent) *twins {
 	if p.accountKind = "shared"; m.exchange.profile.SpotNeedsCoins || len(m.exchange.profile.Account.Balances) > 0 { // elsewhere, no account can be dedicated
 		p.accountKind = pick(random, "shared", "dedicated")
 	}
-	p.guarded.connectThrough(startVirtualNode(t, members, p.guarded.stub.Dial), p.accountKind == "dedicated")
+	p.guarded.connectThrough(startVirtualNode(t, members, p.guarded.stub), p.accountKind == "dedicated")
 	time.Sleep(roundTime) // the user starts the bot
 	return p
 }

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 // closingRefusals returns the ways in which an exchange refuses a closing order. Each function starts one, and returns its end.
@@ -55,7 +55,7 @@ func TestTwinClose(t *testing.T) {
 	for _, m := range markets {
 		for _, refusal := range refusals {
 			t.Run(m.title+"-"+refusal, func(t *testing.T) {
-				virtualtime.Test(t, func(t *testing.T) { closeWhileTwinsTrade(t, m, closingRefusals(t)[refusal]) })
+				memnet.Test(t, func(t *testing.T) { closeWhileTwinsTrade(t, m, closingRefusals(t)[refusal]) })
 			})
 		}
 	}

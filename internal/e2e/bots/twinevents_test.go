@@ -97,7 +97,7 @@ func exchangeFaults() []twinEvent {
 
 func nodeFaults() []twinEvent {
 	return []twinEvent{
-		{name: "quorum-lost", happen: onNode(isolate), needsPeers: true, endsEntries: true},
+		{name: "quorum-lost", happen: onNode((*virtualNode).isolate), needsPeers: true, endsEntries: true},
 		{name: "clock-behind", happen: setClockError(-10 * time.Second), end: setClockError(0), recovery: time.Minute},
 		{name: "clock-far-ahead", happen: setClockError(5 * time.Minute), needsPeers: true, endsEntries: true},
 		{name: "disk-low", happen: setFreeDisk(500 << 20), end: setFreeDisk(diskSize / 2)},
@@ -112,10 +112,6 @@ func onNode(change func(*virtualNode)) func(*twin) {
 			change(w.node)
 		}
 	}
-}
-
-func isolate(v *virtualNode) {
-	v.network.Partition([]string{"one"}, []string{"two"}, []string{"three"})
 }
 
 func setClockError(by time.Duration) func(*twin) {

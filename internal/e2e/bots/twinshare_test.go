@@ -4,9 +4,9 @@ package bots_test
 
 import (
 	"bufio"
-	"context"
+	"crypto/tls"
 	"fmt"
-	"net"
+	"io"
 	"net/http"
 	"slices"
 	"sync"
@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"warder/daemon/exchange/accountspec"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
-	"warder/internal/testkit/virtualtime"
 )
 
 // TestTwinRateLimit measures Warder's own requests, for readings, lookups, prices and reviews, by the exchanges' published weights. One
@@ -33,7 +33,7 @@ func TestTwinRateLimit(t *testing.T) {
 
 // checkShare takes the average over a whole cycle of reviews. The first minutes, in which the node learns everything, do not count.
 func checkShare(t *testing.T, m *twinMarket, bots int, maxPercent float64) {
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		const cycle = accountspec.MaxReviewTurn * accountspec.ReviewRound
 		f := newFleet(t, m, bots)
 		f.trade(tradeTime)
@@ -78,7 +78,7 @@ func newFleet(t *testing.T, m *twinMarket, size int) *fleet {
 		w.stub.Weights, w.stub.Intercept = &f.weights, f.noteOwn
 		f.bots = append(f.bots, w)
 	}
-	node := startVirtualNode(t, 1, f.dial)
+	node := startVirtualNode(t, 1, f)
 	for i, w := range f.bots {
 		w.credential = fmt.Sprint("bot-", i)
 		w.connectThrough(node, false)
@@ -96,24 +96,28 @@ func (f *fleet) noteOwn(r *stubexchange.Request) bool {
 	return true
 }
 
-// dial connects to an exchange that has all accounts. The first bot's exchange answers requests without Binance's header for the key.
-func (f *fleet) dial(context.Context, string) (net.Conn, error) {
-	client, server := net.Pipe()
-	go func() {
-		defer server.Close()
-		for reader := bufio.NewReader(server); ; {
-			r, err := http.ReadRequest(reader)
-			if err != nil {
-				return
-			}
-			r.URL.Host = r.Host
-			owner := slices.IndexFunc(f.bots, func(w *twin) bool { return w.key.ID == r.Header.Get("X-Mbx-Apikey") })
-			if response, err := f.bots[max(owner, 0)].stub.RoundTrip(r); err != nil || response.Write(server) != nil {
-				return
-			}
+func (f *fleet) CA() []byte { return f.bots[0].stub.CA() }
+
+// ServeHTTP is a proxy to an exchange that has all accounts. The first bot's exchange answers requests without Binance's header for the key.
+func (f *fleet) ServeHTTP(w http.ResponseWriter, tunnel *http.Request) {
+	conn, _, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\n\r\n") // after an error, the first read fails too
+	server := tls.Server(conn, f.bots[0].stub.TLSConfig(tunnel.URL.Hostname()))
+	for reader := bufio.NewReader(server); ; {
+		r, err := http.ReadRequest(reader)
+		if err != nil {
+			return
 		}
-	}()
-	return client, nil
+		r.URL.Host = r.Host
+		owner := slices.IndexFunc(f.bots, func(w *twin) bool { return w.key.ID == r.Header.Get("X-Mbx-Apikey") })
+		if response, err := f.bots[max(owner, 0)].stub.RoundTrip(r); err != nil || response.Write(server) != nil {
+			return
+		}
+	}
 }
 
 // tradeTime is the time from one entry of a bot to the next.

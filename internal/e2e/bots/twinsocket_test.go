@@ -4,13 +4,12 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
-	"net/http/httputil"
 	"net/url"
-	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
@@ -20,17 +19,14 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
-	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/agent"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
+	"warder/internal/sockets"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
-	"warder/internal/wsconn"
 )
 
 // TestTwinOverWebSocket runs bots that read streams, each directly at the exchange and through an agent and a node. A fault of the agent
@@ -39,8 +35,10 @@ import (
 func TestTwinOverWebSocket(t *testing.T) {
 	t.Parallel()
 	const forever = 5 * time.Minute
-	virtualtime.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		w := newStreamTwins(t)
+		w.startAgent()
+		w.startBots()
 		time.Sleep(time.Until(time.Now().Add(10 * time.Second).Truncate(exchangePingInterval).Add(exchangePingInterval + 1100*time.Millisecond)))
 		for _, event := range []struct {
 			name    string
@@ -48,20 +46,23 @@ func TestTwinOverWebSocket(t *testing.T) {
 			happen  func()
 		}{
 			{"nothing", false, func() {}},
-			{"the exchange stalls briefly", false, func() { w.direct.stall(3 * time.Second); w.toExchange.stall(3 * time.Second) }},
-			{"the exchange stalls", true, func() { w.direct.stall(forever); w.toExchange.stall(forever) }},
+			{"the exchange stalls briefly", false, func() { w.direct.Stall(3 * time.Second); w.toExchange.Stall(3 * time.Second) }},
+			{"the exchange stalls", true, func() { w.direct.Stall(forever); w.toExchange.Stall(forever) }},
 			{"the exchange drops its connections", true, w.stub.DropSockets},
 			{"the exchange is down", true, func() {
-				w.interrupt(func() { w.toExchange.setDown(true); time.Sleep(40 * time.Second); w.toExchange.setDown(false) })
+				w.interrupt(func() { w.toExchange.Cut(); time.Sleep(40 * time.Second); w.toExchange.Repair() })
 			}},
-			{"the node stalls briefly", false, func() { w.direct.stall(3 * time.Second); w.toNode.stall(3 * time.Second) }},
-			{"the node stalls", true, func() { w.direct.stall(forever); w.toNode.stall(forever) }},
-			{"the node is cut off", true, func() { w.interrupt(func() { w.toNode.setDown(false) }) }},
-			{"the node restarts", true, func() { w.interrupt(func() { w.stopNode(); w.node.start(); w.serveNode() }) }},
-			{"the agent stalls", true, func() { w.direct.stall(forever); w.toAgent.stall(forever) }},
+			{"the node stalls briefly", false, func() { w.direct.Stall(3 * time.Second); w.toNode.Stall(3 * time.Second) }},
+			{"the node stalls", true, func() { w.direct.Stall(forever); w.toNode.Stall(forever) }},
+			{"the node is cut off", true, func() { w.interrupt(func() { w.toNode.Cut(); w.toNode.Repair() }) }},
+			{"the node restarts", true, func() {
+				w.node.end(w.node.members) // its streams work until its last requests have ended
+				w.interrupt(func() { time.Sleep(time.Minute); w.node.start() })
+			}},
+			{"the agent stalls", true, func() { w.direct.Stall(forever); w.toAgent.Stall(forever) }},
 			{"the agent restarts", true, func() { w.interrupt(func() { w.stopAgent(); time.Sleep(5 * time.Second); w.startAgent() }) }},
 			{"the bot is killed", true, func() {
-				w.interrupt(func() { w.toAgent.setDown(true); time.Sleep(5 * time.Second); w.toAgent.setDown(false) })
+				w.interrupt(func() { w.toAgent.Cut(); time.Sleep(5 * time.Second); w.toAgent.Repair() })
 			}},
 		} {
 			if testing.Short() && event.name != "the exchange stalls" && event.name != "the node stalls" {
@@ -99,38 +100,45 @@ type streamTwins struct {
 	lastFill atomic.Int64
 	bots     [][2]*streamBot // alone, and through Warder
 
-	direct, toAgent, toNode, toExchange *memoryNetwork
+	direct, toAgent, toNode, toExchange *memnet.Link
 
-	node                        *virtualNode
-	nodeListener, agentListener atomic.Pointer[memoryListener]
-	agentDir                    string
-	stopAgent                   func()
+	node      *virtualNode
+	lease     stubexchange.Key
+	agentDir  string
+	stopAgent func()
 }
 
+// newStreamTwins starts the exchange and the node. The caller starts the agent.
 func newStreamTwins(t *testing.T) *streamTwins {
 	key, err := stubexchange.NewKey()
 	must(t, err)
 	w := &streamTwins{t: t, agentDir: t.TempDir()}
 	w.stub, err = stubexchange.New(key)
 	must(t, err)
-	w.direct, w.toAgent, w.toNode, w.toExchange = newMemoryNetwork(t), newMemoryNetwork(t), newMemoryNetwork(t), newMemoryNetwork(t)
-	w.node = startVirtualNode(t, 1, w.toExchange.to(w.stub.Dial))
-	w.serveNode()
-	lease := w.issueLease(key)
-	w.startAgent()
-
-	ctx, stop := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	t.Cleanup(func() { stop(); running.Wait(); w.stopAgent(); w.nodeListener.Load().Close() })
-	toAgent := w.toAgent.to(func(ctx context.Context, address string) (net.Conn, error) {
-		return w.agentListener.Load().dial(ctx, address)
+	w.node = startVirtualNode(t, 1, w.stub)
+	w.direct, w.toAgent, w.toNode, w.toExchange = memnet.NewLink(t), memnet.NewLink(t), memnet.NewLink(t), w.node.toExchange
+	_, err = w.node.owner.Credentials.PutCredential(t.Context(), &warderv1.PutCredentialRequest{
+		Namespace: namespace, Name: "bybit", Profile: "bybit",
+		Fields: []*warderv1.SecretField{{Name: "api_key", Value: []byte(key.ID)}, {Name: "secret", Value: []byte(key.Secret)}},
 	})
+	must(t, err)
+	lease := w.node.createLease("bybit")
+	w.lease = stubexchange.Key{ID: string(lease["api_key"]), Secret: string(lease["secret"])}
+	t.Cleanup(func() { w.stopAgent() })
+	return w
+}
+
+func (w *streamTwins) startBots() {
+	ctx := w.t.Context()
+	var running sync.WaitGroup
+	w.t.Cleanup(running.Wait)
+	toAgent := &http.Transport{DialContext: w.toAgent.Dial}
 	for _, address := range []string{bybitPrivate, "stream.binance.com/ws/btcusdt@trade"} {
 		for _, sendsPings := range []bool{true, false} {
 			name := fmt.Sprintf("%s, sends pings: %t", address, sendsPings)
 			pair := [2]*streamBot{
-				{name: name, url: "wss://" + address, dial: w.direct.to(w.stub.Dial), key: key, sendsPings: sendsPings},
-				{name: name, url: "wss://127.0.0.1/x/" + address, dial: toAgent, key: lease, sendsPings: sendsPings},
+				{name: name, url: "wss://" + address, transport: w.transportToExchange(w.direct), key: w.stub.Key(), sendsPings: sendsPings},
+				{name: name, url: "ws://" + agentAddress + "/x/" + address, transport: toAgent, key: w.lease, sendsPings: sendsPings},
 			}
 			for _, bot := range pair {
 				running.Go(func() { bot.run(ctx) })
@@ -140,7 +148,6 @@ func newStreamTwins(t *testing.T) *streamTwins {
 	}
 	running.Go(func() { every(ctx, 4*time.Second, w.fill) })
 	running.Go(func() { every(ctx, exchangePingInterval, w.stub.PingSockets) })
-	return w
 }
 
 // every runs a step at each multiple of an interval, so that twins act at the same moments.
@@ -169,69 +176,43 @@ func (w *streamTwins) fill() {
 
 // interrupt cuts the direct bots off for the time of a fault.
 func (w *streamTwins) interrupt(fault func()) {
-	w.direct.setDown(true)
+	w.direct.Cut()
 	fault()
-	w.direct.setDown(false)
+	w.direct.Repair()
 }
 
-func (w *streamTwins) issueLease(key stubexchange.Key) stubexchange.Key {
-	ctx, operator := w.t.Context(), w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
-	_, err := warderv1connect.NewCredentialServiceClient(operator, "https://node.invalid").PutCredential(ctx, &warderv1.PutCredentialRequest{
-		Namespace: namespace, Name: "bybit", Profile: "bybit", Fields: []*warderv1.SecretField{{Name: "api_key", Value: []byte(key.ID)}, {Name: "secret", Value: []byte(key.Secret)}},
-	})
-	must(w.t, err)
-	lease, err := warderv1connect.NewLeaseServiceClient(w, "https://node.invalid").CreateLease(ctx, &warderv1.CreateLeaseRequest{
-		Namespace: namespace, Name: "bybit", Ttl: durationpb.New(24 * time.Hour),
-	})
-	must(w.t, err)
-	fields := map[string]string{}
-	for _, field := range lease.GetFields() {
-		fields[field.GetName()] = string(field.GetValue())
-	}
-	return stubexchange.Key{ID: fields["api_key"], Secret: fields["secret"]}
-}
+const agentAddress = "127.0.0.1:8450"
 
-// Do passes the agent's calls to the node, if it runs.
-func (w *streamTwins) Do(r *http.Request) (*http.Response, error) {
-	select {
-	case <-w.nodeListener.Load().closed:
-		return nil, errors.New("connection refused")
-	default:
-		return w.node.clientOf(w.node.bot).Do(r)
-	}
-}
-
-func (w *streamTwins) serveNode() { w.nodeListener.Store(w.node.listen()) }
-
-func (w *streamTwins) stopNode() {
-	w.nodeListener.Load().Close()
-	w.node.stop()
-}
-
-// startAgent starts an agent. Like a node, it dials only TCP, so the test replaces its dialer.
 func (w *streamTwins) startAgent() {
-	c := newVirtualClient(w.t, w, w.toNode.to(func(ctx context.Context, address string) (net.Conn, error) {
-		return w.nodeListener.Load().dial(ctx, address)
-	}))
+	cfg := w.node.configFor(w.node.botCertificate)
+	cfg.Dial = w.toNode.Dial
+	c, err := client.Dial(cfg)
+	must(w.t, err)
+	outside := w.transportToExchange(w.toExchange)
 	served, err := agent.New(w.t.Context(), agent.Config{
 		Client: c, Identity: "bot", Dir: w.agentDir, LeaseTTL: time.Hour, AnyUser: true, Log: func(string, ...any) {},
-		Proxy: func(*http.Request) (*url.URL, error) { return nil, nil },
+		Network: sockets.Network{DialFunc: outside.DialContext}, Proxy: outside.Proxy, Roots: outside.TLSClientConfig.RootCAs,
 	})
 	must(w.t, err)
-	toExchange, direct := w.toExchange.to(w.stub.Dial), (*httputil.ReverseProxy)(reflect.ValueOf(served).Elem().FieldByName("direct").UnsafePointer())
-	direct.Transport = wsconn.Transport(toExchange)
-
-	listener, ended := newMemoryListener(), make(chan error, 1)
-	w.agentListener.Store(listener)
+	listener, err := memnet.Of(w.t).Listen("tcp", agentAddress)
+	must(w.t, err)
 	ctx, stop := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
 	go func() { ended <- served.Serve(ctx, listener) }()
 	w.stopAgent = func() { stop(); must(w.t, <-ended); c.Close() }
+}
+
+func (w *streamTwins) transportToExchange(link *memnet.Link) *http.Transport {
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(w.stub.CA())
+	proxy := &url.URL{Scheme: "http", Host: w.node.Config.Brokers.Proxy}
+	return &http.Transport{DialContext: link.Dial, Proxy: http.ProxyURL(proxy), TLSClientConfig: &tls.Config{RootCAs: roots}}
 }
 
 // streamBot reads a stream, and connects again when it has ended or seems dead.
 type streamBot struct {
 	name, url string
-	dial      dialFunc
+	transport *http.Transport
 	key       stubexchange.Key
 	// With sendsPings, the bot pings every 10 s and waits 5 s for the pong, like the npm package binance. Otherwise it only expects the
 	// exchange's pings, like go-binance.
@@ -275,7 +256,7 @@ func (b *streamBot) watch(ctx context.Context) {
 	})
 	defer silence.Stop()
 	conn, _, err := websocket.Dial(ctx, b.url, &websocket.DialOptions{
-		HTTPClient:     &http.Client{Transport: wsconn.Transport(b.dial)},
+		HTTPClient:     &http.Client{Transport: b.transport},
 		OnPingReceived: func(context.Context, []byte) bool { silence.Reset(longestSilence); return true },
 	})
 	if err != nil {

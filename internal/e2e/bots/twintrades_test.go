@@ -3,10 +3,6 @@ package bots_test
 import (
 	"strings"
 
-	"connectrpc.com/connect"
-
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
 	"warder/internal/testkit/stubexchange/engine"
 )
 
@@ -36,10 +32,6 @@ func (w *twin) mustBeRefused(side string, qty float64, reason string) {
 	if w.tries(side, qty) || !strings.Contains(w.failures[0], reason) {
 		w.t.Fatalf("%s %v: got %q, want %q", side, qty, w.failures, reason)
 	}
-}
-
-func (w *twin) ownersClient() connect.HTTPClient {
-	return w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
 }
 
 func (w *twin) movePrice(factor float64) {

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -22,6 +23,7 @@ type watchedBot struct {
 	*twin
 	receivers *stubreceiver.Server
 	random    *rand.Rand
+	thief     *client.Client // another workload
 
 	next               instruction // for one round
 	each               func()      // runs before each round, if it is set
@@ -61,7 +63,7 @@ func (b *watchedBot) noteAnswers() {
 
 func (b *watchedBot) report(request *warderv1.ReportAgentRequest) {
 	b.lastReport = time.Now()
-	_, _ = warderv1connect.NewAlertServiceClient(b.node.clientOf(b.node.bot), virtualURL).ReportAgent(b.t.Context(), request) // as an agent does
+	_, _ = client.Service(b.node.bot, warderv1connect.NewAlertServiceClient).ReportAgent(b.t.Context(), request) // as an agent does
 }
 
 func (b *watchedBot) putSecret(name string, fields map[string]string) {
@@ -69,27 +71,29 @@ func (b *watchedBot) putSecret(name string, fields map[string]string) {
 	for name, value := range fields {
 		request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: []byte(value)})
 	}
-	_, err := warderv1connect.NewCredentialServiceClient(b.ownersClient(), virtualURL).PutCredential(b.t.Context(), request)
+	_, err := b.node.owner.Credentials.PutCredential(b.t.Context(), request)
 	must(b.t, err)
 }
 
 func (b *watchedBot) reveal(name string) {
-	_, err := warderv1connect.NewCredentialServiceClient(b.ownersClient(), virtualURL).RevealCredential(b.t.Context(),
-		&warderv1.RevealCredentialRequest{Namespace: namespace, Name: name})
+	owner := b.node.ownerWithToken("credential.reveal", name)
+	defer owner.Close()
+	_, err := owner.Credentials.RevealCredential(b.t.Context(), &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name})
 	must(b.t, err)
 }
 
 // getSignature lets the owner sign a request with the key of a bot at Bitget. Warder does not learn what such a request does.
 func (b *watchedBot) getSignature() {
-	_, err := warderv1connect.NewCredentialServiceClient(b.ownersClient(), virtualURL).SignWithCredential(b.t.Context(), &warderv1.SignWithCredentialRequest{
+	_, err := b.node.ownerWithToken("credential.sign", "bot").Credentials.SignWithCredential(b.t.Context(), &warderv1.SignWithCredentialRequest{
 		Namespace: namespace, Name: "bot", Request: &warderv1.HttpRequest{Method: warderv1.HttpMethod_HTTP_METHOD_GET, Url: "https://api.bitget.com/api/v2/spot/account/assets"},
 	})
 	must(b.t, err)
 }
 
 func (b *watchedBot) addReceiver() {
+	b.receivers = stubreceiver.New(b.t)
 	b.putSecret("phone", b.receivers.Fields("slack"))
-	_, err := warderv1connect.NewNotificationServiceClient(b.ownersClient(), virtualURL).PutReceiver(b.t.Context(),
+	_, err := client.Service(b.node.owner, warderv1connect.NewNotificationServiceClient).PutReceiver(b.t.Context(),
 		&warderv1.PutReceiverRequest{Namespace: namespace, Name: "phone", Type: "slack", Credential: "phone"})
 	must(b.t, err)
 }

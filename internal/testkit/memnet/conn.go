@@ -28,6 +28,9 @@ func (c *conn) PeerUID() uint32 { return uint32(os.Geteuid()) }
 func (c *conn) Poll() (isReadable, isClosedByPeer bool) {
 	c.in.mu.Lock()
 	defer c.in.mu.Unlock()
+	if c.in.stalls > 0 {
+		return c.in.reader.isClosed, c.in.reader.isClosed
+	}
 	isClosed := c.in.writer.isClosed || c.in.reader.isClosed
 	return isClosed || c.in.buffer.Len() > 0, isClosed
 }
@@ -87,6 +90,7 @@ type pipe struct {
 	buffer         bytes.Buffer
 	reader, writer pipeEnd
 	isReset        bool // data has arrived after the reader's end was closed
+	stalls         int  // the number of reasons for which the reader gets nothing; see Link
 }
 
 type pipeEnd struct {
@@ -139,7 +143,7 @@ func (p *pipe) read(to []byte) (int, error) {
 		if err := p.reader.err(); err != nil {
 			return 0, err
 		}
-		if p.buffer.Len() > 0 || p.writer.isClosed || len(to) == 0 {
+		if p.stalls == 0 && (p.buffer.Len() > 0 || p.writer.isClosed) || len(to) == 0 {
 			p.changed.Broadcast()
 			return p.buffer.Read(to)
 		}

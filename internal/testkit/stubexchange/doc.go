@@ -9,5 +9,5 @@
 //
 // [Server.SetRules] gives a symbol a status, a band and bounds on sizes. [PublishedErrors] lists the errors that a fault can answer with.
 // [Server.AddFault] makes endpoints slow or lets them fail. [Server.Weights] charges the published weights. In virtual time, clients use
-// [Server.RoundTrip] or [Server.Dial] instead of the proxy.
+// [Server.RoundTrip] instead of the proxy.
 package stubexchange

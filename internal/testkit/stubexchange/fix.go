@@ -22,5 +22,8 @@ func (s *Server) Key() Key { return s.customer.Load().key }
 
 // TLSConfig returns the configuration of an exchange's server with this name.
 func (s *Server) TLSConfig(host string) *tls.Config {
-	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.certificate(host) }}
+	return &tls.Config{
+		MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.certificate(host) },
+		SessionTicketsDisabled: true, CurvePreferences: []tls.CurveID{tls.X25519, tls.CurveP256}, // cheaper handshakes
+	}
 }

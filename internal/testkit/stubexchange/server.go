@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"compress/zlib"
-	"context"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
@@ -194,20 +193,6 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.serveConnection(host, tls.Server(bufferedConn{conn, buffered.Reader}, s.TLSConfig(host)))
-}
-
-// Dial returns a connection in memory to an exchange's host:port, for tests with virtual time. It has no TLS.
-func (s *Server) Dial(_ context.Context, address string) (net.Conn, error) {
-	host, _, _ := strings.Cut(address, ":")
-	if s.exchangeForHost(host) == nil {
-		return nil, errors.New("no exchange has the name " + host)
-	}
-	client, server := net.Pipe()
-	go func() {
-		defer server.Close()
-		s.serveConnection(host, server)
-	}()
-	return client, nil
 }
 
 // serveConnection answers requests until the connection ends.

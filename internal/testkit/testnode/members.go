@@ -48,7 +48,7 @@ func NewMember(t *testing.T, name string) *Node {
 // Join makes the node a member of the cluster that another node belongs to.
 func (n *Node) Join(t *testing.T, through *Node) error {
 	t.Helper()
-	if n.Config.Cluster.RoundTrip != memberRoundTrip || through.Config.Cluster.RoundTrip != memberRoundTrip {
+	if n.Config.Cluster.RoundTrip != through.Config.Cluster.RoundTrip {
 		t.Fatal("create the nodes of a cluster with newMember")
 	}
 	local := n.SocketClient(t)

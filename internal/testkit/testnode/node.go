@@ -56,6 +56,8 @@ type Node struct {
 	wrapDestination func(storage.Store) storage.Store // may be nil
 	Features        []daemon.Feature                  // in addition to the real ones
 	Hangups         chan os.Signal                    // makes the node read its configuration again
+
+	ChangeProgram func(*daemon.Program) // is called before each start; may be nil
 }
 
 type LockedBuffer struct {
@@ -140,6 +142,9 @@ func (n *Node) Launch(t testing.TB) *Running {
 	}
 	if n.Clock != nil { // the test advances the clocks of all nodes together
 		program.MemberClockSkew = 100 * Year
+	}
+	if n.ChangeProgram != nil {
+		n.ChangeProgram(&program)
 	}
 	go func() {
 		defer close(finished)

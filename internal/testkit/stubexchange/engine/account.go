@@ -38,6 +38,7 @@ type Account struct {
 
 	feeAsset    string
 	positionLag time.Duration
+	frozen      frozenWallet
 }
 
 // NewAccount opens an account. Each wallet starts with 100,000 of every dollar currency that its instruments quote, and with the owner's
@@ -208,6 +209,9 @@ type Balance struct {
 // Balances returns a wallet's balances, sorted by asset.
 func (a *Account) Balances(wallet string) (balances []Balance) {
 	defer a.lock()()
+	if wallet == a.frozen.name && time.Now().Before(a.frozen.until) {
+		return slices.Clone(a.frozen.balances)
+	}
 	for _, asset := range slices.Sorted(maps.Keys(a.wallet(wallet))) {
 		b := Balance{Asset: asset, Total: a.wallet(wallet)[asset], Locked: a.locked(wallet, asset, nil)}
 		for _, p := range a.markPositions() {

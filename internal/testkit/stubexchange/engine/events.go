@@ -92,6 +92,23 @@ func (a *Account) SetPositionLag(lag time.Duration) {
 	a.positionLag = lag
 }
 
+type frozenWallet struct {
+	name     string
+	balances []Balance
+	until    time.Time
+}
+
+// FreezeWallet makes [Account.Balances] show the present balances of a wallet for some time. It ends an earlier freeze.
+func (a *Account) FreezeWallet(name string, duration time.Duration) {
+	a.setFrozen(frozenWallet{})
+	a.setFrozen(frozenWallet{name, a.Balances(name), time.Now().Add(duration)})
+}
+
+func (a *Account) setFrozen(w frozenWallet) {
+	defer a.lock()()
+	a.frozen = w
+}
+
 // latePositions returns the open positions with the sizes that they had before the lag.
 func (a *Account) latePositions() (open []Position) {
 	for _, now := range a.positions {
