@@ -114,6 +114,33 @@ func TestLargeDraftsStayValidAndNeverPermitMore(t *testing.T) {
 	}
 }
 
+func TestDraftsNameTheirLimits(t *testing.T) {
+	repeat := func(count int, format string) string {
+		var text strings.Builder
+		for i := range count {
+			fmt.Fprintf(&text, format, i)
+		}
+		return text.String()
+	}
+	for _, c := range []struct{ text, limit string }{
+		{strings.Repeat(" ", 1<<20+1), "longer than 1 MiB"},
+		{"a = " + strings.Repeat("[", 1<<20-4), "more than 16 deep"},
+		{"a = " + strings.Repeat("[ \"]\", # ]\n", 100), "more than 16 deep"},
+		{strings.Repeat("a {", 100), "more than 16 deep"},
+		{strings.Repeat(`{"a":`, 100), "more than 16 deep"},
+		{hcl("old/" + strings.Repeat("+/", 600) + " read"), "longer than 1024 bytes"},
+		{repeat(2000, hcl("old/+/%[1]d read; old/%[1]d/* deny")), "more than 1 MiB of conditions"},
+	} {
+		drafts, set := draft(t, nil, c.text)
+		if got := fmt.Sprint(drafts.LeftOut); !strings.Contains(got, c.limit) || permits(set, 1, "old/1999/1") {
+			t.Fatalf("%.40q: want no permit, and %q in %.300s", c.text, c.limit, got)
+		}
+	}
+	if _, set := draft(t, nil, "# "+strings.Repeat("[{", 20)+"\n"+hcl("old/a read")); !permits(set, 1, "old/a") {
+		t.Error("brackets in a comment count as nested")
+	}
+}
+
 func TestAppRolesWithSimilarNamesStayApart(t *testing.T) {
 	drafts, _ := draft(t, []vaultsource.Role{{Name: "a-b", Policies: []string{"P0", "missing"}}, {Name: "a_b"}, {Mount: "other", Name: "a_b"}}, hcl("old/a read"))
 	if got := fmt.Sprint(drafts.Files); strings.Count(got, "shop/workloads/a-b-") != 3 || strings.Count(got, "groups: [vault-p0]") != 1 {

@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"warder/cli/internal/vaultsource"
 	"warder/internal/vaultorigin"
@@ -40,6 +41,7 @@ type drafter struct {
 	mounts                 []string
 	reads, metadata, lists []endpoint
 	policies               []*policy
+	work                   work
 }
 
 func (d *drafter) groupOf(p *policy) string { return fmt.Sprintf("Group::%q", d.namespace+"/"+p.group) }
@@ -49,6 +51,11 @@ func Make(access vaultsource.Access, namespace string) Drafts {
 	d, drafts := newDrafter(access, namespace), Drafts{Files: map[string]string{}, LeftOut: []string{}}
 	var allTexts strings.Builder
 	for _, p := range d.policies {
+		if !p.expires.IsZero() {
+			drafts.LeftOut = append(drafts.LeftOut, fmt.Sprintf("policy %q: all, because it expires at %s; what it refuses stays refused after that",
+				p.name, p.expires.UTC().Format(time.RFC3339)))
+			continue
+		}
 		if text := d.translate(p); text != "" {
 			drafts.Files[path.Join(namespace, "policies", p.group+".cedar")] = text
 			drafts.Policies++
@@ -100,15 +107,19 @@ func newDrafter(access vaultsource.Access, namespace string) *drafter {
 	}
 	// With the prefix, a workload joins no existing group such as "admins", and no existing policy is replaced.
 	groups := chooseNames(access.Policies, func(p vaultsource.Policy) (string, string) { return "policy", "vault-" + p.Name })
+	ruleCount := 0
 	for i, source := range access.Policies {
-		p := &policy{name: source.Name, group: groups[i], kept: map[string][]string{}}
+		p := &policy{name: source.Name, group: groups[i], expires: source.Expires, kept: map[string][]string{}, isNoted: map[string]bool{}}
 		rules, err := parseRules(source.Text)
 		if err != nil {
-			source.Problem = "Warder cannot parse it: " + err.Error()
+			source.Problem = fmt.Sprintf("Warder cannot parse it: %.300s", err)
+		} else if ruleCount+len(rules) > maxRules {
+			source.Problem = fmt.Sprintf("all policies together have more than %d paths", maxRules)
 		}
 		if source.Problem != "" {
 			rules, p.notes = unknownRules, []string{"all, and all other permits of whoever has it; " + source.Problem}
 		}
+		ruleCount += len(rules)
 		p.rules, p.combined = rules, map[*policy]bool{p: true}
 		d.policies = append(d.policies, p)
 	}

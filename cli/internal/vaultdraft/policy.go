@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
@@ -22,11 +23,13 @@ type policy struct {
 	combined map[*policy]bool    // the policies that an AppRole has together with this one, and itself
 	kept     map[string][]string // a rule's path -> the capabilities that the draft has
 	notes    []string
+	isNoted  map[string]bool
+	expires  time.Time // zero for never
 }
 
 func (p *policy) notef(r rule, format string, args ...any) {
-	if note := fmt.Sprintf("path %q: ", r.path) + fmt.Sprintf(format, args...); !slices.Contains(p.notes, note) {
-		p.notes = append(p.notes, note)
+	if note := fmt.Sprintf("path %q: ", r.path) + fmt.Sprintf(format, args...); !p.isNoted[note] {
+		p.notes, p.isNoted[note] = append(p.notes, note), true
 	}
 }
 
@@ -92,13 +95,13 @@ func (d *drafter) condition(p *policy, endpoints []endpoint) string {
 	var alternatives []string
 	size := len(unless)
 	for _, c := range clauses {
-		parts := []string{c.condition}
+		parts, hasPart := []string{c.condition}, map[string]bool{}
 		for _, e := range c.exceptions {
 			if e.from != p {
 				e.condition = "principal in " + d.groupOf(e.from) + " && " + e.condition
 			}
-			if part := "!(" + e.condition + ")"; (p.combined[e.from] || !isCoarse) && !slices.Contains(parts, part) {
-				parts = append(parts, part)
+			if part := "!(" + e.condition + ")"; (p.combined[e.from] || !isCoarse) && !hasPart[part] {
+				parts, hasPart[part] = append(parts, part), true
 			}
 			if e.takesMore && p.combined[e.from] {
 				p.notef(c.rule, "whatever %q of the policy %q might match; Cedar cannot name that exactly", e.rule.path, e.from.name)
@@ -123,6 +126,7 @@ func (d *drafter) condition(p *policy, endpoints []endpoint) string {
 
 // clauses returns what each rule of a policy permits, and what the rules of all policies take from that.
 func (d *drafter) clauses(p *policy, endpoints []endpoint) (all []clause) {
+	d.work.conditions = 0
 	for _, r := range p.rules {
 		for _, e := range endpoints {
 			permitted, found := e.permitted(r)
@@ -132,19 +136,39 @@ func (d *drafter) clauses(p *policy, endpoints []endpoint) (all []clause) {
 			if permitted.isApproximate() {
 				p.notef(r, `the paths in which the name after the "+" appears again further down`)
 			}
-			c := clause{rule: r, capability: e.capability, condition: permitted.atMost(e.mount)}
-			for _, from := range d.policies {
-				for _, other := range from.rules {
-					conditions, takesMore := e.exceptions(r, permitted, other)
-					for _, condition := range conditions {
-						c.exceptions = append(c.exceptions, exception{from, other, condition, takesMore})
-					}
-				}
+			c, err := d.clause(r, e, permitted)
+			if err != nil {
+				p.notef(r, "%s, also in all later paths: %v", e.capability, err)
+				return all
 			}
 			all = append(all, c)
 		}
 	}
 	return all
+}
+
+// clause returns a permit with all its exceptions, or the limit that they exceed.
+func (d *drafter) clause(r rule, e endpoint, permitted pattern) (clause, error) {
+	c := clause{rule: r, capability: e.capability, condition: permitted.atMost(e.mount)}
+	d.work.addCondition(len(c.condition))
+	for _, from := range d.policies {
+		for i := range from.rules {
+			other := &from.rules[i]
+			if !strings.HasPrefix(r.stem, other.stem) && !strings.HasPrefix(other.stem, r.stem) {
+				continue
+			}
+			d.work.comparisons += len(other.segments)
+			conditions, takesMore := e.exceptions(r, permitted, *other)
+			for _, condition := range conditions {
+				c.exceptions = append(c.exceptions, exception{from, *other, condition, takesMore})
+				d.work.addCondition(len(condition) + len(r.path) + len(other.path)) // a note may name both paths
+			}
+			if err := d.work.check(); err != nil {
+				return clause{}, err
+			}
+		}
+	}
+	return c, nil
 }
 
 // noteLosses names the rules and capabilities that a translated policy lacks.
@@ -173,7 +197,7 @@ func (d *drafter) noteLosses(p *policy) {
 			p.notef(r, "all, because Warder cannot enforce %s", r.restriction)
 			continue
 		case len(lost) > 0:
-			p.notef(r, "%s", strings.Join(slices.Compact(slices.Sorted(slices.Values(lost))), ", "))
+			p.notef(r, "%s", strings.Join(lost, ", "))
 		}
 		if slices.Contains(p.kept[r.path], "list") && !r.isExact() && !r.isPrefix && r.last() != "" {
 			p.notef(r, "lists of the folders that it matches without their slash")

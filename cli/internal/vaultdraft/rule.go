@@ -15,6 +15,7 @@ import (
 // rule is what a policy says about one path. See https://developer.hashicorp.com/vault/docs/concepts/policies.
 type rule struct {
 	path string
+	stem string // the start of the path, up to any wildcard or template
 	pattern
 	capabilities []string
 	restriction  string // a key that Warder cannot enforce, such as allowed_parameters
@@ -36,20 +37,26 @@ func parseRules(text string) (rules []rule, err error) {
 			rules, err = nil, errors.New("invalid HCL")
 		}
 	}()
+	if err := checkText(text); err != nil {
+		return nil, err
+	}
 	file, err := hcl.Parse(text)
 	if err != nil {
 		return nil, err
 	}
+	positions := map[string]int{}
 	for _, item := range file.Node.(*ast.ObjectList).Filter("path").Items {
 		r, err := parseRule(item)
 		if err != nil {
 			return nil, err
 		}
-		if at := slices.IndexFunc(rules, func(other rule) bool { return other.path == r.path }); at < 0 {
-			rules = append(rules, r)
-		} else {
-			rules[at].capabilities, rules[at].restriction = append(rules[at].capabilities, r.capabilities...), cmp.Or(rules[at].restriction, r.restriction)
+		at, isKnown := positions[r.path]
+		if !isKnown {
+			at = len(rules)
+			positions[r.path], rules = at, append(rules, r)
 		}
+		rules[at].capabilities = slices.Compact(slices.Sorted(slices.Values(slices.Concat(rules[at].capabilities, r.capabilities))))
+		rules[at].restriction = cmp.Or(rules[at].restriction, r.restriction)
 	}
 	return rules, nil
 }
@@ -67,6 +74,10 @@ func parseRule(item *ast.ObjectItem) (r rule, err error) {
 		return r, err
 	}
 	r.path = strings.TrimPrefix(item.Keys[0].Token.Value().(string), "/")
+	if len(r.path) > maxPath {
+		return r, fmt.Errorf("the path %.40q is longer than %d bytes", r.path, maxPath)
+	}
+	r.stem = r.path[:strings.IndexAny(r.path+"*", "+*{")]
 	r.pattern, r.capabilities = parsePattern(r.path), append(decoded.Capabilities, strings.Fields(oldCapabilities[decoded.Policy])...)
 	if start, _, isTemplate := strings.Cut(r.path, "{{"); isTemplate {
 		r.pattern, r.isTemplate = parsePattern(start+"*"), true

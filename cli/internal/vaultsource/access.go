@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"warder/cli/internal/failure"
 )
@@ -20,7 +21,10 @@ type Access struct {
 }
 
 // Policy is an ACL policy. If Vault does not return it, Problem says why.
-type Policy struct{ Name, Text, Problem string }
+type Policy struct {
+	Name, Text, Problem string
+	Expires             time.Time // only OpenBao sets it
+}
 
 // Role is an AppRole.
 type Role struct {
@@ -53,9 +57,9 @@ func (m mount) kvVersion() int {
 // ReadAccess returns all policies, and the mounts and AppRoles that the token can see.
 func (c *Client) ReadAccess(ctx context.Context) (access Access, err error) {
 	var mounts struct{ Secret, Auth map[string]mount }
-	var policies struct{ Keys []string }
+	var policies []string
 	if err = c.get(ctx, "sys/internal/ui/mounts", "", &mounts); err == nil {
-		err = c.get(ctx, "sys/policies/acl", "?list=true", &policies)
+		policies, err = c.list(ctx, "sys/policies/acl")
 	}
 	if statusOf(err) != 0 {
 		return access, failure.Refusal("let the token list and read sys/policies/acl/* and auth/approle/role/*, or leave out --drafts",
@@ -68,8 +72,11 @@ func (c *Client) ReadAccess(ctx context.Context) (access Access, err error) {
 			access.Mounts = append(access.Mounts, Tree{Mount: strings.TrimSuffix(path, "/"), Version: version})
 		}
 	}
-	for _, name := range slices.Sorted(slices.Values(policies.Keys)) {
-		var answer struct{ Policy string }
+	for _, name := range policies {
+		var answer struct {
+			Policy     string
+			Expiration time.Time
+		}
 		switch err := c.get(ctx, "sys/policies/acl/"+name, "", &answer); {
 		case name == "root": // it has no text, and no AppRole can have it
 		case statusOf(err) != 0:
@@ -77,7 +84,7 @@ func (c *Client) ReadAccess(ctx context.Context) (access Access, err error) {
 		case err != nil:
 			return access, err
 		default:
-			access.Policies = append(access.Policies, Policy{Name: name, Text: answer.Policy})
+			access.Policies = append(access.Policies, Policy{Name: name, Text: answer.Policy, Expires: answer.Expiration})
 		}
 	}
 	hasAppRoles := false
@@ -100,8 +107,7 @@ func (c *Client) ReadAccess(ctx context.Context) (access Access, err error) {
 }
 
 func (c *Client) readRoles(ctx context.Context, mount string, into *Access) error {
-	read := func(path, query string, data any) (found bool, err error) {
-		err = c.get(ctx, path, query, data)
+	check := func(path string, err error) (found bool, _ error) {
 		if status := statusOf(err); status == 0 {
 			return err == nil, err
 		} else if status != http.StatusNotFound {
@@ -109,13 +115,14 @@ func (c *Client) readRoles(ctx context.Context, mount string, into *Access) erro
 		}
 		return false, nil
 	}
-	var list struct{ Keys []string }
-	if _, err := read(mount+"/role", "?list=true", &list); err != nil {
+	names, err := c.list(ctx, mount+"/role")
+	if _, err := check(mount+"/role", err); err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(slices.Values(list.Keys)) {
+	for _, name := range names {
 		role := Role{Mount: mount, Name: name}
-		found, err := read(mount+"/role/"+name, "", &role)
+		path := mount + "/role/" + name
+		found, err := check(path, c.get(ctx, path, "", &role))
 		if err != nil {
 			return err
 		}

@@ -9,9 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,7 +27,8 @@ import (
 
 const (
 	concurrentRequests = 16
-	maxResponse        = 64 << 20 // bytes
+	maxResponse        = 64 << 20  // bytes
+	maxKeys            = 1_000_000 // in the pages of one list
 	requestTimeout     = time.Minute
 	// A busy server gets maxAttempts. The pause begins at firstPause and doubles, so they span more than the minute of a rate limit.
 	maxAttempts = 11
@@ -130,6 +133,32 @@ func statusOf(err error) int {
 		return refusal.status
 	}
 	return 0
+}
+
+// list returns the sorted keys of a folder. Under a policy with pagination_limit, OpenBao returns one page, and does not say that more
+// follow. So list asks for what comes after the last key, until it gets no new one. Vault ignores "after", and repeats its answer.
+func (c *Client) list(ctx context.Context, path string) ([]string, error) {
+	keys, query := map[string]bool{}, url.Values{"list": {"true"}}
+	for len(keys) <= maxKeys {
+		var page struct{ Keys []string }
+		switch err := c.get(ctx, path, "?"+query.Encode(), &page); {
+		case statusOf(err) == http.StatusForbidden && !query.Has("limit"): // such a policy can also require this parameter
+			query.Set("limit", "max")
+			continue
+		case statusOf(err) == http.StatusNotFound && len(keys) > 0:
+		case err != nil:
+			return nil, err
+		}
+		known := len(keys)
+		for _, key := range page.Keys {
+			keys[key] = true
+			query.Set("after", key)
+		}
+		if len(keys) == known {
+			return slices.Sorted(maps.Keys(keys)), nil
+		}
+	}
+	return nil, failure.New("import a smaller folder", "%s lists more than %d keys in %q", c, maxKeys, path)
 }
 
 // get decodes the member "data" of the answer for a path, also if the status is 404. query is empty, or begins with a question mark.

@@ -102,8 +102,8 @@ func (t *Tree) visit(ctx context.Context, path string) (found []Secret, children
 		secret, err := t.readSecret(ctx, path)
 		return []Secret{secret}, nil, err
 	}
-	var list struct{ Keys []string }
-	switch err := t.client.get(ctx, t.apiPath("metadata", path), "?list=true", &list); {
+	keys, err := t.client.list(ctx, t.apiPath("metadata", path))
+	switch {
 	case statusOf(err) == http.StatusNotFound: // empty
 		return nil, nil, nil
 	case statusOf(err) != 0:
@@ -111,7 +111,7 @@ func (t *Tree) visit(ctx context.Context, path string) (found []Secret, children
 	case err != nil:
 		return nil, nil, err
 	}
-	for _, key := range slices.Compact(slices.Sorted(slices.Values(list.Keys))) {
+	for _, key := range keys {
 		if name := strings.TrimSuffix(key, "/"); name == "" || name == "." || name == ".." || strings.Count(path, "/") >= maxDepth {
 			found = append(found, Secret{Path: path + key, Problem: "no URL can name the path, or it is nested too deep"})
 		} else {
