@@ -39,8 +39,7 @@ const (
 	codeWrongPassword      = "28P01"
 	codeNoDatabase         = "3D000"
 	codeNoPrivilege        = "42501"
-	codeTooManyConnections = "53300"
-	codeClosedDatabase     = "55000"
+	codeTransactionTimeout = "25P04"
 	codeUndefined          = "42704"
 	codeLockTimeout        = "55P03"
 	codeInternal           = "XX000" // "tuple concurrently updated" has no code of its own
@@ -58,6 +57,7 @@ type Server struct {
 	TLS      TLS      `json:"tls"`
 	CA       string   `json:"ca,omitempty"` // in PEM; empty means the system's
 	// SpareDBName, if set, is the database to connect to if DBName refuses the administrator. Its owner can make it do that.
+	// If that refuses too, template1 is next.
 	SpareDBName string `json:"-"`
 }
 
@@ -96,13 +96,6 @@ var baseConfig = func() *pgconn.Config {
 	return config
 }()
 
-// adminSettings override what the owner of a database can set for all who connect to it.
-var adminSettings = map[string]string{
-	"application_name": "warder", "client_encoding": "UTF8", "search_path": "pg_catalog, pg_temp", "role": "none",
-	"standard_conforming_strings": "on", "default_transaction_read_only": "off", "synchronous_commit": "on",
-	"lock_timeout": "500ms", "statement_timeout": "10s",
-}
-
 // Network says how a node reaches servers.
 type Network struct {
 	Sockets sockets.Network
@@ -119,6 +112,7 @@ type Conn struct {
 	passwords        []string
 	password         string // that the server has accepted
 	isStandby        bool
+	started          float64 // when a server that accepts writes has started, in Unix seconds; 0 if it does not tell
 	needsAdminOption bool    // from PostgreSQL 16 on, CREATEROLE alone does not permit managing a role
 	others           []other // see standbys
 	hasWaited        bool    // a wait has timed out, so later ones are short
@@ -142,10 +136,12 @@ func (s Server) logIn(ctx context.Context, network Network, passwords []string) 
 			break
 		}
 	}
-	if s.SpareDBName != "" && hasCode(err, codeNoDatabase, codeNoPrivilege, codeTooManyConnections, codeClosedDatabase) {
-		s.DBName, s.SpareDBName = s.SpareDBName, ""
-		if spare, failure := s.logIn(ctx, network, passwords); failure == nil {
-			return spare, nil
+	if s.SpareDBName != "" && isRefusal(err) && !IsWrongPassword(err) {
+		for _, dbname := range []string{s.SpareDBName, "template1"} {
+			s.DBName, s.SpareDBName = dbname, ""
+			if spare, failure := s.logIn(ctx, network, passwords); failure == nil {
+				return spare, nil
+			}
 		}
 	}
 	if IsWrongPassword(err) {
@@ -181,10 +177,6 @@ func closeConn(conn *pgconn.PgConn) {
 		defer cancel()
 		_ = conn.Close(ctx) // every change is committed
 	}
-}
-
-func (c *Conn) openAsAdmin(ctx context.Context, address, dbname string) (*pgconn.PgConn, error) {
-	return c.open(ctx, address, dbname, c.server.Admin, c.password, adminSettings)
 }
 
 func (c *Conn) open(ctx context.Context, address, dbname, user, password string, settings map[string]string) (_ *pgconn.PgConn, err error) {
@@ -250,6 +242,12 @@ func (s Server) tlsConfig(host string) (*tls.Config, error) {
 // IsWrongPassword reports whether the server has refused a password.
 func IsWrongPassword(err error) bool { return hasCode(err, codeWrongPassword) }
 
+// isRefusal reports whether an error is the answer of a server that is neither stopping nor starting.
+func isRefusal(err error) bool {
+	refusal, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && !strings.HasPrefix(refusal.Code, classShutdown)
+}
+
 func hasCode(err error, codes ...string) bool {
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && slices.Contains(codes, refusal.Code)
@@ -275,6 +273,15 @@ func rows(ctx context.Context, conn *pgconn.PgConn, columns int, query string, a
 func firstRow(ctx context.Context, conn *pgconn.PgConn, query string, columns int) ([]string, error) {
 	all, err := rows(ctx, conn, columns, query)
 	return append(all, make([]string, columns))[0], err
+}
+
+// optionalRow is like firstRow, but returns empty values if the server refuses the query. A hosted server may hide functions and views.
+func optionalRow(ctx context.Context, conn *pgconn.PgConn, query string, columns int) ([]string, error) {
+	row, err := firstRow(ctx, conn, query, columns)
+	if isRefusal(err) && !conn.IsClosed() {
+		return make([]string, columns), nil
+	}
+	return row, err
 }
 
 // column returns the first column of a query's rows.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"warder/daemon/secrets/database/postgres"
+	"warder/internal/testkit/memnet"
 )
 
 func FuzzParseAddress(f *testing.F) {
@@ -29,5 +30,15 @@ func FuzzParseAddress(f *testing.F) {
 		if err != nil || again != host || samePort != port || strings.ContainsAny(host, `/\ `) { // pgx takes a path for a Unix socket
 			t.Errorf("%q is %q and %d, and then %q and %d: %v", text, host, port, again, samePort, err)
 		}
+	})
+}
+
+func TestTransactionTimeoutDoesNotStopTheLogin(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		conn, err := stubServer{hasShortTimeout: true}.start(t).Connect(t.Context(), loopback(t), "password")
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn.Close()
 	})
 }

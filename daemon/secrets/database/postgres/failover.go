@@ -6,11 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"syscall"
-
-	"github.com/jackc/pgx/v5/pgconn"
 )
 
 // History identifies the data of a primary server. Its standbys have the same System, and each promotion begins a higher Timeline
@@ -34,10 +31,13 @@ func (c *Conn) readState(ctx context.Context) error {
 	if c.isStandby {
 		return nil
 	}
-	state, err = firstRow(ctx, c.pg, "SELECT system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8) FROM pg_control_system()", 2)
-	if _, isRefusal := errors.AsType[*pgconn.PgError](err); isRefusal && !c.pg.IsClosed() { // a hosted server may hide these functions
-		return nil
-	} else if err != nil {
+	state, err = optionalRow(ctx, c.pg, "SELECT extract(epoch FROM pg_postmaster_start_time())", 1)
+	if err != nil {
+		return err
+	}
+	c.started, _ = strconv.ParseFloat(state[0], 64) // 0 if it is hidden
+	state, err = optionalRow(ctx, c.pg, "SELECT system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8) FROM pg_control_system()", 2)
+	if err != nil || state[0] == "" {
 		return err
 	}
 	timeline, err := strconv.ParseUint(state[1], 16, 32)
@@ -49,8 +49,7 @@ func (c *Conn) readState(ctx context.Context) error {
 // in its place. last is the server's history. [Conn.Server] then has both addresses exchanged.
 func (s Server) ConnectToWriter(ctx context.Context, network Network, last History, passwords ...string) (*Conn, error) {
 	c, err := s.Connect(ctx, network, passwords...)
-	refusal, hasAnswered := errors.AsType[*pgconn.PgError](err)
-	if err == nil || hasAnswered && !strings.HasPrefix(refusal.Code, classShutdown) { // such a server may still accept writes
+	if err == nil || isRefusal(err) { // such a server may still accept writes
 		return c, err
 	}
 	gone := &Conn{server: s, network: network, passwords: passwords}
@@ -104,10 +103,16 @@ func (c *Conn) standbys(ctx context.Context) []other {
 	return c.others
 }
 
-// Rivals returns connections to the standbys that accept writes. They are closed with c.
+// isSameServer reports whether two connections have reached one server that accepts writes. The history alone does not show that,
+// because two promoted standbys can choose the same timeline. The time of the start has microseconds.
+func (c *Conn) isSameServer(other *Conn) bool {
+	return c.started != 0 && c.started == other.started && c.History == other.History
+}
+
+// Rivals returns one connection to each other server that is listed as a standby, and accepts writes. They are closed with c.
 func (c *Conn) Rivals(ctx context.Context) (rivals []*Conn) {
 	for _, o := range c.standbys(ctx) {
-		if o.err == nil && !o.conn.isStandby {
+		if o.err == nil && !o.conn.isStandby && !o.conn.isSameServer(c) && !slices.ContainsFunc(rivals, o.conn.isSameServer) {
 			rivals = append(rivals, o.conn)
 		}
 	}

@@ -68,3 +68,33 @@ func TestWorkingPrimaryIsKeptBesideAPromotedStandby(t *testing.T) {
 		}
 	})
 }
+
+func TestTwoNamesOfOneServerAreOne(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		one := stubServer{system: "71", timeline: "00000002", started: "1700000000.000001"}
+		sibling, hosted := one, stubServer{started: one.started}
+		sibling.started = "1700000000.000002"
+		for name, c := range map[string]struct {
+			primary, first, second stubServer
+			rivals                 int
+		}{
+			"the primary's name has moved":     {one, one, stubServer{isStandby: true}, 0},
+			"its history is hidden":            {hosted, hosted, hosted, 0},
+			"a promoted standby has two names": {stubServer{isDown: true}, one, one, 0},
+			"a rival has two names":            {one, sibling, sibling, 1},
+			"the servers hide all":             {rivals: 2},
+		} {
+			server := c.primary.start(t)
+			server.Standbys = []string{c.first.start(t).Address, c.second.start(t).Address}
+			conn, err := server.ConnectToWriter(t.Context(), loopback(t), postgres.History{System: "71", Timeline: 1}, "password")
+			if err != nil {
+				t.Errorf("%s: %v", name, err)
+				continue
+			}
+			if got := len(conn.Rivals(t.Context())); got != c.rivals {
+				t.Errorf("%s: %d rivals, want %d", name, got, c.rivals)
+			}
+			conn.Close()
+		}
+	})
+}

@@ -19,6 +19,8 @@ type stubServer struct {
 	system, timeline  string // without a system identifier, it hides both, as a hosted server may
 	loginError        string // an error code
 	statementError    string // a message
+	started           string // in Unix seconds; empty if it hides that
+	hasShortTimeout   bool   // PostgreSQL 17 with a transaction_timeout that ends even the login
 }
 
 func loopback(t *testing.T) postgres.Network {
@@ -46,6 +48,9 @@ func (s stubServer) serve(conn net.Conn) {
 	for query := ""; err == nil; message, err = server.Receive() {
 		switch message := message.(type) {
 		case *pgproto3.StartupMessage:
+			if s.hasShortTimeout && message.Parameters["transaction_timeout"] != "0" {
+				s.loginError = "25P04"
+			}
 			if s.loginError != "" {
 				server.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: s.loginError})
 				server.Flush()
@@ -70,11 +75,13 @@ func (s stubServer) serve(conn net.Conn) {
 func (s stubServer) answer(server *pgproto3.Backend, query string) {
 	row := [][]byte{[]byte(strconv.FormatBool(s.isStandby)[:1]), []byte("f")}
 	if strings.Contains(query, "pg_control_system") {
-		if s.system == "" {
-			server.Send(&pgproto3.ErrorResponse{Severity: "ERROR", Code: "42501"})
-			return
-		}
 		row = [][]byte{[]byte(s.system), []byte(s.timeline)}
+	} else if strings.Contains(query, "pg_postmaster_start_time") {
+		row = [][]byte{[]byte(s.started)}
+	}
+	if len(row[0]) == 0 {
+		server.Send(&pgproto3.ErrorResponse{Severity: "ERROR", Code: "42501"})
+		return
 	}
 	server.Send(&pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, len(row))})
 	server.Send(&pgproto3.DataRow{Values: row})

@@ -52,7 +52,7 @@ func (c *Conn) CopySettings(ctx context.Context, roleOfUser map[string]string) (
 				continue
 			}
 			err := execute(ctx, c.pg, s.alter(user)+" SET "+quote(s.name)+" = "+value)
-			if _, isRefusal := errors.AsType[*pgconn.PgError](err); err != nil && !isRefusal {
+			if _, isAnswer := errors.AsType[*pgconn.PgError](err); err != nil && !isAnswer {
 				return nil, err
 			} else if err == nil || hasCode(err, codeUndefined, codeLockTimeout) { // the user is being dropped
 				continue
