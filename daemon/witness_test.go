@@ -22,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	signednote "golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"warder/api/verify"
@@ -33,11 +34,12 @@ import (
 // stubWitness follows C2SP's tlog-witness. TestLitewitness runs a real one.
 type stubWitness struct {
 	config.Witness
-	private ed25519.PrivateKey
-	id      []byte
-	isDown  atomic.Bool
-	hangs   atomic.Bool
-	lateBy  atomic.Int64 // its clock, in seconds
+	private  ed25519.PrivateKey
+	id       []byte
+	isDown   atomic.Bool
+	hangs    atomic.Bool
+	isStrict atomic.Bool  // it rejects extension lines, as Sunlight does
+	lateBy   atomic.Int64 // its clock, in seconds
 
 	mu   sync.Mutex
 	keys map[string]string // by origin
@@ -71,12 +73,14 @@ func (w *stubWitness) ServeHTTP(response http.ResponseWriter, r *http.Request) {
 		proof = append(proof, hash)
 	}
 	origin, _, _ := strings.Cut(signed, "\n")
-	checkpoint, err := verify.OpenCheckpoint([]byte(signed), w.keys[origin])
+	checkpoint, err := openAsWitness(signed, w.keys[origin])
 	switch last := w.last[origin]; {
 	case w.isDown.Load() || r.URL.Path != "/add-checkpoint":
 		response.WriteHeader(http.StatusBadGateway)
 	case err != nil:
 		response.WriteHeader(http.StatusNotFound)
+	case w.isStrict.Load() && strings.Contains(signed, "\ntime "):
+		response.WriteHeader(http.StatusBadRequest)
 	case old != last.Size:
 		http.Error(response, fmt.Sprint(last.Size), http.StatusConflict)
 	case old > 0 && tlog.CheckTree(proof, int64(checkpoint.Size), checkpoint.Root, int64(old), last.Root) != nil:
@@ -88,6 +92,19 @@ func (w *stubWitness) ServeHTTP(response http.ResponseWriter, r *http.Request) {
 		signature := ed25519.Sign(w.private, fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s\n", now, text))
 		fmt.Fprintf(response, "— witness.example %s\n", base64.StdEncoding.EncodeToString(append(binary.BigEndian.AppendUint64(w.id[:4:4], uint64(now)), signature...)))
 	}
+}
+
+// openAsWitness reads only the size and the root hash of a signed checkpoint.
+func openAsWitness(signed, key string) (verify.Checkpoint, error) {
+	verifier, err := signednote.NewVerifier(key)
+	if err != nil {
+		return verify.Checkpoint{}, err
+	}
+	_, err = signednote.Open([]byte(signed), signednote.VerifierList(verifier))
+	lines := strings.Split(signed, "\n")
+	size, sizeErr := strconv.ParseUint(lines[1], 10, 63)
+	root, rootErr := tlog.ParseHash(lines[2])
+	return verify.Checkpoint{Size: size, Root: root}, errors.Join(err, sizeErr, rootErr)
 }
 
 // register does what the refusals of unknown logs ask for.
@@ -210,6 +227,8 @@ func TestWitnessRefusesANodeThatWasPutBack(t *testing.T) {
 		w.register(f.Fixture)
 		f.PutSecret("shop/stolen")
 		f.Warder(verifyAfresh(), "one +proved", `cosigned: warder/audit/one/\w+, \d+ entries, by witness.example`)
+		w.isStrict.Store(true)
+		f.Warder(verifyAfresh(), "one +proved", "cosigned: ")
 		f.Warder("status", "!witness")
 		f.WantExit(1, "audit verify --witness "+newStubWitness(t).Key, "no valid cosignature")
 		w.lateBy.Store(600)

@@ -68,14 +68,29 @@ type Checkpoint struct {
 
 const timeLine = "time "
 
-// signedText returns the text that is signed: origin, size, root hash and, as an extension line, the time (C2SP tlog-checkpoint).
+// treeText returns the three lines that every checkpoint has: origin, size and root hash (C2SP tlog-checkpoint).
+func (c *Checkpoint) treeText() string {
+	return fmt.Sprintf("%s\n%d\n%s\n", c.Origin, c.Size, base64.StdEncoding.EncodeToString(c.Root[:]))
+}
+
+// signedText adds the time as an extension line.
 func (c *Checkpoint) signedText() string {
-	return fmt.Sprintf("%s\n%d\n%s\n%s%s\n", c.Origin, c.Size, base64.StdEncoding.EncodeToString(c.Root[:]),
-		timeLine, c.Time.UTC().Format(time.RFC3339))
+	return c.treeText() + timeLine + c.Time.UTC().Format(time.RFC3339) + "\n"
 }
 
 // SignCheckpoint signs the checkpoint with an Ed25519 key and sets c.Note. It rounds c.Time down to the second.
 func SignCheckpoint(c *Checkpoint, key crypto.Signer) error {
+	c.Time = c.Time.UTC().Truncate(time.Second)
+	return c.sign(c.signedText(), key)
+}
+
+// SignCheckpointWithoutTime is like [SignCheckpoint], for a witness that accepts no extension line. [OpenWitnessedCheckpoint] opens the note.
+func SignCheckpointWithoutTime(c *Checkpoint, key crypto.Signer) error {
+	c.Time = time.Time{}
+	return c.sign(c.treeText(), key)
+}
+
+func (c *Checkpoint) sign(text string, key crypto.Signer) error {
 	public, ok := key.Public().(ed25519.PublicKey)
 	if !ok {
 		return errors.New("the audit key is not an Ed25519 key")
@@ -88,8 +103,7 @@ func SignCheckpoint(c *Checkpoint, key crypto.Signer) error {
 	if err != nil {
 		return fmt.Errorf("audit key: %w", err)
 	}
-	c.Time = c.Time.UTC().Truncate(time.Second)
-	signed, err := note.Sign(&note.Note{Text: c.signedText()}, noteSigner{verifier, key})
+	signed, err := note.Sign(&note.Note{Text: text}, noteSigner{verifier, key})
 	if err != nil {
 		return fmt.Errorf("sign the audit checkpoint: %w", err)
 	}
@@ -110,6 +124,15 @@ func (s noteSigner) Sign(msg []byte) ([]byte, error) {
 // OpenCheckpoint parses a signed checkpoint and verifies its signature with the given keys, which have the format of
 // [VerifierKey]. It returns [ErrBadSignature] if no key matches or the checkpoint is malformed.
 func OpenCheckpoint(signed []byte, verifierKeys ...string) (Checkpoint, error) {
+	return openCheckpoint(signed, verifierKeys, true)
+}
+
+// OpenWitnessedCheckpoint is like [OpenCheckpoint], but also accepts a checkpoint without a time. [Witness.Verify] checks the cosignature.
+func OpenWitnessedCheckpoint(signed []byte, verifierKeys ...string) (Checkpoint, error) {
+	return openCheckpoint(signed, verifierKeys, false)
+}
+
+func openCheckpoint(signed []byte, verifierKeys []string, needsTime bool) (Checkpoint, error) {
 	if len(signed) > MaxCheckpoint {
 		return Checkpoint{}, fmt.Errorf("%w: longer than %d bytes", ErrBadSignature, MaxCheckpoint)
 	}
@@ -130,7 +153,7 @@ func OpenCheckpoint(signed []byte, verifierKeys ...string) (Checkpoint, error) {
 			return Checkpoint{}, fmt.Errorf("%w: base64 is not canonical (RFC 4648, section 3.5)", ErrBadSignature)
 		}
 	}
-	c, err := parseCheckpoint(opened.Text)
+	c, err := parseCheckpoint(opened.Text, needsTime)
 	if err != nil {
 		return Checkpoint{}, fmt.Errorf("%w: %w", ErrBadSignature, err)
 	}
@@ -141,9 +164,10 @@ func OpenCheckpoint(signed []byte, verifierKeys ...string) (Checkpoint, error) {
 	return c, nil
 }
 
-func parseCheckpoint(text string) (Checkpoint, error) {
+func parseCheckpoint(text string, needsTime bool) (Checkpoint, error) {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-	if len(lines) != 4 || !strings.HasPrefix(lines[3], timeLine) {
+	hasTime := len(lines) == 4 && strings.HasPrefix(lines[3], timeLine)
+	if !hasTime && (needsTime || len(lines) != 3) {
 		return Checkpoint{}, errors.New("a checkpoint must have four lines: origin, size, root hash, time")
 	}
 	origin, err := ParseOrigin(lines[0])
@@ -158,12 +182,17 @@ func parseCheckpoint(text string) (Checkpoint, error) {
 	if err != nil || len(root) != len(Hash{}) {
 		return Checkpoint{}, errors.New("the third line is not a root hash")
 	}
-	at, err := time.Parse(time.RFC3339, strings.TrimPrefix(lines[3], timeLine))
-	if err != nil {
-		return Checkpoint{}, errors.New("the fourth line is not a time")
+	c := Checkpoint{Origin: origin, Size: size, Root: Hash(root)}
+	canonical := c.treeText()
+	if hasTime {
+		at, err := time.Parse(time.RFC3339, strings.TrimPrefix(lines[3], timeLine))
+		if err != nil {
+			return Checkpoint{}, errors.New("the fourth line is not a time")
+		}
+		c.Time = at.UTC()
+		canonical = c.signedText()
 	}
-	c := Checkpoint{Origin: origin, Size: size, Root: Hash(root), Time: at.UTC()}
-	if c.signedText() != text {
+	if canonical != text {
 		return Checkpoint{}, errors.New("the text is not in canonical form")
 	}
 	return c, nil

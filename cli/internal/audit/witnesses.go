@@ -55,10 +55,11 @@ func checkCosignature(key verify.Witness, note []byte, signed verify.Checkpoint,
 	if err != nil {
 		return cosignature{}, err
 	}
-	cosigned, err := verify.OpenCheckpoint(note, held.Keys...)
+	cosigned, err := verify.OpenWitnessedCheckpoint(note, held.Keys...)
 	if err != nil || cosigned.Origin != signed.Origin {
 		return cosignature{}, fmt.Errorf("the cosignature of %s is for another log", key.Name())
 	}
+	cosigned.Time = signature.Time
 	held.Saved = append(held.Saved, verify.Saved{Anchor: verify.Anchor(cosigned), By: "the witness " + key.Name()})
 	if cosigned.Size < signed.Size || time.Since(signature.Time) > maxCosignatureAge {
 		return cosignature{}, fmt.Errorf("the last cosignature of %s is old: it is from %s, for %d of %d entries",

@@ -83,6 +83,12 @@ func (l *Log) SignNow() (verify.Checkpoint, error) {
 	return c, nil
 }
 
+// WithoutTime signs one of the log's checkpoints again, for a witness that accepts no extension line. It stores nothing.
+func (l *Log) WithoutTime(c verify.Checkpoint) (verify.Checkpoint, error) {
+	err := verify.SignCheckpointWithoutTime(&c, l.cfg.Key)
+	return c, err
+}
+
 func (l *Log) signAndStore(c *verify.Checkpoint) error {
 	if err := verify.SignCheckpoint(c, l.cfg.Key); err != nil {
 		return err

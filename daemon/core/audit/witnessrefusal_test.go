@@ -101,7 +101,8 @@ func TestOnlyACosignatureEndsTheRefusalOfAWitness(t *testing.T) {
 			{http.StatusOK, "", "no valid cosignature"},
 			{http.StatusForbidden, "", "does not know the log"},
 			{http.StatusNotFound, "", "does not know the log"},
-			{http.StatusBadRequest, "", "does not continue"},
+			{http.StatusBadRequest, "invalid input", `rejects the request (status 400, "invalid input")`},
+			{http.StatusConflict, "<html>", "rejects the request"},
 			{http.StatusUnprocessableEntity, "", "does not continue"},
 			{http.StatusConflict, "3", "other entries"},
 			{http.StatusConflict, "4", "the log has fewer"},
@@ -134,6 +135,34 @@ func TestStoredRefusalOfAWitnessOutlastsARestartDuringAnOutage(t *testing.T) {
 			must(t, witness.Set{Clients: []*witness.Client{w.Client}, DB: db, Node: "n1"}.StoreRefusals(t.Context()))
 			if got := log.Proposals() - before; got != step.changes {
 				t.Errorf("start %d has changed the stored refusals %d times, want %d", i, got, step.changes)
+			}
+		}
+	})
+}
+
+func TestWitnessThatKnowsOnlyThreeLinesCosigns(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		for _, rejects := range []bool{true, false} { // otherwise it signs only the lines that it knows
+			w := newWitnessed(t)
+			var requests atomic.Int32
+			answer := func(to http.ResponseWriter, r *http.Request) {
+				requests.Add(1)
+				body, _ := io.ReadAll(r.Body)
+				known, _, hasTime := bytes.Cut(body, []byte("\ntime "))
+				if hasTime && rejects {
+					http.Error(to, "invalid checkpoint: extension lines are not supported", http.StatusBadRequest)
+					return
+				}
+				r.Body = io.NopCloser(bytes.NewReader(known))
+				w.cosign(to, r)
+			}
+			for range 2 {
+				if state := w.submit(answer); state.Cosigned == nil || state.Refusal != (witness.Refusal{}) {
+					t.Errorf("the state is %q", state)
+				}
+			}
+			if requests.Load() != 3 {
+				t.Errorf("two submissions took %d requests, want 3", requests.Load())
 			}
 		}
 	})

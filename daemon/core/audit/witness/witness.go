@@ -71,8 +71,9 @@ type Client struct {
 	state  atomic.Pointer[State]
 	needed atomic.Uint64
 
-	turn chan struct{} // is full during a submission, and guards at
-	at   position
+	turn      chan struct{} // is full during a submission, and guards the fields below
+	at        position
+	omitsTime bool // the checkpoints for this witness have no extension line
 }
 
 // New returns a client that continues at its stored position. Without one, the witness tells it the position.
@@ -119,7 +120,7 @@ func (c *Client) Submit(caller context.Context) {
 		return
 	}
 	before, stored := c.State(), c.at
-	cosigned, err := c.exchange(ctx, checkpoint)
+	cosigned, err := c.exchangeInEitherForm(ctx, checkpoint)
 	if !reflect.DeepEqual(stored, c.at) {
 		c.savePosition()
 	}
@@ -147,6 +148,27 @@ func (c *Client) savePosition() {
 
 const startAgain = "find out who has changed the node's files; then stop the node, move its folder audit away, and register its new log with the witness"
 
+const checkWitness = "check its url and key in audit.witnesses, and its own log; this answer says nothing against the node's log"
+
+// exchangeInEitherForm tries the checkpoint with and without its time, and begins with the form that the witness has last understood.
+// Some witnesses, such as Sunlight, accept no extension line. The auditors of release 0.4.0 need it.
+func (c *Client) exchangeInEitherForm(ctx context.Context, checkpoint verify.Checkpoint) (cosigned []byte, err error) {
+	for range 2 {
+		form := checkpoint
+		if c.omitsTime {
+			if form, err = c.Log.WithoutTime(checkpoint); err != nil {
+				return nil, err
+			}
+		}
+		cosigned, err = c.exchange(ctx, form)
+		if refusal, _ := errors.AsType[Refusal](err); refusal.Remedy != checkWitness {
+			break
+		}
+		c.omitsTime = !c.omitsTime
+	}
+	return cosigned, err
+}
+
 // exchange returns the cosigned checkpoint. If the witness knows another size than the client thought, it tries once more from there.
 func (c *Client) exchange(ctx context.Context, checkpoint verify.Checkpoint) ([]byte, error) {
 	for range 2 {
@@ -161,18 +183,21 @@ func (c *Client) exchange(ctx context.Context, checkpoint verify.Checkpoint) ([]
 		if err != nil {
 			return nil, err
 		}
+		rejection := Refusal{fmt.Sprintf("it rejects the request (status %d, %.100q)", status, bytes.TrimSpace(body)), checkWitness}
 		switch status {
 		case http.StatusOK:
 			c.at = position{Origin: c.at.Origin, Size: checkpoint.Size}
 			cosignature, err := c.Key.Verify(slices.Concat(checkpoint.Note, body))
 			if err != nil {
-				return nil, Refusal{"its answer has no valid cosignature", "correct its url and key in audit.witnesses"}
+				return nil, Refusal{"its answer has no valid cosignature", checkWitness}
 			}
 			return slices.Concat(checkpoint.Note, []byte(cosignature.Line)), nil
 		case http.StatusForbidden, http.StatusNotFound:
 			return nil, Refusal{"it does not know the log or its key", fmt.Sprintf(
 				"if warder audit verify shows no loss that you cannot explain, register the origin %s with the key %s", c.at.Origin, c.LogKey)}
-		case http.StatusBadRequest, http.StatusUnprocessableEntity:
+		case http.StatusBadRequest:
+			return nil, rejection
+		case http.StatusUnprocessableEntity:
 			return nil, Refusal{fmt.Sprintf("the log does not continue the %d entries that it has cosigned (status %d)", from, status), startAgain}
 		case http.StatusConflict:
 		default:
@@ -180,7 +205,9 @@ func (c *Client) exchange(ctx context.Context, checkpoint verify.Checkpoint) ([]
 		}
 		known, err := strconv.ParseUint(strings.TrimSpace(string(body)), 10, 63)
 		switch {
-		case err != nil || known == from: // the sizes are equal, and the root hashes are not
+		case err != nil || known == from && from != checkpoint.Size:
+			return nil, rejection
+		case known == from: // the sizes are equal, and the root hashes are not
 			return nil, Refusal{fmt.Sprintf("it has cosigned other entries than the log's %d (status %d)", checkpoint.Size, status), startAgain}
 		case known > checkpoint.Size:
 			return nil, Refusal{fmt.Sprintf("it has cosigned %d entries, and the log has fewer", known), startAgain}
