@@ -27,6 +27,10 @@ const (
 	statusRevoked     = "revoked"
 )
 
+// secretSize is the size of a binding's key in bytes. HS512 needs 64 (RFC 7518, section 3.2), and dehydrated 0.7.0 a multiple of 16.
+// With a multiple of 3, it does not matter whether a client expects padding in base64url.
+const secretSize = 96
+
 // Binding is a key for external account binding (RFC 8555, section 7.3.4). It ends when its workload or its creator is revoked or disabled.
 type Binding struct {
 	ID       string           `json:"id"`
@@ -77,7 +81,7 @@ func (s *Store) Bind(ctx context.Context, creator identity.Creator, workload ide
 	if workload.Kind != identity.Workload {
 		return Binding{}, fmt.Errorf("%w: only a workload can have an ACME account", errMalformed)
 	}
-	b := Binding{ID: rand.Text(), Secret: make([]byte, 33), Profile: profile, Creator: creator, Expires: s.clock().Add(ttl).UTC()}
+	b := Binding{ID: rand.Text(), Secret: make([]byte, secretSize), Profile: profile, Creator: creator, Expires: s.clock().Add(ttl).UTC()}
 	_, _ = rand.Read(b.Secret)                // never fails
 	b.Secret[0] &= 0x7f                       // its base64url then begins with a letter; certbot would take "-" for a flag
 	if err := s.db.Barrier(ctx); err != nil { // the profile or the workload may be new

@@ -1,7 +1,9 @@
 package acme
 
 import (
+	"crypto"
 	"crypto/ed25519"
+	"crypto/hmac"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
@@ -185,5 +187,19 @@ func TestRateOfAWorkload(t *testing.T) {
 	answer := server.describe(t.Context(), header, err)
 	if !errors.Is(err, ratelimit.ErrLimited) || answer.body["type"] != "urn:ietf:params:acme:error:rateLimited" || header.Get("Retry-After") != "1" {
 		t.Errorf("after the burst: %v, %v", answer, header)
+	}
+}
+
+// Release 0.4.0 has printed keys of 33 bytes.
+func TestShortBindingKeyWorksWithEachAlgorithm(t *testing.T) {
+	secret, encode := []byte(strings.Repeat("k", 33)), base64.RawURLEncoding.EncodeToString
+	for algorithm, hash := range map[string]crypto.Hash{"HS256": crypto.SHA256, "HS384": crypto.SHA384, "HS512": crypto.SHA512} {
+		header, mac := encode(fmt.Appendf(nil, `{"alg":%q,"url":"u","kid":"k"}`, algorithm)), hmac.New(hash.New, secret)
+		mac.Write([]byte(header + ".e30"))
+		m, err := parseMessage(fmt.Appendf(nil, `{"protected":%q,"payload":"e30","signature":%q}`, header, encode(mac.Sum(nil))), bindingAlgorithms)
+		must(t, err)
+		if !m.hasMAC(secret) || m.hasMAC(secret[1:]) {
+			t.Errorf("%s refuses the right key, or accepts another", algorithm)
+		}
 	}
 }

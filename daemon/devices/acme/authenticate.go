@@ -133,7 +133,7 @@ func (s *Store) byNewKey(tx *kv.Tx, q *request) (none identity.Principal, err er
 	if err != nil {
 		return none, err
 	}
-	if _, err := inner.jws.Verify(b.Secret); err != nil || !isKey(inner.payload, q.message.key) {
+	if !inner.hasMAC(b.Secret) || !isKey(inner.payload, q.message.key) {
 		return none, errBinding
 	}
 	q.binding = b.ID

@@ -84,6 +84,15 @@ func (m *message) verify(public []byte) error {
 	return nil
 }
 
+// hasMAC reports whether a binding's key has signed the message. The keys of release 0.4.0 have 33 bytes, which the library refuses for
+// HS384 and HS512. HMAC itself fills a key with zeros to at least 64 bytes (RFC 2104, section 2), so doing that here changes no result.
+func (m *message) hasMAC(secret []byte) bool {
+	key := make([]byte, max(len(secret), 64))
+	copy(key, secret)
+	_, err := m.jws.Verify(key)
+	return err == nil && len(secret) >= 32
+}
+
 func (m *message) decode(into any) error {
 	if json.Unmarshal(m.payload, into) != nil {
 		return fmt.Errorf("%w: the payload is not the JSON object of this request", errMalformed)

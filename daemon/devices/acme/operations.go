@@ -56,7 +56,9 @@ func (s *Store) newAccount(ctx context.Context, q *request) (response, error) {
 		return response{}, err
 	}
 	a, err := s.register(ctx, q.profile, q.binding, q.message.key, contact)
-	return q.showAccount(http.StatusCreated, a), err
+	answer := q.showAccount(http.StatusCreated, a)
+	answer.body["externalAccountBinding"] = payload.ExternalAccountBinding // section 7.3.4
+	return answer, err
 }
 
 func (s *Store) updateAccount(ctx context.Context, q *request) (response, error) {
@@ -170,16 +172,42 @@ func (s *Store) showOrder(ctx context.Context, q *request) (response, error) {
 	return q.describeOrder(http.StatusOK, o, s.clock()), err
 }
 
-// authorization describes one name of an order. It is valid from the start, because the policies have permitted the name.
-func (s *Store) authorization(ctx context.Context, q *request) (response, error) {
+// readAuthorization returns the order and the name that the ID of an authorization or of its challenge stands for.
+func (s *Store) readAuthorization(ctx context.Context, q *request) (_ Order, name string, _ error) {
 	id, number, _ := strings.Cut(q.id, ".")
 	o, err := s.readOrder(ctx, q.account, id)
 	if err != nil {
-		return response{}, err
+		return Order{}, "", err
 	}
 	index, err := strconv.ParseUint(number, 10, 8)
 	if err != nil || int(index) >= len(o.Names) {
-		return response{}, errPath
+		return Order{}, "", errPath
+	}
+	return o, o.Names[index], nil
+}
+
+// describeChallenge returns the challenge that a valid authorization must list (sections 7.1.4 and 8). No client has to answer it.
+func (q *request) describeChallenge(o Order, name string) object {
+	kind := "http-01"
+	if strings.HasPrefix(name, "*.") {
+		kind = "dns-01"
+	}
+	return object{
+		"type": kind, "url": q.base + "challenge/" + q.id, "status": statusValid, "validated": o.Created.Format(time.RFC3339),
+		"token": base64.RawURLEncoding.EncodeToString([]byte(q.id)),
+	}
+}
+
+func (s *Store) challenge(ctx context.Context, q *request) (response, error) {
+	o, name, err := s.readAuthorization(ctx, q)
+	return response{status: http.StatusOK, up: q.base + "authorization/" + q.id, body: q.describeChallenge(o, name)}, err
+}
+
+// authorization describes one name of an order. It is valid from the start, because the policies have permitted the name.
+func (s *Store) authorization(ctx context.Context, q *request) (response, error) {
+	o, name, err := s.readAuthorization(ctx, q)
+	if err != nil {
+		return response{}, err
 	}
 	var payload struct {
 		Status string `json:"status"`
@@ -193,7 +221,7 @@ func (s *Store) authorization(ctx context.Context, q *request) (response, error)
 	switch {
 	case payload.Status == statusDeactivated:
 		status = statusDeactivated
-		_, err = s.changeOrder(ctx, q.account, id, func(_ *kv.Tx, o *Order) error {
+		_, err = s.changeOrder(ctx, q.account, o.ID, func(_ *kv.Tx, o *Order) error {
 			o.Abandoned = true
 			return nil
 		})
@@ -202,8 +230,9 @@ func (s *Store) authorization(ctx context.Context, q *request) (response, error)
 	case s.clock().After(o.Expires):
 		status = "expired"
 	}
-	name, isWildcard := strings.CutPrefix(o.Names[index], "*.")
-	body := object{"status": status, "expires": o.Expires.Format(time.RFC3339), "identifier": identifierOf(name), "challenges": []object{}}
+	challenges := []object{q.describeChallenge(o, name)}
+	name, isWildcard := strings.CutPrefix(name, "*.")
+	body := object{"status": status, "expires": o.Expires.Format(time.RFC3339), "identifier": identifierOf(name), "challenges": challenges}
 	if isWildcard {
 		body["wildcard"] = true
 	}

@@ -117,13 +117,13 @@ func haveSameNames(a, b []string) bool {
 	return slices.Equal(slices.Compact(slices.Sorted(slices.Values(a))), slices.Compact(slices.Sorted(slices.Values(b))))
 }
 
-// changeOrder stores what change does to an order that is ready. It returns any other order as it is.
+// changeOrder stores what change does to an order.
 func (s *Store) changeOrder(ctx context.Context, a Account, id string, change func(*kv.Tx, *Order) error) (o Order, err error) {
 	err = s.db.Update(ctx, func(tx *kv.Tx) (err error) {
 		if _, err := a.current(tx); err != nil {
 			return err
 		}
-		if o, err = getOrder(tx, a, id); err != nil || o.status(s.clock()) != statusReady {
+		if o, err = getOrder(tx, a, id); err != nil {
 			return err
 		}
 		err = change(tx, &o)
@@ -135,6 +135,9 @@ func (s *Store) changeOrder(ctx context.Context, a Account, id string, change fu
 // complete gives an order its certificate. Of two concurrent requests, both get the first one's.
 func (s *Store) complete(ctx context.Context, a Account, id string, issuer identity.Name, issued pki.Certificate) (Order, error) {
 	return s.changeOrder(ctx, a, id, func(tx *kv.Tx, o *Order) error {
+		if o.status(s.clock()) != statusReady {
+			return nil
+		}
 		o.Issued, o.Chain, o.Expires = ca.Issued{CA: issuer, Serial: issued.Serial, NotAfter: issued.NotAfter}, issued.Chain, issued.NotAfter
 		signer, err := ca.Get(tx, o.Workload.Namespace, issuer) // also so that it cannot be deleted meanwhile
 		if len(o.Chain) == 1 {

@@ -102,6 +102,9 @@ func (s *Server) describe(ctx context.Context, header http.Header, err error) re
 	if wait, isLimited := ratelimit.RetryAfter(err); isLimited || !isKnown {
 		header.Set("Retry-After", ratelimit.FormatRetryAfter(max(wait, time.Second)))
 	}
+	if errors.Is(err, errMethod) {
+		header.Set("Allow", http.MethodPost)
+	}
 	if kind, _ := problem.KindOf(err); kind.Hint != "" {
 		detail += "; " + kind.Hint
 	}

@@ -67,6 +67,7 @@ func NewServer(store *Store, cfg Config) *Server {
 		newAccount: {run: store.newAccount}, "account": {run: store.updateAccount}, "key-change": {run: store.changeKey}, "orders": {run: store.listOrders},
 		"new-order": {orderedNames, store.newOrder}, "order": {run: store.showOrder}, "authorization": {run: store.authorization},
 		"finalize": {store.namesToFinalize, store.finalize}, "certificate": {run: store.download}, revokeCertificate: {run: store.revokeCertificate},
+		"challenge": {run: store.challenge},
 	}}
 }
 
@@ -92,6 +93,7 @@ type object = map[string]any
 type response struct {
 	status   int
 	location string
+	up       string // the URL of a challenge's authorization
 	body     object
 	chain    []byte // in PEM; instead of body
 }
@@ -109,6 +111,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		reason, contentType, answer = s.cfg.Access.Reason(err), "application/problem+json", s.describe(r.Context(), header, err)
+	}
+	if answer.up != "" {
+		header.Add("Link", "<"+answer.up+`>;rel="up"`)
 	}
 	body := answer.chain
 	if answer.body != nil {

@@ -1,7 +1,7 @@
 // Package acme issues the certificates of servers over ACME (RFC 8555 and RFC 8738), for the profiles of device CAs that allow it.
 //
 //	binding key ──► account ──► order ──► certificate
-//	used once       of one workload       policies decide each name, so there are no challenges
+//	used once       of one workload       policies decide each name, so no client answers a challenge
 //	                and one profile
 //
 // All records are in the replicated state, so each request of a client may reach another node.
