@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"crypto/x509"
 	"encoding/asn1"
+	"encoding/base64"
 	"encoding/pem"
 	"strings"
 
@@ -17,13 +18,17 @@ import (
 // MaxKeyFile is the size of the largest file with keys, certificates or recovery shares.
 const MaxKeyFile = 2 << 20
 
-// readBlocks returns the PEM blocks of a file. A file without any counts as one block of DER without a type.
+// readBlocks returns the PEM blocks of a file. A file without any counts as one block without a type, in bare Base64 or binary.
 func (r *Reader) readBlocks(what, path string) (blocks []*pem.Block, err error) {
 	data, err := r.ReadLongFile(what, path, MaxKeyFile)
-	for block, rest := pem.Decode(usertext.Normalize(bytes.Clone(data))); block != nil; block, rest = pem.Decode(rest) {
+	text := usertext.Normalize(bytes.Clone(data))
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		blocks = append(blocks, block)
 	}
 	if len(blocks) == 0 {
+		if decoded, err := base64.StdEncoding.AppendDecode(nil, bytes.Join(bytes.Fields(text), nil)); err == nil {
+			data = decoded
+		}
 		blocks = []*pem.Block{{Bytes: data}}
 	}
 	return blocks, err
@@ -62,7 +67,7 @@ func unpackPKCS7(blocks []*pem.Block) (unpacked []*pem.Block) {
 				Certificates     []asn1.RawValue `asn1:"tag:0"`
 			} `asn1:"explicit,tag:0"`
 		}
-		if _, err := asn1.Unmarshal(block.Bytes, &bundle); err != nil {
+		if _, err := asn1.Unmarshal(withDERLengths(block.Bytes), &bundle); err != nil {
 			unpacked = append(unpacked, block)
 		}
 		for _, certificate := range bundle.SignedData.Certificates {
