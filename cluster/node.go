@@ -156,7 +156,8 @@ func (n *Node) startRaft(conf *raft.Config) (err error) {
 	}()
 	n.fsm = newFSM(n.cfg.Machine, n.fail)
 	n.fsm.onSnapshot = n.observer.SnapshotSaved
-	log, stable := guardedLog{n.store.Log, &n.raftRunning, n.retention}, guardedStable{n.store.Stable, &n.raftRunning, &n.eligibility.ineligible, n.fail}
+	log := guardedLog{n.store.Log, &n.raftRunning, n.retention, &n.transport.snapshotEnd}
+	stable := guardedStable{n.store.Stable, &n.raftRunning, &n.eligibility.ineligible, n.fail}
 	n.raft, err = raft.NewRaft(conf, n.fsm, log, stable, n.store.Snapshots, n.transport)
 	n.raftRunning.Store(true)
 	n.transport.members.Store(n.raft)

@@ -19,6 +19,7 @@ type guardedLog struct {
 	*logstore.Log
 	raftRunning *atomic.Bool
 	retention   *retention
+	snapshotEnd *atomic.Pointer[raft.Log] // see installSnapshot
 }
 
 var _ raft.MonotonicLogStore = guardedLog{}
@@ -29,14 +30,26 @@ func (l guardedLog) GetLog(index uint64, entry *raft.Log) error {
 	if err != nil && errors.Is(err, ErrDamaged) && l.raftRunning.Load() {
 		runtime.Goexit()
 	}
+	if end := l.snapshotEnd.Load(); end != nil && end.Index == index && errors.Is(err, raft.ErrLogNotFound) {
+		*entry = raft.Log{Index: index, Type: raft.LogNoop} // no entry has the term 0, so Raft replaces it
+		return nil
+	}
 	return err
+}
+
+// StoreLogs leaves out the entry that stands for the end of a snapshot.
+func (l guardedLog) StoreLogs(entries []*raft.Log) error {
+	if len(entries) == 1 && entries[0] == l.snapshotEnd.Load() {
+		return nil
+	}
+	return l.Log.StoreLogs(entries)
 }
 
 // DeleteRange may delete fewer entries at the start of the log. It always deletes a range that reaches the end of the log, because the
 // leader has replaced these entries.
 func (l guardedLog) DeleteRange(lowest, highest uint64) error {
 	last, err := l.LastIndex()
-	if err != nil {
+	if err != nil || last == 0 {
 		return err
 	}
 	if highest < last {

@@ -156,6 +156,7 @@ type raftTransport struct {
 	duplicateCheck *duplicateNodeDetector
 	retention      *retention
 	members        atomic.Pointer[raft.Raft] // nil until Raft has started
+	snapshotEnd    atomic.Pointer[raft.Log]  // see installSnapshot; usually nil
 	incoming       chan raft.RPC
 	stop           chan struct{}
 	once           sync.Once
@@ -202,6 +203,10 @@ func (t *raftTransport) filterIncoming() {
 			}
 			if refusal := electionRefusal(rpc.Command); refusal != nil && t.eligibility.ineligible.Load() {
 				rpc.Respond(refusal, errIneligible)
+				continue
+			}
+			if request, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok {
+				t.installSnapshot(rpc, request)
 				continue
 			}
 			select {
