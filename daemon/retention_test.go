@@ -170,3 +170,24 @@ func TestLostDestinationIsNoticed(t *testing.T) {
 		f.Warder("diagnose", "!is not in")
 	})
 }
+
+func TestScheduleDoesNotBeginAnewInALostDestination(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.Warder("backup create")
+		f.Warder("backup schedule --every 1h")
+		passHour := func() {
+			f.ClockOffset.Add(int64(time.Hour))
+			time.Sleep(7 * time.Second)
+		}
+		folder, away := filepath.Join(f.Dir, "backups"), filepath.Join(f.Dir, "unmounted")
+		f.Check(errors.Join(os.Rename(folder, away), os.Mkdir(folder, 0o700)))
+		for range 2 {
+			passHour()
+			f.Warder("status", "the last verified backup is not in")
+		}
+		f.Check(errors.Join(os.Remove(folder), os.Rename(away, folder))) // Remove fails unless the folder is empty
+		passHour()
+		f.Warder("status", "!backup")
+	})
+}

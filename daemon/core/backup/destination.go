@@ -20,7 +20,9 @@ import (
 // Create writes a backup to the destination and verifies it. The backup includes every change that was acknowledged before the call.
 // Unless full is set, it is incremental where possible.
 func (s *Service) Create(ctx context.Context, full bool, report ProgressFunc) (*warderv1.VerifiedBackup, error) {
-	return s.createNow(ctx, s.newJob(report), full)
+	j := s.newJob(report)
+	j.mayBeginAnew = true
+	return s.createNow(ctx, j, full)
 }
 
 func (s *Service) createNow(ctx context.Context, j *job, full bool) (*warderv1.VerifiedBackup, error) {
@@ -53,6 +55,9 @@ func (s *Service) create(ctx context.Context, j *job, full bool) (*warderv1.Veri
 	if err != nil {
 		return nil, err
 	}
+	if err := s.checkContinues(ctx, j, key); err != nil {
+		return nil, err
+	}
 	if interrupted := s.uploads.undelivered(ctx); interrupted != nil {
 		_, err := s.deliver(ctx, j, interrupted, keys{key, s.openKeyring})
 		if errors.Is(err, ErrDestination) || ctx.Err() != nil {
@@ -72,6 +77,24 @@ func (s *Service) create(ctx context.Context, j *job, full bool) (*warderv1.Veri
 	}
 	s.recordExpiry(ctx, s.deleteExpired(ctx, j, key, nil))
 	return result, nil
+}
+
+// checkContinues refuses a destination that has lost the cluster's backups, such as the local disk below a folder that is not mounted.
+func (s *Service) checkContinues(ctx context.Context, j *job, key *archive.Key) error {
+	if j.mayBeginAnew {
+		return nil
+	}
+	missing := s.CheckDestination(ctx)
+	if missing == nil || errors.Is(missing, ErrDestination) {
+		return missing
+	}
+	// After a restore, the status names an old backup, which may have expired.
+	status, statusErr := s.Status(ctx)
+	newest, err := s.newestOwnBackup(ctx, key)
+	if err := errors.Join(statusErr, err); err != nil || newest != nil && newest.ID > status.Verified.ID {
+		return err
+	}
+	return missing
 }
 
 func (s *Service) writeAndDeliver(ctx context.Context, j *job, key *archive.Key, full bool) (*warderv1.VerifiedBackup, error) {
@@ -124,6 +147,9 @@ func (s *Service) deliver(ctx context.Context, j *job, m *archive.Manifest, keys
 // uploadAndVerify uploads the backup in the spool, verifies it, and then writes its manifest. A damaged backup gets no manifest. If the
 // verification cannot run, for example on a full disk, the manifest is still written: an unverified backup is better than none.
 func (s *Service) uploadAndVerify(ctx context.Context, j *job, m *archive.Manifest, keys keys) (*warderv1.VerifiedBackup, error) {
+	if err := s.checkContinues(ctx, j, keys.backup); err != nil { // the folder may have gone since the job began
+		return nil, err
+	}
 	if err := s.upload(ctx, j, m); err != nil {
 		return nil, err
 	}

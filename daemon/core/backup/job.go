@@ -43,6 +43,7 @@ const (
 // job reports the progress of one operation. On a node that serves requests, it also throttles the operation.
 type job struct {
 	copyOwnLogFrom *uint64 // see Service.ArchiveAuditLog; usually nil
+	mayBeginAnew   bool    // in a destination without the earlier backups; only an operator decides that
 
 	report ProgressFunc
 	load   *loadMeter // nil if the job never pauses
