@@ -12,6 +12,7 @@ import (
 
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
+	"warder/cli/internal/process"
 	"warder/cli/internal/session"
 )
 
@@ -26,10 +27,7 @@ type childRunner struct {
 // newChildRunner takes over the signals until close is called. So no signal is lost between two programs.
 func newChildRunner(env session.Env) *childRunner {
 	r := &childRunner{signals: make(chan os.Signal, 8), wait: env.WaitForProgram}
-	if r.wait == nil {
-		r.wait = (*exec.Cmd).Wait
-	}
-	signal.Notify(r.signals, forwardedSignals...)
+	signal.Notify(r.signals, process.ForwardedSignals...)
 	return r
 }
 
@@ -42,12 +40,12 @@ func (r *childRunner) close() { signal.Stop(r.signals) }
 // when a signal has ended it.
 func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time.Duration) (code int, wasStopped bool, err error) {
 	terminal := input.IsTerminal(program.Stdin)
-	signalAll := prepareSignals(program, stop != nil, terminal)
-	if err := program.Start(); err != nil {
+	signalAll := process.PrepareSignals(program, stop != nil, terminal)
+	if err := process.Start(program); err != nil {
 		return 0, false, failure.New("check the command after --", "%w", startError{err})
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- r.wait(program) }()
+	go func() { ended <- process.Wait(program, r.wait) }()
 	var kill <-chan time.Time
 	var wasSignalled bool
 	for { // an error from a signal means that the program has exited

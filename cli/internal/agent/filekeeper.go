@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
@@ -16,13 +17,16 @@ import (
 // fileKeeper keeps files up to date, and tells their readers.
 type fileKeeper struct {
 	*watcher
-	files       []secretFile
-	mode        fs.FileMode
-	owner       *certfile.Owner            // from --owner, or nil
-	lastOwners  map[string]*certfile.Owner // of the files that the keeper has deleted
-	reload      string
-	needsReload bool
-	takesTurns  bool // the files' readers restart after a change
+	files      []secretFile
+	mode       fs.FileMode
+	owner      *certfile.Owner            // from --owner, or nil
+	lastOwners map[string]*certfile.Owner // of the files that the keeper has deleted
+	reload     string
+	takesTurns bool // the files' readers restart after a change
+
+	mu          sync.Mutex    // held while files change, so that no reload starts in between
+	needsReload bool          // guarded by mu while reloadAfterUpdates runs
+	updated     chan struct{} // has room for one element
 }
 
 // writeAll writes the files for the first time. It writes none if a value is missing.
@@ -61,6 +65,8 @@ func (k *fileKeeper) update(ctx context.Context) {
 		}
 		return k.takesTurns && slices.Contains(isOutdated, true)
 	})
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	for i, file := range k.files {
 		err := failures[i]
 		if err == nil && !(mustWait && isOutdated[i]) {
@@ -72,7 +78,20 @@ func (k *fileKeeper) update(ctx context.Context) {
 			k.Noticef("%s keeps its old content: %s", file.path, describe(err))
 		}
 	}
-	k.reloadOrLog(ctx)
+	if len(k.updated) == 0 {
+		k.updated <- struct{}{}
+	}
+}
+
+// reloadAfterUpdates runs one reload at a time, until ctx ends. Meanwhile, update can delete a file.
+func (k *fileKeeper) reloadAfterUpdates(ctx context.Context) {
+	for ctx.Err() == nil {
+		k.reloadOrLog(ctx)
+		select {
+		case <-k.updated:
+		case <-ctx.Done():
+		}
+	}
 }
 
 func (k *fileKeeper) write(file secretFile, content []byte) error {
@@ -127,14 +146,23 @@ func (k *fileKeeper) remove(file secretFile, why error) {
 }
 
 func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
-	if !k.needsReload {
+	k.mu.Lock()
+	isNeeded := k.needsReload
+	k.needsReload = false
+	k.mu.Unlock()
+	if !isNeeded {
 		return nil
 	}
-	if err := k.RunShell(ctx, k.reload); err != nil {
+	err := k.RunShell(ctx, k.reload)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if err != nil {
+		k.needsReload = true
 		return failure.New("the files are up to date; correct the --reload command", "--reload command %q failed: %w", k.reload, err)
 	}
-	k.needsReload = false
-	_ = os.Remove(k.markPath()) // a mark that stays only causes another reload
+	if !k.needsReload {
+		_ = os.Remove(k.markPath()) // a mark that stays only causes another reload
+	}
 	return nil
 }
 

@@ -55,7 +55,7 @@ older versions, need the action credential.read. For the keys in --vault-key, th
 	f.StringArrayVar(&o.templates, "template", nil, "file from a template, as `PATH=TEMPLATE`; may be repeated")
 	f.StringVar(&o.mode, "mode", "0600", "permissions of the files")
 	f.StringVar(&o.owner, "owner", "", "owner of the files, as `USER:GROUP`, USER or :GROUP (default: the one that a file has)")
-	f.StringVar(&o.reload, "reload", "", "shell `command` to run after a file was written or deleted; repeated until it succeeds")
+	f.StringVar(&o.reload, "reload", "", "shell `command` to run after a file was written or deleted; killed after 5m, and repeated until it succeeds")
 	f.BoolVar(&o.once, "once", false, "write the files and exit, for example in an init container")
 	o.watchOptions.addFlags(cmd)
 	o.vaultOptions.addFlags(cmd, &o.maxAge)
@@ -109,8 +109,9 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 		w.warnOfOnce(names)
 		return keeper.reloadIfNeeded(c.Context())
 	}
-	keeper.reloadOrLog(c.Context())
+	keeper.updated = make(chan struct{}, 1)
 	group, ctx := errgroup.WithContext(c.Context())
+	group.Go(func() error { keeper.reloadAfterUpdates(ctx); return nil })
 	group.Go(func() error { return serve(ctx) })
 	group.Go(func() error { return w.run(ctx, func() { keeper.update(ctx) }) })
 	if err = group.Wait(); err != nil { // nothing would notice a revocation any more

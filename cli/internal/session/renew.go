@@ -9,11 +9,13 @@ import (
 	"encoding/base64"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/smallstep/pkcs7"
@@ -25,7 +27,9 @@ import (
 	"warder/cli/devicekey"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/process"
 	"warder/cli/internal/settings"
 )
 
@@ -222,27 +226,43 @@ func (sess *Session) warnOfFailedRenewal(own *x509.Certificate, err error) {
 // hookTimeout limits the --exec command, so that a command that hangs does not block later renewals.
 const hookTimeout = time.Minute
 
+// shellTimeout limits the commands that are repeated until they succeed. systemd gives a service 90 s to stop, and 90 s to start.
+const shellTimeout = 5 * time.Minute
+
 func (sess *Session) RunHook(ctx context.Context, hook string) error {
-	if err := sess.RunShell(ctx, hook); err != nil {
+	if err := sess.runShellWithin(ctx, hook, hookTimeout); err != nil {
 		return failure.New("the certificate was renewed; correct the --exec command", "--exec command %q failed: %w", hook, err)
 	}
 	return nil
 }
 
-// RunShell runs a user's shell command for at most hookTimeout, unless it is empty. Its output goes to stderr.
+// RunShell runs a user's shell command for at most shellTimeout, unless it is empty. Its output goes to stderr.
 func (sess *Session) RunShell(ctx context.Context, line string) error {
+	return sess.runShellWithin(ctx, line, shellTimeout)
+}
+
+func (sess *Session) runShellWithin(ctx context.Context, line string, limit time.Duration) error {
 	if line == "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, hookTimeout)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	command := exec.CommandContext(ctx, "/bin/sh", "-c", line) //nolint:gosec // the user's own command
 	if runtime.GOOS == "windows" {
 		command = exec.CommandContext(ctx, "powershell", "-NoProfile", "-NonInteractive", "-Command", line)
 	}
 	command.Stdout, command.Stderr, command.WaitDelay = sess.Stderr, sess.Stderr, time.Second
-	if err := command.Run(); !errors.Is(err, exec.ErrWaitDelay) { // the command may have started a daemon that keeps its output open
+	signalAll := process.PrepareSignals(command, true, input.IsTerminal(sess.Stdin) || input.IsTerminal(sess.Stderr))
+	command.Cancel = func() error { return signalAll(syscall.SIGKILL) }
+	if err := process.Start(command); err != nil {
 		return err
 	}
-	return nil
+	switch err := process.Wait(command, sess.Env.WaitForProgram); {
+	case err == nil, errors.Is(err, exec.ErrWaitDelay): // the command may have started a daemon that keeps its output open
+		return nil
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return fmt.Errorf("it was killed with its children at the time limit of %s", limit)
+	default:
+		return err
+	}
 }

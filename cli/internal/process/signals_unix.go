@@ -1,6 +1,6 @@
 //go:build unix
 
-package agent
+package process
 
 import (
 	"bytes"
@@ -18,11 +18,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-var forwardedSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2}
+// ForwardedSignals are passed on to a program.
+var ForwardedSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2}
 
-// prepareSignals returns the function that signals the program once it runs, and with withChildren also these. At a terminal, a process
+// PrepareSignals returns the function that signals the program once it runs, and with withChildren also these. At a terminal, a process
 // group of its own would keep the program from reading its input, so the function must search for them.
-func prepareSignals(program *exec.Cmd, withChildren, atTerminal bool) func(syscall.Signal) error {
+func PrepareSignals(program *exec.Cmd, withChildren, atTerminal bool) func(syscall.Signal) error {
 	switch {
 	case !withChildren:
 		return func(signal syscall.Signal) error { return program.Process.Signal(signal) }
