@@ -69,6 +69,8 @@ func (m *member) ready() error {
 	return unready
 }
 
+func (m *member) hsmWorks() bool { return m.keeper.HSMError() == nil }
+
 // warnings returns the conditions that need an operator's attention but do not make the node unready.
 func (m *member) warnings(context.Context) []string {
 	found := append(m.renewalWarnings(), m.upgrades.Warnings()...)
@@ -89,7 +91,7 @@ func (m *member) gauges() []prometheus.Collector {
 			ConstLabels: prometheus.Labels{"version": m.program.Version, "goversion": runtime.Version()},
 		}, func() float64 { return 1 }),
 		feature.Gauge("warder_sealed", "1 while the node is sealed.", func() float64 { return feature.OneIf(m.keeper.Sealed()) }),
-		feature.Gauge("warder_hsm_healthy", "1 while the HSM decrypts a test value correctly.", func() float64 { return feature.OneIf(m.keeper.HSMError() == nil) }),
+		feature.Gauge("warder_hsm_healthy", "1 while the HSM decrypts a test value correctly.", func() float64 { return feature.OneIf(m.hsmWorks()) }),
 		feature.Gauge("warder_disk_free_bytes", "Free bytes of the data directory's disk.", func() float64 { free, _, _ := m.audit.FreeDiskSpace(); return float64(free) }),
 		feature.Gauge("warder_state_applied_index", "The highest Raft index that the state holds.", func() float64 { return float64(m.store.Applied()) }),
 		feature.Gauge("warder_cluster_term", "The Raft term. Each election increases it.", func() float64 { return float64(m.raft.Term()) }),

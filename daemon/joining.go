@@ -87,7 +87,7 @@ func (e *environment) requestAdmission(ctx context.Context, keys nodeKeys, reque
 	}
 	cluster, err := client.Dial(client.Config{
 		Dial:      e.program.Network.DialFunc,
-		Endpoints: request.GetEndpoints(), CA: roots, Certificate: client.StaticCertificate(certificate), TrustDomain: e.cfg.TrustDomain, Timeout: admissionTimeout,
+		Endpoints: request.GetEndpoints(), CA: roots, Certificate: client.StaticCertificate(certificate), TrustDomain: e.cfg.TrustDomain,
 	})
 	if err != nil {
 		return seal.NodeIdentity{}, err
@@ -95,7 +95,9 @@ func (e *environment) requestAdmission(ctx context.Context, keys nodeKeys, reque
 	defer cluster.Close()
 	message := core.FromJoinRequest(admission)
 	message.Features = version.Current().FeatureNames()
-	answer, err := cluster.Cluster.JoinCluster(ctx, message)
+	admitting, cancel := context.WithTimeout(ctx, admissionTimeout)
+	defer cancel()
+	answer, err := cluster.Cluster.JoinCluster(admitting, message)
 	if err != nil {
 		return seal.NodeIdentity{}, err
 	}

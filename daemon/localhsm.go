@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"path/filepath"
+	"strings"
 	"sync"
 
 	"warder/daemon/core/config"
@@ -14,6 +15,8 @@ import (
 	"warder/hsm/pkcs11"
 	"warder/hsm/softtoken"
 )
+
+var errPINNeedsRestart = errors.New("hsm.pin names no file, so restart the node to change the PIN")
 
 // localHSM opens the node's HSM. A node without a cluster keeps it open for status requests; a member takes it over. localHSM
 // never sends a PIN again that the HSM has refused, because HSMs lock after a few wrong PINs.
@@ -67,7 +70,11 @@ func (h *localHSM) takeBack(token hsm.Token) {
 // login reads the PIN and opens the HSM with it. A development node uses a software token instead.
 func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 	if h.cfg.Dev {
-		return softtoken.Open(softtoken.Config{Dir: filepath.Join(h.cfg.DataDir, "software-token"), NewRSAKey: h.program.NewRSAKey})
+		token, err := softtoken.Open(softtoken.Config{Dir: filepath.Join(h.cfg.DataDir, "software-token"), NewRSAKey: h.program.NewRSAKey})
+		if err == nil && h.program.WrapToken != nil {
+			token = h.program.WrapToken(token)
+		}
+		return token, err
 	}
 	source, err := hsm.ParsePIN(h.cfg.HSM.PIN)
 	if err != nil {
@@ -82,12 +89,16 @@ func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 		clear(pin)
 		return nil, err
 	}
+	if h.cfg.HSM.PIN == "prompt" || strings.HasPrefix(h.cfg.HSM.PIN, "fd:") || strings.HasPrefix(h.cfg.HSM.PIN, "env:") {
+		source = func(context.Context) ([]byte, error) { return nil, errPINNeedsRestart }
+	}
 	_, noIdentity := seal.LoadNodeIdentity(h.cfg.DataDir)
 	token, err := pkcs11.Open(ctx, pkcs11.Config{
 		Module: h.cfg.HSM.Module, Label: h.cfg.HSM.Label, Serial: h.cfg.HSM.Serial, Sessions: h.cfg.HSM.Sessions,
 		Timeout: h.cfg.HSM.Timeout, Init: h.cfg.HSM.InitArgs, Executable: h.program.HSMChild, Logger: h.logger,
 		RequireNodeKey: noIdentity == nil,
 		PIN:            func(context.Context) ([]byte, error) { return pin, nil },
+		CurrentPIN:     source,
 	})
 	if errors.Is(err, hsm.ErrPINRefused) { // not ErrPINLocked: the same PIN can work again after the security officer has unlocked it
 		h.refused[hash] = err

@@ -149,7 +149,8 @@ func (m *member) runServices(ctx context.Context) error {
 		Addresses: m.cfg.API.Listen, ConnContext: signin.ConnContext, Untrusted: m.identity.hasUntrustedIssuer, Clock: m.raft.Now,
 		Certificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return m.identity.certificate.Load(), nil },
 		MinVersion:  minTLSVersion(m.cfg.TLS.MinVersion), MetricsAddress: m.cfg.Metrics.Listen, MetricsHandler: m.metrics.handler(),
-		Live: m.audit.Healthy, Ready: m.ready, Limits: withinMemoryLimit(m.cfg.Limits), Logger: m.logger,
+		HSMWorks: m.hsmWorks,
+		Live:     m.audit.Healthy, Ready: m.ready, Limits: withinMemoryLimit(m.cfg.Limits), Logger: m.logger,
 		Handler: http.HandlerFunc(m.serveTLS), Stream: isStream,
 	})
 	if err != nil {

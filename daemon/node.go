@@ -43,9 +43,11 @@ type lifecycleState interface {
 	close() error
 }
 
-// keyGenerationTimeout is the shortest time limit for requests on the local socket. Some of them generate RSA keys in the HSM, which can take
-// many seconds.
-const keyGenerationTimeout = time.Minute
+// keyGenerationTimeout returns the shortest time limit for requests on the local socket. Creating a cluster opens the HSM and generates
+// four keys, and each of these steps may take six times hsm.timeout.
+func keyGenerationTimeout(cfg config.HSM) time.Duration {
+	return time.Minute + 5*6*max(cfg.Timeout, 10*time.Second)
+}
 
 // Run runs the node that the configuration describes until ctx ends.
 func Run(ctx context.Context, cfg config.Config, program Program) error {
@@ -67,11 +69,15 @@ func (n *node) run(ctx context.Context, started func(context.Context) error) err
 	}
 	n.current.Store(&first)
 	limits := n.cfg.Limits
-	limits.RequestTimeout = max(limits.RequestTimeout, keyGenerationTimeout)
+	limits.RequestTimeout = max(limits.RequestTimeout, keyGenerationTimeout(n.cfg.HSM))
 	limits.BodyBytes = max(limits.BodyBytes, rpc.MaxMessage) // for the files of a restore
 	socket, err := listener.Open(listener.Config{
 		Network: n.program.Network,
 		Socket:  n.dataPath(socketName), SocketHandler: http.HandlerFunc(n.serveLocalSocket), Ready: func() error { return n.state().ready() },
+		HSMWorks: func() bool {
+			m, isMember := n.state().(*member)
+			return !isMember || m.hsmWorks()
+		},
 		Stream: isStream, Limits: limits, Logger: n.logger,
 	})
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"warder/cluster"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/hsm"
 	"warder/internal/sockets"
 	"warder/keystore/kv"
 )
@@ -26,6 +27,8 @@ type Program struct {
 	Clock func() time.Time
 	// NewRSAKey creates the RSA keys of a development node's software token. The default generates them, which is slow for tests.
 	NewRSAKey func() (*rsa.PrivateKey, error)
+	// WrapToken lets tests make a development node's software token slow or faulty. It may be nil.
+	WrapToken func(hsm.Token) hsm.Token
 	// ConfigFile is read again after each signal on Hangups. Main sets both.
 	ConfigFile string
 	Hangups    <-chan os.Signal

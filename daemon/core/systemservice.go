@@ -69,6 +69,10 @@ func (s systemService) Unseal(ctx context.Context, _ *warderv1.UnsealRequest) (*
 	if err := rpc.PipelineOf(ctx).Reload(ctx); err != nil {
 		return nil, err
 	}
+	s.keeper.CheckHSM(ctx)
+	if err := s.keeper.HSMError(); err != nil {
+		return nil, rpc.Disclose(fmt.Errorf("the node is unsealed, but its HSM does not work: %w", err))
+	}
 	return &warderv1.UnsealResponse{Sealed: s.keeper.Sealed()}, nil
 }
 
@@ -96,6 +100,8 @@ func HSMStatus(ctx context.Context, token hsm.Token, fault error) *warderv1.HsmS
 	status.Detail = cmp.Or(status.Detail, info.Detail)
 	if key, err := token.NodeKey(ctx); err == nil {
 		status.NodeKeyFingerprint = key.Fingerprint().String()
+	} else if fault == nil && ctx.Err() == nil {
+		status.Healthy, status.Detail = false, err.Error()
 	}
 	return status
 }

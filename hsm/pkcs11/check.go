@@ -35,7 +35,7 @@ func Check(ctx context.Context, config Config) (Report, error) {
 func (e *engine) tryRootKey() ([][]byte, error) {
 	return e.runWithRetry("generating an RSA-3072 key and decrypting with it", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
 		return nil, e.withTrialKey(s, p11.CKK_RSA, func(pair keyPair) error {
-			public, err := e.rsaPublic(s, pair.private)
+			public, err := e.rsaPublic(s, pair.public)
 			if err != nil {
 				return err
 			}
@@ -55,6 +55,10 @@ func (e *engine) tryRootKey() ([][]byte, error) {
 func (e *engine) tryNodeKey() ([][]byte, error) {
 	return e.runWithRetry("generating a P-256 key and signing with it", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
 		return nil, e.withTrialKey(s, p11.CKK_EC, func(pair keyPair) error {
+			pair, err := e.findTrialPair(s, pair)
+			if err != nil {
+				return err
+			}
 			public, err := e.ecPublic(s, pair.public, p256.Curve)
 			if err == nil {
 				_, err = e.signAndVerify(s, pair.private, wrappedKey{algorithm: p256, public: public}, make([]byte, sha256.Size))
@@ -62,6 +66,18 @@ func (e *engine) tryNodeKey() ([][]byte, error) {
 			return err
 		})
 	})
+}
+
+// findTrialPair searches for a new EC key pair by its label, as a node does for its own.
+func (e *engine) findTrialPair(s *session, generated keyPair) (found keyPair, err error) {
+	if e.isCloudKMS() { // there the label has a random suffix
+		return generated, nil
+	}
+	const what = "key with the label that it was just given, so a node would not find its key"
+	if found.private, err = e.findOne(s, "private "+what, ecKeySearchTemplate(p11.CKO_PRIVATE_KEY, trialLabel)...); err == nil {
+		found.public, err = e.findOne(s, "public "+what, ecKeySearchTemplate(p11.CKO_PUBLIC_KEY, trialLabel)...)
+	}
+	return found, err
 }
 
 // CreateToken initializes a new token with config's label and PIN, in the first slot that has none. It never erases a token, and refuses

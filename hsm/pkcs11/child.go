@@ -190,6 +190,12 @@ func (e *engine) handle(r frame) (out [][]byte, err error) {
 	if e.tpm != nil {
 		e.tpm.mu.Lock()
 		defer e.tpm.mu.Unlock()
+	}
+	if op == opForgetPIN { // before reloadTPM, which logs in
+		e.forgetPIN()
+		return nil, nil
+	}
+	if e.tpm != nil {
 		if err := e.reloadTPM(); err != nil {
 			return nil, err
 		}

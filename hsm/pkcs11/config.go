@@ -31,6 +31,10 @@ type Config struct {
 	// The PIN is wiped when the token refuses it, and by Close.
 	PIN func(ctx context.Context) ([]byte, error)
 
+	// CurrentPIN reads the PIN again while the token is open, so that the next login uses a changed PIN. If it is nil or fails, the
+	// last PIN stays in use.
+	CurrentPIN func(ctx context.Context) ([]byte, error)
+
 	// Sessions is the number of concurrent operations: 1 to 64; 0 means 4. Two more sessions are opened for the login and for the
 	// health check. To choose a value, multiply the wanted operations per second by the module's latency in seconds.
 	Sessions int

@@ -61,7 +61,7 @@ func newEngine(config Config, pin []byte, expected keySet) *engine {
 // open loads the module, finds the token, logs in, and finds out what the token can do. It fails if the token lacks one of
 // the expected keys.
 func (e *engine) open() error {
-	steps := []func() error{e.loadModule, e.findToken, e.checkBeforeLogin, e.firstLogin, e.initCanary, e.checkHealth, e.probeKeyWrapping}
+	steps := []func() error{e.loadModule, e.findToken, e.firstLogin, e.initCanary, e.checkHealth, e.probeKeyWrapping}
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err
@@ -136,13 +136,13 @@ func trimPadding(s string) string { return strings.Trim(s, " \x00") }
 
 // checkBeforeLogin refuses a login that could lock the PIN, or that cannot succeed. A service that is restarted again and again
 // with a wrong PIN must not use the last attempt.
-func (e *engine) checkBeforeLogin() error {
+func (e *engine) checkBeforeLogin(token p11.TokenInfo) error {
 	need := uint(e.config.Sessions) + reservedSessions //nolint:gosec // 1 to 64
-	switch flags, most := e.token.Flags, e.token.MaxSessionCount; {
+	switch flags, most := token.Flags, token.MaxSessionCount; {
 	case flags&p11.CKF_USER_PIN_LOCKED != 0:
 		return e.errorf(hsm.ErrPINLocked, "the PIN is locked, so no login was tried: let the token's security officer reset the PIN")
 	case flags&p11.CKF_USER_PIN_FINAL_TRY != 0:
-		return e.errorf(hsm.ErrPINRefused, "one attempt is left before the PIN is locked, so no login was tried: correct the PIN where the node reads it, then log in once with the vendor's tool")
+		return e.errorf(hsm.ErrPINRefused, "one attempt is left before the PIN is locked, %s: correct the PIN where the node reads it, then log in once with the vendor's tool", noLoginTried)
 	case most != p11.CK_EFFECTIVELY_INFINITE && most != p11.CK_UNAVAILABLE_INFORMATION && most < need:
 		return e.errorf(hsm.ErrUnavailable, "allows only %d sessions, but Warder needs %d: reduce hsm.sessions (Warder opens two more than configured)", most, need)
 	}
@@ -150,6 +150,9 @@ func (e *engine) checkBeforeLogin() error {
 }
 
 func (e *engine) firstLogin() error {
+	if err := e.checkBeforeLogin(e.token); err != nil {
+		return err
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.logIn()
@@ -212,7 +215,7 @@ func (e *engine) rebuildSessions(generation uint64) error {
 	return e.resetCanary()
 }
 
-// checkSameToken checks that the slot still contains the same token. The PIN must not be sent to another one.
+// checkSameToken checks that the slot still contains the same token, and that a login is safe. The PIN must not be sent to another one.
 func (e *engine) checkSameToken() error {
 	now, err := e.ctx.GetTokenInfo(e.slot)
 	if err != nil {
@@ -221,7 +224,7 @@ func (e *engine) checkSameToken() error {
 	if now.SerialNumber != e.token.SerialNumber || now.Label != e.token.Label {
 		return e.errorf(hsm.ErrTokenMissing, "another token is in its slot now (serial %q): put the node's token back", strings.TrimRight(now.SerialNumber, " \x00"))
 	}
-	return nil
+	return e.checkBeforeLogin(now)
 }
 
 // runWithRetry runs work on a session and retries once if that may help. If the return code does not reveal the cause of a failure, it runs

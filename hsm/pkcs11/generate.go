@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"regexp"
+	"slices"
+	"strings"
 
 	p11 "github.com/miekg/pkcs11"
 
@@ -98,9 +100,21 @@ func (e *engine) generateAndCheck(s *session, spec pairSpec) (pair keyPair, err 
 	return pair, nil
 }
 
+// newID returns the CKA_ID of a new key pair. NetHSM's module keeps only one name, which it takes from the ID and also reports as the
+// label. So the ID contains as much of the label as a search needs.
+func (spec pairSpec) newID() []byte {
+	random := rand.Text()[:16]
+	switch {
+	case spec.onToken && slices.Contains([]string{nodeLabel, transportLabel, trialLabel}, spec.label):
+		return []byte(spec.label)
+	case strings.HasPrefix(spec.label, rootLabelPrefix):
+		return []byte(rootLabelPrefix + random)
+	}
+	return []byte(random)
+}
+
 func (spec pairSpec) templates() (public, private []*p11.Attribute) {
-	id := make([]byte, 16)
-	rand.Read(id)
+	id := spec.newID()
 	shared := func(class uint) []*p11.Attribute {
 		return []*p11.Attribute{
 			attr(p11.CKA_CLASS, class), attr(p11.CKA_KEY_TYPE, spec.keyType), attr(p11.CKA_TOKEN, spec.onToken), attr(p11.CKA_LABEL, spec.label), attr(p11.CKA_ID, id),
@@ -145,6 +159,9 @@ const trialLabel = "warder-trial"
 
 // withTrialKey generates an RSA or EC key pair on the token, calls use, and destroys the pair.
 func (e *engine) withTrialKey(s *session, keyType uint, use func(keyPair) error) (err error) {
+	if err := e.destroyTrialKeys(s); err != nil { // they have the ID of the new key
+		return err
+	}
 	var pair keyPair
 	if keyType == p11.CKK_RSA {
 		pair, err = e.generateRSA(s, hsm.RSABits, trialLabel, p11.CKA_DECRYPT, true)
@@ -154,7 +171,7 @@ func (e *engine) withTrialKey(s *session, keyType uint, use func(keyPair) error)
 	if err != nil {
 		return err
 	}
-	return errors.Join(use(pair), e.destroyKey(s, pair.private, pair.public), e.destroyTrialKeys(s))
+	return errors.Join(use(pair), e.destroyKey(s, pair.private, pair.public))
 }
 
 // destroyTrialKeys destroys the keys that a killed process has left.

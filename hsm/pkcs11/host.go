@@ -1,10 +1,12 @@
 package pkcs11
 
 import (
+	"bytes"
 	"cmp"
 	"context"
-	"errors"
+	"crypto/sha256"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -24,8 +26,8 @@ type childSupervisor struct {
 	starts   sync.WaitGroup // children that are starting or ending
 
 	mu       sync.Mutex // guards the fields below
-	pin      []byte     // wiped when it is refused, and by close
-	finalErr error      // the PIN was refused or is locked, or the host is closed; every later call returns it
+	login    loginState
+	finalErr error // the host is closed; every later call returns it
 	child    *process
 	ending   *process // the previous child, or nil; it must exit before the next one starts
 	starting *startAttempt
@@ -37,7 +39,7 @@ type childSupervisor struct {
 
 // startAttempt is an attempt to start the child process. Several callers may wait for its result.
 type startAttempt struct {
-	cancel context.CancelFunc // called by stopWith
+	cancel context.CancelFunc // called by stopWith and discardRefused
 	done   chan struct{}
 	child  *process
 	err    error
@@ -47,9 +49,9 @@ type startAttempt struct {
 // recent.
 func (h *childSupervisor) runningChild(ctx context.Context) (*process, error) {
 	h.mu.Lock()
-	if h.finalErr != nil {
+	if err := cmp.Or(h.finalErr, h.login.refusal()); err != nil {
 		defer h.mu.Unlock()
-		return nil, h.finalErr
+		return nil, err
 	}
 	if h.child != nil && h.child.alive() {
 		defer h.mu.Unlock()
@@ -62,7 +64,8 @@ func (h *childSupervisor) runningChild(ctx context.Context) (*process, error) {
 		}
 		attempt, cancel := context.WithCancel(context.WithoutCancel(ctx)) // continues even if the caller that triggered it leaves
 		h.starting = &startAttempt{cancel: cancel, done: make(chan struct{})}
-		h.starts.Go(func() { h.start(attempt, h.starting) })
+		pin := bytes.Clone(h.login.pin)
+		h.starts.Go(func() { h.start(attempt, h.starting, pin) })
 	}
 	s := h.starting
 	h.mu.Unlock()
@@ -75,10 +78,10 @@ func (h *childSupervisor) runningChild(ctx context.Context) (*process, error) {
 }
 
 // start starts a child process for all callers that wait. ctx ends when stopWith is called.
-func (h *childSupervisor) start(ctx context.Context, s *startAttempt) {
+func (h *childSupervisor) start(ctx context.Context, s *startAttempt, pin []byte) {
 	defer s.cancel()
 	h.mu.Lock()
-	pin := append([]byte(nil), h.pin...)
+	hash := sha256.Sum256(pin)
 	config := h.config
 	if h.info.Serial != "" {
 		config.Serial = h.info.Serial // never send the PIN to another token with the same label
@@ -97,10 +100,10 @@ func (h *childSupervisor) start(ctx context.Context, s *startAttempt) {
 	switch {
 	case h.finalErr != nil: // stopWith was called meanwhile
 		err = h.finalErr
-	case errors.Is(err, hsm.ErrPINRefused), errors.Is(err, hsm.ErrPINLocked):
-		h.finalErr = err
-		clear(h.pin)
-		h.config.Logger.Error("hsm login refused; Warder does not try this PIN again", "error", err)
+	case ctx.Err() != nil: // discardRefused was called meanwhile
+		err = cmp.Or(h.login.refusal(), hsm.ErrUnavailable)
+	case isLoginRefusal(err):
+		h.recordRefusal(hash, err)
 	case err != nil:
 		h.backOff(err)
 	}
@@ -111,6 +114,8 @@ func (h *childSupervisor) start(ctx context.Context, s *startAttempt) {
 		}
 		return
 	}
+	child.pin = hash
+	maps.DeleteFunc(h.login.refused, func(pin pinHash, _ error) bool { return pin != h.login.hash }) // a refused current PIN is wiped
 	s.child, h.child, h.info = child, child, info
 	h.config.Logger.Info("hsm module process is ready", "module", h.config.Module, "token", info.Label, "oaep", info.OAEP, "pid", child.cmd.Process.Pid)
 }
@@ -188,7 +193,7 @@ func (h *childSupervisor) stopWith(err error) {
 	if h.starting != nil {
 		h.starting.cancel()
 	}
-	clear(h.pin)
+	clear(h.login.pin)
 }
 
 // close ends the child process and waits until it is gone, which takes at most exitLimit even if the library hangs.

@@ -18,16 +18,16 @@ const (
 
 func isNotFound(err error) bool { return errors.Is(err, hsm.ErrKeyNotFound) }
 
-func nodeKeySearchTemplate(class uint) []*p11.Attribute {
+func ecKeySearchTemplate(class uint, label string) []*p11.Attribute {
 	return []*p11.Attribute{
-		attr(p11.CKA_CLASS, class), attr(p11.CKA_KEY_TYPE, p11.CKK_EC), attr(p11.CKA_TOKEN, true), attr(p11.CKA_LABEL, nodeLabel),
+		attr(p11.CKA_CLASS, class), attr(p11.CKA_KEY_TYPE, p11.CKK_EC), attr(p11.CKA_TOKEN, true), attr(p11.CKA_LABEL, label),
 	}
 }
 
 // findNodeKey searches for the node key by its label, and returns the handle of the private key and the fingerprint of the
 // public key.
 func (e *engine) findNodeKey(s *session) (p11.ObjectHandle, hsm.Fingerprint, error) {
-	key, err := e.findOne(s, "node key", nodeKeySearchTemplate(p11.CKO_PRIVATE_KEY)...)
+	key, err := e.findOne(s, "node key", ecKeySearchTemplate(p11.CKO_PRIVATE_KEY, nodeLabel)...)
 	if err != nil {
 		return 0, hsm.Fingerprint{}, err
 	}
@@ -44,7 +44,7 @@ func (e *engine) findNodeKey(s *session) (p11.ObjectHandle, hsm.Fingerprint, err
 
 // nodePublicKey reads the node key's public key from the token.
 func (e *engine) nodePublicKey(s *session) (*ecdsa.PublicKey, error) {
-	half, err := e.findOne(s, "node key's public half", nodeKeySearchTemplate(p11.CKO_PUBLIC_KEY)...)
+	half, err := e.findOne(s, "node key's public half", ecKeySearchTemplate(p11.CKO_PUBLIC_KEY, nodeLabel)...)
 	if err != nil {
 		return nil, err
 	}

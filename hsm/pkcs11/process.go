@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -23,6 +24,9 @@ type process struct {
 	conn *net.UnixConn
 	name string        // the token's name in error messages
 	done chan struct{} // closed when the child has exited and all calls have their results
+
+	pin             pinHash // of the PIN with which the child has logged in
+	hasForgottenPIN atomic.Bool
 
 	writing sync.Mutex
 

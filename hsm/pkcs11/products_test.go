@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -148,4 +149,47 @@ func TestCreateTokenNeverErasesOne(t *testing.T) {
 	open(t, other)
 	config.RequireNodeKey = true
 	open(t, config)
+}
+
+func TestCheckAgreesWithANode(t *testing.T) {
+	t.Parallel()
+	for product, works := range map[string]bool{"nethsm": true, "kms": true, "nolabels": false} {
+		config := imitation(t, product)
+		report, err := pkcs11.Check(t.Context(), config)
+		if err := errors.Join(err, report.RootKey, report.NodeKey); (err == nil) != works || storedKeys(t, config) != 0 {
+			t.Errorf("%s: the check leaves %d objects, and returns %v", product, storedKeys(t, config), err)
+		}
+		if _, err := open(t, config).NodeKey(t.Context()); (err == nil) != works {
+			t.Errorf("%s: the node key: %v", product, err)
+		}
+	}
+}
+
+func TestMissingCustodyHasItsTrueReason(t *testing.T) {
+	t.Parallel()
+	p := newProxy(t)
+	for fault, want := range map[string]string{"C_UnwrapKey ignore 1": "ignored the requested protection", "C_WrapKey mech 0x210a\nC_WrapKey rv 0x69": "NOT_WRAPPABLE"} {
+		p.fail(t, fault)
+		token := open(t, p.config)
+		if info := token.Info(); token.Close() != nil || info.CustodyCapable || !strings.Contains(info.Detail, want) {
+			t.Errorf("%s: %+v", fault, info)
+		}
+	}
+}
+
+func TestManualDestroysTheKeysOfANode(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../docs/operate/hsm.md")
+	command := regexp.MustCompile("softhsm2-util --delete[^`]*").Find(page)
+	if command == nil {
+		t.Fatalf("the manual names no command (%v)", err)
+	}
+	b := newProxiedToken(t, nil)
+	if err := b.token.Close(); err != nil {
+		t.Fatal(err)
+	}
+	run(t, b.config.Env[0], "sh", "-c", strings.ReplaceAll(string(command), "LABEL", "'"+label+"'"))
+	if n := storedKeys(t, b.config); n != 0 {
+		t.Errorf("the token has %d objects", n)
+	}
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto"
 	"crypto/rsa"
+	"crypto/sha256"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"strconv"
+	"sync/atomic"
 
 	"warder/hsm"
 )
@@ -17,6 +19,8 @@ type token struct {
 	host   *childSupervisor
 	slots  chan struct{} // limits concurrent operations to Config.Sessions
 	canary chan struct{} // limits concurrent health checks to one
+
+	isFailing atomic.Bool
 }
 
 // Open starts the child process, finds the token, logs in, and finds out what the token can do. Its errors name the module and
@@ -36,8 +40,9 @@ func Open(ctx context.Context, config Config) (hsm.Token, error) {
 	if err != nil {
 		return nil, fmt.Errorf("PIN of %s: %w", config.tokenName(), err)
 	}
+	login := loginState{pin: pin, hash: sha256.Sum256(pin), refused: map[pinHash]error{}}
 	t := &token{
-		host:   &childSupervisor{config: config, pin: pin, expected: newExpectedKeys(config.RequireNodeKey || config.Established)},
+		host:   &childSupervisor{config: config, login: login, expected: newExpectedKeys(config.RequireNodeKey || config.Established)},
 		slots:  make(chan struct{}, config.Sessions),
 		canary: make(chan struct{}, 1),
 	}
@@ -52,10 +57,18 @@ func Open(ctx context.Context, config Config) (hsm.Token, error) {
 func (t *token) do(ctx context.Context, op operation, in ...[]byte) ([][]byte, error) {
 	out, err := t.doOnce(ctx, op, in)
 	if errors.Is(err, hsm.ErrUnavailable) && op.isRetryable() && ctx.Err() == nil && t.canRetryNow() {
-		return t.doOnce(ctx, op, in)
+		out, err = t.doOnce(ctx, op, in)
+	}
+	if isLoginRefusal(err) || errors.Is(err, hsm.ErrUnavailable) || errors.Is(err, hsm.ErrTimeout) || errors.Is(err, hsm.ErrTokenMissing) {
+		t.isFailing.Store(true)
+	} else if op == opCheck && err == nil {
+		t.isFailing.Store(false)
 	}
 	return out, err
 }
+
+// IsFailing reports whether an operation could not reach the HSM or log in, since the last successful Check. It does not ask the HSM.
+func (t *token) IsFailing() bool { return t.isFailing.Load() }
 
 // canRetryNow reports whether the supervisor can start another child process without delay.
 func (t *token) canRetryNow() bool {
@@ -77,7 +90,12 @@ func (t *token) doOnce(ctx context.Context, op operation, in [][]byte) ([][]byte
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%s: waiting for a free session: %w", t.host.config.tokenName(), ctx.Err())
 	}
+	pin := t.host.readPIN(ctx, op)
 	child, err := t.host.runningChild(ctx)
+	if err == nil && child.pin != pin && !child.hasForgottenPIN.Load() {
+		_, err = child.call(ctx, opForgetPIN, nil, t.host.config.Timeout, func() {})
+		child.hasForgottenPIN.Store(err == nil)
+	}
 	if err != nil {
 		<-slot
 		return nil, err
@@ -94,9 +112,8 @@ func (t *token) doOnce(ctx context.Context, op operation, in [][]byte) ([][]byte
 		t.host.recordSuccess(child)
 	case errors.Is(err, hsm.ErrUnavailable), errors.Is(err, hsm.ErrTimeout):
 		t.host.discard(child, err)
-	case errors.Is(err, hsm.ErrPINRefused), errors.Is(err, hsm.ErrPINLocked):
-		t.host.stopWith(err)
-		child.kill()
+	case isLoginRefusal(err):
+		t.host.discardRefused(child, err)
 	case ctx.Err() == nil:
 		t.host.recordSuccess(child)
 	}

@@ -48,6 +48,7 @@ const (
 	opCreateToken                      // as opOpen, and in its place -> nothing
 	opImportKey                        // id, algorithm, PKCS #8 -> SPKI, blob
 	opSignSalted                       // as opSignWrapped, then the salt's length in decimal digits -> signature
+	opForgetPIN                        // -> nothing
 )
 
 // requestFieldCount returns the number of fields in a request. known is false for an unknown operation.
@@ -55,7 +56,7 @@ func (op operation) requestFieldCount() (n int, known bool) {
 	switch op {
 	case opOpen, opCreateToken:
 		return 7, true
-	case opCheck, opNodeKey, opTransport, opTryRootKey, opTryNodeKey:
+	case opCheck, opNodeKey, opTransport, opTryRootKey, opTryNodeKey, opForgetPIN:
 		return 0, true
 	case opCreateRoot, opFindRoot, opDestroyRoot, opSign, opCreateKEK, opHasKEK:
 		return 1, true

@@ -94,11 +94,31 @@ func (e *engine) findWrapMechanism(s *session) error {
 	}
 	var failed error
 	for _, mechanism := range []uint{ckmKeyWrapKWP, p11.CKM_AES_KEY_WRAP_PAD} {
-		if failed = e.tryWrapping(s, kek, mechanism); failed == nil {
+		err := e.tryWrapping(s, kek, mechanism)
+		if err == nil {
 			return nil
 		}
+		failed = moreSpecific(failed, err)
 	}
 	return failed
+}
+
+// moreSpecific chooses between the errors of two alternatives. A module usually lacks one of them, and that error explains nothing.
+func moreSpecific(first, second error) error {
+	rank := func(err error) int {
+		_, hasCode := errors.AsType[p11.Error](err)
+		switch {
+		case errors.Is(err, p11.Error(p11.CKR_MECHANISM_INVALID)), errors.Is(err, p11.Error(p11.CKR_ATTRIBUTE_TYPE_INVALID)):
+			return 0
+		case hasCode && classify(err) != classFull:
+			return 1
+		}
+		return 2
+	}
+	if first == nil || rank(second) > rank(first) {
+		return second
+	}
+	return first
 }
 
 func (e *engine) tryWrapping(s *session, kek p11.ObjectHandle, mechanism uint) error {
@@ -122,9 +142,11 @@ func (e *engine) tryWrapping(s *session, kek p11.ObjectHandle, mechanism uint) e
 	var failed error
 	for _, form := range []unwrapTemplateKind{unwrapPlain, unwrapWithPoint} {
 		e.unwrap = form
-		if failed = e.tryUnwrap(s, kek, key); failed == nil {
+		err := e.tryUnwrap(s, kek, key)
+		if err == nil {
 			return nil
 		}
+		failed = moreSpecific(failed, err)
 	}
 	return failed
 }

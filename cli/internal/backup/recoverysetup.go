@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"archive/tar"
 	"bytes"
 	"context"
 	"crypto/rand"
@@ -11,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"filippo.io/age"
 	"github.com/spf13/cobra"
@@ -49,6 +51,8 @@ Run the command on a node's machine, as root or as the daemon's user. It writes 
   --holder NAME         NAME.txt with 32 words, and NAME.png with a QR code; both unencrypted,
                         for printing
 
+With --out -, the files go to stdout as a tar archive, and to no disk of the node. Use this in a container.
+
 If recovery is already set up, the command asks, replaces the key and rotates the data keys. Old backups need the old shares.`,
 		Example: `  sudo warder recovery setup --threshold 2 --holder alice=age1… --holder bob=age1yubikey1… \
       --holder safe --out shares`,
@@ -58,7 +62,7 @@ If recovery is already set up, the command asks, replaces the key and rotates th
 	f := cmd.Flags()
 	f.StringArrayVar(&setup.Holders, "holder", nil, "holder of a share, as `NAME[=RECIPIENT]`; repeat it for each holder")
 	f.IntVar(&setup.Threshold, "threshold", 0, "number of shares that a recovery needs")
-	f.StringVar(&setup.Dir, "out", "", "directory to create for the shares")
+	f.StringVar(&setup.Dir, "out", "", "directory to create for the shares, or - for a tar archive on stdout")
 	f.BoolVar(&setup.ExcludeHSMKeys, "exclude-hsm-keys", false, "do not make device keys with custody hsm recoverable; they are lost with the last HSM")
 	return command.WithSocket(command.Require(cmd, "holder", "threshold", "out"))
 }
@@ -92,12 +96,18 @@ func SetUpRecovery(ctx context.Context, c *session.Client, setup RecoverySetup) 
 	if err != nil {
 		return failure.New("nothing was changed; check the holders' recipients, and that their plugins are in $PATH", "%w", err)
 	}
-	if err := writeShareFiles(setup.Dir, files); err != nil {
+	place := setup.Dir
+	if setup.Dir == "-" {
+		place, setup.Dir = "the archive", ""
+		if err := writeShareArchive(c.Session, files); err != nil {
+			return fmt.Errorf("the cluster was not changed: write the shares: %w", err)
+		}
+	} else if err := writeShareFiles(setup.Dir, files); err != nil {
 		return failure.New("the cluster was not changed; set --out to a directory that does not exist yet", "write the shares: %w", err)
 	}
 	reply, err := c.Recovery.SetUpRecovery(ctx, request)
 	if err != nil { // the request may have taken effect, so the shares must stay
-		return fmt.Errorf("%w; the set-up may have succeeded anyway: keep the shares in %s if `warder recovery status` shows key ID %s", err, setup.Dir, key.ID())
+		return fmt.Errorf("%w; the set-up may have succeeded anyway: keep the shares in %s if `warder recovery status` shows key ID %s", err, place, key.ID())
 	}
 	return c.Show(reply, func(t *output.Table) {
 		addRecoveryRows(t, reply.GetRecovery())
@@ -201,6 +211,25 @@ func (h shareHolder) files(share recovery.Share, text []byte) ([]shareFile, erro
 	}
 	image, err := sharefile.QRCode(share)
 	return []shareFile{{h.name + ".txt", "unencrypted words", text}, {h.name + ".png", "unencrypted QR code", image}}, err
+}
+
+// writeShareArchive writes the files to stdout.
+func writeShareArchive(sess *session.Session, files []shareFile) error {
+	stdout, err := sess.TakeStdout()
+	if err != nil {
+		return err
+	}
+	archive := tar.NewWriter(stdout)
+	for _, file := range files {
+		header := &tar.Header{Name: file.name, Mode: 0o600, Size: int64(len(file.content)), ModTime: time.Now().Truncate(time.Second)}
+		if err := archive.WriteHeader(header); err != nil {
+			return err
+		}
+		if _, err := archive.Write(file.content); err != nil {
+			return err
+		}
+	}
+	return archive.Close()
 }
 
 // writeShareFiles writes the files to disk and reads them back. It refuses an existing directory, so it never overwrites a share.

@@ -56,8 +56,16 @@ accept your certificate, run the command as root on its machine, with --socket.`
 			if err != nil {
 				return err
 			}
+			save := files.save
+			if path == "-" {
+				stdout, err := c.TakeStdout()
+				if err != nil {
+					return err
+				}
+				save = func(string) error { return files.writeArchive(stdout) }
+			}
 			path = cmp.Or(path, "warder-debug-"+time.Now().UTC().Format("20060102T150405Z")+".tar.gz")
-			if err := files.save(path); err != nil {
+			if err := save(path); err != nil {
 				return failure.New("choose a new file in a writable directory with --out", "write the bundle: %w", err)
 			}
 			return c.Show(map[string]any{"file": path, "nodes": len(d.nodes), "incomplete": incomplete}, func(t *output.Table) {
@@ -69,7 +77,7 @@ accept your certificate, run the command as root on its machine, with --socket.`
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&path, "out", "", "file to create (default warder-debug-TIME.tar.gz)")
+	cmd.Flags().StringVar(&path, "out", "", "file to create, or - for stdout (default warder-debug-TIME.tar.gz)")
 	return command.WithSocket(cmd)
 }
 

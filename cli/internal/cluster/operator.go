@@ -75,13 +75,39 @@ func extendTimeoutForKeygen(sess *session.Session) {
 	}
 }
 
+// maxKeygenTime is longer than a node works on one request with the largest hsm.timeout. So the node's own limit decides.
+const maxKeygenTime = 3 * time.Hour
+
+// awaitKeygen sends a request for which the local node generates keys, and reports on stderr while it waits.
+func awaitKeygen[Request, Reply any](c *session.Client, send func(context.Context, Request) (Reply, error), request Request) (reply Reply, err error) {
+	limit := maxKeygenTime
+	if c.Cmd.Flags().Changed("timeout") {
+		limit = cmp.Or(c.Flags.Timeout, limit)
+	}
+	ctx, cancel := context.WithTimeout(c.Context(), limit)
+	defer cancel()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		reply, err = send(ctx, request)
+	}()
+	for start := time.Now(); ; {
+		select {
+		case <-done:
+			return reply, err
+		case <-time.After(progressInterval):
+			c.Noticef("waiting for the node (%s); its HSM may need minutes to generate the keys", time.Since(start).Round(time.Second))
+		}
+	}
+}
+
 func initCluster(c *session.Client, csrFile string, request *warderv1.InitClusterRequest) error {
 	path, _ := c.ContextPath()
 	files := session.CertificateFiles{Dir: filepath.Dir(path), Context: path}
 	if csrFile != "" {
 		files = session.CertificateFiles{CsrFile: csrFile}
 	}
-	status, err := c.System.GetStatus(c.Context(), &warderv1.GetStatusRequest{})
+	status, err := awaitKeygen(c, c.System.GetStatus, &warderv1.GetStatusRequest{})
 	if err != nil {
 		return err // fail before a key file is written
 	}
@@ -90,7 +116,7 @@ func initCluster(c *session.Client, csrFile string, request *warderv1.InitCluste
 	var reply *warderv1.InitClusterResponse
 	err = c.ObtainCertificate(files, request.GetOperatorName(), func(csr []byte) (*warderv1.Certificate, settings.Context, error) {
 		request.OperatorCsr = csr
-		reply, err = c.System.InitCluster(c.Context(), request)
+		reply, err = awaitKeygen(c, c.System.InitCluster, request)
 		if len(s.Endpoints) == 0 {
 			s.Endpoints = []string{reply.GetEndpoint()}
 		}
@@ -144,7 +170,7 @@ An operator creates the token with "warder operator join-token".`,
 
 func join(c *session.Client, tokenSource string, ttl time.Duration, noWait bool) error {
 	ctx := c.Context()
-	status, err := c.System.GetStatus(ctx, &warderv1.GetStatusRequest{})
+	status, err := awaitKeygen(c, c.System.GetStatus, &warderv1.GetStatusRequest{})
 	if err != nil {
 		return err
 	}
@@ -163,7 +189,7 @@ func join(c *session.Client, tokenSource string, ttl time.Duration, noWait bool)
 	if err != nil {
 		return err
 	}
-	reply, err := c.System.JoinCluster(ctx, &warderv1.SystemServiceJoinClusterRequest{
+	reply, err := awaitKeygen(c, c.System.JoinCluster, &warderv1.SystemServiceJoinClusterRequest{
 		Token: token, Endpoints: s.Endpoints, CaCertificatePem: string(ca),
 	})
 	if err != nil {
@@ -184,7 +210,7 @@ func join(c *session.Client, tokenSource string, ttl time.Duration, noWait bool)
 const (
 	// pollInterval is the time between two requests for the state of a new member or a rotation.
 	pollInterval = 200 * time.Millisecond
-	// progressInterval is the time between two messages that a new member is not ready yet.
+	// progressInterval is the time between two messages that a command is still waiting.
 	progressInterval = 5 * time.Second
 )
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -70,15 +71,15 @@ func newOperatorRotateDataCmd(sess *session.Session) *cobra.Command {
 // awaitRotation waits until a rotation ends, unless noWait is set. It prints the progress on stderr. It does not wait for callers
 // to renew their certificates, because that takes weeks.
 func awaitRotation(ctx context.Context, c *session.Client, rotation *warderv1.RotationStatus, noWait bool) error {
-	reported := ""
+	reported, reportedAt := "", time.Time{}
 	final := []warderv1.RotationPhase{
 		warderv1.RotationPhase_ROTATION_PHASE_DONE, warderv1.RotationPhase_ROTATION_PHASE_FAILED,
 		warderv1.RotationPhase_ROTATION_PHASE_RENEWING, warderv1.RotationPhase_ROTATION_PHASE_UNSPECIFIED,
 	}
 	for !noWait && !slices.Contains(final, rotation.GetPhase()) {
-		if line := formatRotationProgress(rotation); line != reported {
+		if line := formatRotationProgress(rotation); line != reported || time.Since(reportedAt) >= 2*progressInterval {
 			c.Logf("%s", line)
-			reported = line
+			reported, reportedAt = line, time.Now()
 		}
 		if err := session.Sleep(ctx, pollInterval); err != nil {
 			return failure.New("the rotation continues; see its progress with: warder operator status", "stopped waiting for the rotation: %w", err)

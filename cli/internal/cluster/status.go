@@ -33,6 +33,11 @@ Exit codes: 0 if every node answers and none is sealed; 2 if a node is sealed or
 reached.`,
 		Example: `  warder status
   warder status --socket /var/lib/warder/warder.sock`,
+		PreRun: func(cmd *cobra.Command, _ []string) {
+			if cmd.Flags().Changed("socket") {
+				extendTimeoutForKeygen(sess)
+			}
+		},
 		RunE: sess.Call(showStatuses),
 	})
 }

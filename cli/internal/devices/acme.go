@@ -1,6 +1,7 @@
 package devices
 
 import (
+	"context"
 	"strings"
 	"time"
 
@@ -42,7 +43,7 @@ A policy must permit the action acme.order for each name.
 			if request.Profile, err = nameIn(request.GetPrincipal().GetNamespace(), "--profile", profile); err != nil {
 				return err
 			}
-			reply, err := acmeService(c).CreateACMEKey(c.Context(), request)
+			reply, err := acmeService(c).CreateACMEKey(atWorkingHSM(c), request)
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("directory", reply.GetDirectoryUrl())
 				t.Row("key ID", reply.GetKeyId())
@@ -54,6 +55,28 @@ A policy must permit the action acme.order for each name.
 	cmd.Flags().StringVar(&profile, "profile", "", "a profile with --acme")
 	command.DurationVar(cmd.Flags(), &ttl, "ttl", output.Day, "how long the key can be used; the account does not expire")
 	return command.Require(cmd, "profile")
+}
+
+// atWorkingHSM avoids nodes whose HSM has failed, because the directory's URL names the node that answers.
+func atWorkingHSM(c *session.Client) context.Context {
+	ctx, cancel := context.WithTimeout(c.Context(), 2*time.Second)
+	defer cancel()
+	endpoints := c.Endpoints()
+	statuses := session.Concurrently(len(endpoints), func(i int) *warderv1.GetStatusResponse {
+		status, _ := c.System.GetStatus(client.At(ctx, endpoints[i]), &warderv1.GetStatusRequest{}) // the command's own request reports errors
+		return status
+	})
+	for i, status := range statuses {
+		if status.GetHsm().GetHealthy() && len(status.GetProblems()) == 0 {
+			return client.At(c.Context(), endpoints[i])
+		}
+	}
+	for _, status := range statuses {
+		if status.GetHsm() != nil && !status.GetHsm().GetHealthy() {
+			c.Noticef("the HSM of node %s does not work, so orders there may fail: see warder status", status.GetNodeId())
+		}
+	}
+	return c.Context()
 }
 
 func newACMEListCmd(sess *session.Session) *cobra.Command {

@@ -73,6 +73,9 @@ func (f *CertificateFiles) AddFlags(cmd *cobra.Command) {
 // The CSR is nil if f names neither a CSR file nor a directory. issue also returns the settings for the context file.
 // keyName becomes the CSR's common name, which the server ignores.
 func (sess *Session) ObtainCertificate(f CertificateFiles, keyName string, issue func(csr []byte) (*warderv1.Certificate, settings.Context, error)) error {
+	if f.Dir == "-" {
+		return failure.New("name a directory; to print only the certificate, give --csr instead", "--out cannot write a directory to stdout")
+	}
 	certificatePath, caPath := filepath.Join(f.Dir, "certificate.pem"), filepath.Join(f.Dir, "ca.pem")
 	contextPath := cmp.Or(f.Context, filepath.Join(f.Dir, "context.yaml"))
 	if f.Dir != "" {

@@ -201,7 +201,7 @@ func (sess *Session) DialSocket() (*Client, error) {
 	config := sess.baseClientConfig()
 	config.Endpoints = []string{"unix://" + absolute}
 	config.Retry.Attempts = 3
-	config.AttemptTimeout = config.Timeout // there is no other node to try, and the first status request waits for the HSM
+	config.AttemptTimeout = output.Day // only the call's own limit counts: there is no other node, and a new one first opens its HSM
 	c, err := client.Dial(config)
 	if err != nil {
 		return nil, failure.New("set --socket to the node's socket, <data directory>/warder.sock", "%w", err)

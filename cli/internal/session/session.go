@@ -4,6 +4,7 @@ package session
 
 import (
 	"context"
+	"io"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 
 	"warder/api/client"
 	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"
@@ -63,6 +65,16 @@ func (sess *Session) Begin(cmd *cobra.Command, args []string) error {
 
 // Context returns the context of the command that runs.
 func (sess *Session) Context() context.Context { return sess.Cmd.Context() }
+
+// TakeStdout returns stdout for the archive of "--out -". All further output of the command goes to stderr.
+func (sess *Session) TakeStdout() (io.Writer, error) {
+	stdout := sess.Stdout
+	if input.IsTerminal(stdout) {
+		return nil, failure.New("redirect stdout, and run kubectl exec or ssh without -t", "--out - writes an archive, but stdout is a terminal")
+	}
+	sess.Stdout = sess.Stderr
+	return stdout, nil
+}
 
 // End cleans up after a command that has returned err. It prints the error, and returns the program's exit code.
 func (sess *Session) End(ctx context.Context, cmd *cobra.Command, err error) int {

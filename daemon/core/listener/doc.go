@@ -5,5 +5,5 @@
 // decided later, for each request. Operators on the node's machine use a Unix socket, which accepts only root and the daemon's own
 // user. Metrics are served over plain HTTP on a separate address.
 //
-// Every listener also serves /healthz and /readyz.
+// Every listener also serves /healthz, /readyz and /readyz/hsm.
 package listener

@@ -69,6 +69,8 @@ func (s *Server) limitRequests(next http.Handler, memory *ratelimit.Pool) http.H
 			answerHealth(w, r, s.cfg.Live)
 		case "/readyz":
 			answerHealth(w, r, s.ready)
+		case "/readyz/hsm":
+			answerHealth(w, r, s.readyWithHSM)
 		default:
 			defer s.recoverPanic(response, r, id)
 			next.ServeHTTP(response, r)
@@ -171,6 +173,13 @@ func (s *Server) ready() error {
 		return nil
 	}
 	return s.cfg.Ready()
+}
+
+func (s *Server) readyWithHSM() error {
+	if s.cfg.HSMWorks != nil && !s.cfg.HSMWorks() {
+		return errors.New("HSM unavailable")
+	}
+	return s.ready()
 }
 
 // answerHealth sends status 200, or 503 with the error's text.

@@ -43,6 +43,8 @@ type Config struct {
 	// Live and Ready decide what /healthz and /readyz answer: status 200 for nil, and 503 with the error's text otherwise. Anybody
 	// can read that text. Both are optional.
 	Live, Ready func() error
+	// HSMWorks is what /readyz/hsm demands besides Ready. It is optional.
+	HSMWorks func() bool
 
 	// Stream reports whether a request is a stream. Streams have no deadline after their body was read, and end when the server
 	// stops. It is optional.

@@ -152,6 +152,9 @@ func (k *Keeper) Seal() {
 func (k *Keeper) Unseal(ctx context.Context) error {
 	k.mu.Lock()
 	k.sealedByOperator = false
+	if token, reconnects := k.token.(reconnecting); reconnects {
+		token.AllowLogin()
+	}
 	k.mu.Unlock()
 	if err := k.login(ctx, true); err != nil {
 		return err
@@ -185,7 +188,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		}
 		if now := k.cfg.Clock(); now.Sub(lastCheck).Abs() >= k.checkInterval() {
 			lastCheck = now
-			k.checkHSM(ctx)
+			k.CheckHSM(ctx)
 		}
 		select {
 		case <-ctx.Done():

@@ -3,7 +3,8 @@
  *
  * PROXY_MODULE  the other module
  * PROXY_CALLS   a file to which each call appends the name of its function
- * PROXY_IMITATE a product whose documented refusals the module adds: yubihsm, kms, cloudhsm, luna or opensc
+ * PROXY_IMITATE a product whose documented refusals the module adds: yubihsm, kms, cloudhsm, luna, opensc or nethsm;
+ *               or nolabels, which keeps no key's label
  * PROXY_FAULTS  a file with one fault on each line. It is read at each call, so it may change while the module runs:
  *
  *   FUNCTION rv 0x30            the function returns this code and does nothing
@@ -144,9 +145,19 @@ static CK_RV place(CK_ATTRIBUTE_PTR t, CK_ULONG n)
 	CK_ATTRIBUTE_PTR token = find(CKA_TOKEN, t, n);
 	if (token && imitates("kms"))
 		return CKR_TEMPLATE_INCONSISTENT;
-	if (token && imitates("opensc"))
+	if (token && (imitates("opensc") || imitates("nethsm")))
 		*(CK_BBOOL *)token->pValue = CK_TRUE;
 	return token && !*(CK_BBOOL *)token->pValue && imitates("yubihsm") ? CKR_ATTRIBUTE_VALUE_INVALID : CKR_OK;
+}
+
+/* A NetHSM keeps one name for a key, and takes it from CKA_ID if the template has one. */
+static void rename_key(CK_ATTRIBUTE_PTR t, CK_ULONG n)
+{
+	CK_ATTRIBUTE_PTR label = find(CKA_LABEL, t, n), id = find(CKA_ID, t, n);
+	if (label && id && imitates("nethsm"))
+		*label = (CK_ATTRIBUTE){CKA_LABEL, id->pValue, id->ulValueLen};
+	if (label && imitates("nolabels"))
+		label->ulValueLen = 0;
 }
 
 /* kms_generate accepts what Cloud KMS accepts: no public template, an algorithm, and a valid name that no key has. */
@@ -225,6 +236,8 @@ static CK_RV p_UnwrapKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HAND
 static CK_RV p_GenerateKeyPair(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE_PTR a, CK_ULONG n, CK_ATTRIBUTE_PTR b, CK_ULONG o, CK_OBJECT_HANDLE_PTR p, CK_OBJECT_HANDLE_PTR q)
 {
 	place(a, n);
+	rename_key(a, n);
+	rename_key(b, o);
 	return imitates("kms") ? kms_generate(s, m, n, b, o, p, q) : generate_pair(s, m, a, n, b, o, p, q);
 }
 
