@@ -60,3 +60,18 @@ func TestChangedPINIsReadAgain(t *testing.T) {
 		}
 	}
 }
+
+// SoftHSM without its folder reports only that the key is missing.
+func TestAnyFaultAsksForAHealthCheck(t *testing.T) {
+	t.Parallel()
+	b := newProxiedToken(t, nil)
+	for range 2 { // the second call caches the key's handle
+		if _, err := b.token.NodeKey(t.Context()); err != nil || b.token.(reconnecting).IsFailing() {
+			t.Fatalf("a working token fails: %v", err)
+		}
+	}
+	b.rename(t, b.tokens, b.tokens+".away")
+	if _, err := b.token.NodeKey(t.Context()); !b.token.(reconnecting).IsFailing() {
+		t.Errorf("the token reports no failure after: %v", err)
+	}
+}

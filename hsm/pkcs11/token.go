@@ -59,7 +59,7 @@ func (t *token) do(ctx context.Context, op operation, in ...[]byte) ([][]byte, e
 	if errors.Is(err, hsm.ErrUnavailable) && op.isRetryable() && ctx.Err() == nil && t.canRetryNow() {
 		out, err = t.doOnce(ctx, op, in)
 	}
-	if isLoginRefusal(err) || errors.Is(err, hsm.ErrUnavailable) || errors.Is(err, hsm.ErrTimeout) || errors.Is(err, hsm.ErrTokenMissing) {
+	if err != nil && ctx.Err() == nil && !errors.Is(err, hsm.ErrBadInput) {
 		t.isFailing.Store(true)
 	} else if op == opCheck && err == nil {
 		t.isFailing.Store(false)
@@ -67,7 +67,7 @@ func (t *token) do(ctx context.Context, op operation, in ...[]byte) ([][]byte, e
 	return out, err
 }
 
-// IsFailing reports whether an operation could not reach the HSM or log in, since the last successful Check. It does not ask the HSM.
+// IsFailing reports whether an operation with valid input has failed since the last successful Check. It does not ask the HSM.
 func (t *token) IsFailing() bool { return t.isFailing.Load() }
 
 // canRetryNow reports whether the supervisor can start another child process without delay.
