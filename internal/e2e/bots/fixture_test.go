@@ -105,7 +105,7 @@ func (f *fixture) startNode(t *testing.T) {
 		f.prepare(n)
 	}
 	if memnet.IsVirtual(t) {
-		f.latency, n.Config.DataDir = 10*time.Millisecond, newDataDir(t)
+		f.latency = 10 * time.Millisecond
 		n.ChangeProgram = func(p *daemon.Program) { saveWork(n.Config.Node, p) }
 	}
 	logAfterFailure(t, n)

@@ -31,8 +31,6 @@ import (
 	"warder/internal/sockets"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
-	"warder/keystore/keystoretest"
-	"warder/keystore/kv"
 )
 
 // virtualNode is the first member of a cluster in virtual time. It leads, and all clients use it. A test can break its clock, its disk
@@ -96,7 +94,6 @@ func startVirtualNode(t *testing.T, members int, exchanges exchangeProxy) *virtu
 
 func (v *virtualNode) addMember(name string) *member {
 	m, index := &member{Node: testnode.New(v.t, name), peers: memnet.NewLink(v.t)}, len(v.members)
-	m.Config.DataDir = newDataDir(v.t)
 	m.Config.Staleness = 5 * time.Second                // the default
 	m.Config.Cluster.RoundTrip = 150 * time.Millisecond // saves heartbeats
 	m.Config.Audit.AnchorInterval = time.Minute
@@ -129,15 +126,6 @@ func saveWork(node string, p *daemon.Program) {
 	if testing.Short() {
 		p.ClusterTiming.Fresh, p.ClusterTiming.Tend = time.Second, time.Second //nolint:staticcheck // RoundTrip does not change them
 	}
-}
-
-// newDataDir returns a directory in which the node's ballast exists as a sparse file, because 64 MiB take long to allocate.
-func newDataDir(t *testing.T) string {
-	dir := keystoretest.TempDir(t)
-	ballast, err := os.OpenFile(filepath.Join(dir, "spare-start"), os.O_WRONLY|os.O_CREATE, 0o600)
-	must(t, err)
-	must(t, errors.Join(ballast.Truncate(kv.DefaultReserve), ballast.Close()))
-	return dir
 }
 
 // dialerOf returns the dialer of a member, which chooses the link for each address.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -21,6 +22,7 @@ import (
 	"warder/daemon/core/config"
 	"warder/hsm/hsmtest"
 	"warder/internal/testkit/memnet"
+	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
 
@@ -112,7 +114,7 @@ func (n *Node) StartCluster(t testing.TB) *Node {
 func New(t testing.TB, name string) *Node {
 	t.Helper()
 	cfg, err := config.Config{
-		Node: name, DataDir: t.TempDir(), TrustDomain: TrustDomain, Dev: true, API: config.API{Listen: []string{NewAddress()}},
+		Node: name, DataDir: newDataDir(t), TrustDomain: TrustDomain, Dev: true, API: config.API{Listen: []string{NewAddress()}},
 		Cluster: config.Cluster{Listen: NewAddress()}, Metrics: config.Metrics{Listen: NewAddress()},
 		Limits: config.Limits{ConnectionsPerAddress: 1024, HeaderTimeout: Timeout}, Staleness: Timeout,
 		Brokers: config.Brokers{Proxy: NewAddress()}, // nothing listens there, so no request reaches a real broker
@@ -121,6 +123,18 @@ func New(t testing.TB, name string) *Node {
 		t.Fatal(err)
 	}
 	return &Node{Config: cfg, Output: &LockedBuffer{}, Roots: x509.NewCertPool(), Hangups: make(chan os.Signal)}
+}
+
+// newDataDir returns a directory in which the node's ballast exists as a sparse file, because 64 MiB take long to allocate.
+func newDataDir(t testing.TB) string {
+	if !memnet.IsVirtual(t) {
+		return t.TempDir() // benchmarks include the disk
+	}
+	dir := keystoretest.TempDir(t)
+	ballast, err := os.OpenFile(filepath.Join(dir, "spare-start"), os.O_WRONLY|os.O_CREATE, 0o600)
+	FailOn(t, err)
+	FailOn(t, errors.Join(ballast.Truncate(kv.DefaultReserve), ballast.Close()))
+	return dir
 }
 
 // Running is a daemon that launch has started.
@@ -139,6 +153,9 @@ func (n *Node) Launch(t testing.TB) *Running {
 		Stdout: n.Output, Stderr: n.Output, Clock: n.Clock, Version: "test", ConfigFile: filepath.Join(cfg.DataDir, "warder.yaml"), Hangups: n.Hangups,
 		Network: memnet.Of(t), Features: n.Features, WrapLog: n.WrapLog, WrapDestination: n.wrapDestination,
 		NewRSAKey: hsmtest.NewRSAKey, // generating a key takes longer than most tests
+	}
+	if cfg.Cluster.RoundTrip == memberRoundTrip {
+		program.ClusterTiming.CommitDelay = memberRoundTrip / 4
 	}
 	if n.Clock != nil { // the test advances the clocks of all nodes together
 		program.MemberClockSkew = 100 * Year
