@@ -112,9 +112,9 @@ tutorial: demo-programs ## start a node and a simulated exchange, and open a she
 # The tests keep their files in memory if there are 4 GiB of room, and programs may run from there. The fault tests use disks.
 IN_MEMORY = $(shell findmnt -nb -O noro,nonoexec -o AVAIL /dev/shm 2>/dev/null | awk '$$1 > 2^32 {print "TMPDIR=/dev/shm"; exit}')
 
-# Some tests wait for other programs, so more of them run at once than there are processors. The slowest packages start first.
+# Some tests wait for other programs, so one more package runs than there are processors. The slowest packages start first.
 test: deps-test ## run the unit and integration tests, and list the dearest packages; SEED= chooses other random cases
-	$(IN_MEMORY) $(LESS_GC) $(GOTEST) -costs $(QUICK_LINK) $(TAGS) -short -timeout 60m -p 3 -parallel 6 ./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...
+	$(IN_MEMORY) $(LESS_GC) $(GOTEST) -costs $(QUICK_LINK) $(TAGS) -short -timeout 60m -p $$(($$(nproc) + 1)) ./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...
 
 .PHONY: test-stalled test-long race-long
 # Run `make test`, and stop its processes for ten seconds at ten random moments; WITHIN=5m spreads them over that time.
@@ -144,13 +144,16 @@ EXHAUSTIVE := $(EXHAUSTIVE)|TestSimilarParameterNames|TestSignatureCoverage|Test
 # The race detector also needs more memory than this test allows.
 EXHAUSTIVE := $(EXHAUSTIVE)|TestLargeInputIsRefusedWithinBounds
 
-# The race detector makes nodes several times slower. With more packages at once than processors, their leaders miss heartbeats.
-# By default, it also lets each child process sleep for a second before it exits.
+# By default, the race detector lets each child process sleep for a second before it exits.
 RACE = $(IN_MEMORY) GORACE=atexit_sleep_ms=0 $(NICE) $(GOTEST) $(TAGS) -race -short -timeout 30m
+
+# These tests of the limits send orders at the same time, or run a node's loops. `make race-long` also runs the others.
+CONCURRENT_RISK := CancelRatioCountsAllNodes|FloodOfOrders|RunningNode|NodeReturnsItsPart|TestLimitIsNeverExceeded
 
 # Run the race detector on replication, the audit log and the path of an order.
 race: deps-test
-	$(RACE) ./cluster ./cluster/transport ./daemon/core/audit ./daemon/trading/gateway/... ./daemon/trading/risk/... ./daemon/trading/lease ./daemon/core/ratelimit ./cli/agent
+	$(RACE) ./cluster ./cluster/transport ./daemon/core/audit ./daemon/trading/gateway/... ./daemon/trading/risk/deadman ./daemon/trading/lease ./daemon/core/ratelimit ./cli/agent
+	$(RACE) -run '$(CONCURRENT_RISK)' ./daemon/trading/risk
 
 # Run the race detector on all packages with concurrency.
 race-long: deps-test
