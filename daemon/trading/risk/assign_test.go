@@ -34,6 +34,13 @@ func TestAssignedCoinsIncludeTheFillsThatWereNotReadYet(t *testing.T) {
 	})
 }
 
+func TestAssignedCoinsIncludeTheFillsOfAnOrderThatWasJustSent(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		e, n := openWithLeeway(t, risk.Limit{})
+		e.assignThenFill(n, e.rest(n, spot("buy", 50)), func() {})
+	})
+}
+
 func TestAssignedCoinsIncludeTheEarlierFillsOfAnAdoptedOrder(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, n := openWithLeeway(t, risk.Limit{})

@@ -45,6 +45,9 @@ func (r *replica) follow(ctx context.Context, current func() []*book.Order, appl
 
 // followOrdersAt stores what has become of a bot's spot orders for a symbol, and of its sales on credit. It does not wait for a reading.
 func (r *replica) followOrdersAt(ctx context.Context, at book.Place) error {
+	if err := r.flush(ctx); err != nil { // the book may lack this node's latest orders
+		return err
+	}
 	return r.follow(ctx, func() []*book.Order {
 		b := r.current()
 		return append(b.OrdersOf(at.Owner, at.Symbol), b.CreditOrders(func(o *book.Order) bool {
