@@ -5,11 +5,14 @@
 //		conn, err := memnet.Of(t).Dial(t.Context(), "tcp", server.Listener.Addr().String())
 //	})
 //
-// Outside [Test], the same functions use the operating system's sockets. So end-to-end tests and benchmarks can share a fixture.
+// Outside [Test], the same functions use real sockets, and reach only this machine. So end-to-end tests and benchmarks can share a fixture.
 package memnet
 
 import (
+	"context"
 	"crypto/tls"
+	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -63,9 +66,19 @@ func IsVirtual(t testing.TB) bool { return networkOf(t) != nil }
 // Of returns the test's network.
 func Of(t testing.TB) sockets.Network {
 	if !IsVirtual(t) {
-		return sockets.Network{}
+		return sockets.Network{DialFunc: dialThisMachine}
 	}
 	return From(t, loopback.String())
+}
+
+// ErrOtherMachine means that a test on real sockets has dialled an address that is not on loopback.
+var ErrOtherMachine = errors.New("a test may connect only to its own machine")
+
+func dialThisMachine(ctx context.Context, network, address string) (net.Conn, error) {
+	if host, _, _ := net.SplitHostPort(address); network != "unix" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
+		return nil, fmt.Errorf("dial %s: %w", address, ErrOtherMachine)
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
 }
 
 // From returns the network of a [Test] for a machine with another IP address than 127.0.0.1.

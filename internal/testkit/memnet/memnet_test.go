@@ -1,6 +1,7 @@
 package memnet_test
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -72,6 +73,13 @@ func checkConnection(t *testing.T, client, server net.Conn) {
 	}
 	_, err = server.Write([]byte{0})
 	want(t, "write after Close", err, net.ErrClosed)
+}
+
+func TestRealSocketsReachOnlyThisMachine(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // so nothing is sent if the check is missing
+	_, err := memnet.Of(t).Dial(ctx, "tcp", "exchange.invalid:443")
+	want(t, "dial", err, memnet.ErrOtherMachine)
 }
 
 func TestChecksOfAddressesApply(t *testing.T) {
