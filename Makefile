@@ -28,7 +28,7 @@ ROOT := $(if $(filter 0,$(shell id -u)),,sudo -E env "PATH=$$PATH")
 # Some tests act as another user, which only root can.
 TAGS := $(if $(filter 0,$(shell id -u)),-tags root)
 # The seed of property tests, hostile bots and faults.
-SEED := $(or $(WARDER_SEED),1)
+SEED ?= $(or $(WARDER_SEED),1)
 export WARDER_SEED := $(SEED)
 # Runs `go test -vet=off`, and ends with a summary of the failures. `make lint` runs go vet.
 GOTEST := go run ./deploy/gotest
@@ -113,8 +113,9 @@ tutorial: demo-programs ## start a node and a simulated exchange, and open a she
 IN_MEMORY = $(shell findmnt -nb -O noro,nonoexec -o AVAIL /dev/shm 2>/dev/null | awk '$$1 > 2^32 {print "TMPDIR=/dev/shm"; exit}')
 
 # Some tests wait for other programs, so one more package runs than there are processors. The slowest packages start first.
-test: deps-test ## run the unit and integration tests, and list the dearest packages; SEED= chooses other random cases
-	$(IN_MEMORY) $(LESS_GC) $(GOTEST) -costs $(QUICK_LINK) $(TAGS) -short -timeout 60m -p $$(($$(nproc) + 1)) ./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...
+test: deps-test ## run the unit and integration tests, and list the dearest packages; PKG= and RUN= select tests, SEED= other cases
+	$(IN_MEMORY) $(LESS_GC) $(GOTEST) -costs $(QUICK_LINK) $(TAGS) -short -timeout 60m -p $$(($$(nproc) + 1)) \
+		$(if $(RUN),-run '$(RUN)') $(or $(PKG),./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...)
 
 .PHONY: test-stalled test-long race-long
 # Run `make test`, and stop its processes for ten seconds at ten random moments; WITHIN=5m spreads them over that time.
@@ -167,7 +168,7 @@ tools:
 deps-s3:
 	@$(INSTALL_TOOLS) $(VERSITYGW)
 
-.PHONY: deps-lint workflow-check
+.PHONY: deps-lint deps-workflow workflow-check
 deps-lint:
 	@$(INSTALL_TOOLS) $(GOLANGCI)
 
@@ -176,9 +177,11 @@ lint: tools deps-lint ## lint the Go code and the .proto files
 	cd deploy/release && $(NICE) $(BIN)/golangci-lint run --allow-serial-runners --build-tags release ./...
 	$(BIN)/buf lint
 
-# Lint the workflow, without the optional linters that only some machines have; needs micromamba.
-workflow-check:
+deps-workflow:
 	@deploy/install-programs $(CACHE)/actionlint-$(ACTIONLINT) actionlint=$(ACTIONLINT)
+
+# Lint the workflow, without the optional linters that only some machines have; needs micromamba.
+workflow-check: deps-workflow
 	$(CACHE)/actionlint-$(ACTIONLINT)/bin/actionlint -shellcheck= -pyflakes= .github/workflows/*.yml
 
 generate: tools ## generate Go code from the .proto files
@@ -223,7 +226,7 @@ include deploy/suites.mk deploy/faults.mk
 
 # Each suite is also a target.
 SUITES := short smoke packages workloads certificates mcp release-test faults $(FAULT_TARGETS) faults-rest
-SUITE  := short
+SUITE  ?= short
 UNKNOWN_SUITE := $(filter-out $(SUITES),$(or $(SUITE),""))
 
 e2e: $(if $(UNKNOWN_SUITE),,$(SUITE)) ## run end-to-end tests; SUITE=short (default), smoke, packages, workloads, certificates, mcp, release-test or faults
@@ -292,13 +295,13 @@ linters: lint console-check generated-check alerts deploy-check workflow-check
 # Run what .ci/run runs beside `make test`.
 checks: smoke breaking linters race
 
-ci-setup: demo-programs deps-clients cli/console/node_modules/.package-lock.json deps-test tools deps-lint
+ci-setup: deps-workflow demo-programs deps-clients cli/console/node_modules/.package-lock.json deps-test tools deps-lint
 
 ci: ## run the gate for each commit, .ci/run; needs micromamba
 	@.ci/run
 
 nightly: ## run what is too slow or too random for the gate, with a random seed; SEED= repeats a run
-	@seed=$(if $(filter command,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
+	@seed=$(if $(filter command environment,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
 		$(MAKE) --no-print-directory SEED=$$seed site clients-check test-long test-stalled simulate fuzz race-long short workloads certificates mcp benchmarks
 	@echo "nightly: all passed"
 

@@ -26,7 +26,7 @@ space := $() $()
 .PHONY: faults faults-setup faults-rest $(FAULT_TARGETS)
 faults-setup: demo-programs deps-test deps-s3 deps-faults deps-clients
 
-# Run all end-to-end tests, as root; faults-PART runs a part, RUN= selects tests, SEED= other faults.
+# Run the tests of FAULT_PACKAGES in their long form, as root; faults-PART runs a part, RUN= selects tests, SEED= other faults.
 faults: faults-setup $(if $(RUN),,$(FAULT_TARGETS) faults-rest)
 	$(if $(RUN),$(FAULTS) -timeout 150m -run '$(RUN)' $(FAULT_PACKAGES))
 

@@ -22,13 +22,17 @@ packages: demo-programs deps-test deps-clients
 
 # Run the end-to-end tests and the measurements in their short form, and the demo.
 # The measurements use all processors, and run alone.
-short: demo-programs deps-test deps-clients deps-s3 deps-workloads packages
+short: demo-programs deps-test deps-clients deps-s3 deps-workloads $(if $(RUN),,packages)
+ifdef RUN
+	$(E2E) -short -run '$(RUN)' ./internal/e2e ./internal/e2e/bots ./internal/e2e/console
+else
 	$(E2E) -short -parallel 3 ./internal/e2e
 	$(E2E) -run 'TestHonestBot|TestDerivClient' ./internal/e2e/bots
 	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXAcceptance|TestFIXGarbled|TestHostileBotOverFIX|WithoutQuorum' ./internal/e2e/bots
 	$(E2E) -run TestConsoleApprovesAnEntry ./internal/e2e/console
 	$(E2E) -short ./internal/e2e/speed
 	deploy/demo/demo
+endif
 
 .PHONY: workloads
 # Run the tests with real databases, Vault and Kubernetes; RUN= selects tests.

@@ -5,15 +5,14 @@ import (
 	"fmt"
 
 	"warder/hsm"
-	"warder/hsm/hsmtest"
 	"warder/hsm/softtoken"
 )
 
 // Anybody can encrypt a data key for a root key. Only the token can decrypt it.
 func Example() {
 	ctx := context.Background()
-	// For a real HSM, call pkcs11.Open. The keys of hsmtest are public; outside tests, leave NewRSAKey out.
-	token, err := softtoken.Open(softtoken.Config{NewRSAKey: hsmtest.NewRSAKey})
+	// For a real HSM, call pkcs11.Open.
+	token, err := softtoken.Open(softtoken.Config{})
 	if err != nil {
 		panic(err)
 	}

@@ -2,7 +2,7 @@
 // processes, their disks, networks, clocks and HSMs, and check the recorded responses. docs/security/reliability.md lists the promises and
 // the tests that check them.
 //
-// "make e2e SUITE=faults" runs all tests. "make e2e" runs a shorter form of those that need no root, and "make ci" a few of these.
+// "make e2e SUITE=faults" runs this package's tests. "make e2e" runs a shorter form of those that need no root, and "make ci" a few of these.
 // To run a single test:
 //
 //	go test -tags e2e -short -v -run TestCrash ./internal/e2e
