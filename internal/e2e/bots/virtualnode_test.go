@@ -124,7 +124,7 @@ func saveWork(node string, p *daemon.Program) {
 	}
 	p.ClusterTiming.CommitDelay, p.MaintenanceInterval = time.Second, time.Minute
 	if testing.Short() {
-		p.ClusterTiming.Fresh, p.ClusterTiming.Tend = time.Second, time.Second //nolint:staticcheck // RoundTrip does not change them
+		p.ClusterTiming.Fresh, p.ClusterTiming.Tend = time.Second, time.Second // RoundTrip does not change them
 	}
 }
 

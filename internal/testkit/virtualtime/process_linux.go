@@ -17,9 +17,9 @@ func SleepRealTime(duration time.Duration) {
 
 // CatchUp lets virtual time pass until it is no longer behind real time. Call it after another process has written the time into a file.
 func CatchUp() {
-var now unix.Timeval
-_ = unix.Gettimeofday(&now) // it fails only for an invalid pointer
-time.Sleep(time.Until(time.Unix(now.Unix())))
+	var now unix.Timeval
+	_ = unix.Gettimeofday(&now) // it fails only for an invalid pointer
+	time.Sleep(time.Until(time.Unix(now.Unix())))
 }
 
 // WaitForProgram is like [exec.Cmd.Wait], but virtual time goes on, at most five times as fast as real time. The program's streams must
