@@ -232,7 +232,7 @@ func (c *Client) post(ctx context.Context, from uint64, proof []verify.Hash, che
 	if err != nil {
 		return 0, nil, err
 	}
-	response, err := (&http.Transport{DialContext: c.Network.Dial, DisableKeepAlives: true}).RoundTrip(request)
+	response, err := (&http.Transport{DialContext: c.Network.DialFunc, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
 		return 0, nil, err
 	}
