@@ -115,6 +115,9 @@ func SetUpRecovery(ctx context.Context, c *session.Client, setup RecoverySetup) 
 			t.Row(file.description, filepath.Join(setup.Dir, file.name))
 		}
 		t.AppendText("\nGive each holder their share, and check the shares with: warder recovery drill\nThen delete the files from this machine.\n")
+		if setup.Dir == "" {
+			t.AppendText("Warder cannot see whether the archive was saved. If the drill fails, repeat this command: new backups need these shares.\n")
+		}
 		if old := request.GetReplacesKeyId(); old != "" {
 			t.AppendText("The cluster now rotates its data keys. Keep the shares of key " + output.Safe(old) + " as long as you keep older backups.\n")
 		}
