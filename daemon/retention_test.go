@@ -171,7 +171,7 @@ func TestLostDestinationIsNoticed(t *testing.T) {
 	})
 }
 
-func TestScheduleDoesNotBeginAnewInALostDestination(t *testing.T) {
+func TestScheduledBackupsGoOnInALostDestinationWithAWarning(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
 		f.Warder("backup create")
@@ -184,9 +184,28 @@ func TestScheduleDoesNotBeginAnewInALostDestination(t *testing.T) {
 		f.Check(errors.Join(os.Rename(folder, away), os.Mkdir(folder, 0o700)))
 		for range 2 {
 			passHour()
-			f.Warder("status", "the last verified backup is not in")
+			f.Warder("status", "the destination of node one lacks backup")
 		}
-		f.Check(errors.Join(os.Remove(folder), os.Rename(away, folder))) // Remove fails unless the folder is empty
+		f.Warder("backup list", "full", "incremental")
+		restartWith(f, config.Audit{Retention: config.Retention{MaxAge: time.Hour}})
+		passHour()
+		f.Await("status", "(?s)keeps more audit records")
+		f.Warder("status", "lacks backup")
+		f.Warder("audit verify", "!deleted")
+		if f.Node.Metric(t, "warder_backup_failing") != 1 {
+			t.Error("the metrics show no failure")
+		}
+
+		restartWith(f, config.Audit{})
+		f.Check(errors.Join(os.RemoveAll(folder), os.Rename(away, folder)))
+		passHour()
+		f.Warder("status", "!backup")
+		f.Warder("backup verify")
+
+		f.Check(os.RemoveAll(folder))
+		passHour()
+		f.Warder("status", "lacks backup")
+		f.Warder("backup create")
 		passHour()
 		f.Warder("status", "!backup")
 	})

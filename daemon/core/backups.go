@@ -69,14 +69,14 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 				return n.Clock().Sub(s.Verified.Time).Seconds()
 			}),
 			gauge("warder_backup_interval_seconds", "Time between scheduled backups; 0 without a schedule.", func(s backup.Status) float64 { return s.Schedule.Every.Seconds() }),
-			gauge("warder_backup_failing", "1 if the last backup or its verification failed.", func(s backup.Status) float64 { return feature.OneIf(s.Failure != nil) }),
+			gauge("warder_backup_failing", "1 if the last backup or its verification failed.", func(s backup.Status) float64 { return feature.OneIf(s.FailureWarning() != "") }),
 		},
 		Diagnose: func(ctx context.Context) diagnose.Findings {
 			if n.Keeper.Sealed() {
 				return nil
 			}
 			status, err := backups.Status(ctx)
-			state := diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.Failure != nil, Warnings: warnings(ctx)}
+			state := diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.FailureWarning() != "", Warnings: warnings(ctx)}
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // the other findings must not wait for a destination that is down
 			defer cancel()
 			if missing := backups.CheckDestination(ctx); missing != nil && err == nil {
@@ -94,8 +94,8 @@ const overduePatience = 30 * time.Minute
 func backupTroubles(status backup.Status, now time.Time) []attention.Condition {
 	t := attention.Parse(status.OverdueWarning(now))
 	t.Title, t.Patience = "backups are overdue", overduePatience
-	if status.Failure != nil {
-		t = attention.Parse(status.Failure.Warning())
+	if failure := status.FailureWarning(); failure != "" {
+		t = attention.Parse(failure)
 		t.Title = "a backup has failed"
 	}
 	if t.Problem == "" {

@@ -36,8 +36,11 @@ func (s *Service) SearchAuditRange(ctx context.Context, r archive.AuditRange, kn
 	return nil
 }
 
-// ReadAuditRange implements audit.Archive.
+// ReadAuditRange implements audit.Archive. During a [Loss] it reads nothing, so that the node keeps its records.
 func (s *Service) ReadAuditRange(ctx context.Context, log verify.Origin, from, to uint64, visit func(verify.Entry) error) error {
+	if status, err := s.Status(ctx); err != nil || status.Loss.Backup != "" {
+		return err
+	}
 	destination, key, err := s.destinationAndKey(ctx)
 	if err == nil {
 		_, err = archive.ReadAuditRange(ctx, destination, key, archive.AuditRange{Origin: log, From: from, To: to}, visit, func(_, _ uint64) error { return nil })

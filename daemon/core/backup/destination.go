@@ -55,9 +55,6 @@ func (s *Service) create(ctx context.Context, j *job, full bool) (*warderv1.Veri
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkContinues(ctx, j, key); err != nil {
-		return nil, err
-	}
 	if interrupted := s.uploads.undelivered(ctx); interrupted != nil {
 		_, err := s.deliver(ctx, j, interrupted, keys{key, s.openKeyring})
 		if errors.Is(err, ErrDestination) || ctx.Err() != nil {
@@ -77,24 +74,6 @@ func (s *Service) create(ctx context.Context, j *job, full bool) (*warderv1.Veri
 	}
 	s.recordExpiry(ctx, s.deleteExpired(ctx, j, key, nil))
 	return result, nil
-}
-
-// checkContinues refuses a destination that has lost the cluster's backups, such as the local disk below a folder that is not mounted.
-func (s *Service) checkContinues(ctx context.Context, j *job, key *archive.Key) error {
-	if j.mayBeginAnew {
-		return nil
-	}
-	missing := s.CheckDestination(ctx)
-	if missing == nil || errors.Is(missing, ErrDestination) {
-		return missing
-	}
-	// After a restore, the status names an old backup, which may have expired.
-	status, statusErr := s.Status(ctx)
-	newest, err := s.newestOwnBackup(ctx, key)
-	if err := errors.Join(statusErr, err); err != nil || newest != nil && newest.ID > status.Verified.ID {
-		return err
-	}
-	return missing
 }
 
 func (s *Service) writeAndDeliver(ctx context.Context, j *job, key *archive.Key, full bool) (*warderv1.VerifiedBackup, error) {
@@ -147,7 +126,7 @@ func (s *Service) deliver(ctx context.Context, j *job, m *archive.Manifest, keys
 // uploadAndVerify uploads the backup in the spool, verifies it, and then writes its manifest. A damaged backup gets no manifest. If the
 // verification cannot run, for example on a full disk, the manifest is still written: an unverified backup is better than none.
 func (s *Service) uploadAndVerify(ctx context.Context, j *job, m *archive.Manifest, keys keys) (*warderv1.VerifiedBackup, error) {
-	if err := s.checkContinues(ctx, j, keys.backup); err != nil { // the folder may have gone since the job began
+	if err := s.recordLoss(ctx, j, keys.backup); err != nil {
 		return nil, err
 	}
 	if err := s.upload(ctx, j, m); err != nil {

@@ -23,6 +23,7 @@ type Status struct {
 	// of these: after a restore or a lost quorum, the Raft log may have other entries at the same indexes.
 	Uploaded []Reference `json:"uploaded,omitempty"`
 	Exported []Reference `json:"exported,omitempty"`
+	Loss     Loss        `json:"-"` // see lossKey
 }
 
 // maxReferences limits Status.Uploaded and Status.Exported.
@@ -61,6 +62,17 @@ func (f *Failure) Warning() string {
 	return fmt.Sprintf("a backup failed on node %s at %s (%s): fix the cause, then run warder backup create", f.Node, f.Time.Format(time.RFC3339), f.Error)
 }
 
+// FailureWarning says why the last backup has failed or may be in the wrong place, or returns "".
+func (s Status) FailureWarning() string {
+	switch {
+	case s.Failure != nil:
+		return s.Failure.Warning()
+	case s.Loss.Backup != "":
+		return fmt.Sprintf("the destination of node %s lacks backup %s, so newer ones may be on its own disk: %s", s.Loss.Node, s.Loss.Backup, lossRemedy)
+	}
+	return ""
+}
+
 // OverdueWarning says that two scheduled backups are missing, or returns "".
 func (s Status) OverdueWarning(now time.Time) string {
 	every, age := s.Schedule.Every, now.Sub(s.Verified.Time)
@@ -77,7 +89,9 @@ func statusKey() kv.Key    { return kv.K("backup", "status") }
 func expiryKey() kv.Key { return kv.K("backup", "expiry") }
 
 func readStatus(tx *kv.Tx) (status Status, err error) {
-	_, err = kvjson.Find(tx, statusKey(), &status)
+	if _, err = kvjson.Find(tx, statusKey(), &status); err == nil {
+		_, err = kvjson.Find(tx, lossKey(), &status.Loss)
+	}
 	return status, err
 }
 
@@ -136,19 +150,6 @@ func (s *Service) needsOldShares(ctx context.Context, backup Reference) bool {
 	return err == nil && backup.RecoveryKeyID != "" && backup.RecoveryKeyID != recovery.KeyID
 }
 
-// CheckDestination returns an error if the node's destination lacks the cluster's last verified backup.
-func (s *Service) CheckDestination(ctx context.Context) error {
-	status, err := s.Status(ctx)
-	if err != nil || status.Verified.ID == "" || s.cfg.Destination == nil {
-		return err
-	}
-	ids, err := archive.IDs(ctx, s.cfg.Destination)
-	if err == nil && !slices.Contains(ids, status.Verified.ID) {
-		return fmt.Errorf("the last verified backup is not in %s: mount the destination that all nodes share, or begin anew with warder backup create", s.cfg.Destination)
-	}
-	return err
-}
-
 // maxUnscheduledAge is the age at which the last backup counts as old if there is no schedule.
 const maxUnscheduledAge = 48 * time.Hour
 
@@ -158,8 +159,8 @@ func (s *Service) Warnings(ctx context.Context) (warnings []string) {
 	if err != nil {
 		return nil
 	}
-	if status.Failure != nil {
-		warnings = append(warnings, status.Failure.Warning())
+	if failure := status.FailureWarning(); failure != "" {
+		warnings = append(warnings, failure)
 	}
 	every, age, overdue := status.Schedule.Every, s.cfg.Clock().Sub(status.Verified.Time), status.OverdueWarning(s.cfg.Clock())
 	switch {
