@@ -34,8 +34,8 @@ export WARDER_SEED := $(SEED)
 GOTEST := go run ./deploy/gotest
 # Without gcc's linker, a test program with the PKCS#11 binding links in a quarter less time. That is tested only on this platform.
 QUICK_LINK := $(if $(findstring Linux x86_64,$(shell uname -sm)),-ldflags=-linkmode=internal)
-# Collecting garbage less often saves processor time.
-LESS_GC := GOGC=400 GOMEMLIMIT=3GiB
+# With one thread for each program, and fewer garbage collections, tests take a quarter less processor time. `make test-long` uses all threads.
+LESS_CPU := GOMAXPROCS=1 GOGC=1000 GOMEMLIMIT=2GiB GODEBUG=madvdontneed=0
 # .ci/run lowers the priority of the checks that need much processor time, and have no deadlines.
 NICE :=
 
@@ -114,7 +114,7 @@ IN_MEMORY = $(shell findmnt -nb -O noro,nonoexec -o AVAIL /dev/shm 2>/dev/null |
 
 # Some tests wait for other programs, so one more package runs than there are processors. The slowest packages start first.
 test: deps-test ## run the unit and integration tests, and list the dearest packages; PKG= and RUN= select tests, SEED= other cases
-	$(IN_MEMORY) $(LESS_GC) $(GOTEST) -costs $(QUICK_LINK) $(TAGS) -short -timeout 60m -p $$(($$(nproc) + 1)) \
+	$(IN_MEMORY) $(LESS_CPU) $(GOTEST) -costs $(QUICK_LINK) $(TAGS) -short -timeout 60m -p $$(($$(nproc) + 1)) -parallel 2 \
 		$(if $(RUN),-run '$(RUN)') $(or $(PKG),./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...)
 
 .PHONY: test-stalled test-long race-long
@@ -146,7 +146,7 @@ EXHAUSTIVE := $(EXHAUSTIVE)|TestSimilarParameterNames|TestSignatureCoverage|Test
 EXHAUSTIVE := $(EXHAUSTIVE)|TestLargeInputIsRefusedWithinBounds
 
 # By default, the race detector lets each child process sleep for a second before it exits.
-RACE = $(IN_MEMORY) GORACE=atexit_sleep_ms=0 $(NICE) $(GOTEST) $(TAGS) -race -short -timeout 30m
+RACE = $(IN_MEMORY) GOGC=400 GORACE=atexit_sleep_ms=0 $(NICE) $(GOTEST) $(TAGS) -race -short -timeout 30m
 
 # These tests of the limits send orders at the same time, or run a node's loops. `make race-long` also runs the others.
 CONCURRENT_RISK := CancelRatioCountsAllNodes|FloodOfOrders|RunningNode|NodeReturnsItsPart|TestLimitIsNeverExceeded
@@ -194,7 +194,7 @@ generated-check: tools
 	out=$$(mktemp -d) && trap 'rm -rf "$$out"' EXIT && $(BIN)/buf generate --output "$$out" && \
 		find "$$out" -type f -printf '%P\n' | xargs -I FILE diff -u FILE "$$out/FILE" || { echo "run make generate" >&2; exit 1; }
 
-BREAKING = $(IN_MEMORY) $(LESS_GC) WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) $(QUICK_LINK) -tags breaking -count 1
+BREAKING = $(IN_MEMORY) $(LESS_CPU) WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) $(QUICK_LINK) -p $$(nproc) -parallel 2 -tags breaking -count 1
 
 # Fail if a change breaks the RPCs, commands, keys, Go API or scripts of any release; needs the Git history.
 breaking: tools deps build

@@ -55,9 +55,16 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "production code imports no test package", from: `.*`, exceptFrom: testPackages, to: testPackages},
 }
 
+var compiledRules = map[string]*regexp.Regexp{}
+
 // brokenRules returns the layering rules that an import breaks.
 func brokenRules(importer, imported string) (broken []string) {
-	matches := func(pattern, name string) bool { return regexp.MustCompile("^(" + pattern + ")$").MatchString(name) }
+	matches := func(pattern, name string) bool {
+		if compiledRules[pattern] == nil {
+			compiledRules[pattern] = regexp.MustCompile("^(" + pattern + ")$")
+		}
+		return compiledRules[pattern].MatchString(name)
+	}
 	for _, r := range layeringRules {
 		if matches(r.from, importer) && !matches(r.exceptFrom, importer) && matches(r.to, imported) && !matches(r.exceptTo, imported) {
 			broken = append(broken, r.rule)

@@ -80,6 +80,9 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 				}
 			}
 		}
+		if own, shared := n.Metric(t, "warder_audit_own_records_total"), n.CountedRefusals(t); own != allRecords || shared != allStrangers {
+			t.Errorf("the metrics count %d records and %d refusals; want %d and %d", own, shared, allRecords, allStrangers)
+		}
 		for _, path := range []string{"/warder.v1.KeyService/Nothing", "/warder.v1.Nothing/GetKey", "/warder.v1.KeyService/GetKey/", "/warder.v1./GetKey"} {
 			before := n.AuditRecords(t)
 			got := n.Post(t, n.Operator, path, `{}`)

@@ -39,14 +39,6 @@ func quick[T any](t *testing.T, cases map[string]T, names ...string) map[string]
 	return cases
 }
 
-// quickOr returns its first argument with -short, and otherwise its second.
-func quickOr[T any](short, long T) T {
-	if testing.Short() {
-		return short
-	}
-	return long
-}
-
 // longFormOf skips a test with -short. Its argument is the quick test of the same promise.
 func longFormOf(t *testing.T, _ func(*testing.T)) {
 	t.Helper()

@@ -19,6 +19,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/exchange/catalog"
 	"warder/internal/testkit/memnet"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 )
@@ -96,7 +97,7 @@ func TestCloseEveryMarket(t *testing.T) {
 	}
 	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "binance", "bybit", "gate", "okx", "bitget", "kucoin", "kraken", "kraken-futures", "hyperliquid", "oanda", "ig")
-		for _, a := range quickOr(accounts[:2], accounts) {
+		for _, a := range seedtest.Size(accounts[:2], accounts) {
 			for _, isHedged := range slices.Compact([]bool{false, a.canHedge}) {
 				title, books := fmt.Sprintf("%v, hedged %t", a, isHedged), stub.Account(a.exchange)
 				books.SetStrict()
@@ -322,7 +323,7 @@ func enterWithStop(t *testing.T, w *twin, members int, isDedicated bool) closing
 	if open := w.account.Open(engine.Filter{}); len(open) != 2 || !stop.IsOpen() {
 		t.Fatalf("the bot has %d orders: %q", len(open), w.failures)
 	}
-	time.Sleep(quickOr(roundTime, 30*time.Second))
+	time.Sleep(seedtest.Size(roundTime, 30*time.Second))
 	return closingTwin{w, w.node.closingOperator(), stop}
 }
 
@@ -479,15 +480,15 @@ func TestCloseOnLoss(t *testing.T) {
 			c.changeLimit(func(l *warderv1.TradingLimit) { l.MaxDailyLoss, l.CloseOnLoss = "2", closes })
 			time.Sleep(65 * time.Second) // the leader reads once in a minute
 			w.stub.Market().SetAssetPrice(w.instrument.Base, 0.987*w.stub.Market().AssetPrice(w.instrument.Base))
-			time.Sleep(quickOr(65*time.Second, 2*time.Minute))
+			time.Sleep(seedtest.Size(65*time.Second, 2*time.Minute))
 		}
 		lose(false)
 		c.check("without the flag", c.stop.Qty, owners, 2)
 		_, err := c.risk().ResumeTrading(t.Context(), &warderv1.ResumeTradingRequest{Scope: &warderv1.HaltScope{Namespace: namespace, Credential: "bot"}})
 		must(t, err)
-		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Busy, Count: quickOr(1, 3)})
+		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Busy, Count: seedtest.Size(1, 3)})
 		lose(true)
-		time.Sleep(quickOr(3*time.Minute, 10*time.Minute)) // on spot, each busy answer leaves an order in doubt for a while
+		time.Sleep(seedtest.Size(3*time.Minute, 10*time.Minute)) // on spot, each busy answer leaves an order in doubt for a while
 		c.check("with the flag", 0, owners, 0)
 
 		_, err = w.account.Place(engine.Order{Instrument: w.instrument, Side: engine.Buy, Qty: c.stop.Qty})
@@ -502,7 +503,7 @@ func TestRootClosesWithoutQuorum(t *testing.T) {
 		c, owners := enterWithStop(t, w, 3, false), map[bool]float64{false: ownersCoins}[w.isFutures()]
 		c.changeLimit(func(l *warderv1.TradingLimit) { l.WithoutQuorum = nil })
 		w.node.isolate()
-		time.Sleep(quickOr(15*time.Second, time.Minute))
+		time.Sleep(seedtest.Size(15*time.Second, time.Minute))
 		if _, err := c.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()}); err == nil {
 			t.Error("an operator could close without quorum")
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/internal/testkit/memnet"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 )
 
@@ -82,7 +83,7 @@ func TestDeadManSwitch(t *testing.T) {
 		}
 		f.startNode(t)
 
-		for _, e := range quickOr([]*exchange{loadExchange(t, "binance"), loadExchange(t, "bybit")}, f.exchanges) {
+		for _, e := range seedtest.Size([]*exchange{loadExchange(t, "binance"), loadExchange(t, "bybit")}, f.exchanges) {
 			step(t, e.name, func() {
 				s, u := f.newSessionAt(t, e.name)
 				c, hasTimer := deadManCases[e.name]

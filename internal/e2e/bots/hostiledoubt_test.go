@@ -26,7 +26,7 @@ func TestHostileBotInDoubt(t *testing.T) {
 	markets, random := loadDoubtMarkets(t), seedtest.Rand(t)
 	first := random.IntN(len(markets) - 2)
 	for _, m := range sample(t, []*twinMarket{markets[first], markets[first+1], markets[len(markets)-1]}) {
-		t.Run(m.title, func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: quickOr(6, 8)}) })
+		t.Run(m.title, func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: seedtest.Size(6, 8)}) })
 	}
 }
 

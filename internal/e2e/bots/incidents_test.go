@@ -13,6 +13,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/alerts/watch/review"
 	"warder/internal/testkit/memnet"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 )
@@ -29,7 +30,7 @@ func withNewBot(t *testing.T, m *twinMarket, test func(*twin)) {
 		w := newTwin(t, m)
 		w.accepted = map[action]time.Time{}
 		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
-		time.Sleep(quickOr(roundTime, time.Minute))
+		time.Sleep(seedtest.Size(roundTime, time.Minute))
 		test(w)
 	})
 }

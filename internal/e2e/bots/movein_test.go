@@ -13,6 +13,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange/engine"
 )
 
@@ -48,7 +49,7 @@ func (m *movingBot) openTrade() {
 	}
 	m.adopt(m.amount)
 	m.owners = m.account.Holding(m.instrument) - m.amount // spare coins may have paid the fee
-	time.Sleep(quickOr(roundTime, time.Minute))
+	time.Sleep(seedtest.Size(roundTime, time.Minute))
 }
 
 func (m *movingBot) adopt(qty float64) {
@@ -121,7 +122,7 @@ func (m *movingBot) placeBid() engine.Order {
 // expectCoins waits for some readings, and checks that the bot has these coins, and that the owner is told nothing.
 func (m *movingBot) expectCoins(want float64) {
 	m.t.Helper()
-	time.Sleep(quickOr(90*time.Second, 5*time.Minute))
+	time.Sleep(seedtest.Size(90*time.Second, 5*time.Minute))
 	account, _ := m.ledgerOfBot()
 	var got float64
 	for _, c := range account.GetCoins() {
@@ -211,7 +212,7 @@ func TestMovedInPurchaseIsTheBotsIfTheOperatorSaysSo(t *testing.T) {
 			forClosingMarkets(t, followsSpot, func(t *testing.T, w *twin) {
 				m := newMovingBot(w, 3)
 				bid := m.placeBid()
-				time.Sleep(quickOr(roundTime, time.Minute))
+				time.Sleep(seedtest.Size(roundTime, time.Minute))
 				plan := m.plan(map[string][]string{"with the bot": {"all"}}[when]...)
 				if m.moveIn(plan); len(plan.GetOpenOrders()) != 1 {
 					t.Fatalf("the plan lists %v", plan.GetOpenOrders())
@@ -220,7 +221,7 @@ func TestMovedInPurchaseIsTheBotsIfTheOperatorSaysSo(t *testing.T) {
 					_, err := m.assign(plan.GetOpenOrders()[0].GetOrder().GetId())
 					must(t, err)
 				}
-				time.Sleep(quickOr(roundTime, time.Minute))
+				time.Sleep(seedtest.Size(roundTime, time.Minute))
 				if m.movePrice(0.985); when == "never" {
 					m.owners = m.account.Holding(m.instrument)
 					m.expectCoins(0)

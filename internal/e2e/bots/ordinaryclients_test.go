@@ -8,6 +8,7 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 )
@@ -55,7 +56,7 @@ func TestExitNeverSharesTheFateOfAnEntry(t *testing.T) {
 		w.expectBatch("halted", []bool{false, true}, batched{w.Entry, w.bid(100, 0.01)}, batched{w.Exit, sale})
 
 		w.stub.Market().SetAssetPrice(w.instrument.Base, 1.03*w.stub.Market().AssetPrice(w.instrument.Base))
-		time.Sleep(quickOr(150*time.Second, 5*time.Minute))
+		time.Sleep(seedtest.Size(150*time.Second, 5*time.Minute))
 		if account, _ := w.ledgerOfBot(); len(account.GetNotices()) > 0 || countedValue(account) > stake/3 {
 			t.Errorf("after both sales have filled, Warder counts %v", account)
 		}
@@ -84,7 +85,7 @@ func TestExitOfABatchDoesNotWaitForItsEntries(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, titled("binance-futures", "okx-spot"), func(t *testing.T, w *twin) {
 		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads | stubexchange.Prices, Delay: 20 * time.Second, For: time.Hour})
-		time.Sleep(quickOr(2*time.Minute, 10*time.Minute))
+		time.Sleep(seedtest.Size(2*time.Minute, 10*time.Minute))
 		began := time.Now()
 		placed := w.expectBatch("Warder: ", []bool{false, false, true}, batched{w.Entry, w.bid(100, 0.01)}, batched{w.Entry, w.bid(100, 0.02)}, batched{w.Exit, w.sale(1)})
 		if lag := placed[2].Created.Sub(began); lag > maxExitLag {

@@ -8,13 +8,17 @@ import (
 	"strings"
 	"testing"
 
+	"warder/daemon"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/feature"
 	"warder/internal/testkit/memnet"
 )
 
 // AuditRecords returns how many requests have a separate audit record. It reads the metrics, because that leaves no audit record.
 func (n *Node) AuditRecords(t testing.TB) int {
 	t.Helper()
-	return n.Metric(t, "warder_audit_own_records_total")
+	records, _ := n.AuditCounts(t)
+	return records
 }
 
 // CountedRefusals returns how many refused requests of unknown callers were counted.
@@ -30,11 +34,18 @@ func (n *Node) RecordedOrCounted(t testing.TB) int {
 	return records + refusals
 }
 
-// AuditCounts returns AuditRecords and CountedRefusals from one reading of the metrics.
-func (n *Node) AuditCounts(t testing.TB) (records, refusals int) {
-	t.Helper()
-	page := n.Metrics(t)
-	return MetricValue(t, page, "warder_audit_own_records_total"), MetricValue(t, page, "warder_audit_unknown_callers_total")
+// AuditCounts returns AuditRecords and CountedRefusals. It asks the log, because tests count after each request, and a page of metrics is dear.
+func (n *Node) AuditCounts(testing.TB) (records, refusals int) {
+	own, shared := n.audit.Load().RequestCounts()
+	return int(own), int(shared)
+}
+
+// auditProbe is a feature that only finds the node's audit log.
+func (n *Node) auditProbe() daemon.Feature {
+	return daemon.Feature{Name: "testnode", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
+		n.audit.Store(node.Audit)
+		return feature.Parts{}
+	}}
 }
 
 // Metric returns the value of a metric without labels.

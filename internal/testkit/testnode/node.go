@@ -19,6 +19,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/config"
 	"warder/hsm/hsmtest"
 	"warder/internal/testkit/memnet"
@@ -60,6 +61,8 @@ type Node struct {
 	Hangups         chan os.Signal                    // makes the node read its configuration again
 
 	ChangeProgram func(*daemon.Program) // is called before each start; may be nil
+
+	audit atomic.Pointer[audit.Log]
 }
 
 type LockedBuffer struct {
@@ -151,7 +154,8 @@ func (n *Node) Launch(t testing.TB) *Running {
 	cfg := n.Config
 	program := daemon.Program{
 		Stdout: n.Output, Stderr: n.Output, Clock: n.Clock, Version: "test", ConfigFile: filepath.Join(cfg.DataDir, "warder.yaml"), Hangups: n.Hangups,
-		Network: memnet.Of(t), Features: n.Features, WrapLog: n.WrapLog, WrapDestination: n.wrapDestination,
+		Network: memnet.Of(t), Features: append([]daemon.Feature{n.auditProbe()}, n.Features...),
+		WrapLog: n.WrapLog, WrapDestination: n.wrapDestination,
 		NewRSAKey: hsmtest.NewRSAKey, // generating a key takes longer than most tests
 	}
 	if cfg.Cluster.RoundTrip == memberRoundTrip {
