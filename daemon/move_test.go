@@ -160,6 +160,9 @@ func startBalancer(t *testing.T, nodes []*testnode.Node, count *atomic.Int32) st
 
 func TestCommandsBehindALoadBalancer(t *testing.T) {
 	for name, isAdvertised := range map[string]bool{"that the nodes advertise": true, "that the nodes do not know": false} {
+		if testing.Short() && !isAdvertised {
+			continue
+		}
 		testnode.Subtest(t, name, func(t *testing.T) {
 			var balancer string
 			var served atomic.Int32

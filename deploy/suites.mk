@@ -2,7 +2,7 @@
 E2E := WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) $(QUICK_LINK) -tags e2e -count 1 -timeout 60m
 # With a crash of the leader, these tests cover signin, secrets, trading and exchange, devices, alerts, and the console.
 SMOKE := TestPeopleSignInWithFactors|TestProgramsGetTheirSecrets|TestTutorial|TestFIXWithQuickFIXGo
-SMOKE := $(SMOKE)|TestPagesAboutDevices|TestAReachedLossLimitSendsANotification|TestConsole
+SMOKE := $(SMOKE)|TestPagesAboutDevices|TestAReachedLossLimitSendsANotification|TestConsole|TestInlineCommandsExist
 
 .PHONY: smoke short packages
 # Run one short end-to-end test of each product.

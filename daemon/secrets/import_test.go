@@ -126,6 +126,9 @@ func TestLargeCredentials(t *testing.T) {
 }
 
 func TestPagesOfCredentialsHaveALimitedSize(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it stores 36,000 fields; TestPagesWhileTheListChanges is the quick test of pages")
+	}
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
 		const credentials, versions = 20, 8 // with 14 KiB of names in each version
