@@ -150,10 +150,13 @@ RACE = $(IN_MEMORY) GOGC=400 GORACE=atexit_sleep_ms=0 $(NICE) $(GOTEST) $(TAGS) 
 
 # These tests of the limits send orders at the same time, or run a node's loops. `make race-long` also runs the others.
 CONCURRENT_RISK := CancelRatioCountsAllNodes|FloodOfOrders|RunningNode|NodeReturnsItsPart|TestLimitIsNeverExceeded
+# These repeat what other tests of their packages do concurrently, so they too are left to `make race-long`.
+REPETITIVE := FailoverTakesLessThanASecond|NodeWithAWrongClock|CrashBeforeEachDiskOperation|SearchReadsOnlyAPartAtOnce|OldAnchorsAreDeleted
 
 # Run the race detector on replication, the audit log and the path of an order.
 race: deps-test
-	$(RACE) ./cluster ./cluster/transport ./daemon/core/audit ./daemon/trading/gateway/... ./daemon/trading/risk/deadman ./daemon/trading/lease ./daemon/core/ratelimit ./cli/agent
+	$(RACE) -skip '$(REPETITIVE)' ./cluster ./cluster/transport ./daemon/core/audit \
+		./daemon/trading/gateway/... ./daemon/trading/risk/deadman ./daemon/trading/lease ./daemon/core/ratelimit ./cli/agent
 	$(RACE) -run '$(CONCURRENT_RISK)' ./daemon/trading/risk
 
 # Run the race detector on all packages with concurrency.
