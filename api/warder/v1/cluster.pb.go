@@ -269,9 +269,11 @@ type Member struct {
 	AuditPublicKey []byte                 `protobuf:"bytes,6,opt,name=audit_public_key,json=auditPublicKey,proto3" json:"audit_public_key,omitempty"`
 	JoinedAt       *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"`
 	// The address for callers, as https://host:port.
-	ApiAddress    string `protobuf:"bytes,8,opt,name=api_address,json=apiAddress,proto3" json:"api_address,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ApiAddress string `protobuf:"bytes,8,opt,name=api_address,json=apiAddress,proto3" json:"api_address,omitempty"`
+	// True if the cluster has a key for custody hsm, and this node's HSM can hold it.
+	CustodyCapable bool `protobuf:"varint,10,opt,name=custody_capable,json=custodyCapable,proto3" json:"custody_capable,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Member) Reset() {
@@ -358,6 +360,13 @@ func (x *Member) GetApiAddress() string {
 		return x.ApiAddress
 	}
 	return ""
+}
+
+func (x *Member) GetCustodyCapable() bool {
+	if x != nil {
+		return x.CustodyCapable
+	}
+	return false
 }
 
 type ListMembersRequest struct {
@@ -1524,7 +1533,7 @@ var File_warder_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17warder/v1/cluster.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xb6\x02\n" +
+	"\x17warder/v1/cluster.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xdf\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12'\n" +
 	"\x0fcluster_address\x18\x02 \x01(\tR\x0eclusterAddress\x12'\n" +
@@ -1534,7 +1543,9 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\x10audit_public_key\x18\x06 \x01(\fR\x0eauditPublicKey\x127\n" +
 	"\tjoined_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\bjoinedAt\x12\x1f\n" +
 	"\vapi_address\x18\b \x01(\tR\n" +
-	"apiAddress\"\x14\n" +
+	"apiAddress\x12'\n" +
+	"\x0fcustody_capable\x18\n" +
+	" \x01(\bR\x0ecustodyCapable\"\x14\n" +
 	"\x12ListMembersRequest\"B\n" +
 	"\x13ListMembersResponse\x12+\n" +
 	"\amembers\x18\x01 \x03(\v2\x11.warder.v1.MemberR\amembers\"\xdd\x01\n" +

@@ -720,7 +720,9 @@ type GetStatusResponse struct {
 	// The bots whose limits the caller may list, those that need attention first, at most 20. Empty while the node is out of date.
 	Bots []*BotStatus `protobuf:"bytes,30,rep,name=bots,proto3" json:"bots,omitempty"`
 	// The number of such bots that did not fit.
-	MoreBots      uint32 `protobuf:"varint,31,opt,name=more_bots,json=moreBots,proto3" json:"more_bots,omitempty"`
+	MoreBots uint32 `protobuf:"varint,31,opt,name=more_bots,json=moreBots,proto3" json:"more_bots,omitempty"`
+	// Set only on the local unix socket.
+	Local         *LocalStatus `protobuf:"bytes,35,opt,name=local,proto3" json:"local,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -972,6 +974,77 @@ func (x *GetStatusResponse) GetMoreBots() uint32 {
 	return 0
 }
 
+func (x *GetStatusResponse) GetLocal() *LocalStatus {
+	if x != nil {
+		return x.Local
+	}
+	return nil
+}
+
+// LocalStatus is what a program needs to set the node up.
+type LocalStatus struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first address of api.listen in the node's configuration, as host:port.
+	ApiListen string `protobuf:"bytes,1,opt,name=api_listen,json=apiListen,proto3" json:"api_listen,omitempty"`
+	// The setting cluster.non_voting.
+	NonVoting bool `protobuf:"varint,2,opt,name=non_voting,json=nonVoting,proto3" json:"non_voting,omitempty"`
+	// True while the node creates, joins or restores a cluster.
+	BecomingMember bool `protobuf:"varint,3,opt,name=becoming_member,json=becomingMember,proto3" json:"becoming_member,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *LocalStatus) Reset() {
+	*x = LocalStatus{}
+	mi := &file_warder_v1_system_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LocalStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LocalStatus) ProtoMessage() {}
+
+func (x *LocalStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_system_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LocalStatus.ProtoReflect.Descriptor instead.
+func (*LocalStatus) Descriptor() ([]byte, []int) {
+	return file_warder_v1_system_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *LocalStatus) GetApiListen() string {
+	if x != nil {
+		return x.ApiListen
+	}
+	return ""
+}
+
+func (x *LocalStatus) GetNonVoting() bool {
+	if x != nil {
+		return x.NonVoting
+	}
+	return false
+}
+
+func (x *LocalStatus) GetBecomingMember() bool {
+	if x != nil {
+		return x.BecomingMember
+	}
+	return false
+}
+
 // BrokerStatus is what a node knows about a broker from its responses.
 type BrokerStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -986,7 +1059,7 @@ type BrokerStatus struct {
 
 func (x *BrokerStatus) Reset() {
 	*x = BrokerStatus{}
-	mi := &file_warder_v1_system_proto_msgTypes[12]
+	mi := &file_warder_v1_system_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -998,7 +1071,7 @@ func (x *BrokerStatus) String() string {
 func (*BrokerStatus) ProtoMessage() {}
 
 func (x *BrokerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_system_proto_msgTypes[12]
+	mi := &file_warder_v1_system_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1011,7 +1084,7 @@ func (x *BrokerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerStatus.ProtoReflect.Descriptor instead.
 func (*BrokerStatus) Descriptor() ([]byte, []int) {
-	return file_warder_v1_system_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_system_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BrokerStatus) GetHost() string {
@@ -1046,7 +1119,7 @@ type EndingCertificate struct {
 
 func (x *EndingCertificate) Reset() {
 	*x = EndingCertificate{}
-	mi := &file_warder_v1_system_proto_msgTypes[13]
+	mi := &file_warder_v1_system_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1131,7 @@ func (x *EndingCertificate) String() string {
 func (*EndingCertificate) ProtoMessage() {}
 
 func (x *EndingCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_system_proto_msgTypes[13]
+	mi := &file_warder_v1_system_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1144,7 @@ func (x *EndingCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndingCertificate.ProtoReflect.Descriptor instead.
 func (*EndingCertificate) Descriptor() ([]byte, []int) {
-	return file_warder_v1_system_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_system_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *EndingCertificate) GetPrincipal() *Principal {
@@ -1101,7 +1174,7 @@ type RecoveredOperator struct {
 
 func (x *RecoveredOperator) Reset() {
 	*x = RecoveredOperator{}
-	mi := &file_warder_v1_system_proto_msgTypes[14]
+	mi := &file_warder_v1_system_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1113,7 +1186,7 @@ func (x *RecoveredOperator) String() string {
 func (*RecoveredOperator) ProtoMessage() {}
 
 func (x *RecoveredOperator) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_system_proto_msgTypes[14]
+	mi := &file_warder_v1_system_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1126,7 +1199,7 @@ func (x *RecoveredOperator) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoveredOperator.ProtoReflect.Descriptor instead.
 func (*RecoveredOperator) Descriptor() ([]byte, []int) {
-	return file_warder_v1_system_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_system_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RecoveredOperator) GetPrincipal() *Principal {
@@ -1173,7 +1246,7 @@ type HsmStatus struct {
 
 func (x *HsmStatus) Reset() {
 	*x = HsmStatus{}
-	mi := &file_warder_v1_system_proto_msgTypes[15]
+	mi := &file_warder_v1_system_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1185,7 +1258,7 @@ func (x *HsmStatus) String() string {
 func (*HsmStatus) ProtoMessage() {}
 
 func (x *HsmStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_system_proto_msgTypes[15]
+	mi := &file_warder_v1_system_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1198,7 +1271,7 @@ func (x *HsmStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HsmStatus.ProtoReflect.Descriptor instead.
 func (*HsmStatus) Descriptor() ([]byte, []int) {
-	return file_warder_v1_system_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_system_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HsmStatus) GetModule() string {
@@ -1287,7 +1360,7 @@ type KeyringStatus struct {
 
 func (x *KeyringStatus) Reset() {
 	*x = KeyringStatus{}
-	mi := &file_warder_v1_system_proto_msgTypes[16]
+	mi := &file_warder_v1_system_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1299,7 +1372,7 @@ func (x *KeyringStatus) String() string {
 func (*KeyringStatus) ProtoMessage() {}
 
 func (x *KeyringStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_system_proto_msgTypes[16]
+	mi := &file_warder_v1_system_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1312,7 +1385,7 @@ func (x *KeyringStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringStatus.ProtoReflect.Descriptor instead.
 func (*KeyringStatus) Descriptor() ([]byte, []int) {
-	return file_warder_v1_system_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_system_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *KeyringStatus) GetEpoch() uint64 {
@@ -1402,7 +1475,8 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x128\n" +
 	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x12\x1c\n" +
 	"\tendpoints\x18\x03 \x03(\tR\tendpoints\"\x12\n" +
-	"\x10GetStatusRequest\"\xfa\t\n" +
+	"\x10GetStatusRequest\"\xa8\n" +
+	"\n" +
 	"\x11GetStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
 	"\n" +
@@ -1442,7 +1516,14 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\abrokers\x18\x1c \x03(\v2\x17.warder.v1.BrokerStatusR\abrokers\x12/\n" +
 	"\brecovery\x18\x1d \x01(\v2\x13.warder.v1.RecoveryR\brecovery\x12(\n" +
 	"\x04bots\x18\x1e \x03(\v2\x14.warder.v1.BotStatusR\x04bots\x12\x1b\n" +
-	"\tmore_bots\x18\x1f \x01(\rR\bmoreBots\"\xa1\x01\n" +
+	"\tmore_bots\x18\x1f \x01(\rR\bmoreBots\x12,\n" +
+	"\x05local\x18# \x01(\v2\x16.warder.v1.LocalStatusR\x05local\"t\n" +
+	"\vLocalStatus\x12\x1d\n" +
+	"\n" +
+	"api_listen\x18\x01 \x01(\tR\tapiListen\x12\x1d\n" +
+	"\n" +
+	"non_voting\x18\x02 \x01(\bR\tnonVoting\x12'\n" +
+	"\x0fbecoming_member\x18\x03 \x01(\bR\x0ebecomingMember\"\xa1\x01\n" +
 	"\fBrokerStatus\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12+\n" +
 	"\x0frate_limit_left\x18\x02 \x01(\x01H\x00R\rrateLimitLeft\x88\x01\x01\x12<\n" +
@@ -1503,7 +1584,7 @@ func file_warder_v1_system_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_system_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_system_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_warder_v1_system_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_warder_v1_system_proto_goTypes = []any{
 	(AuditMode)(0),                           // 0: warder.v1.AuditMode
 	(*InitClusterRequest)(nil),               // 1: warder.v1.InitClusterRequest
@@ -1518,63 +1599,65 @@ var file_warder_v1_system_proto_goTypes = []any{
 	(*IssueOperatorCertificateResponse)(nil), // 10: warder.v1.IssueOperatorCertificateResponse
 	(*GetStatusRequest)(nil),                 // 11: warder.v1.GetStatusRequest
 	(*GetStatusResponse)(nil),                // 12: warder.v1.GetStatusResponse
-	(*BrokerStatus)(nil),                     // 13: warder.v1.BrokerStatus
-	(*EndingCertificate)(nil),                // 14: warder.v1.EndingCertificate
-	(*RecoveredOperator)(nil),                // 15: warder.v1.RecoveredOperator
-	(*HsmStatus)(nil),                        // 16: warder.v1.HsmStatus
-	(*KeyringStatus)(nil),                    // 17: warder.v1.KeyringStatus
-	(*Identity)(nil),                         // 18: warder.v1.Identity
-	(*Certificate)(nil),                      // 19: warder.v1.Certificate
-	(NodeRole)(0),                            // 20: warder.v1.NodeRole
-	(*durationpb.Duration)(nil),              // 21: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),            // 22: google.protobuf.Timestamp
-	(*Halt)(nil),                             // 23: warder.v1.Halt
-	(*Recovery)(nil),                         // 24: warder.v1.Recovery
-	(*BotStatus)(nil),                        // 25: warder.v1.BotStatus
-	(*Principal)(nil),                        // 26: warder.v1.Principal
-	(OaepHash)(0),                            // 27: warder.v1.OaepHash
+	(*LocalStatus)(nil),                      // 13: warder.v1.LocalStatus
+	(*BrokerStatus)(nil),                     // 14: warder.v1.BrokerStatus
+	(*EndingCertificate)(nil),                // 15: warder.v1.EndingCertificate
+	(*RecoveredOperator)(nil),                // 16: warder.v1.RecoveredOperator
+	(*HsmStatus)(nil),                        // 17: warder.v1.HsmStatus
+	(*KeyringStatus)(nil),                    // 18: warder.v1.KeyringStatus
+	(*Identity)(nil),                         // 19: warder.v1.Identity
+	(*Certificate)(nil),                      // 20: warder.v1.Certificate
+	(NodeRole)(0),                            // 21: warder.v1.NodeRole
+	(*durationpb.Duration)(nil),              // 22: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),            // 23: google.protobuf.Timestamp
+	(*Halt)(nil),                             // 24: warder.v1.Halt
+	(*Recovery)(nil),                         // 25: warder.v1.Recovery
+	(*BotStatus)(nil),                        // 26: warder.v1.BotStatus
+	(*Principal)(nil),                        // 27: warder.v1.Principal
+	(OaepHash)(0),                            // 28: warder.v1.OaepHash
 }
 var file_warder_v1_system_proto_depIdxs = []int32{
-	18, // 0: warder.v1.IssueOperatorCertificateResponse.identity:type_name -> warder.v1.Identity
-	19, // 1: warder.v1.IssueOperatorCertificateResponse.certificate:type_name -> warder.v1.Certificate
-	20, // 2: warder.v1.GetStatusResponse.role:type_name -> warder.v1.NodeRole
-	21, // 3: warder.v1.GetStatusResponse.staleness:type_name -> google.protobuf.Duration
-	16, // 4: warder.v1.GetStatusResponse.hsm:type_name -> warder.v1.HsmStatus
-	17, // 5: warder.v1.GetStatusResponse.keyring:type_name -> warder.v1.KeyringStatus
+	19, // 0: warder.v1.IssueOperatorCertificateResponse.identity:type_name -> warder.v1.Identity
+	20, // 1: warder.v1.IssueOperatorCertificateResponse.certificate:type_name -> warder.v1.Certificate
+	21, // 2: warder.v1.GetStatusResponse.role:type_name -> warder.v1.NodeRole
+	22, // 3: warder.v1.GetStatusResponse.staleness:type_name -> google.protobuf.Duration
+	17, // 4: warder.v1.GetStatusResponse.hsm:type_name -> warder.v1.HsmStatus
+	18, // 5: warder.v1.GetStatusResponse.keyring:type_name -> warder.v1.KeyringStatus
 	0,  // 6: warder.v1.GetStatusResponse.audit_mode:type_name -> warder.v1.AuditMode
-	22, // 7: warder.v1.GetStatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	22, // 8: warder.v1.GetStatusResponse.now:type_name -> google.protobuf.Timestamp
-	14, // 9: warder.v1.GetStatusResponse.ending_certificates:type_name -> warder.v1.EndingCertificate
-	15, // 10: warder.v1.GetStatusResponse.recovered_operators:type_name -> warder.v1.RecoveredOperator
-	23, // 11: warder.v1.GetStatusResponse.halts:type_name -> warder.v1.Halt
-	13, // 12: warder.v1.GetStatusResponse.brokers:type_name -> warder.v1.BrokerStatus
-	24, // 13: warder.v1.GetStatusResponse.recovery:type_name -> warder.v1.Recovery
-	25, // 14: warder.v1.GetStatusResponse.bots:type_name -> warder.v1.BotStatus
-	21, // 15: warder.v1.BrokerStatus.clock_offset:type_name -> google.protobuf.Duration
-	26, // 16: warder.v1.EndingCertificate.principal:type_name -> warder.v1.Principal
-	22, // 17: warder.v1.EndingCertificate.not_after:type_name -> google.protobuf.Timestamp
-	26, // 18: warder.v1.RecoveredOperator.principal:type_name -> warder.v1.Principal
-	22, // 19: warder.v1.RecoveredOperator.issued_at:type_name -> google.protobuf.Timestamp
-	27, // 20: warder.v1.HsmStatus.oaep_hash:type_name -> warder.v1.OaepHash
-	22, // 21: warder.v1.KeyringStatus.root_rotated_at:type_name -> google.protobuf.Timestamp
-	22, // 22: warder.v1.KeyringStatus.data_rotated_at:type_name -> google.protobuf.Timestamp
-	1,  // 23: warder.v1.SystemService.InitCluster:input_type -> warder.v1.InitClusterRequest
-	3,  // 24: warder.v1.SystemService.JoinCluster:input_type -> warder.v1.SystemServiceJoinClusterRequest
-	5,  // 25: warder.v1.SystemService.Unseal:input_type -> warder.v1.UnsealRequest
-	7,  // 26: warder.v1.SystemService.Seal:input_type -> warder.v1.SealRequest
-	9,  // 27: warder.v1.SystemService.IssueOperatorCertificate:input_type -> warder.v1.IssueOperatorCertificateRequest
-	11, // 28: warder.v1.SystemService.GetStatus:input_type -> warder.v1.GetStatusRequest
-	2,  // 29: warder.v1.SystemService.InitCluster:output_type -> warder.v1.InitClusterResponse
-	4,  // 30: warder.v1.SystemService.JoinCluster:output_type -> warder.v1.SystemServiceJoinClusterResponse
-	6,  // 31: warder.v1.SystemService.Unseal:output_type -> warder.v1.UnsealResponse
-	8,  // 32: warder.v1.SystemService.Seal:output_type -> warder.v1.SealResponse
-	10, // 33: warder.v1.SystemService.IssueOperatorCertificate:output_type -> warder.v1.IssueOperatorCertificateResponse
-	12, // 34: warder.v1.SystemService.GetStatus:output_type -> warder.v1.GetStatusResponse
-	29, // [29:35] is the sub-list for method output_type
-	23, // [23:29] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	23, // 7: warder.v1.GetStatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	23, // 8: warder.v1.GetStatusResponse.now:type_name -> google.protobuf.Timestamp
+	15, // 9: warder.v1.GetStatusResponse.ending_certificates:type_name -> warder.v1.EndingCertificate
+	16, // 10: warder.v1.GetStatusResponse.recovered_operators:type_name -> warder.v1.RecoveredOperator
+	24, // 11: warder.v1.GetStatusResponse.halts:type_name -> warder.v1.Halt
+	14, // 12: warder.v1.GetStatusResponse.brokers:type_name -> warder.v1.BrokerStatus
+	25, // 13: warder.v1.GetStatusResponse.recovery:type_name -> warder.v1.Recovery
+	26, // 14: warder.v1.GetStatusResponse.bots:type_name -> warder.v1.BotStatus
+	13, // 15: warder.v1.GetStatusResponse.local:type_name -> warder.v1.LocalStatus
+	22, // 16: warder.v1.BrokerStatus.clock_offset:type_name -> google.protobuf.Duration
+	27, // 17: warder.v1.EndingCertificate.principal:type_name -> warder.v1.Principal
+	23, // 18: warder.v1.EndingCertificate.not_after:type_name -> google.protobuf.Timestamp
+	27, // 19: warder.v1.RecoveredOperator.principal:type_name -> warder.v1.Principal
+	23, // 20: warder.v1.RecoveredOperator.issued_at:type_name -> google.protobuf.Timestamp
+	28, // 21: warder.v1.HsmStatus.oaep_hash:type_name -> warder.v1.OaepHash
+	23, // 22: warder.v1.KeyringStatus.root_rotated_at:type_name -> google.protobuf.Timestamp
+	23, // 23: warder.v1.KeyringStatus.data_rotated_at:type_name -> google.protobuf.Timestamp
+	1,  // 24: warder.v1.SystemService.InitCluster:input_type -> warder.v1.InitClusterRequest
+	3,  // 25: warder.v1.SystemService.JoinCluster:input_type -> warder.v1.SystemServiceJoinClusterRequest
+	5,  // 26: warder.v1.SystemService.Unseal:input_type -> warder.v1.UnsealRequest
+	7,  // 27: warder.v1.SystemService.Seal:input_type -> warder.v1.SealRequest
+	9,  // 28: warder.v1.SystemService.IssueOperatorCertificate:input_type -> warder.v1.IssueOperatorCertificateRequest
+	11, // 29: warder.v1.SystemService.GetStatus:input_type -> warder.v1.GetStatusRequest
+	2,  // 30: warder.v1.SystemService.InitCluster:output_type -> warder.v1.InitClusterResponse
+	4,  // 31: warder.v1.SystemService.JoinCluster:output_type -> warder.v1.SystemServiceJoinClusterResponse
+	6,  // 32: warder.v1.SystemService.Unseal:output_type -> warder.v1.UnsealResponse
+	8,  // 33: warder.v1.SystemService.Seal:output_type -> warder.v1.SealResponse
+	10, // 34: warder.v1.SystemService.IssueOperatorCertificate:output_type -> warder.v1.IssueOperatorCertificateResponse
+	12, // 35: warder.v1.SystemService.GetStatus:output_type -> warder.v1.GetStatusResponse
+	30, // [30:36] is the sub-list for method output_type
+	24, // [24:30] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_system_proto_init() }
@@ -1588,14 +1671,14 @@ func file_warder_v1_system_proto_init() {
 	file_warder_v1_identity_proto_init()
 	file_warder_v1_recovery_proto_init()
 	file_warder_v1_risk_proto_init()
-	file_warder_v1_system_proto_msgTypes[12].OneofWrappers = []any{}
+	file_warder_v1_system_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_system_proto_rawDesc), len(file_warder_v1_system_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
