@@ -990,8 +990,10 @@ type LocalStatus struct {
 	NonVoting bool `protobuf:"varint,2,opt,name=non_voting,json=nonVoting,proto3" json:"non_voting,omitempty"`
 	// True while the node creates, joins or restores a cluster.
 	BecomingMember bool `protobuf:"varint,3,opt,name=becoming_member,json=becomingMember,proto3" json:"becoming_member,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// True if the node is up to date, and the cluster has neither a halt nor a credential that bots can use.
+	TradingUnused bool `protobuf:"varint,40,opt,name=trading_unused,json=tradingUnused,proto3" json:"trading_unused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LocalStatus) Reset() {
@@ -1041,6 +1043,13 @@ func (x *LocalStatus) GetNonVoting() bool {
 func (x *LocalStatus) GetBecomingMember() bool {
 	if x != nil {
 		return x.BecomingMember
+	}
+	return false
+}
+
+func (x *LocalStatus) GetTradingUnused() bool {
+	if x != nil {
+		return x.TradingUnused
 	}
 	return false
 }
@@ -1517,13 +1526,14 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\brecovery\x18\x1d \x01(\v2\x13.warder.v1.RecoveryR\brecovery\x12(\n" +
 	"\x04bots\x18\x1e \x03(\v2\x14.warder.v1.BotStatusR\x04bots\x12\x1b\n" +
 	"\tmore_bots\x18\x1f \x01(\rR\bmoreBots\x12,\n" +
-	"\x05local\x18# \x01(\v2\x16.warder.v1.LocalStatusR\x05local\"t\n" +
+	"\x05local\x18# \x01(\v2\x16.warder.v1.LocalStatusR\x05local\"\x9b\x01\n" +
 	"\vLocalStatus\x12\x1d\n" +
 	"\n" +
 	"api_listen\x18\x01 \x01(\tR\tapiListen\x12\x1d\n" +
 	"\n" +
 	"non_voting\x18\x02 \x01(\bR\tnonVoting\x12'\n" +
-	"\x0fbecoming_member\x18\x03 \x01(\bR\x0ebecomingMember\"\xa1\x01\n" +
+	"\x0fbecoming_member\x18\x03 \x01(\bR\x0ebecomingMember\x12%\n" +
+	"\x0etrading_unused\x18( \x01(\bR\rtradingUnused\"\xa1\x01\n" +
 	"\fBrokerStatus\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12+\n" +
 	"\x0frate_limit_left\x18\x02 \x01(\x01H\x00R\rrateLimitLeft\x88\x01\x01\x12<\n" +
