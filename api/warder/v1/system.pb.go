@@ -722,7 +722,9 @@ type GetStatusResponse struct {
 	// The number of such bots that did not fit.
 	MoreBots uint32 `protobuf:"varint,31,opt,name=more_bots,json=moreBots,proto3" json:"more_bots,omitempty"`
 	// Set only on the local unix socket.
-	Local         *LocalStatus `protobuf:"bytes,35,opt,name=local,proto3" json:"local,omitempty"`
+	Local *LocalStatus `protobuf:"bytes,35,opt,name=local,proto3" json:"local,omitempty"`
+	// True if the node is up to date, and the cluster has neither a halt nor a credential that bots can use.
+	TradingUnused bool `protobuf:"varint,40,opt,name=trading_unused,json=tradingUnused,proto3" json:"trading_unused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -981,6 +983,13 @@ func (x *GetStatusResponse) GetLocal() *LocalStatus {
 	return nil
 }
 
+func (x *GetStatusResponse) GetTradingUnused() bool {
+	if x != nil {
+		return x.TradingUnused
+	}
+	return false
+}
+
 // LocalStatus is what a program needs to set the node up.
 type LocalStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -990,10 +999,8 @@ type LocalStatus struct {
 	NonVoting bool `protobuf:"varint,2,opt,name=non_voting,json=nonVoting,proto3" json:"non_voting,omitempty"`
 	// True while the node creates, joins or restores a cluster.
 	BecomingMember bool `protobuf:"varint,3,opt,name=becoming_member,json=becomingMember,proto3" json:"becoming_member,omitempty"`
-	// True if the node is up to date, and the cluster has neither a halt nor a credential that bots can use.
-	TradingUnused bool `protobuf:"varint,40,opt,name=trading_unused,json=tradingUnused,proto3" json:"trading_unused,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *LocalStatus) Reset() {
@@ -1043,13 +1050,6 @@ func (x *LocalStatus) GetNonVoting() bool {
 func (x *LocalStatus) GetBecomingMember() bool {
 	if x != nil {
 		return x.BecomingMember
-	}
-	return false
-}
-
-func (x *LocalStatus) GetTradingUnused() bool {
-	if x != nil {
-		return x.TradingUnused
 	}
 	return false
 }
@@ -1484,7 +1484,7 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x128\n" +
 	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x12\x1c\n" +
 	"\tendpoints\x18\x03 \x03(\tR\tendpoints\"\x12\n" +
-	"\x10GetStatusRequest\"\xa8\n" +
+	"\x10GetStatusRequest\"\xcf\n" +
 	"\n" +
 	"\x11GetStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
@@ -1526,14 +1526,14 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\brecovery\x18\x1d \x01(\v2\x13.warder.v1.RecoveryR\brecovery\x12(\n" +
 	"\x04bots\x18\x1e \x03(\v2\x14.warder.v1.BotStatusR\x04bots\x12\x1b\n" +
 	"\tmore_bots\x18\x1f \x01(\rR\bmoreBots\x12,\n" +
-	"\x05local\x18# \x01(\v2\x16.warder.v1.LocalStatusR\x05local\"\x9b\x01\n" +
+	"\x05local\x18# \x01(\v2\x16.warder.v1.LocalStatusR\x05local\x12%\n" +
+	"\x0etrading_unused\x18( \x01(\bR\rtradingUnused\"t\n" +
 	"\vLocalStatus\x12\x1d\n" +
 	"\n" +
 	"api_listen\x18\x01 \x01(\tR\tapiListen\x12\x1d\n" +
 	"\n" +
 	"non_voting\x18\x02 \x01(\bR\tnonVoting\x12'\n" +
-	"\x0fbecoming_member\x18\x03 \x01(\bR\x0ebecomingMember\x12%\n" +
-	"\x0etrading_unused\x18( \x01(\bR\rtradingUnused\"\xa1\x01\n" +
+	"\x0fbecoming_member\x18\x03 \x01(\bR\x0ebecomingMember\"\xa1\x01\n" +
 	"\fBrokerStatus\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12+\n" +
 	"\x0frate_limit_left\x18\x02 \x01(\x01H\x00R\rrateLimitLeft\x88\x01\x01\x12<\n" +
