@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -20,6 +21,7 @@ import (
 // transport sends each request to the endpoint in the request's context.
 type transport struct {
 	config  Config
+	secret  string // random; a second factor for one change serves only the requests that have it
 	network *http.Transport
 	brokers *http1.Transport              // for requests to brokers, see newBrokerTransport
 	own     map[*endpoint]*http.Transport // for unix sockets, and endpoints that name a node; not changed after newTransport
@@ -27,7 +29,7 @@ type transport struct {
 
 func newTransport(config Config, endpoints []*endpoint) *transport {
 	dialer := config.dialer(net.Dialer{KeepAlive: 15 * time.Second})
-	t := &transport{config: config, own: map[*endpoint]*http.Transport{}, network: &http.Transport{
+	t := &transport{config: config, secret: rand.Text(), own: map[*endpoint]*http.Transport{}, network: &http.Transport{
 		DialContext:           dialer.DialContext,
 		TLSClientConfig:       tlsConfig(config),
 		TLSHandshakeTimeout:   config.DialTimeout,
@@ -119,6 +121,9 @@ func withAttempt(ctx context.Context, e *endpoint) (context.Context, *attempt) {
 
 // Do implements connect.HTTPClient.
 func (t *transport) Do(request *http.Request) (*http.Response, error) {
+	if strings.HasPrefix(request.URL.Path, "/warder.v1.") {
+		request.Header.Set("Warder-Client-Secret", t.secret)
+	}
 	return t.send(request, t.network)
 }
 
