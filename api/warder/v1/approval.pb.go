@@ -533,8 +533,10 @@ func (x *GetApprovalRequest) GetHash() string {
 }
 
 type GetApprovalResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Approval      *Approval              `protobuf:"bytes,1,opt,name=approval,proto3" json:"approval,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Approval *Approval              `protobuf:"bytes,1,opt,name=approval,proto3" json:"approval,omitempty"`
+	// The policies that the request stores or deletes, for ReviewService.ReplayPolicies.
+	PolicyChanges []*PolicyChange `protobuf:"bytes,2,rep,name=policy_changes,json=policyChanges,proto3" json:"policy_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -576,6 +578,75 @@ func (x *GetApprovalResponse) GetApproval() *Approval {
 	return nil
 }
 
+func (x *GetApprovalResponse) GetPolicyChanges() []*PolicyChange {
+	if x != nil {
+		return x.PolicyChanges
+	}
+	return nil
+}
+
+// PolicyChange is a policy as somebody proposes it.
+type PolicyChange struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Empty if the policy is deleted.
+	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PolicyChange) Reset() {
+	*x = PolicyChange{}
+	mi := &file_warder_v1_approval_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PolicyChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PolicyChange) ProtoMessage() {}
+
+func (x *PolicyChange) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_approval_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PolicyChange.ProtoReflect.Descriptor instead.
+func (*PolicyChange) Descriptor() ([]byte, []int) {
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *PolicyChange) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *PolicyChange) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PolicyChange) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 type ApproveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hash          string                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
@@ -585,7 +656,7 @@ type ApproveRequest struct {
 
 func (x *ApproveRequest) Reset() {
 	*x = ApproveRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[7]
+	mi := &file_warder_v1_approval_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -597,7 +668,7 @@ func (x *ApproveRequest) String() string {
 func (*ApproveRequest) ProtoMessage() {}
 
 func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[7]
+	mi := &file_warder_v1_approval_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -610,7 +681,7 @@ func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveRequest.ProtoReflect.Descriptor instead.
 func (*ApproveRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ApproveRequest) GetHash() string {
@@ -629,7 +700,7 @@ type ApproveResponse struct {
 
 func (x *ApproveResponse) Reset() {
 	*x = ApproveResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[8]
+	mi := &file_warder_v1_approval_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -641,7 +712,7 @@ func (x *ApproveResponse) String() string {
 func (*ApproveResponse) ProtoMessage() {}
 
 func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[8]
+	mi := &file_warder_v1_approval_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +725,7 @@ func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveResponse.ProtoReflect.Descriptor instead.
 func (*ApproveResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ApproveResponse) GetApproval() *Approval {
@@ -675,7 +746,7 @@ type RejectRequest struct {
 
 func (x *RejectRequest) Reset() {
 	*x = RejectRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[9]
+	mi := &file_warder_v1_approval_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -687,7 +758,7 @@ func (x *RejectRequest) String() string {
 func (*RejectRequest) ProtoMessage() {}
 
 func (x *RejectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[9]
+	mi := &file_warder_v1_approval_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -700,7 +771,7 @@ func (x *RejectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectRequest.ProtoReflect.Descriptor instead.
 func (*RejectRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RejectRequest) GetHash() string {
@@ -726,7 +797,7 @@ type RejectResponse struct {
 
 func (x *RejectResponse) Reset() {
 	*x = RejectResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[10]
+	mi := &file_warder_v1_approval_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -738,7 +809,7 @@ func (x *RejectResponse) String() string {
 func (*RejectResponse) ProtoMessage() {}
 
 func (x *RejectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[10]
+	mi := &file_warder_v1_approval_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -751,7 +822,7 @@ func (x *RejectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectResponse.ProtoReflect.Descriptor instead.
 func (*RejectResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RejectResponse) GetApproval() *Approval {
@@ -772,7 +843,7 @@ type BreakGlassRequest struct {
 
 func (x *BreakGlassRequest) Reset() {
 	*x = BreakGlassRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[11]
+	mi := &file_warder_v1_approval_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -784,7 +855,7 @@ func (x *BreakGlassRequest) String() string {
 func (*BreakGlassRequest) ProtoMessage() {}
 
 func (x *BreakGlassRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[11]
+	mi := &file_warder_v1_approval_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -797,7 +868,7 @@ func (x *BreakGlassRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BreakGlassRequest.ProtoReflect.Descriptor instead.
 func (*BreakGlassRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *BreakGlassRequest) GetHash() string {
@@ -823,7 +894,7 @@ type BreakGlassResponse struct {
 
 func (x *BreakGlassResponse) Reset() {
 	*x = BreakGlassResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[12]
+	mi := &file_warder_v1_approval_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +906,7 @@ func (x *BreakGlassResponse) String() string {
 func (*BreakGlassResponse) ProtoMessage() {}
 
 func (x *BreakGlassResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[12]
+	mi := &file_warder_v1_approval_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +919,7 @@ func (x *BreakGlassResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BreakGlassResponse.ProtoReflect.Descriptor instead.
 func (*BreakGlassResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BreakGlassResponse) GetApproval() *Approval {
@@ -900,9 +971,14 @@ const file_warder_v1_approval_proto_rawDesc = "" +
 	"\tapprovals\x18\x01 \x03(\v2\x13.warder.v1.ApprovalR\tapprovals\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"?\n" +
 	"\x12GetApprovalRequest\x12)\n" +
-	"\x04hash\x18\x01 \x01(\tB\x15\xbaH\x12r\x102\x0e^[0-9a-f]{32}$R\x04hash\"F\n" +
+	"\x04hash\x18\x01 \x01(\tB\x15\xbaH\x12r\x102\x0e^[0-9a-f]{32}$R\x04hash\"\x86\x01\n" +
 	"\x13GetApprovalResponse\x12/\n" +
-	"\bapproval\x18\x01 \x01(\v2\x13.warder.v1.ApprovalR\bapproval\";\n" +
+	"\bapproval\x18\x01 \x01(\v2\x13.warder.v1.ApprovalR\bapproval\x12>\n" +
+	"\x0epolicy_changes\x18\x02 \x03(\v2\x17.warder.v1.PolicyChangeR\rpolicyChanges\"\xa5\x01\n" +
+	"\fPolicyChange\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x1d\n" +
+	"\x04text\x18\x03 \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\x04text\";\n" +
 	"\x0eApproveRequest\x12)\n" +
 	"\x04hash\x18\x01 \x01(\tB\x15\xbaH\x12r\x102\x0e^[0-9a-f]{32}$R\x04hash\"B\n" +
 	"\x0fApproveResponse\x12/\n" +
@@ -945,7 +1021,7 @@ func file_warder_v1_approval_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_approval_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_approval_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_warder_v1_approval_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_warder_v1_approval_proto_goTypes = []any{
 	(ApprovalState)(0),            // 0: warder.v1.ApprovalState
 	(*Approval)(nil),              // 1: warder.v1.Approval
@@ -955,45 +1031,47 @@ var file_warder_v1_approval_proto_goTypes = []any{
 	(*ListApprovalsResponse)(nil), // 5: warder.v1.ListApprovalsResponse
 	(*GetApprovalRequest)(nil),    // 6: warder.v1.GetApprovalRequest
 	(*GetApprovalResponse)(nil),   // 7: warder.v1.GetApprovalResponse
-	(*ApproveRequest)(nil),        // 8: warder.v1.ApproveRequest
-	(*ApproveResponse)(nil),       // 9: warder.v1.ApproveResponse
-	(*RejectRequest)(nil),         // 10: warder.v1.RejectRequest
-	(*RejectResponse)(nil),        // 11: warder.v1.RejectResponse
-	(*BreakGlassRequest)(nil),     // 12: warder.v1.BreakGlassRequest
-	(*BreakGlassResponse)(nil),    // 13: warder.v1.BreakGlassResponse
-	(*Principal)(nil),             // 14: warder.v1.Principal
-	(*Resource)(nil),              // 15: warder.v1.Resource
-	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+	(*PolicyChange)(nil),          // 8: warder.v1.PolicyChange
+	(*ApproveRequest)(nil),        // 9: warder.v1.ApproveRequest
+	(*ApproveResponse)(nil),       // 10: warder.v1.ApproveResponse
+	(*RejectRequest)(nil),         // 11: warder.v1.RejectRequest
+	(*RejectResponse)(nil),        // 12: warder.v1.RejectResponse
+	(*BreakGlassRequest)(nil),     // 13: warder.v1.BreakGlassRequest
+	(*BreakGlassResponse)(nil),    // 14: warder.v1.BreakGlassResponse
+	(*Principal)(nil),             // 15: warder.v1.Principal
+	(*Resource)(nil),              // 16: warder.v1.Resource
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
 }
 var file_warder_v1_approval_proto_depIdxs = []int32{
 	0,  // 0: warder.v1.Approval.state:type_name -> warder.v1.ApprovalState
-	14, // 1: warder.v1.Approval.requester:type_name -> warder.v1.Principal
-	15, // 2: warder.v1.Approval.resource:type_name -> warder.v1.Resource
+	15, // 1: warder.v1.Approval.requester:type_name -> warder.v1.Principal
+	16, // 2: warder.v1.Approval.resource:type_name -> warder.v1.Resource
 	3,  // 3: warder.v1.Approval.demands:type_name -> warder.v1.ApprovalDemand
-	16, // 4: warder.v1.Approval.expires_at:type_name -> google.protobuf.Timestamp
-	14, // 5: warder.v1.Approval.rejected_by:type_name -> warder.v1.Principal
+	17, // 4: warder.v1.Approval.expires_at:type_name -> google.protobuf.Timestamp
+	15, // 5: warder.v1.Approval.rejected_by:type_name -> warder.v1.Principal
 	2,  // 6: warder.v1.Approval.entry:type_name -> warder.v1.EntryForApproval
-	14, // 7: warder.v1.ApprovalDemand.approved_by:type_name -> warder.v1.Principal
+	15, // 7: warder.v1.ApprovalDemand.approved_by:type_name -> warder.v1.Principal
 	1,  // 8: warder.v1.ListApprovalsResponse.approvals:type_name -> warder.v1.Approval
 	1,  // 9: warder.v1.GetApprovalResponse.approval:type_name -> warder.v1.Approval
-	1,  // 10: warder.v1.ApproveResponse.approval:type_name -> warder.v1.Approval
-	1,  // 11: warder.v1.RejectResponse.approval:type_name -> warder.v1.Approval
-	1,  // 12: warder.v1.BreakGlassResponse.approval:type_name -> warder.v1.Approval
-	4,  // 13: warder.v1.ApprovalService.ListApprovals:input_type -> warder.v1.ListApprovalsRequest
-	6,  // 14: warder.v1.ApprovalService.GetApproval:input_type -> warder.v1.GetApprovalRequest
-	8,  // 15: warder.v1.ApprovalService.Approve:input_type -> warder.v1.ApproveRequest
-	10, // 16: warder.v1.ApprovalService.Reject:input_type -> warder.v1.RejectRequest
-	12, // 17: warder.v1.ApprovalService.BreakGlass:input_type -> warder.v1.BreakGlassRequest
-	5,  // 18: warder.v1.ApprovalService.ListApprovals:output_type -> warder.v1.ListApprovalsResponse
-	7,  // 19: warder.v1.ApprovalService.GetApproval:output_type -> warder.v1.GetApprovalResponse
-	9,  // 20: warder.v1.ApprovalService.Approve:output_type -> warder.v1.ApproveResponse
-	11, // 21: warder.v1.ApprovalService.Reject:output_type -> warder.v1.RejectResponse
-	13, // 22: warder.v1.ApprovalService.BreakGlass:output_type -> warder.v1.BreakGlassResponse
-	18, // [18:23] is the sub-list for method output_type
-	13, // [13:18] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	8,  // 10: warder.v1.GetApprovalResponse.policy_changes:type_name -> warder.v1.PolicyChange
+	1,  // 11: warder.v1.ApproveResponse.approval:type_name -> warder.v1.Approval
+	1,  // 12: warder.v1.RejectResponse.approval:type_name -> warder.v1.Approval
+	1,  // 13: warder.v1.BreakGlassResponse.approval:type_name -> warder.v1.Approval
+	4,  // 14: warder.v1.ApprovalService.ListApprovals:input_type -> warder.v1.ListApprovalsRequest
+	6,  // 15: warder.v1.ApprovalService.GetApproval:input_type -> warder.v1.GetApprovalRequest
+	9,  // 16: warder.v1.ApprovalService.Approve:input_type -> warder.v1.ApproveRequest
+	11, // 17: warder.v1.ApprovalService.Reject:input_type -> warder.v1.RejectRequest
+	13, // 18: warder.v1.ApprovalService.BreakGlass:input_type -> warder.v1.BreakGlassRequest
+	5,  // 19: warder.v1.ApprovalService.ListApprovals:output_type -> warder.v1.ListApprovalsResponse
+	7,  // 20: warder.v1.ApprovalService.GetApproval:output_type -> warder.v1.GetApprovalResponse
+	10, // 21: warder.v1.ApprovalService.Approve:output_type -> warder.v1.ApproveResponse
+	12, // 22: warder.v1.ApprovalService.Reject:output_type -> warder.v1.RejectResponse
+	14, // 23: warder.v1.ApprovalService.BreakGlass:output_type -> warder.v1.BreakGlassResponse
+	19, // [19:24] is the sub-list for method output_type
+	14, // [14:19] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_approval_proto_init() }
@@ -1008,7 +1086,7 @@ func file_warder_v1_approval_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_approval_proto_rawDesc), len(file_warder_v1_approval_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
