@@ -17,6 +17,7 @@ PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 PROTOC_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 GOLANGCI       := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.8.0
+LOCAL_KMS      := github.com/nsmithuk/local-kms@v0.0.0-20260228092603-2a5e92d09ab6
 TORCHWOOD      := v0.6.1
 ACTIONLINT     := 1.7.12
 INSTALL_TOOLS  := deploy/install-tools $(CACHE) $(BIN)

@@ -1,9 +1,9 @@
 package daemon
 
 import (
+	"warder/daemon/core"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/trading/outage"
-	"warder/hsm"
 	"warder/internal/version"
 )
 
@@ -15,20 +15,7 @@ func (m *member) describe() []byte {
 	}
 	description.Ready, description.Applied = m.ready() == nil, m.store.Applied()
 	if token, err := m.keeper.Token(); err == nil {
-		description.SealType = sealType(token.Info())
+		description.SealType, description.RootKeyBits = core.SealType(token.Info()), token.Info().RootKeyBits()
 	}
 	return description.Encode()
-}
-
-// sealType returns the name of the way in which a token decrypts the keyring, or "" if it has none.
-func sealType(token hsm.Info) string {
-	switch {
-	case token.Software:
-		return version.SealSoftware
-	case token.OAEP == hsm.SHA1:
-		return version.SealPKCS11SHA1
-	case token.OAEP == hsm.SHA256:
-		return version.SealPKCS11SHA256
-	}
-	return ""
 }

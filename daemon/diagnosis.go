@@ -24,6 +24,7 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 	}
 	now := m.program.Clock()
 	overdue := slices.DeleteFunc(m.shared.Identities.ExpiringSoon(now), func(i registry.Identity) bool { return !rpc.Sees(ctx, i.Principal.Namespace) })
+	token, _ := m.keeper.Token() // HSMError has the cause
 	diagnosis := m.newDiagnosis(
 		diagnose.Service(diagnose.ServiceState{
 			Sealed: m.keeper.Sealed(), WhySealed: m.keeper.WhySealed(), Incompatible: m.upgrades.CheckCompatible(), CacheError: m.shared.Access.CacheError(),
@@ -33,6 +34,7 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 		diagnose.Clock(members, m.raft.CheckClock()),
 		diagnose.Disk(m.cfg.DataDir),
 		diagnose.HSM(m.keeper.HSMError(), m.cfg.Dev),
+		diagnose.Credentials(token),
 		diagnose.Certificates(now, diagnose.Expiries{
 			Node: m.identity.certificateExpiry(), Authority: m.identity.authorityExpiry(), OverdueCallers: len(overdue),
 		}),
@@ -56,8 +58,11 @@ func (m *member) DebugData() (*warderv1.GetDebugDataResponse, error) {
 
 // Diagnose implements [core.Examiner].
 func (s *noCluster) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
-	_, hsmErr := s.hsm.open(ctx)
-	return s.newDiagnosis(diagnose.NoCluster(), diagnose.Disk(s.cfg.DataDir), diagnose.HSM(hsmErr, s.cfg.Dev)), nil
+	token, hsmErr := s.hsm.open(ctx)
+	if hsmErr == nil {
+		hsmErr = token.Check(ctx)
+	}
+	return s.newDiagnosis(diagnose.NoCluster(), diagnose.Disk(s.cfg.DataDir), diagnose.HSM(hsmErr, s.cfg.Dev), diagnose.Credentials(token)), nil
 }
 
 // DebugData implements [core.Examiner]. A node without a cluster has no metrics.

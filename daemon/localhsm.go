@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"log/slog"
 	"path/filepath"
 	"strings"
@@ -67,7 +68,7 @@ func (h *localHSM) takeBack(token hsm.Token) {
 	h.token = token
 }
 
-// login reads the PIN and opens the HSM with it. A development node uses a software token instead.
+// login reads the PIN and opens the HSM with it. A development node uses a software token instead, and KMS has no PIN.
 func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 	if h.cfg.Dev {
 		token, err := softtoken.Open(softtoken.Config{Dir: filepath.Join(h.cfg.DataDir, "software-token"), NewRSAKey: h.program.NewRSAKey})
@@ -75,6 +76,13 @@ func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 			token = h.program.WrapToken(token)
 		}
 		return token, err
+	}
+	_, noIdentity := seal.LoadNodeIdentity(h.cfg.DataDir)
+	if h.cfg.HSM.AWSKMS.Region != "" {
+		if h.program.OpenKMS == nil {
+			return nil, fmt.Errorf("%w: this program was built without AWS KMS", hsm.ErrModuleMissing)
+		}
+		return h.program.OpenKMS(ctx, h.cfg, noIdentity == nil)
 	}
 	source, err := hsm.ParsePIN(h.cfg.HSM.PIN)
 	if err != nil {
@@ -92,11 +100,11 @@ func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 	if h.cfg.HSM.PIN == "prompt" || strings.HasPrefix(h.cfg.HSM.PIN, "fd:") || strings.HasPrefix(h.cfg.HSM.PIN, "env:") {
 		source = func(context.Context) ([]byte, error) { return nil, errPINNeedsRestart }
 	}
-	_, noIdentity := seal.LoadNodeIdentity(h.cfg.DataDir)
 	token, err := pkcs11.Open(ctx, pkcs11.Config{
 		Module: h.cfg.HSM.Module, Label: h.cfg.HSM.Label, Serial: h.cfg.HSM.Serial, Sessions: h.cfg.HSM.Sessions,
 		Timeout: h.cfg.HSM.Timeout, Init: h.cfg.HSM.InitArgs, Executable: h.program.HSMChild, Logger: h.logger,
 		RequireNodeKey: noIdentity == nil,
+		SmallRootKeys:  h.cfg.HSM.RootKeyBits == hsm.SmallRSABits,
 		PIN:            func(context.Context) ([]byte, error) { return pin, nil },
 		CurrentPIN:     source,
 	})

@@ -152,8 +152,8 @@ func (s *noCluster) status(ctx context.Context) (*warderv1.GetStatusResponse, er
 	// A slow HSM may take longer to open than the caller waits. The node continues, so that the next request succeeds.
 	token, err := s.hsm.open(context.WithoutCancel(ctx))
 	status.Hsm = core.HSMStatus(ctx, token, err)
-	if err != nil {
-		status.Problems = append(status.Problems, "cannot use the HSM: "+err.Error())
+	if !status.GetHsm().GetHealthy() {
+		status.Problems = append(status.Problems, "cannot use the HSM: "+status.GetHsm().GetDetail())
 	}
 	return status, nil
 }

@@ -35,7 +35,8 @@ func newNodeKeys(ctx context.Context, token hsm.Token) (keys nodeKeys, err error
 	if keys, err = newNodeKeysWithoutRoot(ctx, token); err != nil {
 		return keys, err
 	}
-	if keys.root, err = seal.NewRootKey(ctx, token, 0); err != nil {
+	keys.root, err = hsm.Await(ctx, func(ctx context.Context) (seal.RootKey, error) { return seal.NewRootKey(ctx, token, 0) })
+	if err != nil {
 		return keys, fmt.Errorf("create the node's root key in the HSM: %w", err)
 	}
 	return keys, nil
@@ -50,7 +51,7 @@ func newNodeKeysWithoutRoot(ctx context.Context, token hsm.Token) (keys nodeKeys
 	}
 	keys.auditSeed = make([]byte, ed25519.SeedSize)
 	_, _ = rand.Read(keys.auditSeed) // never fails
-	if keys.hsmKey, err = token.NodeKey(ctx); err != nil {
+	if keys.hsmKey, err = hsm.Await(ctx, token.NodeKey); err != nil {
 		return keys, fmt.Errorf("the node's key in the HSM: %w", err)
 	}
 	if keys.hsmPublic, err = x509.MarshalPKIXPublicKey(keys.hsmKey.Public()); err != nil {

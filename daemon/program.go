@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"crypto/rsa"
 	"io"
 	"os"
@@ -11,6 +12,7 @@ import (
 	archivestorage "warder/api/archive/storage"
 	"warder/cluster"
 	"warder/daemon/core/backup"
+	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
 	"warder/hsm"
 	"warder/internal/sockets"
@@ -23,6 +25,8 @@ type Program struct {
 	Version        string
 	// HSMChild is the command, with its arguments, that starts this program as the process that loads the HSM's library.
 	HSMChild []string
+	// OpenKMS opens the token that hsm.aws_kms describes. The program passes it, so that this package does not link AWS's SDK.
+	OpenKMS func(ctx context.Context, cfg config.Config, isMember bool) (hsm.Token, error)
 	// Clock is the node's wall clock. The default is time.Now. End-to-end tests use it to make the clock wrong.
 	Clock func() time.Time
 	// NewRSAKey creates the RSA keys of a development node's software token. The default generates them, which is slow for tests.

@@ -11,6 +11,7 @@ import (
 	"warder/cluster"
 	"warder/daemon/core"
 	"warder/daemon/core/audit"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/keystore/keyring"
@@ -51,6 +52,9 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	token, err := m.keeper.Token()
 	answer.Hsm = core.HSMStatus(ctx, token, errors.Join(err, m.keeper.HSMError()))
 	answer.Hsm.RootKeyFingerprint = m.keeper.RootFingerprint()
+	if own, found, err := m.keeper.Member(ctx, self.Node); err == nil && found { // a sealed node cannot read it
+		answer.Hsm.RootKeyBits = uint32(own.Root.Bits())
+	}
 	for _, parts := range m.parts {
 		answer.Warnings = append(answer.Warnings, parts.Attention.Warnings(ctx)...)
 		if parts.Status != nil {
@@ -79,6 +83,11 @@ func (m *member) keyringStatus(ctx context.Context) (*warderv1.KeyringStatus, er
 		return nil, err
 	}
 	status.ActiveDataKey, status.DataKeys = ring.ActiveKeyID(), uint32(min(len(ring.DataKeys()), 1<<10))
+	weakest, err := kvread.View(ctx, m.db, seal.WeakestRootBits)
+	if err != nil {
+		return nil, err
+	}
+	status.WeakestRootKeyBits = uint32(weakest)
 	rotation, err := m.keeper.RotationStatus(ctx)
 	if errors.Is(err, seal.ErrNoRotation) || err == nil && rotation.Running() {
 		return status, nil

@@ -54,6 +54,12 @@ deps-certificates: deps $(BIN)/caddy
 certificates: build deps-certificates
 	$(E2E) -run '$(RUN)' ./internal/e2e/certificates
 
+.PHONY: deps-kms
+# Build the imitation of AWS KMS.
+deps-kms:
+	@deploy/install-packages socat iproute2
+	@$(INSTALL_TOOLS) $(LOCAL_KMS)
+
 # Debian's Node.js ignores the agent as its proxy.
 WITH_NODE_24 := PATH="$(BIN)/node24/bin:$$PATH"
 

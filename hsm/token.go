@@ -10,6 +10,9 @@ import (
 // RSABits is the size of root keys and transport keys.
 const RSABits = 3072
 
+// SmallRSABits is the size of root keys in a token that cannot hold larger ones, such as many TPMs.
+const SmallRSABits = 2048
+
 // DigestSize is the size in bytes of the SHA-256 digests that [Signer.Sign] accepts.
 const DigestSize = 32
 
@@ -24,6 +27,16 @@ type Info struct {
 	Software       bool   // the keys are in memory or in plain files: only for development
 	CustodyCapable bool   // the token can keep device keys with custody "hsm"
 	Detail         string // why the token cannot keep device keys, or another note for operators; may be empty
+	SmallRootKeys  bool   // new root keys have SmallRSABits
+	Credentials    string // whose credentials a cloud's key service is called with; empty for other tokens
+}
+
+// RootKeyBits returns the size of the root keys that the token generates.
+func (i Info) RootKeyBits() int {
+	if i.SmallRootKeys {
+		return SmallRSABits
+	}
+	return RSABits
 }
 
 // SigningAlgorithm is the signature algorithm of a device key.
@@ -56,8 +69,8 @@ type Token interface {
 	// Check decrypts a test value, and returns an error if the token does not work.
 	Check(ctx context.Context) error
 
-	// CreateRootKey generates an RSA-3072 key that can only decrypt and never leaves the token. Several keys can have the same
-	// label; their fingerprints identify them.
+	// CreateRootKey generates an RSA key of [Info.RootKeyBits] that can only decrypt and never leaves the token. Several keys can have
+	// the same label; their fingerprints identify them.
 	CreateRootKey(ctx context.Context, label string) (RootKey, error)
 	// RootKey returns the root key with this fingerprint.
 	RootKey(ctx context.Context, fp Fingerprint) (RootKey, error)

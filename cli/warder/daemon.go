@@ -16,6 +16,7 @@ func withDaemon(env cli.Env) cli.Env {
 	// The daemon starts this program again as the process that loads the HSM's PKCS#11 library. It starts /proc/self/exe, so that an
 	// upgrade that replaces the program file does not affect a running node.
 	program := daemon.Program{Stdout: env.Stdout, Stderr: env.Stderr, Version: env.Version, HSMChild: []string{"/proc/self/exe", "hsm-module"}}
+	program.OpenKMS = openKMS
 	env.Server = func(ctx context.Context, args []string) int { return daemon.Main(ctx, args, program) }
 	env.ServerHelp = daemon.Help()
 	env.HSMChild = pkcs11.ServeChild

@@ -19,6 +19,7 @@ type tokens struct {
 func (t tokens) config(token cli.HSMToken) pkcs11.Config {
 	return pkcs11.Config{
 		Module: token.Module, Label: token.Label, Serial: token.Serial, Init: token.InitArgs, Timeout: token.Timeout, Env: token.Env, Executable: t.child,
+		SmallRootKeys: token.RootKeyBits == hsm.SmallRSABits,
 		PIN: func(ctx context.Context) ([]byte, error) {
 			if token.PIN != "" {
 				return []byte(token.PIN), nil
@@ -37,6 +38,9 @@ func (t tokens) CreateToken(ctx context.Context, token cli.HSMToken) error {
 }
 
 func (t tokens) CheckToken(ctx context.Context, token cli.HSMToken) (cli.HSMReport, error) {
+	if token.KMS.Region != "" {
+		return checkKMS(ctx, token)
+	}
 	r, err := pkcs11.Check(ctx, t.config(token))
 	if errors.Is(err, hsm.ErrPINRefused) { // its advice is for a node
 		err = cli.ErrWrongPIN

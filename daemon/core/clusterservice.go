@@ -46,18 +46,22 @@ type clusterService struct {
 	identities *registry.Registry
 	self       seal.NodeIdentity
 	unreached  UnreachedFunc
+	upgrades   *upgrade.Manager
 }
 
 // NewClusterService returns warder.v1.ClusterService.
-func NewClusterService(cluster Cluster, db *kv.DB, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity, unreached UnreachedFunc) *rpc.Service {
-	s := clusterService{cluster, db, keeper, authority, identities, self, unreached}
+func NewClusterService(
+	cluster Cluster, db *kv.DB, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity,
+	unreached UnreachedFunc, upgrades *upgrade.Manager,
+) *rpc.Service {
+	s := clusterService{cluster, db, keeper, authority, identities, self, unreached, upgrades}
 	return rpc.NewService[warderv1connect.ClusterServiceHandler](warderv1connect.NewClusterServiceHandler, s, rpc.Rows{
 		"ListMembers":      {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
-		"CreateJoinToken":  {Action: policy.ClusterJoinToken, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: invitesNode},
+		"CreateJoinToken":  {Action: policy.ClusterJoinToken, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Both(invitesNode, judgeWeakerKey)},
 		"JoinCluster":      {Callers: access.Admitted, EvidenceInMessage: admission.InMessage(identity.Node), Limit: ratelimit.Unauthenticated, Resolve: rpc.ClusterTarget},
 		"RemoveMember":     {Action: policy.ClusterRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Interrupts("removes a node, which serves no further request")},
 		"StepDown":         {Action: policy.ClusterStepDown, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
-		"RotateRoot":       {Action: policy.ClusterRotateRoot, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
+		"RotateRoot":       {Action: policy.ClusterRotateRoot, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: judgeWeakerKey},
 		"RotateData":       {Action: policy.ClusterRotateData, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
 		"GetRotation":      {Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
 		"RotateAuthority":  {Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
@@ -92,6 +96,7 @@ func Members(ctx context.Context, db *kv.DB, consensus Cluster) ([]*warderv1.Mem
 		for _, record := range records {
 			if record.Node == server.ID {
 				member.RootKeyFingerprint, member.AuditPublicKey = record.RootFingerprint(), record.AuditKey
+				member.RootKeyBits = uint32(record.Root.Bits())
 				member.JoinedAt, member.ApiAddress = rpc.Timestamp(record.Admitted), record.Endpoint
 			}
 		}
@@ -105,7 +110,8 @@ func (s clusterService) CreateJoinToken(ctx context.Context, request *warderv1.C
 	if err != nil {
 		return nil, err
 	}
-	text, expires, err := s.keeper.CreateJoinToken(ctx, rpc.CallerAsTokenCreator(ctx), request.GetNodeId(), fingerprint, request.GetTtl().AsDuration())
+	text, expires, err := s.keeper.CreateJoinToken(ctx, rpc.CallerAsTokenCreator(ctx), request.GetNodeId(), fingerprint,
+		request.GetTtl().AsDuration(), request.GetAcceptWeakerKey())
 	if err != nil {
 		return nil, err
 	}
@@ -226,14 +232,6 @@ func (s clusterService) RemoveMember(ctx context.Context, request *warderv1.Remo
 
 func (s clusterService) StepDown(ctx context.Context, _ *warderv1.StepDownRequest) (*warderv1.StepDownResponse, error) {
 	return &warderv1.StepDownResponse{}, s.cluster.StepDown(ctx)
-}
-
-func (s clusterService) RotateRoot(ctx context.Context, request *warderv1.RotateRootRequest) (*warderv1.RotateRootResponse, error) {
-	if _, err := s.keeper.StartRotation(ctx, seal.RotateRoot, request.GetNodeId()); err != nil {
-		return nil, err
-	}
-	status, err := s.rotationStatus(ctx)
-	return &warderv1.RotateRootResponse{Rotation: status}, err
 }
 
 func (s clusterService) RotateData(ctx context.Context, _ *warderv1.RotateDataRequest) (*warderv1.RotateDataResponse, error) {

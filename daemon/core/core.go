@@ -59,7 +59,7 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 			Name: "cluster",
 			Services: []*rpc.Service{
 				NewSystemService(cfg.Member, n.Keeper, n.Authority, n.Identities, n.Self),
-				NewClusterService(n.Cluster, n.DB, n.Keeper, n.Authority, n.Identities, n.Self, cfg.WarnOfUnreached),
+				NewClusterService(n.Cluster, n.DB, n.Keeper, n.Authority, n.Identities, n.Self, cfg.WarnOfUnreached, cfg.Upgrades),
 				NewQuorumService(n.Cluster, n.Keeper, n.Self, cfg.Member.BeginQuorumRecovery, cfg.WarnOfUnreached),
 				NewDiagnosisService(cfg.Member),
 				NewUpgradeService(cfg.Upgrades),

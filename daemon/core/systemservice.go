@@ -3,6 +3,7 @@ package core
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	warderv1 "warder/api/warder/v1"
@@ -17,6 +18,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/hsm"
+	"warder/internal/version"
 )
 
 // Member is the node that the services describe and seal.
@@ -97,13 +99,29 @@ func HSMStatus(ctx context.Context, token hsm.Token, fault error) *warderv1.HsmS
 	info := token.Info()
 	status.Module, status.TokenLabel, status.Serial, status.Software = info.Module, info.Label, info.Serial, info.Software
 	status.CustodyCapable, status.OaepHash = info.CustodyCapable, oaepHashes.Wire(info.OAEP)
+	status.SealType, status.RootKeyBits, status.Credentials = SealType(info), uint32(info.RootKeyBits()), info.Credentials
 	status.Detail = cmp.Or(status.Detail, info.Detail)
 	if key, err := token.NodeKey(ctx); err == nil {
 		status.NodeKeyFingerprint = key.Fingerprint().String()
 	} else if fault == nil && ctx.Err() == nil {
-		status.Healthy, status.Detail = false, err.Error()
+		status.Healthy, status.Detail, status.AwaitsKey = false, err.Error(), errors.Is(err, hsm.ErrNotReady)
 	}
 	return status
+}
+
+// SealType returns the name of the way in which a token decrypts the keyring, or "" if it has none.
+func SealType(token hsm.Info) string {
+	switch {
+	case token.Software:
+		return version.SealSoftware
+	case token.Module == version.SealAWSKMS:
+		return version.SealAWSKMS
+	case token.OAEP == hsm.SHA1:
+		return version.SealPKCS11SHA1
+	case token.OAEP == hsm.SHA256:
+		return version.SealPKCS11SHA256
+	}
+	return ""
 }
 
 func operatorRecoveryTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {

@@ -66,7 +66,7 @@ func testRootKeys(t *testing.T, token hsm.Token) hsm.RootKey {
 		if err != nil {
 			t.Fatalf("finding the key: %v", err)
 		}
-		if !found.Public().Equal(key.Public()) || found.Public().N.BitLen() != hsm.RSABits {
+		if !found.Public().Equal(key.Public()) || found.Public().N.BitLen() != token.Info().RootKeyBits() {
 			t.Error("found a different key, or one with the wrong size")
 		}
 		checkDecrypts(t, found)

@@ -6,6 +6,7 @@ import (
 	"crypto/rsa"
 	"crypto/subtle"
 	"errors"
+	"fmt"
 	"maps"
 	"sync"
 
@@ -58,7 +59,7 @@ func (e *engine) initCanary() error {
 		})
 	}
 	if err != nil {
-		return e.startupError("generating an RSA-3072 key", err)
+		return e.startupError(fmt.Sprintf("generating an RSA-%d key", e.config.rootKeyBits()), err)
 	}
 	return nil
 }
@@ -118,7 +119,7 @@ func (e *engine) chooseCanaryKey() (*rsa.PublicKey, error) {
 		return nil, err
 	}
 	for _, root := range roots {
-		if public, err := e.rsaPublic(s, root); err == nil && public.N.BitLen() == hsm.RSABits && e.isOwnRoot(s, root, public) {
+		if public, err := e.rsaPublic(s, root); err == nil && public.N.BitLen() >= hsm.SmallRSABits && e.isOwnRoot(s, root, public) {
 			e.canary.key = root
 			return public, nil
 		}

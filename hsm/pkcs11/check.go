@@ -13,7 +13,7 @@ import (
 // Report says what works on a token.
 type Report struct {
 	Info    hsm.Info
-	RootKey error // from generating an RSA-3072 key on the token, decrypting with it, and destroying it
+	RootKey error // from generating a root key on the token, decrypting with it, and destroying it
 	NodeKey error // from generating a P-256 key on the token, signing with it, and destroying it
 }
 
@@ -33,7 +33,8 @@ func Check(ctx context.Context, config Config) (Report, error) {
 }
 
 func (e *engine) tryRootKey() ([][]byte, error) {
-	return e.runWithRetry("generating an RSA-3072 key and decrypting with it", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
+	what := fmt.Sprintf("generating an RSA-%d key and decrypting with it", e.config.rootKeyBits())
+	return e.runWithRetry(what, hsm.ErrMechanism, func(s *session) ([][]byte, error) {
 		return nil, e.withTrialKey(s, p11.CKK_RSA, func(pair keyPair) error {
 			public, err := e.rsaPublic(s, pair.public)
 			if err != nil {

@@ -145,6 +145,7 @@ func engineFromFrame(f frame) (*engine, error) {
 	} else {
 		return nil, errFrame
 	}
+	config.SmallRootKeys = string(f.fields[7]) == "true"
 	known, err := decodeKeySet(f.fields[6])
 	return newEngine(config, f.fields[4], known), err
 }

@@ -48,6 +48,9 @@ type Config struct {
 	// replaced or emptied if the key is missing.
 	RequireNodeKey bool
 
+	// SmallRootKeys gives new root keys [hsm.SmallRSABits]. Existing keys of both sizes work without it.
+	SmallRootKeys bool
+
 	Init string   // the reserved argument of C_Initialize, which NSS uses for its parameters
 	Env  []string // additional environment variables of the child, such as SOFTHSM2_CONF=/path
 
@@ -66,6 +69,8 @@ func (c Config) withDefaults() Config {
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	return c
 }
+
+func (c Config) rootKeyBits() int { return hsm.Info{SmallRootKeys: c.SmallRootKeys}.RootKeyBits() }
 
 func (c Config) validate() error {
 	var errs []error

@@ -10,7 +10,6 @@ import (
 
 	p11 "github.com/miekg/pkcs11"
 
-	"warder/hsm"
 	"warder/internal/signing"
 )
 
@@ -164,7 +163,7 @@ func (e *engine) withTrialKey(s *session, keyType uint, use func(keyPair) error)
 	}
 	var pair keyPair
 	if keyType == p11.CKK_RSA {
-		pair, err = e.generateRSA(s, hsm.RSABits, trialLabel, p11.CKA_DECRYPT, true)
+		pair, err = e.generateRSA(s, e.config.rootKeyBits(), trialLabel, p11.CKA_DECRYPT, true)
 	} else {
 		pair, err = e.generateEC(s, trialLabel)
 	}

@@ -143,13 +143,14 @@ func startChild(ctx context.Context, c Config, pin, known []byte) (*process, hsm
 	}
 	return p, hsm.Info{
 		Module: c.Module, Label: string(out[0]), Serial: string(out[1]), Manufacturer: string(out[5]), Model: string(out[6]),
-		OAEP: hsm.Hash(out[2]), CustodyCapable: len(out[3]) == 1 && out[3][0] == 1, Detail: string(out[4]),
+		OAEP: hsm.Hash(out[2]), CustodyCapable: len(out[3]) == 1 && out[3][0] == 1, Detail: string(out[4]), SmallRootKeys: c.SmallRootKeys,
 	}, nil
 }
 
 // openRequest returns the fields of the first frame.
 func openRequest(c Config, pin, known []byte) [][]byte {
-	return [][]byte{[]byte(c.Module), []byte(c.Label), []byte(c.Serial), []byte(c.Init), pin, {byte(c.Sessions)}, known}
+	small := fmt.Append(nil, c.SmallRootKeys)
+	return [][]byte{[]byte(c.Module), []byte(c.Label), []byte(c.Serial), []byte(c.Init), pin, {byte(c.Sessions)}, known, small}
 }
 
 // backOff records a failure and delays the next start. The delay doubles with each failure. The caller holds mu.

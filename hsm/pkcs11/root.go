@@ -20,7 +20,7 @@ func (e *engine) createRoot(label string) ([][]byte, error) {
 		if err := e.checkExpectedKeys(s); err != nil {
 			return nil, err
 		}
-		pair, err := e.generateRSA(s, hsm.RSABits, label, p11.CKA_DECRYPT, true)
+		pair, err := e.generateRSA(s, e.config.rootKeyBits(), label, p11.CKA_DECRYPT, true)
 		if err != nil {
 			return nil, err
 		}
@@ -116,8 +116,8 @@ func (e *engine) destroyRoot(fp hsm.Fingerprint) ([][]byte, error) {
 
 func (e *engine) decrypt(fp hsm.Fingerprint, ciphertext []byte) ([][]byte, error) {
 	// The Go binding leaks a buffer when a decryption fails. This check limits the buffer to 384 bytes.
-	if len(ciphertext) != hsm.RSABits/8 {
-		return nil, e.errorf(hsm.ErrBadInput, "decrypting: the ciphertext must have %d bytes, not %d", hsm.RSABits/8, len(ciphertext))
+	if len(ciphertext) > hsm.RSABits/8 {
+		return nil, e.errorf(hsm.ErrBadInput, "decrypting: the ciphertext must have at most %d bytes, not %d", hsm.RSABits/8, len(ciphertext))
 	}
 	return e.runWithRetry("decrypting", hsm.ErrBadInput, func(s *session) ([][]byte, error) {
 		key, err := e.cachedHandle(s, fp.String())

@@ -28,7 +28,7 @@ const (
 type operation uint8
 
 const (
-	opOpen        operation = iota + 1 // module, label, serial, init, pin, sessions u8, expected keys (keySet.encode) -> label, serial, hash, custody, detail, manufacturer, model
+	opOpen        operation = iota + 1 // module, label, serial, init, pin, sessions u8, expected keys (keySet.encode), small root keys ("true") -> label, serial, hash, custody, detail, manufacturer, model
 	opCheck                            // -> nothing
 	opCreateRoot                       // label -> SPKI
 	opFindRoot                         // fingerprint -> SPKI
@@ -55,7 +55,7 @@ const (
 func (op operation) requestFieldCount() (n int, known bool) {
 	switch op {
 	case opOpen, opCreateToken:
-		return 7, true
+		return 8, true
 	case opCheck, opNodeKey, opTransport, opTryRootKey, opTryNodeKey, opForgetPIN:
 		return 0, true
 	case opCreateRoot, opFindRoot, opDestroyRoot, opSign, opCreateKEK, opHasKEK:

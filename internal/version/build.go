@@ -19,6 +19,7 @@ const (
 	SealPKCS11SHA1   = "pkcs11-oaep-sha1"   // an HSM that decrypts with RSA-OAEP and SHA-1
 	SealPKCS11SHA256 = "pkcs11-oaep-sha256" // an HSM that decrypts with RSA-OAEP and SHA-256
 	SealSoftware     = "software"           // the software token of a development node
+	SealAWSKMS       = "aws-kms"            // keys in AWS Key Management Service
 )
 
 // Build describes what a program supports.
@@ -30,7 +31,7 @@ type Build struct {
 
 // Current describes this program.
 func Current() Build {
-	return Build{Release: Release, Features: slices.Clone(features), SealTypes: []string{SealPKCS11SHA1, SealPKCS11SHA256, SealSoftware}}
+	return Build{Release: Release, Features: slices.Clone(features), SealTypes: []string{SealPKCS11SHA1, SealPKCS11SHA256, SealSoftware, SealAWSKMS}}
 }
 
 // FeatureNames returns the names of the build's features.

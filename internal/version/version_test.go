@@ -10,7 +10,7 @@ import (
 
 // A node whose seal type is gone cannot decrypt its data. Add each new type to this list, and never remove one.
 func TestNoSealTypeIsTakenAway(t *testing.T) {
-	released := []string{"pkcs11-oaep-sha1", "pkcs11-oaep-sha256", "software"}
+	released := []string{"pkcs11-oaep-sha1", "pkcs11-oaep-sha256", "software", "aws-kms"}
 	if got := version.Current().SealTypes; !slices.Equal(got, released) {
 		t.Errorf("the program supports the seal types %v, but docs/upgrades.md promises %v", got, released)
 	}

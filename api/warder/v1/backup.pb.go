@@ -1376,8 +1376,10 @@ type PlanRestoreRequest struct {
 	OtherBackupIds []string `protobuf:"bytes,5,rep,name=other_backup_ids,json=otherBackupIds,proto3" json:"other_backup_ids,omitempty"`
 	// Keep no revocation from any other backup.
 	ReadmitDevices bool `protobuf:"varint,6,opt,name=readmit_devices,json=readmitDevices,proto3" json:"readmit_devices,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Continue even if this node's new root key is smaller than that of every former member.
+	AcceptWeakerKey bool `protobuf:"varint,7,opt,name=accept_weaker_key,json=acceptWeakerKey,proto3" json:"accept_weaker_key,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *PlanRestoreRequest) Reset() {
@@ -1448,6 +1450,13 @@ func (x *PlanRestoreRequest) GetOtherBackupIds() []string {
 func (x *PlanRestoreRequest) GetReadmitDevices() bool {
 	if x != nil {
 		return x.ReadmitDevices
+	}
+	return false
+}
+
+func (x *PlanRestoreRequest) GetAcceptWeakerKey() bool {
+	if x != nil {
+		return x.AcceptWeakerKey
 	}
 	return false
 }
@@ -1911,7 +1920,7 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\tbackup_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\bbackupId\x12\x1c\n" +
 	"\x04name\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04name\x12\x1d\n" +
 	"\x04file\x18\x03 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80\x18R\x04file\"\x14\n" +
-	"\x12UploadFileResponse\"\xb2\x02\n" +
+	"\x12UploadFileResponse\"\xde\x02\n" +
 	"\x12PlanRestoreRequest\x12&\n" +
 	"\tbackup_id\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\bbackupId\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12/\n" +
@@ -1919,7 +1928,8 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\frecovery_key\x18\x04 \x01(\fB\n" +
 	"\xbaH\x04z\x02\x18 \x80\x01\x01R\vrecoveryKey\x129\n" +
 	"\x10other_backup_ids\x18\x05 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04r\x02(@R\x0eotherBackupIds\x12'\n" +
-	"\x0freadmit_devices\x18\x06 \x01(\bR\x0ereadmitDevices\"\xd8\x01\n" +
+	"\x0freadmit_devices\x18\x06 \x01(\bR\x0ereadmitDevices\x12*\n" +
+	"\x11accept_weaker_key\x18\a \x01(\bR\x0facceptWeakerKey\"\xd8\x01\n" +
 	"\x13PlanRestoreResponse\x12/\n" +
 	"\bprogress\x18\x01 \x01(\v2\x13.warder.v1.ProgressR\bprogress\x123\n" +
 	"\x06undone\x18\x02 \x01(\v2\x1b.warder.v1.UndoneRevocationR\x06undone\x12*\n" +

@@ -272,8 +272,10 @@ type Member struct {
 	ApiAddress string `protobuf:"bytes,8,opt,name=api_address,json=apiAddress,proto3" json:"api_address,omitempty"`
 	// True if the cluster has a key for custody hsm, and this node's HSM can hold it.
 	CustodyCapable bool `protobuf:"varint,10,opt,name=custody_capable,json=custodyCapable,proto3" json:"custody_capable,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The size of the root key: 3072 or 2048.
+	RootKeyBits   uint32 `protobuf:"varint,11,opt,name=root_key_bits,json=rootKeyBits,proto3" json:"root_key_bits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Member) Reset() {
@@ -369,6 +371,13 @@ func (x *Member) GetCustodyCapable() bool {
 	return false
 }
 
+func (x *Member) GetRootKeyBits() uint32 {
+	if x != nil {
+		return x.RootKeyBits
+	}
+	return 0
+}
+
 type ListMembersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -455,8 +464,10 @@ type CreateJoinTokenRequest struct {
 	// SHA-256 of the joining node's key in its HSM (SubjectPublicKeyInfo), as "sha256:" and hex.
 	HsmFingerprint string               `protobuf:"bytes,2,opt,name=hsm_fingerprint,json=hsmFingerprint,proto3" json:"hsm_fingerprint,omitempty"`
 	Ttl            *durationpb.Duration `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Admit the node even if its root key is smaller than that of every member.
+	AcceptWeakerKey bool `protobuf:"varint,4,opt,name=accept_weaker_key,json=acceptWeakerKey,proto3" json:"accept_weaker_key,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *CreateJoinTokenRequest) Reset() {
@@ -508,6 +519,13 @@ func (x *CreateJoinTokenRequest) GetTtl() *durationpb.Duration {
 		return x.Ttl
 	}
 	return nil
+}
+
+func (x *CreateJoinTokenRequest) GetAcceptWeakerKey() bool {
+	if x != nil {
+		return x.AcceptWeakerKey
+	}
+	return false
 }
 
 type CreateJoinTokenResponse struct {
@@ -973,9 +991,11 @@ func (*StepDownResponse) Descriptor() ([]byte, []int) {
 type RotateRootRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node whose root key is replaced; empty means every node.
-	NodeId        string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// Allow a new root key that is smaller than every present one.
+	AcceptWeakerKey bool `protobuf:"varint,2,opt,name=accept_weaker_key,json=acceptWeakerKey,proto3" json:"accept_weaker_key,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RotateRootRequest) Reset() {
@@ -1015,9 +1035,18 @@ func (x *RotateRootRequest) GetNodeId() string {
 	return ""
 }
 
+func (x *RotateRootRequest) GetAcceptWeakerKey() bool {
+	if x != nil {
+		return x.AcceptWeakerKey
+	}
+	return false
+}
+
 type RotateRootResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rotation      *RotationStatus        `protobuf:"bytes,1,opt,name=rotation,proto3" json:"rotation,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Rotation *RotationStatus        `protobuf:"bytes,1,opt,name=rotation,proto3" json:"rotation,omitempty"`
+	// Names the nodes whose replaced key is not destroyed at once.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1055,6 +1084,13 @@ func (*RotateRootResponse) Descriptor() ([]byte, []int) {
 func (x *RotateRootResponse) GetRotation() *RotationStatus {
 	if x != nil {
 		return x.Rotation
+	}
+	return nil
+}
+
+func (x *RotateRootResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -1533,7 +1569,7 @@ var File_warder_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17warder/v1/cluster.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xdf\x02\n" +
+	"\x17warder/v1/cluster.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\x83\x03\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12'\n" +
 	"\x0fcluster_address\x18\x02 \x01(\tR\x0eclusterAddress\x12'\n" +
@@ -1545,16 +1581,18 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\vapi_address\x18\b \x01(\tR\n" +
 	"apiAddress\x12'\n" +
 	"\x0fcustody_capable\x18\n" +
-	" \x01(\bR\x0ecustodyCapable\"\x14\n" +
+	" \x01(\bR\x0ecustodyCapable\x12\"\n" +
+	"\rroot_key_bits\x18\v \x01(\rR\vrootKeyBits\"\x14\n" +
 	"\x12ListMembersRequest\"B\n" +
 	"\x13ListMembersResponse\x12+\n" +
-	"\amembers\x18\x01 \x03(\v2\x11.warder.v1.MemberR\amembers\"\xdd\x01\n" +
+	"\amembers\x18\x01 \x03(\v2\x11.warder.v1.MemberR\amembers\"\x89\x02\n" +
 	"\x16CreateJoinTokenRequest\x12:\n" +
 	"\anode_id\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\x12E\n" +
 	"\x0fhsm_fingerprint\x18\x02 \x01(\tB\x1c\xbaH\x19r\x172\x15^sha256:[0-9a-f]{64}$R\x0ehsmFingerprint\x12@\n" +
 	"\x03ttl\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x13\xbaH\x10\xc8\x01\x01\xaa\x01\n" +
 	"\"\x04\b\x80\xa3\x052\x02\b\n" +
-	"R\x03ttl\"j\n" +
+	"R\x03ttl\x12*\n" +
+	"\x11accept_weaker_key\x18\x04 \x01(\bR\x0facceptWeakerKey\"j\n" +
 	"\x17CreateJoinTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x129\n" +
 	"\n" +
@@ -1599,11 +1637,13 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x11\n" +
 	"\x0fStepDownRequest\"\x12\n" +
-	"\x10StepDownResponse\"R\n" +
+	"\x10StepDownResponse\"~\n" +
 	"\x11RotateRootRequest\x12=\n" +
-	"\anode_id\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"K\n" +
+	"\anode_id\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\x12*\n" +
+	"\x11accept_weaker_key\x18\x02 \x01(\bR\x0facceptWeakerKey\"g\n" +
 	"\x12RotateRootResponse\x125\n" +
-	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x13\n" +
+	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x13\n" +
 	"\x11RotateDataRequest\"K\n" +
 	"\x12RotateDataResponse\x125\n" +
 	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x18\n" +

@@ -1249,8 +1249,16 @@ type HsmStatus struct {
 	Detail             string `protobuf:"bytes,9,opt,name=detail,proto3" json:"detail,omitempty"`
 	// SHA-256 of the node key's SubjectPublicKeyInfo, as "sha256:" and hex. An operator needs it to create a join token.
 	NodeKeyFingerprint string `protobuf:"bytes,10,opt,name=node_key_fingerprint,json=nodeKeyFingerprint,proto3" json:"node_key_fingerprint,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// How the node decrypts the keyring, such as "pkcs11-oaep-sha256" or "aws-kms".
+	SealType string `protobuf:"bytes,11,opt,name=seal_type,json=sealType,proto3" json:"seal_type,omitempty"`
+	// The size of the node's root key. Until the node has opened the keyring, the size of the keys that it generates.
+	RootKeyBits uint32 `protobuf:"varint,12,opt,name=root_key_bits,json=rootKeyBits,proto3" json:"root_key_bits,omitempty"`
+	// Whose credentials the node uses at a cloud's key service, and where it has found them. It contains no secret.
+	Credentials string `protobuf:"bytes,13,opt,name=credentials,proto3" json:"credentials,omitempty"`
+	// True while the node waits until a cloud has made its new node key usable. That can take minutes.
+	AwaitsKey     bool `protobuf:"varint,14,opt,name=awaits_key,json=awaitsKey,proto3" json:"awaits_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HsmStatus) Reset() {
@@ -1353,6 +1361,34 @@ func (x *HsmStatus) GetNodeKeyFingerprint() string {
 	return ""
 }
 
+func (x *HsmStatus) GetSealType() string {
+	if x != nil {
+		return x.SealType
+	}
+	return ""
+}
+
+func (x *HsmStatus) GetRootKeyBits() uint32 {
+	if x != nil {
+		return x.RootKeyBits
+	}
+	return 0
+}
+
+func (x *HsmStatus) GetCredentials() string {
+	if x != nil {
+		return x.Credentials
+	}
+	return ""
+}
+
+func (x *HsmStatus) GetAwaitsKey() bool {
+	if x != nil {
+		return x.AwaitsKey
+	}
+	return false
+}
+
 // KeyringStatus describes the cluster's encryption keys. It contains no keys.
 type KeyringStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1363,8 +1399,10 @@ type KeyringStatus struct {
 	Recipients    uint32                 `protobuf:"varint,4,opt,name=recipients,proto3" json:"recipients,omitempty"`
 	RootRotatedAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=root_rotated_at,json=rootRotatedAt,proto3" json:"root_rotated_at,omitempty"`
 	DataRotatedAt *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=data_rotated_at,json=dataRotatedAt,proto3" json:"data_rotated_at,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The size of the members' smallest root key, which sets the strength of the keyring; 0 while the node is sealed.
+	WeakestRootKeyBits uint32 `protobuf:"varint,7,opt,name=weakest_root_key_bits,json=weakestRootKeyBits,proto3" json:"weakest_root_key_bits,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *KeyringStatus) Reset() {
@@ -1437,6 +1475,13 @@ func (x *KeyringStatus) GetDataRotatedAt() *timestamppb.Timestamp {
 		return x.DataRotatedAt
 	}
 	return nil
+}
+
+func (x *KeyringStatus) GetWeakestRootKeyBits() uint32 {
+	if x != nil {
+		return x.WeakestRootKeyBits
+	}
+	return 0
 }
 
 var File_warder_v1_system_proto protoreflect.FileDescriptor
@@ -1545,7 +1590,7 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\x11RecoveredOperator\x122\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\tprincipal\x127\n" +
 	"\tissued_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bissuedAt\x12\x17\n" +
-	"\anode_id\x18\x03 \x01(\tR\x06nodeId\"\xe9\x02\n" +
+	"\anode_id\x18\x03 \x01(\tR\x06nodeId\"\xeb\x03\n" +
 	"\tHsmStatus\x12\x16\n" +
 	"\x06module\x18\x01 \x01(\tR\x06module\x12\x1f\n" +
 	"\vtoken_label\x18\x02 \x01(\tR\n" +
@@ -1558,7 +1603,12 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\x14root_key_fingerprint\x18\b \x01(\tR\x12rootKeyFingerprint\x12\x16\n" +
 	"\x06detail\x18\t \x01(\tR\x06detail\x120\n" +
 	"\x14node_key_fingerprint\x18\n" +
-	" \x01(\tR\x12nodeKeyFingerprint\"\x92\x02\n" +
+	" \x01(\tR\x12nodeKeyFingerprint\x12\x1b\n" +
+	"\tseal_type\x18\v \x01(\tR\bsealType\x12\"\n" +
+	"\rroot_key_bits\x18\f \x01(\rR\vrootKeyBits\x12 \n" +
+	"\vcredentials\x18\r \x01(\tR\vcredentials\x12\x1d\n" +
+	"\n" +
+	"awaits_key\x18\x0e \x01(\bR\tawaitsKey\"\xc5\x02\n" +
 	"\rKeyringStatus\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12&\n" +
 	"\x0factive_data_key\x18\x02 \x01(\rR\ractiveDataKey\x12\x1b\n" +
@@ -1567,7 +1617,8 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"recipients\x18\x04 \x01(\rR\n" +
 	"recipients\x12B\n" +
 	"\x0froot_rotated_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\rrootRotatedAt\x12B\n" +
-	"\x0fdata_rotated_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\rdataRotatedAt*o\n" +
+	"\x0fdata_rotated_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\rdataRotatedAt\x121\n" +
+	"\x15weakest_root_key_bits\x18\a \x01(\rR\x12weakestRootKeyBits*o\n" +
 	"\tAuditMode\x12\x1a\n" +
 	"\x16AUDIT_MODE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13AUDIT_MODE_ENFORCED\x10\x01\x12\x15\n" +

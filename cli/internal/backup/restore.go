@@ -85,6 +85,7 @@ func newRestoreCmd(sess *session.Session, shares *shareFlags, cmd *cobra.Command
 	cmd.Flags().BoolVar(&r.request.ReadmitDevices, "readmit-devices", false, "undo later revocations of devices and tokens too, because they were the mistake")
 	if shares != nil {
 		shares.addFlags(cmd)
+		command.AddWeakerKeyFlag(cmd, &r.request.AcceptWeakerKey)
 	}
 	return command.WithSocket(command.Require(cmd, "from"))
 }

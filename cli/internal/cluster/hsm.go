@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -15,12 +16,15 @@ func newHSMCmd(sess *session.Session) *cobra.Command {
 	var token session.HSMToken
 	check := &cobra.Command{
 		Use:   "check",
-		Short: "Try a PKCS#11 token before you configure a node for it",
+		Short: "Try a PKCS#11 token or AWS KMS before you configure a node for it",
 		Long: `Log in to a token, and try everything that a node needs from it. The command generates its own keys and destroys them again. It
 changes no other key, and tries the PIN once. The flags mean the same as the keys under "hsm" in a node's configuration.
 
+With --kms-region, it tries AWS KMS as the given node, and shows whose credentials it has used. KMS deletes its two keys after 7 days.
+
 Run it as the user that will run the node. It exits with 1 if a node cannot use the token.`,
-		Example: "  warder hsm check --module /usr/lib/softhsm/libsofthsm2.so --label warder-node-1",
+		Example: "  warder hsm check --module /usr/lib/softhsm/libsofthsm2.so --label warder-node-1\n" +
+			"  warder hsm check --kms-region eu-west-1 --trust-domain example.org --node node-1",
 		RunE: func(*cobra.Command, []string) error {
 			token.Timeout = sess.Flags.Timeout
 			return checkHSM(sess, token)
@@ -32,8 +36,17 @@ Run it as the user that will run the node. It exits with 1 if a node cannot use 
 	f.StringVar(&token.Serial, "serial", "", "serial number of the token")
 	f.StringVar(&token.PINSource, "pin", "prompt", "source of the PIN: prompt, file:/path, env:NAME or fd:N")
 	f.StringVar(&token.InitArgs, "init-args", "", "arguments of C_Initialize, which some libraries need")
-	check.MarkFlagsOneRequired("label", "serial")
-	return command.Parent("hsm", "Try a hardware security module", command.Require(check, "module"))
+	f.IntVar(&token.RootKeyBits, "root-key-bits", 3072, "size of the root key: 3072, or 2048 for a TPM that holds no larger one")
+	sess.AddKMSFlags(f, &token.KMS)
+	f.StringVar(&token.KMS.TrustDomain, "trust-domain", "", "with --kms-region: the node's trust domain")
+	f.StringVar(&token.KMS.Node, "node", "", "with --kms-region: the node's name")
+	check.MarkFlagsOneRequired("module", "kms-region")
+	check.MarkFlagsOneRequired("label", "serial", "kms-region")
+	check.MarkFlagsRequiredTogether("kms-region", "trust-domain", "node")
+	for _, ofToken := range []string{"module", "label", "serial", "pin", "init-args", "root-key-bits"} {
+		check.MarkFlagsMutuallyExclusive("kms-region", ofToken)
+	}
+	return command.Parent("hsm", "Try a hardware security module, or AWS KMS", check, newHSMPolicyCmd(sess))
 }
 
 // hsmAbility is one result of "hsm check".
@@ -51,6 +64,9 @@ func newHSMAbility(name, detail string, err error) hsmAbility {
 }
 
 func checkHSM(sess *session.Session, token session.HSMToken) error {
+	if token.RootKeyBits != 3072 && token.RootKeyBits != 2048 {
+		return failure.New("give 3072 or 2048", "--root-key-bits is not a supported size")
+	}
 	if sess.Env.HSM == nil {
 		return failure.NoServer()
 	}
@@ -66,13 +82,17 @@ func checkHSM(sess *session.Session, token session.HSMToken) error {
 	}
 	usable := errors.Join(report.RootKey, report.NodeKey) == nil
 	abilities := []hsmAbility{
-		newHSMAbility("sealing", "RSA-3072, OAEP with "+report.OAEPHash, report.RootKey),
+		newHSMAbility("sealing", fmt.Sprintf("RSA-%d, OAEP with %s", token.RootKeyBits, report.OAEPHash), report.RootKey),
 		newHSMAbility("node identity", "ECDSA P-256", report.NodeKey),
 		{"device keys in custody hsm", report.KeepsDeviceKeys, report.Detail},
 	}
 	result := map[string]any{"manufacturer": report.Manufacturer, "model": report.Model, "serial": report.Serial, "usable": usable, "abilities": abilities}
+	if report.Credentials != "" {
+		result["credentials"] = report.Credentials
+	}
 	err = sess.Show(result, func(t *output.Table) {
 		t.Row("token", report.Manufacturer+", "+report.Model, "serial "+report.Serial)
+		t.RowIfSet("credentials", report.Credentials)
 		for _, a := range abilities {
 			t.Row(a.Name, map[bool]string{true: "works", false: "does not work"}[a.Works], a.Detail)
 		}

@@ -148,7 +148,7 @@ func initCluster(c *session.Client, csrFile string, request *warderv1.InitCluste
 func newOperatorJoinCmd(sess *session.Session) *cobra.Command {
 	var token string
 	var ttl time.Duration
-	var noWait bool
+	var noWait, acceptsWeakerKey bool
 	cmd := &cobra.Command{
 		Use:   "join",
 		Short: "Add the node on this machine to a cluster",
@@ -160,19 +160,31 @@ An operator creates the token with "warder operator join-token".`,
   warder operator join --join-token @token.txt --endpoint https://node-1.example.org:8443 \
       --ca ca.pem`,
 		PreRun: func(*cobra.Command, []string) { extendTimeoutForKeygen(sess) },
-		RunE:   session.Run(sess.DialSocket, func(c *session.Client) error { return join(c, token, ttl, noWait) }),
+		RunE:   session.Run(sess.DialSocket, func(c *session.Client) error { return join(c, token, ttl, noWait, acceptsWeakerKey) }),
 	}
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait until the node can serve requests")
 	cmd.Flags().StringVar(&token, "join-token", "", "join token, as @file, - (stdin) or env:VARIABLE (default: create one with the context's certificate)")
 	command.DurationVar(cmd.Flags(), &ttl, "ttl", 5*time.Minute, "lifetime of the join token, if this command creates it")
+	command.AddWeakerKeyFlag(cmd, &acceptsWeakerKey)
+	cmd.MarkFlagsMutuallyExclusive("join-token", "accept-weaker-key") // the token's creator decides
 	return command.WithSocket(cmd)
 }
 
-func join(c *session.Client, tokenSource string, ttl time.Duration, noWait bool) error {
+func join(c *session.Client, tokenSource string, ttl time.Duration, noWait, acceptsWeakerKey bool) error {
 	ctx := c.Context()
-	status, err := awaitKeygen(c, c.System.GetStatus, &warderv1.GetStatusRequest{})
+	status, err := awaitKeygen(c, func(ctx context.Context, request *warderv1.GetStatusRequest) (*warderv1.GetStatusResponse, error) {
+		for {
+			status, err := c.System.GetStatus(ctx, request)
+			if !status.GetHsm().GetAwaitsKey() || session.Sleep(ctx, time.Second) != nil {
+				return status, err
+			}
+		}
+	}, &warderv1.GetStatusRequest{})
 	if err != nil {
 		return err
+	}
+	if h := status.GetHsm(); h.GetNodeKeyFingerprint() == "" && h.GetDetail() != "" {
+		return failure.New("correct this, and run the command again", "the node cannot use its HSM: %s", h.GetDetail())
 	}
 	s, err := c.ReadSettings()
 	if err != nil {
@@ -181,7 +193,7 @@ func join(c *session.Client, tokenSource string, ttl time.Duration, noWait bool)
 	if s.CA == "" || len(s.Endpoints) == 0 {
 		return failure.New("give --context, or --endpoint and --ca", "no cluster to join: its endpoint or its CA certificate is not known")
 	}
-	token, err := readOrCreateJoinToken(c.Session, tokenSource, status, ttl)
+	token, err := readOrCreateJoinToken(c.Session, tokenSource, status, ttl, acceptsWeakerKey)
 	if err != nil {
 		return err
 	}
@@ -237,7 +249,9 @@ func waitUntilReady(ctx context.Context, c *session.Client) error {
 
 // readOrCreateJoinToken reads the join token from source. If source is empty, it requests a new token with the context file's identity.
 // The new token is bound to this node's HSM key.
-func readOrCreateJoinToken(sess *session.Session, source string, status *warderv1.GetStatusResponse, ttl time.Duration) (string, error) {
+func readOrCreateJoinToken(
+	sess *session.Session, source string, status *warderv1.GetStatusResponse, ttl time.Duration, acceptsWeakerKey bool,
+) (string, error) {
 	if source != "" {
 		return sess.ReadSecretText("--join-token", source)
 	}
@@ -248,12 +262,14 @@ func readOrCreateJoinToken(sess *session.Session, source string, status *warderv
 	defer c.Close()
 	reply, err := c.Cluster.CreateJoinToken(sess.Context(), &warderv1.CreateJoinTokenRequest{
 		NodeId: status.GetNodeId(), HsmFingerprint: status.GetHsm().GetNodeKeyFingerprint(), Ttl: durationpb.New(ttl),
+		AcceptWeakerKey: acceptsWeakerKey,
 	})
 	return reply.GetToken(), err
 }
 
 func newOperatorJoinTokenCmd(sess *session.Session) *cobra.Command {
 	var ttl time.Duration
+	var acceptsWeakerKey bool
 	cmd := &cobra.Command{
 		Use:   "join-token NODE FINGERPRINT",
 		Short: "Create a single-use token with which a node can join",
@@ -262,12 +278,13 @@ hex digits. To see it, run "warder operator status --socket …" on the node's m
 		Example: `  warder operator join-token n2 "$FINGERPRINT" --ttl 10m`,
 		RunE: sess.Call(func(c *session.Client) error {
 			reply, err := c.Cluster.CreateJoinToken(c.Context(), &warderv1.CreateJoinTokenRequest{
-				NodeId: c.Args[0], HsmFingerprint: c.Args[1], Ttl: durationpb.New(ttl),
+				NodeId: c.Args[0], HsmFingerprint: c.Args[1], Ttl: durationpb.New(ttl), AcceptWeakerKey: acceptsWeakerKey,
 			})
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(reply.GetToken()) })
 		}),
 	}
 	command.DurationVar(cmd.Flags(), &ttl, "ttl", 10*time.Minute, "lifetime of the token")
+	command.AddWeakerKeyFlag(cmd, &acceptsWeakerKey)
 	return cmd
 }
 

@@ -27,25 +27,29 @@ func newOperatorRotateCmd(sess *session.Session) *cobra.Command {
 
 func newOperatorRotateRootCmd(sess *session.Session) *cobra.Command {
 	var node string
-	var yes, noWait bool
+	var yes, noWait, acceptsWeakerKey bool
 	cmd := &cobra.Command{
 		Use:   "root",
 		Short: "Replace the root keys, which encrypt the data keys, in the nodes' HSMs",
+		Long: `Replace the root keys, which encrypt the data keys. Each node then destroys its old key. AWS KMS disables that key at once, but
+deletes it only after 7 days, and an administrator of the account can cancel that.`,
 		Example: `  warder operator rotate root
   warder operator rotate root --node n2`,
 		PreRunE: func(*cobra.Command, []string) error {
 			return sess.Confirm(yes, "replace the root key of %s", cmp.Or(node, "every node"))
 		},
 		RunE: sess.Call(func(c *session.Client) error {
-			reply, err := c.Cluster.RotateRoot(c.Context(), &warderv1.RotateRootRequest{NodeId: node})
+			reply, err := c.Cluster.RotateRoot(c.Context(), &warderv1.RotateRootRequest{NodeId: node, AcceptWeakerKey: acceptsWeakerKey})
 			if err != nil {
 				return err
 			}
+			c.LogWarnings(reply.GetWarnings())
 			return awaitRotation(c.Context(), c, reply.GetRotation(), noWait)
 		}),
 	}
 	cmd.Flags().StringVar(&node, "node", "", "replace the root key of this node only")
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait until the rotation is complete")
+	command.AddWeakerKeyFlag(cmd, &acceptsWeakerKey)
 	command.AddYesFlag(cmd, &yes)
 	return cmd
 }

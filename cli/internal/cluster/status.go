@@ -175,10 +175,14 @@ func addStatusRows(t *output.Table, s *warderv1.GetStatusResponse) {
 	h := s.GetHsm()
 	t.Row("hsm", hsmState(h))
 	t.Row("hsm token", fmt.Sprintf("%s, serial %s, module %s", h.GetTokenLabel(), h.GetSerial(), h.GetModule()))
+	t.RowIfSet("hsm credentials", h.GetCredentials())
 	t.Row("root key", h.GetRootKeyFingerprint())
 	t.Row("node key", h.GetNodeKeyFingerprint())
 	k := s.GetKeyring()
 	t.Row("keyring", fmt.Sprintf("epoch %d, data key %d (%d held), %d recipients", k.GetEpoch(), k.GetActiveDataKey(), k.GetDataKeys(), k.GetRecipients()))
+	if k.GetWeakestRootKeyBits() == smallRootKeyBits {
+		t.Row("strength", "112 bits, because a node has a root key RSA-2048")
+	}
 	t.Row("audit", output.Enum(s.GetAuditMode()))
 	if s.GetDevMode() {
 		t.Row("development", "yes: not for production")
@@ -209,6 +213,8 @@ func formatStaleness(s *warderv1.GetStatusResponse) string {
 	return s.GetStaleness().AsDuration().Round(time.Millisecond).String()
 }
 
+const smallRootKeyBits = 2048
+
 func hsmState(h *warderv1.HsmStatus) string {
 	switch {
 	case h == nil:
@@ -217,6 +223,8 @@ func hsmState(h *warderv1.HsmStatus) string {
 		return "failing"
 	case h.GetSoftware():
 		return "healthy (software)"
+	case h.GetRootKeyBits() == smallRootKeyBits:
+		return "healthy (RSA-2048)"
 	}
 	return "healthy"
 }

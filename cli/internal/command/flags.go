@@ -74,3 +74,8 @@ func (f oldFlag) Set(text string) error {
 	f.current.Changed = true
 	return f.Value.Set(text)
 }
+
+// AddWeakerKeyFlag adds --accept-weaker-key.
+func AddWeakerKeyFlag(cmd *cobra.Command, accepts *bool) {
+	cmd.Flags().BoolVar(accepts, "accept-weaker-key", false, "accept a root key of 2048 bits, although it weakens the whole cluster")
+}

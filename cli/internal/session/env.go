@@ -20,7 +20,7 @@ type OfflineBackups interface {
 	ReadAudit(ctx context.Context, store storage.Store, key recovery.Key, node string, visit func(*warderv1.TailAuditResponse) error) error
 }
 
-// HSM works on PKCS#11 tokens. It needs a C library, which this package does not import.
+// HSM works on PKCS#11 tokens and AWS KMS. It needs a C library and AWS's SDK, which this package does not import.
 type HSM interface {
 	// CreateToken initializes a new token.
 	CreateToken(ctx context.Context, token HSMToken) error
@@ -38,6 +38,14 @@ type HSMToken struct {
 	PINSource                       string
 	PIN                             string   // if it is set, PINSource is not read
 	Env                             []string // additional variables for the library
+	RootKeyBits                     int
+	KMS                             KMSToken // replaces the library if it has a region
+}
+
+// KMSToken names one node's keys in AWS KMS.
+type KMSToken struct {
+	Region, Endpoint, CredentialsFile, TrustDomain, Node string
+	Waiting                                              func(error) // is told why a new key is not ready yet
 }
 
 // HSMReport says what works on a token.
@@ -46,6 +54,8 @@ type HSMReport struct {
 	RootKey, NodeKey                      error
 	KeepsDeviceKeys                       bool
 	Detail                                string // about device keys
+	Credentials                           string // whose credentials KMS was called with
+	HasNodeKey                            bool   // KMS has the key of a node with this name
 }
 
 // Env contains the inputs and outputs of a command: arguments, streams, environment variables and the entry points of the daemon.

@@ -49,7 +49,7 @@ func (in *installer) await(c *session.Client, reached func(*warderv1.GetStatusRe
 		if _, err := in.execute("", "systemctl", "is-active", "warder"); err != nil && in.Context().Err() == nil {
 			return nil, failure.New(next, "the service has stopped")
 		}
-		if hsm := status.GetHsm(); !hsm.GetHealthy() && hsm.GetDetail() != "" && !status.GetInitialised() {
+		if hsm := status.GetHsm(); !hsm.GetHealthy() && !hsm.GetAwaitsKey() && hsm.GetDetail() != "" && !status.GetInitialised() {
 			return nil, failure.New(next, "the node cannot use its token: %s", hsm.GetDetail())
 		}
 		if time.Now().After(deadline) || session.Sleep(in.Context(), 200*time.Millisecond) != nil {

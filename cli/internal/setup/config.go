@@ -26,6 +26,8 @@ const (
 	tokenDir   = "/var/lib/warder-hsm"
 	backupDir  = "/var/backups/warder"
 
+	trustDomain = "warder.internal"
+
 	// configHeading marks a configuration that this command has written.
 	configHeading = "# Written by warder setup."
 )
@@ -65,6 +67,9 @@ func (in *installer) configure() (tokenKind, error) {
 	if err := cmp.Or(checkNoNode(), in.checkPorts()); err != nil {
 		return tokenKind{}, err
 	}
+	if in.hsm == "kms" {
+		return awsKMS, in.configureKMS()
+	}
 	const newDir = tokenDir + ".new"            // no node has ever used it
 	defer func() { _ = os.RemoveAll(newDir) }() // the next run removes it too
 	pin := rand.Text()
@@ -88,14 +93,22 @@ func (in *installer) checkEarlierRun(config string) (tokenKind, error) {
 		return tokenKind{}, failure.New("continue with docs/operate/set-up.md", "this machine has a configuration that warder setup did not write: %s", configFile)
 	}
 	kind := softHSM
-	if strings.Contains(config, "libtpm2_pkcs11") {
+	switch isTPM := strings.Contains(config, "libtpm2_pkcs11"); {
+	case strings.Contains(config, "\n  aws_kms:"):
+		kind = awsKMS
+	case isTPM && strings.Contains(config, "\n  root_key_bits: 2048"):
+		kind = smallTPM
+	case isTPM:
 		kind = tpm
 	}
 	for _, flag := range []struct {
 		name string
 		same bool
 	}{
-		{"hsm", in.hsm == "auto" || strings.EqualFold(in.hsm, kind.name)},
+		{"hsm", in.hsm == "auto" || strings.EqualFold(in.hsm, kind.name) || in.hsm == "tpm" && kind.isTPM},
+		{"kms-region", strings.Contains(config, " region: "+strconv.Quote(in.kms.Region))},
+		{"kms-endpoint", strings.Contains(config, " endpoint: "+strconv.Quote(in.kms.Endpoint))},
+		{"kms-credentials-file", strings.Contains(config, " credentials_file: "+strconv.Quote(in.kms.CredentialsFile))},
 		{"node", strings.Contains(config, "\nnode: "+strconv.Quote(in.node)+"\n")},
 		{"address", strings.Contains(config, strconv.Quote(net.JoinHostPort(in.address, "8444")))},
 	} {
@@ -141,36 +154,23 @@ func (in *installer) checkPorts() error {
 
 // writeFiles moves the token into place, and writes the configuration last.
 func (in *installer) writeFiles(t token, newDir, encryptedPIN string) error {
-	dropIn := configHeading + "\n[Service]\nStateDirectory=" + filepath.Base(tokenDir) + "\n" // systemd gives the directory to the service's user
+	dropIn := "StateDirectory=" + filepath.Base(tokenDir) + "\n" // systemd gives the directory to the service's user
 	for _, variable := range in.moduleEnv(t.tokenKind, tokenDir) {
 		dropIn += "Environment=" + strconv.Quote(variable) + "\n"
 	}
-	if t.tokenKind == tpm {
+	if t.isTPM {
 		dropIn += "SupplementaryGroups=tss\n"
 	}
-	api, cluster := in.listeners()
-	config := fmt.Sprintf(`%s You may change it: see docs/reference/configuration.md.
-node: %q
-trust_domain: warder.internal
-api:
-  listen: ["%s"]
-cluster:
-  listen: %q
-hsm:
-  module: %s
-  label: %s
-  pin: credential:warder-pin
-  timeout: %s
-backup:
-  destination: %s
-`, configHeading, in.node, strings.Join(api, `", "`), cluster, t.module, tokenLabel, hsmTimeout, backupDir)
+	section := fmt.Sprintf("  module: %s\n  label: %s\n  pin: credential:warder-pin\n  timeout: %s\n", t.module, tokenLabel, hsmTimeout)
+	if t.rootKeyBits != 0 {
+		section += fmt.Sprintf("  root_key_bits: %d\n", t.rootKeyBits)
+	}
 	for _, step := range []func() error{
 		func() error { return writeSoftHSMConfig(newDir, tokenDir) },
-		func() error { return os.MkdirAll(filepath.Dir(dropInFile), 0o755) }, //nolint:gosec // as all of systemd's directories
-		func() error { return durable.WriteFile(dropInFile, []byte(dropIn), 0o644) },
+		func() error { return writeDropIn(dropIn) },
 		func() error { return durable.WriteFile(pinFile, []byte(encryptedPIN), 0o600) },
 		func() error { return durable.Rename(newDir, tokenDir) },
-		func() error { return durable.WriteFile(configFile, []byte(config), 0o644) },
+		func() error { return in.writeConfig(section) },
 	} {
 		if err := step(); err != nil {
 			return err
@@ -182,4 +182,27 @@ backup:
 // writeSoftHSMConfig writes SoftHSM's configuration to dir. It is for the time when that directory has the path usedAt.
 func writeSoftHSMConfig(dir, usedAt string) error {
 	return durable.WriteFile(filepath.Join(dir, "softhsm2.conf"), []byte("directories.tokendir = "+filepath.Join(usedAt, "tokens")+"\n"), 0o600)
+}
+
+func writeDropIn(settings string) error {
+	if err := os.MkdirAll(filepath.Dir(dropInFile), 0o755); err != nil { //nolint:gosec // as all of systemd's directories
+		return err
+	}
+	return durable.WriteFile(dropInFile, []byte(configHeading+"\n[Service]\n"+settings), 0o644)
+}
+
+func (in *installer) writeConfig(hsmSection string) error {
+	api, cluster := in.listeners()
+	config := fmt.Sprintf(`%s You may change it: see docs/reference/configuration.md.
+node: %q
+trust_domain: %s
+api:
+  listen: ["%s"]
+cluster:
+  listen: %q
+hsm:
+%sbackup:
+  destination: %s
+`, configHeading, in.node, trustDomain, strings.Join(api, `", "`), cluster, hsmSection, backupDir)
+	return durable.WriteFile(configFile, []byte(config), 0o644)
 }

@@ -25,6 +25,7 @@ type installer struct {
 	*session.Session
 	hsm, node, address, shares string
 	toJoin                     bool
+	kms                        session.KMSToken
 }
 
 // result is what the command prints.
@@ -50,25 +51,29 @@ The command creates a token in the machine's TPM. Without a TPM that can serve, 
 the cluster, writes three recovery shares, and schedules hourly backups. The user who ran sudo becomes the first operator. At a
 terminal, the command offers to demand a second factor for each change that loosens, as "warder policy protect" does.
 
+Many TPMs hold only RSA-2048. At a terminal, the command offers such a TPM before SoftHSM; a script gives --hsm tpm-2048. With
+--kms-region, the node keeps its keys in AWS KMS instead.
+
 If the command is interrupted, run it again. It never replaces a configuration, a token or a recovery key.`,
 		Example: "  sudo warder setup\n  sudo warder setup --to-join --node node-2 --address 10.0.0.2",
 		RunE:    func(*cobra.Command, []string) error { return in.run() },
 	}
 	f := cmd.Flags()
-	f.StringVar(&in.hsm, "hsm", "auto", "where the node keeps its keys: tpm, softhsm, or auto")
+	f.StringVar(&in.hsm, "hsm", "auto", "where the node keeps its keys: tpm, tpm-2048, kms, softhsm, or auto")
+	sess.AddKMSFlags(f, &in.kms)
 	f.StringVar(&in.node, "node", "node-1", "this node's name in the cluster")
 	f.StringVar(&in.address, "address", "", "IP address of this machine at which others reach the node (default: only this machine can)")
 	f.StringVar(&in.shares, "shares", "", "directory to create for the recovery shares (default ~/warder-recovery)")
 	f.BoolVar(&in.toJoin, "to-join", false, "only start the node, so that it can join a cluster; needs --node and --address")
 	f.String("socket", command.DefaultSocket, "")
 	_ = f.MarkHidden("socket") // the flag exists
-	command.CompleteFlagValues(cmd, "hsm", "auto", "tpm", "softhsm")
+	command.CompleteFlagValues(cmd, "hsm", hsmChoices...)
 	cmd.MarkFlagsMutuallyExclusive("to-join", "shares")
 	return cmd
 }
 
 func (in *installer) run() error {
-	if err := cmp.Or(in.checkFlags(), input.CheckOneOf("--hsm", in.hsm, "auto", "tpm", "softhsm")); err != nil {
+	if err := cmp.Or(in.checkFlags(), input.CheckOneOf("--hsm", in.hsm, hsmChoices...), in.checkKMSFlags()); err != nil {
 		return err
 	}
 	if err := in.checkMachine(); err != nil {
@@ -115,6 +120,9 @@ func (in *installer) describe(t *output.Table, r result, node string) {
 	t.RowIfSet("backups", r.Backups)
 	t.AppendText("\n" + r.Protection + "\n\n")
 	if in.toJoin {
+		if r.HSM == smallTPM.name {
+			t.AppendText("If the cluster has only stronger root keys, add --accept-weaker-key to join-token or recovery run.\n\n")
+		}
 		t.AppendText("As an operator, create a token for this node:\n  warder operator join-token " + output.Safe(node+" "+r.Fingerprint) + " >join-token\n" +
 			"Copy it and your ca.pem to this machine, and run here:\n" +
 			"  sudo warder operator join --join-token @join-token --ca ca.pem --endpoint https://ADDRESS:8443\n\n" +

@@ -49,7 +49,7 @@ func TestTokensEndWithTheirCreator(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			forNode, _, err := keeper.CreateJoinToken(t.Context(), creator, node.Name.String(), hsm.Fingerprint{}, time.Hour)
+			forNode, _, err := keeper.CreateJoinToken(t.Context(), creator, node.Name.String(), hsm.Fingerprint{}, time.Hour, false)
 			if err != nil {
 				t.Fatal(err)
 			}

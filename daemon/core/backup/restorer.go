@@ -135,6 +135,13 @@ func (r *Restorer) makePlan(ctx context.Context, request *warderv1.PlanRestoreRe
 	if err := r.describe(ctx, j, restored, token, len(request.GetRecoveryKey()) > 0, plan); err != nil {
 		return nil, err
 	}
+	if bits := token.Info().RootKeyBits(); len(request.GetRecoveryKey()) > 0 && bits < hsm.RSABits { // without shares, the node keeps its key
+		err := restored.db.View(ctx, func(tx *kv.Tx) error { return seal.CheckStrength(tx, r.cfg.Node, bits, request.GetAcceptWeakerKey()) })
+		if err != nil {
+			return nil, err
+		}
+		plan.Warnings = append(plan.Warnings, fmt.Sprintf("this node's root key will have only %d bits", bits))
+	}
 	plan.ComparedUntil = plan.GetTime()
 	for _, id := range append([]string{request.GetLaterBackupId()}, request.GetOtherBackupIds()...) {
 		if id == "" {

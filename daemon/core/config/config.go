@@ -75,7 +75,7 @@ func (c Cluster) MovedTo(node string) string {
 	return ""
 }
 
-// HSM is the PKCS#11 token that unseals this node. It is found by its label or serial number, not by its slot.
+// HSM is the PKCS#11 token, or the cloud's key service, that unseals this node. A token is found by its label or serial number, not by its slot.
 type HSM struct {
 	Module   string        `yaml:"module"`    // absolute path of the vendor's PKCS#11 library
 	Label    string        `yaml:"label"`     // label of the token, at most 32 bytes (PKCS#11 CK_TOKEN_INFO)
@@ -86,6 +86,16 @@ type HSM struct {
 	InitArgs string        `yaml:"init_args"` // arguments of C_Initialize, which some libraries need (NSS)
 
 	CheckInterval time.Duration `yaml:"check_interval"` // time between two test decryptions, which an HSM may log or bill, 1s to 24h; default 1m
+	RootKeyBits   int           `yaml:"root_key_bits"`  // size of new root keys: 3072, or the weaker 2048 for a TPM that holds no larger key; default 3072
+
+	AWSKMS AWSKMS `yaml:"aws_kms"`
+}
+
+// AWSKMS keeps the node's keys in AWS Key Management Service instead of a PKCS#11 token.
+type AWSKMS struct {
+	Region          string `yaml:"region"`           // such as eu-west-1; excludes hsm.module and the token's other keys
+	Endpoint        string `yaml:"endpoint"`         // https://HOST of a VPC or FIPS endpoint; default: that of the region
+	CredentialsFile string `yaml:"credentials_file"` // absolute path of a file like ~/.aws/credentials; default: the environment or the IAM role
 }
 
 // TLS says how callers can connect. The cluster's own CA always issues the certificate.
@@ -278,6 +288,7 @@ func (c *Config) setDefaults() {
 	setDefault(&c.Cluster.SnapshotEntries, 8192)
 	if c.HSM != (HSM{}) {
 		setDefault(&c.HSM.Sessions, 8)
+		setDefault(&c.HSM.RootKeyBits, 3072)
 		setDefault(&c.HSM.Timeout, 10*time.Second)
 		setDefault(&c.HSM.CheckInterval, time.Minute)
 	}

@@ -48,6 +48,15 @@ hsm:
   check_interval: 1m
   # Arguments for the initialisation, which some libraries need (NSS).
   init_args: ""
+  # The size of new root keys. Many TPMs hold only 2048 bits. The weakest node sets the strength of the whole cluster.
+  root_key_bits: 3072
+  # To keep the keys in AWS KMS, set a region, and remove module, label and pin.
+  aws_kms:
+    region: ""
+    # https://HOST of a VPC or FIPS endpoint.
+    endpoint: ""
+    # A file like ~/.aws/credentials. Without it, the node uses the environment or its IAM role.
+    credentials_file: ""
 
 # Use a software token in data_dir instead of an HSM. This is for tests only. Remove hsm if you set it to true.
 dev: false

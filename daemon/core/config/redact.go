@@ -39,7 +39,7 @@ func isPublic(key string) bool {
 	switch key {
 	case "node", "data_dir", "trust_domain", "staleness_bound", "clock_skew_bound",
 		"api.listen", "api.advertise", "cluster.listen", "cluster.advertise", "cluster.round_trip", "cluster.moved", "metrics.listen",
-		"hsm.module", "hsm.label", "hsm.serial", "hsm.timeout", "hsm.check_interval",
+		"hsm.module", "hsm.label", "hsm.serial", "hsm.timeout", "hsm.check_interval", "hsm.aws_kms.region",
 		"tls.min_version", "brokers.ca_file", "brokers.private_networks", "issuers.private_networks",
 		"notify.private_networks", "databases.private_networks",
 		"limits.header_timeout", "limits.request_timeout", "limits.idle_timeout", "limits.shutdown_timeout",

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"warder/api/archive/storage"
+	"warder/internal/kmsnames"
 )
 
 // validator checks a configuration after its defaults are set, and collects all mistakes.
@@ -84,10 +85,16 @@ func (v *validator) checkHSMOrDev(c *Config) {
 		return
 	}
 	if c.HSM == (HSM{}) {
-		v.check(false, "hsm", "is required: configure module, label and pin of this node's HSM, or set dev to true to test Warder without an HSM")
+		v.check(false, "hsm", "is required: configure module, label and pin of this node's HSM, or aws_kms; or set dev to true to test Warder without an HSM")
 		return
 	}
 	h := &c.HSM
+	v.checkDuration("hsm.timeout", h.Timeout, 100*time.Millisecond, 5*time.Minute)
+	v.checkDuration("hsm.check_interval", h.CheckInterval, time.Second, 24*time.Hour)
+	if h.AWSKMS != (AWSKMS{}) {
+		v.checkKMS(h, c.TrustDomain)
+		return
+	}
 	v.checkPath("hsm.module", h.Module)
 	v.check(h.Label != "" || h.Serial != "", "hsm.label", "is required, unless serial is set")
 	v.check(len(h.Label) <= 32 && isPrintableASCII(h.Label), "hsm.label", "must have at most 32 printable characters")
@@ -95,9 +102,17 @@ func (v *validator) checkHSMOrDev(c *Config) {
 	v.check(pinSource.MatchString(h.PIN), "hsm.pin",
 		"must name the source of the PIN: file:/absolute/path, env:NAME, credential:NAME, fd:N or prompt; if you wrote the PIN itself here, change the PIN")
 	v.checkNumber("hsm.sessions", int64(h.Sessions), 1, 64) // as in hsm/pkcs11
-	v.checkDuration("hsm.timeout", h.Timeout, 100*time.Millisecond, 5*time.Minute)
-	v.checkDuration("hsm.check_interval", h.CheckInterval, time.Second, 24*time.Hour)
+	v.check(h.RootKeyBits == 3072 || h.RootKeyBits == 2048, "hsm.root_key_bits", "must be 3072 or 2048")
 	v.check(len(h.InitArgs) <= 1024 && isPrintableASCII(h.InitArgs), "hsm.init_args", "must have at most 1024 printable characters")
+}
+
+func (v *validator) checkKMS(h *HSM, trustDomain string) {
+	v.check(h.Module+h.Label+h.Serial+h.PIN+h.InitArgs == "", "hsm.aws_kms", "excludes module, label, serial, pin and init_args: remove them")
+	v.check(h.RootKeyBits == 3072, "hsm.root_key_bits", "must be 3072 with aws_kms")
+	v.check(kmsnames.IsName(h.AWSKMS.Region), "hsm.aws_kms.region", "must name a region, such as eu-west-1")
+	v.check(kmsnames.IsEndpoint(h.AWSKMS.Endpoint), "hsm.aws_kms.endpoint", kmsnames.EndpointRule)
+	v.checkOptionalPath("hsm.aws_kms.credentials_file", h.AWSKMS.CredentialsFile)
+	v.check(len(trustDomain) <= kmsnames.MaxTrustDomain, "trust_domain", "must have at most %d characters with hsm.aws_kms", kmsnames.MaxTrustDomain)
 }
 
 func (v *validator) checkLimits(l *Limits) {

@@ -65,6 +65,15 @@ func HSM(health error, software bool) Findings {
 	return r.Findings
 }
 
+// Credentials says whose credentials a token uses at a cloud. token is nil if it is not open; then its error names them.
+func Credentials(token hsm.Token) Findings {
+	r := Report{Check: warderv1.Check_CHECK_HSM}
+	if token != nil && token.Info().Credentials != "" {
+		r.OK("the node calls its key service as %s", token.Info().Credentials)
+	}
+	return r.Findings
+}
+
 const unseal = "run warder operator unseal on the node's machine"
 
 // remedyForKeys returns the remedy for an error of the HSM or of the keyring.

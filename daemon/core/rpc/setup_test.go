@@ -43,7 +43,7 @@ func newServer(t testing.TB, methods ...func(*registry.Registry, *token.Service)
 func services(p *accesstest.Pipeline, credentials *credential.Store) []*rpc.Service {
 	var self seal.NodeIdentity
 	return []*rpc.Service{
-		core.NewSystemService(nil, nil, nil, nil, self), core.NewClusterService(nil, nil, nil, nil, nil, self, nil), core.NewQuorumService(nil, nil, self, nil, nil),
+		core.NewSystemService(nil, nil, nil, nil, self), core.NewClusterService(nil, nil, nil, nil, nil, self, nil, nil), core.NewQuorumService(nil, nil, self, nil, nil),
 		core.NewDiagnosisService(nil), core.NewUpgradeService(nil), core.NewRecoveryService(nil), core.NewBackupService(nil), core.NewRestoreService(),
 		core.NewAuditService(nil, nil, witness.Set{}, self, nil), core.NewIdentityService(nil, nil, nil, "", nil), core.NewTokenService(nil, nil),
 		core.NewPolicyService(nil, nil, nil), core.NewApprovalService(nil),

@@ -36,6 +36,7 @@ type JoinToken struct {
 	Node        string          `json:"node"`
 	Fingerprint hsm.Fingerprint `json:"fingerprint"` // identifies the node key in the node's HSM
 	singleuse.Token
+	AcceptsWeakerKey bool `json:"accepts_weaker_key,omitempty"`
 }
 
 var joinTokens = singleuse.Kind[JoinToken]{Prefix: "wjt1", Records: "seal-join-token", Refused: ErrJoinRefused, ValidAtExpiry: true}
@@ -75,7 +76,9 @@ func (r JoinRequest) Fingerprint() hsm.Fingerprint { return fingerprintOf(r.Node
 
 // CreateJoinToken creates a token that admits one node once. fingerprint identifies the node key in the node's HSM. It returns
 // the token and its expiry time.
-func (k *Keeper) CreateJoinToken(ctx context.Context, creator identity.Creator, node string, fingerprint hsm.Fingerprint, ttl time.Duration) (string, time.Time, error) {
+func (k *Keeper) CreateJoinToken(
+	ctx context.Context, creator identity.Creator, node string, fingerprint hsm.Fingerprint, ttl time.Duration, acceptsWeakerKey bool,
+) (string, time.Time, error) {
 	if ttl <= 0 || ttl > MaxJoinTTL {
 		return "", time.Time{}, fmt.Errorf("invalid join token request: the ttl must be positive and at most %s, not %s", MaxJoinTTL, ttl)
 	}
@@ -84,7 +87,10 @@ func (k *Keeper) CreateJoinToken(ctx context.Context, creator identity.Creator, 
 		if err := checkNameIsFree(tx, node, fingerprint); err != nil {
 			return err
 		}
-		return kvjson.Put(tx, key, JoinToken{node, fingerprint, token})
+		if err := requireWeakerKeys(tx, acceptsWeakerKey); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, key, JoinToken{node, fingerprint, token, acceptsWeakerKey})
 	})
 }
 
@@ -127,6 +133,9 @@ func (k *Keeper) Admit(ctx context.Context, request JoinRequest) (Member, error)
 		if err := checkNameIsFree(tx, request.Node, request.Fingerprint()); err != nil {
 			return err
 		}
+		if err := CheckStrength(tx, request.Node, request.Root.Bits(), token.AcceptsWeakerKey); err != nil {
+			return err
+		}
 		member = Member{
 			Node: request.Node, Address: request.Address, Endpoint: request.Endpoint, NodeKey: request.NodeKey,
 			TransportKey: request.TransportKey, AuditKey: request.AuditKey, Root: request.Root, Admitted: k.cfg.Clock().UTC(),
@@ -164,10 +173,8 @@ func checkJoinKeys(request JoinRequest) error {
 	if hash := hsm.Hash(request.Root.Hash); hash != hsm.SHA1 && hash != hsm.SHA256 {
 		return fmt.Errorf("invalid root key: unsupported OAEP hash %q: want %s or %s", request.Root.Hash, hsm.SHA1, hsm.SHA256)
 	}
-	if len(request.TransportKey) > 0 {
-		if _, err := newRecipient(RootKey{Public: request.TransportKey, Hash: string(hsm.SHA256)}); err != nil {
-			return fmt.Errorf("invalid transport key: %w", err)
-		}
+	if len(request.TransportKey) > 0 && (RootKey{Public: request.TransportKey}).Bits() < hsm.RSABits {
+		return fmt.Errorf("invalid transport key: want an RSA key with at least %d bits", hsm.RSABits)
 	}
 	return nil
 }

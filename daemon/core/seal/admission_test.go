@@ -28,7 +28,7 @@ func TestNodeJoinsAgainAfterALostResponse(t *testing.T) {
 		c := cluster.newNode(t, "n2")
 		admit := func(c *testMember) (seal.JoinRequest, error) {
 			fingerprint := c.joinRequest(t, "").Fingerprint()
-			token, _, err := n1.keeper.CreateJoinToken(t.Context(), identity.Creator{}, "n2", fingerprint, time.Minute)
+			token, _, err := n1.keeper.CreateJoinToken(t.Context(), identity.Creator{}, "n2", fingerprint, time.Minute, false)
 			if err != nil {
 				return seal.JoinRequest{}, err
 			}
@@ -157,7 +157,7 @@ func TestJoinTokenAdmitsOneNodeOnce(t *testing.T) {
 		if won.Load() != 1 {
 			t.Errorf("one token admitted %d of 200 requests, want 1", won.Load())
 		}
-		if _, _, err := n1.keeper.CreateJoinToken(t.Context(), identity.Creator{}, "n1", good.Fingerprint(), time.Minute); !errors.Is(err, seal.ErrMemberExists) {
+		if _, _, err := n1.keeper.CreateJoinToken(t.Context(), identity.Creator{}, "n1", good.Fingerprint(), time.Minute, false); !errors.Is(err, seal.ErrMemberExists) {
 			t.Errorf("creating a join token for a member: got %v, want %v", err, seal.ErrMemberExists)
 		}
 	})

@@ -47,7 +47,7 @@ func TestExpiredJoinTokensAreDeleted(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		for _, ttl := range []time.Duration{time.Nanosecond, time.Nanosecond, time.Hour} {
-			if _, _, err := n1.keeper.CreateJoinToken(t.Context(), identity.Creator{}, "n2", hsm.Fingerprint{}, ttl); err != nil {
+			if _, _, err := n1.keeper.CreateJoinToken(t.Context(), identity.Creator{}, "n2", hsm.Fingerprint{}, ttl, false); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -78,7 +78,7 @@ func (k *Keeper) publishNewRoot(ctx context.Context) error {
 	if self == nil || self.Next != nil && self.Next.Rotation == rotation.ID {
 		return nil
 	}
-	next, err := k.rootKeyForRotation(ctx, rotation.ID)
+	next, err := k.rootKeyForRotation(ctx, rotation)
 	if err != nil {
 		return fmt.Errorf("generate a new root key: %w", err)
 	}
@@ -89,15 +89,24 @@ func (k *Keeper) publishNewRoot(ctx context.Context) error {
 
 // rootKeyForRotation generates one root key for each rotation. If publishing it fails, the next call returns the same key: more keys would
 // fill the HSM.
-func (k *Keeper) rootKeyForRotation(ctx context.Context, rotation uint64) (RootKey, error) {
+func (k *Keeper) rootKeyForRotation(ctx context.Context, rotation Rotation) (RootKey, error) {
 	token, err := k.Token()
 	if err != nil {
 		return RootKey{}, err
 	}
-	if k.newRoot != nil && k.newRoot.Rotation == rotation {
+	if k.newRoot != nil && k.newRoot.Rotation == rotation.ID {
 		return *k.newRoot, nil
 	}
-	next, err := NewRootKey(ctx, token, rotation)
+	err = k.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		return CheckStrength(tx, k.cfg.NodeIdentity.Node, token.Info().RootKeyBits(), rotation.AcceptsWeakerKey)
+	})
+	if errors.Is(err, ErrWeakerKey) {
+		err = fmt.Errorf("%w; the rotation waits until you remove hsm.root_key_bits and restart the node", err)
+	}
+	if err != nil {
+		return RootKey{}, err
+	}
+	next, err := NewRootKey(ctx, token, rotation.ID)
 	if err != nil {
 		return RootKey{}, err
 	}

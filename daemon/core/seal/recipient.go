@@ -17,10 +17,6 @@ import (
 // recipientScheme is the first part of a recipient's ID. It stands for RSA-OAEP with a key in an HSM.
 const recipientScheme = "rsa-oaep"
 
-// minRootBits is the size of the smallest root key that Warder seals the keyring to. It has 128 bits of security (NIST SP 800-57
-// part 1, table 2).
-const minRootBits = 3072
-
 // recipient implements [keyring.Recipient] for a root key or the recovery key.
 type recipient struct {
 	id   string
@@ -42,14 +38,15 @@ func (u unwrapper) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 }
 
 // newRecipient returns the recipient for a root key. It needs only the public key, and therefore no HSM.
+// [CheckStrength] decides which sizes a cluster accepts.
 func newRecipient(key RootKey) (recipient, error) {
 	parsed, err := x509.ParsePKIXPublicKey(key.Public)
 	if err != nil {
 		return recipient{}, fmt.Errorf("parse an HSM's public key: %w", err)
 	}
 	public, ok := parsed.(*rsa.PublicKey)
-	if !ok || public.N.BitLen() < minRootBits {
-		return recipient{}, fmt.Errorf("unsupported HSM key: want an RSA key with at least %d bits", minRootBits)
+	if !ok || public.N.BitLen() < hsm.SmallRSABits {
+		return recipient{}, fmt.Errorf("unsupported HSM key: want an RSA key with at least %d bits", hsm.SmallRSABits)
 	}
 	hash := hsm.Hash(key.Hash)
 	wrap := func(secret []byte) ([]byte, error) { return hsm.EncryptOAEP(public, hash, secret) }

@@ -57,6 +57,8 @@ type Rotation struct {
 	Node     string       `json:"node,omitempty"`     // the only member whose root key is replaced; empty means all members
 	Started  time.Time    `json:"started"`
 	Finished time.Time    `json:"finished,omitzero"`
+	// AcceptsWeakerKey lets a member publish a root key that is smaller than every present one.
+	AcceptsWeakerKey bool `json:"accepts_weaker_key,omitempty"`
 }
 
 // Running reports whether the rotation is not done yet.
@@ -97,8 +99,20 @@ func (k *Keeper) RotationStatus(ctx context.Context) (RotationStatus, error) {
 // StartRotation starts a rotation, which the leader then carries out. It returns [ErrRotating] if one is running. If node is not
 // empty, a root rotation replaces only that member's key.
 func (k *Keeper) StartRotation(ctx context.Context, kind RotationKind, node string) (Rotation, error) {
+	return k.startRotation(ctx, kind, node, false)
+}
+
+// StartRootRotation is [Keeper.StartRotation] for root keys, which may become weaker if that is accepted.
+func (k *Keeper) StartRootRotation(ctx context.Context, node string, acceptsWeakerKey bool) (Rotation, error) {
+	return k.startRotation(ctx, RotateRoot, node, acceptsWeakerKey)
+}
+
+func (k *Keeper) startRotation(ctx context.Context, kind RotationKind, node string, acceptsWeakerKey bool) (Rotation, error) {
 	var started Rotation
 	err := k.updateKeyring(ctx, func(tx *kv.Tx) error {
+		if err := requireWeakerKeys(tx, acceptsWeakerKey); err != nil {
+			return err
+		}
 		var member Member
 		if node != "" {
 			if found, err := kvjson.Find(tx, memberKey(node), &member); err != nil || !found {
@@ -112,7 +126,7 @@ func (k *Keeper) StartRotation(ctx context.Context, kind RotationKind, node stri
 		if last.Running() {
 			return ErrRotating
 		}
-		started = Rotation{ID: last.ID + 1, Kind: kind, Node: node, Started: k.cfg.Clock().UTC()}
+		started = Rotation{ID: last.ID + 1, Kind: kind, Node: node, Started: k.cfg.Clock().UTC(), AcceptsWeakerKey: acceptsWeakerKey}
 		if kind == RotateRoot {
 			started.Phase = PhaseCollect
 			return kvjson.Put(tx, rotationKey(), started)

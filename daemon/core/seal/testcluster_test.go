@@ -326,7 +326,7 @@ func (c *testCluster) join(t *testing.T, through *testMember, name string) *test
 func (m *testMember) joinRequestThrough(t *testing.T, through *testMember, ttl time.Duration) (request seal.JoinRequest, expires time.Time) {
 	t.Helper()
 	request = m.joinRequest(t, "")
-	token, expires, err := through.keeper.CreateJoinToken(t.Context(), identity.Creator{}, m.name, request.Fingerprint(), ttl)
+	token, expires, err := through.keeper.CreateJoinToken(t.Context(), identity.Creator{}, m.name, request.Fingerprint(), ttl, false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,11 +15,12 @@ const maxDescription = 64 << 10
 // Description is what a node publishes about its program. Members ask each other for it, and never store it: a stored
 // description would be wrong as soon as somebody replaces the program. Releases may add fields, but never change these.
 type Description struct {
-	Version  string   `json:"version"`
-	Features []string `json:"features,omitempty"`
-	SealType string   `json:"seal_type,omitempty"` // empty if the node cannot open its HSM
-	Ready    bool     `json:"ready"`               // the node can serve callers
-	Applied  uint64   `json:"applied,omitempty"`   // the last log index that the node has applied; 0 from release 0.2.0
+	Version     string   `json:"version"`
+	Features    []string `json:"features,omitempty"`
+	SealType    string   `json:"seal_type,omitempty"`     // empty if the node cannot open its HSM
+	RootKeyBits int      `json:"root_key_bits,omitempty"` // of the keys that it generates; 0 if it does not say
+	Ready       bool     `json:"ready"`                   // the node can serve callers
+	Applied     uint64   `json:"applied,omitempty"`       // the last log index that the node has applied; 0 from release 0.2.0
 	// HasSales means that the node has passed sales without quorum, and has not merged them.
 	HasSales bool `json:"has_sales,omitempty"`
 }

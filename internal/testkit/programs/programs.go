@@ -23,6 +23,16 @@ func PathIn(t testing.TB, folder, name string) string {
 	return path
 }
 
+// Tool returns the path of a program that a target of make builds from source.
+func Tool(t testing.TB, name, target string) string {
+	t.Helper()
+	path := filepath.Join(repository(t), ".build", "bin", name)
+	if _, err := os.Stat(path); err != nil {
+		t.Fatalf("%s is missing; run make %s", name, target)
+	}
+	return path
+}
+
 // repository returns the nearest folder above the working directory that has the Makefile.
 func repository(t testing.TB) string {
 	t.Helper()

@@ -1,0 +1,49 @@
+package core
+
+import (
+	"context"
+	"fmt"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/seal"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// judgeWeakerKey judges a request that can accept a weaker root key.
+func judgeWeakerKey(ctx context.Context, tx *kv.Tx, change *access.Change) error {
+	if !change.Message.(interface{ GetAcceptWeakerKey() bool }).GetAcceptWeakerKey() {
+		return nil
+	}
+	return access.Loosens("accepts a root key of 2048 bits, which then sets the strength of the whole cluster")(ctx, tx, change)
+}
+
+// RotateRoot first asks the nodes which keys they would generate. A rotation cannot be cancelled, and would wait for a node whose key is too weak.
+func (s clusterService) RotateRoot(ctx context.Context, request *warderv1.RotateRootRequest) (*warderv1.RotateRootResponse, error) {
+	nodes, err := s.upgrades.Nodes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.RotateRootResponse{}
+	for _, node := range nodes {
+		if node.RootKeyBits == 0 || request.GetNodeId() != "" && request.GetNodeId() != node.ID {
+			continue
+		}
+		err := s.db.View(ctx, func(tx *kv.Tx) error {
+			return seal.CheckStrength(tx, node.ID, node.RootKeyBits, request.GetAcceptWeakerKey())
+		})
+		if err != nil {
+			return nil, err
+		}
+		if node.SealType == version.SealAWSKMS {
+			response.Warnings = append(response.Warnings, fmt.Sprintf("AWS KMS deletes the replaced root key of %s only after 7 days: "+
+				"until then, whoever may cancel that can open earlier backups and copies of a disk", node.ID))
+		}
+	}
+	if _, err := s.keeper.StartRootRotation(ctx, request.GetNodeId(), request.GetAcceptWeakerKey()); err != nil {
+		return nil, err
+	}
+	response.Rotation, err = s.rotationStatus(ctx)
+	return response, err
+}

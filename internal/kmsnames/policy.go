@@ -1,0 +1,46 @@
+package kmsnames
+
+// Document is an IAM policy.
+type Document struct {
+	Version   string
+	Statement []Statement
+}
+
+// Statement allows actions if all its conditions hold.
+type Statement struct {
+	Sid, Effect      string
+	Action, Resource []string
+	Condition        map[string]Values `json:",omitempty"` // by operator
+}
+
+// Values has the accepted values of condition keys.
+type Values map[string][]string
+
+// Policy returns what the role of these nodes needs. A node's name can be a variable of IAM.
+func Policy(trustDomain string, nodes []string) Document {
+	tags := func(of string) Values { return Values{of + TrustDomainTag: {trustDomain}, of + NodeTag: nodes} }
+	withKinds := func(values Values) Values {
+		values["kms:KeySpec"] = []string{"RSA_3072", "ECC_NIST_P256"}
+		return values
+	}
+	var aliases []string
+	for _, node := range nodes {
+		aliases = append(aliases, "arn:*:kms:*:*:"+AliasPrefix(trustDomain, node)+"*")
+	}
+	const requested, present = "aws:RequestTag/", "aws:ResourceTag/"
+	all := []string{"*"}
+	use := []string{"kms:ListResourceTags", "kms:GetPublicKey", "kms:Decrypt", "kms:Sign", "kms:CreateAlias", "kms:ScheduleKeyDeletion"}
+	return Document{"2012-10-17", []Statement{
+		// An alias that does not exist has no tags, and the answer must be "not found", not "denied".
+		{"FindKeys", "Allow", []string{"kms:DescribeKey"}, all, nil},
+		{"CreateKeys", "Allow", []string{"kms:CreateKey"}, all, map[string]Values{"StringEquals": withKinds(tags(requested))}},
+		// CreateKey needs this action for its tags. It must not take over the key of another node.
+		{"TagNewKeys", "Allow", []string{"kms:TagResource"}, all, map[string]Values{
+			"StringEquals":              tags(requested),
+			"StringEqualsIfExists":      withKinds(tags(present)),
+			"ForAllValues:StringEquals": {"aws:TagKeys": {TrustDomainTag, NodeTag}},
+		}},
+		{"CreateOwnAliases", "Allow", []string{"kms:CreateAlias"}, aliases, nil},
+		{"UseOwnKeys", "Allow", use, []string{"arn:*:kms:*:*:key/*"}, map[string]Values{"StringEquals": withKinds(tags(present))}},
+	}}
+}
