@@ -20,6 +20,7 @@ import (
 func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) (calls []recordedCall) {
 	first := slices.Concat(createBaselineTrading(t, n, exchange), createBaselineReceivers(t, n)) // the halt below becomes a message
 	bodies := testnode.SampleRequests(t, "default")
+	bodies["ClusterService/CreateJoinToken"] = strings.Replace(bodies["ClusterService/CreateJoinToken"], "{", `{"acceptWeakerKey":true,`, 1)
 	const trading = `"scope":{"namespace":"trading","credential":"binance"}` // only a credential that can trade can be halted
 	bodies["RiskService/HaltTrading"], bodies["RiskService/ResumeTrading"] = `{`+trading+`,"reason":"none"}`, `{`+trading+`}`
 	for _, method := range []string{

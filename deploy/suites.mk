@@ -54,11 +54,15 @@ deps-certificates: deps $(BIN)/caddy
 certificates: build deps-certificates
 	$(E2E) -run '$(RUN)' ./internal/e2e/certificates
 
-.PHONY: deps-kms
+.PHONY: deps-kms seals
 # Build the imitation of AWS KMS.
 deps-kms:
 	@deploy/install-packages socat iproute2
 	@$(INSTALL_TOOLS) $(LOCAL_KMS)
+
+# Run nodes that local-kms, a TPM with only RSA-2048 and SoftHSM seal; RUN= selects tests.
+seals: build deps-test deps-kms
+	$(E2E) -run '$(RUN)' ./internal/e2e/seals
 
 # Debian's Node.js ignores the agent as its proxy.
 WITH_NODE_24 := PATH="$(BIN)/node24/bin:$$PATH"

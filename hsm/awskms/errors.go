@@ -20,6 +20,7 @@ const (
 	codeExists    = "AlreadyExistsException"
 	codeState     = "KMSInvalidStateException"
 	codeThrottled = "ThrottlingException"
+	codeLimit     = "LimitExceededException"
 )
 
 var errClosed = fmt.Errorf("%w: the token is closed", hsm.ErrUnavailable)
@@ -61,7 +62,7 @@ func call[In, Out any](
 		advice = "wait, or raise the account's quota of requests"
 	case codeState, codeNotFound, "DisabledException":
 		advice = "check the key's state with `aws kms describe-key`"
-	case "LimitExceededException":
+	case codeLimit:
 		kind, advice = hsm.ErrTokenFull, "delete unused keys, or raise the account's quota"
 	case "InvalidCiphertextException":
 		kind, advice = hsm.ErrBadInput, "the ciphertext is not for this key"

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/aws-sdk-go-v2/service/kms"
 	"github.com/aws/aws-sdk-go-v2/service/kms/types"
 
@@ -96,29 +95,6 @@ func (t *token) load(ctx context.Context, name string, k kind) (*key, error) {
 	}
 	fp, err := hsm.FingerprintOf(public)
 	return &key{t, id, fp, public}, err
-}
-
-// create generates a key and notes it under this name, unless an earlier call has done so.
-func (t *token) create(ctx context.Context, name string, k kind, description string) (note, error) {
-	if earlier := t.notes.get(name); earlier.KeyID != "" {
-		return earlier, nil
-	}
-	// Each request makes another key. So it is not cancelled, and is repeated only if KMS has refused it.
-	onlyIfThrottled := func(o *kms.Options) {
-		o.Retryer = retry.NewStandard(func(s *retry.StandardOptions) {
-			s.Retryables = []retry.IsErrorRetryable{retry.RetryableErrorCode{Codes: retry.DefaultThrottleErrorCodes}}
-		})
-	}
-	in := &kms.CreateKeyInput{KeySpec: k.spec, KeyUsage: k.usage, Tags: t.tags(), Description: &description}
-	out, err := call(context.WithoutCancel(ctx), t, t.client.CreateKey, in, onlyIfThrottled)
-	if err != nil {
-		return note{}, err
-	}
-	if out.KeyMetadata == nil {
-		return note{}, fmt.Errorf("%w: AWS KMS does not name the new key: check the endpoint", hsm.ErrMechanism)
-	}
-	created := note{KeyID: aws.ToString(out.KeyMetadata.KeyId), Changed: time.Now()}
-	return created, t.notes.set(name, created)
 }
 
 // addAlias names a key, once. KMS never moves an alias that exists, so the caller must look up which key has it.

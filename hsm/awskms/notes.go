@@ -18,9 +18,10 @@ const longestDelay = 6 * time.Minute
 
 // note is a key that the token has created. A note grants nothing: only the marks in KMS make a key the node's.
 type note struct {
-	KeyID    string    `json:"key_id"`
-	Changed  time.Time `json:"changed"` // when the key or its alias was created
-	HasAlias bool      `json:"has_alias,omitempty"`
+	KeyID       string    `json:"key_id"` // empty until KMS has answered
+	Description string    `json:"description,omitempty"`
+	Changed     time.Time `json:"changed"` // when the key or its alias was created
+	HasAlias    bool      `json:"has_alias,omitempty"`
 }
 
 func (n note) mayBeLate() bool { return time.Since(n.Changed).Abs() < longestDelay }
@@ -58,7 +59,7 @@ func (n *notes) set(alias string, value note) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.byAlias[alias] = value
-	if value.KeyID == "" {
+	if value == (note{}) {
 		delete(n.byAlias, alias)
 	}
 	if n.file == "" {

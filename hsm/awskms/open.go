@@ -93,6 +93,7 @@ func connect(ctx context.Context, c Config) (*token, error) {
 			hsm.ErrUnavailable, describe(err))
 	}
 	t := &token{config: c, notes: notes, prefix: kmsnames.AliasPrefix(c.TrustDomain, c.Node), creating: make(chan struct{}, 1)}
+	t.descriptions = map[string]string{}
 	t.client = kms.NewFromConfig(settings, func(o *kms.Options) {
 		if c.Endpoint != "" {
 			o.BaseEndpoint = &c.Endpoint

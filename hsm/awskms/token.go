@@ -21,10 +21,11 @@ type token struct {
 	prefix      string // of all aliases
 	notes       *notes
 
-	creating chan struct{}       // full while a call may create a key
-	node     atomic.Pointer[key] // once it is found, a status needs no call to KMS
-	root     atomic.Pointer[key] // the last root key that was found; Check uses it
-	closed   atomic.Bool
+	creating     chan struct{}       // full while a call may create a key
+	descriptions map[string]string   // guarded by creating; by key ID
+	node         atomic.Pointer[key] // once it is found, a status needs no call to KMS
+	root         atomic.Pointer[key] // the last root key that was found; Check uses it
+	closed       atomic.Bool
 }
 
 func (t *token) nodeAlias() string { return t.prefix + "node" }
@@ -117,7 +118,8 @@ func (t *token) findOrCreateNodeKey(ctx context.Context) (*key, error) {
 	if err != nil {
 		return nil, err
 	}
-	if spare := t.notes.get(alias); spare.mayBeLate() && spare.KeyID != found.id { // the alias existed, but KMS did not show it yet
+	if spare := t.notes.get(alias); spare.mayBeLate() && spare.KeyID != "" && spare.KeyID != found.id {
+		// The alias existed, but KMS did not show it yet.
 		if err := t.scheduleDeletion(ctx, spare.KeyID); err != nil {
 			return nil, err
 		}

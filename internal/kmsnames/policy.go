@@ -31,8 +31,8 @@ func Policy(trustDomain string, nodes []string) Document {
 	all := []string{"*"}
 	use := []string{"kms:ListResourceTags", "kms:GetPublicKey", "kms:Decrypt", "kms:Sign", "kms:CreateAlias", "kms:ScheduleKeyDeletion"}
 	return Document{"2012-10-17", []Statement{
-		// An alias that does not exist has no tags, and the answer must be "not found", not "denied".
-		{"FindKeys", "Allow", []string{"kms:DescribeKey"}, all, nil},
+		// An alias that does not exist has no tags, and the answer must be "not found", not "denied". The list is for a lost answer of CreateKey.
+		{"FindKeys", "Allow", []string{"kms:DescribeKey", "kms:ListKeys"}, all, nil},
 		{"CreateKeys", "Allow", []string{"kms:CreateKey"}, all, map[string]Values{"StringEquals": withKinds(tags(requested))}},
 		// CreateKey needs this action for its tags. It must not take over the key of another node.
 		{"TagNewKeys", "Allow", []string{"kms:TagResource"}, all, map[string]Values{

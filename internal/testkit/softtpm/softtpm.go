@@ -17,6 +17,7 @@ type TPM struct {
 	// Module is the path of tpm2-pkcs11. Env leads that module to this TPM, and to a store of its own.
 	Module string
 	Env    []string
+	Port   int // for commands; the next one controls the TPM
 	tcti   string
 }
 
@@ -24,14 +25,25 @@ type TPM struct {
 // env has further variables for swtpm.
 func Start(t testing.TB, env ...string) *TPM {
 	t.Helper()
+	return start(t, env, false)
+}
+
+// StartOrdinary is like [Start] for a TPM that holds no RSA key above 2048 bits.
+func StartOrdinary(t testing.TB) *TPM {
+	t.Helper()
+	return start(t, nil, true)
+}
+
+func start(t testing.TB, env []string, isOrdinary bool) *TPM {
+	t.Helper()
 	modules, _ := filepath.Glob("/usr/lib/*/libtpm2_pkcs11.so.1") // the pattern is valid
 	if len(modules) == 0 {
 		t.Fatal("tpm2-pkcs11 is not installed: run make deps-test")
 	}
 	for range 20 {
-		if port, ok := listen(t, env); ok {
+		if port, ok := listen(t, env, isOrdinary); ok {
 			tcti := fmt.Sprintf("swtpm:host=127.0.0.1,port=%d", port)
-			return &TPM{Module: modules[0], tcti: tcti, Env: []string{"TPM2_PKCS11_TCTI=" + tcti, "TPM2_PKCS11_STORE=" + t.TempDir()}}
+			return &TPM{Module: modules[0], Port: port, tcti: tcti, Env: []string{"TPM2_PKCS11_TCTI=" + tcti, "TPM2_PKCS11_STORE=" + t.TempDir()}}
 		}
 	}
 	t.Fatal("swtpm does not start")
@@ -39,7 +51,7 @@ func Start(t testing.TB, env ...string) *TPM {
 }
 
 // listen starts swtpm on a free port. It fails if another process has taken that port, or the next one, which swtpm also needs.
-func listen(t testing.TB, env []string) (port int, ok bool) {
+func listen(t testing.TB, env []string, isOrdinary bool) (port int, ok bool) {
 	t.Helper()
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -48,11 +60,18 @@ func listen(t testing.TB, env []string) (port int, ok bool) {
 	port = free.Addr().(*net.TCPAddr).Port
 	dir := t.TempDir()
 	pidFile := filepath.Join(dir, "pid") // swtpm writes it when it listens
+	server := fmt.Sprintf("type=tcp,port=%d", port)
+	if isOrdinary {
+		server = "type=unixio,path=" + dir + "/s"
+		go refuseRSA3072(free, dir+"/s")
+		t.Cleanup(func() { _ = free.Close() })
+	} else {
+		_ = free.Close()
+	}
 	cmd := exec.Command("swtpm", "socket", "--tpm2", "--tpmstate", "dir="+dir, "--flags", "not-need-init,startup-clear", "--pid", "file="+pidFile,
-		"--server", fmt.Sprintf("type=tcp,port=%d", port), "--ctrl", fmt.Sprintf("type=tcp,port=%d", port+1))
+		"--server", server, "--ctrl", fmt.Sprintf("type=tcp,port=%d", port+1))
 	cmd.Env = append(os.Environ(), env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	_ = free.Close()
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("%v: run make deps-test", err)
 	}

@@ -1,0 +1,72 @@
+package seal_test
+
+import (
+	"crypto/rsa"
+	"crypto/x509"
+	"errors"
+	"math/big"
+	"testing"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/seal"
+	"warder/daemon/core/upgrade"
+	"warder/hsm"
+	"warder/internal/testkit/virtualtime"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+func TestWeakerNodeJoinsOnlyIfAccepted(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, first := newTestCluster(t)
+		join := func(name string, bits int, accepts bool) (err error) {
+			m := cluster.newNode(t, name)
+			request := m.joinRequest(t, "")
+			modulus := new(big.Int).SetBytes([]byte(name + "1")) // odd
+			request.Root.Public, _ = x509.MarshalPKIXPublicKey(&rsa.PublicKey{N: modulus.SetBit(modulus, bits-1, 1), E: 65537})
+			request.Token, _, err = first.keeper.CreateJoinToken(t.Context(), identity.Creator{}, name, request.Fingerprint(), time.Minute, accepts)
+			if err == nil {
+				m.sign(t, &request)
+				_, err = first.keeper.Admit(t.Context(), request)
+			}
+			return err
+		}
+		want := func(err, want error) {
+			t.Helper()
+			if !errors.Is(err, want) {
+				t.Fatalf("got %v; want %v", err, want)
+			}
+		}
+		want(join("n2", 2048, true), upgrade.ErrFeatureOff)
+		want(first.db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }), nil)
+		want(join("n2", 2048, false), seal.ErrWeakerKey)
+		if join("n2", 2047, true) == nil {
+			t.Fatal("a node with 2047 bits has joined")
+		}
+		want(join("n2", 2048, true), nil)
+		want(join("n3", 2048, false), nil) // it weakens nothing further
+	})
+}
+
+type smallKeys struct{ hsm.Token }
+
+func (smallKeys) Info() hsm.Info { return hsm.Info{SmallRootKeys: true} }
+
+// A node may get the setting after the rotation has begun.
+func TestRotationWaitsForNodeWithWeakerSetting(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		_, m := newTestCluster(t)
+		m.keeper.SetHSMToken(smallKeys{testToken{m.hsm, m}})
+		if _, err := m.keeper.StartRootRotation(t.Context(), "", false); err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range []seal.Phase{seal.PhaseCollect, seal.PhaseDone} {
+			time.Sleep(10 * time.Second)
+			if status, err := m.keeper.RotationStatus(t.Context()); err != nil || status.Phase != want {
+				t.Fatalf("the phase is %s, not %s: %v", status.Phase, want, err)
+			}
+			m.keeper.SetHSMToken(testToken{m.hsm, m})
+		}
+	})
+}
