@@ -46,7 +46,7 @@ func Env(url string) []string {
 const script = `ip link set lo up
 "$0" &
 until (: </dev/tcp/127.0.0.1/8080) 2>/dev/null; do kill -0 $!; sleep 0.1; done
-exec socat UNIX-LISTEN:"$1",fork TCP:127.0.0.1:8080`
+exec socat UNIX-LISTEN:"$1",fork,backlog=128 TCP:127.0.0.1:8080`
 
 // Start starts a server without keys, which runs until the test ends.
 func Start(t testing.TB) *KMS {
