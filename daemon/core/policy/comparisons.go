@@ -16,9 +16,11 @@ import (
 
 // values returns all values that an attribute can have, or nil if they are not a closed set.
 func (r *Reviewer) values(attribute string) []string {
+	if attribute == "context.host" && r.Hosts != nil {
+		return r.Hosts()
+	}
 	return map[string][]string{
 		"context.broker":    r.Brokers,
-		"context.host":      r.Hosts,
 		"context.class":     {"read", "trade", "cancel", "transfer", "withdraw", "keymgmt", "token"},
 		"context.method":    {"GET", "POST", "PUT", "PATCH", "DELETE", "WS", "FIX"},
 		"context.side":      {"buy", "sell"},

@@ -18,9 +18,10 @@ import (
 
 // Inventory says what exists in a cluster. A [Reviewer] compares policies with it.
 type Inventory struct {
-	Brokers, Hosts []string // all values of context.broker and context.host
-	Identities     []Subject
-	Credentials    []Resource
+	Brokers     []string        // all values of context.broker
+	Hosts       func() []string // all values of context.host; can be nil
+	Identities  []Subject
+	Credentials []Resource
 	// Trading has the namespaces with a key of an exchange.
 	Trading map[identity.Name]bool
 	// Misspelling returns how the brokers of some credentials write a symbol, or "" if one of them may write it as it is. It ignores

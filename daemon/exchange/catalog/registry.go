@@ -2,13 +2,16 @@
 package catalog
 
 import (
+	"bytes"
 	"fmt"
 	"io/fs"
 	"iter"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"sync"
+	"unicode"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/broker"
@@ -22,38 +25,73 @@ type Registry struct {
 	stored   func() []*broker.Profile // can be nil
 }
 
-// entry is what a process always knows of a built-in profile. The profile itself is kept from its first use on, because all profiles
-// together would take a third of a node's heap.
+// entry is a built-in profile. Each part is made at its first use: loading all profiles takes half a second, and keeping them would take a
+// third of a node's heap.
 type entry struct {
-	hosts, socketHosts []string
-	description        *warderv1.Broker
-	load               func() (*broker.Profile, error)
+	load    func() (*broker.Profile, error)
+	summary func() summary
+	// dottedWords has the words of the file that can be hosts. With them, a search for a host loads only the profiles that name it.
+	dottedWords func() map[string]bool
 }
 
-// Builtin returns the profiles that are compiled into Warder. They never change, so a process checks them once.
-func Builtin() (*Registry, error) { return loadBuiltinOnce() }
+// summary is what lists of all profiles need.
+type summary struct {
+	hosts       []string
+	description *warderv1.Broker
+}
 
-var loadBuiltinOnce = sync.OnceValues(loadBuiltin)
+// Builtin returns the profiles that are compiled into Warder. It loads none of them; the tests check that they all load.
+func Builtin() (*Registry, error) { return listBuiltinOnce() }
 
-func loadBuiltin() (*Registry, error) {
+var listBuiltinOnce = sync.OnceValues(listBuiltin)
+
+func listBuiltin() (*Registry, error) {
 	files, err := fs.Glob(profiles.Files, "*/profile.yaml")
-	if err != nil {
-		return nil, err
-	}
 	r := &Registry{profiles: map[string]*entry{}}
 	for _, file := range files {
-		p, err := loadFile(file)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
+		r.profiles[path.Dir(file)] = &entry{
+			load:        sync.OnceValues(func() (*broker.Profile, error) { return loadFile(file) }),
+			summary:     sync.OnceValue(func() summary { return summarize(file) }),
+			dottedWords: sync.OnceValue(func() map[string]bool { return readDottedWords(file) }),
 		}
-		e := &entry{hosts: p.Hosts, description: Describe(p), load: sync.OnceValues(func() (*broker.Profile, error) { return loadFile(file) })}
-		for i := range p.Sockets {
-			e.socketHosts = slices.AppendSeq(e.socketHosts, maps.Keys(p.Sockets[i].Hosts))
-		}
-		r.profiles[p.Name] = e
 	}
 	r.names = slices.Sorted(maps.Keys(r.profiles))
-	return r, nil
+	return r, err
+}
+
+func summarize(file string) summary {
+	p, err := loadFile(file)
+	if err != nil { // Get reports it
+		return summary{}
+	}
+	return summary{p.Hosts, Describe(p)}
+}
+
+func readDottedWords(file string) map[string]bool {
+	text, _ := profiles.Files.ReadFile(file) // Get reports an error
+	words := map[string]bool{}
+	for word := range bytes.FieldsFuncSeq(text, func(r rune) bool { return r != '.' && r != '-' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
+		if bytes.ContainsRune(bytes.Trim(word, "."), '.') {
+			words[string(word)] = true
+		}
+	}
+	return words
+}
+
+// mentions reports whether the profile's file has a host, with or without its port.
+func (e *entry) mentions(host string) bool {
+	name, _, _ := strings.Cut(host, ":")
+	return e.dottedWords()[name]
+}
+
+func (e *entry) hasSocketAt(host string) bool {
+	p, err := e.load()
+	for i := 0; err == nil && i < len(p.Sockets); i++ {
+		if _, ok := p.Sockets[i].Hosts[host]; ok {
+			return true
+		}
+	}
+	return false
 }
 
 func loadFile(file string) (*broker.Profile, error) {
@@ -82,7 +120,7 @@ func (r *Registry) candidates(isWanted func(*entry) bool) iter.Seq[*broker.Profi
 	return func(yield func(*broker.Profile) bool) {
 		for _, name := range r.names {
 			if e := r.profiles[name]; isWanted(e) {
-				if p, err := e.load(); err == nil && !yield(p) { // loadBuiltin has reported any error
+				if p, err := e.load(); err == nil && !yield(p) { // Get reports an error
 					return
 				}
 			}
@@ -98,12 +136,12 @@ func (r *Registry) All() iter.Seq[*broker.Profile] {
 
 // ForSocketHost returns the built-in profiles with a private WebSocket at this host, and then every stored version.
 func (r *Registry) ForSocketHost(host string) iter.Seq[*broker.Profile] {
-	return r.candidates(func(e *entry) bool { return slices.Contains(e.socketHosts, host) })
+	return r.candidates(func(e *entry) bool { return e.mentions(host) && e.hasSocketAt(host) })
 }
 
 // ForHost returns a profile with this host, or nil if there is none. Several profiles can have the same host.
 func (r *Registry) ForHost(host string) *broker.Profile {
-	for p := range r.candidates(func(e *entry) bool { return slices.Contains(e.hosts, host) }) {
+	for p := range r.candidates(func(e *entry) bool { return e.mentions(host) }) {
 		if slices.Contains(p.Hosts, host) {
 			return p
 		}
@@ -132,10 +170,13 @@ func (r *Registry) AllNames() []string {
 	return slices.Compact(names)
 }
 
-// Hosts returns the hosts of the built-in profiles.
+// Hosts returns the hosts of all profiles.
 func (r *Registry) Hosts() (hosts []string) {
 	for _, name := range r.names {
-		hosts = append(hosts, r.profiles[name].hosts...)
+		hosts = append(hosts, r.profiles[name].summary().hosts...)
+	}
+	for _, p := range r.Stored() {
+		hosts = append(hosts, p.Hosts...)
 	}
 	return hosts
 }
@@ -143,7 +184,7 @@ func (r *Registry) Hosts() (hosts []string) {
 // Descriptions returns the built-in profiles that have hosts, as clients see them. The messages must not be modified.
 func (r *Registry) Descriptions() (described []*warderv1.Broker) {
 	for _, name := range r.names {
-		if e := r.profiles[name]; len(e.hosts) > 0 {
+		if e := r.profiles[name].summary(); len(e.hosts) > 0 {
 			described = append(described, e.description)
 		}
 	}

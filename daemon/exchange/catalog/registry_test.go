@@ -13,10 +13,27 @@ func liveHeap() int64 {
 	return int64(stats.HeapAlloc) //nolint:gosec // far below the limit
 }
 
+// Loading a profile allocates thousands of objects, so their number shows how many profiles were loaded.
+func TestProfilesAreLoadedOnlyWhenUsed(t *testing.T) {
+	cost := func(use func(*Registry)) float64 {
+		return testing.AllocsPerRun(1, func() {
+			r, _ := listBuiltin()
+			use(r)
+		})
+	}
+	one := cost(func(r *Registry) { _, _ = r.Get("binance") })
+	if got := cost(func(r *Registry) { _, _ = r.Get("static"); r.AllNames() }); got > one/10 {
+		t.Errorf("plain secrets take %v allocations, and one exchange %v", got, one)
+	}
+	if got := cost(func(r *Registry) { r.ForHost("api.binance.com"); r.ForHost("unknown.example") }); got > one*1.5 {
+		t.Errorf("the search for a host takes %v allocations, and one exchange %v", got, one)
+	}
+}
+
 // TestOnlyUsedProfilesStayInMemory also checks that the lookups which spare the others find each profile.
 func TestOnlyUsedProfilesStayInMemory(t *testing.T) {
 	before := liveHeap()
-	r, err := loadBuiltin()
+	r, err := listBuiltin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +43,11 @@ func TestOnlyUsedProfilesStayInMemory(t *testing.T) {
 	}
 	unused := liveHeap() - before
 
-	for p := range r.All() {
+	for _, name := range r.Names() {
+		p, err := r.Get(name)
+		if err != nil || p.Name != name {
+			t.Fatalf("the folder %s has no profile of that name: %v", name, err)
+		}
 		if again, _ := r.Get(p.Name); again != p {
 			t.Errorf("%s was compiled twice, but rate limits and connections refer to one copy", p.Name)
 		}

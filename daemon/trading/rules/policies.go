@@ -17,14 +17,14 @@ import (
 
 // PolicyReviewer returns a reviewer for the policies of a cluster. credentials has the ID of each credential's profile.
 func PolicyReviewer(profiles *catalog.Registry, credentials map[policy.Resource]string, identities []policy.Subject) *policy.Reviewer {
-	inventory := policy.Inventory{Brokers: profiles.AllNames(), Hosts: profiles.Hosts(), Identities: identities, Credentials: slices.Collect(maps.Keys(credentials))}
+	inventory := policy.Inventory{Brokers: profiles.AllNames(), Hosts: profiles.Hosts, Identities: identities, Credentials: slices.Collect(maps.Keys(credentials))}
 	inventory.Trading = map[identity.Name]bool{}
 	for credential, profile := range credentials {
 		inventory.Trading[credential.Namespace] = inventory.Trading[credential.Namespace] || profile != "static"
 	}
 	stored := map[string]*broker.Profile{}
 	for _, p := range profiles.Stored() {
-		stored[p.ID()], inventory.Hosts = p, append(inventory.Hosts, p.Hosts...)
+		stored[p.ID()] = p
 	}
 	inventory.Misspelling = func(name string, covered []policy.Resource, alternatives ...string) string {
 		var brokers []*broker.Profile
