@@ -31,7 +31,7 @@ func (f *fake) GetStatus(ctx context.Context, _ *warderv1.GetStatusRequest) (*wa
 		problems = []string{"the node is sealed"}
 	}
 	return &warderv1.GetStatusResponse{
-		Problems: problems, Sealed: f.sealed.Load(),
+		Problems: problems, Sealed: f.sealed.Load(), Warnings: []string{"the disk is nearly full"},
 		NodeId: "n1", ClusterId: "c-1", ClusterName: "test", TrustDomain: trustDomain, Version: "v9", Initialised: true,
 		Role: warderv1.NodeRole_NODE_ROLE_LEADER, LeaderId: "n1", Members: 1, AppliedIndex: 41, Staleness: durationpb.New(3 * time.Millisecond),
 		Hsm: &warderv1.HsmStatus{

@@ -135,11 +135,7 @@ func printStatuses(sess *session.Session, all []nodeStatus) error {
 	}
 	return sess.Show(entries, func(t *output.Table) {
 		addNoticeRows(t, latestStatus(all))
-		for _, one := range all {
-			for _, warning := range one.status.GetWarnings() {
-				t.AppendText(fmt.Sprintf("warning: node %s: %s\n", output.Safe(one.status.GetNodeId()), output.Safe(warning)))
-			}
-		}
+		addWarnings(t, all)
 		t.AppendText("") // a new table
 		t.Row("ENDPOINT", "NODE", "ROLE", "SEALED", "LEADER", "APPLIED", "BEHIND", "HSM", "AUDIT", "PROBLEMS")
 		for _, one := range all {
@@ -154,6 +150,29 @@ func printStatuses(sess *session.Session, all []nodeStatus) error {
 		t.AppendText("")
 		addCalmRows(t, latestStatus(all))
 	})
+}
+
+// addWarnings says each warning once, with the nodes that report it.
+func addWarnings(t *output.Table, all []nodeStatus) {
+	var warnings []string
+	reporters := map[string][]string{}
+	for _, one := range all {
+		for _, warning := range one.status.GetWarnings() {
+			if reporters[warning] == nil {
+				warnings = append(warnings, warning)
+			}
+			if id := one.status.GetNodeId(); !slices.Contains(reporters[warning], id) {
+				reporters[warning] = append(reporters[warning], id)
+			}
+		}
+	}
+	for _, warning := range warnings {
+		noun := "node"
+		if len(reporters[warning]) > 1 {
+			noun = "nodes"
+		}
+		t.AppendText(fmt.Sprintf("warning: %s %s: %s\n", noun, output.Safe(strings.Join(reporters[warning], ", ")), output.Safe(warning)))
+	}
 }
 
 // addStatusRows begins with what needs attention.
