@@ -63,6 +63,7 @@ func calls(nodes *cluster) map[string]call {
 		"factors": handle(func(ctx context.Context, r factorsRequest) (any, error) {
 			return offerFactors(ctx, nodes.client(), r.Changes)
 		}),
+		"trading":     handle(nodes.tradingUse),
 		"nodes":       handle(nodes.statuses),
 		"orders":      handle(newOrderFeed(nodes).read),
 		"searchAudit": handle(nodes.searchAudit),

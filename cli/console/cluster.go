@@ -101,6 +101,14 @@ func (m *membership) eachNode(ctx context.Context, ask func(ctx context.Context,
 	return session.Concurrently(len(m.nodes), func(i int) error { return ask(client.At(ctx, m.nodes[i].Endpoint), i) })
 }
 
+// tradingUse asks any node whether the cluster trades.
+func (c *cluster) tradingUse(ctx context.Context, _ struct{}) (any, error) {
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	defer cancel()
+	status, err := c.client().System.GetStatus(ctx, &warderv1.GetStatusRequest{})
+	return map[string]bool{"isUnused": status.GetTradingUnused()}, err
+}
+
 type nodeStatus struct {
 	ID      string         `json:"id"`
 	Address string         `json:"address"`

@@ -85,3 +85,9 @@ func (t *Trading) misuseWarnings(ctx context.Context) (warnings []string) {
 	}
 	return warnings
 }
+
+// isUnused reports whether the cluster has neither a halt nor a credential that bots can use.
+func (t *Trading) isUnused(ctx context.Context) bool {
+	usable, err := t.credentials.ListWithHosts(ctx)
+	return err == nil && len(usable) == 0 && len(t.Risk.Halts()) == 0
+}

@@ -144,6 +144,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		})},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(ctx, n.Clock())
+			status.TradingUnused = n.Current() && t.isUnused(ctx)
 		},
 		Diagnose: func(ctx context.Context) diagnose.Findings { return diagnose.Leases(len(t.misuseWarnings(ctx))) },
 		Seal:     t.Leases.ClearCache,

@@ -11,6 +11,7 @@ import { halt, haltBanner, widestScope } from "./halts.js";
 import { devicesPage, keysPage, secretsPage } from "./inventory.js";
 import { overviewPage } from "./overview.js";
 import { freshness, Panel, startPolling } from "./panel.js";
+import { followTrading, showsTrading } from "./trading.js";
 
 /** @type {{name: string, title: string, build: (parameters: URLSearchParams) => Node[]}[]} */
 const pages = [
@@ -25,17 +26,18 @@ const pages = [
 ];
 
 /** @param {Operator} own */
-function start(own) {
+async function start(own) {
   const links = pages.map(({ name, title }) => h("a", { href: `#${name}` }, title));
   const main = h("main", { class: "stack", tabindex: -1 });
-  const banner = new Panel("", haltBanner, { class: "banner" });
+  const banner = new Panel("", async () => showsTrading() && haltBanner(), { class: "banner" });
+  const haltButton = button("Halt trading", () => halt(widestScope(own)), { class: "danger" });
   document.body.append(
     h("div", { class: "top" },
       h("header", {},
         h("span", { class: "brand" }, h("img", { src: "icon.svg", alt: "" }), "Warder"),
         h("nav", { "aria-label": "Pages" }, links),
         freshness,
-        button("Halt trading", () => halt(widestScope(own)), { class: "danger" })),
+        haltButton),
       banner.element),
     main,
     h("footer", { class: "note" }, `${own.identity} at ${own.cluster}. Times are in your browser's time zone.`),
@@ -55,6 +57,15 @@ function start(own) {
     main.focus({ preventScroll: true });
     scrollTo(0, 0);
   });
+  const showTradingControls = () => {
+    for (const control of [haltButton, links[pages.findIndex(({ name }) => name === "bots")]]) control.hidden = !showsTrading();
+  };
+  showTradingControls();
+  await followTrading(() => {
+    showTradingControls();
+    void banner.refresh();
+    if (links[0].getAttribute("aria-current") === "page") showPage(); // the overview has panels for trading
+  });
   showPage();
   startPolling();
 }
@@ -70,7 +81,7 @@ try {
     history.replaceState(null, "", "#overview");
     await open(ticket).catch((error) => operator().catch(() => Promise.reject(error))); // this browser may be the one that has used the ticket
   }
-  start(await operator());
+  await start(await operator());
 } catch (error) {
   document.body.append(h("main", { class: "closed card" }, h("h1", {}, "The console is closed to this browser"), problem(error)));
 }

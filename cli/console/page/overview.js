@@ -8,6 +8,7 @@ import { rotationStatus } from "./due.js";
 import { duration, enumText, fullName, plural, principalText, secondsUntil } from "./format.js";
 import { haltList } from "./halts.js";
 import { panel } from "./panel.js";
+import { showsTrading } from "./trading.js";
 
 const day = 86400;
 
@@ -15,11 +16,10 @@ export function overviewPage() {
   return [
     h("div", { class: "tiles" },
       tile("Nodes ready", nodesTile),
-      tile("Trading", tradingTile),
-      tile("Orders in an hour", ordersTile, "#bots"),
+      showsTrading() && [tile("Trading", tradingTile), tile("Orders in an hour", ordersTile, "#bots")],
       tile("Alerts", alertsTile, "#alerts"),
       tile("Approvals", approvalsTile, "#approvals")),
-    panel("Halts", haltList),
+    ...(showsTrading() ? [panel("Halts", haltList)] : []),
     panel("Open alerts", alertSummary),
     panel("Nodes and HSMs", nodeList),
     h("div", { class: "pair" }, panel("Backups", backups), panel("Expires soon", expiring)),

@@ -91,6 +91,7 @@ export interface Results {
   operator: Operator;
   factors: Factors;
   nodes: { nodes: NodeStatus[] };
+  trading: { isUnused: boolean };
   orders: Orders;
   searchAudit: { records: AuditRecord[]; older: string; missing: string };
   exportAudit: { csv: string; count: number; missing: string };

@@ -112,7 +112,7 @@ function longJournal() {
 const steps = {
   async open(address) {
     await page.goto(address);
-    await page.getByRole("button", { name: "Halt trading", exact: true }).waitFor();
+    await main.getByRole("region").first().waitFor();
     await page.reload();
     await page.getByRole("link", { name: "Keys" }).click();
     await see("Namespace");
@@ -176,8 +176,13 @@ const steps = {
       await picture(`${name}-${state}-narrow`, true);
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 380, `${name} is wider than a narrow window`);
       await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
-      const halt = await page.getByRole("button", { name: "Halt trading", exact: true }).boundingBox();
-      assert(halt && halt.y >= 0 && halt.y < 100, `the button that halts is out of view on ${name}`);
+      const button = page.getByRole("button", { name: "Halt trading", exact: true });
+      if (state === "empty") {
+        for (const part of [button, region("Halts"), page.getByRole("link", { name: "Bots", exact: true })]) await part.waitFor({ state: "hidden" });
+      } else {
+        const halt = await button.boundingBox();
+        assert(halt && halt.y >= 0 && halt.y < 100, `the button that halts is out of view on ${name}`);
+      }
       await page.setViewportSize(wide);
     }
   },
