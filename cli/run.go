@@ -55,12 +55,12 @@ func Commands(env Env) *cobra.Command { return newRootCmd(session.New(env)) }
 
 func newRootCmd(sess *session.Session) *cobra.Command {
 	root := command.Root(sess.Stdout, "Store secrets and signing keys, and let others use them without seeing them",
-		trading.Group(sess),
-		alerts.Group(sess),
 		secrets.Group(sess),
-		access.Group(sess),
-		devices.Group(sess),
 		agent.Group(sess),
+		access.Group(sess),
+		trading.Group(sess),
+		devices.Group(sess),
+		alerts.Group(sess),
 		audit.Group(sess),
 		cluster.Group(sess),
 		backup.Group(sess),
@@ -68,7 +68,8 @@ func newRootCmd(sess *session.Session) *cobra.Command {
 	)
 	root.Long = `Warder stores secrets and signing keys, and lets others use them without seeing them.
 
-New here? Run "warder server --dev" and follow the instructions that it prints. Or follow "warder help tutorial" to a bot's first order.`
+New here? Run "warder server --dev". In ten minutes, "warder help first-secret" leads from there to a program whose secret is rotated, and
+"warder help tutorial" leads to a bot's first order.`
 	root.Version, root.PersistentPreRunE = sess.Env.Version, sess.Begin
 	sess.AddGlobalFlags(root)
 	return root

@@ -26,6 +26,20 @@ func TestTutorial(t *testing.T) {
 	followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"}, tutorialPage{"guides/policies.md", "bots.cedar"})
 }
 
+func TestTutorialForSecrets(t *testing.T) {
+	t.Parallel()
+	shell := exec.Command("bash", "--norc")
+	shell.Dir, shell.Env = t.TempDir(), append(os.Environ(), "PATH="+filepath.Dir(os.Getenv(testcluster.BinaryEnv))+":"+os.Getenv("PATH"))
+	enter := startShell(t, shell)
+	// The node takes three ports in a row, so it gets an address of its own.
+	enter("warder server --dev --data-dir dev --listen 127.0.83.1:18443 >node.log 2>&1 & node=$!")
+	defer enter("kill $node; wait $node")
+	if output, ok := enter("until grep -qs Ctrl-C node.log || ! kill -0 $node; do sleep 0.1; done; cat node.log; kill -0 $node"); !ok {
+		t.Fatal(output)
+	}
+	followPagesIn(t, enter, tutorialPage{"first-secret.md", "web.cedar"})
+}
+
 func TestPagesAboutDevices(t *testing.T) {
 	t.Parallel()
 	enter := startTutorial(t)
@@ -157,6 +171,12 @@ func startTutorial(t *testing.T) func(command string) (output string, succeeded 
 	shell := exec.Command(script)
 	shell.Env = append(os.Environ(), "WARDER_TUTORIAL_PORTS="+strings.Join(ports, " "), "MOVING_PRICE=", "PATH="+programs+":"+os.Getenv("PATH"))
 	shell.Env = append(shell.Env, "HTTPS_PROXY=http://"+testcluster.FreeAddress(t), "NO_PROXY=", "no_proxy=") // whatever the script does, no real exchange is reached
+	return startShell(t, shell)
+}
+
+// startShell returns a function that enters a command in a shell.
+func startShell(t *testing.T, shell *exec.Cmd) func(command string) (output string, succeeded bool) {
+	t.Helper()
 	input, err := shell.StdinPipe()
 	if err != nil {
 		t.Fatal(err)

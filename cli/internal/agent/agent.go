@@ -31,7 +31,7 @@ import (
 
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
-	return command.NewGroup("Agent", "pass on a bot's requests, and hand secrets to programs",
+	return command.NewGroup("Agent", "hand secrets to programs, and pass on a bot's requests",
 		command.Uses(session.CertificateFlags+" sign-in proof", newAgentCmd(sess)),
 		command.Uses(secretFlags, newExecCmd(sess)),
 	)

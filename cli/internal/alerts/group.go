@@ -2,6 +2,7 @@
 package alerts
 
 import (
+	"warder/cli/console"
 	"warder/cli/internal/command"
 	"warder/cli/internal/session"
 )
@@ -11,5 +12,6 @@ func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Watching", "see what the cluster has noticed, and get told about it",
 		newAlertCmd(sess),
 		newNotifyCmd(sess),
+		console.NewCmd(sess),
 	)
 }

@@ -2,7 +2,6 @@
 package trading
 
 import (
-	"warder/cli/console"
 	"warder/cli/internal/command"
 	"warder/cli/internal/session"
 )
@@ -18,6 +17,5 @@ func Group(sess *session.Session) command.Group {
 		newHaltCmd(sess),
 		newCloseCmd(sess),
 		newResumeCmd(sess),
-		console.NewCmd(sess),
 	)
 }
