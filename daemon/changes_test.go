@@ -121,7 +121,7 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 
 		harmless := slices.Concat(
 			strings.Fields("TestPolicy Diagnose TailAudit SearchAudit SearchBackupAudit ReadBackupAudit InspectToken InspectBot PlanBot CheckBot "+
-				"CheckChange CheckPlan CheckCredential CountDependentDevices VerifyBackup TestReceiver ReportAgent"), // they only look
+				"CheckChange CheckPlan CheckCredential CountDependentDevices VerifyBackup TestReceiver ReportAgent ReplayPolicies ReviewAccess"), // they only look
 			strings.Fields("HaltTrading CancelOpenOrders ClosePositions DisableIdentity RevokeIdentity RevokeToken RevokeLease RemoveFactor ResetFactors "+
 				"RemoveIssuer UnlinkAccount EndSession EndBrokerLogin RemoveMember DropOldAuthority Seal SetDeviceState DestroyKeyVersion SetMinKeyVersion "+
 				"DeleteDeviceCA DeleteDeviceProfile DeleteExchangeProfile DeleteDatabase DeleteDatabaseRole RevokeDatabaseUsers Reject"), // they stop something

@@ -69,6 +69,9 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 				if c.known && procedure == "LeaseService/RenewLease" && got.Reason == "LEASE_INVALID" {
 					continue
 				}
+				if c.known && procedure == "ReviewService/ListReviewNodes" && bytes.Contains(got.Body, []byte(`"nodes":[]`)) {
+					continue // it answers that the caller lacks the right
+				}
 				needsNoRights := slices.Contains([]string{
 					"IdentityService/RenewCertificate", "LeaseService/ListBrokers", "AlertService/ReportAgent", "TurnService/TakeTurn",
 				}, procedure)

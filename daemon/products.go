@@ -103,6 +103,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	coreParts, err := core.New(n, core.Config{
 		Member: m, WarnOfUnreached: trade.Risk.WarnOfUnreached, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
 		PolicyReviewer: trading.PolicyReviewer(identities, stores.Credentials), WrapDestination: m.program.WrapDestination,
+		Features: func() []feature.Parts { return m.parts },
 	})
 	if err != nil {
 		return err

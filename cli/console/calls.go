@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -16,6 +17,7 @@ import (
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/cli/internal/review"
 	"warder/cli/internal/session"
 )
 
@@ -69,6 +71,14 @@ func calls(nodes *cluster) map[string]call {
 		"searchAudit": handle(nodes.searchAudit),
 		"exportAudit": handle(nodes.exportAudit),
 		"chart":       handle(drawChart),
+		"review": handle(func(ctx context.Context, q review.Query) (any, error) {
+			q.Namespace = cmp.Or(q.Namespace, nodes.client().Settings.Namespace)
+			return review.Ask(ctx, nodes.client(), q)
+		}),
+		"replay": handle(func(ctx context.Context, r struct{ Hash string }) (any, error) {
+			reply, err := nodes.client().Approvals.GetApproval(ctx, &warderv1.GetApprovalRequest{Hash: r.Hash})
+			return map[string]any{"lines": review.Summary(ctx, nodes.client(), "--approval "+r.Hash, reply.GetPolicyChanges()...)}, err
+		}),
 	}
 	for name := range rpcs(nodes.client().Client) {
 		all[name] = func(ctx context.Context, request []byte) (any, error) {

@@ -45,6 +45,7 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 		Services:       []*rpc.Service{newNotificationService(notifier, sender, credentials)},
 		Loops:          []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }, troubles.trackUptime, changes.run, newChatListener(n, member, notifier, sender).Run},
 		Judges:         credentialJudges(),
+		Review:         reviewSource(n.DB, notifier),
 		Announce:       changes.prepare,
 		Authenticators: []access.Authenticator{newChatAuthenticator(n.Identities)},
 		Jobs: []feature.Job{

@@ -93,7 +93,11 @@ func (s approvalService) GetApproval(ctx context.Context, _ *warderv1.GetApprova
 	stored := rpc.AuthorizedObject[storedApproval](ctx)
 	message := s.fromApproval(stored.Request)
 	message.Content = stored.content
-	return &warderv1.GetApprovalResponse{Approval: message}, nil
+	answer := &warderv1.GetApprovalResponse{Approval: message}
+	if !stored.Used { // otherwise they are the present policies
+		answer.PolicyChanges = approval.PolicyChanges(stored.Method, stored.content)
+	}
+	return answer, nil
 }
 
 func (s approvalService) Approve(ctx context.Context, _ *warderv1.ApproveRequest) (*warderv1.ApproveResponse, error) {

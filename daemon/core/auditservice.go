@@ -294,7 +294,7 @@ func parseReason(text string) warderv1.Reason {
 }
 
 func auditLogTarget(context.Context, access.Caller, any) (access.Target, error) {
-	return access.Target{Resource: policy.Resource{Type: policy.Audit, Namespace: policy.SystemNamespace()}}, nil
+	return access.Target{Resource: auditLogResource}, nil
 }
 
 // VisitAsMessages returns a function that converts an audit entry to its API message, and passes the message to visit.

@@ -40,6 +40,8 @@ type Config struct {
 	WarnOfUnreached  UnreachedFunc
 	InspectEnrolment admission.InspectFunc
 	PolicyReviewer   ReviewerFunc
+	// Features returns the features of all products, once the node runs.
+	Features func() []feature.Parts
 	// WrapDestination wraps the destination of backups. It may be nil.
 	WrapDestination func(archivestorage.Store) archivestorage.Store
 }
@@ -54,6 +56,7 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 	if err != nil {
 		return nil, err
 	}
+	auditLog.Services = append(auditLog.Services, newReviewService(n, cfg.Features))
 	return []feature.Parts{
 		{
 			Name: "cluster",

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/review"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/postgres"
@@ -38,6 +39,7 @@ func databaseParts(n *feature.Node) feature.Parts {
 	return feature.Parts{
 		Name:     "databases",
 		Services: []*rpc.Service{newDatabaseService(s)},
+		Review:   review.Source{List: s.listForReview},
 		Jobs: []feature.Job{
 			{Every: time.Second, When: n.Leads, Slow: true, Run: s.store.Sweep},
 			{Every: 2 * time.Second, When: n.Leads, Slow: true, Run: s.store.Follow},

@@ -61,7 +61,8 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 			_, err := credentials.Sweep(ctx, n.Clock())
 			return err
 		}}},
-		Seal: func() { credentials.ClearCache(); keys.ClearCache() },
+		Review: stores.reviewSource(readers),
+		Seal:   func() { credentials.ClearCache(); keys.ClearCache() },
 	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers), encryptionParts(n, keys, encrypting), databaseParts(n), turnParts(n)}
 }
 

@@ -5,6 +5,7 @@ import { ask } from "./dialog.js";
 import { badge, button, code, detail, empty, facts, field, h, input, lines, matches, note, table, when } from "./dom.js";
 import { amount, enumText, fullName, principalText } from "./format.js";
 import { listPanel } from "./list.js";
+import { replayOf } from "./review.js";
 
 /** @param {Approval} approval */
 const stateOf = (approval) => enumText(approval.state, "APPROVAL_STATE");
@@ -43,7 +44,7 @@ function stateBadge(approval) {
 
 /** @param {string} hash */
 async function review(hash) {
-  const approval = (await prepare("GetApproval", { hash }))?.approval;
+  const { approval, policyChanges = [] } = (await prepare("GetApproval", { hash })) ?? {};
   if (!approval) return;
   const isOwn = principalText(approval.requester) === (await operator()).identity;
   const approve = {
@@ -77,6 +78,7 @@ async function review(hash) {
       "within ten minutes. All its limits still apply.") : [
       h("h3", {}, "Exactly what is asked, without secrets"),
       lines((approval.content.trimEnd() || "The request has no fields.").split("\n")),
+      policyChanges.length > 0 && replayOf(hash),
     ],
     isOwn && isPending(approval) && note("This is your own request, so others must approve it."),
   ], ...(mayReject ? [{ text: "Reject…", isDangerous: true, run: async () => void reject(hash) }] : []), ...(isPending(approval) && !isOwn ? [approve] : []));

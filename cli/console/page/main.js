@@ -11,6 +11,7 @@ import { halt, haltBanner, widestScope } from "./halts.js";
 import { devicesPage, keysPage, secretsPage } from "./inventory.js";
 import { overviewPage } from "./overview.js";
 import { freshness, Panel, startPolling } from "./panel.js";
+import { reviewPage } from "./review.js";
 import { followTrading, showsTrading } from "./trading.js";
 
 /** @type {{name: string, title: string, build: (parameters: URLSearchParams) => Node[]}[]} */
@@ -22,6 +23,7 @@ const pages = [
   { name: "secrets", title: "Secrets", build: secretsPage },
   { name: "keys", title: "Keys", build: keysPage },
   { name: "devices", title: "Devices", build: devicesPage },
+  { name: "review", title: "Review", build: reviewPage },
   { name: "audit", title: "Audit", build: auditPage },
 ];
 

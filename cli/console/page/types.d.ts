@@ -77,6 +77,9 @@ export interface RotationStatus {
 }
 export interface Device extends Named { id: string; model: string; labels: string[]; state: string; lastContact?: string; certificateNotAfter?: string }
 export interface Identity { principal: Principal; groups: string[]; state: string }
+export interface Coverage { since: string; until: string; requests: number; nodes: string[]; gaps: string[] }
+export interface ReviewedObject { kind: string; name: string; storedAt?: string; keepBecause?: string }
+export interface SecretUser { identity: string; action: string; may: string; permits: string[]; requests: number; lastAt?: string }
 export interface AuditRecord {
   time: string; node: string; request: string; identity: string; action: string; resource: string; decision: string;
   reason: string; why: string; advice: string; policies: string[]; method: string; address: string; facts: string[];
@@ -95,12 +98,14 @@ export interface Results {
   orders: Orders;
   searchAudit: { records: AuditRecord[]; older: string; missing: string };
   exportAudit: { csv: string; count: number; missing: string };
+  review: { resource: string; unused?: ReviewedObject[]; kept?: ReviewedObject[]; users?: SecretUser[]; coverage: Coverage };
+  replay: { lines: string[] | null };
   chart: { width: number; height: number; shapes: Shape[] };
   AcknowledgeAlert: { alert: Alert };
   Approve: { approval: Approval };
   ClosePositions: Closing;
   GetAccount: Account;
-  GetApproval: { approval: Approval };
+  GetApproval: { approval: Approval; policyChanges: Named[] };
   GetBackupStatus: { schedule?: { every: string; keep: string }; destination: string; verifiedTime?: string; warnings: string[] };
   GetLimit: { limit: Limit };
   GetResults: Journal;

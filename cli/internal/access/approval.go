@@ -10,6 +10,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/command"
 	"warder/cli/internal/output"
+	"warder/cli/internal/review"
 	"warder/cli/internal/session"
 )
 
@@ -64,6 +65,7 @@ func newApprovalShowCmd(sess *session.Session) *cobra.Command {
 
 func showApproval(c *session.Client, hash string) error {
 	reply, err := c.Approvals.GetApproval(c.Context(), &warderv1.GetApprovalRequest{Hash: hash})
+	defer review.PrintSummary(c, "--approval "+hash, reply.GetPolicyChanges()...)
 	return c.ShowResponse(reply, err, func(t *output.Table) {
 		r := reply.GetApproval()
 		t.Row("hash", r.GetHash())

@@ -20,6 +20,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/review"
 	"warder/cli/internal/session"
 )
 
@@ -33,6 +34,8 @@ func newPolicyCmd(sess *session.Session) *cobra.Command {
 		sess.CompleteArg(newPolicyDeleteCmd(sess), "policy.read", policyNames),
 		sess.CompleteArg(newPolicyTestCmd(sess), "identity.read", identityNames),
 		command.Uses(session.ClusterFlags, newPolicyExplainCmd(sess)),
+		review.NewReplayCmd(sess),
+		review.NewReviewCmd(sess),
 		command.Uses(session.ClusterFlags, newPolicySchemaCmd(sess)),
 	)
 	cmd.PersistentFlags().String("socket", "", "call the node on this machine through its local socket, <data directory>/warder.sock; as root, this works even if no policy permits anyone to change policies")
@@ -46,7 +49,8 @@ func newPolicyPutCmd(sess *session.Session) *cobra.Command {
 		Short: "Store a Cedar policy from a file, or - for stdin",
 		Long: `Store a Cedar policy (https://docs.cedarpolicy.com) under NAME. An existing policy with this name is replaced.
 
-A request is denied unless a policy permits it. The command prints whom and what each statement covers now.
+A request is denied unless a policy permits it. The command prints whom and what each statement covers now. If you may run
+"warder policy replay", it first prints a summary of that on stderr.
 
 It refuses a forbid that compares an attribute with a value that it never has, such as context.side == "SELL". It warns of
 such a permit, of identities, groups and credentials that do not exist, of misspelled symbols, and of very small amounts.`,
@@ -67,6 +71,9 @@ such a permit, of identities, groups and credentials that do not exist, of missp
 				request := &warderv1.PutPolicyRequest{Namespace: namespace, Name: name, Text: string(text)}
 				if c.Cmd.Flags().Changed("revision") {
 					request.ExpectedRevision = new(uint64(max(revision, 0)))
+				}
+				if len(text) > 0 { // the node refuses an empty policy, which a replay would take for a deletion
+					review.PrintSummary(c, "--help", &warderv1.PolicyChange{Namespace: namespace, Name: name, Text: request.GetText()})
 				}
 				reply, err := c.Policies.PutPolicy(c.Context(), request)
 				return c.ShowResponse(reply, err, func(t *output.Table) {
@@ -117,6 +124,7 @@ func newPolicyDeleteCmd(sess *session.Session) *cobra.Command {
 		Use: "delete NAME", Short: "Delete a policy",
 		Example: "  warder policy delete trading/bots",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			review.PrintSummary(c, "--delete "+output.FullName(namespace, name), &warderv1.PolicyChange{Namespace: namespace, Name: name})
 			reply, err := c.Policies.DeletePolicy(c.Context(), &warderv1.DeletePolicyRequest{Namespace: namespace, Name: name})
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("policy " + output.FullName(namespace, name) + " is deleted") })
 		}),

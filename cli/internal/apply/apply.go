@@ -12,10 +12,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/review"
 	"warder/cli/internal/session"
 )
 
@@ -83,6 +85,9 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 	} else if !isDry && !o.yes && input.IsTerminal(c.Stdin) {
 		p.print(c.Stderr)
 	}
+	if len(p.Refusals) == 0 && unchecked == nil && !o.check { // a check prints the same for the same difference
+		review.PrintSummary(c.Client, "--help", p.policyChanges()...)
+	}
 	if p.WithoutFile > 0 && !c.JSON() {
 		c.Noticef("the folder has no file for %s; to see which of them --prune would remove, add --prune --dry-run", count(p.WithoutFile, "stored object"))
 	}
@@ -128,6 +133,20 @@ func (c *cluster) execute(ctx context.Context, p *plan, o applyOptions) error {
 		return failure.Refusal(repeatHint, "nothing was changed, because somebody else has changed the cluster meanwhile")
 	}
 	return c.write(ctx, p)
+}
+
+func (p *plan) policyChanges() (all []*warderv1.PolicyChange) {
+	for _, ch := range p.Changes {
+		if ch.ref.kind != policy {
+			continue
+		}
+		change := &warderv1.PolicyChange{Namespace: ch.ref.namespace, Name: ch.ref.name}
+		if ch.file != nil {
+			change.Text = ch.file.policyText()
+		}
+		all = append(all, change)
+	}
+	return all
 }
 
 // print shows the changes for people.

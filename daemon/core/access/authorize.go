@@ -192,6 +192,7 @@ func (g *Grant) checkPermission(policies *policy.Set, needed Permission) (refusi
 	if err := checkScope(&g.caller, needed.Action, needed.Resource); err != nil {
 		return nil, err
 	}
+	g.noteCheck(needed)
 	decision := policies.Decide(g.policyRequest(needed))
 	if decision.Denied() {
 		return decision.Policies, ErrDenied

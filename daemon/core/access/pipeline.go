@@ -94,6 +94,7 @@ type Grant struct {
 	caller    Caller
 	target    Target
 	policies  []string       // the IDs of the policies that decided
+	further   []Permission   // see [NoteAlso]
 	limits    string         // which trading limit or halt decided
 	lane      ratelimit.Lane // the lane in which the request holds a concurrency slot; 0 if none
 	// evidenceChecked means that the request's certificate or token was already checked, successfully or not.

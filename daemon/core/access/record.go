@@ -35,7 +35,7 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 		_ = p.identifyCaller(ctx, g, evidence) // only for the record, because the request is refused in any case
 	}
 	if throttled := p.throttle(g, refused); throttled != nil {
-		g.caller, g.target, g.change, g.policies, refused = Caller{}, Target{}, nil, nil, throttled // counted like an unknown caller's refusal
+		g.caller, g.target, g.change, g.policies, g.further, refused = Caller{}, Target{}, nil, nil, nil, throttled // counted like an unknown caller's refusal
 	}
 	known := refused == nil || g.caller.Principal != nobody
 	policies := g.policies
@@ -211,7 +211,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteApproval: verify.Text, verify.NoteLimits: verify.Text, verify.NoteClientID: verify.Text, verify.NoteBatchSize: verify.Number,
 		verify.NoteWouldRefuse: verify.Text, verify.NoteValue: verify.Text, verify.NotePosition: verify.Text, verify.NoteLoss: verify.Text,
 		verify.NoteTrigger: verify.Text, verify.NoteDryRun: verify.Text, verify.NoteProfile: verify.Text, verify.NoteDigest: verify.Text, verify.NoteKeyVersion: verify.Text,
-		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text,
+		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text, NoteAlso: verify.Text,
 		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"time"
 
@@ -87,6 +88,37 @@ func (l *Log) Search(ctx context.Context, q Query, from uint64, limit int) (Sear
 		}
 	}
 	return found, nil
+}
+
+// Scan calls visit for each record from a time on, up to the log's present end. The record is valid only during the call. Like
+// [Log.Search], Scan skips older segments, and never blocks writers.
+func (l *Log) Scan(ctx context.Context, since time.Time, visit func(*Record) error) error {
+	var record Record
+	first := nanoseconds(since)
+	for from, end := l.Start().Index, l.Size(); from < end; {
+		s, next := l.segmentAt(from)
+		if !s.isOutsideTimeRange(first, math.MaxInt64) {
+			err := l.readFrames(s, from, end, func(f frame) error {
+				if f.index%256 == 0 {
+					runtime.Gosched() // requests go first
+				}
+				if err := ctx.Err(); err != nil || verify.LeafTime(f.leaf) < first {
+					return err
+				}
+				if err := record.UnmarshalBinary(f.leaf); err != nil {
+					return err
+				}
+				return visit(&record)
+			})
+			if err != nil && !errors.Is(err, errStop) {
+				return fmt.Errorf("read the audit log: %w", err)
+			}
+		} else if err := l.checkNotDeleted(from); err != nil {
+			return err
+		}
+		from = next
+	}
+	return nil
 }
 
 // segmentAt returns the segment that contains an entry, and the index of the next segment's first entry.

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/attention"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/diagnose"
+	"warder/daemon/core/review"
 	"warder/daemon/core/rpc"
 	"warder/keystore/kv"
 )
@@ -47,6 +48,8 @@ type Parts struct {
 	// Status and Diagnose add other facts to "warder status" and "warder diagnose". ctx is a handler's context: see [rpc.Permits].
 	Status   func(ctx context.Context, status *warderv1.GetStatusResponse)
 	Diagnose func(ctx context.Context) diagnose.Findings
+	// Review tells "warder policy review" about the feature's secrets.
+	Review review.Source
 	// Seal removes secrets from memory when an operator seals the node.
 	Seal func()
 	// Close releases resources after the loops have ended.

@@ -40,6 +40,7 @@ var (
 	PolicyWrite              = declare("policy.write", on(Policy), operators(), nil, "store or delete a policy")
 	PolicyRead               = declare("policy.read", on(Policy, Namespace), operators(), nil, "read or list policies")
 	PolicyTest               = declare("policy.test", on(Policy, Namespace), operators(), nil, "test what the policies decide for a request")
+	PolicyReview             = Declare(ActionSpec{Name: "policy.review", Resources: on(Namespace), Principals: operatorsAndWorkloads(), Feature: version.Release050, NeverLoosens: true, Doc: "replay and review the recorded requests of a namespace other than system, without audit.read; only a permit that names this action gives it"})
 	ApprovalApprove          = declare("approval.approve", on(Policy), operators(), nil, "see, approve and reject the requests for which this policy demands approvals")
 	ApprovalBreakGlass       = declare("approval.break-glass", on(Policy), operators(), nil, "skip the approvals that this policy demands; only a permit that names this action gives it")
 	CredentialWrite          = declare("credential.write", on(Credential), operators(), nil, "store a new credential")
@@ -265,3 +266,6 @@ func (a Action) Exists() bool {
 	_, exists := actionSpecs()[a]
 	return exists
 }
+
+// Spec returns the action's specification, which is zero for an unknown action. Callers must not modify it.
+func (a Action) Spec() ActionSpec { return actionSpecs()[a] }

@@ -71,7 +71,7 @@ func (q *cedarQuery) candidates(form func(statement) *cedar.Policy) statements {
 // counted returns a statement unchanged, or nil if it does not count for the request. Some actions need a permit that names them.
 func (q *cedarQuery) counted(s statement) *cedar.Policy {
 	switch r := &q.source; {
-	case (r.Action == ApprovalBreakGlass || r.Action == ACMEOrder) && !decidesBreakGlass(s.policy),
+	case (r.Action == ApprovalBreakGlass || r.Action == ACMEOrder || r.Action == PolicyReview) && !decidesBreakGlass(s.policy),
 		(r.Action == ExchangeConfigure || r.Action == KeyDecrypt) && !decidesBreakGlass(s.policy) && !r.isByAdministrator(),
 		r.Action == IdentityIssueCertificate && r.Principal.Kind == identity.Workload && !decidesIssuingByWorkload(s.policy),
 		r.breaksWorkloadRules(s):

@@ -67,24 +67,29 @@ func strictPolicy(p *cedar.Policy) *cedar.Policy {
 	return cedar.NewPolicyFromAST((*publicast.Policy)(&tree))
 }
 
-// strictConditions is strictCondition for all "when" and "unless" conditions of a statement together.
-func strictConditions(conditions []ast.ConditionType, always bool, known ...string) (strict []ast.ConditionType) {
+// strictConditions is boundConditions for a request of which only broker, class and the attributes in known are known.
+func strictConditions(conditions []ast.ConditionType, always bool, known ...string) []ast.ConditionType {
+	return boundConditions(conditions, always, func(n ast.IsNode) bool { return readsBeyondBrokerAndClass(n, known...) })
+}
+
+// boundConditions is boundCondition for all "when" and "unless" conditions of a statement together.
+func boundConditions(conditions []ast.ConditionType, always bool, isUnknown func(ast.IsNode) bool) (strict []ast.ConditionType) {
 	for _, c := range conditions {
 		isWhen := c.Condition == ast.ConditionWhen
-		strict = append(strict, ast.ConditionType{Condition: c.Condition, Body: strictCondition(c.Body, always == isWhen, known...)})
+		strict = append(strict, ast.ConditionType{Condition: c.Condition, Body: boundCondition(c.Body, always == isWhen, isUnknown)})
 	}
 	return strict
 }
 
-// strictCondition replaces the terms of a condition that read other attributes than broker and class by true or false. If always is
+// boundCondition replaces the terms of a condition that read unknown attributes by true or false. If always is
 // set, the result is true only if the condition is true for every value of these attributes. Otherwise the result is false only if the
-// condition is false for every value. Terms that read the attributes in known stay too.
-func strictCondition(n ast.IsNode, always bool, known ...string) ast.IsNode {
-	if !readsBeyondBrokerAndClass(n, known...) {
+// condition is false for every value.
+func boundCondition(n ast.IsNode, always bool, isUnknown func(ast.IsNode) bool) ast.IsNode {
+	if !isUnknown(n) {
 		return n
 	}
 	both := func(n ast.BinaryNode) ast.BinaryNode {
-		return ast.BinaryNode{Left: strictCondition(n.Left, always, known...), Right: strictCondition(n.Right, always, known...)}
+		return ast.BinaryNode{Left: boundCondition(n.Left, always, isUnknown), Right: boundCondition(n.Right, always, isUnknown)}
 	}
 	switch n := n.(type) {
 	case ast.NodeTypeAnd:
@@ -92,10 +97,10 @@ func strictCondition(n ast.IsNode, always bool, known ...string) ast.IsNode {
 	case ast.NodeTypeOr:
 		return ast.NodeTypeOr{BinaryNode: both(n.BinaryNode)}
 	case ast.NodeTypeNot:
-		return ast.NodeTypeNot{UnaryNode: ast.UnaryNode{Arg: strictCondition(n.Arg, !always, known...)}}
+		return ast.NodeTypeNot{UnaryNode: ast.UnaryNode{Arg: boundCondition(n.Arg, !always, isUnknown)}}
 	case ast.NodeTypeIfThenElse:
-		if !readsBeyondBrokerAndClass(n.If, known...) {
-			return ast.NodeTypeIfThenElse{If: n.If, Then: strictCondition(n.Then, always, known...), Else: strictCondition(n.Else, always, known...)}
+		if !isUnknown(n.If) {
+			return ast.NodeTypeIfThenElse{If: n.If, Then: boundCondition(n.Then, always, isUnknown), Else: boundCondition(n.Else, always, isUnknown)}
 		}
 	}
 	return ast.NodeValue{Value: types.Boolean(!always)}

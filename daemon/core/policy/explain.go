@@ -73,7 +73,8 @@ func (s *Set) Explain(r Request) (Decision, []Finding, error) {
 // coversAction reports whether the action is in the statement's scope.
 func (s statement) coversAction(action types.EntityUID) bool {
 	if _, everyAction := s.tree().Action.(ast.ScopeTypeAll); everyAction {
-		return Action(action.ID) != ApprovalBreakGlass && (Action(action.ID) != ACMEOrder || decidesBreakGlass(s.policy)) // see decidesBreakGlass
+		name := Action(action.ID)
+		return name != ApprovalBreakGlass && (name != ACMEOrder && name != PolicyReview || decidesBreakGlass(s.policy)) // see decidesBreakGlass
 	}
 	return scopeNamesAction(s.policy, action)
 }

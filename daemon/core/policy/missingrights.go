@@ -139,7 +139,7 @@ type conditionReferences struct {
 func findConditionReferences(tree *ast.Policy) (found conditionReferences) {
 	readsName := false
 	for n := range terms(tree.Conditions) {
-		found.signIn = found.signIn || mentionedAttribute(n) == signInAttribute
+		found.signIn = found.signIn || mentionedAttribute(n) == SignInAttribute
 		found.change = found.change || isChangeAttribute(mentionedAttribute(n))
 		found.vaultPath = found.vaultPath || mentionedAttribute(n) == VaultPathAttribute
 		switch n := n.(type) {

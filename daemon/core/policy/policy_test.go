@@ -176,7 +176,7 @@ func TestPoliciesPermitNothingInOtherNamespaces(t *testing.T) {
 				if d := set.Decide(r); d.Allow || len(d.Errors) > 0 {
 					t.Errorf("%s on %s is permitted by a policy of another namespace: %+v", spec.Name, r.Resource, d)
 				}
-				mustBeNamed := r.Action == policy.ApprovalBreakGlass || r.Action == policy.ExchangeConfigure || r.Action == policy.KeyDecrypt || r.Action == policy.ACMEOrder ||
+				mustBeNamed := r.Action == policy.PolicyReview || r.Action == policy.ApprovalBreakGlass || r.Action == policy.ExchangeConfigure || r.Action == policy.KeyDecrypt || r.Action == policy.ACMEOrder ||
 					r.Action == policy.IdentityIssueCertificate && kind == identity.Workload || r.Action.NeedsWorkloadPermit(kind)
 				if d := system.Decide(r); d.Allow == mustBeNamed {
 					t.Errorf("%s on %s under a policy of system: got %+v, want allow = %t", spec.Name, r.Resource, d, !mustBeNamed)

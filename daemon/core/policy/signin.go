@@ -10,8 +10,8 @@ import (
 	"warder/daemon/core/identity"
 )
 
-// signInAttribute is the principal's attribute that holds a [SignIn].
-const signInAttribute = "sign_in"
+// SignInAttribute is the principal's attribute that holds a [SignIn].
+const SignInAttribute = "sign_in"
 
 const signInSchema = `// How the principal proved its identity, as principal.sign_in.
 type SignIn = {
@@ -27,7 +27,7 @@ type SignIn = {
 
 // signInMembers returns the names of the attributes in signInSchema, for hints.
 func signInMembers() []string {
-	return []string{signInAttribute, "issuer", "subject", "factors", "age", "second_factor_age"}
+	return []string{SignInAttribute, "issuer", "subject", "factors", "age", "second_factor_age"}
 }
 
 // SignIn contains what policies know about a principal's sign-in. The zero value describes an ordinary certificate.
@@ -73,7 +73,7 @@ func (s SignIn) addTo(principal types.Entity) types.Entity {
 		factors[i] = types.String(factor)
 	}
 	attributes := principal.Attributes.Map()
-	attributes[signInAttribute] = types.NewRecord(types.RecordMap{
+	attributes[SignInAttribute] = types.NewRecord(types.RecordMap{
 		"method": types.String(s.method()), "issuer": types.String(s.Issuer), "subject": types.String(s.Subject),
 		"factors": types.NewSet(factors...), "age": s.Age.toCedar(), "second_factor_age": s.SecondFactorAge.toCedar(),
 	})

@@ -112,6 +112,15 @@ func (r *Readers) Store(ctx context.Context) error {
 	return err
 }
 
+// All returns the stored reads of the credentials that still exist.
+func (r *Readers) All(ctx context.Context) ([]Read, error) {
+	reads, _, err := partition(ctx, r.DB, readerPrefix, func(read Read, tx *kv.Tx) (bool, error) {
+		version, _, err := read.version(tx)
+		return version.Number != 0, err
+	})
+	return reads, err
+}
+
 // OldRead is the read of a version that is no longer active.
 type OldRead struct {
 	Read

@@ -147,6 +147,7 @@ func (o *order) riskRequest(caller access.Caller, call *broker.Call) risk.Reques
 
 // permits reports whether the policies would permit each order of a call without some of its facts, and without a further approval.
 func (o *order) permits(caller access.Caller, call *broker.Call, without ...string) bool {
+	o.decision.NoteCheck()
 	contexts := call.BatchPolicyContexts()
 	if len(contexts) == 0 {
 		contexts = append(contexts, call.PolicyContext())

@@ -603,6 +603,29 @@ const steps = {
     return readFile(await download.path(), "utf8");
   },
 
+  async reviewAccess(unused, kept, secret, reader) {
+    await visit("review");
+    await see(unused, main.getByRole("table").first());
+    await see(kept, main.getByRole("table").last());
+    await picture("review", true);
+    await main.getByRole("link", { name: unused }).click();
+    await see(`Who may use credential:${unused}`);
+    await main.getByLabel("Only this secret or key").fill(secret);
+    await press("Review", main);
+    await main.getByRole("row").filter({ hasText: reader }).locator("time").waitFor();
+    await picture("review-secret", true);
+  },
+
+  async seeReplay(resource, text) {
+    do { // a busy machine can exceed the replay's two seconds
+      await review(resource);
+      await dialog.getByText("Replaying the recorded").waitFor({ state: "detached" });
+    } while (await dialog.getByText("longer than two seconds").count());
+    await see(text, dialog);
+    await dialog.getByText("with today's groups").scrollIntoViewIfNeeded();
+    await picture("replay");
+  },
+
   async seeStale() {
     await see("Stale since", page.locator(".top"));
     await see("Not updated");

@@ -1,0 +1,200 @@
+// Package review has "warder policy replay" and "warder policy review", and the summary of a replay for other commands and the console.
+// Each node answers for its own audit log. This package adds the answers up, and says what they do not cover.
+package review
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// Coverage says for which time and nodes an answer holds.
+type Coverage struct {
+	Since    time.Time `json:"since"`
+	Until    time.Time `json:"until"`
+	Requests uint64    `json:"requests"`
+	Nodes    []string  `json:"nodes"`
+	Missing  []string  `json:"missingNodes"` // that have not answered
+	Gaps     []string  `json:"gaps"`         // all that is not covered, as sentences
+}
+
+func (c Coverage) lines() []string {
+	lines := []string{fmt.Sprintf("covers %s from %s to %s on %s (%s), with today's groups", plural(c.Requests, "request"),
+		c.Since.Format(time.RFC3339), c.Until.Format(time.RFC3339), plural(len(c.Nodes), "node"), strings.Join(c.Nodes, ", "))}
+	for _, gap := range c.Gaps {
+		lines = append(lines, "not covered: "+gap)
+	}
+	return lines
+}
+
+// check returns an error unless all nodes have answered.
+func (c Coverage) check() error {
+	if len(c.Missing) == 0 {
+		return nil
+	}
+	return failure.Refusal("repeat the command when all nodes answer, and run release 0.5.0 or later",
+		"the answer lacks the requests to %s", strings.Join(c.Missing, ", "))
+}
+
+func service(c *session.Client) warderv1connect.ReviewServiceClient {
+	return client.Service(c.Client, warderv1connect.NewReviewServiceClient)
+}
+
+func isOldNode(err error) bool { return connect.CodeOf(err) == connect.CodeUnimplemented }
+
+func membersOf(listed *warderv1.ListReviewNodesResponse) (members []*warderv1.Member) {
+	for _, n := range listed.GetNodes() {
+		members = append(members, &warderv1.Member{Id: n.GetId(), ApiAddress: n.GetApiAddress()})
+	}
+	return members
+}
+
+// answer is a message of a node's stream.
+type answer[Message any] interface {
+	*Message
+	GetCoverage() *warderv1.ReviewCoverage
+}
+
+// opener opens the stream of one node.
+type opener[Message any] func(context.Context, warderv1connect.ReviewServiceClient) (*connect.ServerStreamForClient[Message], error)
+
+// askCluster is askNodes for all members.
+func askCluster[Message any, A answer[Message]](ctx context.Context, c *session.Client, namespace string, open opener[Message]) ([]A, Coverage, error) {
+	if c.Cmd.Flags().Changed("timeout") { // the default is too short for a long log
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.Flags.Timeout)
+		defer cancel()
+	}
+	listed, err := service(c).ListReviewNodes(ctx, &warderv1.ListReviewNodesRequest{Namespace: namespace})
+	members := membersOf(listed)
+	switch {
+	case isOldNode(err) || client.Reason(err) == warderv1.Reason_REASON_TOKEN_SCOPE:
+		var all *warderv1.ListMembersResponse
+		all, err = c.Cluster.ListMembers(ctx, &warderv1.ListMembersRequest{})
+		members = all.GetMembers()
+	case err == nil && len(members) == 0: // the request itself gets the refusal, with its audit record
+		stream, refusal := open(ctx, service(c))
+		refusal = cmp.Or(session.ReceiveAll(stream, refusal, func(*Message) error { return nil }), errors.New("your rights have just changed"))
+		err = fmt.Errorf("this needs audit.read, or policy.review in a namespace other than system: %w", refusal)
+	}
+	if err != nil {
+		return nil, Coverage{}, err
+	}
+	return askNodes[Message, A](ctx, c, members, listed.GetNeedsFurtherSteps(), open)
+}
+
+// askNodes returns the messages of the members that answer completely. It fails if none does. With inTurn, it asks one after the other,
+// because a node will demand something of the person.
+func askNodes[Message any, A answer[Message]](ctx context.Context, first *session.Client, members []*warderv1.Member, inTurn bool,
+	open opener[Message],
+) ([]A, Coverage, error) {
+	nodes, config := first.FindNodes(ctx, members), first.Config
+	slices.SortFunc(nodes, func(a, b session.Node) int { return cmp.Compare(a.ID, b.ID) })
+	config.Endpoints = slices.Concat(config.Endpoints, session.NamesOf(nodes, func(n session.Node) string { return n.Endpoint }))
+	c, err := first.NewClient(first.Settings, config)
+	if err != nil {
+		return nil, Coverage{}, err
+	}
+	defer c.Close()
+	messages, covered, turn := make([][]A, len(nodes)), make([]*warderv1.ReviewCoverage, len(nodes)), make(chan struct{}, 1)
+	errs := session.Concurrently(len(nodes), func(i int) error {
+		ctx := client.At(ctx, nodes[i].Endpoint)
+		if inTurn {
+			turn <- struct{}{}
+			defer func() { <-turn }()
+			ctx = client.Linearizable(ctx) // another node may just have accepted the factor
+		}
+		stream, err := open(ctx, service(c))
+		err = session.ReceiveAll(stream, err, func(m *Message) error {
+			messages[i], covered[i] = append(messages[i], m), A(m).GetCoverage()
+			return nil
+		})
+		if err != nil || covered[i] == nil {
+			messages[i], covered[i] = nil, nil
+			return cmp.Or(err, errors.New("its answer is incomplete"))
+		}
+		return nil
+	})
+	if !slices.Contains(errs, nil) {
+		tooOld := failure.Refusal("upgrade the nodes", "no node can answer this: it needs release 0.5.0")
+		return nil, Coverage{}, cmp.Or(append(slices.DeleteFunc(errs, isOldNode), tooOld)...)
+	}
+	return slices.Concat(messages...), addCoverage(nodes, covered, errs), nil
+}
+
+func addCoverage(nodes []session.Node, covered []*warderv1.ReviewCoverage, errs []error) Coverage {
+	sum := Coverage{Missing: []string{}, Gaps: []string{}}
+	var logs []*warderv1.AuditAnchor
+	isKnown := map[string]bool{}
+	for i, one := range covered {
+		gaps := one.GetGaps()
+		switch {
+		case isOldNode(errs[i]):
+			gaps = []string{"it runs a release before 0.5.0"}
+		case errs[i] != nil:
+			gaps = []string{failure.Summary(errs[i])}
+		}
+		for _, gap := range gaps {
+			sum.Gaps = append(sum.Gaps, "node "+nodes[i].ID+": "+gap)
+		}
+		if one == nil {
+			sum.Missing = append(sum.Missing, nodes[i].ID)
+			continue
+		}
+		if since := one.GetSince().AsTime(); sum.Since.IsZero() || since.Before(sum.Since) {
+			sum.Since = since
+		}
+		sum.Until, sum.Requests = later(sum.Until, one.GetUntil()), sum.Requests+one.GetRequests()
+		sum.Nodes, logs, isKnown[one.GetOrigin()] = append(sum.Nodes, nodes[i].ID), append(logs, one.GetLogs()...), true
+	}
+	for _, log := range logs {
+		if !isKnown[log.GetOrigin()] && !slices.Contains(sum.Missing, log.GetNodeId()) {
+			isKnown[log.GetOrigin()] = true
+			sum.Gaps = append(sum.Gaps, fmt.Sprintf("a log that node %s wrote until %s, and that no node has", log.GetNodeId(), output.Time(log.GetAnchoredAt())))
+		}
+	}
+	return sum
+}
+
+func later(a time.Time, b *timestamppb.Timestamp) time.Time {
+	if b != nil && b.AsTime().After(a) {
+		return b.AsTime()
+	}
+	return a
+}
+
+func plural[Number int | uint64](count Number, thing string) string {
+	if count == 1 {
+		return "1 " + thing
+	}
+	return fmt.Sprintf("%d %ss", count, thing)
+}
+
+// ago returns a time as an age, by the nodes' clocks.
+func (c Coverage) ago(t time.Time) string {
+	switch age := c.Until.Sub(t); {
+	case t.IsZero():
+		return ""
+	case age >= 2*output.Day:
+		return plural(int(age/output.Day), "day") + " ago"
+	case age >= time.Hour:
+		return plural(int(age/time.Hour), "hour") + " ago"
+	case age >= time.Minute:
+		return plural(int(age/time.Minute), "minute") + " ago"
+	}
+	return "just now"
+}

@@ -1,0 +1,200 @@
+package review
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"warder/api/verify"
+	"warder/daemon/core/access"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+)
+
+// request stands for recorded requests that the policies cannot tell apart.
+type request struct {
+	policy.Question        // Action is empty if the method needs no permit
+	method          string // without its service
+	also            string // see [access.NoteAlso]
+	reason          string // of the refusal; empty if the requests were allowed
+	statements      []string
+
+	count uint64 // 0 for a [Read]
+	last  time.Time
+}
+
+// check is one question that a request asks the policies.
+type check struct {
+	policy.Question
+	role role
+}
+
+// checks returns the request's own question, and the further ones.
+func (r *request) checks() (all []check) {
+	if r.Action != "" {
+		all = append(all, check{r.Question, needs})
+	}
+	add := func(role role, name string, on policy.Resource) {
+		action := policy.Action(name)
+		asked := policy.Question{Request: r.Request, Unknown: attributesOf(action), OnlyScope: role == needsScope}
+		asked.Action, asked.Resource, asked.Context, asked.Loosens = action, on, nil, nil
+		if slices.Contains(r.Unknown, policy.SignInAttribute) {
+			asked.Unknown = append(asked.Unknown, policy.SignInAttribute)
+		}
+		if role == needs && action.MayLoosen() && r.Loosens != nil {
+			asked.Loosens = r.Loosens
+		} else if action.MayLoosen() || action == r.Action {
+			asked.Unknown = append(asked.Unknown, policy.LoosensAttribute)
+		}
+		if action == policy.DeviceRenew {
+			asked.Resource = policy.Resource{Type: policy.Device, Namespace: r.Principal.Namespace, Name: r.Principal.Name}
+		}
+		all = append(all, check{asked, role})
+	}
+	for noted := range strings.FieldsSeq(r.also) {
+		action, rest, _ := strings.Cut(noted, "=")
+		kind, rest, _ := strings.Cut(rest, ":")
+		namespace, name, _ := strings.Cut(rest, "/")
+		if policy.Action(action).Exists() {
+			add(needs, action, parseResource(verify.Resource{Type: kind, Namespace: namespace, Name: name}))
+		}
+	}
+	for _, row := range slices.Concat(furtherChecksOf[r.method], furtherChecksOf[string(r.Action)]) {
+		for action := range strings.FieldsSeq(row.onSame) {
+			add(row.role, action, r.Resource)
+		}
+		for action := range strings.FieldsSeq(row.onAny) {
+			add(row.role, action, policy.Resource{})
+		}
+	}
+	return all
+}
+
+func attributesOf(action policy.Action) (names []string) {
+	for _, a := range action.Spec().Context {
+		names = append(names, a.Name)
+	}
+	return names
+}
+
+// parseResource returns zero for an invalid resource.
+func parseResource(recorded verify.Resource) (r policy.Resource) {
+	types := resourceTypes()
+	at := slices.IndexFunc(types, func(t policy.ResourceType) bool { return strings.EqualFold(string(t), recorded.Type) })
+	if at < 0 || r.Namespace.UnmarshalText([]byte(recorded.Namespace)) != nil || r.Name.UnmarshalText([]byte(recorded.Name)) != nil {
+		return policy.Resource{}
+	}
+	r.Type = types[at]
+	return r
+}
+
+// newRequest returns a request with today's groups, whose context and sign-in are unknown.
+func (n *Node) newRequest(who identity.Principal, method string, action policy.Action, on policy.Resource) *request {
+	known, _ := n.Identities.Lookup(who)
+	return &request{method: method, Question: policy.Question{
+		Request: policy.Request{Principal: who, Groups: known.Groups, Action: action, Resource: on},
+		Unknown: append(attributesOf(action), policy.LoosensAttribute, policy.SignInAttribute),
+	}}
+}
+
+func inputOf(record *audit.Record, name string) verify.Input {
+	for i := range record.Inputs {
+		if record.Inputs[i].Name == name {
+			return record.Inputs[i]
+		}
+	}
+	return verify.Input{}
+}
+
+// readFacts sets the context and the sign-in, as far as a record has them.
+func (r *request) readFacts(record *audit.Record) {
+	r.Context, r.Unknown, r.Loosens = map[string]any{}, nil, recordedLoosens(record)
+	attributes := r.Action.Spec().Context
+	hasParts := inputOf(record, verify.NoteBatchSize).Kind != 0 || slices.Contains(actionsWithParts, r.Action)
+	isIncomplete := slices.ContainsFunc(attributes, func(a policy.ContextAttribute) bool { // it was refused before the node knew all facts
+		return !a.Optional && a.Default == nil && inputOf(record, a.Name).Kind == 0
+	})
+	for _, a := range attributes {
+		switch in := inputOf(record, a.Name); {
+		case hasParts && !slices.Contains(sharedByParts, a.Name), isIncomplete && in.Kind == 0, access.MayBeAltered(in.Text):
+			r.Unknown = append(r.Unknown, a.Name)
+		case in.Kind == verify.Text:
+			r.Context[a.Name] = in.Text
+		case in.Kind == verify.Number:
+			r.Context[a.Name] = in.Number
+		case in.Kind == verify.Flag:
+			r.Context[a.Name] = in.Flag
+		}
+	}
+	if r.Loosens == nil && (r.Action.MayLoosen() || slices.Contains(r.Unknown, "class")) {
+		r.Unknown = append(r.Unknown, policy.LoosensAttribute)
+	}
+	summary := inputOf(record, verify.NoteSignIn).Text
+	r.SignIn = parseSignIn(summary)
+	r.SignIn.Issuer, r.SignIn.Subject = inputOf(record, verify.NoteSignInIssuer).Text, inputOf(record, verify.NoteSignInSubject).Text
+	if slices.ContainsFunc([]string{summary, r.SignIn.Issuer, r.SignIn.Subject}, access.MayBeAltered) {
+		r.Unknown = append(r.Unknown, policy.SignInAttribute)
+	}
+}
+
+var firstChangePart = verify.ChangePartName(0)
+
+// recordedLoosens returns what the node has judged about a change, or nil if the record does not say.
+func recordedLoosens(record *audit.Record) *bool {
+	if inputOf(record, firstChangePart).Kind == 0 {
+		return nil
+	}
+	change := verify.DecodeChange(func(name string) string { return inputOf(record, name).Text })
+	return new(strings.Contains("; "+change, "; loosens: "))
+}
+
+// parseSignIn parses the note [verify.NoteSignIn].
+func parseSignIn(summary string) (s policy.SignIn) {
+	summary, factors, hasFactors := strings.Cut(summary, " factors=")
+	if hasFactors {
+		s.Factors = strings.Split(factors, ",")
+	}
+	for field := range strings.FieldsSeq(summary) {
+		name, value, _ := strings.Cut(field, "=")
+		seconds, err := strconv.ParseInt(value, 10, 64)
+		switch name {
+		case "method":
+			s.Method = value
+		case "age":
+			s.Age = policy.Age{Seconds: seconds, Known: err == nil}
+		case "second_factor_age":
+			s.SecondFactorAge = policy.Age{Seconds: seconds, Known: err == nil}
+		}
+	}
+	return s
+}
+
+// appendFacts appends what [request.readFacts] reads to a key. It leaves out the values on which no policy depends, such as most prices.
+func appendFacts(key []byte, record *audit.Record, isRead map[string]bool) []byte {
+	for _, in := range record.Inputs {
+		switch {
+		case in.Name == verify.NoteSignIn:
+			for field := range strings.FieldsSeq(in.Text) {
+				if name, _, _ := strings.Cut(field, "="); isRead[name] || !strings.HasSuffix(name, "age") {
+					key = appendTexts(key, field)
+				}
+			}
+		case in.Name == firstChangePart:
+			key = strconv.AppendBool(key, *recordedLoosens(record))
+		case isRead[in.Name], isRead[policy.SignInAttribute] && strings.HasPrefix(in.Name, verify.NoteSignIn):
+			key = strconv.AppendBool(strconv.AppendInt(appendTexts(key, in.Name, in.Text), in.Number, 10), in.Flag)
+		case in.Name == verify.NoteBatchSize:
+			key = appendTexts(key, in.Name)
+		}
+	}
+	return key
+}
+
+func appendTexts(key []byte, texts ...string) []byte {
+	for _, text := range texts {
+		key = append(append(key, text...), 0) // no text of a record has a zero byte
+	}
+	return key
+}

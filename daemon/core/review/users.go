@@ -1,0 +1,105 @@
+package review
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+)
+
+var errNoSecret = problem.Public(problem.NotFound, "no such secret",
+	problem.Hint("name one that exists, such as credential:shop/db, key:shop/cards or databaserole:shop/orders"))
+
+// Users returns who may use a secret of the namespace, and who did, in no order.
+func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.SecretUser, error) {
+	secrets, err := n.listSecrets(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(secrets, func(s Secret) bool { return s.Resource == secret }) {
+		return nil, fmt.Errorf("%w: %s", errNoSecret, access.ResourceText(secret))
+	}
+	facts, err := n.factsOf(ctx, secret)
+	if err != nil {
+		return nil, err
+	}
+	users := map[[2]string]*warderv1.SecretUser{}
+	userOf := func(who identity.Principal, action policy.Action) *warderv1.SecretUser {
+		key := [2]string{n.nameOf(who), string(action)}
+		if users[key] == nil {
+			users[key] = &warderv1.SecretUser{Identity: key[0], Action: key[1], May: warderv1.SecretAccess_SECRET_ACCESS_NO}
+		}
+		return users[key]
+	}
+	actions := usesOf(secrets, secret)
+	for known := range n.Identities.All() {
+		who, system := known.Principal, policy.SystemNamespace()
+		if known.State != registry.Enabled || who.Namespace != secret.Namespace && who.Namespace != system && secret.Namespace != system {
+			continue
+		}
+		for _, action := range actions {
+			if e := n.estimateUse(who, action, secret, facts(who)); !e.Denies() {
+				user := userOf(who, action)
+				user.May = max(user.GetMay(), accessOf(e))
+				if n.Sees(who.Namespace) {
+					user.Permits = e.Permits
+				}
+			}
+		}
+	}
+	s := scan{Node: n, needsFacts: func(*request) bool { return false }, add: func(r *request) {
+		for i, c := range r.checks() {
+			isRepeated := i > 0 && c.Action == r.Action
+			if r.reason == "" && c.role == needs && c.Resource == secret && isUse(c.Action) && !isRepeated {
+				user := userOf(r.Principal, c.Action)
+				user.Requests, user.LastAt = user.GetRequests()+r.count, later(user.GetLastAt(), r.last)
+			}
+		}
+	}}
+	err = s.run(ctx)
+	return slices.Collect(maps.Values(users)), err
+}
+
+// usesOf returns the actions that use a secret.
+func usesOf(all []Secret, secret policy.Resource) (actions []policy.Action) {
+	for spec := range policy.Actions() {
+		isImpossible := func(s Secret) bool { return s.Resource == secret && slices.Contains(s.Cannot, spec.Name) }
+		if isUse(spec.Name) && slices.Contains(spec.Resources, secret.Type) && !slices.ContainsFunc(all, isImpossible) {
+			actions = append(actions, spec.Name)
+		}
+	}
+	return actions
+}
+
+func (n *Node) estimateUse(who identity.Principal, action policy.Action, secret policy.Resource, facts map[string]any) policy.Estimate {
+	asked := n.newRequest(who, "", action, secret).Question
+	asked.Context, asked.Unknown = map[string]any{}, []string{policy.SignInAttribute}
+	for _, name := range attributesOf(action) {
+		if value, isKnown := facts[name]; isKnown {
+			asked.Context[name] = value
+		} else {
+			asked.Unknown = append(asked.Unknown, name)
+		}
+	}
+	if who.Kind == identity.Operator && slices.Contains(asked.Unknown, "class") { // an operator's order loosens, and a read does not
+		asked.Unknown = append(asked.Unknown, policy.LoosensAttribute)
+	}
+	return n.Policies.Estimate(asked)
+}
+
+func accessOf(e policy.Estimate) warderv1.SecretAccess {
+	switch {
+	case !e.IsSure:
+		return warderv1.SecretAccess_SECRET_ACCESS_SOMETIMES
+	case !e.Decision.Allow:
+		return warderv1.SecretAccess_SECRET_ACCESS_WITH_STEPS
+	}
+	return warderv1.SecretAccess_SECRET_ACCESS_YES
+}

@@ -1,0 +1,186 @@
+package daemon_test
+
+import (
+	"context"
+	"crypto/ed25519"
+	"fmt"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/review"
+	"warder/internal/testkit/testnode"
+)
+
+// This file replays audit logs that no node has written.
+
+type withoutGroups struct{ review.Identities }
+
+func (withoutGroups) Lookup(identity.Principal) (registry.Identity, bool) {
+	return registry.Identity{}, true
+}
+
+func shopPolicies(t testing.TB, text string) *policy.Set {
+	document := policy.Document{Namespace: identity.MustName("shop"), ID: identity.MustName("all"), Text: text}
+	set, err := policy.Compile(nil, nil).Propose(policy.Write{Document: document})
+	testnode.FailOn(t, err)
+	return set
+}
+
+const permitEverything = `permit (principal, action, resource);`
+
+// nodeWithLog returns a node that permits everything, and whose log has count allowed requests for credential:shop/db.
+func nodeWithLog(t testing.TB, count int, request func(i int) (who, action string, facts map[string]any)) *review.Node {
+	log, err := audit.Open(audit.Config{Dir: t.TempDir(), Node: "one", Key: ed25519.NewKeyFromSeed(make([]byte, 32)), Inputs: access.AuditAttributeKinds()})
+	testnode.FailOn(t, err)
+	t.Cleanup(func() { _ = log.Close() })
+	for i := range count {
+		who, action, facts := request(i)
+		record := audit.Record{
+			Time: time.Now(), RequestID: fmt.Sprintf("%026d", i), Principal: who, Authn: "token", Action: action, Decision: verify.Allow, Method: "gateway",
+			Resource: verify.Resource{Type: "credential", Namespace: "shop", Name: "db"}, Policies: []string{"shop/all#0"},
+		}
+		if action == "credential.reveal" {
+			record.Method = "warder.v1.CredentialService/RevealCredential"
+		}
+		record.Inputs, _ = verify.Inputs(facts)
+		if (count-i)%1000 == 1 {
+			_, err = log.Append(t.Context(), record)
+		} else {
+			err = log.AppendAsync(t.Context(), record)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	path := review.Source{Facts: func(context.Context, policy.Resource) (review.Facts, error) {
+		return func(identity.Principal) map[string]any { return map[string]any{"vault_path": "secret/prod/db"} }, nil
+	}}
+	return &review.Node{
+		Log: log, Identities: withoutGroups{}, Policies: shopPolicies(t, permitEverything), Sources: []review.Source{path},
+		Namespace: identity.MustName("shop"), Sees: func(identity.Name) bool { return true }, Coverage: &warderv1.ReviewCoverage{},
+	}
+}
+
+func orderFacts(name string, value any) map[string]any {
+	return map[string]any{"broker": "binance", "class": "trade", "host": "api.binance.com", "method": "POST", name: value}
+}
+
+func TestReplayClaimsOnlyWhatARecordShows(t *testing.T) {
+	const large, inProd = `context has qty && context.qty > 5`, `context.vault_path like "*/prod/*"`
+	batch, signedIn := orderFacts(verify.NoteBatchSize, int64(2)), map[string]any{verify.NoteSignIn: "method=oidc age=900 factors=pwd,otp"}
+	for _, c := range []struct {
+		action       string
+		facts        map[string]any
+		forbid, want string
+	}{
+		{"use", orderFacts("qty", int64(6)), large, "REFUSED"},
+		{"use", orderFacts("qty", int64(5)), large, ""},
+		{"use", orderFacts("qty", int64(1<<62)), `context has qty && context.qty * 4 == 1`, "REFUSED"}, // it overflows
+		{"use", orderFacts(access.NoteAlso, "credential.use=credential:shop/db"), large, "NOT_REPLAYED"},
+		{"use", batch, large, "NOT_REPLAYED"},
+		{"use", batch, `context.broker == "binance"`, "REFUSED"},
+		{"use", batch, `context.broker == "kraken" && ` + large, ""},
+		{"reveal", nil, inProd, "REFUSED"}, // no policy has read the path, so the record lacks it
+		{"reveal", map[string]any{"vault_path": "secret/test/db"}, inProd, ""},
+		{"reveal", map[string]any{"vault_path": strings.Repeat("a", 125) + "..."}, inProd, "NOT_REPLAYED"},
+		{"reveal", signedIn, `principal.sign_in.age == 900 && principal.sign_in.factors.contains("otp")`, "REFUSED"},
+		{"reveal", signedIn, `principal.sign_in.method != "oidc"`, ""},
+		{"rotate", map[string]any{verify.ChangePartName(0): "loosens: credential shop/db: moves it"}, `context.loosens`, "REFUSED"},
+		{"rotate", map[string]any{verify.ChangePartName(0): `name: "db"`}, `context.loosens`, ""},
+		{"rotate", nil, `context.loosens`, "NOT_REPLAYED"},
+	} {
+		action := "credential." + c.action
+		n := nodeWithLog(t, 1, func(int) (string, string, map[string]any) { return "operator:shop/ann", action, c.facts })
+		forbid := fmt.Sprintf(`forbid (principal, action == Action::%q, resource) when { %s };`, action, c.forbid)
+		differences, err := n.Replay(t.Context(), shopPolicies(t, permitEverything+forbid))
+		testnode.FailOn(t, err)
+		got := ""
+		for _, d := range differences {
+			got += strings.TrimPrefix(d.GetOutcome().String(), "REPLAY_OUTCOME_")
+		}
+		if got != c.want {
+			t.Errorf("%v under %s: got %v; want %q", c.facts, forbid, differences, c.want)
+		}
+	}
+}
+
+// heapProbe measures the live heap while a replay runs, which asks its context at each record.
+type heapProbe struct {
+	context.Context //nolint:containedctx // it is a context
+	calls           int
+	peak            int64
+}
+
+func (p *heapProbe) Err() error {
+	p.calls++
+	if p.calls%33_000 == 0 {
+		p.peak = max(p.peak, liveHeap())
+	}
+	return nil
+}
+
+func liveHeap() int64 {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.GC() // empties the pools
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
+}
+
+// BenchmarkReplay replays a million reads and orders of 1,000 programs. No two have the same price or age, and the change refuses them all.
+// It fails if that takes more than twice the CPU time of reading and decoding them, or more memory than for a tenth of them.
+func BenchmarkReplay(b *testing.B) {
+	const records = 1_000_000
+	request := func(i int) (string, string, map[string]any) {
+		who := fmt.Sprintf("workload:shop/w%d", i%1000)
+		if i%2 == 0 {
+			return who, "credential.use", orderFacts("price", int64(i))
+		}
+		return who, "credential.reveal", map[string]any{verify.NoteSignIn: fmt.Sprintf("method=jwt age=%d", i)}
+	}
+	small, large := nodeWithLog(b, records/10, request), nodeWithLog(b, records, request)
+	proposed := shopPolicies(b, `permit (principal, action == Action::"credential.use", resource) when { context.class == "read" };`)
+	replay := func(ctx context.Context, n *review.Node) {
+		differences, err := n.Replay(ctx, proposed)
+		if err != nil || len(differences) != 1000 || differences[0].GetRequests() != n.Log.Size()/1000 {
+			b.Fatalf("got %d differences, and %v", len(differences), err)
+		}
+	}
+	cpuOf := func(work func()) float64 {
+		var before, after syscall.Rusage
+		testnode.FailOn(b, syscall.Getrusage(syscall.RUSAGE_SELF, &before))
+		work()
+		testnode.FailOn(b, syscall.Getrusage(syscall.RUSAGE_SELF, &after))
+		return time.Duration(after.Utime.Nano() + after.Stime.Nano() - before.Utime.Nano() - before.Stime.Nano()).Seconds()
+	}
+	var reading, replaying float64
+	for b.Loop() {
+		reading += cpuOf(func() {
+			testnode.FailOn(b, large.Log.Scan(b.Context(), time.Time{}, func(*audit.Record) error { return nil }))
+		})
+		replaying += cpuOf(func() { replay(b.Context(), large) })
+	}
+	memoryOf := func(n *review.Node) float64 {
+		probe, before := &heapProbe{Context: b.Context()}, liveHeap()
+		replay(probe, n)
+		return float64(probe.peak-before) / 1024
+	}
+	few, many := memoryOf(small), memoryOf(large)
+	b.ReportMetric(reading/float64(b.N), "read-cpu-s")
+	b.ReportMetric(replaying/float64(b.N), "replay-cpu-s")
+	b.ReportMetric(few, "KiB/100k")
+	b.ReportMetric(many, "KiB/million")
+	if replaying > 2*reading || many > 1.05*few {
+		b.Errorf("reading takes %.2f s and replaying %.2f s; the memory grows from %.0f to %.0f KiB", reading, replaying, few, many)
+	}
+}
