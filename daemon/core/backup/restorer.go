@@ -137,6 +137,9 @@ func (r *Restorer) makePlan(ctx context.Context, request *warderv1.PlanRestoreRe
 	}
 	if bits := token.Info().RootKeyBits(); len(request.GetRecoveryKey()) > 0 && bits < hsm.RSABits { // without shares, the node keeps its key
 		err := restored.db.View(ctx, func(tx *kv.Tx) error { return seal.CheckStrength(tx, r.cfg.Node, bits, request.GetAcceptWeakerKey()) })
+		if errors.Is(err, seal.ErrWeakerKey) {
+			return nil, fmt.Errorf("%w; add --accept-weaker-key, or recover onto another node", err)
+		}
 		if err != nil {
 			return nil, err
 		}

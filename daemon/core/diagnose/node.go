@@ -6,6 +6,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/seal"
 	"warder/hsm"
+	"warder/internal/kmsnames"
 	"warder/keystore/keyring"
 )
 
@@ -69,7 +70,7 @@ func HSM(health error, software bool) Findings {
 func Credentials(token hsm.Token) Findings {
 	r := Report{Check: warderv1.Check_CHECK_HSM}
 	if token != nil && token.Info().Credentials != "" {
-		r.OK("the node calls its key service as %s", token.Info().Credentials)
+		r.OK(kmsnames.CalledAs+"%s", token.Info().Credentials)
 	}
 	return r.Findings
 }
