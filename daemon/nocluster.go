@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -24,11 +25,17 @@ type noCluster struct {
 	*environment
 	handler  http.Handler
 	restorer *backup.Restorer
-	changing sync.Mutex    // held while the node creates, joins or restores a cluster
+	changing changeLock    // held while the node creates, joins or restores a cluster
 	isMember bool          // guarded by changing
 	next     chan *member  // receives the member that the node becomes
 	ended    chan struct{} // closed when run returns
 }
+
+// changeLock is a lock whose state a status request can read without taking it.
+type changeLock struct{ isHeld atomic.Bool }
+
+func (l *changeLock) TryLock() bool { return l.isHeld.CompareAndSwap(false, true) }
+func (l *changeLock) Unlock()       { l.isHeld.Store(false) }
 
 var (
 	errNoCluster = errors.New("the node belongs to no cluster yet")
@@ -40,7 +47,7 @@ func newNoCluster(env *environment) *noCluster {
 	s := &noCluster{environment: env, restorer: newRestorer(env), next: make(chan *member), ended: make(chan struct{})}
 	s.handler = core.NewBootstrapHandler(core.BootstrapConfig{
 		Init: s.initCluster, Join: s.joinCluster, Status: s.status, Examiner: s, Logger: s.logger,
-		Restorer: s.restorer, PlanRestore: s.planRestore, ApplyRestore: s.applyRestore,
+		Backup: s.cfg.Backup, Restorer: s.restorer, PlanRestore: s.planRestore, ApplyRestore: s.applyRestore,
 	})
 	return s
 }
@@ -147,8 +154,9 @@ func (s *noCluster) status(ctx context.Context) (*warderv1.GetStatusResponse, er
 	status := &warderv1.GetStatusResponse{
 		NodeId: s.cfg.Node, TrustDomain: s.cfg.TrustDomain, Version: s.program.Version, Sealed: true, DevMode: s.cfg.Dev,
 		Role: warderv1.NodeRole_NODE_ROLE_LEARNER, StartedAt: timestamppb.New(s.started), Now: timestamppb.Now(),
-		Problems: []string{errNoCluster.Error()},
+		Problems: []string{errNoCluster.Error()}, Local: s.localStatus(),
 	}
+	status.Local.BecomingMember = s.changing.isHeld.Load()
 	// A slow HSM may take longer to open than the caller waits. The node continues, so that the next request succeeds.
 	token, err := s.hsm.open(context.WithoutCancel(ctx))
 	status.Hsm = core.HSMStatus(ctx, token, err)

@@ -33,6 +33,9 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 		Now: rpc.Timestamp(m.program.Clock()), Commitment: self.Commitment, Role: warderv1.NodeRole_NODE_ROLE_FOLLOWER,
 	}
 	answer.Problems, _ = m.checkHealth()
+	if rpc.IsLocalCall(ctx) {
+		answer.Local = m.localStatus()
+	}
 	at, hash := m.store.StateHash()
 	answer.StateIndex, answer.StateHash = at, hash[:]
 	for _, server := range servers {
@@ -63,6 +66,10 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	}
 	answer.Keyring, err = m.keyringStatus(ctx)
 	return answer, err
+}
+
+func (e *environment) localStatus() *warderv1.LocalStatus {
+	return &warderv1.LocalStatus{ApiListen: e.cfg.API.Listen[0], NonVoting: e.cfg.Cluster.NonVoting}
 }
 
 func (m *member) keyringStatus(ctx context.Context) (*warderv1.KeyringStatus, error) {

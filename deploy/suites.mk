@@ -1,4 +1,4 @@
-# The suites of `make e2e` that need no root.
+# The suites of `make e2e`, except for the faults and the release.
 E2E := WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) $(QUICK_LINK) -tags e2e -count 1 -timeout 60m
 # With a crash of the leader, these tests cover signin, secrets, trading and exchange, devices, alerts, and the console.
 SMOKE := TestPeopleSignInWithFactors|TestProgramsGetTheirSecrets|TestTutorial|TestFIXWithQuickFIXGo
@@ -63,6 +63,26 @@ deps-kms:
 # Run nodes that local-kms, a TPM with only RSA-2048 and SoftHSM seal; RUN= selects tests.
 seals: build deps-test deps-kms
 	$(E2E) -run '$(RUN)' ./internal/e2e/seals
+
+$(BIN)/sshd:
+	deploy/fetch-program $@ openssh-server
+
+.PHONY: deps-sshd trial-image deploying
+deps-sshd: $(BIN)/sshd
+	@deploy/install-packages openssh-client libwrap0
+
+# Build the release's image around .build/warder, in .build/image.
+trial-image: build
+	deploy/release/download-packages $(BUILD)/debian $(IMAGE_PACKAGES)
+	rm -rf $(BUILD)/image
+	go run -C deploy/release . -source $(CURDIR) -debian $(CURDIR)/$(BUILD)/debian -out $(CURDIR)/$(BUILD)/image -time 1 \
+		-program $(CURDIR)/$(BUILD)/warder -file warder_$(VERSION)_image.tar
+
+# Set up clusters through sshd and from the Helm chart, as root; needs micromamba. RUN= selects tests.
+deploying: trial-image deps deps-sshd deps-kms
+	@deploy/install-packages skopeo umoci runc iproute2 socat
+	@deploy/install-programs $(BIN)/programs kubernetes-helm kubernetes-server kubernetes-client etcd minio-server
+	$(ROOT) env WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) $(QUICK_LINK) -tags e2e,root -count 1 -timeout 60m -run '$(RUN)' ./internal/e2e/deploying
 
 # Debian's Node.js ignores the agent as its proxy.
 WITH_NODE_24 := PATH="$(BIN)/node24/bin:$$PATH"

@@ -14,6 +14,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/backup"
+	"warder/daemon/core/config"
 	"warder/daemon/core/rpc"
 )
 
@@ -24,6 +25,7 @@ type BootstrapConfig struct {
 	Status func(context.Context) (*warderv1.GetStatusResponse, error)
 	Logger *slog.Logger
 
+	Backup       config.Backup
 	Restorer     *backup.Restorer
 	PlanRestore  func(context.Context, *warderv1.PlanRestoreRequest, func(*warderv1.PlanRestoreResponse) error) error
 	ApplyRestore func(context.Context, *warderv1.ApplyRestoreRequest, backup.ProgressFunc) (endpoint string, err error)
@@ -46,6 +48,9 @@ func NewBootstrapHandler(cfg BootstrapConfig) http.Handler {
 	mux.Handle(warderv1connect.NewSystemServiceHandler(service, options...))
 	mux.Handle(warderv1connect.NewDiagnosisServiceHandler(service, options...))
 	mux.Handle(warderv1connect.NewRestoreServiceHandler(service, options...))
+	const getStatus, list = warderv1connect.BackupServiceGetBackupStatusProcedure, warderv1connect.BackupServiceListBackupsProcedure
+	mux.Handle(getStatus, connect.NewUnaryHandlerSimple(getStatus, service.GetBackupStatus, options...))
+	mux.Handle(list, connect.NewUnaryHandlerSimple(list, service.ListBackups, options...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		_ = connect.NewErrorWriter().Write(w, r, reason.New(warderv1.Reason_REASON_UNINITIALISED, "the node belongs to no cluster yet"))
 	})

@@ -84,6 +84,10 @@ func Members(ctx context.Context, db *kv.DB, consensus Cluster) ([]*warderv1.Mem
 	if err != nil {
 		return nil, err
 	}
+	_, noCustody := kvread.View(ctx, db, seal.CustodyKEKID)
+	if noCustody != nil && !errors.Is(noCustody, seal.ErrNoCustody) {
+		return nil, noCustody
+	}
 	members := []*warderv1.Member{}
 	for _, server := range servers {
 		member := &warderv1.Member{Id: server.ID, ClusterAddress: server.Addr, Voter: server.Voter, Role: warderv1.NodeRole_NODE_ROLE_FOLLOWER}
@@ -98,6 +102,7 @@ func Members(ctx context.Context, db *kv.DB, consensus Cluster) ([]*warderv1.Mem
 				member.RootKeyFingerprint, member.AuditPublicKey = record.RootFingerprint(), record.AuditKey
 				member.RootKeyBits = uint32(record.Root.Bits())
 				member.JoinedAt, member.ApiAddress = rpc.Timestamp(record.Admitted), record.Endpoint
+				member.CustodyCapable = noCustody == nil && len(record.TransportKey) > 0
 			}
 		}
 		members = append(members, member)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"runtime"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
@@ -15,13 +16,16 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// imageUser is the user ID and group ID of the image's process. deploy/kubernetes/warder.yaml uses the same number.
+// imageUser is the user ID and group ID of the image's process. deploy/kubernetes/warder.yaml and deploy/helm use the same number.
 const imageUser = 65532
 
 // imageArchive returns one OCI archive with an image for each platform.
 func (r *release) imageArchive(ctx context.Context) ([]byte, error) {
 	var index v1.ImageIndex = empty.Index
 	for _, arch := range serverArchitectures {
+		if r.prebuilt != "" && arch != runtime.GOARCH {
+			continue
+		}
 		p, err := r.platform(ctx, arch)
 		if err != nil {
 			return nil, err

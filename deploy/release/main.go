@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -31,10 +32,14 @@ func run() error {
 	flag.StringVar(&r.out, "out", "", "new directory for the release")
 	flag.StringVar(&r.key, "key", "", "file with the SSH key that signs the checksums (default: no signature)")
 	flag.StringVar(&r.only, "file", "", "name of the only file to build (default: all)")
+	flag.StringVar(&r.prebuilt, "program", "", "for tests: put this program into the image, and leave out other architectures")
 	seconds := flag.Int64("time", 0, "time of all files, in seconds since 1970")
 	flag.Parse()
 	if !filepath.IsAbs(r.source) || !filepath.IsAbs(r.debian) || !filepath.IsAbs(r.out) || *seconds <= 0 {
 		return errors.New("give -time, and absolute paths for -source, -debian and -out; or run make release")
+	}
+	if r.prebuilt != "" && (r.key != "" || !strings.HasSuffix(r.only, "_image.tar")) {
+		return errors.New("-program builds only an image without a signature: name it with -file, and leave out -key")
 	}
 	r.time = time.Unix(*seconds, 0).UTC()
 

@@ -68,7 +68,9 @@ func (r *release) compile(ctx context.Context, t target) (p program, err error) 
 	if t.cc != "" {
 		env = append(env, "CGO_ENABLED=1", "CC="+t.cc)
 	}
-	if _, err := r.output(ctx, env, "go", "build", "-ldflags=-w", "-o", p.path, "./cli/warder"); err != nil {
+	if r.prebuilt != "" {
+		p.path = r.prebuilt
+	} else if _, err := r.output(ctx, env, "go", "build", "-ldflags=-w", "-o", p.path, "./cli/warder"); err != nil {
 		return p, err
 	}
 	if p.info, err = buildinfo.ReadFile(p.path); err != nil {

@@ -25,6 +25,8 @@ type release struct {
 	time   time.Time // time of all files
 	only   string    // name of the only file to build; empty for all
 
+	prebuilt string // a program for this machine that replaces the compiled one; empty in a real release
+
 	version  string             // set by build
 	programs map[string]program // those that were compiled
 }

@@ -15,8 +15,10 @@ import (
 )
 
 const (
-	setUpTitle   = "Set up a cluster"
+	setUpTitle   = "Set up step by step"
 	addNodeTitle = "Add a node"
+	// oneCommandTitle needs an sshd, so TestSetupThroughSSH follows it.
+	oneCommandTitle = "Set up a cluster"
 	// keptSecret is stored during the set-up. It must survive every fault.
 	keptSecret = "a secret from before the fault"
 )
@@ -39,7 +41,7 @@ func TestOperationsPage(t *testing.T) {
 	original.save()
 	for _, section := range page {
 		scenario := scenarios()[section.Title]
-		runsElsewhere := section.Title == setUpTitle || section.Title == addNodeTitle || isAlert(section)
+		runsElsewhere := section.Title == setUpTitle || section.Title == addNodeTitle || section.Title == oneCommandTitle || isAlert(section)
 		if runsElsewhere || scenario == nil && len(section.Commands)+len(inlineToRun(page, section)) == 0 {
 			continue
 		}

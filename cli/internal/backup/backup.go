@@ -100,6 +100,12 @@ With --to, this command stores the backup itself.
 	return cmd
 }
 
+// Create lets a node write a backup to its destination and verify it. It returns the backup's ID.
+func Create(c *session.Client) (string, error) {
+	last, err := receiveWithProgress(c.Context(), c, c.Backups.CreateBackup, &warderv1.CreateBackupRequest{}, nil)
+	return last.GetResult().GetBackup().GetId(), err
+}
+
 // showBackup prints a backup, or returns err. If the result has no records, only the backup's signatures were checked.
 func showBackup(sess *session.Session, result *warderv1.VerifiedBackup, err error) error {
 	return sess.ShowResponse(result, err, func(t *output.Table) {

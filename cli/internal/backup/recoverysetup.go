@@ -68,34 +68,24 @@ If recovery is already set up, the command asks, replaces the key and rotates th
 }
 
 func SetUpRecovery(ctx context.Context, c *session.Client, setup RecoverySetup) error {
-	holders, err := parseHolders(c.Session, setup.Holders)
+	key, err := newSplitKey(c.Session, setup)
 	if err != nil {
 		return err
-	}
-	key := recovery.NewKey()
-	shares, err := recovery.Split(key, setup.Threshold, len(holders))
-	if err != nil {
-		return failure.New("a common choice is three holders and --threshold 2", "%w", err)
 	}
 	status, err := c.System.GetStatus(ctx, &warderv1.GetStatusRequest{})
 	if err != nil {
 		return err
 	}
-	request := &warderv1.SetUpRecoveryRequest{PublicKey: key.Public().Bytes(), BackupKey: key.BackupKey(), Threshold: uint32(setup.Threshold)}
-	request.Holders = session.NamesOf(holders, func(h shareHolder) string { return h.name })
-	if request.ReplacesKeyId, err = confirmRecoveryReplacement(ctx, c, setup.yes); err != nil {
+	replaced, err := confirmRecoveryReplacement(ctx, c, setup.yes)
+	if err != nil {
 		return err
 	}
 	c.Logf("generating the keys and writing the shares")
-	if !setup.ExcludeHSMKeys {
-		if request.TransportKey, err = newTransportKey(key); err != nil {
-			return err
-		}
-	}
-	files, err := encodeShares(shares, holders, status.GetClusterName())
+	request, files, err := key.encode(setup, status.GetClusterName())
 	if err != nil {
-		return failure.New("nothing was changed; check the holders' recipients, and that their plugins are in $PATH", "%w", err)
+		return err
 	}
+	request.ReplacesKeyId = replaced
 	place := setup.Dir
 	if setup.Dir == "-" {
 		place, setup.Dir = "the archive", ""
@@ -122,6 +112,39 @@ func SetUpRecovery(ctx context.Context, c *session.Client, setup RecoverySetup) 
 			t.AppendText("The cluster now rotates its data keys. Keep the shares of key " + output.Safe(old) + " as long as you keep older backups.\n")
 		}
 	})
+}
+
+// splitKey is a new recovery key, with a share for each holder.
+type splitKey struct {
+	recovery.Key
+	holders []shareHolder
+	shares  []recovery.Share
+}
+
+func newSplitKey(sess *session.Session, setup RecoverySetup) (key splitKey, err error) {
+	if key.holders, err = parseHolders(sess, setup.Holders); err != nil {
+		return key, err
+	}
+	key.Key = recovery.NewKey()
+	if key.shares, err = recovery.Split(key.Key, setup.Threshold, len(key.holders)); err != nil {
+		return key, failure.New("a common choice is three holders and --threshold 2", "%w", err)
+	}
+	return key, nil
+}
+
+// encode returns the request for the cluster, and the files for the holders.
+func (k splitKey) encode(setup RecoverySetup, cluster string) (request *warderv1.SetUpRecoveryRequest, files []shareFile, err error) {
+	request = &warderv1.SetUpRecoveryRequest{PublicKey: k.Public().Bytes(), BackupKey: k.BackupKey(), Threshold: uint32(setup.Threshold)}
+	request.Holders = session.NamesOf(k.holders, func(h shareHolder) string { return h.name })
+	if !setup.ExcludeHSMKeys {
+		if request.TransportKey, err = newTransportKey(k.Key); err != nil {
+			return nil, nil, err
+		}
+	}
+	if files, err = encodeShares(k.shares, k.holders, cluster); err != nil {
+		return nil, nil, failure.New("nothing was changed; check the holders' recipients, and that their plugins are in $PATH", "%w", err)
+	}
+	return request, files, nil
 }
 
 // confirmRecoveryReplacement asks for confirmation when a recovery key already exists. It returns that key's ID, or "".

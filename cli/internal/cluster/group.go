@@ -2,6 +2,7 @@
 package cluster
 
 import (
+	"warder/cli/internal/clustersetup"
 	"warder/cli/internal/command"
 	"warder/cli/internal/session"
 	"warder/cli/internal/setup"
@@ -10,7 +11,7 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Cluster", "run, set up, upgrade and examine the nodes",
-		command.Uses("format", setup.NewCmd(sess)),
+		clustersetup.AddTo(sess, setup.NewCmd(sess)),
 		command.Uses("", newServerCmd(sess)),
 		command.Uses(session.ClusterFlags, newStatusCmd(sess)),
 		command.Uses(session.ClusterFlags, newOperatorCmd(sess)),

@@ -17,6 +17,7 @@ import (
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/cli/internal/relay"
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
 )
@@ -34,6 +35,7 @@ func newOperatorCmd(sess *session.Session) *cobra.Command {
 		newOperatorStepDownCmd(sess),
 		command.Uses(session.LocalFlags+" namespace", newOperatorCertificateCmd(sess)),
 		command.Uses(session.LocalFlags, newOperatorRecoverQuorumCmd(sess)),
+		command.Uses("timeout", relay.NewCmd(sess)),
 	)
 }
 
@@ -295,6 +297,7 @@ func newOperatorRemoveCmd(sess *session.Session) *cobra.Command {
 		Short:   "Remove a node from the cluster, and rotate the data keys",
 		Example: "  warder operator remove n3",
 		RunE: sess.Call(func(c *session.Client) error {
+			c.WarnOfLastCustody(c.Args[0])
 			reply, err := c.Cluster.RemoveMember(c.Context(), &warderv1.RemoveMemberRequest{NodeId: c.Args[0]})
 			if err != nil {
 				return err

@@ -17,6 +17,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"
+	"warder/internal/sockets"
 )
 
 // Client is a client of the cluster together with the session that has created it.
@@ -157,10 +158,27 @@ func (sess *Session) ConfigWithoutToken(s settings.Context) (client.Config, erro
 // baseClientConfig returns the client's timeout and retries. 14 attempts take about three seconds, which is longer than the election of
 // a new leader.
 func (sess *Session) baseClientConfig() client.Config {
-	return client.Config{
+	config := client.Config{
 		Dial: sess.Env.Network.DialFunc, Timeout: sess.Flags.Timeout, Retry: client.Retry{Attempts: 14},
 		WaitForApproval: sess.approvalProgress(), BeforeCall: sess.beforeCall,
 	}
+	if sess.Relay != nil {
+		return withRelay(config, sess.Relay)
+	}
+	return config
+}
+
+// withRelay lets a connection and an attempt take as long as the call: ssh may ask for a password, and there is no other node to try.
+func withRelay(config client.Config, relay sockets.DialFunc) client.Config {
+	config.Dial, config.DialTimeout, config.AttemptTimeout = relay, config.Timeout, config.Timeout
+	return config
+}
+
+// DialRelayedSocket returns a client for the local socket of a node on another machine.
+func (sess *Session) DialRelayedSocket(node string, relay sockets.DialFunc) (*Client, error) {
+	config := withRelay(sess.baseClientConfig(), relay)
+	config.Endpoints = []string{"unix:///" + node}
+	return sess.NewClient(settings.Context{}, config)
 }
 
 // DialNodeToSeal returns a client for the node that the user wants to seal. The default is the node on this machine.

@@ -72,6 +72,8 @@ type Env struct {
 	Network sockets.Network
 	// WaitForProgram replaces [exec.Cmd.Wait] for the programs that a command runs, which would stop virtual time. Only tests set it.
 	WaitForProgram func(*exec.Cmd) error
+	// RunRelay replaces the process of "warder setup --via". Only tests set it.
+	RunRelay func(ctx context.Context, command []string, stdio io.ReadWriter, stderr io.Writer) error
 	// Exit ends the process if a command does not return soon after its context has ended. It may be nil.
 	Exit func(code int)
 	// Server runs the daemon with the arguments after "server" and returns its exit code. It is nil in a build without the daemon.

@@ -16,6 +16,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"
+	"warder/internal/sockets"
 )
 
 // Session is the state of one run of the program.
@@ -28,6 +29,7 @@ type Session struct {
 	Args      []string          // its arguments
 	ExitCode  int               // exit code of the daemon or bot, if the command ran one
 	Workload  *workloadSession  // nil without --sign-in
+	Relay     sockets.DialFunc  // if set, it opens all connections to the cluster
 	renewable *settings.Context // the context, if the command used its certificate; see renewIfDue
 
 	askBeforeChange func(context.Context, *client.Client, proto.Message) error // see ConfirmChange

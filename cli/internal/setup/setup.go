@@ -121,9 +121,10 @@ func (in *installer) describe(t *output.Table, r result, node string) {
 	t.AppendText("\n" + r.Protection + "\n\n")
 	if in.toJoin {
 		if r.HSM == smallTPM.name {
-			t.AppendText("If the cluster has only stronger root keys, add --accept-weaker-key to join-token or recovery run.\n\n")
+			t.AppendText("If the cluster has only stronger root keys, add --accept-weaker-key to the command that admits or restores this node.\n\n")
 		}
-		t.AppendText("As an operator, create a token for this node:\n  warder operator join-token " + output.Safe(node+" "+r.Fingerprint) + " >join-token\n" +
+		t.AppendText("When all nodes run, make them one cluster from your own machine:\n  warder setup --cluster --via 'ssh {node} sudo' HOST HOST HOST\n\n")
+		t.AppendText("Or, as an operator, create a token for this node:\n  warder operator join-token " + output.Safe(node+" "+r.Fingerprint) + " >join-token\n" +
 			"Copy it and your ca.pem to this machine, and run here:\n" +
 			"  sudo warder operator join --join-token @join-token --ca ca.pem --endpoint https://ADDRESS:8443\n\n" +
 			"To restore a backup instead, copy the backups into " + backupDir + ", make the user warder their owner, and run:\n" +

@@ -44,7 +44,7 @@ func TestRelease(t *testing.T) {
 		objects, err := json.Marshal(parseManifests(t, readFile(t, manifests)))
 		must(t, err)
 		r.runScript(t, "pods.sh", map[string]string{
-			"manifests.json": string(objects), "create-cluster.sh": strings.Join(shellBlocks(t, "docs/operate/install.md", "Create the cluster"), ""),
+			"manifests.json": string(objects), "create-cluster.sh": readFile(t, "testdata/create-cluster.sh"),
 		})
 	})
 	t.Run("Arm64", func(t *testing.T) { r.runScript(t, "arm64.sh", nil) })

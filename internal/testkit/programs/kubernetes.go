@@ -63,12 +63,26 @@ func StartKubernetes(t testing.TB) *Kubernetes {
 	return k
 }
 
+// StartControllers runs some controllers of kube-controller-manager until the test ends.
+func (k *Kubernetes) StartControllers(t testing.TB, names ...string) {
+	t.Helper()
+	runInBackground(t, t.TempDir(), "kube-controller-manager", "--kubeconfig="+k.Config, "--controllers="+strings.Join(names, ","),
+		"--secure-port=0", "--leader-elect=false", "--flex-volume-plugin-dir=plugins")
+}
+
 // runInBackground runs a program in dir until the test ends, and logs the end of its output if the test has failed.
 func runInBackground(t testing.TB, dir, name string, args ...string) {
 	t.Helper()
+	runProgram(t, dir, []string{}, Path(t, name), args...)
+}
+
+// runProgram is runInBackground for any program and environment.
+func runProgram(t testing.TB, dir string, env []string, name string, args ...string) {
+	t.Helper()
 	var output strings.Builder
-	command := exec.Command(Path(t, name), args...)
-	command.Dir, command.Env, command.Stdout, command.Stderr = dir, []string{}, &output, &output
+	command := exec.Command(name, args...)
+	command.WaitDelay = time.Second // its children may keep the output open
+	command.Dir, command.Env, command.Stdout, command.Stderr = dir, env, &output, &output
 	if err := command.Start(); err != nil {
 		t.Fatal(err)
 	}

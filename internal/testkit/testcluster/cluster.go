@@ -62,6 +62,14 @@ type Cluster struct {
 // node's log.
 func New(t testing.TB, options Options) *Cluster {
 	t.Helper()
+	c := StartNodes(t, options)
+	c.initialize(t)
+	return c
+}
+
+// StartNodes starts nodes that belong to no cluster yet. The result has no Client.
+func StartNodes(t testing.TB, options Options) *Cluster {
+	t.Helper()
 	options.Nodes = cmp.Or(options.Nodes, 3)
 	options.RoundTrip = cmp.Or(options.RoundTrip, "30ms")
 	if options.Config == nil {
@@ -74,7 +82,6 @@ func New(t testing.TB, options Options) *Cluster {
 	for _, n := range c.Nodes {
 		c.waitForHSM(t, n)
 	}
-	c.initialize(t)
 	return c
 }
 

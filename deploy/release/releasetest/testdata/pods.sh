@@ -1,4 +1,4 @@
-# Runs the image three times under runc with the StatefulSet's settings, and creates a cluster with the documented commands.
+# Runs the image three times under runc with the StatefulSet's settings, and creates a cluster.
 # This script stands in for Kubernetes: it provides the volumes, the network, the names and kubectl.
 . "$TESTDATA/common.sh"
 

@@ -1,0 +1,112 @@
+package clustersetup
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/gofrs/flock"
+	"go.yaml.in/yaml/v3"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/certfile"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/settings"
+	"warder/internal/durable"
+	"warder/internal/usertext"
+)
+
+const keyFile, certificateFile, caFile = "key.pem", "certificate.pem", "ca.pem"
+
+// ownFile returns the path of a file in the context's directory.
+func (s *setup) ownFile(name string) string { return filepath.Join(filepath.Dir(s.contextFile), name) }
+
+// exists also returns true if it cannot tell.
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// lockContext keeps other runs away from the context's directory.
+func (s *setup) lockContext() (unlock func(), err error) {
+	lock, isLocked := flock.New(s.ownFile(".setup.lock")), false
+	if err = os.MkdirAll(s.ownFile(""), 0o700); err == nil {
+		isLocked, err = lock.TryLock()
+	}
+	switch {
+	case err != nil:
+		return nil, failure.New("give --context with a file in a directory that you can write", "%w", err)
+	case !isLocked:
+		return nil, failure.New("wait until it ends", "another warder setup is running with the context %s", s.contextFile)
+	}
+	return func() { _ = lock.Unlock() }, nil // the lock also ends with the process
+}
+
+// writeContext generates the operator's key, and gets its certificate from issue. It writes the context file last.
+func (s *setup) writeContext(first *node, issue func(first *node, csr []byte) (_ *warderv1.Certificate, endpoints []string, _ error)) error {
+	key, keyPEM, err := certfile.NewKey()
+	if err != nil {
+		return err
+	}
+	csr, err := certfile.CreateCSR(key, s.operator)
+	if err != nil {
+		return err
+	}
+	certificate, endpoints, err := issue(first, csr.Raw)
+	if err != nil {
+		return err
+	}
+	if len(s.Flags.Endpoints) > 0 {
+		endpoints = s.Flags.Endpoints
+	}
+	s.Notice("writing your context to " + s.contextFile)
+	context := settings.Context{
+		Endpoints: endpoints, TrustDomain: first.status.GetTrustDomain(), CA: caFile, Certificate: certificateFile, Key: keyFile,
+	}
+	err = errors.Join(
+		durable.WriteFile(s.ownFile(keyFile), keyPEM, 0o600),
+		durable.WriteFile(s.ownFile(certificateFile), []byte(certificate.GetChainPem()), 0o644),
+		durable.WriteFile(s.ownFile(caFile), []byte(certificate.GetCaCertificatePem()), 0o644),
+	)
+	if err == nil {
+		err = durable.WriteFile(s.contextFile, context.YAML(), 0o600)
+	}
+	if err != nil {
+		return failure.New(runAgain, "write your context: %w", err)
+	}
+	return errors.Join(os.Remove(s.markFile()), first.readStatus(s.Context()))
+}
+
+// addEndpoints adds the members' addresses to a context that lists one of them. Other contexts use a balancer or a forwarded port.
+func (s *setup) addEndpoints(addresses []string) error {
+	path, err := filepath.EvalSymlinks(s.contextFile)
+	if err != nil {
+		return err
+	}
+	text, err := usertext.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	var listed settings.Context
+	var document yaml.Node // keeps the comments
+	if err := errors.Join(yaml.Unmarshal(text, &listed), yaml.Unmarshal(text, &document)); err != nil {
+		return err
+	}
+	missing := slices.DeleteFunc(slices.Clone(addresses), func(address string) bool { return slices.Contains(listed.Endpoints, address) })
+	if len(missing) == 0 || len(missing) == len(addresses) {
+		return nil
+	}
+	for pair := range slices.Chunk(document.Content[0].Content, 2) {
+		for _, address := range missing {
+			if pair[0].Value == "endpoints" && address != "" {
+				pair[1].Content = append(pair[1].Content, &yaml.Node{Kind: yaml.ScalarNode, Value: address})
+			}
+		}
+	}
+	if text, err = yaml.Marshal(&document); err != nil {
+		return err
+	}
+	return certfile.ReplaceShared(path, text)
+}

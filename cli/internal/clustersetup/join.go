@@ -1,0 +1,156 @@
+package clustersetup
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
+)
+
+const (
+	// joinTokenTTL covers the generation of keys in a slow HSM. The token works only with that HSM.
+	joinTokenTTL = time.Hour
+	// maxJoinEndpoints is the API's limit.
+	maxJoinEndpoints = 16
+)
+
+// connect chooses the gateway, and checks that the context and all nodes that have a cluster belong to the gateway's.
+func (s *setup) connect() (err error) {
+	ready := s.find(func(n *node) bool { return n.hasCluster() && len(n.status.GetProblems()) == 0 })
+	s.gateway = cmp.Or(ready, s.find((*node).hasCluster))
+	if err := s.await(s.Flags.Timeout, s.gateway.problems); err != nil {
+		return err
+	}
+	// The session's other clients, which present a second factor or renew the certificate, take the same way.
+	s.Relay = s.gateway.dialer.Dial
+	s.Flags.Endpoints, s.Flags.TrustDomain = []string{"https://" + s.gateway.id()}, s.gateway.status.GetTrustDomain()
+	if s.api, err = s.Dial(); err != nil {
+		return err
+	}
+	members, err := s.members()
+	if errors.As(err, &x509.UnknownAuthorityError{}) {
+		return failure.New("give --context with the context of one of its operators", "%s belongs to another cluster than %s", s.gateway.name, s.contextFile)
+	}
+	if err != nil {
+		return err
+	}
+	if n := s.find(func(n *node) bool { return n.hasCluster() && n.memberIn(members) == nil }); n != nil {
+		return failure.New("leave it out; or stop it, empty its data directory, and start it again", "%s was removed from the cluster", n.name)
+	}
+	return nil
+}
+
+func (s *setup) members() ([]*warderv1.Member, error) {
+	reply, err := s.api.Cluster.ListMembers(client.Linearizable(s.Context()), &warderv1.ListMembersRequest{})
+	return reply.GetMembers(), err
+}
+
+// memberIn returns the member that has the node's name, or nil.
+func (n *node) memberIn(members []*warderv1.Member) *warderv1.Member {
+	if i := slices.IndexFunc(members, func(m *warderv1.Member) bool { return m.GetId() == n.id() }); i >= 0 {
+		return members[i]
+	}
+	return nil
+}
+
+// removeReplaced removes the members of --replace that have lost their data. It does so before any join, because the rotation after a
+// removal waits for all remaining voters.
+func (s *setup) removeReplaced() error {
+	for _, n := range s.nodes {
+		if n.hasCluster() || !slices.Contains(s.replace, n.name) {
+			continue
+		}
+		s.api.WarnOfLastCustody(n.id())
+		s.Notice("removing the earlier member " + n.id() + "; afterwards, acknowledge its lost audit log: see docs/operate/troubleshoot.md")
+		reply, err := s.api.Cluster.RemoveMember(s.Context(), &warderv1.RemoveMemberRequest{NodeId: n.id()})
+		if err != nil && !errors.Is(err, client.ErrNotFound) {
+			return err
+		}
+		s.LogWarnings(reply.GetWarnings())
+	}
+	return nil
+}
+
+func (s *setup) joinNodes() error {
+	for _, n := range s.nodes {
+		if n.hasCluster() {
+			continue
+		}
+		s.Notice("adding " + n.name)
+		if err := s.join(n); err != nil {
+			return fmt.Errorf("add %s: %w", n.name, err)
+		}
+	}
+	return nil
+}
+
+func (s *setup) join(n *node) error {
+	token, err := s.api.Cluster.CreateJoinToken(s.Context(), &warderv1.CreateJoinTokenRequest{
+		NodeId: n.id(), HsmFingerprint: n.fingerprint(), Ttl: durationpb.New(joinTokenTTL), AcceptWeakerKey: s.acceptWeakerKey,
+	})
+	if errors.Is(err, client.ErrAlreadyExists) {
+		return failure.Refusal("if its data is only not mounted, put it back; if it is lost, add --replace "+n.name,
+			"the cluster has a member %s, but this node does not have its data", n.id())
+	}
+	if err != nil {
+		return err
+	}
+	ca, err := s.ReadText("CA certificate", s.api.Settings.CA)
+	if err != nil {
+		return err
+	}
+	members, err := s.members()
+	if err != nil {
+		return err
+	}
+	request := &warderv1.SystemServiceJoinClusterRequest{Token: token.GetToken(), CaCertificatePem: string(ca)}
+	for _, member := range members {
+		if member.GetVoter() && member.GetId() != n.id() && len(request.Endpoints) < maxJoinEndpoints {
+			request.Endpoints = append(request.Endpoints, member.GetApiAddress())
+		}
+	}
+	if err := s.await(s.Flags.Timeout, s.runningRotation); err != nil {
+		return err
+	}
+	if _, err := withKeygenProgress(s, n.local.System.JoinCluster, request); err != nil {
+		return err
+	}
+	return s.await(s.Flags.Timeout, n.problems)
+}
+
+// runningRotation describes a rotation of keys, during which no node can join. It returns "" if there is none.
+func (s *setup) runningRotation(ctx context.Context) (string, error) {
+	reply, err := s.gateway.local.Cluster.GetRotation(client.Linearizable(ctx), &warderv1.GetRotationRequest{})
+	rotation := reply.GetRotation()
+	if errors.Is(err, client.ErrNotFound) || rotation.GetPhase() == warderv1.RotationPhase_ROTATION_PHASE_DONE {
+		return "", nil
+	}
+	return fmt.Sprintf("a rotation of the keys is in the phase %s, and waits for the nodes %v", output.Enum(rotation.GetPhase()), rotation.GetWaitingFor()), err
+}
+
+// awaitMembers waits until all named nodes serve requests, and vote if they should.
+func (s *setup) awaitMembers() (members []*warderv1.Member, err error) {
+	for _, n := range s.nodes {
+		err := s.await(s.Flags.Timeout, func(ctx context.Context) (string, error) {
+			pending, err := n.problems(ctx)
+			if pending == "" && n.status.GetRole() == warderv1.NodeRole_NODE_ROLE_LEARNER && !n.status.GetLocal().GetNonVoting() {
+				pending = n.name + " does not vote yet"
+			}
+			return pending, err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return s.members()
+}

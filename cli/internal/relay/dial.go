@@ -1,0 +1,147 @@
+package relay
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// maxNoise limits the bytes that are kept of stderr, and those that a login script may print before the greeting.
+	maxNoise = 16 << 10
+	// exitTimeout is how long a program may run after its stdin has ended.
+	exitTimeout = 2 * time.Second
+)
+
+// Dialer opens connections to one node.
+type Dialer struct {
+	// Command is the result of [CommandLine].
+	Command []string
+	// Run runs a command until it or ctx ends. The default starts a process.
+	Run func(ctx context.Context, command []string, stdio io.ReadWriter, stderr io.Writer) error
+
+	failure atomic.Pointer[error]
+	mu      sync.Mutex
+	conns   []*commandConn // guarded by mu
+}
+
+// Dial connects to the node's local socket if network is "unix", and otherwise to its API. After the command has failed once, Dial
+// only returns that error: a client's retries must not become a series of failed logins.
+func (d *Dialer) Dial(ctx context.Context, network, _ string) (net.Conn, error) {
+	if err := d.Err(); err != nil {
+		return nil, err
+	}
+	command, run := slices.Clone(d.Command), d.Run
+	if network != "unix" {
+		command = append(command, "--api")
+	}
+	if run == nil {
+		run = runProcess
+	}
+	ours, theirs := net.Pipe()
+	running, stop := context.WithCancel(context.WithoutCancel(ctx))
+	conn := &commandConn{Conn: ours, stop: stop, ended: make(chan struct{})}
+	d.mu.Lock()
+	d.conns = append(d.conns, conn)
+	d.mu.Unlock()
+	var stderr limitedBuffer
+	var exit error
+	go func() {
+		defer close(conn.ended)
+		defer theirs.Close()
+		exit = run(running, command, theirs, &stderr)
+	}()
+	keep := context.AfterFunc(ctx, func() { _ = ours.Close() })
+	noise, isGreeted := skipToGreeting(ours)
+	if keep() && isGreeted {
+		return conn, nil
+	}
+	conn.closeAndWait()
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if exit == nil || errors.Is(exit, context.Canceled) {
+		exit = errors.New("it has not started the relay")
+	}
+	printed := strings.Join(strings.Fields(string(stderr)+" "+noise), " ")
+	err := fmt.Errorf("%s: %w: %.1000s", command[0], exit, cmp.Or(printed, "no output"))
+	d.failure.Store(&err)
+	return nil, err
+}
+
+// CloseConnections closes all connections, and waits until their commands have ended.
+func (d *Dialer) CloseConnections() {
+	d.mu.Lock()
+	conns := d.conns
+	d.conns = nil
+	d.mu.Unlock()
+	for _, conn := range conns {
+		conn.closeAndWait()
+	}
+}
+
+// Err returns the error with which the command has failed, or nil.
+func (d *Dialer) Err() error {
+	if err := d.failure.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func skipToGreeting(r io.Reader) (skipped string, found bool) {
+	var text []byte
+	for next := make([]byte, 1); !found && len(text) < maxNoise; found = bytes.HasSuffix(text, []byte(greeting)) {
+		if _, err := io.ReadFull(r, next); err != nil {
+			break
+		}
+		text = append(text, next...)
+	}
+	return string(text), found
+}
+
+func runProcess(ctx context.Context, command []string, stdio io.ReadWriter, stderr io.Writer) error {
+	process := exec.CommandContext(ctx, command[0], command[1:]...) //nolint:gosec // the user's own program
+	stdin, err := process.StdinPipe()                               // with process.Stdin, Run would wait for more input
+	if err != nil {
+		return err
+	}
+	process.Stdout, process.Stderr, process.Cancel, process.WaitDelay = stdio, stderr, stdin.Close, exitTimeout
+	go func() { _, _ = io.Copy(stdin, stdio) }() // ends when the caller closes stdio
+	return process.Run()
+}
+
+// commandConn is the stdin and stdout of a running command.
+type commandConn struct {
+	net.Conn
+	stop  context.CancelFunc
+	ended chan struct{}
+}
+
+// Close does not wait for the command, because net/http holds a lock meanwhile.
+func (c *commandConn) Close() error {
+	c.stop()
+	return c.Conn.Close()
+}
+
+func (c *commandConn) closeAndWait() {
+	_ = c.Close() // a pipe always closes
+	<-c.ended
+}
+
+// limitedBuffer keeps the first maxNoise bytes.
+type limitedBuffer []byte
+
+func (b *limitedBuffer) Write(p []byte) (int, error) {
+	*b = append(*b, p[:min(len(p), maxNoise-len(*b))]...)
+	return len(p), nil
+}

@@ -1,0 +1,48 @@
+{{- define "warder.labels" -}}
+{app.kubernetes.io/name: warder, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+{{- end }}
+
+{{/* The nodes' configuration, without the value "config". Each node fills in ${POD_NAME}. */}}
+{{- define "warder.config" -}}
+{{- if contains "." .Release.Name | or (contains "--" .Release.Name) }}
+  {{- fail "the release's name begins the nodes' names, so use only letters, digits and single dashes" }}
+{{- end }}
+{{- if eq (empty .Values.seal.awsKMS.region) (empty .Values.seal.pkcs11.module) }}
+  {{- fail "set either seal.awsKMS.region or seal.pkcs11.module" }}
+{{- end }}
+{{- if eq (empty .Values.backup.s3) (empty .Values.backup.claim) }}
+  {{- fail "set either backup.s3 or backup.claim" }}
+{{- end }}
+node: ${POD_NAME}
+trust_domain: {{ required "set trustDomain" .Values.trustDomain | quote }}
+api:
+  listen: [":8443"]
+  advertise: ${POD_NAME}.{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc:8443
+cluster:
+  listen: ":8444"
+  advertise: ${POD_NAME}.{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc:8444
+metrics:
+  listen: ":8445"
+log:
+  format: json
+hsm:
+  {{- with .Values.seal.pkcs11.module }}
+  module: {{ quote . }}
+  label: ${POD_NAME}
+  pin: credential:warder-pin
+  {{- else }}
+  aws_kms:
+    region: {{ quote .Values.seal.awsKMS.region }}
+    {{- with .Values.seal.awsKMS.endpoint }}
+    endpoint: {{ quote . }}
+    {{- end }}
+    {{- if .Values.seal.awsKMS.credentialsSecret }}
+    credentials_file: /run/kms/credentials
+    {{- end }}
+  {{- end }}
+backup:
+  destination: {{ .Values.backup.s3 | default "/var/backups/warder" | quote }}
+  {{- if .Values.backup.credentialsSecret }}
+  credentials_file: /run/s3/credentials
+  {{- end }}
+{{- end }}

@@ -1,0 +1,34 @@
+{{- with .Values.networkPolicy }}
+{{- if .enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $.Release.Name }}
+  labels: {{ include "warder.labels" $ }}
+spec:
+  podSelector:
+    matchLabels: {{ include "warder.labels" $ }}
+  policyTypes: [Ingress{{ if .egress }}, Egress{{ end }}]
+  ingress:
+    # A node joins through the API.
+    - ports: [{port: 8443}, {port: 8444}]
+      from:
+        - podSelector:
+            matchLabels: {{ include "warder.labels" $ }}
+    {{- with .apiFrom }}
+    - ports: [{port: 8443}]
+      from: {{ toJson . }}
+    {{- end }}
+    {{- with .metricsFrom }}
+    - ports: [{port: 8445}]
+      from: {{ toJson . }}
+    {{- end }}
+  {{- with .egress }}
+  egress:
+    - to:
+        - podSelector:
+            matchLabels: {{ include "warder.labels" $ }}
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,155 @@
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ include "warder.labels" . }}
+  annotations: {{ toJson .Values.serviceAccount.annotations }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ include "warder.labels" . }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{ include "warder.labels" . }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ include "warder.labels" . }}
+spec:
+  serviceName: {{ .Release.Name }}-nodes
+  replicas: {{ .Values.replicas }}
+  # After all nodes have stopped, the first one cannot become ready without a second one. Updates still replace one pod at a time.
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels: {{ include "warder.labels" . }}
+  template:
+    metadata:
+      labels: {{ include "warder.labels" . }}
+      annotations:
+        # A changed configuration restarts the nodes.
+        checksum/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum | quote }}
+        {{- range $name, $value := .Values.podAnnotations }}
+        {{ $name }}: {{ quote $value }}
+        {{- end }}
+    spec:
+      serviceAccountName: {{ .Release.Name }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      imagePullSecrets: [{{ range .Values.image.pullSecrets }}{name: {{ quote . }}}, {{ end }}]
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        # By default, each start opens all files to the group. The node refuses a node.json with such a mode.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      {{- with .Values.spreadBy }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: {{ quote . }}
+              labelSelector:
+                matchLabels: {{ include "warder.labels" $ }}
+      {{- end }}
+      containers:
+        - name: warder
+          image: "{{ required "set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - {name: CREDENTIALS_DIRECTORY, value: /run/credentials}
+            # The seal must not fall back to the role of the machine, which other pods have too.
+            - {name: AWS_EC2_METADATA_DISABLED, value: "true"}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            - {name: api, containerPort: 8443}
+            - {name: cluster, containerPort: 8444}
+            - {name: metrics, containerPort: 8445}
+          # The probes use the metrics port, because a node opens the other ports only when it belongs to a cluster.
+          # A node checks its data before it opens any port, so the start may take up to 30 minutes.
+          startupProbe:
+            httpGet: {path: /healthz, port: metrics}
+            periodSeconds: 2
+            failureThreshold: 900
+          livenessProbe:
+            httpGet: {path: /healthz, port: metrics}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/warder}
+            - {name: tmp, mountPath: /tmp}
+            - {name: config, mountPath: /etc/warder, readOnly: true}
+            {{- if .Values.seal.pkcs11.module }}
+            # Each container sees only the PIN of its own token.
+            - {name: pins, mountPath: /run/credentials/warder-pin, subPathExpr: $(POD_NAME), readOnly: true}
+            {{- end }}
+            {{- if .Values.seal.awsKMS.credentialsSecret }}
+            - {name: kms, mountPath: /run/kms, readOnly: true}
+            {{- end }}
+            {{- if .Values.backup.credentialsSecret }}
+            - {name: s3, mountPath: /run/s3, readOnly: true}
+            {{- end }}
+            {{- if .Values.backup.claim }}
+            - {name: backups, mountPath: /var/backups/warder}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: config
+          configMap: {name: {{ .Release.Name }}}
+        {{- if .Values.seal.pkcs11.module }}
+        - name: pins
+          secret: {secretName: {{ required "set seal.pkcs11.pinSecret" .Values.seal.pkcs11.pinSecret | quote }}}
+        {{- end }}
+        {{- with .Values.seal.awsKMS.credentialsSecret }}
+        - name: kms
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- with .Values.backup.credentialsSecret }}
+        - name: s3
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- with .Values.backup.claim }}
+        - name: backups
+          persistentVolumeClaim: {claimName: {{ quote . }}}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote .Values.storage.size }}}

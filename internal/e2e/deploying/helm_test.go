@@ -1,0 +1,44 @@
+//go:build e2e && root
+
+package deploying_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"warder/internal/testkit/localkms"
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
+	"warder/internal/version"
+)
+
+// TestHelmChart follows the manual's section on Kubernetes: see testdata/helm.sh.
+func TestHelmChart(t *testing.T) {
+	source, err := filepath.Abs("../../..")
+	must(t, err)
+	dir := t.TempDir()
+	page, err := os.ReadFile(source + "/docs/operate/install.md")
+	must(t, err)
+	_, section, _ := strings.Cut(string(page), "\n## Kubernetes\n")
+	blocks := regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(section, -1)
+	for i, name := range []string{"values.yaml", "install.sh", "create.sh", "drill.sh"} {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(blocks[i][1]), 0o600))
+	}
+	kubernetes := programs.StartKubernetes(t)
+	kubernetes.StartControllers(t, "statefulset")
+
+	script := exec.CommandContext(t.Context(), "bash", source+"/internal/e2e/deploying/testdata/helm.sh")
+	script.Dir, script.Env = dir, []string{
+		"PATH=" + filepath.Dir(os.Getenv(testcluster.BinaryEnv)) + ":" + filepath.Dir(programs.Path(t, "helm")) + ":" + os.Getenv("PATH"),
+		"HOME=" + dir, "SOURCE=" + source, "RELEASE=" + source + "/.build/image", "VERSION=" + version.Release, "KUBECONFIG=" + kubernetes.Config,
+		"KMS=" + strings.TrimPrefix(localkms.Start(t).URL, "http://"), "REGION=" + localkms.Region, "S3=" + programs.StartMinIO(t, "backups"),
+		"AWS_ACCESS_KEY_ID=" + programs.MinIOAccessKey, "AWS_SECRET_ACCESS_KEY=" + programs.MinIOSecretKey, "AWS_EC2_METADATA_DISABLED=true",
+	}
+	out, err := script.CombinedOutput()
+	t.Logf("%s", out)
+	must(t, err)
+}
