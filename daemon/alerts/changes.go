@@ -65,6 +65,7 @@ func judgeResponse(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	selector, alerts := selectorOf(request)
 	settings, err := watch.ReadSettings(tx, change.Target.Resource.Namespace)
 	before := settings.ResponseTo(selector)
+	change.Replaces(before)
 	settings.Rules = slices.DeleteFunc(settings.Rules, func(r watch.Rule) bool { return r.Selector == selector })
 	after := cmp.Or(responses[request.GetResponse()], settings.ResponseTo(selector))
 	if after.IsWeakerThan(before) {
@@ -85,8 +86,8 @@ func judgeDecoy(_ context.Context, _ *kv.Tx, change *access.Change) error {
 
 func judgePutReceiver(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	r := change.Target.Object.(notify.Receiver)
-	all, err := notify.ListIn(tx, r.Namespace)
-	if slices.ContainsFunc(all, func(other notify.Receiver) bool { return other.Name == r.Name }) {
+	exists, err := noteStoredReceiver(tx, change, r.Name)
+	if exists {
 		silence(change, r.Name, "replaces the receiver %s, whose messages may stop or go elsewhere")
 	} else {
 		change.Add(effect.Loosens("adds the receiver %s, which learns what happens in the namespace", r.Name))
@@ -97,13 +98,25 @@ func judgePutReceiver(_ context.Context, tx *kv.Tx, change *access.Change) error
 	return err
 }
 
-func judgeDeleteReceiver(_ context.Context, _ *kv.Tx, change *access.Change) error {
+func noteStoredReceiver(tx *kv.Tx, change *access.Change, name identity.Name) (exists bool, _ error) {
+	all, err := notify.ListIn(tx, change.Target.Resource.Namespace)
+	for _, r := range all {
+		if r.Name == name {
+			change.Replaces(r.Type, r.Credential, r.Server, r.Events)
+			return true, err
+		}
+	}
+	return false, err
+}
+
+func judgeDeleteReceiver(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	_, _ = noteStoredReceiver(tx, change, change.Target.Object.(identity.Name)) // a damaged one must stay removable
 	silence(change, change.Target.Object.(identity.Name), "removes the receiver %s, which gets no further message")
 	return nil
 }
 
 func silence(change *access.Change, receiver identity.Name, format string) {
-	change.Add(effect.Loosens(format, receiver).Announce())
+	change.AddQuoting(notifyWrite.Reader(), effect.Loosens(format, receiver).Announce())
 	change.Silences = append(change.Silences, receiver)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/entries"
@@ -120,7 +121,7 @@ func nameOf(who identity.Principal) string {
 }
 
 func scopeOf(s risk.Scope) remedy.Scope {
-	return remedy.Scope{Namespace: s.Namespace.String(), Credential: s.Credential.String(), Exchange: s.Broker, Symbol: s.Symbol, Identity: nameOf(s.Identity)}
+	return remedy.Scope{Namespace: s.Namespace.String(), Credential: s.Credential.String(), Exchange: s.Broker, Symbol: effect.OneLine(s.Symbol), Identity: nameOf(s.Identity)}
 }
 
 // resumeCommand returns the command that ends a halt for good.

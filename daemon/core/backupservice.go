@@ -31,7 +31,7 @@ func NewBackupService(backups *backup.Service) *rpc.Service {
 		"VerifyBackup":      {Action: policy.BackupCreate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
 		"ListBackups":       {Action: policy.BackupRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
 		"GetBackupStatus":   {Action: policy.BackupRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"SetBackupSchedule": {Action: policy.BackupSchedule, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Loosens("can make backups rarer, or delete them sooner")},
+		"SetBackupSchedule": {Action: policy.BackupSchedule, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: judgeBackupSchedule},
 		"SearchBackupAudit": {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget},
 		"ReadBackupAudit":   {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget},
 	})

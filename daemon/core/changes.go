@@ -9,19 +9,21 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
+	"warder/daemon/core/upgrade"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // This file has the judges of core's rows.
 
 var (
 	givesCertificate = access.Always(effect.Loosens("issues a certificate, whose holder has all rights of the identity").GiveAccess())
-	enables          = access.Always(effect.Loosens("enables the identity again").GiveAccess())
 	invitesNode      = access.Always(effect.Loosens("lets a new node join, which gets every secret").GiveAccess())
 	acceptsAuditLoss = access.Always(effect.Loosens("ends the warning that a part of an audit log is lost").Announce())
 )
@@ -32,7 +34,9 @@ func judgePutPolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	document := policy.Document{ID: at.Name, Namespace: at.Namespace, Text: change.Message.(*warderv1.PutPolicyRequest).GetText()}
 	change.Requires = policy.RequirementsToStore(document)
 	change.RequiresBecause = "show one before you store this policy, so that it cannot lock you out"
-	switch stored, exists, err := policy.FindTx(tx, at.Namespace, at.Name); {
+	stored, exists, err := policy.FindTx(tx, at.Namespace, at.Name)
+	change.Replaces(stored.Text)
+	switch {
 	case err != nil:
 		return err
 	case !exists:
@@ -46,6 +50,7 @@ func judgePutPolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 func judgeDeletePolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	at := change.Target.Resource
 	stored, exists, err := policy.FindTx(tx, at.Namespace, at.Name)
+	change.Replaces(stored.Text)
 	switch {
 	case !exists:
 	case policy.DeletionLoosens(stored):
@@ -62,12 +67,34 @@ func judgeCreateIdentity(_ context.Context, _ *kv.Tx, change *access.Change) err
 	if len(change.Message.(*warderv1.CreateIdentityRequest).GetCsr()) > 0 { // otherwise nobody can act as it yet
 		created = effect.Loosens("%s, and gives it a certificate", created.Text).GiveAccess()
 	}
-	change.Add(created)
+	change.AddQuoting("", created)
+	return nil
+}
+
+// judgeEnable notes the epoch, so that an approval does not undo a later disabling.
+func judgeEnable(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	known, _ := registry.GetTx(tx, change.Target.Control.Identity) // the handler returns the error
+	change.Replaces(known.Epoch)
+	change.AddQuoting("", effect.Loosens("enables the identity again").GiveAccess())
+	return nil
+}
+
+func judgeBackupSchedule(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	stored, _ := backup.ScheduleIn(tx) // the handler returns the error
+	change.Replaces(stored)
+	change.AddQuoting("", effect.Loosens("can make backups rarer, or delete them sooner"))
+	return nil
+}
+
+func judgeHold(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	stored, _ := kvjson.Get[upgrade.State](tx, upgrade.StateKey()) // the handler returns the error
+	change.Replaces(stored.Hold)
+	change.AddQuoting("", effect.Loosens("decides when the features of a new release switch on"))
 	return nil
 }
 
 func judgeDisable(_ context.Context, _ *kv.Tx, change *access.Change) error {
-	change.Add(effect.Interrupts("ends all access of the identity; to undo that, run: warder identity enable %s", change.Target.Object))
+	change.AddQuoting("", effect.Interrupts("ends all access of the identity; to undo that, run: warder identity enable %s", change.Target.Object))
 	return nil
 }
 

@@ -43,7 +43,7 @@ func NewIdentityService(identities *registry.Registry, authority *pki.Authority,
 		"RenewCertificate":  {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: RenewalTarget},
 		"EndSession":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
 		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: judgeDisable},
-		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ExistingIdentityTarget, Judge: enables},
+		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ExistingIdentityTarget, Judge: judgeEnable},
 		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: access.Interrupts("ends the identity's certificates, tokens and leases")},
 	}).ForWorkloads("CreateIdentity", "SetIdentityGroups", "DisableIdentity", "EnableIdentity").
 		WithSteps(rpc.NewStep(s.CreateIdentity), rpc.NewStep(s.SetIdentityGroups), rpc.NewStep(s.DisableIdentity))

@@ -152,10 +152,10 @@ func standing(policies *policy.Set, workload registry.Identity) policy.Standing 
 
 func (l losers) addTo(change *access.Change) {
 	if len(l.bots) > 0 {
-		change.Add(effect.Interrupts("can stop the exits, cancellations and reads of %s", nameSome(l.bots)).ToAccept())
+		change.AddQuoting(policy.IdentityRead, effect.Interrupts("can stop the exits, cancellations and reads of %s", nameSome(l.bots)).ToAccept())
 	}
 	if programs := slices.DeleteFunc(l.programs, func(name string) bool { return slices.Contains(l.bots, name) }); len(programs) > 0 {
-		change.Add(effect.Interrupts("can take a secret or a key from the running programs of %s", nameSome(programs)))
+		change.AddQuoting(policy.IdentityRead, effect.Interrupts("can take a secret or a key from the running programs of %s", nameSome(programs)))
 	}
 }
 

@@ -97,7 +97,7 @@ func (s planService) judgePlan(ctx context.Context, tx *kv.Tx, change *access.Ch
 		if result.problem != nil {
 			return stepError{result.problem, i}
 		}
-		change.Effects = append(change.Effects, result.effects...)
+		change.Effects, change.Replaced = append(change.Effects, result.effects...), append(change.Replaced, result.replaced...)
 		change.Requires, change.Waives = change.Requires.And(result.required), change.Waives.And(result.waived)
 		if result.because != "" {
 			change.RequiresBecause = result.because

@@ -3,6 +3,7 @@ package core
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
@@ -33,7 +35,7 @@ type policyService struct {
 func NewPolicyService(policies *policy.Store, identities *registry.Registry, reviewer ReviewerFunc) *rpc.Service {
 	s := policyService{policies, identities, reviewer}
 	return rpc.NewService[warderv1connect.PolicyServiceHandler](warderv1connect.NewPolicyServiceHandler, s, rpc.Rows{
-		"PutPolicy":       {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Policy), Judge: judgePutPolicy},
+		"PutPolicy":       {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.putTarget, Judge: judgePutPolicy},
 		"GetPolicy":       {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Policy)},
 		"ListPolicies":    {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"DeletePolicy":    {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Policy), Judge: judgeDeletePolicy},
@@ -51,6 +53,17 @@ func (s policyService) PutPolicy(ctx context.Context, _ *warderv1.PutPolicyReque
 	stored, err := s.policies.Get(ctx, at.Namespace, at.Name)
 	answers[0].Policy = fromPolicy(stored)
 	return answers[0], kv.WrapPostCommitReadError(err)
+}
+
+// putTarget resolves a request to store a policy.
+func (s policyService) putTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	resource, err := rpc.NamedResource(policy.Policy, message)
+	return access.Target{Resource: resource, Try: func(ctx context.Context, tx *kv.Tx) error {
+		if err := s.policies.Write(kvwrite.Rehearse(ctx, tx), policyWriteOf(resource, message)); !errors.Is(err, kvwrite.ErrRehearsed) {
+			return err
+		}
+		return nil
+	}}, err
 }
 
 // policyWriteOf returns what a request to store or delete a policy writes.

@@ -21,7 +21,8 @@ import (
 
 // stepResult is what a rehearsal has found out about one step.
 type stepResult struct {
-	effects effect.List
+	effects  effect.List
+	replaced []string
 	// required is what the plan needs for the step, and because explains a second factor. waived are approvals that only a policy of the
 	// same plan demands. Their approvers may not exist before the plan has run.
 	required, waived policy.Requirements
@@ -91,7 +92,7 @@ func (r *rehearsal) transaction(ctx context.Context, requests []proto.Message, r
 		if result := &results[i]; result.problem != nil && !isCallersFault(result.problem) {
 			return policy.WriteError{Err: result.problem, Index: i}
 		}
-		results[i].effects = change.Effects
+		results[i].effects, results[i].replaced = change.Effects, change.Replaced
 		results[i].required, results[i].waived = r.splitRequirements(grants[i].Required())
 		if !change.Requires.IsZero() {
 			results[i].because = change.RequiresBecause

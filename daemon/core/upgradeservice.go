@@ -19,7 +19,7 @@ func NewUpgradeService(upgrades *upgrade.Manager) *rpc.Service {
 	s := upgradeService{upgrades}
 	return rpc.NewService[warderv1connect.UpgradeServiceHandler](warderv1connect.NewUpgradeServiceHandler, s, rpc.Rows{
 		"GetUpgradeStatus": {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"SetUpgradeHold":   {Action: policy.ClusterUpgrade, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Loosens("decides when the features of a new release switch on")},
+		"SetUpgradeHold":   {Action: policy.ClusterUpgrade, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: judgeHold},
 	})
 }
 

@@ -47,8 +47,8 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 		"InstallDeviceCA":       configure(byName, access.Loosens("sets the chain with which the CA issues certificates")),
 		"DeleteDeviceCA":        configure(byName, access.Interrupts("destroys the CA's key, so it signs no further revocation list")),
 		"ListDeviceCAs":         {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"PutDeviceProfile":      configure(profileTarget, judgePutProfile),
-		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile), access.Interrupts("no device can enrol or renew with the profile")),
+		"PutDeviceProfile":      configure(profileTarget, access.Replacing(profileSettings, judgePutProfile)),
+		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile), deletesProfile),
 		"CountDependentDevices": {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: countTarget},
 	}).ForWorkloads("PutDeviceProfile", "DeleteDeviceProfile").WithSteps(rpc.NewStep(s.PutDeviceProfile), rpc.NewStep(s.DeleteDeviceProfile))
 }
@@ -137,7 +137,7 @@ func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDe
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}
-	if err := s.cas.PutProfile(ctx, p, request.GetMoveServersNow()); err != nil {
+	if err := s.cas.PutProfile(rpc.Rejudging(ctx), p, request.GetMoveServersNow()); err != nil {
 		return nil, err
 	}
 	warnings := append(s.cas.Review(ctx, p.Namespace, p.CA, p.Name), s.cas.ReviewServers(ctx, p.Namespace, p.Name)...)

@@ -7,6 +7,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
 	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/fleet"
 	"warder/keystore/kv"
@@ -14,9 +15,17 @@ import (
 
 // This file has the judges of the rows of devices.
 
+var deletesProfile = access.Replacing(profileSettings, access.Interrupts("no device can enrol or renew with the profile"))
+
+func profileSettings(tx *kv.Tx, namespace, name identity.Name) (ca.Profile, error) {
+	stored, err := ca.GetProfile(tx, namespace, name)
+	stored.ChallengeKey, stored.Order = "", 0
+	return stored, err
+}
+
 func judgePutProfile(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	at, is := change.Target.Resource, change.Message.(*warderv1.PutDeviceProfileRequest).GetProfile()
-	change.Add(effect.Loosens("sets which devices may enrol, and what their certificates allow"))
+	change.AddQuoting("", effect.Loosens("sets which devices may enrol, and what their certificates allow"))
 	was, err := ca.GetProfile(tx, at.Namespace, at.Name)
 	if errors.Is(err, ca.ErrNoProfile) {
 		return nil
@@ -41,7 +50,7 @@ func judgePutProfile(_ context.Context, tx *kv.Tx, change *access.Change) error 
 // judgeToken finds no loosening in a station's routine token, for which the target has no Control. The import and the station's permit have loosened.
 func judgeToken(_ context.Context, _ *kv.Tx, change *access.Change) error {
 	if change.Target.Control != nil {
-		change.Add(effect.Loosens("lets the token's holder enrol as the device"))
+		change.AddQuoting("", effect.Loosens("lets the token's holder enrol as the device"))
 	}
 	if change.Message.(*warderv1.CreateEnrolmentTokenRequest).GetRevokeEarlier() {
 		change.Add(effect.Interrupts("ends the device's unused tokens"))
@@ -52,7 +61,7 @@ func judgeToken(_ context.Context, _ *kv.Tx, change *access.Change) error {
 func judgeImport(_ context.Context, _ *kv.Tx, change *access.Change) error {
 	change.IsDryRun = change.Message.(*warderv1.ImportDevicesRequest).GetDryRun()
 	if !change.IsDryRun {
-		change.Add(effect.Loosens("lists devices, which may then enrol with their profiles"))
+		change.AddQuoting("", effect.Loosens("lists devices, which may then enrol with their profiles"))
 	}
 	return nil
 }
@@ -62,9 +71,9 @@ func judgeState(_ context.Context, _ *kv.Tx, change *access.Change) error {
 	case fleet.Suspended, fleet.Revoked:
 		change.Add(effect.Interrupts("cuts the device off: it is %s", state))
 	case fleet.Pending:
-		change.Add(effect.Loosens("lets another device take this one's place"), effect.Interrupts("cuts the present device off"))
+		change.AddQuoting("", effect.Loosens("lets another device take this one's place"), effect.Interrupts("cuts the present device off"))
 	default:
-		change.Add(effect.Loosens("ends the device's suspension"))
+		change.AddQuoting("", effect.Loosens("ends the device's suspension"))
 	}
 	return nil
 }

@@ -26,8 +26,8 @@ func newFleetService(devices *fleet.Store) *rpc.Service {
 		"ImportDevices":  {Action: deviceImport, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judgeImport},
 		"GetDevice":      {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Device)},
 		"ListDevices":    {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"SetDeviceState": {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.stateTarget, Judge: judgeState},
-		"DeleteDevice":   {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.deletionTarget, Judge: access.Loosens("forgets the device, and frees its name")},
+		"SetDeviceState": {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.stateTarget, Judge: access.Replacing(fleet.StandingIn, judgeState)},
+		"DeleteDevice":   {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.deletionTarget, Judge: access.Replacing(fleet.StandingIn, access.Loosens("forgets the device, and frees its name"))},
 	})
 }
 

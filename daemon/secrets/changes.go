@@ -1,23 +1,67 @@
 package secrets
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
 	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/database"
+	"warder/daemon/secrets/rotation"
+	"warder/internal/vaultorigin"
+	"warder/keystore"
 	"warder/keystore/kv"
 )
 
 // This file has the judges of the rows of secrets. Trading and alerts add what a credential means to bots and receivers.
 
 var (
-	movesEnvironment = access.Always(effect.Loosens("sends the credential to the hosts of another environment, such as the one with real money").Announce())
-	movesProfile     = access.Always(effect.Loosens("moves the credential to a profile that may send more, or send it elsewhere").Announce())
+	movesEnvironment = ofCredential(effect.Loosens("sends the credential to the hosts of another environment, such as the one with real money").Announce())
+	movesProfile     = ofCredential(effect.Loosens("moves the credential to a profile that may send more, or send it elsewhere").Announce())
+	rotatesSecret    = access.Replacing(credentialSettings, judgeVaultPath)
+	setsServer       = access.Replacing(database.ServerIn, access.Loosens("sets the server that gets the passwords"))
+	setsRole         = access.Replacing(database.RoleIn, access.Loosens("sets the rights of the role's users"))
+	setsSchedule     = access.Replacing(rotation.PeriodIn, access.Loosens("can make rotations rarer, or end them"))
 	storesProfile    = access.Always(effect.Loosens("stores a profile of an exchange, which says what bots may send and how it counts").GiveAccess())
-	destroysSecret   = access.Interrupts("destroys a secret, which running programs can no longer read")
+	destroysSecret   = ofCredential(effect.Interrupts("destroys a secret, which running programs can no longer read"))
 	endsUsers        = access.Interrupts("ends users that running programs may have in the database")
 )
+
+func ofCredential(e effect.Effect) access.Judge {
+	return access.Replacing(credentialSettings, access.Always(e))
+}
+
+func credentialSettings(tx *kv.Tx, namespace, name identity.Name) ([]any, error) {
+	c, err := credential.Read(tx, credential.Handle{Namespace: namespace, Name: name})
+	return []any{c.Profile, c.ProfileVersion, c.Environment, c.Active().Number, c.Active().Created}, err
+}
+
+// judgeVaultPath judges a new value of a secret. Policies choose its readers by its path, and later values inherit that. So it is neutral
+// only if the name keeps its path. A new name may have none, or a path that agents look up under this name.
+func judgeVaultPath(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	h := credential.Handle{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}
+	request, _ := change.Message.(*warderv1.RotateCredentialRequest)
+	next := credential.Change{Values: credential.Values{}, Remove: request.GetRemoveFields(), From: request.GetKeepFromVersion()}
+	for _, field := range change.Message.(interface {
+		GetFields() []*warderv1.SecretField
+	}).GetFields() {
+		if field.GetName() == vaultorigin.Field {
+			next.Values[vaultorigin.Field] = keystore.NewSecret(bytes.Clone(field.GetValue()))
+		}
+	}
+	before, isNew, err := credential.VaultPathIn(tx, h, 0)
+	switch after := credential.OriginAfter(tx, h, next); {
+	case err == nil && before == after.FullPath():
+	case err == nil && isNew && slices.Contains(vaultorigin.Names(after.Mount, after.Path), h.Name.String()):
+	default:
+		change.Add(effect.Loosens("moves the secret from the path %q to %q, where others may read it and its later values", before, after.FullPath()))
+	}
+	return nil
+}
 
 // judgeNewKey counts an import as loosening, because somebody outside Warder may have the key.
 func judgeNewKey(_ context.Context, _ *kv.Tx, change *access.Change) error {
@@ -37,6 +81,7 @@ func judgeNewKey(_ context.Context, _ *kv.Tx, change *access.Change) error {
 func (s encryptionService) judgeMinVersion(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	version := change.Message.(*warderv1.SetMinKeyVersionRequest).GetMinVersion()
 	key, err := s.keys.Read(tx, change.Target.Resource.Namespace, change.Target.Resource.Name) // Resolve has found it
+	change.Replaces(key.Spec.MinVersion)
 	if version < key.Spec.MinVersion {
 		change.Add(effect.Loosens("lets versions from %d on decrypt again", version))
 	} else {

@@ -64,12 +64,12 @@ type credentialService struct {
 func NewCredentialService(credentials *credential.Store, limits Limits, policies *policy.Store, tokens *token.Service, checks *rotation.Checker, readers *rotation.Readers, clock func() time.Time) *rpc.Service {
 	s := credentialService{credentials, limits, policies, tokens, checks, readers, clock, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
-		"PutCredential":            {Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: access.Neutral},
+		"PutCredential":            {Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: judgeVaultPath},
 		"ListCredentials":          {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
 		"ListVaultFolder":          {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: vaultFolderTarget},
 		"GetCredential":            {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath},
 		"RevealCredential":         {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath},
-		"RotateCredential":         {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: access.Neutral},
+		"RotateCredential":         {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: rotatesSecret},
 		"SetCredentialEnvironment": {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: movesEnvironment},
 		"SignWithCredential":       {Action: policy.CredentialSign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.brokerRequestTarget},
 		"DestroyCredentialVersion": {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: destroysSecret},
@@ -207,7 +207,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 }
 
 func (s credentialService) SetCredentialEnvironment(ctx context.Context, request *warderv1.SetCredentialEnvironmentRequest) (*warderv1.SetCredentialEnvironmentResponse, error) {
-	stored, err := s.credentials.SetEnvironment(ctx, AuthorizedCredential(ctx), request.GetEnvironment())
+	stored, err := s.credentials.SetEnvironment(rpc.Rejudging(ctx), AuthorizedCredential(ctx), request.GetEnvironment())
 	return &warderv1.SetCredentialEnvironmentResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 

@@ -51,11 +51,11 @@ func newDatabaseService(s databaseService) *rpc.Service {
 		return access.Operation{Action: action, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve, Judge: judge}
 	}
 	return rpc.NewService[warderv1connect.DatabaseServiceHandler](warderv1connect.NewDatabaseServiceHandler, s, rpc.Rows{
-		"PutDatabase":            change(databaseWrite, rpc.TargetByName(policy.Database), access.Loosens("sets the server that gets the passwords")),
+		"PutDatabase":            change(databaseWrite, rpc.TargetByName(policy.Database), setsServer),
 		"ListDatabases":          row(databaseRead, ratelimit.Read, rpc.NamespaceTarget),
 		"RotateDatabasePassword": change(databaseWrite, rpc.TargetByName(policy.Database), access.Neutral),
 		"DeleteDatabase":         change(databaseWrite, rpc.TargetByName(policy.Database), judgeDeleteDatabase),
-		"PutDatabaseRole":        change(databaseWrite, newRoleTarget, access.Loosens("sets the rights of the role's users")),
+		"PutDatabaseRole":        change(databaseWrite, newRoleTarget, setsRole),
 		"DeleteDatabaseRole":     change(databaseWrite, rpc.TargetByName(policy.DatabaseRole), endsUsers),
 		"CreateDatabaseUser":     row(databaseConnect, ratelimit.Write, s.userTarget),
 		"RenewDatabaseUser":      row(databaseConnect, ratelimit.Write, s.userTarget),

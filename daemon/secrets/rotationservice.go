@@ -36,7 +36,7 @@ func newRotationService(s rotationService) *rpc.Service {
 	return rpc.NewService[warderv1connect.RotationServiceHandler](warderv1connect.NewRotationServiceHandler, s, rpc.Rows{
 		"GetRotationStatus": {Action: policy.SystemStatus, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
 		"CheckCredential":   {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: access.Neutral},
-		"SetKeySchedule":    {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: keyTarget, Judge: access.Loosens("can make rotations rarer, or end them")},
+		"SetKeySchedule":    {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: keyTarget, Judge: setsSchedule},
 	}).ForWorkloads("CheckCredential")
 }
 

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
 	"warder/daemon/signin/issuer"
 	"warder/keystore/kv"
 )
@@ -23,24 +24,25 @@ var (
 
 func judgeAddIssuer(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	added := change.Target.Object.(issuer.Issuer)
+	noteStoredIssuer(tx, change) // other keys may refuse the identity's proofs
 	if added.Preset == issuer.OIDC {
 		change.Add(effect.Loosens("lets %s sign in each operator who is linked to it", added.URL).GiveAccess())
 		return nil
 	}
-	noteCutOff(tx, change) // other keys may refuse the identity's proofs
 	return addWayToSignIn(tx, change, "whoever has a proof of this issuer", added.Identity)
 }
 
 func judgeRemoveIssuer(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	change.Add(effect.Interrupts("ends the issuer's sessions"))
-	noteCutOff(tx, change)
+	noteStoredIssuer(tx, change)
 	return nil
 }
 
-// noteCutOff notes the identity of the stored issuer that a request changes, if there is one.
-func noteCutOff(tx *kv.Tx, change *access.Change) {
+// noteStoredIssuer notes the issuer that a request changes, if there is one, and its identity.
+func noteStoredIssuer(tx *kv.Tx, change *access.Change) {
 	if stored, err := issuer.GetTx(tx, issuer.ID{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}); err == nil {
 		change.CutsOff = stored.Identity
+		change.Replaces(stored.URL, stored.Identity, stored.Conditions, stored.Keys, stored.KeysURL, stored.CA)
 	}
 }
 
@@ -58,6 +60,6 @@ func addWayToSignIn(tx *kv.Tx, change *access.Change, holder string, as identity
 	if known.Epoch > 1 {
 		added = effect.Loosens("lets somebody sign in as %s %s/%s, which was once revoked or disabled", as.Kind, as.Namespace, as.Name).ToAccept()
 	}
-	change.Add(added.GiveAccess())
+	change.AddQuoting(policy.IdentityRead, added.GiveAccess())
 	return nil
 }

@@ -61,6 +61,9 @@ func addIssuerTarget(_ context.Context, caller access.Caller, message any) (acce
 	if err != nil {
 		return access.Target{}, err
 	}
+	if added.Preset != issuer.OIDC && !caller.Sees(added.Identity.Namespace) {
+		return access.Target{}, access.ErrForeign
+	}
 	added.ID, added.AddedBy = issuer.ID{Namespace: resource.Namespace, Name: resource.Name}, caller.Principal
 	target := access.Target{Resource: resource, Object: added}
 	if added.Preset == issuer.OIDC {
@@ -104,7 +107,7 @@ func authorizedIssuer(ctx context.Context) issuer.ID {
 }
 
 func (s issuerService) AddIssuer(ctx context.Context, _ *warderv1.AddIssuerRequest) (*warderv1.AddIssuerResponse, error) {
-	added, err := s.issuers.Add(ctx, rpc.AuthorizedObject[issuer.Issuer](ctx))
+	added, err := s.issuers.Add(rpc.Rejudging(ctx), rpc.AuthorizedObject[issuer.Issuer](ctx))
 	if err != nil {
 		return nil, err
 	}

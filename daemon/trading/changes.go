@@ -18,7 +18,6 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/limitchange"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/kv"
 )
 
@@ -58,19 +57,17 @@ func findLimit(all []risk.Limit, who identity.Principal) (_ risk.Limit, exists b
 	return risk.Limit{}, false
 }
 
-func judgeSetLimit(_ context.Context, tx *kv.Tx, change *access.Change) error {
+func (s riskService) judgeSetLimit(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	after := change.Target.Object.(risk.Limit)
-	all, err := risk.LimitsIn(tx, after.Credential)
+	profile, _ := s.credentials.ProfileIn(tx, after.Credential) // the handler returns the error
+	replacement, err := limitchange.In(tx, after, profile)
 	if err != nil {
 		return err
 	}
-	before, exists := findLimit(all, after.Identity)
-	after, _ = withSymbolBounds(after, change.Message.(*warderv1.SetLimitRequest), &before) // the handler returns the error
-	replacement := limitchange.Change{Before: &before, After: new(after.WithPairs()), IsNew: !exists, HasOthers: len(all) > 1 || len(all) > 0 && !exists}
-	if exists {
-		replacement.Book, _ = ledger.BookIn(tx, after.Credential) // a damaged record must not prevent a tighter limit, and admits no entries
-	}
-	if !exists {
+	after, _ = withSymbolBounds(after, change.Message.(*warderv1.SetLimitRequest), replacement.Before) // the handler returns the error
+	replacement.After.BySymbol = after.BySymbol
+	change.Replaces(replacement.Before)
+	if replacement.IsNew {
 		workloads, err := registry.ListTx(tx, after.Credential.Namespace, identity.Workload)
 		if err != nil {
 			return err
@@ -90,9 +87,11 @@ func judgeSetLimit(_ context.Context, tx *kv.Tx, change *access.Change) error {
 func judgeDeleteLimit(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	who := change.Target.Object.(identity.Principal)
 	all, err := risk.LimitsIn(tx, credentialOf(change))
-	if _, exists := findLimit(all, who); err != nil || !exists {
+	stored, exists := findLimit(all, who)
+	if err != nil || !exists {
 		return err
 	}
+	change.Replaces(&stored)
 	removed := effect.Loosens("removes all bounds of this limit, and forgets what was used of it")
 	if _, err := credential.Read(tx, credentialOf(change)); !errors.Is(err, credential.ErrNotFound) { // otherwise nothing can trade
 		removed = removed.ToAccept().Announce()
@@ -128,7 +127,14 @@ func judgeHalt(_ context.Context, _ *kv.Tx, change *access.Change) error {
 	return nil
 }
 
-func judgeResume(_ context.Context, _ *kv.Tx, change *access.Change) error {
+func judgeResume(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	halts, _ := risk.HaltsIn(tx) // the handler returns the error
+	for _, h := range halts {
+		if h.Scope.IsSame(change.Target.Object.(risk.Scope)) {
+			reason, _, _ := strings.Cut(h.Reason, ";") // Warder adds what has happened since
+			change.Replaces(h.At, h.By, reason)
+		}
+	}
 	request := change.Message.(*warderv1.ResumeTradingRequest)
 	if !request.GetExitsOnly() {
 		change.Add(effect.Loosens("ends the halt of %s", change.Target.Object.(risk.Scope)).Announce())

@@ -45,7 +45,7 @@ func NewRiskService(controls *risk.Controls, credentials *credential.Store, prof
 		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: cancelsOrders},
 		"ResumeTrading":    {Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: judgeResume},
 		"ListHalts":        {Action: policy.LimitRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget, WithoutQuorum: isRoot},
-		"SetLimit":         {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget, Judge: judgeSetLimit},
+		"SetLimit":         {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget, Judge: s.judgeSetLimit},
 		"ListLimits":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"GetLimit":         {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: storedLimitTarget},
 		"GetAccount":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
@@ -177,7 +177,7 @@ func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.Resume
 		changed, err = s.controls.AllowExits(ctx, scope)
 		response.Halt = fromHalt(changed)
 	} else {
-		err = s.controls.Resume(ctx, scope)
+		err = s.controls.Resume(rpc.Rejudging(ctx), scope)
 	}
 	if errors.Is(err, risk.ErrNotFound) && request.GetResetPeak() {
 		response.Halt, err = nil, nil

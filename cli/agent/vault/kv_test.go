@@ -15,6 +15,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"connectrpc.com/connect"
+
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent/vault"
@@ -28,6 +30,7 @@ type folder struct {
 	paths   map[string]string // a credential's full name -> its path
 	refused map[string]bool   // a credential's full name, or "credential.read"
 	isDown  bool
+	tooOld  error // the answer of nodes that do not know a request
 	reveals int
 }
 
@@ -47,7 +50,7 @@ func (f *folder) ask(ctx context.Context, what string) error {
 	case isRefused:
 		return &client.Error{Reason: warderv1.Reason_REASON_PERMISSION_DENIED}
 	}
-	return nil
+	return f.tooOld
 }
 
 func (f *folder) Get(name string) (client.Secret, error) {
@@ -176,4 +179,13 @@ func TestAMissingPathThatThePolicyNamesIsNotRefused(t *testing.T) {
 		expect("data/renamed", "^403")
 		expect("data/other", "^403")
 	})
+}
+
+func TestTheAgentSaysWhenTheNodesAreTooOld(t *testing.T) {
+	for _, refusal := range []error{&client.Error{Reason: warderv1.Reason_REASON_UNKNOWN_FIELD}, connect.NewError(connect.CodeUnimplemented, nil)} {
+		withFolder(t, func(f *folder, expect func(string, string) time.Duration) {
+			f.tooOld = refusal
+			expect(listAll, "^501 .*upgrade the nodes first")
+		})
+	}
 }

@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 
+	"connectrpc.com/connect"
+
 	"warder/api/client"
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
@@ -117,7 +119,7 @@ var noRefusals = []warderv1.Reason{
 	warderv1.Reason_REASON_TOKEN_NOT_BOUND, warderv1.Reason_REASON_CERTIFICATE_EXPIRED, warderv1.Reason_REASON_CERTIFICATE_NOT_YET_VALID,
 }
 
-// toError translates an error of Warder's client. Clients repeat a request after status 503, and give up after 400 or 403.
+// toError translates an error of Warder's client. Clients repeat a request after status 503, and give up after 400, 403 or 501.
 func toError(err error) *Error {
 	if own, ok := errors.AsType[*Error](err); ok {
 		return own
@@ -127,6 +129,8 @@ func toError(err error) *Error {
 		message = strings.Replace(message, remote.Error(), remote.Message, 1)
 	}
 	switch {
+	case why == warderv1.Reason_REASON_UNKNOWN_FIELD, connect.CodeOf(err) == connect.CodeUnimplemented:
+		return &Error{http.StatusNotImplemented, "Warder's nodes are older than the agent; upgrade the nodes first: " + message}
 	case errors.Is(err, client.ErrInvalidArgument):
 		return &Error{http.StatusBadRequest, message}
 	case errors.Is(err, client.ErrRateLimited):

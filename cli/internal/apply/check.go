@@ -13,6 +13,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
 )
 
 var errOldNode = failure.Refusal("upgrade the nodes first, or use the release of warder that they run", "the node is too old to check a plan")
@@ -80,11 +81,11 @@ func (p *plan) note(ch *change, result *warderv1.CheckPlanResponse) {
 	for _, effect := range result.GetEffects() {
 		switch {
 		case effect.GetNeedsAcceptance():
-			addOnce(&ch.Risks, effect.GetText())
+			addOnce(&ch.Risks, output.Safe(effect.GetText()))
 		case effect.GetKind() == warderv1.EffectKind_EFFECT_KIND_LOOSENS:
-			addOnce(&ch.Loosens, effect.GetText())
+			addOnce(&ch.Loosens, output.Safe(effect.GetText()))
 		default:
-			addOnce(&ch.Interrupts, effect.GetText())
+			addOnce(&ch.Interrupts, output.Safe(effect.GetText()))
 		}
 	}
 	for _, demand := range result.GetApprovals() {

@@ -3,6 +3,8 @@ package access
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +27,8 @@ type Change struct {
 	Message any
 
 	Effects effect.List
+	// Replaced has a digest of each stored thing that the request replaces: see [Change.Replaces].
+	Replaced []string
 	// Needs are further actions that the effects need, like [Target.Also].
 	Needs []Permission
 	// Requires is what the request needs whatever the policies say, and RequiresBecause explains a missing second factor.
@@ -39,14 +43,41 @@ type Change struct {
 	// IsPlan means that the request has steps, which must not loosen more than Effects say. They need not meet Waives.
 	IsPlan bool
 	Waives policy.Requirements
+
+	grant *Grant
 }
 
-// Add adds effects. Those without a subject are about the target's resource.
+// Add adds effects. Those without a subject are about the target's resource. Their texts may quote what is stored, so the caller
+// gets them only if it may read the resource.
 func (c *Change) Add(effects ...effect.Effect) {
+	c.AddQuoting(c.grant.operation.Action.Reader(), effects...)
+}
+
+// AddQuoting is [Change.Add] for texts that quote what another action reads, or nothing stored if reader is empty.
+func (c *Change) AddQuoting(reader policy.Action, effects ...effect.Effect) {
 	for _, e := range effects {
+		if !c.grant.mayRead(reader) {
+			e.HiddenWithout = string(reader)
+		}
 		e.Subject = cmp.Or(e.Subject, DescribeResource(c.Target.Resource))
 		e.Namespace = cmp.Or(e.Namespace, c.Target.Resource.Namespace)
 		c.Effects = append(c.Effects, e)
+	}
+}
+
+// Replaces notes the stored settings that the request overwrites or deletes. An approval or a factor covers the request only while they stay
+// the same. They must have no secret, and nothing that changes by use or with time.
+func (c *Change) Replaces(settings ...any) {
+	text, _ := json.Marshal(settings) // they were stored as JSON
+	c.Replaced = append(c.Replaced, fmt.Sprintf("%s %x", DescribeResource(c.Target.Resource), sha256.Sum256(text)))
+}
+
+// Replacing returns a [Judge] that calls [Change.Replaces] with what read returns about the request's resource, and then another judge.
+func Replacing[Settings any](read func(tx *kv.Tx, namespace, name identity.Name) (Settings, error), judge Judge) Judge {
+	return func(ctx context.Context, tx *kv.Tx, change *Change) error {
+		stored, _ := read(tx, change.Target.Resource.Namespace, change.Target.Resource.Name) // it may be missing or damaged
+		change.Replaces(stored)
+		return judge(ctx, tx, change)
 	}
 }
 
@@ -64,7 +95,7 @@ func Neutral(context.Context, *kv.Tx, *Change) error { return nil }
 // Always returns the [Judge] of a change whose effects are always the same.
 func Always(effects ...effect.Effect) Judge {
 	return func(_ context.Context, _ *kv.Tx, change *Change) error {
-		change.Add(effects...)
+		change.AddQuoting("", effects...)
 		return nil
 	}
 }
@@ -85,14 +116,14 @@ func Both(first, second Judge) Judge {
 	}
 }
 
-// JudgeIn judges a request against the state that a transaction sees. Without a Judge, an operation loosens if its action may.
-func (o *Operation) JudgeIn(ctx context.Context, tx *kv.Tx, caller Caller, target Target, message any) (*Change, error) {
-	change := &Change{Caller: caller, Target: target, Message: message}
+// judgeIn judges a request against the state that a transaction sees. Without a Judge, an operation loosens if its action may.
+func (g *Grant) judgeIn(ctx context.Context, tx *kv.Tx) (*Change, error) {
+	o, change := g.operation, &Change{Caller: g.caller, Target: g.target, Message: g.request.Message, grant: g}
 	if o.Judge != nil {
 		return change, o.Judge(ctx, tx, change)
 	}
 	if o.Action.MayLoosen() {
-		change.Add(effect.Loosens("uses the action %s", o.Action))
+		change.AddQuoting("", effect.Loosens("uses the action %s", o.Action))
 	}
 	return change, nil
 }
@@ -107,7 +138,7 @@ func (p *Pipeline) judge(ctx context.Context, g *Grant) (err error) {
 		return nil
 	}
 	judgeIn := func(tx *kv.Tx) (err error) {
-		g.change, err = o.JudgeIn(ctx, tx, g.caller, g.target, g.request.Message)
+		g.change, err = g.judgeIn(ctx, tx)
 		return err
 	}
 	if o.WhileSealed {
@@ -132,12 +163,17 @@ func (p *Pipeline) deniesAnyChange(g *Grant) bool {
 	if g.caller.kind != Registered || g.operation.Open {
 		return false
 	}
+	asked := g.caller.PolicyRequest(g.operation.Action, g.target.Resource, g.target.Context)
+	return checkScope(&g.caller, g.operation.Action, g.target.Resource) != nil || deniesEither(g.policySet(), asked)
+}
+
+// deniesEither reports whether policies deny a request whether it loosens or not.
+func deniesEither(policies *policy.Set, asked policy.Request) bool {
 	denies := func(loosens bool) bool {
-		asked := g.caller.PolicyRequest(g.operation.Action, g.target.Resource, g.target.Context)
 		asked.Loosens = &loosens
-		return g.policySet().Decide(asked).Denied()
+		return policies.Decide(asked).Denied()
 	}
-	return checkScope(&g.caller, g.operation.Action, g.target.Resource) != nil || denies(false) && denies(true)
+	return denies(false) && denies(true)
 }
 
 // loosens reports whether the node has judged that the request loosens.
@@ -161,25 +197,33 @@ func (g *Grant) Effects() effect.List {
 }
 
 // Rejudge judges the request again in the transaction that makes the change. It returns [kv.ErrConflict] if the change now loosens in
-// another way than was authorized, or needs another action.
+// another way than was authorized, replaces something else than was approved, or needs another action.
 func (g *Grant) Rejudge(ctx context.Context, tx *kv.Tx) error {
 	if g.change == nil || g.caller.Local() {
 		return nil
 	}
-	now, err := g.operation.JudgeIn(ctx, tx, g.caller, g.target, g.request.Message)
+	now, err := g.judgeIn(ctx, tx)
 	if err != nil {
 		return err
-	}
-	isNewEffect := func(e effect.Effect) bool {
-		return !slices.ContainsFunc(g.change.Effects, func(was effect.Effect) bool { return was.String() == e.String() })
 	}
 	isNewNeed := func(n Permission) bool {
 		return !slices.ContainsFunc(g.change.Needs, func(was Permission) bool { return was.Action == n.Action && was.Resource == n.Resource })
 	}
-	if slices.ContainsFunc(now.Effects.Loosening(), isNewEffect) || slices.ContainsFunc(now.Needs, isNewNeed) {
+	if g.isExceededBy(now) || slices.ContainsFunc(now.Needs, isNewNeed) {
 		return kv.ErrConflict
 	}
 	return nil
+}
+
+// isExceededBy reports whether a later judgement has found more than the grant covers.
+func (g *Grant) isExceededBy(now *Change) bool {
+	isNewEffect := func(e effect.Effect) bool {
+		return !slices.ContainsFunc(g.change.Effects, func(was effect.Effect) bool { return was.String() == e.String() })
+	}
+	isOther := func(digest string) bool { return !slices.Contains(g.change.Replaced, digest) }
+	required := cmp.Or(g.plan, g).required
+	wasShown := required.FactorForEachChange || len(required.Approvals) > 0
+	return slices.ContainsFunc(now.Effects.Loosening(), isNewEffect) || wasShown && slices.ContainsFunc(now.Replaced, isOther)
 }
 
 // News returns the change that receivers should learn of, or nil. The steps of a plan have none, because the plan has all their effects.

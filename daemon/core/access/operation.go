@@ -6,6 +6,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
+	"warder/keystore/kv"
 )
 
 // CallerKind classifies callers by how they authenticate. The kinds are bits, because an operation can accept several.
@@ -111,6 +112,8 @@ type Target struct {
 	Renewal bool
 	// Check, if set, can refuse a request that the policies permit, or that needs no policy. It changes nothing.
 	Check func(Caller) error
+	// Try, if set, makes the change in a view that discards it. After its error, nobody is asked for an approval.
+	Try func(context.Context, *kv.Tx) error
 	// MayKnowError, if set, reports whether Resolve's error may be shown to a caller without read permission on the resource.
 	MayKnowError func(Caller) bool
 	// MayExit means that the request cancels orders or may reduce a position. The node never throttles it.

@@ -75,6 +75,8 @@ type Request struct {
 	Remote   netip.AddrPort // zero on the local socket
 	Evidence Evidence       // nil if the caller presented nothing
 	Message  any
+	// ClientSecret is a random text that only the sending program knows, or empty. A factor for one change serves only requests that repeat it.
+	ClientSecret string
 	// Validate, if set, checks the message. It runs after the rate limiter, because it can be expensive.
 	Validate func() error
 	// Linearizable means that the node waits until it has applied every change that was acknowledged before the request.
@@ -243,6 +245,9 @@ func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
 	if err != nil {
 		g.target.Context = nil // invalid facts may be too long for the audit log
 		return p.maskNotFound(g, err)
+	}
+	if err := g.checkRehearsable(); err != nil {
+		return err
 	}
 	if err := p.judge(ctx, g); err != nil {
 		return err

@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
-	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
@@ -78,10 +76,9 @@ func (g *Grant) hasMet(required policy.Requirements) bool {
 	return g.required.Includes(required) || g.change != nil && g.required.And(g.change.Waives).Includes(required)
 }
 
-// checkAsPlanned returns [kv.ErrConflict] if a step loosens in a way that its plan has not shown.
+// checkAsPlanned returns [kv.ErrConflict] if a step loosens or replaces what its plan has not shown.
 func (g *Grant) checkAsPlanned() error {
-	isNew := func(e effect.Effect) bool { return !slices.Contains(g.plan.change.Effects, e) }
-	if g.isStep() && slices.ContainsFunc(g.Effects().Loosening(), isNew) {
+	if g.isStep() && g.change != nil && g.plan.isExceededBy(g.change) {
 		return kv.ErrConflict
 	}
 	return nil

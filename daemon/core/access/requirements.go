@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
+	"warder/keystore/kv"
 )
 
 // The errors for requests that do not meet the requirements of the policies.
@@ -30,7 +31,7 @@ type Approvals interface {
 
 // Confirmations has the changes for which callers have shown a second factor.
 type Confirmations interface {
-	// IdentifyChange returns an ID that covers the caller, the whole request, and what it loosens.
+	// IdentifyChange returns an ID that covers the caller and its program, the whole request, and what it loosens and replaces.
 	IdentifyChange(request ApprovalRequest) string
 	// FindConfirmation reports whether the caller has confirmed a change. With use, it uses the confirmation up.
 	FindConfirmation(ctx context.Context, caller Caller, change string, use bool) (bool, error)
@@ -44,6 +45,9 @@ type ApprovalRequest struct {
 	Message   any
 	Demands   []policy.Demand
 	Effects   effect.List
+	Replaced  []string // see [Change.Replaces]
+	// ClientSecret is that of the [Request]. Approvals ignore it, because a later run may repeat an approved request.
+	ClientSecret string
 }
 
 // ApprovalNotes connect the audit records about one request for approval.
@@ -113,7 +117,13 @@ func (g *Grant) shown() any {
 }
 
 func (g *Grant) approvalRequest() ApprovalRequest {
-	return ApprovalRequest{Caller: g.caller, Operation: g.operation, Target: g.target, Message: g.shown(), Demands: g.required.Approvals, Effects: g.Effects()}
+	request := ApprovalRequest{
+		Caller: g.caller, Operation: g.operation, Target: g.target, Message: g.shown(), Demands: g.required.Approvals, ClientSecret: g.request.ClientSecret,
+	}
+	if g.change != nil {
+		request.Effects, request.Replaced = g.change.Effects, g.change.Replaced
+	}
+	return request
 }
 
 // redeem uses up the confirmation and the approvals that an authorized request needs. Neither is lost because the other is missing.
@@ -125,6 +135,11 @@ func (p *Pipeline) redeem(ctx context.Context, g *Grant) error {
 		return err
 	}
 	if len(g.required.Approvals) > 0 {
+		if try := g.target.Try; try != nil {
+			if err := p.DB.View(ctx, func(tx *kv.Tx) error { return try(ctx, tx) }); err != nil {
+				return err
+			}
+		}
 		if err := g.findConfirmation(ctx, false); err != nil {
 			return err
 		}

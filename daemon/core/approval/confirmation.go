@@ -44,7 +44,8 @@ func hashOfChange(id string) []byte {
 func (s *Store) IdentifyChange(asked access.ApprovalRequest) string {
 	asked.Demands = nil // they are not known yet when the first policy demands the factor
 	_, digest := describeRequest(asked, asked.Message.(proto.Message))
-	return hex.EncodeToString(digest)
+	id := sha256.Sum256(append(digest, asked.ClientSecret...))
+	return hex.EncodeToString(id[:])
 }
 
 // Confirm lets an operator make each of the changes once. The operator must just have proved a second factor for them.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
 	"warder/daemon/core/upgrade"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -85,5 +86,15 @@ func TestConfirmedChangeIsIdentifiedByItsContent(t *testing.T) {
 	}
 	if id := identify("put", "a"); id != identify("put", "a") || id == identify("put", "b") || id == identify("rotate", "a") {
 		t.Error("two changes must have the same ID exactly if their operations and secrets are the same")
+	}
+}
+
+func TestTradingDoesNotMakeAnotherChange(t *testing.T) {
+	f := newFixture(t)
+	identify := func(effects ...effect.Effect) string {
+		return f.store.IdentifyChange(access.ApprovalRequest{Caller: f.ann, Operation: &access.Operation{}, Message: putSecret("a"), Effects: effects})
+	}
+	if drops := effect.Loosens("drops a position"); identify() != identify(drops.WhileTrading()) || identify() == identify(drops) {
+		t.Error("an approval must cover each loosening, except those that depend on trading")
 	}
 }

@@ -37,10 +37,13 @@ func describeRequest(asked access.ApprovalRequest, message proto.Message) (text 
 		c.addText("context."+name, fmt.Sprint(asked.Target.Context[name]))
 	}
 	for _, e := range asked.Effects {
-		if e.Kind == effect.Loosening { // what a change interrupts depends on what runs at the moment
+		if e.Kind == effect.Loosening && !e.DependsOnTrading { // what a change interrupts depends on what runs at the moment
 			c.addToDigest("effect", []byte(e.String()))
 		}
 		fmt.Fprintf(&c.text, "%s\n", escapeLine(e.String()))
+	}
+	for _, replaced := range asked.Replaced {
+		c.addToDigest("replaces", []byte(replaced))
 	}
 	return c.text.String(), sum.Sum(nil)
 }

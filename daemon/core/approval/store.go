@@ -89,21 +89,27 @@ func (s *Store) Redeem(ctx context.Context, asked access.ApprovalRequest) (acces
 	if len(text) > maxContent {
 		return access.ApprovalNotes{}, ErrTooLarge
 	}
-	withoutEffects := asked
-	withoutEffects.Effects = nil
-	_, oldDigest := describeRequest(withoutEffects, message) // of a request that a node before 0.4.0 has stored
+	earlier := asked // as the nodes of earlier releases describe it
+	earlier.Replaced = nil
+	_, digestOf040 := describeRequest(earlier, message)
+	earlier.Effects = nil
+	_, digestOf030 := describeRequest(earlier, message)
 	var request Request
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		own, err := kvjson.List[Request](tx, kv.K(requestPrefix, asked.Caller.Principal.String()))
 		if err != nil {
 			return err
 		}
-		hasEffects, err := upgrade.Enabled(tx, version.Release040)
-		if err != nil {
-			return err
+		accepted := [][]byte{digest}
+		for endedBy, old := range map[string][]byte{version.Release040: digestOf030, version.Release050: digestOf040} {
+			if hasEnded, err := upgrade.Enabled(tx, endedBy); err != nil {
+				return err
+			} else if !hasEnded {
+				accepted = append(accepted, old)
+			}
 		}
 		at := slices.IndexFunc(own, func(r Request) bool {
-			return r.isOpen(s.cfg.Clock()) && (r.hashOf(digest) == r.Hash || !hasEffects && r.hashOf(oldDigest) == r.Hash)
+			return r.isOpen(s.cfg.Clock()) && slices.ContainsFunc(accepted, func(d []byte) bool { return r.hashOf(d) == r.Hash })
 		})
 		if at < 0 {
 			request = s.newRequest(asked, digest)

@@ -185,3 +185,9 @@ func (s *Service) Warnings(ctx context.Context) (warnings []string) {
 	}
 	return warnings
 }
+
+// ScheduleIn returns the schedule as a transaction sees it.
+func ScheduleIn(tx *kv.Tx) (Schedule, error) {
+	status, err := readStatus(tx)
+	return status.Schedule, err
+}

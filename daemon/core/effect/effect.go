@@ -5,6 +5,11 @@ package effect
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/identity"
@@ -33,6 +38,10 @@ type Effect struct {
 	Announced bool
 	// GivesAccess is like Announced, but only where there is an exchange's credential to reach.
 	GivesAccess bool
+	// DependsOnTrading means that the effect comes and goes with the bots' positions, so that an approval does not cover its text.
+	DependsOnTrading bool
+	// HiddenWithout, if set, is the action that the caller lacks to read what the text quotes. Approvers, receivers and the audit log get the text.
+	HiddenWithout string
 
 	// Subject and Namespace name what is changed, such as "credential trading/main". By default they are the request's resource.
 	Subject   string
@@ -41,12 +50,31 @@ type Effect struct {
 
 // Loosens returns an effect of the kind [Loosening].
 func Loosens(format string, args ...any) Effect {
-	return Effect{Kind: Loosening, Text: fmt.Sprintf(format, args...)}
+	return Effect{Kind: Loosening, Text: OneLine(fmt.Sprintf(format, args...))}
 }
 
 // Interrupts returns an effect of the kind [Interrupting].
 func Interrupts(format string, args ...any) Effect {
-	return Effect{Kind: Interrupting, Text: fmt.Sprintf(format, args...)}
+	return Effect{Kind: Interrupting, Text: OneLine(fmt.Sprintf(format, args...))}
+}
+
+// OneLine escapes what could begin a line or turn the direction of text, so that a caller's words cannot pass for the node's.
+func OneLine(text string) string {
+	var line strings.Builder
+	for _, r := range text {
+		if unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control) {
+			line.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
+		} else {
+			line.WriteRune(r)
+		}
+	}
+	return line.String()
+}
+
+// WhileTrading sets DependsOnTrading.
+func (e Effect) WhileTrading() Effect {
+	e.DependsOnTrading = true
+	return e
 }
 
 // ToAccept sets NeedsAcceptance.
@@ -81,7 +109,7 @@ func (l List) Loosening() List {
 	return slices.DeleteFunc(slices.Clone(l), func(e Effect) bool { return e.Kind != Loosening })
 }
 
-// Messages converts the effects for the API. If they have several subjects, each text begins with its own.
+// Messages converts the effects for their caller. If they have several subjects, each text begins with its own.
 func (l List) Messages() (messages []*warderv1.Effect) {
 	hasSeveralSubjects := slices.ContainsFunc(l, func(e Effect) bool { return e.Subject != l[0].Subject })
 	for _, e := range l {
@@ -89,10 +117,16 @@ func (l List) Messages() (messages []*warderv1.Effect) {
 		if e.Kind == Interrupting {
 			message.Kind = warderv1.EffectKind_EFFECT_KIND_INTERRUPTS
 		}
-		if hasSeveralSubjects {
-			message.Text = e.Subject + ": " + e.Text
+		if e.HiddenWithout != "" {
+			message.Text = "the details need the action " + e.HiddenWithout
 		}
-		messages = append(messages, message)
+		if hasSeveralSubjects {
+			message.Text = e.Subject + ": " + message.Text
+		}
+		isSame := func(other *warderv1.Effect) bool { return proto.Equal(other, message) }
+		if e.HiddenWithout == "" || !slices.ContainsFunc(messages, isSame) {
+			messages = append(messages, message)
+		}
 	}
 	return messages
 }

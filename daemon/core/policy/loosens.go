@@ -8,6 +8,7 @@ import (
 
 	"github.com/cedar-policy/cedar-go"
 	"github.com/cedar-policy/cedar-go/types"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
 	"warder/daemon/core/identity"
 	"warder/keystore/kv"
@@ -51,6 +52,12 @@ func (a Action) MayLoosen() bool {
 // Reveals reports whether the action gives its caller a secret.
 func (a Action) Reveals() bool { return actionSpecs()[a].Reveals }
 
+// Reader returns the action that reads what this one changes, such as limit.read for limit.write, or "" if there is none.
+func (a Action) Reader() Action {
+	subject, _, _ := strings.Cut(string(a), ".")
+	return actionSpecs()[Action(subject+".read")].Name
+}
+
 // Doc says what the action does.
 func (a Action) Doc() string { return actionSpecs()[a].Doc }
 
@@ -76,12 +83,35 @@ func withChange(context types.Record, r *Request) types.Record {
 
 func isChangeAttribute(name string) bool { return name == LoosensAttribute || name == revealsAttribute }
 
-// DeletionLoosens reports whether somebody could do more without a stored policy. That is not so if it only permits.
+// DeletionLoosens reports whether somebody could do more without a stored policy. That is not so if it only permits, and
+// cannot fail: a damaged policy denies, and so does one that fails to evaluate.
 func DeletionLoosens(stored Stored) bool {
 	compiled, err := compileDocument(stored.Document)
-	return err != nil || slices.ContainsFunc(compiled.statements, func(s statement) bool {
-		return s.policy.Effect() == cedar.Forbid || s.namesAction(DeviceRenew) // renewal is open unless a policy names it
+	return err != nil || stored.Fault != nil || slices.ContainsFunc(compiled.statements, func(s statement) bool {
+		return s.policy.Effect() == cedar.Forbid || s.mayFail() || s.namesAction(DeviceRenew) // renewal is open unless a policy names it
 	})
+}
+
+// mayFail reports whether a valid statement has a term that is not known to evaluate always. Arithmetic can overflow, and only a request's
+// own entities have attributes.
+func (s statement) mayFail() bool {
+	for term := range terms(s.tree().Conditions) {
+		switch term := term.(type) {
+		case ast.NodeValue, ast.NodeTypeVariable, ast.NodeTypeAnd, ast.NodeTypeOr, ast.NodeTypeNot, ast.NodeTypeIfThenElse,
+			ast.NodeTypeEquals, ast.NodeTypeNotEquals, ast.NodeTypeLessThan, ast.NodeTypeLessThanOrEqual, ast.NodeTypeGreaterThan,
+			ast.NodeTypeGreaterThanOrEqual, ast.NodeTypeIn, ast.NodeTypeIs, ast.NodeTypeIsIn, ast.NodeTypeHas, ast.NodeTypeLike,
+			ast.NodeTypeSet, ast.NodeTypeContains, ast.NodeTypeContainsAll, ast.NodeTypeContainsAny, ast.NodeTypeIsEmpty:
+		case ast.NodeTypeAccess:
+			switch term.Arg.(type) {
+			case ast.NodeTypeVariable, ast.NodeTypeAccess:
+			default:
+				return true
+			}
+		default:
+			return true
+		}
+	}
+	return false
 }
 
 // MayApplyToOperators reports whether the scope of one of a policy's statements can match an operator.

@@ -14,7 +14,7 @@ import (
 //
 //   - Only a permit counts whose scope names the kind Workload and the action, and that release 0.4.0 or later has stored.
 //   - A workload acts only in its own namespace, never in [System], and never on an operator.
-//   - Whatever loosens needs an operator's approval.
+//   - Whatever loosens needs an operator's approval. [IdentityIssueCertificate] is not among these actions: its permits are older.
 
 // workloadActions are the actions that only operators could have before release 0.4.0.
 var workloadActions = []Action{ // by their names, because [Declare] reads this list

@@ -75,5 +75,7 @@ func DryRun(ctx context.Context, caller access.Caller, procedure string, request
 	if err := s.checker.Check(message); err != nil {
 		return access.Verdict{}, err
 	}
-	return s.Access.DryRun(ctx, operation, caller, &access.Request{ID: call.request.ID, Remote: call.request.Remote, Message: message})
+	return s.Access.DryRun(ctx, operation, caller, &access.Request{
+		ID: call.request.ID, Remote: call.request.Remote, Message: message, ClientSecret: call.request.ClientSecret,
+	})
 }

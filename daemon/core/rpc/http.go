@@ -115,7 +115,7 @@ func (s *Server) authorize(ctx context.Context, procedure string, header http.He
 	consistency := header[ConsistencyHeader]
 	request := &call.request
 	request.Message, request.Linearizable = message, slices.Equal(consistency, []string{Linearizable})
-	request.Describe = approval.DescribeForAudit
+	request.Describe, request.ClientSecret = approval.DescribeForAudit, header.Get("Warder-Client-Secret")
 	request.Validate = func() error {
 		if len(consistency) > 0 && !request.Linearizable {
 			return fmt.Errorf("%w: the header %s must be %s, or absent", ErrField, ConsistencyHeader, Linearizable)

@@ -89,6 +89,9 @@ func (s *Server) register(service *Service) (string, error) {
 				row.Judge = access.Both(row.Judge, more)
 			}
 		}
+		if row.Judge != nil && !row.Open { // the steps of a plan have their own rows
+			row.Judge = access.Both(row.Judge, judgeUnknownFields)
+		}
 		s.operations[path+method] = &row
 	}
 	s.mux.Handle(path, handler)

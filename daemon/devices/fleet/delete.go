@@ -58,3 +58,9 @@ func (s *Store) Delete(ctx context.Context, p identity.Principal, mayResume bool
 		return kvjson.Put(tx, deletionKey(p), deletion{r.Generation + 1})
 	})
 }
+
+// StandingIn returns values that change when a device is enrolled, suspended or revoked, and not when it renews.
+func StandingIn(tx *kv.Tx, namespace, name identity.Name) ([]any, error) {
+	r, err := read(tx, Principal(namespace, name))
+	return []any{r.Suspended, r.Revoked, r.Generation, r.known.Epoch}, err
+}

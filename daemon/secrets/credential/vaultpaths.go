@@ -22,7 +22,7 @@ import (
 
 const deletedPrefix = "credential-deleted"
 
-// deletedSecret is the path that a credential had when it was deleted, or lost its active version.
+// deletedSecret is the path that a credential had when it was deleted, or lost its active version. It is empty if it had none.
 type deletedSecret struct {
 	Mount string `json:"mount"`
 	Path  string `json:"path"`
@@ -49,15 +49,31 @@ func readOrigin(tx *kv.Tx, h Handle, number uint32) (vaultorigin.Origin, error) 
 // VaultPath returns the path of a version with its mount, or "". A missing secret has the path with which it was deleted.
 func (s *Store) VaultPath(ctx context.Context, h Handle, number uint32) (string, error) {
 	return kvread.View(ctx, s.db, func(tx *kv.Tx) (string, error) {
-		origin, err := readOrigin(tx, h, number)
-		missing := []error{keystore.ErrNotFound, keystore.ErrNoActiveVersion, keystore.ErrNoVersion, keystore.ErrDestroyed}
-		if slices.ContainsFunc(missing, func(cause error) bool { return errors.Is(err, cause) }) {
-			var deleted deletedSecret
-			_, err = kvjson.Find(tx, deletedKey(h), &deleted)
-			origin.Mount, origin.Path = deleted.Mount, deleted.Path
-		}
-		return origin.FullPath(), err
+		path, _, err := VaultPathIn(tx, h, number)
+		return path, err
 	})
+}
+
+// VaultPathIn is [Store.VaultPath] within a transaction. isNew means that no secret is known to have had the name.
+func VaultPathIn(tx *kv.Tx, h Handle, number uint32) (path string, isNew bool, _ error) {
+	origin, cause := readOrigin(tx, h, number)
+	missing := []error{keystore.ErrNotFound, keystore.ErrNoActiveVersion, keystore.ErrNoVersion, keystore.ErrDestroyed}
+	if !slices.ContainsFunc(missing, func(err error) bool { return errors.Is(cause, err) }) {
+		return origin.FullPath(), false, cause
+	}
+	var deleted deletedSecret
+	wasDeleted, err := kvjson.Find(tx, deletedKey(h), &deleted)
+	origin.Mount, origin.Path = deleted.Mount, deleted.Path
+	return origin.FullPath(), !wasDeleted && errors.Is(cause, keystore.ErrNotFound), err
+}
+
+// OriginAfter returns the origin of the version that a change would add.
+func OriginAfter(tx *kv.Tx, h Handle, change Change) vaultorigin.Origin {
+	if _, isSet := change.Values[vaultorigin.Field]; isSet || slices.Contains(change.Remove, vaultorigin.Field) {
+		return change.Values.Origin()
+	}
+	kept, _ := readOrigin(tx, h, change.From) // a missing version passes no path on
+	return kept
 }
 
 // VaultFolder returns the secrets and subfolders that agents find in a folder of a mount, as Vault lists them.
@@ -100,14 +116,14 @@ func (s *Store) DeletedVaultPaths(ctx context.Context, namespace identity.Name, 
 }
 
 // rememberVaultPath records the path of a secret that is about to lose this version, if that is 0 or the active one. A later import then leaves
-// the path out.
+// the path out, and another path for the name counts as a move.
 func rememberVaultPath(tx *kv.Tx, h Handle, number uint32) error {
 	stored, _ := Read(tx, h) // a damaged credential can be deleted too
-	if active := stored.Active(); number != 0 && number != active.Number || !slices.Contains(active.Fields, vaultorigin.Field) {
+	if active := stored.Active(); number != 0 && number != active.Number || active.Number == 0 {
 		return nil
 	}
 	origin, _ := readOrigin(tx, h, 0)
-	if isEnabled, err := upgrade.Enabled(tx, version.Release040); !isEnabled || origin.Mount == "" {
+	if isEnabled, err := upgrade.Enabled(tx, version.Release040); !isEnabled {
 		return err
 	}
 	return kvjson.Put(tx, deletedKey(h), deletedSecret{origin.Mount, origin.Path})

@@ -152,3 +152,14 @@ func (s *Store) DeleteRole(ctx context.Context, id ID) (Outcome, error) {
 	}
 	return s.endNow(ctx, d, func(u User) bool { return u.Role == r.Name })
 }
+
+// RoleIn returns a role as a transaction sees it.
+func RoleIn(tx *kv.Tx, namespace, name identity.Name) (Role, error) {
+	return roleTx(tx, ID{namespace, name})
+}
+
+// ServerIn returns the server of a database as a transaction sees it.
+func ServerIn(tx *kv.Tx, namespace, name identity.Name) (postgres.Server, error) {
+	d, err := databaseTx(tx, ID{namespace, name})
+	return d.Server, err
+}

@@ -183,3 +183,9 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		return err
 	})
 }
+
+// PeriodIn returns the period of a key's schedule as a transaction sees it.
+func PeriodIn(tx *kv.Tx, namespace, name identity.Name) (time.Duration, error) {
+	stored, err := kvjson.Get[Schedule](tx, Schedule{Namespace: namespace, Name: name}.key())
+	return stored.Every, err
+}

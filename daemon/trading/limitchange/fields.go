@@ -11,8 +11,9 @@ import (
 
 	"warder/daemon/core/effect"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/trading/hours"
+	"warder/daemon/trading/risk"
 	"warder/internal/limitfield"
 )
 
@@ -29,32 +30,57 @@ func (r *report) add(e effect.Effect) {
 	r.effects = append(r.effects, e)
 }
 
-// loosen notes a wider setting. That means nothing if the limit has only observed.
+// loosen notes a wider setting. That means nothing if the limit was idle.
 func (r *report) loosen(format string, args ...any) {
-	if !r.Before.Observe {
+	if !r.wasIdle() {
 		r.add(effect.Loosens(format, args...))
 	}
 }
 
-// compareFields compares the settings that apply to all symbols.
+// comparison notes how the change of a field loosens the limit that has it.
+type comparison func(*report, *limitfield.Field)
+
+// comparisons has the fields of which some changes are known to be safe, by their flags. A field that is listed here only refuses, so it is
+// safe in a new limit too, unless [Change.Effects] or [report.compareTogether] says what it gives.
+var comparisons = map[string]comparison{
+	"max-position": lowerIsSafe, "max-daily-loss": lowerIsSafe, "max-drawdown": lowerIsSafe, "max-leverage": lowerIsSafe,
+	"max-order-quantity": lowerIsSafe, "max-order-value": lowerIsSafe, "approve-above": lowerIsSafe, "max-price-deviation": lowerIsSafe,
+	"orders-per-second": lowerIsSafe, "orders-per-minute": lowerIsSafe, "same-order-per-minute": lowerIsSafe, "max-cancel-ratio": lowerIsSafe,
+	"value-per-minute": lowerIsSafe, "value-per-hour": lowerIsSafe, "value-per-day": lowerIsSafe, "open-exposure": lowerIsSafe,
+
+	"no-borrowing": onIsSafe, "no-account-modes": onIsSafe, "no-repeats": onIsSafe, "no-market-orders": onIsSafe, "no-fee-excess": onIsSafe,
+	"close-on-loss": onIsSafe, "bound-market-entries": onIsSafe,
+	"sell-in-doubt": offIsSafe, "count-fills": offIsSafe, "allow-slippage": offIsSafe,
+	"dead-man": shorterIsSafe, "without-quorum": shorterIsSafe,
+
+	"symbols": compareSymbols, "markets": compareMarkets, "margin-modes": compareModes, "currency": compareCurrency,
+	"price-range": comparePrices, "market-order-margin": compareMargin, "trading-hours": compareHours,
+	"observe": func(*report, *limitfield.Field) {}, "dedicated-account": onIsSafe, // Change.Effects judges setting these
+}
+
 func (r *report) compareFields() {
 	for _, f := range limitfield.All {
-		was, is := r.Before.Field(f), r.After.Field(f)
-		switch {
-		case f.Kind == limitfield.Rate:
-			r.compareBound(f.Flag, f.Words(), amountOf(r.Before, f), amountOf(r.After, f))
-		case was == nil || f.Flag == "observe" || f.Flag == "currency":
-		case isSet(was) && !isSet(is) && f.Is(limitfield.Permissive):
-			r.removedAids = append(r.removedAids, f.Key())
-		case isSet(was) && !isSet(is):
-			r.removedBounds = append(r.removedBounds, f.Key())
-		case isSet(is):
-			r.compareValues(f, was, is)
+		switch compare := comparisons[f.Flag]; {
+		case !r.changes(f):
+		case compare == nil:
+			r.add(effect.Loosens("changes %s", f.Words()))
+		case !r.IsNew:
+			compare(r, f)
 		}
 	}
-	if r.changesCurrency() {
-		r.loosen("counts its amounts in %s instead of %s", cmp.Or(r.After.Currency, "any currency"), r.Before.Currency)
+	r.compareSymbolBounds()
+}
+
+// changes reports whether a field may get another value.
+func (c Change) changes(f *limitfield.Field) bool {
+	was, is := c.Before.Field(f), c.After.Field(f)
+	switch {
+	case len(f.PerSymbol) > 0 && !maps.Equal(c.Before.BySymbol, c.After.BySymbol):
+		return true
+	case was == nil:
+		return amountOf(c.Before, f) != amountOf(c.After, f)
 	}
+	return (isSet(was) || isSet(is)) && !reflect.DeepEqual(was, is)
 }
 
 // isSet reports whether a pointer to a field points to a value.
@@ -63,41 +89,113 @@ func isSet(field any) bool {
 	return !value.IsZero() && (value.Kind() != reflect.Slice || value.Len() > 0)
 }
 
-// compareValues compares a field that the new limit has.
-func (r *report) compareValues(f *limitfield.Field, was, is any) {
-	switch is := is.(type) {
-	case *money.Amount:
-		if f.Flag != "market-order-margin" {
-			r.compareBound(f.Key(), f.Words(), *was.(*money.Amount), *is)
-		} else if before := r.Before.MarketMargin(); is.Less(before) {
-			r.loosen("lowers %s from %s to %s", f.Words(), before, is)
-		}
-	case *bool:
-		if f.Is(limitfield.Permissive) && !isSet(was) && f.Flag != "dedicated-account" {
-			r.loosen("sets %s", f.Flag)
-		}
-	case *time.Duration:
-		if before := *was.(*time.Duration); before < *is && (before != 0 || f.Is(limitfield.Permissive)) {
-			r.loosen("lengthens the time of %s from %s to %s", f.Flag, before, is)
-		}
-	case *hours.Hours:
-		if before := was.(*hours.Hours); !before.Cover(*is) {
-			r.loosen("allows orders at %s instead of %s", is, before)
-		}
-	case *[]trade.MarketKind:
-		compareLists(r, f, *was.(*[]trade.MarketKind), *is)
-	case *[]string:
-		if f.Flag != "symbols" {
-			compareLists(r, f, *was.(*[]string), *is)
-		}
+// noteRemoval reports whether the new limit lacks a changed field, and notes that.
+func (r *report) noteRemoval(f *limitfield.Field) bool {
+	switch {
+	case isSet(r.After.Field(f)):
+		return false
+	case f.Is(limitfield.Permissive):
+		r.removedAids = append(r.removedAids, f.Key())
 	default:
-		if !reflect.DeepEqual(was, is) {
-			r.loosen("changes %s", f.Words())
+		r.removedBounds = append(r.removedBounds, f.Key())
+	}
+	return true
+}
+
+func lowerIsSafe(r *report, f *limitfield.Field) {
+	key := f.Key()
+	if f.Kind == limitfield.Rate {
+		key = f.Flag
+	}
+	r.compareBound(key, f.Words(), amountOf(r.Before, f), amountOf(r.After, f))
+}
+
+func onIsSafe(r *report, f *limitfield.Field) { r.noteRemoval(f) }
+
+func offIsSafe(r *report, f *limitfield.Field) {
+	if !r.noteRemoval(f) {
+		r.loosen("sets %s", f.Flag)
+	}
+}
+
+func shorterIsSafe(r *report, f *limitfield.Field) {
+	was, is := *r.Before.Field(f).(*time.Duration), *r.After.Field(f).(*time.Duration)
+	if !r.noteRemoval(f) && was < is && (was != 0 || f.Is(limitfield.Permissive)) {
+		r.loosen("lengthens the time of %s from %s to %s", f.Flag, was, is)
+	}
+}
+
+// compareMargin also counts a limit that only observes, because its margin values the open orders for the others. See [raisesBids] too.
+func compareMargin(r *report, f *limitfield.Field) {
+	was, is := r.Before.MarketMargin(), r.After.MarketMargin()
+	if !r.noteRemoval(f) && is.Less(was) && (!r.wasIdle() || len(r.Others) > 0) {
+		r.add(effect.Loosens("lowers %s from %s to %s", f.Words(), was, is))
+	}
+}
+
+func compareHours(r *report, f *limitfield.Field) {
+	if was, is := r.Before.Hours, r.After.Hours; !r.noteRemoval(f) && !was.Cover(is) {
+		r.loosen("allows orders at %s instead of %s", is, was)
+	}
+}
+
+func compareCurrency(r *report, _ *limitfield.Field) {
+	if r.changesCurrency() {
+		r.loosen("counts its amounts in %s instead of %s", cmp.Or(r.After.Currency, "any currency"), r.Before.Currency)
+	}
+}
+
+func compareModes(r *report, f *limitfield.Field) {
+	compareLists(r, f, r.Before.MarginModes, r.After.MarginModes)
+}
+
+// compareMarkets does not take an empty list for the widest: entries for which Warder recognizes no exit pass only in a named market.
+func compareMarkets(r *report, f *limitfield.Field) {
+	was, is := r.Before.Markets, r.After.Markets
+	compareLists(r, f, was, is)
+	for _, kind := range is {
+		if len(was) == 0 && (kind == trade.Margin || r.Profile == nil || slices.Contains(r.Profile.NoExits, kind)) {
+			r.loosen("names the market %s, which admits entries that the bot may be unable to close", kind)
+		}
+	}
+	r.compareExposure(f, widens(is, was))
+}
+
+func compareSymbols(r *report, f *limitfield.Field) {
+	if added := r.addedSymbols(); !r.noteRemoval(f) && len(added) > 0 {
+		r.loosen("allows %s", strings.Join(added, ", "))
+	}
+	if r.Profile != nil && r.Before.Currency == "" { // release 0.1.0 accepted symbols with several currencies
+		if was, is := r.Before.CurrencyAt(r.Profile), r.After.CurrencyAt(r.Profile); symbol.AreOtherCurrencies(was, is) {
+			r.loosen("counts its amounts in %s instead of %s", is, was)
+		}
+	}
+	r.compareExposure(f, widens(pairsOf(r.After), pairsOf(r.Before)))
+}
+
+// compareExposure notes a narrower list under a bound on open orders. Only the exchange knows whether that leaves some out.
+func (r *report) compareExposure(f *limitfield.Field, isNarrower bool) {
+	if isNarrower && !r.Before.Rates[risk.OpenExposure].IsZero() {
+		r.loosen("counts the open exposure in fewer %s, which can make room for further entries", f.Words())
+	}
+}
+
+// comparePrices notes a first lowest price. Where Warder knows no price, it gives a sale the value without which the limit refuses it.
+func comparePrices(r *report, _ *limitfield.Field) {
+	was, is := r.Before, r.After
+	lacksPrices := len(is.Markets) == 0 || r.Profile == nil || slices.ContainsFunc(is.Markets, func(kind trade.MarketKind) bool { return !r.Profile.HasMarket(kind) })
+	if !lacksPrices || !was.Has(limitfield.OrderValue) || is.Has(limitfield.Reading) {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(is.BySymbol)) {
+		if before, _ := boundsOf(was, name); before.MinPrice.IsZero() && !is.BySymbol[name].MinPrice.IsZero() {
+			r.loosen("sets a lowest price of %s, which admits sales in markets whose prices Warder cannot read", name)
 		}
 	}
 }
 
 func compareLists[Item ~string](r *report, f *limitfield.Field, was, is []Item) {
+	r.noteRemoval(f)
 	for _, item := range is {
 		if len(was) > 0 && !slices.Contains(was, item) {
 			r.loosen("adds %s to the %s", item, f.Words())
@@ -115,13 +213,23 @@ func (r *report) compareBound(key, words string, was, is money.Amount) {
 	}
 }
 
-// compareSymbols compares the lists of symbols, and the bounds of single ones.
-func (r *report) compareSymbols() {
-	if added := r.addedSymbols(); len(added) > 0 {
-		r.loosen("allows %s", strings.Join(added, ", "))
+// rivalsOf returns the entries that can name the same order as another, as BTC/USDT and BTC/USDT:USDT do, or nil if all are one pair.
+// Their order and spelling decide which bounds apply.
+func rivalsOf(l *risk.Limit, name string) []string {
+	rivals := slices.DeleteFunc(slices.Clone(l.Symbols), func(entry string) bool { return symbol.Key(entry) != symbol.Key(name) })
+	if !slices.ContainsFunc(rivals, func(entry string) bool { return symbol.ParseEntry(entry) != symbol.ParseEntry(name) }) {
+		return nil
 	}
+	return rivals
+}
+
+// compareSymbolBounds compares the bounds of single symbols.
+func (r *report) compareSymbolBounds() {
 	for _, name := range slices.Sorted(maps.Keys(r.Before.BySymbol)) {
 		was := r.Before.BySymbol[name]
+		if rivals := rivalsOf(r.After, name); !slices.Equal(rivals, rivalsOf(r.Before, name)) && len(rivals) > 1 {
+			r.loosen("can apply the bounds of another entry to orders for %s", name)
+		}
 		is, isListed := boundsOf(r.After, name)
 		isAllowed := isListed || slices.ContainsFunc(trade.MarketKinds(), func(kind trade.MarketKind) bool { return r.After.Allows(name, kind) })
 		for _, f := range limitfield.All {

@@ -1,5 +1,5 @@
-// Package limitchange says what it means to replace one trading limit by another. It follows the table of package limitfield, so a new field
-// needs no code here if a lower amount is stricter, or if it is a switch.
+// Package limitchange says what it means to replace one trading limit by another. A change of a field loosens unless [comparisons] says
+// when it is safe. TestNeutralChangesOfLimitsLoosenNothing in package risk compares the result with what a node admits.
 package limitchange
 
 import (
@@ -9,24 +9,44 @@ import (
 
 	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/ledger"
 	"warder/internal/limitfield"
+	"warder/keystore/kv"
 )
 
 // Change replaces a limit. Before is the zero value for a new one. Both must know their pairs: see [risk.Limit.WithPairs].
 type Change struct {
 	Before, After *risk.Limit
 	IsNew         bool
-	// HasOthers means that the credential has further limits.
-	HasOthers bool
+	// Others are the further limits of the credential.
+	Others risk.Limits
+	// Profile is that of the credential, or nil if it is unknown.
+	Profile *broker.Profile
 	// MayHavePositions is false if no bot can have traded yet.
 	MayHavePositions bool
 	// Book has the account's positions and orders, or is nil.
 	Book *book.Book
+}
+
+// In returns the change that storing a limit would make.
+func In(tx *kv.Tx, after risk.Limit, profile *broker.Profile) (Change, error) {
+	c := Change{Before: &risk.Limit{}, After: new(after.WithPairs()), IsNew: true, Profile: profile}
+	all, err := risk.LimitsIn(tx, after.Credential)
+	for i := range all {
+		if all[i].Identity == after.Identity {
+			c.Before, c.IsNew = &all[i], false
+		} else {
+			c.Others = append(c.Others, &all[i])
+		}
+	}
+	c.Book, _ = ledger.BookIn(tx, after.Credential) // a damaged record must not prevent a tighter limit, and admits no entries
+	return c, err
 }
 
 // Effects returns what the change loosens and interrupts.
@@ -40,15 +60,12 @@ func (c Change) Effects() effect.List {
 		dedicated.NeedsAcceptance = !c.IsNew && !c.Before.Dedicated
 		r.add(dedicated)
 	}
-	if c.opensSalesInDoubt() {
-		r.add(effect.Loosens("sets sell-in-doubt, which lets a bot sell coins that may not be its own"))
+	r.compareFields()
+	if c.IsNew || slices.ContainsFunc(limitfield.All, c.changes) {
+		r.compareTogether()
 	}
-	if !c.IsNew {
-		r.compareFields()
-		r.compareSymbols()
-	}
-	if c.dropsPositions() {
-		r.loosen("no longer counts some open positions or orders, which makes room for further entries")
+	if c.dropsPositions() && !c.wasIdle() {
+		r.add(effect.Loosens("no longer counts some open positions or orders, which makes room for further entries").WhileTrading())
 	}
 	if len(r.removedBounds) > 0 {
 		r.add(effect.Loosens("removes %s", strings.Join(r.removedBounds, ", ")).ToAccept())
@@ -77,22 +94,9 @@ func (c Change) SellsMore() bool {
 	isSooner := slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool {
 		return f.Is(limitfield.Loss) && isStricter(amountOf(was, f), amountOf(is, f))
 	})
-	isWider := c.makesDedicated() || len(c.addedSymbols()) > 0 || len(is.Symbols) == 0 && len(was.Symbols) > 0 || widens(was.Markets, is.Markets)
+	isWider := c.makesDedicated() || len(c.addedSymbols()) > 0 || len(is.Symbols) == 0 && len(was.Symbols) > 0 || widens(was.Markets, is.Markets) ||
+		len(was.Markets) == 0 && slices.Contains(is.Markets, trade.Margin) // Warder closes margin wallets only if a limit names them
 	return was.Observe && !is.Observe || isSooner || isWider || c.changesCurrency()
-}
-
-// opensSalesInDoubt reports whether the setting sell-in-doubt begins to have an effect. That needs an enforced limit with a bound in money.
-func (c Change) opensSalesInDoubt() bool {
-	was, is := c.Before, c.After
-	switch {
-	case !is.SellInDoubt || is.Observe:
-		return false
-	case c.IsNew || was.Observe:
-		return c.HasOthers
-	case is.MaxPosition.IsZero():
-		return was.Rates[risk.ValuePerDay].IsZero() && !is.Rates[risk.ValuePerDay].IsZero()
-	}
-	return was.MaxPosition.IsZero()
 }
 
 // dropsPositions reports whether the account has something that only the former limit counts.
@@ -100,9 +104,10 @@ func (c Change) dropsPositions() bool {
 	was, is := c.Before, c.After
 	isDropped := func(at book.Slot) bool {
 		isOwners := at.Kind == trade.Spot && at.Owner == identity.Principal{} && was.Dedicated && !is.Dedicated
-		return was.Allows(at.Symbol, at.Kind) && (isOwners || !is.Allows(at.Symbol, at.Kind))
+		counts := func(l *risk.Limit) bool { return l.Has(limitfield.Reading) && l.Allows(at.Symbol, at.Kind) }
+		return counts(was) && (isOwners || !is.Allows(at.Symbol, at.Kind)) || isOwners && slices.ContainsFunc(c.Others, counts)
 	}
-	return c.Book != nil && was.Has(limitfield.Position|limitfield.Loss) && c.Book.Used(book.Bound{Covers: isDropped}).Sign() > 0
+	return c.Book != nil && c.Book.Used(book.Bound{Covers: isDropped}).Sign() > 0
 }
 
 // makesDedicated also covers a limit that begins to be enforced, because its setting had no effect beside an enforced limit.

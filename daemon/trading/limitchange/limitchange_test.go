@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/limitchange"
@@ -36,6 +37,12 @@ func describe(c limitchange.Change) string {
 
 func TestEffects(t *testing.T) {
 	const btc, tightens = "'symbols':['BTCUSDT']", "interrupts! can refuse the exits and stops of open positions, because it tightens "
+	const bounded = "'symbols':['*/USDT'],'bound_market_entries':true"
+	profiles, err := catalog.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	binance, _ := profiles.Get("binance")
 	for _, c := range [][3]string{
 		{btc, "'symbols':['BTC/USDT']", ""},
 		{btc, "'symbols':['BTCUSDT','ETHUSDT']", "loosens allows ETHUSDT"},
@@ -62,9 +69,13 @@ func TestEffects(t *testing.T) {
 		{"'currency':'JPY'", "'no_borrowing':true", "loosens counts its amounts in any currency instead of JPY"},
 		{"'sell_in_doubt':true", "'sell_in_doubt':true,'max_position':'5'", "loosens sets sell-in-doubt, which lets a bot sell coins that may not be its own"},
 		{"'sell_in_doubt':true,'max_position':'5'", "'sell_in_doubt':true,'max_position':'4','rates':{'value-per-day':'9'}", ""},
+		{btc, btc + ",'markets':['spot']", tightens + "markets"},
+		{btc, btc + ",'markets':['spot','margin']", "loosens names the market margin, which admits entries that the bot may be unable to close; " + tightens + "markets"},
+		{bounded, bounded + ",'market_order_margin':'100'", "loosens can raise the price at which market entries are sent, which the market order margin sets"},
+		{"'symbols':['BTCUSDT','ETHBTC'],'max_value':'9'", "'symbols':['ETHBTC'],'max_value':'9'", "loosens counts its amounts in BTC instead of USDT; " + tightens + "symbols"},
 		{"'currency':'JPY'", "'currency':'USD'", "loosens counts its amounts in USD instead of JPY"},
 	} {
-		if got := describe(limitchange.Change{Before: limit(t, c[0]), After: limit(t, c[1])}); got != c[2] {
+		if got := describe(limitchange.Change{Before: limit(t, c[0]), After: limit(t, c[1]), Profile: binance}); got != c[2] {
 			t.Errorf("from %s to %s:\n got %q\nwant %q", c[0], c[1], got, c[2])
 		}
 	}
@@ -89,7 +100,7 @@ func TestFewerSymbolsLoosenOnlyIfTheyLeaveAPositionOut(t *testing.T) {
 
 func TestEnforcingASecondLimitOpensSalesInDoubt(t *testing.T) {
 	const fields = "'sell_in_doubt':true,'max_position':'5'"
-	if change := (limitchange.Change{Before: limit(t, fields+",'observe':true"), After: limit(t, fields), HasOthers: true}); !change.Effects().Loosens() {
+	if change := (limitchange.Change{Before: limit(t, fields+",'observe':true"), After: limit(t, fields), Others: risk.Limits{limit(t, "'no_borrowing':true")}}); !change.Effects().Loosens() {
 		t.Errorf("the effects are: %s", describe(change))
 	}
 }
@@ -120,6 +131,18 @@ func TestEveryFieldCanLoosen(t *testing.T) {
 		}
 		if !(limitchange.Change{Before: strict, After: loose}).Effects().Loosens() || (limitchange.Change{Before: loose, After: strict}).Effects().Loosens() {
 			t.Errorf("--%s has the wrong direction", f.Flag)
+		}
+	}
+}
+
+func TestANewFieldLoosensInEachDirection(t *testing.T) {
+	known := limitfield.All
+	defer func() { limitfield.All = known }()
+	limitfield.All = append([]*limitfield.Field{{Flag: "new-switch", Name: "KnowsEffects", Kind: limitfield.Switch}}, known...)
+	off, on := &risk.Limit{Observe: true}, &risk.Limit{Observe: true, KnowsEffects: true}
+	for _, c := range []limitchange.Change{{Before: off, After: on}, {Before: on, After: off}, {Before: &risk.Limit{}, After: on, IsNew: true}} {
+		if got := describe(c); got != "loosens changes new switch" {
+			t.Errorf("got %q", got)
 		}
 	}
 }

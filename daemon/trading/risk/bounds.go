@@ -3,6 +3,7 @@ package risk
 import (
 	"slices"
 
+	"warder/daemon/core/effect"
 	"warder/daemon/core/spelling"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
@@ -13,7 +14,7 @@ import (
 func (l *Limit) ChangeBounds(name string, previous *Limit, change func(*SymbolLimit) error) error {
 	entries := l.entriesFor(name, previous)
 	if len(entries) == 0 && (len(l.Symbols) == 0 || previous.BySymbol[name] == SymbolLimit{}) {
-		return invalid("the limit for %.64q needs the symbol in the list of allowed symbols%s", name, spelling.Hint(symbol.Nearest(name, l.Symbols)))
+		return invalid("the limit for %.64q needs the symbol in the list of allowed symbols%s", name, effect.OneLine(spelling.Hint(symbol.Nearest(name, l.Symbols))))
 	}
 	for _, entry := range entries {
 		own := l.BySymbol[entry]

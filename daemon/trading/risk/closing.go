@@ -125,7 +125,7 @@ func (c *Controls) changeHalt(ctx context.Context, scope Scope, change func(*Hal
 		return changed, err
 	}
 	err = c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		all, err := readHalts(tx)
+		all, err := HaltsIn(tx)
 		if err != nil {
 			return err
 		}

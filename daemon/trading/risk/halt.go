@@ -13,6 +13,7 @@ import (
 	"time"
 	"unicode"
 
+	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
@@ -47,7 +48,7 @@ func (s Scope) String() string {
 	}
 	for _, part := range []struct{ name, value string }{{"exchange", s.Broker}, {"symbol", s.Symbol}} {
 		if part.value != "" {
-			parts = append(parts, part.name+" "+part.value)
+			parts = append(parts, part.name+" "+effect.OneLine(part.value))
 		}
 	}
 	if s.Identity != (identity.Principal{}) {
@@ -213,7 +214,7 @@ func (c *Controls) Halt(ctx context.Context, h Halt) (Halt, error) {
 	if h.Reason == "" || len(h.Reason) > MaxReason || strings.ContainsFunc(h.Reason, unicode.IsControl) {
 		return Halt{}, fmt.Errorf("%w: the reason of a halt must be one line of 1 to %d bytes", ErrInvalid, MaxReason)
 	}
-	h.At = c.cfg.Clock().UTC().Truncate(time.Second)
+	h.At, h.Reason = c.cfg.Clock().UTC().Truncate(time.Second), FitReason(h.Reason) // Unicode has further line ends
 	err := c.storeHalt(ctx, &h)
 	c.reloadAndLog(context.WithoutCancel(ctx))
 	return h, err
@@ -221,7 +222,7 @@ func (c *Controls) Halt(ctx context.Context, h Halt) (Halt, error) {
 
 func (c *Controls) replicateHalt(ctx context.Context, h *Halt) error {
 	return c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		all, err := readHalts(tx)
+		all, err := HaltsIn(tx)
 		if err != nil {
 			return err
 		}
@@ -233,6 +234,10 @@ func (c *Controls) replicateHalt(ctx context.Context, h *Halt) error {
 			return fmt.Errorf("%w: trading is halted completely for %s; to allow orders that reduce positions, resume it with --exits-only", ErrExists, h.Scope)
 		case at >= 0:
 			h.ByLossLimit, h.ByDrawdown, h.ClosingDue = all[at].ByLossLimit, all[at].ByDrawdown, all[at].ClosingDue
+			was, is := symbol.Parse(all[at].Scope.Symbol), symbol.Parse(h.Scope.Symbol)
+			if was.Rest == "" && was.Quote != "" && was.Base+was.Quote != is.Base+is.Quote {
+				h.Scope.Symbol = all[at].Scope.Symbol // the same letters with other separators would name fewer markets
+			}
 			if err := deleteHalt(tx, all[at]); err != nil { // another spelling has another key
 				return err
 			}
@@ -255,7 +260,7 @@ func (c *Controls) Resume(ctx context.Context, scope Scope) error {
 		return err
 	}
 	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		all, err := readHalts(tx)
+		all, err := HaltsIn(tx)
 		if err != nil {
 			return err
 		}
@@ -291,7 +296,8 @@ func deleteHalt(tx *kv.Tx, h Halt) error {
 // Halts returns all halts, the oldest first.
 func (c *Controls) Halts() []Halt { return c.rules.Load().halts }
 
-func readHalts(tx *kv.Tx) ([]Halt, error) {
+// HaltsIn returns the cluster's halts as a transaction sees them, the oldest first.
+func HaltsIn(tx *kv.Tx) ([]Halt, error) {
 	halts, err := kvjson.List[Halt](tx, kv.K(haltPrefix))
 	if err != nil {
 		return nil, err

@@ -196,3 +196,15 @@ func TestRequestBeforeTheFirstLoadReadsTheRules(t *testing.T) {
 		}
 	})
 }
+
+func TestASecondHaltDoesNotNarrowTheFirstByItsSpelling(t *testing.T) {
+	n := openNode(t)
+	for _, name := range []string{"BTCUSDT", "B-TC-USDT", "BTC-USD-T", "BTC/USD:T", "BTCUSD_T"} {
+		if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Symbol: name}, Reason: "test"}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.Reserve(t.Context(), request(inSymbol("BTC-USDT-SWAP", futures("buy", 1)))); !errors.Is(err, risk.ErrHalted) {
+			t.Errorf("after a halt of %s: %v", name, err)
+		}
+	}
+}

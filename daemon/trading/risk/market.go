@@ -41,12 +41,7 @@ func (c *Controls) NewDirectory(of credential.Handle) *market.Directory {
 // that can increase a position, and sets their Notional to the value that counts. If two limits have different margins for market orders, the larger
 // one counts for both.
 func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.OrderFacts, err error) {
-	var margin money.Amount
-	for _, l := range a.limits {
-		if l.needsOrderValues() {
-			margin = money.Max(margin, l.MarketMargin())
-		}
-	}
+	margin := Limits(a.limits).ValuingMargin()
 	began, wait := cmp.Or(a.request.Began, time.Now()), timing.Prices
 	if a.request.mayBeUnmarkedExit && slices.ContainsFunc(a.orders, func(o order) bool { return o.Effect == trade.Increases }) {
 		wait = timing.BriefPrices
@@ -111,4 +106,14 @@ var defaultMarketOrderMargin = money.Int(5) // per cent
 // MarketMargin returns MarketOrderMargin, or its default.
 func (l *Limit) MarketMargin() money.Amount {
 	return cmp.Or(l.MarketOrderMargin, defaultMarketOrderMargin)
+}
+
+// ValuingMargin returns the margin with which the limits value a market order, or 0 if none needs its value.
+func (all Limits) ValuingMargin() (margin money.Amount) {
+	for _, l := range all {
+		if l.needsOrderValues() {
+			margin = money.Max(margin, l.MarketMargin())
+		}
+	}
+	return margin
 }

@@ -193,7 +193,7 @@ func (c *Controls) Reload(ctx context.Context) error {
 	next := &rules{limits: map[limitScope]*Limit{}}
 	local, unreadable := c.local.list() // first, because a halt leaves this list after the cluster has it
 	err := c.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
-		if next.halts, err = readHalts(tx); err != nil || unreadable != nil {
+		if next.halts, err = HaltsIn(tx); err != nil || unreadable != nil {
 			return errors.Join(err, unreadable)
 		}
 		for _, h := range local {

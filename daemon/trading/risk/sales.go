@@ -98,6 +98,9 @@ func allowDoubt(limits []*Limit) bool {
 	return slices.ContainsFunc(limits, func(l *Limit) bool { return l.SellInDoubt }) && !slices.ContainsFunc(limits, (*Limit).refusesDoubt)
 }
 
+// AllowDoubt reports whether a bot under the limits may sell coins in doubt.
+func (all Limits) AllowDoubt() bool { return allowDoubt(all) }
+
 func (l *Limit) refusesDoubt() bool { return l.hasMoney() && !l.SellInDoubt }
 
 // isPlainAndUnread reports whether a spot order places no further one, at a broker whose spot orders Warder cannot read.

@@ -71,7 +71,7 @@ func (c *Controls) Worth(ctx context.Context, of credential.Handle, o trade.Orde
 
 // IsHalted reports whether a halt has exactly this scope.
 func IsHalted(tx *kv.Tx, scope Scope) (bool, error) {
-	all, err := readHalts(tx)
+	all, err := HaltsIn(tx)
 	return slices.ContainsFunc(all, func(h Halt) bool { return h.Scope.IsSame(scope) }), err
 }
 
@@ -83,7 +83,7 @@ func (c *Controls) HaltForAlert(ctx context.Context, scope Scope, alert, reason 
 	}
 	h := Halt{Scope: scope, ReduceOnly: true, Reason: FitReason(reason), At: c.cfg.Clock().UTC().Truncate(time.Second), ByAlert: alert}
 	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		all, err := readHalts(tx)
+		all, err := HaltsIn(tx)
 		at := slices.IndexFunc(all, func(other Halt) bool { return other.Scope.IsSame(scope) })
 		switch {
 		case err != nil || at >= 0 && all[at].ByAlert == alert:

@@ -34,6 +34,9 @@ func timeWithoutQuorum(limits []*Limit) (shortest time.Duration) {
 	return shortest
 }
 
+// TimeWithoutQuorum returns for how long a node without quorum serves a bot under the limits.
+func (all Limits) TimeWithoutQuorum() time.Duration { return timeWithoutQuorum(all) }
+
 // timeWithoutQuorum returns the time of one identity. For the zero identity, it returns the longest time of any.
 func (s *rules) timeWithoutQuorum(of credential.Handle, who identity.Principal) time.Duration {
 	longest := timeWithoutQuorum(s.limitsFor(&Request{Credential: of, Principal: who}))

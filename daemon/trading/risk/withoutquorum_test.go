@@ -1,6 +1,7 @@
 package risk_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -33,10 +34,13 @@ type member struct {
 	dir    string
 	silent time.Duration // since the last contact
 	isRoot bool
+	market risk.Market // replaces the exchange's prices
 }
 
 func (m *member) Staleness() time.Duration    { return m.silent }
 func (m *member) SinceContact() time.Duration { return m.silent }
+
+func (*member) Members(context.Context) ([]cluster.Member, error) { return nil, nil }
 
 func (e *exchange) member() *member {
 	m := &member{e: e, dir: e.t.TempDir()}
@@ -48,7 +52,8 @@ func (e *exchange) member() *member {
 func (m *member) restart() {
 	e, clock := m.e, func() time.Time { return m.e.now() }
 	m.Controls = risk.New(risk.Config{
-		DB: e.db, ClockOffset: func() time.Duration { return 0 }, Market: e, Node: "one", IsLeader: func() bool { return true }, Clock: clock,
+		DB: e.db, ClockOffset: func() time.Duration { return 0 }, Market: cmp.Or[risk.Market](m.market, e), Node: "one",
+		IsLeader: func() bool { return true }, Clock: clock,
 		Current: func() error {
 			if m.silent > 5*time.Second {
 				return access.ErrStale
@@ -57,7 +62,7 @@ func (m *member) restart() {
 		},
 		Outage: outage.New(outage.Config{Cluster: m, Patience: time.Second, IsRoot: func(context.Context) bool { return m.isRoot }, Dir: m.dir, Clock: clock}),
 		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
-			return e, profile("binance"), nil
+			return e, profile(cmp.Or(e.profile, "binance")), nil
 		},
 		Logger: slog.New(slog.DiscardHandler),
 	})
