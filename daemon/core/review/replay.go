@@ -145,7 +145,7 @@ func (c comparison) explainDoubt(r *request, about check) string {
 	case about.Action != r.Action:
 		return "it can also depend on " + string(about.Action)
 	case about.role == mayNeed || len(lacking) == 0:
-		return "the node also checks other forms of it"
+		return "it can also need this action for another resource, or with other attributes"
 	}
 	return "the record lacks " + strings.Join(lacking, ", ")
 }
