@@ -70,6 +70,7 @@ var furtherChecks = []further{
 	{"device.enrolment-token", mayNeed, "", "identity.set-groups identity.issue-certificate device.import"},
 	{"GetApproval Reject", mayNeed, "", "approval.approve limit.write"},
 	{"CheckPlan", mayNeed, "", "policy.write identity.create identity.update identity.set-groups issuer.add issuer.remove limit.write device.configure"},
+	{"CheckPlan ApplyPlan", mayNeed, "", "policy.read identity.read issuer.read limit.read device.read"},
 
 	{"identity.create identity.set-groups identity.issue-certificate EnableIdentity issuer.add", controls, "", "policy.write"},
 	{"device.enrolment-token device.set-state PutDeviceProfile", controls, "", "policy.write"},
