@@ -65,6 +65,10 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 		}
 	}
 	answer.Keyring, err = m.keyringStatus(ctx)
+	if errors.Is(err, keyring.ErrNewerKey) { // a node that catches up must still answer: a join waits for this
+		answer.Problems = append(answer.Problems, "the node has not opened the newest keyring yet")
+		return answer, nil
+	}
 	return answer, err
 }
 

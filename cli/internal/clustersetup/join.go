@@ -138,19 +138,20 @@ func (s *setup) runningRotation(ctx context.Context) (string, error) {
 	return fmt.Sprintf("a rotation of the keys is in the phase %s, and waits for the nodes %v", output.Enum(rotation.GetPhase()), rotation.GetWaitingFor()), err
 }
 
-// awaitMembers waits until all named nodes serve requests, and vote if they should.
+// awaitMembers waits until all named nodes serve requests, and vote if they should. It asks the gateway who votes, because a node that
+// catches up may still see the role of its predecessor.
 func (s *setup) awaitMembers() (members []*warderv1.Member, err error) {
 	for _, n := range s.nodes {
-		err := s.await(s.Flags.Timeout, func(ctx context.Context) (string, error) {
-			pending, err := n.problems(ctx)
-			if pending == "" && n.status.GetRole() == warderv1.NodeRole_NODE_ROLE_LEARNER && !n.status.GetLocal().GetNonVoting() {
-				pending = n.name + " does not vote yet"
-			}
-			return pending, err
-		})
-		if err != nil {
+		if err := s.await(s.Flags.Timeout, n.problems); err != nil {
 			return nil, err
 		}
 	}
-	return s.members()
+	err = s.await(s.Flags.Timeout, func(context.Context) (pending string, err error) {
+		members, err = s.members()
+		if n := s.find(func(n *node) bool { return !n.memberIn(members).GetVoter() && !n.status.GetLocal().GetNonVoting() }); n != nil {
+			pending = n.name + " does not vote yet"
+		}
+		return pending, err
+	})
+	return members, err
 }
