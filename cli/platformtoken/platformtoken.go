@@ -22,7 +22,7 @@ import (
 const GitHubURLVariable = "ACTIONS_ID_TOKEN_REQUEST_URL"
 
 const (
-	metadataAddress = "169.254.169.254" // of the metadata services of Google Cloud and Azure
+	metadataAddress = "169.254.169.254" // of the metadata services of AWS, Google Cloud and Azure
 	maxResponse     = 64 << 10          // bytes
 )
 
@@ -57,8 +57,9 @@ func Azure(ctx context.Context, network sockets.Network, audience string, getenv
 	}.send(ctx, network)
 }
 
-// request is a GET request for a token.
+// request is a request for a token or for credentials.
 type request struct {
+	method  string // the default is GET
 	address string
 	query   url.Values // added to the query of address
 	header  http.Header
@@ -67,25 +68,19 @@ type request struct {
 }
 
 func (r request) send(ctx context.Context, network sockets.Network) (string, error) {
-	get, err := http.NewRequestWithContext(ctx, http.MethodGet, r.address, nil)
+	call, err := http.NewRequestWithContext(ctx, r.method, r.address, nil)
 	if err != nil {
 		return "", fmt.Errorf("invalid address of the token service: %w", err)
 	}
-	query := get.URL.Query()
+	query := call.URL.Query()
 	maps.Copy(query, r.query)
-	get.URL.RawQuery, get.Header = query.Encode(), r.header
-	transport := &http.Transport{DialContext: network.DialFunc, Proxy: r.proxy, DisableKeepAlives: true}
-	response, err := transport.RoundTrip(get) // follows no redirects
+	call.URL.RawQuery, call.Header = query.Encode(), r.header
+	status, body, err := roundTrip(network, call, r.proxy)
 	if err != nil {
-		return "", fmt.Errorf("ask %s for a token: %w", get.URL.Host, err)
+		return "", err
 	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("%s answered the request for a token with status %d", get.URL.Host, response.StatusCode)
-	}
-	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, maxResponse))
-	if err != nil {
-		return "", fmt.Errorf("read the token from %s: %w", get.URL.Host, err)
+	if status != http.StatusOK {
+		return "", fmt.Errorf("%s answered the request for a token with status %d", call.URL.Host, status)
 	}
 	token := strings.TrimSpace(string(body))
 	if r.field != "" {
@@ -94,7 +89,21 @@ func (r request) send(ctx context.Context, network sockets.Network) (string, err
 		token, _ = fields[r.field].(string)
 	}
 	if token == "" {
-		return "", fmt.Errorf("the response of %s contains no token", get.URL.Host)
+		return "", fmt.Errorf("the response of %s contains no token", call.URL.Host)
 	}
 	return token, nil
+}
+
+// roundTrip follows no redirects.
+func roundTrip(network sockets.Network, call *http.Request, proxy func(*http.Request) (*url.URL, error)) (status int, body []byte, err error) {
+	transport := &http.Transport{DialContext: network.DialFunc, Proxy: proxy, DisableKeepAlives: true}
+	response, err := transport.RoundTrip(call)
+	if err != nil {
+		return 0, nil, fmt.Errorf("ask %s for a token: %w", call.URL.Host, err)
+	}
+	defer response.Body.Close()
+	if body, err = io.ReadAll(http.MaxBytesReader(nil, response.Body, maxResponse)); err != nil {
+		return 0, nil, fmt.Errorf("read the token from %s: %w", call.URL.Host, err)
+	}
+	return response.StatusCode, body, nil
 }

@@ -24,7 +24,7 @@ func Of(preset string) Defaults {
 		return Defaults{URL: "https://gitlab.com", TTL: job}
 	case "google":
 		return Defaults{URL: "https://accounts.google.com", TTL: workload}
-	case "jwt":
+	case "aws", "jwt":
 		return Defaults{TTL: workload, SingleUse: true}
 	case "oidc":
 		return Defaults{TTL: workingDay, SingleUse: true}

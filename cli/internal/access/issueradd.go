@@ -24,6 +24,7 @@ You must hold all rights of that identity. The issuer is created in the identity
   kubernetes      the service account issuer         sub, /kubernetes.io/namespace
   github-actions  default: github.com                repository_id, repository_owner_id
   gitlab          default: gitlab.com                project_id, namespace_id
+  aws             the account's issuer URL           sub (the role's ARN)
   google          default: accounts.google.com       sub, email,
                                                      /google/compute_engine/project_number
   azure           https://sts.windows.net/TENANT/    oid, sub
@@ -70,14 +71,14 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 	f.StringVar(&o.settings.KeysUrl, "keys-url", "", "HTTPS address of a JWK set or a SPIFFE bundle endpoint")
 	f.StringVar(&o.caFile, "issuer-ca", "", "file with the CA certificates of the issuer's HTTPS server (default the system's)")
 	command.DurationVar(f, &o.ttl, "ttl", 0, "validity period of the certificates (default 15m for CI jobs, 1h for other workloads, 10h for people)")
-	f.BoolVar(&o.singleUse, "single-use", false, "accept each token for one key only (default true for github-actions, jwt and oidc)")
+	f.BoolVar(&o.singleUse, "single-use", false, "accept each token for one key only (default true for github-actions, aws, jwt and oidc)")
 	f.StringVar(&o.settings.Audience, "client-id", "", "Warder's client ID at the provider")
 	f.StringVar(&o.settings.AccountClaim, "account-claim", "", "claim that names an account: email, sub or oid (default email)")
 	f.StringVar(&o.settings.PublicClientSecret, "public-client-secret", "", "client secret of a native app, if the provider demands one; everybody can read it")
 	command.GroupFlags(cmd, "people", "client-id account-claim public-client-secret")
 	command.GroupFlags(cmd, "the issuer's keys", "keys-file keys-url issuer-ca")
 	command.GroupFlags(cmd, "workloads", "identity require audience")
-	command.CompleteFlagValues(cmd, "preset", "kubernetes", "github-actions", "gitlab", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt", "oidc")
+	command.CompleteFlagValues(cmd, "preset", "kubernetes", "github-actions", "gitlab", "aws", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt", "oidc")
 	cmd.MarkFlagsMutuallyExclusive("audience", "client-id")
 	cmd.MarkFlagsOneRequired("identity", "client-id")
 	return command.Require(cmd, "preset")

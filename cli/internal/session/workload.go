@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	proofSources = "@file, env:VARIABLE, github, google, azure, or svid:CERTIFICATE,KEY"
+	proofSources = "@file, env:VARIABLE, github, aws, google, azure, or svid:CERTIFICATE,KEY"
 	svidPrefix   = "svid:"
 	// signOutTimeout is short, because the user is waiting for the command to end.
 	signOutTimeout = 2 * time.Second
@@ -156,7 +156,7 @@ func (sess *Session) readProof(ctx context.Context, s settings.Context) (proof s
 func (sess *Session) fetchPlatformToken(ctx context.Context, s settings.Context, source string) (string, error) {
 	platform, audience, _ := strings.Cut(source, ":")
 	fetch := map[string]func(context.Context, sockets.Network, string, func(string) string) (string, error){
-		"github": platformtoken.GitHub, "google": platformtoken.Google, "azure": platformtoken.Azure,
+		"github": platformtoken.GitHub, "aws": platformtoken.AWS, "google": platformtoken.Google, "azure": platformtoken.Azure,
 	}[platform]
 	if fetch == nil { // do not quote the source: it may be a token
 		return "", failure.New("give --proof "+proofSources+`; a job of GitHub Actions only needs the permission "id-token: write"`, "--proof is missing or unknown")

@@ -18,6 +18,7 @@ const (
 	Kubernetes    Preset = "kubernetes"
 	GitHubActions Preset = "github-actions"
 	GitLab        Preset = "gitlab"
+	AWS           Preset = "aws" // the tokens of sts:GetWebIdentityToken
 	Google        Preset = "google"
 	Azure         Preset = "azure"
 	SPIFFEJWT     Preset = "spiffe-jwt"
@@ -39,6 +40,7 @@ func presets() map[Preset]presetRules {
 		Kubernetes:    {tenantClaims: []string{"sub", "/kubernetes.io/namespace"}},
 		GitHubActions: {tenantClaims: []string{"repository_id", "repository_owner_id"}, sharedHosts: []string{"token.actions.githubusercontent.com"}},
 		GitLab:        {tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}},
+		AWS:           {tenantClaims: []string{"sub"}}, // all roles of an account share its issuer, and choose their own request_tags
 		Google:        {tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"}},
 		Azure:         {tenantClaims: []string{"oid", "sub"}, sharedHosts: []string{"sts.windows.net", "login.microsoftonline.com"}},
 		SPIFFEJWT:     {}, SPIFFEX509: {}, JWT: {}, OIDC: {},

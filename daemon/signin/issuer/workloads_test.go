@@ -38,6 +38,7 @@ func TestPresetsAdmitOnlyTheirTenant(t *testing.T) {
 			{issuer.Google, "sub=107517467455664443765", "email=bot@*", stubissuer.Google("107517467455664443765"), stubissuer.Google("1")},
 			{issuer.Google, "/google/compute_engine/project_number=739419398126", "email_verified=true", stubissuer.Google("1"), claims{"google": "739419398126"}},
 			{issuer.Google, "email=bot@acme.iam.gserviceaccount.com", "azp=1", stubissuer.Google("1"), claims{"email": "bot@acme.iam.gserviceaccount.com"}},
+			{issuer.AWS, "sub=arn:aws:iam::123456789012:role/a", "/https:~1~1sts.amazonaws.com~1/request_tags/team=shop", stubissuer.AWS("a"), stubissuer.AWS("ab")},
 			{issuer.Azure, "oid=7e52", "idtyp=app", stubissuer.Azure("7e52"), stubissuer.Azure("7E52")},
 		} {
 			f.invalid(f.settings(c.preset, c.tooWeak), "other users")

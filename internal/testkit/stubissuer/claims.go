@@ -34,6 +34,14 @@ func GitLab(projectID string) Claims {
 	}
 }
 
+// AWS returns the claims of sts:GetWebIdentityToken for a role of the account 123456789012.
+func AWS(role string) Claims {
+	arn := "arn:aws:iam::123456789012:role/" + role
+	return Claims{"sub": arn, "nbf": nil, "https://sts.amazonaws.com/": Claims{
+		"aws_account": "123456789012", "source_region": "eu-west-1", "principal_id": arn, "request_tags": Claims{"team": "shop"},
+	}}
+}
+
 // Google returns the claims of a Compute Engine instance's identity token in the full format.
 func Google(serviceAccountID string) Claims {
 	return Claims{

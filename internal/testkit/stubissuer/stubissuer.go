@@ -50,14 +50,19 @@ func New(t testing.TB) *Issuer {
 	return i
 }
 
-// RotateKey replaces the signing key by one for ES256 or RS256.
+// RotateKey replaces the signing key by one for ES256, ES384 or RS256.
 func (i *Issuer) RotateKey(algorithm jose.SignatureAlgorithm) {
-	var key crypto.Signer = newKey(i.t)
-	if algorithm == jose.RS256 {
-		var err error
+	var key crypto.Signer
+	var err error
+	switch algorithm {
+	case jose.RS256:
 		key, err = rsa.GenerateKey(rand.Reader, 2048)
-		check(i.t, err)
+	case jose.ES384:
+		key, err = ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
+	default:
+		key = newKey(i.t)
 	}
+	check(i.t, err)
 	i.key.Store(&jose.JSONWebKey{Key: key, KeyID: rand.Text(), Algorithm: string(algorithm), Use: "sig"})
 }
 

@@ -1,0 +1,92 @@
+package platformtoken
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"warder/internal/testkit/memnet"
+)
+
+// serveAWS imitates STS and the sources of credentials. AWS's SDK checks the signature.
+func serveAWS(t *testing.T) (address string) {
+	const role = `{"AccessKeyId":"id","SecretAccessKey":"canary-key","Token":"canary-session"}`
+	mux := http.NewServeMux()
+	serve := func(route, header, value, answer string) {
+		mux.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get(header) != value {
+				w.WriteHeader(http.StatusUnauthorized)
+			}
+			fmt.Fprint(w, answer)
+		})
+	}
+	serve("GET /task", "Authorization", "pod", role)
+	serve("GET /broken", "Authorization", "", `{"Token":"canary"}`)
+	serve("PUT /latest/api/token", "X-Aws-Ec2-Metadata-Token-Ttl-Seconds", "60", "v2")
+	for path, answer := range map[string]string{"iam/security-credentials/{$}": "web", "iam/security-credentials/web": role, "placement/region": "eu-west-1"} {
+		serve("GET /latest/meta-data/"+path, "X-Aws-Ec2-Metadata-Token", "v2", answer)
+	}
+	mux.HandleFunc("POST /{$}", func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		want, _ := http.NewRequestWithContext(r.Context(), r.Method, "http://"+r.Host+"/", nil)
+		want.Header.Set("Content-Type", r.Header.Get("Content-Type"))
+		at, _ := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date"))
+		key := aws.Credentials{AccessKeyID: "id", SecretAccessKey: "canary-key", SessionToken: "canary-session"}
+		err := v4.NewSigner().SignHTTP(r.Context(), key, want, fmt.Sprintf("%x", sha256.Sum256(body)), "sts", "eu-west-1", at)
+		if err != nil || r.Header.Get("Authorization") != want.Header.Get("Authorization") || r.Header.Get("X-Amz-Security-Token") != key.SessionToken {
+			http.Error(w, "<ErrorResponse><Error><Code>SignatureDoesNotMatch</Code><Message>canary</Message></Error></ErrorResponse>", http.StatusForbidden)
+			return
+		}
+		fmt.Fprint(w, `<GetWebIdentityTokenResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><GetWebIdentityTokenResult>
+			<WebIdentityToken>the-token</WebIdentityToken></GetWebIdentityTokenResult></GetWebIdentityTokenResponse>`)
+	})
+	return memnet.NewServer(t, mux).URL
+}
+
+func TestAWSSignsWithTheRoleOfItsPlatform(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		address, file := serveAWS(t), filepath.Join(t.TempDir(), "token")
+		if err := os.WriteFile(file, []byte("pod\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		lambda, container := "ACCESS_KEY_ID=id SECRET_ACCESS_KEY=canary-key SESSION_TOKEN=canary-session", "CONTAINER_CREDENTIALS_FULL_URI="+address
+		for variables, want := range map[string]string{
+			lambda:                              "the-token",
+			lambda + " SECRET_ACCESS_KEY=other": "SignatureDoesNotMatch: check",
+			lambda + " REGION=aws-global":       "set $AWS_REGION",
+			lambda + " ENDPOINT_URL_STS=" + address + "/none":              "status 404",
+			container + "/task CONTAINER_AUTHORIZATION_TOKEN=pod":          "the-token",
+			container + "/task CONTAINER_AUTHORIZATION_TOKEN_FILE=" + file: "the-token",
+			container + "/task":   "status 401",
+			container + "/broken": "no access key",
+			container + "/task WEB_IDENTITY_TOKEN_FILE=" + file: "not supported",
+			"CONTAINER_CREDENTIALS_FULL_URI=/task":              "must use HTTPS",
+			"":                                                  "the environment has none",
+		} {
+			env := map[string]string{
+				"AWS_REGION": "eu-west-1", "AWS_ENDPOINT_URL": address, "AWS_EC2_METADATA_DISABLED": "true", "AWS_EC2_METADATA_SERVICE_ENDPOINT": address,
+			}
+			for variable := range strings.FieldsSeq(variables) {
+				name, value, _ := strings.Cut(variable, "=")
+				env["AWS_"+name] = value
+			}
+			got := fmt.Sprint(AWS(t.Context(), memnet.Of(t), "https://warder.example", func(name string) string { return env[name] }))
+			if !strings.Contains(got, want) || strings.Contains(got, "canary") {
+				t.Errorf("%s: got %s, want %s", variables, got, want)
+			}
+		}
+		role, err := instanceRole(t.Context(), memnet.Of(t), address+"/")
+		if want := (awsRole{"id", "canary-key", "canary-session", "eu-west-1"}); err != nil || role != want {
+			t.Errorf("at EC2: got %v, %v", role, err)
+		}
+	})
+}
