@@ -33,6 +33,7 @@ func TestAChildTokenEndsAndNeverShowsItsParent(t *testing.T) {
 		}
 		child := call("the-token", "token/create", `{"ttl":"2d","explicit_max_ttl":"1200s","display_name":"terraform","num_uses":0,"renewable":false}`, 200)
 		grandchild, short := call(child, "token/create", "", 200), call(child, "token/create", `{"ttl":60}`, 200)
+		call(child, "token/revoke-self", "", 405)
 		call(child, "token/renew-self", "", 400)
 		call("", "approle/login", `{"secret_id":"`+child+`"}`, 403)
 		call(child[:len(child)-1], "token/lookup-self", "", 403)

@@ -28,10 +28,12 @@ type Encrypter interface {
 	Decrypt(context.Context, *warderv1.DecryptRequest) (*warderv1.DecryptResponse, error)
 }
 
-// Transit is the [Engine] for encrypt and decrypt of https://developer.hashicorp.com/vault/api-docs/secret/transit. It holds no key.
+// Transit is the [Engine] for a part of https://developer.hashicorp.com/vault/api-docs/secret/transit. It holds no key.
 type Transit struct {
-	Keys    map[string]string // a key's name in Vault -> namespace/name in Warder
-	Cluster Encrypter
+	Keys        map[string]string // a key's name in Vault -> namespace/name in Warder
+	SigningKeys map[string]string // likewise; only these keys sign and verify
+	Cluster     Encrypter
+	KeyService  KeyService
 }
 
 // Type implements [Engine].
@@ -41,6 +43,9 @@ func (*Transit) Type() (string, map[string]string) { return "transit", nil }
 func (t *Transit) Paths() (paths []string) {
 	for name := range t.Keys {
 		paths = append(paths, "encrypt/"+name, "decrypt/"+name)
+	}
+	for name := range t.SigningKeys {
+		paths = append(paths, "sign/"+name, "verify/"+name)
 	}
 	return paths
 }
@@ -68,26 +73,43 @@ func (i transitItem) bytes(field string) ([]byte, error) {
 	return data, nil
 }
 
-// check refuses the fields with which the client expects another result than it would get.
-func (i transitItem) check() error {
+func (i transitItem) keyVersion() (uint32, error) {
+	version, err := strconv.ParseUint(cmp.Or(i.text("key_version"), "0"), 10, 32)
+	if err != nil {
+		return 0, Errorf(http.StatusBadRequest, "key_version is not the number of a version")
+	}
+	return uint32(version), nil
+}
+
+// checkFields refuses the fields with which the client expects another result than it would get. A fixed field may have only its one value.
+func (i transitItem) checkFields(fixed map[string]string, known ...string) error {
 	for _, field := range slices.Sorted(maps.Keys(i)) {
-		switch field {
-		case "plaintext", "ciphertext", "associated_data", "key_version", "context", "reference", "batch_input", "partial_failure_response_code":
-		default:
-			if i.isSet(field) && (field != "type" || i.text(field) != "aes256-gcm96") {
-				return Errorf(http.StatusBadRequest, "Warder's agent does not support the field %.40q", field)
-			}
+		if !slices.Contains(known, field) && i.isSet(field) && i.text(field) != fixed[field] {
+			return Errorf(http.StatusBadRequest, "Warder's agent does not support the field %.40q", field)
 		}
 	}
 	return nil
 }
 
+func (i transitItem) checkForEncryption() error {
+	return i.checkFields(map[string]string{"type": "aes256-gcm96"},
+		"plaintext", "ciphertext", "associated_data", "key_version", "context", "reference", "batch_input", "partial_failure_response_code")
+}
+
 // Serve implements [Engine].
 func (t *Transit) Serve(ctx context.Context, r *Request) (*Response, error) {
-	verb, name, _ := strings.Cut(r.Path, "/")
-	if verb != "encrypt" && verb != "decrypt" || r.Operation != Write {
-		return nil, Unsupported("serve more of transit than writes to encrypt/KEY and decrypt/KEY; see warder key")
+	switch verb, name, _ := strings.Cut(r.Path, "/"); {
+	case r.Operation == Read && verb == "keys":
+		return t.describeKey(ctx, name, cmp.Or(t.Keys[name], t.SigningKeys[name]))
+	case r.Operation == Write && (verb == "sign" || verb == "verify"):
+		return t.serveSignature(ctx, r, verb, name)
+	case r.Operation == Write && (verb == "encrypt" || verb == "decrypt"):
+		return t.serveEncryption(ctx, r, verb, name)
 	}
+	return nil, Unsupported("serve more of transit than encrypt, decrypt, sign, verify and reads of keys/KEY; see warder key")
+}
+
+func (t *Transit) serveEncryption(ctx context.Context, r *Request, verb, name string) (*Response, error) {
 	if t.Keys[name] == "" {
 		return nil, Errorf(http.StatusBadRequest, "encryption key not found: Warder's agent serves only the keys in --vault-key, and creates none")
 	}
@@ -120,7 +142,7 @@ func (t *Transit) serveBatch(ctx context.Context, verb, key string, body transit
 	if err != nil || partialStatus < 200 || partialStatus > 599 {
 		return nil, Errorf(http.StatusBadRequest, "partial_failure_response_code must be from 200 to 599")
 	}
-	if err := body.check(); err != nil {
+	if err := body.checkForEncryption(); err != nil {
 		return nil, err
 	}
 	results := make([]map[string]any, len(items))
@@ -161,7 +183,7 @@ func (t *Transit) serveBatch(ctx context.Context, verb, key string, body transit
 func (t *Transit) serveItem(ctx context.Context, verb, key string, item transitItem) (map[string]any, error) {
 	namespace, name, _ := strings.Cut(key, "/")
 	associated, err := item.bytes("associated_data")
-	if err = cmp.Or(item.check(), err); err != nil {
+	if err = cmp.Or(item.checkForEncryption(), err); err != nil {
 		return nil, err
 	}
 	if verb == "decrypt" {
@@ -172,16 +194,16 @@ func (t *Transit) serveItem(ctx context.Context, verb, key string, item transitI
 		return map[string]any{"plaintext": base64.StdEncoding.EncodeToString(reply.GetPlaintext())}, blameItem(err)
 	}
 	plaintext, err := item.bytes("plaintext")
-	version, badVersion := strconv.ParseUint(cmp.Or(item.text("key_version"), "0"), 10, 32)
+	version, badVersion := item.keyVersion()
 	switch {
 	case err != nil:
 		return nil, err
 	case item["plaintext"] == nil:
 		return nil, Errorf(http.StatusBadRequest, "missing plaintext to encrypt")
 	case badVersion != nil:
-		return nil, Errorf(http.StatusBadRequest, "key_version is not the number of a version")
+		return nil, badVersion
 	}
-	reply, err := t.Cluster.Encrypt(ctx, &warderv1.EncryptRequest{Namespace: namespace, Name: name, Plaintext: plaintext, AssociatedData: associated, KeyVersion: uint32(version)})
+	reply, err := t.Cluster.Encrypt(ctx, &warderv1.EncryptRequest{Namespace: namespace, Name: name, Plaintext: plaintext, AssociatedData: associated, KeyVersion: version})
 	return map[string]any{"ciphertext": reply.GetCiphertext(), "key_version": reply.GetKeyVersion()}, blameItem(err)
 }
 

@@ -30,7 +30,8 @@ func (echoCluster) Decrypt(_ context.Context, r *warderv1.DecryptRequest) (*ward
 // askTransit returns the status and the body of the answer.
 func askTransit(t *testing.T, method, path, body string) string {
 	server := vault.NewServer("the-token")
-	if err := server.Mount("teams/encrypt", &vault.Transit{Keys: map[string]string{"App": "shop/app"}, Cluster: echoCluster{}}); err != nil {
+	engine := &vault.Transit{Keys: map[string]string{"App": "shop/app"}, SigningKeys: signingKeys, Cluster: echoCluster{}, KeyService: echoCluster{}}
+	if err := server.Mount("teams/encrypt", engine); err != nil {
 		t.Fatal(err)
 	}
 	request, response := httptest.NewRequest(method, "/v1/teams/encrypt/"+path, strings.NewReader(body)), httptest.NewRecorder()

@@ -39,7 +39,8 @@ when it gets the secret back. The files stay when the command ends, or cannot st
 
 With --vault-listen, the command also answers Vault's clients: what they ask at their start, and reads, lists and metadata of the paths in
 --vault-path. A program must belong to your user, and send the token from --vault-token-file. Lists of imported folders, and metadata of
-older versions, need the action credential.read. For the keys in --vault-key, the command passes transit's encrypt and decrypt to the cluster.`,
+older versions, need the action credential.read. For the keys in --vault-key, the command passes transit's encrypt and decrypt to the cluster.
+The keys in --vault-signing-key sign as with "warder key sign", and verify. Both, and transit's keys/NAME, also need the action key.read.`,
 		Example: `  warder agent secrets --file /run/web/tls.key=shop/tls:tls.key --reload 'nginx -s reload'
   warder agent secrets --template /run/web/app.conf=app.conf.tmpl --once
   warder agent secrets --vault-listen 127.0.0.1:8200 --vault-path secret/app=shop/app \
@@ -60,7 +61,7 @@ older versions, need the action credential.read. For the keys in --vault-key, th
 	o.watchOptions.addFlags(cmd)
 	o.vaultOptions.addFlags(cmd, &o.maxAge)
 	command.GroupFlags(cmd, "files", "file template mode owner reload once")
-	command.GroupFlags(cmd, "Vault's clients", "vault-listen vault-token-file vault-path vault-mount vault-key vault-database")
+	command.GroupFlags(cmd, "Vault's clients", "vault-listen vault-token-file vault-path vault-mount vault-key vault-signing-key vault-database")
 	return cmd
 }
 

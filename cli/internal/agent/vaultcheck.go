@@ -56,6 +56,11 @@ func (o *transitOptions) checkNames(ctx context.Context, _ *watcher, report repo
 		for _, key := range engine.Keys {
 			report("--vault-key", key, tryKey(ctx, engine.Cluster, key))
 		}
+		for _, key := range engine.SigningKeys {
+			namespace, name := input.SplitName(key, "")
+			_, err := engine.KeyService.GetKey(ctx, &warderv1.GetKeyRequest{Namespace: namespace, Name: name})
+			report("--vault-signing-key", key, err)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -19,31 +20,42 @@ import (
 
 // transitOptions are the flags for Vault's transit engine.
 type transitOptions struct {
-	keys    []string
-	engines map[string]*vault.Transit // by their mounts
+	keys, signingKeys []string
+	engines           map[string]*vault.Transit // by their mounts
 }
 
 func (o *transitOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&o.keys, "vault-key", nil, "transit key in Vault and the key behind it, as `MOUNT/NAME=KEY`; may be repeated")
 	command.NotList(cmd, "vault-key")
+	cmd.Flags().StringArrayVar(&o.signingKeys, "vault-signing-key", nil, "transit key that signs and verifies, as `MOUNT/NAME=KEY`; may be repeated")
+	command.NotList(cmd, "vault-signing-key")
 }
 
-func (o *transitOptions) isUsed() bool { return len(o.keys) > 0 }
+func (o *transitOptions) isUsed() bool { return len(o.keys)+len(o.signingKeys) > 0 }
 
 func (o *transitOptions) parse(namespace string) ([]string, error) {
 	o.engines = map[string]*vault.Transit{}
-	for _, text := range o.keys {
+	return nil, cmp.Or(
+		o.addKeys("--vault-key", o.keys, namespace, func(t *vault.Transit) map[string]string { return t.Keys }),
+		o.addKeys("--vault-signing-key", o.signingKeys, namespace, func(t *vault.Transit) map[string]string { return t.SigningKeys }),
+	)
+}
+
+// addKeys puts the values of a flag into one map of their mounts' engines.
+func (o *transitOptions) addKeys(flag string, values []string, namespace string, into func(*vault.Transit) map[string]string) error {
+	for _, text := range values {
 		inVault, key := cutAtLastEquals(text)
 		mount, name := path.Dir(inVault), path.Base(inVault)
 		if o.engines[mount] == nil {
-			o.engines[mount] = &vault.Transit{Keys: map[string]string{}}
+			o.engines[mount] = &vault.Transit{Keys: map[string]string{}, SigningKeys: map[string]string{}}
 		}
-		if !vaultPath.MatchString(inVault) || mount == "." || key == "" || o.engines[mount].Keys[name] != "" {
-			return nil, failure.New("name each key once, as in --vault-key transit/sops=shop/sops", "invalid --vault-key %q", text)
+		engine := o.engines[mount]
+		if !vaultPath.MatchString(inVault) || mount == "." || key == "" || engine.Keys[name] != "" || engine.SigningKeys[name] != "" {
+			return failure.New("name each key once, as in "+flag+" transit/app=shop/app", "invalid %s %q", flag, text)
 		}
-		o.engines[mount].Keys[name] = fullName(key, namespace)
+		into(engine)[name] = fullName(key, namespace)
 	}
-	return nil, nil
+	return nil
 }
 
 func (o *transitOptions) mount(w *watcher, server *vault.Server) (err error) {
@@ -61,7 +73,7 @@ func (o *transitOptions) mount(w *watcher, server *vault.Server) (err error) {
 	}
 	context.AfterFunc(w.Context(), keys.cluster.Close)
 	for mount, engine := range o.engines {
-		engine.Cluster = keys
+		engine.Cluster, engine.KeyService = keys, keys
 		if err := server.Mount(mount, engine); err != nil {
 			return err
 		}
@@ -69,7 +81,7 @@ func (o *transitOptions) mount(w *watcher, server *vault.Server) (err error) {
 	return nil
 }
 
-// transitKeys implements [vault.Encrypter]. It keeps a token for each key and action, so that a call is one request.
+// transitKeys implements [vault.Encrypter] and [vault.KeyService]. It keeps a token for each key and action, so that a call is one request.
 type transitKeys struct {
 	cluster *session.Client
 	mu      sync.Mutex
@@ -91,6 +103,22 @@ func (k *transitKeys) Encrypt(ctx context.Context, request *warderv1.EncryptRequ
 func (k *transitKeys) Decrypt(ctx context.Context, request *warderv1.DecryptRequest) (reply *warderv1.DecryptResponse, err error) {
 	err = k.withToken(ctx, keyAction{"key.decrypt", request.GetNamespace(), request.GetName()}, func(ctx context.Context) error {
 		reply, err = k.cluster.Encryption.Decrypt(ctx, request)
+		return err
+	})
+	return reply, err
+}
+
+func (k *transitKeys) GetKey(ctx context.Context, request *warderv1.GetKeyRequest) (reply *warderv1.GetKeyResponse, err error) {
+	err = k.withToken(ctx, keyAction{"key.read", request.GetNamespace(), request.GetName()}, func(ctx context.Context) error {
+		reply, err = k.cluster.Keys.GetKey(ctx, request)
+		return err
+	})
+	return reply, err
+}
+
+func (k *transitKeys) SignWithKey(ctx context.Context, request *warderv1.SignWithKeyRequest) (reply *warderv1.SignWithKeyResponse, err error) {
+	err = k.withToken(ctx, keyAction{"key.sign", request.GetNamespace(), request.GetName()}, func(ctx context.Context) error {
+		reply, err = k.cluster.Keys.SignWithKey(ctx, request)
 		return err
 	})
 	return reply, err
