@@ -29,6 +29,7 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 		bodies["CredentialService/SignWithCredential"] = `{"namespace":"default","name":"kucoin","request":{"method":"HTTP_METHOD_GET","url":"https://api.kucoin.com/api/v1/accounts"}}`
 		bodies["CloseService/ClosePositions"] = strings.Replace(bodies["CloseService/ClosePositions"], "true", "false", 1) // no dry run
 		bodies["KeyService/CreateKey"] = strings.Replace(bodies["KeyService/CreateKey"], "TELEMETRY", "FIRMWARE", 1)
+		addSigners(t, n, bodies)
 		// A lease permits nothing by itself: policies decide about each request that uses it. RenewDevice refuses every operator.
 		// SignWithGrant runs under its grant's approval: see TestApprovalsOfBothLevels. A dry run needs no approval.
 		all := slices.DeleteFunc(testnode.Procedures(t, bodies), func(procedure string) bool {

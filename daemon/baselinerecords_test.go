@@ -68,6 +68,7 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 	calls = append(calls, createBaselineDevices(t, n, bodies)...)
 	calls = append(calls, createBaselineEnrolment(t, n)...)
 	calls = append(calls, createBaselineACME(t, n))
+	calls = append(calls, createBaselineSigners(t, n)...)
 	calls = append(calls, first...)
 	calls = append(calls, createBaselineApproval(t, n), createBaselineLogin(t, n), createBaselineProfile(t, n), createBaselinePolicy(t, n))
 	calls = append(calls, createBaselineDatabase(t, n)...)
@@ -75,6 +76,20 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 		calls = append(calls, recordedCall{Method: method, Request: bodies[method]})
 	}
 	return calls
+}
+
+// createBaselineSigners stores an issuer of tokens, and a CA for SSH with its next key. The calls also hold after a restore.
+func createBaselineSigners(t *testing.T, n *testnode.Node) []recordedCall {
+	const cloud, servers = `{"namespace":"default","name":"cloud"`, `{"namespace":"default","name":"servers"`
+	n.CallJSON(t, "SignerService/PutSigner", cloud+`,"settings":{"issuerUrl":"https://id.example.com"}}`)
+	n.CallJSON(t, "SignerService/PutSigner", servers+`,"settings":{"ssh":true}}`)
+	n.CallJSON(t, "SignerService/PrepareSignerKey", servers+"}")
+	n.Permit(t, "system", "federation", `permit (principal, action == Action::"token.federate", resource is Signer) when { context.audience == "a" };`)
+	return []recordedCall{
+		readBack(t, n, "SignerService/ConfirmSigner", cloud+"}"), readBack(t, n, "SignerService/ExportSigner", cloud+"}"),
+		readBack(t, n, "SignerService/ConfirmSigner", servers+"}"), readBack(t, n, "SignerService/ExportSigner", servers+"}"),
+		{Method: "SignerService/FederateToken", Request: cloud + `,"audience":"a"}`},
+	}
 }
 
 // createBaselineDevices stores a device CA, a profile, a revoked and a deleted device, a series of delegated tokens, and the history of the key "wrapped".

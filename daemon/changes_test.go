@@ -79,6 +79,16 @@ func checkChange(t *testing.T, c *client.Client, procedure, body string) (*warde
 	return client.Service(c, warderv1connect.NewChangeServiceClient).CheckChange(t.Context(), &warderv1.CheckChangeRequest{Method: "/warder.v1." + procedure, Request: request})
 }
 
+// addSigners lets the sample requests for a federated token and an SSH certificate succeed.
+func addSigners(t *testing.T, n *testnode.Node, bodies map[string]string) {
+	n.Permit(t, "system", "federation", `permit (principal, action in [Action::"token.federate", Action::"ssh.sign"], resource);`)
+	n.CallJSON(t, "SignerService/PutSigner", `{"namespace":"default","name":"cloud","settings":{"issuerUrl":"https://id.example.com"}}`)
+	n.CallJSON(t, "SignerService/PutSigner", `{"namespace":"default","name":"servers","settings":{"ssh":true}}`)
+	for procedure, signer := range map[string]string{"SignerService/FederateToken": "cloud", "SignerService/SignSSHKey": "servers"} {
+		bodies[procedure] = strings.Replace(bodies[procedure], testnode.CanaryName, signer, 1)
+	}
+}
+
 // TestNoRPCLoosensWithoutTheFactor is an attack by a program that has the administrator's key, just after the owner has shown a factor.
 // Each RPC must ask for a factor of its own, unless this test says why it is harmless.
 func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
@@ -91,6 +101,7 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 			n.CallJSON(t, procedure, bodies[procedure])
 		}
 		testnode.FailOn(t, n.Admin().Put(t.Context(), "default", testnode.CanaryName, `forbid (principal == Workload::"default/bot", action == Action::"credential.reveal", resource);`))
+		addSigners(t, n, bodies)
 		for procedure, body := range bodies { // so that each request would really take effect
 			service, _, _ := strings.Cut(procedure, "/")
 			switch {
@@ -121,12 +132,12 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 
 		harmless := slices.Concat(
 			strings.Fields("TestPolicy Diagnose TailAudit SearchAudit SearchBackupAudit ReadBackupAudit InspectToken InspectBot PlanBot CheckBot "+
-				"CheckChange CheckPlan CheckCredential CountDependentDevices VerifyBackup TestReceiver ReportAgent ReplayPolicies ReviewAccess"), // they only look
+				"CheckChange CheckPlan CheckCredential CountDependentDevices VerifyBackup TestReceiver ReportAgent ReplayPolicies ReviewAccess ExportSigner"), // they only look
 			strings.Fields("HaltTrading CancelOpenOrders ClosePositions DisableIdentity RevokeIdentity RevokeToken RevokeLease RemoveFactor ResetFactors "+
 				"RemoveIssuer UnlinkAccount EndSession EndBrokerLogin RemoveMember DropOldAuthority Seal SetDeviceState DestroyKeyVersion SetMinKeyVersion "+
-				"DeleteDeviceCA DeleteDeviceProfile DeleteExchangeProfile DeleteDatabase DeleteDatabaseRole RevokeDatabaseUsers Reject"), // they stop something
+				"DeleteDeviceCA DeleteDeviceProfile DeleteExchangeProfile DeleteDatabase DeleteDatabaseRole RevokeDatabaseUsers Reject DropSignerKey DeleteSigner"), // they stop something
 			strings.Fields("StepDown RotateRoot RotateData RotateAuthority RotateKey RotateDelegationKey RotateDatabasePassword CreateBackup StartDrill "+
-				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn"), // they give nobody a right
+				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
 			strings.Fields("IssueToken IssueDelegatedToken CreateLease RenewLease RenewCertificate RenewDevice SignWithKey SignImage CreateSigningGrant "+
 				"SignWithGrant Encrypt GenerateDataKey Rewrap"), // they use a right, and policies decide about each use of a token or a lease
 			strings.Fields("ProveFactor ConfirmInvitation SignInWithFactor FinishBrokerLogin"), // they need a proof

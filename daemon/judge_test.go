@@ -17,6 +17,7 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/signer"
 	"warder/internal/testkit/judgetest"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
@@ -44,6 +45,8 @@ var probedActions = []struct {
 	{policy.ApprovalBreakGlass, policy.Policy, nil},
 	{policy.IdentityIssueCertificate, policy.Identity, map[string]any{"kind": "workload"}},
 	{policy.DeviceRenew, policy.Device, nil},
+	{"token.federate", policy.Signer, map[string]any{"audience": "a", "ttl": int64(900)}},
+	{"ssh.sign", policy.Signer, map[string]any{"ssh_principal": "root", "ttl": int64(900)}},
 }
 
 func (w rightsWorld) statement() string {
@@ -82,8 +85,33 @@ func (w rightsWorld) change() (method, body string) {
 		`CredentialService/RotateCredential "keepOtherFields":true,`+w.pick(value, value+`,"removeFields":["warder.vault"]`),
 		fmt.Sprintf(`CredentialService/RotateCredential "keepOtherFields":true,"keepFromVersion":%d,%s`, version, w.pick(secret, value)),
 		w.pick("CredentialService/DeleteCredential ", fmt.Sprintf(`CredentialService/DestroyCredentialVersion "version":%d,`, version))+secret,
+		w.signerChange(secret), w.signerChange(secret), w.signerChange(secret), w.signerChange(secret),
 	), " ")
 	return method, "{" + body + "}"
+}
+
+func (w rightsWorld) signers() []*signer.Signer {
+	all, err := signer.Store{DB: w.inside.DB}.List(w.Context(), probedSecret.Namespace)
+	testnode.FailOn(w, err)
+	return all
+}
+
+// signerChange seldom makes an issuer of tokens, because its keys are slow to generate.
+func (w rightsWorld) signerChange(object string) string {
+	key, isForTokens := "0", w.IntN(5) == 0
+	all := w.signers()
+	if len(all) > 0 && len(all[0].Keys) > 0 {
+		key, isForTokens = all[0].Keys[w.IntN(len(all[0].Keys))].ID, !all[0].IsSSH
+	}
+	put := `PutSigner "settings":{"ssh":true},`
+	if isForTokens {
+		put = fmt.Sprintf(`PutSigner "settings":{"issuerUrl":"https://%s.example.com"},`, w.pick("a", "b"))
+	}
+	if len(all) == 0 {
+		return "SignerService/" + put + object
+	}
+	activate, drop := fmt.Sprintf(`ActivateSignerKey "keyId":%q,`, key), fmt.Sprintf(`DropSignerKey "keyId":%q,`, key)
+	return "SignerService/" + w.pick(put, "PrepareSignerKey ", "PrepareSignerKey ", activate, activate, drop, "ConfirmSigner ", "DeleteSigner ") + object
 }
 
 var probedSecret = credential.Handle{Namespace: identity.MustName("shop"), Name: identity.MustName("prod-db")}
@@ -114,6 +142,11 @@ func (w rightsWorld) observe() judgetest.Behaviour {
 				hurdles := int64(len(decision.Requirements.Approvals)) + int64(min(1, decision.Requirements.SecondFactorWithin))
 				passing[fmt.Sprint(who.Principal, " ", probe.action)] = -hurdles
 			}
+		}
+	}
+	for _, s := range w.signers() {
+		if s.CheckSigns(s.IsSSH) == nil {
+			passing[fmt.Sprint(s.Active().ID, " signs for ", s.Settings)] = 0
 		}
 	}
 	if policies.AllowsRenewal(policy.Request{Principal: identity.Principal{Kind: identity.Device, Namespace: on.Namespace, Name: on.Name}}) {
@@ -156,6 +189,10 @@ func TestNeutralChangesOfRightsLoosenNothing(t *testing.T) {
 			w := openRightsWorld(t, random)
 			before := w.observe()
 			for range perNode {
+				if w.IntN(20) == 0 {
+					testnode.FailOn(t, w.inside.DB.Update(t.Context(), signer.NoteRestore))
+					before = w.observe()
+				}
 				method, body := w.change()
 				verdict, err := checkChange(t, w.node.Client, method, body)
 				testnode.FailOn(t, err)

@@ -25,6 +25,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/devices"
 	"warder/daemon/devices/ca"
+	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/risk/ledger"
@@ -50,7 +51,8 @@ func newRestorer(env *environment) *backup.Restorer {
 func (e *environment) restoreWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
 	authority, authorityErr := e.expiredAuthorityWarnings(ctx, db)
 	logins, err := brokerlogin.RestoreWarnings(ctx, db)
-	return append(authority, logins...), errors.Join(authorityErr, err)
+	signers, signersErr := signer.RestoreWarnings(ctx, db)
+	return slices.Concat(authority, logins, signers), errors.Join(authorityErr, err, signersErr)
 }
 
 // expiredAuthorityWarnings warns if a restore of db would replace the CA. It shows the node's time, because the clock may be wrong.
@@ -208,7 +210,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 		now := r.program.Clock()
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
 		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now), signingkey.NoteRestore(tx, now),
-			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now))
+			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now), signer.NoteRestore(tx))
 	})
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)

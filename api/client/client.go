@@ -24,6 +24,7 @@ type Client struct {
 	Keys        warderv1connect.KeyServiceClient
 	Encryption  warderv1connect.EncryptionServiceClient
 	Databases   warderv1connect.DatabaseServiceClient
+	Signers     warderv1connect.SignerServiceClient
 	Devices     warderv1connect.DeviceServiceClient
 	Tokens      warderv1connect.TokenServiceClient
 	Backups     warderv1connect.BackupServiceClient
@@ -69,6 +70,7 @@ func Dial(config Config) (*Client, error) {
 	c.Keys = Service(c, warderv1connect.NewKeyServiceClient)
 	c.Encryption = Service(c, warderv1connect.NewEncryptionServiceClient)
 	c.Databases = Service(c, warderv1connect.NewDatabaseServiceClient)
+	c.Signers = Service(c, warderv1connect.NewSignerServiceClient)
 	c.Devices = Service(c, warderv1connect.NewDeviceServiceClient)
 	c.Tokens = Service(c, warderv1connect.NewTokenServiceClient)
 	c.Backups = Service(c, warderv1connect.NewBackupServiceClient)

@@ -48,6 +48,7 @@ func rpcs(c *client.Client) map[string]call {
 		"ListIdentities":    forward(c.Identities.ListIdentities),
 		"ListKeys":          forward(c.Keys.ListKeys),
 		"ListLimits":        forward(c.Risk.ListLimits),
+		"ListSigners":       forward(c.Signers.ListSigners),
 		"ProveFactor":       forward(c.Factors.ProveFactor),
 		"Reject":            forward(c.Approvals.Reject),
 		"ResumeTrading":     forward(c.Risk.ResumeTrading),

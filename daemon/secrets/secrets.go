@@ -16,6 +16,7 @@ import (
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/encryption"
 	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 	"warder/keystore"
@@ -29,6 +30,7 @@ var Restores = feature.Restores{
 	"encryption":        {signingkey.FindLostVersions},
 	"rotation":          {rotation.FindRevocations},
 	"databases":         {database.FindRevocations},
+	"signers":           {signer.FindRevocations},
 	"turns":             {feature.NothingToList},
 }
 
@@ -63,7 +65,8 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 		}}},
 		Review: stores.reviewSource(readers),
 		Seal:   func() { credentials.ClearCache(); keys.ClearCache() },
-	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers), encryptionParts(n, keys, encrypting), databaseParts(n), turnParts(n)}
+	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers), encryptionParts(n, keys, encrypting), databaseParts(n),
+		turnParts(n), signerParts(n)}
 }
 
 // custodyKeySource provides [signingkey.Keys] with the HSM and the ID of the custody key, which wraps device keys.

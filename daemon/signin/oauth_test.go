@@ -2,6 +2,7 @@ package signin_test
 
 import (
 	"crypto/tls"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -243,5 +244,34 @@ func TestAPIPortHasSafeDefaults(t *testing.T) {
 			conn.Close()
 			t.Error("the node accepts TLS 1.1")
 		}
+	})
+}
+
+func TestFederatedTokenEndsWithADPoPTokenAndBuysNoOther(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		c, n := startOAuthClient(t)
+		const signer, issuer = `{"namespace":"default","name":"cloud"`, "https://id.example.com"
+		n.CallJSON(t, "SignerService/PutSigner", signer+`,"settings":{"issuerUrl":"`+issuer+`"}}`)
+		n.Permit(t, "default", "cloud", `permit (principal, action == Action::"token.federate", resource);`)
+		issued := c.byAssertion().with("scope", "token.federate=signer:default/cloud").issued()
+		answer := c.reveal(issued).calling("/warder.v1.SignerService/FederateToken", signer+`,"audience":"warder","ttl":"3600s"}`).wants("ok")
+		var federated struct{ Token string }
+		testnode.FailOn(t, json.Unmarshal(answer.Body, &federated))
+		if claims := testnode.ClaimsOf(t, federated.Token); !strings.Contains(claims, fmt.Sprintf(`"exp":%d,`, c.now().Unix()+issued.ExpiresIn)) {
+			t.Errorf("%s does not end with the caller's token, after %d seconds", claims, issued.ExpiresIn)
+		}
+
+		_, err := n.Client.Issuers.AddIssuer(t.Context(), &warderv1.AddIssuerRequest{Namespace: "default", Name: "own", Settings: &warderv1.IssuerSettings{
+			Preset: "jwt", Url: issuer, Audience: "warder", Keys: n.CallJSON(t, "SignerService/ExportSigner", signer+"}")["jwks"].(string),
+			Identity:   testnode.WorkloadNamed("default", c.name),
+			Conditions: []*warderv1.ClaimCondition{{Claim: "sub", Values: []string{"spiffe://" + testnode.TrustDomain + "/ns/default/workload/" + c.name}}},
+		}})
+		testnode.FailOn(t, err)
+		exchange := c.byIssuerToken().with("client_id", "default/own").with("subject_token", federated.Token)
+		exchange.subject = nil
+		if got := exchange.via.Ask(t, exchange.request()); got.Status == http.StatusOK {
+			t.Error("a federated token was exchanged for an access token")
+		}
+		n.WantOutput(t, 0, []string{"issuer", "show", "default/own"}, "only for other systems")
 	})
 }

@@ -263,7 +263,7 @@ func (x *Principal) GetName() string {
 type Resource struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The type: "credential", "key", "device", "deviceca", "deviceprofile", "identity", "policy", "token",
-	// "database", "databaserole", "audit" or "cluster".
+	// "database", "databaserole", "signer", "audit" or "cluster".
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	// Empty for objects that belong to the whole cluster.
 	Namespace string `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`

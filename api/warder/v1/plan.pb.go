@@ -42,6 +42,7 @@ type PlanStep struct {
 	//	*PlanStep_RemoveIssuer
 	//	*PlanStep_LinkAccount
 	//	*PlanStep_UnlinkAccount
+	//	*PlanStep_PutSigner
 	Request       isPlanStep_Request `protobuf_oneof:"request"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -201,6 +202,15 @@ func (x *PlanStep) GetUnlinkAccount() *UnlinkAccountRequest {
 	return nil
 }
 
+func (x *PlanStep) GetPutSigner() *PutSignerRequest {
+	if x != nil {
+		if x, ok := x.Request.(*PlanStep_PutSigner); ok {
+			return x.PutSigner
+		}
+	}
+	return nil
+}
+
 type isPlanStep_Request interface {
 	isPlanStep_Request()
 }
@@ -258,6 +268,10 @@ type PlanStep_UnlinkAccount struct {
 	UnlinkAccount *UnlinkAccountRequest `protobuf:"bytes,13,opt,name=unlink_account,json=unlinkAccount,proto3,oneof"`
 }
 
+type PlanStep_PutSigner struct {
+	PutSigner *PutSignerRequest `protobuf:"bytes,14,opt,name=put_signer,json=putSigner,proto3,oneof"`
+}
+
 func (*PlanStep_CreateIdentity) isPlanStep_Request() {}
 
 func (*PlanStep_SetIdentityGroups) isPlanStep_Request() {}
@@ -283,6 +297,8 @@ func (*PlanStep_RemoveIssuer) isPlanStep_Request() {}
 func (*PlanStep_LinkAccount) isPlanStep_Request() {}
 
 func (*PlanStep_UnlinkAccount) isPlanStep_Request() {}
+
+func (*PlanStep_PutSigner) isPlanStep_Request() {}
 
 type CheckPlanRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -519,7 +535,7 @@ var File_warder_v1_plan_proto protoreflect.FileDescriptor
 
 const file_warder_v1_plan_proto_rawDesc = "" +
 	"\n" +
-	"\x14warder/v1/plan.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18warder/v1/approval.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/deviceca.proto\x1a\x15warder/v1/error.proto\x1a\x18warder/v1/identity.proto\x1a\x16warder/v1/issuer.proto\x1a\x16warder/v1/policy.proto\x1a\x14warder/v1/risk.proto\"\xd8\a\n" +
+	"\x14warder/v1/plan.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18warder/v1/approval.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/deviceca.proto\x1a\x15warder/v1/error.proto\x1a\x18warder/v1/identity.proto\x1a\x16warder/v1/issuer.proto\x1a\x16warder/v1/policy.proto\x1a\x14warder/v1/risk.proto\x1a\x16warder/v1/signer.proto\"\x96\b\n" +
 	"\bPlanStep\x12K\n" +
 	"\x0fcreate_identity\x18\x01 \x01(\v2 .warder.v1.CreateIdentityRequestH\x00R\x0ecreateIdentity\x12U\n" +
 	"\x13set_identity_groups\x18\x02 \x01(\v2#.warder.v1.SetIdentityGroupsRequestH\x00R\x11setIdentityGroups\x12N\n" +
@@ -536,7 +552,9 @@ const file_warder_v1_plan_proto_rawDesc = "" +
 	" \x01(\v2\x1b.warder.v1.AddIssuerRequestH\x00R\taddIssuer\x12E\n" +
 	"\rremove_issuer\x18\v \x01(\v2\x1e.warder.v1.RemoveIssuerRequestH\x00R\fremoveIssuer\x12B\n" +
 	"\flink_account\x18\f \x01(\v2\x1d.warder.v1.LinkAccountRequestH\x00R\vlinkAccount\x12H\n" +
-	"\x0eunlink_account\x18\r \x01(\v2\x1f.warder.v1.UnlinkAccountRequestH\x00R\runlinkAccountB\x10\n" +
+	"\x0eunlink_account\x18\r \x01(\v2\x1f.warder.v1.UnlinkAccountRequestH\x00R\runlinkAccount\x12<\n" +
+	"\n" +
+	"put_signer\x18\x0e \x01(\v2\x1b.warder.v1.PutSignerRequestH\x00R\tputSignerB\x10\n" +
 	"\arequest\x12\x05\xbaH\x02\b\x01\"J\n" +
 	"\x10CheckPlanRequest\x126\n" +
 	"\x05steps\x18\x01 \x03(\v2\x13.warder.v1.PlanStepB\v\xbaH\b\x92\x01\x05\b\x01\x10\xe8\aR\x05steps\"\x83\x02\n" +
@@ -588,9 +606,10 @@ var file_warder_v1_plan_proto_goTypes = []any{
 	(*RemoveIssuerRequest)(nil),        // 15: warder.v1.RemoveIssuerRequest
 	(*LinkAccountRequest)(nil),         // 16: warder.v1.LinkAccountRequest
 	(*UnlinkAccountRequest)(nil),       // 17: warder.v1.UnlinkAccountRequest
-	(*Effect)(nil),                     // 18: warder.v1.Effect
-	(*ErrorInfo)(nil),                  // 19: warder.v1.ErrorInfo
-	(*ApprovalDemand)(nil),             // 20: warder.v1.ApprovalDemand
+	(*PutSignerRequest)(nil),           // 18: warder.v1.PutSignerRequest
+	(*Effect)(nil),                     // 19: warder.v1.Effect
+	(*ErrorInfo)(nil),                  // 20: warder.v1.ErrorInfo
+	(*ApprovalDemand)(nil),             // 21: warder.v1.ApprovalDemand
 }
 var file_warder_v1_plan_proto_depIdxs = []int32{
 	5,  // 0: warder.v1.PlanStep.create_identity:type_name -> warder.v1.CreateIdentityRequest
@@ -606,20 +625,21 @@ var file_warder_v1_plan_proto_depIdxs = []int32{
 	15, // 10: warder.v1.PlanStep.remove_issuer:type_name -> warder.v1.RemoveIssuerRequest
 	16, // 11: warder.v1.PlanStep.link_account:type_name -> warder.v1.LinkAccountRequest
 	17, // 12: warder.v1.PlanStep.unlink_account:type_name -> warder.v1.UnlinkAccountRequest
-	0,  // 13: warder.v1.CheckPlanRequest.steps:type_name -> warder.v1.PlanStep
-	18, // 14: warder.v1.CheckPlanResponse.effects:type_name -> warder.v1.Effect
-	19, // 15: warder.v1.CheckPlanResponse.error:type_name -> warder.v1.ErrorInfo
-	20, // 16: warder.v1.CheckPlanResponse.approvals:type_name -> warder.v1.ApprovalDemand
-	0,  // 17: warder.v1.ApplyPlanRequest.steps:type_name -> warder.v1.PlanStep
-	1,  // 18: warder.v1.PlanService.CheckPlan:input_type -> warder.v1.CheckPlanRequest
-	3,  // 19: warder.v1.PlanService.ApplyPlan:input_type -> warder.v1.ApplyPlanRequest
-	2,  // 20: warder.v1.PlanService.CheckPlan:output_type -> warder.v1.CheckPlanResponse
-	4,  // 21: warder.v1.PlanService.ApplyPlan:output_type -> warder.v1.ApplyPlanResponse
-	20, // [20:22] is the sub-list for method output_type
-	18, // [18:20] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	18, // 13: warder.v1.PlanStep.put_signer:type_name -> warder.v1.PutSignerRequest
+	0,  // 14: warder.v1.CheckPlanRequest.steps:type_name -> warder.v1.PlanStep
+	19, // 15: warder.v1.CheckPlanResponse.effects:type_name -> warder.v1.Effect
+	20, // 16: warder.v1.CheckPlanResponse.error:type_name -> warder.v1.ErrorInfo
+	21, // 17: warder.v1.CheckPlanResponse.approvals:type_name -> warder.v1.ApprovalDemand
+	0,  // 18: warder.v1.ApplyPlanRequest.steps:type_name -> warder.v1.PlanStep
+	1,  // 19: warder.v1.PlanService.CheckPlan:input_type -> warder.v1.CheckPlanRequest
+	3,  // 20: warder.v1.PlanService.ApplyPlan:input_type -> warder.v1.ApplyPlanRequest
+	2,  // 21: warder.v1.PlanService.CheckPlan:output_type -> warder.v1.CheckPlanResponse
+	4,  // 22: warder.v1.PlanService.ApplyPlan:output_type -> warder.v1.ApplyPlanResponse
+	21, // [21:23] is the sub-list for method output_type
+	19, // [19:21] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_plan_proto_init() }
@@ -635,6 +655,7 @@ func file_warder_v1_plan_proto_init() {
 	file_warder_v1_issuer_proto_init()
 	file_warder_v1_policy_proto_init()
 	file_warder_v1_risk_proto_init()
+	file_warder_v1_signer_proto_init()
 	file_warder_v1_plan_proto_msgTypes[0].OneofWrappers = []any{
 		(*PlanStep_CreateIdentity)(nil),
 		(*PlanStep_SetIdentityGroups)(nil),
@@ -649,6 +670,7 @@ func file_warder_v1_plan_proto_init() {
 		(*PlanStep_RemoveIssuer)(nil),
 		(*PlanStep_LinkAccount)(nil),
 		(*PlanStep_UnlinkAccount)(nil),
+		(*PlanStep_PutSigner)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

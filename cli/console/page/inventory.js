@@ -1,5 +1,5 @@
-// The pages of secrets, keys and devices.
-/** @import { Credential, Device, Key, RotationStatus, Versioned } from "./types.js" */
+// The pages of secrets, keys, signers and devices.
+/** @import { Credential, Device, Key, RotationStatus, Signer, Versioned } from "./types.js" */
 /** @import { Content } from "./dom.js" */
 /** @import { Duty } from "./due.js" */
 import { act, done } from "./action.js";
@@ -13,7 +13,7 @@ import { Panel, refreshAll } from "./panel.js";
 const perPage = 25;
 const searchedAtOnce = 1000;
 
-/** The namespace that the operator has chosen, for all three pages. */
+/** The namespace that the operator has chosen, for all these pages. */
 let chosenNamespace = "";
 
 /**
@@ -189,6 +189,19 @@ const rotate = ({ namespace, name, purpose }) => ask(`Rotate the key ${namespace
     const { key } = await act("RotateKey", { namespace, name });
     done(`Rotated ${fullName(key)}. Version ${key.activeVersion} is active.`);
   },
+});
+
+export const signersPage = () => inventoryPage({
+  title: "Signers",
+  headings: ["Name", "Signs", "Keys"],
+  list: ({ namespace }) => read("ListSigners", { namespace }).then(({ signers }) => ({ items: signers, nextPageToken: "" })),
+  texts: (/** @type {Signer} */ signer) => [signer.name, signer.settings.issuerUrl || "ssh", ...signer.keys.map(({ id }) => id)],
+  cells: (signer) => [
+    [h("strong", {}, signer.name), signer.warning && warning(signer.warning)],
+    signer.settings.ssh ? "SSH certificates" : ["tokens", detail(signer.settings.issuerUrl)],
+    signer.keys.map(({ id, state, createdAt, unconfirmed }) =>
+      detail(unconfirmed ? badge("unconfirmed", "warn") : badge(state, state === "active" ? "good" : "plain"), ` ${id}, created `, when(createdAt))),
+  ],
 });
 
 /** @type {Record<string, "good" | "warn" | "bad" | "plain">} */

@@ -8,7 +8,7 @@ import { auditPage } from "./audit.js";
 import { botsPage } from "./bots.js";
 import { button, h, problem } from "./dom.js";
 import { halt, haltBanner, widestScope } from "./halts.js";
-import { devicesPage, keysPage, secretsPage } from "./inventory.js";
+import { devicesPage, keysPage, secretsPage, signersPage } from "./inventory.js";
 import { overviewPage } from "./overview.js";
 import { freshness, Panel, startPolling } from "./panel.js";
 import { reviewPage } from "./review.js";
@@ -20,8 +20,9 @@ const pages = [
   { name: "bots", title: "Bots", build: botsPage },
   { name: "alerts", title: "Alerts", build: alertsPage },
   { name: "approvals", title: "Approvals", build: approvalsPage },
-  { name: "secrets", title: "Secrets", build: secretsPage },
+  { name: "secrets", title: "Secrets", build: secretsPage, signersPage },
   { name: "keys", title: "Keys", build: keysPage },
+  { name: "signers", title: "Signers", build: signersPage },
   { name: "devices", title: "Devices", build: devicesPage },
   { name: "review", title: "Review", build: reviewPage },
   { name: "audit", title: "Audit", build: auditPage },

@@ -66,6 +66,10 @@ export interface Version { number: number; state: string; createdAt: string; ret
 export interface Versioned extends Named { versions: Version[]; activeVersion: number }
 export interface Credential extends Versioned { profile: string; environment: string }
 export interface Key extends Versioned { algorithm: string; custody: string; purpose: string; owner?: Principal }
+export interface Signer extends Named {
+  settings: { issuerUrl: string; ssh: boolean }; warning: string;
+  keys: { id: string; state: string; createdAt: string; unconfirmed: boolean }[];
+}
 export interface RotationFailure { time: string; message: string }
 export interface RotationStatus {
   exchangeKeys: (Named & {
@@ -122,6 +126,7 @@ export interface Results {
   ListIdentities: Paged & { identities: Identity[] };
   ListKeys: Paged & { keys: Key[] };
   ListLimits: { limits: Limit[] };
+  ListSigners: { signers: Signer[] };
   ProveFactor: object;
   Reject: { approval: Approval };
   ResumeTrading: { halt: Halt; remaining: Halt[]; warnings?: string[] };

@@ -13,6 +13,7 @@ import (
 type environment struct {
 	whole  []string // credentials
 	single map[string]fieldRef
+	paths  map[string]string // of the files with tokens
 }
 
 var (
@@ -25,13 +26,13 @@ var (
 const maxVariable = 128 << 10
 
 func parseEnvironment(o execOptions, namespace string) (e environment, err error) {
-	if len(o.envFrom)+len(o.env) == 0 {
+	if len(o.envFrom)+len(o.env)+len(o.tokens.assignments) == 0 {
 		return e, failure.New("add --env-from CREDENTIAL or --env NAME=CREDENTIAL:FIELD before the command", "no secret given")
 	}
 	for _, name := range o.envFrom {
 		e.whole = append(e.whole, fullName(name, namespace))
 	}
-	e.single = map[string]fieldRef{}
+	e.single, e.paths = map[string]fieldRef{}, map[string]string{}
 	for _, text := range o.env {
 		name, from, err := parseAssignment("--env", "PGPASSWORD=shop/db:password", text, namespace)
 		if err != nil {
@@ -53,7 +54,7 @@ func (e environment) credentials() []string {
 	return names
 }
 
-// variables returns the current values as NAME=VALUE, sorted.
+// variables returns the current values as NAME=VALUE, always in the same order.
 func (e environment) variables(w *watcher) (variables []string, err error) {
 	if err := w.checkNotWithdrawn(e.credentials()); err != nil {
 		return nil, err
@@ -87,6 +88,9 @@ func (e environment) variables(w *watcher) (variables []string, err error) {
 			return nil, failure.New("write it to a file with: warder agent secrets", "%s cannot be a variable: it has a NUL byte, or more than 128 KiB", name)
 		}
 		variables = append(variables, name+"="+value)
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.paths)) {
+		variables = append(variables, name+"="+e.paths[name])
 	}
 	return variables, nil
 }

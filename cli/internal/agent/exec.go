@@ -21,6 +21,7 @@ import (
 // execOptions are the flags of "warder exec".
 type execOptions struct {
 	watchOptions
+	tokens       tokenOptions
 	envFrom, env []string
 	restart      bool
 	stopTimeout  time.Duration
@@ -44,10 +45,14 @@ after a rotation or a failover. Replicas take turns within --spread. The command
 refuses a secret, or has not answered for --max-age.
 
 The name database/NAMESPACE/ROLE stands for a new user in a database, with the fields PGUSER, PGPASSWORD, PGHOST, PGPORT, PGDATABASE and
-DATABASE_URL. The command renews the user, and ends it when the program ends.`,
+DATABASE_URL. The command renews the user, and ends it when the program ends.
+
+With --federate, the command keeps a token in a private file, and the variable NAME has its path. A NAME with a slash is itself the path.
+A new token replaces the file, and never restarts the program. The file is deleted if the cluster refuses you, and when the program ends.`,
 		Example: `  warder exec --env-from shop/app -- ./server --port 8080
   warder exec --env PGPASSWORD=shop/db:password -- psql
   warder exec --env-from database/shop/app -- psql
+  warder exec --federate AWS_WEB_IDENTITY_TOKEN_FILE=shop/cloud:sts.amazonaws.com -- aws s3 ls
   warder exec --env-from shop/app --restart -- ./server`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			lockStderr(sess)
@@ -68,6 +73,7 @@ DATABASE_URL. The command renews the user, and ends it when the program ends.`,
 	f.BoolVar(&o.restart, "restart", false, "start the program again when its values change")
 	command.DurationVar(f, &o.stopTimeout, "stop-timeout", 10*time.Second, "with --restart: time between SIGTERM and SIGKILL")
 	o.addFlags(cmd)
+	o.tokens.addFlags(cmd, "NAME=SIGNER:AUDIENCE")
 	f.SetInterspersed(false) // flags after COMMAND are the program's
 	return cmd
 }
@@ -82,6 +88,15 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 			return failure.New("add --restart, or leave it out", "--%s requires --restart", flag)
 		}
 	}
+	tokens, err := o.tokens.parse(c, 0o600, nil)
+	if err != nil {
+		return err
+	}
+	dir, err := tokens.placeForProgram(c, &wanted)
+	defer func() { _ = os.RemoveAll(dir) }() // removeAll reports a token that stays
+	if err != nil {
+		return err
+	}
 	w, err := newWatcher(c, o.watchOptions, wanted.credentials())
 	if err != nil {
 		return err
@@ -94,13 +109,21 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 	if own := "PGHOST=" + c.Getenv("PGHOST"); own != "PGHOST=" && !slices.Contains(variables, own) && slices.ContainsFunc(wanted.whole, client.IsDatabaseUser) {
 		c.Notice("PGHOST is replaced; to send programs to a pooler, give its address to: warder database role put --address")
 	}
+	tokens.warnOfRivals(c, variables)
+	defer tokens.removeAll(c)
+	if err := tokens.writeAll(w.Client); err != nil {
+		return err
+	}
+	if !o.restart {
+		defer keepRenewing(w, wanted.credentials(), tokens)()
+	}
+	defer tokens.keep(w.Client)()
 	runner := newChildRunner(c.Env)
 	defer runner.close()
 	if err := c.Context().Err(); err != nil { // a signal has arrived before the runner took over
 		return err
 	}
 	if !o.restart {
-		defer keepRenewing(w, wanted.credentials())()
 		c.ExitCode, _, err = runner.run(newProgram(variables), nil, 0)
 		return err
 	}
@@ -109,12 +132,24 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 
 // keepRenewing renews the certificate and the database users of a program that keeps its values, until stop is called. Without a valid
 // certificate, the program could not start again.
-func keepRenewing(w *watcher, names []string) (stop func()) {
+func keepRenewing(w *watcher, names []string, tokens tokenFiles) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(w.Context())) // a signal is for the program, which may go on
 	var watching sync.WaitGroup
-	if names = slices.DeleteFunc(names, func(name string) bool { return !client.IsDatabaseUser(name) }); len(names) > 0 {
+	names = slices.DeleteFunc(names, func(name string) bool { return !client.IsDatabaseUser(name) })
+	switch {
+	case len(names) > 0:
 		watching.Go(func() { keepDatabaseUsers(ctx, w, names) })
-	} else {
+	case len(tokens) > 0:
+		delay := time.Until(tokens[0].renewAt) / 2 // so that a short program gets no notices about the certificate
+		watching.Go(func() {
+			if session.Sleep(ctx, delay) != nil {
+				return
+			}
+			if err := w.keepCertificate(ctx); err != nil {
+				w.Noticef("the program's tokens are renewed only until the certificate expires: %s", describe(err))
+			}
+		})
+	default:
 		watching.Go(func() { w.RenewWhileRunning(ctx) })
 	}
 	return func() { cancel(); watching.Wait() }

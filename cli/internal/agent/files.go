@@ -32,7 +32,7 @@ type secretFile struct {
 }
 
 // parseFiles parses the flags --file and --template.
-func parseFiles(c *session.Client, plain, templates []string) (files []secretFile, err error) {
+func parseFiles(c *session.Client, plain, templates []string, tokens tokenFiles) (files []secretFile, err error) {
 	for _, text := range plain {
 		path, from, err := parseAssignment("--file", "/run/shop/password=shop/db:password", text, c.Settings.Namespace)
 		if err != nil {
@@ -55,7 +55,7 @@ func parseFiles(c *session.Client, plain, templates []string) (files []secretFil
 		}
 		files, sources = append(files, file), append(sources, source)
 	}
-	return files, checkPaths(files, sources)
+	return files, checkPaths(slices.Concat(files, tokens.asFiles()), sources)
 }
 
 // checkPaths refuses a file that would replace another one, a template, or something that is not a regular file.

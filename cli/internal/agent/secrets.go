@@ -3,6 +3,7 @@ package agent
 import (
 	"io/fs"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
@@ -17,6 +18,7 @@ import (
 type secretsOptions struct {
 	watchOptions
 	vaultOptions
+	tokens           tokenOptions
 	files, templates []string
 	mode, owner      string
 	reload           string
@@ -36,6 +38,8 @@ urlquery quote it, as in {{ secret "shop/db" "password" | json }}. An edited tem
 
 If the cluster refuses a secret, or has not answered for --max-age, the command deletes the files that contain it. It writes them again
 when it gets the secret back. The files stay when the command ends, or cannot start.
+
+With --federate, a file has a token for a cloud's SDK. The command replaces it long before it expires, without --reload.
 
 With --vault-listen, the command also answers Vault's clients: what they ask at their start, and reads, lists and metadata of the paths in
 --vault-path. A program must belong to your user, and send the token from --vault-token-file. Lists of imported folders, and metadata of
@@ -58,9 +62,10 @@ The keys in --vault-signing-key sign as with "warder key sign", and verify. Both
 	f.StringVar(&o.owner, "owner", "", "owner of the files, as `USER:GROUP`, USER or :GROUP (default: the one that a file has)")
 	f.StringVar(&o.reload, "reload", "", "shell `command` to run after a file was written or deleted; killed after 5m, and repeated until it succeeds")
 	f.BoolVar(&o.once, "once", false, "write the files and exit, for example in an init container")
+	o.tokens.addFlags(cmd, "PATH=SIGNER:AUDIENCE")
 	o.watchOptions.addFlags(cmd)
 	o.vaultOptions.addFlags(cmd, &o.maxAge)
-	command.GroupFlags(cmd, "files", "file template mode owner reload once")
+	command.GroupFlags(cmd, "files", "file template federate federate-ttl mode owner reload once")
 	command.GroupFlags(cmd, "Vault's clients", "vault-listen vault-token-file vault-path vault-mount vault-key vault-signing-key vault-database")
 	return cmd
 }
@@ -74,7 +79,11 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	if err != nil {
 		return failure.New("give a user and a group of this machine, as in root:www-data", "--owner: %w", err)
 	}
-	files, err := parseFiles(c, o.files, o.templates)
+	tokens, err := o.tokens.parse(c, fs.FileMode(mode), owner)
+	if err != nil {
+		return err
+	}
+	files, err := parseFiles(c, o.files, o.templates, tokens)
 	if err != nil {
 		return err
 	}
@@ -82,7 +91,7 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	switch {
 	case err != nil:
 		return err
-	case len(files) == 0 && !o.servesVault():
+	case len(files)+len(tokens) == 0 && !o.servesVault():
 		return failure.New("add --file, --template or --vault-path", "no secret given")
 	case o.once && o.servesVault():
 		return failure.New("leave one of them out", "--once and --vault-listen exclude each other")
@@ -106,10 +115,18 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	if err := keeper.writeAll(); err != nil {
 		return err
 	}
+	tokens.warnOfRivals(c, nil)
+	if err := tokens.writeAll(w.Client); err != nil {
+		return err
+	}
+	for _, f := range tokens {
+		c.Noticef("wrote %s, whose token lasts until %s", f.path, f.expires.UTC().Format(time.RFC3339))
+	}
 	if o.once {
 		w.warnOfOnce(names)
 		return keeper.reloadIfNeeded(c.Context())
 	}
+	defer tokens.keep(w.Client)()
 	keeper.updated = make(chan struct{}, 1)
 	group, ctx := errgroup.WithContext(c.Context())
 	group.Go(func() error { keeper.reloadAfterUpdates(ctx); return nil })

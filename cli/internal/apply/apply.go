@@ -31,7 +31,7 @@ func NewApplyCmd(sess *session.Session) *cobra.Command {
 	var o applyOptions
 	cmd := &cobra.Command{
 		Use:   "apply FOLDER",
-		Short: "Make identities, policies, issuers, limits and device profiles match a folder",
+		Short: "Make identities, policies, issuers, signers, limits and device profiles match a folder",
 		Long: `Show how the cluster differs from a folder of files, ask, and then change the cluster. "warder export" writes such a folder. It has a
 subfolder for each namespace, with one file for each object:
 
@@ -41,6 +41,7 @@ subfolder for each namespace, with one file for each object:
   links/ISSUER.operator.NAMESPACE.NAME.yaml
   limits/CREDENTIAL.yaml, limits/CREDENTIAL.workload.NAMESPACE.NAME.yaml
   device-profiles/NAME.yaml
+  signers/NAME.yaml
 
 FOLDER can also be the subfolder of your own namespace.
 

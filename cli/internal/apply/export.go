@@ -36,7 +36,7 @@ func NewExportCmd(sess *session.Session) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "export FOLDER [NAMESPACE…]",
-		Short: "Write identities, policies, issuers, limits and device profiles to a folder",
+		Short: "Write identities, policies, issuers, signers, limits and device profiles to a folder",
 		Long: `Write the configuration of namespaces as files for "warder apply". They hold no secrets.
 
 A cluster has no list of its namespaces, so name each one. The default is those that the folder has. For a new folder, it is your
@@ -127,7 +127,7 @@ func (c *cluster) export(ctx context.Context, dir string, namespaces []string, y
 
 // readNamespace adds a namespace's objects to all. A device that enrols counts only if it has a file, because its enrolment sets its groups.
 func (c *cluster) readNamespace(ctx context.Context, all objects, namespace string, existing objects) error {
-	if err := c.list(ctx, all, namespace, kinds...); err != nil || !all.hasKind(namespace, device) {
+	if err := c.listForFolder(ctx, all, namespace, existing, kinds); err != nil || !all.hasKind(namespace, device) {
 		return err
 	}
 	fleet := client.Service(c.Client.Client, warderv1connect.NewFleetServiceClient)

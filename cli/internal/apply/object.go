@@ -33,9 +33,10 @@ const (
 	profile  kind = "device-profile"
 	issuer   kind = "issuer"
 	link     kind = "link"
+	signer   kind = "signer"
 )
 
-var kinds = []kind{operator, workload, device, limit, policy, profile, issuer, link}
+var kinds = []kind{operator, workload, device, limit, policy, profile, issuer, link, signer}
 
 func (k kind) isIdentity() bool { return k == operator || k == workload || k == device }
 
@@ -64,6 +65,8 @@ func (k kind) newSettings() proto.Message {
 		return &warderv1.DeviceProfile{}
 	case issuer:
 		return &warderv1.IssuerSettings{}
+	case signer:
+		return &warderv1.SignerSettings{}
 	case link:
 		return &warderv1.AccountLink{}
 	}

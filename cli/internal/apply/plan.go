@@ -254,6 +254,8 @@ func (c *cluster) reasonToKeep(p *plan, r ref) string {
 		return "you have signed in with it"
 	case r == ref{kind: policy, namespace: systemNamespace, name: "bootstrap"}:
 		return "the cluster has made it; use warder policy delete"
+	case r.kind == signer:
+		return "no file can bring its keys back; use warder signer delete " + r.fullName()
 	case r.kind != workload && r.kind != policy && r.kind != limit:
 		return ""
 	}

@@ -84,10 +84,33 @@ func (c *cluster) list(ctx context.Context, all objects, namespace string, some 
 	return nil
 }
 
+// listForFolder is [cluster.list]. A folder without signers also works with the nodes and the permits of a release that has none.
+func (c *cluster) listForFolder(ctx context.Context, all objects, namespace string, files objects, some []kind) error {
+	return each(some, nil, func(k kind) error {
+		err := c.list(ctx, all, namespace, k)
+		if k != signer || files.hasKind(namespace, signer) {
+			return err
+		}
+		switch client.Reason(err) {
+		case warderv1.Reason_REASON_PERMISSION_DENIED, warderv1.Reason_REASON_TOKEN_SCOPE:
+			c.Noticef("the signers of %s are left out, because you lack the action signer.read", namespace)
+		case warderv1.Reason_REASON_METHOD_UNKNOWN:
+		default:
+			return err
+		}
+		return nil
+	})
+}
+
 func (c *cluster) listKind(ctx context.Context, all objects, namespace string, k kind) error {
 	switch k {
 	case link:
 		return nil
+	case signer:
+		reply, err := c.Signers.ListSigners(ctx, &warderv1.ListSignersRequest{Namespace: namespace})
+		return each(reply.GetSigners(), err, func(s *warderv1.Signer) error {
+			return c.add(all, ref{k, namespace, s.GetName(), ""}, &object{settings: s.GetSettings()})
+		})
 	case limit:
 		reply, err := c.Risk.ListLimits(ctx, &warderv1.ListLimitsRequest{Namespace: namespace})
 		return each(reply.GetLimits(), err, func(l *warderv1.TradingLimit) error { return c.addLimit(all, l) })
@@ -127,8 +150,8 @@ func (c *cluster) get(ctx context.Context, r ref) (*object, error) {
 // fetch adds an object to all if it exists. It may add others that come in the same response.
 func (c *cluster) fetch(ctx context.Context, all objects, r ref) error {
 	switch r.kind {
-	case profile:
-		return c.listKind(ctx, all, r.namespace, profile)
+	case profile, signer:
+		return c.listKind(ctx, all, r.namespace, r.kind)
 	case limit:
 		reply, err := c.Risk.GetLimit(ctx, &warderv1.GetLimitRequest{Namespace: r.namespace, Name: r.name, Identity: r.principal()})
 		if err != nil {
@@ -166,7 +189,7 @@ func (c *cluster) readFor(ctx context.Context, files objects, prune bool) (objec
 	stored := objects{}
 	for _, namespace := range files.namespaces() {
 		some := slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k == device || !prune && !files.hasKind(namespace, k) })
-		if err := c.list(ctx, stored, namespace, some...); err != nil {
+		if err := c.listForFolder(ctx, stored, namespace, files, some); err != nil {
 			return nil, err
 		}
 	}

@@ -15,5 +15,7 @@ func Group(sess *session.Session) command.Group {
 		newRotationCmd(sess),
 		newLeaseCmd(sess),
 		newTokenCmd(sess),
+		newSSHCmd(sess),
+		newSignerCmd(sess),
 	)
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
@@ -20,6 +21,7 @@ import (
 func newTokenCmd(sess *session.Session) *cobra.Command {
 	return command.Parent("token", "Issue, show and revoke short-lived tokens",
 		newTokenIssueCmd(sess),
+		newTokenFederateCmd(sess),
 		command.Uses(session.ClusterFlags, newTokenShowCmd(sess)),
 		command.OldName("inspect", command.Uses(session.ClusterFlags, newTokenShowCmd(sess))),
 		command.Uses(session.ClusterFlags, newTokenRevokeCmd(sess)),
@@ -47,6 +49,30 @@ func newTokenIssueCmd(sess *session.Session) *cobra.Command {
 	command.DurationVar(cmd.Flags(), &ttl, "ttl", 5*time.Minute, "lifetime of the token")
 	cmd.Flags().Uint32Var(&uses, "max-uses", 0, "how often the token may be used (default: any number of times until it expires)")
 	return command.Require(cmd, "grant")
+}
+
+func newTokenFederateCmd(sess *session.Session) *cobra.Command {
+	var request warderv1.FederateTokenRequest
+	var ttl time.Duration
+	cmd := &cobra.Command{
+		Use:   "federate SIGNER",
+		Short: "Get an OIDC token about yourself, for a cloud or another system",
+		Long: `Print a token whose subject is your SPIFFE ID. Whoever has it can use it, and it cannot be revoked. It ends no later than your own
+certificate or sign-in, but what a cloud gives for it can last longer. Warder itself never accepts it.
+
+To keep a token in a file for an SDK, use --federate of "warder exec" or "warder agent secrets".`,
+		Example: "  warder token federate shop/cloud --audience sts.amazonaws.com",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			request.Namespace, request.Name, request.Ttl = namespace, name, durationpb.New(ttl)
+			reply, err := c.Signers.FederateToken(c.Context(), &request)
+			c.LogWarnings(reply.GetWarnings())
+			err = failure.WithHint(err, client.ErrPermissionDenied, "a permit must name the action token.federate, for this --audience and --ttl")
+			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(reply.GetToken()) })
+		}),
+	}
+	cmd.Flags().StringVar(&request.Audience, "audience", "", "`name` by which the other system knows itself")
+	command.DurationVar(cmd.Flags(), &ttl, "ttl", 15*time.Minute, "lifetime of the token, from 5s to 1h")
+	return command.Require(cmd, "audience")
 }
 
 func newTokenShowCmd(sess *session.Session) *cobra.Command {

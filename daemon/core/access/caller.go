@@ -63,6 +63,8 @@ type Caller struct {
 	// Certificate is the caller's client certificate, or nil. It must not be modified.
 	Certificate     *x509.Certificate
 	CertificateHash [sha256.Size]byte // of the certificate's DER encoding
+	// TokenExpires is set for a caller that has a token and no certificate.
+	TokenExpires time.Time
 	// Scope is nil if the caller may do everything that the policies permit.
 	Scope Scope
 	// Proof is what else the authenticator has verified, for the handler. It may be nil.
@@ -76,6 +78,14 @@ type Caller struct {
 
 // Local reports whether the caller uses the node's Unix socket.
 func (c *Caller) Local() bool { return c.kind == Local }
+
+// NotAfter returns when the caller's certificate or sign-in ends, or zero if that is unknown.
+func (c *Caller) NotAfter() time.Time {
+	if c.Certificate != nil {
+		return c.Certificate.NotAfter
+	}
+	return c.TokenExpires
+}
 
 // OwnResource returns the resource of a type that has the caller's own namespace and name.
 func (c *Caller) OwnResource(kind policy.ResourceType) policy.Resource {

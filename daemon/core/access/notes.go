@@ -8,6 +8,14 @@ import (
 	"warder/api/verify"
 )
 
+// The notes about a federated token or an SSH certificate.
+const (
+	NoteIssuedFor = "note_issued_for" // free text: the whole audience, or all principals
+	NoteSignerKey = "note_signer_key" // the ID of the key that signs
+	NoteSSHKey    = "note_ssh_key"    // the fingerprint of the user's key
+	NoteForwards  = "note_forwards"   // the certificate's extensions besides permit-pty
+)
+
 // maxNotedOrders is the maximum number of orders that one audit record describes for a batch request.
 const maxNotedOrders = 16
 

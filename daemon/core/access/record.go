@@ -151,9 +151,11 @@ func asAudited(facts map[string]any) map[string]any {
 		facts = maps.Clone(facts)
 		facts["symbol"] = escaped
 	}
-	if path, _ := facts[policy.VaultPathAttribute].(string); !isRecordable(path) {
-		facts = maps.Clone(facts)
-		facts[policy.VaultPathAttribute] = sanitizeForAudit(EscapeNonASCII(path))
+	for _, name := range []string{policy.VaultPathAttribute, policy.AudienceAttribute} {
+		if text, _ := facts[name].(string); !isRecordable(text) {
+			facts = maps.Clone(facts)
+			facts[name] = sanitizeForAudit(EscapeNonASCII(text))
+		}
 	}
 	return facts
 }
@@ -212,10 +214,11 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteWouldRefuse: verify.Text, verify.NoteValue: verify.Text, verify.NotePosition: verify.Text, verify.NoteLoss: verify.Text,
 		verify.NoteTrigger: verify.Text, verify.NoteDryRun: verify.Text, verify.NoteProfile: verify.Text, verify.NoteDigest: verify.Text, verify.NoteKeyVersion: verify.Text,
 		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text, NoteAlso: verify.Text,
+		NoteSignerKey: verify.Text, NoteSSHKey: verify.Text, NoteForwards: verify.Text,
 		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,
 	}
-	for _, note := range []string{verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit} {
+	for _, note := range []string{verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit, NoteIssuedFor} {
 		for _, name := range verify.FreeTextNames(note) {
 			inputs[name] = verify.Text
 		}

@@ -42,3 +42,7 @@ func ParseSPIFFE(text, trustDomain string) (Principal, error) {
 	}
 	return newPrincipal(parts[2], parts[1], parts[3])
 }
+
+// FederatedKeyPrefix begins the header "kid" of each federated token. The signature covers it, so every cluster can recognise and refuse
+// such a token, also after its key was dropped.
+const FederatedKeyPrefix = "warder-signer-"

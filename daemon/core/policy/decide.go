@@ -71,13 +71,17 @@ func (q *cedarQuery) candidates(form func(statement) *cedar.Policy) statements {
 // counted returns a statement unchanged, or nil if it does not count for the request. Some actions need a permit that names them.
 func (q *cedarQuery) counted(s statement) *cedar.Policy {
 	switch r := &q.source; {
-	case (r.Action == ApprovalBreakGlass || r.Action == ACMEOrder || r.Action == PolicyReview) && !decidesBreakGlass(s.policy),
-		(r.Action == ExchangeConfigure || r.Action == KeyDecrypt) && !decidesBreakGlass(s.policy) && !r.isByAdministrator(),
+	case r.mustNameAction() && !decidesBreakGlass(s.policy),
 		r.Action == IdentityIssueCertificate && r.Principal.Kind == identity.Workload && !decidesIssuingByWorkload(s.policy),
 		r.breaksWorkloadRules(s):
 		return nil
 	}
 	return s.policy
+}
+
+func (r *Request) mustNameAction() bool {
+	spec := r.Action.Spec()
+	return r.Action == ApprovalBreakGlass || spec.MustBeNamed && !(spec.ExceptForAdmins && r.isByAdministrator())
 }
 
 // applicablePartitions returns the partitions whose policies decide a request: always that of [System], and also that of the resource's

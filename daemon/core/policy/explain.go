@@ -73,8 +73,8 @@ func (s *Set) Explain(r Request) (Decision, []Finding, error) {
 // coversAction reports whether the action is in the statement's scope.
 func (s statement) coversAction(action types.EntityUID) bool {
 	if _, everyAction := s.tree().Action.(ast.ScopeTypeAll); everyAction {
-		name := Action(action.ID)
-		return name != ApprovalBreakGlass && (name != ACMEOrder && name != PolicyReview || decidesBreakGlass(s.policy)) // see decidesBreakGlass
+		spec := Action(action.ID).Spec()
+		return spec.Name != ApprovalBreakGlass && (!spec.MustBeNamed || spec.ExceptForAdmins || decidesBreakGlass(s.policy))
 	}
 	return scopeNamesAction(s.policy, action)
 }

@@ -45,6 +45,9 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 	if name := databaseType.Find(s.policy.MarshalCedar()); name != nil && !yield("the type "+strings.Trim(strings.TrimPrefix(string(name), "is "), ":"), version.Databases) {
 		return
 	}
+	if signerType.Match(s.policy.MarshalCedar()) && !yield("the type Signer", version.Release050) {
+		return
+	}
 	for spec := range Actions() {
 		if spec.Feature != "" && s.namesAction(spec.Name) && !yield("the action "+string(spec.Name), spec.Feature) {
 			return
@@ -67,6 +70,8 @@ var newAttributes = map[string]string{
 	"account": version.AccountTypes, LoosensAttribute: version.Release040, revealsAttribute: version.Release040,
 	"dns": version.Release040, "wildcard": version.Release040, "ip": version.Release040, VaultPathAttribute: version.Release040,
 	"profile": version.Release040, "listed": version.Release040,
+	AudienceAttribute: version.Release050, "ssh_principal": version.Release050,
+	"forwards_ports": version.Release050, "forwards_agent": version.Release050, "forwards_x11": version.Release050,
 	"owner": version.Devices, "by_owner": version.Devices, "level": version.Devices, "image_version": version.Devices, "security_counter": version.Devices,
 }
 
@@ -78,6 +83,8 @@ func newTypesIn(p *cedar.Policy) []string {
 
 // databaseType matches the types [Database] and [DatabaseRole] in a formatted statement.
 var databaseType = regexp.MustCompile(`\bis Database(Role)?\b|\bDatabase(Role)?::`)
+
+var signerType = regexp.MustCompile(`\bis Signer\b|\bSigner::`)
 
 // mentionedAttribute returns the name of the attribute that a term reads or tests in any value, or "".
 func mentionedAttribute(term ast.IsNode) string {

@@ -63,6 +63,7 @@ const (
 	DeviceProfile ResourceType = "DeviceProfile"
 	Database      ResourceType = "Database"
 	DatabaseRole  ResourceType = "DatabaseRole"
+	Signer        ResourceType = "Signer"
 )
 
 // Resource is what an action applies to. Resources of the types Cluster, Audit and Namespace have no Name, all others must have one.

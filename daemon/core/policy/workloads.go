@@ -16,11 +16,11 @@ import (
 //   - A workload acts only in its own namespace, never in [System], and never on an operator.
 //   - Whatever loosens needs an operator's approval. [IdentityIssueCertificate] is not among these actions: its permits are older.
 
-// workloadActions are the actions that only operators could have before release 0.4.0.
+// workloadActions are the actions to which these rules apply. No workload could have them before release 0.4.0.
 var workloadActions = []Action{ // by their names, because [Declare] reads this list
 	"credential.write", "credential.rotate", "identity.create", "identity.update", "identity.set-groups",
 	"issuer.add", "issuer.read", "issuer.remove", "policy.write", "policy.read", "limit.write", "device.configure",
-	"device.enrolment-token",
+	"device.enrolment-token", "signer.write",
 }
 
 // NeedsWorkloadPermit reports whether a principal of the kind gets the action only under the built-in rules for workloads.

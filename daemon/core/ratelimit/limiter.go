@@ -21,14 +21,15 @@ const (
 	Write
 	Admin
 	Unauthenticated
+	Federation // tokens and certificates for other systems; a signature with RSA takes milliseconds
 )
 
 // String returns the class's name in error messages.
 func (c Class) String() string {
-	if c < Read || c > Unauthenticated {
+	if c < Read || c > Federation {
 		return fmt.Sprintf("class(%d)", uint8(c))
 	}
-	return [...]string{Read: "read", Write: "write", Admin: "admin", Unauthenticated: "unauthenticated"}[c]
+	return [...]string{Read: "read", Write: "write", Admin: "admin", Unauthenticated: "unauthenticated", Federation: "federation"}[c]
 }
 
 // ErrLimited means that the caller sends too many requests. Every LimitedError wraps it.
@@ -61,6 +62,7 @@ func DefaultRates() Rates {
 	return Rates{
 		Read: {PerSecond: 20000, Burst: 40000}, Write: {PerSecond: 5000, Burst: 10000},
 		Admin: {PerSecond: 200, Burst: 400}, Unauthenticated: {PerSecond: 100, Burst: 1000},
+		Federation: {PerSecond: 20, Burst: 200},
 	}
 }
 

@@ -75,7 +75,7 @@ var furtherChecks = []further{
 	{"identity.create identity.set-groups identity.issue-certificate EnableIdentity issuer.add", controls, "", "policy.write"},
 	{"device.enrolment-token device.set-state PutDeviceProfile", controls, "", "policy.write"},
 
-	{"GetStatus Diagnose", shows, "", "credential.read key.read limit.read identity.read cluster.read database.read alert.read notify.read"},
+	{"GetStatus Diagnose", shows, "", "credential.read key.read limit.read identity.read cluster.read database.read alert.read notify.read signer.read"},
 	{"Diagnose TestPolicy CheckBot", shows, "", "policy.read"},
 	{"GetRotationStatus", shows, "", "credential.read key.read"},
 	{"ListCredentials PutCredential RotateCredential ListBrokerLogins", shows, "", "credential.read"},

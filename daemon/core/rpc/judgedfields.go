@@ -27,6 +27,7 @@ var judgedFields = map[protoreflect.Name]protoreflect.FieldNumber{
 	"SetDecoyRequest": 3, "SetDeviceStateRequest": 4, "SetIdentityGroupsRequest": 2, "SetLimitRequest": 3,
 	"SetMinKeyVersionRequest": 3, "SymbolLimit": 5, "TestReceiverRequest": 2, "TradingLimit": 28, "TradingRate": 3,
 	"UnlinkAccountRequest": 3,
+	"DeleteSignerRequest":  2, "DropSignerKeyRequest": 3, "PrepareSignerKeyRequest": 2,
 }
 
 // judgedAfterGap has the known fields that follow an unused number, which a new field could take.

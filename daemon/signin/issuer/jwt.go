@@ -13,6 +13,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/json"
+
+	"warder/daemon/core/identity"
 )
 
 // maxTokenLife is the longest remaining lifetime of an accepted token. A long-lived token is as risky as a stored password.
@@ -31,6 +33,9 @@ func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, token string) (fo
 		return nil, "", refusef("the proof is not a JWT with an RSA, ECDSA or Ed25519 signature")
 	}
 	header := signed.Signatures[0].Protected
+	if strings.HasPrefix(header.KeyID, identity.FederatedKeyPrefix) { // otherwise a bearer token would become a certificate
+		return nil, "", refusef("the token comes from warder token federate, and is only for other systems")
+	}
 	var payload []byte
 	err = s.keys.verifyWith(ctx, issuer, func(keys []jose.JSONWebKey) (err error) {
 		for _, key := range keys {

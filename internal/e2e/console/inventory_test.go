@@ -44,6 +44,8 @@ func (s scene) useKeys() {
 	s.browser("seeRow", "keys", "readings", "next rotation in 30 days")
 	s.browser("rotateKey", "firmware")
 	s.expect("key show trading/firmware", "retired")
+	s.run("signer put trading/servers --ssh")
+	s.browser("seeRow", "signers", "servers", "SSH certificates", "active")
 }
 
 func (s scene) useDevices() {

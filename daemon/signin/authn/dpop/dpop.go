@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 
 	"warder/daemon/core/access"
 	"warder/daemon/core/token"
@@ -84,7 +85,10 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	if !ok || known.Epoch != claims.Epoch { // the identity has changed since CheckActive
 		return access.Caller{}, token.ErrRevoked
 	}
-	return access.Caller{Identity: known, Method: method, Scope: bearer.NewScope(claims, a.Tokens), SignIn: claims.Origin.SignIn()}, nil
+	return access.Caller{
+		Identity: known, Method: method, Scope: bearer.NewScope(claims, a.Tokens), SignIn: claims.Origin.SignIn(),
+		TokenExpires: time.Unix(claims.Expires, 0),
+	}, nil
 }
 
 func (a *Authenticator) verifyProof(ctx context.Context, presented *Evidence, claims token.Claims) (proof.Use, error) {

@@ -1,0 +1,226 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/client"
+	"warder/api/reason"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/certfile"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/session"
+)
+
+// tokenOptions are the flags for files with federated tokens.
+type tokenOptions struct {
+	assignments []string
+	ttl         time.Duration
+}
+
+func (o *tokenOptions) addFlags(cmd *cobra.Command, form string) {
+	cmd.Flags().StringArrayVar(&o.assignments, "federate", nil, "file with a token for another system, as `"+form+"`; may be repeated")
+	command.DurationVar(cmd.Flags(), &o.ttl, "federate-ttl", 15*time.Minute, "lifetime of those tokens, at most 1h; they survive an outage of two thirds of it")
+}
+
+// tokenFile is a file with a federated token. Its readers open it again by themselves, so a new token restarts and reloads nothing.
+type tokenFile struct {
+	path    string
+	request *warderv1.FederateTokenRequest
+	mode    fs.FileMode
+	owner   *certfile.Owner
+
+	renewAt, expires time.Time // by this machine's wall clock, which also runs while the machine sleeps
+}
+
+type tokenFiles []*tokenFile
+
+func (o tokenOptions) parse(c *session.Client, mode fs.FileMode, owner *certfile.Owner) (files tokenFiles, _ error) {
+	if len(o.assignments) == 0 && c.Cmd.Flags().Changed("federate-ttl") {
+		return nil, failure.New("add --federate, or leave it out", "--federate-ttl requires --federate")
+	}
+	for _, text := range o.assignments {
+		path, source, _ := strings.Cut(text, "=")
+		signer, audience, _ := strings.Cut(source, ":")
+		if path == "" || signer == "" || audience == "" || signer == "https" || signer == "api" { // the last two begin an audience
+			return nil, failure.New("write it as in --federate /run/shop/token=shop/cloud:sts.amazonaws.com", "--federate must name a signer and an audience")
+		}
+		namespace, name := input.SplitName(signer, c.Settings.Namespace)
+		request := &warderv1.FederateTokenRequest{Namespace: namespace, Name: name, Audience: audience, Ttl: durationpb.New(o.ttl)}
+		files = append(files, &tokenFile{path: path, request: request, mode: mode, owner: owner})
+	}
+	return files, nil
+}
+
+// asFiles returns the paths for [checkPaths].
+func (files tokenFiles) asFiles() (plain []secretFile) {
+	for _, f := range files {
+		plain = append(plain, secretFile{path: f.path})
+	}
+	return plain
+}
+
+// placeForProgram moves each file that has a variable's name into a new private directory, and adds that variable to the environment. The
+// caller removes the directory, also after an error.
+func (files tokenFiles) placeForProgram(c *session.Client, e *environment) (dir string, err error) {
+	for _, f := range files {
+		name := f.path
+		if strings.ContainsAny(name, `/\`) {
+			continue
+		}
+		if !variableName.MatchString(name) || e.paths[name] != "" || e.single[name] != (fieldRef{}) {
+			return dir, failure.New("use each variable once, or give a path with a slash", "--federate cannot set the variable %q", name)
+		}
+		if dir == "" {
+			if dir, err = makePrivateDir(c); err != nil {
+				return "", failure.New("set TMPDIR to a directory that you may write to", "create a directory for tokens: %w", err)
+			}
+		}
+		f.path = filepath.Join(dir, name)
+		e.paths[name] = f.path
+	}
+	return dir, checkPaths(files.asFiles(), nil)
+}
+
+// makePrivateDir prefers the user's directory in memory. After sudo, that variable can name another user's.
+func makePrivateDir(c *session.Client) (string, error) {
+	if dir, err := os.MkdirTemp(c.Getenv("XDG_RUNTIME_DIR"), "warder-"); err == nil {
+		return dir, nil
+	}
+	return os.MkdirTemp("", "warder-")
+}
+
+// rival matches a variable that a vendor's SDK can prefer to a token's file, even if it is empty.
+var rival = regexp.MustCompile(`^(([A-Z]{3,})_(?:API_KEY|AUTH_TOKEN|ACCESS_KEY_ID|CLIENT_SECRET|CLIENT_CERTIFICATE_PATH|PROFILE))=`)
+
+// warnOfRivals looks at the command's own environment, and at the variables that it adds. A variable counts if its vendor begins a
+// file's name, or is in an audience.
+func (files tokenFiles) warnOfRivals(c *session.Client, added []string) {
+	for _, variable := range append(os.Environ(), added...) {
+		match := rival.FindStringSubmatch(variable)
+		if match != nil && slices.ContainsFunc(files, func(f *tokenFile) bool { return f.isFor(match[2]) }) {
+			c.LogWarnings([]string{match[1] + " is set, and an SDK can use it instead of the token without saying so: unset it"})
+		}
+	}
+}
+
+func (f *tokenFile) isFor(vendor string) bool {
+	return strings.HasPrefix(strings.ToUpper(filepath.Base(f.path)), vendor) || strings.Contains(strings.ToUpper(f.request.GetAudience()), vendor)
+}
+
+// writeAll writes the first tokens.
+func (files tokenFiles) writeAll(c *session.Client) error {
+	for _, f := range files {
+		if err := f.write(c.Context(), c); err != nil {
+			return failure.WithHint(err, client.ErrPermissionDenied, "a permit must name the action token.federate, for this audience and --federate-ttl")
+		}
+	}
+	return nil
+}
+
+func (f *tokenFile) write(ctx context.Context, c *session.Client) error {
+	reply, err := c.Signers.FederateToken(ctx, f.request)
+	if err != nil {
+		return err
+	}
+	if f.owner == nil {
+		err = certfile.WriteShared(f.path, []byte(reply.GetToken()), f.mode)
+	} else {
+		err = certfile.WriteSharedFor(f.owner, f.path, []byte(reply.GetToken()), f.mode)
+	}
+	if err != nil {
+		return failure.New("check that the directory exists, and that you may write to it", "write %s: %w", f.path, err)
+	}
+	if f.expires.IsZero() {
+		c.LogWarnings(reply.GetWarnings())
+	}
+	now, lifetime := time.Now().Round(0), reply.GetExpiresIn().AsDuration()
+	f.renewAt, f.expires = now.Add(lifetime/4), now.Add(lifetime) // early, so that two thirds always remain
+	return nil
+}
+
+// keep renews the tokens until stop is called.
+func (files tokenFiles) keep(c *session.Client) (stop func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(c.Context())) // a signal is for the program, which may go on
+	var keeping sync.WaitGroup
+	for _, f := range files {
+		keeping.Go(func() { f.keep(ctx, c) })
+	}
+	return func() { cancel(); keeping.Wait() }
+}
+
+func (f *tokenFile) keep(ctx context.Context, c *session.Client) {
+	pause := min(max(time.Until(f.expires)/60, time.Second), 10*time.Second)
+	var reported string
+	for session.Sleep(ctx, pause) == nil {
+		if _, missing := os.Lstat(f.path); missing == nil && time.Now().Before(f.renewAt) {
+			continue
+		}
+		var state string
+		err := f.renew(ctx, c)
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err == nil:
+		case refusesCaller(err) || !time.Now().Before(f.expires):
+			f.remove(c)
+			state = "deleted " + f.path + " until the cluster issues a token again"
+		default:
+			state = "cannot renew " + f.path + ", whose token lasts until " + f.expires.UTC().Format(time.RFC3339)
+		}
+		if state != reported && err != nil {
+			c.Noticef("%s: %s", state, describe(err))
+		} else if state != reported {
+			c.Noticef("%s has a new token", f.path)
+		}
+		reported = state
+	}
+}
+
+// renew uses a new connection. An old one has the certificate of its handshake, and the token would end with that.
+func (f *tokenFile) renew(ctx context.Context, c *session.Client) error {
+	config := c.Config
+	config.ProveSecondFactor = nil // the terminal belongs to the program
+	fresh, err := c.NewClient(c.Settings, config)
+	if err != nil {
+		return err
+	}
+	defer fresh.Close()
+	return f.write(ctx, fresh)
+}
+
+// refusesCaller reports whether the caller has lost its right. One that only needs another factor or approval keeps its token.
+func refusesCaller(err error) bool {
+	why := client.Reason(err)
+	return why == warderv1.Reason_REASON_PERMISSION_DENIED || reason.Lookup(why).Code == connect.CodeUnauthenticated
+}
+
+// remove deletes the file if this command has written it.
+func (f *tokenFile) remove(c *session.Client) {
+	if f.expires.IsZero() {
+		return
+	}
+	if err := os.Remove(f.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.Noticef("a token is still on the disk: %s", err)
+	}
+}
+
+func (files tokenFiles) removeAll(c *session.Client) {
+	for _, f := range files {
+		f.remove(c)
+	}
+}

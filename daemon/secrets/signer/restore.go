@@ -1,0 +1,97 @@
+package signer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"warder/daemon/core/identity"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// A backup cannot know that a key was stolen and dropped later. So a restore makes all keys unconfirmed, with one write however many
+// there are: it raises a count that each key must match.
+type restoreCount struct {
+	Count uint64 `json:"count"`
+}
+
+func restoresKey() kv.Key { return kv.K("signer-restores") }
+
+func countRestores(tx *kv.Tx) (uint64, error) {
+	var stored restoreCount
+	_, err := kvjson.Find(tx, restoresKey(), &stored)
+	return stored.Count, err
+}
+
+// NoteRestore makes all keys of a restored state unconfirmed. It writes nothing to a state without signers, which may be of an earlier release.
+func NoteRestore(tx *kv.Tx) error {
+	all, err := list(tx, identity.Name{})
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	return kvjson.Put(tx, restoresKey(), restoreCount{all[0].restores + 1})
+}
+
+// IsUnconfirmed reports whether one of the signer's keys comes from a backup, and no operator has confirmed it since.
+func (s *Signer) IsUnconfirmed(k Key) bool { return k.Restores != s.restores }
+
+// NeedsConfirmation reports whether a key is unconfirmed. The signer then signs and exports nothing.
+func (s *Signer) NeedsConfirmation() bool { return slices.ContainsFunc(s.Keys, s.IsUnconfirmed) }
+
+// Confirm lets all keys be used again.
+func (s *Signer) Confirm() {
+	for i := range s.Keys {
+		s.Keys[i].Restores = s.restores
+	}
+}
+
+func (s *Signer) checkConfirmed() error {
+	if s.NeedsConfirmation() {
+		return fmt.Errorf("%w: %s", errUnusable, s.restoreWarning())
+	}
+	return nil
+}
+
+func (s *Signer) restoreWarning() string {
+	return fmt.Sprintf("signer %s signs and exports nothing after the restore: "+
+		"if none of its keys was stolen, run warder signer confirm %[1]s, and otherwise warder signer rotate %[1]s", s.ID)
+}
+
+// RestoreWarnings says which signers a restore of db stops.
+func RestoreWarnings(ctx context.Context, db *kv.DB) (warnings []string, _ error) {
+	const most = 10
+	all, err := Store{DB: db}.List(ctx, identity.Name{})
+	for _, s := range all[:min(len(all), most)] {
+		warnings = append(warnings, s.restoreWarning())
+	}
+	if len(all) > most {
+		warnings = append(warnings, fmt.Sprintf("%d more signers need the same: see warder status afterwards", len(all)-most))
+	}
+	return warnings, err
+}
+
+// FindRevocations reports the signers, keys and URLs that the earlier state has and the later one lacks.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	return earlier.EachChanged(kv.K(signerPrefix), later, func(item kv.Item, laterValue []byte) error {
+		before, err := kvjson.Decode[Signer](item.Value)
+		if err != nil {
+			return err
+		}
+		object := "signer " + before.String()
+		if laterValue == nil {
+			report(object, "was deleted")
+			return nil
+		}
+		after, err := kvjson.Decode[Signer](laterValue)
+		for _, k := range before.Keys {
+			if _, missing := after.findKey(k.ID); missing != nil {
+				report("key "+k.ID+" of "+object, "was dropped")
+			}
+		}
+		if after.Settings != before.Settings {
+			report(object, "was changed")
+		}
+		return err
+	})
+}

@@ -1,0 +1,110 @@
+package secrets
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/signer"
+)
+
+// issuance is an authorized request for a token or an SSH certificate.
+type issuance struct {
+	signer  *signer.Signer
+	seconds int64
+	ssh     *signer.SSHRequest // nil for a token
+}
+
+func (i *issuance) lifetime(caller access.Caller, now time.Time) signer.Lifetime {
+	return signer.Lifetime{Now: now, TTL: time.Duration(i.seconds) * time.Second, NotAfter: caller.NotAfter()}
+}
+
+// issuanceTarget reads the signer. Only a permitted caller learns that it cannot sign, and the audit log then has a refusal.
+func (s signerService) issuanceTarget(ctx context.Context, message any, i *issuance, issuedFor string) (access.Target, error) {
+	resource, err := rpc.NamedResource(policy.Signer, message)
+	if err != nil {
+		return access.Target{}, err
+	}
+	notes, fits := verify.EncodeFreeText(access.NoteIssuedFor, issuedFor)
+	if !fits {
+		return access.Target{}, fmt.Errorf("%w: the principals have more than 384 characters together", signer.ErrInvalid)
+	}
+	var unusable error
+	if i.signer, unusable = s.store.Get(ctx, signerID(resource)); unusable == nil {
+		notes[access.NoteSignerKey], unusable = i.signer.Active().ID, i.signer.CheckSigns(i.ssh != nil)
+	}
+	return access.Target{Resource: resource, Object: i, Notes: notes, Check: func(access.Caller) error { return unusable }}, nil
+}
+
+func (s signerService) tokenTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.FederateTokenRequest)
+	i := &issuance{seconds: cmp.Or(request.GetTtl().GetSeconds(), 15*60)}
+	target, err := s.issuanceTarget(ctx, message, i, request.GetAudience())
+	target.Context = map[string]any{policy.AudienceAttribute: request.GetAudience(), "ttl": i.seconds}
+	return target, err
+}
+
+func (s signerService) FederateToken(ctx context.Context, request *warderv1.FederateTokenRequest) (*warderv1.FederateTokenResponse, error) {
+	i, caller, now := rpc.AuthorizedObject[*issuance](ctx), rpc.CallerOf(ctx), s.store.Clock()
+	subject := caller.Principal.SPIFFE(s.trustDomain).String()
+	token, expires, err := i.signer.SignToken(subject, request.GetAudience(), i.lifetime(caller, now))
+	return &warderv1.FederateTokenResponse{
+		Token: token, ExpiresAt: rpc.Timestamp(expires), ExpiresIn: durationpb.New(expires.Sub(now)),
+		Warnings: signer.SubjectWarnings(subject, request.GetAudience()),
+	}, err
+}
+
+// sshTarget lets the policies decide about each principal.
+func (s signerService) sshTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.SignSSHKeyRequest)
+	key, err := signer.ParseSSHKey(request.GetPublicKey())
+	if err != nil {
+		return access.Target{}, err
+	}
+	i := &issuance{seconds: cmp.Or(request.GetTtl().GetSeconds(), 60*60), ssh: &signer.SSHRequest{Key: key, Principals: request.GetPrincipals()}}
+	target, err := s.issuanceTarget(ctx, message, i, strings.Join(request.GetPrincipals(), ","))
+	if err != nil {
+		return access.Target{}, err
+	}
+	for _, principal := range request.GetPrincipals() {
+		target.Parts = append(target.Parts, map[string]any{"ssh_principal": principal, "ttl": i.seconds})
+	}
+	target.Context = map[string]any{"ttl": i.seconds}
+	if len(target.Parts) == 1 {
+		target.Context = target.Parts[0]
+	}
+	forwarding := &access.Permission{Action: sshForward, Resource: target.Resource, Context: map[string]any{}}
+	forwards := func(fact, extension string, isWanted bool) {
+		forwarding.Context[fact] = isWanted
+		if isWanted {
+			target.Also, i.ssh.Extensions = forwarding, append(i.ssh.Extensions, extension)
+		}
+	}
+	forwards("forwards_ports", "permit-port-forwarding", request.GetForwardsPorts())
+	forwards("forwards_agent", "permit-agent-forwarding", request.GetForwardsAgent())
+	forwards("forwards_x11", "permit-X11-forwarding", request.GetForwardsX11())
+	target.Notes[access.NoteSSHKey], target.Notes[access.NoteForwards] = ssh.FingerprintSHA256(key), strings.Join(i.ssh.Extensions, " ")
+
+	// Each run of "warder ssh" makes a new key, so an approval cannot name it.
+	shown := proto.CloneOf(request)
+	shown.PublicKey, target.Shown = "", shown
+	return target, nil
+}
+
+func (s signerService) SignSSHKey(ctx context.Context, _ *warderv1.SignSSHKeyRequest) (*warderv1.SignSSHKeyResponse, error) {
+	i, caller, now := rpc.AuthorizedObject[*issuance](ctx), rpc.CallerOf(ctx), s.store.Clock()
+	i.ssh.KeyID = caller.Principal.String() + " request " + rpc.GrantOf(ctx).RequestID()
+	line, expires, err := i.signer.SignSSH(*i.ssh, i.lifetime(caller, now))
+	return &warderv1.SignSSHKeyResponse{Certificate: line, ExpiresAt: rpc.Timestamp(expires), ExpiresIn: durationpb.New(expires.Sub(now))}, err
+}

@@ -1,0 +1,92 @@
+package secrets
+
+import (
+	"context"
+
+	"warder/daemon/core/attention"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/review"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/signer"
+	"warder/internal/version"
+)
+
+var (
+	onSigner    = []policy.ResourceType{policy.Signer}
+	signerUsers = []identity.Kind{identity.Operator, identity.Workload, identity.Device}
+	ttlFact     = policy.ContextAttribute{Name: "ttl", Type: policy.TypeLong, Doc: "requested validity period, in seconds"}
+
+	signerWrite = policy.Declare(policy.ActionSpec{
+		Name: "signer.write", Resources: onSigner, Principals: []identity.Kind{identity.Operator}, Feature: version.Release050,
+		MustBeNamed: true, ExceptForAdmins: true,
+		Doc: "store a signer, and rotate or confirm its keys; outside the group system/admins, only a permit that names this action gives it",
+	})
+	signerRevoke = policy.Declare(policy.ActionSpec{
+		Name: "signer.revoke", Resources: onSigner, Principals: []identity.Kind{identity.Operator}, Feature: version.Release050,
+		NeverLoosens: true, MustBeNamed: true, ExceptForAdmins: true,
+		Doc: "drop a signer's key, or delete the signer; outside the group system/admins, only a permit that names this action gives it",
+	})
+	signerRead = policy.Declare(policy.ActionSpec{
+		Name: "signer.read", Resources: []policy.ResourceType{policy.Signer, policy.Namespace}, Principals: signerUsers, Feature: version.Release050,
+		Doc: "list signers, or export their public keys",
+	})
+	tokenFederate = declareSigning("token.federate", "get an OIDC token about oneself for another system", ttlFact,
+		policy.ContextAttribute{Name: policy.AudienceAttribute, Type: policy.TypeString, Doc: "the token's audience, such as sts.amazonaws.com"})
+	sshSign = declareSigning("ssh.sign", "get one principal into an SSH certificate", ttlFact,
+		policy.ContextAttribute{Name: "ssh_principal", Type: policy.TypeString, Doc: "usually an account on the servers, such as deploy"})
+	sshForward = declareSigning("ssh.forward", "get an SSH certificate that also permits forwarding",
+		policy.ContextAttribute{Name: "forwards_ports", Type: policy.TypeBool, Doc: "whether it permits ssh -L, -R and -J"},
+		policy.ContextAttribute{Name: "forwards_agent", Type: policy.TypeBool, Doc: "whether it permits ssh -A"},
+		policy.ContextAttribute{Name: "forwards_x11", Type: policy.TypeBool, Doc: "whether it permits ssh -X"})
+)
+
+func declareSigning(name policy.Action, doc string, facts ...policy.ContextAttribute) policy.Action {
+	return policy.Declare(policy.ActionSpec{
+		Name: name, Resources: onSigner, Principals: signerUsers, Context: facts, Feature: version.Release050,
+		NeverLoosens: true, Reveals: true, MustBeNamed: true, Doc: doc + "; only a permit that names this action gives it",
+	})
+}
+
+// signerParts issues OIDC tokens and SSH certificates.
+func signerParts(n *feature.Node) feature.Parts {
+	s := signerService{signer.Store{DB: n.DB, Clock: n.Clock}, n.Self.TrustDomain}
+	return feature.Parts{
+		Name:      "signers",
+		Services:  []*rpc.Service{newSignerService(s)},
+		Attention: attention.Sources{{For: attention.Status | attention.Diagnosis | attention.Messages, Most: 10, Find: s.findStopped}},
+		Review:    review.Source{List: s.listForReview},
+	}
+}
+
+func signerResource(id signer.ID) policy.Resource {
+	return policy.Resource{Type: policy.Signer, Namespace: id.Namespace, Name: id.Name}
+}
+
+func signerID(r policy.Resource) signer.ID { return signer.ID{Namespace: r.Namespace, Name: r.Name} }
+
+func (s signerService) findStopped(ctx context.Context) (found []attention.Condition, _ error) {
+	all, err := s.store.List(ctx, identity.Name{})
+	for _, one := range all {
+		if warning := one.Warning(); warning != "" {
+			c := attention.Parse(warning)
+			c.Kind, c.Subject, c.Title = "signer-stopped", one.String(), "signer "+one.String()+" signs nothing"
+			c.Namespace, c.IsUrgent = one.Namespace, true
+			c.IsShownTo = func(ctx context.Context) bool { return rpc.Permits(ctx, signerRead, signerResource(one.ID)) }
+			found = append(found, c)
+		}
+	}
+	return found, err
+}
+
+func (s signerService) listForReview(ctx context.Context, namespace identity.Name) ([]review.Secret, error) {
+	all, err := s.store.List(ctx, namespace)
+	return rpc.ConvertAll(all, func(one *signer.Signer) review.Secret {
+		secret := review.Secret{Resource: signerResource(one.ID), Created: one.Active().Created, Cannot: []policy.Action{sshSign, sshForward}}
+		if one.IsSSH {
+			secret.Cannot = []policy.Action{tokenFederate}
+		}
+		return secret
+	}), err
+}
