@@ -229,7 +229,7 @@ fuzz:
 include deploy/suites.mk deploy/faults.mk
 
 # Each suite is also a target.
-SUITES := short smoke packages workloads certificates seals deploying mcp release-test faults $(FAULT_TARGETS) faults-rest
+SUITES := short smoke packages workloads certificates seals federation deploying mcp release-test faults $(FAULT_TARGETS) faults-rest
 SUITE  ?= short
 UNKNOWN_SUITE := $(filter-out $(SUITES),$(or $(SUITE),""))
 
@@ -306,7 +306,7 @@ ci: ## run the gate for each commit, .ci/run; needs micromamba
 
 nightly: ## run what is too slow or too random for the gate, with a random seed; SEED= repeats a run
 	@seed=$(if $(filter command environment,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
-		$(MAKE) --no-print-directory SEED=$$seed site clients-check test-long test-stalled simulate fuzz race-long short workloads certificates seals deploying mcp benchmarks
+		$(MAKE) --no-print-directory SEED=$$seed site clients-check test-long test-stalled simulate fuzz race-long short workloads certificates seals federation deploying mcp benchmarks
 	@echo "nightly: all passed"
 
 clean: ## delete the build and the demo's files

@@ -84,6 +84,15 @@ deploying: trial-image deps deps-sshd deps-kms
 	@deploy/install-programs $(BIN)/programs kubernetes-helm kubernetes-server kubernetes-client etcd minio-server
 	$(ROOT) env WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) $(QUICK_LINK) -tags e2e,root -count 1 -timeout 60m -run '$(RUN)' ./internal/e2e/deploying
 
+# Debian's awscli ignores AWS_ENDPOINT_URL, and would call the real STS.
+.PHONY: federation
+# Give tokens and SSH certificates to real verifiers, as root; needs micromamba. RUN= selects tests.
+federation: build deps deps-sshd
+	@deploy/install-programs $(BIN)/programs kubernetes-server kubernetes-client etcd minio-server
+	@deploy/install-programs $(BIN)/aws awscli=2
+	go build -C internal/e2e/clients -o $(BIN)/verify-oidc ./oidc
+	$(ROOT) env WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) $(QUICK_LINK) -tags e2e,root -count 1 -timeout 60m -run '$(RUN)' ./internal/e2e/federation
+
 # Debian's Node.js ignores the agent as its proxy.
 WITH_NODE_24 := PATH="$(BIN)/node24/bin:$$PATH"
 

@@ -27,7 +27,7 @@ type Kubernetes struct {
 }
 
 // StartKubernetes starts an API server that authorizes by roles, and issues tokens for service accounts. It runs until the test ends.
-func StartKubernetes(t testing.TB) *Kubernetes {
+func StartKubernetes(t testing.TB, flags ...string) *Kubernetes {
 	t.Helper()
 	dir := t.TempDir()
 	k := &Kubernetes{testcluster.FreeAddress(t), filepath.Join(dir, "apiserver.crt"), filepath.Join(dir, "kubeconfig")}
@@ -50,10 +50,10 @@ func StartKubernetes(t testing.TB) *Kubernetes {
 	runInBackground(t, dir, "etcd", "--data-dir=etcd", "--listen-client-urls="+etcd, "--advertise-client-urls="+etcd,
 		"--listen-peer-urls="+peers, "--initial-advertise-peer-urls="+peers, "--initial-cluster=default="+peers)
 	_, port, _ := strings.Cut(k.Address, ":")
-	runInBackground(t, dir, "kube-apiserver", "--etcd-servers="+etcd, "--cert-dir=.", "--bind-address=127.0.0.1", "--secure-port="+port,
+	runInBackground(t, dir, "kube-apiserver", append(flags, "--etcd-servers="+etcd, "--cert-dir=.", "--bind-address=127.0.0.1", "--secure-port="+port,
 		"--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24",
 		"--token-auth-file=users.csv", "--authorization-mode=RBAC", "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
-		"--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key")
+		"--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key")...)
 	testcluster.Eventually(t, "the API server is ready", 3*time.Minute, func() error {
 		if out, err := exec.Command(Path(t, "kubectl"), "--kubeconfig", k.Config, "get", "--raw", "/readyz").CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)

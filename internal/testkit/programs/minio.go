@@ -13,12 +13,12 @@ import (
 // MinIO's only credentials.
 const MinIOAccessKey, MinIOSecretKey = "test-access", "test-secret"
 
-// StartMinIO starts an S3 server with one bucket, and returns its host and port. It runs until the test ends.
-func StartMinIO(t testing.TB, bucket string) (address string) {
+// StartMinIO starts an S3 server with one bucket, and returns its host and port. It runs until the test ends. settings are variables.
+func StartMinIO(t testing.TB, bucket string, settings ...string) (address string) {
 	t.Helper()
 	dir, address := t.TempDir(), testcluster.FreeAddress(t)
 	env := []string{"HOME=" + dir, "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_ROOT_USER=" + MinIOAccessKey, "MINIO_ROOT_PASSWORD=" + MinIOSecretKey}
-	runProgram(t, dir, env, Path(t, "minio"), "server", "--address", address, "data")
+	runProgram(t, dir, append(env, settings...), Path(t, "minio"), "server", "--address", address, "data")
 	client, err := minio.New(address, &minio.Options{Creds: credentials.NewStaticV4(MinIOAccessKey, MinIOSecretKey, "")})
 	if err != nil {
 		t.Fatal(err)
