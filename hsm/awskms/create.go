@@ -42,7 +42,7 @@ func (t *token) create(ctx context.Context, name string, k kind, label string) (
 	in := &kms.CreateKeyInput{KeySpec: k.spec, KeyUsage: k.usage, Tags: t.tags(), Description: &n.Description}
 	out, err := call(context.WithoutCancel(ctx), t, t.client.CreateKey, in, retryOnlyIfThrottled)
 	switch {
-	case hasCode(err, codeDenied, codeThrottled, codeLimit):
+	case isDefinite(err):
 		return n, errors.Join(err, t.notes.set(name, note{}))
 	case err != nil:
 		return n, err
@@ -59,7 +59,7 @@ func retryOnlyIfThrottled(o *kms.Options) {
 	})
 }
 
-// search returns the ID of the key with this description, or "". It asks for each key's description once. The caller holds the lock.
+// search returns the ID of the key with this description, or "". It remembers the descriptions that it gets. The caller holds the lock.
 func (t *token) search(ctx context.Context, description string) (string, error) {
 	for in := (&kms.ListKeysInput{Limit: aws.Int32(1000)}); ; {
 		page, err := call(ctx, t, t.client.ListKeys, in)
@@ -72,9 +72,7 @@ func (t *token) search(ctx context.Context, description string) (string, error) 
 				switch out, err := call(ctx, t, t.client.DescribeKey, &kms.DescribeKeyInput{KeyId: &id}); {
 				case err == nil && out.KeyMetadata != nil:
 					t.descriptions[id] = aws.ToString(out.KeyMetadata.Description)
-				case hasCode(err, codeDenied): // by the policy of somebody else's key
-					t.descriptions[id] = ""
-				case err != nil && !hasCode(err, codeNotFound):
+				case err != nil && !hasCode(err, codeNotFound, codeDenied): // somebody else's key, or a permission that is late
 					return "", err
 				}
 			}

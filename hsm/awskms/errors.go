@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/service/kms"
 	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"warder/hsm"
 )
@@ -28,7 +30,8 @@ var errClosed = fmt.Errorf("%w: the token is closed", hsm.ErrUnavailable)
 // refusal is a failed call.
 type refusal struct {
 	error
-	code string // empty if KMS has not answered
+	code       string // empty if KMS has not answered
+	isDefinite bool   // the answer has a status 4xx, so the request had no effect
 }
 
 func (r refusal) Unwrap() error { return r.error }
@@ -36,6 +39,11 @@ func (r refusal) Unwrap() error { return r.error }
 func hasCode(err error, codes ...string) bool {
 	r, ok := errors.AsType[refusal](err)
 	return ok && slices.Contains(codes, r.code)
+}
+
+func isDefinite(err error) bool {
+	r, _ := errors.AsType[refusal](err)
+	return r.isDefinite
 }
 
 // call makes one request. It never returns [hsm.ErrKeyNotFound], because only its caller knows whether a key may be late.
@@ -67,7 +75,9 @@ func call[In, Out any](
 	case "InvalidCiphertextException":
 		kind, advice = hsm.ErrBadInput, "the ciphertext is not for this key"
 	}
-	return nil, refusal{fmt.Errorf("%w: AWS KMS in %s, called as %s: %s: %s", kind, t.config.Region, t.credentials, describe(err), advice), codeOf(err)}
+	described := fmt.Errorf("%w: AWS KMS in %s, called as %s: %s: %s", kind, t.config.Region, t.credentials, describe(err), advice)
+	answer, ok := errors.AsType[*smithyhttp.ResponseError](err)
+	return nil, refusal{described, codeOf(err), ok && answer.HTTPStatusCode()/100 == 4}
 }
 
 func codeOf(err error) string {
@@ -77,15 +87,22 @@ func codeOf(err error) string {
 	return ""
 }
 
-// describe leaves out the request's ID, so that a node logs a lasting failure once.
+// An error may go on to quote a program's output, a file, a response or the signed request, and each of them can contain credentials.
+// These patterns match the part before that: of any error of the SDK, and of the message of a service or a connection.
+var (
+	errorStart   = regexp.MustCompile(`^((KMS|get identity|get credentials|provider error|StatusCode): |[^:="'{\n])*`)
+	messageStart = regexp.MustCompile(`^[^"{\n]*`)
+)
+
+// describe leaves out what an error quotes. It also leaves out the request's ID, so that a node logs a lasting failure once.
 func describe(err error) string {
-	cause := err.Error()
-	if answer, ok := errors.AsType[smithy.APIError](err); ok {
-		cause = answer.ErrorCode() + ": " + answer.ErrorMessage()
+	cause := errorStart.FindString(err.Error())
+	if answer, ok := errors.AsType[smithy.APIError](err); ok && answer.ErrorCode() != "" {
+		cause = answer.ErrorCode() + ": " + messageStart.FindString(answer.ErrorMessage())
 	} else if errors.Is(err, context.DeadlineExceeded) {
 		cause = "no answer in time"
 	} else if failed, ok := errors.AsType[*url.Error](err); ok {
-		cause = failed.Error()
+		cause = failed.URL + ": " + messageStart.FindString(failed.Err.Error())
 	}
 	if operation, ok := errors.AsType[*smithy.OperationError](err); ok {
 		cause = operation.Operation() + ": " + cause

@@ -107,6 +107,13 @@ func (m *mock) Do(r *http.Request) (*http.Response, error) {
 	return w.Result(), err
 }
 
+// refusingServer answers each request with the status 400 and this body.
+type refusingServer string
+
+func (s refusingServer) Do(*http.Request) (*http.Response, error) {
+	return &http.Response{StatusCode: http.StatusBadRequest, Body: io.NopCloser(strings.NewReader(string(s)))}, nil
+}
+
 var aliasName = regexp.MustCompile(`^alias/[a-zA-Z0-9/_-]{1,250}$`)
 
 func (m *mock) serve(operation string, in request) (out object, code string) {

@@ -3,6 +3,8 @@ package awskms_test
 import (
 	"context"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -165,7 +167,7 @@ func TestFirstNodeKeyStaysWithoutNotes(t *testing.T) {
 
 func TestInterruptedCreationMakesNoSecondKey(t *testing.T) {
 	for _, operation := range []string{"CreateKey", "CreateAlias"} {
-		for _, fault := range []string{"ThrottlingException", "AccessDeniedException", losesAnswer, hangs} {
+		for _, fault := range []string{"ThrottlingException", "AccessDeniedException", "ExpiredTokenException", losesAnswer, hangs} {
 			withMock(t, func(t *testing.T, m *mock, c awskms.Config) {
 				m.faults[operation] = fault
 				wantUnavailable(t, errorOf(open(t, c).NodeKey(t.Context())), operation)
@@ -179,6 +181,43 @@ func TestInterruptedCreationMakesNoSecondKey(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestLostAnswerAndLatePermissionMakeNoSecondKey(t *testing.T) {
+	withMock(t, func(t *testing.T, m *mock, c awskms.Config) {
+		token, complete := open(t, c), m.policy
+		m.faults["CreateKey"] = losesAnswer
+		wantUnavailable(t, errorOf(token.NodeKey(t.Context())), "CreateKey")
+		clear(m.faults)
+		m.policy.Statement = []kmsnames.Statement{{Action: []string{"kms:ListKeys"}, Resource: []string{"*"}}}
+		wantUnavailable(t, errorOf(token.NodeKey(t.Context())), "not ready yet")
+		m.policy = complete
+		time.Sleep(time.Hour)
+		must(t, errorOf(token.NodeKey(t.Context())))
+		m.wantKeys(t, "Enabled")
+	})
+}
+
+func TestErrorsQuoteNoCredentials(t *testing.T) {
+	_, c := newMock(t)
+	check := func(says string) {
+		t.Helper()
+		err := errorOf(awskms.Open(t.Context(), c))
+		wantUnavailable(t, err, says)
+		if strings.Contains(err.Error(), "hidden") {
+			t.Errorf("the error has the secret: %v", err)
+		}
+	}
+	c.HTTPClient = refusingServer(`{"__type":"InvalidSignatureException","message":"No match.\n\nx-amz-security-token:hidden"}`)
+	check("No match.")
+	must(t, os.WriteFile(c.CredentialsFile, []byte("[default]\ncredential_process = echo hidden\n"), 0o600))
+	check("process output")
+	t.Setenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "")
+	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "hidden", http.StatusBadRequest) }))
+	defer agent.Close()
+	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", agent.URL)
+	must(t, os.WriteFile(c.CredentialsFile, []byte("[default]\n"), 0o600))
+	check("failed to load credentials")
 }
 
 func TestPendingDeletion(t *testing.T) {
