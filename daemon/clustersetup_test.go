@@ -17,6 +17,7 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
+	"warder/daemon/core/problem"
 	"warder/hsm"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
@@ -92,8 +93,13 @@ func (w *workstation) run(succeeds bool, pattern, line string) string {
 	var out testnode.LockedBuffer
 	env := cli.Env{Args: args, Network: memnet.Of(w.t), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out}
 	env.Getenv = func(name string) string { return map[string]string{"HOME": w.home}[name] }
-	env.RunRelay = func(_ context.Context, command []string, stdio io.ReadWriter, stderr io.Writer) error {
+	env.RunRelay = func(running context.Context, command []string, stdio io.ReadWriter, stderr io.Writer) error {
 		n, remote := w.nodes[command[1]], env
+		if command[1] == "hanging" {
+			_, _ = fmt.Fprintln(stderr, "please sign in")
+			<-running.Done()
+			return running.Err()
+		}
 		if n == nil {
 			return errors.New("no such host")
 		}
@@ -127,22 +133,47 @@ func TestClusterSetupContinuesAfterEachLostAnswer(t *testing.T) {
 		w.cutAfter = "CreateBackup"
 		w.run(false, "making the first backup", "setup a b")
 		w.cutAfter = ""
-		w.run(true, "members +a b\n.*verified backup +2", "setup a b")
-		w.run(true, "passed", "recovery drill --share ~/warder-recovery/share-1.txt --share ~/warder-recovery/share-3.txt")
+		drill := regexp.MustCompile("recovery drill.*").FindString(w.run(true, "members +a b\n.*verified backup +2", "setup a b"))
+		w.run(true, "passed", strings.ReplaceAll(drill, "'", ""))
 		if shares, _ := filepath.Glob(w.home + "/warder-recovery*"); len(shares) != 1 {
 			t.Errorf("the directories with shares are %q", shares)
 		}
 
 		lost := w.start("c")
-		if out := w.run(true, "adding c", "setup c a"); regexp.MustCompile("creating|writing|making|scheduling").MatchString(out) {
+		if out := w.run(true, "adding c.*member b is not checked", "setup c a"); regexp.MustCompile("creating|writing|making|scheduling").MatchString(out) {
 			t.Errorf("a step was repeated:\n%s", out)
 		}
 		w.run(true, `endpoints +\S+ \S+ \S+\n`, "whoami")
-		testnode.FailOn(t, lost.End())
 		w.start("c")
+		w.run(false, "member c, which still runs", "setup a b c")
+		w.run(false, "member c, which still runs", "setup a b c --replace c")
+		testnode.FailOn(t, lost.End())
 		w.run(false, "add --replace c", "setup a b c")
 		w.run(true, "removing the earlier member c.*adding c", "setup a b c --replace c,a")
 		w.run(true, "b is the last node whose HSM.*node b is removed", "operator remove b --yes --no-wait --endpoint https://"+w.nodes["a"].Config.API.Advertise)
+	})
+}
+
+type tokenWithoutNodeKey struct{ hsm.Token }
+
+func (tokenWithoutNodeKey) NodeKey(context.Context) (hsm.Signer, error) {
+	return nil, problem.Public(problem.NotFound, "the key is gone", problem.Hint("put it back"))
+}
+
+func TestClusterSetupWithAFailingSeal(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		w, n := newWorkstation(t), testnode.NewMember(t, "a")
+		n.ChangeProgram = func(p *daemon.Program) {
+			p.WrapToken = func(token hsm.Token) hsm.Token { return tokenWithoutNodeKey{token} }
+		}
+		w.nodes["a"] = n
+		n.Launch(t)
+		n.SocketClient(t)
+		w.run(false, "a cannot use its seal", "setup a --timeout 2s")
+		if log := n.Output.String(); strings.Count(log, "the key is gone") != 1 || !strings.Contains(log, "setup --cluster") {
+			t.Errorf("want the next step, and the failure once:\n%s", log)
+		}
+		w.run(false, "next: put it back", "operator init --cluster-name a --socket "+filepath.Join(n.Config.DataDir, "warder.sock"))
 	})
 }
 
@@ -152,14 +183,16 @@ func TestClusterSetupCreatesNoSecondCluster(t *testing.T) {
 		w.start("a")
 		w.start("b")
 		w.run(false, "cannot reach gone: on: no such host", "setup a gone")
+		w.run(false, "waiting up to 15s for hanging.*please sign in.*cannot reach hanging.*please sign in", "setup hanging --timeout 15s")
 		w.run(false, "both called a", "setup a a")
 		w.run(false, "not a valid name", "setup a b;reboot")
 		w.run(false, "--hsm does not apply", "setup a --hsm tpm")
 		w.run(false, "exists, but this cluster has no recovery key", "setup a --shares ~")
 		w.run(false, "--threshold 2", "setup a --threshold 4")
+		const other = " --context ~/other/context.yaml --shares ~/other/shares"
+		w.run(false, "INVALID_ARGUMENT", "setup a --operator Bad!"+other)
 		w.run(true, "creating the cluster on a", "setup a")
 
-		const other = " --context ~/other/context.yaml --shares ~/other/shares"
 		w.run(false, "belongs to a cluster, but none of these nodes does", "setup b")
 		w.run(false, "a belongs to cluster warder", "setup b a"+other)
 		w.run(false, "b finds the backups of another cluster", "setup b"+other)
@@ -167,10 +200,15 @@ func TestClusterSetupCreatesNoSecondCluster(t *testing.T) {
 		running := w.start("c")
 		w.run(false, "the cluster runs, but c has no destination", "setup c"+other)
 		testnode.FailOn(t, running.End())
+		if out := w.run(false, "cannot reach c", "setup c"); strings.Count(out, "next:") != 1 {
+			t.Errorf("want one hint:\n%s", out)
+		}
+		w.run(true, `verified backup +\S+\n$`, "setup a --shares ~/other/shares")
 		w.nodes["c"].Config.Backup = w.nodes["a"].Config.Backup
 		w.nodes["c"].Launch(t)
 		w.nodes["c"].AwaitReady(t)
 		w.run(false, "c finds the backups of another cluster", "setup c"+other)
+		w.run(false, "b finds the backups of another cluster", "setup c b"+other)
 		w.run(false, "belong to different clusters", "setup a b c")
 		w.run(false, "c belongs to another cluster", "setup b c")
 

@@ -23,12 +23,13 @@ import (
 // a cluster.
 type noCluster struct {
 	*environment
-	handler  http.Handler
-	restorer *backup.Restorer
-	changing changeLock    // held while the node creates, joins or restores a cluster
-	isMember bool          // guarded by changing
-	next     chan *member  // receives the member that the node becomes
-	ended    chan struct{} // closed when run returns
+	handler   http.Handler
+	restorer  *backup.Restorer
+	changing  changeLock    // held while the node creates, joins or restores a cluster
+	isMember  bool          // guarded by changing
+	next      chan *member  // receives the member that the node becomes
+	ended     chan struct{} // closed when run returns
+	hsmDetail atomic.Value  // of the last status, so that a lasting failure is logged once
 }
 
 // changeLock is a lock whose state a status request can read without taking it.
@@ -61,8 +62,8 @@ func (s *noCluster) close() error { return nil }
 // run waits until the node has created, joined or restored a cluster.
 func (s *noCluster) run(ctx context.Context) (next *member, err error) {
 	defer close(s.ended)
-	s.logger.Info("the node belongs to no cluster yet: run `warder operator init` or `warder operator join` on this machine",
-		"socket", s.dataPath(socketName))
+	s.logger.Info("the node belongs to no cluster yet: run `warder setup --cluster` on your own machine, "+
+		"or `warder operator init` or `warder operator join` on this one", "socket", s.dataPath(socketName))
 	probing, stopProbes := context.WithCancel(ctx)
 	var probes sync.WaitGroup
 	probes.Go(func() {
@@ -160,8 +161,12 @@ func (s *noCluster) status(ctx context.Context) (*warderv1.GetStatusResponse, er
 	// A slow HSM may take longer to open than the caller waits. The node continues, so that the next request succeeds.
 	token, err := s.hsm.open(context.WithoutCancel(ctx))
 	status.Hsm = core.HSMStatus(ctx, token, err)
+	detail := status.GetHsm().GetDetail()
+	if s.hsmDetail.Swap(detail) != detail && !status.GetHsm().GetHealthy() {
+		s.logger.Warn("cannot use the HSM", "error", detail)
+	}
 	if !status.GetHsm().GetHealthy() {
-		status.Problems = append(status.Problems, "cannot use the HSM: "+status.GetHsm().GetDetail())
+		status.Problems = append(status.Problems, "cannot use the HSM: "+detail)
 	}
 	return status, nil
 }

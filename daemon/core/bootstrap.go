@@ -15,6 +15,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/config"
+	"warder/daemon/core/problem"
 	"warder/daemon/core/rpc"
 )
 
@@ -103,5 +104,6 @@ func (s bootstrapService) toClientError(what string, err error) error {
 			return reason.With(told, "could not "+what+": "+remote.Message())
 		}
 	}
-	return reason.With(&warderv1.ErrorInfo{Reason: rpc.ReasonOf(err), IncidentId: incident}, "could not "+what+": "+err.Error())
+	kind, _ := problem.KindOf(err)
+	return reason.With(&warderv1.ErrorInfo{Reason: rpc.ReasonOf(err), IncidentId: incident, Hint: kind.Hint}, "could not "+what+": "+err.Error())
 }

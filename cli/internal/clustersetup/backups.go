@@ -35,15 +35,15 @@ func (n *node) isAuthorOf(b *warderv1.Backup) bool {
 	return n.hasCluster() && b.GetClusterId() == n.status.GetClusterId()
 }
 
-// checkNoOtherBackups returns an error if a node's destination has backups that its own cluster has not made.
-func (s *setup) checkNoOtherBackups() error {
-	for _, n := range s.nodes {
+// checkNoOtherBackups returns an error if a node's destination has backups that the member's cluster has not made.
+func (s *setup) checkNoOtherBackups(member *node, nodes ...*node) error {
+	for _, n := range nodes {
 		destination, found, err := n.backups(s.Context())
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(found, func(b *warderv1.Backup) bool { return !n.isAuthorOf(b) }) {
-			return failure.New(restoreInstead+"; for a separate cluster, configure another backup.destination",
+		if slices.ContainsFunc(found, func(b *warderv1.Backup) bool { return !member.isAuthorOf(b) }) {
+			return failure.New(restoreInstead+"; otherwise configure another backup.destination",
 				"%s finds the backups of another cluster in %s", n.name, destination)
 		}
 	}
@@ -51,7 +51,7 @@ func (s *setup) checkNoOtherBackups() error {
 }
 
 // setUpBackups makes the first backup and schedules the others. Any node may become the leader that makes them, so all must see it.
-func (s *setup) setUpBackups() (destination, verified string, err error) {
+func (s *setup) setUpBackups(members []string) (destination, verified string, err error) {
 	status, err := s.gateway.local.Backups.GetBackupStatus(client.Linearizable(s.Context()), &warderv1.GetBackupStatusRequest{})
 	if err != nil {
 		return "", "", err
@@ -60,7 +60,7 @@ func (s *setup) setUpBackups() (destination, verified string, err error) {
 		return "", "", noDestination(s.gateway)
 	}
 	if verified = status.GetVerifiedId(); verified == "" {
-		if err := s.checkNoOtherBackups(); err != nil {
+		if err := s.checkNoOtherBackups(s.gateway, s.nodes...); err != nil {
 			return "", "", err
 		}
 		s.Notice("making the first backup")
@@ -75,7 +75,12 @@ func (s *setup) setUpBackups() (destination, verified string, err error) {
 			return "", "", err
 		}
 	}
-	s.Notice("checking that all nodes see the backup")
+	s.Notice("checking that the named nodes see the backup")
+	for _, id := range members {
+		if s.find(func(n *node) bool { return n.id() == id }) == nil {
+			s.Notice("the member " + id + " is not checked; name it too, because it may make the next backup")
+		}
+	}
 	for _, n := range s.nodes {
 		err := s.await(min(folderCacheTime, s.Flags.Timeout), func(ctx context.Context) (string, error) { return n.missingBackup(ctx, verified) })
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -158,7 +159,7 @@ func (s *setup) run() error {
 		return err
 	}
 	defer unlock()
-	for _, step := range []func() error{s.askNodes, s.createCluster, s.connect, s.removeReplaced, s.joinNodes} {
+	for _, step := range []func() error{s.askNodes, s.createCluster, s.connect, s.checkNewNodes, s.removeReplaced, s.joinNodes} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -174,7 +175,7 @@ func (s *setup) run() error {
 	if r.RecoveryKeyID, r.Shares, err = backup.EnsureRecovery(s.gateway.local, s.gateway.status, s.recovery); err != nil {
 		return err
 	}
-	if r.Backups, r.Verified, err = s.setUpBackups(); err != nil {
+	if r.Backups, r.Verified, err = s.setUpBackups(r.Members); err != nil {
 		return err
 	}
 	return s.Show(r, func(t *output.Table) {
@@ -184,11 +185,31 @@ func (s *setup) run() error {
 		t.Row("recovery key", r.RecoveryKeyID)
 		t.Row("backups", r.Backups)
 		t.Row("verified backup", r.Verified)
-		if exists(s.recovery.Dir) {
-			t.AppendText("\nRecovery shares are in " + output.Safe(s.recovery.Dir) + ". Check them with: warder recovery drill\n" +
-				"Then move them to separate places, and delete them here.\n")
+		if flags, isOurs := s.drillFlags(r); isOurs {
+			t.AppendText("\nRecovery shares are in " + output.Safe(s.recovery.Dir) + ". Check them with:\n  warder recovery drill" +
+				output.Escape(flags) + "\nThen move them to separate places, and delete them here.\n")
 		}
 	})
+}
+
+// drillFlags returns the flags of a drill with the shares in --shares, and whether those are known to belong to the cluster's key.
+func (s *setup) drillFlags(r result) (flags string, isOurs bool) {
+	if s.Flags.Context != "" {
+		flags = " --context " + output.ShellQuote(s.contextFile)
+	}
+	files, _ := os.ReadDir(s.recovery.Dir) // the shares may have been moved away
+	for _, file := range files {
+		path := filepath.Join(s.recovery.Dir, file.Name())
+		switch filepath.Ext(path) {
+		case ".age":
+			flags += " --share " + output.ShellQuote(path) + " --identity FILE"
+		case ".txt":
+			if text, _ := os.ReadFile(path); strings.Contains(string(text), "key ID: "+r.RecoveryKeyID) {
+				flags, isOurs = flags+" --share "+output.ShellQuote(path), true
+			}
+		}
+	}
+	return flags, isOurs || r.Shares != ""
 }
 
 // explain replaces the advice of errors that assume a direct connection to a node.
@@ -196,17 +217,19 @@ func (s *setup) explain(err error) error {
 	if err != nil && s.Context().Err() != nil {
 		return failure.New("run the same command again: it continues", "the set-up was interrupted")
 	}
-	if remote, ok := errors.AsType[*client.Error](err); !ok || remote.Incident != "" {
+	remote, ok := errors.AsType[*client.Error](err)
+	if !ok || remote.Incident != "" {
 		return err
 	}
 	for _, n := range s.nodes {
 		if cause := n.dialer.Err(); cause != nil {
-			return failure.New(runAgain, "cannot reach %s: %w", n.name, cause)
+			return failure.New("check that the node runs, that --via reaches it as root or as the daemon's user, and --node-socket",
+				"cannot reach %s: %w", n.name, cause)
 		}
 	}
 	if client.Reason(err) == warderv1.Reason_REASON_UNSPECIFIED || errors.Is(err, client.ErrUnreachable) || errors.Is(err, client.ErrOutcomeUnknown) {
 		return failure.New("check that --via passes stdin on, as kubectl exec does with -i; then run the same command again",
-			"the connection to a node has failed: %s", failure.Summary(err))
+			"the connection to %s has failed: %s", filepath.Base(remote.Endpoint), failure.Summary(err))
 	}
 	return err
 }

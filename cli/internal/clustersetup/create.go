@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/backup"
 	"warder/cli/internal/certfile"
@@ -46,14 +47,11 @@ func (s *setup) createCluster() error {
 			return err
 		}
 	}
-	if err := s.checkNoOtherBackups(); err != nil {
+	if err := s.checkNoOtherBackups(first, s.nodes...); err != nil {
 		return err
 	}
 	if err := backup.CheckRecoverySetup(s.Session, s.recovery); err != nil {
 		return err
-	}
-	if err := durable.WriteFile(s.markFile(), []byte(first.fingerprint()+" "+first.name), 0o600); err != nil {
-		return failure.New(runAgain, "%w", err)
 	}
 	return s.writeContext(first, s.initCluster)
 }
@@ -76,11 +74,17 @@ func (s *setup) markedNode() (*node, error) {
 }
 
 func (s *setup) initCluster(first *node, csr []byte) (*warderv1.Certificate, []string, error) {
+	if err := durable.WriteFile(s.markFile(), []byte(first.fingerprint()+" "+first.name), 0o600); err != nil {
+		return nil, nil, failure.New(runAgain, "%w", err)
+	}
 	s.Notice("creating the cluster on " + first.name)
 	reply, err := withKeygenProgress(s, first.local.System.InitCluster, &warderv1.InitClusterRequest{
 		ClusterName: s.clusterName, TrustDomain: first.status.GetTrustDomain(),
 		OperatorNamespace: "system", OperatorName: s.operator, OperatorCsr: csr,
 	})
+	if answer, ok := errors.AsType[*client.Error](err); ok && (answer.Incident != "" || errors.Is(err, client.ErrInvalidArgument)) {
+		err = errors.Join(err, os.Remove(s.markFile())) // the node has refused, so a later cluster there is somebody else's
+	}
 	certificate := &warderv1.Certificate{ChainPem: reply.GetOperatorCertificatePem(), CaCertificatePem: reply.GetCaCertificatePem()}
 	return certificate, []string{reply.GetEndpoint()}, err
 }

@@ -63,6 +63,21 @@ func (n *node) memberIn(members []*warderv1.Member) *warderv1.Member {
 	return nil
 }
 
+// checkNewNodes refuses a node without a cluster that has the name of a running member, or another cluster's backups.
+func (s *setup) checkNewNodes() error {
+	for _, n := range slices.DeleteFunc(slices.Clone(s.nodes), (*node).hasCluster) {
+		reply, err := s.api.Upgrades.GetUpgradeStatus(s.Context(), &warderv1.GetUpgradeStatusRequest{})
+		if slices.ContainsFunc(reply.GetNodes(), func(m *warderv1.NodeBuild) bool { return m.GetNodeId() == n.id() && m.GetAnswers() }) {
+			return failure.Refusal("give it a name of its own in its configuration, and restart it",
+				"%s has the name of the member %s, which still runs", n.name, n.id())
+		}
+		if err := cmp.Or(err, s.checkNoOtherBackups(s.gateway, n)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // removeReplaced removes the members of --replace that have lost their data. It does so before any join, because the rotation after a
 // removal waits for all remaining voters.
 func (s *setup) removeReplaced() error {

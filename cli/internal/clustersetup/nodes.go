@@ -83,6 +83,7 @@ func (s *setup) createClients() error {
 			return err
 		}
 		n := &node{name: name, dialer: &relay.Dialer{Command: command, Run: s.Env.RunRelay}}
+		n.dialer.OnDelay = func(cause error) { s.Noticef("waiting up to %s for %s: %v", s.Flags.Timeout, name, cause) }
 		if n.local, err = s.DialRelayedSocket(name, n.dialer.Dial); err != nil {
 			return err
 		}

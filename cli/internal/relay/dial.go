@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -21,7 +22,14 @@ const (
 	maxNoise = 16 << 10
 	// exitTimeout is how long a program may run after its stdin has ended.
 	exitTimeout = 2 * time.Second
+	// quietTime is how long a command may need before the user is told.
+	quietTime = 10 * time.Second
 )
+
+// remoteHint matches the advice of a failed relay, which is for somebody who runs it directly.
+var remoteHint = regexp.MustCompile(`(?m)^  next: .*`)
+
+var errNoRelay = errors.New("it has not started the relay")
 
 // Dialer opens connections to one node.
 type Dialer struct {
@@ -29,6 +37,8 @@ type Dialer struct {
 	Command []string
 	// Run runs a command until it or ctx ends. The default starts a process.
 	Run func(ctx context.Context, command []string, stdio io.ReadWriter, stderr io.Writer) error
+	// OnDelay is called if a command is slow to start the relay. It is required.
+	OnDelay func(cause error)
 
 	failure atomic.Pointer[error]
 	mu      sync.Mutex
@@ -50,11 +60,17 @@ func (d *Dialer) Dial(ctx context.Context, network, _ string) (net.Conn, error) 
 	}
 	ours, theirs := net.Pipe()
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
-	conn := &commandConn{Conn: ours, stop: stop, ended: make(chan struct{})}
+	conn := &commandConn{Conn: ours, stop: stop, ended: make(chan struct{}), dialed: make(chan struct{})}
+	defer close(conn.dialed)
 	d.mu.Lock()
 	d.conns = append(d.conns, conn)
 	d.mu.Unlock()
-	var stderr limitedBuffer
+	var stdout, stderr limitedBuffer
+	describe := func(cause error) error {
+		printed := strings.Join(strings.Fields(remoteHint.ReplaceAllString(stderr.String(), "")+" "+stdout.String()), " ")
+		return fmt.Errorf("%s: %w: %.1000s", command[0], cause, cmp.Or(printed, "no output"))
+	}
+	defer time.AfterFunc(quietTime, func() { d.OnDelay(describe(errNoRelay)) }).Stop()
 	var exit error
 	go func() {
 		defer close(conn.ended)
@@ -62,19 +78,18 @@ func (d *Dialer) Dial(ctx context.Context, network, _ string) (net.Conn, error) 
 		exit = run(running, command, theirs, &stderr)
 	}()
 	keep := context.AfterFunc(ctx, func() { _ = ours.Close() })
-	noise, isGreeted := skipToGreeting(ours)
+	isGreeted := skipToGreeting(io.TeeReader(ours, &stdout))
 	if keep() && isGreeted {
 		return conn, nil
 	}
 	conn.closeAndWait()
-	if ctx.Err() != nil {
+	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()
 	}
-	if exit == nil || errors.Is(exit, context.Canceled) {
-		exit = errors.New("it has not started the relay")
+	if exit == nil || ctx.Err() != nil || errors.Is(exit, context.Canceled) {
+		exit = errNoRelay
 	}
-	printed := strings.Join(strings.Fields(string(stderr)+" "+noise), " ")
-	err := fmt.Errorf("%s: %w: %.1000s", command[0], exit, cmp.Or(printed, "no output"))
+	err := describe(exit)
 	d.failure.Store(&err)
 	return nil, err
 }
@@ -87,6 +102,7 @@ func (d *Dialer) CloseConnections() {
 	d.mu.Unlock()
 	for _, conn := range conns {
 		conn.closeAndWait()
+		<-conn.dialed // so that Err has its failure
 	}
 }
 
@@ -98,7 +114,7 @@ func (d *Dialer) Err() error {
 	return nil
 }
 
-func skipToGreeting(r io.Reader) (skipped string, found bool) {
+func skipToGreeting(r io.Reader) (found bool) {
 	var text []byte
 	for next := make([]byte, 1); !found && len(text) < maxNoise; found = bytes.HasSuffix(text, []byte(greeting)) {
 		if _, err := io.ReadFull(r, next); err != nil {
@@ -106,7 +122,7 @@ func skipToGreeting(r io.Reader) (skipped string, found bool) {
 		}
 		text = append(text, next...)
 	}
-	return string(text), found
+	return found
 }
 
 func runProcess(ctx context.Context, command []string, stdio io.ReadWriter, stderr io.Writer) error {
@@ -123,8 +139,8 @@ func runProcess(ctx context.Context, command []string, stdio io.ReadWriter, stde
 // commandConn is the stdin and stdout of a running command.
 type commandConn struct {
 	net.Conn
-	stop  context.CancelFunc
-	ended chan struct{}
+	stop          context.CancelFunc
+	ended, dialed chan struct{}
 }
 
 // Close does not wait for the command, because net/http holds a lock meanwhile.
@@ -138,10 +154,13 @@ func (c *commandConn) closeAndWait() {
 	<-c.ended
 }
 
-// limitedBuffer keeps the first maxNoise bytes.
-type limitedBuffer []byte
+// limitedBuffer keeps the first maxNoise bytes of one writer. Others may read it meanwhile.
+type limitedBuffer struct{ text atomic.Pointer[string] }
+
+func (b *limitedBuffer) String() string { return *cmp.Or(b.text.Load(), new("")) }
 
 func (b *limitedBuffer) Write(p []byte) (int, error) {
-	*b = append(*b, p[:min(len(p), maxNoise-len(*b))]...)
+	text := b.String() + string(p)
+	b.text.Store(new(text[:min(len(text), maxNoise)]))
 	return len(p), nil
 }
