@@ -261,7 +261,7 @@ deps-release:
 	deploy/release/download-packages $(BUILD)/debian $(IMAGE_PACKAGES)
 
 # The clients, and the package and the program for this machine, need neither a cross compiler nor the image's packages.
-SIMPLE_FILES := warder-client_% %_$(shell go env GOARCH).deb %_$(shell go env GOARCH).tar.gz
+SIMPLE_FILES := warder-client_% %_chart.tgz %_$(shell go env GOARCH).deb %_$(shell go env GOARCH).tar.gz
 
 release: $(if $(filter $(SIMPLE_FILES),$(FILE)),,deps-release) ## build a release in .build/release; FILE= builds one file, KEY= names the SSH key that signs
 	@if [ -n "$(KEY)" ] && [ -e .git ] && git status --short | grep .; then echo "commit these changes before you sign a release" >&2; exit 1; fi

@@ -71,12 +71,13 @@ $(BIN)/sshd:
 deps-sshd: $(BIN)/sshd
 	@deploy/install-packages openssh-client libwrap0
 
-# Build the release's image around .build/warder, in .build/image.
+# Build the release's image around .build/warder, in .build/image, and its chart in .build/chart.
 trial-image: build
 	deploy/release/download-packages $(BUILD)/debian $(IMAGE_PACKAGES)
-	rm -rf $(BUILD)/image
+	rm -rf $(BUILD)/image $(BUILD)/chart
 	go run -C deploy/release . -source $(CURDIR) -debian $(CURDIR)/$(BUILD)/debian -out $(CURDIR)/$(BUILD)/image -time 1 \
 		-program $(CURDIR)/$(BUILD)/warder -file warder_$(VERSION)_image.tar
+	go run -C deploy/release . -source $(CURDIR) -debian $(CURDIR)/$(BUILD)/debian -out $(CURDIR)/$(BUILD)/chart -time 1 -file warder_$(VERSION)_chart.tgz
 
 # Set up clusters through sshd and from the Helm chart, as root; needs micromamba. RUN= selects tests.
 deploying: trial-image deps deps-sshd deps-kms

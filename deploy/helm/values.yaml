@@ -20,7 +20,7 @@ seal:
 
 # Choose one destination.
 backup:
-  s3: "" # s3://BUCKET/PREFIX
+  s3: "" # s3://BUCKET/PREFIX?region=REGION
   credentialsSecret: "" # for s3; as above
   claim: "" # an existing PersistentVolumeClaim with ReadWriteMany, which all nodes share
 
@@ -29,7 +29,7 @@ storage:
   className: "" # needs ext4 or xfs, and a driver that respects fsGroupChangePolicy
 
 serviceAccount: # has the name of the Helm release
-  annotations: {}
+  annotations: {} # for IRSA: eks.amazonaws.com/role-arn
 
 # Only nodes reach the cluster port. The lists have NetworkPolicy peers; an empty list admits nobody.
 networkPolicy:

@@ -61,6 +61,7 @@ func (r *release) artifacts() (all []artifact) {
 		addArchive(t)
 	}
 	add("warder", "image.tar", r.imageArchive)
+	add("warder", "chart.tgz", r.chart)
 	return all
 }
 
@@ -110,6 +111,19 @@ func (r *release) archive(ctx context.Context, t target) ([]byte, error) {
 		return writeZip([]file{{path: "warder.exe", mode: 0o755, data: p.data}, textFile("LICENSES", p.licences)}, r.time)
 	}
 	archive, err := writeTar([]file{{path: "warder", mode: 0o755, data: p.data}, textFile("LICENSES", p.licences)}, r.time)
+	return compress(archive), err
+}
+
+// chart returns the Helm chart as an archive.
+func (r *release) chart(context.Context) ([]byte, error) {
+	files, err := readTree(filepath.Join(r.source, "deploy/helm"))
+	if err != nil {
+		return nil, err
+	}
+	for i := range files {
+		files[i].path = "warder/" + files[i].path
+	}
+	archive, err := writeTar(files, r.time)
 	return compress(archive), err
 }
 

@@ -33,3 +33,4 @@ done
 # The client is static: it runs in a root directory without libraries.
 prints "^warder $VERSION$" chroot warder-client-amd64 /warder version
 fails 'has no server' chroot warder-client-amd64 /warder server --dev
+fails 'does not contain' chroot warder-client-amd64 /warder setup --cluster --via ssh a

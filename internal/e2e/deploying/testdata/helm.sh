@@ -57,7 +57,7 @@ umask 022
 trap 'set +e; delete_containers; kill $(jobs -p); tail -n 5 warder-?/log' EXIT
 unpack_image "$(dpkg --print-architecture)"
 mv image-* image
-ln -s "$SOURCE/deploy" deploy
+ln -s "$SOURCE/deploy" "$SOURCE"/.build/chart/*.tgz .
 ip link add pods up address 02:00:00:00:00:01 type bridge
 ip address add 10.0.0.1/24 dev pods
 # Each pod finds the two servers on its own loopback.
@@ -94,7 +94,7 @@ grep -q 'replacement: warder/warder/other}' monitoring.yaml
 grep -q '"alert":"WarderNodeDown"' monitoring.yaml
 
 . ./install.sh >notes
-grep -F "$(cat create.sh)" notes
+fails '^$' grep -vFxf <(sed 's/^  //' notes) create.sh
 for pod in "${pods[@]}"; do
   create_pod "$pod"
   start "$pod"
@@ -106,6 +106,8 @@ done
 . ./create.sh 2>&1 | tee created
 prints '^3$' grep -c 'seal aws-kms' created
 . ./drill.sh
+for pod in "${pods[@]}"; do prints "^https:\S+ +$pod " warder status; done
+warder audit search
 prints 'restored into a sandbox' warder backup verify --from "$bucket" --share warder-recovery/share-1.txt --share warder-recovery/share-3.txt
 fails '^$' grep -rlF -e "$(sed -n 3p warder-recovery/share-1.txt)" -e "$(sed -n 3p .config/warder/key.pem)" "${pods[@]}"
 printf 'kept secret' | warder credential put example --profile static --field password=-
