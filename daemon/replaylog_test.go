@@ -116,9 +116,9 @@ func TestReplayClaimsOnlyWhatARecordShows(t *testing.T) {
 
 // heapProbe measures the live heap while a replay runs, which asks its context at each record.
 type heapProbe struct {
-	context.Context //nolint:containedctx // it is a context
-	calls           int
-	peak            int64
+	context.Context
+	calls int
+	peak  int64
 }
 
 func (p *heapProbe) Err() error {

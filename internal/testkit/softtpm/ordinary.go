@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
+	"slices"
 )
 
 // The commands that name a key's size, with the TPM_RC_VALUE of that parameter (TPM 2.0 Library, part 2, sections 6.5.2 and 6.6).
@@ -52,5 +53,5 @@ func readMessage(r io.Reader) []byte {
 		return nil
 	}
 	rest, _ := io.ReadAll(io.LimitReader(r, int64(binary.BigEndian.Uint32(header[2:]))-10))
-	return append(header, rest...)
+	return slices.Concat(header, rest)
 }
