@@ -70,6 +70,7 @@ func TestAnApprovalCoversWhatItsRequestReplaces(t *testing.T) {
 		rotate := `CredentialService/RotateCredential {` + binance + `,"keepOtherFields":true,"fields":[{"name":"secret","value":"%s"}]}`
 		receiver := `NotificationService/PutReceiver {"namespace":"default","name":"desk","type":"slack","credential":"desk","events":["%s"]}`
 		profile := `DeviceCAService/PutDeviceProfile {"profile":{"namespace":"default","name":"p","ca":"ca","subject":"CN={name}","lifetime":"%ds"}}`
+		issue := fmt.Sprintf(`IdentityService/IssueCertificate {"csr":%q,%s`, base64.StdEncoding.EncodeToString(csr), bot[1:])
 		n.WantOutput(t, 0, strings.Fields("device ca create default/ca"))
 		askFor(t, n, n.Operator, "PolicyService/PutPolicy "+forbid("a"), "")
 		askFor(t, n, n.Operator, limit(`,"maxOrderValue":"9"`), "")
@@ -81,6 +82,8 @@ func TestAnApprovalCoversWhatItsRequestReplaces(t *testing.T) {
 			{"RiskService/DeleteLimit {" + binance + "}", limit(`,"maxOrderValue":"5"`)},
 			{"RiskService/ResumeTrading " + scope + "}", "RiskService/HaltTrading " + scope + `,"reason":"the key was stolen"}`},
 			{"IdentityService/EnableIdentity " + bot, "IdentityService/DisableIdentity " + bot},
+			{issue, "IdentityService/RevokeIdentity " + bot},
+			{"IssuerService/AddIssuer " + testnode.AddIssuerRequest(stubissuer.New(t), "default", "bot"), "IdentityService/RevokeIdentity " + bot},
 			{fmt.Sprintf(rotate, "b2xk"), fmt.Sprintf(rotate, "bmV3")},
 			{fmt.Sprintf(receiver, "halt"), fmt.Sprintf(receiver, "alert")},
 			{fmt.Sprintf(profile, 864000), fmt.Sprintf(profile, 86400)},

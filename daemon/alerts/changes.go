@@ -102,7 +102,7 @@ func noteStoredReceiver(tx *kv.Tx, change *access.Change, name identity.Name) (e
 	all, err := notify.ListIn(tx, change.Target.Resource.Namespace)
 	for _, r := range all {
 		if r.Name == name {
-			change.Replaces(r.Type, r.Credential, r.Server, r.Events)
+			change.Replaces(r.Type, r.Credential, r.Server, r.Bot, r.Events, r.Commands.As)
 			return true, err
 		}
 	}

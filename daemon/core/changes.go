@@ -23,7 +23,8 @@ import (
 // This file has the judges of core's rows.
 
 var (
-	givesCertificate = access.Always(effect.Loosens("issues a certificate, whose holder has all rights of the identity").GiveAccess())
+	givesCertificate = givesAccess("issues a certificate, whose holder has all rights of the identity")
+	judgeEnable      = givesAccess("enables the identity again")
 	invitesNode      = access.Always(effect.Loosens("lets a new node join, which gets every secret").GiveAccess())
 	acceptsAuditLoss = access.Always(effect.Loosens("ends the warning that a part of an audit log is lost").Announce())
 )
@@ -71,12 +72,14 @@ func judgeCreateIdentity(_ context.Context, _ *kv.Tx, change *access.Change) err
 	return nil
 }
 
-// judgeEnable notes the epoch, so that an approval does not undo a later disabling.
-func judgeEnable(_ context.Context, tx *kv.Tx, change *access.Change) error {
-	known, _ := registry.GetTx(tx, change.Target.Control.Identity) // the handler returns the error
-	change.Replaces(known.Epoch)
-	change.AddQuoting("", effect.Loosens("enables the identity again").GiveAccess())
-	return nil
+// givesAccess returns a judge that notes the identity's epoch, so that an approval does not undo a later revocation or disabling.
+func givesAccess(text string) access.Judge {
+	return func(_ context.Context, tx *kv.Tx, change *access.Change) error {
+		known, _ := registry.GetTx(tx, change.Target.Control.Identity) // the handler returns the error
+		change.Replaces(known.Epoch)
+		change.AddQuoting("", effect.Loosens("%s", text).GiveAccess())
+		return nil
+	}
 }
 
 func judgeBackupSchedule(_ context.Context, tx *kv.Tx, change *access.Change) error {
