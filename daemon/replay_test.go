@@ -39,7 +39,8 @@ func TestEachWayToChangeAPolicyShowsTheReplay(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
 		readTwice(f)
 		f.Warder("policy replay shop/web $DIR/other.cedar", webRefused, `covers \d+ requests from .* on 1 node \(one\)`)
-		f.Warder("policy replay shop/new $DIR/other.cedar", "no difference")
+		f.Says("policy replay shop/new $DIR/other.cedar", "no difference", "there is no policy shop/new")
+		f.Warder("policy review --namespace shpo", "namespace:shpo is empty")
 		f.Fails("policy replay --delete shop/none", "policy not found")
 		f.Fails("policy replay shop/web", "has no file")
 		f.Fails("policy replay shop/web $DIR/web/context.yaml", "is invalid")
@@ -62,6 +63,9 @@ func TestEachWayToChangeAPolicyShowsTheReplay(t *testing.T) {
 			f.Says("approval show "+asBob, webRefused)
 			f.Warder("policy replay --approval "+asBob, webRefused)
 		}
+		editConfig(f, "shop/workloads/web.yaml", "groups: [other]")
+		_, stderr, _ = f.Try(applyConfig, "")
+		f.Match(applyConfig, stderr, []string{"not covered: the plan's changes to identities"})
 	})
 }
 
@@ -79,6 +83,7 @@ func TestReplayAndReviewNeedTheirRight(t *testing.T) {
 
 		f.Pipe(`permit (principal, action == Action::"policy.review", resource);`, "policy put system/reviewers -")
 		f.Warder("policy replay --delete shop/web"+asOwner, webRefused)
+		f.Pipe(webMayRead, "policy put system/hidden -")
 		f.Warder("policy review credential:shop/db"+asOwner, `workload:shop/web +credential.reveal +yes +2 `, "others ", "!system/")
 		f.Fails("policy replay --delete system/tokens"+asOwner, "different namespaces")
 		f.Fails("policy replay --delete shop/web --delete system/tokens"+asOwner, "different namespaces")

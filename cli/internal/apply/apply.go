@@ -87,7 +87,10 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 		p.print(c.Stderr)
 	}
 	if len(p.Refusals) == 0 && unchecked == nil && !o.check { // a check prints the same for the same difference
-		review.PrintSummary(c.Client, "--help", p.policyChanges()...)
+		isShown := review.PrintSummary(c.Client, "--help", p.policyChanges()...)
+		if isShown && slices.ContainsFunc(p.Changes, func(ch *change) bool { return ch.ref.kind.isIdentity() && ch.stored != nil }) {
+			c.Notice("replay: not covered: the plan's changes to identities and their groups, which can also take access away")
+		}
 	}
 	if p.WithoutFile > 0 && !c.JSON() {
 		c.Noticef("the folder has no file for %s; to see which of them --prune would remove, add --prune --dry-run", count(p.WithoutFile, "stored object"))

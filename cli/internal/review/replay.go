@@ -3,6 +3,7 @@ package review
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -86,6 +87,11 @@ func readChanges(c *session.Client, deleted []string, approval string) (changes 
 			return nil, cmp.Or(err, failure.New(usage, "the file of the policy %s is empty", pair[0]))
 		}
 		add(pair[0], string(text))
+		last := changes[len(changes)-1]
+		_, err = c.Policies.GetPolicy(c.Context(), &warderv1.GetPolicyRequest{Namespace: last.GetNamespace(), Name: last.GetName()})
+		if errors.Is(err, client.ErrNotFound) {
+			c.Noticef("there is no policy %s, so the replay adds it, and replaces none", output.FullName(last.GetNamespace(), last.GetName()))
+		}
 	}
 	if len(changes) == 0 {
 		return nil, failure.New(usage, "there is no change to replay")
@@ -153,10 +159,10 @@ func valuesByKey[Value any](m map[string]Value) []Value {
 
 var verbs = map[warderv1.ReplayOutcome]string{
 	warderv1.ReplayOutcome_REPLAY_OUTCOME_REFUSED:      "would have refused",
-	warderv1.ReplayOutcome_REPLAY_OUTCOME_MORE_STEPS:   "would have demanded more for",
+	warderv1.ReplayOutcome_REPLAY_OUTCOME_MORE_STEPS:   "would have added a factor or approval to",
 	warderv1.ReplayOutcome_REPLAY_OUTCOME_NOT_REPLAYED: "not replayed:",
 	warderv1.ReplayOutcome_REPLAY_OUTCOME_PERMITTED:    "would have permitted",
-	warderv1.ReplayOutcome_REPLAY_OUTCOME_FEWER_STEPS:  "would have demanded less for",
+	warderv1.ReplayOutcome_REPLAY_OUTCOME_FEWER_STEPS:  "would have dropped a factor or approval from",
 }
 
 // lines returns the replay as sentences, with at most limit differences of each outcome.
@@ -225,11 +231,13 @@ func Summary(ctx context.Context, c *session.Client, arguments string, changes .
 
 // PrintSummary prints a [Summary] on stderr, because it is no part of a command's result. With --format json, it prints none: scripts
 // parse stderr as one error.
-func PrintSummary(c *session.Client, arguments string, changes ...*warderv1.PolicyChange) {
+func PrintSummary(c *session.Client, arguments string, changes ...*warderv1.PolicyChange) (isShown bool) {
 	if c.JSON() {
-		return
+		return false
 	}
-	for _, line := range Summary(c.Context(), c, arguments, changes...) {
+	lines := Summary(c.Context(), c, arguments, changes...)
+	for _, line := range lines {
 		c.Notice("replay: " + line)
 	}
+	return len(lines) > 0
 }

@@ -112,6 +112,9 @@ func (r *Review) addObjects(messages []*warderv1.ReviewAccessResponse) {
 		}
 	}
 	r.Unused, r.Kept = []Object{}, []Object{}
+	if len(sums) == 0 {
+		r.Coverage.Gaps = append(r.Coverage.Gaps, "other namespaces; "+r.Resource+" is empty, so check its name")
+	}
 	for _, o := range valuesByKey(sums) {
 		if o.nodes < len(r.Coverage.Nodes)+len(r.Coverage.Missing) {
 			o.KeepBecause = cmp.Or(o.KeepBecause, "not every node has answered for it")
@@ -157,7 +160,7 @@ func (r *Review) addRows(t *output.Table) {
 	}
 	if len(r.Kept) > 0 {
 		t.AppendText("\n")
-		t.Row("KEEP", "NAME", "NOT USED, BUT")
+		t.Row("KEEP", "NAME", "BECAUSE")
 	}
 	for _, o := range r.Kept {
 		t.Row(o.Kind, o.Name, o.KeepBecause)

@@ -139,7 +139,7 @@ func (c comparison) explainDoubt(r *request, about check) string {
 	lacking := slices.DeleteFunc(slices.Clone(about.Unknown), func(name string) bool { return !c.isRead[name] })
 	switch {
 	case about.role == shows:
-		return "what its answer shows depends on " + string(about.Action)
+		return "its answer can show more or less, depending on the right " + string(about.Action)
 	case about.role == controls:
 		return "it depends on the rights of the identity that it manages"
 	case about.Action != r.Action:

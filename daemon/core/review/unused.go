@@ -147,7 +147,7 @@ func (u *usage) add(r *request) {
 	// The caller may have left a group since. An id with a position counts only if the policy has stayed the same.
 	for _, id := range r.statements {
 		if r.reason == "" && (!strings.Contains(id, "#") || r.last.After(u.permits[id].GetCreatedAt().AsTime().Add(reloadTime))) {
-			keep(u.permits[id], "it has permitted a request of "+u.nameOf(r.Principal))
+			keep(u.permits[id], u.nameOf(r.Principal)+" used it before a group or policy changed")
 		}
 	}
 }
@@ -180,7 +180,7 @@ func (u *usage) reasonToKeepPermit(p policy.Permit) string {
 	for _, asked := range u.managers { // assigning a group that no policy names needs the right to write any policy
 		asked.Resource = p.Policy
 		if p.NamesGroup && !u.Policies.Estimate(asked).Denies() {
-			return "those who may write its policy can need it to assign its group"
+			return "without a policy that names its group, only administrators could assign that group"
 		}
 	}
 	return ""

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
@@ -49,7 +50,7 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 				user := userOf(who, action)
 				user.May = max(user.GetMay(), accessOf(e))
 				if n.Sees(who.Namespace) {
-					user.Permits = e.Permits
+					user.Permits = slices.DeleteFunc(slices.Clone(e.Permits), func(id string) bool { return !n.Sees(system) && strings.HasPrefix(id, "system/") })
 				}
 			}
 		}
