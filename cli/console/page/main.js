@@ -20,7 +20,7 @@ const pages = [
   { name: "bots", title: "Bots", build: botsPage },
   { name: "alerts", title: "Alerts", build: alertsPage },
   { name: "approvals", title: "Approvals", build: approvalsPage },
-  { name: "secrets", title: "Secrets", build: secretsPage, signersPage },
+  { name: "secrets", title: "Secrets", build: secretsPage },
   { name: "keys", title: "Keys", build: keysPage },
   { name: "signers", title: "Signers", build: signersPage },
   { name: "devices", title: "Devices", build: devicesPage },
