@@ -78,7 +78,7 @@ func writeFile(t *testing.T, content string) string {
 // run runs a command as the first operator. Only the words of the command are split.
 func (f *fixture) run(command string, args ...string) string {
 	f.t.Helper()
-	return f.Run(f.t, slices.Concat(strings.Fields(command), args, []string{"--linearizable"})...)
+	return f.Run(f.t, slices.Concat(strings.Fields(command), args, []string{"--linearizable", "--timeout", "2m"})...)
 }
 
 // expect fails unless the output of a command contains a text.
