@@ -54,6 +54,12 @@ deps-certificates: deps $(BIN)/caddy
 certificates: build deps-certificates
 	$(E2E) -run '$(RUN)' ./internal/e2e/certificates
 
+.PHONY: deps-cosign
+# Install cosign; needs micromamba.
+deps-cosign:
+	@deploy/install-programs $(BIN)/programs cosign=3.0.4
+federation: deps-cosign
+
 .PHONY: deps-kms seals
 # Build the imitation of AWS KMS.
 deps-kms:
