@@ -233,7 +233,7 @@ SUITES := short smoke packages workloads certificates seals federation deploying
 SUITE  ?= short
 UNKNOWN_SUITE := $(filter-out $(SUITES),$(or $(SUITE),""))
 
-e2e: $(if $(UNKNOWN_SUITE),,$(SUITE)) ## run end-to-end tests; SUITE=short (default), smoke, packages, workloads, certificates, seals, deploying, mcp, release-test or faults
+e2e: $(if $(UNKNOWN_SUITE),,$(SUITE)) ## run end-to-end tests; SUITE=short (default), smoke, packages, workloads, certificates, seals, federation, deploying, mcp, release-test or faults
 	@$(if $(UNKNOWN_SUITE),$(error there is no suite $(UNKNOWN_SUITE); choose from: $(SUITES)),echo "e2e: $(SUITE) passed")
 
 VERSION = $(shell sed -n 's/^const Release = "\(.*\)"$$/\1/p' internal/version/version.go)
