@@ -105,11 +105,11 @@ func TestFederatedTokensMeetEachVerifiersDemands(t *testing.T) {
 		}
 		f.Warder("audit search --action token.federate --format json", google[:128], google[128:])
 		f.Fails(federate+google+"other", "PERMISSION_DENIED") // policies read all of a long audience
-		f.Says("signer put shop/cloud --issuer-url https://id.example.com:8443", "AWS refuses.*port 443")
+		f.Says("signer put shop/cloud --issuer-url https://id.example.com:8443", "AWS refuses.*port 443", "verifiers that trust "+issuerURL)
 
 		long := strings.Repeat("n", 63)
 		f.Warder("identity create workload:" + long + "/" + long + " --out $DIR/long")
-		f.Warder("signer put system/cloud --issuer-url " + issuerURL)
+		f.Says("signer put system/cloud --issuer-url https://id.example.com:8443", "another signer in shop")
 		f.Pipe(`permit (principal, action == Action::"token.federate", resource);`, "policy put system/cloud -")
 		f.Says("token federate system/cloud --context $DIR/long/context.yaml --audience "+google, "more than 127 bytes")
 	})
@@ -166,28 +166,36 @@ func TestTokenFilesAreRenewedAndWithdrawn(t *testing.T) {
 		if _, err := os.Stat(filepath.Dir(path)); err == nil || f.verify(token).Aud != "minio" {
 			t.Errorf("%s outlasts the program, or has the wrong token", path)
 		}
-		f.start("exec --federate A=shop/cloud:other -- true").expectEnd(2, "token.federate")
+		f.start("exec --federate A=shop/cloud:other -- true").expectEnd(2, "token.federate for the signer shop/cloud, the audience other and --federate-ttl 15m")
+		f.start("exec --federate $DIR/token=shop/cloud:a -- true").expectEnd(0, "")
+		expectNoFile := func(after string) {
+			if _, err := os.Stat(filepath.Join(f.Dir, "token")); err == nil {
+				t.Errorf("the file outlasts %s", after)
+			}
+		}
+		expectNoFile("its only program")
 		f.start("agent secrets --federate $DIR/a=shop/cloud:a --file $DIR/a=shop/app:DB_USER").expectEnd(1, "named twice")
 
 		p = f.start("agent secrets --federate $DIR/token=shop/cloud:api://a --federate-ttl 30s")
 		defer p.exitCode()
 		defer p.stop()
 		p.await(&p.stderr, "wrote")
+		f.start("exec --federate $DIR/token=shop/cloud:api://a -- true").expectEnd(0, "")
+		f.verify(f.ReadFile("token"))
 		for range 20 {
 			time.Sleep(time.Second)
 			if left := f.verify(f.ReadFile("token")).Exp - time.Now().Unix(); left < 20 {
 				t.Fatalf("the token would survive an outage of only %d seconds", left)
 			}
 		}
-		f.Warder("policy delete shop/cloud --yes")
+		f.Says("policy delete shop/cloud --yes", "shop/web")
 		p.await(&p.stderr, "deleted")
-		if _, err := os.Stat(filepath.Join(f.Dir, "token")); err == nil {
-			t.Error("the file outlasts the permit")
-		}
+		expectNoFile("the permit")
 		f.Pipe(permitTokens, "policy put shop/cloud -")
 		p.await(&p.stderr, "has a new token")
 		f.Warder("operator seal --socket $SOCKET --yes")
 		time.Sleep(20 * time.Second)
-		f.verify(f.ReadFile("token"))
+		time.Sleep(time.Until(time.Unix(f.verify(f.ReadFile("token")).Exp, 1e8)))
+		expectNoFile("its token")
 	})
 }

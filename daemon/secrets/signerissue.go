@@ -3,6 +3,7 @@ package secrets
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/signer"
@@ -39,6 +41,9 @@ func (s signerService) issuanceTarget(ctx context.Context, message any, i *issua
 	notes, fits := verify.EncodeFreeText(access.NoteIssuedFor, issuedFor)
 	if !fits {
 		return access.Target{}, fmt.Errorf("%w: the principals have more than 384 characters together", signer.ErrInvalid)
+	}
+	if err := s.store.DB.Barrier(ctx); err != nil { // a node that lags would sign with a dropped key
+		return access.Target{}, err
 	}
 	var unusable error
 	if i.signer, unusable = s.store.Get(ctx, signerID(resource)); unusable == nil {
@@ -66,7 +71,7 @@ func (s signerService) FederateToken(ctx context.Context, request *warderv1.Fede
 }
 
 // sshTarget lets the policies decide about each principal.
-func (s signerService) sshTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
+func (s signerService) sshTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.SignSSHKeyRequest)
 	key, err := signer.ParseSSHKey(request.GetPublicKey())
 	if err != nil {
@@ -79,14 +84,17 @@ func (s signerService) sshTarget(ctx context.Context, _ access.Caller, message a
 	}
 	for _, principal := range request.GetPrincipals() {
 		target.Parts = append(target.Parts, map[string]any{"ssh_principal": principal, "ttl": i.seconds})
+		target.AlsoParts = append(target.AlsoParts, map[string]any{"ssh_principal": principal})
 	}
 	target.Context = map[string]any{"ttl": i.seconds}
 	if len(target.Parts) == 1 {
 		target.Context = target.Parts[0]
 	}
-	forwarding := &access.Permission{Action: sshForward, Resource: target.Resource, Context: map[string]any{}}
+	forwarding := &access.Permission{Action: sshForward, Resource: target.Resource}
 	forwards := func(fact, extension string, isWanted bool) {
-		forwarding.Context[fact] = isWanted
+		for _, facts := range target.AlsoParts {
+			facts[fact] = isWanted
+		}
 		if isWanted {
 			target.Also, i.ssh.Extensions = forwarding, append(i.ssh.Extensions, extension)
 		}
@@ -96,9 +104,12 @@ func (s signerService) sshTarget(ctx context.Context, _ access.Caller, message a
 	forwards("forwards_x11", "permit-X11-forwarding", request.GetForwardsX11())
 	target.Notes[access.NoteSSHKey], target.Notes[access.NoteForwards] = ssh.FingerprintSHA256(key), strings.Join(i.ssh.Extensions, " ")
 
-	// Each run of "warder ssh" makes a new key, so an approval cannot name it.
+	// Each run of "warder ssh" makes a new key, so an approval names the caller's own key. With --sign-in, that is new each time too.
 	shown := proto.CloneOf(request)
 	shown.PublicKey, target.Shown = "", shown
+	if own := caller.Certificate; own != nil && (caller.Principal.Kind == identity.Operator || !caller.SignIn.IsTemporary()) {
+		shown.PublicKey = fmt.Sprintf("chosen by the holder of the key %x", sha256.Sum256(own.RawSubjectPublicKeyInfo))
+	}
 	return target, nil
 }
 

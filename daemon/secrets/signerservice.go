@@ -7,6 +7,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
@@ -76,11 +77,23 @@ func judgeSignerKeys(_ context.Context, tx *kv.Tx, change *access.Change) error 
 
 func (s signerService) PutSigner(ctx context.Context, request *warderv1.PutSignerRequest) (*warderv1.PutSignerResponse, error) {
 	settings := signer.Settings{IssuerURL: request.GetSettings().GetIssuerUrl(), IsSSH: request.GetSettings().GetSsh()}
+	earlier, err := s.store.List(ctx, identity.Name{})
+	if err != nil {
+		return nil, err
+	}
 	stored, err := s.store.Put(rpc.Rejudging(ctx), signerID(rpc.AuthorizedResource(ctx)), settings)
 	if err != nil {
 		return nil, err
 	}
-	return &warderv1.PutSignerResponse{Signer: fromSigner(stored), Warnings: settings.Warnings()}, nil
+	warnings, caller := settings.Warnings(), rpc.CallerOf(ctx)
+	for _, e := range earlier {
+		if e.ID == stored.ID && e.Settings != settings {
+			warnings = append(warnings, "verifiers that trust "+e.IssuerURL+" refuse the new tokens: update them, or put that URL back")
+		} else if e.ID != stored.ID && e.Settings == settings && !e.IsSSH && caller.Sees(e.Namespace) {
+			warnings = append(warnings, "another signer in "+e.Namespace.String()+" has this URL, and each export replaces the other's keys: change one URL")
+		}
+	}
+	return &warderv1.PutSignerResponse{Signer: fromSigner(stored), Warnings: warnings}, nil
 }
 
 func (s signerService) ListSigners(ctx context.Context, _ *warderv1.ListSignersRequest) (*warderv1.ListSignersResponse, error) {

@@ -3,6 +3,7 @@ package secrets_test
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -55,12 +56,18 @@ func TestPoliciesDecideWhatAnSSHCertificateSays(t *testing.T) {
 		f.Fails(certify+" --user deploy,root", "one name")
 		f.Fails(certify+" --public-key $DIR/id-cert.pub", "give one public key")
 		f.Fails("ssh shop/servers", "no ssh-agent")
+		f.Fails("ssh deploy@web-1", "wants a signer")
 		f.Node.CheckReason(t, "no principals", asOperator(f).Operator, "/warder.v1.SignerService/SignSSHKey",
 			`{"namespace":"shop","name":"servers","publicKey":"`+userKey+`"}`, "INVALID_ARGUMENT")
 
-		f.Pipe(`permit (principal, action == Action::"ssh.forward", resource) unless { context.forwards_agent };
+		f.Pipe(`permit (principal, action == Action::"ssh.forward", resource) unless { context.forwards_agent || context.ssh_principal != "web" };
 			permit (principal, action == Action::"token.federate", resource);`, "policy put shop/more -")
-		f.Fails(certify+" --forward-ports --forward-agent", "also needs ssh.forward")
+		f.Fails(certify+" --forward-ports --user web --user deploy", "also needs ssh.forward")
+		_, denial, _ := f.Try(certify+" --forward-ports --forward-agent", "")
+		f.Match("the refusal", denial, []string{"also needs ssh.forward"})
+		for _, incident := range []string{request, regexp.MustCompile(`[A-Z0-9]{26}`).FindString(denial)} {
+			f.Warder("policy explain --incident "+incident, "ssh.forward for forwarding", "!now +allow", "!before all facts")
+		}
 		if got := sshCertificate(f, "--forward-ports").Extensions; !maps.Equal(got, map[string]string{"permit-pty": "", "permit-port-forwarding": ""}) {
 			t.Errorf("the extensions are %v", got)
 		}
@@ -70,10 +77,12 @@ func TestPoliciesDecideWhatAnSSHCertificateSays(t *testing.T) {
 
 		f.Warder("identity create operator:shop/ann --out $DIR/ann")
 		f.Fails("signer rotate shop/servers --context $DIR/ann/context.yaml", "PERMISSION_DENIED")
+		f.Warder("identity issue workload:shop/web --out $DIR/twin")
 		f.Pipe(`@approvals("1") forbid (principal, action == Action::"ssh.sign", resource);`, "policy put shop/four-eyes -")
 		_, refusal, _ := f.Try(certify, "")
 		f.Warder("approval approve --yes " + testnode.PendingHash(t, refusal))
 		f.WriteFile("id.pub", []byte(strings.Replace(userKey, "HR4f", "HR4g", 1))) // as with an agent, the next run has another key
+		f.Fails(strings.Replace(certify, "/web/", "/twin/", 1), "APPROVAL_REQUIRED")
 		f.Warder(certify)
 		f.Fails(certify, "APPROVAL_REQUIRED")
 	})
@@ -112,8 +121,14 @@ func TestSignersRotateInTwoStepsAndWaitAfterARestore(t *testing.T) {
 		expectSSHKeys(f, first, second)
 		f.Warder("signer activate shop/servers " + second)
 		expectSSHKeys(f, second, first)
+		f.Warder("signer put shop/full --ssh")
+		for range 7 { // Google accepts 8 keys
+			f.Warder("signer activate shop/full " + signerKey(f.Warder("signer rotate shop/full"), "next"))
+		}
+		f.Fails("signer rotate shop/full", "has 8 keys", "list -n")
 		backup := f.BackUp("", "full")
 
+		f.Fails("signer drop shop/servers "+second, "is the active key.*remain: "+first, "--yes")
 		f.Warder("signer drop shop/servers --yes " + second)
 		f.Fails(certify, "active key was dropped")
 		f.Says("status", "shop/servers signs nothing")
@@ -133,12 +148,11 @@ func TestSignersRotateInTwoStepsAndWaitAfterARestore(t *testing.T) {
 		expectSSHKeys(f, third)
 		f.Warder("signer confirm shop/cloud --yes")
 		f.Warder("signer export shop/cloud --out $DIR")
+		f.Warder("signer rotate shop/full", "next")
+		f.Warder("signer confirm shop/full --yes", "!next")
 		f.Says("status", "!signer")
-
-		for range 7 { // Google accepts 8 keys
-			f.Warder("signer activate shop/servers " + signerKey(f.Warder("signer rotate shop/servers"), "next"))
-		}
-		f.Fails("signer rotate shop/servers", "has 8 keys")
+		f.Warder("signer drop shop/servers --yes " + third)
+		f.Says("signer export shop/servers --out $DIR", "has no keys")
 	})
 }
 

@@ -104,6 +104,9 @@ func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err err
 				return err
 			}
 		}
+		if o.settings.GetPreset() != "aws" && strings.Contains(o.settings.GetUrl(), ".tokens.sts.global.api.aws") {
+			c.LogWarnings([]string{"all roles of the account share this issuer: use --preset aws, which demands an exact role"})
+		}
 		request := &warderv1.AddIssuerRequest{Settings: &o.settings}
 		request.Namespace, request.Name = input.SplitName(name, cmp.Or(o.settings.GetIdentity().GetNamespace(), providerNamespace))
 		var reply *warderv1.AddIssuerResponse

@@ -281,6 +281,10 @@ func testRecordedRequest(sess *session.Session, record *warderv1.AuditRecord) (e
 	if audit.Attribute(record, verify.NoteBatchSize) != "" && record.GetReason() != warderv1.Reason_REASON_PERMISSION_DENIED {
 		return &warderv1.TestPolicyResponse{Errors: []string{"policies decide about each order of a batch; test single orders with: warder policy test"}}, nil
 	}
+	if record.GetAction() == "ssh.sign" && (audit.Attribute(record, "ssh_principal") == "" || audit.Attribute(record, "note_also") != "") {
+		const advice = "policies decide ssh.sign for each principal, and ssh.forward for forwarding; test each with: warder policy test"
+		return &warderv1.TestPolicyResponse{Errors: []string{advice}}, nil
+	}
 	facts := slices.DeleteFunc(slices.Clone(record.GetContext()), func(fact *warderv1.ContextAttribute) bool {
 		return strings.HasPrefix(fact.GetName(), verify.NotePrefix)
 	})

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"github.com/gofrs/flock"
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -23,6 +25,7 @@ import (
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
+	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
 
@@ -43,6 +46,7 @@ type tokenFile struct {
 	request *warderv1.FederateTokenRequest
 	mode    fs.FileMode
 	owner   *certfile.Owner
+	users   *flock.Flock // shared by all commands that keep this path
 
 	renewAt, expires time.Time // by this machine's wall clock, which also runs while the machine sleeps
 }
@@ -126,8 +130,13 @@ func (f *tokenFile) isFor(vendor string) bool {
 func (files tokenFiles) writeAll(c *session.Client) error {
 	for _, f := range files {
 		if err := f.write(c.Context(), c); err != nil {
-			return failure.WithHint(err, client.ErrPermissionDenied, "a permit must name the action token.federate, for this audience and --federate-ttl")
+			return failure.WithHint(err, client.ErrPermissionDenied, fmt.Sprintf(
+				"a permit must name the action token.federate for the signer %s/%s, the audience %s and --federate-ttl %s",
+				f.request.GetNamespace(), f.request.GetName(), f.request.GetAudience(), output.Duration(f.request.GetTtl().AsDuration())))
 		}
+		f.users = flock.New(f.path+".lock", flock.SetFlag(os.O_RDONLY))
+		_ = certfile.WriteNew(f.users.Path(), nil, 0o600) // it may exist; flock would create it through a symbolic link
+		_ = f.users.RLock()                               // without locks, the first command that ends deletes the token
 	}
 	return nil
 }
@@ -165,6 +174,8 @@ func (files tokenFiles) keep(c *session.Client) (stop func()) {
 
 func (f *tokenFile) keep(ctx context.Context, c *session.Client) {
 	pause := min(max(time.Until(f.expires)/60, time.Second), 10*time.Second)
+	expiry := time.AfterFunc(time.Until(f.expires), func() { _ = os.Remove(f.path) }) // a renewal can hang; the loop reports
+	defer expiry.Stop()
 	var reported string
 	for session.Sleep(ctx, pause) == nil {
 		if _, missing := os.Lstat(f.path); missing == nil && time.Now().Before(f.renewAt) {
@@ -176,6 +187,7 @@ func (f *tokenFile) keep(ctx context.Context, c *session.Client) {
 		case ctx.Err() != nil:
 			return
 		case err == nil:
+			expiry.Reset(time.Until(f.expires))
 		case refusesCaller(err) || !time.Now().Before(f.expires):
 			f.remove(c)
 			state = "deleted " + f.path + " until the cluster issues a token again"
@@ -209,18 +221,22 @@ func refusesCaller(err error) bool {
 	return why == warderv1.Reason_REASON_PERMISSION_DENIED || reason.Lookup(why).Code == connect.CodeUnauthenticated
 }
 
-// remove deletes the file if this command has written it.
 func (f *tokenFile) remove(c *session.Client) {
-	if f.expires.IsZero() {
-		return
-	}
 	if err := os.Remove(f.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.Noticef("a token is still on the disk: %s", err)
 	}
 }
 
+// removeAll deletes the files that this command has written, unless another still keeps them.
 func (files tokenFiles) removeAll(c *session.Client) {
 	for _, f := range files {
-		f.remove(c)
+		if f.users == nil {
+			continue
+		}
+		_ = f.users.Unlock()
+		if isLast, err := f.users.TryLock(); isLast || err != nil {
+			f.remove(c)
+		}
+		_ = f.users.Unlock()
 	}
 }

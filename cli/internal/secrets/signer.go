@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -124,6 +125,9 @@ directory at the issuer's URL. For SSH, the file is NAMESPACE.NAME.pub, for sshd
 			if reply.GetSettings().GetSsh() {
 				files = map[string]string{namespace + "." + name + ".pub": reply.GetSshKeys()}
 			}
+			if reply.GetSshKeys() == "" && !strings.Contains(reply.GetJwks(), `"kid"`) {
+				c.LogWarnings([]string{"the signer has no keys, so a verifier with these files accepts nothing: run warder signer rotate " + c.Args[0]})
+			}
 			var written []string
 			for _, file := range slices.Sorted(maps.Keys(files)) {
 				path := filepath.Join(dir, file)
@@ -187,14 +191,36 @@ After a restore, a new key replaces all unconfirmed ones.`,
 }
 
 func newSignerDropCmd(sess *session.Session) *cobra.Command {
-	return sess.WithConfirmation(&cobra.Command{
+	var yes bool
+	cmd := &cobra.Command{
 		Use: "drop NAME KEY", Short: "Destroy a retired or stolen key at once",
 		Example: "  warder signer drop shop/cloud 5f0c1d2e3a4b6978",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			warnOfActiveKey(c, namespace, name, c.Args[1])
+			if err := c.ConfirmChange(yes, "destroy a key of the signer %s: %s", c.Args[0], c.Args[1]); err != nil {
+				return err
+			}
 			reply, err := c.Signers.DropSignerKey(c.Context(), &warderv1.DropSignerKeyRequest{Namespace: namespace, Name: name, KeyId: c.Args[1]})
 			return showSigner(c, reply, err, reply.GetSigner().GetWarning(), "the key stays trusted until you "+exportStep(namespace, name))
 		}),
-	}, "destroy a key of the signer %s: %s")
+	}
+	command.AddYesFlag(cmd, &yes)
+	return cmd
+}
+
+func warnOfActiveKey(c *session.Client, namespace, name, id string) {
+	listed, _ := c.Signers.ListSigners(c.Context(), &warderv1.ListSignersRequest{Namespace: namespace}) // dropping needs no signer.read
+	for _, s := range listed.GetSigners() {
+		var others []string
+		for _, k := range s.GetKeys() {
+			if k.GetId() != id || k.GetState() != "active" {
+				others = append(others, k.GetId()+" ("+k.GetState()+")")
+			}
+		}
+		if s.GetName() == name && len(others) < len(s.GetKeys()) {
+			c.LogWarnings([]string{id + " is the active key, so signing stops; the keys that remain: " + cmp.Or(strings.Join(others, ", "), "none")})
+		}
+	}
 }
 
 func newSignerConfirmCmd(sess *session.Session) *cobra.Command {

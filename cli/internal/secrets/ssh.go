@@ -37,6 +37,9 @@ works. A permit must name the action ssh.sign for each principal, and ssh.forwar
 The certificate cannot be revoked. It ends no later than your own certificate or sign-in.`,
 		Example: "  warder ssh shop/servers --user deploy\n  warder ssh shop/servers --public-key ~/.ssh/id_ed25519_sk.pub --ttl 10m",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
+			if strings.ContainsAny(name, "@.") {
+				return failure.New("run warder ssh SIGNER --user ACCOUNT, and then ssh "+name, "this command wants a signer, such as shop/servers, and no host")
+			}
 			request.Namespace, request.Name, request.Ttl = namespace, name, durationpb.New(ttl)
 			request.Principals = input.Unique(request.GetPrincipals())
 			if !c.Cmd.Flags().Changed("user") {

@@ -66,7 +66,9 @@ To keep a token in a file for an SDK, use --federate of "warder exec" or "warder
 			request.Namespace, request.Name, request.Ttl = namespace, name, durationpb.New(ttl)
 			reply, err := c.Signers.FederateToken(c.Context(), &request)
 			c.LogWarnings(reply.GetWarnings())
-			err = failure.WithHint(err, client.ErrPermissionDenied, "a permit must name the action token.federate, for this --audience and --ttl")
+			err = failure.WithHint(err, client.ErrPermissionDenied, fmt.Sprintf(
+				"a permit must name the action token.federate for the signer %s/%s, the audience %s and --ttl %s",
+				namespace, name, request.GetAudience(), output.Duration(ttl)))
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(reply.GetToken()) })
 		}),
 	}

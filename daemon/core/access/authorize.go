@@ -47,9 +47,11 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 		}
 	}
 	if also := g.target.Also; also != nil {
-		if refusing, err := g.checkPermission(g.policySet(), *also); err != nil {
-			g.policies = refusing
-			return fmt.Errorf("%w: it also needs %s", err, also.Action)
+		for _, facts := range partsOr(g.target.AlsoParts, also.Context) {
+			if refusing, err := g.checkPermission(g.policySet(), Permission{also.Action, also.Resource, facts}); err != nil {
+				g.policies = refusing
+				return fmt.Errorf("%w: it also needs %s", err, also.Action)
+			}
 		}
 	}
 	if g.change != nil {
@@ -99,12 +101,16 @@ func (p *Pipeline) checkLatestPolicies(ctx context.Context, g *Grant) error {
 	return err
 }
 
+func partsOr(parts []map[string]any, whole map[string]any) []map[string]any {
+	if len(parts) == 0 {
+		return []map[string]any{whole}
+	}
+	return parts
+}
+
 // checkPolicies returns ErrDenied unless the policies permit the request. For a batch, they must permit every order.
 func (p *Pipeline) checkPolicies(g *Grant) error {
-	policies, contexts := g.policySet(), g.target.Parts
-	if len(contexts) == 0 {
-		contexts = []map[string]any{g.target.Context}
-	}
+	policies, contexts := g.policySet(), partsOr(g.target.Parts, g.target.Context)
 	g.policies = nil
 	for _, facts := range contexts {
 		decision := policies.Decide(g.policyRequest(Permission{g.operation.Action, g.target.Resource, facts}))

@@ -105,7 +105,8 @@ type Target struct {
 	// Control is set if the request would let its caller act as another identity.
 	Control *IdentityControl
 	// Also, if set, is a second action that the policies must permit.
-	Also *Permission
+	Also      *Permission
+	AlsoParts []map[string]any // like Parts, for Also
 	// Wanted, if set, returns the permissions that a request for a token asks for. The watcher learns of them if the token is refused.
 	Wanted func() []Permission
 	// Renewal means that the caller renews its own certificate. The operation is open, but policies can restrict a device's renewal.

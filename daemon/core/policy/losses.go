@@ -14,6 +14,7 @@ import (
 // neededActions are the actions without which a running program stops. The value says whether it is one of bots.
 var neededActions = map[Action]bool{
 	CredentialUse: true, CredentialSign: true, CredentialReveal: false, KeySign: false, KeyDecrypt: false, "database.connect": false,
+	"token.federate": false, "ssh.sign": false,
 }
 
 // Standing is a workload with the policies that decide about it at one moment. The zero value is a workload that cannot send requests.

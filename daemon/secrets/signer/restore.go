@@ -41,6 +41,7 @@ func (s *Signer) NeedsConfirmation() bool { return slices.ContainsFunc(s.Keys, s
 
 // Confirm lets all keys be used again.
 func (s *Signer) Confirm() {
+	s.Keys = s.Keys[:min(len(s.Keys), maxKeys)] // a further one was meant to replace these, and was never exported
 	for i := range s.Keys {
 		s.Keys[i].Restores = s.restores
 	}

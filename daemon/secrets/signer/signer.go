@@ -35,9 +35,10 @@ const (
 var ErrInvalid = problem.Public(problem.InvalidArgument, "invalid request")
 
 var (
-	errNotFound = problem.Public(problem.NotFound, "no such signer or key", problem.Hint("see warder signer list"))
-	errTooMany  = problem.Public(problem.LimitReached, "too many signers or keys", problem.Hint("see warder signer list"))
-	errUnusable = problem.Public(problem.IllegalState, "the signer needs an operator", problem.Hint("see warder signer list"))
+	seeList     = problem.Hint("see warder signer list -n NAMESPACE")
+	errNotFound = problem.Public(problem.NotFound, "no such signer or key", seeList)
+	errTooMany  = problem.Public(problem.LimitReached, "too many signers or keys", seeList)
+	errUnusable = problem.Public(problem.IllegalState, "the signer needs an operator", seeList)
 	errEnding   = problem.Public(problem.CertificateExpired, "your certificate or sign-in ends within a second")
 )
 
@@ -93,7 +94,7 @@ func (k Key) parse() (crypto.Signer, error) {
 }
 
 func (s *Signer) addKey(state State, now time.Time) (err error) {
-	if len(s.Keys) >= maxKeys {
+	if len(s.Keys) >= maxKeys && !s.NeedsConfirmation() { // Activate or Confirm makes room before the next export
 		return fmt.Errorf("%w: %s has %d keys; remove one with warder signer drop", errTooMany, s.ID, maxKeys)
 	}
 	var private crypto.Signer
@@ -170,7 +171,8 @@ func (s *Signer) Warning() string {
 	case s.NeedsConfirmation():
 		return s.restoreWarning()
 	case s.Active().ID == "":
-		return fmt.Sprintf("signer %s signs nothing, because its active key was dropped: run warder signer rotate %[1]s", s.ID)
+		return fmt.Sprintf("signer %s signs nothing, because its active key was dropped: "+
+			"after a theft, drop its other keys too; then run warder signer rotate %[1]s", s.ID)
 	}
 	return ""
 }

@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -81,6 +82,12 @@ func presetOfSharedURL(issuerURL string) Preset {
 
 // checkTenant returns an error if the conditions would admit other users of a shared issuer.
 func (p Preset) checkTenant(conditions []Condition) error {
+	isSession := func(c Condition) bool {
+		return c.Claim == "sub" && strings.Contains(strings.Join(c.Values, " "), ":assumed-role/")
+	}
+	if p == AWS && slices.ContainsFunc(conditions, isSession) {
+		return errors.New("the claim sub names the role, and not its session: write it as arn:aws:iam::ACCOUNT:role/NAME")
+	}
 	claims := presets()[p].tenantClaims
 	pins := func(c Condition) bool { return slices.Contains(claims, c.Claim) && c.isExact() }
 	if len(claims) == 0 || slices.ContainsFunc(conditions, pins) {
