@@ -20,6 +20,7 @@ import (
 
 	"warder/api/gateway"
 	"warder/daemon/core/rpc"
+	"warder/internal/fixwire"
 	"warder/internal/testkit/programs"
 	"warder/internal/testkit/testcluster"
 	"warder/internal/testkit/testnode"
@@ -148,7 +149,8 @@ func TestWarderRefusesItsFederatedTokens(t *testing.T) {
 				request.Header.Set(header[i], header[i+1])
 			}
 			answer := testnode.Caller{HTTP: web}.Ask(t, request)
-			text := string(answer.Body)
+			message, _ := base64.StdEncoding.DecodeString(answer.Header.Get(gateway.MessageHeader))
+			text := string(answer.Body) + string(message)
 			if answer.Status != http.StatusUnauthorized && !unauthenticated.MatchString(text) {
 				t.Errorf("%s: %d %s", path, answer.Status, text)
 			}
@@ -169,7 +171,12 @@ func TestWarderRefusesItsFederatedTokens(t *testing.T) {
 			refuses(path, form,
 				[]byte("grant_type=client_credentials&token=a&client_assertion_type="+urn+"client-assertion-type:jwt-bearer&client_assertion="+token))
 		}
-		// WebSockets and FIX sessions have the same authenticator of leases.
+		// The node's only way to an exchange is a proxy at which nothing listens.
+		logon := fixwire.AppendMessage(nil, "FIX.4.4", []byte("35=A\x0134=1\x0149=bot\x0156=SPOT\x0152=20260101-00:00:00\x01108=30\x01"))
+		for path, url := range map[string]string{gateway.SocketPath: "wss://stream.bybit.com/v5/private", gateway.FIXPath: "fix://127.0.0.1:1"} {
+			refuses(path, "text/plain", nil, "Authorization", "Bearer "+token, gateway.LeaseHeader, token, "Upgrade", "websocket",
+				gateway.URLHeader, url, gateway.LoginHeader, base64.StdEncoding.EncodeToString(logon))
+		}
 		refuses(gateway.Path, "text/plain", nil, "Authorization", "Bearer "+token, gateway.LeaseHeader, token,
 			gateway.MethodHeader, "GET", gateway.URLHeader, "https://127.0.0.1/")
 		_, csr := testnode.NewCSR(t)
