@@ -76,7 +76,7 @@ func judgeCreateIdentity(_ context.Context, _ *kv.Tx, change *access.Change) err
 func givesAccess(text string) access.Judge {
 	return func(_ context.Context, tx *kv.Tx, change *access.Change) error {
 		known, _ := registry.GetTx(tx, change.Target.Control.Identity) // the handler returns the error
-		change.Replaces(known.Epoch)
+		change.Replaces(max(known.Epoch, 1))                           // a factor can be shown before the identity is created
 		change.AddQuoting("", effect.Loosens("%s", text).GiveAccess())
 		return nil
 	}
