@@ -10,7 +10,7 @@ CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/warder-build
 # With the same flags, all go commands share one build cache. Only a debugger needs DWARF; for one, run `go build` yourself.
 # Warder's own packages compile a quarter faster without inlining. Releases and the targets below keep it, for speed: the last flag wins.
 export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-gcflags=warder/...=-dwarf=false -l'
-bench benchmarks simulate race race-long: GOFLAGS += -gcflags=all=-dwarf=false
+bench benchmarks simulate race race-short race-long: GOFLAGS += -gcflags=all=-dwarf=false
 # The versions of all tools. actionlint is from conda-forge, and the others are built from source.
 BUF            := github.com/bufbuild/buf/cmd/buf@v1.75.0
 PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
@@ -160,6 +160,15 @@ race: deps-test
 		./daemon/trading/gateway/... ./daemon/trading/risk/deadman ./daemon/trading/lease ./daemon/core/ratelimit ./cli/agent
 	$(RACE) -run '$(CONCURRENT_RISK)' ./daemon/trading/risk
 
+# These tests send requests at the same time, or let them wait for each other.
+SIMULTANEOUS := Concurrent|Parallel|TestLinearizable|TestOverTLS|WhileWriting|NonceQueue|WaitingBatch|WaitForANonce|FullQueue
+
+.PHONY: race-short
+# Run the part of `make race` that fits into the gate.
+race-short: deps-test
+	$(RACE) -run '$(SIMULTANEOUS)|$(CONCURRENT_RISK)' ./cluster ./daemon/core/audit $(addprefix ./daemon/trading/,gateway gateway/fix risk)
+	$(RACE) ./cluster/transport ./daemon/trading/gateway/websocket
+
 # Run the race detector on all packages with concurrency.
 race-long: deps-test
 	$(RACE) -count 1 -skip '$(EXHAUSTIVE)' $(CONCURRENT)
@@ -297,7 +306,7 @@ console-check: cli/console/node_modules/.package-lock.json internal/e2e/clients/
 linters: lint console-check generated-check alerts deploy-check workflow-check
 
 # Run what .ci/run runs beside `make test`.
-checks: smoke breaking linters race
+checks: smoke breaking linters race-short
 
 ci-setup: deps-workflow demo-programs deps-clients cli/console/node_modules/.package-lock.json deps-test tools deps-lint
 
