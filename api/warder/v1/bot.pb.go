@@ -118,6 +118,7 @@ type PlanBotRequest struct {
 	ApproveAbove   string `protobuf:"bytes,16,opt,name=approve_above,json=approveAbove,proto3" json:"approve_above,omitempty"`
 	NoRepeats      bool   `protobuf:"varint,17,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
 	NoAccountModes bool   `protobuf:"varint,18,opt,name=no_account_modes,json=noAccountModes,proto3" json:"no_account_modes,omitempty"`
+	MaxEquity      string `protobuf:"bytes,19,opt,name=max_equity,json=maxEquity,proto3" json:"max_equity,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -285,6 +286,13 @@ func (x *PlanBotRequest) GetNoAccountModes() bool {
 	return false
 }
 
+func (x *PlanBotRequest) GetMaxEquity() string {
+	if x != nil {
+		return x.MaxEquity
+	}
+	return ""
+}
+
 type AdoptedCoins struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of the bot's spot symbols, in any spelling.
@@ -360,8 +368,12 @@ type PlanBotResponse struct {
 	OpenOrders []*OpenSpotOrder `protobuf:"bytes,12,rep,name=open_orders,json=openOrders,proto3" json:"open_orders,omitempty"`
 	// True if open_orders is complete. Nodes before 0.4.0 never set it.
 	ListsOpenOrders bool `protobuf:"varint,13,opt,name=lists_open_orders,json=listsOpenOrders,proto3" json:"lists_open_orders,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// What the bot can lose. Absent if it trades only spot.
+	Equity *AccountEquity `protobuf:"bytes,14,opt,name=equity,proto3" json:"equity,omitempty"`
+	// A max_equity that leaves room for profits, if the limit has none and can have one.
+	ProposedMaxEquity string `protobuf:"bytes,15,opt,name=proposed_max_equity,json=proposedMaxEquity,proto3" json:"proposed_max_equity,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *PlanBotResponse) Reset() {
@@ -469,6 +481,20 @@ func (x *PlanBotResponse) GetListsOpenOrders() bool {
 		return x.ListsOpenOrders
 	}
 	return false
+}
+
+func (x *PlanBotResponse) GetEquity() *AccountEquity {
+	if x != nil {
+		return x.Equity
+	}
+	return nil
+}
+
+func (x *PlanBotResponse) GetProposedMaxEquity() string {
+	if x != nil {
+		return x.ProposedMaxEquity
+	}
+	return ""
 }
 
 type AssetBalance struct {
@@ -629,7 +655,7 @@ type InspectBotResponse struct {
 	// The halts that apply to some or all orders of the bot.
 	Halts []*Halt `protobuf:"bytes,6,rep,name=halts,proto3" json:"halts,omitempty"`
 	// Those of these flags of "warder limit set" that work at the broker in the bot's markets: --max-position, --max-daily-loss,
-	// --max-drawdown, --max-price-deviation, --max-leverage, --markets, --no-borrowing.
+	// --max-drawdown, --max-equity, --max-price-deviation, --max-leverage, --markets, --no-borrowing.
 	Controls []string `protobuf:"bytes,7,rep,name=controls,proto3" json:"controls,omitempty"`
 	// See Broker.takes_stakes.
 	TakesStakes bool `protobuf:"varint,8,opt,name=takes_stakes,json=takesStakes,proto3" json:"takes_stakes,omitempty"`
@@ -777,8 +803,12 @@ type BotBounds struct {
 	UnboundedMarketEntries []string `protobuf:"bytes,8,rep,name=unbounded_market_entries,json=unboundedMarketEntries,proto3" json:"unbounded_market_entries,omitempty"`
 	// True if the bot can send market entries in any symbol without a bound on their price.
 	AllMarketEntriesUnbounded bool `protobuf:"varint,9,opt,name=all_market_entries_unbounded,json=allMarketEntriesUnbounded,proto3" json:"all_market_entries_unbounded,omitempty"`
-	unknownFields             protoimpl.UnknownFields
-	sizeCache                 protoimpl.SizeCache
+	// The equity in dollars above which entries in futures and margin stop.
+	MaxEquity string `protobuf:"bytes,10,opt,name=max_equity,json=maxEquity,proto3" json:"max_equity,omitempty"`
+	// The price collar, in per cent.
+	MaxPriceDeviation string `protobuf:"bytes,11,opt,name=max_price_deviation,json=maxPriceDeviation,proto3" json:"max_price_deviation,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *BotBounds) Reset() {
@@ -872,6 +902,20 @@ func (x *BotBounds) GetAllMarketEntriesUnbounded() bool {
 		return x.AllMarketEntriesUnbounded
 	}
 	return false
+}
+
+func (x *BotBounds) GetMaxEquity() string {
+	if x != nil {
+		return x.MaxEquity
+	}
+	return ""
+}
+
+func (x *BotBounds) GetMaxPriceDeviation() string {
+	if x != nil {
+		return x.MaxPriceDeviation
+	}
+	return ""
 }
 
 // OwnersCoinsAtRisk bounds the value of what a bot can sell on the spot market beyond its own coins, as long as the cluster has a quorum.
@@ -996,7 +1040,7 @@ var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\x9e\a\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xc6\a\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -1021,10 +1065,12 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\rapprove_above\x18\x10 \x01(\tB\a\xbaH\x04r\x02( R\fapproveAbove\x12\x1d\n" +
 	"\n" +
 	"no_repeats\x18\x11 \x01(\bR\tnoRepeats\x12(\n" +
-	"\x10no_account_modes\x18\x12 \x01(\bR\x0enoAccountModes\"T\n" +
+	"\x10no_account_modes\x18\x12 \x01(\bR\x0enoAccountModes\x12&\n" +
+	"\n" +
+	"max_equity\x18\x13 \x01(\tB\a\xbaH\x04r\x02( R\tmaxEquity\"T\n" +
 	"\fAdoptedCoins\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12#\n" +
-	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xc8\x03\n" +
+	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xaa\x04\n" +
 	"\x0fPlanBotResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12%\n" +
@@ -1038,7 +1084,9 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x15proposed_max_drawdown\x18\v \x01(\tR\x13proposedMaxDrawdown\x129\n" +
 	"\vopen_orders\x18\f \x03(\v2\x18.warder.v1.OpenSpotOrderR\n" +
 	"openOrders\x12*\n" +
-	"\x11lists_open_orders\x18\r \x01(\bR\x0flistsOpenOrders\"\x96\x01\n" +
+	"\x11lists_open_orders\x18\r \x01(\bR\x0flistsOpenOrders\x120\n" +
+	"\x06equity\x18\x0e \x01(\v2\x18.warder.v1.AccountEquityR\x06equity\x12.\n" +
+	"\x13proposed_max_equity\x18\x0f \x01(\tR\x11proposedMaxEquity\"\x96\x01\n" +
 	"\fAssetBalance\x12\x14\n" +
 	"\x05asset\x18\x01 \x01(\tR\x05asset\x12\x1a\n" +
 	"\bquantity\x18\x02 \x01(\tR\bquantity\x12\x16\n" +
@@ -1063,7 +1111,7 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x12may_use_real_money\x18\t \x01(\bR\x0fmayUseRealMoney\x12\x14\n" +
 	"\x05nodes\x18\x1c \x01(\rR\x05nodes\x12?\n" +
 	"\fowners_coins\x18\" \x01(\v2\x1c.warder.v1.OwnersCoinsAtRiskR\vownersCoins\x12,\n" +
-	"\x06bounds\x18# \x01(\v2\x14.warder.v1.BotBoundsR\x06bounds\"\xe2\x02\n" +
+	"\x06bounds\x18# \x01(\v2\x14.warder.v1.BotBoundsR\x06bounds\"\xb1\x03\n" +
 	"\tBotBounds\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\tR\bposition\x12\x1a\n" +
@@ -1075,7 +1123,11 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
 	"bad_prices\x18\a \x01(\tR\tbadPrices\x128\n" +
 	"\x18unbounded_market_entries\x18\b \x03(\tR\x16unboundedMarketEntries\x12?\n" +
-	"\x1call_market_entries_unbounded\x18\t \x01(\bR\x19allMarketEntriesUnbounded\"\xc5\x02\n" +
+	"\x1call_market_entries_unbounded\x18\t \x01(\bR\x19allMarketEntriesUnbounded\x12\x1d\n" +
+	"\n" +
+	"max_equity\x18\n" +
+	" \x01(\tR\tmaxEquity\x12.\n" +
+	"\x13max_price_deviation\x18\v \x01(\tR\x11maxPriceDeviation\"\xc5\x02\n" +
 	"\x11OwnersCoinsAtRisk\x12\x1c\n" +
 	"\tunbounded\x18\x01 \x01(\bR\tunbounded\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\tR\x05total\x12\x17\n" +
@@ -1129,8 +1181,9 @@ var file_warder_v1_bot_proto_goTypes = []any{
 	(*SeenOrder)(nil),           // 12: warder.v1.SeenOrder
 	(*TradingLimit)(nil),        // 13: warder.v1.TradingLimit
 	(*OpenSpotOrder)(nil),       // 14: warder.v1.OpenSpotOrder
-	(EndpointClass)(0),          // 15: warder.v1.EndpointClass
-	(*Halt)(nil),                // 16: warder.v1.Halt
+	(*AccountEquity)(nil),       // 15: warder.v1.AccountEquity
+	(EndpointClass)(0),          // 16: warder.v1.EndpointClass
+	(*Halt)(nil),                // 17: warder.v1.Halt
 }
 var file_warder_v1_bot_proto_depIdxs = []int32{
 	9,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
@@ -1142,21 +1195,22 @@ var file_warder_v1_bot_proto_depIdxs = []int32{
 	0,  // 6: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
 	4,  // 7: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
 	14, // 8: warder.v1.PlanBotResponse.open_orders:type_name -> warder.v1.OpenSpotOrder
-	10, // 9: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
-	15, // 10: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
-	10, // 11: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
-	16, // 12: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
-	8,  // 13: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
-	7,  // 14: warder.v1.InspectBotResponse.bounds:type_name -> warder.v1.BotBounds
-	1,  // 15: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
-	5,  // 16: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
-	3,  // 17: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
-	6,  // 18: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
-	17, // [17:19] is the sub-list for method output_type
-	15, // [15:17] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	15, // 9: warder.v1.PlanBotResponse.equity:type_name -> warder.v1.AccountEquity
+	10, // 10: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
+	16, // 11: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
+	10, // 12: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
+	17, // 13: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
+	8,  // 14: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
+	7,  // 15: warder.v1.InspectBotResponse.bounds:type_name -> warder.v1.BotBounds
+	1,  // 16: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
+	5,  // 17: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
+	3,  // 18: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
+	6,  // 19: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
+	18, // [18:20] is the sub-list for method output_type
+	16, // [16:18] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_bot_proto_init() }

@@ -29,7 +29,7 @@ const (
 // IssuerSettings say which proofs an issuer's registration accepts, and what they get.
 type IssuerSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "kubernetes", "github-actions", "gitlab", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt" for other
+	// "kubernetes", "github-actions", "gitlab", "aws", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt" for other
 	// workloads, or "oidc" for people.
 	Preset string `protobuf:"bytes,1,opt,name=preset,proto3" json:"preset,omitempty"`
 	// The claim "iss" of the tokens, or spiffe://<trust domain>. Some presets have a default.

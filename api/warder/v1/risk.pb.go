@@ -101,6 +101,8 @@ const (
 	TradingRateKind_TRADING_RATE_KIND_SAME_ORDER_PER_MINUTE TradingRateKind = 6
 	// The total value of the orders that are open at the broker. It has no window.
 	TradingRateKind_TRADING_RATE_KIND_OPEN_EXPOSURE TradingRateKind = 7
+	// It counts only entries.
+	TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_DAY TradingRateKind = 8
 )
 
 // Enum value maps for TradingRateKind.
@@ -114,6 +116,7 @@ var (
 		5: "TRADING_RATE_KIND_VALUE_PER_DAY",
 		6: "TRADING_RATE_KIND_SAME_ORDER_PER_MINUTE",
 		7: "TRADING_RATE_KIND_OPEN_EXPOSURE",
+		8: "TRADING_RATE_KIND_ORDERS_PER_DAY",
 	}
 	TradingRateKind_value = map[string]int32{
 		"TRADING_RATE_KIND_UNSPECIFIED":           0,
@@ -124,6 +127,7 @@ var (
 		"TRADING_RATE_KIND_VALUE_PER_DAY":         5,
 		"TRADING_RATE_KIND_SAME_ORDER_PER_MINUTE": 6,
 		"TRADING_RATE_KIND_OPEN_EXPOSURE":         7,
+		"TRADING_RATE_KIND_ORDERS_PER_DAY":        8,
 	}
 )
 
@@ -958,8 +962,10 @@ type TradingLimit struct {
 	NoRepeats bool `protobuf:"varint,36,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
 	// True if a bot may not set the position mode, or a margin mode or leverage for all symbols.
 	NoAccountModes bool `protobuf:"varint,37,opt,name=no_account_modes,json=noAccountModes,proto3" json:"no_account_modes,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The equity in dollars above which entries in futures and margin are refused; see AccountEquity. Empty for no limit.
+	MaxEquity     string `protobuf:"bytes,38,opt,name=max_equity,json=maxEquity,proto3" json:"max_equity,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TradingLimit) Reset() {
@@ -1242,6 +1248,13 @@ func (x *TradingLimit) GetNoAccountModes() bool {
 		return x.NoAccountModes
 	}
 	return false
+}
+
+func (x *TradingLimit) GetMaxEquity() string {
+	if x != nil {
+		return x.MaxEquity
+	}
+	return ""
 }
 
 // SymbolLimit bounds one order for a symbol. Empty numbers are no limit.
@@ -1829,8 +1842,10 @@ type GetAccountRequest struct {
 	Refresh bool `protobuf:"varint,3,opt,name=refresh,proto3" json:"refresh,omitempty"`
 	// True if the response shall have loss_history.
 	WithLossHistory bool `protobuf:"varint,4,opt,name=with_loss_history,json=withLossHistory,proto3" json:"with_loss_history,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// If set, the node reads the equity that this bot can reach in the markets of its limits.
+	EquityFor     *Principal `protobuf:"bytes,5,opt,name=equity_for,json=equityFor,proto3" json:"equity_for,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetAccountRequest) Reset() {
@@ -1891,6 +1906,13 @@ func (x *GetAccountRequest) GetWithLossHistory() bool {
 	return false
 }
 
+func (x *GetAccountRequest) GetEquityFor() *Principal {
+	if x != nil {
+		return x.EquityFor
+	}
+	return nil
+}
+
 type GetAccountResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// When the last reading of the account began. Absent if there was none.
@@ -1918,7 +1940,9 @@ type GetAccountResponse struct {
 	// For people: what has happened in the account without the bots, such as a split or a sale by hand, and the command that helps.
 	Notices []string `protobuf:"bytes,16,rep,name=notices,proto3" json:"notices,omitempty"`
 	// What the reviews of the account do not find within two minutes, in sentences for people.
-	ReviewGaps    []string `protobuf:"bytes,60,rep,name=review_gaps,json=reviewGaps,proto3" json:"review_gaps,omitempty"`
+	ReviewGaps []string `protobuf:"bytes,60,rep,name=review_gaps,json=reviewGaps,proto3" json:"review_gaps,omitempty"`
+	// With equity_for: that bot's. Otherwise it is from the last reading, and absent unless a limit has max_equity.
+	Equity        *AccountEquity `protobuf:"bytes,17,opt,name=equity,proto3" json:"equity,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2051,6 +2075,94 @@ func (x *GetAccountResponse) GetReviewGaps() []string {
 	return nil
 }
 
+func (x *GetAccountResponse) GetEquity() *AccountEquity {
+	if x != nil {
+		return x.Equity
+	}
+	return nil
+}
+
+// AccountEquity is what the wallets hold that back a bot's positions, with the results of the open ones.
+type AccountEquity struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In dollars. Empty if it is not known.
+	Value  string                 `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
+	ReadAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
+	// True if it has all coins or shares of a unified account.
+	IncludesSpot bool `protobuf:"varint,3,opt,name=includes_spot,json=includesSpot,proto3" json:"includes_spot,omitempty"`
+	// True if the owner can come to owe more than the account holds, as at a stock broker.
+	DebtCanExceed bool `protobuf:"varint,4,opt,name=debt_can_exceed,json=debtCanExceed,proto3" json:"debt_can_exceed,omitempty"`
+	// For people: why the value is not known.
+	Error         string `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccountEquity) Reset() {
+	*x = AccountEquity{}
+	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccountEquity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccountEquity) ProtoMessage() {}
+
+func (x *AccountEquity) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccountEquity.ProtoReflect.Descriptor instead.
+func (*AccountEquity) Descriptor() ([]byte, []int) {
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *AccountEquity) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *AccountEquity) GetReadAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ReadAt
+	}
+	return nil
+}
+
+func (x *AccountEquity) GetIncludesSpot() bool {
+	if x != nil {
+		return x.IncludesSpot
+	}
+	return false
+}
+
+func (x *AccountEquity) GetDebtCanExceed() bool {
+	if x != nil {
+		return x.DebtCanExceed
+	}
+	return false
+}
+
+func (x *AccountEquity) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 type LossSample struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	ReadAt *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
@@ -2062,7 +2174,7 @@ type LossSample struct {
 
 func (x *LossSample) Reset() {
 	*x = LossSample{}
-	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	mi := &file_warder_v1_risk_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2074,7 +2186,7 @@ func (x *LossSample) String() string {
 func (*LossSample) ProtoMessage() {}
 
 func (x *LossSample) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	mi := &file_warder_v1_risk_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2087,7 +2199,7 @@ func (x *LossSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LossSample.ProtoReflect.Descriptor instead.
 func (*LossSample) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LossSample) GetReadAt() *timestamppb.Timestamp {
@@ -2123,7 +2235,7 @@ type AccountPosition struct {
 
 func (x *AccountPosition) Reset() {
 	*x = AccountPosition{}
-	mi := &file_warder_v1_risk_proto_msgTypes[25]
+	mi := &file_warder_v1_risk_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2135,7 +2247,7 @@ func (x *AccountPosition) String() string {
 func (*AccountPosition) ProtoMessage() {}
 
 func (x *AccountPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[25]
+	mi := &file_warder_v1_risk_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2148,7 +2260,7 @@ func (x *AccountPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountPosition.ProtoReflect.Descriptor instead.
 func (*AccountPosition) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{25}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AccountPosition) GetSymbol() string {
@@ -2216,7 +2328,7 @@ type OwnCoins struct {
 
 func (x *OwnCoins) Reset() {
 	*x = OwnCoins{}
-	mi := &file_warder_v1_risk_proto_msgTypes[26]
+	mi := &file_warder_v1_risk_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2228,7 +2340,7 @@ func (x *OwnCoins) String() string {
 func (*OwnCoins) ProtoMessage() {}
 
 func (x *OwnCoins) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[26]
+	mi := &file_warder_v1_risk_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2241,7 +2353,7 @@ func (x *OwnCoins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnCoins.ProtoReflect.Descriptor instead.
 func (*OwnCoins) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{26}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *OwnCoins) GetIdentity() *Principal {
@@ -2316,7 +2428,7 @@ type AssignCoinsRequest struct {
 
 func (x *AssignCoinsRequest) Reset() {
 	*x = AssignCoinsRequest{}
-	mi := &file_warder_v1_risk_proto_msgTypes[27]
+	mi := &file_warder_v1_risk_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2328,7 +2440,7 @@ func (x *AssignCoinsRequest) String() string {
 func (*AssignCoinsRequest) ProtoMessage() {}
 
 func (x *AssignCoinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[27]
+	mi := &file_warder_v1_risk_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2341,7 +2453,7 @@ func (x *AssignCoinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCoinsRequest.ProtoReflect.Descriptor instead.
 func (*AssignCoinsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{27}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AssignCoinsRequest) GetNamespace() string {
@@ -2390,7 +2502,7 @@ type AssignCoinsResponse struct {
 
 func (x *AssignCoinsResponse) Reset() {
 	*x = AssignCoinsResponse{}
-	mi := &file_warder_v1_risk_proto_msgTypes[28]
+	mi := &file_warder_v1_risk_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2514,7 @@ func (x *AssignCoinsResponse) String() string {
 func (*AssignCoinsResponse) ProtoMessage() {}
 
 func (x *AssignCoinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[28]
+	mi := &file_warder_v1_risk_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2527,7 @@ func (x *AssignCoinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCoinsResponse.ProtoReflect.Descriptor instead.
 func (*AssignCoinsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{28}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AssignCoinsResponse) GetCoins() *OwnCoins {
@@ -2448,7 +2560,7 @@ type AssignOrdersRequest struct {
 
 func (x *AssignOrdersRequest) Reset() {
 	*x = AssignOrdersRequest{}
-	mi := &file_warder_v1_risk_proto_msgTypes[29]
+	mi := &file_warder_v1_risk_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2572,7 @@ func (x *AssignOrdersRequest) String() string {
 func (*AssignOrdersRequest) ProtoMessage() {}
 
 func (x *AssignOrdersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[29]
+	mi := &file_warder_v1_risk_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2585,7 @@ func (x *AssignOrdersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignOrdersRequest.ProtoReflect.Descriptor instead.
 func (*AssignOrdersRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{29}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AssignOrdersRequest) GetNamespace() string {
@@ -2527,7 +2639,7 @@ type SeenOrder struct {
 
 func (x *SeenOrder) Reset() {
 	*x = SeenOrder{}
-	mi := &file_warder_v1_risk_proto_msgTypes[30]
+	mi := &file_warder_v1_risk_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2651,7 @@ func (x *SeenOrder) String() string {
 func (*SeenOrder) ProtoMessage() {}
 
 func (x *SeenOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[30]
+	mi := &file_warder_v1_risk_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2664,7 @@ func (x *SeenOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenOrder.ProtoReflect.Descriptor instead.
 func (*SeenOrder) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{30}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SeenOrder) GetSymbol() string {
@@ -2606,7 +2718,7 @@ type OpenSpotOrder struct {
 
 func (x *OpenSpotOrder) Reset() {
 	*x = OpenSpotOrder{}
-	mi := &file_warder_v1_risk_proto_msgTypes[31]
+	mi := &file_warder_v1_risk_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +2730,7 @@ func (x *OpenSpotOrder) String() string {
 func (*OpenSpotOrder) ProtoMessage() {}
 
 func (x *OpenSpotOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[31]
+	mi := &file_warder_v1_risk_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +2743,7 @@ func (x *OpenSpotOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSpotOrder.ProtoReflect.Descriptor instead.
 func (*OpenSpotOrder) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{31}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OpenSpotOrder) GetOrder() *SeenOrder {
@@ -2704,7 +2816,7 @@ type AssignOrdersResponse struct {
 
 func (x *AssignOrdersResponse) Reset() {
 	*x = AssignOrdersResponse{}
-	mi := &file_warder_v1_risk_proto_msgTypes[32]
+	mi := &file_warder_v1_risk_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +2828,7 @@ func (x *AssignOrdersResponse) String() string {
 func (*AssignOrdersResponse) ProtoMessage() {}
 
 func (x *AssignOrdersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[32]
+	mi := &file_warder_v1_risk_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +2841,7 @@ func (x *AssignOrdersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignOrdersResponse.ProtoReflect.Descriptor instead.
 func (*AssignOrdersResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{32}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AssignOrdersResponse) GetOrders() []*OpenSpotOrder {
@@ -2814,7 +2926,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\x12\n" +
 	"\x10ListHaltsRequest\":\n" +
 	"\x11ListHaltsResponse\x12%\n" +
-	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xe6\f\n" +
+	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\x8e\r\n" +
 	"\fTradingLimit\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
@@ -2855,7 +2967,9 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\rapprove_above\x18# \x01(\tB\a\xbaH\x04r\x02( R\fapproveAbove\x12\x1d\n" +
 	"\n" +
 	"no_repeats\x18$ \x01(\bR\tnoRepeats\x12(\n" +
-	"\x10no_account_modes\x18% \x01(\bR\x0enoAccountModes\"\xd2\x01\n" +
+	"\x10no_account_modes\x18% \x01(\bR\x0enoAccountModes\x12&\n" +
+	"\n" +
+	"max_equity\x18& \x01(\tB\a\xbaH\x04r\x02( R\tmaxEquity\"\xd2\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +
@@ -2895,12 +3009,14 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
 	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\"L\n" +
 	"\x13DeleteLimitResponse\x125\n" +
-	"\tremaining\x18\x01 \x03(\v2\x17.warder.v1.TradingLimitR\tremaining\"\xd1\x01\n" +
+	"\tremaining\x18\x01 \x03(\v2\x17.warder.v1.TradingLimitR\tremaining\"\x86\x02\n" +
 	"\x11GetAccountRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\arefresh\x18\x03 \x01(\bR\arefresh\x12*\n" +
-	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\"\xea\x04\n" +
+	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\x123\n" +
+	"\n" +
+	"equity_for\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\tequityFor\"\x9c\x05\n" +
 	"\x12GetAccountResponse\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x128\n" +
 	"\x18reading_interval_seconds\x18\x02 \x01(\x03R\x16readingIntervalSeconds\x12#\n" +
@@ -2918,7 +3034,14 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04peak\x18\f \x01(\tR\x04peak\x12\x18\n" +
 	"\anotices\x18\x10 \x03(\tR\anotices\x12\x1f\n" +
 	"\vreview_gaps\x18< \x03(\tR\n" +
-	"reviewGaps\"U\n" +
+	"reviewGaps\x120\n" +
+	"\x06equity\x18\x11 \x01(\v2\x18.warder.v1.AccountEquityR\x06equity\"\xbd\x01\n" +
+	"\rAccountEquity\x12\x14\n" +
+	"\x05value\x18\x01 \x01(\tR\x05value\x123\n" +
+	"\aread_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x12#\n" +
+	"\rincludes_spot\x18\x03 \x01(\bR\fincludesSpot\x12&\n" +
+	"\x0fdebt_can_exceed\x18\x04 \x01(\bR\rdebtCanExceed\x12\x14\n" +
+	"\x05error\x18\x05 \x01(\tR\x05error\"U\n" +
 	"\n" +
 	"LossSample\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x12\x12\n" +
@@ -2978,7 +3101,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x1cOPEN_ORDERS_OUTCOME_CANCELED\x10\x01\x12!\n" +
 	"\x1dOPEN_ORDERS_OUTCOME_NONE_OPEN\x10\x02\x12%\n" +
 	"!OPEN_ORDERS_OUTCOME_NOT_SUPPORTED\x10\x03\x12\x1e\n" +
-	"\x1aOPEN_ORDERS_OUTCOME_FAILED\x10\x04*\xcb\x02\n" +
+	"\x1aOPEN_ORDERS_OUTCOME_FAILED\x10\x04*\xf1\x02\n" +
 	"\x0fTradingRateKind\x12!\n" +
 	"\x1dTRADING_RATE_KIND_UNSPECIFIED\x10\x00\x12'\n" +
 	"#TRADING_RATE_KIND_ORDERS_PER_SECOND\x10\x01\x12'\n" +
@@ -2987,7 +3110,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	" TRADING_RATE_KIND_VALUE_PER_HOUR\x10\x04\x12#\n" +
 	"\x1fTRADING_RATE_KIND_VALUE_PER_DAY\x10\x05\x12+\n" +
 	"'TRADING_RATE_KIND_SAME_ORDER_PER_MINUTE\x10\x06\x12#\n" +
-	"\x1fTRADING_RATE_KIND_OPEN_EXPOSURE\x10\a2\x84\a\n" +
+	"\x1fTRADING_RATE_KIND_OPEN_EXPOSURE\x10\a\x12$\n" +
+	" TRADING_RATE_KIND_ORDERS_PER_DAY\x10\b2\x84\a\n" +
 	"\vRiskService\x12Q\n" +
 	"\vHaltTrading\x12\x1d.warder.v1.HaltTradingRequest\x1a\x1e.warder.v1.HaltTradingResponse\"\x03\x90\x02\x02\x12[\n" +
 	"\x10CancelOpenOrders\x12\".warder.v1.CancelOpenOrdersRequest\x1a#.warder.v1.CancelOpenOrdersResponse\x12R\n" +
@@ -3016,7 +3140,7 @@ func file_warder_v1_risk_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_risk_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_warder_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_warder_v1_risk_proto_goTypes = []any{
 	(OpenOrdersOutcome)(0),           // 0: warder.v1.OpenOrdersOutcome
 	(TradingRateKind)(0),             // 1: warder.v1.TradingRateKind
@@ -3044,24 +3168,25 @@ var file_warder_v1_risk_proto_goTypes = []any{
 	(*DeleteLimitResponse)(nil),      // 23: warder.v1.DeleteLimitResponse
 	(*GetAccountRequest)(nil),        // 24: warder.v1.GetAccountRequest
 	(*GetAccountResponse)(nil),       // 25: warder.v1.GetAccountResponse
-	(*LossSample)(nil),               // 26: warder.v1.LossSample
-	(*AccountPosition)(nil),          // 27: warder.v1.AccountPosition
-	(*OwnCoins)(nil),                 // 28: warder.v1.OwnCoins
-	(*AssignCoinsRequest)(nil),       // 29: warder.v1.AssignCoinsRequest
-	(*AssignCoinsResponse)(nil),      // 30: warder.v1.AssignCoinsResponse
-	(*AssignOrdersRequest)(nil),      // 31: warder.v1.AssignOrdersRequest
-	(*SeenOrder)(nil),                // 32: warder.v1.SeenOrder
-	(*OpenSpotOrder)(nil),            // 33: warder.v1.OpenSpotOrder
-	(*AssignOrdersResponse)(nil),     // 34: warder.v1.AssignOrdersResponse
-	(*Principal)(nil),                // 35: warder.v1.Principal
-	(*timestamppb.Timestamp)(nil),    // 36: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),      // 37: google.protobuf.Duration
+	(*AccountEquity)(nil),            // 26: warder.v1.AccountEquity
+	(*LossSample)(nil),               // 27: warder.v1.LossSample
+	(*AccountPosition)(nil),          // 28: warder.v1.AccountPosition
+	(*OwnCoins)(nil),                 // 29: warder.v1.OwnCoins
+	(*AssignCoinsRequest)(nil),       // 30: warder.v1.AssignCoinsRequest
+	(*AssignCoinsResponse)(nil),      // 31: warder.v1.AssignCoinsResponse
+	(*AssignOrdersRequest)(nil),      // 32: warder.v1.AssignOrdersRequest
+	(*SeenOrder)(nil),                // 33: warder.v1.SeenOrder
+	(*OpenSpotOrder)(nil),            // 34: warder.v1.OpenSpotOrder
+	(*AssignOrdersResponse)(nil),     // 35: warder.v1.AssignOrdersResponse
+	(*Principal)(nil),                // 36: warder.v1.Principal
+	(*timestamppb.Timestamp)(nil),    // 37: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 38: google.protobuf.Duration
 }
 var file_warder_v1_risk_proto_depIdxs = []int32{
-	35, // 0: warder.v1.HaltScope.identity:type_name -> warder.v1.Principal
+	36, // 0: warder.v1.HaltScope.identity:type_name -> warder.v1.Principal
 	2,  // 1: warder.v1.Halt.scope:type_name -> warder.v1.HaltScope
-	35, // 2: warder.v1.Halt.halted_by:type_name -> warder.v1.Principal
-	36, // 3: warder.v1.Halt.halted_at:type_name -> google.protobuf.Timestamp
+	36, // 2: warder.v1.Halt.halted_by:type_name -> warder.v1.Principal
+	37, // 3: warder.v1.Halt.halted_at:type_name -> google.protobuf.Timestamp
 	2,  // 4: warder.v1.HaltTradingRequest.scope:type_name -> warder.v1.HaltScope
 	3,  // 5: warder.v1.HaltTradingResponse.halt:type_name -> warder.v1.Halt
 	2,  // 6: warder.v1.CancelOpenOrdersRequest.scope:type_name -> warder.v1.HaltScope
@@ -3071,62 +3196,65 @@ var file_warder_v1_risk_proto_depIdxs = []int32{
 	3,  // 10: warder.v1.ResumeTradingResponse.halt:type_name -> warder.v1.Halt
 	3,  // 11: warder.v1.ResumeTradingResponse.remaining:type_name -> warder.v1.Halt
 	3,  // 12: warder.v1.ListHaltsResponse.halts:type_name -> warder.v1.Halt
-	35, // 13: warder.v1.TradingLimit.identity:type_name -> warder.v1.Principal
+	36, // 13: warder.v1.TradingLimit.identity:type_name -> warder.v1.Principal
 	14, // 14: warder.v1.TradingLimit.symbol_limits:type_name -> warder.v1.SymbolLimit
 	15, // 15: warder.v1.TradingLimit.rates:type_name -> warder.v1.TradingRate
-	37, // 16: warder.v1.TradingLimit.dead_man:type_name -> google.protobuf.Duration
-	37, // 17: warder.v1.TradingLimit.without_quorum:type_name -> google.protobuf.Duration
+	38, // 16: warder.v1.TradingLimit.dead_man:type_name -> google.protobuf.Duration
+	38, // 17: warder.v1.TradingLimit.without_quorum:type_name -> google.protobuf.Duration
 	1,  // 18: warder.v1.TradingRate.kind:type_name -> warder.v1.TradingRateKind
 	13, // 19: warder.v1.SetLimitRequest.limit:type_name -> warder.v1.TradingLimit
 	13, // 20: warder.v1.SetLimitResponse.limit:type_name -> warder.v1.TradingLimit
 	13, // 21: warder.v1.ListLimitsResponse.limits:type_name -> warder.v1.TradingLimit
-	35, // 22: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
+	36, // 22: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
 	13, // 23: warder.v1.GetLimitResponse.limit:type_name -> warder.v1.TradingLimit
-	35, // 24: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
+	36, // 24: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
 	13, // 25: warder.v1.DeleteLimitResponse.remaining:type_name -> warder.v1.TradingLimit
-	36, // 26: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
-	27, // 27: warder.v1.GetAccountResponse.positions:type_name -> warder.v1.AccountPosition
-	28, // 28: warder.v1.GetAccountResponse.coins:type_name -> warder.v1.OwnCoins
-	36, // 29: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
-	27, // 30: warder.v1.GetAccountResponse.spot_positions_of_bots:type_name -> warder.v1.AccountPosition
-	26, // 31: warder.v1.GetAccountResponse.loss_history:type_name -> warder.v1.LossSample
-	36, // 32: warder.v1.LossSample.read_at:type_name -> google.protobuf.Timestamp
-	35, // 33: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
-	35, // 34: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
-	35, // 35: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
-	28, // 36: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
-	35, // 37: warder.v1.AssignOrdersRequest.identity:type_name -> warder.v1.Principal
-	32, // 38: warder.v1.AssignOrdersRequest.orders:type_name -> warder.v1.SeenOrder
-	32, // 39: warder.v1.OpenSpotOrder.order:type_name -> warder.v1.SeenOrder
-	33, // 40: warder.v1.AssignOrdersResponse.orders:type_name -> warder.v1.OpenSpotOrder
-	28, // 41: warder.v1.AssignOrdersResponse.coins:type_name -> warder.v1.OwnCoins
-	4,  // 42: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
-	6,  // 43: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
-	9,  // 44: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
-	11, // 45: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
-	16, // 46: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
-	18, // 47: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
-	20, // 48: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
-	22, // 49: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
-	24, // 50: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
-	29, // 51: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
-	31, // 52: warder.v1.RiskService.AssignOrders:input_type -> warder.v1.AssignOrdersRequest
-	5,  // 53: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
-	7,  // 54: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
-	10, // 55: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
-	12, // 56: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
-	17, // 57: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
-	19, // 58: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
-	21, // 59: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
-	23, // 60: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
-	25, // 61: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
-	30, // 62: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
-	34, // 63: warder.v1.RiskService.AssignOrders:output_type -> warder.v1.AssignOrdersResponse
-	53, // [53:64] is the sub-list for method output_type
-	42, // [42:53] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	36, // 26: warder.v1.GetAccountRequest.equity_for:type_name -> warder.v1.Principal
+	37, // 27: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
+	28, // 28: warder.v1.GetAccountResponse.positions:type_name -> warder.v1.AccountPosition
+	29, // 29: warder.v1.GetAccountResponse.coins:type_name -> warder.v1.OwnCoins
+	37, // 30: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
+	28, // 31: warder.v1.GetAccountResponse.spot_positions_of_bots:type_name -> warder.v1.AccountPosition
+	27, // 32: warder.v1.GetAccountResponse.loss_history:type_name -> warder.v1.LossSample
+	26, // 33: warder.v1.GetAccountResponse.equity:type_name -> warder.v1.AccountEquity
+	37, // 34: warder.v1.AccountEquity.read_at:type_name -> google.protobuf.Timestamp
+	37, // 35: warder.v1.LossSample.read_at:type_name -> google.protobuf.Timestamp
+	36, // 36: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
+	36, // 37: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
+	36, // 38: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
+	29, // 39: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
+	36, // 40: warder.v1.AssignOrdersRequest.identity:type_name -> warder.v1.Principal
+	33, // 41: warder.v1.AssignOrdersRequest.orders:type_name -> warder.v1.SeenOrder
+	33, // 42: warder.v1.OpenSpotOrder.order:type_name -> warder.v1.SeenOrder
+	34, // 43: warder.v1.AssignOrdersResponse.orders:type_name -> warder.v1.OpenSpotOrder
+	29, // 44: warder.v1.AssignOrdersResponse.coins:type_name -> warder.v1.OwnCoins
+	4,  // 45: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
+	6,  // 46: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
+	9,  // 47: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
+	11, // 48: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
+	16, // 49: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
+	18, // 50: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
+	20, // 51: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
+	22, // 52: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
+	24, // 53: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
+	30, // 54: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
+	32, // 55: warder.v1.RiskService.AssignOrders:input_type -> warder.v1.AssignOrdersRequest
+	5,  // 56: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
+	7,  // 57: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
+	10, // 58: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
+	12, // 59: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
+	17, // 60: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
+	19, // 61: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
+	21, // 62: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
+	23, // 63: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
+	25, // 64: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
+	31, // 65: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
+	35, // 66: warder.v1.RiskService.AssignOrders:output_type -> warder.v1.AssignOrdersResponse
+	56, // [56:67] is the sub-list for method output_type
+	45, // [45:56] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_risk_proto_init() }
@@ -3142,7 +3270,7 @@ func file_warder_v1_risk_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_risk_proto_rawDesc), len(file_warder_v1_risk_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

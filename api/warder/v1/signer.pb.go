@@ -86,7 +86,7 @@ type Signer struct {
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Settings  *SignerSettings        `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
-	// At most 8, the oldest first.
+	// The oldest first. At most 8; while restored keys await confirmation, there can also be one that shall replace them.
 	Keys []*SignerKey `protobuf:"bytes,4,rep,name=keys,proto3" json:"keys,omitempty"`
 	// What an operator must do, or empty.
 	Warning       string `protobuf:"bytes,5,opt,name=warning,proto3" json:"warning,omitempty"`

@@ -41,6 +41,7 @@ var judgedAfterGap = map[protoreflect.FullName]bool{
 	"warder.v1.TradingLimit.approve_above":        true,
 	"warder.v1.TradingLimit.no_repeats":           true,
 	"warder.v1.TradingLimit.no_account_modes":     true,
+	"warder.v1.TradingLimit.max_equity":           true,
 }
 
 func judgeUnknownFields(_ context.Context, _ *kv.Tx, change *access.Change) error {
