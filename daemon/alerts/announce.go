@@ -44,9 +44,13 @@ func newChangeAnnouncer(n *feature.Node, notifier *notify.Notifier, credentials 
 }
 
 // prepare implements [rpc.Announcer].
-func (a *changeAnnouncer) prepare(ctx context.Context, change *access.Change) (done func(isCertain bool)) {
+func (a *changeAnnouncer) prepare(ctx context.Context, change *access.Change) (done func(rpc.ChangeOutcome)) {
 	lastWords := a.notifier.OpenOldAddresses(ctx, change.Target.Resource.Namespace, change.Silences)
-	return func(isCertain bool) {
+	return func(outcome rpc.ChangeOutcome) {
+		if outcome == rpc.ChangeRefused {
+			return
+		}
+		isCertain := outcome == rpc.ChangeMade
 		trading := a.tradingNamespaces(ctx)
 		effects := slices.DeleteFunc(change.Effects.Loosening(), func(e effect.Effect) bool {
 			canReach := slices.Contains(trading, e.Namespace) || slices.Contains(trading, policy.SystemNamespace()) ||

@@ -142,7 +142,7 @@ func (r statementReviewer) checkExists(uid types.EntityUID) {
 	message, hint := uid.String()+" does not exist", "correct the name, or create it"
 	switch uid.Type {
 	case "Group":
-		message, hint = "no identity is in "+uid.String(), "correct the name, or add identities with warder identity set-groups"
+		message, hint = "no identity is in "+uid.String(), "correct the name, or add identities with warder identity groups"
 	case "Namespace":
 		message, hint = uid.String()+" has no identities and no credentials", "check the name"
 	}

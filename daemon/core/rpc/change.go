@@ -17,8 +17,18 @@ import (
 )
 
 // Announcer tells people about the changes that loosen. It is called before a change is made, while the receivers still have their old
-// addresses. It returns the function to call once the change was made, or may have been made. That function must not wait for receivers.
-type Announcer func(ctx context.Context, change *access.Change) (done func(isCertain bool))
+// addresses. It returns the function to call after the handler. Neither may wait for receivers.
+type Announcer func(ctx context.Context, change *access.Change) (done func(ChangeOutcome))
+
+// ChangeOutcome says whether a handler has made its change.
+type ChangeOutcome int
+
+// The outcomes of a change.
+const (
+	ChangeMade ChangeOutcome = iota
+	ChangeInDoubt
+	ChangeRefused
+)
 
 // announcing runs the handler of a granted request, and announces its change.
 func announcing[Response any](ctx context.Context, s *Server, handler func() (Response, error)) (Response, error) {
@@ -28,8 +38,13 @@ func announcing[Response any](ctx context.Context, s *Server, handler func() (Re
 	}
 	done := s.Announce(context.WithoutCancel(ctx), change) // a caller that disconnects must not prevent the message
 	response, err := handler()
-	if err == nil || mayHaveChanged(err) {
-		done(err == nil)
+	switch {
+	case err == nil:
+		done(ChangeMade)
+	case mayHaveChanged(err):
+		done(ChangeInDoubt)
+	default:
+		done(ChangeRefused)
 	}
 	return response, err
 }
