@@ -36,8 +36,6 @@ type ListedOrder struct {
 // Position is a position in a futures or margin market. Qty is its size, and Side is buy for a long position and sell for a short one.
 type Position struct {
 	OrderFacts
-	// IsHedged means that a plain order of the other side opens a second position, instead of reducing this one.
-	IsHedged bool
 }
 
 // Equity is the value of an account's money and positions together.

@@ -82,6 +82,8 @@ type OrderFacts struct {
 	// Effect is Reduces only if the broker guarantees that the order cannot open or enlarge a position. It is "" for a request that neither
 	// trades nor cancels.
 	Effect Effect
+	// IsHedged means that the symbol has a long and a short position side by side, so an entry does not reduce the other side.
+	IsHedged bool
 	// ByID means that the order names its position by an ID instead of a symbol.
 	ByID bool
 	// ReducesInMode, if set, names the mode of the account in which the order only reduces a position. Effect is then Increases.
