@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"warder/internal/testkit/runbook"
@@ -14,7 +15,7 @@ import (
 	"warder/internal/testkit/testcluster"
 )
 
-// TestOAuthPage follows docs/guides/oauth.md with curl and openid-client. Then clients/oauth.mjs uses every endpoint with the page's identity.
+// TestOAuthPage follows docs/reference/api.md with curl and openid-client. Then clients/oauth.mjs uses every endpoint with the page's identity.
 func TestOAuthPage(t *testing.T) {
 	t.Parallel()
 	cluster, dir := testcluster.New(t, testcluster.Options{Nodes: 1}), t.TempDir()
@@ -41,9 +42,10 @@ func TestOAuthPage(t *testing.T) {
 		}
 	}
 
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "guides", "oauth.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "api.md"))
 	check(err)
-	sections, err := runbook.Parse(string(page))
+	_, part, _ := strings.Cut(string(page), "## OAuth clients")
+	sections, err := runbook.Parse("# OAuth clients" + part)
 	check(err)
 	fileNames := map[string]string{"cedar": "web.cedar", "js": "client.mjs"}
 	for _, section := range sections {

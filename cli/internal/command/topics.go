@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +18,12 @@ import (
 
 // folders are those of the manual, in the order in which a topic without a folder is looked up.
 var folders = []string{".", "guides", "operate", "reference", "security"}
+
+// movedGuides maps the guides of earlier releases to the pages that contain them.
+var movedGuides = map[string]string{
+	"approvals": "guides/changes", "bot-states": "guides/watching", "broker-logins": "guides/stock-brokers", "dead-man": "guides/outages",
+	"go-client": "reference/api", "hyperliquid": "guides/exchanges", "oauth": "reference/api", "observing": "guides/limits",
+}
 
 // newHelpCmd replaces cobra's command, which prints the general help for a word that it does not know.
 func newHelpCmd() *cobra.Command {
@@ -38,6 +45,9 @@ func newHelpCmd() *cobra.Command {
 			}
 			if cmd.HasParent() || len(suggestions(cmd, rest[0])) > 0 {
 				return rejectUnknownCommand(cmd, rest)
+			}
+			if similar := similarTopics(strings.Join(args, "-")); len(similar) > 0 {
+				return failure.New("did you mean warder help "+strings.Join(similar, " or ")+"?", "unknown command or topic")
 			}
 			return failure.New(`"warder help" lists the commands, and "warder help topics" the pages`, "unknown command or topic")
 		},
@@ -64,12 +74,25 @@ func readTopic(topic string) (text string, exists bool) {
 	}
 	topic, _, _ = strings.Cut(topic, "#")
 	topic = strings.TrimSuffix(strings.TrimPrefix(topic, "docs/"), ".md")
+	topic = cmp.Or(movedGuides[strings.TrimPrefix(topic, "guides/")], topic)
 	for _, folder := range folders {
 		if page, err := docs.Pages.ReadFile(path.Join(folder, topic+".md")); err == nil {
 			return string(page), true
 		}
 	}
 	return "", false
+}
+
+// similarTopics returns the pages whose names begin with a word, or differ from it by at most two letters. It ignores folders.
+func similarTopics(word string) (similar []string) {
+	for _, topic := range topics() {
+		names := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra compares only the names of commands
+		names.AddCommand(&cobra.Command{Use: path.Base(topic), Run: func(*cobra.Command, []string) {}})
+		if len(names.SuggestionsFor(strings.TrimSuffix(path.Base(word), ".md"))) > 0 {
+			similar = append(similar, topic)
+		}
+	}
+	return similar
 }
 
 func topics() (all []string) {

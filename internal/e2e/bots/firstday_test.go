@@ -41,9 +41,10 @@ func TestFirstDay(t *testing.T) {
 
 		step(t, "the example of the dead-man switch works", func() {
 			u := f.newUserAt(t, "binance")
-			page, err := os.ReadFile("../../../docs/guides/dead-man.md")
+			page, err := os.ReadFile("../../../docs/guides/outages.md")
 			must(t, err)
-			for _, match := range regexp.MustCompile(`(?m)^warder ([^#\n]*)`).FindAllStringSubmatch(string(page), -1) {
+			_, section, _ := strings.Cut(string(page), "## Dead-man switch")
+			for _, match := range regexp.MustCompile(`(?m)^warder ([^#\n]*)`).FindAllStringSubmatch(section, -1) {
 				if strings.HasPrefix(match[1], "bot add") {
 					match[1] += " --out DIR/a" + keyFlags
 				}

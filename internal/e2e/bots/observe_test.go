@@ -13,7 +13,7 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
-// The commands are those of docs/guides/observing.md.
+// The commands are those of docs/guides/limits.md#try-a-limit-before-it-is-enforced.
 func TestFromAnObservingLimitToAnEnforcedOne(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s := f.newSession(t, f.exchanges[slices.IndexFunc(f.exchanges, func(e *exchange) bool { return e.name == "binance" })], rand.New(rand.NewPCG(1, 1)), environment{})
