@@ -20,8 +20,6 @@ import (
 )
 
 const (
-	// storeTimeout is how long a request waits for the cluster to store its message.
-	storeTimeout = 2 * time.Second
 	// A node keeps trying to store a message, and to send a last one, with this pause and at most this often.
 	announcePause    = 10 * time.Second
 	announceAttempts = 360
@@ -43,29 +41,26 @@ func newChangeAnnouncer(n *feature.Node, notifier *notify.Notifier, credentials 
 	return &changeAnnouncer{n, notifier, credentials, make(chan func(context.Context) error, maxUnfinished)}
 }
 
-// prepare implements [rpc.Announcer].
+// prepare implements [rpc.Announcer]. It stores the messages before the change, so that a crash cannot lose them.
 func (a *changeAnnouncer) prepare(ctx context.Context, change *access.Change) (done func(rpc.ChangeOutcome)) {
+	trading := a.tradingNamespaces(ctx)
+	effects := slices.DeleteFunc(change.Effects.Loosening(), func(e effect.Effect) bool {
+		canReach := slices.Contains(trading, e.Namespace) || slices.Contains(trading, policy.SystemNamespace()) ||
+			e.Namespace == policy.SystemNamespace() && len(trading) > 0
+		return !e.Announced && (!e.GivesAccess || !canReach)
+	})
+	if len(effects) == 0 {
+		return func(rpc.ChangeOutcome) {}
+	}
 	lastWords := a.notifier.OpenOldAddresses(ctx, change.Target.Resource.Namespace, change.Silences)
+	news := changeNews{id: rpc.GrantOf(ctx).RequestID(), at: a.node.Clock().UTC(), by: describeCaller(&change.Caller)}
+	_ = a.notifier.ExpectChange(ctx, news.byNamespace(effects, trading)) // root can resume without a quorum; done tries again
 	return func(outcome rpc.ChangeOutcome) {
-		if outcome == rpc.ChangeRefused {
-			return
-		}
-		isCertain := outcome == rpc.ChangeMade
-		trading := a.tradingNamespaces(ctx)
-		effects := slices.DeleteFunc(change.Effects.Loosening(), func(e effect.Effect) bool {
-			canReach := slices.Contains(trading, e.Namespace) || slices.Contains(trading, policy.SystemNamespace()) ||
-				e.Namespace == policy.SystemNamespace() && len(trading) > 0
-			return !e.Announced && (!e.GivesAccess || !canReach)
-		})
-		if len(effects) == 0 {
-			return
-		}
-		news := changeNews{id: rpc.GrantOf(ctx).RequestID(), at: a.node.Clock().UTC(), by: describeCaller(&change.Caller), isCertain: isCertain}
+		news.at, news.isCertain = a.node.Clock().UTC(), outcome == rpc.ChangeMade
 		messages := news.byNamespace(effects, trading)
-		store := func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, storeTimeout)
-			defer cancel()
-			return a.notifier.AnnounceChange(ctx, messages, lastWords)
+		store := func(ctx context.Context) error { return a.notifier.AnnounceChange(ctx, messages, lastWords) }
+		if outcome == rpc.ChangeRefused {
+			store, lastWords = func(ctx context.Context) error { return a.notifier.WithdrawChange(ctx, messages) }, nil
 		}
 		if store(ctx) != nil {
 			a.finishLater(store)

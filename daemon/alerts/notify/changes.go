@@ -22,6 +22,11 @@ const (
 	gatherTime        = 10 * time.Minute
 	maxGatheredText   = 1800 // bytes
 	moreChanges       = "\n... and more, which the audit log has"
+	changeSeries      = "changes in " // a namespace follows
+	// storeTimeout is how long a request waits for the cluster to store its message.
+	storeTimeout = 2 * time.Second
+	// outcomeWait is how long the message about an expected change waits for the outcome. It is twice the default time limit of a request.
+	outcomeWait = time.Minute
 )
 
 // AllEvents returns the events that the receiver gets. One with all events of release 0.3.0 gets changes too, except a webhook, whose
@@ -73,9 +78,32 @@ func (a *OldAddress) Send(ctx context.Context, m channel.Message) error {
 	return failure
 }
 
+// ExpectChange stores the messages about a change that is about to be made. They are sent after outcomeWait, unless
+// [Notifier.AnnounceChange] replaces them or [Notifier.WithdrawChange] deletes them.
+func (n *Notifier) ExpectChange(ctx context.Context, messages map[identity.Name]channel.Message) error {
+	return n.replaceChange(ctx, messages, nil, func(tx *kv.Tx, namespace identity.Name, m channel.Message) (channel.Message, error) {
+		m.Time, m.Details = m.Time.Add(outcomeWait), nil // a message without details waits for its time, also at a leader of 0.4.0
+		return m, putChange(tx, namespace, m)
+	})
+}
+
+// WithdrawChange deletes the messages about an expected change that was not made.
+func (n *Notifier) WithdrawChange(ctx context.Context, messages map[identity.Name]channel.Message) error {
+	return n.replaceChange(ctx, messages, nil, nil)
+}
+
 // AnnounceChange stores the messages about one change, by the namespace whose receivers get each. Unlike with other events, the receivers
 // of system get only their own. Those in told get none, because the caller sends it to them. A repeated call adds nothing.
 func (n *Notifier) AnnounceChange(ctx context.Context, messages map[identity.Name]channel.Message, told []*OldAddress) error {
+	return n.replaceChange(ctx, messages, told, storeChange)
+}
+
+// replaceChange deletes the earlier messages about a change, and calls store, unless it is nil, for each namespace with receivers.
+func (n *Notifier) replaceChange(ctx context.Context, messages map[identity.Name]channel.Message, told []*OldAddress,
+	store func(*kv.Tx, identity.Name, channel.Message) (channel.Message, error),
+) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
 	return n.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		receivers, err := kvjson.List[Receiver](tx, kv.K(receiverPrefix))
 		if err != nil {
@@ -85,10 +113,14 @@ func (n *Notifier) AnnounceChange(ctx context.Context, messages map[identity.Nam
 			return err
 		}
 		for namespace, m := range messages {
-			if !slices.ContainsFunc(receivers, func(r Receiver) bool { return r.Namespace == namespace }) {
+			earlier := eventKey(changeSeries+namespace.String(), m.ID)
+			if _, err := kvjson.Get[storedEvent](tx, earlier); !errors.Is(err, kv.ErrNotFound) {
+				tx.Delete(earlier)
+			}
+			if store == nil || !slices.ContainsFunc(receivers, func(r Receiver) bool { return r.Namespace == namespace }) {
 				continue
 			}
-			stored, err := storeChange(tx, namespace, m)
+			stored, err := store(tx, namespace, m)
 			if err != nil {
 				return err
 			}
@@ -110,7 +142,7 @@ func (n *Notifier) AnnounceChange(ctx context.Context, messages map[identity.Nam
 
 // storeChange stores a message as an event, or adds its text to that of a later one. It returns the event's message.
 func storeChange(tx *kv.Tx, namespace identity.Name, m channel.Message) (channel.Message, error) {
-	series := "changes in " + namespace.String()
+	series := changeSeries + namespace.String()
 	stored, err := kvjson.List[storedEvent](tx, eventKey(series))
 	if err != nil {
 		return m, err
@@ -130,8 +162,12 @@ func storeChange(tx *kv.Tx, namespace identity.Name, m channel.Message) (channel
 			m.Text = gather(stored[at].Message.Text, m.Text)
 		}
 	}
+	return m, putChange(tx, namespace, m)
+}
+
+func putChange(tx *kv.Tx, namespace identity.Name, m channel.Message) error {
 	e := storedEvent{Subject: m.ID, Message: m, Namespaces: []identity.Name{namespace}, Until: m.Time.Add(announcementTime)}
-	return m, kvjson.Put(tx, eventKey(series, e.Subject), e)
+	return kvjson.Put(tx, eventKey(changeSeries+namespace.String(), e.Subject), e)
 }
 
 func gather(earlier, text string) string {

@@ -42,8 +42,8 @@ func eventKey(source string, subject ...string) kv.Key {
 func (n *Notifier) storedEvents(ctx context.Context) (events []Event, err error) {
 	stored, err := kvread.List[storedEvent](ctx, n.cfg.DB, kv.K(eventPrefix))
 	for _, e := range stored {
-		isGathering := e.Message.Event == Change && e.Message.Details == nil && n.cfg.Clock().Before(e.Message.Time) // see storeChange
-		if !isGathering && (e.Until.IsZero() || n.cfg.Clock().Before(e.Until)) {
+		isWaiting := e.Message.Event == Change && e.Message.Details == nil && n.cfg.Clock().Before(e.Message.Time) // see storeChange and ExpectChange
+		if !isWaiting && (e.Until.IsZero() || n.cfg.Clock().Before(e.Until)) {
 			events = append(events, Event{Message: e.Message, Namespaces: e.Namespaces, isLasting: e.Until.IsZero()})
 		}
 	}
