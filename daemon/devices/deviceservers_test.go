@@ -197,3 +197,33 @@ func TestCommandsKeepTheDeviceCA(t *testing.T) {
 		}
 	})
 }
+
+func TestBrokersLearnOfANewCABeforeDevicesUseIt(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newAgingFleet(t, "--lifetime 20d")
+		d := f.enrolOverEST("meter", "meters")
+		const refresh = "agent crl plant/devices --once --out $DIR/lists --ca-out $DIR/chains"
+		renew := func(issuer string) {
+			t.Helper()
+			f.Check(d.renewOverEST(""))
+			_, err := d.certificate.Leaf.Verify(trustOf(parseAll(t, []byte(f.ReadFile("chains"))), f.Node.Clock()))
+			if got := d.certificate.Leaf.Issuer.CommonName; got != issuer || err != nil {
+				t.Errorf("the issuer is %s, want %s; the broker says: %v", got, issuer, err)
+			}
+		}
+		f.Warder("device ca create plant/second")
+		f.Warder(refresh)
+		f.Warder("device ca rotate plant/devices --to second")
+		renew("devices")
+		f.skip(time.Minute)
+		f.Warder("device profile put plant/meters --issuer second --lifetime 30d")
+		renew("devices")
+		f.Warder(refresh)
+		f.skip(time.Minute)
+		renew("second")
+
+		t.Log("A stolen CA signs nothing more.")
+		f.Warder("device ca rotate plant/second --to devices --servers-now")
+		renew("devices")
+	})
+}
