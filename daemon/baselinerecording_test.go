@@ -56,7 +56,7 @@ var storedByFeature = map[string][]string{
 		`policy vault_path`, `credential-deleted "path"`, `entry ml-dsa-44`,
 		`device-profile "acme"`, `acme-binding "secret"`, `acme-account "status"`, `acme-account-key "id"`, `acme-order "chain"`, `acme-certificate "order"`,
 	},
-	version.Release050: {`signer "issuer_url".*"active"`, `signer "ssh".*"next"`, `policy token\.federate`},
+	version.Release050: {`signer "issuer_url".*"active"`, `signer "ssh".*"next"`, `policy token\.federate`, `trading-limit orders-per-day.*"max_equity"`, `trading-symbols "kind"`},
 }
 
 // findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of one feature.

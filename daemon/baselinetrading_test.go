@@ -86,6 +86,7 @@ func createBaselineLimits(t *testing.T, n *testnode.Node) (calls []recordedCall)
 		{"kraken", "kraken", `"deadMan":"60s"`},
 		{"dedicated", "bybit", `"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","maxDrawdown":"2500","dedicatedAccount":true,"noFeeExcess":true,"withoutQuorum":"3600s"`},
 		{"observed", "binance", `"symbols":["*/USDT"],"maxOrderValue":"100000000000000","observe":true,"boundMarketEntries":true`},
+		{"bounded", "binance", `"maxEquity":"90000000","rates":[{"kind":"TRADING_RATE_KIND_ORDERS_PER_DAY","limit":"50"}]`},
 		{"hyperliquid", "hyperliquid", `"maxPriceDeviation":"5","allowSlippage":true`},
 	} {
 		name := fmt.Sprintf(`"namespace":"trading","name":%q`, l.name)

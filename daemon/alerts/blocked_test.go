@@ -111,6 +111,13 @@ func TestLatestRefusalIsReportedWithoutAFurtherOne(t *testing.T) {
 	}
 }
 
+func TestOwnerGetsTheNextStepItself(t *testing.T) {
+	o := observed(gateway.ToExit, fmt.Errorf("%w: it has 0; %s", risk.ErrLimit, risk.LacksCoins))
+	if advice := remedyOf(o, nil); !strings.HasSuffix(problemOf(o, advice), "it has 0") || !strings.Contains(advice, "warder limit assign") {
+		t.Errorf("got %q with the step %q", problemOf(o, advice), advice)
+	}
+}
+
 func TestAlertNamesTheLimitOfTheBot(t *testing.T) {
 	o := observed(gateway.ToEnter, risk.ErrLimit)
 	o.LimitOwner = o.Sender

@@ -41,7 +41,7 @@ func (w *watcher) newQuestions(ctx context.Context) (findings []detect.Finding) 
 		w.questions, w.ledSince = nil, time.Time{}
 		return nil
 	}
-	w.questions, w.ledSince = w.trading.Risk.Ledger().Questions(), cmp.Or(w.ledSince, time.Now())
+	w.questions, w.ledSince = w.trading.Risk.Questions(), cmp.Or(w.ledSince, time.Now())
 	for of, questions := range w.questions {
 		for _, q := range questions {
 			if slices.ContainsFunc(before[of], func(other book.Question) bool { return other.Problem == q.Problem }) {
@@ -53,6 +53,8 @@ func (w *watcher) newQuestions(ctx context.Context) (findings []detect.Finding) 
 				f.Kind = detect.Oversold
 			case book.LostBudget:
 				f.Kind, q.Problem = detect.LostBudget, fmt.Sprintf("in %s, %s", of, q.Problem)
+			case book.HighEquity:
+				f.Kind, f.Event = detect.HighEquity, q.Problem
 			case book.InDoubt:
 			}
 			f.Summary = q.Summary(watch.MaxSummary)

@@ -30,7 +30,7 @@ const maxNamedHalts = 3
 
 // problemOf returns the explanation of a refusal, without the advice that follows it anyway.
 func problemOf(o *gateway.Observed, advice string) string {
-	return strings.TrimSuffix(o.Explanation, "; "+advice)
+	return strings.TrimSuffix(strings.Replace(o.Explanation, "; "+risk.LacksCoins, "", 1), "; "+advice)
 }
 
 // remedyOf says what helps against a refusal.

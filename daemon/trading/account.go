@@ -3,6 +3,7 @@ package trading
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,10 +11,16 @@ import (
 	"warder/cluster"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 	"warder/internal/version"
 )
 
@@ -25,7 +32,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	}
 	rpc.Release(ctx) // the broker may be slow
 	refresh := request.GetRefresh() && profile.Account.ListsOpenOrders()
-	if refresh && profile.HasNonces() && !s.isLeader() {
+	if (refresh || request.GetEquityFor() != nil && len(profile.Account.Equity) > 0) && profile.HasNonces() && !s.isLeader() {
 		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", profile.Title, cluster.ErrNoLeader)
 	}
 	status, err := s.controls.Ledger().Status(ctx, of, refresh)
@@ -57,7 +64,41 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	response.Positions, response.SpotPositionsOfBots = rpc.ConvertAll(status.Positions, fromPosition), rpc.ConvertAll(status.OfBots, fromPosition)
 	response.Coins, response.Notices = rpc.ConvertAll(status.Coins, fromCoins), status.Notices
 	response.ReviewGaps = s.reviewGaps(ctx, profile)
-	return response, nil
+	if read := s.controls.Ledger().Book(of).Reading; read.Collateral.Unread != "" {
+		response.Equity = &warderv1.AccountEquity{Error: read.Collateral.Unread}
+	} else if !read.Collateral.Value.IsZero() {
+		response.Equity = &warderv1.AccountEquity{Value: read.Collateral.Value.String(), ReadAt: rpc.Timestamp(read.Began)}
+	}
+	who, err := rpc.ToOptionalPrincipal(request.GetEquityFor())
+	if who != (identity.Principal{}) {
+		response.Equity = readEquity(ctx, profile, s.controls.EnforcedLimits(of, who), func(ctx context.Context) (reader.Source, error) {
+			return s.controls.Reader(of).Open(ctx)
+		})
+	}
+	return response, err
+}
+
+// readEquity returns what the wallets hold that a bot can reach under its limits, or why that is not known.
+func readEquity(ctx context.Context, p *broker.Profile, limits risk.Limits, open func(context.Context) (reader.Source, error)) *warderv1.AccountEquity {
+	ctx, cancel := context.WithTimeout(ctx, timing.Read)
+	defer cancel()
+	e := &warderv1.AccountEquity{Error: "Warder does not value the wallets of these markets"}
+	e.DebtCanExceed = p.ShareCurrency != "" || p.Account.HasAccountCurrencies() || limits.AllowMarket(trade.Margin) && p.HasMarket(trade.Margin)
+	isRead := slices.ContainsFunc(risk.LossMarkets(p), func(kind trade.MarketKind) bool { return kind != trade.Spot && limits.AllowMarket(kind) })
+	if !isRead && !slices.ContainsFunc(p.Account.Equity, func(s accountspec.EquitySpec) bool { return s.IncludesSpot }) {
+		return e
+	}
+	var equity trade.Equity
+	source, err := open(ctx)
+	if err == nil {
+		equity, err = source.Equity(ctx, account.Filter{})
+	}
+	if held, err := account.Collateral(equity, err); err != nil {
+		e.Error = strings.ToValidUTF8(err.Error(), "?")
+	} else if isRead || equity.IncludesSpot {
+		e.Value, e.ReadAt, e.IncludesSpot, e.Error = held.String(), rpc.Timestamp(time.Now()), equity.IncludesSpot, ""
+	}
+	return e
 }
 
 func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCoinsRequest) (*warderv1.AssignCoinsResponse, error) {

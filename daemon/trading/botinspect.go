@@ -69,6 +69,7 @@ func fromAtRisk(r risk.AtRisk) (*warderv1.BotBounds, *warderv1.OwnersCoinsAtRisk
 	bounds := &warderv1.BotBounds{
 		Currency: r.Currency, Position: fromAmount(r.Position), Turnover: fromAmount(r.Turnover), DailyLoss: fromAmount(r.DailyLoss),
 		Drawdown: fromAmount(r.Drawdown), EntriesAfterLoss: fromAmount(r.EntriesAfterLoss), BadPrices: fromAmount(r.BadPrices),
+		MaxEquity: fromAmount(r.Equity), MaxPriceDeviation: fromAmount(r.Collar),
 		AllMarketEntriesUnbounded: slices.Contains(r.UnboundedMarketEntries, risk.AllSymbols),
 	}
 	if !bounds.GetAllMarketEntriesUnbounded() {

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets"
@@ -25,6 +26,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/internal/version"
@@ -104,6 +106,9 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	}
 	if limit.MaxDrawdown, err = risk.ParseAmount(request.GetMaxDrawdown()); err != nil {
 		return nil, fmt.Errorf("max_drawdown: %w", err)
+	}
+	if limit.MaxEquity, err = risk.ParseAmount(request.GetMaxEquity()); err != nil {
+		return nil, fmt.Errorf("max_equity: %w", err)
 	}
 	limit.NoRepeats, limit.NoAccountModes = request.GetNoRepeats(), request.GetNoAccountModes()
 	if limit.ApproveAbove, err = risk.ParseAmount(request.GetApproveAbove()); err != nil {
@@ -249,7 +254,30 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 	response.Account, response.Problems, response.Warnings = survey.Facts, survey.Problems, slices.Concat(response.Warnings, unidentified, survey.Warnings)
 	s.addBalances(ctx, of, environment, limit, survey, request.GetAdopt(), response)
 	s.checkEntries(ctx, of, site, limit, request.GetAdopt(), response)
+	if err := s.planEquity(ctx, client, limit, response); err != nil {
+		return err
+	}
 	return s.planOpenOrders(ctx, client, limit, survey, request, response)
+}
+
+// planEquity adds what a bot can lose in futures or margin, and proposes a bound that leaves a quarter for profits.
+func (s botService) planEquity(ctx context.Context, client account.Client, l risk.Limit, response *warderv1.PlanBotResponse) error {
+	if (risk.Limits{&l}).AllowOnlySpot() || len(l.Markets) == 0 && !risk.CanBoundEquity(client.Profile, nil) {
+		return nil
+	}
+	response.Equity = readEquity(ctx, client.Profile, risk.Limits{&l}, func(context.Context) (reader.Source, error) { return client, nil })
+	switch held, isKnown := money.Parse(response.GetEquity().GetValue()); {
+	case l.MaxEquity.IsZero():
+		l.MaxEquity = money.Max(held, l.MaxPosition).Mul(money.Int(5)).Div(money.Int(4), money.Up).Round(0, money.Up)
+		if isKnown && risk.CanBoundEquity(client.Profile, l.Markets) && s.controls.CheckFeatures(ctx, &l) == nil {
+			response.ProposedMaxEquity = fromAmount(l.MaxEquity)
+		}
+	case !isKnown:
+		return fmt.Errorf("%w: --max-equity needs the account's equity: %s", rpc.ErrField, response.GetEquity().GetError())
+	case l.MaxEquity.Less(held):
+		response.Problems = append(response.Problems, fmt.Sprintf("the account holds %s dollars, which is above --max-equity; move the excess out of it", held))
+	}
+	return nil
 }
 
 // checkEntries warns if the planned limit leaves no room for entries.

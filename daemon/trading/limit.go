@@ -105,13 +105,13 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if err := limit.FitTo(profile); err != nil {
 		return nil, err
 	}
-	if limit.DeadMan != 0 || profile.Account.HasAccountCurrencies() {
+	if limit.DeadMan != 0 || !limit.MaxEquity.IsZero() || profile.Account.HasAccountCurrencies() {
 		rpc.Release(ctx) // the broker may be slow
 	}
 	if err := s.controls.CheckNewTimers(ctx, &limit, &previous, profile); err != nil {
 		return nil, err
 	}
-	if err := s.controls.CheckLossCurrency(ctx, &limit, &previous, profile); err != nil {
+	if err := s.controls.CheckEquityIsRead(ctx, &limit, &previous, profile); err != nil {
 		return nil, err
 	}
 	unchecked, err := s.accounts.checkLimit(ctx, limit, profile, nil)

@@ -32,9 +32,6 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 		Credential: credential.Handle{Namespace: resource.Namespace, Name: resource.Name},
 		BySymbol:   map[string]risk.SymbolLimit{}, Rates: map[risk.Rate]money.Amount{},
 	}
-	if message.GetMaxEquity() != "" {
-		return risk.Limit{}, fmt.Errorf("%w: this node does not enforce max_equity", rpc.ErrField)
-	}
 	if l.Identity, err = rpc.ToOptionalPrincipal(message.GetIdentity()); err != nil {
 		return risk.Limit{}, err
 	}

@@ -31,6 +31,9 @@ var All = []*Field{
 		Flag: "max-drawdown", Name: "MaxDrawdown", Traits: Loss, Feature: version.Release040, OnlyForAll: sharedEquity,
 		Help: "loss since the best result at a midnight (UTC) at which the credential is halted as reduce-only",
 	}, {
+		Flag: "max-equity", Name: "MaxEquity", Feature: version.Release050,
+		Help: "what the account may hold, in dollars; above it, entries in futures and margin are refused",
+	}, {
 		Flag: "max-leverage", Name: "MaxLeverage", Feature: version.AccountLimits, Least: 1,
 		Help: "highest leverage that a request may set",
 	}, {
@@ -109,6 +112,7 @@ var All = []*Field{
 	},
 	{Flag: "orders-per-second", Kind: Rate, Help: "largest number of orders in a second"},
 	{Flag: "orders-per-minute", Kind: Rate, Help: "largest number of orders in a minute"},
+	{Flag: "orders-per-day", Kind: Rate, Feature: version.Release050, Help: "largest number of entries in a day (UTC); exits do not count"},
 	{Flag: "value-per-minute", Kind: Rate, Traits: OrderValue, Help: "largest total value of the orders in a minute"},
 	{Flag: "value-per-hour", Kind: Rate, Traits: OrderValue, Help: "largest total value of the orders in an hour"},
 	{Flag: "value-per-day", Kind: Rate, Traits: OrderValue, Help: "largest total value of the orders in a day (UTC)"},

@@ -11,12 +11,14 @@ const controls = [
   { label: "Position", unit: money, bound: "maxPosition" },
   { label: "Loss in a day", unit: money, bound: "maxDailyLoss" },
   { label: "Drawdown", unit: money, bound: "maxDrawdown" },
+  { label: "Equity", unit: "USD", bound: "maxEquity" },
   { label: "One order", unit: money, bound: "maxOrderValue" },
   { label: "Entries in an hour without approval", unit: money, bound: "approveAbove" },
   { label: "Open orders", unit: money, rate: "TRADING_RATE_KIND_OPEN_EXPOSURE" },
   { label: "Turnover in a day", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_DAY" },
   { label: "Turnover in an hour", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_HOUR" },
   { label: "Turnover in a minute", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_MINUTE" },
+  { label: "Entries in a day", unit: "", rate: "TRADING_RATE_KIND_ORDERS_PER_DAY" },
   { label: "Orders in a minute", unit: "", rate: "TRADING_RATE_KIND_ORDERS_PER_MINUTE" },
   { label: "Orders in a second", unit: "", rate: "TRADING_RATE_KIND_ORDERS_PER_SECOND" },
   { label: "Same order in a minute", unit: "", rate: "TRADING_RATE_KIND_SAME_ORDER_PER_MINUTE" },
@@ -52,6 +54,7 @@ function usage(limit, { bound, rate }, account) {
   if (bound === "maxPosition") return account.readAt ? exposure(countedPositions(limit, account)) : NaN;
   if (bound === "maxDailyLoss") return account.lossSince ? Math.max(0, Number(account.loss)) : NaN;
   if (bound === "maxDrawdown") return account.drawdown ? Number(account.drawdown) : NaN;
+  if (bound === "maxEquity") return account.equity?.value ? Number(account.equity.value) : NaN;
   if (bound === "maxCancelRatio") return (100 * Number(limit.cancelsSent)) / Math.max(1, Number(limit.ordersSent));
   const used = limit.rates.find(({ kind }) => kind === rate)?.used;
   return used ? Number(used) : undefined;

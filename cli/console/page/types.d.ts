@@ -19,7 +19,7 @@ export interface Status {
 export interface NodeStatus { id: string; address: string; status?: Status; error?: string }
 
 export interface Rate { kind: string; limit: string; used?: string }
-export type Bound = "maxPosition" | "maxOrderValue" | "maxDailyLoss" | "maxDrawdown" | "maxPriceDeviation" | "maxLeverage" | "maxCancelRatio" | "approveAbove";
+export type Bound = "maxPosition" | "maxOrderValue" | "maxDailyLoss" | "maxDrawdown" | "maxEquity" | "maxPriceDeviation" | "maxLeverage" | "maxCancelRatio" | "approveAbove";
 export interface Limit extends Named, Partial<Record<Bound, string>> {
   identity?: Principal; revision: string; currency?: string; symbols: string[]; rates: Rate[];
   markets?: string[]; marginModes?: string[]; tradingHours?: string; noMarketOrders?: boolean; noBorrowing?: boolean; noRepeats?: boolean;
@@ -28,7 +28,7 @@ export interface Limit extends Named, Partial<Record<Bound, string>> {
   ordersSent?: string; cancelsSent?: string;
 }
 export interface Account {
-  readAt?: string; loss: string; lossSince?: string; drawdown?: string; lossHistory: { readAt: string; loss: string }[];
+  readAt?: string; loss: string; lossSince?: string; drawdown?: string; equity?: { value: string }; lossHistory: { readAt: string; loss: string }[];
   positions: { symbol: string; market: string; side: string; value: string; unknownOutcomeValue: string }[];
   spotPositionsOfBots: (Account["positions"][number] & { identity: Principal })[];
   coins: { identity: Principal; symbol: string; quantity: string; inOpenSales: string }[];

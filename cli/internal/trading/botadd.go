@@ -27,7 +27,7 @@ import (
 // botAddOptions are the flags of "warder bot add".
 type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
-	withoutQuorum, drawdown, approveAbove              string
+	withoutQuorum, drawdown, equity, approveAbove      string
 	symbols, markets, fields, adopt                    []string
 	realMoney, dedicated, statesAccount, observe, mcp  bool
 	adoptOrders                                        []string
@@ -52,6 +52,9 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
   loss in a day      B / 5
 
 Only a maximum drawdown ends a slow loss. At a terminal, the command proposes B / 2; otherwise add --max-drawdown.
+
+In futures and margin, a bot can lose all that the account holds. At a terminal, the command shows that amount, and proposes --max-equity
+and to close the positions at the loss limit.
 
 The bot can sell what it has bought. If Warder cannot find out what that is, the bot may oversell by up to B in total. If the account
 holds nothing of yours, add --dedicated-account: then the bot may sell all coins of its symbols. At a terminal, the command shows these
@@ -92,7 +95,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 			if err != nil {
 				return err
 			}
-			for _, name := range []string{"max-drawdown", "approve-above"} {
+			for _, name := range []string{"max-drawdown", "max-equity", "approve-above"} {
 				if flag := cmd.Flag(name); flag.Changed && flag.Value.String() == "" {
 					return failure.New("write an amount, or none", "--%s is empty", name)
 				}
@@ -126,12 +129,13 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringSliceVar(&o.adoptOrders, "adopt-orders", nil, "the open spot `ORDERS` that are the bot's: all, none, or symbols and IDs (default: ask at a terminal, otherwise the sales that fit the adopted coins)")
 	f.StringVar(&o.withoutQuorum, "without-quorum", "", limitfield.ByFlag("without-quorum").Help+" (default 1h)")
 	f.StringVar(&o.drawdown, "max-drawdown", "", limitfield.ByFlag("max-drawdown").Help+", or none (default: ask at a terminal, otherwise none)")
+	f.StringVar(&o.equity, "max-equity", "", limitfield.ByFlag("max-equity").Help+"; or none (default: ask at a terminal, otherwise none)")
 	f.StringVar(&o.approveAbove, "approve-above", "", limitfield.ByFlag("approve-above").Help)
 	f.BoolVar(&o.mcp, "mcp", false, `the bot is an MCP server for a language model: print its entry for "mcpServers"`)
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.GroupFlags(cmd, "an account that is in use", "adopt adopt-orders dedicated-account")
 	command.GroupFlags(cmd, "the bot's files", "out csr key-type mcp")
-	command.GroupFlags(cmd, "the limit", "markets max-drawdown approve-above observe without-quorum real-money")
+	command.GroupFlags(cmd, "the limit", "markets max-drawdown max-equity approve-above observe without-quorum real-money")
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
 	for _, other := range []string{"exchange", "field", "environment", "dedicated-account", "max-drawdown"} {
 		cmd.MarkFlagsMutuallyExclusive("credential", other)
@@ -253,7 +257,7 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 	if err := cmp.Or(r.CheckInterrupted(), err); err != nil {
 		return err
 	}
-	if err := r.askForDrawdown(ctx); err != nil {
+	if err := r.askAboutLosses(ctx); err != nil {
 		return err
 	}
 	r.plan.GetLimit().Observe = r.options.observe
@@ -262,6 +266,9 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 
 func (r *botAdder) planBot(ctx context.Context, request *warderv1.PlanBotRequest) (*warderv1.PlanBotResponse, error) {
 	plan, err := r.Bots.PlanBot(ctx, request)
+	if err == nil && parseNumber(request.GetMaxEquity()) != 0 && plan.GetLimit().GetMaxEquity() == "" {
+		return nil, failure.New("upgrade the cluster: see docs/upgrades.md", "the node is too old for --max-equity")
+	}
 	return plan, failure.WithHint(err, client.ErrInvalidArgument, "nothing was stored; correct this, and repeat the command")
 }
 
@@ -338,6 +345,9 @@ func (r *botAdder) warnings() []string {
 	}
 	if r.stored.credential != nil && r.stored.identity == nil && !r.sharesCredential() {
 		warnings = append(warnings, "the credential "+r.bot.fullCredential()+" has this key already; the bot's limit applies to all who use it")
+	}
+	if r.plan.GetEquity() != nil && r.plan.GetLimit().GetMaxEquity() == "" {
+		warnings = append(warnings, r.describeEquity()+map[bool]string{true: "; --max-equity bounds that amount"}[r.plan.GetProposedMaxEquity() != ""])
 	}
 	return append(warnings, slices.Concat(r.accountWarnings(), r.orderWarnings(), r.plan.GetWarnings())...)
 }

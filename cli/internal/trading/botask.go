@@ -55,14 +55,13 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 			return nil, err
 		}
 	}
-	if o.drawdown != "" {
-		if request.MaxDrawdown, err = parseBound("max-drawdown", o.drawdown); err != nil {
-			return nil, err
-		}
-	}
 	request.NoRepeats, request.NoAccountModes = o.mcp, o.mcp
-	if o.approveAbove != "" {
-		if request.ApproveAbove, err = parseBound("approve-above", o.approveAbove); err != nil {
+	request.MaxDrawdown, request.MaxEquity, request.ApproveAbove = o.drawdown, o.equity, o.approveAbove
+	for _, flag := range []string{"max-drawdown", "max-equity", "approve-above"} {
+		if bound := boundIn(request, flag); *bound != "" {
+			*bound, err = parseBound(flag, *bound)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -353,6 +353,9 @@ func limitSummary(l *warderv1.TradingLimit) string {
 			parts = append(parts, part[0]+" "+moneyText(part[1], l))
 		}
 	}
+	if l.GetMaxEquity() != "" {
+		parts = append(parts, "equity "+l.GetMaxEquity()+" dollars")
+	}
 	return strings.Join(parts, ", ")
 }
 

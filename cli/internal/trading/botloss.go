@@ -1,6 +1,7 @@
 package trading
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,39 +13,94 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/internal/limitfield"
 )
 
 // This file has what the commands for bots say and ask about losses.
 
-// askForDrawdown proposes a maximum drawdown at a terminal. It repeats its question after a wrong answer, so that the user need not type
+// boundIn returns the amount of a flag in a limit, or in the request that plans one.
+func boundIn(message any, flag string) *string { return limitfield.ByFlag(flag).In(message).(*string) }
+
+// askAboutLosses proposes a maximum drawdown at a terminal, and for futures and margin a bound on the equity and --close-on-loss.
+func (r *botAdder) askAboutLosses(ctx context.Context) error {
+	err := r.askForBound(ctx, "max-drawdown", r.options.drawdown, r.plan.GetProposedMaxDrawdown(), "The daily loss limit begins anew each day, so it does not end a slow loss.\n"+
+		"Stop the bot's entries once it is "+moneyText(r.plan.GetProposedMaxDrawdown(), r.plan.GetLimit())+" below its best result?")
+	if err != nil || r.plan.GetEquity() == nil {
+		return err
+	}
+	err = r.askForBound(ctx, "max-equity", r.options.equity, r.plan.GetProposedMaxEquity(), "Whatever its budget, "+r.describeEquity()+".\n"+
+		"Stop its entries while the account holds more than "+r.plan.GetProposedMaxEquity()+" dollars?")
+	switch limit := r.plan.GetLimit(); {
+	case err != nil:
+	case r.storedLimit() != nil:
+		limit.CloseOnLoss = r.storedLimit().GetCloseOnLoss()
+	case limit.GetMaxDailyLoss() != "" && input.IsTerminal(r.Stdin):
+		_, _ = fmt.Fprint(r.Stderr, "A loss limit only stops entries. Shall Warder then also close the positions in the bot's symbols, yours too (--close-on-loss)? [Y/n] ")
+		limit.CloseOnLoss = slices.Contains([]string{"", "y", "yes"}, strings.ToLower(r.ReadAnswer()))
+	}
+	return cmp.Or(err, r.CheckInterrupted())
+}
+
+// describeEquity says what the planned bot can lose, and advises a subaccount if that is more than three budgets.
+func (r *botAdder) describeEquity() string {
+	planned := botFacts{botObjects: botObjects{sharedLimit: r.plan.GetLimit()}}
+	text := "the bot can lose " + equityText(r.plan.GetEquity(), planned.isConfined(r.plan.GetEquity()))
+	if parseNumber(r.plan.GetEquity().GetValue()) > 3*parseNumber(r.request.GetBudget()) {
+		text += "; " + subaccount
+	}
+	return text
+}
+
+const subaccount = "give the bot a subaccount that holds only its budget"
+
+// isConfined reports whether the limits keep the bot to the wallets of an equity. One that needs the equity refuses entries in others.
+func (f *botFacts) isConfined(e *warderv1.AccountEquity) bool {
+	needsEquity := f.anyLimit(func(l *warderv1.TradingLimit) bool {
+		return limitfield.Has(l, limitfield.Loss) || l.GetMaxEquity() != ""
+	})
+	return (needsEquity || f.allowsOnlySpot()) && (e.GetIncludesSpot() || !f.allowsMarket("spot"))
+}
+
+// equityText names what an account holds.
+func equityText(e *warderv1.AccountEquity, isConfined bool) string {
+	where := map[bool]string{false: "all collateral for futures and margin", true: "all collateral, with your own coins or shares"}[e.GetIncludesSpot()]
+	text := fmt.Sprintf("%s dollars (%s, read at %s)", roundedText(parseNumber(e.GetValue())), where, output.Time(e.GetReadAt()))
+	if e.GetValue() == "" {
+		text = "the whole account (" + cmp.Or(e.GetError(), "the node does not state its value") + ")"
+	} else if !isConfined {
+		text += " and any other wallet of the account"
+	}
+	return text + map[bool]string{true: ", and a debt can exceed that"}[e.GetDebtCanExceed()]
+}
+
+// askForBound proposes an amount, unless the flag states one. It repeats its question after a wrong answer, so that the user need not type
 // the key again.
-func (r *botAdder) askForDrawdown(ctx context.Context) error {
-	limit, proposed := r.plan.GetLimit(), r.plan.GetProposedMaxDrawdown()
+func (r *botAdder) askForBound(ctx context.Context, flag, stated, proposed, question string) error {
+	planned, requested := boundIn(r.plan.GetLimit(), flag), boundIn(r.request, flag)
 	switch stored := r.storedLimit(); {
-	case r.options.drawdown != "":
+	case stated != "":
 		return nil
 	case stored != nil: // an earlier run has asked
-		limit.MaxDrawdown = stored.GetMaxDrawdown()
+		*planned = *boundIn(stored, flag)
 		return nil
 	case proposed == "" || !input.IsTerminal(r.Stdin):
 		return nil
 	}
-	question := fmt.Sprintf("The daily loss limit begins anew each day, so it does not end a slow loss.\n"+
-		"Stop the bot's entries once it is %s below its best result? Answer yes, no, or another amount. [Y/n] ", moneyText(proposed, limit))
 	for {
-		_, _ = fmt.Fprint(r.Stderr, output.Escape(question))
+		_, _ = fmt.Fprint(r.Stderr, output.Escape(question+" Answer yes, no, or another amount. [Y/n] "))
 		switch answer := strings.ToLower(r.ReadAnswer()); answer {
 		case "", "y", "yes":
-			limit.MaxDrawdown = proposed
+			*planned, *requested = proposed, proposed
 			return r.CheckInterrupted()
 		case "n", "no", "none":
+			*requested = ""
 			return nil
 		default:
-			r.request.MaxDrawdown = answer
+			*requested = answer
 		}
 		plan, err := r.planBot(ctx, r.request)
 		switch {
-		case err == nil && plan.GetLimit().GetMaxDrawdown() == "":
+		case err == nil && *boundIn(plan.GetLimit(), flag) == "":
 			r.Logf("the amount must be above 0")
 		case errors.Is(err, client.ErrInvalidArgument):
 			r.Logf("%s", failure.Summary(err))

@@ -41,18 +41,8 @@ func roundedText(number float64) string {
 
 func turnoverLimit(l *warderv1.TradingLimit) string { return dailyTurnover(l).GetLimit() }
 
-// strictest returns the limit with the smallest amount of a kind, or nil if no limit has one.
-func (f *botFacts) strictest(amount func(*warderv1.TradingLimit) string) (found *warderv1.TradingLimit) {
-	for _, l := range f.limits() {
-		if amount(l) != "" && (found == nil || parseNumber(amount(l)) < parseNumber(amount(found))) {
-			found = l
-		}
-	}
-	return found
-}
-
 func (f *botFacts) hasAmount(amount func(*warderv1.TradingLimit) string) bool {
-	return f.strictest(amount) != nil
+	return f.anyLimit(func(l *warderv1.TradingLimit) bool { return amount(l) != "" })
 }
 
 func (f *botFacts) anyLimit(has func(*warderv1.TradingLimit) bool) bool {
@@ -130,6 +120,14 @@ func (f *botFacts) entriesStop() (lines []string) {
 		if l.GetMaxDrawdown() != "" {
 			own = append(own, fmt.Sprintf("at a drawdown of %s, until you resume with --reset-peak; %s", moneyText(l.GetMaxDrawdown(), l), f.drawdownNow()))
 		}
+		if l.GetMaxEquity() != "" {
+			own = append(own, "in futures and margin, while the account holds more than "+l.GetMaxEquity()+" dollars")
+		}
+		for _, rate := range l.GetRates() {
+			if rate.GetKind() == warderv1.TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_DAY {
+				own = append(own, fmt.Sprintf("after %s entries in a day (UTC); the count is %s", rate.GetLimit(), rate.GetUsed()))
+			}
+		}
 		if l.GetApproveAbove() != "" {
 			own = append(own, fmt.Sprintf("at a turnover of %s in an hour, unless you approve each further entry", moneyText(l.GetApproveAbove(), l)))
 		}
@@ -173,7 +171,7 @@ func (f *botFacts) positionNow(l *warderv1.TradingLimit) string {
 }
 
 func (f *botFacts) readings() []string {
-	if !f.anyLimit(func(l *warderv1.TradingLimit) bool { return limitfield.Has(l, limitfield.Reading) }) {
+	if !f.anyLimit(needsReadings) {
 		return append([]string{}, f.account.GetReviewGaps()...)
 	}
 	lines := []string{fmt.Sprintf("every %d s while the bot trades, so a loss can grow for that long before entries stop; last reading: %s",
@@ -184,10 +182,13 @@ func (f *botFacts) readings() []string {
 	return append(append(lines, f.account.GetNotices()...), f.account.GetReviewGaps()...)
 }
 
+const ownersOrders = "your own open orders, also stops: it can cancel those in its symbols, those in symbols that bots have traded, " +
+	"and any that the exchange cancels by ID alone or all at once"
+
 func (f *botFacts) atRisk() []string {
 	lines := f.risksOfAccount()
 	if f.inspection.GetBounds() != nil && len(f.limits()) > 0 && !f.inspection.GetTakesStakes() {
-		lines = slices.Concat(lines, f.risksOfMarketEntries(), f.risksOfLosses())
+		lines = slices.Concat(lines, f.risksOfMarketEntries(), f.risksOfLosses(), []string{ownersOrders})
 	}
 	lines = append(lines, f.risksOfOtherCoins()...)
 	if others := f.inspection.GetOtherCredentials(); len(others) > 0 {
@@ -198,7 +199,7 @@ func (f *botFacts) atRisk() []string {
 
 func (f *botFacts) risksOfAccount() []string {
 	lines := f.risksOfPolicies()
-	const wholeAccount, subaccount = "the whole account, because ", "give the bot a subaccount that holds only its budget"
+	wholeAccount := equityText(f.account.GetEquity(), f.isConfined(f.account.GetEquity())) + ", because "
 	bounds := f.inspection.GetBounds()
 	switch {
 	case len(lines) > 0:
@@ -210,10 +211,13 @@ func (f *botFacts) risksOfAccount() []string {
 	case len(f.limits()) == 0:
 		return []string{wholeAccount + "the bot has no limit that is enforced", subaccount}
 	case !f.allowsOnlySpot():
-		return []string{
-			wholeAccount + "the limits allow more than spot: futures, margin and options can lose more than any limit",
-			"a limit changes no leverage that the account has; --max-leverage bounds only what the bot sets", subaccount,
+		lines = append(lines, wholeAccount+"the limits allow more than spot: futures, margin and options can lose more than a loss limit")
+		if most := bounds.GetMaxEquity(); most != "" {
+			lines = append(lines, "it enters only while that collateral is at most "+most+" dollars; what you add while a position or an order is open is at risk too")
+		} else if slices.Contains(f.inspection.GetControls(), "--max-equity") && f.account.GetEquity().GetValue() != "" {
+			lines = append(lines, "all later deposits and profits; to bound the amount, run: "+f.limitCommand("--max-equity", "DOLLARS"))
 		}
+		return append(lines, "a limit changes no leverage that the account has; --max-leverage bounds only what the bot sets", subaccount)
 	case !f.anyLimit((*warderv1.TradingLimit).GetNoBorrowing):
 		return []string{wholeAccount + "no limit keeps the bot from borrowing", "turn off margin trading at the exchange, or " + subaccount}
 	case bounds.GetPosition() == "":
@@ -226,8 +230,9 @@ func (f *botFacts) risksOfAccount() []string {
 
 // risksOfPolicies returns what the policies let the bot do outside its limits.
 func (f *botFacts) risksOfPolicies() (lines []string) {
+	because := equityText(f.account.GetEquity(), false) + ", because a policy can let the bot "
 	if f.inspection.GetMayReveal() {
-		lines = append(lines, "the whole account, because a policy can let the bot read the API key, and trade without Warder")
+		lines = append(lines, because+"read the API key, and trade without Warder")
 	}
 	for _, class := range f.inspection.GetClasses() {
 		if what := map[warderv1.EndpointClass]string{
@@ -236,7 +241,7 @@ func (f *botFacts) risksOfPolicies() (lines []string) {
 			warderv1.EndpointClass_ENDPOINT_CLASS_KEY_MANAGEMENT: "manage API keys",
 			warderv1.EndpointClass_ENDPOINT_CLASS_TOKEN:          "get logins, which can trade at some exchanges",
 		}[class]; what != "" {
-			lines = append(lines, "the whole account, because a policy can let the bot "+what)
+			lines = append(lines, because+what)
 		}
 	}
 	return lines
@@ -244,10 +249,10 @@ func (f *botFacts) risksOfPolicies() (lines []string) {
 
 // risksOfSpot returns the risks of a bot that trades spot without borrowing, under a position limit, a collar and a daily turnover.
 func (f *botFacts) risksOfSpot(bounds *warderv1.BotBounds) []string {
-	collar := f.strictest((*warderv1.TradingLimit).GetMaxPriceDeviation).GetMaxPriceDeviation()
+	collar := strings.TrimSuffix("the collar of "+bounds.GetMaxPriceDeviation()+" %", " of  %") // nodes before 0.5.0 do not state it
 	lines := []string{
 		fmt.Sprintf("the coins that it holds: it buys up to %s, and they can lose all their value", f.boundText(bounds.GetPosition())),
-		fmt.Sprintf("about %s a day, plus fees, by buying and selling at bad prices: twice the collar of %s %%, times the turnover", f.boundText(bounds.GetBadPrices()), collar),
+		fmt.Sprintf("about %s a day, plus fees, by buying and selling at bad prices: twice %s, times the turnover", f.boundText(bounds.GetBadPrices()), collar),
 	}
 	if !f.anyLimit((*warderv1.TradingLimit).GetNoMarketOrders) {
 		lines = append(lines, fmt.Sprintf("in a thin market up to the whole turnover, %s a day, because market orders that reduce pass at any price; --no-market-orders refuses them",

@@ -229,7 +229,8 @@ func showBot(c *session.Client) (err error) {
 	if f.credential == nil {
 		return failure.Refusal(fmt.Sprintf(`run "warder bot remove %s", and add the bot again`, f.bot), "the bot cannot trade: its credential %s does not exist", f.bot.fullCredential())
 	}
-	if f.account, err = c.Risk.GetAccount(ctx, &warderv1.GetAccountRequest{Namespace: f.bot.namespace, Name: f.bot.credential, Refresh: true}); err != nil {
+	request := &warderv1.GetAccountRequest{Namespace: f.bot.namespace, Name: f.bot.credential, Refresh: true, EquityFor: f.bot.principal()}
+	if f.account, err = c.Risk.GetAccount(ctx, request); err != nil {
 		return err
 	}
 	if f.inspection, err = f.bot.inspect(ctx, c); err != nil { // after the reading, because some bounds follow the value of the bot's coins

@@ -78,8 +78,8 @@ that lacks the symbol or the market of an open trade.`,
 		"market-order-margin bound-market-entries allow-slippage approve-above no-repeats")
 	command.GroupFlags(cmd, "leverage and loans", "max-leverage margin-modes no-borrowing no-account-modes")
 	command.GroupFlags(cmd, "outages", "dead-man without-quorum")
-	command.GroupFlags(cmd, "positions and losses", "max-position open-exposure max-daily-loss max-drawdown close-on-loss")
-	command.GroupFlags(cmd, "rates and turnover", "orders-per-second orders-per-minute same-order-per-minute max-cancel-ratio "+
+	command.GroupFlags(cmd, "positions and losses", "max-position open-exposure max-daily-loss max-drawdown max-equity close-on-loss")
+	command.GroupFlags(cmd, "rates and turnover", "orders-per-second orders-per-minute orders-per-day same-order-per-minute max-cancel-ratio "+
 		"value-per-minute value-per-hour value-per-day count-fills")
 	command.GroupFlags(cmd, "your own coins", "dedicated-account sell-in-doubt no-fee-excess")
 	return cmd

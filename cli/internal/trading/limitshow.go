@@ -51,9 +51,13 @@ the day's loss, and the drawdown. Under a limit on positions or losses, a node r
 	return cmd
 }
 
+func needsReadings(l *warderv1.TradingLimit) bool {
+	return limitfield.Has(l, limitfield.Reading) || l.GetMaxEquity() != ""
+}
+
 // accountOfLimit returns what Warder knows about the account of a limit's credential. If that fails, it prints a warning and returns nil.
 func accountOfLimit(ctx context.Context, c *session.Client, l *warderv1.TradingLimit) *warderv1.GetAccountResponse {
-	needsAccount := limitfield.Has(l, limitfield.Reading)
+	needsAccount := needsReadings(l)
 	request := &warderv1.GetAccountRequest{Namespace: l.GetNamespace(), Name: l.GetName(), Refresh: needsAccount}
 	account, err := c.Risk.GetAccount(ctx, request)
 	if refreshErr := err; err != nil && needsAccount { // every node has the last reading
@@ -104,6 +108,7 @@ func addAccountRows(t *output.Table, account *warderv1.GetAccountResponse, ident
 	} else if account.GetLoss() != "" {
 		t.Row("loss", account.GetLoss()+" since "+output.Time(account.GetLossSince()))
 	}
+	t.RowIfSet("equity", cmp.Or(account.GetEquity().GetValue(), account.GetEquity().GetError()))
 	if account.GetDrawdown() != "" {
 		t.Row("drawdown", fmt.Sprintf("%s; the result is %s, and its peak %s", account.GetDrawdown(), account.GetResult(), account.GetPeak()))
 	}

@@ -95,6 +95,8 @@ type EquitySpec struct {
 	Request Query           `yaml:"request"`
 	Value   expr.Expression `yaml:"value"` // of a row; the rows are added
 	Skip    expr.Expression `yaml:"skip"`
+	// Collateral is all that the account holds, if Value can be less, or is a running result and therefore has no Flows.
+	Collateral expr.Expression `yaml:"collateral"`
 	// Currency is that of Value, if the account can have another one than dollars. Such an account has no daily loss limit.
 	Currency expr.Expression `yaml:"currency"`
 	// IncludesSpot means that the value includes the coins that spot orders buy.
@@ -114,7 +116,7 @@ func (s *EquitySpec) compile(sc *accountScope) error {
 		return errors.New("markets is missing")
 	}
 	errs := []error{sc.profile.checkMarketNames(s.Markets...), s.Request.compile(sc, listOrObject),
-		syntax.Within("value", sc.Compile(&s.Value, expr.Text)), sc.CompileAll(expr.Bool, &s.Skip), sc.CompileAll(expr.Text, &s.Currency)}
+		syntax.Within("value", sc.Compile(&s.Value, expr.Text)), sc.CompileAll(expr.Bool, &s.Skip), sc.CompileAll(expr.Text, &s.Currency, &s.Collateral)}
 	errs = append(errs, syntax.Within("coins", syntax.CheckJSONPointers([]string{s.Coins.Rows}), sc.CompileAll(expr.Text, &s.Coins.Asset, &s.Coins.Amount, &s.Coins.Value)))
 	for i := range s.Flows {
 		errs = append(errs, syntax.Within("flows", s.Flows[i].compile(sc)))
@@ -134,6 +136,19 @@ func (s *EquitySpec) Read(rows []expr.Row) (money.Amount, error) {
 		}
 	}
 	return trade.RoundDown(total), r.Err
+}
+
+// ReadCollateral returns what the account holds, and whether the rows state that. value is from [EquitySpec.Read].
+func (s *EquitySpec) ReadCollateral(rows []expr.Row, value money.Amount) (held money.Amount, isKnown bool) {
+	if len(s.Flows) > 0 {
+		held, isKnown = value, true
+	}
+	for _, row := range rows {
+		if stated, isNumber := money.Parse(row.Reader().Text(&s.Collateral)); isNumber {
+			held, isKnown = money.Max(held, trade.RoundUp(stated)), true
+		}
+	}
+	return held, isKnown
 }
 
 // ReadCoins returns how the broker values the coins in the rows. It leaves out what it cannot read.

@@ -44,7 +44,10 @@ func (s *Store) Put(ctx context.Context, file, by string, now time.Time) (pin Pi
 		return pin, false, fmt.Errorf("%w: %s", ErrInvalid, err.Error())
 	}
 	digest := Digest(file)
-	needs := []struct{ feature, key string }{{version.ProfileKeys, findNewKey(file, keysOf030)}, {version.Release040, findNewKey(file, keysOf040)}}
+	needs := []struct{ feature, key string }{
+		{version.ProfileKeys, findNewKey(file, keysOf030)}, {version.Release040, findNewKey(file, keysOf040)},
+		{version.Release050, findNewKey(file, keysOf050)},
+	}
 	err = s.db.Update(ctx, func(tx *kv.Tx) error {
 		if isEnabled, err := upgrade.Enabled(tx, version.OwnProfiles); err != nil {
 			return err

@@ -10,7 +10,10 @@ import (
 
 // NewKeys are the keys of profiles that need a feature, because an earlier release cannot load a file with one of them.
 // A point separates the levels, * stands for any name, and ** for any number of levels.
-var NewKeys = slices.Concat(keysOf030, keysOf040)
+var NewKeys = slices.Concat(keysOf030, keysOf040, keysOf050)
+
+// keysOf050 need the feature [version.Release050].
+var keysOf050 = []string{"account.equity.collateral"}
 
 // keysOf040 need the feature [version.Release040].
 var keysOf040 = []string{

@@ -41,6 +41,9 @@ type Position struct {
 // Equity is the value of an account's money and positions together.
 type Equity struct {
 	Value money.Amount // in dollars, or in a coin that stands for one; can be negative
+	// Collateral is what the wallets hold, in dollars. Value is only for counting losses: it can lack coins, or be a running result.
+	Collateral    money.Amount
+	HasCollateral bool
 	// IncludesSpot means that the value includes the coins that spot orders buy.
 	IncludesSpot bool
 	// Markets names the markets whose accounts could be read. Two values are comparable only if it is the same.

@@ -32,9 +32,10 @@ import (
 
 // Errors of a [Client].
 var (
-	ErrNotFound    = accountspec.ErrNotFound
-	ErrNoAccess    = accountspec.ErrNoAccess
-	ErrUnsupported = problem.Internal("the exchange's profile has no such request")
+	ErrNotFound     = accountspec.ErrNotFound
+	ErrNoAccess     = accountspec.ErrNoAccess
+	ErrUnsupported  = problem.Internal("the exchange's profile has no such request")
+	ErrNoCollateral = problem.Internal("Warder cannot read the account's collateral in its mode, or with this key's rights")
 
 	errIncomplete = errors.New("the exchange has more entries than Warder can read")
 )

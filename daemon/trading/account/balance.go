@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 )
 
@@ -56,15 +57,26 @@ func (c Client) Equity(ctx context.Context, f Filter) (total trade.Equity, err e
 			return nil, err
 		}
 		value, err := s.Read(rows)
-		return []trade.Equity{{Value: value, IncludesSpot: s.IncludesSpot, Markets: fmt.Sprint(s.Markets), Coins: s.ReadCoins(rows)}}, err
+		part := trade.Equity{Value: value, IncludesSpot: s.IncludesSpot, Markets: fmt.Sprint(s.Markets), Coins: s.ReadCoins(rows)}
+		part.Collateral, part.HasCollateral = s.ReadCollateral(rows, value)
+		return []trade.Equity{part}, err
 	})
-	for _, part := range parts {
+	for i, part := range parts {
+		total.Collateral, total.HasCollateral = total.Collateral.Add(part.Collateral), part.HasCollateral && (i == 0 || total.HasCollateral)
 		total.Value, total.IncludesSpot, total.Markets = total.Value.Add(part.Value), total.IncludesSpot || part.IncludesSpot, total.Markets+part.Markets
 		if part.Coins != nil { // only a unified account has them
 			total.Coins = part.Coins
 		}
 	}
 	return total, err
+}
+
+// Collateral returns what an account holds, from the results of [Client.Equity].
+func Collateral(e trade.Equity, err error) (money.Amount, error) {
+	if err == nil && !e.HasCollateral {
+		err = ErrNoCollateral
+	}
+	return e.Collateral, err
 }
 
 // Flows returns the deposits, withdrawals and transfers since a time, for the accounts that [Client.Equity] adds.

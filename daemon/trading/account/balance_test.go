@@ -47,7 +47,7 @@ func TestEquity(t *testing.T) {
 	} {
 		c, _ := newClient(t, answers{"/read/wallets": {test.wallets}, "/read/total": {test.total}})
 		equity, err := c.Equity(t.Context(), account.Filter{})
-		if got := fmt.Sprint(equity); (err != nil) != (test.want == "error") || err == nil && got != test.want {
+		if got := fmt.Sprintf("{%s %t %s %v}", equity.Value, equity.IncludesSpot, equity.Markets, equity.Coins); (err != nil) != (test.want == "error") || err == nil && got != test.want {
 			t.Errorf("%s and %s: got %s, %v; want %s", test.wallets, test.total, got, err, test.want)
 		}
 	}

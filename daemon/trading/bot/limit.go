@@ -139,6 +139,7 @@ const (
 	MaxPosition       = "--max-position"
 	MaxDailyLoss      = "--max-daily-loss"
 	MaxDrawdown       = "--max-drawdown"
+	MaxEquity         = "--max-equity"
 	MaxPriceDeviation = "--max-price-deviation"
 	MaxLeverage       = "--max-leverage"
 	Markets           = "--markets"
@@ -157,6 +158,7 @@ func Controls(p *broker.Profile, markets []trade.MarketKind) (controls []string)
 		{MaxPosition, coversMarkets(risk.PositionMarkets(p))},
 		{MaxDailyLoss, coversMarkets(risk.LossMarkets(p))},
 		{MaxDrawdown, coversMarkets(risk.LossMarkets(p))},
+		{MaxEquity, risk.CanBoundEquity(p, markets)},
 		{MaxPriceDeviation, len(p.Markets) > 0},
 		{MaxLeverage, p.Supports(broker.ControlMaxLeverage)},
 		{Markets, p.Supports(broker.ControlMarkets)},

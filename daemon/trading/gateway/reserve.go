@@ -134,15 +134,12 @@ func (o *order) symbols(ctx context.Context) trade.SymbolLookup {
 }
 
 func (o *order) riskRequest(caller access.Caller, call *broker.Call) risk.Request {
-	request := risk.Request{
+	return risk.Request{
 		Principal: caller.Principal, Credential: o.credential, Profile: o.profile,
 		Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer(), Began: o.batchBegan,
 		MayOmitPrices: func() bool { return o.permits(caller, call, "price", "notional") }, Gate: o.passGate,
+		Scope: call.Scope(), IsOwn: o.entry == o.own,
 	}
-	if o.entry != o.own { // an operator's halt stops every strategy, whatever the bots' limits cover
-		request.Scope = call.Scope()
-	}
-	return request
 }
 
 // permits reports whether the policies would permit each order of a call without some of its facts, and without a further approval.

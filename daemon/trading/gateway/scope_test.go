@@ -99,7 +99,7 @@ func TestABotStopsNoStrategyOutsideItsLimit(t *testing.T) {
 				atOKX + `copytrading/stop-copy-trading {"uniqueCode":"7","instId":"BTC-USDT"}`:  notItsStrategy,
 				atOKX + `trade/cancel-algos [{"algoId":"8","instId":"BTC-USDT-SWAP"}]`:          notItsStrategy,
 				atOKX + `trade/cancel-algos [{"algoId":"9","instId":"BTC-USDT"}]`:               "",
-				atOKX + `trade/cancel-order {"ordId":"10","instId":"ETH-USDT"}`:                 "",
+				atOKX + `trade/cancel-order {"ordId":"10","instId":"ETH-USDT"}`:                 "may not cancel",
 			},
 			"bybit": {
 				atBybit + `strategy/stop {"strategyId":"1"}`: "", atBybit + `strategy/stop {"strategyId":"2"}`: notItsStrategy,
@@ -224,6 +224,35 @@ func TestNoAccountModesLeavesOnlyTheSettingsOfASymbol(t *testing.T) {
 			n.limitTo(trade.Futures, risk.Limit{NoAccountModes: true})
 			for request, refusal := range requests {
 				n.expect(request, refusal)
+			}
+		}
+	})
+}
+
+func TestABotCancelsNoOrderOfTheOwnerInAnotherMarket(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		const atBitget = "POST api.bitget.com/api/v2/"
+		for profile, requests := range map[string][2]string{ // for spot and for futures
+			"binance": {"DELETE api.binance.com/api/v3/openOrders?symbol=BTCUSDT", "DELETE fapi.binance.com/fapi/v1/algoOpenOrders?symbol=BTCUSDT"},
+			"bybit": {
+				atBybit + `order/cancel {"category":"spot","symbol":"BTCUSDT","orderId":"1"}`,
+				atBybit + `order/cancel-batch {"category":"linear","request":[{"symbol":"BTCUSDT","orderId":"1"}]}`,
+			},
+			"okx":    {atOKX + `trade/cancel-order {"ordId":"1","instId":"BTC-USDT"}`, atOKX + `trade/cancel-batch-orders [{"ordId":"1","instId":"BTC-USDT-SWAP"}]`},
+			"bitget": {atBitget + `spot/trade/cancel-symbol-order {"symbol":"BTCUSDT"}`, atBitget + `mix/order/cancel-plan-order {"symbol":"BTCUSDT"}`},
+			"gate":   {"DELETE api.gateio.ws/api/v4/spot/price_orders?market=BTC_USDT", "DELETE api.gateio.ws/api/v4/futures/usdt/price_orders?contract=BTC_USDT"},
+			"kucoin": {"DELETE api.kucoin.com/api/v1/hf/orders?symbol=BTC-USDT", "DELETE api-futures.kucoin.com/api/v1/stopOrders?symbol=XBTUSDTM"},
+		} {
+			n := scopedNode(t, profile)
+			for i, market := range []trade.MarketKind{trade.Spot, trade.Futures} {
+				n.limitTo(market, risk.Limit{})
+				n.expect(requests[i], "")
+				n.expect(requests[1-i], "may not cancel")
+				n.expect(strings.NewReplacer("BTC", "SOL", "XBT", "SOL").Replace(requests[i]), "may not cancel")
+			}
+			afterHalt := n.Canceller(&access.Request{Evidence: n.bot}, Account{Credential: n.credential, Profile: n.profile})
+			if status, _, err := afterHalt(t.Context(), n.ownCall(n.written(requests[0]))); status != http.StatusOK {
+				t.Errorf("%s: a halt does not cancel it: %d, %v", profile, status, err)
 			}
 		}
 	})

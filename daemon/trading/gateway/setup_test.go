@@ -137,7 +137,7 @@ func (statedPrices) Value(_ context.Context, order trade.OrderFacts, _ money.Amo
 
 func (n *testNode) putCredential() {
 	values := credential.Values{"api_key": keystore.NewSecret([]byte(realKey)), "secret": keystore.NewSecret([]byte("c2VjcmV0"))}
-	if n.profile.Name == "okx" || n.profile.Name == "bitget" {
+	if _, hasPassphrase := n.profile.SecretFields["passphrase"]; hasPassphrase {
 		values["passphrase"] = keystore.NewSecret([]byte("words"))
 	}
 	must(n.cfg.Credentials.Create(n.t.Context(), n.credential, n.profile.Name, values, time.Now()))

@@ -47,6 +47,7 @@ var comparisons = map[string]comparison{
 	"max-order-quantity": lowerIsSafe, "max-order-value": lowerIsSafe, "approve-above": lowerIsSafe, "max-price-deviation": lowerIsSafe,
 	"orders-per-second": lowerIsSafe, "orders-per-minute": lowerIsSafe, "same-order-per-minute": lowerIsSafe, "max-cancel-ratio": lowerIsSafe,
 	"value-per-minute": lowerIsSafe, "value-per-hour": lowerIsSafe, "value-per-day": lowerIsSafe, "open-exposure": lowerIsSafe,
+	"max-equity": lowerIsSafe, "orders-per-day": lowerIsSafe,
 
 	"no-borrowing": onIsSafe, "no-account-modes": onIsSafe, "no-repeats": onIsSafe, "no-market-orders": onIsSafe, "no-fee-excess": onIsSafe,
 	"close-on-loss": onIsSafe, "bound-market-entries": onIsSafe,

@@ -316,7 +316,7 @@ func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage,
 	if free.Less(missing) {
 		err := l.exceededError("%s: at most %s, of which %s is used, and the request needs %s",
 			strings.ReplaceAll(string(s.rate), "-", " "), l.Rates[s.rate], u.used(s).Sub(p.left), need)
-		if s.rate == ValuePerHour || s.rate == ValuePerDay || s.rate == OpenExposure {
+		if s.rate.window().length >= time.Hour || s.rate == OpenExposure {
 			err = UsedUpError{err}
 		}
 		if s.rate == OpenExposure && !u.Listing.isYoungerThan(reader.Pause, l, now) {

@@ -16,7 +16,8 @@ import (
 type AtRisk struct {
 	Currency string
 	// Entries stop at these amounts. 0 means that nothing bounds it. Open positions can lose more than DailyLoss and Drawdown.
-	Position, Turnover, DailyLoss, Drawdown money.Amount
+	Position, Turnover, DailyLoss, Drawdown, Equity money.Amount
+	Collar                                          money.Amount // in per cent
 	// EntriesAfterLoss is the value of the entries that can still pass after answers have stated such a loss. It is 0 if only the next
 	// reading stops them, as in futures.
 	EntriesAfterLoss money.Amount
@@ -51,18 +52,17 @@ type SaleBounds struct {
 
 // AtRisk returns what a bot's limits guarantee at present.
 func (c *Controls) AtRisk(of credential.Handle, who identity.Principal, p *broker.Profile) (r AtRisk) {
-	limits := Limits(c.rules.Load().limitsFor(&Request{Credential: of, Principal: who, skipsObserving: true}))
-	var collar money.Amount
+	limits := c.EnforcedLimits(of, who)
 	for _, l := range limits {
-		r.Currency, collar = cmp.Or(r.Currency, l.CurrencyAt(p)), stricter(collar, l.MaxPriceDeviation)
+		r.Currency, r.Collar = cmp.Or(r.Currency, l.CurrencyAt(p)), stricter(r.Collar, l.MaxPriceDeviation)
 		r.Position, r.Turnover = stricter(r.Position, l.MaxPosition), stricter(r.Turnover, l.Rates[ValuePerDay])
 		r.DailyLoss, r.Drawdown = stricter(r.DailyLoss, l.MaxDailyLoss), stricter(r.Drawdown, l.MaxDrawdown)
+		r.Equity = stricter(r.Equity, l.MaxEquity)
 	}
-	isOnlySpot := !slices.ContainsFunc([]trade.MarketKind{trade.Margin, trade.Futures, trade.Options}, limits.AllowMarket)
-	if isOnlySpot && slices.ContainsFunc(limits, (*Limit).limitsLoss) {
+	if limits.AllowOnlySpot() && slices.ContainsFunc(limits, (*Limit).limitsLoss) {
 		r.EntriesAfterLoss = r.Position
 	}
-	r.BadPrices = r.Turnover.Mul(collar.Add(collar)).Div(hundred, money.Up)
+	r.BadPrices = r.Turnover.Mul(r.Collar.Add(r.Collar)).Div(hundred, money.Up)
 	r.UnboundedMarketEntries = limits.unboundedMarketEntries(p)
 	if limits.AllowMarket(trade.Spot) {
 		r.SaleBounds = saleBounds(limits, p, r.Turnover, c.ledger.Book(of))
@@ -77,6 +77,16 @@ func (c *Controls) AtRisk(of credential.Handle, who identity.Principal, p *broke
 		r.PerSeparatedNode = money.Max(held, money.Max(r.Position, r.Total))
 	}
 	return r
+}
+
+// AllowOnlySpot reports whether the limits together rule out all other markets.
+func (all Limits) AllowOnlySpot() bool {
+	return !slices.ContainsFunc([]trade.MarketKind{trade.Margin, trade.Futures, trade.Options}, all.AllowMarket)
+}
+
+// EnforcedLimits returns the limits that can refuse a bot's requests. The caller must not change them.
+func (c *Controls) EnforcedLimits(of credential.Handle, who identity.Principal) Limits {
+	return c.rules.Load().limitsFor(&Request{Credential: of, Principal: who, skipsObserving: true})
 }
 
 // stricter returns the smaller of two bounds, where 0 is no bound.

@@ -43,7 +43,7 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 		if f.Otherwise != "" && previous.sets(f) && !l.sets(f) {
 			warn("removed a bound: the limit now allows %s", f.Otherwise)
 		}
-		if f.Kind == limitfield.Rate && Rate(f.Flag).isTurnover() && !previous.sets(f) && l.sets(f) {
+		if f.Kind == limitfield.Rate && (Rate(f.Flag).isTurnover() || Rate(f.Flag) == OrdersPerDay) && !previous.sets(f) && l.sets(f) {
 			warn("%s counts from now on; earlier orders are not counted", f.Words())
 		}
 		if f.Is(limitfield.Loss) && !previous.limitsLoss() && l.sets(f) {

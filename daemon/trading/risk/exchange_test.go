@@ -200,6 +200,7 @@ func (e *exchange) Equity(context.Context, account.Filter) (trade.Equity, error)
 		equity.Coins[asset] = trade.Valuation{Amount: money.Int(qty), Dollars: money.Int(qty * e.price)}
 		equity.Value = equity.Value.Add(money.Int(qty * e.price))
 	}
+	equity.Collateral, equity.HasCollateral = equity.Value, true
 	return equity, e.err
 }
 

@@ -89,7 +89,7 @@ func (o *order) describeOwnCoins() string {
 
 // canRefuseForLong reports whether the limit can refuse an entry for longer than a minute, although it has admitted the opposite one.
 func (l *Limit) canRefuseForLong() bool {
-	return l.hasMoney() || !l.MaxCancelRatio.IsZero() || l.Hours.String() != ""
+	return l.hasMoney() || !cmp.Or(l.MaxCancelRatio, l.MaxEquity, l.Rates[OrdersPerDay]).IsZero() || l.Hours.String() != ""
 }
 
 // checkExitsExist refuses an entry if the orders that protect or close it would count as entries too. It does not where that would end all

@@ -243,6 +243,7 @@ var probes = sync.OnceValue(func() []probe {
 		{"cross margin", request(setting(func(o *facts) { o.MarginMode = "cross" }))},
 		{"a mode for all symbols", request(setting(func(o *facts) { o.Symbol = "" }))},
 		{"a loan", ofClass(broker.ClassTransfer, facts{Borrows: true})},
+		{"a cancellation in SOL", ofClass(broker.ClassCancel, facts{Symbol: "SOLUSDT"})},
 		{"the exchange's timer", timer},
 		{"exit with the coins of the fee", request(spot("sell", 30))},
 		{"exit with slippage", slipping},

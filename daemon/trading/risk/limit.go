@@ -50,6 +50,7 @@ type Limit struct {
 	MaxDailyLoss money.Amount `json:"max_daily_loss,omitzero"`
 	// MaxDrawdown is like MaxDailyLoss, for the loss since the best result at a midnight.
 	MaxDrawdown money.Amount       `json:"max_drawdown,omitzero"`
+	MaxEquity   money.Amount       `json:"max_equity,omitzero"` // in dollars, whatever the limit's currency
 	MaxLeverage money.Amount       `json:"max_leverage,omitzero"`
 	Markets     []trade.MarketKind `json:"markets,omitempty"`      // empty allows all
 	MarginModes []string           `json:"margin_modes,omitempty"` // that a request may set; empty allows all
@@ -155,7 +156,7 @@ func (l *Limit) allowsMarket(kind trade.MarketKind) bool {
 	return len(l.Markets) == 0 || slices.Contains(l.Markets, kind)
 }
 
-// UsedUpError is a refusal because a position, the open exposure, or the turnover of an hour or a day has reached its limit.
+// UsedUpError is a refusal because a position, the open exposure, or a rate of an hour or a day has reached its limit.
 type UsedUpError struct{ error }
 
 func (e UsedUpError) Unwrap() error { return e.error }

@@ -41,7 +41,7 @@ func TestEveryFieldOfALimitHasARow(t *testing.T) {
 	}
 	goName := func(field reflect.StructField) string { return field.Name }
 	key := func(field reflect.StructField) string { return strings.TrimSuffix(field.Tag.Get("json"), ",omitempty") }
-	expectRows(reflect.TypeFor[warderv1.TradingLimit](), key, inMessage, "namespace name identity symbol_limits rates revision orders_sent cancels_sent max_equity")
+	expectRows(reflect.TypeFor[warderv1.TradingLimit](), key, inMessage, "namespace name identity symbol_limits rates revision orders_sent cancels_sent")
 	expectRows(reflect.TypeFor[risk.Limit](), goName, inRecord, "Credential Identity BySymbol Rates KnowsEffects Revision Used Sent")
 	expectRows(reflect.TypeFor[warderv1.SymbolLimit](), goName, inSymbol, "Symbol")
 	expectRows(reflect.TypeFor[risk.SymbolLimit](), goName, inSymbol, "")

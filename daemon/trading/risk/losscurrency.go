@@ -10,17 +10,21 @@ import (
 	"warder/daemon/trading/risk/timing"
 )
 
-// CheckLossCurrency refuses a new limit on losses for an account that is not kept in dollars. If the broker does not answer, the limit is
-// accepted: each reading checks the currency too, and entries need a reading.
-func (c *Controls) CheckLossCurrency(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
-	if !l.limitsLoss() || previous.limitsLoss() || !p.Account.HasAccountCurrencies() {
+// CheckEquityIsRead refuses a new limit on losses or on the equity, if the account's currency or mode rules that out. If the broker does
+// not answer, the limit is accepted: each reading checks this too, and entries need a reading.
+func (c *Controls) CheckEquityIsRead(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
+	boundsEquity := !l.MaxEquity.IsZero() && previous.MaxEquity.IsZero()
+	if !boundsEquity && (!l.limitsLoss() || previous.limitsLoss() || !p.Account.HasAccountCurrencies()) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, timing.Read)
 	defer cancel()
 	opened, err := c.Reader(l.Credential).Open(ctx)
 	if err == nil {
-		_, err = opened.Equity(ctx, account.Filter{})
+		_, err = account.Collateral(opened.Equity(ctx, account.Filter{}))
+	}
+	if boundsEquity && (errors.Is(err, account.ErrNoCollateral) || errors.Is(err, account.ErrUnsupported) || errors.Is(err, accountspec.ErrNotInDollars)) {
+		return invalid("%s; leave out --max-equity", err.Error())
 	}
 	if errors.Is(err, accountspec.ErrNotInDollars) {
 		return invalid("a limit on losses counts dollars, and %s; leave out --max-daily-loss and --max-drawdown", err.Error())

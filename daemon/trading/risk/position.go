@@ -76,6 +76,13 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*snapshot.
 		}
 		needs.SetScope()
 	}
+	for _, l := range limits {
+		if !l.MaxEquity.IsZero() {
+			needs := cmp.Or(all[l.Credential], &snapshot.Needs{})
+			all[l.Credential], needs.Collateral = needs, true
+			needs.SetScope()
+		}
+	}
 	return all
 }
 

@@ -19,6 +19,7 @@ type Rate string
 const (
 	OrdersPerSecond Rate = "orders-per-second"
 	OrdersPerMinute Rate = "orders-per-minute"
+	OrdersPerDay    Rate = "orders-per-day"
 	ValuePerMinute  Rate = "value-per-minute"
 	ValuePerHour    Rate = "value-per-hour"
 	ValuePerDay     Rate = "value-per-day"
@@ -32,7 +33,7 @@ const (
 
 // Rates returns all kinds of rates.
 func Rates() []Rate {
-	return []Rate{OrdersPerSecond, OrdersPerMinute, ValuePerMinute, ValuePerHour, ValuePerDay, SameOrderPerMinute, OpenExposure}
+	return []Rate{OrdersPerSecond, OrdersPerMinute, OrdersPerDay, ValuePerMinute, ValuePerHour, ValuePerDay, SameOrderPerMinute, OpenExposure}
 }
 
 // windowSpec says how long a rate's time windows are and what they count.
@@ -47,6 +48,8 @@ func (r Rate) window() windowSpec {
 		return windowSpec{time.Second, false}
 	case OrdersPerMinute, SameOrderPerMinute:
 		return windowSpec{time.Minute, false}
+	case OrdersPerDay:
+		return windowSpec{timing.Day, false}
 	case ValuePerMinute, OpenExposure:
 		return windowSpec{time.Minute, true}
 	case ValuePerHour:

@@ -27,6 +27,7 @@ type Request struct {
 	Orders     []trade.OrderFacts // from [broker.Call.Orders]
 	Scope      broker.Scope       // from [broker.Call.Scope]
 	SetsTimer  bool               // from [broker.Call.SetsTimer]
+	IsOwn      bool               // the node has built it for an operator, so no limit restricts what it cancels
 	// MayOmitPrices, if set, reports whether the policies would also permit the orders as market orders.
 	MayOmitPrices func() bool
 	// Gate, if set, is the last check of entries. The reservation calls giveBack, unless that is nil, if they are not placed.
@@ -102,7 +103,7 @@ func Join(parts []Reservation) Reservation {
 }
 
 // Reserve decides whether a request may be sent now, and counts it. Reads and cancellations pass, unless they set a dead-man switch's timer or stop
-// a strategy outside a limit. A halt stops all others, and limits apply to those that trade. One refused order refuses the request, so ask for each
+// something outside a limit. A halt stops all others, and limits apply to those that trade. One refused order refuses the request, so ask for each
 // part of a batch. The error wraps [ErrHalted] or [ErrLimit], or else the node cannot decide. Without an error, call [Reservation.Settle].
 //
 // Reserve can wait for the cluster, for a price, and for a reading of the account. Most orders wait for none of them.
@@ -124,15 +125,19 @@ func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) 
 
 func (c *Controls) reserveStop(ctx context.Context, r Request) (Reservation, error) {
 	a := &admission{Controls: c, request: r, limits: c.rules.Load().limitsFor(&r), counts: Counts{Cancels: int64(max(1, len(r.Orders)))}}
-	if r.Scope != broker.ScopeStrategy || len(a.limits) == 0 {
+	if r.IsOwn || len(a.limits) == 0 {
 		return Reservation{a}, nil
 	}
-	for _, strategy := range c.Reader(r.Credential).Strategies(ctx, r.Orders) {
+	stopped, what := r.Orders, "cancel orders"
+	if r.Scope == broker.ScopeStrategy {
+		stopped, what = c.Reader(r.Credential).Strategies(ctx, r.Orders), "stop a strategy"
+	}
+	for _, o := range stopped {
 		for _, l := range a.limits {
-			if err := l.checkStrategy(strategy, r.Class); err != nil && l.IsEnforced() {
+			if err := c.checkStop(ctx, &r, l, o); err != nil && l.IsEnforced() {
 				return Reservation{}, err
 			} else if err != nil {
-				a.observation.WouldRefuse = "it would stop a strategy that the limit does not cover"
+				a.observation.WouldRefuse = "it would " + what + " that the limit does not cover"
 			}
 		}
 	}
@@ -234,15 +239,16 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 	if len(entries) == 0 {
 		return nil
 	}
+	needs := current.needs[a.request.Credential]
 	for _, l := range a.limits {
-		if err := cmp.Or(a.checkClock(l), a.cancels.check(ctx, l, now), a.checkExitsExist(ctx, l)); err != nil {
+		if err := cmp.Or(a.checkClock(l), a.cancels.check(ctx, l, now), a.checkExitsExist(ctx, l), a.checkEquity(ctx, l, needs)); err != nil {
 			return err
 		}
 	}
 	if err := a.ledger.MergeLocalSales(ctx, a.request.Credential); err != nil {
 		return err
 	}
-	if err := a.enterPositions(ctx, current.needs[a.request.Credential]); err != nil {
+	if err := a.enterPositions(ctx, needs); err != nil {
 		return err
 	}
 	a.creditPurchases(ctx)
@@ -332,6 +338,9 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		if s.IsSent && !each.Rejected {
 			a.Reader(a.request.Credential).NoteSent(&o.OrderFacts, each.OrderID)
 		}
+		if s.IsSent && !each.Rejected && a.request.Class == broker.ClassTrade && o.Effect != trade.Setting {
+			a.noteTraded(a.request.Credential, traded{o.Symbol, o.Kind})
+		}
 		if each.OrderID != "" && !each.Rejected && o.cancelledID() != "" {
 			a.ledger.NoteGone(a.request.Credential, trade.Cancellation{Symbol: o.Symbol, ID: o.cancelledID()})
 		}
@@ -385,8 +394,11 @@ func (c *Controls) CheckSigning(ctx context.Context, r Request, couldTrade bool)
 	if couldTrade && (r.Class != broker.ClassTrade || r.Effect == trade.Setting || r.Effect == trade.Stops) {
 		r.Class, r.Effect, r.Orders = broker.ClassTrade, trade.Increases, nil
 	}
-	if r.Class == broker.ClassRead || r.Class == broker.ClassCancel || r.Effect == trade.Stops {
+	if r.Class == broker.ClassRead {
 		return nil
+	} else if r.Class == broker.ClassCancel || r.Effect == trade.Stops {
+		_, err := c.reserveStop(ctx, r)
+		return err
 	}
 	current, err := c.currentRules(ctx)
 	if err == nil {

@@ -26,6 +26,7 @@ import (
 	"warder/internal/version"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // Errors of this package. Errors of the replicated store are returned too.
@@ -92,14 +93,16 @@ type Controls struct {
 	reload   sync.Mutex         // held by Reload, so that older rules never replace newer ones
 
 	mu       sync.Mutex
-	accounts map[accountKey]*quotaAccount // guarded by mu
+	accounts map[accountKey]*quotaAccount   // guarded by mu
+	traded   map[credential.Handle][]traded // guarded by mu; only appended to
+	unstored map[credential.Handle]bool     // guarded by mu; the cluster may lack some of traded
 }
 
 // rules are the halts and limits that are in force. They are immutable.
 type rules struct {
 	halts  []Halt
 	limits map[limitScope]*Limit
-	needs  map[credential.Handle]*snapshot.Needs // of the credentials with a limit on positions or losses
+	needs  map[credential.Handle]*snapshot.Needs // of the credentials with a limit on positions, losses or the equity
 	err    error                                 // why the rules could not be read; every order is then refused
 	stale  error                                 // why the rules may be out of date; only rulesFor sets it
 }
@@ -114,6 +117,7 @@ func New(cfg Config) *Controls {
 		c.logStart = cfg.Log.Size()
 	}
 	c.resting.byCredential = map[credential.Handle]*restingAccount{}
+	c.traded, c.unstored = map[credential.Handle][]traded{}, map[credential.Handle]bool{}
 	c.ledger = c.newLedger()
 	c.readers = c.newReaders()
 	c.local.all, c.local.err = outage.Load[Halt](cfg.Outage, localHaltsName)
@@ -124,7 +128,16 @@ func New(cfg Config) *Controls {
 // ForgetAccount deletes what is known of the account of a deleted credential.
 func (c *Controls) ForgetAccount(ctx context.Context, of credential.Handle) error {
 	c.readers.Forget(of)
-	return c.ledger.Forget(ctx, of)
+	c.mu.Lock()
+	delete(c.traded, of)
+	c.mu.Unlock()
+	return errors.Join(c.ledger.Forget(ctx, of), c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		found, err := kvjson.Find(tx, tradedKey(of), new([]traded))
+		if found {
+			tx.Delete(tradedKey(of))
+		}
+		return err
+	}))
 }
 
 // Run loads the halts and limits again after every change, and reserves parts of limits before orders need them. When ctx ends, it gives back
@@ -158,6 +171,7 @@ func (c *Controls) Run(ctx context.Context) error {
 					refill(context.WithoutCancel(ctx), a)
 				}
 			}
+			c.storeTraded(context.WithoutCancel(ctx))
 			refills.Wait()
 			return ctx.Err()
 		case <-c.watcher.C():
@@ -165,6 +179,7 @@ func (c *Controls) Run(ctx context.Context) error {
 		case a := <-c.refills:
 			refill(ctx, a)
 		case <-idle.C:
+			refills.Go(func() { c.storeTraded(ctx) })
 			for _, a := range c.sharedAccounts() {
 				if a.markUnusedAsSurplus(false) {
 					refill(ctx, a)

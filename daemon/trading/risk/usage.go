@@ -51,9 +51,6 @@ func readUsage(tx *kv.Tx, key kv.Key) (*usage, error) {
 		return nil, fmt.Errorf("read the usage of a limit: %w", err)
 	}
 	u.revision, u.Reserved, u.Last, u.Held = revision, orEmpty(u.Reserved), orEmpty(u.Last), orEmpty(u.Held)
-	for _, rate := range Rates() {
-		u.Reserved[rate] = orEmpty(u.Reserved[rate])
-	}
 	return u, nil
 }
 
@@ -90,7 +87,8 @@ func (u *usage) hasDroppedWindow(s rateWindow) bool {
 
 // add adds change to the amount reserved in a time window, and removes the oldest window if there are too many.
 func (u *usage) add(s rateWindow, change money.Amount) {
-	windows := u.Reserved[s.rate]
+	windows := orEmpty(u.Reserved[s.rate])
+	u.Reserved[s.rate] = windows // only rates in use, because earlier releases refuse a record with one that they do not know
 	windows[s.number] = money.Max(money.Amount{}, windows[s.number].Add(change))
 	if len(windows) > maxWindows {
 		delete(windows, slices.Min(slices.Collect(maps.Keys(windows))))

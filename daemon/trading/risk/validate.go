@@ -157,6 +157,7 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 		{l.Dedicated, p.SpotNeedsCoins || len(p.Account.Balances) > 0, "treat an account as dedicated, because it cannot rule out that a plain sale goes short"},
 		{l.Dedicated, p.SpotNeedsCoins || l.needsReading(), "treat an account as dedicated without --max-position or --max-daily-loss, which make it read the balances"},
 		{!l.ApproveAbove.IsZero(), p.RecognizesExits() || p.TakesStakes(), "apply --approve-above, because it cannot tell exits from entries"},
+		{!l.MaxEquity.IsZero(), CanBoundEquity(p, l.Markets), "apply --max-equity, which needs the equity of futures or margin, in these markets"},
 		{l.CloseOnLoss, len(p.Account.Closing.Orders) > 0, "close positions"},
 		{l.AllowSlippage, p.MarketOrdersHavePrices(), "apply --allow-slippage, which is for exchanges whose market orders state a price,"},
 		{len(l.Markets) > 0, p.Supports(broker.ControlMarkets), "tell the market of every order"},

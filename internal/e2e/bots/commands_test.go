@@ -174,7 +174,7 @@ func TestBotAddWorksAtEachExchange(t *testing.T) {
 				if got := freqtrade.Exchange; !hasLease(got, added.Lease.Fields) || (got["_ft_has_params"] != nil) != (e.name == "bitget") {
 					t.Errorf("the lines for freqtrade are %v", got)
 				}
-				atRisk := "the whole account"
+				atRisk := "dollars (all collateral"
 				if limit := s.defaultLimit(); limit.GetNoBorrowing() && len(limit.GetMarkets()) == 1 && limit.GetMarkets()[0] == "spot" {
 					atRisk = "the coins that it holds"
 				}
@@ -247,7 +247,7 @@ func TestBotCommands(t *testing.T) {
 			u.run("bot show shown", "let the bot withdraw", "!let the bot transfer")
 			u.run("bot add trend --out DIR/b --exchange binance --symbols BTC/USDT:USDT --budget 10"+keyFlags, "(futures)",
 				"at most 3; a request for more is refused", "warder limit set trading/trend --max-leverage NUMBER")
-			u.run("bot show trend", "the whole account", "subaccount")
+			u.run("bot show trend", "dollars (all collateral", "subaccount")
 			u = f.newUserAt(t, "binance")
 			u.run("bot add alone --out DIR/c --dedicated-account" + atBinance)
 			u.run("limit show alone", "dedicated")

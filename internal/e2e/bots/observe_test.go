@@ -43,7 +43,7 @@ func TestFromAnObservingLimitToAnEnforcedOne(t *testing.T) {
 
 		u.run("status", "is not enforced", "--observe=false")
 		u.run("bot list", "NOT ENFORCED")
-		u.run("bot show grid", "the limit only observes", "the whole account", "!at a position of")
+		u.run("bot show grid", "the limit only observes", "any other wallet of the account", "!at a position of")
 		u.run("limit list", "it only observes")
 		u.run("limit show "+scope, "it only observes")
 		u.refuse("limit set "+s.credential+" --symbols BTCUSDT --observe --dead-man 60s", "--dead-man none")

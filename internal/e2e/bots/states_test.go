@@ -91,7 +91,7 @@ func TestEveryCommandShowsTheSameState(t *testing.T) {
 				s.send(request{"POST", "api.binance.com", "/api/v3/order", map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": quantity}})
 			}
 		}
-		want("offline", "offline", "neither the bot nor its agent")
+		want("offline", "not seen yet", "neither the bot nor its agent")
 		u.run("bot list --format json", `"state": "active"`)
 
 		certificate, err := tls.LoadX509KeyPair(u.dir+"/a/certificate.pem", u.dir+"/a/key.pem")

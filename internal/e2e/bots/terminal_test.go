@@ -110,12 +110,12 @@ func TestBotAddAtATerminal(t *testing.T) {
 			} {
 				u := f.newUserAt(t, "binance")
 				add := "bot add " + name + " --out DIR/a --exchange binance --symbols BTC/USDT:USDT --budget 1000" + keyFlags + c.flags
-				for _, dialogue := range [][]string{c.dialogue, nil} { // a repetition asks nothing
+				for _, dialogue := range [][]string{append(c.dialogue, "holds more than", "n", "--close-on-loss", "n"), nil} { // a repetition asks nothing
 					if output, code := u.atTerminal(add, dialogue...); code != 0 {
 						t.Errorf("%s: exit code %d\n%s", name, code, output)
 					}
 				}
-				u.run("bot show "+name, c.want)
+				u.run("bot show "+name, c.want, "!holds more than", "closes no position")
 			}
 		})
 	})

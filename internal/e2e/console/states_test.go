@@ -26,7 +26,7 @@ func (s scene) seeStates() {
 	for _, want := range [][]string{
 		{"trading/grid", "trading", "accepted an order"},
 		{"trading/patient", "idle", "has placed no order yet"},
-		{"trading/night", "offline", "neither the bot nor its agent"},
+		{"trading/night", "not seen yet", "neither the bot nor its agent"},
 		{"trading/swing", "failing at the exchange", "orders failed at the exchange"},
 		{"trading/scalper", "blocked by Warder", "did not pass Warder"},
 		{"trading/weekly", "halted", "a report is due"},

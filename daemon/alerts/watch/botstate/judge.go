@@ -30,8 +30,11 @@ const (
 func States() []State { return []State{Failing, Blocked, Halted, Offline, Unknown, Trading, Idle} }
 
 // Title returns the state for people.
-func (s State) Title() string {
-	return cmp.Or(map[State]string{Failing: "failing at the exchange", Blocked: "blocked by Warder"}[s], string(s))
+func (s Status) Title() string {
+	if s.State == Offline && s.isNew {
+		return "not seen yet"
+	}
+	return cmp.Or(map[State]string{Failing: "failing at the exchange", Blocked: "blocked by Warder"}[s.State], string(s.State))
 }
 
 const (
@@ -81,6 +84,7 @@ type Status struct {
 	State            State
 	Reason, NextStep string
 	Notes            []string
+	isNew            bool // the bot has never sent a request
 }
 
 // finding is one thing that applies to a bot. Without a state, it is only a note.
@@ -107,7 +111,7 @@ func Judge(f Facts) Status {
 		all = slices.Concat(all, f.offline(), f.deadKey(use), f.failures(use))
 		usual = f.usual(use)
 	}
-	var status Status
+	status := Status{isNew: f.Record != nil && f.Record.lastSeen().IsZero()}
 	for _, one := range all {
 		if one.state != "" && status.State == "" {
 			status.State, status.Reason, status.NextStep = one.state, one.Problem, one.Remedy

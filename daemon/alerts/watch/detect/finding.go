@@ -48,6 +48,7 @@ const (
 	Oversold        Kind = "oversold"
 	LostStop        Kind = "lost-stop"
 	LostBudget      Kind = "lost-budget"
+	HighEquity      Kind = "high-equity"
 )
 
 // Description says what a kind of alert is about.
@@ -89,6 +90,7 @@ func Kinds() []Description {
 		{Oversold, "a bot has sold more than its own coins"},
 		{LostStop, "closing has cancelled a stop or a take-profit, and the position may still be open"},
 		{LostBudget, "the bots of a credential have lost their budget, and no drawdown stops them"},
+		{HighEquity, "an account holds nearly as much as --max-equity allows, or more"},
 	}
 }
 
@@ -99,7 +101,7 @@ func (k Kind) Exists() bool {
 
 // IsAboutAccount reports whether alerts of the kind are about an account at an exchange, and not about an identity.
 func (k Kind) IsAboutAccount() bool {
-	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, MissingCoins, KeyChange, Blind, DeadKey, Liquidation, LostBudget}, k)
+	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, MissingCoins, KeyChange, Blind, DeadKey, Liquidation, LostBudget, HighEquity}, k)
 }
 
 // NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.

@@ -389,6 +389,7 @@ attributes:
   fix_pending_pair: {<<: *fix_pending, parts: [{role: alternative, if: yes, attributes: "next{fix_pending}"}]}
   fix_amend: {symbol: param('55'), market: "'spot'", qty_in_coins: yes, qty: param('38')}
   fix_symbol: {symbol: param('55')}
+  fix_cancel: {symbol: param('55'), kind: "'spot'"}
   conditional: # stop orders of portfolio margin
     <<: *futures
     price: if(is('strategyType', 'STOP', 'TAKE_PROFIT'), param('price'), '')
@@ -439,8 +440,9 @@ attributes:
   margin_setting: {symbol: param('symbol'), kind: "'margin'", leverage: param('maxLeverage')}
   symbol: &symbol {symbol: "param('symbol', 'coin', 'asset', 'token')"}
   strategy_stop: {replaces: param('algoId'), client_id: param('clientAlgoId'), listed_in: "if(ends_with(path, '/spot/order'), 'spot-algo', 'um-algo')"}
-  cancel_spot: {<<: *symbol, cancelled: {row_id: &cancelled "field('/orderId', '/orders/0/orderId')"}}
-  cancel_all_spot: {<<: *symbol, cancelled: {rows: "", row_id: *cancelled}}
+  cancel_by_path: {<<: *symbol, kind: "if(single(path, '^/eapi/'), '', if(single(path, '[/]margin[/]'), 'margin', 'futures'))"}
+  cancel_spot: {<<: *symbol, kind: "'spot'", cancelled: {row_id: &cancelled "field('/orderId', '/orders/0/orderId')"}}
+  cancel_all_spot: {<<: *symbol, kind: "'spot'", cancelled: {rows: "", row_id: *cancelled}}
   amount:
     symbol: param('asset', 'coin', 'token', 'currency')
     qty: param('amount')
@@ -775,7 +777,7 @@ endpoints:
   - {methods: [POST], paths: [/sapi/v1/margin/order/otoco], class: trade, effect: increases, value: market, attributes: otoco, params: +otoco}
   - {methods: [POST], paths: [/sapi/v1/convert/getQuote, /sapi/v1/convert/acceptQuote, /fapi/v1/convert/getQuote, /fapi/v1/convert/acceptQuote], class: trade, effect: increases, value: none, params: +signed +convert}
   - {methods: [POST], paths: [/sapi/v1/convert/limit/placeOrder], class: trade, effect: increases, value: none, params: +signed +convert_limit}
-  - {methods: [DELETE], paths: [/sapi/v1/margin/order, /sapi/v1/margin/openOrders, /sapi/v1/margin/orderList], class: cancel, attributes: symbol}
+  - {methods: [DELETE], paths: [/sapi/v1/margin/order, /sapi/v1/margin/openOrders, /sapi/v1/margin/orderList], class: cancel, attributes: cancel_by_path}
   - {methods: [POST], paths: [/sapi/v1/convert/limit/cancelOrder], class: cancel}
   # Orders and changes of positions: futures, options and portfolio margin
   - {methods: [POST], paths: [/fapi/v1/order/test], class: trade, effect: setting, attributes: futures, params: +signed +futures_order}
@@ -853,8 +855,8 @@ endpoints:
       - /papi/v1/margin/allOpenOrders
       - /papi/v1/margin/orderList
     class: cancel
-    attributes: symbol
-  - {methods: [POST], paths: [/fapi/v1/countdownCancelAll], class: cancel, sets_timer: true, attributes: symbol}
+    attributes: cancel_by_path
+  - {methods: [POST], paths: [/fapi/v1/countdownCancelAll], class: cancel, sets_timer: true, attributes: cancel_by_path}
   - {methods: [POST], paths: [/dapi/v1/countdownCancelAll, /eapi/v1/countdownCancelAll, /eapi/v1/countdownCancelAllHeartBeat], class: cancel, attributes: symbol}
   # Requests that change nothing
   - {methods: [POST], paths: [/sapi/v1/asset/get-funding-asset, /sapi/v3/asset/getUserAsset, /sapi/v1/asset/dust-btc, /sapi/v1/broker/rebate/historicalRecord], class: read, attributes: symbol}
@@ -1009,7 +1011,7 @@ sockets: # web-socket-api.md and web-socket-streams.md; for futures, the message
       - {rpc_methods: [order.place], <<: *order, attributes: "params{ws_futures}", params: "id method params{ws_futures}"}
       - {rpc_methods: [order.modify], <<: *order, attributes: "params{ws_futures}", params: "id method params{ws_futures_edit}"}
       - {rpc_methods: [algoOrder.place], <<: *order, attributes: "params{ws_futures}", params: "id method params{ws_algo}"}
-      - {rpc_methods: [order.cancel, algoOrder.cancel], class: cancel, attributes: "params{symbol}", params: "id method params{ws_cancel}"}
+      - {rpc_methods: [order.cancel, algoOrder.cancel], class: cancel, attributes: "params{cancel_by_path}", params: "id method params{ws_cancel}"}
       - rpc_methods: [order.status, account.status, account.balance, account.position, v2/account.status, v2/account.balance, v2/account.position,
           ping, time, depth, ticker.price, ticker.book]
         <<: *query
@@ -1085,8 +1087,8 @@ fix: # fix-api.md and fix/schemas/spot-fix-oe.xml
       - {rpc_methods: [XCN], <<: *order, attributes: fix_spot, params: 25000 +fix_order 25033 25038 37 25034 41 25002}
       - {rpc_methods: [E], <<: *order, attributes: "73{fix_list}", params: "25000 25014 1385 25046 73{fix_first}"}
       - {rpc_methods: [XAK], class: trade, effect: stops, attributes: fix_amend, params: 25000 11 41 37 55 38}
-      - {rpc_methods: [F], class: cancel, attributes: fix_symbol, params: 25000 11 41 37 25015 66 55 25002}
-      - {rpc_methods: [q], class: cancel, attributes: fix_symbol, params: 25000 11 55 530}
+      - {rpc_methods: [F], class: cancel, attributes: fix_cancel, params: 25000 11 41 37 25015 66 55 25002}
+      - {rpc_methods: [q], class: cancel, attributes: fix_cancel, params: 25000 11 55 530}
       - {rpc_methods: [XLQ], class: read, params: 25000 6136}
     answers:
       id_tags: [11, 25014, 25034]
@@ -1551,6 +1553,7 @@ account:
       request: {url: "https://fapi.binance.com/fapi/v3/account", rows: /assets, no_access: *no_right}
       skip: not(any(contains('/asset', 'USD'), is('/asset', 'BNFCR', 'U')))
       value: number('/marginBalance')
+      collateral: answer('/totalMarginBalance') # in multi-assets mode, it has the other coins too
       flows:
         - request: {url: "https://fapi.binance.com/fapi/v1/income?startTime={since_ms}&limit=1000", limit: 1000, next_page: {number: page}, no_access: *no_right}
           # The equity lacks BNB. So a fee in it counts as a deposit that is gone at once.

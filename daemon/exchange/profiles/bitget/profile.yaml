@@ -310,17 +310,21 @@ attributes: # www.bitget.com/api-doc
     price: "if(is('orderType', 'limit'), param('price', 'executePrice'), '')"
     kind: "'futures'"
   symbol: {symbol: "param('symbol', 'coin')"}
-  cancel: {symbol: param('symbol')}
-  cancel_order: {symbol: param('symbol'), cancelled: {row_id: field('/data/orderId')}}
+  cancel:
+    symbol: param('symbol')
+    kind: &cancelled_kind >-
+      if(any(single(path, '[/]mix[/]'), is('category', 'USDT-FUTURES', 'USDC-FUTURES', 'COIN-FUTURES')), 'futures',
+      if(any(single(path, '[/](spot|margin)[/]'), is('category', 'SPOT', 'MARGIN')), 'spot', ''))
+  cancel_order: {kind: *cancelled_kind, symbol: param('symbol'), cancelled: {row_id: field('/data/orderId')}}
   cancel_plan:
     symbol: param('symbol')
     replaces: if(is('clientOid', ''), opt(param('orderId')), '')
     cancelled: {<<: &cancelled_stop {id: param('orderId'), client_id: param('clientOid'), only: stops}, if: "is('/data/result', 'success')"}
   cancel_strategy: {symbol: param('symbol'), cancelled: *cancelled_stop}
-  cancel_symbol: {symbol: param('symbol'), cancelled: {all: on('symbol'), only: plain}}
-  cancel_batch: {symbol: param('symbol'), cancelled: &cancelled_batch {rows: /data/successList, row_id: field('/orderId')}}
+  cancel_symbol: {kind: *cancelled_kind, symbol: param('symbol'), cancelled: {all: on('symbol'), only: plain}}
+  cancel_batch: {kind: *cancelled_kind, symbol: param('symbol'), cancelled: &cancelled_batch {rows: /data/successList, row_id: field('/orderId')}}
   cancel_plans: {cancelled: *cancelled_batch}
-  unified_cancel_symbol: {symbol: param('symbol'), cancelled: {rows: /data/list, row_id: "if(is('/code', '', '00000'), field('/orderId'), '')"}}
+  unified_cancel_symbol: {kind: *cancelled_kind, symbol: param('symbol'), cancelled: {rows: /data/list, row_id: "if(is('/code', '', '00000'), field('/orderId'), '')"}}
   # marginCoin identifies the contract only for coin-margined futures.
   positions: {symbol: "if(is('productType', 'COIN-FUTURES'), param('symbol', 'marginCoin'), opt(param('symbol')))"}
   amount: &amount {symbol: param('coin'), qty: "param('amount', 'size', 'borrowAmount', 'repayAmount')"}
@@ -1189,6 +1193,7 @@ account:
     - markets: [USDT-FUTURES]
       request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/account/accounts?productType=USDT-FUTURES"}
       value: field('/usdtEquity')
+      collateral: field('/unionTotalMargin', '/unionTotalMagin') # in multi-assets mode
       flows:
         - &bills
           request: &bill_page

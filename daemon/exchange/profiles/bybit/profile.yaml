@@ -182,11 +182,12 @@ attributes:
   # The price is the difference between the prices of the two contracts.
   spread: {symbol: param('symbol'), side: param('side'), qty: param('qty')}
   symbol: &symbol {symbol: "param('symbol', 'coin', 'currency')"}
-  cancel: {<<: *symbol, cancelled: {row_id: "field('/result/orderId', '/data/orderId')"}}
+  in_category: &in_category {<<: *symbol, kind: "if(is('category', 'linear', 'inverse'), 'futures', if(is('category', 'spot'), 'spot', ''))"}
+  cancel: {<<: *in_category, cancelled: {row_id: "field('/result/orderId', '/data/orderId')"}}
   cancel_batch:
-    <<: *symbol
+    <<: *in_category
     cancelled: {if: "all(has('/retExtInfo/list/0/code'), not(positive(sum('/retExtInfo/list', '/code'))))", rows: /result/list, row_id: field('/orderId')}
-  cancel_all: {<<: *symbol, cancelled: {if: "is('/result/success', '1')", rows: /result/list, row_id: field('/orderId')}}
+  cancel_all: {<<: *in_category, cancelled: {if: "is('/result/success', '1')", rows: /result/list, row_id: field('/orderId')}}
   prediction_buy: {symbol: param('tokenId'), side: "'buy'", quote_qty: param('amount')}
   prediction_sell: {symbol: param('tokenId'), side: "'sell'", qty: param('size')}
   amount: {symbol: param('coin'), qty: param('amount')}
@@ -795,7 +796,7 @@ sockets: # v5/ws/connect and v5/websocket/trade/guideline
       - {rpc_methods: [order.amend], class: trade, effect: increases, value: market, attributes: "args[amendment]", params: "+message args[amend]"}
       - {rpc_methods: [order.amend-batch], class: trade, effect: increases, value: market, attributes: "args/0/request[amendment]", params: "+message args[amend_batch]"}
       - {rpc_methods: [order.cancel], class: cancel, attributes: "args[cancel]", params: "+message args[cancel]"}
-      - {rpc_methods: [order.cancel-batch], class: cancel, attributes: "args/0/request[symbol]", params: "+message args[cancel_batch]"}
+      - {rpc_methods: [order.cancel-batch], class: cancel, attributes: "args/0/request[in_category]", params: "+message args[cancel_batch]"}
     batches:
       - rpc_methods: [order.create-batch, order.amend-batch]
         errors: {/data/list: *unplaced, /retExtInfo/list: *order_error}

@@ -158,12 +158,12 @@ attributes:
   # The unified modes lend money when futures lose more than the account has. Portfolio margin has no leverage for each position.
   account_mode: {changes_account_mode: yes, borrows: "not(is('mode', 'classic'))", leverage: "if(is('mode', 'classic', 'single_currency', 'multi_currency'), '', 'unlimited')"}
   # Each endpoint has one parameter that limits a cancellation to a symbol, and ignores others.
-  cancel_spot: {symbol: param('currency_pair'), cancelled: {row_id: &cancelled "if(is('/succeeded', 'false'), '', field('/id'))"}}
-  cancel_all_spot: {symbol: param('currency_pair'), cancelled: {rows: "", row_id: *cancelled, only: plain}}
-  cancel_trigger: {symbol: param('market'), cancelled: {rows: "", row_id: "if(is('/status', 'cancelled', 'canceled'), field('/id'), '')", only: stops}}
-  cancel_futures: {symbol: param('contract')}
+  cancel_spot: {kind: "'spot'", symbol: param('currency_pair'), cancelled: {row_id: &cancelled "if(is('/succeeded', 'false'), '', field('/id'))"}}
+  cancel_all_spot: {kind: "'spot'", symbol: param('currency_pair'), cancelled: {rows: "", row_id: *cancelled, only: plain}}
+  cancel_trigger: {kind: "'spot'", symbol: param('market'), cancelled: {rows: "", row_id: "if(is('/status', 'cancelled', 'canceled'), field('/id'), '')", only: stops}}
+  cancel_futures: {symbol: param('contract'), kind: "if(single(path, '[/]options[/]'), '', 'futures')"}
   symbol: &symbol {symbol: "param('currency_pair', 'contract', 'market', 'currency')"}
-  cancel_batch: {<<: *symbol, cancelled: {rows: "", row_id: "if(is('/succeeded', 'true'), field('/id'), '')", only: plain}}
+  cancel_batch: {<<: *symbol, kind: "'spot'", cancelled: {rows: "", row_id: "if(is('/succeeded', 'true'), field('/id'), '')", only: plain}}
   amount: {symbol: param('currency'), qty: param('amount')}
   loan: {symbol: param('currency'), qty: param('amount'), borrows: "if(ends_with(path, '/cross/loans'), yes, all(ends_with(path, '/loans'), not(is('type', 'repay'))))"}
   old_loan: {symbol: param('currency'), qty: param('amount'), borrows: "all(ends_with(path, '/loans'), not(is('side', 'lend')))"}
@@ -603,6 +603,8 @@ account:
       value: >-
         if(all(has('/history/pnl'), has('/unrealised_pnl')),
           plus(plus(field('/history/pnl'), field('/unrealised_pnl')), plus(field('/history/fee'), plus(field('/history/fund'), field('/history/refr')))), '')
+      # The collateral of a unified account is in another wallet.
+      collateral: if(any(is('/enable_credit', 'true'), positive(number('/margin_mode')), not(has('/total'))), '', plus(field('/total'), field('/unrealised_pnl')))
   withdrawals:
     - request: {<<: *list, url: "https://api.gateio.ws/api/v4/wallet/withdrawals?from={since_s}&limit=100"}
       id: field('/id')

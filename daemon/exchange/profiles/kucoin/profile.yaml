@@ -187,20 +187,21 @@ attributes:
     changes_account_mode: any(single(path, '/switchPositionMode$|/account/mode$'), all(ends_with(path, '/update-user-leverage'), not(is('isIsolated', 'true'))))
     reduces_in_mode: if(eq(path, '/api/v2/position/switchPositionMode'), lookup(param('positionMode'), '', '0', 'one-way', '1', 'hedge'), '')
   symbol: {symbol: "param('symbol', 'currency')"}
-  cancel: {symbol: param('symbol')}
+  cancel: {symbol: param('symbol'), kind: &cancelled_kind "if(single(opt(param('symbol')), '^[A-Z0-9]+M$'), 'futures', if(single(opt(param('symbol')), '^[A-Z0-9]+-[A-Z]+$'), 'spot', ''))"}
   # The endpoints under hf only acknowledge a request, and know no stop that is waiting. /cancel/ cancels a part of an order.
   cancel_in_path:
+    kind: *cancelled_kind
     symbol: param('symbol')
     cancelled:
       id: capture(path, '^/api/v1/hf/orders/(?:sync/)?([^/]+)$')
       client_id: capture(path, '^/api/v1/hf/orders/(?:sync/)?client-order/([^/]+)$')
       only: plain
-  cancel_symbol: {symbol: param('symbol'), cancelled: {all: on('symbol'), only: plain}}
+  cancel_symbol: {kind: *cancelled_kind, symbol: param('symbol'), cancelled: {all: on('symbol'), only: plain}}
   cancel_all: {symbol: param('symbol'), cancelled: {if: "all(has('/data/succeedSymbols'), not(has('/data/failedSymbols/0')))", all: yes, only: plain}}
-  cancel_listed: {symbol: param('symbol'), cancelled: &listed {row_id: "join(',', list('/data/cancelledOrderIds'), field('/data/cancelledOrderId'))"}}
+  cancel_listed: {kind: *cancelled_kind, symbol: param('symbol'), cancelled: &listed {row_id: "join(',', list('/data/cancelledOrderIds'), field('/data/cancelledOrderId'))"}}
   cancel_named: {cancelled: *listed}
-  cancel_message: {symbol: param('symbol'), cancelled: {id: param('orderId'), client_id: param('clientOid'), only: plain}}
-  unified_cancel: {symbol: param('symbol'), cancelled: {if: "ends_with(path, '/cancel')", id: param('orderId'), client_id: "if(is('tradeType', 'SPOT'), param('clientOid'), '')"}}
+  cancel_message: {kind: *cancelled_kind, symbol: param('symbol'), cancelled: {id: param('orderId'), client_id: param('clientOid'), only: plain}}
+  unified_cancel: {kind: *cancelled_kind, symbol: param('symbol'), cancelled: {if: "ends_with(path, '/cancel')", id: param('orderId'), client_id: "if(is('tradeType', 'SPOT'), param('clientOid'), '')"}}
   # A classic account ignores the symbol when it cancels a futures order by its id.
   classic_cancel: {symbol: "if(is('tradeType', 'FUTURES'), '', param('symbol'))"}
   # Only futures orders can be changed.

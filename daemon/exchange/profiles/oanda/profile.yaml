@@ -130,6 +130,7 @@ account:
     - markets: [cfd]
       request: {url: "https://api-fxtrade.oanda.com/v3/accounts/this_account/summary", row: /account}
       currency: field('/currency')
+      collateral: field('/NAV')
       value: >-
         if(all(has('/pl'), has('/unrealizedPL')), minus(plus(plus(number('/pl'), number('/unrealizedPL')), number('/financing')),
         plus(abs(number('/commission')), abs(number('/guaranteedExecutionFees')))), '')

@@ -207,7 +207,10 @@ attributes:
   changed_take_profit: {price: "if(is('newTpOrdPx', '-1'), '', param('newTpOrdPx'))", at_market: "is('newTpOrdPx', '-1')", trigger: param('newTpTriggerPx')}
   order_message: {<<: *order, derived: &by_code {instId: symbol_of(param('instIdCode'))}}
   amend_message: {<<: *amend, derived: *by_code}
-  cancel_message: {symbol: "if(is('instIdCode', ''), param('instId'), symbol_of(param('instIdCode')))"}
+  cancel: {symbol: "param('instId', 'ccy')", kind: "if(is('instId', ''), '', if(single(param('instId'), '^[^-]+-[^-]+-[^-]+$'), 'futures', 'spot'))"}
+  cancel_message:
+    symbol: if(is('instIdCode', ''), param('instId'), symbol_of(param('instIdCode')))
+    kind: if(single(if(is('instIdCode', ''), param('instId'), symbol_of(param('instIdCode'))), '^[^-]+-[^-]+-[^-]+$'), 'futures', '')
   close: {symbol: "param('instId', 'ccy')", market: *market, kind: *options}
   # These name a strategy by its ID. Unless stopType is 2, OKX sells its coins or closes its position.
   grid_stop: &grid_stop {symbol: param('instId'), replaces: param('algoId'), listed_in: "'grid'", at_market: "not(is('stopType', '2'))"}
@@ -363,8 +366,8 @@ endpoints:
   - {methods: [POST], paths: [/api/v5/rfq/execute-quote], class: trade, effect: increases, value: none, attributes: "legs[block]", params: "rfqId quoteId legs[leg]"}
   - {methods: [POST], paths: [/api/v5/rfq/create-rfq], class: trade, effect: increases, value: none, attributes: "legs[block]", params: "counterparties[] anonymous clRfqId tag allowPartialExecution legs[leg]"}
   - {methods: [POST], paths: [/api/v5/trade/cancel-algos, /api/v5/trade/cancel-advance-algos], class: cancel, scope: strategy, attributes: "[cancel_algo]"}
-  - {methods: [POST], paths: [/api/v5/trade/cancel-batch-orders], class: cancel, attributes: "[symbol]"}
-  - {methods: [POST], paths: [/api/v5/trade/cancel-order], class: cancel, attributes: symbol}
+  - {methods: [POST], paths: [/api/v5/trade/cancel-batch-orders], class: cancel, attributes: "[cancel]"}
+  - {methods: [POST], paths: [/api/v5/trade/cancel-order], class: cancel, attributes: cancel}
   - {methods: [POST], paths: [/api/v5/trade/cancel-all-after], class: cancel, sets_timer: true}
   - {methods: [POST], paths: [/api/v5/tradingBot/grid/cancel-close-order], class: cancel, scope: strategy, attributes: futures_stop}
   - {methods: [POST], paths: [/api/v5/tradingBot/signal/cancel-sub-order], class: cancel, scope: strategy, attributes: cancel_algo}

@@ -26,6 +26,7 @@ type Needs struct {
 	// LossFilter selects the symbols and kinds of markets whose results count for the loss.
 	LossFilter account.Filter
 	Margin     money.Amount // for open market orders, as in [Prices]
+	Collateral bool         // the equity is limited
 }
 
 // SetScope computes Scope from the other fields.
@@ -33,6 +34,9 @@ func (n *Needs) SetScope() {
 	text := fmt.Append(nil, n.Filter, n.Positions, n.CountsLoss(), n.LossFilter, n.Margin.Units())
 	if n.IsDedicated { // a node of an earlier release must compute the same scope for a shared account
 		text = append(text, " dedicated"...)
+	}
+	if n.Collateral {
+		text = append(text, " collateral"...)
 	}
 	digest := sha256.Sum256(text)
 	n.Scope = hex.EncodeToString(digest[:8])
@@ -78,6 +82,7 @@ func (e Exchange) Take(ctx context.Context, request Request) (*book.Snapshot, er
 		return nil, cmp.Or(missing, fmt.Errorf("open orders: %w", err))
 	}
 	missing = cmp.Or(missing, g.valueEntries(ctx), g.readPositions(ctx), g.readLoss(ctx))
+	g.readCollateral(ctx)
 	g.s.IsPartial = missing != nil
 	return &g.s, missing
 }

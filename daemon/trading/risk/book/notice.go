@@ -38,6 +38,7 @@ const (
 	Oversold   Topic = iota // a bot has sold more than its coins, so its entries are refused
 	InDoubt                 // Warder cannot find out which coins a bot has
 	LostBudget              // the bots have lost their budget, and no drawdown stops them
+	HighEquity              // the equity is near its limit, or above it
 )
 
 // Question is a state of the account that only its owner can end. Its Problem stays the same while the state does.

@@ -103,7 +103,7 @@ func (r *replica) isReadingDue() bool {
 		return false
 	}
 	hasOldOrder := slices.ContainsFunc(b.Orders, func(o *book.Order) bool { return now.Sub(o.Sent) >= timing.Idle })
-	return hasOldOrder || needs != nil && (b.Formats.Balances && b.HasCoins() || needs.CountsLoss())
+	return hasOldOrder || needs != nil && (b.Formats.Balances && b.HasCoins() || needs.CountsLoss() || needs.Collateral)
 }
 
 // isCreditReadingDue reports whether this node should look up orders on credit although no sale waits for that. After a

@@ -1,0 +1,69 @@
+package risk
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/reader/snapshot"
+	"warder/daemon/trading/risk/book"
+)
+
+// CanBoundEquity reports whether Warder reads the equity in each of the markets other than spot, and whether there is one. No markets
+// stand for those that it reads.
+func CanBoundEquity(p *broker.Profile, markets []trade.MarketKind) bool {
+	read := append(LossMarkets(p), trade.Spot)
+	if len(markets) == 0 {
+		markets = read
+	}
+	isUnread := func(kind trade.MarketKind) bool { return !slices.Contains(read, kind) }
+	return !(Limits{{Markets: markets}}).AllowOnlySpot() && !slices.ContainsFunc(markets, isUnread)
+}
+
+// checkEquity refuses the entries that can lose the account's collateral, unless a fresh reading shows that it is within the limit.
+func (a *admission) checkEquity(ctx context.Context, l *Limit, needs *snapshot.Needs) error {
+	for i := range a.orders {
+		o := &a.orders[i]
+		if l.MaxEquity.IsZero() || o.Effect != trade.Increases || o.Kind == trade.Spot && !o.Borrows {
+			continue
+		}
+		if o.Kind != trade.Spot && (o.Market == nil || !a.request.Profile.Account.HasEquity(o.Market.Name)) {
+			return l.exceededError("the equity is limited, and Warder cannot read it in the market of this request")
+		}
+		if err := a.ledger.AdmitEntries(ctx, l.Credential, &snapshot.Needs{Rules: book.Rules{Scope: needs.Scope}}); err != nil {
+			return l.explainReading(err)
+		}
+		switch held := a.ledger.Book(l.Credential).Reading.Collateral; {
+		case held.Unread != "":
+			return l.explainReading(fmt.Errorf("%w: equity: %s", book.ErrUnread, held.Unread))
+		case l.MaxEquity.Less(held.Value):
+			return l.exceededError("the account's equity may be at most %s dollars, and is %s; move the excess out of the account, or raise --max-equity",
+				l.MaxEquity, held.Value)
+		}
+	}
+	return nil
+}
+
+// Questions returns what the owners of all accounts must decide: the questions of the books, and each equity above 90 % of its limit.
+func (c *Controls) Questions() map[credential.Handle][]book.Question {
+	all := c.ledger.Questions()
+	for _, l := range c.rules.Load().limits {
+		if l.MaxEquity.IsZero() || l.Observe {
+			continue
+		}
+		held, q := c.ledger.Book(l.Credential).Reading.Collateral.Value, book.Question{Topic: book.HighEquity}
+		state := "is near the limit of %s dollars for %s, above which entries in futures and margin stop"
+		if l.MaxEquity.Less(held) {
+			state = "is above the limit of %s dollars for %s, so entries in futures and margin stop, and open positions can lose all of it"
+		}
+		q.Problem, q.Remedy = fmt.Sprintf("the equity "+state, l.MaxEquity, l.limitScope()), "move money out of the account, or raise --max-equity"
+		if l.MaxEquity.Mul(money.Int(90)).Less(held.Mul(hundred)) {
+			all[l.Credential] = append(all[l.Credential], q)
+		}
+	}
+	return all
+}

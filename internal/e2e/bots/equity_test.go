@@ -1,0 +1,117 @@
+package bots_test
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/stubexchange/engine"
+)
+
+func TestOwnerHearsOfAHighEquity(t *testing.T) {
+	t.Parallel()
+	markets := map[string]*twinMarket{}
+	for _, m := range loadTwinMarkets(t) {
+		if m.isFutures() && len(m.exchange.profile.Account.Equity) > 0 {
+			markets[m.title] = m
+		}
+	}
+	for title, m := range quick(t, markets, "binance-futures") {
+		t.Run(title, func(t *testing.T) {
+			withWatchedBot(t, m, false, func(b *watchedBot) {
+				held := b.account.Equity(b.instrument.Wallet)
+				account, err := b.node.owner.Risk.GetAccount(b.t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot", EquityFor: botIdentity()})
+				stated := amount(account.GetEquity().GetValue())
+				if err != nil || stated < held-1 {
+					b.t.Fatalf("the wallet holds %v, and Warder states %v, %v", held, account.GetEquity(), err)
+				}
+				b.node.closingOperator().changeLimit(func(l *warderv1.TradingLimit) { l.MaxDailyLoss, l.MaxEquity = "", fmt.Sprintf("%.0f", 1.25*stated) })
+				b.mustTrade(engine.Buy, b.quantityFor(500))
+				for _, message := range []string{"is near the limit", "open positions can lose all of it"} {
+					b.wantMessagesWith(0, message)
+					b.account.Deposit(b.instrument.Wallet, b.instrument.SettlesIn(), math.Round(stated/5))
+					time.Sleep(3 * time.Minute)
+					b.wantMessagesWith(1, message)
+				}
+				b.mustBeRefused(engine.Buy, b.quantityFor(200), "equity may be at most")
+				b.mustTrade(engine.Sell, b.account.Holding(b.instrument))
+			})
+		})
+	}
+}
+
+func TestCommandsForTheEquity(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		const futures = " --exchange binance --symbols BTC/USDT:USDT --budget 1000"
+		u := f.newUserAt(t, "binance")
+		account := f.stubs["binance"].Account("binance")
+		for _, b := range account.Balances("um") {
+			account.SetBalance("um", b.Asset, 0)
+		}
+		account.SetBalance("um", "USDT", 8000)
+		u.run("bot add script --out DIR/a"+futures+keyFlags, "can lose 8000 dollars", "subaccount", "--max-equity bounds")
+		u.run("bot show script", "8000 dollars (all collateral for futures and margin, read at 20", "warder limit set trading/script --max-equity DOLLARS",
+			"your own open orders", "not seen yet", "!offline", "!whole account", "!other wallet", "!debt")
+		u.run("limit set script --max-equity 9000 --orders-per-day 7")
+		u.run("bot show script --format json", `"maxEquity": "9000"`, `"value": "8000"`, "holds more than 9000 dollars", "after 7 entries", `"state": "offline"`)
+		u.run("limit show script", "max equity", "8000", "orders per day")
+		u.refuse("limit set script --markets spot", "cannot apply --max-equity")
+
+		must(t, os.MkdirAll(u.dir+"/config/trading/limits", 0o700))
+		u.write("config/trading/limits/script.yaml", "{max_equity: 09500.0, rates: [{kind: orders-per-day, limit: 5}]}")
+		u.run("apply DIR/config --yes --accept-risks", "raises max equity")
+		u.run("apply DIR/config --check")
+		u.run("bot show script", "at most 9500 dollars", "and any other wallet", "a debt can exceed")
+
+		u.refuse("bot add low --out DIR/b --max-equity 0"+futures+keyFlags, "write none")
+		u.run("bot add low --out DIR/b --credential script --symbols BTC/USDT:USDT --budget 10 --max-equity 2000", "NOT READY", "holds 8000 dollars")
+
+		u.write("key", u.env["api_key"])
+		u.write("secret", u.env["secret"])
+		person := adviceTaker{t, new(followedCommands), typeAtTerminal(t, f.contextFile)}
+		add := fmt.Sprintf("bot add asked --out %s/c --field api_key=@%[1]s/key --field secret=@%[1]s/secret", u.dir) + futures
+		person.expect(person.types(add, "best result?", "y", "more than 10000 dollars?", "lots", "more than 10000 dollars?", "12000", "--close-on-loss", "y"),
+			"can lose 8000 dollars", "subaccount")
+		person.types(add)
+		u.run("limit show asked --format json", `"maxDrawdown": "500"`, `"maxEquity": "12000"`, `"closeOnLoss": true`)
+	})
+}
+
+func TestABotCancelsItsOwnOrderOutsideItsLimitAndNotTheOwners(t *testing.T) {
+	t.Parallel()
+	markets := map[string]*twinMarket{}
+	for _, m := range loadTwinMarkets(t) {
+		if len(m.Symbols) > 1 {
+			markets[m.title] = m
+		}
+	}
+	for title, m := range quick(t, markets, "binance-futures") {
+		t.Run(title, func(t *testing.T) {
+			withWatchedBot(t, m, false, func(b *watchedBot) {
+				operator, other := b.node.closingOperator(), b.secondInstrument()
+				operator.changeLimit(func(l *warderv1.TradingLimit) { l.Symbols = m.Symbols[:1] })
+				own := b.mustPlace(entering, b.Entry, b.bid(500, 0.02))
+				owners := b.account.Rest(engine.Order{Instrument: other, Side: engine.Sell, Qty: 1, Price: 2 * b.account.Price(other)})
+				call, err := m.exchange.profile.Parse(m.exchange.encode(b.requestFor(b.Cancel, order{Instrument: other, existing: owners})))
+				must(b.t, err)
+				if call.Order().Symbol == "" && !call.LacksSymbols() {
+					b.t.Log("the request names only an ID")
+				} else if b.cancel(b.Cancel, owners.ID) || !strings.Contains(fmt.Sprint(b.failures), "may not cancel") {
+					b.t.Errorf("the cancellation of the owner's order: %q", b.failures)
+				}
+				operator.changeLimit(func(l *warderv1.TradingLimit) { l.Symbols = m.Symbols[1:] })
+				time.Sleep(time.Minute)
+				b.node.stop()
+				b.node.start()
+				time.Sleep(roundTime)
+				if !b.cancel(b.Cancel, own.ID) {
+					b.t.Errorf("the cancellation of its own order: %q", b.failures)
+				}
+			})
+		})
+	}
+}
