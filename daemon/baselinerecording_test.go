@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/api/gateway"
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
@@ -56,13 +57,16 @@ var storedByFeature = map[string][]string{
 		`policy vault_path`, `credential-deleted "path"`, `entry ml-dsa-44`,
 		`device-profile "acme"`, `acme-binding "secret"`, `acme-account "status"`, `acme-account-key "id"`, `acme-order "chain"`, `acme-certificate "order"`,
 	},
-	version.Release050: {`signer "issuer_url".*"active"`, `signer "ssh".*"next"`, `policy token\.federate`, `trading-limit orders-per-day.*"max_equity"`, `trading-symbols "kind"`},
+	version.Release050: {
+		`signer "issuer_url".*"active"`, `signer "ssh".*"next"`, `policy token\.federate`,
+		`trading-limit orders-per-day.*"max_equity"`, `trading-symbols "kind"`, `trading-closing "halted_at".*"exits"`,
+	},
 }
 
-// findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of one feature.
-func findMissingRecords(ctx context.Context, db *kv.DB, except string) (missing error) {
+// findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of some features.
+func findMissingRecords(ctx context.Context, db *kv.DB, except ...string) (missing error) {
 	for _, f := range version.Current().Features {
-		if f.Release == "0.2.0" || f.Name == except {
+		if f.Release == "0.2.0" || slices.Contains(except, f.Name) {
 			continue
 		}
 		if len(storedByFeature[f.Name]) == 0 {
@@ -129,19 +133,22 @@ func writeBaseline(t *testing.T) {
 		return nil
 	})
 	f.Warder("recovery setup --socket $SOCKET --threshold 2 --holder a --holder b --holder c --yes --out $DIR/shares")
-	reserveTurnover := createBaselineTurnover(t, n)
+	reserveTurnover, beginClosing := createBaselineTurnover(t, n), createBaselineClosing(t, n, exchange)
 	b := baseline{Certificate: n.Operator.Certificate.Certificate, Calls: createBaselineRecords(t, n, exchange)}
 	f.BackUp("--socket $SOCKET", "full")
 	testnode.FailOn(t, run.End())
 
 	run = n.Launch(t)
 	n.AwaitReady(t)
-	testnode.Eventually(t, "the node has stored all records", func() error { return findMissingRecords(t.Context(), db.Load(), version.CrashRefunds) })
+	testnode.Eventually(t, "the node has stored all records", func() error {
+		return findMissingRecords(t.Context(), db.Load(), version.CrashRefunds, version.Release050)
+	})
 	n.CallJSON(t, "CredentialService/GetCredential", `{"namespace":"default","name":"`+testnode.CanaryName+`"}`) // for the end of the audit log
+	beginClosing()
 	afterCrash := reserveTurnover()
 	f.BackUp("--socket $SOCKET", "incremental")
 	hasCrashed.Store(true)
-	testnode.FailOn(t, findMissingRecords(t.Context(), db.Load(), ""))
+	testnode.FailOn(t, findMissingRecords(t.Context(), db.Load()))
 	testnode.FailOn(t, run.End())
 
 	var err error
@@ -155,6 +162,20 @@ func writeBaseline(t *testing.T) {
 	b.AfterCrash = []recordedCall{afterCrash}
 	b.write(t, n.Config.DataDir)
 	testnode.RunTar(t, "--sparse", "--numeric-owner", "-czf", baselineArchive(version.Release), "-C", n.Config.DataDir, ".")
+}
+
+// createBaselineClosing stores coins with a stop. begin fails to close them, which leaves a plan for some seconds.
+func createBaselineClosing(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) (begin func()) {
+	const scope = `{"scope":{"namespace":"default","credential":"closing"}}`
+	order := createBaselineBot(t, n, "closing", "binance", `"markets":["spot"],"maxPosition":"5000"`)
+	return func() {
+		order(testnode.LimitOrder, gateway.Answered)
+		order("symbol=BTCUSDT&side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&quantity=0.0009&price=40000&stopPrice=41000", gateway.Answered)
+		refusal := stubexchange.Response{Status: 400, Body: map[string]any{"code": -2010, "msg": "Market is closed."}}
+		exchange.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Error: &stubexchange.PublishedError{Response: refusal}, Count: 1})
+		n.CallJSON(t, "CloseService/ClosePositions", scope)
+		n.CallJSON(t, "RiskService/ResumeTrading", scope)
+	}
 }
 
 func (b baseline) write(t *testing.T, dir string) {

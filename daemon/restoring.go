@@ -28,6 +28,7 @@ import (
 	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
 	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/closing"
 	"warder/daemon/trading/risk/ledger"
 	"warder/hsm"
 	"warder/internal/wait"
@@ -210,7 +211,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 		now := r.program.Clock()
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
 		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now), signingkey.NoteRestore(tx, now),
-			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now), signer.NoteRestore(tx))
+			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now), signer.NoteRestore(tx), closing.NoteRestore(tx))
 	})
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)

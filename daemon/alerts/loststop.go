@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
@@ -19,10 +20,16 @@ func (w *Observer) SawLostStop(s closing.LostStop) {
 	if s.IsRetried {
 		retry = "The node keeps trying for some minutes, unless you resume."
 	}
+	if len(s.Orders) > 0 {
+		exit = "exit (" + strings.Join(s.Orders[:min(len(s.Orders), 3)], "; ") + ")"
+	}
+	what := fmt.Sprintf("A position in %s of %s may have no %s: closing has sent its cancellation, and has not seen it back", s.Symbol, s.Credential, exit)
+	if s.IsUnfinished && len(s.Orders) == 0 {
+		what = fmt.Sprintf("Positions of %s may be open: closing has begun, and has not finished", s.Credential)
+	}
 	w.queue(detect.Finding{
 		Kind: detect.LostStop, Identity: nameOf(s.Owner), Credential: s.Credential.String(), Symbol: s.Symbol, Time: now,
-		Summary: fmt.Sprintf(`A position in %s of %s may have no %s: closing has sent its cancellation, and has not seen it back by %s. `+
-			`%s Check the account, and run "%s".`,
-			s.Symbol, s.Credential, exit, now.UTC().Format(time.RFC3339), retry, remedy.Close(remedy.ScopeOf(s.Credential.String(), nameOf(s.Owner)).In(s.Symbol))),
+		Summary: fmt.Sprintf(`%s by %s. %s Check the account, and run "%s".`,
+			what, now.UTC().Format(time.RFC3339), retry, remedy.Close(remedy.ScopeOf(s.Credential.String(), nameOf(s.Owner)).In(s.Symbol))),
 	})
 }

@@ -44,11 +44,13 @@ type closeService struct {
 
 // closingParts returns the feature that closes positions.
 func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher Watcher) feature.Parts {
-	record := func(ctx context.Context, step access.Target) error {
-		return n.AuditOwnStep(context.WithoutCancel(ctx), feature.OwnStep{Name: "CloseOnLoss", Action: tradingClose, Resource: step.Resource, Facts: step.Facts()})
+	as := func(name string) gateway.Closer {
+		return gateway.Closer{Principal: node, Record: func(ctx context.Context, step access.Target) error {
+			return n.AuditOwnStep(context.WithoutCancel(ctx), feature.OwnStep{Name: name, Action: tradingClose, Resource: step.Resource, Facts: step.Facts()})
+		}}
 	}
 	closer := closing.New(closing.Config{
-		Controls: t.Risk, Open: t.Orders.ClosingAccount, Node: gateway.Closer{Principal: node, Record: record}, IsLeader: n.Leads,
+		DB: n.DB, Controls: t.Risk, Open: t.Orders.ClosingAccount, Node: as("CloseOnLoss"), Finisher: as("FinishClosing"), IsLeader: n.Leads,
 		Report: watcher.SawLostStop, Clock: n.Clock, Logger: n.Logger,
 	})
 	s := closeService{closer: closer, node: node, risks: riskService{

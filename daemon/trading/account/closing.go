@@ -113,6 +113,11 @@ func withSymbols(s *accountspec.ClosingPositionSpec, balances []expr.Row, symbol
 	return rows
 }
 
+// History is [Client.RecentOrders] for some kinds of markets.
+func (c ClosingClient) History(ctx context.Context, kinds []trade.MarketKind, symbols []string, since time.Time) ([]trade.ListedOrder, error) {
+	return c.readHistories(ctx, Filter{Kinds: kinds}, symbols, since, func(*accountspec.Query) bool { return true })
+}
+
 // Open is an open order or a running strategy.
 type Open struct {
 	trade.ListedOrder

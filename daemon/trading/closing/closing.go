@@ -5,7 +5,8 @@
 // account is stored in the ledger before it is sent, and gets only the bot's confirmed coins.
 //
 // An exit is a stop or a take-profit. Closing cancels one only if the market's rules allow the closing order, and the exit is in its way.
-// From then on, [exits] follows it until the position is gone, the exit is back, or the owner is told.
+// From then on, [exits] follows it until the position is gone, the exit is back, or the owner is told. Each run stores a [plan], which the
+// leader takes over if the node dies.
 package closing
 
 import (
@@ -28,18 +29,20 @@ import (
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
 )
 
 // Config configures a Closer. Every field is required.
 type Config struct {
+	DB       *kv.DB
 	Controls *risk.Controls
 	Open     func(context.Context, credential.Handle, gateway.Closer) (*gateway.ClosingAccount, error)
-	// Node closes the positions that loss limits ask for, while IsLeader reports true.
-	Node     gateway.Closer
-	IsLeader func() bool
-	Report   func(LostStop) // must not block
-	Clock    func() time.Time
-	Logger   *slog.Logger
+	// Node closes the positions that loss limits ask for, and Finisher those of abandoned plans. Both need IsLeader to report true.
+	Node, Finisher gateway.Closer
+	IsLeader       func() bool
+	Report         func(LostStop) // must not block
+	Clock          func() time.Time
+	Logger         *slog.Logger
 }
 
 // Closer closes positions. It is safe for concurrent use.
@@ -65,6 +68,10 @@ type Request struct {
 	Scope  risk.Scope
 	DryRun bool
 	By     gateway.Closer
+
+	haltedAt time.Time // of the halt under which the run acts
+	// isRepeated means that the caller tries again by itself, as a loss limit does.
+	isRepeated, isForLoss bool
 }
 
 // Outcome says what became of a position.
@@ -91,6 +98,7 @@ type Item struct {
 	Orders             int // that were cancelled, or would be
 	Outcome            Outcome
 	Notes              []string // sentences for people
+	isLate             bool     // the exchange does not show a fill yet
 }
 
 func (i *Item) notef(format string, args ...any) {
@@ -118,6 +126,15 @@ func (r *Result) IsComplete() bool {
 	return len(r.Problems) == 0 && !slices.ContainsFunc(r.Items, func(i Item) bool { return i.Outcome == InDoubt || i.Outcome == Failed })
 }
 
+func (r *Result) isLate() bool {
+	return slices.ContainsFunc(r.Items, func(i Item) bool { return i.isLate })
+}
+
+// awaitsOrder reports whether a position only waits for the outcome of an order.
+func (r *Result) awaitsOrder() bool {
+	return slices.ContainsFunc(r.Items, func(i Item) bool { return i.Outcome == InDoubt && i.Orders == 0 })
+}
+
 func (r *Result) problemf(format string, args ...any) {
 	if problem := fmt.Sprintf(format, args...); !slices.Contains(r.Problems, problem) {
 		r.Problems = append(r.Problems, problem)
@@ -130,6 +147,7 @@ type run struct {
 	Request
 	account *gateway.ClosingAccount
 	limits  botLimits
+	own     ownPlan
 }
 
 // Close cancels the selected orders and closes the selected positions. The caller must have halted their entries. When ctx ends, Close
@@ -155,6 +173,9 @@ func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
 	if len(profile.Account.Closing.Orders) == 0 {
 		return Result{Problems: []string{"Warder cannot close positions at " + profile.Title + "; close them there"}}
 	}
+	if !request.DryRun {
+		defer r.begin(ctx)(&result)
+	}
 	var positions, coins Result
 	var both sync.WaitGroup
 	both.Go(func() { positions = r.closePositions(ctx) })
@@ -164,6 +185,16 @@ func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
 	result = Result{Items: append(positions.Items, coins.Items...), Problems: append(positions.Problems, coins.Problems...)}
 	r.noteUncovered(&result)
 	return result
+}
+
+// start hands a job to Run, and reports whether there was room for it.
+func (c *Closer) start(job func(context.Context)) bool {
+	select {
+	case c.jobs <- job:
+		return true
+	default:
+		return false
+	}
 }
 
 func (c *Closer) takeTurn(ctx context.Context, of credential.Handle) (end func(), err error) {

@@ -283,6 +283,7 @@ func (c *coins) close(ctx context.Context, unread error) {
 		c.refresh(ctx, 1)
 	}
 	c.Qty = c.amount(ctx)
+	c.withholdUnshown()
 	c.Left, c.stuck = c.Qty, positive(c.Qty.Sub(c.available).Sub(c.inExits(ctx)))
 	if unread != nil {
 		c.stuck = money.Amount{}
@@ -356,6 +357,8 @@ const freshRules = 3 * time.Second
 func (c *coins) prepare(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return errors.New("the time has run out")
+	} else if c.isResumed() {
+		return errResumed
 	}
 	if c.Qty.IsZero() && c.withheld.IsZero() && !c.holding.HasOrders() {
 		return nil

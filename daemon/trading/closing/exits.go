@@ -17,13 +17,16 @@ import (
 
 // LostStop is a position that may be open without an exit, because closing has cancelled it.
 type LostStop struct {
-	Credential credential.Handle
-	Owner      identity.Principal // zero if no single bot is known
-	Symbol     string
+	Credential credential.Handle  `json:"-"`
+	Owner      identity.Principal `json:"owner,omitzero"` // zero if no single bot is known
+	Symbol     string             `json:"symbol"`
+	Orders     []string           `json:"orders"` // the exits, for people; only in a plan
 	// IsTakeProfit means that the position has lost only take-profit orders.
-	IsTakeProfit bool
+	IsTakeProfit bool `json:"-"`
 	// IsRetried means that the node keeps trying to put the exit back. If that fails, it reports the position again.
-	IsRetried bool
+	IsRetried bool `json:"-"`
+	// IsUnfinished means that a plan is not finished. Without Orders, it has cancelled no exit, and Symbol can be empty.
+	IsUnfinished bool `json:"-"`
 }
 
 // exitState says what has become of an exit that closing has tried to cancel.
@@ -112,10 +115,11 @@ func (r *run) makeWay(ctx context.Context, i *Item, e *exits, orders []account.O
 	if len(orders) == 0 {
 		return nil
 	}
-	first := len(e.all)
+	first, planned := len(e.all), r.lostStop(i, e, false)
 	for _, o := range orders {
-		e.all = append(e.all, r.classify(ctx, o, last))
+		e.all, planned.Orders = append(e.all, r.classify(ctx, o, last)), append(planned.Orders, describe(o))
 	}
+	_ = r.note(ctx, planned) // closing matters more than its record
 	r.armAlarm(i, e)
 	left, err := r.account.Cancel(ctx, orders)
 	for _, x := range e.all[first:] {

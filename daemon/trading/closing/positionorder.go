@@ -54,7 +54,7 @@ func (r *run) inTheWay(ctx context.Context, p *position, orders []account.Open) 
 			stops = append(stops, o)
 		}
 	}
-	isLastAttempt := p.isClear && p.failures == maxFailures-1 && p.noRules == nil && !p.Left.Less(p.market.MinQty)
+	isLastAttempt := p.isClear && p.failures == maxFailures-1 && !p.isLate && p.noRules == nil && !p.Left.Less(p.market.MinQty)
 	if p.isInWallet() || len(stops) > 0 || isLastAttempt {
 		return append(stops, limits...)
 	}
@@ -101,6 +101,10 @@ func (r *run) sendParts(ctx context.Context, p *position) (failure error) {
 				settlement, failed := r.account.Place(ctx, call)
 				if err = failed; !isRefused(settlement) {
 					p.sentFor, p.sentAt, p.isClear = p.Left, r.cfg.Clock(), p.isClear && err == nil
+				}
+				if err == nil {
+					facts := trade.OrderFacts{Symbol: p.Symbol, Kind: p.Kind, Side: trade.OppositeSide(p.Side), Qty: qty, Effect: trade.Reduces}
+					p.sent = append(p.sent, trade.ListedOrder{OrderFacts: facts, ID: settlement.OrderID, Created: r.account.Clock(), Filled: qty})
 				}
 			}
 			if err != nil {

@@ -3,6 +3,7 @@ package closing
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -11,21 +12,31 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
 )
 
 const (
-	// positionLag is how long a broker may take to show a fill in its positions.
+	// positionLag is how long an exchange usually takes at most to show a fill in its positions.
 	positionLag = 10 * time.Second
+	// latePatience is how long one run waits for a fill that is known. Later runs wait for the rest of the profile's lag.
+	latePatience = 15 * time.Second
 	// maxFailures is how many closing orders for one position can fail in a row.
 	maxFailures = 3
 )
+
+var errResumed = errors.New("trading was resumed")
 
 // position is one side of a symbol in a futures or margin market. A broker can list it in several rows.
 type position struct {
 	Item
 	exits
 	rows []account.Held // of the last reading
-	held account.Held   // a row of any reading
+	held account.Held   // the first row that a reading had
+
+	seenAt              time.Time    // when a reading last had rows
+	unshown             money.Amount // what fills have opened, although the last reading has no rows
+	wasCounted, hasExit bool         // the book or an open order suggests that the position exists
+	sent                fills        // the closing orders that the exchange has accepted
 
 	market   account.Conditions
 	noRules  error
@@ -48,6 +59,8 @@ type positionsRun struct {
 	positions []*position
 	unread    error          // of the last reading of the positions
 	cancelled []account.Open // as entries
+	began     time.Time
+	lastRead  book.Reading // the book's, before the run
 }
 
 func (r *run) closePositions(ctx context.Context) Result {
@@ -57,6 +70,7 @@ func (r *run) closePositions(ctx context.Context) Result {
 	if len(w.kinds) == 0 {
 		return Result{}
 	}
+	w.began, w.lastRead = time.Now(), r.cfg.Controls.Ledger().Book(r.Credential).Reading
 	orders, err := w.openOrders(ctx)
 	if w.readPositions(ctx); w.unread != nil && pause(ctx, 0) {
 		w.readPositions(ctx)
@@ -67,6 +81,7 @@ func (r *run) closePositions(ctx context.Context) Result {
 		w.ask(asking, p)
 	})
 	if r.DryRun {
+		w.findLate(ctx, nil)
 		w.count(orders)
 	} else {
 		err = w.close(ctx, orders)
@@ -77,7 +92,7 @@ func (r *run) closePositions(ctx context.Context) Result {
 	if w.unread != nil {
 		w.problemf("cannot read the positions, so their stops stay: %v", w.unread)
 	}
-	for _, p := range w.positions {
+	for _, p := range filter(w.positions, func(p *position) bool { return p.Orders > 0 || p.Qty.Add(p.unshown).Sign() > 0 }) {
 		w.judge(ctx, p)
 		item, again := p.Item, attempt(nil)
 		item.Notes = slices.Clone(p.Notes)
@@ -101,6 +116,9 @@ func (w *positionsRun) close(ctx context.Context, orders []account.Open) error {
 	_ = w.cancel(ctx, entries) // the last step repeats what fails here
 	w.closeAll(ctx, kept, len(entries) > 0)
 	forEach(w.positions, func(p *position) { w.protect(ctx, p) })
+	if w.isResumed() {
+		return errResumed
+	}
 	err := w.cancelRest(ctx)
 	if slices.ContainsFunc(kept, func(o account.Open) bool { return o.IsRead && o.Effect != trade.Reduces }) && w.unread == nil {
 		w.closeAll(ctx, nil, true) // such an exit opens a position if it is filled after the closing order
@@ -149,11 +167,14 @@ func (w *positionsRun) readPositions(ctx context.Context) {
 	for _, row := range filter(rows, func(row account.Held) bool { return w.Scope.HasSymbol(row.Symbol) }) {
 		at := slices.IndexFunc(w.positions, func(p *position) bool { return p.is(row) })
 		if at < 0 {
-			at, w.positions = len(w.positions), append(w.positions, &position{Item: Item{Symbol: row.Symbol, Kind: row.Kind, Side: row.Side}, held: row})
+			at, w.positions = len(w.positions), append(w.positions, &position{Item: Item{Symbol: row.Symbol, Kind: row.Kind, Side: row.Side}})
 		}
 		p := w.positions[at]
+		if p.seenAt.IsZero() {
+			p.Symbol, p.held = row.Symbol, row
+		}
 		if len(p.rows) == 0 {
-			p.Left = money.Amount{}
+			p.seenAt, p.Left, p.unshown = time.Now(), money.Amount{}, money.Amount{}
 		}
 		p.rows, p.Left = append(p.rows, row), p.Left.Add(row.Qty)
 		if p.Qty = money.Max(p.Qty, p.Left); !w.selects(row.Symbol, row.Kind) {
@@ -165,7 +186,8 @@ func (w *positionsRun) readPositions(ctx context.Context) {
 }
 
 func (p *position) is(row account.Held) bool {
-	return p.Symbol == row.Symbol && p.Kind == row.Kind && p.Side == row.Side && p.held.Wallet == row.Wallet
+	isExpected := p.seenAt.IsZero() && book.IsSamePair(p.Symbol, row.Symbol)
+	return p.Kind == row.Kind && p.Side == row.Side && (isExpected || p.Symbol == row.Symbol && p.held.Wallet == row.Wallet)
 }
 
 func (p *position) isInWallet() bool { return p.held.Wallet != "" }
@@ -178,14 +200,14 @@ func (p *position) hasOrder(o account.Open) bool {
 // exitsOf returns the orders that may close a part of a position. In one-way mode, a plain order of the other side does that too, up to the
 // position's size. The profile can put back only such plain orders.
 func (r *run) exitsOf(ctx context.Context, p *position, orders []account.Open) (found []account.Open) {
-	orders = filter(orders, func(o account.Open) bool { return p.hasOrder(o) && o.Side != p.Side && !p.Left.IsZero() })
+	room := p.Left.Add(p.unshown)
+	orders = filter(orders, func(o account.Open) bool { return p.hasOrder(o) && o.Side != p.Side && room.Sign() > 0 })
 	slices.SortStableFunc(orders, func(a, b account.Open) int { // the nearest one first
 		if p.Side == "sell" {
 			return b.Price.Cmp(a.Price)
 		}
 		return a.Price.Cmp(b.Price)
 	})
-	room := p.Left
 	for _, o := range orders {
 		if o.MayBeStop() || o.Effect == trade.Reduces || p.Outcome == Failed || p.isInWallet() {
 			found = append(found, o)
@@ -200,7 +222,8 @@ func (r *run) exitsOf(ctx context.Context, p *position, orders []account.Open) (
 func (w *positionsRun) possibleExits(ctx context.Context, orders []account.Open) []account.Open {
 	kept := filter(orders, func(o account.Open) bool {
 		mayBeExit := o.MayBeStop() || w.account.Profile.Account.Closing.IsWallet(o.List) || w.opposesKnownPosition(o)
-		return !o.IsRead || o.Effect == trade.Reduces || w.unread != nil && mayBeExit
+		isShown := slices.ContainsFunc(w.positions, func(p *position) bool { return p.hasOrder(o) && !p.Left.IsZero() })
+		return !o.IsRead || o.Effect == trade.Reduces || w.unread != nil && mayBeExit || o.MayBeStop() && !isShown
 	})
 	for _, p := range w.positions {
 		kept = append(kept, without(w.exitsOf(ctx, p, orders), kept)...)
@@ -217,19 +240,30 @@ func (r *run) opposesKnownPosition(o account.Open) bool {
 
 // closeAll sends closing orders and reads the positions, until none is left or nothing more can be expected.
 func (w *positionsRun) closeAll(ctx context.Context, orders []account.Open, mayHaveChanged bool) {
-	for attempt, failedReadings := 0, 0; ; attempt++ {
+	compared, mayBeMissing := time.Time{}, false
+	for attempt, failedReadings := 0, 0; !w.isResumed(); attempt++ {
 		forEach(filter(w.positions, (*position).isDue), func(p *position) { w.send(ctx, p, orders) })
 		if w.unread != nil {
 			failedReadings++
+		} else if slices.ContainsFunc(w.positions, func(p *position) bool { return p.isDue() && p.isClear && p.failures == maxFailures-1 }) {
+			w.findLate(ctx, orders) // the last attempt cancels take-profits, unless the position is gone
 		}
 		now := w.cfg.Clock()
 		isWaiting := slices.ContainsFunc(w.positions, func(p *position) bool {
 			return p.isDue() || !p.Left.IsZero() && p.Outcome != Dust && now.Sub(p.sentAt) < positionLag
 		})
-		mayBeLate := slices.ContainsFunc(orders, func(o account.Open) bool { // a new exit may be for a position that the broker does not show yet
-			return now.Sub(o.Created).Abs() < positionLag && !slices.ContainsFunc(w.positions, func(p *position) bool { return p.hasOrder(o) && p.Side != "" })
-		})
-		if !isWaiting && !mayBeLate && !mayHaveChanged && (w.unread == nil || failedReadings >= maxFailures) || !pause(ctx, attempt) {
+		isWaiting = isWaiting || mayHaveChanged || w.unread != nil && failedReadings < maxFailures
+		if isWaiting {
+			compared = time.Time{}
+		} else if w.unread == nil && time.Since(compared) >= timing.Cheap {
+			mayBeMissing, compared = w.findLate(ctx, orders), time.Now()
+		}
+		isLate := time.Since(w.began) < latePatience && slices.ContainsFunc(w.positions, func(p *position) bool { return p.isLate })
+		if !isWaiting && (w.unread != nil || !isLate && !mayBeMissing) {
+			return
+		}
+		if !pause(ctx, attempt) {
+			w.problemf("the time has run out before the exchange has confirmed the positions")
 			return
 		}
 		w.readPositions(ctx)
@@ -280,7 +314,7 @@ func (w *positionsRun) cancel(ctx context.Context, orders []account.Open) error 
 // count adds orders to the positions in their symbols. A symbol without a position gets an entry without a side.
 func (w *positionsRun) count(orders []account.Open) {
 	for _, o := range orders {
-		at := slices.IndexFunc(w.positions, func(p *position) bool { return p.hasOrder(o) })
+		at := slices.IndexFunc(w.positions, func(p *position) bool { return p.hasOrder(o) && (p.Side == "" || p.Qty.Add(p.unshown).Sign() > 0) })
 		if at < 0 {
 			at, w.positions = len(w.positions), append(w.positions, &position{Item: Item{Symbol: o.Symbol, Kind: o.Kind}})
 		}
@@ -296,6 +330,10 @@ func (w *positionsRun) judge(ctx context.Context, p *position) {
 	if p.Left.IsZero() || p.Outcome == Dust {
 		p.release()
 	}
+	if !p.unshown.IsZero() {
+		p.Qty, p.Left = money.Max(p.Qty, p.unshown), p.unshown
+	}
+	p.isLate = !p.Left.IsZero() && (p.isLate || p.sentFor == p.Left && p.failure == nil && len(p.all) == 0)
 	mayBeOpen := !p.Left.IsZero() || w.unread != nil
 	for _, o := range filter(w.cancelled, func(o account.Open) bool { return p.hasOrder(o) && o.Side != p.Side && mayBeOpen }) {
 		if !p.has(func(x *exit) bool { return x.Is(o) }) {
@@ -310,7 +348,7 @@ func (w *positionsRun) judge(ctx context.Context, p *position) {
 		p.failf("the position cannot be closed now: %v", p.failure)
 	case w.DryRun:
 		p.Outcome = Planned
-	case p.Side == "" && w.unread != nil:
+	case p.Side == "" && (w.unread != nil || slices.ContainsFunc(w.positions, func(o *position) bool { return o.Symbol == p.Symbol && o.isLate })):
 		p.Outcome = InDoubt
 		p.notef("Warder cannot read whether the symbol has a position")
 	case p.Left.IsZero():
@@ -320,6 +358,9 @@ func (w *positionsRun) judge(ctx context.Context, p *position) {
 		if p.notef("a closing order was sent, but the exchange has not shown that the position is gone"); p.failure != nil {
 			p.notef("%v", p.failure)
 		}
+	case p.isLate:
+		p.Outcome, p.InDoubt = InDoubt, p.Left
+		p.notef("the exchange's positions do not show the latest fills yet")
 	case p.failure != nil:
 		p.failf("the closing order has failed: %v", p.failure)
 	default:

@@ -2,10 +2,7 @@ package closing
 
 import (
 	"context"
-	"slices"
 	"time"
-
-	"warder/daemon/trading/risk"
 )
 
 const (
@@ -25,16 +22,16 @@ func (r *run) finish(ctx context.Context, i *Item, e *exits, again attempt) {
 	e.noteExits(i)
 	item, lost, isLost := Item{Symbol: i.Symbol, Owner: i.Owner}, r.lostStop(i, e, false), e.lacksAny()
 	if again != nil {
-		select {
-		case r.jobs <- func(running context.Context) {
+		lost.IsRetried = r.start(func(running context.Context) {
+			defer r.own.users.Add(-1)
 			ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // its values say who has asked
 			defer cancel()
 			defer context.AfterFunc(running, cancel)()
 			r.keepTrying(ctx, &item, e, again)
-		}:
-			lost.IsRetried = true
-		default:
-		}
+		})
+	}
+	if lost.IsRetried {
+		r.own.users.Add(1)
 	}
 	if isLost && lost.IsRetried {
 		i.notef("the node keeps trying to put the exits back for %d minutes; see the alert lost-stop", longestRetry/time.Minute)
@@ -48,14 +45,13 @@ func (r *run) finish(ctx context.Context, i *Item, e *exits, again attempt) {
 func (r *run) keepTrying(ctx context.Context, i *Item, e *exits, again attempt) {
 	ctx, cancel := context.WithTimeout(ctx, longestRetry)
 	defer cancel()
-	isHalted := func(h risk.Halt) bool { return h.Scope.IsSame(r.Scope) }
 	for goesOn := true; goesOn && sleep(ctx, retryPause); {
 		end, err := r.takeTurn(ctx, r.Credential)
 		if err != nil {
 			break
 		}
 		lacked, before := e.lacksAny(), r.lostStop(i, e, true)
-		goesOn = slices.ContainsFunc(r.cfg.Controls.Halts(), isHalted) && again(ctx)
+		goesOn = !r.haltOf(r.Scope).At.IsZero() && again(ctx)
 		end()
 		if lost := r.lostStop(i, e, true); goesOn && e.lacksAny() && (!lacked || before.IsTakeProfit && !lost.IsTakeProfit) {
 			r.cfg.Report(lost)

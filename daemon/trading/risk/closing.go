@@ -61,6 +61,9 @@ func (all Limits) AreDedicated() bool {
 	return slices.ContainsFunc(all, func(l *Limit) bool { return l.Dedicated })
 }
 
+// LimitPositions reports whether the book counts the bots' entries.
+func (all Limits) LimitPositions() bool { return slices.ContainsFunc(all, (*Limit).limitsPositions) }
+
 // Price returns the price of a symbol's last trade at a credential's broker.
 func (c *Controls) Price(ctx context.Context, of credential.Handle, market *trade.Market, symbol string) (money.Amount, error) {
 	return c.cfg.Market.Price(c.withKey(ctx, of), market, symbol)

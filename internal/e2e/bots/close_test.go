@@ -107,6 +107,9 @@ func TestCloseEveryMarket(t *testing.T) {
 					continue
 				}
 				for _, side := range []string{engine.Buy, engine.Sell} {
+					if a.value == "unified" { // its history lists the earlier closing orders like entries, which could be late positions
+						time.Sleep(2 * time.Minute)
+					}
 					for _, i := range books.Instruments(strings.Fields(a.markets)...) {
 						orders := []engine.Order{{Instrument: i, Side: side, Qty: 3}}
 						if isHedged {

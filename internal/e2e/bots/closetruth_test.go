@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,6 +31,8 @@ type protectedBot struct {
 	exits  []engine.Order // before closing
 	placed int            // the number of orders before closing
 	rules  engine.Rules   // the last that were set
+
+	isCutOff atomic.Bool // no request reaches the exchange
 
 	mu         sync.Mutex
 	hooks      []func(*stubexchange.Request) // see each of the node's requests before the exchange does
@@ -56,6 +59,16 @@ func exitKinds(t *testing.T, m *twinMarket) map[string]*call {
 
 // enterWithExits buys, and places exits 4 % below and 3 % above the market. On spot, they share the coins.
 func enterWithExits(t *testing.T, w *twin, isDedicated bool, kinds ...string) *protectedBot {
+	b := startProtectedBot(t, w, 1, isDedicated)
+	w.enter()
+	time.Sleep(3 * time.Second)
+	b.placeExits(t, kinds...)
+	time.Sleep(3 * time.Second)
+	return b
+}
+
+// startProtectedBot starts a cluster with a bot that has not traded yet.
+func startProtectedBot(t *testing.T, w *twin, members int, isDedicated bool) *protectedBot {
 	b := &protectedBot{twin: w}
 	w.stub.Intercept = func(r *stubexchange.Request) bool {
 		b.mu.Lock()
@@ -64,17 +77,20 @@ func enterWithExits(t *testing.T, w *twin, isDedicated bool, kinds ...string) *p
 		for _, hook := range hooks {
 			hook(r)
 		}
-		return true
+		return !b.isCutOff.Load()
 	}
 	if !w.isFutures() && !isDedicated {
 		b.owners = ownersCoins
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, b.owners)
 	}
-	w.connectThrough(startVirtualNode(t, 1, w.stub), isDedicated)
+	w.connectThrough(startVirtualNode(t, members, w.stub), isDedicated)
 	b.closingOperator = w.node.closingOperator()
 	time.Sleep(3 * time.Second) // for the rate limits
-	w.enter()
-	time.Sleep(3 * time.Second)
+	return b
+}
+
+func (b *protectedBot) placeExits(t *testing.T, kinds ...string) {
+	w := b.twin
 	qty, requests := roundQuantity(b.held(), w.instrument), exitKinds(t, w.twinMarket)
 	if !w.isFutures() {
 		qty = roundQuantity(qty/float64(len(kinds)), w.instrument)
@@ -86,9 +102,7 @@ func enterWithExits(t *testing.T, w *twin, isDedicated bool, kinds ...string) *p
 			t.Fatalf("%s: the bot cannot place its %s: %q", w.title, kind, w.failures)
 		}
 	}
-	time.Sleep(3 * time.Second)
 	b.size, b.exits, b.placed = b.held(), w.account.Open(engine.Filter{}), len(w.account.Orders(engine.Filter{}))
-	return b
 }
 
 func (b *protectedBot) held() float64 { return b.account.Holding(b.instrument) - b.owners }

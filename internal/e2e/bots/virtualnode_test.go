@@ -31,6 +31,7 @@ import (
 	"warder/internal/sockets"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
+	"warder/keystore/kv"
 )
 
 // virtualNode is the first member of a cluster in virtual time. It leads, and all clients use it. A test can break its clock, its disk
@@ -54,6 +55,21 @@ type member struct {
 	run   *testnode.Running // nil while it is stopped
 	core  atomic.Pointer[feature.Node]
 	peers *memnet.Link // has its connections to and from the earlier members
+	// storesNothing makes all its transactions fail.
+	storesNothing atomic.Bool
+}
+
+// memberLog is the replicated log as one member can use it.
+type memberLog struct {
+	kv.Log
+	of *member
+}
+
+func (l memberLog) Propose(ctx context.Context, entry []byte) ([]byte, error) {
+	if l.of.storesNothing.Load() {
+		return nil, errors.New("the member stores nothing")
+	}
+	return l.Log.Propose(ctx, entry)
 }
 
 // exchangeProxy leads to simulated exchanges.
@@ -102,6 +118,7 @@ func (v *virtualNode) addMember(name string) *member {
 		Name: "test", Restore: []backup.RevocationFinder{feature.NothingToList},
 		New: func(n *feature.Node) feature.Parts { m.core.Store(n); return feature.Parts{} },
 	}}
+	m.WrapLog = func(log kv.Log) kv.Log { return memberLog{log, m} }
 	m.ChangeProgram = func(p *daemon.Program) {
 		saveWork(name, p)
 		p.Network.DialFunc, p.Statfs = v.dialerOf(index), v.statfs
