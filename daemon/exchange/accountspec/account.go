@@ -27,6 +27,7 @@ type Spec struct {
 	OK       expr.Expression `yaml:"ok"`        // an answer reports success; the default is the status 200
 	NoAccess expr.Expression `yaml:"no_access"` // the key or the account has no such market
 	Rejected expr.Expression `yaml:"rejected"`  // the broker has certainly not placed a bot's single order
+	Empty    string          `yaml:"empty"`     // the default of [Query.Empty]
 	// Overloaded is Rejected for an answer with a status 5xx. After such an answer, the order may otherwise exist whatever the body says.
 	Overloaded expr.Expression `yaml:"overloaded"`
 	// KeyRejected means that a request of Key has failed because of the key. The default is the status 401.

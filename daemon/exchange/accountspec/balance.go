@@ -115,6 +115,7 @@ func (s *EquitySpec) compile(sc *accountScope) error {
 	if len(s.Markets) == 0 {
 		return errors.New("markets is missing")
 	}
+	s.Request.Empty = cmp.Or(s.Request.Empty, neverEmpty) // a false zero would be the loss of the whole account
 	errs := []error{sc.profile.checkMarketNames(s.Markets...), s.Request.compile(sc, listOrObject),
 		syntax.Within("value", sc.Compile(&s.Value, expr.Text)), sc.CompileAll(expr.Bool, &s.Skip), sc.CompileAll(expr.Text, &s.Currency, &s.Collateral)}
 	errs = append(errs, syntax.Within("coins", syntax.CheckJSONPointers([]string{s.Coins.Rows}), sc.CompileAll(expr.Text, &s.Coins.Asset, &s.Coins.Amount, &s.Coins.Value)))
@@ -126,14 +127,17 @@ func (s *EquitySpec) compile(sc *accountScope) error {
 
 // Read returns the value of the rows, rounded down.
 func (s *EquitySpec) Read(rows []expr.Row) (money.Amount, error) {
-	r, total := &expr.RowReader{}, money.Amount{}
+	r, total, isStated := &expr.RowReader{}, money.Amount{}, false
 	for _, row := range rows {
 		if r.Row = row; !r.IsTrue(&s.Skip) {
 			if currency := r.Text(&s.Currency); s.Currency.Source != "" && !symbol.IsDollar(currency) {
 				r.Failf("%w, but in %.8q", ErrNotInDollars, currency)
 			}
-			total = total.Add(r.Exact("the equity", &s.Value, true))
+			total, isStated = total.Add(r.Exact("the equity", &s.Value, true)), true
 		}
+	}
+	if !isStated && s.Request.Empty == neverEmpty {
+		r.Failf("no row of the exchange's answer states the equity")
 	}
 	return trade.RoundDown(total), r.Err
 }

@@ -2,11 +2,14 @@ package accountspec
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"warder/daemon/core/problem"
@@ -35,6 +38,8 @@ type Query struct {
 	Row  *string `yaml:"row"`
 	// OrRows points to the rows of an answer that has none at Rows.
 	OrRows *string `yaml:"or_rows"`
+	// Empty lists, with spaces, what the broker writes in the place of the rows if it has none: [], {} or null. It can also be never.
+	Empty string `yaml:"empty"`
 	// Children points to a list in a row whose elements are rows too, and can have children themselves.
 	Children string `yaml:"children"`
 	// Limit is the number of rows in a full page, or 0.
@@ -66,6 +71,11 @@ type Query struct {
 	keyRejected *expr.Expression
 }
 
+// The values of [Query.Empty] that accept every answer without rows, and none.
+const anyEmpty, neverEmpty = "[] {} null", "never"
+
+var validEmpty = regexp.MustCompile(`^(never|((\[]|\{}|null)( |$))+)$`)
+
 // answerShape says whether an object at the top of an answer can be a row.
 type answerShape bool
 
@@ -86,7 +96,10 @@ func (q *Query) compile(sc *accountScope, expects answerShape, placeholders ...s
 	account, next := sc.profile.Account, &q.NextPage
 	q.expects, q.pageParam = expects, next.Param+next.Number+next.Offset
 	q.OK.Source, q.NoAccess.Source = cmp.Or(q.OK.Source, account.OK.Source), cmp.Or(q.NoAccess.Source, account.NoAccess.Source)
+	q.Empty = cmp.Or(q.Empty, account.Empty, anyEmpty)
 	switch {
+	case !validEmpty.MatchString(q.Empty):
+		return fmt.Errorf("empty must be %s, or some of: %s", neverEmpty, anyEmpty)
 	case q.Rows != nil && q.Row != nil:
 		return errors.New("set rows or row, not both")
 	case q.pageParam != cmp.Or(next.Param, next.Number, next.Offset) || (next.Param == "") != (next.Cursor.Source == ""):
@@ -129,6 +142,9 @@ func (q *Query) Parse(e *wire.Environment, a Arguments, status int, body []byte)
 		return Page{}, cmp.Or(r.Err, fmt.Errorf("the exchange has refused the request (status %d)", status))
 	}
 	rows, err := q.rowsOf(whole)
+	if err == nil && len(rows) <= 1 { // {} can be the single row
+		err = q.checkEmpty(root)
+	}
 	if err != nil {
 		return Page{}, err
 	}
@@ -177,6 +193,20 @@ func (q *Query) isOlder(row expr.Row, since time.Time) bool {
 // isPassingFault reports whether a status says nothing about the account, whatever the body says.
 func isPassingFault(status int) bool {
 	return status >= http.StatusInternalServerError || status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
+}
+
+// checkEmpty refuses an answer that lacks its rows in another way than that of an empty account.
+func (q *Query) checkEmpty(root any) error {
+	pointer, _, _ := strings.Cut(*cmp.Or(q.Rows, q.Row, new("")), "/*")
+	found, exists := wire.ValueAt(root, pointer)
+	if !exists && q.OrRows != nil {
+		found, _ = wire.ValueAt(root, *q.OrRows)
+	}
+	form, _ := json.Marshal(found) // cannot fail for decoded JSON
+	if slices.Contains(strings.Fields(anyEmpty), string(form)) && !strings.Contains(q.Empty, string(form)) {
+		return fmt.Errorf("the answer has only %s in the place of its rows, which is not how the exchange shows an empty account", form)
+	}
+	return nil
 }
 
 func (q *Query) rowsOf(whole expr.Row) ([]expr.Row, error) {

@@ -75,6 +75,9 @@ func (p *Profile) PriceCall(address string) (LeasedCall, error) {
 	return LeasedCall{call}, err
 }
 
+// CanClose reports whether Warder itself can close positions at the broker.
+func (p *Profile) CanClose() bool { return len(p.Account.Closing.Orders) > 0 }
+
 // SetsTimer reports whether the request can arm, change or stop a cancel-all timer.
 func (c *Call) SetsTimer() bool { return c.endpoint.SetsTimer }
 

@@ -21,6 +21,13 @@ func TestEarlySaleAtIQOptionHasTheAccountOfItsPosition(t *testing.T) {
 		`"sell-options","body":{"options_ids":[2]}`:                 "real",
 		`"sell-options","body":{"options_ids":[1,2]}`:               "real",
 		`"sell-options","body":{"options_ids":[4]}`:                 "real",
+		`"sell-options","body":{"options_ids":[1,3]}`:               "demo",
+		`"sell-options","body":{"options_ids":[1,4]}`:               "real",
+		`"sell-options","body":{"options_ids":[]}`:                  "real",
+
+		`"digital-options.close-position-batch","body":{"position_ids":[[1,3]]}`: "demo",
+		`"digital-options.close-position-batch","body":{"position_ids":[1,[2]]}`: "real",
+		`"digital-options.close-position-batch","body":{"position_ids":{"2":1}}`: "real",
 	} {
 		call, err := stream.Parse(framing.Frame{Data: []byte(`{"name":"sendMessage","msg":{"name":` + sale + `}}`)})
 		if err != nil {

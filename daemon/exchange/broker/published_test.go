@@ -246,6 +246,7 @@ func TestOperations(t *testing.T) {
 		{`part('a:b:c', ':', '2')`, form, "c"}, {`plus_whole('40', '2')`, form, "42"}, {`plus_whole('40', '-2')`, form, "38"},
 		{`fix_ms('20240627-11:17:25.223456')`, form, "1719487045223"},
 		{`if(eq(method, 'POST'), 'yes', 'no')`, form, "yes"}, {`if(not(empty(query)), 'yes', 'no')`, object, "no"},
+		{`opt(recall_each('key', 'name', 'a'))`, form, ""},
 		{`opt(recall('key', 'name'))`, form, ""}, {`opt(header('X-None'))`, form, ""}, {`opt(stripped('header:X'))`, form, ""}, {`opt(json('/x'))`, form, ""},
 		{`if(is('x', 'b', 'a'), 'yes', 'no')`, form, "yes"}, {`if(is('none', ''), 'yes', 'no')`, form, "yes"},
 		{`if(yes, 'yes', 'no')`, form, "yes"}, {`if(on('y'), 'yes', 'no')`, form, "yes"}, {`if(on('none'), 'yes', 'no')`, form, "no"}, {`param('none', 'y')`, form, "2"},

@@ -103,6 +103,8 @@ type SocketRefusal struct {
 	// Body is JSON with {message} inside a string. The string "{json:/id}" stands for that value of the bot's message, or for null.
 	// {name} stands for the message's name.
 	Body string `yaml:"body"`
+	// Then, if set, is a second frame like Body, for clients that wait for different frames.
+	Then string `yaml:"then"`
 	// TimeUnit, if set, makes {time} stand for the current time, and the string "{time_number}" for that time as a number.
 	TimeUnit string `yaml:"time_unit"`
 }
@@ -115,6 +117,9 @@ func (r *SocketRefusal) compile(p *Profile, isLast bool) error {
 	}
 	if !strings.Contains(r.Body, syntax.MessagePlaceholder) || !json.Valid([]byte(r.Body)) {
 		return fmt.Errorf("a refusal needs a body in JSON that contains %s", syntax.MessagePlaceholder)
+	}
+	if r.Then != "" && (r.Before != "" || !json.Valid([]byte(r.Then))) {
+		return errors.New("then must be JSON, and cannot be used with before")
 	}
 	if r.TimeUnit == "" {
 		return r.check(p)

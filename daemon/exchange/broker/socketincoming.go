@@ -79,6 +79,8 @@ type MemoryRule struct {
 	Values map[string]*expr.Expression `yaml:"values"`
 	// Keep protects the values from being displaced by those of other rules. Use it for the few facts that the broker sends only once.
 	Keep bool `yaml:"keep"`
+	// Shared lets the credential's other connections to the node recall the values, also later ones.
+	Shared bool `yaml:"shared"`
 }
 
 func (m *MemoryRule) compile(sc *expr.Scope) error {
@@ -95,6 +97,9 @@ func (m *MemoryRule) compile(sc *expr.Scope) error {
 func (m *MemoryRule) Apply(frame expr.Row, memory *StreamMemory) {
 	if !frame.Reader().IsTrue(&m.If) {
 		return
+	}
+	if m.Shared && memory.Shared != nil {
+		memory = memory.Shared
 	}
 	rows := []expr.Row{frame}
 	if m.Rows != "" {
@@ -119,6 +124,8 @@ const maxRemembered = 512
 
 // StreamMemory has the values that a connection remembers. It forgets those first that were neither stored nor read for the longest time.
 type StreamMemory struct {
+	Shared *StreamMemory // that of the credential, or nil; set it before the first frame
+
 	mu     sync.Mutex // guards the fields below
 	kept   map[string]map[string]string
 	recent cache.Generations[string, map[string]string]
@@ -146,6 +153,9 @@ func (m *StreamMemory) Recall(key, name string) (text string, ok bool) {
 		if values, _ = m.recent.Get(key); values != nil {
 			m.recent.Put(key, values, maxRemembered)
 		}
+	}
+	if values == nil && m.Shared != nil {
+		return m.Shared.Recall(key, name)
 	}
 	text, ok = values[name]
 	return text, ok

@@ -46,6 +46,11 @@ func (c *Call) AsRelayed() *Call {
 	return &relayed
 }
 
+// GetsSocketToken reports whether a REST request asks for the token of a WebSocket, or extends it.
+func (c *Call) GetsSocketToken() bool {
+	return len(c.endpoint.StandIns) > 0 && len(c.profile.Sockets) > 0
+}
+
 // WithStandIns returns a request that [LeasedCall.Resign] signs with the tokens instead of their stand-ins. The tokens in its response
 // are replaced by stand-ins. Only the places that the profile lists count: the broker could store any other value, and show it to the bot.
 func (c LeasedCall) WithStandIns(standIns StandIns) (LeasedCall, error) {

@@ -185,7 +185,7 @@ func (r *review) checkExpression(x *expr.Expression, at string) {
 		}
 	}
 	for n := range x.Tree.All() {
-		if n.Name == "recall" {
+		if n.Name == "recall" || n.Name == "recall_each" {
 			r.checkNames(at, "value in incoming.remember named", []string{n.Args[1].Text}, r.remembered)
 		}
 		if n.Name == "starts_with" && n.Args[0].Name == "path" && n.Args[1].IsString {

@@ -31,7 +31,7 @@ func (o outcomes) negated() outcomes { return o>>1 | o&mayBeOff<<1 }
 
 var (
 	canBeAbsent = strings.Fields("param param_named only header json json_raw json_flat json_form json_query json_queries json_pairs json_of " +
-		"stripped recall symbol_of part capture find")
+		"stripped recall recall_each symbol_of part capture find")
 	// keepsEmpty lists the operations that are empty, false or absent if their first argument is empty.
 	keepsEmpty = strings.Fields("opt upper no_spaces pctdec abs neg side positive times divided part capture json_of symbol_of param_named")
 )

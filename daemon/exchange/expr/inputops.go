@@ -89,6 +89,7 @@ func addInputOperations(ops map[string]operation) {
 		}, nil
 	}}
 	ops["recall"] = operation{params: []Type{Text, typeLiteral}, result: Text, run: (*Evaluation).recall}
+	ops["recall_each"] = operation{params: []Type{Text, typeLiteral, typeLiteral}, variadic: true, result: Text, run: (*Evaluation).recallEach}
 	ops["bit"] = operation{params: two, result: Bool, check: checkBitMask, run: (*Evaluation).paramHasBit}
 }
 
@@ -222,6 +223,29 @@ func (e *Evaluation) recall(a []Value) (Value, error) {
 		return Value{}, wire.ErrAbsent
 	}
 	return textOrAbsent(e.Request.Memory.Recall(string(a[0].Bytes), string(a[1].Bytes)))
+}
+
+// recallEach implements the operation recall_each(prefix, 'name', 'parameter', …). Each value in the parameters, also in their lists, is the
+// end of a key. The result is absent unless all keys have the same value.
+func (e *Evaluation) recallEach(a []Value) (Value, error) {
+	o, recalled := e.object(), []string{}
+	if o.JSON == nil || e.Request.Memory == nil {
+		return Value{}, wire.ErrAbsent
+	}
+	for _, name := range a[2:] {
+		for _, i := range o.JSON.Find(o.Node, []string{string(name.Bytes)}) {
+			for _, node := range o.JSON.Nodes[i:o.JSON.Nodes[i].After] {
+				if node.Kind != wire.JSONArray {
+					text, _ := e.Request.Memory.Recall(string(a[0].Bytes)+node.Value, string(a[1].Bytes))
+					recalled = append(recalled, text)
+				}
+			}
+		}
+	}
+	if len(slices.Compact(recalled)) != 1 || recalled[0] == "" {
+		return Value{}, wire.ErrAbsent
+	}
+	return textValue(recalled[0]), nil
 }
 
 // signedHostAndPath returns the URL host and path that the signature covers: the broker's, unless the client signed the agent's URL.

@@ -1,6 +1,7 @@
 package profile
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,8 +13,8 @@ import (
 // A point separates the levels, * stands for any name, and ** for any number of levels.
 var NewKeys = slices.Concat(keysOf030, keysOf040, keysOf050)
 
-// keysOf050 need the feature [version.Release050].
-var keysOf050 = []string{"account.equity.collateral"}
+// keysOf050 need the feature [version.Release050]. A name with a parenthesis is a function.
+var keysOf050 = []string{"account.equity.collateral", "account.**.empty", "sockets.refusals.then", "sockets.incoming.remember.shared", "recall_each("}
 
 // keysOf040 need the feature [version.Release040].
 var keysOf040 = []string{
@@ -58,6 +59,9 @@ func findNewKey(file string, keys []string) string {
 }
 
 func hasKey(value any, key string) bool {
+	if function, isFunction := strings.CutSuffix(key, "("); isFunction {
+		return strings.Contains(fmt.Sprint(value), function)
+	}
 	if list, isList := value.([]any); isList {
 		return slices.ContainsFunc(list, func(item any) bool { return hasKey(item, key) })
 	}

@@ -157,6 +157,7 @@ func TestLimitOfVersions(t *testing.T) {
 }
 
 func TestNewKeysWaitForTheirFeature(t *testing.T) {
+	checkKeysWait(t, "0.4.0", "account: {empty: never}", "notes: {orders: recall_each}")
 	checkKeysWait(t, "0.3.0", "account: {lag: 5m}")
 	checkKeysWait(t, "0.2.0",
 		"clients: {no_ccxt: true}", "clients: null", "sample_url: 'https://one.example.com/items'", "notes: {}", "<<: {notes: {}}",

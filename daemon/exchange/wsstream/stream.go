@@ -70,6 +70,9 @@ func splitAddress(url string) (address, target string) {
 // Profile returns the profile of the stream's broker.
 func (s *Stream) Profile() *broker.Profile { return s.broker }
 
+// Share sets the memory that the stream has in common with others of its credential. Call it before the first frame.
+func (s *Stream) Share(memory *broker.StreamMemory) { s.memory.Shared = memory }
+
 // Path returns the URL's path, without tokens.
 func (s *Stream) Path() string { return s.path }
 
@@ -175,11 +178,17 @@ func (s *Stream) Refusal(refused framing.Frame, cause error, mayRetry bool, mess
 	if row.Before != "" {
 		return []framing.Frame{{Data: []byte(row.Before)}, {Data: body, IsBinary: true}}
 	}
-	frame, err := s.codec.Write(refused, body)
-	if err != nil || string(frame.Data) == string(body) { // brokers send plain JSON as text
-		frame = framing.Frame{Data: body}
+	frames := []framing.Frame{{Data: body}}
+	if row.Then != "" {
+		second := broker.SocketRefusal{Body: row.Then, TimeUnit: row.TimeUnit}
+		frames = append(frames, framing.Frame{Data: second.BodyFor(wire.DecodeAnswer(text), name, message)})
 	}
-	return []framing.Frame{frame}
+	for i, plain := range frames {
+		if frame, err := s.codec.Write(refused, plain.Data); err == nil && string(frame.Data) != string(plain.Data) { // brokers send plain JSON as text
+			frames[i] = frame
+		}
+	}
+	return frames
 }
 
 // Redact returns a broker's frame without the connection's keys and signatures, and with stand-ins for its tokens.

@@ -200,7 +200,11 @@ func (c Client) readEach(ctx context.Context, q *accountspec.Query, symbols []st
 // spell returns the filter's symbols as the broker writes them in some markets.
 func (c Client) spell(f Filter, markets []string) ([]string, error) {
 	var spelled []string
+	hasSpelling := func(name string) bool { return c.Profile.Markets[name].Symbol != "" }
 	for _, name := range markets {
+		if !hasSpelling(name) && slices.ContainsFunc(markets, hasSpelling) { // the markets of one request spell alike
+			continue
+		}
 		market := c.Profile.Markets[name]
 		for _, wanted := range f.Symbols {
 			if pair := symbol.Parse(wanted); market.Symbol != "" && pair.Quote != "" && pair.Rest == "" {

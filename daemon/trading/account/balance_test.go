@@ -41,8 +41,9 @@ func TestEquity(t *testing.T) {
 		{`[{"usd":"100.000000019"},{"usd":-1}]`, `[{"usd":1},{"usd":"2"},{}]`, "{102.00000001 true [swap][margin] map[]}"},
 		{`[{"usd":"-0.000000001"}]`, noAccess, "{-0.00000001 false [swap] map[]}"},
 		{`[{"usd":""}]`, `[]`, "error"},
-		{`[]`, `[{"usd":"much"}]`, "error"},
-		{`[]`, `200 {"code":0}`, "error"},
+		{`[]`, `[{"usd":1}]`, "error"},
+		{`[{"usd":1}]`, `[{"usd":"much"}]`, "error"},
+		{`[{"usd":1}]`, `200 {"code":0}`, "error"},
 		{`[{"usd":9e10}]`, `[{"usd":9e10}]`, "{180000000000 true [swap][margin] map[]}"},
 	} {
 		c, _ := newClient(t, answers{"/read/wallets": {test.wallets}, "/read/total": {test.total}})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"warder/daemon/exchange/accountspec"
@@ -62,7 +63,10 @@ func (c Client) readHistories(ctx context.Context, f Filter, symbols []string, s
 func (c Client) readHistory(ctx context.Context, l *accountspec.OrderListSpec, q *accountspec.Query, symbols []string, since time.Time) (orders []trade.ListedOrder, err error) {
 	spelled := []string{""}
 	if q.PerSymbol() {
-		if symbols = slices.DeleteFunc(slices.Clone(symbols), symbol.IsPattern); len(symbols) == 0 {
+		hasNoSpelling := func(name string) bool { // such as ccxt's name of a future with an expiry
+			return symbol.IsPattern(name) || symbol.Parse(name).Rest != "" && strings.Contains(name, "/")
+		}
+		if symbols = slices.DeleteFunc(slices.Clone(symbols), hasNoSpelling); len(symbols) == 0 {
 			return nil, nil
 		}
 		if spelled, err = c.spell(Filter{Symbols: symbols}, l.Markets()); err != nil {

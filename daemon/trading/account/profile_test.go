@@ -31,6 +31,7 @@ func TestInvalidAccountsAreRefusedWhenTheProfileIsLoaded(t *testing.T) {
 		{`field('/client')`, `cred('secret')`, "cannot be used"},
 		{`field('/client')`, `field('client')`, "must be a JSON pointer"},
 		{`ended: is('/state', 'done')`, `ended: field('/state')`, "a condition is required"},
+		{`/read/time"}`, `/read/time", empty: none}`, "empty must be never"},
 		{`not_found:`, `not_fond:`, "not_fond not found"},
 		{`{offset: skip}`, `{offset: skip, number: page}`, "next_page needs"},
 		{`name: demo`, `name: test`, "unique name"},

@@ -1,6 +1,7 @@
 package stubexchange
 
 import (
+	"strings"
 	"time"
 
 	"github.com/coder/websocket"
@@ -27,7 +28,7 @@ func iqOption() exchange {
 
 type iqSocket struct {
 	*socket
-	isLoggedIn bool
+	isLoggedIn, followsPositions bool
 }
 
 func (q *iqSocket) sendTime() { q.send(object{"name": "timeSync", "msg": time.Now().UnixMilli()}) }
@@ -53,6 +54,9 @@ func (q *iqSocket) handle(message []byte) {
 		answer("profile", 0, object{"balance_id": IQRealBalance, "balances": iqBalances(), "skey": q.key.Passphrase, "ssid": q.key.ID})
 	case !q.isLoggedIn:
 		_ = q.conn.Close(websocket.StatusNormalClosure, "") // the client may have closed first
+	case name == "subscribeMessage" && f.object("msg").text("name") == "portfolio.position-changed":
+		q.followsPositions = true
+		answer("subscription", 0, object{})
 	case name == "sendMessage":
 		answer("result", 0, object{"success": true})
 		answer(q.call(f.object("msg").text("name"), f.object("msg").object("body")))
@@ -68,6 +72,8 @@ func (q *iqSocket) call(name string, body fields) (answer string, status int, ms
 		return "balances", 0, iqBalances()
 	case "sell-options":
 		return "sold-options", 2000, object{}
+	case "digital-options.close-position", "digital-options.close-position-batch":
+		return "position-closed", 2000, object{}
 	case "binary-options.open-option":
 		answer, id = "option", q.openOption("iq-option", body.text("active_id"), body.text("direction"), body.number("price"), isDemo)
 	case "digital-options.place-digital-option":
@@ -77,6 +83,12 @@ func (q *iqSocket) call(name string, body fields) (answer string, status int, ms
 	}
 	if id == 0 {
 		return answer, 4100, object{"message": "Insufficient funds for this transaction."}
+	}
+	if q.followsPositions {
+		source, _, _ := strings.Cut(name, ".")
+		q.send(object{"name": "position-changed", "microserviceName": "portfolio", "msg": object{
+			"source": source, "external_id": id, "user_balance_id": body.number("user_balance_id"), "raw_event": object{"order_ids": list{id}},
+		}})
 	}
 	return answer, 2000, object{"id": id}
 }

@@ -88,8 +88,8 @@ func tradeStationPositions(a *engine.Account) list {
 	describe := func(symbol, asset string, qty float64) object {
 		return object{"Symbol": symbol, "AssetType": asset, "Quantity": decimal(qty), "LongShort": map[bool]string{true: "Long", false: "Short"}[qty > 0]}
 	}
-	return slices.Concat(list{}, describeAll(sharePositions(a), func(b engine.Balance) object { return describe(b.Asset, "STOCK", b.Total) }),
-		describeAll(a.Positions(), func(p engine.Position) object { return describe(p.Symbol, "FUTURE", p.Qty) }))
+	return append(describeAll(sharePositions(a), func(b engine.Balance) object { return describe(b.Asset, "STOCK", b.Total) }),
+		describeAll(a.Positions(), func(p engine.Position) object { return describe(p.Symbol, "FUTURE", p.Qty) })...)
 }
 
 // placeTradeStationOrders places a group of the type NORMAL, OCO or BRK. An order that breaks a rule of the account fails with the status 200.

@@ -114,6 +114,7 @@ environments:
   - {name: paper, hosts: [paper-api.alpaca.markets, data.alpaca.markets, broker-api.sandbox.alpaca.markets], replace: {api.alpaca.markets: paper-api.alpaca.markets}}
 # Source: alpaca/trading in github.com/alpacahq/alpaca-py.
 account:
+  empty: "[]"
   interval: 10s # an account may send 200 requests in a minute, and as many for prices
   lag: 1m # assumed; a sale can go short, so lost sales use up the allowance for doubt until the lag has passed
   selectors: status symbols side after until direction nested limit before_order_id after_order_id

@@ -1146,6 +1146,7 @@ environments:
 # Sources: rest-api.md and errors.md for spot, and github.com/binance/binance-connector-js for the other APIs. The stop orders of COIN-M are
 # listed as ccxt lists them.
 account:
+  empty: "[]"
   interval: 12s # a reading of USD-M weighs 10, and 2 for each symbol; an address may use 2,400 in a minute
   lag: 2m
   selectors: timestamp recvWindow signature symbol orderId origClientOrderId startTime endTime limit
@@ -1492,6 +1493,7 @@ account:
         side: field('/side')
         qty: number('/origQty')
         filled: number('/executedQty')
+        cost: if(has('/cumQuote'), field('/cumQuote'), times(number('/executedQty'), number('/avgPrice')))
         price: if(contains('/type', 'MARKET'), '', number('/price'))
         trigger: field('/stopPrice')
         reduce_only: *closes
@@ -1527,7 +1529,7 @@ account:
       open: {url: "https://dapi.binance.com/dapi/v1/openOrders", no_access: *no_right}
       open_in_symbol: {url: "https://dapi.binance.com/dapi/v1/openOrders?symbol={symbol}", no_access: *no_right, not_found: *no_symbol}
       most_symbols: *most_contracts
-      order: *futures_order
+      order: {<<: *futures_order, cost: "''"} # the quantity counts contracts
       cancel: {method: DELETE, url: "https://dapi.binance.com/dapi/v1/allOpenOrders?symbol={symbol}"}
       cancel_answer:
         order:
@@ -1537,7 +1539,7 @@ account:
   # A margin account has balances of coins, and no position in a symbol. A short position has a negative amount, in hedge mode too.
   positions:
     - request: {url: "https://fapi.binance.com/fapi/v3/positionRisk", no_access: *no_right}
-      position: {<<: [*um_market, &position {symbol: field('/symbol'), qty: number('/positionAmt')}]}
+      position: {<<: [*um_market, &position {symbol: field('/symbol'), qty: field('/positionAmt')}]}
       <<: &position_settings # version 3 states neither
         leverage: if(has('/leverage'), field('/leverage'), divided(number('/notional'), number('/positionInitialMargin')))
         margin_mode: if(has('/isolatedWallet'), if(eq(number('/isolatedWallet'), '0'), 'cross', 'isolated'), field('/marginType'))
@@ -1552,7 +1554,7 @@ account:
     - markets: [um]
       request: {url: "https://fapi.binance.com/fapi/v3/account", rows: /assets, no_access: *no_right}
       skip: not(any(contains('/asset', 'USD'), is('/asset', 'BNFCR', 'U')))
-      value: number('/marginBalance')
+      value: field('/marginBalance')
       collateral: answer('/totalMarginBalance') # in multi-assets mode, it has the other coins too
       flows:
         - request: {url: "https://fapi.binance.com/fapi/v1/income?startTime={since_ms}&limit=1000", limit: 1000, next_page: {number: page}, no_access: *no_right}

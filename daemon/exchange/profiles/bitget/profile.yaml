@@ -27,7 +27,7 @@ schemes:
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [margin]
 entry_forms:
-  spot: &both an amendment of both stops of a strategy in a unified account
+  spot: &both an amendment of both stops of a strategy in a unified account, with a limit price
   futures: *both
 markets:
   spot: &spot {kind: spot, bounds_purchases: true, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/spot/market/tickers?symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
@@ -245,11 +245,10 @@ attributes: # www.bitget.com/api-doc
     trigger: if(on('stopLoss'), param('stopLoss'), param('takeProfit'))
     trigger_when: "'unknown'"
     amends: yes
-    # Only the change of a plain order, or of one stop of a strategy, states all that the collar needs.
+    # Only the change of a plain order, of one stop of a strategy, or of both triggers, states all that the collar needs.
     amended_id: >-
       if(all(is('clientOid', ''), is('triggerPrice', ''), if(ends_with(path, '/modify-strategy-order'),
-      all(is('price', ''), if(on('stopLoss'), all(is('takeProfit', ''), is('tpLimitPrice', ''), any(is('slOrderType', 'market'), on('slLimitPrice'))),
-      all(on('takeProfit'), is('stopLoss', ''), is('slLimitPrice', ''), any(is('tpOrderType', 'market'), on('tpLimitPrice'))))),
+      all(is('price', ''), any(is('slLimitPrice', ''), all(is('takeProfit', ''), is('tpLimitPrice', ''))), any(is('tpLimitPrice', ''), is('stopLoss', ''))),
       all(is('stopLoss', ''), is('takeProfit', ''), is('slLimitPrice', ''), is('tpLimitPrice', '')))), param('orderId'), '')
     id_instead: clientOid=orderId
     borrows: on('qty')
@@ -621,6 +620,7 @@ endpoints:
   - {methods: [GET], paths: [/api/v2/**, /api/v3/**, /api/spot/v1/**, /api/mix/v1/**, /api/margin/v1/**, /api/p2p/v1/**, /api/user/v1/**, /api/broker/v1/**], class: read, attributes: symbol}
 # An account is classic (API v2) or unified (API v3). The other API answers 40084 or 40085. 40014 means that the key lacks a right.
 account:
+  empty: "[] null"
   interval: 6s # above 5s, the ledgers are read only when needed; they also list every trade
   lag: 2m
   selectors: symbol orderId clientOid startTime endTime limit idLessThan cursor
@@ -1026,6 +1026,7 @@ account:
         trigger: field('/triggerPrice')
         reduce_only: any(is('/reduceOnly', 'yes'), all(is('/posMode', 'hedge_mode'), contains('/tradeSide', 'close')))
         filled: field('/baseVolume')
+        cost: field('/quoteVolume')
         created: field('/cTime')
         derived: contains('/orderSource', 'profit', 'loss', 'plan')
       history: &futures_history
@@ -1173,7 +1174,7 @@ account:
   positions:
     - market: USDT-FUTURES
       quotes: [USDT]
-      request: &classic {url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDT-FUTURES", rows: /data, no_access: "is('/code', '40085')"}
+      request: &classic {url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDT-FUTURES", rows: /data, empty: "[]", no_access: "is('/code', '40085')"}
       position: *position
       <<: &position_settings {leverage: field('/leverage'), margin_mode: "lookup(field('/marginMode'), '', 'crossed', 'cross', 'isolated', 'isolated')"}
     - {market: USDC-FUTURES, quotes: [USDC], position: *position, <<: *position_settings, request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDC-FUTURES"}}
@@ -1184,14 +1185,14 @@ account:
       <<: *position_settings
     - {market: USDC-FUTURES, quotes: [USDC], position: *position, <<: *position_settings, request: {<<: *unified_positions, url: "https://api.bitget.com/api/v3/position/current-position?category=USDC-FUTURES"}}
   balances:
-    - request: {url: "https://api.bitget.com/api/v2/spot/account/assets", rows: /data}
+    - request: {url: "https://api.bitget.com/api/v2/spot/account/assets", rows: /data, empty: "[]"}
       asset: field('/coin')
       amount: plus(field('/available'), plus(field('/frozen'), field('/locked')))
       available: field('/available')
     - {request: {url: "https://api.bitget.com/api/v3/account/assets", rows: /data/assets}, asset: "field('/coin')", amount: "field('/balance')"}
   equity:
     - markets: [USDT-FUTURES]
-      request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/account/accounts?productType=USDT-FUTURES"}
+      request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/account/accounts?productType=USDT-FUTURES", empty: never}
       value: field('/usdtEquity')
       collateral: field('/unionTotalMargin', '/unionTotalMagin') # in multi-assets mode
       flows:

@@ -435,6 +435,7 @@ environments: # v5/guide and v5/demo
   - {name: testnet-id, hosts: [api-testnet.bybit.id], replace: {api.bybit.com: api-testnet.bybit.id}}
   - {name: testnet-jp, hosts: [api-testnet.manepa.jp], replace: {api.bybit.com: api-testnet.manepa.jp}}
 account:
+  empty: "[]"
   interval: 6s # above 5s, Warder reads the ledger only rarely, or when the equity jumps. This ledger lists every fill.
   lag: 2m
   selectors: symbol baseCoin orderId orderLinkId openOnly orderFilter orderStatus startTime endTime limit cursor
@@ -634,6 +635,7 @@ account:
         reduce_only: any(on('/reduceOnly'), on('/closeOnTrigger'), all(is('/positionIdx', '1'), is('/side', 'Sell')), all(is('/positionIdx', '2'), is('/side', 'Buy')))
         created: field('/createdTime')
         filled: field('/cumExecQty')
+        cost: if(single(symbol, 'USD([A-Z][0-9]{2})?$'), '', field('/cumExecValue')) # that of an inverse contract is in coins
         derived: >-
           any(contains('/stopOrderType', 'TakeProfit', 'StopLoss', 'TrailingStop'),
           is('/createType', 'CreateByTrailingProfit', 'CreateByChaseOrder', 'CreateByTWAP', 'CreateByIceBerg'))
@@ -661,6 +663,7 @@ account:
       read_first: true
       open: &running
         url: "https://api.bybit.com/v5/strategy/list?status=2&pageSize=50"
+        empty: "[] null"
         rows: /result/list
         next_page: {cursor: "field('/result/nextCursor')", param: cursor}
         optional: true

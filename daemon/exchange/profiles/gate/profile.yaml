@@ -8,7 +8,7 @@ controls: [markets, no-borrowing, max-leverage]
 no_exits: [margin, options]
 entry_forms:
   spot: an amendment that names its order by the text
-  futures: an amendment that names its order by the text, of a trailing order, or of a stop without both price and trigger
+  futures: an amendment that names its order by the text, or of a trailing order
 rate_limits: # Gate API v4, "Frequency limit rule"
   - methods: [GET, DELETE]
     per: endpoint
@@ -122,7 +122,7 @@ attributes:
     trigger: param('trigger_price')
     trigger_when: "'unknown'"
     amended_id: >-
-      if(all(is('auto_size', ''), is('close', ''), not(is('price', '')), positive(opt(param('trigger_price'))),
+      if(all(is('auto_size', ''), is('close', ''), any(is('trigger_price', ''), positive(opt(param('trigger_price')))),
       any(is('order_id', ''), eq(opt(param('order_id')), part(path, '/', '6')), eq(part(path, '/', '6'), 'amend'))),
       if(eq(part(path, '/', '6'), 'amend'), param('order_id'), part(path, '/', '6')), '')
   options: {<<: *futures, market: "''", kind: "'options'", reduce_only: not(yes), amends: "eq(method, 'PUT')", listed_in: "''"}
@@ -311,6 +311,7 @@ environments:
   - {name: eu, hosts: [api.gateeu.com], replace: {api.gateio.ws: api.gateeu.com}, without_paths: [/api/v4/futures/**]}
   - {name: testnet, hosts: [api-testnet.gateapi.io], replace: {api.gateio.ws: api-testnet.gateapi.io}}
 account:
+  empty: "[]"
   lag: 2m
   selectors: currency_pair market account status side from to page offset limit # each row names its account
   headers: {X-Gate-Size-Decimal: "1"} # otherwise sizes lose their decimals
@@ -567,6 +568,7 @@ account:
         url: "https://api.gateio.ws/api/v4/futures/usdt/autoorder/v1/trail/list?is_finished=false&page_size=20"
         rows: /data/orders
         or_rows: /orders # client libraries disagree
+        empty: "[] null"
         limit: 20
         next_page: {number: page_num}
         optional: true

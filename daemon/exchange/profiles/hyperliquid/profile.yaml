@@ -145,6 +145,7 @@ endpoints:
   - {<<: *action, rpc_methods: [scheduleCancel], class: cancel, sets_timer: true, params: +signed_schedule}
   - {methods: [POST], paths: [/info], class: read}
 account:
+  empty: "[]"
   interval: 35s # a reading weighs about 24; an address may use 1,200 in a minute
   lag: 1m # assumed; a sale can go short, so lost sales use up the allowance for doubt until the lag has passed
   selectors: user # the node replaces it by the account's address
@@ -342,7 +343,7 @@ account:
           not_outflow: yes
     # A unified account has one balance of USDC, which includes the results of open positions. Spot trades move it like transfers.
     - markets: [perpetuals]
-      request: {in_mode: unified, method: POST, url: *info, body: '{"type":"spotClearinghouseState"}', rows: /balances}
+      request: {in_mode: unified, method: POST, url: *info, body: '{"type":"spotClearinghouseState"}', rows: /balances, empty: "[]"}
       value: field('/total')
       skip: not(is('/coin', 'USDC'))
       flows:

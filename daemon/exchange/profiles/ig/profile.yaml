@@ -139,6 +139,7 @@ environments:
   - {name: demo, hosts: [demo-api.ig.com], replace: {api.ig.com: demo-api.ig.com}}
 # IG lists deposits as formatted texts in the user's time zone, which Warder does not read. So there is no equity, and no daily loss limit.
 account:
+  empty: "[]"
   interval: 20s
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '404'))
   key: {request: {url: "https://api.ig.com/gateway/deal/accounts"}}

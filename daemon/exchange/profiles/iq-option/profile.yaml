@@ -23,9 +23,7 @@ attributes:
       - if: not(starts_with(opt(param('instrument_id')), opt(cat('do', param('asset_id'), 'A'))))
         because: asset_id must be the asset in instrument_id
   closing: # the message names no balance, but the events and lists of positions do
-    account: >-
-      if(all(any(eq(count('options_ids'), '0'), eq(count('options_ids'), '1')),
-      eq(recall(recall(cat('position ', param('position_id', 'options_ids/0')), 'balance'), 'type'), '4')), 'demo', 'real')
+    account: if(eq(recall(recall_each('position ', 'balance', 'options_ids', 'position_id', 'position_ids'), 'type'), '4'), 'demo', 'real')
 params:
   message: name request_id local_time
   login: ssid protocol session_id client_session_id
@@ -36,7 +34,7 @@ params:
   digital_call: name version body{digital}
   digital: user_balance_id instrument_id instrument_index asset_id amount
   closing_call: name version body{closing}
-  closing: options_ids[]|position_id
+  closing: options_ids[]|position_id|position_ids{*} # iqoptionapi puts its list into another one
 refusals: [{status: 403, body: '{"isSuccessful":false,"message":"{message}"}'}]
 order_id: [/msg/id]
 sockets:
@@ -66,7 +64,11 @@ sockets:
         value: stated
         attributes: "msg/body{digital}"
         params: "+message msg{digital_call}"
-      - rpc_methods: [sendMessage/sell-options, sendMessage/binary-options.sell-options, sendMessage/digital-options.close-position]
+      - rpc_methods:
+          - sendMessage/sell-options
+          - sendMessage/binary-options.sell-options
+          - sendMessage/digital-options.close-position
+          - sendMessage/digital-options.close-position-batch
         class: trade
         effect: reduces
         attributes: "msg/body{closing}"
@@ -117,7 +119,18 @@ sockets:
         body: '{"name":"digital-option-placed","request_id":"{json:/request_id}","status":4100,"msg":{"message":"{message}"}}'
       - rpc_methods: [sendMessage/sell-options, sendMessage/binary-options.sell-options]
         body: '{"name":"sold-options","request_id":"{json:/request_id}","status":4100,"msg":{"message":"{message}"}}'
-      - {body: '{"name":"result","request_id":"{json:/request_id}","status":4100,"msg":{"success":false,"message":"{message}"}}'}
+      # close_digital_option waits for the first frame, and sell_digital_option for the second.
+      - rpc_methods: [sendMessage/digital-options.close-position, sendMessage/digital-options.close-position-batch, sendMessage/close-position]
+        body: &result '{"name":"result","request_id":"{json:/request_id}","status":4100,"msg":{"success":false,"message":"{message}"}}'
+        then: '{"name":"position-closed","request_id":"{json:/request_id}","status":4100,"msg":{"message":"{message}"}}'
+      - {rpc_methods: [sendMessage/cancel-order], body: '{"name":"order-canceled","request_id":"{json:/request_id}","status":4100,"msg":{"message":"{message}"}}'}
+      - {rpc_methods: [sendMessage/change-tpsl], body: '{"name":"tpsl-changed","request_id":"{json:/request_id}","status":4100,"msg":{"message":"{message}"}}'}
+      - {rpc_methods: [sendMessage/change-auto-margin-call], body: '{"name":"auto-margin-call-changed","request_id":"{json:/request_id}","status":4100,"msg":{"message":"{message}"}}'}
+      - {rpc_methods: [sendMessage/get-available-leverages], body: '{"name":"available-leverages","request_id":"{json:/request_id}","status":4100,"msg":{"message":"{message}"}}'}
+      - {rpc_methods: [sendMessage/get-overnight-fee], body: '{"name":"overnight-fee","request_id":"{json:/request_id}","status":4100,"msg":{"message":"{message}"}}'}
+      - {rpc_methods: [sendMessage/get-deferred-orders], body: '{"name":"deferred-orders","request_id":"{json:/request_id}","status":4100,"msg":{"message":"{message}"}}'}
+      - {rpc_methods: [sendMessage/reset-training-balance], body: '{"name":"training-balance-reset","request_id":"{json:/request_id}","status":4100,"msg":{"isSuccessful":false,"message":"{message}"}}'}
+      - {body: *result}
     incoming:
       id: if(is('/name', 'result'), '', field('/request_id')) # result only acknowledges a message
       rejected: all(starts_with(field('/status'), '4'), not(has('/msg/id')))
@@ -128,6 +141,19 @@ sockets:
       remember:
         - {if: "is('/name', 'profile')", rows: /msg/balances, key: field('/id'), values: {type: field('/type')}, keep: true}
         - {if: "is('/name', 'balances')", rows: /msg, key: field('/id'), values: {type: field('/type')}, keep: true}
-        - {if: "is('/name', 'position-changed')", key: "cat('position ', field('/msg/external_id'))", values: {balance: field('/msg/user_balance_id')}}
-        - {if: "is('/name', 'positions')", rows: /msg/positions, key: "cat('position ', field('/external_id'))", values: {balance: field('/user_balance_id')}}
+        - {if: "is('/name', 'position-changed')", key: "cat('position ', field('/msg/external_id'))", values: {balance: field('/msg/user_balance_id')}, shared: true}
+        - {if: "is('/name', 'positions')", rows: /msg/positions, key: "cat('position ', field('/external_id'))", values: {balance: field('/user_balance_id')}, shared: true}
       redact: [skey, ssid, address, phone, tin]
+clients:
+  lines:
+    - name: iqoptionapi
+      title: iqoptionapi, with the redirect in docs/guides/binary-options.md
+      text: |-
+        from iqoptionapi import global_value
+        global_value.SSID = "{api_key}"  # before connect()
+    - name: client
+      title: any client
+      text: |-
+        session or token: {api_key}
+        address: write {wss} instead of wss://
+        for a client with fixed addresses, see docs/guides/binary-options.md

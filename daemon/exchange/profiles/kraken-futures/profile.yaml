@@ -113,6 +113,7 @@ endpoints:
   - {methods: [PUT], paths: [/derivatives/api/v3/subaccount/*/trading-enabled], class: keymgmt}
   - {methods: [GET], paths: [/derivatives/api/v3/accounts, /derivatives/api/v3/openorders, /derivatives/api/v3/openpositions, /derivatives/api/v3/fills, /derivatives/api/v3/orders/status, /derivatives/api/v3/leveragepreferences, /derivatives/api/v3/pnlpreferences, /derivatives/api/v3/feeschedules/volumes, /derivatives/api/v3/transfers, /derivatives/api/v3/notifications, /derivatives/api/v3/recentorders, /derivatives/api/v3/assignmentprogram/current, /derivatives/api/v3/assignmentprogram/history, /derivatives/api/v3/unwindqueue, /derivatives/api/v3/self-trade-strategy, /derivatives/api/v3/subaccounts, /derivatives/api/v3/subaccount/*/trading-enabled, /derivatives/api/v3/rfq-assignment/max-leverage, /api/history/v2/**, /api/history/v3/**], class: read, attributes: symbol}
 account: # docs.kraken.com/api-reference/account-information
+  empty: "[]"
   interval: 6s # above 5s, the ledger is read only when needed; Kraken allows about 33 such requests in 10 minutes
   ok: is('/result', 'success')
   rejected: >-
@@ -157,6 +158,18 @@ account: # docs.kraken.com/api-reference/account-information
         trigger_when: if(is('/orderType', 'take_profit'), if(is('/side', 'sell'), 'rises', 'falls'), if(is('/side', 'sell'), 'falls', 'rises'))
         reduce_only: on('/reduceOnly')
         created: field('/receivedTime')
+      answer: # it has an event for each fill
+        row: /sendStatus
+        order:
+          skip: not(all(is('/orderEvents/0/type', 'EXECUTION'), starts_with(upper(field('/orderEvents/0/orderPriorExecution/symbol')), 'PF_')))
+          symbol: upper(field('/orderEvents/0/orderPriorExecution/symbol'))
+          qty_in_coins: yes
+          side: field('/orderEvents/0/orderPriorExecution/side')
+          qty: field('/orderEvents/0/orderPriorExecution/quantity')
+          price: field('/orderEvents/0/orderPriorExecution/limitPrice')
+          reduce_only: on('/orderEvents/0/orderPriorExecution/reduceOnly')
+          filled: sum('/orderEvents', '/amount')
+          cost: sum('/orderEvents', '/amount', '/price')
       cancel: {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelallorders?symbol={symbol}"}
       cancel_every: {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelallorders"}
   not_covered: [the assignment program]

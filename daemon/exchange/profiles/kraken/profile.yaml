@@ -283,6 +283,7 @@ endpoints:
     class: read
     attributes: symbol
 account: # docs.kraken.com/api-reference/account-data
+  empty: "{} []"
   interval: 45s # the counter for reads falls by 1 in a second, and in the lowest tier by 1 in 3 seconds
   lag: 2m
   selectors: otp txid userref cl_ord_id trades start end ofs closetime

@@ -358,6 +358,7 @@ sockets: # kucoin.com/docs-new/websocket-api; the answer to bullet-private names
       remember: [{if: "all(has('/sessionId'), has('/timestamp'))", key: "'challenge'", values: {id: field('/sessionId'), time: field('/timestamp')}}]
 # An account is classic or unified, and each kind has its own API. A stop order keeps its ID when it fires.
 account:
+  empty: "[] null"
   interval: 6s # above 5s, the ledger and the account's mode, which weighs 30, are read only when needed
   lag: 2m
   selectors: symbol orderId clientOid status side type startAt endAt limit lastId pageSize
@@ -391,7 +392,7 @@ account:
           if: all(contains('/permission', 'General'), not(contains('/permission', 'Futures', 'Trade', 'Unified')))
           because: the key may not trade futures; give it the right "Futures"
   modes:
-    - request: {url: "https://api.kucoin.com/api/ua/v1/account/mode", row: /data, no_access: not(yes)}
+    - request: {url: "https://api.kucoin.com/api/ua/v1/account/mode", row: /data, empty: never, no_access: not(yes)}
       mode: if(is('/selfAccountMode', 'UNIFIED'), 'unified', 'classic')
     # An account without classic futures has no position mode.
     - request: {url: "https://api-futures.kucoin.com/api/v2/position/getPositionMode", row: /data, no_access: "not(is('/code', '200000'))"}
@@ -650,6 +651,7 @@ account:
           all(is('/side', 'sell'), is('/positionSide', 'LONG')), all(is('/side', 'buy'), is('/positionSide', 'SHORT')))
         created: field('/createdAt')
         filled: field('/filledSize')
+        cost: if(single(symbol, 'USD[TC]M$'), field('/filledValue'), '') # that of an inverse contract is in coins
       history: {<<: *pages, url: "https://api-futures.kucoin.com/api/v1/orders?status=done&startAt={since_ms}&pageSize=500", order: {ended: yes}}
       cancel: {method: DELETE, url: "https://api-futures.kucoin.com/api/v3/orders?symbol={symbol}"}
     - <<: *futures_orders
@@ -675,7 +677,7 @@ account:
         ended: is('/status', '3', '5', '6') # filled, canceled, canceled after a fill
         # filledSize has the unit of size.
         filled: if(all(is('/sizeUnit', 'QUOTECCY'), positive(field('/avgPrice'))), divided(field('/filledSize'), field('/avgPrice')), field('/filledSize'))
-        cost: if(is('/sizeUnit', 'QUOTECCY'), number('/filledSize'), times(number('/filledSize'), number('/avgPrice')))
+        cost: if(is('/sizeUnit', 'QUOTECCY'), number('/filledSize'), if(is('/sizeUnit', 'UNIT'), '', times(number('/filledSize'), number('/avgPrice'))))
         fee: *coin_fee
         quote_fee: *quote_fee
       cancel: &unified_cancel {method: POST, url: "https://api.kucoin.com/api/ua/v1/unified/order/cancel", body: '{"tradeType":"SPOT","symbol":"{symbol}","orderId":"{id}"}'}
@@ -700,7 +702,7 @@ account:
     - {<<: *unified_futures, open: {<<: *unified_pages, url: "https://api.kucoin.com/api/ua/v1/unified/order/open-list?tradeType=FUTURES&orderFilter=ADVANCED&pageSize=200"}}
   not_covered: [OCO orders on margin, margin orders of unified accounts, convert orders, copy trading]
   positions:
-    - request: {url: "https://api-futures.kucoin.com/api/v1/positions", rows: /data, in_mode: classic}
+    - request: {url: "https://api-futures.kucoin.com/api/v1/positions", rows: /data, empty: "[]", in_mode: classic}
       position: &position {market: *listed_market, symbol: field('/symbol'), side: "if(is('/positionSide', 'SHORT'), 'sell', '')", qty: field('/currentQty')}
       <<: &position_settings {leverage: field('/leverage'), margin_mode: "lookup(field('/marginMode'), '', 'CROSS', 'cross', 'ISOLATED', 'isolated')"}
     - request: {url: "https://api.kucoin.com/api/ua/v1/unified/position/open-list?pageSize=200", rows: /data, limit: 200, next_page: {number: pageNumber}, in_mode: unified}
@@ -708,7 +710,7 @@ account:
       <<: *position_settings
   # An entry of an unknown type counts only if it adds money, so that it cannot hide a loss.
   balances:
-    - request: {url: "https://api.kucoin.com/api/v1/accounts", rows: /data, in_mode: classic}
+    - request: {url: "https://api.kucoin.com/api/v1/accounts", rows: /data, empty: "[]", in_mode: classic}
       asset: field('/currency')
       amount: field('/balance')
       available: field('/available')

@@ -90,6 +90,7 @@ environments:
   - {name: live, hosts: [api-fxtrade.oanda.com]}
   - {name: practice, hosts: [api-fxpractice.oanda.com], replace: {api-fxtrade.oanda.com: api-fxpractice.oanda.com}}
 account:
+  empty: "[]"
   ok: yes # a new order has the status 201
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '404'), eq(status, '429'))
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/errorMessage')))
@@ -117,6 +118,9 @@ account:
         trigger_when: if(is('/type', 'STOP'), if(contains('/units', '-'), 'falls', 'rises'), 'reached')
         reduce_only: is('/positionFill', 'REDUCE_ONLY')
         created: field('/createTime')
+      answer:
+        row: /orderFillTransaction
+        order: {id: field('/orderID'), trigger: "''", filled: abs(field('/units')), cost: "times(abs(field('/units')), field('/fullVWAP', '/price'))"}
       cancel: {method: PUT, url: "https://api-fxtrade.oanda.com/v3/accounts/this_account/orders/{id}/cancel"}
   positions: # an account with hedging can have both sides
     - market: cfd

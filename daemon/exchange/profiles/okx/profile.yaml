@@ -181,29 +181,30 @@ attributes:
       if(any(not(is('newSlOrdPx', '', '-1')), not(is('newTpOrdPx', '', '-1')), not(is('slOrdPx', '', '-1')), not(is('tpOrdPx', '', '-1')),
       all(is('newSlOrdPx', ''), any(on('newSlTriggerPx'), on('newSlTriggerRatio'))), all(is('newTpOrdPx', ''), any(on('newTpTriggerPx'), on('newTpTriggerRatio')))), 'unknown', '')
   unknown_stop: {trigger: "'unknown'"}
-  # OKX refuses the trigger of a stop-loss or a take-profit that the market has passed. With both, the main facts describe the stop-loss.
+  # OKX refuses the trigger of a stop-loss or a take-profit that the market has passed. With both, the main facts describe the stop-loss,
+  # unless it is complete and the take-profit is not: limits must see that a change keeps a price or a trigger.
   amend_algo:
     derived:
-      ordPx: if(on('newSlOrdPx'), param('newSlOrdPx'), if(on('newTpOrdPx'), param('newTpOrdPx'), opt(param('newOrdPx'))))
+      leg: >-
+        if(all(on('newSlTriggerPx'), on('newSlOrdPx')), if(if(on('newTpTriggerPx'), not(on('newTpOrdPx')), on('newTpOrdPx')), 'newTp', 'newSl'),
+        if(any(on('newSlTriggerPx'), on('newSlOrdPx')), 'newSl', if(any(on('newTpTriggerPx'), on('newTpOrdPx')), 'newTp', 'new')))
     symbol: param('instId')
     qty: param('newSz')
-    price: if(any(is('ordPx', '-1'), all(on('newOrdPx'), any(on('newSlOrdPx'), on('newTpOrdPx')))), '', param('ordPx'))
-    at_market: is('ordPx', '-1')
-    trigger: if(on('newSlOrdPx'), param('newSlTriggerPx'), if(on('newTpOrdPx'), param('newTpTriggerPx'), param('newTriggerPx')))
+    price: >-
+      if(any(eq(param_named(cat(opt(param('leg')), 'OrdPx')), '-1'), all(on('newOrdPx'), not(is('leg', 'new')))), '', param_named(cat(opt(param('leg')), 'OrdPx')))
+    at_market: eq(opt(param_named(cat(opt(param('leg')), 'OrdPx'))), '-1')
+    trigger: param_named(cat(opt(param('leg')), 'TriggerPx'))
     kind: *kind_of_symbol
     amends: yes
     amended_id: >-
       if(all(is('algoClOrdId', ''), is('newTpOrdKind', '', 'condition'), eq(count('attachAlgoOrds'), '0'),
-      if(on('newTriggerPx'), all(on('newOrdPx'), not(any(on('newSlOrdPx'), on('newTpOrdPx')))), is('newOrdPx', ''))), param('algoId'), '')
+      any(is('leg', 'new'), all(is('newTriggerPx', ''), is('newOrdPx', '')))), param('algoId'), '')
     id_instead: algoClOrdId=algoId
     parts:
-      - {role: alternative, if: "all(on('newSlOrdPx'), on('newTpOrdPx'), on('newTpTriggerPx'))", attributes: changed_take_profit}
-      - role: attached
-        if: >-
-          any(if(positive(opt(param('newSlTriggerPx'))), not(on('newSlOrdPx')), not(all(is('newSlOrdPx', ''), is('newSlTriggerPx', '')))),
-          if(positive(opt(param('newTpTriggerPx'))), not(on('newTpOrdPx')), not(all(is('newTpOrdPx', ''), is('newTpTriggerPx', '')))))
-        attributes: changed_stop
+      - {role: alternative, if: "all(is('leg', 'newSl'), on('newTpOrdPx'))", attributes: changed_take_profit}
+      - {role: alternative, if: "all(is('leg', 'newTp'), on('newSlOrdPx'))", attributes: changed_stop_loss}
       - *changed_attached
+  changed_stop_loss: {price: "if(is('newSlOrdPx', '-1'), '', param('newSlOrdPx'))", at_market: "is('newSlOrdPx', '-1')", trigger: param('newSlTriggerPx')}
   changed_take_profit: {price: "if(is('newTpOrdPx', '-1'), '', param('newTpOrdPx'))", at_market: "is('newTpOrdPx', '-1')", trigger: param('newTpTriggerPx')}
   order_message: {<<: *order, derived: &by_code {instId: symbol_of(param('instIdCode'))}}
   amend_message: {<<: *amend, derived: *by_code}
@@ -411,6 +412,7 @@ environments:
   - {<<: *us, name: us-demo, headers: *demo}
   - {name: turkey, hosts: [tr.okx.com], replace: {www.okx.com: tr.okx.com}, without_paths: *no_bots}
 account:
+  empty: "[]"
   interval: 8s # a reading asks seven times for algo orders, which allow 20 requests in 2 seconds
   lag: 2m
   selectors: instId ordId clOrdId algoId algoClOrdId state after before begin end limit
@@ -429,7 +431,7 @@ account:
       arm: {method: POST, url: "https://www.okx.com/api/v5/trade/cancel-all-after", body: '{"timeOut":"{timeout_s}"}'}
   key_rejected: is('/code', '50101', '50105', '50110', '50111', '50113', '50119')
   key:
-    request: &config {url: "https://www.okx.com/api/v5/account/config", rows: /data}
+    request: &config {url: "https://www.okx.com/api/v5/account/config", rows: /data, empty: never}
     may_withdraw: contains('/perm', 'withdraw')
     permissions: list('/perm')
     addresses: list('/ip')
@@ -597,7 +599,7 @@ account:
         ended: is('/state', 'filled', 'canceled', 'mmp_canceled')
         derived: is('/source', '6', '7', '13', '25', '34') # the kinds of stop orders and strategies
         filled: field('/accFillSz')
-        cost: times(number('/accFillSz'), number('/avgPx'))
+        cost: if(is('/instType', 'SWAP', 'FUTURES'), '', times(number('/accFillSz'), number('/avgPx'))) # contracts have sizes
         fee: if(eq(field('/feeCcy'), opt(part(field('/instId'), '-', '0'))), neg(number('/fee')), '0') # a paid fee is negative
         quote_fee: if(eq(field('/feeCcy'), opt(part(field('/instId'), '-', '0'))), '0', neg(number('/fee')))
       cancel: &cancel {method: POST, url: "https://www.okx.com/api/v5/trade/cancel-batch-orders", body: "[{orders}]", order: '{"instId":"{symbol}","ordId":"{id}"}', batch: 20}

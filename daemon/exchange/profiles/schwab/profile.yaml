@@ -118,6 +118,7 @@ endpoints:
 environments:
   - {name: live, hosts: [api.schwabapi.com]}
 account:
+  empty: "[]"
   interval: 20s # a reading takes up to ten requests
   lag: 2m
   selectors: fromEnteredTime toEnteredTime maxResults status

@@ -137,6 +137,7 @@ environments:
   - {name: sim, hosts: [sim-api.tradestation.com, signin.tradestation.com], replace: {api.tradestation.com: sim-api.tradestation.com}}
 # The API lists no deposits, which could hide a loss. So there is no equity, and a daily loss limit covers only a bot's own shares.
 account:
+  empty: "[]"
   interval: 10s
   lag: 2m
   selectors: since pageSize nextToken

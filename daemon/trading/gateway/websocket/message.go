@@ -30,6 +30,9 @@ const (
 	maxWaiting, maxWaitingBytes = 128, 256 << 10
 	// overtakeAfter is how long each message keeps its place. So the messages of an ordinary burst are parsed only once.
 	overtakeAfter = 10 * time.Millisecond
+	// roundTrip delays a refusal at an unofficial interface. iqoptionapi clears its last answer after it has sent a message. So it loses a
+	// refusal that is faster than the exchange, and waits for ever.
+	roundTrip = 100 * time.Millisecond
 )
 
 var (
@@ -92,6 +95,10 @@ func (m *message) run() {
 	if body := m.refused.AnswerForAll(); body != nil {
 		m.writeToBot(framing.Frame{Data: bytes.ReplaceAll(body, []byte(m.id), []byte(m.botID))})
 	} else if result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent {
+		if m.stream.Profile().Experimental {
+			m.turn.End()
+			time.Sleep(roundTrip)
+		}
 		for _, frame := range m.stream.Refusal(m.frame, result.Err, result.Outcome == protocol.Unsent, result.Message) {
 			m.writeToBot(frame)
 		}

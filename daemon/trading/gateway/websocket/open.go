@@ -109,6 +109,8 @@ func (o *opening) Parse(p *broker.Profile) (*broker.Call, error) {
 
 // Prepare implements [gateway.Message].
 func (o *opening) Prepare(v gateway.Verified) (broker.LeasedCall, error) {
+	memory, _ := o.memories.LoadOrStore(v.Credential, &broker.StreamMemory{})
+	o.stream.Share(memory.(*broker.StreamMemory))
 	o.isLoggedIn.Store(v.Call.LogsIn())
 	o.hasOutdatedLogin.Store(v.HasOutdatedToken)
 	return v.Call, o.links.Reserve(o.Link, v.Principal)

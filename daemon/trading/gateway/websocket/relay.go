@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"sync"
 	"time"
 
 	"github.com/coder/websocket"
@@ -51,6 +52,8 @@ type Relay struct {
 	cfg   Config
 	entry *gateway.Entry
 	links *gateway.Links
+	// memories has a *broker.StreamMemory, whose size is bounded, for each credential that has had a connection.
+	memories sync.Map
 }
 
 // New returns a relay. Call [Relay.Run].
