@@ -58,7 +58,7 @@ var storedByFeature = map[string][]string{
 		`device-profile "acme"`, `acme-binding "secret"`, `acme-account "status"`, `acme-account-key "id"`, `acme-order "chain"`, `acme-certificate "order"`,
 	},
 	version.Release050: {
-		`signer "issuer_url".*"active"`, `signer "ssh".*"next"`, `policy token\.federate`,
+		`signer "issuer_url".*"active"`, `signer "ssh".*"next"`, `policy token\.federate`, `bot-state "stream"`,
 		`trading-limit orders-per-day.*"max_equity"`, `trading-symbols "kind"`, `trading-closing "halted_at".*"exits"`,
 	},
 }

@@ -149,16 +149,23 @@ func createBaselineCredit(t *testing.T, n *testnode.Node) []recordedCall {
 	return []recordedCall{readAccount(t, n, name, "coins")}
 }
 
-// createBaselineBotStates stores an agent's report and a bot's refused order. Its call also shows the other bots as trading.
+// createBaselineBotStates stores an agent's report, a listen key's time, and a bot's refused order. Its call also shows the other bots as trading.
 func createBaselineBotStates(t *testing.T, n *testnode.Node) []recordedCall {
 	reporter := n.Dial(t, n.Workload(t, "trading", "reporter")) // not one of the bots, which would be offline a minute after the report
 	_, err := client.Service(reporter, warderv1connect.NewAlertServiceClient).ReportAgent(t.Context(), &warderv1.ReportAgentRequest{})
 	testnode.FailOn(t, err)
+	n.Permit(t, "default", "streams", `permit (principal == Workload::"default/streams", action == Action::"credential.use", resource);`)
+	putBaselineKey(t, n, "default", "streams", "binance")
+	streams := n.BotWith(t, "streams", "streams")
+	listen := streams.Sign("POST", "", "")
+	listen.URL = "https://fapi.binance.com/fapi/v1/listenKey"
+	streams.Send(t, listen)
 	order := createBaselineBot(t, n, "refused", "binance", `"approveAbove":"10"`)
 	order(testnode.LimitOrder, gateway.Refused)
 	state := func(credential, state string) any { return map[string]any{"credential": credential, "state": state} }
 	return []recordedCall{{"BotStatusService/ListBotStatuses", `{"namespace":"default"}`, map[string]any{"bots": []any{
 		state("default/crashed", "trading"), state("default/credit", "trading"), state("default/journal", "trading"), state("default/refused", "idle"),
+		state("default/streams", "idle"),
 	}}}}
 }
 

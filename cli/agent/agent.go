@@ -265,15 +265,16 @@ func (a *Agent) httpLog() *log.Logger {
 	return log.New(logWriter(func(format string, args ...any) {
 		line := fmt.Sprintf(format, args...)
 		if rejectedHandshake.MatchString(line) {
-			line += "; the bot must trust the current " + a.CAFile() + ": replace any copy of that file, and restart the bot"
+			line += "; the bot seems to distrust the agent's CA, and must trust the current " + a.CAFile() +
+				": name it in NODE_EXTRA_CA_CERTS for Node, replace any copy of it, and restart the bot"
 		}
 		a.config.Log("%s", line)
 	}), "", 0)
 }
 
 // rejectedHandshake matches net/http's line about a client that rejects the server's certificate. OpenSSL does not encrypt its alert,
-// which Go reports as a bad MAC.
-var rejectedHandshake = regexp.MustCompile(`TLS handshake error .*tls: (bad certificate|unknown certificate|bad record MAC)`)
+// which Go reports as a bad MAC. Node closes the connection without an alert.
+var rejectedHandshake = regexp.MustCompile(`TLS handshake error .*(bad certificate|unknown certificate|bad record MAC|EOF|connection reset)`)
 
 type logWriter func(format string, args ...any)
 

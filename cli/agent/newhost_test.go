@@ -101,12 +101,18 @@ func TestTheLogNamesTheCAFileWhenABotRejectsTheCertificate(t *testing.T) {
 		if handshake(t, a.url, brokerHost, x509.NewCertPool()) == nil {
 			t.Fatal("a bot that trusts no CA has accepted the certificate")
 		}
-		line := <-lines
-		for !strings.Contains(line, "TLS handshake error") {
-			line = <-lines
-		}
-		if !strings.Contains(line, "must trust the current "+a.CAFile()) {
-			t.Errorf("the log names no next step: %s", line)
+		silent := dial(t, a.url) // Node closes the connection without an alert
+		_ = tls.Client(silent, &tls.Config{
+			ServerName: brokerHost, InsecureSkipVerify: true, VerifyConnection: func(tls.ConnectionState) error { return silent.Close() },
+		}).Handshake()
+		for range 2 {
+			line := <-lines
+			for !strings.Contains(line, "TLS handshake error") {
+				line = <-lines
+			}
+			if !strings.Contains(line, "must trust the current "+a.CAFile()) {
+				t.Errorf("the log names no next step: %s", line)
+			}
 		}
 	})
 }

@@ -51,7 +51,7 @@ func (b *blockades) note(o *gateway.Observed, now time.Time) {
 	isPassedEntry := o.Refusal == nil && o.Purpose == gateway.ToEnter
 	isRefused := o.Refusal != nil && o.Purpose != 0 && !errors.Is(o.Refusal, cluster.ErrNoLeader) // the agent goes on to the leader
 	awaitsApproval := o.Purpose == gateway.ToEnter && errors.Is(o.Refusal, entries.ErrApproval)   // its request is the message
-	if !isPassedEntry && !isRefused || awaitsApproval {
+	if !isPassedEntry && !isRefused || awaitsApproval || o.IsCorrectable {
 		return
 	}
 	key, wait := blockadeKey{detect.BlockedEntries, o.Sender, o.Credential}, blockedTime

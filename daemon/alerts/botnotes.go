@@ -19,7 +19,7 @@ import (
 
 // noteForState returns what a request says about the state of its sender.
 func noteForState(o *gateway.Observed) (r botstate.Request) {
-	if o.Sender.Kind != identity.Workload || o.IsOwn || o.IsCanceled || errors.Is(o.Refusal, cluster.ErrNoLeader) { // the agent goes on to the leader
+	if o.Sender.Kind != identity.Workload || o.IsOwn || o.IsCanceled || o.IsCorrectable || errors.Is(o.Refusal, cluster.ErrNoLeader) { // the agent goes on to the leader
 		return r
 	}
 	switch r.Kind = botstate.Other; {
@@ -47,6 +47,8 @@ func noteForState(o *gateway.Observed) (r botstate.Request) {
 		default: // such as the cancellation of an order that was filled
 			r.IsOrdinary = o.Status < http.StatusInternalServerError
 		}
+	case o.Call != nil:
+		r.GetsToken, r.IsOnSocket = o.Call.GetsSocketToken(), o.Call.Method() == "WS"
 	}
 	return r
 }

@@ -28,13 +28,15 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
+	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
-	"warder/internal/remedy"
 )
 
 const (
 	// maxStatusBots is how many bots a node's status names.
 	maxStatusBots = 20
+	// streamInterval is how often the leader looks for unopened streams.
+	streamInterval = 20 * time.Second
 	// listedTime is how long a workload counts as a bot after its last request, unless "warder bot add" has created it.
 	listedTime = 7 * 24 * time.Hour
 )
@@ -62,6 +64,7 @@ func botStateParts(n *feature.Node, observer *Observer, credentials *credential.
 		})},
 		Loops:   []func(context.Context) error{func(ctx context.Context) error { return s.keepStoring(ctx, writer) }},
 		Metrics: []prometheus.Collector{botCounts{s, prometheus.NewDesc("warder_bots", "The cluster's bots in each state; NaN while the node is sealed or out of date.", []string{"state"}, nil)}},
+		Jobs:    []feature.Job{{Every: streamInterval, When: n.Leads, Run: s.findUnopenedStreams}},
 		Status:  s.addStatus,
 	}
 }
@@ -71,7 +74,13 @@ func (s botStates) keepStoring(ctx context.Context, writer *botstate.Writer) err
 	store := func(ctx context.Context, timeout time.Duration, isLast bool) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		_ = writer.Store(ctx, s.collector.TakeBots(), s.clock(), isLast)
+		notes := s.collector.TakeBots()
+		for _, user := range s.trading.SocketUsers() {
+			if user.Principal.Kind == identity.Workload {
+				notes.AddOpenSocket(user.Principal.String(), user.Credential.String(), s.clock())
+			}
+		}
+		_ = writer.Store(ctx, notes, s.clock(), isLast)
 	}
 	tick := time.NewTicker(watch.ReportInterval)
 	defer tick.Stop()
@@ -86,6 +95,19 @@ func (s botStates) keepStoring(ctx context.Context, writer *botstate.Writer) err
 			return nil
 		}
 	}
+}
+
+// findUnopenedStreams reads the cluster's records, because a bot can get its token from one node, and connect through another.
+func (s botStates) findUnopenedStreams(ctx context.Context) error {
+	records, err := kvread.View(ctx, s.db, botstate.Read)
+	for bot, r := range records {
+		for credential := range r.Uses {
+			if problem := r.UnopenedStream(credential, s.clock(), 2*streamInterval); problem != "" {
+				s.queue(detect.Finding{Kind: detect.NoStream, Identity: bot, Credential: credential, Time: s.clock(), Summary: problem})
+			}
+		}
+	}
+	return err
 }
 
 func mayListLimits(ctx context.Context, namespace identity.Name) bool {
@@ -230,7 +252,8 @@ func (s botStates) judge(ctx context.Context, who *registry.Identity, of credent
 	}
 	limits := slices.DeleteFunc(s.trading.Risk.LimitsOf(of), func(l risk.Limit) bool { return l.Identity != who.Principal && l.Identity != identity.Principal{} })
 	facts.Credential, facts.KeyStored, facts.LimitRevision = of.String(), stored.Active().Created, s.trading.Risk.LimitRevision(of, who.Principal)
-	facts.Obstacle.Problem, facts.Obstacle.Remedy = s.obstacle(who, of, isAdded, exists)
+	facts.IsModel, facts.HowToClose = gateway.IsModel(who.Groups), howToClose(ctx, s.credentials, of, facts.Identity)
+	facts.Obstacle.Problem, facts.Obstacle.Remedy = s.obstacle(who, of, facts.HowToClose, isAdded, exists)
 	facts.Halts = haltsOf(slices.DeleteFunc(slices.Clone(s.trading.Risk.Halts()), func(h risk.Halt) bool { return !h.Scope.Includes(of, stored.Profile, who.Principal) }), limits)
 	facts.Silence = s.alerts.LastSeen(detect.Finding{Kind: detect.Silence, Identity: facts.Identity})
 	if facts.DeadKey = s.alerts.LastSeen(detect.Finding{Kind: detect.DeadKey, Credential: facts.Credential}); exists && facts.DeadKey.After(facts.KeyStored) {
@@ -247,23 +270,22 @@ func (s botStates) judge(ctx context.Context, who *registry.Identity, of credent
 }
 
 // obstacle says why Warder refuses all requests of a bot, and what helps.
-func (s botStates) obstacle(who *registry.Identity, of credential.Handle, isAdded, hasCredential bool) (why, advice string) {
+func (s botStates) obstacle(who *registry.Identity, of credential.Handle, closeIt string, isAdded, hasCredential bool) (why, advice string) {
 	const noExits = ", so no request passes, not even an exit."
 	p := who.Principal
-	closeIt := remedy.Close(remedy.ScopeOf(of.String(), p.String()))
 	use := policy.Request{Principal: p, Groups: who.Groups, Action: policy.CredentialUse, Resource: policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name}}
 	switch {
 	case !hasCredential:
 		return fmt.Sprintf("The bot is incomplete: its credential %s does not exist.", of), fmt.Sprintf(`Run "warder bot remove %s/%s", and add the bot again.`, p.Namespace, p.Name)
 	case who.State != registry.Enabled:
 		return "The bot's identity is disabled" + noExits, fmt.Sprintf(
-			`Run "warder identity enable %s", and get a new lease with "warder bot connect DIRECTORY". Or close its positions with "%s".`, p, closeIt)
+			`Run "warder identity enable %s", and get a new lease with "warder bot connect DIRECTORY". Or close its positions %s.`, p, closeIt)
 	case !s.node.Policies.Current().CouldPermit(use) && isAdded:
 		return fmt.Sprintf("The bot is incomplete: no policy lets it use %s.", of), `Repeat "warder bot add".`
 	case !s.node.Policies.Current().CouldPermit(use):
 		return fmt.Sprintf("No policy lets the bot use %s.", of), fmt.Sprintf(`Check the policies with "warder policy list --namespace %s".`, of.Namespace)
 	case isAdded && len(who.Keys) == 0 && who.Epoch > 1:
-		return "The bot's identity was revoked" + noExits, fmt.Sprintf(`To close its positions, run "%s".`, closeIt)
+		return "The bot's identity was revoked" + noExits, "Close its positions " + closeIt + "."
 	case isAdded && len(who.Keys) == 0:
 		return "The bot is incomplete: it has no certificate.", `Repeat "warder bot add".`
 	}

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/timing"
@@ -138,6 +139,7 @@ func (w *watcher) checkReadings(ctx context.Context, of credential.Handle, clien
 }
 
 // holdsPosition reports whether a bot holds more than dust. An exchange does not say whose a position in futures is.
+// The result is false for a model, whose silence means nothing: it waits for its person, and its agent ends with its client.
 func (w *watcher) holdsPosition(ctx context.Context, bot, name string) bool {
 	of, err := parseHandle(name)
 	var who identity.Principal
@@ -158,5 +160,6 @@ func (w *watcher) holdsPosition(ctx context.Context, bot, name string) bool {
 		isWorthIt := dust == 0 || slices.ContainsFunc(status.OfBots, func(p book.Position) bool { return p.Owner == who && p.Value.Float64() > dust })
 		return err == nil && (hasCoins && isWorthIt || mayHaveFutures && slices.ContainsFunc(status.Positions, func(p book.Position) bool { return p.Kind != trade.Spot }))
 	}
-	return holds(false) && holds(true) // a stop may have closed the position since the last reading
+	isModel := exists && gateway.IsModel(known.Groups)
+	return !isModel && holds(false) && holds(true) // a stop may have closed the position since the last reading
 }

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/entries"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
@@ -92,6 +94,8 @@ func wayOut(o *gateway.Observed) string {
 	switch {
 	case strings.Contains(o.Explanation, risk.ClosedByWarder):
 		return ""
+	case o.CannotClose:
+		return ". To close positions without the bot, do so at the exchange"
 	case lacksSymbol.MatchString(o.Explanation) && o.Call != nil && len(o.Call.Orders()) == 1: // only a named symbol is closed outside the limit
 		scope.Symbol = detect.Shorten(o.Call.Orders()[0].Symbol)
 	}
@@ -134,14 +138,22 @@ func resumeCommand(h *risk.Halt) string {
 
 func allowExitsCommand(h *risk.Halt) string { return remedy.AllowExits(scopeOf(h.Scope)) }
 
-func addAdviceOnSilence(f *detect.Finding) {
-	if f.Kind == detect.Silence {
-		f.Summary += fmt.Sprintf(` Start the bot again, or close its positions with "%s".`, remedy.Close(remedy.ScopeOf(f.Credential, f.Identity)))
+// howToClose returns the words that follow "close its positions".
+func howToClose(ctx context.Context, credentials *credential.Store, of credential.Handle, bot string) string {
+	if p, err := credentials.Profile(ctx, of); err == nil && !p.CanClose() {
+		return "at the exchange"
+	}
+	return fmt.Sprintf(`with "%s"`, remedy.Close(remedy.ScopeOf(of.String(), bot)))
+}
+
+func (w *watcher) addAdviceOnSilence(ctx context.Context, f *detect.Finding) {
+	if of, err := parseHandle(f.Credential); err == nil && f.Kind == detect.Silence {
+		f.Summary += " Start the bot again, or close its positions " + howToClose(ctx, w.credentials, of, f.Identity) + "."
 	}
 }
 
 // resumeAdvice matches what remedyOfHalts says, at the end of a summary.
-var resumeAdvice = regexp.MustCompile(`(End the halt|Let exits pass) with "(warder resume[^"]*(?:" and "[^"]*)*)"\.( To close [^"]*"[^"]*"\.)?$`)
+var resumeAdvice = regexp.MustCompile(`(End the halt|Let exits pass) with "(warder resume[^"]*(?:" and "[^"]*)*)"\.( To close .*)?$`)
 
 // withCurrentAdvice leaves the commands out of a stored summary that somebody has already followed.
 func withCurrentAdvice(kind detect.Kind, summary string, halts []risk.Halt) string {

@@ -132,7 +132,7 @@ func (w *watcher) analyse(ctx context.Context) error {
 		w.step(ctx, stepTimeout, &hasFailed, func(ctx context.Context) error {
 			findings, err := analyst.Step(ctx)
 			for i := range findings {
-				addAdviceOnSilence(&findings[i])
+				w.addAdviceOnSilence(ctx, &findings[i])
 			}
 			if w.queue(findings...); err == nil && analyst.IsAnalysing() {
 				w.analysedAt.Store(w.node.Clock().Unix())

@@ -197,3 +197,6 @@ func (t *Trading) connectedCredentials() (credentials []credential.Handle) {
 	}
 	return credentials
 }
+
+// SocketUsers returns the user of each WebSocket that is open on this node.
+func (t *Trading) SocketUsers() []gateway.User { return t.sockets.Users() }

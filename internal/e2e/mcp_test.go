@@ -141,7 +141,7 @@ func (o *modelOwner) check(err error) {
 // follow enters the commands of a section, and returns the last output. The tutorial's node runs as the test's user.
 func (o *modelOwner) follow(section *runbook.Section) (output string) {
 	for _, command := range section.Commands {
-		line := strings.NewReplacer("sudo ", "", "/var/lib/warder", "node", "~/.config/warder", "operator", "127.0.0.1:8450", o.agent).Replace(command.Text)
+		line := strings.NewReplacer("sudo ", "", "/var/lib/warder", "node", "~/.config/warder", "operator", "127.0.0.1:18555", o.agent).Replace(command.Text)
 		for shown, real := range o.ids {
 			line = strings.ReplaceAll(line, shown, real)
 		}

@@ -417,7 +417,9 @@ func (r *botAdder) botFile() settings.BotFile {
 	file := settings.BotFile{Bot: r.bot.String(), Credential: r.bot.fullCredential(), Exchange: r.broker.GetName(), Markets: r.plan.GetLimit().GetMarkets(), KeyType: r.options.keyType}
 	file.TakesStakes, file.ExperimentalNote = r.broker.GetTakesStakes(), r.broker.GetExperimentalNote()
 	file.LoginGrant, file.RefusesRealKeys, file.Agent = r.broker.GetLoginGrant(), true, agentAddress
-	file.ForModel = r.options.mcp
+	if r.options.mcp {
+		file.ForModel, file.Agent = true, modelAddress(file.Bot)
+	}
 	if r.broker.GetOnlyFix() {
 		file.FIXGateway = append(r.broker.GetFixGateways(), "HOST:PORT")[0]
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"os"
 	"os/exec"
@@ -20,6 +21,11 @@ import (
 
 // modelCertificateTTL lets an MCP server rest for two months: its agent runs only with it, and renews the certificate when a third is left.
 const modelCertificateTTL = 180 * output.Day
+
+// modelAddress returns the address of a model's agent. Its client starts it at any time, so it must leave the ports of other bots free.
+func modelAddress(bot string) string {
+	return fmt.Sprint("127.0.0.1:", 18000+crc32.ChecksumIEEE([]byte(bot))%1000)
+}
 
 // mcpServer is an entry of "mcpServers" in the configuration of a model's client.
 type mcpServer struct {
@@ -55,6 +61,7 @@ func (s *botSetup) addMCPServer(ctx context.Context, sess *session.Session, file
 		s.Next = append(s.Next, "replace COMMAND by the command and arguments of your MCP server, and check the names of its variables")
 	}
 	s.Next = append(s.Next, "a model with a shell can run warder as you; docs/guides/models.md says how to keep it from lifting its limit")
+	s.Next = append(s.Next, "tell the model that http://"+file.Agent+"/limits shows what it may do")
 	_, name := input.SplitName(file.Bot, "")
 	s.MCPServers = map[string]mcpServer{name: {program, slices.Concat(args, []string{"--"}, server)}}
 	if warning := nodejs.ProxyWarning(ctx, sess.Getenv("PATH")); warning != "" {

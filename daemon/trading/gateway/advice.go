@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
 	"warder/internal/remedy"
 )
 
@@ -43,10 +44,18 @@ func (o *order) adviseBot(err error, explanation string) string {
 	if errors.Is(err, access.ErrDenied) && o.call.Call != nil {
 		explanation += ": " + describeRights(o.PermittedClasses(o.caller, o.credential, o.profile), string(o.call.Class()))
 	}
-	if slices.Contains(o.caller.Groups, identity.MustName(remedy.ModelGroup)) {
-		return withoutCommands(explanation)
+	if !IsModel(o.caller.Groups) {
+		return explanation
 	}
-	return explanation
+	if excess, ok := errors.AsType[risk.ExcessSaleError](err); ok {
+		return fmt.Sprintf("%s; you can sell at most %s, whatever the account's balance shows", withoutCommands(explanation), excess.Free)
+	}
+	return withoutCommands(explanation)
+}
+
+// IsModel reports whether a language model drives the bot with these groups.
+func IsModel(groups []identity.Name) bool {
+	return slices.Contains(groups, identity.MustName(remedy.ModelGroup))
 }
 
 func describeRights(permitted []string, refused string) string {

@@ -41,6 +41,9 @@ type Observed struct {
 	IsCancellation bool
 	IsOwn          bool // the node has made the request for Sender, to close a position
 	IsCanceled     bool // the bot has given it up before it was sent
+	// IsCorrectable means that a model has offered too many coins. It reads the refusal and can sell fewer, which a program does not.
+	IsCorrectable bool
+	CannotClose   bool // see [broker.Profile.CanClose]; false without a Purpose
 }
 
 // Purpose says what a bot seems to want with a request. A limit may not be able to prove it. It is 0 for reads and transfers, and for requests
@@ -103,10 +106,11 @@ func (o *order) observe(result *Result) {
 		observed.Purpose = ToExit
 	}
 	if observed.Purpose != 0 {
-		observed.Exchange = o.profile.Name
+		observed.Exchange, observed.CannotClose = o.profile.Name, !o.profile.CanClose()
 	}
 	if result.Err != nil {
 		_, observed.Explanation = o.cfg.Explain(result.Err)
+		observed.IsCorrectable = IsModel(o.caller.Groups) && errors.As(result.Err, new(risk.ExcessSaleError))
 		observed.LimitRevision = o.cfg.Risk.LimitRevision(o.credential, o.sender)
 	}
 	if result.Err != nil || o.isInDoubt {

@@ -179,6 +179,9 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 		return l.exceededError("a bot may sell only its own coins: %s", o.describeOwnCoins())
 	case o.Kind == trade.Spot && !o.canFollow(p) && o.onlySells() && !l.Dedicated:
 		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s, unless an operator sets --dedicated-account", what, plain)
+	case o.Kind == trade.Spot && !o.Amends && len(o.Attached) > 0:
+		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; send it without attached orders, "+
+			"and after its fill send the stop-loss or take-profit as an order of its own", what)
 	case o.Kind == trade.Spot && !o.canFollow(p):
 		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s without attached orders, and replace an order instead of amending it", what, plain)
 	case o.Kind == trade.Spot && o.Side == "sell": // the result of selling other coins, or of selling short, would not be counted

@@ -5,9 +5,18 @@ import (
 	"fmt"
 	"slices"
 
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/ledger"
 )
+
+// ExcessSaleError refuses a spot sale of more coins than the bot has.
+type ExcessSaleError struct {
+	error
+	Free money.Amount // the bot's coins that no open order sells
+}
+
+func (e ExcessSaleError) Unwrap() error { return e.error }
 
 // explainRefusal marks a refusal that will pass by itself, and says why an order that may be meant as an exit has counted as an entry.
 func (a *admission) explainRefusal(err error) error {
@@ -20,6 +29,8 @@ func (a *admission) explainRefusal(err error) error {
 		case o.Effect != trade.Increases || isFullyHalted:
 		case o.awaitsExchange():
 			return PassingError{err}
+		case o.notOwn != nil && o.notOwn.Unread == nil && !o.Amends:
+			return ExcessSaleError{err, money.Max(o.notOwn.Own.Sub(o.notOwn.InOpenSales), money.Amount{})}
 		case o.lacksPrice:
 			return fmt.Errorf("%w; --no-market-orders or a policy forbids market exits, so the amendment of a stop-limit must state both its price and its trigger", err)
 		case slices.Contains(p.NoExits, o.Kind) && slices.ContainsFunc(a.limits, func(l *Limit) bool { return slices.Contains(l.Markets, o.Kind) }):

@@ -21,6 +21,7 @@ type scene struct {
 
 func newScene() *scene {
 	s := &scene{Facts: botstate.Facts{Now: time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC), Identity: bot, Credential: key}, nodes: [3]botstate.Notes{{}, {}, {}}}
+	s.HowToClose = `with "warder close trading/grid"`
 	s.live(time.Second)
 	return s
 }
@@ -81,15 +82,19 @@ func TestStates(t *testing.T) {
 		want botstate.State
 		text string
 	}{
-		"never started":         {func(s *scene) { clear(s.nodes[0]) }, botstate.Offline, "neither the bot nor its agent"},
-		"only the agent":        {func(s *scene) { clear(s.nodes[0]); s.nodes[0].AddAgent(bot, s.Now, time.Time{}) }, botstate.Offline, "no bot has used it"},
-		"only reads":            {func(s *scene) { s.send(5, read) }, botstate.Idle, "no order yet"},
-		"an order":              {func(s *scene) { s.send(1, entry) }, botstate.Trading, "09:00:02"},
-		"an old order":          {func(s *scene) { s.send(1, entry); s.live(16 * time.Minute) }, botstate.Idle, "no order since"},
-		"the agent dies":        {func(s *scene) { s.send(1, entry); s.Now = s.Now.Add(75 * time.Second) }, botstate.Offline, "warder close trading/grid"},
-		"the bot dies":          {func(s *scene) { s.Now = s.Now.Add(10 * time.Minute); s.nodes[1].AddAgent(bot, s.Now, time.Time{}) }, botstate.Offline, "has not used it since"},
-		"an old agent pauses":   {func(s *scene) { clear(s.nodes[0]); s.send(1, read); s.Now = s.Now.Add(9 * time.Minute) }, botstate.Idle, ""},
-		"an old agent dies":     {func(s *scene) { clear(s.nodes[0]); s.send(1, read); s.Now = s.Now.Add(10 * time.Minute) }, botstate.Offline, "sent no request"},
+		"never started":       {func(s *scene) { clear(s.nodes[0]) }, botstate.Offline, "neither the bot nor its agent"},
+		"only the agent":      {func(s *scene) { clear(s.nodes[0]); s.nodes[0].AddAgent(bot, s.Now, time.Time{}) }, botstate.Offline, "no bot has used it"},
+		"only reads":          {func(s *scene) { s.send(5, read) }, botstate.Idle, "no order yet"},
+		"an order":            {func(s *scene) { s.send(1, entry) }, botstate.Trading, "09:00:02"},
+		"an old order":        {func(s *scene) { s.send(1, entry); s.live(16 * time.Minute) }, botstate.Idle, "no order since"},
+		"the agent dies":      {func(s *scene) { s.send(1, entry); s.Now = s.Now.Add(75 * time.Second) }, botstate.Offline, "warder close trading/grid"},
+		"the bot dies":        {func(s *scene) { s.Now = s.Now.Add(10 * time.Minute); s.nodes[1].AddAgent(bot, s.Now, time.Time{}) }, botstate.Offline, "has not used it since"},
+		"an old agent pauses": {func(s *scene) { clear(s.nodes[0]); s.send(1, read); s.Now = s.Now.Add(9 * time.Minute) }, botstate.Idle, ""},
+		"an old agent dies":   {func(s *scene) { clear(s.nodes[0]); s.send(1, read); s.Now = s.Now.Add(10 * time.Minute) }, botstate.Offline, "sent no request"},
+		"a model waits": {func(s *scene) {
+			s.IsModel, s.Now = true, s.Now.Add(time.Hour)
+			s.nodes[1].AddAgent(bot, s.Now, time.Time{})
+		}, botstate.Idle, ""},
 		"silence":               {func(s *scene) { s.Silence = s.Now.Add(time.Second) }, botstate.Offline, ""},
 		"silence has ended":     {func(s *scene) { s.Silence = s.Now; s.send(1, read) }, botstate.Idle, ""},
 		"30 times 401":          {func(s *scene) { s.send(1, entry); s.send(30, unauthorized) }, botstate.Failing, "last 30 orders"},
@@ -165,5 +170,15 @@ func TestARequestAllocatesNothing(t *testing.T) {
 	notes, now := botstate.Notes{}, time.Now()
 	if got := testing.AllocsPerRun(10, func() { notes.AddRequest(bot, key, now, botstate.Request{Kind: botstate.Entry}) }); got > 0 {
 		t.Errorf("got %v allocations", got)
+	}
+}
+
+func TestAStreamCanOpenAtAnotherNode(t *testing.T) {
+	s := newScene()
+	s.send(1, botstate.Request{Kind: botstate.Other, GetsToken: true})
+	s.nodes[1].AddOpenSocket(bot, key, s.later())
+	s.live(time.Minute)
+	if without, with := s.judge(t, 0).Notes, s.judge(t, 1, 0).Notes; len(without) != 1 || len(with) != 0 {
+		t.Errorf("got the notes %q without the WebSocket, and %q with it", without, with)
 	}
 }

@@ -46,6 +46,8 @@ const (
 	tradingTime = 15 * time.Minute
 	// failureTime is how long a failure counts that the bot does not repeat.
 	failureTime = time.Hour
+	// openingTime is how long a bot may take to open the WebSocket for which it has got a token.
+	openingTime = time.Minute
 	// minFailures is how many failures in a row change the state.
 	minFailures = 3
 )
@@ -67,6 +69,8 @@ type Facts struct {
 	Identity   string  // such as workload:trading/grid
 	Credential string  // such as trading/grid
 	Record     *Record // nil if the cluster stores no records yet
+	IsModel    bool    // a language model drives the bot, and may pause for any time
+	HowToClose string  // the words that follow "close its positions"
 
 	// Obstacle says why Warder refuses all requests of the bot, or is empty.
 	Obstacle      attention.Condition
@@ -109,6 +113,9 @@ func Judge(f Facts) Status {
 	if f.Record != nil {
 		use := cmp.Or(f.Record.Uses[f.Credential], &Use{})
 		all = slices.Concat(all, f.offline(), f.deadKey(use), f.failures(use))
+		if problem := f.Record.UnopenedStream(f.Credential, f.Now, failureTime); problem != "" {
+			all = append(all, newFinding("", problem, ""))
+		}
 		usual = f.usual(use)
 	}
 	status := Status{isNew: f.Record != nil && f.Record.lastSeen().IsZero()}
@@ -164,12 +171,14 @@ func (f *Facts) offline() []finding {
 	seen := r.lastSeen()
 	contact := latest(seen, r.Agent)
 	hasAgent := !r.Agent.IsZero() && seen.Sub(r.Agent) < botTimeout // an agent before 0.3.0 sends no reports
-	orClose := fmt.Sprintf(` Its orders and positions stay at the exchange; to close them, run "%s".`, remedy.Close(remedy.ScopeOf(f.Credential, f.Identity)))
+	orClose := " Its orders and positions stay open; you can close them " + f.HowToClose + "."
 	switch {
 	case contact.IsZero():
 		return []finding{newFinding(Offline, "Warder has seen neither the bot nor its agent yet.", `Start "warder agent" with the bot's context, and then the bot.`)}
 	case hasAgent && f.Now.Sub(contact) >= agentTimeout:
 		return []finding{newFinding(Offline, "The bot's agent has not called since "+stamp(contact)+".", "Start the agent, or read in its log why it cannot reach a node."+orClose)}
+	case hasAgent && f.IsModel:
+		return nil
 	case seen.IsZero():
 		return []finding{newFinding(Offline, "The agent runs, but no bot has used it yet.", `Start the bot with the settings that "warder bot connect" prints.`)}
 	case f.Now.Sub(seen) < botTimeout && !f.Silence.After(seen):
@@ -178,6 +187,17 @@ func (f *Facts) offline() []finding {
 		return []finding{newFinding(Offline, "The agent runs, but the bot has not used it since "+stamp(seen)+".", "Start the bot."+orClose)}
 	}
 	return []finding{newFinding(Offline, "The bot has sent no request since "+stamp(seen)+".", "Start the agent and the bot."+orClose)}
+}
+
+// UnopenedStream describes a bot that has got a token, and has gone on without a WebSocket. Otherwise it returns "". A token counts for
+// some time after its WebSocket was due.
+func (r *Record) UnopenedStream(credential string, now time.Time, countsFor time.Duration) string {
+	s := cmp.Or(r.Uses[credential], &Use{}).Stream
+	if s.Count == 0 || now.Sub(s.First) < openingTime || now.Sub(s.Last) > openingTime+countsFor || !latest(r.Agent, r.lastSeen()).After(s.First) {
+		return ""
+	}
+	return fmt.Sprintf("The bot %s got the token for a private stream at %s, but has opened no WebSocket through Warder, so it may miss its fills. %s",
+		r.Identity, stamp(s.First), remedy.OpenStream)
 }
 
 func (f *Facts) keyRemedy() string {

@@ -94,6 +94,8 @@ type Use struct {
 	Exits    Series `json:"exits,omitzero"`
 	Answers  Series `json:"answers,omitzero"`
 	Orders   Series `json:"orders,omitzero"`
+	// Stream counts the tokens that the bot has got since it last had an open WebSocket. It needs the feature release-0.5.0.
+	Stream Series `json:"stream,omitzero"`
 }
 
 // LastUse returns the time of the last request.
@@ -145,6 +147,7 @@ func (r *Record) Merge(other *Record) {
 		u.Exits.merge(theirs.Exits)
 		u.Answers.merge(theirs.Answers)
 		u.Orders.merge(theirs.Orders)
+		u.Stream.merge(theirs.Stream)
 	}
 }
 
@@ -173,6 +176,8 @@ type Request struct {
 	Refused, Failed *Failure
 	// IsOrdinary means that the exchange works, and only rejects this request.
 	IsOrdinary bool
+	// GetsToken means that the bot has got the token for a WebSocket, and IsOnSocket that it has used one.
+	GetsToken, IsOnSocket bool
 }
 
 // Notes has the records that one node has not stored yet, by identity. It is not safe for concurrent use.
@@ -207,6 +212,11 @@ func (n Notes) AddRequest(identity, credential string, now time.Time, request Re
 	if request.Refused != nil {
 		return
 	}
+	if request.IsOnSocket {
+		u.Stream.note(now, nil)
+	} else if request.GetsToken {
+		u.Stream.note(now, &Failure{})
+	}
 	if isOrder {
 		u.Orders.note(now, request.Failed)
 	}
@@ -214,6 +224,11 @@ func (n Notes) AddRequest(identity, credential string, now time.Time, request Re
 		request.Failed = nil
 	}
 	u.Answers.note(now, request.Failed)
+}
+
+// AddOpenSocket notes that a bot has an open WebSocket, which can be silent for hours.
+func (n Notes) AddOpenSocket(identity, credential string, now time.Time) {
+	n.record(identity).use(credential).Stream.note(now, nil)
 }
 
 // AddRefusedLease notes a request with a lease that is not valid.

@@ -57,6 +57,10 @@ func mergeAll(tx *kv.Tx, notes []*Record) error {
 	if isEnabled, err := upgrade.Enabled(tx, version.BotStates); !isEnabled || err != nil {
 		return err
 	}
+	hasStreams, err := upgrade.Enabled(tx, version.Release050)
+	if err != nil {
+		return err
+	}
 	for _, r := range notes {
 		var stored Record
 		key := kv.K(recordPrefix, r.Identity)
@@ -64,6 +68,11 @@ func mergeAll(tx *kv.Tx, notes []*Record) error {
 			return err
 		}
 		stored.Merge(r)
+		for _, use := range stored.Uses {
+			if !hasStreams {
+				use.Stream = Series{}
+			}
+		}
 		if err := kvjson.Put(tx, key, stored); err != nil {
 			return err
 		}

@@ -49,6 +49,7 @@ const (
 	LostStop        Kind = "lost-stop"
 	LostBudget      Kind = "lost-budget"
 	HighEquity      Kind = "high-equity"
+	NoStream        Kind = "no-stream"
 )
 
 // Description says what a kind of alert is about.
@@ -91,6 +92,7 @@ func Kinds() []Description {
 		{LostStop, "closing has cancelled a stop or a take-profit, and the position may still be open"},
 		{LostBudget, "the bots of a credential have lost their budget, and no drawdown stops them"},
 		{HighEquity, "an account holds nearly as much as --max-equity allows, or more"},
+		{NoStream, "a bot gets the token for a private stream, and opens no WebSocket through Warder"},
 	}
 }
 
@@ -104,9 +106,9 @@ func (k Kind) IsAboutAccount() bool {
 	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, MissingCoins, KeyChange, Blind, DeadKey, Liquidation, LostBudget, HighEquity}, k)
 }
 
-// NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.
+// NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name what helps.
 func (k Kind) NamesRemedy() bool {
-	return k.IsRefusal() || k == SaleInDoubt || k == Oversold || k == LostStop
+	return k.IsRefusal() || k == SaleInDoubt || k == Oversold || k == LostStop || k == NoStream
 }
 
 // IsRefusal reports whether a finding describes a bot's latest refusal. Each node reports one at most once a minute, and it replaces earlier ones.
