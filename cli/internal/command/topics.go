@@ -19,12 +19,6 @@ import (
 // folders are those of the manual, in the order in which a topic without a folder is looked up.
 var folders = []string{".", "guides", "operate", "reference", "security"}
 
-// movedGuides maps the guides of earlier releases to the pages that contain them.
-var movedGuides = map[string]string{
-	"approvals": "guides/changes", "bot-states": "guides/watching", "broker-logins": "guides/stock-brokers", "dead-man": "guides/outages",
-	"go-client": "reference/api", "hyperliquid": "guides/exchanges", "oauth": "reference/api", "observing": "guides/limits",
-}
-
 // newHelpCmd replaces cobra's command, which prints the general help for a word that it does not know.
 func newHelpCmd() *cobra.Command {
 	return &cobra.Command{
@@ -74,7 +68,7 @@ func readTopic(topic string) (text string, exists bool) {
 	}
 	topic, _, _ = strings.Cut(topic, "#")
 	topic = strings.TrimSuffix(strings.TrimPrefix(topic, "docs/"), ".md")
-	topic = cmp.Or(movedGuides[strings.TrimPrefix(topic, "guides/")], topic)
+	topic = cmp.Or(docs.MovedGuides[strings.TrimPrefix(topic, "guides/")], topic)
 	for _, folder := range folders {
 		if page, err := docs.Pages.ReadFile(path.Join(folder, topic+".md")); err == nil {
 			return string(page), true
