@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/approval"
 	"warder/daemon/core/identity"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/loss"
 )
 
 const (
@@ -71,13 +72,20 @@ func haltEvent(h *risk.Halt) notify.Event {
 		title = "Warder: the drawdown limit is reached"
 		next = "\nTo trade on from the present result: " + resumeCommand(h)
 	}
+	id := []any{event, h.Scope, h.At.Unix(), h.ReduceOnly}
+	if corrections := strings.Count(h.Reason, loss.ErrFalseHalt.Error()); corrections > 0 { // that is news, and so is a real loss after it
+		id = append(id, corrections, h.IsFalse())
+	}
+	if h.IsFalse() {
+		title = "Warder: trading is halted for a loss that was not real"
+	}
 	if h.ReduceOnly {
 		allowed = "Bots can cancel, and reduce positions."
 	}
 	return notify.Event{
 		Namespaces: slices.DeleteFunc([]identity.Name{h.Scope.Namespace, h.Scope.Identity.Namespace}, identity.Name.IsZero),
 		Message: channel.Message{
-			ID: notify.EventID(event, h.Scope, h.At.Unix(), h.ReduceOnly), Event: event, Time: h.At, Title: title,
+			ID: notify.EventID(id...), Event: event, Time: h.At, Title: title,
 			Text:    fmt.Sprintf("Halted by %s: %s. %s\nReason: %s%s", h.Author(), h.Scope, allowed, h.Reason, next),
 			Details: map[string]string{"scope": h.Scope.String(), "reduce_only": fmt.Sprint(h.ReduceOnly)},
 		},

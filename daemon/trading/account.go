@@ -19,7 +19,7 @@ import (
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/version"
 )
@@ -117,7 +117,7 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 	return &warderv1.AssignCoinsResponse{Coins: fromCoins(coins), PreviousQuantity: before.String()}, err
 }
 
-func fromSample(s ledger.Sample) *warderv1.LossSample {
+func fromSample(s loss.Sample) *warderv1.LossSample {
 	return &warderv1.LossSample{ReadAt: rpc.Timestamp(s.At), Loss: s.Loss.String()}
 }
 

@@ -25,11 +25,9 @@ func (c Client) RecentOrders(ctx context.Context, symbols []string, since time.T
 	return c.readHistories(ctx, Filter{}, symbols, since, func(*accountspec.Query) bool { return true })
 }
 
-// RecentFills is like [Client.RecentOrders] for the lists that the filter selects, as far as they state what was filled. It leaves out
-// forced orders.
+// RecentFills is like [Client.RecentOrders] for the lists that the filter selects, as far as they state what was filled.
 func (c Client) RecentFills(ctx context.Context, f Filter, since time.Time) ([]trade.ListedOrder, error) {
-	orders, err := c.readHistories(ctx, f, f.Symbols, since, func(q *accountspec.Query) bool { return q.Order.Filled.Source != "" })
-	return slices.DeleteFunc(orders, func(o trade.ListedOrder) bool { return o.Forced }), err
+	return c.readHistories(ctx, f, f.Symbols, since, func(q *accountspec.Query) bool { return q.Order.Filled.Source != "" })
 }
 
 // ForcedOrders is like [Client.RecentOrders] for the liquidations in the lists that the filter selects.

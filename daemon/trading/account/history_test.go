@@ -214,7 +214,7 @@ func TestLiquidationsAndOrdersOfStopsAreMarked(t *testing.T) {
 			if got, err := x.ForcedOrders(t.Context(), account.Filter{}, time.Now()); err != nil || len(got) != 1 {
 				t.Errorf("%s with %s: got %+v, %v; want a forced order", c.exchange, c.liquidation, got, err)
 			}
-			if got, _ := x.RecentFills(t.Context(), account.Filter{}, time.Now()); len(got) > 0 {
+			if got, _ := x.RecentFills(t.Context(), account.Filter{}, time.Now()); len(got) != 1 || !got[0].Forced {
 				t.Errorf("%s with %s: the fills are %+v", c.exchange, c.liquidation, got)
 			}
 			x.replaced[c.request] = fixedAnswer{200, fmt.Sprintf(c.answer, c.stop)}

@@ -17,9 +17,8 @@ import (
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
-	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 func (c *Controls) newLedger() *ledger.Ledger {
@@ -57,7 +56,7 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*snapshot.
 		if l.limitsLoss() {
 			needs.MaxLoss, needs.MaxDrawdown = l.MaxDailyLoss, l.MaxDrawdown
 			needs.LossFilter = account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
-			needs.ObservesLoss, needs.Budget = l.Observe, l.MaxPosition
+			needs.ObservesLoss, needs.Budget, needs.Closes = l.Observe, l.MaxPosition, l.CloseOnLoss
 		}
 	}
 	spending := map[identity.Name]money.Amount{} // several credentials of a namespace can have keys of one account
@@ -189,9 +188,9 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 
 // explainReading turns an error of the ledger into a refusal. It returns errors of the cluster unchanged.
 func (l *Limit) explainReading(err error) error {
-	if loss, ok := errors.AsType[*book.LossError](err); ok {
-		what := map[bool]string{false: "the daily loss", true: "the drawdown"}[loss.IsDrawdown]
-		return l.exceededError("%s may be at most %s, and is %s; only orders that reduce a position are allowed", what, loss.Max, loss.Loss)
+	if breach, ok := errors.AsType[*loss.Error](err); ok {
+		what := map[bool]string{false: "the daily loss", true: "the drawdown"}[breach.IsDrawdown]
+		return l.exceededError("%s may be at most %s, and is %s; only orders that reduce a position are allowed", what, breach.Max, breach.Loss)
 	}
 	if errors.Is(err, book.ErrUnread) || errors.Is(err, book.ErrTooManyOrders) {
 		return l.exceededError("only orders that reduce a position are allowed at present: %w", err)
@@ -229,43 +228,4 @@ func positionBounds(limits []*Limit, name string, kind trade.MarketKind, side st
 		}
 	}
 	return bounds
-}
-
-func credentialHalt(tx *kv.Tx, of credential.Handle) (h Halt, exists bool, err error) {
-	scope := Scope{Namespace: of.Namespace, Credential: of.Name}
-	key, err := scope.key()
-	if err != nil {
-		return h, false, err
-	}
-	if h, err = kvjson.Get[Halt](tx, key); errors.Is(err, kv.ErrNotFound) {
-		return Halt{Scope: scope}, false, nil
-	}
-	return h, err == nil, err
-}
-
-// haltForLoss halts a credential as reduce-only. If an operator has halted it already, that halt stays as strict as it is, and names the cause too.
-func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, cause error) error {
-	h, exists, err := credentialHalt(tx, of)
-	if err != nil {
-		return err
-	}
-	loss, isLoss := errors.AsType[*book.LossError](cause)
-	reason := cause.Error()
-	if exists {
-		reason = h.Reason + "; " + reason
-	} else {
-		h.ReduceOnly, h.At = true, c.cfg.Clock().UTC().Truncate(time.Second)
-	}
-	h.Reason = FitReason(reason)
-	if isLoss {
-		h.ByLossLimit, h.ByDrawdown, h.ClosingDue = true, loss.IsDrawdown, h.ClosingDue || c.closesOnLoss(of)
-	} else if node, err := identity.ParseName(c.cfg.Node); err == nil && !exists { // an entry has cost too much, which is no loss yet
-		h.By = identity.Principal{Kind: identity.Node, Namespace: identity.MustName("system"), Name: node}
-	}
-	return putHalt(tx, h)
-}
-
-func isHaltedForLoss(tx *kv.Tx, of credential.Handle) (bool, error) {
-	_, exists, err := credentialHalt(tx, of)
-	return exists, err
 }

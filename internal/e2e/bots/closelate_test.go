@@ -52,7 +52,7 @@ func TestCloseKnowsALateFillWithoutTheHistory(t *testing.T) {
 
 func TestCloseWithALateLongAndShort(t *testing.T) {
 	longFormOf(t, TestCloseWithLatePositions)
-	for name, hasOnlyLossLimit := range map[string]bool{"only-loss": true} {
+	for name, hasOnlyLossLimit := range map[string]bool{"only-loss": true, "position-limit": false} {
 		t.Run(name, func(t *testing.T) {
 			inClosingMarkets(t, titled("binance-futures"), func(t *testing.T, m *twinMarket) {
 				b := closingHistory{lag: 30 * time.Second, hasOnlyLossLimit: hasOnlyLossLimit}.enter(t, m.as(passivbot))

@@ -17,7 +17,7 @@ import (
 // readBalances adds the balances, if they are due. Only the entries of a dedicated account depend on them.
 func (g *reading) readBalances(ctx context.Context) error {
 	b, profile, symbols := g.Before, g.exchange.Profile, g.Needs.Filter.Symbols
-	if !b.Formats.Balances || len(symbols) == 0 || !g.WantsBalances && !b.AreBalancesDue(&g.s) {
+	if b.Format < book.WithBalances || len(symbols) == 0 || !g.WantsBalances && !b.AreBalancesDue(&g.s) {
 		return nil
 	}
 	read := &book.BalanceReading{Balances: book.Balances{At: g.exchange.clock(), Splits: b.Balances.Splits}}
@@ -35,7 +35,7 @@ func (g *reading) readBalances(ctx context.Context) error {
 		hasShares = hasShares || profile.IsShare(name)
 	}
 	assets, cash := slices.Sorted(maps.Keys(read.Assets)), profile.QuoteCurrency(symbols[0])
-	if !g.Needs.MaxSpending.IsZero() && cash != "" && b.Formats.Release040 {
+	if !g.Needs.MaxSpending.IsZero() && cash != "" && b.Format >= book.Release040 {
 		assets, read.Cash = appendNew(assets, cash), book.Cash{Asset: cash, Since: read.At}
 	}
 	if len(assets) == 0 {

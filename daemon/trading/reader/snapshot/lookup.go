@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
 )
 
 const (
@@ -104,12 +105,15 @@ func (e Exchange) AddLookups(ctx context.Context, p *book.Report, orders []*book
 		p.Asked = append(p.Asked, o.Key)
 		reading.Go(func() error {
 			if o.ID == "" {
-				since, isWhole := o.SearchStart(p.Began, e.Profile.Account.FollowsSpot())
+				since := o.Sent.Add(-timing.ClockError)
+				if !e.Profile.Account.FollowsSpot() { // a search on credit accepts more orders
+					since = since.Add(-timing.Delivery)
+				}
 				history, err := e.history(ctx, o, since)
 				mu.Lock()
 				defer mu.Unlock()
 				if err == nil {
-					p.Searches[o.Key] = book.History{Ended: history.Ended, IsPartial: history.IsPartial || !isWhole}
+					p.Searches[o.Key] = history
 				}
 				return err
 			}

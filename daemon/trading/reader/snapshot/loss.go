@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 )
 
@@ -25,17 +26,14 @@ func (g *reading) readLoss(ctx context.Context) error {
 	g.readFeePrices(ctx)
 	count := g.Before.Day
 	e, err := g.readEquity(ctx, count)
-	if err != nil {
-		return err
-	}
 	g.s.Equity = e
-	if count.IsHalted || e.Since.IsZero() || !e.IsRead {
-		return nil
+	if err != nil || count.IsHalted || e.Since.IsZero() || !e.IsRead {
+		return err
 	}
 	next := g.Before.Clone()
 	next.ApplyReading(&g.s, false, g.exchange.clock())
-	if !g.Needs.ObservesLoss && next.Breach(&g.Needs.Rules) != nil || len(count.NewDeposits(&e.Flows)) > 0 {
-		count.FlowsRead, count.Unpriced = book.Valuation{}, e.Flows.Unpriced
+	if !g.Needs.ObservesLoss && next.Breach(&g.Needs.Limits) != nil || len(count.NewDeposits(&e.Flows)) > 0 {
+		count.FlowsRead, count.Unpriced = loss.Valuation{}, e.Flows.Unpriced
 		if again, err := g.readEquity(ctx, count); err == nil { // otherwise the first reading counts
 			g.s.Equity, again.EarlierLoss = again, e.EarlierLoss
 		}
@@ -43,9 +41,10 @@ func (g *reading) readLoss(ctx context.Context) error {
 	return nil
 }
 
-func (g *reading) readEquity(ctx context.Context, before book.Day) (e *book.Equity, err error) {
+// readEquity returns the equity also if only the transfers have failed.
+func (g *reading) readEquity(ctx context.Context, before loss.Day) (e *loss.Equity, err error) {
 	// The equity of a unified account also moves with the owner's coins, so it does not count for a bot that only trades spot.
-	e, profile, filter := &book.Equity{At: g.exchange.clock()}, g.exchange.Profile, g.Needs.LossFilter
+	e, profile, filter := &loss.Equity{At: g.exchange.clock()}, g.exchange.Profile, g.Needs.LossFilter
 	if len(filter.Kinds) == 0 {
 		filter.Kinds = trade.MarketKinds()
 	}
@@ -61,7 +60,7 @@ func (g *reading) readEquity(ctx context.Context, before book.Day) (e *book.Equi
 		return nil, fmt.Errorf("equity: %w", err)
 	}
 	e.Scope, e.HasOwnersCoins = fmt.Sprint(e.IncludesSpot, e.Markets), !g.Needs.IsDedicated && !slices.Contains(filter.Kinds, trade.Margin)
-	if !g.Before.Formats.Leeway { // the worth has only the coins of the limit's symbols
+	if g.Before.Format < book.WithLeeway { // the worth has only the coins of the limit's symbols
 		e.Scope = fmt.Sprint(g.Needs.LossFilter, e.IncludesSpot, e.Markets)
 		e.Counts = func(name string) bool { return selects(g.Needs.LossFilter, name) }
 	}
@@ -69,25 +68,35 @@ func (g *reading) readEquity(ctx context.Context, before book.Day) (e *book.Equi
 	if isContinued {
 		e.Since = count.Start.At
 	}
-	if isContinued && e.IsRead {
-		if err := g.readFlows(ctx, e, &count, filter); err != nil {
-			return nil, err
-		}
+	var unlisted error
+	if e.IsRead && g.Before.Format >= book.Release050 {
+		e.Quotes = g.readQuotes(ctx)
 	}
-	return e, g.Before.CheckEquity(e)
+	if isContinued && e.IsRead {
+		unlisted = g.readFlows(ctx, e, &count, filter)
+	}
+	if unlisted != nil {
+		e.Flows, e.FlowsRead, e.SinceNext, e.LacksFlows = count.Flows, count.FlowsRead, nil, true
+	}
+	if err := cmp.Or(g.Before.CheckEquity(e), unlisted); err != nil && g.Before.Format < book.Release050 { // that would sell for a withdrawal
+		return nil, err
+	}
+	return e, unlisted
 }
 
 // readFlows adds the transfers to an equity. Where the rate limit is small, the last ones count for a while, unless the equity has moved
-// by more than a tenth of a limit.
-func (g *reading) readFlows(ctx context.Context, e *book.Equity, count *book.Day, filter account.Filter) (err error) {
+// by more than a tenth of a limit, or such a move is still unexplained.
+func (g *reading) readFlows(ctx context.Context, e *loss.Equity, count *loss.Day, filter account.Filter) (err error) {
 	e.EarlierLoss = g.HighestLoss(count, count.FlowsRead.At.Add(-g.s.Lag))
-	moved, most := e.Value.Sub(count.FlowsRead.Worth).Abs(), cmp.Or(g.Needs.MaxLoss, g.Needs.MaxDrawdown)
-	if e.At.Sub(count.FlowsRead.At).Abs() < g.FlowsAge && !most.Less(moved.Mul(money.Int(10))) {
+	least := money.Min(cmp.Or(g.Needs.MaxLoss, g.Needs.MaxDrawdown), cmp.Or(g.Needs.MaxDrawdown, g.Needs.MaxLoss))
+	isLarge := func(change money.Amount) bool { return least.Less(change.Abs().Mul(money.Int(10))) }
+	awaitsTransfer := g.Before.AwaitsConfirmation(&g.Needs.Limits) || slices.ContainsFunc(count.Jumps, func(j loss.Jump) bool { return isLarge(j.Loss) })
+	if e.At.Sub(count.FlowsRead.At).Abs() < g.FlowsAge && !isLarge(e.Value.Sub(count.FlowsRead.Worth)) && !awaitsTransfer {
 		e.Flows, e.FlowsRead = count.Flows, count.FlowsRead
 		return nil
 	}
-	e.FlowsRead = book.Valuation{At: e.At, Worth: e.Value}
-	since := func(start time.Time) (book.Flows, error) {
+	e.FlowsRead = loss.Valuation{At: e.At, Worth: e.Value}
+	since := func(start time.Time) (loss.Flows, error) {
 		return g.sumFlows(ctx, filter, start, e.Coins, count.Unpriced)
 	}
 	if count.Next.At.IsZero() || e.At.Sub(count.Next.At) < timing.FlowStep {
@@ -96,6 +105,9 @@ func (g *reading) readFlows(ctx context.Context, e *book.Equity, count *book.Day
 	}
 	recent, failed := since(count.Next.At)
 	e.Flows, err = since(count.Start.At)
+	if len(e.Flows.Moved) == 0 && (len(count.Moved) > 0 || count.Jumps.HasSuspect()) { // the list may be empty by mistake
+		return err
+	}
 	if again, failedAgain := since(count.Next.At); cmp.Or(failed, failedAgain) == nil && again.Inflow == recent.Inflow { // no transfer came in between
 		e.SinceNext = &again
 	}
@@ -104,8 +116,8 @@ func (g *reading) readFlows(ctx context.Context, e *book.Equity, count *book.Day
 
 // sumFlows returns the transfers since a time. Where the markets have no price, the exchange's valuation in held counts. An asset of
 // unpriced keeps having no price: its deposits are already discounted.
-func (g *reading) sumFlows(ctx context.Context, filter account.Filter, since time.Time, held map[string]trade.Valuation, unpriced map[string]money.Amount) (book.Flows, error) {
-	sum := book.Flows{Unpriced: map[string]money.Amount{}, Moved: map[string]money.Amount{}}
+func (g *reading) sumFlows(ctx context.Context, filter account.Filter, since time.Time, held map[string]trade.Valuation, unpriced map[string]money.Amount) (loss.Flows, error) {
+	sum := loss.Flows{Unpriced: map[string]money.Amount{}, Moved: map[string]money.Amount{}}
 	flows, err := g.exchange.Flows(ctx, filter, since.Add(g.exchange.ahead))
 	if err != nil {
 		return sum, fmt.Errorf("deposits and transfers: %w", err)
@@ -117,13 +129,13 @@ func (g *reading) sumFlows(ctx context.Context, filter account.Filter, since tim
 				value, err = book.Scale(v.Dollars, flow.Amount, v.Amount), nil
 			}
 			if err == nil {
-				sum.Inflow = sum.Inflow.Add(value)
+				sum.Inflow, sum.Values = sum.Inflow.Add(value), append(sum.Values, value)
 				if !flow.IsFee {
 					sum.Moved[flow.Asset] = sum.Moved[flow.Asset].Add(flow.Amount)
 				}
 				continue
 			}
-			if flow.Amount.Sign() > 0 && (ctx.Err() != nil || !g.Before.Formats.Balances) { // the inflow could hide a loss
+			if flow.Amount.Sign() > 0 && (ctx.Err() != nil || g.Before.Format < book.WithBalances) { // the inflow could hide a loss
 				return sum, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
 			}
 		}

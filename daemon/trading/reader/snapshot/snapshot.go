@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 )
 
@@ -23,6 +25,7 @@ type Needs struct {
 	book.Rules
 	Filter    account.Filter // the symbols and kinds of markets of all limits on positions and losses
 	Positions bool           // a position is limited
+	Closes    bool           // a loss closes the positions, so they must explain it
 	// LossFilter selects the symbols and kinds of markets whose results count for the loss.
 	LossFilter account.Filter
 	Margin     money.Amount // for open market orders, as in [Prices]
@@ -58,7 +61,7 @@ type Request struct {
 	WantsBalances bool
 	FlowsAge      time.Duration
 	// HighestLoss returns the highest loss of a count from a time on.
-	HighestLoss func(count *book.Day, since time.Time) money.Amount
+	HighestLoss func(count *loss.Day, since time.Time) money.Amount
 	FindNodes   func(context.Context) *book.NodeReport
 }
 
@@ -69,19 +72,29 @@ type reading struct {
 	s        book.Snapshot
 }
 
-// Take returns what it can read, and why that is not everything. Without the open orders, it returns no snapshot: the bots' coins may
-// have been sold.
+// Longest bounds [Exchange.Take]. The last third is kept for the loss, which must count also while another list hangs.
+const Longest = timing.Read * 3 / 2
+
+// Take returns what it can read, and why that is not everything. It returns no snapshot if that is of no use.
 //
 // The order of the reads is a safety rule. Prices come before balances, because a split changes both. Balances come before orders, so they
 // show no sale that the orders lack. Orders come before positions, so an order that is filled in between counts twice, and not never.
 func (e Exchange) Take(ctx context.Context, request Request) (*book.Snapshot, error) {
 	g := &reading{request, e, book.Snapshot{Reading: request.Reading, Rules: &request.Needs.Rules, Orders: *e.NewReport(), Cancelled: request.Cancelled}}
 	g.s.Began, g.s.Lag = g.s.Orders.Began, g.s.Orders.Lag
-	missing := cmp.Or(g.readPrices(ctx), g.readBalances(ctx))
-	if err := g.readOrders(ctx); err != nil {
-		return nil, cmp.Or(missing, fmt.Errorf("open orders: %w", err))
+	ctx, cancel := context.WithTimeout(ctx, Longest)
+	defer cancel()
+	lists, cancelLists := context.WithTimeout(ctx, timing.Read)
+	defer cancelLists()
+	missing := cmp.Or(g.readPrices(lists), g.readBalances(lists))
+	if err := g.readOrders(lists); err != nil {
+		missing = cmp.Or(missing, fmt.Errorf("open orders: %w", err))
+		if !g.Needs.CountsLoss() {
+			return nil, missing
+		}
+		g.replaceOpenOrders(lists)
 	}
-	missing = cmp.Or(missing, g.valueEntries(ctx), g.readPositions(ctx), g.readLoss(ctx))
+	missing = cmp.Or(missing, g.valueEntries(lists), g.readPositions(lists), g.readLoss(ctx))
 	g.readCollateral(ctx)
 	g.s.IsPartial = missing != nil
 	return &g.s, missing
@@ -99,7 +112,7 @@ func (g *reading) readPrices(ctx context.Context) (missing error) {
 		isSelected := selects(g.Needs.Filter, p.Symbol)
 		if !isSelected {
 			s.Unpriced = append(s.Unpriced, p.Symbol)
-			if !p.HadPrice || !g.Before.Formats.Leeway || !g.Needs.CountsLoss() { // otherwise the loss needs one last price
+			if !p.HadPrice || g.Before.Format < book.WithLeeway || !g.Needs.CountsLoss() { // otherwise the loss needs one last price
 				continue
 			}
 		}
@@ -124,10 +137,10 @@ func (g *reading) readPrices(ctx context.Context) (missing error) {
 }
 
 func (g *reading) readOrders(ctx context.Context) (err error) {
-	filter := filterFor(g.Before.Orders)
+	filter := filterFor(g.Before.PossibleOrders())
 	if g.Needs.Positions {
 		filter = account.Filter{Symbols: slices.Concat(g.Needs.Filter.Symbols, filter.Symbols), Kinds: g.Needs.Filter.Kinds}
-		for _, o := range g.Before.Orders {
+		for _, o := range g.Before.PossibleOrders() {
 			if len(filter.Kinds) > 0 {
 				filter.Kinds = appendNew(filter.Kinds, o.Kind)
 			}
@@ -137,9 +150,23 @@ func (g *reading) readOrders(ctx context.Context) (err error) {
 		return nil
 	}
 	if g.s.Orders.Open, err = g.exchange.inOwnTime(g.exchange.OpenOrders(ctx, filter)); err == nil {
-		_ = g.exchange.AddLookups(ctx, &g.s.Orders, g.Before.Orders, maxLookups) // an order that was not looked up keeps counting in full
+		_ = g.exchange.AddLookups(ctx, &g.s.Orders, g.Before.PossibleOrders(), maxLookups) // an order that was not looked up keeps counting in full
 	}
 	return err
+}
+
+// replaceOpenOrders looks the spot orders up, because their list has failed. A search needs that list. Coins get no new price while they may
+// have been sold, and the balances wait too.
+func (g *reading) replaceOpenOrders(ctx context.Context) {
+	g.s.Orders.Open = nil
+	named := slices.DeleteFunc(slices.Clone(g.Before.Orders), func(o *book.Order) bool { return o.ID == "" })
+	_ = g.exchange.AddLookups(ctx, &g.s.Orders, named, maxLookups)
+	for _, o := range g.Before.PossibleOrders() {
+		if o.Kind == trade.Spot && !g.s.Orders.Describes(o) {
+			g.s.Balances = nil
+			maps.DeleteFunc(g.s.Prices, func(name string, _ money.Amount) bool { return book.IsSamePair(name, o.Symbol) })
+		}
+	}
 }
 
 // valueEntries values the open orders that can increase a position, apart from the spot orders that the book follows.
@@ -184,7 +211,7 @@ func Sides(side string) []string {
 
 // readPositions reads the positions. If they lack an entry that may have been cancelled or closed, it asks the exchange's history.
 func (g *reading) readPositions(ctx context.Context) (err error) {
-	if !g.Needs.Positions {
+	if !g.Needs.Positions && !g.Needs.Closes {
 		return nil
 	}
 	if g.s.Positions, err = g.exchange.Positions(ctx, g.Needs.Filter); err != nil {

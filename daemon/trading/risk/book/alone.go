@@ -78,7 +78,7 @@ func (b *Book) AdvanceLocalSales(sales []LocalSale, change func(*Book), now time
 			continue
 		}
 		o, c := s.Order, &coins{Owner: s.Order.Owner, Symbol: s.Order.Symbol, Qty: s.Order.Qty}
-		own := &Book{Orders: []*Order{&o}, Coins: []*coins{c}, Formats: Formats{Wide: true}}
+		own := &Book{Orders: []*Order{&o}, Coins: []*coins{c}, Format: WithWideAmounts}
 		if o.ID == "" {
 			own.Ended = b.takenIDs(sales, now)
 		}
@@ -87,7 +87,7 @@ func (b *Book) AdvanceLocalSales(sales []LocalSale, change func(*Book), now time
 		if o.Filled.IsZero() && o.Qty == s.Order.Qty && c.Qty == o.Qty { // the first order of a pair may have the fill
 			s.Order = o
 		} else if s.Order.ID == "" {
-			s.Order.ID, s.Order.List = o.ID, o.List
+			s.Order.name(o.ID, o.List)
 		}
 	}
 	return b.withoutHarmless(sales)
@@ -97,7 +97,7 @@ func (b *Book) AdvanceLocalSales(sales []LocalSale, change func(*Book), now time
 func (b *Book) PurchasesIn(p *Report) *Report {
 	isPurchase := func(o trade.ListedOrder) bool { return o.Side == Buy }
 	asked := where(p.Asked, func(key string) bool {
-		return slices.ContainsFunc(b.Orders, func(o *Order) bool { return o.Key == key && o.isPurchase() })
+		return slices.ContainsFunc(b.withDead(), func(o *Order) bool { return o.Key == key && o.isPurchase() })
 	})
 	return &Report{p.Times, p.Began, where(p.Open, isPurchase), where(p.States, isPurchase), p.Searches, asked, p.Missing}
 }
@@ -139,7 +139,7 @@ func (b *Book) Merge(sales []LocalSale, now time.Time) {
 		b.Reading.Scope = "" // entries wait for the next reading
 		o, c := s.Order, b.coinsAt(s.Order.Place)
 		if !s.IsCredit && b.Knows(o.Symbol, o.ID) { // a search has given the ID to an equal order, so this one stands for that
-			o.ID, o.SecondID, o.Lost = "", "", now
+			o.lose(now, o.Others)
 		}
 		if s.IsCredit {
 			c.sellOnCredit(o)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/loss"
 )
 
 // Answer is what has become of an order's request.
@@ -17,6 +18,9 @@ type Answer struct {
 	// NeedsExit means that the bot must be able to sell the purchase, although no limit on positions or losses applies.
 	NeedsExit bool
 	Credit    Credit // is set for an order on credit
+	// Quote is the price at which an order for futures or margin was admitted. IsHedged is as in [trade.OrderFacts].
+	Quote    loss.Quote
+	IsHedged bool
 }
 
 // Settle adds an answer that has arrived at a time.
@@ -38,16 +42,17 @@ func (b *Book) Settle(a Answer, now time.Time) {
 	case a.IsVoid:
 		return
 	case o.Kind != trade.Spot:
-		b.addFuturesOrder(o, a.State, now)
+		b.addFuturesOrder(&a, now)
 		return
 	case o.ID != "" && b.Knows(o.Symbol, o.ID): // a search has given the ID to a lost order, which may be this one or an equal one
 		b.noteState(a.State, now)
-		o.ID, o.SecondID, a.State = "", "", nil
+		o.lose(now, nil)
+		a.State = nil
 	}
 	b.Orders = append(b.Orders, o)
 	switch {
 	case o.ID == "":
-		o.Lost, o.Others = now, b.othersBefore(o)
+		o.lose(now, b.othersBefore(o))
 	case a.State != nil && !a.IsUnfollowed:
 		b.advance(o, a.State, now)
 	}
@@ -96,7 +101,7 @@ func (o *Order) isDescribedBy(state *trade.ListedOrder) bool {
 
 // mayBeNamedBy reports whether a state may give this order its ID, because it has the order's client ID or an ID from its batch.
 func (o *Order) mayBeNamedBy(state *trade.ListedOrder) bool {
-	return o.Kind == trade.Spot && o.ID == "" && o.LastSent.IsZero() && (o.hasNameOf(state) || o.NeedsProof)
+	return o.Kind == trade.Spot && o.ID == "" && (o.hasNameOf(state) || o.NeedsProof)
 }
 
 // IsNews reports whether a state can change the book.
@@ -115,9 +120,7 @@ func (b *Book) NoteGone(gone []trade.Cancellation) {
 			continue
 		}
 		for _, o := range named {
-			if o.IsOwnSale && o.State() == Open && (c.ID != "" || !o.Seen.After(c.Sent)) {
-				o.IsGone, o.Cancelled = true, c.Sent
-			}
+			o.acceptCancellation(&c)
 		}
 	}
 }

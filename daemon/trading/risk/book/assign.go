@@ -27,9 +27,7 @@ func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before 
 	}
 	before = c.withdraw(c.Qty)
 	c.deposit(qty, value)
-	for _, o := range where(b.OrdersOf(c.Owner, c.Symbol), (*Order).isFromRestore) {
-		b.remove(o)
-	}
+	b.restored = where(b.restored, func(r *restoredCoins) bool { return !r.isOf(c) })
 	if last := b.lastBalance(c.Symbol); last != nil {
 		last.othersPeak = othersPeak{}
 	}
@@ -42,14 +40,13 @@ func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before 
 // Adopt takes an operator's word that an open spot order is a bot's. What it has filled so far belongs to the assigned coins, and its
 // later fills change them. value is the most that its rest can cost. An OCO pair has Alternatives, and its second ID in Successor.
 func (b *Book) Adopt(key string, owner identity.Principal, listed *trade.ListedOrder, value money.Amount, isDedicated bool, now time.Time) {
-	mayBeIt := func(o *Order) bool {
-		return o.Kind == trade.Spot && o.ID == "" && o.LastSent.IsZero() && o.couldBe(listed)
-	}
+	mayBeIt := func(o *Order) bool { return o.Kind == trade.Spot && o.ID == "" && o.couldBe(listed) }
 	if b.Knows(listed.Symbol, listed.ID) || slices.ContainsFunc(b.Orders, mayBeIt) {
 		return
 	}
 	o := NewOrder(key, owner, listed.Side, &listed.OrderFacts, now)
-	o.ID, o.Seen, o.Value, o.IsLimited, o.IsOwnSale = listed.ID, now, listed.Cost.Add(value), true, o.isSale()
+	o.Value, o.IsLimited, o.IsOwnSale = listed.Cost.Add(value), true, o.isSale()
+	o.TakeAnswer(Reply{ID: listed.ID}, now)
 	if len(listed.Alternatives) > 0 {
 		o.HasTwoIDs, o.SecondID = true, listed.Successor
 	}

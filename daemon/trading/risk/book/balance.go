@@ -152,7 +152,7 @@ func (b *Book) AreBalancesDue(s *Snapshot) bool {
 		}
 		isWaiting, hasTraded = isWaiting || c.Bought.Sign() > 0, hasTraded || c.Bought.Sign() > 0 && c.Traded.After(b.Balances.At)
 	}
-	wouldHalt := !b.Day.IsHalted && !s.Rules.ObservesLoss && b.breachAfter(s.Rules, fall) != nil // only for coins that are there
+	wouldHalt := !b.Day.IsHalted && !s.Rules.ObservesLoss && b.BreachAfter(&s.Rules.Limits, fall) != nil // only for coins that are there
 	return b.Reading.Scope != s.Scope || wouldHalt || age >= timing.Balances || age >= timing.Balances/2 && isWaiting || age >= timing.Cheap && hasTraded
 }
 
@@ -231,7 +231,7 @@ type holding struct {
 }
 
 func (b *Book) holdingOf(asset *balance) holding {
-	h := holding{coins: b.coinsIn(asset), orders: where(b.Orders, func(o *Order) bool { return o.Kind == trade.Spot && asset.isOf(o.Symbol) })}
+	h := holding{coins: b.coinsIn(asset), orders: where(b.PossibleOrders(), func(o *Order) bool { return o.Kind == trade.Spot && asset.isOf(o.Symbol) })}
 	if at := slices.IndexFunc(h.coins, (*coins).isCommon); at >= 0 {
 		h.coins[0], h.coins[at] = h.coins[at], h.coins[0]
 	}
@@ -267,7 +267,7 @@ func (b *Book) newComparing(asset string, last *balance, s *Snapshot) *comparing
 		h.mayBuy = h.mayBuy.Add(Scale(c.Unconfirmed, priceDrift, s.Prices[c.Symbol]))
 	}
 	for _, o := range h.orders {
-		isUnread := o.Sent.Before(b.Balances.At) && !s.Orders.describes(o) // such as the order that a stop has just placed
+		isUnread := o.Sent.Before(b.Balances.At) && !s.Orders.Describes(o) // such as the order that a stop has just placed
 		h.hasOrders, h.hasUnconfirmed = true, h.hasUnconfirmed || o.ID == "" || o.Seen.Before(s.Began) || isUnread
 		if o.Qty.IsZero() {
 			h.mayBuy = h.mayBuy.Add(Scale(o.exposure(), priceDrift, s.Prices[o.Symbol]))
@@ -306,7 +306,7 @@ func (h *comparing) compare() {
 	mayBuy := func(e ListedEntry) bool { return e.Kind == trade.Spot && h.now.isOf(e.Symbol) }
 	for _, c := range h.coins {
 		c.keepUnshown(missing, surplus)
-		if h.s.Rules.IsDedicated && !h.hasOrders && held == h.now.Qty && !slices.ContainsFunc(h.s.Entries, mayBuy) {
+		if h.s.Rules.IsDedicated && !h.s.IsPartial && !h.hasOrders && held == h.now.Qty && !slices.ContainsFunc(h.s.Entries, mayBuy) {
 			c.Unconfirmed, c.Doubted = zero, zero
 		}
 		if h.now.Qty.IsZero() && held.IsZero() { // no coins are left for such sales

@@ -11,36 +11,39 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/loss"
 )
 
 // Book is the state of one credential's account. Its methods change it in place, and [Book.Conclude] ends each change.
 type Book struct {
 	Credential credential.Handle `json:"credential"`
 	Reading    Reading           `json:"reading,omitzero"`
-	Day        Day               `json:"day,omitzero"`
-	Total      Total             `json:"total,omitzero"`
-	Modes      []string          `json:"modes,omitempty"` // of the account, when they were last read
-	Orders     []*Order          `json:"orders,omitempty"`
-	Ended      endedOrders       `json:"ended,omitzero"`
-	Coins      []*coins          `json:"coins,omitempty"`
-	Balances   Balances          `json:"balances,omitzero"`
-	Key        Key               `json:"key,omitzero"`
-	Former     *formerAccount    `json:"former,omitempty"`
-	Notices    []notice          `json:"notices,omitempty"`
+	loss.Counter
+	Modes    []string       `json:"modes,omitempty"`  // of the account, when they were last read
+	Hedged   []string       `json:"hedged,omitempty"` // the [SizeKey] of each symbol in hedge mode; never changed in place
+	Orders   []*Order       `json:"-"`                // see [record]
+	Ended    endedOrders    `json:"ended,omitzero"`
+	Coins    []*coins       `json:"coins,omitempty"`
+	Balances Balances       `json:"balances,omitzero"`
+	Key      Key            `json:"key,omitzero"`
+	Former   *formerAccount `json:"former,omitempty"`
+	Notices  []notice       `json:"notices,omitempty"`
 	// Nodes are by the random ID of a process, so that a restarted node does not overwrite what it had reserved.
 	Nodes map[string]*Node `json:"nodes,omitempty"`
 
-	Formats Formats `json:"-"`
-	News    News    `json:"-"`
+	Format Format `json:"-"`
+	News   News   `json:"-"`
 
-	counted money.Amount // the result of the bots' coins that Day includes
+	dead     []*deadAllowance
+	restored []*restoredCoins
+	counted  money.Amount // the result of the bots' coins that Day includes
 }
 
 // News is what has happened since the book was cloned.
 type News struct {
 	Fills    []Fill
 	Notices  []string
-	Counts   [][2]Count // each step of the count of the loss
+	Counts   [][2]loss.Count // each step of the count of the loss
 	Overruns []Overrun
 }
 
@@ -68,13 +71,12 @@ type Fill struct {
 
 // Rules are the parts of a credential's limits that the book applies.
 type Rules struct {
-	MaxLoss, MaxDrawdown money.Amount // 0 for no limit
+	loss.Limits
 	// Budget is the drawdown that the owner must hear of, if there is no MaxDrawdown.
 	Budget money.Amount
 	// MaxSpending is the most of the cash that Warder's bots can spend, or 0 if no limit bounds that.
 	MaxSpending money.Amount
-	// ObservesLoss means that reaching MaxLoss or MaxDrawdown halts nothing. IsEnforced means that some limit does not only observe.
-	ObservesLoss, IsEnforced bool
+	IsEnforced  bool // some limit does not only observe
 	// Dust is the value of coins, all together, that may lack a price without stopping entries.
 	Dust money.Amount
 	// IsDedicated means that all coins of the symbols are the bots'.
@@ -93,6 +95,7 @@ type Times struct {
 func (b *Book) Clone() *Book {
 	next := *b
 	next.Orders, next.Coins, next.News = cloneAll(b.Orders), cloneAll(b.Coins), News{}
+	next.dead, next.restored = cloneAll(b.dead), cloneAll(b.restored)
 	next.Ended.Orders, next.Notices = slices.Clone(b.Ended.Orders), slices.Clone(b.Notices)
 	next.Balances.Assets, next.Nodes = cloneValues(b.Balances.Assets), cloneValues(b.Nodes)
 	return &next
@@ -103,7 +106,9 @@ func (b *Book) Conclude(now time.Time) {
 	for _, c := range b.Coins {
 		b.concludeDoubt(c)
 	}
-	b.countSpotResult(now)
+	result := sum(b.Coins, resultOf)
+	b.AddGain(result.Sub(b.counted), now)
+	b.counted = result
 }
 
 // Slot names one side of one symbol.

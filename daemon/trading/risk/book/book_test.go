@@ -12,7 +12,9 @@ import (
 func TestBookHasNoClockNetworkOrStorage(t *testing.T) {
 	forbidden := regexp.MustCompile(`(?m)time\.(Now|Since|Until|Sleep|After|NewT)|^\s*go |"(context|sync|os|net|io|log|\w+/rand|warder/keystore|warder/cluster)[/"]`)
 	files, err := filepath.Glob("*.go")
-	if err != nil || len(files) < 10 {
+	ofLoss, _ := filepath.Glob("../loss/*.go")
+	files = append(files, ofLoss...)
+	if err != nil || len(ofLoss) == 0 {
 		t.Fatalf("found the files %q, %v", files, err)
 	}
 	for _, name := range files {

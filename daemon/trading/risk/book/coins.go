@@ -177,7 +177,7 @@ type FeePair struct{ Asset, Symbol string }
 const assumedFeeShare = 500
 
 func (b *Book) addOtherFee(c *coins, o *Order, qty money.Amount, asset string) {
-	if !b.Formats.Balances || qty.IsZero() || b.Day.Began.IsZero() {
+	if b.Format < WithBalances || qty.IsZero() || b.Day.Began.IsZero() {
 		return
 	}
 	c.OtherFees = slices.Clone(c.OtherFees)

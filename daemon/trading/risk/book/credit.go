@@ -82,7 +82,7 @@ func (b *Book) settleCredit(a *Answer, now time.Time) {
 	case stored != nil && a.IsVoid:
 		b.endCreditOrder(c, *stored, now)
 	case stored != nil:
-		stored.ID = a.Order.ID
+		stored.name(a.Order.ID, "")
 	}
 	if a.State != nil {
 		b.advanceCreditOrder(&a.Order, a.State, now)

@@ -15,7 +15,7 @@
 // What counts against a position limit is always in one of these places, and moves from one to the next without a gap:
 //
 //  1. A node's allowance, which it reserves in advance. It also covers the node's orders until it has published them. If the node dies,
-//     the allowance becomes an order in the state [Unknown].
+//     the allowance counts until the exchange's lists must have its orders.
 //  2. An [Order].
 //  3. For spot, the bot's own coins. For futures and margin, the reading that shows the order or its fill.
 //

@@ -88,7 +88,7 @@ func (b *Book) addDoubt(at Place, qty money.Amount) {
 // history lacks such a sale. They stay free for exits.
 func (b *Book) NoteRestore(now time.Time) {
 	b.Reading.Scope = "" // entries wait for the next reading
-	for _, o := range where(b.Orders, func(o *Order) bool { return o.Kind == trade.Spot }) {
+	for _, o := range where(b.withDead(), func(o *Order) bool { return o.Kind == trade.Spot }) {
 		b.coinsAt(o.Place) // the bot's first purchase may still have been open
 	}
 	for _, c := range b.Coins {
@@ -98,17 +98,15 @@ func (b *Book) NoteRestore(now time.Time) {
 		}
 		at := Place{Slot{c.Owner, c.Symbol, trade.Spot, Sell}, c.Market, ""}
 		key := "restore " + c.Owner.String() + " " + c.Symbol + " " + now.UTC().Format(time.RFC3339)
-		b.Orders = append(b.Orders, &Order{Key: key, Place: at, Qty: qty, Sent: later(b.Reading.Began, c.Traded), LastSent: now})
+		from := later(later(b.Reading.Began, c.Traded), now.Add(-timing.History))
+		b.restored = append(b.restored, &restoredCoins{gap{Key: key, Place: at, From: from, Until: now}, qty})
 		b.addDoubt(at, zero)
 	}
 }
 
-// isFromRestore reports whether the order stands for the sales that a bot may have sent after a backup.
-func (o *Order) isFromRestore() bool { return !o.LastSent.IsZero() && !o.Qty.IsZero() }
-
 // doubted returns how many of a bot's coins an order may have sold that the book lacks.
 func (b *Book) doubted(c *coins) money.Amount {
-	return c.Doubted.Add(sum(where(b.OrdersOf(c.Owner, c.Symbol), (*Order).isFromRestore), (*Order).unfilled))
+	return c.Doubted.Add(sum(where(b.restored, func(r *restoredCoins) bool { return r.isOf(c) }), func(r *restoredCoins) money.Amount { return r.Qty }))
 }
 
 // owed returns the owner's coins that a bot may have taken, apart from its open sales.
@@ -189,7 +187,7 @@ func (b *Book) coinsInDoubt(c *coins, s *doubtfulSale) money.Amount {
 	for _, o := range b.OrdersOf(c.Owner, c.Symbol) {
 		total = total.Add(o.withheldForFees(s.leeway))
 		switch {
-		case o.State() == Ended || o.isFromRestore() || slices.Contains(s.asked.Unsent, o.Key) || o.ID != "" && o.ID != s.Amends && !isUnread(o):
+		case o.State() == Ended || slices.Contains(s.asked.Unsent, o.Key) || o.ID != "" && o.ID != s.Amends && !isUnread(o):
 		case o.Qty.IsZero():
 			total = total.Add(inCoins(o.exposure()))
 		default:
@@ -237,5 +235,5 @@ func (b *Book) isAlone(c *coins, in *balance) bool {
 		return other != c && other.Qty.Add(other.Unconfirmed).Sign() > 0 && in.isOf(other.Symbol)
 	}
 	return !slices.ContainsFunc(b.Coins, isOthers) &&
-		!slices.ContainsFunc(b.Orders, func(o *Order) bool { return o.Kind == trade.Spot && o.Owner != c.Owner && in.isOf(o.Symbol) })
+		!slices.ContainsFunc(b.PossibleOrders(), func(o *Order) bool { return o.Kind == trade.Spot && o.Owner != c.Owner && in.isOf(o.Symbol) })
 }

@@ -13,14 +13,29 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/loss"
 	"warder/internal/version"
 )
 
-// Formats says which parts of a book all nodes understand. Each field stands for a feature of package version.
-type Formats struct{ Any, Wide, Leeway, Credit, Balances, Release040 bool }
+// Format says which parts of a book all nodes understand. It counts the [Features] that are on, because they switch on in their order.
+type Format int
 
-// AllFormats are those of a cluster that runs this release.
-var AllFormats = Formats{true, true, true, true, true, true}
+// The formats. The zero value means that no book can be stored.
+const (
+	FirstFormat Format = iota + 1
+	WithWideAmounts
+	WithLeeway
+	WithCredit
+	WithBalances
+	Release040
+	Release050
+	LatestFormat = Release050
+)
+
+// Features has the feature of package version for each format.
+var Features = [LatestFormat]string{
+	version.AccountLimits, version.WideAmounts, version.ExitLeeway, version.CreditOrders, version.AccountBalances, version.Release040, version.Release050,
+}
 
 // ErrWideAmount means that an amount needs the feature [version.WideAmounts], which the cluster does not use yet.
 var ErrWideAmount = problem.Public(problem.IllegalState, "an amount above 92233720368 or with more than 8 decimals needs the feature "+
@@ -42,79 +57,120 @@ func encodingOptions(isWide bool) json.Options {
 	})))
 }
 
-// Encode drops what the book's formats cannot hold, and returns the rest as JSON.
+// record is the stored form of a book.
+type record struct {
+	*Book
+	Stored []storedOrder `json:"orders,omitempty"`
+}
+
+// storedOrder is an order, or with LastSent the worst case of a gap.
+type storedOrder struct {
+	*Order
+	LastSent time.Time `json:"last_sent,omitzero"`
+}
+
+func (b *Book) storedOrders() (all []storedOrder) {
+	for _, o := range b.Orders {
+		all = append(all, storedOrder{Order: o})
+	}
+	for _, a := range b.dead {
+		all = append(all, storedOrder{a.worstCase(), a.Until})
+	}
+	for _, r := range b.restored {
+		all = append(all, storedOrder{r.worstCase(), r.Until})
+	}
+	return all
+}
+
+func (b *Book) loadOrders(all []storedOrder) {
+	b.Orders, b.dead, b.restored = nil, nil, nil
+	for _, o := range where(all, func(o storedOrder) bool { return o.Order != nil }) {
+		switch g := (gap{o.Key, o.Place, o.Sent, o.LastSent, o.Asked}); {
+		case o.LastSent.IsZero():
+			b.Orders = append(b.Orders, new(*o.Order))
+		case o.Qty.IsZero():
+			b.dead = append(b.dead, &deadAllowance{g, o.Value})
+		default:
+			b.restored = append(b.restored, &restoredCoins{g, o.Qty})
+		}
+	}
+}
+
+// Encode drops what the book's format cannot hold, and returns the rest as JSON.
 func (b *Book) Encode(now time.Time) ([]byte, error) {
-	if b.Formats != AllFormats {
+	if b.Format != LatestFormat {
 		b.restrict(now)
 	}
-	if b.Formats.Wide {
-		return json.Marshal(b, wideOptions)
+	if b.Format >= WithWideAmounts {
+		return json.Marshal(record{b, b.storedOrders()}, wideOptions)
 	}
-	return json.Marshal(b, narrowOptions)
+	return json.Marshal(record{b, b.storedOrders()}, narrowOptions)
 }
 
 func (b *Book) restrict(now time.Time) {
-	f := b.Formats
-	if !f.Release040 {
+	f := b.Format
+	b.Hedged, b.Day.Marks, b.Day.Jumps, b.Day.IsUnconfirmed = nil, nil, nil, false
+	if f < Release040 {
 		for _, q := range b.Questions(&Rules{Dust: largestOld}) { // the owner hears of doubt that cannot be stored
 			if q.Topic == InDoubt {
 				b.notify(now, "%s", q.Warning())
 			}
 		}
-		b.Total, b.Day.Owners, b.Day.Moved, b.Day.Transfer = Total{}, nil, nil, Valuation{}
+		b.Total, b.Day.Owners, b.Day.Moved = loss.Total{}, nil, nil
 		b.Balances.Cash, b.Reading.Entries, b.Reading.Lag = Cash{}, nil, 0
 	}
-	if !f.Balances {
+	if f < WithBalances {
 		b.Reading.Sizes, b.Reading.Ended, b.Day.Unpriced = nil, time.Time{}, nil
 	}
 	for _, o := range b.Orders {
-		if !f.Release040 {
+		if f < Release040 {
 			o.IsCovered, o.FeesUnknown, o.Others, o.Cancelled = false, false, nil, time.Time{}
 		}
-		if !f.Balances {
+		if f < WithBalances {
 			o.IsStop, o.IsGone, o.Lost, o.OtherFee, o.lateFill = false, false, time.Time{}, zero, lateFill{}
 		}
-		o.HasEnded = o.HasEnded && f.Leeway
+		o.HasEnded = o.HasEnded && f >= WithLeeway
 	}
 	for _, c := range b.Coins {
-		if !f.Release040 {
+		if f < Release040 {
 			c.Doubted, c.OverdrawnCash, c.UnconfirmedQty, c.Older, c.IsClosed = zero, zero, zero, olderFills{}, false
 		}
-		if !f.Balances {
+		if f < WithBalances {
 			c.comparison = comparison{}
 		}
-		if !f.Credit {
+		if f < WithCredit {
 			c.CreditPrice, c.Overdrawn, c.Unread = zero, zero, nil
 		}
-		if !f.Leeway {
+		if f < WithLeeway {
 			c.surplus, c.IsUnpriced = surplus{}, false
 		}
 	}
 }
 
 // Decode is the reverse of [Book.Encode]. This decoder is faster than encoding/json.
-func Decode(text []byte, formats Formats) (*Book, error) {
-	b := &Book{Formats: formats}
-	if err := json.Unmarshal(text, b, jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false)); err != nil {
+func Decode(text []byte, format Format) (*Book, error) {
+	b := record{Book: &Book{Format: format}}
+	if err := json.Unmarshal(text, &b, jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false)); err != nil {
 		return nil, fmt.Errorf("decode the stored state of an account: %w", err)
 	}
+	b.loadOrders(b.Stored)
 	b.counted = sum(b.Coins, resultOf)
 	for _, o := range b.Orders {
 		o.FeesUnknown = o.FeesUnknown || o.HasEnded
-		if !formats.Release040 { // the earlier formats count oversold coins only after a sale in doubt
+		if format < Release040 { // the earlier formats count oversold coins only after a sale in doubt
 			o.IsCovered = o.IsOwnSale
 		}
 	}
-	return b, nil
+	return b.Book, nil
 }
 
 // canStore reports whether Encode keeps these amounts exact.
 func (b *Book) canStore(amounts ...money.Amount) bool {
-	return b.Formats.Wide || !slices.ContainsFunc(amounts, money.Amount.IsWide)
+	return b.Format >= WithWideAmounts || !slices.ContainsFunc(amounts, money.Amount.IsWide)
 }
 
 // CheckEquity returns an error if Encode cannot keep an equity exact.
-func (b *Book) CheckEquity(e *Equity) error {
+func (b *Book) CheckEquity(e *loss.Equity) error {
 	if !b.canStore(e.Value, e.Flows.Inflow) {
 		return fmt.Errorf("the equity is too large: %w", ErrWideAmount)
 	}
@@ -124,7 +180,7 @@ func (b *Book) CheckEquity(e *Equity) error {
 // canStoreFills reports whether all nodes can go on from an order's fills. Encode must keep them and its owner's coins exact, because too few
 // coins would hide a position. And earlier releases do not repay overdrawn coins, so there a sale waits for the purchase that may explain it.
 func (b *Book) canStoreFills(o *Order, state *trade.ListedOrder, now time.Time) bool {
-	if b.Formats == AllFormats {
+	if b.Format >= Release040 {
 		return true
 	}
 	c, added := b.coinsOrNone(o.Owner, o.Symbol), state.Filled.Sub(o.Filled)

@@ -28,7 +28,27 @@ type size struct {
 	Unexplained money.Amount `json:"unexplained,omitzero"`
 }
 
-func sizeKey(name string, kind trade.MarketKind) string { return string(kind) + " " + symbol.Key(name) }
+// SizeKey names the net position in a symbol.
+func SizeKey(name string, kind trade.MarketKind) string { return string(kind) + " " + symbol.Key(name) }
+
+// positionOf returns the key of the position that an order changes. In hedge mode, each side is a position of its own.
+func (b *Book) positionOf(name string, kind trade.MarketKind, side string, isExit bool) string {
+	key := SizeKey(name, kind)
+	switch {
+	case !slices.Contains(b.Hedged, key):
+		return key
+	case isExit:
+		side = trade.OppositeSide(side)
+	}
+	return key + " " + side
+}
+
+func (b *Book) setHedged(key string, isHedged bool) {
+	b.Hedged = where(b.Hedged, func(other string) bool { return other != key })
+	if isHedged {
+		b.Hedged = append(b.Hedged, key)
+	}
+}
 
 func signed(qty money.Amount, side string) money.Amount {
 	if side == Sell {
@@ -57,13 +77,19 @@ func StatedCost(state *trade.ListedOrder) money.Amount {
 }
 
 // addFuturesOrder adds an order for futures or margin with its answer. An exit stays only if its fill can offset that of an entry.
-func (b *Book) addFuturesOrder(o *Order, state *trade.ListedOrder, now time.Time) {
+func (b *Book) addFuturesOrder(a *Answer, now time.Time) {
+	o, state, key := &a.Order, a.State, SizeKey(a.Order.Symbol, a.Order.Kind)
+	if a.IsHedged || o.isUnshown() && !o.IsExit { // an exchange accepts only the entries of its mode
+		b.setHedged(key, a.IsHedged)
+	}
+	o.HasStop = o.HasStop || a.IsHedged && b.Format < Release050 // that too keeps an entry of the other side from cancelling it
 	if state != nil {
 		b.noteNewFill(o, state, now)
 	}
 	if state != nil && (state.Ended || o.IsExit && state.Filled.Sign() > 0) {
 		o.Unshown, o.IsStated = state.Filled, true
 	}
+	b.Day.Marks = b.Day.Marks.WithFill(key, a.Quote, o.certainFill(), state)
 	if o.IsExit {
 		b.NoteExit(o.Symbol)
 	} else {
@@ -84,6 +110,26 @@ func (b *Book) NoteExit(name string) {
 
 func (o *Order) isUnshown() bool { return o.ID != "" && o.Unshown.Sign() > 0 }
 func (o *Order) isFilled() bool  { return o.IsStated || !o.CanRest }
+
+// certainFill returns what the order has changed in a net position that the exchange does not show yet.
+func (o *Order) certainFill() money.Amount {
+	if !o.isUnshown() || !o.isFilled() {
+		return zero
+	}
+	return signed(o.Unshown, o.Side)
+}
+
+// netSizes returns the positions with these fills, also for the symbols that have only orders.
+func (b *Book) netSizes() map[string]money.Amount {
+	sizes := map[string]money.Amount{}
+	for _, e := range b.Exposures() {
+		sizes[SizeKey(e.Symbol, e.Kind)] = b.Reading.Sizes[SizeKey(e.Symbol, e.Kind)].Net
+	}
+	for _, o := range b.Orders {
+		sizes[SizeKey(o.Symbol, o.Kind)] = sizes[SizeKey(o.Symbol, o.Kind)].Add(o.certainFill())
+	}
+	return sizes
+}
 
 // includes reports whether the snapshot shows all that an order for futures or margin can add to a position. A fill that no stop can have
 // closed must appear. Any other one may have come and gone between two readings.
@@ -111,7 +157,9 @@ func (b *Book) UnshownEntries(s *Snapshot) []*Order {
 	}
 	next := b.Clone()
 	next.matchFills(s)
-	return where(next.Orders, func(o *Order) bool { return o.Unshown.Sign() > 0 && !o.IsExit && (o.HasStop || !o.IsStated) })
+	return where(next.Orders, func(o *Order) bool { // after a moment, a liquidation is likelier than late positions
+		return o.Unshown.Sign() > 0 && !o.IsExit && (o.HasStop || !o.IsStated || s.Began.Sub(o.Seen) >= timing.Listing)
+	})
 }
 
 // followEntries makes an order of each entry that the last reading has listed, and that has been filled or has left the list since.
@@ -141,17 +189,19 @@ func (o *Order) findIn(states []trade.ListedOrder) *trade.ListedOrder {
 func (o *Order) stateFill(state *trade.ListedOrder, now time.Time) {
 	filled, shown := rest(state.Filled, o.Filled), rest(o.unfilled(), o.Unshown)
 	o.Value, o.Unshown = Scale(o.Value, filled, o.unfilled()), rest(filled, shown)
-	o.ID, o.Seen, o.IsStated, o.HasStop = state.ID, later(o.Seen, now), true, true
+	o.name(state.ID, "")
+	o.Seen, o.IsStated, o.HasStop = later(o.Seen, now), true, true
 }
 
-// isClosedIn reports whether the exchange's history has an entry, and from then on as many fills on the other side as on its own.
+// isClosedIn reports whether a position's history has an entry, and from then on as many fills on the other side as on its own.
 func (o *Order) isClosedIn(history []trade.ListedOrder) bool {
-	history = where(history, func(other trade.ListedOrder) bool { return other.Kind == o.Kind && IsSamePair(other.Symbol, o.Symbol) })
 	at := slices.IndexFunc(history, func(other trade.ListedOrder) bool { return other.ID == o.ID })
 	if at < 0 || history[at].Created.IsZero() {
 		return false
 	}
-	since := where(history, func(other trade.ListedOrder) bool { return !other.Created.Before(history[at].Created) })
+	since := where(history, func(other trade.ListedOrder) bool { // some exchanges state only seconds, and count their IDs up
+		return cmp.Or(other.Created.Compare(history[at].Created), len(other.ID)-len(o.ID), cmp.Compare(other.ID, o.ID)) >= 0
+	})
 	return signed(sum(since, func(other trade.ListedOrder) money.Amount { return signed(other.Filled, other.Side) }), o.Side).Sign() <= 0
 }
 
@@ -159,6 +209,18 @@ func (o *Order) isClosedIn(history []trade.ListedOrder) bool {
 func (b *Book) matchFills(s *Snapshot) map[string]size {
 	b.followEntries(s)
 	waiting, sizes := map[string][]*Order{}, map[string]size{}
+	for key := range b.Reading.Sizes {
+		sizes[key] = size{}
+	}
+	for _, p := range s.Positions {
+		net := SizeKey(p.Symbol, p.Kind)
+		for _, key := range []string{net, net + " " + p.Side} {
+			sizes[key] = size{Net: sizes[key].Net.Add(signed(p.Qty, p.Side))}
+		}
+		if p.IsHedged || sizes[net] != sizes[net+" "+p.Side] {
+			b.setHedged(net, true)
+		}
+	}
 	for _, o := range slices.Backward(b.Orders) { // the newest first, so that a fill that no reading will show grows old
 		if o.Unshown.IsZero() {
 			continue
@@ -169,26 +231,22 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 		if !o.isUnshown() {
 			continue
 		}
-		key := sizeKey(o.Symbol, o.Kind)
-		waiting[key], sizes[key] = append(waiting[key], o), size{}
-	}
-	for key := range b.Reading.Sizes {
-		sizes[key] = size{}
-	}
-	for _, p := range s.Positions {
-		key := sizeKey(p.Symbol, p.Kind)
-		sizes[key] = size{Net: sizes[key].Net.Add(signed(p.Qty, p.Side))}
+		key := b.positionOf(o.Symbol, o.Kind, o.Side, o.IsExit)
+		waiting[key], sizes[key] = append(waiting[key], o), size{Net: sizes[key].Net}
 	}
 	for key, now := range sizes {
 		last, orders := b.Reading.Sizes[key], waiting[key]
 		certain := where(orders, (*Order).isFilled)
 		orders = slices.Concat(certain, slices.DeleteFunc(orders, (*Order).isFilled))
-		explain(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
-		now.Unexplained = explain(orders, now.Net.Sub(last.Net))
+		takeChange(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
+		now.Unexplained = takeChange(orders, now.Net.Sub(last.Net))
 		offset(certain, now.Net)
+		history := where(s.EndedFutures, func(o trade.ListedOrder) bool {
+			return b.positionOf(o.Symbol, o.Kind, o.Side, o.Effect == trade.Reduces || o.Forced) == key
+		})
 		for _, o := range orders {
 			o.HasStop = o.HasStop || now.Net != last.Net // the change can include an exit
-			if o.isClosedIn(s.EndedFutures) {
+			if o.isClosedIn(history) {
 				o.Unshown = zero
 			}
 		}
@@ -200,8 +258,8 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 	return sizes
 }
 
-// explain takes a position's change from the unshown fills of the orders that can have caused it, and returns the rest.
-func explain(orders []*Order, change money.Amount) money.Amount {
+// takeChange takes a position's change from the unshown fills of the orders that can have caused it, and returns the rest.
+func takeChange(orders []*Order, change money.Amount) money.Amount {
 	for _, o := range orders {
 		part := money.Min(o.Unshown, money.Max(zero, signed(change, o.Side)))
 		o.Unshown, change = o.Unshown.Sub(part), change.Sub(signed(part, o.Side))
@@ -221,6 +279,6 @@ func offset(orders []*Order, net money.Amount) {
 		mayBeClosed := func(e *Order) bool { return !o.IsExit && !e.IsExit && e.HasStop && e.Side != o.Side && e.isUnshown() }
 		o.HasStop = o.HasStop || slices.ContainsFunc(orders[i+1:], mayBeClosed) // its own fill may never appear
 		earlier := slices.DeleteFunc(slices.Clone(orders[i+1:]), mayBeClosed)
-		o.Unshown = explain(earlier, signed(o.Unshown, o.Side).Neg()).Abs()
+		o.Unshown = takeChange(earlier, signed(o.Unshown, o.Side).Neg()).Abs()
 	}
 }

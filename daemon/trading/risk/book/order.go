@@ -20,17 +20,6 @@ const (
 	maxEnded = 1000
 )
 
-// State is the stage of an order's life.
-type State int
-
-// The states of an order.
-const (
-	Sent    State = iota // on its way, and the exchange has not answered yet
-	Open                 // the exchange has named it, and it can still be filled
-	Unknown              // its answer was lost, or the answer to its cancellation has not stated its fills
-	Ended                // nothing more can be filled; it stays in the book only until its fees are read
-)
-
 // Order is an order that may change a position in a way that the book does not show yet.
 type Order struct {
 	Key string `json:"key"` // unique in the book
@@ -45,8 +34,6 @@ type Order struct {
 	lateFill
 
 	Sent time.Time `json:"sent"` // the order was not sent before
-	// LastSent is set if the order stands for all that may have been sent from Sent until then: by a node that has died, or after a backup.
-	LastSent time.Time `json:"last_sent,omitzero"`
 }
 
 // terms say how an order was admitted.
@@ -73,23 +60,6 @@ type names struct {
 	NeedsProof bool `json:"needs_proof,omitempty"`
 }
 
-// progress is the stored form of an order's [State], and what Warder has asked about the order.
-type progress struct {
-	Lost time.Time `json:"lost,omitzero"` // when the book learned that the order has no answer
-	// IsGone means that the exchange has accepted the cancellation, or does not list the order. It may have been filled before.
-	IsGone   bool `json:"gone,omitempty"`
-	HasEnded bool `json:"in_doubt,omitempty"` // the stored name is that of release 0.3.0
-	// FeesUnknown means that the exchange has stated fills without their fees.
-	FeesUnknown bool `json:"fees_unknown,omitempty"`
-	// Cancelled is when a cancellation was sent that the exchange has accepted. Its lists can show the order as open until its lag has passed.
-	Cancelled time.Time `json:"cancelled,omitzero"`
-	// Others is the part of the balance that belonged to no bot before the answer was lost, or nil.
-	Others *money.Amount `json:"others,omitempty"`
-
-	Seen  time.Time `json:"seen,omitzero"`  // when the exchange last described the order
-	Asked time.Time `json:"asked,omitzero"` // when a node last looked it up; orders take turns if there are many
-}
-
 // fills is the filled part of a spot order, as in [trade.ListedOrder].
 type fills struct {
 	Filled   money.Amount `json:"filled,omitzero"`
@@ -110,19 +80,6 @@ func NewOrder(key string, owner identity.Principal, side string, f *trade.OrderF
 	return o
 }
 
-// State returns the order's state.
-func (o *Order) State() State {
-	switch {
-	case o.HasEnded:
-		return Ended
-	case o.ID != "" && !o.IsGone:
-		return Open
-	case o.ID == "" && o.IsOwnSale && o.Lost.IsZero():
-		return Sent
-	}
-	return Unknown
-}
-
 func (o *Order) isSale() bool     { return o.Side == Sell }
 func (o *Order) isPurchase() bool { return o.Side == Buy }
 
@@ -138,10 +95,10 @@ func (o *Order) exposure() money.Amount {
 }
 
 // lastArrival returns the time after which no exchange accepts the order.
-func (o *Order) lastArrival() time.Time { return later(o.Sent, o.LastSent).Add(timing.Delivery) }
+func (o *Order) lastArrival() time.Time { return o.Sent.Add(timing.Delivery) }
 
 // shownBy returns the time from which the exchange's lists and positions show all that the order has done at its arrival.
-func (o *Order) shownBy(t Times) time.Time { return later(o.Sent, o.LastSent).Add(t.Validity + t.Lag) }
+func (o *Order) shownBy(t Times) time.Time { return o.Sent.Add(t.Validity + t.Lag) }
 
 // HasID reports whether this is the spot order with an ID, or the pair that has it. At some exchanges, each symbol has its own IDs.
 func (o *Order) HasID(name, id string) bool {
@@ -158,9 +115,9 @@ func (b *Book) IsOwnSale(name, id string) bool {
 	return slices.ContainsFunc(b.Orders, func(o *Order) bool { return o.IsOwnSale && o.HasID(name, id) })
 }
 
-// OrdersOf returns a bot's spot orders for a symbol.
+// OrdersOf returns a bot's spot orders for a symbol, with those that a dead node may have sent.
 func (b *Book) OrdersOf(owner identity.Principal, name string) []*Order {
-	return where(b.Orders, func(o *Order) bool { return o.Owner == owner && o.Kind == trade.Spot && IsSamePair(o.Symbol, name) })
+	return where(b.withDead(), func(o *Order) bool { return o.Owner == owner && o.Kind == trade.Spot && IsSamePair(o.Symbol, name) })
 }
 
 func (b *Book) remove(o *Order) {
@@ -169,15 +126,13 @@ func (b *Book) remove(o *Order) {
 
 // advance brings a spot order, and its owner's coins, up to a state that the exchange has reported.
 func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
-	isOutdated := state.Filled.Less(o.Filled) || o.State() == Ended && !state.Ended
-	if isOutdated {
+	lastSeen := o.Seen
+	if !o.describe(state, now) {
 		return
 	}
-	lastSeen := o.Seen
-	o.progress = progress{Seen: later(o.Seen, now), Asked: o.Asked, Cancelled: o.Cancelled, FeesUnknown: state.FeesUnknown && state.Filled.Sign() > 0}
 	if !b.canStoreFills(o, state, now) { // the order keeps counting as before, apart from what a sale can no longer take
 		if o.isSale() && state.Ended && state.Successor == "" && !o.HasTwoIDs && b.canStore(state.Filled) {
-			o.Qty, o.HasEnded = state.Filled, true
+			o.end(state.Filled)
 		}
 		return
 	}
@@ -192,7 +147,7 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 	next := cmp.Or(state.Successor, o.SecondID)
 	if o.FeesUnknown { // a lookup must read them
 		if next == "" {
-			o.Qty, o.HasEnded = o.Filled, true
+			o.end(o.Filled)
 		}
 		return
 	}
@@ -205,8 +160,7 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 		b.remove(o)
 		return
 	}
-	o.ID, o.List, o.Seen = next, cmp.Or(state.SuccessorList, o.List), cmp.Or(lastSeen, o.Seen) // nobody has seen the next order yet
-	o.Qty, o.Value, o.fills = o.unfilled(), rest(o.Value, o.Cost), fills{}
+	o.succeed(next, state.SuccessorList, lastSeen)
 }
 
 // noteNewFill adds to the news what a state adds to an order's fills.
@@ -269,7 +223,7 @@ func (e *endedOrder) noteUnfilled(o *Order, unfilled money.Amount) {
 func (b *Book) noteEnded(o *Order, now time.Time) *endedOrder {
 	e, oldestSearch := &b.Ended, now
 	onCredit := b.CreditOrders(func(o *Order) bool { return o.List != "" && now.Sub(o.Sent) < timing.Day })
-	for _, lost := range append(onCredit, b.Orders...) {
+	for _, lost := range append(onCredit, b.PossibleOrders()...) {
 		if lost.ID == "" && lost.Sent.Before(oldestSearch) {
 			oldestSearch = lost.Sent
 		}

@@ -24,7 +24,7 @@ type Bound struct {
 // Exposures returns everything that counts against position limits, apart from the nodes' allowances.
 func (b *Book) Exposures() []Exposure {
 	all := slices.Clone(b.Reading.Exposures)
-	for _, o := range b.Orders {
+	for _, o := range b.withDead() {
 		all = append(all, Exposure{o.Slot, o.exposure()})
 	}
 	for _, c := range b.Coins {
@@ -117,7 +117,7 @@ func (n *Node) Grant(at Place, value money.Amount, now time.Time) {
 	n.Allowances[i].Value = n.Allowances[i].Value.Add(value)
 }
 
-// ExpireNodes turns the allowances of other nodes that no longer renew them into orders of unknown outcome.
+// ExpireNodes turns the allowances of other nodes that no longer renew them into gaps.
 func (b *Book) ExpireNodes(own string, now time.Time) {
 	for _, id := range sortedKeys(b.Nodes) {
 		n := b.Nodes[id]
@@ -127,7 +127,7 @@ func (b *Book) ExpireNodes(own string, now time.Time) {
 		}
 		for _, a := range n.Allowances {
 			key := id + " " + a.Owner.String() + " " + a.Symbol + " " + a.List // a search is for one symbol
-			b.Orders = append(b.Orders, &Order{Key: key, Place: a.Place, Value: a.Value, terms: terms{IsLimited: true}, Sent: a.Since, LastSent: n.Updated.Add(timing.Allowance)})
+			b.dead = append(b.dead, &deadAllowance{gap{Key: key, Place: a.Place, From: a.Since, Until: n.Updated.Add(timing.Allowance)}, a.Value})
 		}
 		n.Allowances = nil
 		if silence > timing.Day {

@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 )
 
@@ -33,7 +34,7 @@ type Reading struct {
 	Exposures []Exposure `json:"exposures,omitempty"`
 	// Entries are these open orders. A book keeps those for futures and margin.
 	Entries []ListedEntry `json:"entries,omitempty"`
-	// Sizes are the positions in futures and margin, by [sizeKey]. They were read before the time Ended.
+	// Sizes are the positions in futures and margin, by [SizeKey], and by that with a side. They were read before the time Ended.
 	Sizes map[string]size `json:"sizes,omitempty"`
 	Ended time.Time       `json:"ended,omitzero"`
 	// Collateral is read only for a limit on the equity, which needs release 0.5.0. If Unread names a failure, Value is an earlier one.
@@ -71,7 +72,7 @@ type Snapshot struct {
 
 	Balances           *BalanceReading // nil if they were not read
 	MayNotReadBalances bool
-	Equity             *Equity // nil if it was not read
+	Equity             *loss.Equity // nil if it was not read
 }
 
 // ListedEntry is an open order that can increase a position.
@@ -114,6 +115,7 @@ func (b *Book) applyPositions(s *Snapshot, now time.Time) {
 		}
 	}
 	b.Orders = slices.DeleteFunc(b.Orders, s.includes)
+	b.dead = where(b.dead, func(a *deadAllowance) bool { return a.Kind == trade.Spot || !a.isOver(s.Orders.Times, s.Began) })
 	for _, o := range b.Orders {
 		if o.isUnshown() && o.IsStated && s.Began.Sub(o.Seen) >= s.Lag {
 			b.notify(now, "the exchange's positions lack a fill in %s; it counts against position limits until they show it, for up to an hour", o.Symbol)
@@ -173,7 +175,7 @@ func (b *Book) NeededPrices() (all []*Priced) {
 			p.Value = p.Value.Add(c.Value)
 		}
 	}
-	for _, o := range b.Orders {
+	for _, o := range b.PossibleOrders() {
 		if o.Kind == trade.Spot {
 			p := of(o.Symbol, o.Market)
 			p.Value, p.HadPrice = p.Value.Add(o.exposure()), true
@@ -183,13 +185,13 @@ func (b *Book) NeededPrices() (all []*Priced) {
 }
 
 // AdmitsEntries returns nil if the reading is fresh, and no loss is at its limit. Otherwise it returns [ErrUnread], [ErrTooManyOrders] or
-// a [*LossError].
+// a [*loss.Error].
 func (b *Book) AdmitsEntries(r *Rules, now time.Time) error {
-	isOtherDay := r.CountsLoss() && !isSameDay(b.Day.Last.At, now) && b.Day.Last.At.Before(now)
+	isOtherDay := r.CountsLoss() && !loss.IsSameDay(b.Day.Last.At, now) && b.Day.Last.At.Before(now)
 	if b.Reading.Scope != r.Scope || now.Sub(b.Reading.Began).Abs() > freshIntervals*b.Reading.Interval || isOtherDay {
 		return ErrUnread
 	}
-	if breach := b.Breach(r); breach != nil {
+	if breach := b.Breach(&r.Limits); breach != nil {
 		return breach
 	}
 	if r.CountsLoss() && b.Day.IsHalted { // the next reading begins a new count, if an operator has resumed

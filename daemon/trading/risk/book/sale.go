@@ -98,7 +98,7 @@ func (b *Book) Sell(s *Sale, leeway Leeway, asked *Inquiry, now time.Time) (isIn
 
 // openSales returns the sales that a bot has sent for a symbol.
 func (b *Book) openSales(at Place) []*Order {
-	return where(b.OrdersOf(at.Owner, at.Symbol), func(o *Order) bool { return o.isSale() && !o.isFromRestore() })
+	return where(b.OrdersOf(at.Owner, at.Symbol), (*Order).isSale)
 }
 
 // inOpenSales returns how many coins these sales can still take.
@@ -114,7 +114,7 @@ func (b *Book) describeLack(c *coins, leeway Leeway, now time.Time) *NotOwnError
 	}
 	for _, o := range b.OrdersOf(c.Owner, c.Symbol) {
 		e.Own = rest(e.Own, o.withheldForFees(leeway))
-		if o.isSale() && o.ID == "" && !o.isFromRestore() {
+		if o.isSale() && o.ID == "" {
 			e.InUnknownSales, e.UnknownFor = e.InUnknownSales.Add(o.Qty), max(e.UnknownFor, o.shownBy(leeway.Times).Sub(now))
 		}
 	}

@@ -27,28 +27,19 @@ type History struct {
 	IsPartial bool // the exchange has no such list, or none that goes back far enough
 }
 
-// SearchStart returns from when a search for an order without an ID needs the history, and whether an exchange lists that much. A search
-// on credit accepts more orders, so it begins earlier.
-func (o *Order) SearchStart(now time.Time, isFollowed bool) (since time.Time, isWhole bool) {
-	since = o.Sent.Add(-timing.ClockError)
-	if !isFollowed {
-		since = since.Add(-timing.Delivery)
-	}
-	if o.isFromRestore() && now.Sub(since) > timing.History {
-		return now.Add(-timing.History), false
-	}
-	return since, true
+func (p *Report) openSpot() []trade.ListedOrder {
+	return where(p.Open, func(o trade.ListedOrder) bool { return o.Kind == trade.Spot })
 }
 
-// describes reports whether the report has the state of a spot order.
-func (p *Report) describes(o *Order) bool {
+// Describes reports whether the report has the state of a spot order.
+func (p *Report) Describes(o *Order) bool {
 	isIt := func(state trade.ListedOrder) bool { return state.ID == o.ID && IsSamePair(state.Symbol, o.Symbol) }
 	return slices.ContainsFunc(p.Open, isIt) || slices.ContainsFunc(p.States, isIt)
 }
 
 // ApplyReport brings the spot orders up to date. A report may be older than the book.
 func (b *Book) ApplyReport(p *Report, now time.Time) {
-	open := where(p.Open, func(o trade.ListedOrder) bool { return o.Kind == trade.Spot })
+	open := p.openSpot()
 	states := slices.Concat(open, p.States)
 	slices.SortStableFunc(states, func(a, b trade.ListedOrder) int { return cmp.Compare(a.Side, b.Side) }) // purchases first
 	for _, state := range states {
@@ -56,10 +47,7 @@ func (b *Book) ApplyReport(p *Report, now time.Time) {
 			b.advance(o, &state, now)
 		}
 	}
-	asked := where(b.Orders, func(o *Order) bool { return slices.Contains(p.Asked, o.Key) })
-	// An order that the book describes exactly comes before the allowance of a dead node.
-	slices.SortStableFunc(asked, func(a, b *Order) int { return a.LastSent.Compare(b.LastSent) })
-	for _, o := range asked {
+	for _, o := range where(b.Orders, func(o *Order) bool { return slices.Contains(p.Asked, o.Key) }) {
 		o.Asked = now
 		history, isSearched := p.Searches[o.Key]
 		if o.ID == "" && isSearched {
@@ -68,39 +56,26 @@ func (b *Book) ApplyReport(p *Report, now time.Time) {
 			b.writeOff(o)
 		}
 	}
+	b.endGaps(p, now) // the orders that the book describes exactly come first
 	b.applyCreditReport(p, now)
 }
 
 // applySearch looks for an order without an ID in the lists of a report. The search ends once these lists must have the order.
 func (b *Book) applySearch(o *Order, listed []trade.ListedOrder, isPartial bool, p *Report, now time.Time) {
 	isOver := !p.Began.Before(o.shownBy(p.Times))
-	isAbsent := o.LastSent.IsZero() && b.identify(o, listed, isOver, now) && !isPartial
+	isAbsent := b.identify(o, listed, isOver, now) && !isPartial
 	if o.ID != "" {
 		return
 	}
-	o.IsGone = isAbsent && o.State() == Unknown && p.Began.Sub(o.Lost) >= timing.Tick
+	o.noteSearch(isAbsent, p.Began)
 	switch {
 	case !isOver:
-	case o.isFromRestore():
-		b.remove(o)
-		if !isPartial {
-			o.Qty = money.Min(o.Qty, sum(b.candidates(o, listed), mostFilled))
-		}
-		b.addDoubt(o.Place, o.Qty)
 	case isAbsent:
 		b.remove(o)
 		b.doubtByBalance(o)
-	case !o.LastSent.IsZero() && !isPartial:
-		o.Value = money.Min(o.Value, sum(b.candidates(o, listed), o.possibleCost))
-		b.writeOff(o)
 	default:
 		b.writeOff(o)
 	}
-}
-
-// candidates returns the listed orders that could be an order without an ID, and that are no other order of the book.
-func (b *Book) candidates(o *Order, listed []trade.ListedOrder) []trade.ListedOrder {
-	return where(listed, func(other trade.ListedOrder) bool { return o.couldBe(&other) && !b.Knows(other.Symbol, other.ID) })
 }
 
 // couldBe reports whether a listed order could be this order, which has no ID.
@@ -114,7 +89,7 @@ func (o *Order) couldBe(listed *trade.ListedOrder) bool {
 	case o.hasOtherNameThan(listed): // a cancellation renames an order at some exchanges
 		return isInTime && listed.Ended && listed.Filled != listed.Qty && o.hasSizeOf(listed)
 	}
-	return isInTime && (o.Qty.IsZero() || o.Qty == listed.Qty || !o.LastSent.IsZero())
+	return isInTime && (o.Qty.IsZero() || o.Qty == listed.Qty)
 }
 
 func (o *Order) hasNameOf(listed *trade.ListedOrder) bool {
@@ -145,7 +120,7 @@ func (o *Order) isNewerThan(listed *trade.ListedOrder) bool {
 // identify gives an order without an ID that of a listed order, if it is certain that no other order is meant. It reports whether no
 // listed order can be the wanted one. isComplete means that the lists lag no longer.
 func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, now time.Time) (isAbsent bool) {
-	candidates := b.candidates(o, listed)
+	candidates := where(listed, func(other trade.ListedOrder) bool { return o.couldBe(&other) && !b.Knows(other.Symbol, other.ID) })
 	for _, candidate := range candidates {
 		isSameName := o.hasNameOf(&candidate)
 		holder := first(b.Orders, func(other *Order) bool { return other.BatchID == candidate.ID })
@@ -158,7 +133,7 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 			(!candidate.Created.IsZero() || !isProved)
 		hasRival := slices.ContainsFunc(b.Orders, func(other *Order) bool {
 			isClearer := other.hasNameOf(&candidate) || o.ClientID != "" || other.State() == Sent && now.Sub(other.Sent) < timing.Answer
-			fitsBetter := other.Owner != o.Owner && other.LastSent.IsZero() && !isSameName && !isProved && isClearer
+			fitsBetter := other.Owner != o.Owner && !isSameName && !isProved && isClearer
 			return other.ID == "" && (other.HasTwoIDs || fitsBetter) && other.couldBe(&candidate)
 		})
 		if !isProved && (mayBeOthers || mayBeUnpublished || mayBeOwners) || mayBeForgotten || hasRival || !o.hasSizeOf(&candidate) {
@@ -171,31 +146,11 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 		if isDearer { // it is another order of that size, whose value this one has not taken from the turnover
 			o.Value, o.HasRefund = candidate.Notional, false
 		}
-		o.ID, o.List = candidate.ID, cmp.Or(candidate.List, o.List)
+		o.name(candidate.ID, candidate.List)
 		b.advance(o, &candidate, now)
 		break
 	}
 	return len(candidates) == 0
-}
-
-// possibleCost returns what a listed order can cost, if a dead node may have sent it with this allowance. It may also be the owner's.
-func (o *Order) possibleCost(listed trade.ListedOrder) money.Amount {
-	value := cmp.Or(money.Max(listed.Notional, listed.Cost), o.Value)
-	switch {
-	case o.Value.Less(value) && !listed.AtMarket: // a market order can cost more than the value with which it was admitted
-		return zero
-	case listed.Ended && (listed.Filled.IsZero() || !listed.Cost.IsZero()) && listed.Successor == "":
-		return listed.Cost
-	}
-	return value
-}
-
-// mostFilled returns the most that a listed order fills.
-func mostFilled(listed trade.ListedOrder) money.Amount {
-	if listed.Ended {
-		return listed.Filled
-	}
-	return money.Max(listed.Qty, listed.Filled)
 }
 
 // othersBefore returns the owner's part of the last balance, as a bound beyond which the balance may show the effect of an order.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/trading/risk/loss"
 )
 
 // hasJumped reports whether a price differs from that of the coins' value as it does after a split, or in a crash.
@@ -46,7 +47,7 @@ func (h *comparing) applySplits(applied []string) {
 	isSmall := func(from money.Amount) bool {
 		return money.Max(from, h.now.Qty).Mul(money.Int(2)).Less(money.Min(from, h.now.Qty).Mul(money.Int(3)))
 	}
-	if expected.Sign() > 0 && !isSmall(expected) && !isSmall(h.last.Qty) && isAbout(after, before) { // the last balance may have shown the fills
+	if expected.Sign() > 0 && !isSmall(expected) && !isSmall(h.last.Qty) && loss.IsAbout(after, before) { // the last balance may have shown the fills
 		h.convert(expected, h.now.Qty)
 		h.report("the balance of %s has changed from %s to %s, and its price by the inverse factor, as in a split; the bots keep their share", h.asset, expected, h.now.Qty)
 	}

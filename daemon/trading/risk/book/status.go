@@ -21,7 +21,7 @@ type Position struct {
 func (b *Book) Positions(group func(Slot) (Slot, bool)) []Position {
 	sums := map[Slot]Position{}
 	count := func(e Exposure, unknown money.Amount) {
-		if slot, counts := group(e.Slot); counts && (!e.Value.IsZero() || !unknown.IsZero()) {
+		if slot, counts := group(e.Slot); counts {
 			total := sums[slot]
 			sums[slot] = Position{Exposure{slot, total.Value.Add(e.Value)}, total.UnknownOutcome.Add(unknown)}
 		}
@@ -29,11 +29,14 @@ func (b *Book) Positions(group func(Slot) (Slot, bool)) []Position {
 	for _, e := range b.Exposures() {
 		count(e, zero)
 	}
-	for _, o := range b.Orders {
+	for _, o := range b.withDead() {
 		if o.ID == "" {
 			count(Exposure{Slot: o.Slot}, o.exposure())
+		} else if o.Kind != trade.Spot && o.Unshown.IsZero() && !o.Qty.IsZero() && !o.Amends { // the reading has it too
+			count(Exposure{o.Slot, o.exposure().Neg()}, zero)
 		}
 	}
+	maps.DeleteFunc(sums, func(_ Slot, p Position) bool { return p.Value.IsZero() })
 	return slices.SortedFunc(maps.Values(sums), func(a, b Position) int { return cmp.Compare(fmt.Sprint(a.Slot), fmt.Sprint(b.Slot)) })
 }
 
@@ -74,7 +77,7 @@ func (b *Book) AllCoins() (all []Coins) {
 
 // IsEmpty reports whether the book has neither orders, positions nor coins.
 func (b *Book) IsEmpty() bool {
-	return len(b.Orders)+len(b.Reading.Exposures) == 0 &&
+	return len(b.PossibleOrders())+len(b.Reading.Exposures) == 0 &&
 		!slices.ContainsFunc(b.Coins, func(c *coins) bool { return c.Qty.Add(c.Unconfirmed).Add(c.Credit).Sign() > 0 })
 }
 
@@ -124,7 +127,7 @@ func (b *Book) Held() (all []Place) {
 	for _, c := range where(b.Coins, func(c *coins) bool { return !c.isCommon() && c.Qty.Add(c.Unconfirmed).Sign() > 0 }) {
 		add(Place{Slot: c.slot(), Market: c.Market})
 	}
-	for _, o := range where(b.Orders, func(o *Order) bool { return o.Kind == trade.Spot }) {
+	for _, o := range where(b.PossibleOrders(), func(o *Order) bool { return o.Kind == trade.Spot }) {
 		add(o.Place)
 	}
 	slices.SortFunc(all, func(a, b Place) int {
@@ -137,7 +140,7 @@ func (b *Book) Held() (all []Place) {
 func (b *Book) HoldingAt(at Place) Holding {
 	c := b.coinsOrNone(at.Owner, at.Symbol)
 	h := Holding{Coins: b.describe(c), Market: at.Market, Doubted: money.Min(c.Qty, b.doubted(c))}
-	h.orders = where(b.OrdersOf(at.Owner, at.Symbol), func(o *Order) bool { return !o.isFromRestore() })
+	h.orders = b.OrdersOf(at.Owner, at.Symbol)
 	h.InDoubt = sum(where(h.orders, func(o *Order) bool { return o.ID == "" }), (*Order).unfilled)
 	if last := b.lastBalance(at.Symbol); last != nil {
 		h.LeastBalance, h.Unmerged = b.leastBalance(last), last.Unmerged

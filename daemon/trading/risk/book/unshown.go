@@ -21,6 +21,9 @@ func (b *Book) LateEntries(t Times, now time.Time) (all []trade.ListedOrder) {
 			add(o, o.ID == "" || o.isFilled())
 		}
 	}
+	for _, a := range where(b.dead, func(a *deadAllowance) bool { return !a.isOver(t, now) }) {
+		add(a.worstCase(), false)
+	}
 	for _, n := range b.Nodes {
 		for _, a := range n.Allowances {
 			add(&Order{Place: a.Place, Sent: now}, false)

@@ -116,7 +116,7 @@ func (r *replica) reserve(ctx context.Context, t *Ticket, terms Terms) error {
 			free, tightest = b.Free(g.bounds)
 		}
 		refusal = nil
-		if breach := b.Breach(&terms.Needs.Rules); breach != nil {
+		if breach := b.Breach(&terms.Needs.Limits); breach != nil {
 			refusal = breach
 		} else if free.Less(need) && len(g.bounds) > 0 {
 			refusal = &ExceededError{Index: tightest, Used: b.Used(g.bounds[tightest])}

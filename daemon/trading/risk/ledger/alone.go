@@ -74,7 +74,7 @@ func (r *replica) storeLocalSale(ctx context.Context, t *Ticket, s *Sale, asked 
 func (r *replica) followAlone(ctx context.Context, at book.Place) error {
 	isPurchase := func(o *book.Order) bool { return o.Owner == at.Owner && o.Kind == trade.Spot && o.Side == book.Buy }
 	return r.follow(ctx, func() []*book.Order {
-		orders := slices.DeleteFunc(r.known().Orders, func(o *book.Order) bool { return !isPurchase(o) })
+		orders := slices.DeleteFunc(r.known().PossibleOrders(), func(o *book.Order) bool { return !isPurchase(o) })
 		for _, s := range r.localSales() {
 			if s.Order.Owner == at.Owner && !s.HasEnded && (!s.IsCredit || s.Order.List != "" && s.Order.ID != "") {
 				orders = append(orders, &s.Order)

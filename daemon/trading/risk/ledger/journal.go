@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/journal"
+	"warder/daemon/trading/risk/loss"
 	"warder/keystore/kv"
 )
 
@@ -45,7 +46,7 @@ func (l *Ledger) Fills(ctx context.Context, of credential.Handle, owner identity
 }
 
 // WholeLossHistory returns [Status.LossHistory], after the journal's samples from before this node has started.
-func (l *Ledger) WholeLossHistory(ctx context.Context, of credential.Handle, s *Status) (samples []Sample, err error) {
+func (l *Ledger) WholeLossHistory(ctx context.Context, of credential.Handle, s *Status) (samples []loss.Sample, err error) {
 	if len(s.LossHistory) == 0 {
 		return nil, nil
 	}
@@ -54,7 +55,7 @@ func (l *Ledger) WholeLossHistory(ctx context.Context, of credential.Handle, s *
 		samples = nil
 		for _, r := range journal.CountSoFar(tx, of, journal.Reading{At: first, Since: s.LossSince}) {
 			if r.At.Before(first.Truncate(time.Minute)) {
-				samples = append(samples, Sample{r.At, r.Loss})
+				samples = append(samples, loss.Sample{At: r.At, Loss: r.Loss})
 			}
 		}
 		return nil

@@ -41,7 +41,7 @@ type Config struct {
 	// Needs returns what the limits of a credential need to know, or nil if it has no limit on positions or losses.
 	Needs func(credential.Handle) *snapshot.Needs
 	// Halt halts a credential as reduce-only, and IsHalted reports whether a halt is still in force. Both run in the transaction that
-	// changes the book. The cause is a [*book.LossError], or a [book.Overrun].
+	// changes the book. The cause is from [book.Book.Halts].
 	Halt     func(tx *kv.Tx, of credential.Handle, cause error) error
 	IsHalted func(tx *kv.Tx, of credential.Handle) (bool, error)
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
@@ -53,11 +53,11 @@ type Config struct {
 
 // Ledger is one node's access to the books of all accounts. It is safe for concurrent use.
 type Ledger struct {
-	cfg           Config
-	process       string
-	toPublish     chan *replica // with news that should not wait for the next tick
-	local         localSales
-	hasAllFormats atomic.Bool // no feature of a book can be switched off
+	cfg         Config
+	process     string
+	toPublish   chan *replica // with news that should not wait for the next tick
+	local       localSales
+	knownFormat atomic.Int64 // the latest one, once it is on: no feature can be switched off
 
 	// Lookups can outlast the sale that has started them. Each holds a read lock, and ends with running.
 	lookups sync.RWMutex
@@ -172,7 +172,7 @@ func (l *Ledger) load(ctx context.Context) error {
 		known[r.key] = r
 	}
 	return l.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		formats, err := l.formats(tx)
+		format, err := l.format(tx)
 		if err != nil {
 			return err
 		}
@@ -180,10 +180,10 @@ func (l *Ledger) load(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			if r := known[item.Key]; r != nil && r.cached(item.Rev, formats) != nil {
+			if r := known[item.Key]; r != nil && r.cached(item.Rev, format) != nil {
 				continue
 			}
-			b, err := book.Decode(item.Value, formats)
+			b, err := book.Decode(item.Value, format)
 			if err != nil {
 				return err
 			}

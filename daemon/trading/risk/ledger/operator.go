@@ -80,7 +80,7 @@ func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner id
 // ResetPeak makes an account's present result the peak from which its drawdown counts.
 func (l *Ledger) ResetPeak(ctx context.Context, of credential.Handle) error {
 	return l.replica(of).update(ctx, func(tx *kv.Tx, b *book.Book) error {
-		b.Total.ResetPeak()
+		b.ResetPeak()
 		return upgrade.Require(tx, version.Release040, "--reset-peak")
 	})
 }
@@ -91,12 +91,12 @@ func BookIn(tx *kv.Tx, of credential.Handle) (*book.Book, error) {
 	if err != nil {
 		return nil, err
 	}
-	return book.Decode(text, book.AllFormats)
+	return book.Decode(text, book.LatestFormat)
 }
 
 // NoteRestore tells the books of a restored state that they lack the orders since the backup.
 func NoteRestore(tx *kv.Tx, now time.Time) error {
-	formats, err := new(Ledger).formats(tx)
+	format, err := new(Ledger).format(tx)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func NoteRestore(tx *kv.Tx, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		b, err := book.Decode(item.Value, formats)
+		b, err := book.Decode(item.Value, format)
 		if err != nil {
 			return err
 		}
@@ -126,8 +126,8 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		if text == nil {
 			return nil
 		}
-		before, err := book.Decode(text, book.AllFormats)
-		after, unreadable := book.Decode(item.Value, book.AllFormats)
+		before, err := book.Decode(text, book.LatestFormat)
+		after, unreadable := book.Decode(item.Value, book.LatestFormat)
 		if err := errors.Join(err, unreadable); err != nil {
 			return err
 		}

@@ -95,15 +95,15 @@ func (r *replica) isReadingDue() bool {
 		return age >= interval && sinceAttempt >= interval/2
 	case pause < interval || !r.cfg.IsLeader():
 		return false
-	case len(b.Orders) > book.MaxUnlimited/2:
+	case len(b.Orders) > book.MaxUnlimited/2, needs != nil && b.AwaitsConfirmation(&needs.Limits):
 		return true
 	case needs != nil && b.HasDifference():
 		return pause >= timing.Balances/2
 	case pause < timing.Idle:
 		return false
 	}
-	hasOldOrder := slices.ContainsFunc(b.Orders, func(o *book.Order) bool { return now.Sub(o.Sent) >= timing.Idle })
-	return hasOldOrder || needs != nil && (b.Formats.Balances && b.HasCoins() || needs.CountsLoss() || needs.Collateral)
+	hasOldOrder := slices.ContainsFunc(b.PossibleOrders(), func(o *book.Order) bool { return now.Sub(o.Sent) >= timing.Idle })
+	return hasOldOrder || needs != nil && (b.Format >= book.WithBalances && b.HasCoins() || needs.CountsLoss() || needs.Collateral)
 }
 
 // isCreditReadingDue reports whether this node should look up orders on credit although no sale waits for that. After a

@@ -26,7 +26,7 @@ func (r *replica) needs() *snapshot.Needs {
 }
 
 // AdmitEntries returns nil if there is a fresh reading, and no loss is at its limit. It reads the account if necessary. The error wraps
-// [book.ErrUnread], or is [book.ErrTooManyOrders] or a [*book.LossError].
+// [book.ErrUnread], or is [book.ErrTooManyOrders] or a [*loss.Error].
 func (l *Ledger) AdmitEntries(ctx context.Context, of credential.Handle, needs *snapshot.Needs) error {
 	r := l.replica(of)
 	admits := func() error { return r.current().AdmitsEntries(&needs.Rules, l.now()) }
@@ -69,7 +69,7 @@ func (r *replica) read(ctx, work context.Context) error {
 	r.mu.Unlock()
 	return r.cfg.Reader(r.of).Share(ctx, "the book "+needs.Scope, since, func() error {
 		r.noteActivity(r.of, func(a *activity, now time.Time) { a.hasChanged, a.lastRead = false, now })
-		reading, cancel := context.WithTimeout(r.cfg.WithKey(work, r.of), timing.Read)
+		reading, cancel := context.WithTimeout(r.cfg.WithKey(work, r.of), snapshot.Longest+timing.Store)
 		defer cancel()
 		err := r.readAndStore(reading, needs)
 		r.mu.Lock()
@@ -104,7 +104,7 @@ func (r *replica) readAndStore(ctx context.Context, needs *snapshot.Needs) error
 		request.FlowsAge = pace.Flows
 	}
 	r.mu.Lock()
-	request.WantsBalances, request.HighestLoss, request.Cancelled, r.wantsBalances = r.wantsBalances, new(r.history).highestSince, r.cancelled, false
+	request.WantsBalances, request.HighestLoss, request.Cancelled, r.wantsBalances = r.wantsBalances, new(r.history).HighestSince, r.cancelled, false
 	r.mu.Unlock()
 	s, missing := e.Take(ctx, request)
 	if s == nil {

@@ -17,6 +17,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/journal"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -45,7 +46,7 @@ type replica struct {
 	mu         sync.Mutex // guards the fields below
 	copy       *book.Book // immutable
 	revision   uint64     // of copy
-	history    lossHistory
+	history    loss.History
 	allowances map[book.Place]*allowance
 	renewed    time.Time         // when the book last got this node's allowances
 	facts      []fact            // that the copy lacks, the oldest first
@@ -77,10 +78,10 @@ func (r *replica) current() *book.Book {
 }
 
 // cached returns the copy if it has a revision, or nil.
-func (r *replica) cached(revision uint64, formats book.Formats) *book.Book {
+func (r *replica) cached(revision uint64, format book.Format) *book.Book {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.revision != revision || r.copy.Formats != formats {
+	if r.revision != revision || r.copy.Format != format {
 		return nil
 	}
 	return r.copy
@@ -95,7 +96,7 @@ func (r *replica) setCopy(b *book.Book, revision uint64) {
 		return
 	}
 	r.copy, r.revision = b, revision
-	r.history.add(b)
+	r.history.Add(&b.Day, b.Reading.Began)
 	if own := b.Nodes[r.process]; own != nil {
 		r.facts = slices.DeleteFunc(r.facts, func(f fact) bool { return f.number <= own.Published })
 		r.payRefunds(b, own.Published)
@@ -107,22 +108,14 @@ func (r *replica) setCopy(b *book.Book, revision uint64) {
 	}
 }
 
-// formats returns the parts of a book that a transaction may store.
-func (l *Ledger) formats(tx *kv.Tx) (f book.Formats, err error) {
-	if l.hasAllFormats.Load() {
-		return book.AllFormats, nil
-	}
-	for name, isEnabled := range map[string]*bool{
-		version.AccountLimits: &f.Any, version.WideAmounts: &f.Wide, version.ExitLeeway: &f.Leeway, version.CreditOrders: &f.Credit,
-		version.AccountBalances: &f.Balances, version.Release040: &f.Release040,
-	} {
-		if *isEnabled, err = upgrade.Enabled(tx, name); err != nil {
+// format returns the parts of a book that a transaction may store.
+func (l *Ledger) format(tx *kv.Tx) (f book.Format, err error) {
+	for f = book.Format(l.knownFormat.Load()); f < book.LatestFormat; f++ {
+		if isEnabled, err := upgrade.Enabled(tx, book.Features[f]); err != nil || !isEnabled {
 			return f, err
 		}
 	}
-	if f == book.AllFormats {
-		l.hasAllFormats.Store(true)
-	}
+	l.knownFormat.Store(int64(f))
 	return f, nil
 }
 
@@ -132,14 +125,14 @@ func (r *replica) stored(tx *kv.Tx) (b *book.Book, text []byte, err error) {
 	if errors.Is(err, kv.ErrNotFound) {
 		text, err = []byte("{}"), nil
 	}
-	formats, unknown := r.formats(tx)
+	format, unknown := r.format(tx)
 	if err := cmp.Or(err, unknown); err != nil {
 		return nil, nil, err
 	}
-	if b = r.cached(revision, formats); b != nil {
+	if b = r.cached(revision, format); b != nil {
 		return b, text, nil
 	}
-	if b, err = book.Decode(text, formats); err != nil {
+	if b, err = book.Decode(text, format); err != nil {
 		return nil, nil, err
 	}
 	b.Credential = r.of
@@ -218,7 +211,7 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Bo
 	)
 	err := r.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		stored, before, err := r.stored(tx)
-		if err != nil || !stored.Formats.Any {
+		if err != nil || stored.Format < book.FirstFormat {
 			return cmp.Or(err, ErrOldCluster)
 		}
 		b = stored.Clone()
@@ -251,7 +244,7 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Bo
 		}
 		return fmt.Errorf("store the state of the account of %s: %w", r.of, err)
 	}
-	if committed != 0 && b.Formats == book.AllFormats {
+	if committed != 0 && b.Format == book.LatestFormat {
 		r.setCopy(b, committed)
 	} else if committed != 0 { // an earlier format has kept less
 		_ = r.reload(ctx) // the change is made anyway, and Ledger.Run loads it too

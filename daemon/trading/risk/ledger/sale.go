@@ -88,7 +88,7 @@ func (r *replica) hasSale(wanted *book.Order) bool {
 // bot has fewer coins than it sells, as after a split. If the exchange does not answer, the last known coins count.
 func (r *replica) prepareSale(ctx context.Context, sale *book.Order, isDedicated bool) {
 	b := r.current()
-	if !b.Formats.Balances && !isDedicated { // the copy of a book that does not exist yet knows no format
+	if b.Format < book.WithBalances && !isDedicated { // the copy of a book that does not exist yet knows no format
 		return
 	}
 	ctx, cancel := ExitContext(ctx)
@@ -222,10 +222,10 @@ func (l *Ledger) SalePrice(ctx context.Context, o Order) money.Amount {
 // priceForDoubt returns the market's price of a sale's coin, or else the last one at which the book has valued the bot's coins, or else 0.
 // The bot's own limit prices never count: a low one would make many coins look cheap.
 func (r *replica) priceForDoubt(ctx context.Context, s *Sale) money.Amount {
-	if s.price != nil {
-		return *s.price
-	}
 	last, wait := r.current().LastPrice(book.Slot{Owner: s.Owner, Symbol: s.Facts.Symbol}), timing.Exit
+	if s.price != nil { // a lookup may have found the coins since
+		return cmp.Or(*s.price, last)
+	}
 	if !last.IsZero() {
 		wait = timing.Brief
 	}

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 )
@@ -24,8 +25,8 @@ type Status struct {
 	OfBots      []book.Position // each bot's part of the spot positions, sorted
 	Coins       []book.Coins    // sorted
 	Loss        money.Amount
-	LossSince   time.Time // zero without a limit on losses
-	LossHistory []Sample  // since LossSince, as far as this node has seen it; the caller must not change it
+	LossSince   time.Time     // zero without a limit on losses
+	LossHistory []loss.Sample // since LossSince, as far as this node has seen it; the caller must not change it
 	// Drawdown is by how much the running Result is below its Peak.
 	Drawdown, Result, Peak money.Amount
 	// Notices tell the owner what has happened in the account without the bots, and which command helps.
@@ -48,11 +49,11 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 		s.Unread = r.readForOrder(ctx)
 	}
 	r.mu.Lock()
-	b, samples := r.copy, r.history.samples
+	b, samples := r.copy, r.history.Samples
 	r.mu.Unlock()
 	s.ReadAt, s.Interval, s.Notices = b.Reading.Began, b.Reading.Interval, b.Messages(&needs.Rules, l.now())
 	s.Coins, s.Missing, s.Inflow = b.AllCoins(), b.MissingCoins(), b.Day.Inflow
-	s.LacksBalances = b.Formats.Balances && b.Reading.Began.Sub(b.Balances.At) > timing.Balances && b.HasCoins()
+	s.LacksBalances = b.Format >= book.WithBalances && b.Reading.Began.Sub(b.Balances.At) > timing.Balances && b.HasCoins()
 	s.Positions = b.Positions(func(slot book.Slot) (book.Slot, bool) { slot.Owner = identity.Principal{}; return slot, true })
 	s.OfBots = b.Positions(func(slot book.Slot) (book.Slot, bool) {
 		return slot, slot.Kind == trade.Spot && slot.Owner != identity.Principal{}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/loss"
 )
 
 // Order is an order that a node is about to send.
@@ -47,7 +49,8 @@ func (l *Ledger) Follow(o Order) *Ticket {
 	if o.HasTwoIDs { // it names only one of the two
 		order.ClientID = ""
 	}
-	return &Ticket{replica: r, answer: book.Answer{Order: order, NeedsExit: o.NeedsExit}}
+	quote := loss.QuoteOf(o.Facts, r.needs().Margin)
+	return &Ticket{replica: r, answer: book.Answer{Order: order, NeedsExit: o.NeedsExit, Quote: quote, IsHedged: o.Facts.IsHedged}}
 }
 
 // WriteOff returns a ticket for a spot sale whose end Warder cannot find out. The coins are no longer the bot's own once it is sent.
@@ -96,7 +99,7 @@ func (t *Ticket) IsInDoubt() bool { return t.isInDoubt }
 // OnCost makes this node call correct when a spot entry has ended, if it has cost more than its value, with the negative difference. With
 // wantsRefund, it also calls correct with what the entry has not spent. correct must not block. Call OnCost before [Ticket.Settle].
 func (t *Ticket) OnCost(correct func(unfilled money.Amount), wantsRefund bool) {
-	t.correct, t.answer.Order.HasRefund = correct, wantsRefund
+	t.correct, t.answer.Order.HasRefund = correct, wantsRefund && t.answer.Order.Kind == trade.Spot && !t.answer.IsUnfollowed
 }
 
 // refund waits for the end of a spot order that this node has sent.
@@ -142,23 +145,14 @@ type Settlement struct {
 func (t *Ticket) Settle(result Settlement) {
 	r, a, now := t.replica, t.answer, t.replica.now()
 	o := &a.Order
-	a.IsVoid, a.State, o.ID = !result.IsSent || result.Rejected, result.Order, result.OrderID
-	if o.HasTwoIDs {
-		o.SecondID = result.SecondOrderID
-	}
-	if o.HasTwoIDs && o.SecondID == "" { // one ID does not say what the pair has sold
-		o.ID, a.State = "", nil
-	}
-	if o.ID != "" {
-		o.Seen = now
-	}
-	if len(result.BatchIDs) > 0 {
-		o.BatchID = result.BatchIDs[0]
-	}
 	// A rejected sale that is taken for the owner's brings the bot nothing, so it needs no proof.
-	o.NeedsProof = len(result.BatchIDs) > 0 || result.IsCutShort || result.IsAnswered && o.Side == book.Buy
+	needsProof := len(result.BatchIDs) > 0 || result.IsCutShort || result.IsAnswered && o.Side == book.Buy
+	o.TakeAnswer(book.Reply{ID: result.OrderID, SecondID: result.SecondOrderID, BatchID: cmp.Or(result.BatchIDs...), NeedsProof: needsProof}, now)
+	a.IsVoid = !result.IsSent || result.Rejected
+	if o.ID == result.OrderID {
+		a.State = result.Order
+	}
 	isSpot := o.Kind == trade.Spot
-	o.HasRefund = o.HasRefund && isSpot && !a.IsUnfollowed && (o.ID != "" || o.BatchID != "")
 	if t.isLocal {
 		r.settleLocalSale(&a)
 	}

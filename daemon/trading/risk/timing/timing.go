@@ -17,6 +17,8 @@ const (
 	Delivery = 2 * time.Minute
 	// History is how far back exchanges list ended orders and transfers at once.
 	History = 23 * time.Hour
+	// Unexplained is how long a fall of the equity must last before Warder sells, if trading does not explain it.
+	Unexplained = 45 * time.Second
 	// Day is the length of a day in UTC.
 	Day = 24 * time.Hour
 )

@@ -1,4 +1,4 @@
-package book
+package loss
 
 import (
 	"slices"
@@ -20,10 +20,10 @@ type Total struct {
 }
 
 // Drawdown returns by how much the result is below its peak.
-func (t *Total) Drawdown() money.Amount { return rest(t.Peak, t.Result) }
+func (t *Total) Drawdown() money.Amount { return money.Max(zero, t.Peak.Sub(t.Result)) }
 
 // ResetPeak makes the present result the peak.
-func (t *Total) ResetPeak() { t.Peak = t.Result }
+func (c *Counter) ResetPeak() { c.Total.Peak, c.Day.Jumps = c.Total.Result, c.Day.Jumps.InPeak() }
 
 // add notes the gain between two readings.
 func (t *Total) add(gain money.Amount, last, now time.Time) {
@@ -33,20 +33,20 @@ func (t *Total) add(gain money.Amount, last, now time.Time) {
 		lowest, earlier = money.Min(lowest, earlier[n]), earlier[:n]
 	}
 	t.Recent = append(slices.Clone(earlier[max(0, len(earlier)-peakMinutes):]), lowest)
-	if !last.IsZero() && !isSameDay(last, now) {
+	if !last.IsZero() && !IsSameDay(last, now) {
 		t.Peak = money.Max(t.Peak, slices.MinFunc(t.Recent, money.Amount.Cmp))
 	}
 }
 
 // countOutage adds what has happened during an outage that was too long for the daily loss. An equity also changes by transfers, which
 // exchanges list only for a day at once.
-func (b *Book) countOutage(now Valuation, e *Equity, rules *Rules) {
-	switch last := b.Day.Last; {
-	case b.Day.Scope != e.Scope:
+func (c *Counter) countOutage(now Valuation, e *Reading) {
+	switch last := c.Day.Last; {
+	case c.Day.Scope != e.Scope:
 	case !e.IsRead:
-		b.Total.Result = b.Total.Result.Add(now.Worth.Sub(last.Worth))
-	case !rules.MaxDrawdown.IsZero() && now.Worth != last.Worth:
-		b.notify(now.At, "the equity was not read after %s, and has changed by %s; the drawdown lacks that, because transfers can explain it",
+		c.Total.Result = c.Total.Result.Add(now.Worth.Sub(last.Worth))
+	case !e.Limits.MaxDrawdown.IsZero() && now.Worth != last.Worth:
+		e.Notify("the equity was not read after %s, and has changed by %s; the drawdown lacks that, because transfers can explain it",
 			last.At.UTC().Format(time.RFC3339), now.Worth.Sub(last.Worth))
 	}
 }

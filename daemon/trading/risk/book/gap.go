@@ -1,0 +1,116 @@
+package book
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
+)
+
+// gap is a time in which a bot may have sent orders that the book lacks. It ends when the exchange's lists must have these orders.
+type gap struct {
+	Key string
+	Place
+	From, Until, Asked time.Time
+}
+
+// deadAllowance is the part of a position limit that a node may have spent before it died.
+type deadAllowance struct {
+	gap
+	Value money.Amount
+}
+
+// restoredCoins are those that a bot may have sold between a backup and its restore.
+type restoredCoins struct {
+	gap
+	Qty money.Amount
+}
+
+func (a *deadAllowance) worstCase() *Order {
+	return &Order{Key: a.Key, Place: a.Place, Value: a.Value, terms: terms{IsLimited: true}, Sent: a.From, progress: progress{Asked: a.Asked}}
+}
+
+func (r *restoredCoins) worstCase() *Order {
+	return &Order{Key: r.Key, Place: r.Place, Qty: r.Qty, Sent: r.From, progress: progress{Asked: r.Asked}}
+}
+
+// withDead returns the orders, and the worst that dead nodes can have sent.
+func (b *Book) withDead() []*Order {
+	all := slices.Clip(b.Orders)
+	for _, a := range b.dead {
+		all = append(all, a.worstCase())
+	}
+	return all
+}
+
+// PossibleOrders returns the orders, and the worst that each gap can have. The caller must not change them.
+func (b *Book) PossibleOrders() []*Order {
+	all := b.withDead()
+	for _, r := range b.restored {
+		all = append(all, r.worstCase())
+	}
+	return all
+}
+
+func (g *gap) isOver(t Times, at time.Time) bool { return !at.Before(g.Until.Add(t.Validity + t.Lag)) }
+
+func (g *gap) isOf(c *coins) bool { return g.Owner == c.Owner && IsSamePair(g.Symbol, c.Symbol) }
+
+// search returns the unknown spot orders of a gap's time, if a report ends the gap.
+func (b *Book) search(g *gap, p *Report, now time.Time) (found []trade.ListedOrder, hasEnded bool) {
+	if slices.Contains(p.Asked, g.Key) {
+		g.Asked = now
+	}
+	history, isSearched := p.Searches[g.Key]
+	return where(slices.Concat(p.openSpot(), history.Ended), func(o trade.ListedOrder) bool {
+		isInTime := o.Created.After(g.From.Add(-timing.ClockError)) && o.Created.Before(g.Until.Add(timing.Delivery))
+		return isInTime && o.ID != "" && o.Side == g.Side && IsSamePair(o.Symbol, g.Symbol) && !b.Knows(o.Symbol, o.ID)
+	}), isSearched && g.isOver(p.Times, p.Began)
+}
+
+// endGaps turns what a report finds into unconfirmed purchases and into doubt. Without a whole history, the worst case counts.
+func (b *Book) endGaps(p *Report, now time.Time) {
+	b.dead = where(b.dead, func(a *deadAllowance) bool {
+		found, hasEnded := b.search(&a.gap, p, now)
+		if hasEnded && !p.Searches[a.Key].IsPartial {
+			a.Value = money.Min(a.Value, sum(found, a.possibleCost))
+		}
+		if hasEnded {
+			b.writeOff(a.worstCase())
+		}
+		return !hasEnded
+	})
+	b.restored = where(b.restored, func(r *restoredCoins) bool {
+		found, hasEnded := b.search(&r.gap, p, now)
+		if hasEnded && !p.Searches[r.Key].IsPartial && r.Until.Sub(r.From) < timing.History {
+			r.Qty = money.Min(r.Qty, sum(found, mostFilled))
+		}
+		if hasEnded {
+			b.addDoubt(r.Place, r.Qty)
+		}
+		return !hasEnded
+	})
+}
+
+// possibleCost returns what a listed order can cost, if a dead node may have sent it with this allowance. It may also be the owner's.
+func (a *deadAllowance) possibleCost(listed trade.ListedOrder) money.Amount {
+	value := cmp.Or(money.Max(listed.Notional, listed.Cost), a.Value)
+	switch {
+	case a.Value.Less(value) && !listed.AtMarket: // a market order can cost more than the value with which it was admitted
+		return zero
+	case listed.Ended && (listed.Filled.IsZero() || !listed.Cost.IsZero()) && listed.Successor == "":
+		return listed.Cost
+	}
+	return value
+}
+
+// mostFilled returns the most that a listed order fills.
+func mostFilled(listed trade.ListedOrder) money.Amount {
+	if listed.Ended {
+		return listed.Filled
+	}
+	return money.Max(listed.Qty, listed.Filled)
+}
