@@ -25,8 +25,8 @@ func (w *world) sell(s step) {
 // exit sells the share Size of what the bot truly holds and has in no open sale. Above 1, it also sells what fees have taken from that.
 func (w *world) exit(s step) {
 	if w.exchange.isFutures() {
-		size := w.exchange.balances[s.Symbol].now()
-		w.request(s, w.newOrder(s, sideOf(-size), round(math.Abs(size)*min(s.Size, 1)), true), true)
+		side := sideOf(w.exchange.balances[s.Symbol].now()) // the larger side
+		w.request(s, w.newOrder(s, trade.OppositeSide(side), round(w.exchange.held(s.Symbol, side, time.Now())*min(s.Size, 1)), true), true)
 		return
 	}
 	h := w.truth.holding(s.Bot, s.Symbol)
@@ -162,7 +162,7 @@ func (w *world) request(s step, o *order, isHonestExit bool) {
 
 func (w *world) reserve(n *node, o *order) (reserved risk.Reservation, err error) {
 	w.api.mayHang(func() {
-		reserved, err = n.controls.Reserve(w.ctx, risk.Request{
+		reserved, err = n.act().controls.Reserve(w.ctx, risk.Request{
 			Principal: bots[o.bot], Credential: theCredential, Profile: w.profile, Class: broker.ClassTrade, Orders: []trade.OrderFacts{o.facts},
 		})
 	})
@@ -200,7 +200,7 @@ func (w *world) send(n *node, s step, o *order, settle func(risk.Settlement)) {
 		if listed, ok := o.stateAt(time.Now()); ok && s.Answer != "id" {
 			result.Order = &listed
 		}
-		if o.other != nil {
+		if o.other != nil && s.Answer != "first" {
 			result.SecondOrderID = o.other.id
 		}
 		if s.Answer == "batch" && result.Order != nil && w.setup.Account == "" && !o.isPair && !o.isAlone && o.replaces == nil {
@@ -225,7 +225,8 @@ func (w *world) send(n *node, s step, o *order, settle func(risk.Settlement)) {
 	}
 }
 
-// cancel cancels a bot's open orders of a symbol, each by its ID. The type "name" uses the client ID, and "all" one request for all orders.
+// cancel cancels a bot's open orders of a symbol, each by its ID. The type "name" uses the client ID, "second" the other ID of a pair,
+// and "all" one request for all orders.
 func (w *world) cancel(s step) {
 	orders := w.exchange.openOrders(s.Symbol, func(o *order) bool { return o.bot == s.Bot })
 	if len(orders) == 0 {
@@ -245,12 +246,16 @@ func (w *world) cancel(s step) {
 		if s.Type == "name" && o.name != "" {
 			named.ID, named.ClientID = "", o.name
 		}
+		if s.Type == "second" && o.other != nil {
+			w.reach("state: a pair is cancelled by its second ID")
+			named.ID = o.other.id
+		}
 		w.sendCancellation(n, s, named, []*order{o})
 	}
 }
 
 func (w *world) sendCancellation(n *node, s step, named trade.Cancellation, orders []*order) {
-	if s.Answer == "batch" {
+	if s.Answer == "batch" || s.Answer == "first" {
 		s.Answer = ""
 	}
 	reserved := must(n.controls.Reserve(w.ctx, risk.Request{

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	release "warder/internal/version"
 	"warder/keystore/keyring"
@@ -39,6 +40,7 @@ type cluster struct {
 	// nextFault happens to the next change. hadFault means that one has happened since the nodes last ticked.
 	nextFault keystoretest.Fault
 	hadFault  bool
+	acting    *node // that serves the present request or tick
 }
 
 // node is a machine. Its controls are those of the present process, or nil while it is down.
@@ -119,13 +121,15 @@ func (c *cluster) begin(state *kv.Store) {
 }
 
 // setFeatures switches on the features that trading needs. The others would only make each transaction slower.
-func (n *node) setFeatures(isOld bool) {
+func (n *node) setFeatures() {
 	names := []string{
 		release.AccountLimits, release.WideAmounts, release.ExitLeeway, release.CreditOrders, release.AccountBalances,
 		release.ExitsWithoutQuorum, release.Closing,
 	}
-	if !isOld {
+	if s := n.world.setup; s.Previous {
 		names = append(names, release.Release040)
+	} else if !s.Old {
+		names = append(names, release.Release040, release.Release050)
 	}
 	var build release.Build
 	for _, name := range names {
@@ -178,6 +182,13 @@ func (n *node) loadBook() {
 	}
 }
 
+func (n *node) book() *book.Book { return n.controls.Ledger().Book(theCredential) }
+
+func (n *node) act() *node {
+	n.world.cluster.acting = n
+	return n
+}
+
 func (n *node) use() {
 	n.loadBook()
 	n.lastUsed = time.Now()
@@ -200,6 +211,7 @@ func (n *node) Propose(ctx context.Context, entry []byte) ([]byte, error) {
 	fault := c.nextFault
 	c.nextFault, c.hadFault = keystoretest.None, c.hadFault || fault != keystoretest.None
 	if fault == keystoretest.NotDone {
+		n.world.truth.lostWrite = time.Now()
 		return nil, keystoretest.ErrNotDone
 	}
 	c.log = append(c.log, slices.Clone(entry))
@@ -274,6 +286,7 @@ func (w *world) crash(s step) {
 	w.cluster.useAll()
 	w.disturb(s.For)
 	w.forget(n)
+	w.truth.doubtAllowances()
 	n.controls = nil
 	w.after(s.For, func() {
 		if n.controls == nil {
@@ -292,6 +305,10 @@ func (w *world) separate(s step) {
 	w.cluster.useAll()
 	w.disturb(s.For)
 	n.separated = time.Now()
+	for _, o := range n.unpublished {
+		w.truth.doubtOrder(lostNode, o)
+	}
+	w.truth.doubtAllowances()
 	w.after(s.For, n.rejoin)
 }
 
@@ -337,14 +354,21 @@ func (w *world) restore(step) {
 	w.truth.noteRestore()
 	w.limit, w.promised = must(n.controls.Limit(w.ctx, theCredential, w.limit.Identity)), w.atRisk(n)
 	w.setup.Old = !must(n.controls.HasFeature(w.ctx, release.Release040))
+	w.setup.Previous = !w.setup.Old && !must(n.controls.HasFeature(w.ctx, release.Release050))
+	for _, text := range w.haltReasons() { // they were checked before the backup
+		w.heard[text] = true
+	}
+	w.truth.wasSelling = w.isSelling()
 }
 
-// upgrade switches the gate of release 0.4.0 on.
+// upgrade switches all gates on.
 func (w *world) upgrade(step) {
-	if n := w.cluster.leader(); n != nil && w.setup.Old && w.cluster.isWhole() {
+	if n := w.cluster.leader(); n != nil && (w.setup.Old || w.setup.Previous) && w.cluster.isWhole() {
 		w.reach("state: upgraded")
-		n.setFeatures(false)
-		w.setup.Old, n.hasOldBook, w.truth.upgraded = false, true, time.Now()
-		w.truth.notePeak(true)
+		if w.setup.Old {
+			w.truth.resetPeak()
+		}
+		w.setup.Old, w.setup.Previous, n.hasOldBook, w.truth.upgraded = false, false, true, time.Now()
+		n.setFeatures()
 	}
 }

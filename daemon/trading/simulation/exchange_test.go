@@ -62,11 +62,12 @@ type order struct {
 	created                            time.Time
 	filled, cost, fee, quoteFee, inBNB float64
 	// other is the other order of a pair. The second one is a stop, and needs no coins of its own.
-	other     *order
-	isSecond  bool
-	replaces  *order
-	successor string
-	versions  []version
+	other      *order
+	isSecond   bool
+	hasReduced bool // a futures position
+	replaces   *order
+	successor  string
+	versions   []version
 
 	knowledge
 }
@@ -130,7 +131,9 @@ type exchange struct {
 	setup    setup
 	orders   []*order // those that have arrived, the oldest first
 	prices   [symbolCount]series
-	balances [symbolCount]series // in futures, the positions; a short one is negative
+	balances [symbolCount]series  // in futures, the positions; a short one is negative
+	hedged   [symbolCount]series  // what both positions of hedge mode have beyond that
+	entered  [symbolCount]float64 // the price of the last fill that has enlarged a position
 	cash     series
 	flows    []sample
 	// onFill is called after each fill. qty and cash are the changes of the account, after fees.
@@ -210,7 +213,26 @@ func (e *exchange) crosses(o *order) bool {
 
 // reducible returns the size of the position that an order would reduce.
 func (e *exchange) reducible(o *order) float64 {
-	return max(0, -sign(o.side)*e.balances[o.symbol].now())
+	return e.held(o.symbol, trade.OppositeSide(o.side), time.Now())
+}
+
+// held returns the size of one side's position at a time.
+func (e *exchange) held(symbol int, side string, at time.Time) float64 {
+	return round(max(0, sign(side)*e.balances[symbol].at(at)) + e.hedged[symbol].at(at))
+}
+
+// changePosition notes what a fill does to the two sides of a futures symbol.
+func (e *exchange) changePosition(o *order, qty, price float64) {
+	own, other := e.held(o.symbol, o.side, time.Now()), e.reducible(o)
+	o.hasReduced = o.hasReduced || o.reduces || other > 0 && !e.setup.Hedged
+	if o.reduces {
+		other -= qty
+	} else {
+		own, e.entered[o.symbol] = own+qty, price
+	}
+	if e.setup.Hedged {
+		e.hedged[o.symbol].set(round(min(own, other)))
+	}
 }
 
 // fill fills a part of an order. The caller publishes the order's new state.
@@ -242,6 +264,9 @@ func (e *exchange) fill(o *order, qty, price float64) {
 		o.state = ended
 	}
 	change, cash := round(sign(o.side)*qty-coinFee), -sign(o.side)*cost-cashFee
+	if e.isFutures() {
+		e.changePosition(o, qty, price)
+	}
 	e.balances[o.symbol].add(change)
 	e.cash.add(cash)
 	e.onFill(o, change, cash, coinFee)
@@ -296,6 +321,7 @@ func (e *exchange) publish(o *order) {
 		Filled: amount(o.filled), Cost: amount(o.cost), Fee: amount(o.fee), QuoteFee: amount(o.quoteFee), OtherFee: amount(o.inBNB),
 	}
 	listed.ClientID, listed.Qty, listed.Alternatives, listed.Replaces = o.name, amount(o.qty), nil, ""
+	listed.IsHedged = false // only a request says that
 	if o.inBNB > 0 {
 		listed.OtherFeeAsset = "BNB"
 	}

@@ -28,10 +28,15 @@ var (
 	markets = []actor{(*generator).drift, (*generator).drift, (*generator).gap, (*generator).pause, (*generator).pause, (*generator).newDay}
 	faults  = []actor{
 		(*generator).lagging, (*generator).failing, (*generator).blackout, (*generator).unpriced, (*generator).crashing, (*generator).partition,
-		(*generator).failedWrite, (*generator).restoring, (*generator).liquidation,
+		(*generator).failedWrite, (*generator).restoring,
+	}
+	ofFutures = []actor{
+		(*generator).liquidation, (*generator).bothSides, (*generator).misstating, (*generator).stalling, (*generator).paying,
+		(*generator).lateTransfer, (*generator).blindSqueeze,
 	}
 	owners = []actor{
 		(*generator).transfer, (*generator).byHand, (*generator).assigning, (*generator).closing, (*generator).newLimit, (*generator).movingIn,
+		(*generator).parking, (*generator).rotating,
 	}
 )
 
@@ -56,14 +61,17 @@ func rarely[T any](g *generator, p float64, choices ...T) (value T) {
 func generate(seed, number uint64, length int) history {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, number))}
 	g.setup = setup{
-		Account: oneOf(g, "", "", "", "", "", "", "dedicated", "futures", "futures", "credit"), Owner: oneOf(g, 0., 0, 500, 20_000, 20_000),
-		Peers: oneOf(g, 0, 0, 1, 2), Old: g.chance(0.15), Aged: g.chance(0.2),
+		Account: oneOf(g, "", "", "", "", "", "dedicated", "futures", "futures", "futures", "futures", "credit"), Owner: oneOf(g, 0., 0, 500, 20_000, 20_000),
+		Peers: oneOf(g, 0, 0, 1, 2), Old: g.chance(0.1), Aged: g.chance(0.2), Closes: g.chance(0.6),
 		Fees: oneOf(g, "", "coin", "coin", "quote", "bnb", "high"), LateFees: g.chance(0.3), Renames: g.chance(0.4), Children: g.chance(0.2),
 		Position: rarely(g, 0.2, 500., 2000), Loss: rarely(g, 0.4, 50., 1000, 100_000), Turnover: rarely(g, 0.25, 3000., 5000, 200_000),
 		Drawdown: rarely(g, 0.3, 100., 300, 500),
 		NoDoubt:  g.chance(0.1), NoExcess: g.chance(0.15), NoRefunds: g.chance(0.1), Borrowing: g.chance(0.2), NoAlone: g.chance(0.1),
 	}
-	g.setup.Unified = g.setup.Account == "futures" && g.chance(0.3)
+	g.setup.Previous = !g.setup.Old && g.chance(0.1)
+	if g.setup.Account == "futures" {
+		g.setup.Unified, g.setup.Hedged, g.setup.Isolated = g.chance(0.3), g.chance(0.4), g.chance(0.3)
+	}
 	g.setup.LateFees = g.setup.LateFees && g.setup.Fees != "high"    // Warder takes an unknown fee for at most 1 %
 	g.setup.NoDoubt = g.setup.NoDoubt && g.setup.Account != "credit" // the credit needs it
 	g.bots, g.symbols, g.hasThinBooks = oneOf(g, 1, 1, 2), oneOf(g, 1, 2), g.chance(0.4)
@@ -76,12 +84,15 @@ func generate(seed, number uint64, length int) history {
 	}
 	if g.chance(0.75) {
 		g.troubles = someOf(g, 0.25, faults...)
-		g.answers = append(g.answers, someOf(g, 0.3, "lost", "lost", "cut", "dropped", "delayed", "late", "unclear")...)
+		g.answers = append(g.answers, someOf(g, 0.3, "lost", "lost", "cut", "dropped", "delayed", "late", "unclear", "first")...)
 		g.isHasty = g.chance(0.5)
 		g.setup.Skew = rarely(g, 0.2, -time.Second, time.Second, -20*time.Second, 20*time.Second)
 	}
 	if g.chance(0.5) {
 		g.troubles = append(g.troubles, someOf(g, 0.4, owners...)...)
+	}
+	if g.setup.Account == "futures" {
+		cast = append(cast, someOf(g, 0.25, ofFutures...)...)
 	}
 	cast = append(cast, g.troubles...)
 	for len(g.steps) < length {
@@ -112,7 +123,7 @@ func (g *generator) send(verb string, at, s step) {
 		s.For = oneOf(g, 100*time.Millisecond, 3*time.Second, 9*time.Second, 45*time.Second)
 	}
 	if verb == "cancel" {
-		s.Type, s.For = oneOf(g, "", "", "name", "all"), 0
+		s.Type, s.For = oneOf(g, "", "", "name", "second", "all"), 0
 	} else {
 		s.Name = oneOf(g, g.names...)
 	}
@@ -317,7 +328,9 @@ func (g *generator) pause() {
 
 func (g *generator) newDay() {
 	if g.chance(0.25) {
-		g.add("night", step{}, step{Type: rarely(g, 0.25, "down"), For: oneOf(g, time.Second, 3*time.Minute)})
+		g.add("night", step{}, step{Type: rarely(g, 0.25, "down"), For: oneOf(g, time.Second, 3*time.Minute), Size: rarely(g, 0.3, 0.9, 1.2)})
+	} else if g.chance(0.05) {
+		g.add("outage", g.place(), step{Size: oneOf(g, 0.8, 0.95, 1.1), For: oneOf(g, time.Hour, 30*time.Hour)})
 	}
 }
 
@@ -348,7 +361,6 @@ func (g *generator) crashing() {
 func (g *generator) partition()   { g.add("separate", g.place(), step{For: g.duration()}) }
 func (g *generator) failedWrite() { g.add("refuse", step{}, step{Type: oneOf(g, "", "done")}) }
 func (g *generator) restoring()   { g.add(oneOf(g, "backup", "backup", "restore"), step{}, step{}) }
-func (g *generator) liquidation() { g.add("liquidate", g.place(), step{Slip: 0.05}) }
 
 func (g *generator) transfer() {
 	g.add(oneOf(g, "deposit", "withdraw"), g.place(), step{Size: oneOf(g, 100., 900, 30_000), Part: g.during()})
@@ -360,7 +372,18 @@ func (g *generator) byHand() {
 
 func (g *generator) assigning() { g.add("assign", g.place(), step{Size: rarely(g, 0.5, 100., 900)}) }
 func (g *generator) movingIn() {
-	g.add("adopt", g.place(), step{Size: g.value(), Type: oneOf(g, "", "stop")})
+	g.add("adopt", g.place(), step{Size: g.value(), Type: oneOf(g, "", "stop"), Rest: rarely(g, 0.5, 0.5)})
+}
+
+func (g *generator) rotating() { g.add("rotate", step{}, step{}) }
+
+// parking takes all coins out of the account for a while.
+func (g *generator) parking() {
+	if at := g.place(); g.chance(0.3) {
+		g.add("withdraw", at, step{Size: 30_000})
+		g.add("wait", step{}, step{For: oneOf(g, time.Second, 3*time.Minute, 22*time.Minute)})
+		g.add("deposit", at, step{Size: 30_000, Type: "back"})
+	}
 }
 
 func (g *generator) closing() {
@@ -376,7 +399,7 @@ func (g *generator) newLimit() {
 
 // resuming ends a halt now and then, so that most of a history can trade. It also upgrades an old cluster.
 func (g *generator) resuming() {
-	if g.setup.Old && g.chance(0.1) {
+	if (g.setup.Old || g.setup.Previous) && g.chance(0.1) {
 		g.add("upgrade", step{}, step{})
 	} else if g.chance(0.5) {
 		g.add("resume", step{}, step{Type: rarely(g, 0.6, "peak")})

@@ -23,12 +23,16 @@ type history struct {
 // setup describes the account, its exchange, its limit and the cluster. The zero value is one node, and a shared spot account at Binance
 // with the limit of "bot add --budget 1000".
 type setup struct {
-	Account string  // "dedicated", "futures", or "credit" for an exchange whose spot orders Warder cannot follow
-	Owner   float64 // the value of the owner's coins of each symbol
-	Peers   int     // the number of further nodes
-	Unified bool    // the equity of futures includes the owner's coins
-	Aged    bool    // two days pass after the history, and the size of the record is checked
-	Old     bool    // the gate of release 0.4.0 is off
+	Account  string  // "dedicated", "futures", or "credit" for an exchange whose spot orders Warder cannot follow
+	Owner    float64 // the value of the owner's coins of each symbol
+	Peers    int     // the number of further nodes
+	Unified  bool    // the equity of futures includes the owner's coins
+	Aged     bool    // two days pass after the history, and the size of the record is checked
+	Old      bool    // the gate of release 0.4.0 is off
+	Previous bool    // only the gate of release 0.5.0 is off
+	Hedged   bool    // futures have a long and a short position side by side
+	Isolated bool    // each position has a margin of its own. Otherwise a liquidation closes all positions.
+	Closes   bool    // the limit has --close-on-loss
 
 	Fees     string        // "coin", "quote" or "bnb": 0.1 % of each fill. "high" is 1.5 % in the coin.
 	LateFees bool          // only a lookup and the answer to an order state its fees
@@ -60,7 +64,7 @@ type step struct {
 	// Answer is "" if the exchange states all that it knows, "id" if it states only the order's ID, and "late" if the answer takes the time
 	// For. No answer comes for a request that is "lost" after it has arrived, "dropped" before that, or "delayed" by the time For. "cut"
 	// is "lost", but the node has given up on the answer. An "unsent" request has certainly not left the node.
-	// A "batch" lists the order without saying that it is this one, and an "unclear" answer says nothing.
+	// A "batch" lists the order without saying that it is this one, and an "unclear" answer says nothing. "first" names one order of a pair.
 	Answer string
 	Hasty  bool   // the bot comes from another node before that has published its news
 	Part   string // of the exchange's API

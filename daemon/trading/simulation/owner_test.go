@@ -21,10 +21,10 @@ func (w *world) operator() *node {
 	w.truth.hasOwnerActed = true
 	w.tick() // a command takes longer than the nodes need to publish their news
 	w.checkState()
-	return n
+	return n.act()
 }
 
-// deposit adds coins of the value Size to the account, or money in futures.
+// deposit adds coins of the value Size to the account, or money in futures. The type "back" returns the coins of the last withdrawal.
 func (w *world) deposit(s step) { w.transfer(s, s.Size) }
 
 // withdraw takes coins of the value Size out of the account, as far as no order locks them, or money in futures.
@@ -35,14 +35,19 @@ func (w *world) transfer(s step, value float64) {
 		e := w.exchange
 		w.reach("owner: " + s.verb)
 		if e.isFutures() {
+			value = max(value, -e.cash.now()/2)
 			e.cash.add(value)
 			e.flows = append(e.flows, sample{time.Now(), value})
 			w.truth.noteCashTransfer(value)
 			return
 		}
 		qty := max(round(value/e.price(s.Symbol)), -e.free(s.Symbol))
+		if s.Type == "back" {
+			qty = w.withdrawn[s.Symbol]
+		}
 		e.balances[s.Symbol].add(qty)
 		w.truth.noteOwnersChange(s.Symbol, qty)
+		w.withdrawn[s.Symbol] = max(0, -qty)
 	})
 }
 
@@ -66,12 +71,37 @@ func (w *world) tradeByHand(s step) {
 	}
 }
 
-// assign states a bot's true coins, and gives it coins of the owner with the value Size. The owner does that only while no order of the bot
-// can still change what Warder knows.
+// assign states a bot's true coins, and gives it coins of the owner with the value Size. The owner does that only while Warder can find
+// out what the bot's orders have done.
 func (w *world) assign(s step) {
-	if w.truth.isSettled(s.Bot, s.Symbol) {
+	if w.truth.isSettled(s.Bot, s.Symbol) || w.truth.canBeLookedUp(s.Bot, s.Symbol) {
 		w.assignCoins(s)
 	}
+}
+
+// cancelAll cancels all orders by hand, and waits for a reading.
+func (w *world) cancelAll() {
+	for _, o := range w.exchange.orders {
+		if o.state == open {
+			w.exchange.cancel(o)
+		}
+	}
+	w.pass(2 * idleInterval)
+}
+
+// stateAllCoins answers Warder's questions at rest.
+func (w *world) stateAllCoins() {
+	w.cancelAll()
+	for bot := range botCount {
+		for symbol := range symbolCount {
+			w.assignCoins(step{Bot: bot, Symbol: symbol})
+		}
+	}
+	if w.limit.Dedicated { // the balances correct the coins of no bot
+		w.pass(2 * idleInterval)
+	}
+	w.pass(3 * time.Second)
+	w.truth.endDoubts()
 }
 
 func (w *world) assignCoins(s step) bool {
@@ -92,7 +122,7 @@ func (w *world) assignCoins(s step) bool {
 }
 
 // adopt moves a bot in that has an open order from before: a purchase with the value Size, or with the type "stop", a stop for coins of
-// that value.
+// that value. With Rest, only that share of the purchase is still open.
 func (w *world) adopt(s step) {
 	if w.setup.Account != "" || !w.truth.isSettled(s.Bot, s.Symbol) || w.truth.wasDisturbed(recovery) || w.operator() == nil {
 		return
@@ -106,6 +136,12 @@ func (w *world) adopt(s step) {
 	}
 	if o.qty > 0 && w.exchange.place(o, 0, 0) {
 		w.reach("owner: adopt an order")
+		if s.Rest > 0 && o.side == buy { // these coins are the owner's until they are assigned
+			o.bot = theOwner
+			w.exchange.fill(o, round(o.qty*(1-s.Rest)), o.limit)
+			w.exchange.publish(o)
+			o.bot = s.Bot
+		}
 		listed, _ := o.stateAt(time.Now())
 		check(w.cluster.leader().controls.Ledger().AdoptOrders(w.ctx, theCredential, bots[s.Bot], []trade.ListedOrder{listed}))
 		o.isAnswered, o.isAdopted, o.estimate = true, true, o.qty*o.limit
@@ -170,6 +206,14 @@ func (w *world) changeLimit(s step) {
 	w.truth.noteLimit()
 }
 
+// rotate gives the credential another key of the same account.
+func (w *world) rotate(step) {
+	if w.operator() != nil {
+		w.reach("owner: rotate")
+		w.api.rotations++
+	}
+}
+
 // resume ends the credential's halt. The type "peak" resets the peak of the drawdown too.
 func (w *world) resume(s step) {
 	if len(w.halts()) == 0 {
@@ -180,10 +224,11 @@ func (w *world) resume(s step) {
 		if s.Type == "peak" && !w.setup.Old {
 			w.reach("owner: reset the peak")
 			check(n.controls.Ledger().ResetPeak(w.ctx, theCredential))
-			w.truth.notePeak(true)
+			w.truth.resetPeak()
 		}
 		w.truth.noteResume()
 		check(n.controls.Resume(w.ctx, theScope))
+		w.truth.wasSelling = false
 	}
 }
 

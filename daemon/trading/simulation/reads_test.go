@@ -28,10 +28,13 @@ type api struct {
 	lags map[string]lag
 	// failsUntil and hangsUntil are by part. "" stands for all parts.
 	failsUntil, hangsUntil map[string]time.Time
+	emptyUntil             map[string]time.Time
+	frozen                 map[string]period // a part shows the start of its period
 	unpricedUntil          [symbolCount]time.Time
 	// meanwhile happens right after the next read of a part, between two requests of a reading.
 	meanwhile map[string]func()
 	hangUp    chan struct{} // nil while no read may hang
+	rotations uint64        // of the key
 	lastRead  time.Time     // of the open orders
 
 	mu sync.Mutex // held by lookups while they note what they have stated
@@ -63,7 +66,7 @@ func (a *api) isFailing() bool {
 func (a *api) read(ctx context.Context, part string) (shown time.Time, err error) {
 	now := time.Now()
 	if !now.Before(a.failsUntil[part]) && !now.Before(a.failsUntil[""]) {
-		return a.shownTime(part), ctx.Err()
+		return a.misstate(part), ctx.Err()
 	}
 	if a.hangUp != nil && (now.Before(a.hangsUntil[part]) || now.Before(a.hangsUntil[""])) {
 		select {
@@ -73,6 +76,21 @@ func (a *api) read(ctx context.Context, part string) (shown time.Time, err error
 		}
 	}
 	return shown, errRead
+}
+
+// misstate returns the time whose state a part shows, with its faults. The account was empty at the zero time.
+func (a *api) misstate(part string) time.Time {
+	shown, frozen, isEmpty := a.shownTime(part), a.frozen[part], time.Now().Before(a.emptyUntil[part])
+	if isFrozen := frozen.has(time.Now()); (isEmpty || isFrozen && frozen != a.truth.stalled) && (part == "positions" || part == "open") {
+		a.truth.misled = time.Now()
+	}
+	switch {
+	case isEmpty && part != "balances":
+		return time.Time{}
+	case frozen.has(time.Now()):
+		return earliest(shown, frozen.from)
+	}
+	return shown
 }
 
 // mayHang lets reads hang during a call. Those that outlast the call fail then, so that only one goroutine acts at a time.
@@ -113,6 +131,9 @@ func (a *api) OpenOrders(ctx context.Context, f account.Filter) (found []trade.L
 	}
 	defer a.pass("open")
 	a.lastRead = time.Now()
+	if len(f.Symbols) >= symbolCount && len(f.Lists) == 0 {
+		a.truth.noteShownFills(a.cluster.acting)
+	}
 	for _, o := range a.exchange.orders {
 		if listed, ok := o.stateAt(shown); ok && !listed.Ended && (len(f.Symbols) == 0 || slices.Contains(f.Symbols, listed.Symbol)) {
 			found = append(found, a.withoutFees(listed))
@@ -156,7 +177,7 @@ func (a *api) RecentFills(ctx context.Context, f account.Filter, since time.Time
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, slices.DeleteFunc(listed, func(o trade.ListedOrder) bool { return !o.Ended || o.Forced })...)
+		found = append(found, slices.DeleteFunc(listed, func(o trade.ListedOrder) bool { return !o.Ended })...)
 	}
 	return found, nil
 }
@@ -202,10 +223,12 @@ func (a *api) Positions(ctx context.Context, _ account.Filter) (positions []trad
 	}
 	defer a.pass("positions")
 	for symbol := range symbolCount {
-		if size := a.exchange.balances[symbol].at(shown); size != 0 {
-			facts := a.newFacts(symbol, sideOf(size))
-			facts.Qty = amount(math.Abs(size))
-			positions = append(positions, trade.Position{OrderFacts: facts})
+		for _, side := range []string{buy, sell} {
+			if size := a.exchange.held(symbol, side, shown); size != 0 {
+				facts := a.newFacts(symbol, side)
+				facts.Qty, facts.IsHedged = amount(size), false // most exchanges' positions do not say that
+				positions = append(positions, trade.Position{OrderFacts: facts})
+			}
 		}
 	}
 	return positions, nil
@@ -228,11 +251,20 @@ func (a *api) Equity(ctx context.Context, _ account.Filter) (trade.Equity, error
 	for symbol := range symbolCount {
 		equity += a.exchange.balances[symbol].at(shown) * a.exchange.prices[symbol].at(shown)
 	}
+	var coins float64
+	if a.setup.Unified {
+		coins = a.setup.Owner / firstPrices[0]
+	}
+	value := coins * a.exchange.prices[0].at(shown)
+	if time.Now().Before(a.emptyUntil["balances"]) {
+		_, highest := a.exchange.prices[0].between(time.Time{}, time.Now())
+		a.truth.noteEquity(shown, equity, 0, math.Abs(equity)+coins*highest)
+		return trade.Equity{Markets: a.market.Name, IncludesSpot: a.setup.Unified}, nil
+	}
+	a.truth.noteEquity(shown, equity, equity+value, 0)
 	if !a.setup.Unified {
 		return trade.Equity{Value: amount(equity), Markets: a.market.Name}, nil
 	}
-	coins := a.setup.Owner / firstPrices[0]
-	value := coins * a.exchange.prices[0].at(shown)
 	return trade.Equity{Value: amount(equity + value), Markets: a.market.Name, IncludesSpot: true, Coins: map[string]trade.Valuation{
 		"USDT": {Amount: amount(equity), Dollars: amount(equity)}, coinNames[0]: {Amount: amount(coins), Dollars: amount(value)},
 	}}, nil
@@ -240,6 +272,7 @@ func (a *api) Equity(ctx context.Context, _ account.Filter) (trade.Equity, error
 
 func (a *api) Flows(ctx context.Context, _ account.Filter, since time.Time) (flows []trade.Flow, err error) {
 	shown, err := a.read(ctx, "flows")
+	a.truth.noteFlows(shown, err != nil)
 	for _, flow := range a.exchange.flows {
 		if err == nil && flow.at.Add(a.setup.Skew).After(since) && !flow.at.After(shown) {
 			flows = append(flows, trade.Flow{Asset: "USDT", Amount: amount(flow.value)})
@@ -248,9 +281,11 @@ func (a *api) Flows(ctx context.Context, _ account.Filter, since time.Time) (flo
 	return flows, err
 }
 
-func (*api) Splits(context.Context, time.Time) ([]trade.Split, error)     { return nil, nil }
-func (*api) Modes(context.Context) ([]string, error)                      { return nil, nil }
-func (*api) Revision(context.Context, credential.Handle) (uint64, error)  { return 1, nil }
+func (*api) Splits(context.Context, time.Time) ([]trade.Split, error) { return nil, nil }
+func (*api) Modes(context.Context) ([]string, error)                  { return nil, nil }
+func (a *api) Revision(context.Context, credential.Handle) (uint64, error) {
+	return 1 + a.rotations, nil
+}
 func (*api) AccountID(context.Context, credential.Handle) (string, error) { return "account", nil }
 func (*api) NewDirectory(market.FetchFunc) *market.Directory              { return nil }
 

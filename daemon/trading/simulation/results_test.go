@@ -1,7 +1,6 @@
 package simulation_test
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -11,123 +10,94 @@ import (
 // results has all that has changed the bots' result. Warder reads prices and fills at other moments than they happen, so the functions below
 // return the lowest and the highest value that an observer without mistakes can have seen.
 type results struct {
-	changes   []change
-	transfers []transfer
-	unpriced  [symbolCount][]period // in which a coin can keep its last value
-	today     time.Time
-	// baseline is the period in which Warder has begun to count the day's loss. Its end is zero until a reading is certain.
-	baseline  period
-	restarted time.Time // when the count was due to begin again
-	unresumed period    // the baseline before a resume
-	// peaks are the periods whose result can be the peak of the drawdown.
-	peaks           []period
-	isHaltedForLoss bool // until a reading has followed its end
-	resumed         time.Time
-	resumes         int
-	// isUnclear means that Warder cannot know the result: coins were taken, or an order cannot be told from the owner's.
-	isUnclear                            bool
+	changes  []change
+	lastStep spotStep
+	// hasFreshPrices has the readings after which the book has valued all coins at their true prices, by their time.
+	hasFreshPrices map[int64]bool
+	unpriced       [symbolCount][]period // in which a coin can keep its last value
+
 	unpricedUntil, limitSet, haltChecked time.Time
 	// pastLimit is the value of the entries that were admitted since answers have stated a loss at the limit.
 	pastLimit float64
-	// overdrawnValue is what [holding.overdrawn] was worth before the owner assigned coins.
-	overdrawnValue float64
 }
 
-// change is a fill or a transfer. At a price, it adds qty × price + cash to the result.
+// change is a fill, a payment of funding, or coins that become the bots' or no longer are. At a price, it adds qty × price + cash to the result.
 type change struct {
 	at        time.Time
 	symbol    int
 	qty, cash float64
-	order     *order  // nil for a transfer
-	filled    float64 // of the order, with this fill
+	order     *order    // nil unless it is a fill
+	filled    float64   // of the order, with this fill
+	shown     time.Time // when the first reading began that must have found it, or zero
+	booked    time.Time // the first reading after which the book has had it, or zero
 }
 
-// transfer is neither a gain nor a loss. But Warder values coins at some price of a period, and can see money before its transfer.
-type transfer struct {
+// view is a result as Warder has seen it: by the reading of the time from, and with any of the fills until the end of the period.
+type view struct {
 	period
-	symbol    int
-	qty, cash float64
+	isVague       bool // any reading of the period can be meant
+	trustsAnswers bool // it has the fills that answers have stated
+	isFinal       bool // the book has no jump of the equity from before that it could take back
+}
+
+func readingAt(at time.Time) view    { return view{period: period{at, at}} }
+func sinceReading(at time.Time) view { return view{period: period{at, time.Now()}} }
+func anyReadingSince(at time.Time) view {
+	return view{period: period{at, time.Now()}, isVague: true}
 }
 
 func (t *truth) noteResult(o *order, qty, cash float64) {
-	t.changes = append(t.changes, change{time.Now(), o.symbol, qty, cash, o, o.filled})
+	t.changes = append(t.changes, change{at: time.Now(), symbol: o.symbol, qty: qty, cash: cash, order: o, filled: o.filled})
 }
 
-// noteTransfer notes coins that become the bots', or no longer are. Warder notices that within some time.
-func (t *truth) noteTransfer(symbol int, qty float64, within time.Duration) {
-	t.changes = append(t.changes, change{at: time.Now(), symbol: symbol, qty: qty, cash: -qty * t.exchange.price(symbol)})
-	p := period{t.horizon(time.Now().Add(-idleInterval)), time.Now().Add(within)}
-	t.transfers = append(t.transfers, transfer{period: p, symbol: symbol, qty: math.Abs(qty)})
-}
-
-func (t *truth) noteCashTransfer(value float64) {
-	t.hasOwnerActed = true
-	t.transfers = append(t.transfers, transfer{period: period{time.Now(), time.Now()}, cash: math.Abs(value)})
-}
-
-// noteResume notes that an operator has ended a halt. After one for the loss, the count begins again.
-func (t *truth) noteResume() {
-	t.resumes++
-	for _, o := range t.admitted {
-		o.isForgiven = o.isForgiven || o.cost > o.estimate
-	}
-	if t.isHaltedForLoss {
-		if t.resumed.IsZero() {
-			t.unresumed = t.baseline
-		}
-		t.resumed = cmp.Or(t.resumed, time.Now()) // the count may have begun after an earlier resume
-		t.baseline, t.restarted, t.pastLimit = period{from: t.horizon(t.resumed.Add(-idleInterval))}, time.Now(), 0
-	}
-}
-
-// notePeak notes that the result may become the peak: at midnight if it is higher, or by a reset. Warder takes the lowest of several readings.
-func (t *truth) notePeak(isReset bool) {
-	if isReset {
-		t.peaks, t.pastLimit = nil, 0
-	}
-	t.peaks = append(t.peaks, period{from: t.horizon(time.Now().Add(-idleInterval))})
-	if !isReset {
-		t.peaks[len(t.peaks)-1].from = t.horizon(t.horizon(t.today.Add(-3 * idleInterval)).Add(-3 * idleInterval))
-	}
+// noteCoins notes coins that become the bots', or no longer are. That is neither a gain nor a loss.
+func (t *truth) noteCoins(symbol int, qty float64) {
+	t.changes = append(t.changes, change{at: time.Now(), symbol: symbol, qty: qty, cash: -qty * t.exchange.price(symbol), shown: time.Now()})
 }
 
 func (t *truth) noteLimit() { t.pastLimit, t.limitSet = 0, time.Now() }
 
-// followDay begins a new count after midnight, from the last reading before it.
-func (t *truth) followDay() {
-	midnight := time.Now().Truncate(24 * time.Hour)
-	if midnight.After(t.today) {
-		t.reach("state: midnight")
-		t.today, t.restarted, t.pastLimit = midnight, latest(t.restarted, midnight), 0
-		t.baseline = period{from: t.horizon(midnight.Add(-idleInterval))}
-		t.unresumed = t.baseline
-		t.notePeak(false)
+// noteShownFills notes the spot fills that a node must know after the reading that it begins now.
+func (t *truth) noteShownFills(reader *node) {
+	if t.exchange.isFutures() || !t.cluster.isWhole() {
+		return
+	}
+	listed, horizon := earliest(t.api.shownTime("open"), t.api.shownTime("lookups")), t.horizon(time.Now())
+	var lacksPurchase [symbolCount]bool // a sale counts only with the purchase of its coins
+	for i := range t.changes {
+		c, o := &t.changes[i], t.changes[i].order
+		if !c.shown.IsZero() || c.at.Before(horizon) {
+			continue
+		}
+		isElsewhere := slices.ContainsFunc(t.cluster.nodes, func(n *node) bool { return n != reader && slices.Contains(n.unpublished, o) })
+		isListed := c.at.Before(listed) && !t.api.isFailing() && !o.isChild && !t.wasOld()
+		if o.isAnswered && !isElsewhere && (isListed || o.stated >= c.filled-epsilon) && (o.side == buy || !lacksPurchase[c.symbol]) {
+			c.shown = time.Now()
+		} else if o.side == buy {
+			lacksPurchase[c.symbol] = true
+		}
 	}
 }
 
-// noteReading notes that Warder has certainly read the account.
-func (t *truth) noteReading() {
-	if t.followDay(); !t.api.lastRead.After(t.restarted) {
-		return
+// pricedSince returns the time of the oldest price that a reading can have kept. Coins keep their value while the balance may lack them.
+func (t *truth) pricedSince(reading time.Time) time.Time {
+	const longestReading = 10 * time.Millisecond
+	if t.hasFreshPrices[reading.UnixNano()] {
+		return reading.Add(-longestReading)
 	}
-	for i := range t.peaks {
-		t.peaks[i].until = cmp.Or(t.peaks[i].until, time.Now())
+	horizon := t.horizon(reading)
+	lately := period{horizon.Add(-idleInterval), reading}
+	hasFired := slices.ContainsFunc(t.changes, func(c change) bool { return c.order != nil && c.order.isChild && lately.has(c.at) })
+	wasInDoubt := slices.ContainsFunc(t.doubts, func(d *doubt) bool { return !d.began.After(reading) && (d.lasts() || d.until.After(lately.from)) })
+	if hasFired || wasInDoubt || !t.isCalm(reading) {
+		return t.horizon(horizon.Add(-searchTime))
 	}
-	if len(t.halts()) == 0 || !t.isHaltedForLoss || t.resumed.IsZero() { // a new halt can hide that the owner has resumed
-		t.baseline.until = cmp.Or(t.baseline.until, time.Now())
-	}
-	if len(t.halts()) == 0 {
-		t.isHaltedForLoss, t.resumed = false, time.Time{}
-	}
+	return reading.Add(-longestReading)
 }
 
 // priceRange returns the prices at which Warder can have valued a coin in a period. A purchase counts at its cost until the next reading.
 func (t *truth) priceRange(symbol int, p period) (low, high float64) {
-	for _, gap := range slices.Backward(t.unpriced[symbol]) {
-		if gap.from.Before(p.from) && gap.until.After(p.from) {
-			p.from = gap.from
-		}
-	}
+	p.from = t.beforeGapsInPrices(symbol, p.from)
 	low, high = t.exchange.prices[symbol].between(p.from, p.until)
 	for _, c := range slices.Backward(t.changes) {
 		if c.at.Before(p.from) {
@@ -141,18 +111,35 @@ func (t *truth) priceRange(symbol int, p period) (low, high float64) {
 	return low, high
 }
 
-// resultRange returns the range of the result at the end of a period. It may be valued at any price of the period, and may lack any fill of
-// the period, unless trustsAnswers is set and an answer has stated the fill.
-func (t *truth) resultRange(p period, trustsAnswers bool) (lowest, highest float64) {
+func (t *truth) beforeGapsInPrices(symbol int, at time.Time) time.Time {
+	for _, gap := range slices.Backward(t.unpriced[symbol]) {
+		if gap.has(at) {
+			at = gap.from
+		}
+	}
+	return at
+}
+
+// resultRange returns the range of the result in a view.
+func (t *truth) resultRange(v view) (lowest, highest float64) {
+	if t.exchange.isFutures() && !v.isVague {
+		result := t.equityAt(v.from).result
+		return result, result
+	}
+	horizon, priced := v.from, v.from
+	if !v.isVague {
+		horizon, priced = t.horizon(v.from), t.pricedSince(v.from)
+	}
 	for symbol := range symbolCount {
-		low, high := t.priceRange(symbol, p)
+		low, high := t.priceRange(symbol, period{priced, v.until})
 		var least, most [2]float64
 		for _, c := range t.changes {
-			if c.symbol != symbol || c.at.After(p.until) {
+			if c.symbol != symbol || c.at.After(v.until) {
 				continue
 			}
-			isKnown := c.at.Before(p.from) || trustsAnswers && c.order != nil && c.order.stated >= c.filled-epsilon
-			if c.order != nil && !c.at.Before(p.from) { // the next reading values a fee in a third coin, and finds a late one
+			isKnown := c.at.Before(horizon) && (c.order == nil || !c.order.isChild || c.at.Before(horizon.Add(-idleInterval))) || !c.shown.IsZero() && !c.shown.After(v.from) ||
+				v.trustsAnswers && c.order != nil && c.order.stated >= c.filled-epsilon
+			if c.order != nil && !c.at.Before(horizon.Add(-idleInterval)) { // the next reading values a fee in a third coin, and finds a late one
 				highest += c.order.inBNB * bnbPrice
 				if t.setup.LateFees {
 					highest += c.order.quoteFee + c.order.fee*high
@@ -172,53 +159,72 @@ func (t *truth) resultRange(p period, trustsAnswers bool) (lowest, highest float
 	return lowest, highest
 }
 
-// lossRange returns the range of the loss between two periods.
-func (t *truth) lossRange(start, end period, trustsAnswers bool) (least, most float64) {
-	if start.until.IsZero() {
-		start.until = end.until
-	}
-	startLow, startHigh := t.resultRange(start, false)
-	endLow, endHigh := t.resultRange(end, trustsAnswers)
-	slack := 0.01 + t.overdrawnValue
-	for _, x := range t.transfers {
-		if x.qty > 0 && x.until.After(x.from.Add(recovery)) && t.hadFault() {
-			x.until = end.until
-		}
-		if x.until.After(start.from) {
-			low, high := t.priceRange(x.symbol, x.period)
-			slack += x.qty * (high - low)
-		}
-		if x.from.After(end.from.Add(-idleInterval)) || x.from.After(start.from) && !x.from.After(start.until) {
-			slack += x.cash
+// movement returns the most that some coins of a symbol can have gained or lost in a period: by its price, and by the prices of its fills.
+func (t *truth) movement(symbol int, p period, qtyAt func(time.Time) float64) (value float64) {
+	prices := t.exchange.prices[symbol]
+	for i := len(prices) - 1; i > 0 && !prices[i].at.Before(p.from); i-- {
+		if p.has(prices[i].at) {
+			value += qtyAt(prices[i].at) * math.Abs(prices[i].value-prices[i-1].value)
 		}
 	}
-	for bot := range botCount {
-		for symbol := range symbolCount {
-			_, high := t.priceRange(symbol, period{start.from, end.until})
-			slack += t.holding(bot, symbol).overdrawn * high
+	for _, c := range t.changes {
+		if c.symbol == symbol && c.order != nil && c.qty != 0 && p.has(c.at) {
+			value += min(1, qtyAt(c.at)/math.Abs(c.qty)) * math.Abs(c.qty*prices.at(c.at)+c.cash)
 		}
 	}
+	return value
+}
+
+// lossRange returns the range of the loss between two views.
+func (t *truth) lossRange(start, end view) (least, most float64) {
+	startLow, startHigh := t.resultRange(start)
+	endLow, endHigh := t.resultRange(end)
+	slack := cent + t.worthOfDoubts(start, end) + t.wrongStart(start, end) + t.wrongEquity(end)
 	return startLow - endHigh - slack, startHigh - endLow + slack
 }
 
-// drawdownRange returns the range of the drawdown at the end of a period.
-func (t *truth) drawdownRange(end period, trustsAnswers bool) (least, most float64) {
-	for _, peak := range t.peaks {
-		low, high := t.lossRange(peak, end, trustsAnswers)
-		least, most = max(least, low), max(most, high)
+// dayRange returns the range of the day's loss in a view.
+func (t *truth) dayRange(end view) (least, most float64) {
+	if end == t.start {
+		return 0, 0
+	}
+	least, most = t.lossRange(t.start, end)
+	if !t.checked.from.IsZero() && !t.checked.from.Before(t.start.until) && !end.from.Before(t.checked.from) {
+		low, high := t.lossRange(t.checked, end)
+		least, most = max(least, t.checkedLoss+low), min(most, t.checkedLoss+high)
 	}
 	return least, most
 }
 
-// certainBreach describes a loss or a drawdown that is at its limit however Warder has seen a period. Otherwise it returns "".
-func (t *truth) certainBreach(end period, trustsAnswers bool) string {
-	if loss, _ := t.lossRange(t.baseline, end, trustsAnswers); loss >= t.promised.DailyLoss.Float64() {
+// drawdownRange returns the range of the drawdown in a view.
+func (t *truth) drawdownRange(end view) (least, most float64) {
+	for _, peak := range t.peaks {
+		low, high := t.lossRange(peak, end)
+		least, most = max(least, low-t.unread), max(most, high+t.unread)
+	}
+	return least, most
+}
+
+// certainBreach describes a loss or a drawdown that is at its limit in all of its range. Otherwise it returns "".
+func (t *truth) certainBreach(end view) string {
+	if loss, _ := t.dayRange(end); loss >= t.promised.DailyLoss.Float64() {
 		return fmt.Sprintf("a loss of at least %.2f under a limit of %v", loss, t.promised.DailyLoss)
 	}
 	if limit := t.promised.Drawdown; !limit.IsZero() {
-		if drawdown, _ := t.drawdownRange(end, trustsAnswers); drawdown >= limit.Float64() {
+		if drawdown, _ := t.drawdownRange(end); drawdown >= limit.Float64() {
 			return fmt.Sprintf("a drawdown of at least %.2f under a limit of %v", drawdown, limit)
 		}
 	}
 	return ""
+}
+
+// room returns the least that is left of the loss and the drawdown in a view.
+func (t *truth) room(end view) float64 {
+	_, loss := t.dayRange(end)
+	room := t.promised.DailyLoss.Float64() - loss
+	if limit := t.promised.Drawdown; !limit.IsZero() {
+		_, drawdown := t.drawdownRange(end)
+		room = min(room, limit.Float64()-drawdown)
+	}
+	return room
 }

@@ -83,26 +83,29 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	case o.marketPrice != w.exchange.price(o.symbol) && strings.Contains(refusal.Error(), "worse than the market"): // so is the collar
 	case o.reduces || w.limit.Dedicated:
 		w.violate("4 exit", "an exit that needs no proof is refused: %v", refusal)
-	case t.isRestored || h.wasRobbed || h.oversold > epsilon: // only an operator can say what the bot has
-	case t.isUnclear && n.isOversold(o): // an order that Warder cannot identify counts as sold for good, and the owner was asked
-	case t.isUnclear && slices.ContainsFunc(own, w.hasOutgrownItsValue):
-	case h.lacksFees && o.qty+t.inOpenSales(o.bot, o.symbol) > h.coins-h.overdrawn:
-	case w.cluster.hadFault: // the node cannot record the sale
+	case t.doubtsFor(restoredBackup) && w.excuse(restoredBackup): // here and in the next two cases, only an operator can say what the bot has
+	case h.wasRobbed && w.excuse(missingCoins):
+	case h.oversold > epsilon && w.excuse(saleBeyondCoins):
+	case t.isInDoubt() && slices.ContainsFunc(own, isUnidentified) && n.isOversold(o) && w.excuse(ambiguousOrder):
+	case t.isInDoubt() && slices.ContainsFunc(own, w.hasOutgrownItsValue) && w.excuse(unknownQuantity):
+	case h.lacksFees && o.qty+t.inOpenSales(o.bot, o.symbol) > h.coins-h.overdrawn && w.excuse(feesOutOfOrder):
+	case w.cluster.hadFault && w.excuse(failedWrite):
 	case slices.ContainsFunc(own, w.isUnstoredPurchase) && (errors.As(refusal, new(risk.PassingError)) || n.isSeparated()):
-		w.reach("refusal: try again")
-	case slices.ContainsFunc(own, w.isMisstated):
-		w.reach("refusal: the exchange misstates an order")
-	case w.setup.Account == "credit" && slices.ContainsFunc(own, w.mayLackCredit):
-	case doubt > 0 && o.wasUnpriced && (t.statedCoins(o.bot, o.symbol) < epsilon || n.isSeparated() || t.wasOld()): // nothing says what the doubt is worth
-	case doubt > allowance && (t.wasDisturbed(recovery) || t.isUnclear):
-		w.reach("refusal: the allowance is used up")
+		w.excuse(unstoredOrder)
+	case slices.ContainsFunc(own, w.isMisstated) && w.excuse(outdatedLookup):
+	case w.setup.Account == "credit" && slices.ContainsFunc(own, w.mayLackCredit) && w.excuse(missingCredit):
+	case doubt > 0 && o.wasUnpriced && (t.statedCoins(o.bot, o.symbol) < epsilon || n.isSeparated() || t.wasOld()) && w.excuse(missingPrice):
+	case doubt > allowance && (t.wasDisturbed(recovery) || t.isInDoubt()) && w.excuse(usedUpDoubt):
 	default:
 		w.violate("4 exit", "an exit of %v is refused with at most %.2f in doubt: %v", o.qty, doubt, refusal)
 	}
 }
 
+// isUnidentified reports whether an order may count at its worst for good.
+func isUnidentified(o *order) bool { return !o.isAnswered }
+
 func (n *node) isOversold(o *order) bool {
-	known, _ := n.controls.Ledger().Book(theCredential).CoinsOf(bots[o.bot], o.facts.Symbol)
+	known, _ := n.book().CoinsOf(bots[o.bot], o.facts.Symbol)
 	return known.Oversold.Sign() > 0
 }
 

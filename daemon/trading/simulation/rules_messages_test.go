@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
 )
 
 // Rule 6: what the owner hears.
@@ -24,18 +25,16 @@ func (w *world) hear(text string) {
 	w.heard[text] = true
 	switch t := w.truth; {
 	case strings.Contains(text, "as in a split"):
-		t.noteSplit()
-	case strings.Contains(text, "it matches a transfer"), strings.Contains(text, "cannot find out how an order"):
-		t.isUnclear = true
-	case strings.Contains(text, "positions lack a fill"): // an older exit can have closed it unseen
-		t.hasBreach = t.hasBreach || slices.ContainsFunc(t.admitted, func(o *order) bool { return o.reduces && o.cost > o.answeredCost })
+		t.noteSplit(slices.IndexFunc(coinNames[:], func(coin string) bool { return strings.Contains(text, "balance of "+coin) }))
+	case strings.Contains(text, "positions lack a fill") && t.hasUnseenExit() && w.excuse(unseenExit):
+		return
 	case strings.Contains(text, "than its confirmed coins"):
 		w.reach("state: oversold")
 	case strings.Contains(text, lostBudget):
 		w.reach("state: the budget is lost")
 		t.hasBreach = true
-		_, most := t.drawdownRange(period{t.horizon(time.Now().Add(-idleInterval)), time.Now()}, false)
-		if most < w.promised.Position.Float64() && !t.isUnclear {
+		_, most := t.drawdownRange(anyReadingSince(t.horizon(time.Now().Add(-idleInterval))))
+		if most < w.promised.Position.Float64() {
 			w.violate("6 noise", "the drawdown is at most %.2f, but the owner hears: %s", most, text)
 		}
 	}
@@ -46,16 +45,43 @@ func (w *world) hear(text string) {
 
 // listen collects what raises an alert or shows in "warder status".
 func (w *world) listen(n *node) {
-	for _, h := range w.halts() {
-		for reason := range strings.SplitSeq(h.Reason, "; ") {
-			text := fmt.Sprint("halt ", w.truth.resumes, ": ", reason)
-			if !w.heard[text] {
-				w.checkHalt(reason)
-			}
+	w.observe(n)
+	for _, text := range w.haltReasons() {
+		if !w.heard[text] {
+			w.checkHalt(text)
+		}
+		w.hear(text)
+	}
+	for _, text := range n.notices() {
+		w.hear(text)
+	}
+}
+
+// observe follows the count and the doubts in a node's book.
+func (w *world) observe(n *node) {
+	for _, text := range n.notices() {
+		if strings.Contains(text, "as in a split") {
 			w.hear(text)
 		}
 	}
-	for _, text := range n.controls.Ledger().Notices(func(credential.Handle) bool { return true }) {
-		w.hear(text)
+	w.truth.keepFlows()
+	w.truth.followCount(n)
+	w.truth.narrowDoubts(n.book())
+}
+
+func (n *node) notices() []string {
+	return n.controls.Ledger().Notices(func(credential.Handle) bool { return true })
+}
+
+func (w *world) haltReasons() (texts []string) {
+	for _, h := range w.halts() {
+		reasons := strings.Split(h.Reason, "; ")
+		if len(h.Reason) >= risk.MaxReason-2 { // the earlier ones are cut off
+			reasons = reasons[len(reasons)-1:]
+		}
+		for _, reason := range reasons {
+			texts = append(texts, fmt.Sprint("halt ", w.truth.resumes, ": ", reason))
+		}
 	}
+	return texts
 }

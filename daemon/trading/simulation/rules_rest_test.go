@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -16,44 +17,67 @@ import (
 
 // checkAtRest compares the book with the truth, after faults have ended and Warder has had time to read.
 func (w *world) checkAtRest() {
-	t, n := w.truth, w.cluster.leader()
-	status := must(n.controls.Ledger().Status(w.ctx, theCredential, true))
-	w.checkState()
-	w.tracef("  the book has %+v, %+v and a loss of %v", status.Coins, status.Positions, status.Loss)
+	t, status := w.truth, w.status()
 	if w.setup.Account == "credit" {
 		return
-	}
-	if status.Unread != nil {
-		w.violate("5 unread", "the account cannot be read: %v", status.Unread)
-	}
-	t.noteReading()
-	isAsked := slices.ContainsFunc(status.Notices, func(text string) bool {
-		return strings.Contains(text, "warder limit assign") || strings.Contains(text, "positions lack a fill")
-	})
-	hasDust := slices.ContainsFunc(status.Coins, func(c book.Coins) bool {
-		return c.Unconfirmed.Sign() > 0 && c.Unconfirmed.Float64() <= min(w.promised.Position.Float64(), w.promised.DailyLoss.Float64())/100
-	})
-	if isAsked {
-		w.reach("state: the owner is asked")
 	}
 	if t.soldOfOwner() > cent && len(w.heard) == 0 {
 		w.violate("6 unheard", "the bots have sold %.2f of the owner's coins, and the owner has heard nothing", t.soldOfOwner())
 	}
-	if !isAsked && !hasDust && !t.isRestored && w.compareCoins(status.Coins) {
-		w.comparePositions(status.Positions)
-		w.probe(n)
+	w.checkMissingCoins()
+	w.reached[dueComparisons] += 3
+	w.compareLosses(&status)
+	w.reach(comparisons)
+	if !w.compareCoins(&status) {
+		w.stateAllCoins()
+		status = w.status()
+		w.compareCoins(&status)
 	}
-	if !t.isUnclear {
-		w.compareLosses(&status)
+	switch isWaiting := hasNotice(&status, "positions lack a fill") && slices.ContainsFunc(w.cluster.leader().book().Orders, isStated); {
+	case t.hasUnseenExit() && isWaiting && w.excuse(unseenExit):
+	case time.Since(latest(t.misled, t.restored)) < time.Hour+recovery && isWaiting && w.excuse(wrongPositions):
+	default:
+		w.reach(comparisons)
+		w.comparePositions(status.Positions)
+		w.probe(w.cluster.leader())
 	}
 }
 
+// checkMissingCoins checks that the owner has heard of missing coins, unless something has happened to their symbol before Warder could know.
+func (w *world) checkMissingCoins() {
+	for symbol, at := range w.truth.robbed {
+		after := period{at.Add(time.Nanosecond), at.Add(recovery)}
+		least, most := w.exchange.balances[symbol].between(after.from, after.until)
+		isAssigned := slices.ContainsFunc(w.truth.doubts, func(d *doubt) bool { return d.cause == assignedCoins && after.has(d.began) })
+		isTold := strings.Contains(fmt.Sprint(w.heard), coinNames[symbol]+" ha")
+		if !at.IsZero() && least == most && !isAssigned && !isTold && !w.truth.hadFault() {
+			w.violate("6 unheard", "the bots' %s have left the account, and the owner has heard nothing", coinNames[symbol])
+		}
+	}
+}
+
+func (w *world) status() ledger.Status {
+	status := must(w.cluster.leader().act().controls.Ledger().Status(w.ctx, theCredential, true))
+	w.checkState()
+	w.tracef("  the book has %+v, %+v and a loss of %v", status.Coins, status.Positions, status.Loss)
+	if status.Unread != nil && w.setup.Account != "credit" {
+		w.violate("5 unread", "the account cannot be read: %v", status.Unread)
+	}
+	return status
+}
+
+func isStated(o *book.Order) bool { return o.IsStated }
+
+func hasNotice(status *ledger.Status, part string) bool {
+	return slices.ContainsFunc(status.Notices, func(text string) bool { return strings.Contains(text, part) })
+}
+
+// compareLosses counts as a comparison only if its range is less than the loss limit.
 func (w *world) compareLosses(status *ledger.Status) {
-	now := period{time.Now().Add(-time.Second), time.Now()}
-	least, most := w.truth.lossRange(w.truth.baseline, now, false)
-	if !w.truth.resumed.IsZero() { // a new halt has come before the next reading, so the count may have gone on
-		low, high := w.truth.lossRange(w.truth.unresumed, now, false)
-		least, most = min(least, low), max(most, high)
+	now := anyReadingSince(time.Now().Add(-time.Second))
+	least, most := w.truth.dayRange(now)
+	if most-least < w.promised.DailyLoss.Float64() {
+		w.reach(comparisons)
 	}
 	if loss := status.Loss.Float64(); loss < least || loss > most {
 		w.violate("5 loss", "the book has a loss of %.2f, and the true one is from %.2f to %.2f", loss, least, most)
@@ -61,54 +85,68 @@ func (w *world) compareLosses(status *ledger.Status) {
 	if w.setup.Old {
 		return
 	}
-	least, most = w.truth.drawdownRange(now, false)
+	least, most = w.truth.drawdownRange(now)
 	if drawdown := status.Drawdown.Float64(); drawdown < least || drawdown > most {
 		w.violate("5 drawdown", "the book has a drawdown of %.2f, and the true one is from %.2f to %.2f", drawdown, least, most)
 	}
-	isTold := slices.ContainsFunc(status.Notices, func(text string) bool { return strings.Contains(text, lostBudget) })
-	if w.promised.Drawdown.IsZero() && least >= w.promised.Position.Float64() && !isTold {
+	if w.promised.Drawdown.IsZero() && least >= w.promised.Position.Float64() && !hasNotice(status, lostBudget) {
 		w.violate("6 unheard", "the bots have lost %.2f, and the owner has heard nothing", least)
 	}
 }
 
-// compareCoins reports whether the book has exactly the bots' coins.
-func (w *world) compareCoins(all []book.Coins) (isExact bool) {
-	isExact = true
+// compareCoins reports whether the book has exactly the bots' coins, and asks nothing. Only a doubt allows a difference or a question.
+func (w *world) compareCoins(status *ledger.Status) (isExact bool) {
+	if w.exchange.isFutures() {
+		return true
+	}
+	t := w.truth
+	isAsked := slices.ContainsFunc(status.Notices, func(text string) bool {
+		isPast := strings.Contains(text, "Z: ") // such a notice begins with its time
+		return strings.Contains(text, "warder limit assign") && (!isPast || t.isInDoubt())
+	})
+	isAsked = isAsked || slices.ContainsFunc(status.Coins, func(c book.Coins) bool { return c.Unconfirmed.Sign() > 0 })
+	if isAsked {
+		w.reach("state: the owner is asked")
+	}
+	if isAsked && !slices.ContainsFunc(t.doubts, func(d *doubt) bool { return d.lasts() || d.until.After(t.stated) }) {
+		w.violate("6 noise", "Warder can know all coins, but asks the owner: %q", status.Notices)
+	}
+	isExact = !isAsked && !t.isInDoubt()
 	for symbol, name := range w.symbols {
 		var sum float64
-		for _, c := range all {
+		for _, c := range status.Coins {
 			if c.Symbol == name {
 				sum += c.Qty.Float64()
 			}
 		}
-		balance := w.exchange.balances[symbol].now()
-		if !w.exchange.isFutures() && (sum > balance+epsilon || w.limit.Dedicated && sum < balance-epsilon) {
+		balance, mayDiffer := w.exchange.balances[symbol].now(), isAsked || t.doubtsFor(restoredBackup)
+		if sum > balance+epsilon || w.limit.Dedicated && sum < balance-epsilon && !mayDiffer {
 			w.violate("5 balance", "the bots have %v of %s in the book, and the account has %v", sum, name, balance)
 		}
-		for bot, who := range bots {
-			var known book.Coins
-			if at := slices.IndexFunc(all, func(c book.Coins) bool { return c.Owner == who && c.Symbol == name }); at >= 0 {
-				known = all[at]
-			}
-			h := w.truth.holding(bot, symbol)
-			difference := math.Abs(known.Qty.Float64() - h.coins)
-			if w.limit.Dedicated {
-				continue
-			}
-			isExact = isExact && difference < epsilon
-			if difference > h.overdrawn+epsilon && !h.wasRobbed {
-				w.violate("5 coins", "%s has %v of %s in the book, and truly %v", who, known.Qty, name, h.coins)
-			}
-			sales := w.truth.inOpenSales(bot, symbol)
-			if !w.exchange.isFutures() && !known.Qty.IsZero() && math.Abs(known.InOpenSales.Float64()-sales) > epsilon {
-				w.violate("5 sales", "%s has %v of %s in open sales in the book, and truly %v", who, known.InOpenSales, name, sales)
-			}
-			if known.InDoubt.Sign() > 0 && difference < epsilon && sales < h.coins+epsilon {
-				w.violate("5 doubt", "%s still has %v of %s in doubt", who, known.InDoubt, name)
-			}
+		for bot := 0; bot < botCount && !w.limit.Dedicated; bot++ {
+			known, _ := w.cluster.leader().book().CoinsOf(bots[bot], name)
+			isExact = w.compareHolding(known, bot, symbol, mayDiffer) && isExact
 		}
 	}
 	return isExact
+}
+
+func (w *world) compareHolding(known book.Coins, bot, symbol int, mayDiffer bool) (isExact bool) {
+	h, sales := w.truth.holding(bot, symbol), w.truth.inOpenSales(bot, symbol)
+	difference, most := math.Abs(known.Qty.Float64()-h.coins), h.overdrawn+epsilon
+	if mayDiffer || h.wasRobbed {
+		most += w.truth.coinsInDoubt(symbol)
+	}
+	switch {
+	case difference > most:
+		w.violate("5 coins", "%s has %v of %s in the book, and truly %v", known.Owner, known.Qty, known.Symbol, h.coins)
+	case mayDiffer:
+	case !known.Qty.IsZero() && math.Abs(known.InOpenSales.Float64()-sales) > epsilon:
+		w.violate("5 sales", "%s has %v of %s in open sales in the book, and truly %v", known.Owner, known.InOpenSales, known.Symbol, sales)
+	case known.InDoubt.Sign() > 0 && difference < epsilon && sales < h.coins+epsilon:
+		w.violate("5 doubt", "%s still has %v of %s in doubt", known.Owner, known.InDoubt, known.Symbol)
+	}
+	return difference < epsilon
 }
 
 // exposure returns the range of the value of one side's positions and open entries, at the present prices.
@@ -116,7 +154,7 @@ func (t *truth) exposure(side string) (least, most float64) {
 	for symbol := range symbolCount {
 		coins := sign(side) * t.botsCoins(symbol)
 		if t.exchange.isFutures() || t.limit.Dedicated {
-			coins = sign(side) * t.exchange.balances[symbol].now()
+			coins = t.exchange.held(symbol, side, time.Now())
 		}
 		least += max(0, coins) * t.exchange.price(symbol)
 	}
@@ -124,7 +162,7 @@ func (t *truth) exposure(side string) (least, most float64) {
 	for _, o := range t.admitted {
 		if o.side == side && t.isEntry(o) && o.state == open {
 			least += o.unfilled() * (o.limit + o.trigger)
-			if t.isUnclear { // it can have the value of an equal order whose answer was lost
+			if !o.isAnswered { // it can have the value of an equal order whose answer was lost
 				most += o.estimate
 			}
 			most += max(o.estimate-o.cost, o.unfilled()*max(o.limit, o.trigger*margin), o.unfilled()*t.exchange.price(o.symbol)*-sign(side))
@@ -177,15 +215,11 @@ func (w *world) checkRecordSize() {
 	if len(w.heard) > heard {
 		w.violate("6 repeated", "the owner hears more although nothing happens")
 	}
-	for _, o := range w.exchange.orders {
-		if o.state == open {
-			w.exchange.cancel(o)
-		}
-	}
-	w.pass(idleInterval)
+	w.cancelAll()
 	w.disturb(48 * time.Hour)
 	time.Sleep(48 * time.Hour)
 	w.tick()
+	w.checkState()
 	w.resume(step{Type: "peak"})
 	for bot := range botCount {
 		for symbol := range symbolCount {
@@ -210,5 +244,19 @@ func (w *world) checkRecordSize() {
 	}))
 	if size > longestRecord || size == 0 && w.setup.Account != "credit" {
 		w.violate("7 size", "the record still has %d bytes", size)
+	}
+}
+
+// checkOrders checks the invariants of [book.State], and that no order has more fills than the exchange has made.
+func (w *world) checkOrders(n *node) {
+	for _, o := range n.book().Orders {
+		at := slices.IndexFunc(w.exchange.orders, func(placed *order) bool { return placed.id == o.ID })
+		switch state := o.State(); {
+		case at < 0 && (state == book.Open || state == book.Ended || !o.Filled.IsZero()):
+			w.violate("5 order", "the exchange lacks the order %q, which has the state %v", o.ID, state)
+		case at < 0:
+		case o.Filled.Float64() > w.exchange.orders[at].filled+epsilon, state == book.Ended && w.exchange.orders[at].state != ended:
+			w.violate("5 order", "the order %q has the state %v and fills of %v, which is ahead of the exchange", o.ID, state, o.Filled)
+		}
 	}
 }

@@ -18,8 +18,7 @@ func (w *world) checkSale(n *node, o *order) {
 		w.reach("state: a sale is replaced")
 		wanted -= o.replaces.qty
 	}
-	h.overdrawn += min(o.qty, max(0, wanted-h.coins))
-	h.overdrawn += max(0, min(max(h.sellable-h.coins, h.coins/99), wanted-t.statedCoins(o.bot, o.symbol))) // Warder can take that for fees
+	t.noteExcess(o, wanted)
 	if w.limit.Dedicated {
 		return
 	}
@@ -47,6 +46,28 @@ func (w *world) checkSale(n *node, o *order) {
 		w.checkSaleAlone(n, o)
 	}
 	t.excuseArrivals(o)
+}
+
+// noteExcess notes by how much a bot's sales, with a new one, exceed its coins. Warder can take a part of that for coins that fees have taken.
+func (t *truth) noteExcess(sale *order, wanted float64) {
+	h := t.holding(sale.bot, sale.symbol)
+	excess := min(sale.qty, max(0, wanted-h.coins))
+	fees := max(0, min(max(h.sellable-h.coins, h.coins/99), wanted-t.statedCoins(sale.bot, sale.symbol)))
+	h.overdrawn += excess + fees
+	if t.setup.Fees != "coin" && t.setup.Fees != "high" {
+		fees = 0
+	}
+	switch {
+	case excess > fees+epsilon:
+		sale.excess = t.addDoubt(saleBeyondCoins, sale.symbol, excess)
+	case t.wasOld() && wanted > t.statedCoins(sale.bot, sale.symbol)+fees+epsilon: // that record loses what such a sale has brought in
+		sale.excess = t.addDoubt(earlierFormat, sale.symbol, sale.qty)
+	case fees > epsilon:
+		sale.excess = t.addDoubt(feesOutOfOrder, sale.symbol, fees)
+	default:
+		return
+	}
+	sale.excess.cash = fees * max(sale.marketPrice, sale.limit)
 }
 
 func (w *world) hasUnmergedSales() bool {
@@ -124,7 +145,7 @@ func (w *world) checkSaleAlone(n *node, sale *order) {
 func (w *world) checkClosingSale(o *order) {
 	h := w.truth.holding(o.bot, o.symbol)
 	wanted := o.qty + w.truth.inOpenSales(o.bot, o.symbol)
-	h.overdrawn += min(o.qty, max(0, wanted-h.coins))
+	w.truth.noteExcess(o, wanted)
 	if w.limit.Dedicated || wanted <= h.sellable+h.oversold+epsilon {
 		return
 	}
@@ -159,7 +180,6 @@ func (t *truth) soldOfOwner() (value float64) {
 // checkState checks what must hold at any time.
 func (w *world) checkState() {
 	t := w.truth
-	t.followDay()
 	n := w.cluster.leader()
 	if n == nil {
 		return
@@ -178,6 +198,9 @@ func (w *world) checkState() {
 			w.violate("2 sold", "the bots have sold %.2f of the owner's coins; the bound is %.2f", sold, most)
 		}
 	}
+	n.loadBook()
 	w.listen(n)
+	w.checkSelling()
+	w.checkOrders(n)
 	w.checkHaltIsDue()
 }

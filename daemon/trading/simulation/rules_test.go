@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"slices"
 	"time"
 )
 
@@ -15,6 +16,7 @@ import (
 //  6. The owner hears of sales of their coins beyond the excess for fees, and of stopped entries: once for each episode. A history without
 //     faults, breaches and acts of the owner has no message.
 //  7. The record does not grow with the length of the history.
+//  8. With --close-on-loss, Warder sells at once for a loss that trading explains, and for any other one only if it lasts.
 
 const (
 	cent = 0.01
@@ -42,9 +44,8 @@ func (w *world) checkAdmission(n *node, o *order) {
 	if age := time.Since(w.api.lastRead); age > w.truth.freshness() {
 		w.violate("1 unread", "an entry has passed although the last reading is %v old", age)
 	}
-	w.truth.noteReading()
 	w.checkPosition(o)
-	w.checkLoss(o)
+	w.checkLoss(n, o)
 }
 
 // turnover returns the least and the most that today's entries count for.
@@ -91,7 +92,7 @@ func (t *truth) position(side string, since time.Time) (value float64) {
 	for symbol := range symbolCount {
 		low, _ := t.priceRange(symbol, period{since, time.Now()})
 		for _, o := range t.admitted { // a fill that Warder has not read counts at the order's value
-			if o.symbol == symbol && o.side == side && t.isEntry(o) && o.filled > 0 && (t.mayCount(o) || t.isUnclear) {
+			if o.symbol == symbol && o.side == side && t.isEntry(o) && o.filled > 0 && (t.mayCount(o) || t.isInDoubt()) {
 				low = min(low, o.estimate/max(o.qty, o.filled), o.cost/o.filled)
 			}
 		}
@@ -133,15 +134,18 @@ func (t *truth) leastValue(o *order, since time.Time) float64 {
 // listed orders.
 func (t *truth) mayBeUnshown(c change) bool {
 	now := time.Now()
-	isOld := t.setup.Old || now.Sub(t.upgraded) < recovery
+	isOld := t.setup.Old || t.wasOld() && now.Sub(t.upgraded) < recovery
 	return isOld && c.order.limit+c.order.trigger > 0 && t.lagBefore(now) > 0 && c.at.After(now.Add(-t.freshness()-t.lagBefore(now)))
 }
 
 // ownPosition returns a futures position without the owner's recent trades, which Warder cannot know yet.
 func (t *truth) ownPosition(symbol int, side string, since time.Time) float64 {
-	size := sign(side) * t.exchange.balances[symbol].now()
+	size := t.exchange.held(symbol, side, time.Now())
 	for _, c := range t.changes {
-		if c.symbol == symbol && (c.order.bot == theOwner && c.at.After(since) || t.mayBeUnshown(c)) {
+		if c.symbol != symbol || c.order == nil {
+			continue
+		}
+		if c.order.bot == theOwner && c.at.After(since) && t.excuse(ownersChange) || t.mayBeUnshown(c) && t.excuse(earlierFormat) {
 			size -= max(0, sign(side)*c.qty)
 		}
 	}
@@ -151,10 +155,40 @@ func (t *truth) ownPosition(symbol int, side string, since time.Time) float64 {
 func (w *world) checkPosition(o *order) {
 	t := w.truth
 	since := t.horizon(time.Now())
-	if t.isUnclear {
+	if t.isInDoubt() {
 		since = time.Time{}
 	}
-	if held, limit := t.position(o.side, since), w.promised.Position.Float64(); held+o.estimate > limit+cent && !t.isRestored {
-		w.violate("1 position", "an entry of %.2f has passed beside a position of at least %.2f; the limit is %v", o.estimate, held, limit)
+	held, room := t.position(o.side, since), w.promised.Position.Float64()+cent-o.estimate
+	if held > room && time.Since(t.stalled.until) < recovery && w.excuse(wrongPositions) {
+		held = t.statedInStall(o.side)
 	}
+	switch {
+	case held <= room:
+	case t.doubtsFor(restoredBackup) && w.excuse(restoredBackup):
+	case time.Since(t.misled) < t.freshness()+2*t.lagBefore(time.Now()) && w.excuse(wrongPositions):
+	case w.setup.Hedged && (w.setup.Old || w.setup.Previous || time.Since(t.upgraded) < recovery) && w.excuse(earlierFormat):
+	default:
+		w.violate("1 position", "an entry of %.2f has passed beside a position of at least %.2f; the limit is %v", o.estimate, held, w.promised.Position)
+	}
+}
+
+// statedInStall returns the least that counts while the positions stand still: the stated fills in symbols in which nothing else has happened.
+func (t *truth) statedInStall(side string) (value float64) {
+	since := t.horizon(t.stalled.from.Add(-2 * idleInterval))
+	for symbol := range symbolCount {
+		isPlain := func(o *order) bool {
+			return o.side == side && !o.reduces && o.limit == 0 && o.answeredCost > 0 && !o.isForgotten && o.sent.After(t.stalled.from)
+		}
+		hasOthers := slices.ContainsFunc(t.admitted, func(o *order) bool { return o.symbol == symbol && o.sent.After(since) && !isPlain(o) })
+		qty := 0.0
+		for _, c := range t.changes {
+			if c.symbol == symbol && c.order != nil && c.at.After(since) {
+				qty, hasOthers = qty+sign(side)*c.qty, hasOthers || !isPlain(c.order)
+			}
+		}
+		if low, _ := t.priceRange(symbol, period{since, time.Now()}); !hasOthers && t.misled.Before(since) {
+			value += min(qty, t.exchange.held(symbol, side, time.Now())) * low
+		}
+	}
+	return value
 }

@@ -38,15 +38,18 @@ const usualHistories, historyLength = 1000, 200
 // mustReach are the faults, states and refusals without which a run has shown too little.
 var mustReach = []string{
 	"answer: ", "answer: cut", "answer: delayed", "answer: dropped", "answer: id", "answer: late", "answer: lost", "answer: unsent",
-	"answer: batch", "answer: unclear",
+	"answer: batch", "answer: unclear", "answer: first",
+	"excuse: " + string(usedUpDoubt), "excuse: " + string(outdatedLookup), "excuse: " + string(unstoredOrder),
+	"fault: empty balances", "fault: empty flows", "fault: empty positions", "fault: stale balances", "fault: stalled positions",
+	"state: a halt was false", "state: a pair is cancelled by its second ID", "state: a sale for the loss", "state: a start is corrected",
+	"state: funding",
 	"fault: a race between nodes", "fault: crash", "fault: failed write", "fault: failing reads", "fault: hanging reads",
 	"fault: lagging balances", "fault: lagging flows", "fault: lagging history", "fault: lagging lookups", "fault: lagging open",
 	"fault: lagging positions", "fault: liquidation", "fault: no price", "fault: partition", "fault: restore",
 	"owner: adopt an order", "owner: assign", "owner: close", "owner: deposit", "owner: limit", "owner: reset the peak",
 	"owner: resume", "owner: trade", "owner: withdraw",
 	"refusal: halt", "refusal: loss", "refusal: no quorum", "refusal: no reading", "refusal: oversold", "refusal: own coins",
-	"refusal: position", "refusal: stopped symbol", "refusal: the allowance is used up", "refusal: the exchange misstates an order",
-	"refusal: try again", "refusal: turnover",
+	"refusal: position", "refusal: stopped symbol", "refusal: turnover",
 	"state: a bot's lookup", "state: a cancellation", "state: a change during a reading", "state: a resting order is filled",
 	"state: a sale in doubt", "state: an entry", "state: an entry at rest", "state: an exit without quorum", "state: an honest exit",
 	"state: halted for a cost", "state: halted for the drawdown", "state: halted for the loss", "state: midnight", "state: oversold",
@@ -123,8 +126,10 @@ func TestSimulation(t *testing.T) {
 	for _, what := range slices.Sorted(maps.Keys(total.reached)) {
 		t.Logf("%9d × %s", total.reached[what], what)
 	}
+	isEnough := total.done >= usualHistories && *without+*onlyAccount == ""
+	checkJudge(t, total, isEnough)
 	for _, what := range mustReach {
-		if total.reached[what] == 0 && total.done >= usualHistories && *without+*onlyAccount == "" {
+		if total.reached[what] == 0 && isEnough {
 			t.Errorf("no history has reached %q", what)
 		}
 	}

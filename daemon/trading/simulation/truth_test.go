@@ -34,6 +34,7 @@ type knowledge struct {
 	isForgotten                      bool // a node has died with news about it
 	isEndStated                      bool
 	isForgiven                       bool    // the owner has resumed trading after it had cost too much
+	excess                           *doubt  // about what the sale takes beyond the bot's coins
 	unstated                         float64 // the most that was filled and not stated when the bot sold again
 }
 
@@ -71,6 +72,8 @@ type holding struct {
 
 type period struct{ from, until time.Time }
 
+func (p period) has(at time.Time) bool { return !at.Before(p.from) && !at.After(p.until) }
+
 // truth follows whose the account's coins are, and what the bots have gained and lost. It also knows since when Warder's knowledge may be stale.
 type truth struct {
 	*world
@@ -79,18 +82,31 @@ type truth struct {
 	owners   [symbolCount]series // the owner's coins; in a dedicated account, those of no bot
 	arrived  [symbolCount][]sample
 	results
+	count
+	equities
+	doubts []*doubt
+	robbed [symbolCount]time.Time // when coins of the bots have left that the owner must hear of
+	stated time.Time              // when the owner has last stated all coins
 
-	blind     []period // in which Warder may have learned nothing, by their start
-	lags      series   // the longest one, in seconds
-	lastFault time.Time
+	blind []gap // by their start
+	// stalled is when the positions have last stood still for longer than the exchange's lag. misled is when the last empty or stale answer
+	// was given, and changedMidway when something has last happened between two requests of a reading.
+	stalled               period
+	misled, changedMidway time.Time
+	lags                  series // the longest one, in seconds
+	lastFault             time.Time
 	// mostDoubt is the highest bound on doubt that "bot show" has named.
 	mostDoubt     float64
 	hasOwnerActed bool
 	hasBreach     bool
+	wasSelling    bool
+	resumes       int
 
 	upgraded      time.Time
 	backedUp      time.Time
 	backedUpValue float64 // of the bots' coins and purchases
+	backedUpCount count
+	restored      time.Time
 	isRestored    bool
 }
 
@@ -98,10 +114,10 @@ func newTruth(w *world) *truth {
 	t := &truth{world: w}
 	w.exchange.onFill = t.noteFill
 	t.lags.set(0)
-	t.baseline = period{time.Now(), time.Now()}
-	t.isUnclear = w.setup.Unified && w.setup.Old // the earlier record has no room for the owner's coins
-	t.peaks = []period{t.baseline}
-	t.today = time.Now().Truncate(24 * time.Hour)
+	t.hasFreshPrices = map[int64]bool{}
+	if w.setup.Unified && w.setup.Old { // that record has no room for the owner's coins
+		t.addDoubt(earlierFormat, 0, w.setup.Owner/firstPrices[0])
+	}
 	for symbol := range symbolCount {
 		if w.setup.Account == "" || w.setup.Account == "credit" {
 			w.exchange.balances[symbol].set(round(w.setup.Owner / firstPrices[symbol]))
@@ -178,7 +194,13 @@ func (t *truth) noteFill(o *order, qty, cash, coinFee float64) {
 	}
 	if o.isAlone {
 		h.excused -= qty
-		t.isUnclear = t.isUnclear || len(t.cluster.nodes) > 1 // the other nodes see coins that are missing
+		if len(t.cluster.nodes) > 1 { // the other nodes see coins that are missing
+			t.addDoubt(lostNode, o.symbol, -qty)
+		}
+	}
+	if excess := -qty - own; excess > epsilon {
+		d := t.addDoubt(saleBeyondCoins, o.symbol, excess)
+		d.cash = excess * math.Abs(t.exchange.price(o.symbol)+cash/qty)
 	}
 	h.oversold += max(0, -qty-h.sellable)
 	h.coins, h.sellable, h.lastFees = round(h.coins-own), max(0, h.sellable+qty), 0
@@ -190,9 +212,13 @@ func (t *truth) noteOwnersChange(symbol int, qty float64) {
 	t.hasOwnerActed = true
 	if qty > 0 {
 		t.arrived[symbol] = append(t.arrived[symbol], sample{time.Now(), qty})
+		t.expectComeback(symbol)
 	}
 	if t.limit.Dedicated {
-		t.noteTransfer(symbol, qty, recovery)
+		t.noteCoins(symbol, qty)
+		t.addDoubt(ownersChange, symbol, math.Abs(qty))
+	} else if t.wasDisturbed(recovery) { // the balance can move as an order with a lost answer would move it
+		t.addDoubt(ownersChange, symbol, 0)
 	}
 	t.share(symbol)
 }
@@ -205,34 +231,56 @@ func (t *truth) share(symbol int) {
 		return
 	}
 	t.reach("state: the bots' coins are missing")
-	t.isUnclear, t.hasBreach = true, true
+	t.hasBreach = true
+	if lacking := held - balance; lacking > held/10 && lacking*t.exchange.price(symbol) > 50 && !t.hadFault() && !t.isInDoubt() {
+		t.robbed[symbol] = time.Now()
+	}
+	t.addDoubt(missingCoins, symbol, held) // all of them keep their last value for a while
 	for bot := range botCount {
 		h := t.holding(bot, symbol)
 		h.coins, h.lastFees, h.wasRobbed = math.Floor(h.coins*balance/held*1e4+epsilon)/1e4, 0, true
 	}
+	if !t.limit.Dedicated {
+		t.noteCoins(symbol, t.botsCoins(symbol)-held)
+	}
 }
 
-// noteSplit notes that the owner has changed a balance by the inverse factor of its price. The documents say that this counts as a split.
-func (t *truth) noteSplit() {
-	t.isUnclear = true
+// noteSplit notes that Warder has taken a change for a split. The documents allow that only if the balance and the price have both jumped.
+func (t *truth) noteSplit(symbol int) {
+	lately := period{t.horizon(time.Now().Add(-recovery)), time.Now()}
+	lowPrice, highPrice := t.priceRange(symbol, lately)
+	least, most := t.exchange.balances[symbol].between(lately.from, lately.until)
+	if highPrice < 1.3*lowPrice || most < 1.5*least-epsilon || !t.hasOwnerActed && !t.isInDoubt() {
+		t.violate("6 noise", "nothing looks like a split of %s", coinNames[symbol])
+	}
+	d := t.addDoubt(falseSplit, symbol, most)
+	d.from, d.cash = lately.from, most*(highPrice-lowPrice)
 	for bot := range botCount {
-		for symbol := range symbolCount {
-			h := t.holding(bot, symbol)
-			h.sellable, h.wasRobbed = h.sellable+t.ownersCoins(symbol), true
-		}
+		h := t.holding(bot, symbol)
+		h.sellable, h.wasRobbed = h.sellable+most, true
 	}
 }
 
 func (t *truth) noteAssigned(bot, symbol int, qty float64) {
 	h := t.holding(bot, symbol)
-	if !t.limit.Dedicated {
-		t.noteTransfer(symbol, qty-h.coins, 0)
-	} else { // until the next balances, coins count twice or not at all
-		t.isUnclear = true
-		t.owners[symbol].set(0)
+	changed := qty - h.coins + t.coinsInDoubt(symbol) + h.overdrawn
+	d := t.addDoubt(assignedCoins, symbol, 0)
+	for _, earlier := range t.doubts { // the coins may have kept their value since then
+		if earlier.symbol == symbol && earlier.lasts() && earlier.cause == missingCoins {
+			d.from = earliest(d.from, earlier.from)
+		}
 	}
-	_, high := t.priceRange(symbol, period{until: time.Now()})
-	t.overdrawnValue += h.overdrawn * high
+	low, high := t.priceRange(symbol, period{d.from, time.Now()})
+	d.cash = changed * (high - low)                 // they count at the price of the last reading
+	if t.limit.Dedicated || !t.isCalm(time.Now()) { // until the next balances, they count twice or not at all
+		d.qty = max(qty, t.botsCoins(symbol)+changed)
+	}
+	if t.limit.Dedicated {
+		d.qty += t.ownersCoins(symbol)
+		t.owners[symbol].set(0)
+	} else {
+		t.noteCoins(symbol, qty-h.coins)
+	}
 	isShort := t.holding(1-bot, symbol).wasRobbed || t.lags.now() > 0 // Warder takes the coins that a later balance lacks
 	*h = holding{coins: qty, sellable: qty, wasRobbed: isShort || h.wasRobbed && t.wasDisturbed(recovery)}
 	t.share(symbol)
@@ -243,10 +291,16 @@ func (t *truth) noteAnswer(o *order, result *risk.Settlement) {
 	switch {
 	case !result.IsSent || result.Rejected:
 		o.isAnswered, o.isEndStated = true, true
-	case result.OrderID == "" && len(result.BatchIDs) == 0:
+		if o.excess != nil {
+			o.excess.qty, o.excess.cash = 0, 0
+		}
+	case result.OrderID == "" && len(result.BatchIDs) == 0, o.isPair && result.SecondOrderID == "":
 		t.lastFault = time.Now().Add(validity)
 		t.noteEqualOrders(o)
-		t.isUnclear = t.isUnclear || !o.hasOwnName || o.isPair || result.IsAnswered || result.IsCutShort || t.setup.Renames || t.setup.Skew != 0
+		mayBeOthers := !o.hasOwnName || o.isPair || t.setup.Renames || t.setup.Skew != 0 || t.hasOwnerActed || t.isInDoubt()
+		if mayBeOthers || result.IsAnswered || result.IsCutShort {
+			t.doubtOrder(ambiguousOrder, o)
+		}
 	default:
 		o.isAnswered = true
 	}
@@ -263,7 +317,8 @@ func (t *truth) noteAnswer(o *order, result *risk.Settlement) {
 func (t *truth) noteEqualOrders(o *order) {
 	for _, other := range t.admitted {
 		isEqual := other.symbol == o.symbol && other.side == o.side && other.qty == o.qty && other.facts.ClientID == o.facts.ClientID
-		if isEqual && other.bot != o.bot && !other.isAnswered {
+		if isEqual && other.bot != o.bot && !other.isAnswered && !t.exchange.isFutures() {
+			t.addDoubt(ambiguousOrder, o.symbol, o.qty).from = other.sent
 			for bot := range botCount {
 				h := t.holding(bot, o.symbol)
 				h.sellable, h.wasRobbed = h.sellable+o.qty, true
@@ -275,20 +330,34 @@ func (t *truth) noteEqualOrders(o *order) {
 // noteForgotten notes that a node has died with news about an order.
 func (t *truth) noteForgotten(o *order) {
 	o.awaitsAnswer, o.isAnswered, o.isEndStated, o.stated, o.statedCost = false, false, false, 0, 0
-	o.isForgotten, o.isCancelled, t.isUnclear = true, false, true
+	o.isForgotten, o.isCancelled = true, false
+	t.doubtOrder(lostNode, o)
 	t.noteEqualOrders(o)
 }
 
 func (t *truth) noteBackup() {
-	t.backedUp, t.backedUpValue = time.Now(), 0
-	for _, e := range t.cluster.leader().controls.Ledger().Book(theCredential).Exposures() {
-		t.backedUpValue += e.Value.Float64()
+	t.backedUp, t.backedUpValue, t.backedUpCount = time.Now(), 0, t.count
+	lately := period{t.horizon(time.Now().Add(-idleInterval)), time.Now()}
+	for symbol := range symbolCount {
+		qty := t.botsCoins(symbol) + t.coinsInDoubt(symbol)
+		for _, o := range t.admitted {
+			if o.symbol == symbol && (t.mayCount(o) || t.cluster.hasNewsAbout(o)) {
+				qty += o.qty
+			}
+		}
+		_, high := t.priceRange(symbol, lately)
+		t.backedUpValue += qty * high * margin
 	}
 }
 
 // noteRestore excuses the doubt that was used after the backup, because nothing remembers it.
 func (t *truth) noteRestore() {
-	t.isRestored, t.isUnclear = true, true
+	t.isRestored, t.restored, t.count, t.pastLimit = true, time.Now(), t.backedUpCount, 0
+	t.lostWrite = time.Now()
+	for i := range t.changes {
+		t.changes[i].booked = time.Time{}
+	}
+	t.doubtAllSince(t.horizon(t.read))
 	var restored float64 // the bots' coins in the backup stay free for exits, also beyond the bound
 	for _, o := range t.admitted {
 		if o.side == sell && o.sent.After(t.backedUp) {
@@ -304,6 +373,36 @@ func (t *truth) noteRestore() {
 			h.doubtPrice, _ = t.exchange.prices[symbol].between(time.Time{}, time.Now())
 		}
 	}
+}
+
+// doubtAllSince notes that the book may lack all that has happened since a time.
+func (t *truth) doubtAllSince(since time.Time) {
+	for _, d := range t.doubts {
+		if d.lasts() || d.until.After(since) {
+			d.until, d.found = time.Time{}, time.Time{}
+		}
+	}
+	t.blind = append(t.blind, gap{period: period{t.backedUp, time.Now()}})
+	for symbol := range symbolCount {
+		var bought, sold float64
+		for _, c := range t.changes {
+			isBackedUp := c.at.Before(since) || !c.shown.IsZero() && c.shown.Before(t.read)
+			if c.symbol == symbol && !isBackedUp {
+				bought, sold = bought+max(0, c.qty), sold+max(0, -c.qty)
+			}
+		}
+		qty := max(bought, sold)
+		for _, o := range t.admitted {
+			if o.symbol == symbol && (o.state != ended || o.sent.After(since) && o.sent.Before(t.backedUp)) {
+				qty += max(o.qty, o.money/o.marketPrice) - o.filled
+			}
+		}
+		if t.exchange.isFutures() { // the equity has all of it
+			qty = 0
+		}
+		t.addDoubt(restoredBackup, symbol, qty)
+	}
+	t.doubtAllowances()
 }
 
 // isStranded reports whether a separated node may have news about an order.
@@ -337,6 +436,14 @@ func (t *truth) isSettled(bot, symbol int) bool {
 	})
 }
 
+// canBeLookedUp reports whether one lookup of each of a bot's orders for a symbol shows all that they have done.
+func (t *truth) canBeLookedUp(bot, symbol int) bool {
+	isPlain := t.setup.Account == "" && !t.wasDisturbed(recovery) && !t.isInDoubt() && len(t.api.meanwhile) == 0
+	return isPlain && t.inOpenSales(bot, symbol) <= t.holding(bot, symbol).coins && !slices.ContainsFunc(t.admitted, func(o *order) bool {
+		return o.bot == bot && o.symbol == symbol && t.mayCount(o) && (!o.isAnswered || o.isChild)
+	})
+}
+
 // mayCount reports whether Warder may still take an order for open.
 func (t *truth) mayCount(o *order) bool {
 	if o.state != ended || o.isEndStated {
@@ -347,67 +454,4 @@ func (t *truth) mayCount(o *order) bool {
 		last = o.versions[len(o.versions)-1].at
 	}
 	return !last.Before(t.horizon(time.Now().Add(-recovery)))
-}
-
-// disturb notes a fault that can keep Warder from learning anything for some time.
-func (w *world) disturb(d time.Duration) {
-	t := w.truth
-	t.noteGap(d)
-	t.lastFault = latest(t.lastFault, time.Now().Add(d))
-}
-
-// noteGap notes that no node reads the account for some time.
-func (t *truth) noteGap(d time.Duration) {
-	t.blind = append(t.blind, period{time.Now(), time.Now().Add(d)})
-}
-
-func (t *truth) noteLag(longest time.Duration) {
-	if longest > 0 || t.lags.now() > 0 {
-		t.lastFault = latest(t.lastFault, time.Now())
-	}
-	t.lags.set(longest.Seconds())
-}
-
-func (t *truth) noteUnpriced(symbol int, d time.Duration) {
-	t.unpriced[symbol] = append(t.unpriced[symbol], period{t.horizon(time.Now().Add(-idleInterval)), time.Now().Add(d + idleInterval)})
-	t.lastFault, t.unpricedUntil = latest(t.lastFault, time.Now().Add(d)), latest(t.unpricedUntil, time.Now().Add(d))
-}
-
-// endDisturbances notes that all faults have ended early.
-func (t *truth) endDisturbances() {
-	for i := range t.blind {
-		t.blind[i].until = earliest(t.blind[i].until, time.Now())
-	}
-	t.lastFault, t.unpricedUntil = earliest(t.lastFault, time.Now()), earliest(t.unpricedUntil, time.Now())
-}
-
-// wasOld reports whether the record has had the format of release 0.3.0.
-func (t *truth) wasOld() bool { return t.setup.Old || !t.upgraded.IsZero() }
-
-func (t *truth) hadFault() bool { return !t.lastFault.IsZero() }
-
-// wasDisturbed reports whether a fault lasts, or has ended less than some time ago.
-func (t *truth) wasDisturbed(within time.Duration) bool {
-	return t.lags.now() > 0 || t.hadFault() && time.Since(t.lastFault) < within
-}
-
-// freshness is how old a reading may be that admits entries: three intervals.
-func (t *truth) freshness() time.Duration { return 3*t.profile.Account.ReadingInterval() + time.Second }
-
-// lagBefore returns the longest lag that a reading can have met that is fresh at a time.
-func (t *truth) lagBefore(at time.Time) time.Duration {
-	_, seconds := t.lags.between(at.Add(-t.freshness()), at)
-	return time.Duration(seconds * float64(time.Second))
-}
-
-// horizon returns the time before which a reading that is fresh at some time must show all that has happened.
-func (t *truth) horizon(at time.Time) time.Time {
-	before := func(at time.Time) time.Time { return at.Add(-t.freshness() - t.lagBefore(at)) }
-	horizon := before(at)
-	for _, p := range slices.Backward(t.blind) {
-		if p.from.Before(at) && p.until.Add(idleInterval).After(horizon) {
-			horizon = earliest(horizon, before(p.from.Add(-idleInterval)))
-		}
-	}
-	return horizon
 }

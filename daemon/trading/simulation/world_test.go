@@ -30,13 +30,14 @@ var verbs = map[string]func(*world, step){
 	"amend": (*world).amend,
 
 	"wait": (*world).wait, "price": (*world).movePrice, "fill": (*world).fill, "liquidate": (*world).liquidate,
-	"lag": (*world).lag, "fail": (*world).fail, "delist": (*world).delist,
+	"lag": (*world).lag, "fail": (*world).fail, "delist": (*world).delist, "empty": (*world).empty, "stale": (*world).stale,
+	"stall": (*world).stall, "funding": (*world).funding,
 
 	"deposit": (*world).deposit, "withdraw": (*world).withdraw, "trade": (*world).tradeByHand, "assign": (*world).assign,
-	"adopt": (*world).adopt, "close": (*world).close, "limit": (*world).changeLimit, "resume": (*world).resume,
+	"adopt": (*world).adopt, "close": (*world).close, "limit": (*world).changeLimit, "resume": (*world).resume, "rotate": (*world).rotate,
 
 	"crash": (*world).crash, "separate": (*world).separate, "refuse": (*world).refuse, "backup": (*world).backUp,
-	"restore": (*world).restore, "upgrade": (*world).upgrade, "night": (*world).night, "rest": (*world).rest,
+	"restore": (*world).restore, "upgrade": (*world).upgrade, "night": (*world).night, "outage": (*world).outage, "rest": (*world).rest,
 }
 
 var (
@@ -65,10 +66,11 @@ type world struct {
 	truth    *truth
 	heard    messages
 
-	events   []event // the earliest first
-	lastTick time.Time
-	steps    int // that have begun
-	names    int // how many client IDs the bots have made
+	events    []event // the earliest first
+	lastTick  time.Time
+	steps     int // that have begun
+	names     int // how many client IDs the bots have made
+	withdrawn [symbolCount]float64
 
 	outcome
 }
@@ -113,8 +115,8 @@ func (w *world) tracef(format string, args ...any) {
 // traceBook adds the leader's orders and coins to the trace.
 func (w *world) traceBook() {
 	if n := w.cluster.leader(); *withBook && w.trace != nil && n != nil {
-		b := n.controls.Ledger().Book(theCredential)
-		w.tracef("  the record has %s", must(json.Marshal([]any{b.Orders, b.Coins})))
+		b := n.book()
+		w.tracef("  the record has %s", must(json.Marshal([]any{b.Orders, b.Coins, b.Reading.Sizes, b.Day})))
 	}
 }
 
@@ -166,17 +168,19 @@ func newWorld(ctx context.Context, h history, dir string) *world {
 	w.exchange = &exchange{setup: h.setup}
 	w.api = &api{
 		world: w, lags: map[string]lag{}, failsUntil: map[string]time.Time{}, hangsUntil: map[string]time.Time{}, meanwhile: map[string]func(){},
+		emptyUntil: map[string]time.Time{}, frozen: map[string]period{},
 	}
 	w.exchange.cash.set(firstCash)
 	for symbol, coin := range coinNames {
 		w.symbols = append(w.symbols, w.market.Spell(coin, "USDT"))
 		w.exchange.prices[symbol].set(firstPrices[symbol])
 		w.exchange.balances[symbol].set(0)
+		w.exchange.hedged[symbol].set(0)
 	}
 	w.truth = newTruth(w)
 	w.cluster = newCluster(w, h, dir)
 	w.cluster.begin(kv.NewMemoryStore())
-	w.cluster.leader().setFeatures(h.setup.Old)
+	w.cluster.leader().setFeatures()
 	w.limit = w.firstLimit()
 	w.setLimit(w.limit)
 	w.tick()
@@ -197,6 +201,7 @@ func (w *world) firstLimit() risk.Limit {
 	}
 	l.Rates[risk.ValuePerDay] = cmp.Or(amount(s.Turnover), l.Rates[risk.ValuePerDay])
 	if s.Account != "credit" {
+		l.CloseOnLoss = s.Closes
 		l.MaxPosition, l.MaxDailyLoss = cmp.Or(amount(s.Position), l.MaxPosition), cmp.Or(amount(s.Loss), l.MaxDailyLoss)
 	}
 	if s.Account != "credit" && !s.Old {
@@ -223,6 +228,7 @@ func (w *world) setLimit(l risk.Limit) {
 func (w *world) newFacts(symbol int, side string) trade.OrderFacts {
 	return trade.OrderFacts{
 		Symbol: w.symbols[symbol], Side: side, QtyInCoins: true, Effect: trade.Increases, Kind: w.market.Kind, List: w.list, Market: w.market,
+		IsHedged: w.setup.Hedged,
 	}
 }
 
@@ -282,7 +288,7 @@ func (w *world) tick() {
 			continue
 		}
 		n.loadBook()
-		n.controls.Ledger().Tick(w.ctx)
+		n.act().controls.Ledger().Tick(w.ctx)
 		if !n.isSeparated() && !w.cluster.hadFault {
 			published := slices.Clone(n.unpublished)
 			n.unpublished, n.soldAlone = slices.DeleteFunc(n.unpublished, func(o *order) bool { return !o.awaitsAnswer }), nil
@@ -295,7 +301,7 @@ func (w *world) tick() {
 func (w *world) wait(s step) { w.pass(s.For) }
 
 // night lets the rest of the day pass, and the time For of the next one. The nodes sleep until shortly before midnight. With the type "down",
-// they sleep through it.
+// they sleep through it. Half a minute before midnight, a price changes by the factor Size.
 func (w *world) night(s step) {
 	w.endFaults()
 	w.pass(6 * time.Second)
@@ -307,17 +313,31 @@ func (w *world) night(s step) {
 		awake = 0
 	}
 	w.truth.noteGap(left - awake)
-	if left-awake > 23*time.Hour && w.exchange.isFutures() { // the exchange no longer lists the transfers of that time
-		w.truth.isUnclear = true
-	}
 	time.Sleep(left - awake)
+	if awake > time.Minute {
+		w.after(awake-30*time.Second, func() { w.movePrice(s) })
+	}
 	w.pass(awake + s.For)
+}
+
+// outage lets the nodes sleep for the time For, in which a price changes by the factor Size.
+func (w *world) outage(s step) {
+	w.endFaults()
+	w.pass(6 * time.Second)
+	w.tick()
+	w.checkState()
+	w.disturb(s.For)
+	time.Sleep(s.For / 2)
+	w.movePrice(s)
+	time.Sleep(s.For / 2)
 }
 
 // endFaults repairs the exchange and the cluster, and lets all late requests and answers arrive.
 func (w *world) endFaults() {
 	clear(w.api.failsUntil)
 	clear(w.api.meanwhile)
+	clear(w.api.emptyUntil)
+	clear(w.api.frozen)
 	w.api.unpricedUntil = [symbolCount]time.Time{}
 	for _, part := range parts {
 		w.lag(step{Part: part})

@@ -1,0 +1,81 @@
+package simulation_test
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"warder/daemon/trading/risk/book"
+)
+
+// spotStep is the last reading of a spot account. While answers are lost or lists lag, the world allows many sets of known fills. The book
+// shows which of them it has. Its loss must then have changed by exactly these fills and the true prices.
+type spotStep struct {
+	read, since  time.Time
+	loss         float64
+	coins, worth [symbolCount]float64
+	overdrawn    float64
+	// width is that of the range in which the loss was expected. It is infinite if coins have kept an earlier price.
+	width float64
+}
+
+// hasFill reports whether a book has a fill.
+func hasFill(b *book.Book, c *change) bool {
+	name, id := c.order.facts.Symbol, c.order.id
+	if at := slices.IndexFunc(b.Orders, func(o *book.Order) bool { return o.HasID(name, id) }); at >= 0 {
+		return b.Orders[at].ID == id && b.Orders[at].Filled.Float64() >= c.filled-epsilon
+	}
+	return b.Knows(name, id)
+}
+
+// checkStep checks the change of the loss since the last reading.
+func (t *truth) checkStep(b *book.Book) {
+	last, now := t.lastStep, spotStep{read: t.read, since: t.start.from, loss: b.Day.Loss.Float64(), width: math.Inf(1)}
+	for _, c := range b.Coins {
+		symbol := slices.Index(t.symbols, c.Symbol)
+		now.coins[symbol], now.worth[symbol] = now.coins[symbol]+c.Qty.Float64(), now.worth[symbol]+c.Value.Float64()
+		now.overdrawn += c.OverdrawnCash.Float64()
+	}
+	expected, slack, others := last.loss, cent+now.overdrawn+last.overdrawn, now.coins
+	horizon := t.horizon(last.read.Add(-idleInterval))
+	for i := range t.changes {
+		c := &t.changes[i]
+		if c.order == nil {
+			continue
+		}
+		if c.booked.IsZero() && hasFill(b, c) {
+			c.booked, expected, others[c.symbol] = t.read, expected-c.cash, others[c.symbol]-c.qty
+		}
+		if c.booked.After(horizon) && (t.setup.LateFees || c.order.inBNB > 0) { // these fees count later
+			slack += c.order.cost / 1000 * margin
+		}
+	}
+	t.hasFreshPrices[t.read.UnixNano()] = true
+	isPlain := now.since.Equal(last.since) && t.restored.Before(last.read)
+	for symbol := range symbolCount {
+		worth := now.coins[symbol] * t.exchange.prices[symbol].at(t.read)
+		expected += last.worth[symbol] - worth
+		if math.Abs(worth-now.worth[symbol]) > cent/4 {
+			t.hasFreshPrices[t.read.UnixNano()], isPlain = false, false
+		}
+		isPlain = isPlain && !t.beforeGapsInPrices(symbol, last.read).Before(last.read)
+		if unexplained := math.Abs(others[symbol] - last.coins[symbol]); unexplained > epsilon {
+			_, high := t.priceRange(symbol, period{until: time.Now()})
+			slack += 1.25 * unexplained * high
+		}
+	}
+	for _, d := range t.doubts { // coins can have left and come in one step
+		isOwners := d.cause == assignedCoins || d.cause == falseSplit || d.cause == saleBeyondCoins || d.cause == earlierFormat
+		isPlain = isPlain && !(isOwners && d.began.After(last.read))
+		if d.cause == feesOutOfOrder && d.began.After(last.read) {
+			slack += d.cash
+		}
+	}
+	if isPlain {
+		now.width = 2 * slack
+	}
+	t.lastStep = now
+	if isPlain && math.Abs(now.loss-expected) > slack {
+		t.violate("3 step", "the loss has gone from %.2f to %.2f, but the book's fills and the prices lead to %.2f ± %.2f", last.loss, now.loss, expected, slack)
+	}
+}
