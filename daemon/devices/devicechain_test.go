@@ -81,7 +81,6 @@ func TestDeletingACASaysUntilWhenToWait(t *testing.T) {
 		f.Fails(remove, "profile meters names", "device ca rotate")
 		f.Warder("device ca create plant/second")
 		f.Warder("device ca rotate plant/devices --to second")
-		f.skip(2 * time.Minute)
 		f.obtain(first, renewPath, "", key)
 		f.Fails(remove, "plant/b, is valid until "+last.Leaf.NotAfter.Format(time.RFC3339), "wait until then", "!move its")
 	})

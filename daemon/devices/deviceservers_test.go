@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -198,32 +199,27 @@ func TestCommandsKeepTheDeviceCA(t *testing.T) {
 	})
 }
 
-func TestBrokersLearnOfANewCABeforeDevicesUseIt(t *testing.T) {
+func TestARunningAgentFetchesANewCABeforeItsNextRefresh(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "--lifetime 20d")
-		d := f.enrolOverEST("meter", "meters")
-		const refresh = "agent crl plant/devices --once --out $DIR/lists --ca-out $DIR/chains"
-		renew := func(issuer string) {
-			t.Helper()
-			f.Check(d.renewOverEST(""))
+		renewed := f.enrolOverEST("old", "meters")
+		f.Warder("device ca create plant/second")
+		var agent sync.WaitGroup
+		agent.Go(func() { f.Try("agent crl plant/devices --out $DIR/lists --ca-out $DIR/chains", "") })
+		t.Cleanup(agent.Wait)
+		time.Sleep(time.Second)
+		f.Warder("device ca rotate plant/devices --to second")
+		f.Check(renewed.renewOverEST(""))
+		enrolled := f.enrolOverEST("new", "meters")
+		time.Sleep(1500 * time.Millisecond)
+		for _, d := range []*simulatedDevice{renewed, enrolled} {
 			_, err := d.certificate.Leaf.Verify(trustOf(parseAll(t, []byte(f.ReadFile("chains"))), f.Node.Clock()))
-			if got := d.certificate.Leaf.Issuer.CommonName; got != issuer || err != nil {
-				t.Errorf("the issuer is %s, want %s; the broker says: %v", got, issuer, err)
+			if got := d.certificate.Leaf.Issuer.CommonName; got != "second" || err != nil {
+				t.Errorf("the issuer of %s is %s, want second; the MQTT broker says: %v", d.name, got, err)
 			}
 		}
-		f.Warder("device ca create plant/second")
-		f.Warder(refresh)
-		f.Warder("device ca rotate plant/devices --to second")
-		renew("devices")
-		f.skip(time.Minute)
-		f.Warder("device profile put plant/meters --issuer second --lifetime 30d")
-		renew("devices")
-		f.Warder(refresh)
-		f.skip(time.Minute)
-		renew("second")
-
-		t.Log("A stolen CA signs nothing more.")
-		f.Warder("device ca rotate plant/second --to devices --servers-now")
-		renew("devices")
+		if got := strings.Count(f.ReadFile("lists"), "BEGIN X509 CRL"); got != 2 {
+			t.Errorf("the file has %d revocation lists, want 2", got)
+		}
 	})
 }

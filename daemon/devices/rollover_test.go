@@ -323,12 +323,11 @@ func TestCommandsSayHowManyDevicesDepend(t *testing.T) {
 		f.Fails(rotate+"second", "no profile names")
 		f.Warder("device profile show plant/meters", "issuer +second", "O=Acme", "after expiry +30d", "groups +meters")
 		install("next", "plant/second serves 2 devices", "another root")
-		f.skip(2 * time.Minute)
 		f.Check(moved.renewOverEST(""))
 		all, err := moved.est("cacerts", "", nil)
 		f.Check(err)
 		for _, d := range []*simulatedDevice{moved, waiting} {
-			if _, err := d.certificate.Leaf.Verify(trustOf(all, f.Node.Clock())); err != nil {
+			if _, err := d.certificate.Leaf.Verify(trustOf(all, time.Now())); err != nil {
 				t.Errorf("cacerts does not verify %s: %v", d.name, err)
 			}
 		}

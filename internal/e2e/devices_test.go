@@ -187,9 +187,8 @@ func checkMosquitto(t *testing.T, s deviceShell) {
 	s.await(t, publish+`refused publish one one; publish two two`)
 	s.run(t, `cp -r two stale; warder device ca create plant/second; warder device ca rotate plant/devices --to second
 		warder identity renew --context broker/context.yaml; kill -HUP $(cat broker.pid)
-		warder identity renew --context two/context.yaml; `+publish+`test -z "$(publish two two 2>&1)"
-		warder device token plant/three --profile meters >three.token; enrol three; openssl x509 -in three/certificate.pem -noout -issuer`, "second")
-	s.await(t, publish+`test -z "$(publish three three 2>&1)"; publish stale two; refused publish one one`)
+		warder identity renew --context two/context.yaml; openssl x509 -in two/certificate.pem -noout -issuer`, "second")
+	s.await(t, publish+`test -z "$(publish two two 2>&1)"; publish stale two; refused publish one one`)
 	s.run(t, `warder device ca rotate plant/second --to devices`)
 }
 

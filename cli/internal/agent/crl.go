@@ -36,16 +36,21 @@ A server that checks the whole chain, such as nginx, also needs a list from each
 it with --root-crl. The command reads it again at each refresh, and warns before it expires.`,
 		Example: "  warder agent crl plant/devices --out devices.crl --ca-out devices.pem --exec ./reload",
 		RunE: session.Run(sess.DialAnonymously, func(c *session.Client) error {
+			var known issuers
 			if caFile != "" && slices.ContainsFunc([]string{file.Path, c.Settings.CA}, func(other string) bool { return isSameFile(caFile, other) }) {
 				return failure.New("choose another path", "--ca-out would replace the file of --out or --ca")
 			} else if caFile != "" {
-				file.Also = func(ctx context.Context) (bool, error) { return updateChains(ctx, c, caFile) }
+				file.Also = func(ctx context.Context) (bool, error) { return updateChains(ctx, c, known, caFile) }
 			}
 			if slices.ContainsFunc(rootLists, func(path string) bool { return isSameFile(path, file.Path) || path == "-" }) {
 				return failure.New("keep the root's list in a file of its own", "--root-crl is stdin, or the file of --out")
 			}
+			file.IsOutdated = func(ctx context.Context) bool {
+				return slices.ContainsFunc(findIssuers(ctx, c).names, func(name string) bool { return !slices.Contains(known.names, name) })
+			}
 			return c.Keep(file, func(ctx context.Context, old []byte) ([]byte, error) {
-				return updateLists(ctx, c, file.Path, old, rootLists)
+				known = findIssuers(ctx, c)
+				return updateLists(ctx, c, known, file.Path, old, rootLists)
 			})
 		}),
 	}
@@ -58,7 +63,7 @@ it with --root-crl. The command reads it again at each refresh, and warns before
 }
 
 // updateLists returns the file's next content. If only some lists can be fetched, it returns the content and an error.
-func updateLists(ctx context.Context, c *session.Client, path string, file []byte, rootLists []string) (text []byte, _ error) {
+func updateLists(ctx context.Context, c *session.Client, of issuers, path string, file []byte, rootLists []string) (text []byte, _ error) {
 	if len(file) > 0 && !bytes.Contains(file, []byte(crlType)) {
 		return nil, failure.New("choose another path", "%s has something else than revocation lists", path)
 	}
@@ -68,7 +73,7 @@ func updateLists(ctx context.Context, c *session.Client, path string, file []byt
 			old = append(old, list)
 		}
 	}
-	names, failed, cause := findIssuers(ctx, c)
+	names, failed, cause := of.names, of.failed, of.cause
 	for _, name := range names {
 		list, err := fetchList(ctx, c, name)
 		if err != nil {

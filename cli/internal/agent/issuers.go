@@ -17,9 +17,14 @@ import (
 	"warder/cli/internal/session"
 )
 
-// findIssuers returns the full names of the CAs in the arguments, and of those that have replaced them. failed has the arguments that no
-// node has answered for.
-func findIssuers(ctx context.Context, c *session.Client) (names, failed []string, cause error) {
+// issuers has the full names of the CAs in the arguments, and of those that have replaced them.
+type issuers struct {
+	names  []string
+	failed []string // the arguments that no node has answered for
+	cause  error
+}
+
+func findIssuers(ctx context.Context, c *session.Client) (found issuers) {
 	for _, arg := range c.Args {
 		given := output.FullName(input.SplitName(arg, c.Settings.Namespace))
 		text, err := c.FetchPublic(ctx, "/device-ca/"+given+".issuers")
@@ -27,23 +32,23 @@ func findIssuers(ctx context.Context, c *session.Client) (names, failed []string
 			text, err = []byte(given), nil
 		}
 		if err != nil {
-			failed, cause = append(failed, arg), cmp.Or(cause, err)
+			found.failed, found.cause = append(found.failed, arg), cmp.Or(found.cause, err)
 		}
 		for _, name := range strings.Fields(string(text)) {
-			if !slices.Contains(names, name) {
-				names = append(names, name)
+			if !slices.Contains(found.names, name) {
+				found.names = append(found.names, name)
 			}
 		}
 	}
-	return names, failed, cause
+	return found
 }
 
 // updateChains writes the certificates of the CAs to a file. After an error, it adds certificates and removes none.
-func updateChains(ctx context.Context, c *session.Client, path string) (changed bool, _ error) {
+func updateChains(ctx context.Context, c *session.Client, of issuers, path string) (changed bool, _ error) {
 	old, _ := os.ReadFile(path) // if it cannot be read, it is written anew
-	names, _, cause := findIssuers(ctx, c)
+	cause := of.cause
 	var all, text []byte
-	for _, name := range names {
+	for _, name := range of.names {
 		chain, err := c.FetchPublic(ctx, "/device-ca/"+name+".pem")
 		all, cause = append(all, chain...), cmp.Or(cause, err)
 	}

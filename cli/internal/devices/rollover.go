@@ -26,7 +26,6 @@ func newCARotateCmd(sess *session.Session) *cobra.Command {
 		Use: "rotate NAME", Short: "Move all profiles of a device CA to another CA",
 		Long: `Let another CA sign for all profiles of this one. The profiles keep their other settings, and devices move when they renew.
 Create the other CA first. Delete the old one when its certificates have expired.
-For two minutes, the old CA still renews its devices' certificates, so that servers can fetch the new CA first. --servers-now skips that.
 
 Servers move last, because a device trusts the new CA only after its renewal. Unless both CAs have the same root, the old one signs
 for profiles with --server until the longest lifetime of its profiles has passed.

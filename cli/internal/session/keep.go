@@ -46,6 +46,8 @@ type KeptFile struct {
 	Once       bool
 	// Also updates a second file after each fetch, and reports whether it has changed. It is optional.
 	Also func(context.Context) (changed bool, err error)
+	// IsOutdated is a cheap check that ends a pause early. It is optional, and runs 60 times in Refresh, but at most once a second.
+	IsOutdated func(context.Context) bool
 }
 
 // AddFlags adds --exec and --refresh.
@@ -92,8 +94,19 @@ func (c *Client) Keep(k KeptFile, fetch func(ctx context.Context, old []byte) ([
 			c.Noticef("%s; next attempt in %s", failure.Summary(err), pause.Round(time.Second))
 		}
 		c.notifySystemd("READY=1")
-		if Sleep(ctx, pause) != nil {
+		k.wait(ctx, pause)
+		if ctx.Err() != nil {
 			return nil //nolint:nilerr // a signal is the normal end
+		}
+	}
+}
+
+func (k *KeptFile) wait(ctx context.Context, pause time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, pause)
+	defer cancel()
+	for Sleep(ctx, max(time.Second, k.Refresh/60)) == nil {
+		if k.IsOutdated != nil && k.IsOutdated(ctx) {
+			return
 		}
 	}
 }

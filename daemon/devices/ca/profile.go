@@ -52,8 +52,6 @@ type Profile struct {
 	FormerCAs []identity.Name `json:"former_cas,omitempty"`
 	// ServerCAs are those of FormerCAs from which its servers move last. It needs the feature [version.Release040].
 	ServerCAs []identity.Name `json:"server_cas,omitempty"`
-	// HandoverUntil is when the last of FormerCAs stops renewing its certificates. It needs the feature [version.Release050].
-	HandoverUntil time.Time `json:"handover_until,omitzero"`
 	// ChallengeKey derives the secrets that TPMs must decrypt. It never leaves the cluster.
 	ChallengeKey string `json:"challenge_key"`
 	// Order is higher than that of each profile that the cluster had when this one was created. Before the feature [version.FleetUpkeep], it is 0.
@@ -183,7 +181,7 @@ func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow bool) 
 		if errors.Is(err, ErrNoProfile) {
 			old, err = newProfile(tx, p.Namespace, hasUpkeep)
 		} else if err == nil {
-			err = cmp.Or(p.inherit(tx, old, moveServersNow, s.clock()), p.noteTrust(tx, old, moveServersNow, s.clock()))
+			err = cmp.Or(p.inherit(tx, old), p.noteTrust(tx, old, moveServersNow, s.clock()))
 		}
 		if err != nil {
 			return err

@@ -20,37 +20,14 @@ func (p Profile) Absence() time.Duration {
 	return 2*min(p.Lifetime, longest) + min(p.RenewAfterExpiry, longest)
 }
 
-// inherit notes the CAs that a profile has had, when it replaces old. Another CA begins a handover, unless moveNow is set.
-func (p *Profile) inherit(tx *kv.Tx, old Profile, moveNow bool, now time.Time) error {
+// inherit notes the CAs that a profile has had, when it replaces old.
+func (p *Profile) inherit(tx *kv.Tx, old Profile) error {
 	if isEnabled, err := upgrade.Enabled(tx, version.DeviceRollover); err != nil || !isEnabled {
 		return err
 	}
 	former := slices.DeleteFunc(append(slices.Clone(old.FormerCAs), old.CA), func(name identity.Name) bool { return name == p.CA })
 	p.FormerCAs = former[max(0, len(former)-maxCAs):]
-	if isEnabled, err := upgrade.Enabled(tx, version.Release050); err != nil || !isEnabled || moveNow {
-		return err
-	}
-	p.HandoverUntil = old.HandoverUntil
-	if p.CA != old.CA {
-		p.HandoverUntil = now.Add(handoverTime).UTC()
-	}
 	return nil
-}
-
-// handoverTime lets brokers fetch a new CA before renewed devices use it. It is twice the default refresh of "warder agent crl".
-const handoverTime = 2 * time.Minute
-
-// GetRenewingProfile is like [GetIssuingProfile], for the renewal of a certificate. During a handover, the former CA renews its own.
-func GetRenewingProfile(tx *kv.Tx, namespace, name identity.Name, renewed Issued, now time.Time) (Profile, error) {
-	p, err := GetIssuingProfile(tx, namespace, name, now)
-	if err != nil || p.Server || !now.Before(p.HandoverUntil) {
-		return p, err
-	}
-	former, err := usable(tx, namespace, p.FormerCAs[max(0, len(p.FormerCAs)-1):], now.Add(lastDays))
-	if len(former) > 0 && former[0].Name == renewed.CA {
-		p.CA = renewed.CA
-	}
-	return p, err
 }
 
 // HasNamed reports whether a CA is the profile's, or one of its former CAs.

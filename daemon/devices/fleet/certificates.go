@@ -94,8 +94,7 @@ func (s *Store) planRenewal(tx *kv.Tx, of identity.Principal, presented *x509.Ce
 		return p, fmt.Errorf("%w: a restore has lost the profile of %s; give it one with warder device import", ErrNotAdmitted, of)
 	}
 	now, serial := s.cfg.Clock(), presented.SerialNumber.Text(16)
-	renewed := p.Certificates[slices.IndexFunc(p.Certificates, func(c certificate) bool { return c.Serial == serial })] // p.has found it
-	if p.profile, err = ca.GetRenewingProfile(tx, of.Namespace, p.Profile, renewed.Issued, now); err != nil {
+	if p.profile, err = ca.GetIssuingProfile(tx, of.Namespace, p.Profile, now); err != nil {
 		return p, err
 	}
 	late, isFull := now.Sub(presented.NotAfter), len(p.validCertificates(now)) >= maxCertificates
