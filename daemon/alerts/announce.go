@@ -54,7 +54,8 @@ func (a *changeAnnouncer) prepare(ctx context.Context, change *access.Change) (d
 	}
 	lastWords := a.notifier.OpenOldAddresses(ctx, change.Target.Resource.Namespace, change.Silences)
 	news := changeNews{id: rpc.GrantOf(ctx).RequestID(), at: a.node.Clock().UTC(), by: describeCaller(&change.Caller)}
-	_ = a.notifier.ExpectChange(ctx, news.byNamespace(effects, trading)) // root can resume without a quorum; done tries again
+	// Root can resume without quorum, and must not wait for writes that cannot succeed.
+	canStore := a.node.Access.CheckNodeCurrent() == nil && a.notifier.ExpectChange(ctx, news.byNamespace(effects, trading)) == nil
 	return func(outcome rpc.ChangeOutcome) {
 		news.at, news.isCertain = a.node.Clock().UTC(), outcome == rpc.ChangeMade
 		messages := news.byNamespace(effects, trading)
@@ -62,7 +63,7 @@ func (a *changeAnnouncer) prepare(ctx context.Context, change *access.Change) (d
 		if outcome == rpc.ChangeRefused {
 			store, lastWords = func(ctx context.Context) error { return a.notifier.WithdrawChange(ctx, messages) }, nil
 		}
-		if store(ctx) != nil {
+		if !canStore || store(ctx) != nil {
 			a.finishLater(store)
 		}
 		for _, old := range lastWords {
@@ -73,7 +74,7 @@ func (a *changeAnnouncer) prepare(ctx context.Context, change *access.Change) (d
 	}
 }
 
-// tradingNamespaces returns those with a credential of an exchange. In doubt, all can reach one.
+// tradingNamespaces returns those with a credential of an exchange. After an error, all can reach one.
 func (a *changeAnnouncer) tradingNamespaces(ctx context.Context) (namespaces []identity.Name) {
 	all, err := a.credentials.ListWithHosts(ctx)
 	if err != nil {
