@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
@@ -123,17 +124,17 @@ func (m *member) renewCertificate(ctx context.Context) error {
 }
 
 // renewalWarnings names the certificates and keys that the cluster should have replaced by itself some time ago.
-func (m *member) renewalWarnings() []string {
+func (m *member) renewalWarnings() []attention.Condition {
 	found, now := m.overdueCertificates(), m.program.Clock()
 	if rotation, err := m.shared.Authority.RotationStatus(context.Background(), m.shared.Identities); err == nil && len(rotation.Nodes) > 0 && now.Sub(rotation.Updated) > time.Hour {
-		found = append(found, fmt.Sprintf("the rotation of the authority waits for the nodes %s: start, unseal or remove them", strings.Join(rotation.Nodes, ", ")))
+		found = append(found, attention.New("start, unseal or remove them", "the rotation of the authority waits for the nodes %s", strings.Join(rotation.Nodes, ", ")))
 	}
 	return append(found, m.dataKeyWarnings()...)
 }
 
-func (m *member) dataKeyWarnings() (found []string) {
+func (m *member) dataKeyWarnings() (found []attention.Condition) {
 	if count := m.dataKeyEncryptions(); count > seal.DefaultEncryptionLimit*5/4 {
-		found = append(found, fmt.Sprintf("the data key has encrypted %d values and must be replaced before 2^32: warder operator status shows whom its rotation waits for", count))
+		found = append(found, attention.New("warder operator status shows whom its rotation waits for", "the data key has encrypted %d values and must be replaced before 2^32", count))
 	}
 	return found
 }

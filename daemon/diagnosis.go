@@ -15,8 +15,8 @@ import (
 
 // Diagnose implements [core.Examiner].
 func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
-	if problem := m.fullDiskProblem(); problem != "" {
-		return m.newDiagnosis(diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, []string{problem}), diagnose.Disk(m.cfg.DataDir)), nil
+	if m.fullDisk.Err() != nil {
+		return m.newDiagnosis(diagnose.FromConditions(warderv1.Check_CHECK_SERVICE, m.fullDiskProblem()), diagnose.Disk(m.cfg.DataDir)), nil
 	}
 	members, err := m.raft.ProbeMembers(ctx)
 	if err != nil {
@@ -38,8 +38,8 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 		diagnose.Certificates(now, diagnose.Expiries{
 			Node: m.identity.certificateExpiry(), Authority: m.identity.authorityExpiry(), OverdueCallers: len(overdue),
 		}),
-		diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, m.dataKeyWarnings()),
-		diagnose.FromWarnings(warderv1.Check_CHECK_VERSIONS, m.upgrades.Warnings()),
+		diagnose.FromConditions(warderv1.Check_CHECK_SERVICE, m.dataKeyWarnings()...),
+		diagnose.FromConditions(warderv1.Check_CHECK_VERSIONS, m.upgrades.Warnings()...),
 	)
 	for _, parts := range m.parts {
 		diagnosis.Findings = append(diagnosis.Findings, parts.Attention.Findings(ctx)...)

@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 )
@@ -43,7 +44,7 @@ func (m *member) resumeAfterFullDisk(ctx context.Context) error {
 		return nil
 	case <-m.fullDisk.Done():
 	}
-	m.logger.Error(m.fullDiskProblem(), "error", context.Cause(m.fullDisk))
+	m.logger.Error(m.fullDiskProblem().Warning(), "error", context.Cause(m.fullDisk))
 	for wait.Sleep(ctx, time.Second) == nil {
 		if free, _, err := m.audit.FreeDiskSpace(); err == nil && free >= roomToResume && !m.keeper.Sealed() {
 			m.logger.Warn("the disk has room again, so the node rejoins its cluster")
@@ -54,11 +55,11 @@ func (m *member) resumeAfterFullDisk(ctx context.Context) error {
 	return nil
 }
 
-// fullDiskProblem describes a member that has left the cluster because of its disk. It returns "" for any other.
-func (m *member) fullDiskProblem() string {
+// fullDiskProblem describes a member that has left the cluster because of its disk. It returns the zero value for any other.
+func (m *member) fullDiskProblem() attention.Condition {
 	if m.fullDisk.Err() == nil {
-		return ""
+		return attention.Condition{}
 	}
-	return fmt.Sprintf("the disk of %s is full, so the node works as without quorum: make room; it recovers when %d MiB are free",
-		m.cfg.DataDir, roomToResume>>20)
+	return attention.New(fmt.Sprintf("make room; it recovers when %d MiB are free", roomToResume>>20),
+		"the disk of %s is full, so the node works as without quorum", m.cfg.DataDir)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"warder/cluster"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/ratelimit"
 )
@@ -39,7 +40,7 @@ func (m *member) checkHealth() (problems []string, unready error) {
 	if err := m.audit.Healthy(); err != nil {
 		report("audit log unavailable", err.Error())
 	}
-	if problem := m.fullDiskProblem(); problem != "" {
+	if problem := m.fullDiskProblem().Warning(); problem != "" {
 		report("disk full", problem)
 	}
 	if m.identity.saved.Load().RecoveringQuorum {
@@ -72,13 +73,13 @@ func (m *member) ready() error {
 func (m *member) hsmWorks() bool { return m.keeper.HSMError() == nil }
 
 // warnings returns the conditions that need an operator's attention but do not make the node unready.
-func (m *member) warnings(context.Context) []string {
+func (m *member) warnings(context.Context) []attention.Condition {
 	found := append(m.renewalWarnings(), m.upgrades.Warnings()...)
 	if free, low, err := m.audit.FreeDiskSpace(); err != nil {
-		found = append(found, "cannot determine the free space on the audit log's disk: "+err.Error())
+		found = append(found, attention.Condition{Problem: "cannot determine the free space on the audit log's disk: " + err.Error()})
 	} else if low {
-		found = append(found, fmt.Sprintf("the disk of %s has only %d MiB left: free some space, because a node with a full disk stores nothing; busy callers are already throttled, and refused requests of unknown callers are missing from the audit log",
-			m.cfg.DataDir, free>>20))
+		found = append(found, attention.New("free some space, because a node with a full disk stores nothing; busy callers are already throttled, and refused requests of unknown callers are missing from the audit log",
+			"the disk of %s has only %d MiB left", m.cfg.DataDir, free>>20))
 	}
 	return found
 }

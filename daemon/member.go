@@ -104,7 +104,7 @@ func (m *member) ownParts(n *feature.Node, loops ...func(context.Context) error)
 			{Every: time.Second, Run: m.keepBallast},
 			{Every: time.Hour, When: n.Leads, Run: m.keeper.DeleteExpiredJoinTokens},
 		},
-		Metrics: m.gauges(), Attention: attention.Sources{attention.Warnings(attention.Status, m.warnings), {For: attention.Messages, Find: m.troubles}},
+		Metrics: m.gauges(), Attention: attention.Sources{attention.From(attention.Status, m.warnings), {For: attention.Messages, Find: m.troubles}},
 	}
 }
 

@@ -22,7 +22,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	self := m.shared.Self
 	leader, _ := m.raft.Leader()
 	servers, err := m.raft.Members(ctx)
-	if err != nil && m.fullDiskProblem() == "" {
+	if err != nil && m.fullDisk.Err() == nil {
 		return nil, err
 	}
 	answer := &warderv1.GetStatusResponse{

@@ -35,8 +35,8 @@ func (m *member) troubles(ctx context.Context) (found []attention.Condition, err
 	}
 	// Another node renews its certificate whenever it is ready.
 	for _, overdue := range m.overdueCertificates() {
-		t := attention.Parse(fmt.Sprintf("on node %s, %s", m.cfg.Node, overdue))
-		t.Kind, t.Subject, t.Title = "certificate-ending", overdue, "a certificate of the cluster was not renewed"
+		t := attention.New(overdue.Remedy, "on node %s, %s", m.cfg.Node, overdue.Problem)
+		t.Kind, t.Subject, t.Title = "certificate-ending", overdue.Warning(), "a certificate of the cluster was not renewed"
 		t.Namespace, t.Patience = policy.SystemNamespace(), time.Minute
 		found = append(found, t)
 	}
@@ -44,14 +44,14 @@ func (m *member) troubles(ctx context.Context) (found []attention.Condition, err
 }
 
 // overdueCertificates returns a warning for the node's and the authority's certificate, if its renewal is long overdue.
-func (m *member) overdueCertificates() (found []string) {
+func (m *member) overdueCertificates() (found []attention.Condition) {
 	const remedy = "make sure that the node is unsealed, reaches a leader and has the right time"
 	now := m.program.Clock()
 	if expiry := m.identity.certificateExpiry(); expiry.Sub(now) < pki.NodeTTL/4 {
-		found = append(found, fmt.Sprintf("the node's certificate was not renewed, and is valid only until %s: %s", expiry.Format(time.RFC3339), remedy))
+		found = append(found, attention.New(remedy, "the node's certificate was not renewed, and is valid only until %s", expiry.Format(time.RFC3339)))
 	}
 	if expiry := m.identity.authorityExpiry(); expiry.Sub(now) < pki.RootTTL/4 {
-		found = append(found, fmt.Sprintf("the authority was not rotated, and is valid only until %s: %s", expiry.Format(time.RFC3339), remedy))
+		found = append(found, attention.New(remedy, "the authority was not rotated, and is valid only until %s", expiry.Format(time.RFC3339)))
 	}
 	return found
 }

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
@@ -105,7 +106,7 @@ func readableNamespaces(ctx context.Context) func(identity.Name) bool {
 	}
 }
 
-func (w *watcher) warnings(ctx context.Context) (warnings []string) {
+func (w *watcher) warnings(ctx context.Context) (warnings []attention.Condition) {
 	mayRead, count := readableNamespaces(ctx), 0
 	for _, a := range w.alerts.Open() {
 		if a.Response != watch.Record && mayRead(a.Namespace) {
@@ -113,9 +114,9 @@ func (w *watcher) warnings(ctx context.Context) (warnings []string) {
 		}
 	}
 	if count > 0 {
-		warnings = append(warnings, fmt.Sprintf("alerts are open (%d): read them with warder alert list, and acknowledge each with warder alert ack", count))
+		warnings = append(warnings, attention.New("read them with warder alert list, and acknowledge each with warder alert ack", "alerts are open (%d)", count))
 	}
-	return slices.Concat(warnings, w.blockedBots(ctx), w.unreviewedWarnings(ctx))
+	return slices.Concat(warnings, attention.Notices(w.blockedBots(ctx)), w.unreviewedWarnings(ctx))
 }
 
 func (s alertService) ListAlerts(ctx context.Context, request *warderv1.ListAlertsRequest) (*warderv1.ListAlertsResponse, error) {

@@ -57,7 +57,7 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 		Metrics: []prometheus.Collector{attempts},
 		Attention: attention.Sources{
 			{For: shown | attention.Messages, Find: func(ctx context.Context) ([]attention.Condition, error) { return receiverTroubles(ctx, notifier) }},
-			attention.Warnings(shown, func(ctx context.Context) []string { return unheardWarnings(ctx, n, observer, trade.Risk) }),
+			attention.From(shown, func(ctx context.Context) []attention.Condition { return unheardWarnings(ctx, n, observer, trade.Risk) }),
 		},
 	}
 }
@@ -121,7 +121,7 @@ func receiverTroubles(ctx context.Context, notifier *notify.Notifier) (troubles 
 			}
 			add(t)
 		}
-		if t := attention.Parse(r.CommandsWarning()); t.Problem != "" {
+		if t := r.CommandsTrouble(); t.Problem != "" {
 			t.Kind, t.Title, t.Patience = "commands-failing", name+" gets no commands", receiverPatience
 			if r.Commands.IsStopped {
 				t.Kind, t.Patience = "commands-stopped", 0

@@ -108,7 +108,7 @@ func (s notificationService) ListReceivers(ctx context.Context, request *warderv
 			return nil, err
 		}
 		message := fromReceiver(&all[i])
-		message.Failure = cmp.Or(s.notifier.Problem(ctx, &all[i]), all[i].CommandsWarning())
+		message.Failure = cmp.Or(s.notifier.Problem(ctx, &all[i]), all[i].CommandsTrouble().Warning())
 		message.Waiting = uint32(waiting) //nolint:gosec // a receiver has few messages
 		response.Receivers = append(response.Receivers, message)
 	}

@@ -3,10 +3,10 @@ package alerts
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"warder/daemon/alerts/watch/review"
+	"warder/daemon/core/attention"
 	"warder/daemon/secrets/credential"
 )
 
@@ -72,16 +72,16 @@ func (w *watcher) countUnreviewed() float64 {
 	return float64(len(failures))
 }
 
-func (w *watcher) unreviewedWarnings(ctx context.Context) (warnings []string) {
+func (w *watcher) unreviewedWarnings(ctx context.Context) (warnings []attention.Condition) {
 	failures, _ := w.reviewer.Unreviewed(ctx) // as in countUnreviewed
 	mayRead := readableNamespaces(ctx)
 	failures = slices.DeleteFunc(failures, func(f review.Failure) bool { return !mayRead(f.Credential.Namespace) })
 	for i, f := range failures {
 		if i == maxUnreviewedWarnings {
-			return append(warnings, fmt.Sprintf("the reviews of %d more accounts fail: mend the first ones to see them", len(failures)-i))
+			return append(warnings, attention.New("mend the first ones to see them", "the reviews of %d more accounts fail", len(failures)-i))
 		}
-		warnings = append(warnings, fmt.Sprintf("the review of the account of %s fails (%s), so a takeover can go unnoticed: "+
-			"check the key's right to read, and the leader's connection to the exchange", f.Credential, f.Problem))
+		warnings = append(warnings, attention.New("check the key's right to read, and the leader's connection to the exchange",
+			"the review of the account of %s fails (%s), so a takeover can go unnoticed", f.Credential, f.Problem))
 	}
 	return warnings
 }

@@ -2,10 +2,10 @@ package alerts
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"warder/daemon/alerts/notify"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
@@ -16,16 +16,16 @@ import (
 const addReceiver = "add one; see warder notify add --help"
 
 // WarnIfUnheard implements [trading.Watcher].
-func (w *Observer) WarnIfUnheard(ctx context.Context, namespace identity.Name) []string {
+func (w *Observer) WarnIfUnheard(ctx context.Context, namespace identity.Name) []attention.Condition {
 	if isHeard, err := notify.HasReceiver(ctx, w.db, namespace); isHeard || err != nil || !mayReadReceivers(ctx, namespace) {
 		return nil // a node that cannot read its records reports that as a problem of its own
 	}
-	return []string{fmt.Sprintf("no receiver gets the alerts of the namespace %s, so nobody learns when a bot or a node is in trouble: %s", namespace, addReceiver)}
+	return []attention.Condition{attention.New(addReceiver, "no receiver gets the alerts of the namespace %s, so nobody learns when a bot or a node is in trouble", namespace)}
 }
 
 // unheardWarnings warns if no receiver gets the alerts of "system", and so of all namespaces. A caller of another namespace learns only whether
 // that has one. ctx is a handler's context.
-func unheardWarnings(ctx context.Context, n *feature.Node, w *Observer, controls *risk.Controls) (warnings []string) {
+func unheardWarnings(ctx context.Context, n *feature.Node, w *Observer, controls *risk.Controls) (warnings []attention.Condition) {
 	system := policy.SystemNamespace()
 	if isHeard, err := notify.HasReceiver(ctx, n.DB, system); isHeard || err != nil {
 		return nil // as in WarnIfUnheard
@@ -35,7 +35,8 @@ func unheardWarnings(ctx context.Context, n *feature.Node, w *Observer, controls
 		return nil
 	}
 	if rpc.SeesAll(ctx) && mayReadReceivers(ctx, system) {
-		return []string{"the namespace system has no receiver of alerts, which would learn of failed backups, ending certificates and the trouble of all bots: " + addReceiver}
+		return []attention.Condition{attention.New(addReceiver,
+			"the namespace system has no receiver of alerts, which would learn of failed backups, ending certificates and the trouble of all bots")}
 	}
 	var namespaces []identity.Name
 	for i := range limits {

@@ -82,7 +82,7 @@ func watchParts(n *feature.Node, observer *Observer, credentials *credential.Sto
 			prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "warder_watch_dropped_total", Help: "Requests that this node has not watched, because too many identities were active."},
 				func() float64 { return float64(w.collector.Dropped()) }),
 		},
-		Attention: attention.Sources{attention.Warnings(attention.Status, w.warnings)},
+		Attention: attention.Sources{attention.From(attention.Status, w.warnings)},
 		Close:     w.alerts.Close,
 	}
 }

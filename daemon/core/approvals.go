@@ -21,7 +21,7 @@ func approvalParts(n *feature.Node) feature.Parts {
 		Name:      "approvals",
 		Services:  []*rpc.Service{NewApprovalService(n.Approvals)},
 		Jobs:      []feature.Job{{Every: time.Hour, When: n.Leads, Run: n.Approvals.DeleteExpired}},
-		Attention: attention.Sources{attention.Warnings(attention.Status, func(ctx context.Context) []string { return breakGlassWarnings(ctx, n) })},
+		Attention: attention.Sources{attention.From(attention.Status, func(ctx context.Context) []attention.Condition { return breakGlassWarnings(ctx, n) })},
 		Metrics: []prometheus.Collector{feature.Gauge("warder_break_glass_timestamp_seconds",
 			"When an operator last skipped approvals; 0 if nobody has; NaN while the node is sealed.", func() float64 {
 				last, err := n.Approvals.LastBreakGlass(context.Background())
@@ -34,16 +34,16 @@ func approvalParts(n *feature.Node) feature.Parts {
 }
 
 // breakGlassWarnings warns of a recent use of break-glass. The warning names nobody, because callers of all namespaces read it.
-func breakGlassWarnings(ctx context.Context, n *feature.Node) []string {
+func breakGlassWarnings(ctx context.Context, n *feature.Node) []attention.Condition {
 	if n.Keeper.Sealed() {
 		return nil
 	}
 	switch last, err := n.Approvals.LastBreakGlass(ctx); {
 	case err != nil:
-		return []string{"cannot read when break-glass was last used: " + err.Error()}
+		return []attention.Condition{{Problem: "cannot read when break-glass was last used: " + err.Error()}}
 	case n.Clock().Sub(last) < breakGlassWarningPeriod:
-		return []string{"break-glass: an operator skipped the approvals of a request at " + last.Format(time.RFC3339) +
-			"; see who and why with warder audit search --action approval.break-glass"}
+		return []attention.Condition{attention.New("see who and why with warder audit search --action approval.break-glass",
+			"break-glass: an operator skipped the approvals of a request at %s", last.Format(time.RFC3339))}
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package core
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -53,7 +52,7 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 	for _, c := range witnesses.Clients {
 		loops = append(loops, func(ctx context.Context) error { return c.Run(ctx, n.Config.Audit.AnchorInterval) })
 	}
-	delays := func() []string { return append(retention.warnings(), shippingWarnings(n, shippers)...) }
+	delays := func() []attention.Condition { return append(retention.warnings(), shippingWarnings(n, shippers)...) }
 	counter := func(name, help string, value func() uint64) prometheus.Collector {
 		return prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, func() float64 { return float64(value()) })
 	}
@@ -68,7 +67,7 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 			if len(delays()) > 0 { // the retention may not be able to delete
 				rule = config.Retention{}
 			}
-			return slices.Concat(diagnose.AuditSegments(n.Audit.MissingSegments()), diagnose.FromWarnings(warderv1.Check_CHECK_DISK, delays()), diagnose.AuditGrowth(usage, rule, free))
+			return slices.Concat(diagnose.AuditSegments(n.Audit.MissingSegments()), diagnose.FromConditions(warderv1.Check_CHECK_DISK, delays()...), diagnose.AuditGrowth(usage, rule, free))
 		},
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_audit_bytes", "Size of the node's audit log.", func() float64 { return float64(n.Audit.Usage().Bytes) }),
@@ -83,9 +82,9 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 			counter("warder_audit_own_records_total", "Requests that have a separate audit record.", func() uint64 { own, _ := n.Audit.RequestCounts(); return own }),
 			counter("warder_audit_unknown_callers_total", "Refused requests of unknown callers. They share audit records.", func() uint64 { _, shared := n.Audit.RequestCounts(); return shared }),
 		},
-		Attention: attention.Sources{attention.Warnings(attention.Status, func(context.Context) (warnings []string) {
+		Attention: attention.Sources{attention.From(attention.Status, func(context.Context) (warnings []attention.Condition) {
 			for _, loss := range n.Anchors.LostLogs() {
-				warnings = append(warnings, fmt.Sprintf("an earlier audit log of this node is lost: %s, which had at least %d entries; run warder audit verify", loss.Last.Origin, loss.Last.Size))
+				warnings = append(warnings, attention.New("run warder audit verify", "an earlier audit log of this node is lost: %s, which had at least %d entries", loss.Last.Origin, loss.Last.Size))
 			}
 			return append(warnings, delays()...)
 		}), {For: attention.Status | attention.Diagnosis | attention.Messages, Find: witnesses.conditions}},

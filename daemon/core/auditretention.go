@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
@@ -49,9 +49,9 @@ func (r *auditRetention) apply(ctx context.Context, rule config.Retention) error
 	return r.retainer.Apply(ctx, rule)
 }
 
-func (r *auditRetention) warnings() []string {
+func (r *auditRetention) warnings() []attention.Condition {
 	if failure := r.failure.Load(); failure != nil && *failure != nil {
-		return []string{fmt.Sprintf("the node keeps more audit records than audit.retention allows (%v): fix the cause before the disk is full", *failure)}
+		return []attention.Condition{attention.New("fix the cause before the disk is full", "the node keeps more audit records than audit.retention allows (%v)", *failure)}
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"warder/api/verify"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/audit/ship"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
@@ -82,18 +83,18 @@ func encodeForShipping(entry verify.Entry) (ship.Record, error) {
 	return ship.Record{TailAuditResponse: message, JSON: line.Bytes()}, err
 }
 
-func shippingWarnings(n *feature.Node, shippers []*ship.Shipper) (warnings []string) {
+func shippingWarnings(n *feature.Node, shippers []*ship.Shipper) (warnings []attention.Condition) {
 	for _, s := range shippers {
 		err := s.Failure()
 		if err == nil {
 			continue
 		}
-		format := "%d audit records wait for audit.ship.%s (%v): repair the receiver, which then gets them"
+		format, remedy := "%d audit records wait for audit.ship.%s (%v)", "repair the receiver, which then gets them"
 		if errors.Is(err, ship.ErrUnconfirmed) {
-			format = "%d audit records may not have reached audit.ship.%s (%v): the node goes on sending, and repeats them when the server confirms again; " +
-				"repair the receiver, or use RELP"
+			format = "%d audit records may not have reached audit.ship.%s (%v)"
+			remedy = "the node goes on sending, and repeats them when the server confirms again; repair the receiver, or use RELP"
 		}
-		warnings = append(warnings, fmt.Sprintf(format, n.Audit.Size()-max(s.Next(), n.Audit.Start().Index), s.Name, err))
+		warnings = append(warnings, attention.New(remedy, format, n.Audit.Size()-max(s.Next(), n.Audit.Start().Index), s.Name, err))
 	}
 	return warnings
 }

@@ -2,6 +2,7 @@ package core
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -37,7 +38,7 @@ func openBackups(n *feature.Node, wrap func(archivestorage.Store) archivestorage
 
 // backupParts makes, schedules and verifies backups.
 func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
-	warnings := func(ctx context.Context) []string {
+	warnings := func(ctx context.Context) []attention.Condition {
 		if n.Config.Dev && n.Config.Backup.Destination == "" { // nobody expects backups there
 			return nil
 		}
@@ -57,7 +58,7 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 		Name:     "backups",
 		Services: []*rpc.Service{NewBackupService(backups), NewRestoreService()},
 		Loops:    []func(context.Context) error{backups.Run},
-		Attention: attention.Sources{attention.Warnings(attention.Status, warnings), {For: attention.Messages, Find: func(ctx context.Context) ([]attention.Condition, error) {
+		Attention: attention.Sources{attention.From(attention.Status, warnings), {For: attention.Messages, Find: func(ctx context.Context) ([]attention.Condition, error) {
 			status, err := backups.Status(ctx)
 			return backupTroubles(status, n.Clock()), err
 		}}},
@@ -69,18 +70,20 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 				return n.Clock().Sub(s.Verified.Time).Seconds()
 			}),
 			gauge("warder_backup_interval_seconds", "Time between scheduled backups; 0 without a schedule.", func(s backup.Status) float64 { return s.Schedule.Every.Seconds() }),
-			gauge("warder_backup_failing", "1 if the last backup or its verification failed.", func(s backup.Status) float64 { return feature.OneIf(s.FailureWarning() != "") }),
+			gauge("warder_backup_failing", "1 if the last backup or its verification failed.", func(s backup.Status) float64 { return feature.OneIf(s.FailureWarning().Problem != "") }),
 		},
 		Diagnose: func(ctx context.Context) diagnose.Findings {
 			if n.Keeper.Sealed() {
 				return nil
 			}
 			status, err := backups.Status(ctx)
-			state := diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.FailureWarning() != "", Warnings: warnings(ctx)}
+			state := diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.FailureWarning().Problem != "", Warnings: warnings(ctx)}
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // the other findings must not wait for a destination that is down
 			defer cancel()
 			if missing := backups.CheckDestination(ctx); missing != nil && err == nil {
-				state.Warnings = append(state.Warnings, missing.Error())
+				loss := &backup.LossError{Condition: attention.New("check backup.destination, and that the node reaches it", "%v", missing)}
+				_ = errors.As(missing, &loss) // a loss has a remedy of its own
+				state.Warnings = append(state.Warnings, loss.Condition)
 			}
 			return diagnose.Backups(state)
 		},
@@ -92,10 +95,10 @@ const overduePatience = 30 * time.Minute
 
 // backupTroubles returns one trouble until a backup succeeds, however many attempts fail.
 func backupTroubles(status backup.Status, now time.Time) []attention.Condition {
-	t := attention.Parse(status.OverdueWarning(now))
+	t := status.OverdueWarning(now)
 	t.Title, t.Patience = "backups are overdue", overduePatience
-	if failure := status.FailureWarning(); failure != "" {
-		t = attention.Parse(failure)
+	if failure := status.FailureWarning(); failure.Problem != "" {
+		t = failure
 		t.Title = "a backup has failed"
 	}
 	if t.Problem == "" {

@@ -13,6 +13,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
@@ -105,7 +106,7 @@ func (s backupService) GetBackupStatus(ctx context.Context, _ *warderv1.GetBacku
 	if err != nil {
 		return nil, err
 	}
-	answer := &warderv1.GetBackupStatusResponse{VerifiedId: status.Verified.ID, VerifiedTime: rpc.Timestamp(status.Verified.Time), Warnings: s.backups.Warnings(ctx)}
+	answer := &warderv1.GetBackupStatusResponse{VerifiedId: status.Verified.ID, VerifiedTime: rpc.Timestamp(status.Verified.Time), Warnings: rpc.ConvertAll(s.backups.Warnings(ctx), attention.Condition.Warning)}
 	if schedule := status.Schedule; schedule.Every != 0 {
 		answer.Schedule = &warderv1.BackupSchedule{Every: durationpb.New(schedule.Every), Keep: durationpb.New(schedule.Keep)}
 	}

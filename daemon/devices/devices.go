@@ -75,7 +75,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 				return errors.Join(tokens.DeleteExpired(ctx), cas.DeleteExpired(ctx), signer.DeleteExpired(ctx))
 			}},
 		},
-		Attention: attention.Sources{attention.Warnings(attention.Status, ends.warnings), {For: attention.Messages, Find: ends.troubles}},
+		Attention: attention.Sources{attention.From(attention.Status, ends.warnings), {For: attention.Messages, Find: ends.troubles}},
 	}}}
 }
 

@@ -24,12 +24,15 @@ const (
 )
 
 // What the status says, once for all namespaces that its caller sees.
-const (
-	chainWarning = "a certificate in the chain of a device CA ends within a year, or has ended: see warder device ca list, " +
-		"and install a new chain or run warder device ca rotate"
-	makerWarning  = "a certificate of a manufacturer in a device profile ends within a year: see warder device profile show, and add its successor"
-	signerWarning = "a certificate in the chain of a firmware key ends within a year, and devices then refuse updates: see warder key show --pem, and run warder firmware certify --replace"
-	formerWarning = "a former CA of the cluster ends within a year: devices that have not fetched cacerts or renewed with warder since its rotation must do so"
+var (
+	chainWarning = attention.New("see warder device ca list, and install a new chain or run warder device ca rotate",
+		"a certificate in the chain of a device CA ends within a year, or has ended")
+	makerWarning = attention.New("see warder device profile show, and add its successor",
+		"a certificate of a manufacturer in a device profile ends within a year")
+	signerWarning = attention.New("see warder key show --pem, and run warder firmware certify --replace",
+		"a certificate in the chain of a firmware key ends within a year, and devices then refuse updates")
+	formerWarning = attention.New("devices that have not fetched cacerts or renewed with warder since its rotation must do so",
+		"a former CA of the cluster ends within a year")
 )
 
 // endings finds the certificates that devices depend on, and that end soon.
@@ -43,7 +46,7 @@ type ending struct {
 	what      string // such as "the device CA plant/devices"
 	subject   string
 	at        time.Time
-	warning   string
+	warning   *attention.Condition
 }
 
 func (e endings) find(ctx context.Context) (found []ending, _ error) {
@@ -61,7 +64,7 @@ func (e endings) find(ctx context.Context) (found []ending, _ error) {
 		return err
 	})
 	now := e.node.Clock()
-	add := func(namespace identity.Name, what string, certificates [][]byte, since time.Time, warning string) {
+	add := func(namespace identity.Name, what string, certificates [][]byte, since time.Time, warning *attention.Condition) {
 		for _, der := range certificates {
 			if one, err := x509.ParseCertificate(der); err == nil && one.NotAfter.After(since) && one.NotAfter.Sub(now) < firstNotice {
 				found = append(found, ending{namespace, what, one.Subject.String(), one.NotAfter, warning})
@@ -69,14 +72,14 @@ func (e endings) find(ctx context.Context) (found []ending, _ error) {
 		}
 	}
 	for _, one := range cas {
-		add(one.Namespace, fmt.Sprintf("the device CA %s/%s", one.Namespace, one.Name), one.Chain, now.Add(-lastNotice), chainWarning)
+		add(one.Namespace, fmt.Sprintf("the device CA %s/%s", one.Namespace, one.Name), one.Chain, now.Add(-lastNotice), &chainWarning)
 	}
 	for _, key := range signers {
-		add(key.Namespace, fmt.Sprintf("version %d of the key %s/%s", key.Chosen, key.Namespace, key.Name), signingkey.DER(key.Chain), now.Add(-lastNotice), signerWarning)
+		add(key.Namespace, fmt.Sprintf("version %d of the key %s/%s", key.Chosen, key.Namespace, key.Name), signingkey.DER(key.Chain), now.Add(-lastNotice), &signerWarning)
 	}
 	for _, p := range profiles {
-		add(p.Namespace, fmt.Sprintf("the profile %s/%s", p.Namespace, p.Name), slices.Concat(p.Manufacturers, p.TPMMakers), now, makerWarning)
-		ofCluster := ending{p.Namespace, "the devices of " + p.Namespace.String(), "a former CA of the cluster", former, formerWarning}
+		add(p.Namespace, fmt.Sprintf("the profile %s/%s", p.Namespace, p.Name), slices.Concat(p.Manufacturers, p.TPMMakers), now, &makerWarning)
+		ofCluster := ending{p.Namespace, "the devices of " + p.Namespace.String(), "a former CA of the cluster", former, &formerWarning}
 		if !former.IsZero() && former.Sub(now) < firstNotice && !slices.Contains(found, ofCluster) {
 			found = append(found, ofCluster)
 		}
@@ -84,11 +87,11 @@ func (e endings) find(ctx context.Context) (found []ending, _ error) {
 	return found, errors.Join(err, formerErr)
 }
 
-func (e endings) warnings(ctx context.Context) (warnings []string) {
+func (e endings) warnings(ctx context.Context) (warnings []attention.Condition) {
 	found, _ := e.find(ctx) // a sealed node has its own warning
 	for _, one := range found {
-		if rpc.Sees(ctx, one.namespace) && !slices.Contains(warnings, one.warning) {
-			warnings = append(warnings, one.warning)
+		if rpc.Sees(ctx, one.namespace) && !slices.ContainsFunc(warnings, func(c attention.Condition) bool { return c.Problem == one.warning.Problem }) {
+			warnings = append(warnings, *one.warning)
 		}
 	}
 	return warnings
@@ -97,7 +100,7 @@ func (e endings) warnings(ctx context.Context) (warnings []string) {
 func (e endings) troubles(ctx context.Context) (troubles []attention.Condition, _ error) {
 	found, err := e.find(ctx)
 	for _, one := range found {
-		c, day := attention.Parse(one.warning), one.at.UTC().Format(time.DateOnly)
+		c, day := one.warning, one.at.UTC().Format(time.DateOnly)
 		troubles = append(troubles, attention.Condition{
 			Kind: "certificate-ending", Subject: fmt.Sprintln(one.what, one.subject, day, one.at.Sub(e.node.Clock()) < lastNotice), Namespace: one.namespace,
 			Title: fmt.Sprintf("a certificate for %s ends on %s", one.what, day), Problem: c.Problem, Remedy: c.Remedy + "; this concerns " + one.subject,

@@ -47,7 +47,7 @@ func profileParts(credentials *credential.Store, limits Limits, clock func() tim
 			"PutExchangeProfile": change(storesProfile), "DeleteExchangeProfile": change(access.Neutral), "ListExchangeProfiles": read, "GetExchangeProfile": read,
 			"SetCredentialProfile": {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.moveTarget, Judge: movesProfile},
 		})},
-		Attention: attention.Sources{attention.Warnings(attention.Status|attention.Diagnosis, s.warnings)},
+		Attention: attention.Sources{attention.From(attention.Status|attention.Diagnosis, s.warnings)},
 	}
 }
 
@@ -201,15 +201,15 @@ func wantedPin(request *warderv1.SetCredentialProfileRequest) profile.Pin {
 }
 
 // warnings names the versions that this release would not store. A caller who does not see all namespaces gets those of its own credentials.
-func (s profileService) warnings(ctx context.Context) (warnings []string) {
+func (s profileService) warnings(ctx context.Context) (warnings []attention.Condition) {
 	all, _ := s.profiles.List(ctx) // a sealed node has a warning of its own
 	for _, history := range all {
 		for _, v := range history.Versions {
 			pin := profile.Pin{Name: history.Name, Version: v.Number}
 			described := s.describe(ctx, pin, v)
 			if len(described.GetProblems()) > 0 && (rpc.SeesAll(ctx) || s.addCredentials(ctx, described) == nil && len(described.GetCredentials()) > 0) {
-				warnings = append(warnings, fmt.Sprintf("the stored profile %s has mistakes or does not fit this release: see warder exchange show %[1]s, "+
-					"store a corrected version, move its credentials with warder credential set-profile, and delete this one", pin))
+				remedy := fmt.Sprintf("see warder exchange show %s, store a corrected version, move its credentials with warder credential set-profile, and delete this one", pin)
+				warnings = append(warnings, attention.New(remedy, "the stored profile %s has mistakes or does not fit this release", pin))
 			}
 		}
 	}

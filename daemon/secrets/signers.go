@@ -69,8 +69,7 @@ func signerID(r policy.Resource) signer.ID { return signer.ID{Namespace: r.Names
 func (s signerService) findStopped(ctx context.Context) (found []attention.Condition, _ error) {
 	all, err := s.store.List(ctx, identity.Name{})
 	for _, one := range all {
-		if warning := one.Warning(); warning != "" {
-			c := attention.Parse(warning)
+		if c := one.Trouble(); c.Problem != "" {
 			c.Kind, c.Subject, c.Title = "signer-stopped", one.String(), "signer "+one.String()+" signs nothing"
 			c.Namespace, c.IsUrgent = one.Namespace, true
 			c.IsShownTo = func(ctx context.Context) bool { return rpc.Permits(ctx, signerRead, signerResource(one.ID)) }

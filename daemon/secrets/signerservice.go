@@ -152,7 +152,7 @@ func (s signerService) DeleteSigner(ctx context.Context, _ *warderv1.DeleteSigne
 
 func fromSigner(s *signer.Signer) *warderv1.Signer {
 	return &warderv1.Signer{
-		Namespace: s.Namespace.String(), Name: s.Name.String(), Warning: s.Warning(),
+		Namespace: s.Namespace.String(), Name: s.Name.String(), Warning: s.Trouble().Warning(),
 		Settings: &warderv1.SignerSettings{IssuerUrl: s.IssuerURL, Ssh: s.IsSSH},
 		Keys: rpc.ConvertAll(s.Keys, func(k signer.Key) *warderv1.SignerKey {
 			return &warderv1.SignerKey{Id: k.ID, State: string(k.State), CreatedAt: rpc.Timestamp(k.Created), Unconfirmed: s.IsUnconfirmed(k)}

@@ -13,6 +13,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
@@ -144,7 +145,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if err := s.checkAtBroker(ctx, of, environment, limit, request, values, response); err != nil {
 		return nil, err
 	}
-	response.Warnings = append(response.Warnings, s.watcher.WarnIfUnheard(ctx, of.Credential.Namespace)...)
+	response.Warnings = append(response.Warnings, rpc.ConvertAll(s.watcher.WarnIfUnheard(ctx, of.Credential.Namespace), attention.Condition.Warning)...)
 	if len(adopted) > 0 && len(response.GetBalances()) == 0 {
 		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder could not compare the adopted coins with the account's balance at %s; check the quantities there, "+
 			`and correct a wrong one with "warder limit assign %s"`, of.Profile.Title, of.Credential))

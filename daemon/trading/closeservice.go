@@ -21,6 +21,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/closing"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
@@ -62,7 +63,7 @@ func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher
 			"ClosePositions": {Action: tradingClose, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: closeTarget, WithoutQuorum: isRoot, Judge: s.judgeClose},
 		})},
 		Loops:     []func(context.Context) error{withWrongClock(closer.Run)},
-		Attention: attention.Sources{attention.Warnings(attention.Status, t.unclosedLosses)},
+		Attention: attention.Sources{attention.From(attention.Status, t.unclosedLosses)},
 	}
 }
 
@@ -78,11 +79,12 @@ func closeTarget(ctx context.Context, caller access.Caller, message any) (access
 }
 
 // unclosedLosses returns a warning for each credential whose loss limit has not closed all positions yet.
-func (t *Trading) unclosedLosses(ctx context.Context) (warnings []string) {
+func (t *Trading) unclosedLosses(ctx context.Context) (warnings []attention.Condition) {
 	for _, h := range t.Risk.Halts() {
-		if t.Risk.IsClosingDue(h) && rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Credential, Namespace: h.Scope.Namespace, Name: h.Scope.Credential}) {
-			warnings = append(warnings, fmt.Sprintf("the loss limit of %s/%s has not closed all positions yet; see what remains with: warder close --credential %[1]s/%[2]s --dry-run",
-				h.Scope.Namespace, h.Scope.Credential))
+		of := credential.Handle{Namespace: h.Scope.Namespace, Name: h.Scope.Credential}
+		if t.Risk.IsClosingDue(h) && mayReadLimits(ctx)(of) {
+			warnings = append(warnings, attention.New("see what remains with warder close --credential "+of.String()+" --dry-run",
+				"the loss limit of %s has not closed all positions yet", of))
 		}
 	}
 	return warnings

@@ -53,7 +53,7 @@ func loginParts(n *feature.Node, keeper *brokerlogin.Keeper) feature.Parts {
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_exchange_login_warnings", "Logins at exchanges that fail, or that need a person now or soon.", func() (count float64) {
 				for _, s := range list(context.Background()) {
-					count += feature.OneIf(s.Warning != "")
+					count += feature.OneIf(s.Trouble.Problem != "")
 				}
 				return count
 			}),
@@ -87,11 +87,11 @@ const loginPatience = time.Minute
 // loginTroubles returns the logins that end soon, fail or have ended.
 func loginTroubles(all []brokerlogin.Status) (troubles []attention.Condition) {
 	for _, s := range all {
-		t := attention.Parse(s.Warning)
+		t := s.Trouble
 		t.Subject, t.Namespace, t.Patience = fmt.Sprintln(s.Credential, s.Recipe, s.Host), s.Credential.Namespace, loginPatience
 		t.IsShownTo = func(ctx context.Context) bool { return mayReadLogin(ctx, s) }
 		switch {
-		case s.Warning == "":
+		case s.Trouble.Problem == "":
 			continue
 		case s.Began.IsZero(): // it has never worked, which is no news to the person who sets it up
 		case s.State == brokerlogin.Ending:

@@ -102,7 +102,7 @@ func (s loginService) list(ctx context.Context, matches func(brokerlogin.Status)
 		if matches(one) {
 			logins = append(logins, &warderv1.BrokerLogin{
 				Namespace: one.Credential.Namespace.String(), Name: one.Credential.Name.String(), Profile: one.Profile, Recipe: one.Recipe, Host: one.Host,
-				Grant: string(one.Grant), State: states[one.State], Warning: one.Warning,
+				Grant: string(one.Grant), State: states[one.State], Warning: one.Trouble.Warning(),
 				BeganAt: timestamp(one.Began), RenewedAt: timestamp(one.Renewed), TokenExpiresAt: timestamp(one.Expires), EndsAt: timestamp(one.Ends),
 			})
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/trading/brokerlogin"
 )
 
@@ -12,9 +13,9 @@ func TestOnlyLoginsThatHaveWorkedCauseMessages(t *testing.T) {
 	began := time.Unix(1_800_000_000, 0)
 	var kinds []string
 	for _, trouble := range loginTroubles([]brokerlogin.Status{
-		{State: brokerlogin.Working, Began: began}, {State: brokerlogin.Unused}, {State: brokerlogin.LoggedOut, Warning: "needs a person"},
-		{State: brokerlogin.Ending, Began: began, Warning: "ends"}, {State: brokerlogin.Failing, Began: began, Warning: "fails"},
-		{State: brokerlogin.LoggedOut, Began: began, Warning: "is lost"},
+		{State: brokerlogin.Working, Began: began}, {State: brokerlogin.Unused}, {State: brokerlogin.LoggedOut, Trouble: attention.New("", "needs a person")},
+		{State: brokerlogin.Ending, Began: began, Trouble: attention.New("", "ends")}, {State: brokerlogin.Failing, Began: began, Trouble: attention.New("", "fails")},
+		{State: brokerlogin.LoggedOut, Began: began, Trouble: attention.New("", "is lost")},
 	}) {
 		kinds = append(kinds, trouble.Kind+" "+trouble.Warning())
 	}

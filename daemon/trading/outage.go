@@ -11,7 +11,6 @@ import (
 
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
@@ -68,8 +67,6 @@ func (t *Trading) outageWarnings(ctx context.Context, n *feature.Node) []string 
 	if !errors.Is(n.Access.CheckNodeCurrent(), access.ErrStale) {
 		return nil
 	}
-	lines := t.DescribeOutage(n.Clock(), func(of credential.Handle) bool {
-		return rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name})
-	})
+	lines := t.DescribeOutage(n.Clock(), mayReadLimits(ctx))
 	return lines[:min(len(lines), rpc.MaxNotices)]
 }

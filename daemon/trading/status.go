@@ -27,16 +27,6 @@ func (t *Trading) endedSessions(ctx context.Context) (warnings []string) {
 	return warnings
 }
 
-// deadManFailures describes the failed switches of the credentials whose limits the caller may read.
-func (t *Trading) deadManFailures(ctx context.Context) []string {
-	return t.deadMan.Failures(ctx, mayReadLimits(ctx))
-}
-
-// accountNotices says what has happened without the bots in the accounts whose limits the caller may read.
-func (t *Trading) accountNotices(ctx context.Context) []string {
-	return t.Risk.Ledger().Notices(mayReadLimits(ctx))
-}
-
 // observingLimits returns a warning for each limit that is not enforced, if the caller may read it.
 func (t *Trading) observingLimits(ctx context.Context) (warnings []string) {
 	for _, l := range t.Risk.ObservingLimits() {

@@ -4,7 +4,6 @@ package trading
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -50,7 +49,7 @@ type Watcher interface {
 	// WithPrices returns the watcher of limits that rely on prices.
 	WithPrices(*market.Prices) risk.Watcher
 	// WarnIfUnheard returns a warning if no receiver gets the alerts of a namespace. ctx is a handler's context.
-	WarnIfUnheard(ctx context.Context, namespace identity.Name) []string
+	WarnIfUnheard(ctx context.Context, namespace identity.Name) []attention.Condition
 }
 
 // Trading is the product, with what later products use of it.
@@ -138,8 +137,9 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 			feature.Gauge("warder_fix_sessions", "Open FIX sessions of bots.", func() float64 { return float64(len(t.fixSessions.Users())) }),
 			feature.Gauge("warder_lease_misuses", "Leases that other identities than their owners have presented since the node started.", func() float64 { return float64(len(t.Leases.Misuses())) }),
 		},
-		Attention: attention.Sources{attention.Warnings(attention.Status, func(ctx context.Context) []string {
-			return slices.Concat(t.misuseWarnings(ctx), t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx),
+		Attention: attention.Sources{attention.From(attention.Status, func(ctx context.Context) []attention.Condition {
+			mayRead := mayReadLimits(ctx)
+			return attention.Notices(t.misuseWarnings(ctx), t.deadMan.Failures(ctx, mayRead), t.endedSessions(ctx), t.Risk.Ledger().Notices(mayRead),
 				t.accounts.warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
 		})},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {

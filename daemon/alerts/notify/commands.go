@@ -3,12 +3,12 @@ package notify
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"warder/daemon/alerts/notify/channel"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/internal/wait"
 	"warder/keystore/kv"
@@ -37,16 +37,16 @@ type Commands struct {
 // TakesCommands reports whether an operator has switched the receiver's commands on.
 func (r *Receiver) TakesCommands() bool { return !r.Commands.Since.IsZero() }
 
-// CommandsWarning says why the receiver gets no commands, or returns "".
-func (r *Receiver) CommandsWarning() string {
+// CommandsTrouble says why the receiver gets no commands, or returns the zero value.
+func (r *Receiver) CommandsTrouble() attention.Condition {
 	if r.Commands.Failure == "" {
-		return ""
+		return attention.Condition{}
 	}
 	remedy := "the leader tries again; check the token and the network"
 	if r.Commands.IsStopped {
 		remedy = "repair that, and run warder notify add again with --commands"
 	}
-	return fmt.Sprintf("the receiver %s/%s gets no commands (%s): %s", r.Namespace, r.Name, r.Commands.Failure, remedy)
+	return attention.New(remedy, "the receiver %s/%s gets no commands (%s)", r.Namespace, r.Name, r.Commands.Failure)
 }
 
 // chooseCommands takes [Command] out of the events, and keeps r.Commands only if it was among them.

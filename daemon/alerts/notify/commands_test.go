@@ -84,16 +84,16 @@ func TestPolling(t *testing.T) {
 		if stored := poll(conflict, nil); stored.Commands.IsStopped {
 			t.Error("one conflict has ended the polling")
 		}
-		if stored := poll(channel.Updates{}, nil); stored.CommandsWarning() != "" {
-			t.Errorf("after a success: %s", stored.CommandsWarning())
+		if stored := poll(channel.Updates{}, nil); stored.CommandsTrouble().Warning() != "" {
+			t.Errorf("after a success: %s", stored.CommandsTrouble().Warning())
 		}
-		if stored := poll(conflict, nil); !stored.Commands.IsStopped || !strings.Contains(stored.CommandsWarning(), "freqtrade") {
+		if stored := poll(conflict, nil); !stored.Commands.IsStopped || !strings.Contains(stored.CommandsTrouble().Warning(), "freqtrade") {
 			t.Errorf("after two conflicts: %v", stored)
 		}
 		if !slices.Equal(offsets, []int64{0, 10, 10, 0}) {
 			t.Errorf("the offsets are %v", offsets)
 		}
-		if r, err = f.putChat(n, notify.Command); err != nil || r.CommandsWarning() != "" {
+		if r, err = f.putChat(n, notify.Command); err != nil || r.CommandsTrouble().Warning() != "" {
 			t.Fatal(r, err)
 		}
 		poll(halt, func() { _, err = f.putChat(n) })

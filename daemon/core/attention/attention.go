@@ -5,6 +5,7 @@ package attention
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -31,12 +32,9 @@ type Condition struct {
 	Patience  time.Duration // how long the condition must last before the message
 }
 
-// Parse is the reverse of [Condition.Warning]: the text after the last colon is the remedy.
-func Parse(warning string) Condition {
-	if at := strings.LastIndex(warning, ": "); at >= 0 {
-		return Condition{Problem: warning[:at], Remedy: warning[at+len(": "):]}
-	}
-	return Condition{Problem: warning}
+// New returns a condition with a formatted problem.
+func New(remedy, format string, args ...any) Condition {
+	return Condition{Problem: fmt.Sprintf(format, args...), Remedy: remedy}
 }
 
 // Warning returns "problem: remedy", for the status and for messages.
@@ -89,15 +87,17 @@ type Source struct {
 	Find  func(context.Context) ([]Condition, error)
 }
 
-// Warnings returns a source for texts in the form of [Condition.Warning]. find gets a handler's context, and leaves out what the caller
-// may not read.
-func Warnings(outputs Output, find func(context.Context) []string) Source {
-	return Source{For: outputs, Find: func(ctx context.Context) (all []Condition, _ error) {
-		for _, warning := range find(ctx) {
-			all = append(all, Parse(warning))
-		}
-		return all, nil
-	}}
+// From returns a source that cannot fail. find gets a handler's context, and leaves out what the caller may not read.
+func From(outputs Output, find func(context.Context) []Condition) Source {
+	return Source{For: outputs, Find: func(ctx context.Context) ([]Condition, error) { return find(ctx), nil }}
+}
+
+// Notices returns conditions for texts that are complete, such as stored ones. They have no separate remedy, so they suit only the status.
+func Notices(texts ...[]string) (all []Condition) {
+	for _, text := range slices.Concat(texts...) {
+		all = append(all, Condition{Problem: text})
+	}
+	return all
 }
 
 // Sources are those of one feature.

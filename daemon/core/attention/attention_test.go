@@ -15,7 +15,9 @@ func TestEachOutputRendersTheSameCondition(t *testing.T) {
 	hidden := attention.Condition{Problem: "of another namespace", IsShownTo: func(context.Context) bool { return false }}
 	sources := attention.Sources{
 		{For: attention.Status | attention.Diagnosis, Find: func(context.Context) ([]attention.Condition, error) { return []attention.Condition{hidden, c}, nil }},
-		attention.Warnings(attention.Status, func(context.Context) []string { return []string{"no remedy", "a: b: c"} }),
+		attention.From(attention.Status, func(context.Context) []attention.Condition {
+			return attention.Notices([]string{"no remedy", "a: b: c"})
+		}),
 		{For: attention.Messages}, // asking it would panic
 	}
 	if got, want := sources.Warnings(t.Context()), []string{c.Problem + ": " + c.Remedy, "no remedy", "a: b: c"}; !slices.Equal(got, want) {

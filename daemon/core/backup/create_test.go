@@ -2,6 +2,7 @@ package backup_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -119,14 +120,14 @@ func TestLockedBackupsDoNotStopTheExpiry(t *testing.T) {
 		n.check(n.SetSchedule(t.Context(), backup.Schedule{Every: time.Hour, Keep: time.Hour}))
 		n.now = n.now.Add(day)
 		isWarned := func() bool {
-			return strings.Contains(strings.Join(n.Warnings(t.Context()), ""), "expired backups were not deleted")
+			return strings.Contains(fmt.Sprint(n.Warnings(t.Context())), "expired backups were not deleted")
 		}
 
 		n.destination.locked = []string{n.backups[3].ID, n.backups[4].ID}
 		n.backUp("FFF")
 		n.wantStored("234567") // the locked backup 3 builds on backup 2
 		if missing, err := n.backups[2].MissingFiles(t.Context(), n.destination); len(missing) > 0 || err != nil || !isWarned() {
-			t.Errorf("a kept backup lacks %v (%v), or the warning is missing: %q", missing, err, n.Warnings(t.Context()))
+			t.Errorf("a kept backup lacks %v (%v), or the warning is missing: %v", missing, err, n.Warnings(t.Context()))
 		}
 
 		n.destination.locked = []string{}

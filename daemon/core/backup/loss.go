@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"warder/api/archive"
+	"warder/daemon/core/attention"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -21,7 +21,10 @@ type Loss struct {
 
 const lossRemedy = "mount the destination that all nodes share, or begin anew with warder backup create"
 
-var errLoss = errors.New("the last verified backup is not in")
+// LossError means that the node's destination lacks the last verified backup.
+type LossError struct{ attention.Condition }
+
+func (e *LossError) Error() string { return e.Warning() }
 
 // lossKey is no part of the stored status, from which earlier releases would drop it.
 func lossKey() kv.Key { return kv.K("backup", "loss") }
@@ -37,7 +40,7 @@ func (s *Service) CheckDestination(ctx context.Context) error {
 	}
 	ids, err := archive.IDs(ctx, s.cfg.Destination)
 	if err == nil && !slices.Contains(ids, status.expectedBackup()) {
-		return fmt.Errorf("%w %s: %s", errLoss, s.cfg.Destination, lossRemedy)
+		return &LossError{attention.New(lossRemedy, "the last verified backup is not in %s", s.cfg.Destination)}
 	}
 	return err
 }
@@ -59,7 +62,7 @@ func (s *Service) recordLoss(ctx context.Context, j *job, key *archive.Key) erro
 }
 
 func (s *Service) findLoss(ctx context.Context, status Status, key *archive.Key) (Loss, error) {
-	if err := s.CheckDestination(ctx); !errors.Is(err, errLoss) {
+	if err := s.CheckDestination(ctx); !errors.As(err, new(*LossError)) {
 		return Loss{}, err
 	}
 	if status.Loss.Backup == "" { // after a restore, the status names an old backup, which may have expired

@@ -10,6 +10,7 @@ import (
 	"warder/api/archive"
 	"warder/api/archive/storage"
 	"warder/cluster"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/seal"
 	"warder/keystore/keyring"
@@ -21,7 +22,8 @@ const DiskReserve = 512 << 20
 
 // Errors of this package.
 var (
-	ErrNoDestination = problem.Public(problem.BackupStorage, "this node has no destination for backups: set backup.destination in the configuration of every node")
+	ErrNoDestination = problem.Public(problem.BackupStorage, noDestination.Warning())
+	noDestination    = attention.New("set backup.destination in the configuration of every node", "this node has no destination for backups")
 	ErrDestination   = problem.Public(problem.BackupStorage, "cannot use the backup destination")
 	ErrNeedsShares   = problem.Public(problem.BackupUnusable, "this node's HSM cannot open the backup")
 	ErrNoPlan        = problem.Public(problem.Conflict, "the node has no such restore plan: run the command again")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/api/archive"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/kvread"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -57,29 +58,25 @@ type Failure struct {
 	Error string    `json:"error"`
 }
 
-// Warning describes the failure and its remedy.
-func (f *Failure) Warning() string {
-	return fmt.Sprintf("a backup failed on node %s at %s (%s): fix the cause, then run warder backup create", f.Node, f.Time.Format(time.RFC3339), f.Error)
-}
-
-// FailureWarning says why the last backup has failed or may be in the wrong place, or returns "".
-func (s Status) FailureWarning() string {
+// FailureWarning says why the last backup has failed or may be in the wrong place, or returns the zero value.
+func (s Status) FailureWarning() attention.Condition {
 	switch {
 	case s.Failure != nil:
-		return s.Failure.Warning()
+		return attention.New("fix the cause, then run warder backup create",
+			"a backup failed on node %s at %s (%s)", s.Failure.Node, s.Failure.Time.Format(time.RFC3339), s.Failure.Error)
 	case s.Loss.Backup != "":
-		return fmt.Sprintf("the destination of node %s lacks backup %s, so newer ones may be on its own disk: %s", s.Loss.Node, s.Loss.Backup, lossRemedy)
+		return attention.New(lossRemedy, "the destination of node %s lacks backup %s, so newer ones may be on its own disk", s.Loss.Node, s.Loss.Backup)
 	}
-	return ""
+	return attention.Condition{}
 }
 
-// OverdueWarning says that two scheduled backups are missing, or returns "".
-func (s Status) OverdueWarning(now time.Time) string {
+// OverdueWarning says that two scheduled backups are missing, or returns the zero value.
+func (s Status) OverdueWarning(now time.Time) attention.Condition {
 	every, age := s.Schedule.Every, now.Sub(s.Verified.Time)
 	if every == 0 || s.Verified.ID == "" || age <= 2*every+retryInterval {
-		return ""
+		return attention.Condition{}
 	}
-	return fmt.Sprintf("the last verified backup is %s old, but one is scheduled every %s: run warder backup create", age.Round(time.Minute), every)
+	return attention.New("run warder backup create", "the last verified backup is %s old, but one is scheduled every %s", age.Round(time.Minute), every)
 }
 
 func statusPrefix() kv.Key { return kv.K("backup") }
@@ -154,34 +151,34 @@ func (s *Service) needsOldShares(ctx context.Context, backup Reference) bool {
 const maxUnscheduledAge = 48 * time.Hour
 
 // Warnings returns what is wrong with the cluster's backups, each with its remedy. A sealed node has no warnings.
-func (s *Service) Warnings(ctx context.Context) (warnings []string) {
+func (s *Service) Warnings(ctx context.Context) (warnings []attention.Condition) {
 	status, err := s.Status(ctx)
 	if err != nil {
 		return nil
 	}
-	if failure := status.FailureWarning(); failure != "" {
+	if failure := status.FailureWarning(); failure.Problem != "" {
 		warnings = append(warnings, failure)
 	}
 	every, age, overdue := status.Schedule.Every, s.cfg.Clock().Sub(status.Verified.Time), status.OverdueWarning(s.cfg.Clock())
 	switch {
 	case every == 0 && age > maxUnscheduledAge:
-		warnings = append(warnings, "the cluster has no recent verified backup and no schedule: run warder backup schedule --every 1h")
+		warnings = append(warnings, attention.New("run warder backup schedule --every 1h", "the cluster has no recent verified backup and no schedule"))
 	case status.Verified.ID == "":
-		warnings = append(warnings, "no backup has been verified yet: run warder backup create")
+		warnings = append(warnings, attention.New("run warder backup create", "no backup has been verified yet"))
 	case s.needsOldShares(ctx, status.Verified):
-		warnings = append(warnings, "the new recovery shares cannot open the last verified backup: run warder backup create")
-	case overdue != "":
+		warnings = append(warnings, attention.New("run warder backup create", "the new recovery shares cannot open the last verified backup"))
+	case overdue.Problem != "":
 		warnings = append(warnings, overdue)
 	}
 	if every != 0 && s.cfg.Destination == nil {
-		warnings = append(warnings, ErrNoDestination.Error())
+		warnings = append(warnings, noDestination)
 	}
 	if failure, found, _ := kvread.Find[Failure](ctx, s.cfg.DB, expiryKey()); found {
-		warnings = append(warnings, fmt.Sprintf("some expired backups were not deleted (%s): allow that, or make --keep of warder backup schedule "+
-			"longer than the bucket's lock; the next full backup tries again", failure.Error))
+		warnings = append(warnings, attention.New("allow that, or make --keep of warder backup schedule longer than the bucket's lock; the next full backup tries again",
+			"some expired backups were not deleted (%s)", failure.Error))
 	}
 	for _, gap := range status.Gaps {
-		warnings = append(warnings, "in the last backup, "+gap+": start or remove that node, then run warder backup create")
+		warnings = append(warnings, attention.New("start or remove that node, then run warder backup create", "in the last backup, %s", gap))
 	}
 	return warnings
 }

@@ -12,6 +12,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/seal"
 	"warder/hsm"
@@ -59,7 +60,7 @@ func TestChecks(t *testing.T) {
 			`WARNING the node's.*\nWARNING the authority's.*rotate authority\nWARNING identities.*`},
 		{"an expired certificate", diagnose.Certificates(day(92), diagnose.Expiries{Node: day(91), Authority: day(999)}), `FAULT the node's certificate expired.*`},
 
-		{"a late backup", diagnose.Backups(diagnose.BackupState{Verified: day(0), Warnings: []string{"late"}}), `WARNING late: see the node's log`},
+		{"a late backup", diagnose.Backups(diagnose.BackupState{Verified: day(0), Warnings: []attention.Condition{{Problem: "late"}}}), `WARNING late: see the node's log`},
 		{"unreadable backup status", diagnose.Backups(diagnose.BackupState{ReadError: keyring.ErrDamaged}), `FAULT cannot read.*`},
 		{"an old release", diagnose.Service(diagnose.ServiceState{Incompatible: errors.ErrUnsupported}), `FAULT .*install the release.*`},
 

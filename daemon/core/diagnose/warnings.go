@@ -7,19 +7,12 @@ import (
 	"warder/daemon/core/attention"
 )
 
-// FromWarnings converts the warnings in the node's status to findings, so that the diagnosis and the status agree.
-func FromWarnings(check warderv1.Check, warnings []string) Findings {
-	r := Report{Check: check}
-	r.addWarnings(warderv1.Severity_SEVERITY_WARNING, warnings)
-	return r.Findings
-}
-
-func (r *Report) addWarnings(severity warderv1.Severity, warnings []string) {
-	for _, warning := range warnings {
-		c := attention.Parse(warning)
-		c.IsFault = severity == warderv1.Severity_SEVERITY_FAULT
-		r.Findings = append(r.Findings, c.Finding(r.Check))
+// FromConditions returns a finding for each condition.
+func FromConditions(check warderv1.Check, all ...attention.Condition) (findings Findings) {
+	for _, c := range all {
+		findings = append(findings, c.Finding(check))
 	}
+	return findings
 }
 
 // BackupState contains the facts for [Backups].
@@ -27,7 +20,7 @@ type BackupState struct {
 	ReadError error     // why the node cannot read the other facts
 	Verified  time.Time // of the newest verified backup; zero if there is none
 	Failing   bool      // the last attempt failed
-	Warnings  []string  // in the form that [FromWarnings] reads
+	Warnings  []attention.Condition
 }
 
 // Backups reports the warnings about backups. They are faults if the last attempt failed.
@@ -36,10 +29,11 @@ func Backups(state BackupState) Findings {
 	switch {
 	case state.ReadError != nil:
 		r.fault("run warder backup verify, and see the node's log", "cannot read the status of the backups: %v", state.ReadError)
-	case state.Failing:
-		r.addWarnings(warderv1.Severity_SEVERITY_FAULT, state.Warnings)
-	case len(state.Warnings) > 0:
-		r.addWarnings(warderv1.Severity_SEVERITY_WARNING, state.Warnings)
+	case state.Failing || len(state.Warnings) > 0:
+		for _, c := range state.Warnings {
+			c.IsFault = state.Failing
+			r.Findings = append(r.Findings, c.Finding(r.Check))
+		}
 	case !state.Verified.IsZero():
 		r.OK("the newest verified backup is from %s", state.Verified.UTC().Format(time.RFC3339))
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/cluster"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/kvread"
 	"warder/internal/format"
 	"warder/internal/version"
@@ -91,17 +92,17 @@ func (m *Manager) SetHold(ctx context.Context, release string) error {
 }
 
 // Warnings names the features of this program that are still off, so that nobody forgets an unfinished upgrade.
-func (m *Manager) Warnings() []string {
+func (m *Manager) Warnings() []attention.Condition {
 	state, err := m.State(context.Background())
 	if err != nil {
 		return nil // the node is sealed, or CheckCompatible reports the error
 	}
-	var found []string
+	var found []attention.Condition
 	for _, feature := range state.unused(m.cfg.Build) {
 		if feature.HeldBackBy(state.Hold) {
-			found = append(found, fmt.Sprintf("the feature %s is off, because the formats are held at %s: run warder upgrade finish", feature.Name, state.Hold))
+			found = append(found, attention.New("run warder upgrade finish", "the feature %s is off, because the formats are held at %s", feature.Name, state.Hold))
 		} else {
-			found = append(found, fmt.Sprintf("the feature %s is off until all nodes run %s and are ready: run warder upgrade check", feature.Name, feature.Release))
+			found = append(found, attention.New("run warder upgrade check", "the feature %s is off until all nodes run %s and are ready", feature.Name, feature.Release))
 		}
 	}
 	return found

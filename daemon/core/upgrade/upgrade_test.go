@@ -126,8 +126,8 @@ func TestHoldWinsAgainstConcurrentSwitchOn(t *testing.T) {
 		f.must(f.run(newBuild(true)))
 		f.want(false, true)
 		m := f.manager(newBuild(true))
-		if got := m.Warnings(); len(got) != 1 || !strings.Contains(got[0], "upgrade finish") {
-			f.Errorf("got the warnings %q; want one about the hold", got)
+		if got := m.Warnings(); len(got) != 1 || !strings.Contains(got[0].Remedy, "upgrade finish") {
+			f.Errorf("got the warnings %v; want one about the hold", got)
 		}
 		f.must(m.SetHold(f.Context(), ""))
 		f.must(f.run(newBuild(true)))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -49,14 +50,14 @@ func (s *Signer) Confirm() {
 
 func (s *Signer) checkConfirmed() error {
 	if s.NeedsConfirmation() {
-		return fmt.Errorf("%w: %s", errUnusable, s.restoreWarning())
+		return fmt.Errorf("%w: %s", errUnusable, s.restoreTrouble().Warning())
 	}
 	return nil
 }
 
-func (s *Signer) restoreWarning() string {
-	return fmt.Sprintf("signer %s signs and exports nothing after the restore: "+
-		"if none of its keys was stolen, run warder signer confirm %[1]s, and otherwise warder signer rotate %[1]s", s.ID)
+func (s *Signer) restoreTrouble() attention.Condition {
+	return attention.New(fmt.Sprintf("if none of its keys was stolen, run warder signer confirm %[1]s, and otherwise warder signer rotate %[1]s", s.ID),
+		"signer %s signs and exports nothing after the restore", s.ID)
 }
 
 // RestoreWarnings says which signers a restore of db stops.
@@ -64,7 +65,7 @@ func RestoreWarnings(ctx context.Context, db *kv.DB) (warnings []string, _ error
 	const most = 10
 	all, err := Store{DB: db}.List(ctx, identity.Name{})
 	for _, s := range all[:min(len(all), most)] {
-		warnings = append(warnings, s.restoreWarning())
+		warnings = append(warnings, s.restoreTrouble().Warning())
 	}
 	if len(all) > most {
 		warnings = append(warnings, fmt.Sprintf("%d more signers need the same: see warder status afterwards", len(all)-most))

@@ -20,6 +20,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
 )
@@ -165,16 +166,16 @@ func (s *Signer) Drop(id string) error {
 	return err
 }
 
-// Warning returns why the signer signs nothing, as "problem: remedy", or "".
-func (s *Signer) Warning() string {
+// Trouble returns why the signer signs nothing, or the zero value.
+func (s *Signer) Trouble() attention.Condition {
 	switch {
 	case s.NeedsConfirmation():
-		return s.restoreWarning()
+		return s.restoreTrouble()
 	case s.Active().ID == "":
-		return fmt.Sprintf("signer %s signs nothing, because its active key was dropped: "+
-			"after a theft, drop its other keys too; then run warder signer rotate %[1]s", s.ID)
+		return attention.New(fmt.Sprintf("after a theft, drop its other keys too; then run warder signer rotate %[1]s", s.ID),
+			"signer %s signs nothing, because its active key was dropped", s.ID)
 	}
-	return ""
+	return attention.Condition{}
 }
 
 // CheckSigns returns an error unless the signer can sign SSH certificates, or else tokens.
@@ -182,7 +183,7 @@ func (s *Signer) CheckSigns(isSSH bool) error {
 	if err := s.checkKind(isSSH); err != nil {
 		return err
 	}
-	if warning := s.Warning(); warning != "" {
+	if warning := s.Trouble().Warning(); warning != "" {
 		return fmt.Errorf("%w: %s", errUnusable, warning)
 	}
 	return nil

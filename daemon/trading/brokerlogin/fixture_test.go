@@ -254,7 +254,7 @@ func (c *cluster) expectCounts(want stubexchange.LoginCounts) {
 func (c *cluster) expectState(want brokerlogin.State, says string) {
 	c.t.Helper()
 	all, err := c.nodes[0].List(c.t.Context())
-	if err != nil || len(all) != 1 || all[0].State != want || !strings.Contains(all[0].Warning, says) || says == "" && all[0].Warning != "" {
+	if err != nil || len(all) != 1 || all[0].State != want || !strings.Contains(all[0].Trouble.Warning(), says) || says == "" && all[0].Trouble.Warning() != "" {
 		c.t.Fatalf("got %+v, %v; want the state %d and %q", all, err, want, says)
 	}
 }

@@ -141,9 +141,9 @@ func (k *Keeper) want(l *login) {
 func (l *login) whyNot(now time.Time) error {
 	switch s := l.status(now); {
 	case s.State == LoggedOut:
-		return fmt.Errorf("%w: %s", ErrLoggedOut, s.Warning)
+		return fmt.Errorf("%w: %s", ErrLoggedOut, s.Trouble.Warning())
 	case l.IsRefused:
-		return fmt.Errorf("%w: %s", ErrRefused, s.Warning)
+		return fmt.Errorf("%w: %s", ErrRefused, s.Trouble.Warning())
 	case l.Problem != "":
 		return fmt.Errorf("%w: %s", ErrUnavailable, l.Problem)
 	}

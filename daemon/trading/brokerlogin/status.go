@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/attention"
 	"warder/daemon/exchange/loginspec"
 	"warder/daemon/secrets/credential"
 )
@@ -33,8 +34,8 @@ type Status struct {
 	Grant                   loginspec.Grant
 	State                   State
 	Began, Renewed, Expires time.Time
-	Ends                    time.Time // when a person must have logged in again
-	Warning                 string    // "problem: remedy", or ""
+	Ends                    time.Time           // when a person must have logged in again
+	Trouble                 attention.Condition // zero if the login needs no attention
 }
 
 // ends returns when a person must have logged in again, or the zero time.
@@ -64,7 +65,7 @@ func (l *login) status(now time.Time) Status {
 		} else if state == Failing {
 			remedy = "check the credential's fields and environment, and " + remedy
 		}
-		s.State, s.Warning = state, fmt.Sprintf("the login of %s at %s %s: %s", l.Credential, l.key.Profile.Title, fmt.Sprintf(format, args...), remedy)
+		s.State, s.Trouble = state, attention.New(remedy, "the login of %s at %s %s", l.Credential, l.key.Profile.Title, fmt.Sprintf(format, args...))
 	}
 	format := func(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 	rest := ""
