@@ -15,7 +15,9 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
@@ -63,7 +65,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	}
 	response.Positions, response.SpotPositionsOfBots = rpc.ConvertAll(status.Positions, fromPosition), rpc.ConvertAll(status.OfBots, fromPosition)
 	response.Coins, response.Notices = rpc.ConvertAll(status.Coins, fromCoins), status.Notices
-	response.ReviewGaps = s.reviewGaps(ctx, profile)
+	response.ReviewGaps = bot.ReviewGaps(profile, s.countAccounts(ctx, profile))
 	if read := s.controls.Ledger().Book(of).Reading; read.Collateral.Unread != "" {
 		response.Equity = &warderv1.AccountEquity{Error: read.Collateral.Unread}
 	} else if !read.Collateral.Value.IsZero() {
@@ -142,4 +144,19 @@ func fromCoins(c book.Coins) *warderv1.OwnCoins {
 		coins.Identity = rpc.FromPrincipal(c.Owner)
 	}
 	return coins
+}
+
+// countAccounts returns how many accounts with limits share the rate limit of an exchange.
+func (s riskService) countAccounts(ctx context.Context, at *broker.Profile) int {
+	if at.Account.Spacing == 0 {
+		return 1
+	}
+	limits, _ := s.controls.AllLimits(ctx) // a node that cannot read its records reports that as a problem of its own
+	accounts := map[credential.Handle]bool{}
+	for i := range limits {
+		if profile, err := s.credentials.Profile(ctx, limits[i].Credential); err == nil && profile.Name == at.Name {
+			accounts[limits[i].Credential] = true
+		}
+	}
+	return len(accounts)
 }

@@ -127,7 +127,7 @@ func (s botCheckService) CheckBot(ctx context.Context, request *warderv1.CheckBo
 	if err != nil {
 		return nil, err
 	}
-	shared, err := s.accounts.check(ctx, b.credential)
+	shared, err := s.accounts.Check(ctx, b.credential)
 	if err != nil {
 		return nil, err
 	}

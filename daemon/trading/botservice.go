@@ -30,6 +30,7 @@ import (
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/sameaccount"
 	"warder/internal/version"
 )
 
@@ -41,11 +42,11 @@ type botService struct {
 	identities  *registry.Registry
 	isLeader    func() bool
 	watcher     Watcher
-	accounts    *SameAccounts
+	accounts    *sameaccount.Finder
 }
 
 // NewBotService returns warder.v1.BotService.
-func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool, watcher Watcher, accounts *SameAccounts) *rpc.Service {
+func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool, watcher Watcher, accounts *sameaccount.Finder) *rpc.Service {
 	s := botService{orders, controls, credentials, policies, identities, isLeader, watcher, accounts}
 	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, rpc.Rows{
 		"PlanBot":    {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget},
@@ -244,7 +245,7 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 		return err
 	}
 	client := s.orders.Client(of, environment)
-	unidentified, err := s.accounts.checkLimit(ctx, limit, of.Profile, identifyNewKey(client, values))
+	unidentified, err := s.accounts.CheckLimit(ctx, limit, of.Profile, sameaccount.IdentifyNewKey(client, values))
 	if err != nil {
 		return err
 	}

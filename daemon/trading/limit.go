@@ -23,6 +23,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/sameaccount"
 	"warder/keystore/kv"
 )
 
@@ -114,7 +115,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if err := s.controls.CheckEquityIsRead(ctx, &limit, &previous, profile); err != nil {
 		return nil, err
 	}
-	unchecked, err := s.accounts.checkLimit(ctx, limit, profile, nil)
+	unchecked, err := s.accounts.CheckLimit(ctx, limit, profile, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +140,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 // idleSettings warns if an account is not dedicated although a limit says so.
 func (s riskService) idleSettings(ctx context.Context, of credential.Handle) []string {
 	shared, err := s.controls.Limit(ctx, of, identity.Principal{})
-	if err != nil || !shared.Dedicated || isDedicatedBy(s.controls.LimitsOf(of)) {
+	if err != nil || !shared.Dedicated || bot.IsDedicated(s.controls.LimitsOf(of)) {
 		return nil
 	}
 	return []string{"--dedicated-account has no effect while its limit only observes and a bot's own limit is enforced"}
@@ -154,7 +155,7 @@ func (s riskService) checkKeepsExits(ctx context.Context, limit, previous *risk.
 		return nil
 	}
 	rpc.Release(ctx) // the exchange may be slow
-	ctx, cancel := context.WithTimeout(ctx, maxIdentifying)
+	ctx, cancel := context.WithTimeout(ctx, sameaccount.MaxIdentifying)
 	defer cancel()
 	account, err := s.controls.Ledger().Status(ctx, limit.Credential, profile.Account.ListsOpenOrders() && (!profile.HasNonces() || s.isLeader()))
 	if lost := limit.LostExits(previous, account); err == nil && len(lost) > 0 {

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/sameaccount"
 )
 
 type riskService struct {
@@ -30,7 +31,7 @@ type riskService struct {
 	identities  *registry.Registry
 	cancelOpen  CancelOpenFunc
 	isLeader    func() bool
-	accounts    *SameAccounts
+	accounts    *sameaccount.Finder
 }
 
 // CancelOpenFunc cancels the open orders of a credential on behalf of a request's caller. It returns the symbols of the cancelled orders, and
@@ -38,7 +39,7 @@ type riskService struct {
 type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.Handle, profile *broker.Profile, scope risk.Scope) (symbols []string, err error)
 
 // NewRiskService returns warder.v1.RiskService.
-func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool, accounts *SameAccounts) *rpc.Service {
+func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool, accounts *sameaccount.Finder) *rpc.Service {
 	s := riskService{controls, credentials, profiles, identities, cancelOpen, isLeader, accounts}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
 		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: judgeHalt},

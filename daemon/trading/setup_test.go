@@ -20,6 +20,7 @@ import (
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/sameaccount"
 )
 
 // testServer serves limits, halts and leases, and the services of other products that they affect. Its node is not the leader.
@@ -55,8 +56,9 @@ func newServer(t testing.TB) *testServer {
 		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now),
 		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
 		NewJournalService(s.Risk, s.Credentials),
-		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &SameAccounts{
+		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &sameaccount.Finder{
 			Controls: s.Risk, Credentials: s.Credentials, Identify: func(context.Context, credential.Handle) (string, error) { return "", nil },
+			Permits: rpc.Permits, Release: rpc.Release,
 		}),
 	)
 	return s

@@ -37,6 +37,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/deadman"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/sameaccount"
 )
 
 // Restores is the part of trading in a restore.
@@ -61,7 +62,7 @@ type Trading struct {
 
 	credentials *credential.Store
 	connections *gateway.Connections
-	accounts    *SameAccounts
+	accounts    *sameaccount.Finder
 	deadMan     *deadman.Keeper
 	entries     *entries.Gate
 	sockets     *websocket.Relay
@@ -87,7 +88,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Log: n.Access.Audit, Outage: newOutage(n), Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
 		Keys: accountKeys{t}, CheckTimers: t.checkTimers, IsLeader: leads, Watcher: watcher.WithPrices(prices), Node: n.Self.Node, Clock: n.Clock, Logger: n.Logger,
 	})
-	t.accounts = &SameAccounts{Controls: t.Risk, Credentials: credentials, Identify: accountKeys{t}.identify}
+	t.accounts = &sameaccount.Finder{Controls: t.Risk, Credentials: credentials, Identify: accountKeys{t}.identify, Permits: rpc.Permits, Release: rpc.Release}
 	t.deadMan = deadman.New(deadman.Config{
 		DB: n.DB, Switches: t.Risk.DeadManSwitches, Profile: credentials.Profile, Connected: t.connectedCredentials, OpenAccount: t.timerClient,
 		IsLeader: leads, Clock: n.Clock, Logger: n.Logger,
@@ -127,7 +128,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Jobs: []feature.Job{
 			{Every: 10 * time.Second, When: n.Leads, Run: t.Risk.DeleteExpiredRepeatCounts}, t.keepSpaceAside(n),
 			{Every: 10 * time.Minute, When: n.Leads, Run: t.entries.DeleteEnded},
-			{Every: sameAccountInterval, When: n.Current, Run: t.accounts.compare, Slow: true},
+			{Every: sameaccount.Interval, When: n.Current, Run: t.accounts.Compare, Slow: true},
 		},
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts())) }),
@@ -140,7 +141,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Attention: attention.Sources{attention.From(attention.Status, func(ctx context.Context) []attention.Condition {
 			mayRead := mayReadLimits(ctx)
 			return attention.Notices(t.misuseWarnings(ctx), t.deadMan.Failures(ctx, mayRead), t.endedSessions(ctx), t.Risk.Ledger().Notices(mayRead),
-				t.accounts.warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
+				t.accounts.Warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
 		})},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(ctx, n.Clock())

@@ -111,7 +111,7 @@ func (e Entries) checkCoins(ctx context.Context, prices *market.Prices) (warning
 	for _, l := range e.Limits {
 		var value money.Amount
 		for _, c := range e.Coins {
-			if l.MaxPosition.IsZero() || c.Qty.Sign() <= 0 || !slices.Contains([]identity.Principal{{}, c.Owner}, l.Identity) && !e.isDedicated() {
+			if l.MaxPosition.IsZero() || c.Qty.Sign() <= 0 || !slices.Contains([]identity.Principal{{}, c.Owner}, l.Identity) && !IsDedicated(e.Limits) {
 				continue
 			}
 			if _, price, err := findPrice(ctx, prices, e.Site.listingsOf(c.Symbol, []trade.MarketKind{trade.Spot})); err == nil {
@@ -122,7 +122,7 @@ func (e Entries) checkCoins(ctx context.Context, prices *market.Prices) (warning
 			continue
 		}
 		whose, next := "the bot's", fmt.Sprintf(`if a quantity is wrong, correct it with "warder limit assign %s"`, l.Credential)
-		if e.isDedicated() {
+		if IsDedicated(e.Limits) {
 			whose, next = "the account's", "sell coins, or move them out of the account"
 		} else if slices.ContainsFunc(e.Coins, func(c book.Coins) bool { return c.Owner != e.Coins[0].Owner }) && l.Identity == (identity.Principal{}) {
 			whose = "the bots'"
@@ -131,10 +131,6 @@ func (e Entries) checkCoins(ctx context.Context, prices *market.Prices) (warning
 			whose, value.Round(valueDecimals(value), money.Up), l.MaxPosition, next))
 	}
 	return warnings
-}
-
-func (e Entries) isDedicated() bool {
-	return slices.ContainsFunc(e.Limits, func(l risk.Limit) bool { return l.Dedicated })
 }
 
 // valueDecimals keeps the digits of a small value, such as one in BTC.

@@ -1,5 +1,5 @@
 // Package bot prepares a new bot: [DefaultLimit] turns a budget into a limit, [CheckSymbols] asks the broker whether the limit's symbols
-// exist, and [SurveyAccount] whether the bot could trade them. A [Checker] tries a stored bot's set-up. The package stores nothing.
+// exist, and [SurveyAccount] whether the bot could trade them. A [Checker] tries a stored bot's set-up. Only [AdoptOrders] stores something.
 package bot
 
 import (

@@ -1,10 +1,12 @@
 package bot
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
@@ -57,4 +59,35 @@ func withoutPositionLimit(l *risk.Limit) string {
 		return ""
 	}
 	return " in " + strings.Join(open, ", ")
+}
+
+// ReviewGaps says what the reviews of an account do not find within two minutes, if so many accounts share the rate limit.
+func ReviewGaps(profile *broker.Profile, accounts int) (gaps []string) {
+	spec := &profile.Account
+	pace := spec.ReviewPaceAmong(accounts)
+	minutes := func(rounds int) float64 { return float64(rounds) * accountspec.ReviewRound.Minutes() }
+	var unlisted string
+	switch {
+	case !spec.ListsEndedOrders() && !spec.ListsOutflows():
+		unlisted = "foreign fills, withdrawals or transfers"
+	case !spec.ListsEndedOrders():
+		unlisted = "foreign fills"
+	case !spec.ListsOutflows():
+		unlisted = "withdrawals or transfers"
+	case strings.HasPrefix(profile.Notes["review_outflows"], "no withdrawals"):
+		unlisted = "withdrawals"
+	}
+	if unlisted != "" {
+		gaps = append(gaps, fmt.Sprintf("Warder cannot list %s at %s; switch on the exchange's own notifications", unlisted, profile.Title))
+	}
+	if pace.Stride > 1 {
+		gaps = append(gaps, fmt.Sprintf("the rate limit allows a review only every %g minutes, so the alert about a foreign fill or an outflow can take that long", minutes(pace.Stride)))
+	}
+	if spec.HasCostlyLists() {
+		gaps = append(gaps, fmt.Sprintf("outside the limits' symbols, Warder finds no foreign fills, and looks for open orders every %g minutes", minutes(pace.Turn)))
+	}
+	if pace.IsCrowded {
+		gaps = append(gaps, fmt.Sprintf("many accounts share the rate limit, so Warder looks for transfers between wallets every %g minutes, and when a reading shows one", minutes(pace.Turn)))
+	}
+	return gaps
 }

@@ -1,6 +1,9 @@
-package trading
+// Package sameaccount finds credentials that are keys of one account. Each credential has a book of its own, so the bots of a dedicated
+// one would take the other's coins for theirs. A [Finder] refuses such limits, and reports those that exist.
+package sameaccount
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -12,37 +15,38 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
 )
 
-// Each credential has a book of its own. So if two credentials are keys of one account, the bots of a dedicated one take the other's coins
-// for theirs. This file refuses such limits, and reports those that exist.
-
 const (
-	// sameAccountInterval is how often a node compares the accounts. It asks the exchange only once for each key.
-	sameAccountInterval = 30 * time.Second
+	// Interval is how often a node compares the accounts. It asks the exchange only once for each key.
+	Interval = 30 * time.Second
 	// accountRetry is for how long the regular comparison does not repeat a failed request.
 	accountRetry = 5 * time.Minute
-	// maxIdentifying bounds the time for the requests of one comparison, and concurrentIdentifying their number at one time.
-	maxIdentifying        = 5 * time.Second
+	// MaxIdentifying bounds the time for the requests of one comparison, and concurrentIdentifying their number at one time.
+	MaxIdentifying        = 5 * time.Second
 	concurrentIdentifying = 4
 
 	anyCoin = "*"
-	// sameAccountRemedy ends each message. It must name no credential.
-	sameAccountRemedy = `add both bots to one credential with "warder bot add --credential", or give each a subaccount`
+	// remedy ends each message. It must name no credential.
+	remedy = `add both bots to one credential with "warder bot add --credential", or give each a subaccount`
 )
 
-// SameAccounts finds the credentials that share an account. It is safe for concurrent use.
-type SameAccounts struct {
+// Finder finds the credentials that share an account. It is safe for concurrent use.
+type Finder struct {
 	Controls    *risk.Controls
 	Credentials *credential.Store
 	// Identify asks the exchange for a name that exactly the keys of one account share. It returns "" if the exchange does not say.
 	Identify func(context.Context, credential.Handle) (string, error)
+	// Permits reports whether a handler's caller may act on a resource, and Release is called before a handler waits for the exchange.
+	Permits func(context.Context, policy.Action, policy.Resource) bool
+	Release func(context.Context)
 
 	mu    sync.Mutex
 	names map[credential.Handle]accountName
@@ -72,7 +76,7 @@ type sharedAccount struct {
 }
 
 func newLimitedKey(of credential.Handle, d credential.Destination, limits []risk.Limit) *limitedKey {
-	k := &limitedKey{Handle: of, Destination: d, isDedicated: isDedicatedBy(limits)}
+	k := &limitedKey{Handle: of, Destination: d, isDedicated: bot.IsDedicated(limits)}
 	tradesCoins := func(l risk.Limit) bool {
 		return len(l.Markets) == 0 || slices.Contains(l.Markets, trade.Spot) || slices.Contains(l.Markets, trade.Margin)
 	}
@@ -119,9 +123,9 @@ func (k *limitedKey) takes(other *limitedKey) (coins []string) {
 }
 
 // limitedKeys returns the credentials that have limits. It returns none if no limit is dedicated, unless isAnyDedicated is set.
-func (s *SameAccounts) limitedKeys(ctx context.Context, isAnyDedicated bool) (keys []*limitedKey, limits map[credential.Handle][]risk.Limit, err error) {
+func (s *Finder) limitedKeys(ctx context.Context, isAnyDedicated bool) (keys []*limitedKey, limits map[credential.Handle][]risk.Limit, err error) {
 	all, err := s.Controls.AllLimits(ctx)
-	if err != nil || !isAnyDedicated && !isDedicatedBy(all) {
+	if err != nil || !isAnyDedicated && !bot.IsDedicated(all) {
 		return nil, nil, err
 	}
 	limits = map[credential.Handle][]risk.Limit{}
@@ -138,7 +142,7 @@ func (s *SameAccounts) limitedKeys(ctx context.Context, isAnyDedicated bool) (ke
 }
 
 // nameOf returns the name of a key's account. A failure counts until it is older than retry.
-func (s *SameAccounts) nameOf(ctx context.Context, k *limitedKey, retry time.Duration) (string, error) {
+func (s *Finder) nameOf(ctx context.Context, k *limitedKey, retry time.Duration) (string, error) {
 	s.mu.Lock()
 	known, isKnown := s.names[k.Handle]
 	s.mu.Unlock()
@@ -163,8 +167,8 @@ func (s *SameAccounts) nameOf(ctx context.Context, k *limitedKey, retry time.Dur
 }
 
 // confirm keeps the pairs whose keys belong to one account. names has the accounts that the caller knows already.
-func (s *SameAccounts) confirm(ctx context.Context, pairs []sharedAccount, names map[*limitedKey]string, retry time.Duration) []sharedAccount {
-	ctx, cancel := context.WithTimeout(ctx, maxIdentifying)
+func (s *Finder) confirm(ctx context.Context, pairs []sharedAccount, names map[*limitedKey]string, retry time.Duration) []sharedAccount {
+	ctx, cancel := context.WithTimeout(ctx, MaxIdentifying)
 	defer cancel()
 	var unnamed []*limitedKey
 	for _, p := range pairs {
@@ -202,9 +206,9 @@ func overlaps(k *limitedKey, others []*limitedKey) (pairs []sharedAccount) {
 	return pairs
 }
 
-// checkLimit refuses a limit under which one credential's bots could newly sell the coins of another's. identify names the account of a
+// CheckLimit refuses a limit under which one credential's bots could newly sell the coins of another's. identify names the account of a
 // key that is not stored yet; otherwise it is nil. ctx is a handler's context.
-func (s *SameAccounts) checkLimit(ctx context.Context, l risk.Limit, profile *broker.Profile, identify func(context.Context) (string, error)) (warnings []string, err error) {
+func (s *Finder) CheckLimit(ctx context.Context, l risk.Limit, profile *broker.Profile, identify func(context.Context) (string, error)) (warnings []string, err error) {
 	keys, limits, err := s.limitedKeys(ctx, l.Dedicated)
 	if err != nil || len(keys) == 0 {
 		return nil, err
@@ -233,44 +237,47 @@ func (s *SameAccounts) checkLimit(ctx context.Context, l risk.Limit, profile *br
 	if identify == nil {
 		identify = func(ctx context.Context) (string, error) { return s.nameOf(ctx, after, 0) }
 	}
-	rpc.Release(ctx) // the exchange may be slow
-	asking, cancel := context.WithTimeout(ctx, maxIdentifying)
+	s.Release(ctx) // the exchange may be slow
+	asking, cancel := context.WithTimeout(ctx, MaxIdentifying)
 	defer cancel()
-	name, err := patiently(asking, 2, identify) // a client waits five seconds for a plan
-	if err != nil {                             // a limit must be changeable while the exchange is down
+	name, err := bot.Patiently(asking, 2, identify) // a client waits five seconds for a plan
+	if err != nil {                                 // a limit must be changeable while the exchange is down
 		return []string{fmt.Sprintf(`Warder cannot read which account the key belongs to (%s); if another credential has the same one, "warder status" will say so`,
 			strings.ToValidUTF8(err.Error(), "?"))}, nil
 	}
 	if name == "" {
 		return nil, nil
 	}
-	if pairs = s.confirm(ctx, pairs, map[*limitedKey]string{after: name}, sameAccountInterval); len(pairs) > 0 {
-		return nil, fmt.Errorf("%w: %s", risk.ErrInvalid, pairs[0].describe(ctx, l.Credential, "could"))
+	if pairs = s.confirm(ctx, pairs, map[*limitedKey]string{after: name}, Interval); len(pairs) > 0 {
+		return nil, fmt.Errorf("%w: %s", risk.ErrInvalid, s.describe(ctx, pairs[0], l.Credential, "could"))
 	}
 	return nil, nil
 }
 
+func (s *Finder) may(ctx context.Context, action policy.Action, of credential.Handle) bool {
+	return s.Permits(ctx, action, policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name})
+}
+
 // describe explains the pair to someone who may see one of its credentials. It says of the other only what the caller may read.
-func (p sharedAccount) describe(ctx context.Context, of credential.Handle, can string) string {
+func (s *Finder) describe(ctx context.Context, p sharedAccount, of credential.Handle, can string) string {
 	other := p.other
 	if other.Handle == of {
 		other = p.dedicated
 	}
-	resource := policy.Resource{Type: policy.Credential, Namespace: other.Namespace, Name: other.Name}
-	if !rpc.Permits(ctx, policy.CredentialRead, resource) || !mayReadLimits(ctx)(other.Handle) {
+	if !s.may(ctx, policy.CredentialRead, other.Handle) || !s.may(ctx, policy.LimitRead, other.Handle) {
 		return fmt.Sprintf("%s is a key of the same account as a credential that you may not read, and with a dedicated account "+
-			"one's bots %s sell the other's coins; %s", of, can, sameAccountRemedy)
+			"one's bots %s sell the other's coins; %s", of, can, remedy)
 	}
 	coins := strings.Join(p.coins, ", ")
 	if slices.Contains(p.coins, anyCoin) {
 		coins = "coins"
 	}
 	return fmt.Sprintf("%s and %s are keys of the same account, and with a dedicated account the bots of %[1]s %[3]s sell the %s of %[2]s; %[5]s",
-		p.dedicated.Handle, p.other.Handle, can, coins, sameAccountRemedy)
+		p.dedicated.Handle, p.other.Handle, can, coins, remedy)
 }
 
-// compare finds the stored limits that share coins, for the status.
-func (s *SameAccounts) compare(ctx context.Context) error {
+// Compare finds the stored limits that share coins, for the status.
+func (s *Finder) Compare(ctx context.Context) error {
 	keys, _, err := s.limitedKeys(ctx, false)
 	if err != nil {
 		return err
@@ -291,8 +298,8 @@ func (s *SameAccounts) compare(ctx context.Context) error {
 	return nil
 }
 
-// warnings describes the last comparison's pairs, once each, if the caller may read the limits of one side.
-func (s *SameAccounts) warnings(ctx context.Context) (warnings []string) {
+// Warnings describes the last comparison's pairs, once each, if the caller may read the limits of one side.
+func (s *Finder) Warnings(ctx context.Context) (warnings []string) {
 	s.mu.Lock()
 	pairs := s.found
 	s.mu.Unlock()
@@ -300,24 +307,57 @@ func (s *SameAccounts) warnings(ctx context.Context) (warnings []string) {
 		if i > 0 && pairs[i-1].dedicated == p.other && pairs[i-1].other == p.dedicated {
 			continue
 		}
-		if mayReadLimits(ctx)(p.dedicated.Handle) {
-			warnings = append(warnings, p.describe(ctx, p.dedicated.Handle, "can"))
-		} else if mayReadLimits(ctx)(p.other.Handle) {
-			warnings = append(warnings, p.describe(ctx, p.other.Handle, "can"))
+		if s.may(ctx, policy.LimitRead, p.dedicated.Handle) {
+			warnings = append(warnings, s.describe(ctx, p, p.dedicated.Handle, "can"))
+		} else if s.may(ctx, policy.LimitRead, p.other.Handle) {
+			warnings = append(warnings, s.describe(ctx, p, p.other.Handle, "can"))
 		}
 	}
 	return warnings
 }
 
-// check describes the first credential with which one shares coins now, or returns "".
-func (s *SameAccounts) check(ctx context.Context, of credential.Handle) (string, error) {
+// Check describes the first credential with which one shares coins now, or returns "".
+func (s *Finder) Check(ctx context.Context, of credential.Handle) (string, error) {
 	keys, _, err := s.limitedKeys(ctx, false)
 	at := slices.IndexFunc(keys, func(k *limitedKey) bool { return k.Handle == of })
 	if at < 0 {
 		return "", err
 	}
-	if pairs := s.confirm(ctx, overlaps(keys[at], keys), map[*limitedKey]string{}, sameAccountInterval); len(pairs) > 0 {
-		return pairs[0].describe(ctx, of, "can"), nil
+	if pairs := s.confirm(ctx, overlaps(keys[at], keys), map[*limitedKey]string{}, Interval); len(pairs) > 0 {
+		return s.describe(ctx, pairs[0], of, "can"), nil
 	}
 	return "", nil
+}
+
+// WalletAddress returns the public address of the account for which a wallet's key trades.
+func WalletAddress(values credential.Values) string {
+	return strings.ToLower(string(values["api_key"].Reveal()))
+}
+
+// IdentifyNewKey is [Finder.Identify] for a key that is not stored. It returns nil if there are no values.
+func IdentifyNewKey(client account.Client, values credential.Values) func(context.Context) (string, error) {
+	if len(values) == 0 {
+		return nil
+	}
+	readID := func(ctx context.Context) (string, error) {
+		if client.Profile.UsesWallet() {
+			return WalletAddress(values), nil
+		}
+		return client.AccountID(ctx)
+	}
+	return func(ctx context.Context) (string, error) { return Name(ctx, client, readID) }
+}
+
+// Name adds the environment to an account's ID, because a demo account can have the ID of the real one.
+func Name(ctx context.Context, client account.Client, readID func(context.Context) (string, error)) (string, error) {
+	if client.Profile.UsesWallet() { // anyone can store an address
+		if _, err := client.CheckKey(ctx); err != nil {
+			return "", err
+		}
+	}
+	id, err := readID(ctx)
+	if in := cmp.Or(client.Environment, client.Profile.DefaultEnvironment()); in != nil && id != "" {
+		id = in.Name + " " + id
+	}
+	return id, err
 }

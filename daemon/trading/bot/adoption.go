@@ -1,0 +1,166 @@
+package bot
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
+)
+
+// maxNamedOrders is how many orders a warning names.
+const maxNamedOrders = 5
+
+// SelectOrders reads the orders that a bot could get, and marks those that were seen, or else those that the words select.
+func SelectOrders(ctx context.Context, controls *risk.Controls, of credential.Handle, owner identity.Principal,
+	limits []risk.Limit, seen []SeenOrder, words []string,
+) ([]*OpenOrder, error) {
+	opened, err := controls.Reader(of).Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	filter := account.Filter{Kinds: []trade.MarketKind{trade.Spot}}
+	for _, l := range limits {
+		filter.Symbols = append(filter.Symbols, l.Symbols...)
+	}
+	open, err := Patiently(ctx, 3, func(ctx context.Context) ([]trade.ListedOrder, error) { return opened.OpenOrders(ctx, filter) })
+	if err != nil {
+		return nil, Unreadable("the open orders", err)
+	}
+	if err := awaitOtherNodes(ctx, controls, of, open); err != nil {
+		return nil, err
+	}
+	finder := OrderFinder{Spec: &opened.Profile.Account, LookUp: opened.LookUp, MayBeBots: MayBeBots(limits, controls.Ledger().Book(of), owner)}
+	orders, err := finder.Find(ctx, open, seen)
+	if err != nil {
+		return nil, err
+	}
+	if len(seen) == 0 {
+		return orders, Select(orders, words)
+	}
+	orders = slices.DeleteFunc(orders, func(o *OpenOrder) bool { return !o.IsSeen })
+	return orders, Select(orders, []string{AllOrders})
+}
+
+// Patiently repeats a failed read after a pause. The checks of "warder bot add" may just have used up the exchange's rate limit.
+func Patiently[T any](ctx context.Context, attempts int, read func(context.Context) (T, error)) (T, error) {
+	const pause = 2500 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		answer, err := read(ctx)
+		if err == nil || attempt == attempts {
+			return answer, err
+		}
+		select {
+		case <-ctx.Done():
+			return answer, err
+		case <-time.After(pause):
+		}
+	}
+}
+
+// awaitOtherNodes brings this node's book up to date. If a listed order is new, it first lets other nodes publish whose that is.
+func awaitOtherNodes(ctx context.Context, controls *risk.Controls, of credential.Handle, open []trade.ListedOrder) error {
+	isNew := func(o trade.ListedOrder) bool { return time.Since(o.Created) < timing.Publish }
+	if len(controls.Ledger().Book(of).Nodes) > 1 && slices.ContainsFunc(open, isNew) {
+		select {
+		case <-ctx.Done():
+		case <-time.After(timing.Publish):
+		}
+	}
+	_, err := controls.Ledger().Status(ctx, of, false)
+	return err
+}
+
+// AdoptOrders adds orders to the book, if it has room for them and the bot has the coins that they sell.
+func AdoptOrders(ctx context.Context, controls *risk.Controls, of credential.Handle, owner identity.Principal, orders []*OpenOrder) error {
+	known := controls.Ledger().Book(of)
+	orders = slices.DeleteFunc(slices.Clone(orders), func(o *OpenOrder) bool { return known.Knows(o.Symbol, o.ID) })
+	if len(known.Orders)+len(orders) > book.MaxOrders {
+		return fmt.Errorf("%w: Warder follows at most %d orders in an account; cancel some", ErrAdoption, book.MaxOrders)
+	}
+	free := func(name string) money.Amount {
+		coins, _ := known.CoinsOf(owner, name)
+		return coins.Qty.Sub(coins.InOpenSales)
+	}
+	err := CheckSales(orders, free, func(name string, lacking money.Amount) string {
+		coins, _ := known.CoinsOf(owner, name)
+		return fmt.Sprintf("first run: warder limit assign %s --identity %s %s=%s", of, owner, name, coins.Qty.Add(lacking))
+	})
+	if err != nil && !IsDedicated(controls.LimitsOf(of)) {
+		return err
+	}
+	var adopted []trade.ListedOrder
+	for _, o := range orders {
+		adopted = append(adopted, o.ForBook())
+	}
+	err = controls.Ledger().AdoptOrders(ctx, of, owner, adopted)
+	controls.Ledger().NoteChange(of)
+	return err
+}
+
+// NotFollowed returns the error for an exchange whose spot orders no bot can get.
+func NotFollowed(p *broker.Profile) error {
+	return fmt.Errorf("%w: Warder cannot find out what a spot order fills at %s; cancel the bot's orders there, and give it only its coins", ErrAdoption, p.Title)
+}
+
+// IsDedicated reports whether one of the limits says that the account is dedicated.
+func IsDedicated(limits []risk.Limit) bool {
+	return slices.ContainsFunc(limits, func(l risk.Limit) bool { return l.Dedicated })
+}
+
+// OwnerOf returns the bot whose spot order the book follows under an ID, or the zero principal.
+func OwnerOf(known *book.Book, name, id string) identity.Principal {
+	if at := slices.IndexFunc(known.Orders, func(o *book.Order) bool { return o.HasID(name, id) }); at >= 0 {
+		return known.Orders[at].Owner
+	}
+	return identity.Principal{}
+}
+
+// MayBeBots returns a function for [OrderFinder].
+func MayBeBots(limits []risk.Limit, known *book.Book, owner identity.Principal) func(name, id string) bool {
+	return func(name, id string) bool {
+		isAllowed := !slices.ContainsFunc(limits, func(l risk.Limit) bool { return !allowsSpot(&l, name) })
+		return isAllowed && (!known.Knows(name, id) || OwnerOf(known, name, id) == owner)
+	}
+}
+
+// allowsSpot is [risk.Limit.Allows] for a spot symbol, and also for a planned limit, which knows no other spellings yet.
+func allowsSpot(l *risk.Limit, name string) bool {
+	matches := func(entry string) bool { return symbol.ParseEntry(entry).Matches(name, false) }
+	return l.Allows(name, trade.Spot) || (len(l.Markets) == 0 || slices.Contains(l.Markets, trade.Spot)) && slices.ContainsFunc(l.Symbols, matches)
+}
+
+// WarnOfUnfollowed names the orders that no bot can get.
+func WarnOfUnfollowed(orders []*OpenOrder) []string {
+	names := NameOrders(orders, func(o *OpenOrder) bool { return !o.IsFollowed })
+	if names == "" {
+		return nil
+	}
+	return []string{"Warder cannot follow these kinds of open orders, so no bot can get them: " + names + "; if they are the bot's, cancel them at the exchange"}
+}
+
+// NameOrders names the first of the selected orders, or returns "".
+func NameOrders(orders []*OpenOrder, selects func(*OpenOrder) bool) string {
+	var names []string
+	for _, o := range orders {
+		if selects(o) {
+			names = append(names, fmt.Sprintf("%s in %s (%s)", cmp.Or(o.ID, "one"), o.Symbol, o.List))
+		}
+	}
+	if more := len(names) - maxNamedOrders; more > 0 {
+		names = append(names[:maxNamedOrders], fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(names, ", ")
+}
