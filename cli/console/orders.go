@@ -45,13 +45,13 @@ type order struct {
 type minuteCount struct {
 	Allowed int `json:"allowed"`
 	Refused int `json:"refused"`
-	// Failed and Unclear are among the allowed. A failed order was rejected by the exchange, or has not reached it.
+	// Failed and Unknown are among the allowed. A failed order was rejected by the exchange, or has not reached it.
 	Failed  int `json:"failed"`
-	Unclear int `json:"unclear"`
+	Unknown int `json:"unclear"`
 }
 
 func (c *minuteCount) add(other minuteCount) {
-	*c = minuteCount{c.Allowed + other.Allowed, c.Refused + other.Refused, c.Failed + other.Failed, c.Unclear + other.Unclear}
+	*c = minuteCount{c.Allowed + other.Allowed, c.Refused + other.Refused, c.Failed + other.Failed, c.Unknown + other.Unknown}
 }
 
 // activity is what one node has recorded of one bot.
@@ -243,7 +243,7 @@ func (a *activity) addOutcome(o *order, r *warderv1.AuditRecord) {
 	case "refused": // while it waited for its turn
 		count.Allowed, count.Refused = count.Allowed-1, count.Refused+1
 	case "unclear":
-		count.Unclear++
+		count.Unknown++
 	default:
 		count.Failed++
 	}

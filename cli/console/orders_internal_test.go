@@ -83,7 +83,7 @@ func TestOrdersThatTheExchangeHasNotAcceptedAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	report := summarize([]*nodeOrders{node}, botKey{"workload:a/bot", "a/key"}, 1000)
-	if want := (minuteCount{Allowed: 6, Refused: 1, Failed: 3, Unclear: 1}); report.Bots[0].minuteCount != want || report.Minutes[0] != want {
+	if want := (minuteCount{Allowed: 6, Refused: 1, Failed: 3, Unknown: 1}); report.Bots[0].minuteCount != want || report.Minutes[0] != want {
 		t.Errorf("got %+v, want %+v", report.Bots, want)
 	}
 	for _, o := range report.Orders {

@@ -37,9 +37,9 @@ func noteForState(o *gateway.Observed) (r botstate.Request) {
 	case o.Outcome == protocol.Unsent:
 		r.Failed = &botstate.Failure{Text: "the node cannot connect to the exchange"}
 	case o.Outcome == protocol.Unknown:
-		r.Failed = &botstate.Failure{Text: "no answer has arrived, so the outcome is unclear"}
-	case o.Verdict == gateway.Unclear:
-		r.Failed = &botstate.Failure{Text: fmt.Sprintf("the outcome is unclear after the status %d", o.Status), Status: o.Status}
+		r.Failed = &botstate.Failure{Text: "no answer has arrived, so the outcome is unknown"}
+	case o.Verdict == gateway.Unknown:
+		r.Failed = &botstate.Failure{Text: fmt.Sprintf("the outcome is unknown after the status %d", o.Status), Status: o.Status}
 	case o.Verdict == gateway.Rejected:
 		r.Failed = &botstate.Failure{Text: fmt.Sprintf("rejected with the status %d", o.Status), Status: o.Status}
 		switch o.Status {

@@ -185,7 +185,7 @@ func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) 
 
 var closeOutcomes = map[closing.Outcome]warderv1.CloseOutcome{
 	closing.Planned: warderv1.CloseOutcome_CLOSE_OUTCOME_PLANNED, closing.Closed: warderv1.CloseOutcome_CLOSE_OUTCOME_CLOSED,
-	closing.Dust: warderv1.CloseOutcome_CLOSE_OUTCOME_DUST, closing.InDoubt: warderv1.CloseOutcome_CLOSE_OUTCOME_IN_DOUBT,
+	closing.Dust: warderv1.CloseOutcome_CLOSE_OUTCOME_DUST, closing.Unknown: warderv1.CloseOutcome_CLOSE_OUTCOME_IN_DOUBT,
 	closing.Failed: warderv1.CloseOutcome_CLOSE_OUTCOME_FAILED, closing.NotTheBots: warderv1.CloseOutcome_CLOSE_OUTCOME_OUTSIDE_LIMIT,
 }
 

@@ -18,7 +18,7 @@ export const stateView = ({ state, title, reason, nextStep, notes }, isChosen) =
 ];
 
 /** Returns Warder's refusal, or else the outcome at the exchange. @param {Order} order */
-export const resultText = ({ refusal, result }) => (refusal || result || "no answer recorded").replaceAll("-", " ");
+export const resultText = ({ refusal, result }) => (refusal || result || "no answer recorded").replace("unclear", "unknown").replaceAll("-", " ");
 
 /** @param {Order} order */
 export const resultBadge = (order) => badge(resultText(order), order.refusal ? "bad" : tones[order.result]);
@@ -29,5 +29,5 @@ export const total = (counts, name) => counts.reduce((sum, count) => sum + count
 /** Counts the orders that Warder has allowed, and that the exchange has not accepted. @param {Count[]} counts */
 export function failedView(counts) {
   const [failed, unclear] = [total(counts, "failed"), total(counts, "unclear")];
-  return [amount(failed + unclear), unclear > 0 && detail(`${amount(unclear)}\u00a0unclear`)];
+  return [amount(failed + unclear), unclear > 0 && detail(`${amount(unclear)}\u00a0unknown`)];
 }

@@ -12,7 +12,7 @@ import { refreshAll } from "./panel.js";
 
 /** @type {Record<string, Parameters<typeof badge>>} */
 const outcomes = {
-  planned: ["to close"], closed: ["closed", "good"], dust: ["dust remains", "good"], "in-doubt": ["in doubt", "bad"], failed: ["failed", "bad"],
+  planned: ["to close"], closed: ["closed", "good"], dust: ["dust remains", "good"], "in-doubt": ["unknown", "bad"], failed: ["failed", "bad"],
   "outside-limit": ["stays", "warn"],
 };
 
@@ -47,7 +47,7 @@ const isComplete = ({ results }) => results.every(({ complete }) => complete);
 function showResult(bot, closing) {
   const staying = closing.results.flatMap(({ positions }) => positions).filter(({ outcome }) => outcome === "CLOSE_OUTCOME_OUTSIDE_LIMIT").length;
   return ask(isComplete(closing) ? `Closed the positions of ${botName(bot)}` : `Could not close everything for ${botName(bot)}`, [
-    !isComplete(closing) && h("p", { class: "message bad", role: "alert" }, "Something remains or is in doubt. Close again, or close the rest at the exchange."),
+    !isComplete(closing) && h("p", { class: "message bad", role: "alert" }, "Something remains or is unknown. Close again, or close the rest at the exchange."),
     describe(closing, false),
     staying > 0 && warning(`the account keeps ${plural(staying, "position")} that the limit does not cover.`),
     h("p", {}, "Entries stay halted until you resume.", detail("The halt applies to ", scopeText(closing.halt?.scope), ".")),

@@ -109,7 +109,7 @@ func OrderText(r *warderv1.AuditRecord) string {
 }
 
 // Result says what became of a request, from the record of its outcome: accepted, rejected, partly-rejected, unclear, unsent or refused.
-// It is "answered" if the answer shows no failure and names no order. Without a record, it is "unclear".
+// It is "answered" if the answer shows no failure and names no order. Without a record, it is "unclear", which is how JSON spells unknown.
 func Result(r *warderv1.AuditRecord) string {
 	outcome, noted := Attribute(r, "outcome"), Attribute(r, verify.NoteResult)
 	status, _ := strconv.Atoi(Attribute(r, "status")) // records before 0.3.0 have no note
@@ -136,7 +136,7 @@ func AnswerText(r *warderv1.AuditRecord) string {
 		text = "no answer"
 	}
 	if result := Result(r); result != outcome {
-		text = result + ": " + text
+		text = strings.Replace(result, "unclear", "unknown", 1) + ": " + text
 	}
 	if id := Attribute(r, "order_id"); id != "" {
 		text += ", order " + id

@@ -63,7 +63,7 @@ that symbol are cancelled. On spot, only the bots' own coins are sold, and only 
 are all coins and orders of the limit's symbols.
 
 A stop stays as long as possible, and is put back if the closing order fails. The exit code is 0 if nothing but dust remains, and 2 if
-something has failed or is in doubt. Entries stay halted until you run the "warder resume" that the command prints.`,
+something has failed or is unknown. Entries stay halted until you run the "warder resume" that the command prints.`,
 		Example: `  warder close trading/grid --dry-run
   warder close --credential trading/main --symbol BTC/USDT --yes`,
 		RunE: sess.Call(func(c *session.Client) error { return withSocketHint(o.run(c)) }),
@@ -281,7 +281,7 @@ func compareScopes(a, b *warderv1.HaltScope) (covers, overlaps bool) {
 
 var closeOutcomeText = map[warderv1.CloseOutcome]string{
 	warderv1.CloseOutcome_CLOSE_OUTCOME_PLANNED: "to close", warderv1.CloseOutcome_CLOSE_OUTCOME_CLOSED: "closed", warderv1.CloseOutcome_CLOSE_OUTCOME_DUST: "dust",
-	warderv1.CloseOutcome_CLOSE_OUTCOME_IN_DOUBT: "in doubt", warderv1.CloseOutcome_CLOSE_OUTCOME_FAILED: "failed", warderv1.CloseOutcome_CLOSE_OUTCOME_OUTSIDE_LIMIT: "stays",
+	warderv1.CloseOutcome_CLOSE_OUTCOME_IN_DOUBT: "unknown", warderv1.CloseOutcome_CLOSE_OUTCOME_FAILED: "failed", warderv1.CloseOutcome_CLOSE_OUTCOME_OUTSIDE_LIMIT: "stays",
 }
 
 // closedPositionText returns a text such as "BTCUSDT futures, long 0.5; 2 orders cancelled".

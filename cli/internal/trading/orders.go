@@ -62,8 +62,8 @@ func (f *orderFilter) query(namespace, since, until string) (query *warderv1.Sea
 const ordersHelp = `Each line shows an order, or another request that a bot sent through the gateway: who sent it, with which credential, the
 decision of the policies and limits, the outcome at the exchange, and how long node and exchange took.
 
-An order is refused by Warder, unsent, accepted, rejected, partly-rejected, or unclear: the exchange may have executed it. "answered" alone
-means that the answer names no order and shows no failure. In JSON, this word is "result".`
+An order is refused by Warder, unsent, accepted, rejected, partly-rejected, or unknown: the exchange may have executed it. "answered" alone
+means that the answer names no order and shows no failure. In JSON, this word is "result", and unknown is spelt "unclear".`
 
 func newOrdersSearchCmd(sess *session.Session) *cobra.Command {
 	var since, until string
@@ -302,7 +302,7 @@ func outcomeText(o auditedOrder) string {
 	case r == nil && audit.Attribute(o.Decision, "class") == "read":
 		return "sent"
 	case r == nil:
-		return "unclear: allowed, outcome not recorded"
+		return "unknown: allowed, outcome not recorded"
 	case r.GetAction() == audit.CloseAction:
 		return audit.AnswerText(r) + " (closing)"
 	}

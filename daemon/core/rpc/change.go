@@ -26,7 +26,7 @@ type ChangeOutcome int
 // The outcomes of a change.
 const (
 	ChangeMade ChangeOutcome = iota
-	ChangeInDoubt
+	ChangeUnknown
 	ChangeRefused
 )
 
@@ -42,7 +42,7 @@ func announcing[Response any](ctx context.Context, s *Server, handler func() (Re
 	case err == nil:
 		done(ChangeMade)
 	case mayHaveChanged(err):
-		done(ChangeInDoubt)
+		done(ChangeUnknown)
 	default:
 		done(ChangeRefused)
 	}
@@ -57,8 +57,8 @@ type partlyDoneError struct{ error }
 func (e partlyDoneError) Unwrap() error { return e.error }
 
 func mayHaveChanged(err error) bool {
-	unclear := []warderv1.Reason{problem.OutcomeUnknown, problem.Canceled, problem.DeadlineExceeded, problem.ShuttingDown, warderv1.Reason_REASON_INTERNAL}
-	return slices.Contains(unclear, ReasonOf(err)) || errors.As(err, new(partlyDoneError))
+	unknown := []warderv1.Reason{problem.OutcomeUnknown, problem.Canceled, problem.DeadlineExceeded, problem.ShuttingDown, warderv1.Reason_REASON_INTERNAL}
+	return slices.Contains(unknown, ReasonOf(err)) || errors.As(err, new(partlyDoneError))
 }
 
 // Rejudging returns the context for the one transaction with which a handler makes its change, if the row's Judge compares the old state

@@ -82,7 +82,7 @@ const (
 	Planned Outcome = iota + 1 // only in a dry run
 	Closed
 	Dust    // what is left is too little for an order
-	InDoubt // Warder cannot tell whether the position is closed
+	Unknown // Warder cannot tell whether the position is closed
 	Failed
 	NotTheBots // the limits do not allow the symbol, so the position stays
 )
@@ -123,7 +123,7 @@ type Result struct {
 
 // IsComplete reports whether nothing but dust remains. After a dry run, it reports whether nothing is known to fail.
 func (r *Result) IsComplete() bool {
-	return len(r.Problems) == 0 && !slices.ContainsFunc(r.Items, func(i Item) bool { return i.Outcome == InDoubt || i.Outcome == Failed })
+	return len(r.Problems) == 0 && !slices.ContainsFunc(r.Items, func(i Item) bool { return i.Outcome == Unknown || i.Outcome == Failed })
 }
 
 func (r *Result) isLate() bool {
@@ -132,7 +132,7 @@ func (r *Result) isLate() bool {
 
 // awaitsOrder reports whether a position only waits for the outcome of an order.
 func (r *Result) awaitsOrder() bool {
-	return slices.ContainsFunc(r.Items, func(i Item) bool { return i.Outcome == InDoubt && i.Orders == 0 })
+	return slices.ContainsFunc(r.Items, func(i Item) bool { return i.Outcome == Unknown && i.Orders == 0 })
 }
 
 func (r *Result) problemf(format string, args ...any) {

@@ -390,7 +390,7 @@ func (c *coins) plan(ctx context.Context) {
 	switch {
 	case c.Outcome != 0:
 	case !c.isDust(c.withheld):
-		c.Outcome = InDoubt
+		c.Outcome = Unknown
 	case c.Orders > 0 || c.holding.HasOrders() || !c.holding.Unconfirmed.IsZero() || !c.isDust(c.Qty):
 		c.Outcome = Planned
 	case c.Qty.IsZero():
@@ -426,9 +426,9 @@ func (c *coins) judge() {
 	switch {
 	case c.Outcome != 0:
 	case hasDoubt:
-		c.Outcome = InDoubt
+		c.Outcome = Unknown
 	case c.holding.HasOrders() && (!c.isDust(c.Left.Sub(c.stuck)) || c.holding.HasPurchases()):
-		c.Outcome = InDoubt
+		c.Outcome = Unknown
 		c.notef("an order of the bot may still be filled: %v", cmp.Or(c.holding.Unread, errors.New("the exchange has not confirmed its end")))
 	case c.Left.IsZero():
 		c.Outcome = Closed

@@ -34,7 +34,7 @@ type exitState int
 
 const (
 	gone      exitState = iota
-	unclear             // the exchange has not confirmed the cancellation, or the new order
+	unknown             // the exchange has not confirmed the cancellation, or the new order
 	stillOpen           // the exchange lists it, but the cancellation can still take effect
 	back
 	needless // the position is gone, or other orders close all of it
@@ -60,7 +60,7 @@ type exit struct {
 	newID   string
 }
 
-func (x *exit) isMissing() bool { return x.state == gone || x.state == unclear }
+func (x *exit) isMissing() bool { return x.state == gone || x.state == unknown }
 
 // classify finds out what kind of exit an order is. last is a price at which the order was still waiting, or 0.
 func (r *run) classify(ctx context.Context, o account.Open, last money.Amount) *exit {
@@ -124,7 +124,7 @@ func (r *run) makeWay(ctx context.Context, i *Item, e *exits, orders []account.O
 	left, err := r.account.Cancel(ctx, orders)
 	for _, x := range e.all[first:] {
 		if slices.ContainsFunc(left, x.Is) {
-			x.state = unclear
+			x.state = unknown
 		}
 	}
 	i.Orders += len(orders) - len(left)
@@ -150,7 +150,7 @@ func (e *exits) lacksAny() bool { return e.mayLackStop || e.has((*exit).isMissin
 
 // mayChange reports whether a later attempt can put an exit back, or may have to.
 func (e *exits) mayChange() bool {
-	return e.has(func(x *exit) bool { return x.state == gone && !x.isFinal || x.state == unclear || x.state == stillOpen })
+	return e.has(func(x *exit) bool { return x.state == gone && !x.isFinal || x.state == unknown || x.state == stillOpen })
 }
 
 // release notes that the position needs no exits any more.
@@ -184,7 +184,7 @@ func (e *exits) noteExits(i *Item) {
 			i.notef("%s is back, as a new order", name)
 		case x.state == stillOpen:
 			i.notef("%s is still open", name)
-		case x.state == unclear:
+		case x.state == unknown:
 			i.notef("%s MAY NOT BE OPEN: %v", strings.ToUpper(name), why)
 		case x.state == gone && !x.covers.IsZero():
 			i.notef("%s COVERS ONLY %s: %v", strings.ToUpper(name), x.covers, why)

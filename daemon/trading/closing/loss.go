@@ -13,8 +13,8 @@ import (
 // The pause after an attempt that has left something open doubles from firstRetry to lastRetry. Each attempt can cancel a stop for a moment.
 const firstRetry, lastRetry = 15 * time.Second, 10 * time.Minute
 
-// doubtRetry is the longest pause while a position only waits for the outcome of an order.
-const doubtRetry = time.Minute
+// outcomeRetry is the longest pause while a position only waits for the outcome of an order.
+const outcomeRetry = time.Minute
 
 // longestAttempt bounds one attempt to close a credential's positions.
 const longestAttempt = 2 * time.Minute
@@ -62,7 +62,7 @@ func (c *Closer) attempt(ctx context.Context, request Request) Result {
 		return p.Credential == request.Credential && p.Wait > 0 && c.cfg.Clock().Before(p.Until.Add(p.Wait))
 	}
 	if slices.ContainsFunc(c.plans(ctx), mustWait) {
-		return Result{Items: []Item{{Outcome: InDoubt, Notes: []string{"an earlier closing order can still be filled"}}}}
+		return Result{Items: []Item{{Outcome: Unknown, Notes: []string{"an earlier closing order can still be filled"}}}}
 	}
 	return c.Close(ctx, request)
 }
@@ -84,7 +84,7 @@ func (c *Closer) closeForLoss(ctx context.Context, h risk.Halt) {
 		if result.isLate() {
 			wait = retryPause
 		} else if result.awaitsOrder() {
-			wait = min(wait, doubtRetry)
+			wait = min(wait, outcomeRetry)
 		}
 		for end := time.Now().Add(wait); time.Now().Before(end) && isDue(); {
 			if !sleep(ctx, time.Second) {

@@ -145,7 +145,7 @@ func (r *run) putBack(ctx context.Context, p *position, mustReview bool) {
 	if !p.isInWallet() { // an order that reduces a position has no smallest value
 		rest.MinValue = money.Amount{}
 	}
-	if mustReview || p.has(func(x *exit) bool { return x.state == unclear }) {
+	if mustReview || p.has(func(x *exit) bool { return x.state == unknown }) {
 		rest.review(ctx)
 	}
 	rest.putBack(ctx, true)

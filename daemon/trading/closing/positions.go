@@ -275,7 +275,7 @@ func (w *positionsRun) closeAll(ctx context.Context, orders []account.Open, mayH
 }
 
 // isDue reports whether the position needs an order now. After one that may have been placed, it waits until the broker shows another size.
-// Only an order that cannot reverse the position is repeated at once after an unclear answer.
+// Only an order that cannot reverse the position is repeated at once after an unknown outcome.
 func (p *position) isDue() bool {
 	isRepeated := p.failure != nil && (p.isClear || !p.isInWallet())
 	return len(p.rows) > 0 && p.Outcome == 0 && p.failures < maxFailures && (isRepeated || p.sentFor != p.Left)
@@ -349,17 +349,17 @@ func (w *positionsRun) judge(ctx context.Context, p *position) {
 	case w.DryRun:
 		p.Outcome = Planned
 	case p.Side == "" && (w.unread != nil || slices.ContainsFunc(w.positions, func(o *position) bool { return o.Symbol == p.Symbol && o.isLate })):
-		p.Outcome = InDoubt
+		p.Outcome = Unknown
 		p.notef("Warder cannot read whether the symbol has a position")
 	case p.Left.IsZero():
 		p.Outcome = Closed
 	case p.sentFor == p.Left:
-		p.Outcome, p.InDoubt = InDoubt, p.Left
+		p.Outcome, p.InDoubt = Unknown, p.Left
 		if p.notef("a closing order was sent, but the exchange has not shown that the position is gone"); p.failure != nil {
 			p.notef("%v", p.failure)
 		}
 	case p.isLate:
-		p.Outcome, p.InDoubt = InDoubt, p.Left
+		p.Outcome, p.InDoubt = Unknown, p.Left
 		p.notef("the exchange's positions do not show the latest fills yet")
 	case p.failure != nil:
 		p.failf("the closing order has failed: %v", p.failure)

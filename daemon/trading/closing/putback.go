@@ -37,7 +37,7 @@ var errPassed = errors.New("the price has passed its trigger, so a new order wou
 func (p *remainder) putBack(ctx context.Context, stops bool) {
 	need := p.lacking(stops)
 	for _, x := range filter(p.all, func(x *exit) bool { return x.isStop == stops }) {
-		if x.state == back || x.state == stillOpen || x.state == unclear && !p.isExclusive {
+		if x.state == back || x.state == stillOpen || x.state == unknown && !p.isExclusive {
 			continue
 		}
 		wanted := x.rest
@@ -68,8 +68,8 @@ func (p *remainder) putBack(ctx context.Context, stops bool) {
 			}
 		}
 	}
-	isUnclear := p.has(func(x *exit) bool { return x.isStop == stops && x.state == unclear && x.wasSent })
-	if isUnclear && !p.review(ctx) && sleep(ctx, rateWindow) { // the earlier readings can have used up the exchange's rate
+	isUnknown := p.has(func(x *exit) bool { return x.isStop == stops && x.state == unknown && x.wasSent })
+	if isUnknown && !p.review(ctx) && sleep(ctx, rateWindow) { // the earlier readings can have used up the exchange's rate
 		p.review(ctx)
 	}
 }
@@ -120,7 +120,7 @@ func (p *remainder) send(ctx context.Context, call broker.LeasedCall, qty money.
 		case err == nil:
 			x.state, x.covers = back, x.covers.Add(qty)
 		default:
-			x.state, x.wasSent, x.newID = unclear, true, placed.OrderID
+			x.state, x.wasSent, x.newID = unknown, true, placed.OrderID
 		}
 	}
 	return !isRefused(placed)
@@ -179,7 +179,7 @@ func (p *remainder) isReplacement(o account.Open, x *exit) bool {
 
 // confirm accepts a listed order as an exit's replacement. It cancels one that waits for the wrong direction.
 func (p *remainder) confirm(ctx context.Context, x *exit, o account.Open) {
-	x.state, x.err = unclear, nil
+	x.state, x.err = unknown, nil
 	if o.Trigger != "" { // otherwise it has fired
 		x.err = p.checkDirection(ctx, x)
 	}

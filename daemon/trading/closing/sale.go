@@ -88,7 +88,7 @@ func (c *coins) protect(ctx context.Context, mustReview bool) {
 		c.release()
 		return
 	}
-	if mustReview || c.holding.HasOrders() || c.has(func(x *exit) bool { return x.state == unclear }) {
+	if mustReview || c.holding.HasOrders() || c.has(func(x *exit) bool { return x.state == unknown }) {
 		c.remainder().review(ctx)
 	}
 	c.remainder().putBack(ctx, true)
@@ -154,7 +154,7 @@ func (c *coins) remainder() *remainder {
 }
 
 // place counts a sale in the ledger, and sends it. With follow, it waits for the order's end, and the result has its state if the broker has
-// described it. After an unclear answer, it searches for the order.
+// described it. After an unknown outcome, it searches for the order.
 func (c *coins) place(ctx context.Context, call broker.LeasedCall, follow bool) (s risk.Settlement, err error) {
 	facts, sent := call.Orders()[0], c.cfg.Clock()
 	ticket, err := c.cfg.Controls.ReserveClosingSale(ctx, c.Credential, c.Owner, &facts, c.takesRest)
@@ -188,7 +188,7 @@ func (c *coins) search(ctx context.Context, facts *trade.OrderFacts, sent time.T
 	if facts.ClientID == "" {
 		return ""
 	}
-	open, _ := c.account.OpenOrders(ctx, account.Filter{Symbols: []string{facts.Symbol}, Lists: []string{facts.List}}) // the order then stays in doubt
+	open, _ := c.account.OpenOrders(ctx, account.Filter{Symbols: []string{facts.Symbol}, Lists: []string{facts.List}}) // the outcome then stays unknown
 	ended, _ := c.account.Recent(ctx, facts.List, facts.Symbol, sent.Add(-time.Minute))
 	for _, o := range append(open, ended...) {
 		if trade.IsSameClientID(o.ClientID, facts.ClientID) {

@@ -34,10 +34,10 @@ func (c *coins) withhold(ctx context.Context, unmerged []string, unread error) {
 			c.withheld, why = c.withheld.Add(o.Qty.Sub(o.Filled)), append(why, fmt.Sprintf("Warder does not know the open sale %s", o.ID))
 		}
 	}
-	isUnclear := unread != nil || err != nil || c.holding.LeastBalance.IsZero() || slices.ContainsFunc(c.strangers, func(o account.Open) bool {
+	isUnknown := unread != nil || err != nil || c.holding.LeastBalance.IsZero() || slices.ContainsFunc(c.strangers, func(o account.Open) bool {
 		return !o.IsRead || o.Side == "sell" && o.Qty.IsZero()
 	})
-	if isUnclear && botsCanSell {
+	if isUnknown && botsCanSell {
 		c.withheld, why = c.holding.Qty, []string{"Warder cannot compare the balance or the open orders"}
 	}
 	c.withheld = money.Min(c.withheld, c.holding.Qty)

@@ -14,7 +14,7 @@ type Verdict string
 const (
 	Rejected       Verdict = "rejected"
 	PartlyRejected Verdict = "partly-rejected" // some orders of a batch have no ID
-	Unclear        Verdict = "unclear"         // the broker may have executed the request
+	Unknown        Verdict = "unclear"         // the exchange may have executed the request; audit records keep this spelling
 )
 
 // judge needs the settlement. It reads the body only if a request to trade has got no ID.
@@ -24,7 +24,7 @@ func (o *order) judge(response *Response) Verdict {
 	case settled.Rejected:
 		return Rejected
 	case response.Status >= http.StatusInternalServerError || response.Status == http.StatusRequestTimeout:
-		return Unclear
+		return Unknown
 	case response.Status >= http.StatusBadRequest:
 		return Rejected
 	case slices.Contains(settled.BatchIDs, ""):
@@ -32,7 +32,7 @@ func (o *order) judge(response *Response) Verdict {
 	case o.signed.Class != broker.ClassTrade || settled.OrderID != "" || o.request.Message != nil || o.call.Succeeded(response.Status, response.Body):
 		return ""
 	case len(o.call.Orders()) == 1 && o.profile.Account.Rejected.Source != "": // the profile knows the errors that are certain
-		return Unclear
+		return Unknown
 	}
 	return Rejected
 }

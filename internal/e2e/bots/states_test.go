@@ -119,7 +119,7 @@ func TestEveryCommandShowsTheSameState(t *testing.T) {
 		s.stub.ReplaceKey(other)
 		send(30, "0.001")
 		want("failing", "failing at the exchange", "credential rotate")
-		u.run("orders search", "accepted: answered 200, order ", "refused: limit-exceeded", "unclear: no answer", "rejected: answered 40")
+		u.run("orders search", "accepted: answered 200, order ", "refused: limit-exceeded", "unknown: no answer", "rejected: answered 40")
 		u.run("orders search --format json", `"result":"rejected"`, `"result":"unclear"`)
 
 		u.run("lease revoke " + s.leaseID)
