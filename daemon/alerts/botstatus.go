@@ -273,7 +273,7 @@ func (s botStates) judge(ctx context.Context, who *registry.Identity, of credent
 func (s botStates) obstacle(who *registry.Identity, of credential.Handle, closeIt string, isAdded, hasCredential bool) (why, advice string) {
 	const noExits = ", so no request passes, not even an exit."
 	p := who.Principal
-	use := policy.Request{Principal: p, Groups: who.Groups, Action: policy.CredentialUse, Resource: policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name}}
+	use := policy.Request{Principal: p, Groups: who.Groups, Action: policy.CredentialUse, Resource: of.Resource()}
 	switch {
 	case !hasCredential:
 		return fmt.Sprintf("The bot is incomplete: its credential %s does not exist.", of), fmt.Sprintf(`Run "warder bot remove %s/%s", and add the bot again.`, p.Namespace, p.Name)

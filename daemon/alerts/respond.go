@@ -125,8 +125,7 @@ func (w *watcher) mayTrade(ctx context.Context, who registry.Identity) (bool, er
 			return false, err
 		}
 		for _, action := range []policy.Action{policy.CredentialUse, policy.CredentialSign, policy.CredentialReveal} {
-			on := policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}
-			if policies.CouldPermit(policy.Request{Principal: who.Principal, Groups: who.Groups, Action: action, Resource: on}) {
+			if policies.CouldPermit(policy.Request{Principal: who.Principal, Groups: who.Groups, Action: action, Resource: c.Handle.Resource()}) {
 				return true, nil
 			}
 		}

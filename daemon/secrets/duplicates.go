@@ -19,7 +19,7 @@ func DuplicateKeyWarnings(ctx context.Context, credentials *credential.Store, st
 	}
 	hasUnnamed := false
 	for _, other := range duplicates {
-		if !rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: other.Namespace, Name: other.Name}) {
+		if !rpc.Permits(ctx, policy.CredentialRead, other.Resource()) {
 			hasUnnamed = true
 			continue
 		}

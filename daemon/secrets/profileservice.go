@@ -121,7 +121,7 @@ func (s profileService) addCredentials(ctx context.Context, versions ...*warderv
 	all, err := s.credentials.ListAll(ctx)
 	for _, c := range all {
 		if v := byPin[c.Pin()]; v != nil && len(v.GetCredentials()) < maxListedCredentials &&
-			rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}) {
+			rpc.Permits(ctx, policy.CredentialRead, c.Handle.Resource()) {
 			v.Credentials = append(v.Credentials, c.Handle.String())
 		}
 	}

@@ -21,8 +21,7 @@ func (s Stores) reviewSource(readers *rotation.Readers) review.Source {
 	return review.Source{List: s.listForReview, Facts: s.factsForReview, Reads: func(ctx context.Context) ([]review.Read, error) {
 		reads, err := readers.All(ctx)
 		return rpc.ConvertAll(reads, func(r rotation.Read) review.Read {
-			on := policy.Resource{Type: policy.Credential, Namespace: r.Credential.Namespace, Name: r.Credential.Name}
-			return review.Read{Credential: on, Reader: r.Reader, Time: r.Time}
+			return review.Read{Credential: r.Credential.Resource(), Reader: r.Reader, Time: r.Time}
 		}), err
 	}}
 }

@@ -83,7 +83,7 @@ func fromAtRisk(r risk.AtRisk) (*warderv1.BotBounds, *warderv1.OwnersCoinsAtRisk
 }
 
 func policyRequest(who registry.Identity, action policy.Action, on credential.Handle) policy.Request {
-	return policy.Request{Principal: who.Principal, Groups: who.Groups, Action: action, Resource: policy.Resource{Type: policy.Credential, Namespace: on.Namespace, Name: on.Name}}
+	return policy.Request{Principal: who.Principal, Groups: who.Groups, Action: action, Resource: on.Resource()}
 }
 
 // couldPermit reports whether a policy could permit one of the actions.
@@ -125,7 +125,7 @@ func (s botService) addOtherCredentials(ctx context.Context, response *warderv1.
 	duplicates, err := s.credentials.Duplicates(ctx, of)
 	for _, other := range duplicates {
 		name := ""
-		if rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: other.Namespace, Name: other.Name}) {
+		if rpc.Permits(ctx, policy.CredentialRead, other.Resource()) {
 			name = other.String()
 		}
 		response.SameKey = append(response.SameKey, name)

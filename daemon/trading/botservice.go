@@ -160,8 +160,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 // checkSharedLimit refuses an identity's limit with symbols or markets that the credential's limit does not allow. The error shows that
 // limit, so callers who may not read it get no check.
 func (s botService) checkSharedLimit(ctx context.Context, site bot.Site, own risk.Limit) error {
-	resource := policy.Resource{Type: policy.Credential, Namespace: own.Credential.Namespace, Name: own.Credential.Name}
-	if own.Identity == (identity.Principal{}) || !rpc.Permits(ctx, policy.LimitRead, resource) {
+	if own.Identity == (identity.Principal{}) || !rpc.Permits(ctx, policy.LimitRead, own.Credential.Resource()) {
 		return nil
 	}
 	limits, err := s.controls.Limits(ctx, own.Credential.Namespace)

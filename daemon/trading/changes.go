@@ -161,8 +161,7 @@ func (s closeService) judgeClose(ctx context.Context, _ *kv.Tx, change *access.C
 	all, err := s.risks.credentials.ListWithHosts(ctx)
 	for _, c := range all {
 		if c.Profile.SupportsTrading() && scope.Includes(c.Handle, c.Profile.Name, scope.Identity) {
-			resource := policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}
-			change.Needs = append(change.Needs, access.Permission{Action: tradingClose, Resource: resource})
+			change.Needs = append(change.Needs, access.Permission{Action: tradingClose, Resource: c.Handle.Resource()})
 		}
 	}
 	return err

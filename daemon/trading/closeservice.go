@@ -172,7 +172,7 @@ func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) 
 	caller := rpc.CallerOf(ctx)
 	for _, c := range found {
 		// The credential may have been added since the request was judged.
-		if !rpc.GrantOf(ctx).Covers(tradingClose, policy.Resource{Type: policy.Credential, Namespace: c.Namespace, Name: c.Name}) {
+		if !rpc.GrantOf(ctx).Covers(tradingClose, c.Resource()) {
 			return nil, errMayNotCloseAll
 		}
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.

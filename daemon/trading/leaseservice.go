@@ -133,7 +133,7 @@ func (s leaseService) ListBrokers(ctx context.Context, _ *warderv1.ListBrokersRe
 	all, err := s.credentials.ListWithHosts(ctx)
 	caller, isListed := rpc.CallerOf(ctx), map[*broker.Profile]bool{}
 	for _, c := range all {
-		resource := policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}
+		resource := c.Handle.Resource()
 		if c.Profile.Version > 0 && !isListed[c.Profile] && canReach(caller.Principal, c.Handle.Namespace) &&
 			s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialUse, resource, nil)) {
 			isListed[c.Profile], response.Pinned = true, append(response.Pinned, catalog.Describe(c.Profile))

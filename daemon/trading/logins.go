@@ -34,8 +34,7 @@ func newLogins(n *feature.Node, credentials *credential.Store, connections *gate
 			return ring.Derive("broker logins"), nil
 		},
 		Audit: func(ctx context.Context, of credential.Handle, step string, facts map[string]any) error {
-			on := policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name}
-			return n.AuditOwnStep(ctx, feature.OwnStep{Name: step, Action: policy.CredentialRotate, Resource: on, Facts: facts})
+			return n.AuditOwnStep(ctx, feature.OwnStep{Name: step, Action: policy.CredentialRotate, Resource: of.Resource(), Facts: facts})
 		},
 	})
 }
@@ -78,7 +77,7 @@ func loginParts(n *feature.Node, keeper *brokerlogin.Keeper) feature.Parts {
 }
 
 func mayReadLogin(ctx context.Context, s brokerlogin.Status) bool {
-	return rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: s.Credential.Namespace, Name: s.Credential.Name})
+	return rpc.Permits(ctx, policy.CredentialRead, s.Credential.Resource())
 }
 
 // loginPatience is the time in which a renewal may still succeed.

@@ -3,9 +3,6 @@ package trading
 import (
 	"context"
 	"fmt"
-	"time"
-
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -103,16 +100,9 @@ func (s loginService) list(ctx context.Context, matches func(brokerlogin.Status)
 			logins = append(logins, &warderv1.BrokerLogin{
 				Namespace: one.Credential.Namespace.String(), Name: one.Credential.Name.String(), Profile: one.Profile, Recipe: one.Recipe, Host: one.Host,
 				Grant: string(one.Grant), State: states[one.State], Warning: one.Trouble.Warning(),
-				BeganAt: timestamp(one.Began), RenewedAt: timestamp(one.Renewed), TokenExpiresAt: timestamp(one.Expires), EndsAt: timestamp(one.Ends),
+				BeganAt: rpc.Timestamp(one.Began), RenewedAt: rpc.Timestamp(one.Renewed), TokenExpiresAt: rpc.Timestamp(one.Expires), EndsAt: rpc.Timestamp(one.Ends),
 			})
 		}
 	}
 	return logins, err
-}
-
-func timestamp(t time.Time) *timestamppb.Timestamp {
-	if t.IsZero() {
-		return nil
-	}
-	return timestamppb.New(t)
 }

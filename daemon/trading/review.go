@@ -25,7 +25,7 @@ func credentialProfiles(ctx context.Context, store *credential.Store) (map[polic
 	all, err := store.ListAll(ctx)
 	profiles := make(map[policy.Resource]string, len(all))
 	for _, c := range all {
-		profiles[policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}] = c.Pin().String()
+		profiles[c.Handle.Resource()] = c.Pin().String()
 	}
 	return profiles, err
 }
@@ -77,7 +77,7 @@ func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access
 	limits, err := controls.OldLimits(ctx)
 	for _, l := range limits {
 		_, exists := pipeline.Registry.Lookup(l.Identity)
-		profile, _, _ := strings.Cut(credentials[policy.Resource{Type: policy.Credential, Namespace: l.Credential.Namespace, Name: l.Credential.Name}], "@")
+		profile, _, _ := strings.Cut(credentials[l.Credential.Resource()], "@")
 		add(policy.LimitRead, l.Credential.Namespace, rules.OldRules{}.CheckLimit(fromLimit(l), profile, !exists && l.Identity != identity.Principal{}))
 	}
 	all, readErr := controls.AllLimits(ctx)

@@ -19,7 +19,7 @@ import (
 func (t *Trading) endedSessions(ctx context.Context) (warnings []string) {
 	ended, _ := t.credentials.EndedSessions(ctx) // a node that cannot read its records reports that as a problem of its own
 	for _, e := range ended {
-		if rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: e.Credential.Namespace, Name: e.Credential.Name}) {
+		if rpc.Permits(ctx, policy.CredentialRead, e.Credential.Resource()) {
 			warnings = append(warnings, fmt.Sprintf("the session in %s has ended: the exchange has refused logins with it since %s; "+
 				"log in with a browser, and give the new session to warder credential update %[1]s --field api_key=-", e.Credential, e.At.UTC().Format(time.RFC3339)))
 		}
@@ -39,7 +39,7 @@ func (t *Trading) observingLimits(ctx context.Context) (warnings []string) {
 
 func mayReadLimits(ctx context.Context) func(credential.Handle) bool {
 	return func(of credential.Handle) bool {
-		return rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name})
+		return rpc.Permits(ctx, policy.LimitRead, of.Resource())
 	}
 }
 

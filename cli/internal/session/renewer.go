@@ -13,6 +13,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"
+	"warder/internal/wait"
 )
 
 // Renewer keeps one certificate valid by renewing it before each expiry.
@@ -142,11 +143,4 @@ func (sess *Session) notifySystemd(state string) {
 }
 
 // Sleep waits for d. It returns the context's error if ctx ends first.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
+func Sleep(ctx context.Context, d time.Duration) error { return wait.Sleep(ctx, d) }

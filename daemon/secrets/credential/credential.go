@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/profile"
 	"warder/daemon/exchange/wire"
@@ -36,6 +37,11 @@ var (
 
 // Handle names a credential.
 type Handle struct{ Namespace, Name identity.Name }
+
+// Resource returns the credential as policies name it.
+func (h Handle) Resource() policy.Resource {
+	return policy.Resource{Type: policy.Credential, Namespace: h.Namespace, Name: h.Name}
+}
 
 // String returns "namespace/name".
 func (h Handle) String() string { return h.Namespace.String() + "/" + h.Name.String() }

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/wait"
 )
 
 // maxNamedOrders is how many orders a warning names.
@@ -62,10 +63,8 @@ func Patiently[T any](ctx context.Context, attempts int, read func(context.Conte
 		if err == nil || attempt == attempts {
 			return answer, err
 		}
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, pause) != nil {
 			return answer, err
-		case <-time.After(pause):
 		}
 	}
 }
@@ -74,10 +73,7 @@ func Patiently[T any](ctx context.Context, attempts int, read func(context.Conte
 func awaitOtherNodes(ctx context.Context, controls *risk.Controls, of credential.Handle, open []trade.ListedOrder) error {
 	isNew := func(o trade.ListedOrder) bool { return time.Since(o.Created) < timing.Publish }
 	if len(controls.Ledger().Book(of).Nodes) > 1 && slices.ContainsFunc(open, isNew) {
-		select {
-		case <-ctx.Done():
-		case <-time.After(timing.Publish):
-		}
+		_ = wait.Sleep(ctx, timing.Publish) // the next step notices that ctx has ended
 	}
 	_, err := controls.Ledger().Status(ctx, of, false)
 	return err

@@ -29,6 +29,7 @@ import (
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/internal/wait"
 	"warder/keystore/kv"
 )
 
@@ -259,14 +260,7 @@ func pause(ctx context.Context, attempt int) bool {
 	return sleep(ctx, min(100*time.Millisecond<<min(attempt, 5), 2*time.Second))
 }
 
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
+func sleep(ctx context.Context, d time.Duration) bool { return wait.Sleep(ctx, d) == nil }
 
 // isRefused reports whether the broker has certainly not placed an order.
 func isRefused(s risk.Settlement) bool { return !s.IsSent || s.Rejected }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"warder/daemon/core/approval"
-	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
@@ -42,10 +41,6 @@ func (e *unapprovedError) Error() string {
 
 func (e *unapprovedError) Unwrap() error { return ErrApproval }
 
-func (e *unapprovedError) credential() policy.Resource {
-	return policy.Resource{Type: policy.Credential, Namespace: e.request.Credential.Namespace, Name: e.request.Credential.Name}
-}
-
 func (e *unapprovedError) side() string {
 	if trade.OppositeSide(e.order.Side) == "" {
 		return ""
@@ -59,7 +54,7 @@ func (e *unapprovedError) isCoveredBy(r approval.Request) bool {
 		return false
 	}
 	highest, isNumber := money.ParsePlain(r.Entry.HighestValue)
-	return isNumber && !highest.Less(e.order.Notional) && r.Credential() == e.credential() &&
+	return isNumber && !highest.Less(e.order.Notional) && r.Credential() == e.request.Credential.Resource() &&
 		r.Entry.Symbol == e.order.Symbol && r.Entry.Market == string(e.order.Kind) && r.Entry.Side == e.side()
 }
 
@@ -76,7 +71,7 @@ func (g *Gate) Ask(ctx context.Context, refusal error) (hash string, explained e
 	}
 	var open approval.Request
 	err := g.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {
-		open, err = g.cfg.Approvals.AddEntry(tx, e.request.Principal, e.credential(), entry)
+		open, err = g.cfg.Approvals.AddEntry(tx, e.request.Principal, e.request.Credential.Resource(), entry)
 		return err
 	})
 	if err != nil {

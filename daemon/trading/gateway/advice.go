@@ -23,13 +23,13 @@ import (
 func (p *Path) PermittedClasses(caller access.Caller, of credential.Handle, profile *broker.Profile) (classes []string) {
 	policies := p.cfg.Access.Policies.Current()
 	for _, class := range []broker.Class{broker.ClassRead, broker.ClassTrade, broker.ClassCancel} {
-		if policies.CouldPermitClass(caller.PolicyRequest(policy.CredentialUse, resourceOf(of), nil), profile.Name, string(class)) {
+		if policies.CouldPermitClass(caller.PolicyRequest(policy.CredentialUse, of.Resource(), nil), profile.Name, string(class)) {
 			classes = append(classes, string(class))
 		}
 	}
 	for _, class := range []broker.Class{broker.ClassTransfer, broker.ClassWithdraw, broker.ClassKeyManagement, broker.ClassToken} {
 		facts := map[string]any{"broker": profile.Name, "class": string(class), "host": "", "method": "POST"}
-		if !policies.Decide(caller.PolicyRequest(policy.CredentialUse, resourceOf(of), facts)).Denied() {
+		if !policies.Decide(caller.PolicyRequest(policy.CredentialUse, of.Resource(), facts)).Denied() {
 			classes = append(classes, string(class))
 		}
 	}

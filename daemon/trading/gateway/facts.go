@@ -8,16 +8,10 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/access"
-	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/secrets/credential"
 )
-
-func resourceOf(h credential.Handle) policy.Resource {
-	return policy.Resource{Type: policy.Credential, Namespace: h.Namespace, Name: h.Name}
-}
 
 // addFacts adds to the target what the policies and the audit log see of a request.
 func addFacts(target *access.Target, call *broker.Call) {

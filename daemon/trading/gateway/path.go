@@ -169,7 +169,7 @@ func (p *Path) resolve(ctx context.Context, caller access.Caller, message any) (
 	o.credential.Namespace, o.credential.Name = scope.Credential()
 	o.caller, o.sender, o.certificate = caller, caller.Principal, caller.CertificateHash
 	target := access.Target{
-		Resource: resourceOf(o.credential), BrokerMethod: o.request.Method, BrokerPath: access.PathForAudit(o.request.URL),
+		Resource: o.credential.Resource(), BrokerMethod: o.request.Method, BrokerPath: access.PathForAudit(o.request.URL),
 		MayKnowError: func(access.Caller) bool { return true }, // the caller has a lease for the credential
 	}
 	var err error

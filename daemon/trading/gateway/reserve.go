@@ -153,7 +153,7 @@ func (o *order) permits(caller access.Caller, call *broker.Call, without ...stri
 		for _, name := range without {
 			delete(facts, name)
 		}
-		asked := caller.PolicyRequest(policy.CredentialUse, resourceOf(o.credential), facts)
+		asked := caller.PolicyRequest(policy.CredentialUse, o.credential.Resource(), facts)
 		return !o.cfg.Access.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
 	})
 }

@@ -254,17 +254,13 @@ func (s *Finder) CheckLimit(ctx context.Context, l risk.Limit, profile *broker.P
 	return nil, nil
 }
 
-func (s *Finder) may(ctx context.Context, action policy.Action, of credential.Handle) bool {
-	return s.Permits(ctx, action, policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name})
-}
-
 // describe explains the pair to someone who may see one of its credentials. It says of the other only what the caller may read.
 func (s *Finder) describe(ctx context.Context, p sharedAccount, of credential.Handle, can string) string {
 	other := p.other
 	if other.Handle == of {
 		other = p.dedicated
 	}
-	if !s.may(ctx, policy.CredentialRead, other.Handle) || !s.may(ctx, policy.LimitRead, other.Handle) {
+	if !s.Permits(ctx, policy.CredentialRead, other.Resource()) || !s.Permits(ctx, policy.LimitRead, other.Resource()) {
 		return fmt.Sprintf("%s is a key of the same account as a credential that you may not read, and with a dedicated account "+
 			"one's bots %s sell the other's coins; %s", of, can, remedy)
 	}
@@ -307,9 +303,9 @@ func (s *Finder) Warnings(ctx context.Context) (warnings []string) {
 		if i > 0 && pairs[i-1].dedicated == p.other && pairs[i-1].other == p.dedicated {
 			continue
 		}
-		if s.may(ctx, policy.LimitRead, p.dedicated.Handle) {
+		if s.Permits(ctx, policy.LimitRead, p.dedicated.Resource()) {
 			warnings = append(warnings, s.describe(ctx, p, p.dedicated.Handle, "can"))
-		} else if s.may(ctx, policy.LimitRead, p.other.Handle) {
+		} else if s.Permits(ctx, policy.LimitRead, p.other.Resource()) {
 			warnings = append(warnings, s.describe(ctx, p, p.other.Handle, "can"))
 		}
 	}
