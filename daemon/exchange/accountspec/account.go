@@ -37,6 +37,8 @@ type Spec struct {
 	Headers map[string]string `yaml:"headers"`
 	// Selectors are the parameters that only sign a read of orders, or select among its rows. Spaces separate them. See [OrderRead].
 	Selectors string `yaml:"selectors"`
+	// HedgeModes names the modes in which a symbol has a long and a short position, if orders do not show that.
+	HedgeModes []string `yaml:"hedge_modes"`
 
 	Key       syntax.OneOrMany[KeySpec] `yaml:"key"` // the first that exists in the environment is used
 	Modes     []ModeSpec                `yaml:"modes"`

@@ -38,6 +38,7 @@ type Attributes struct {
 
 	// ReduceOnly is the condition under which the broker guarantees that the order cannot open or enlarge a position.
 	ReduceOnly         expr.Expression `yaml:"reduce_only"`
+	Hedged             expr.Expression `yaml:"hedged"`
 	ByID               expr.Expression `yaml:"by_id"`
 	ReducesInMode      expr.Expression `yaml:"reduces_in_mode"`
 	ExitsInMode        expr.Expression `yaml:"exits_in_mode"`
@@ -116,14 +117,14 @@ func (x *Attributes) compile(p *Profile) error {
 	}
 	// Without the other values, limits refuse an order or assume the worst.
 	expr.MarkGuards(&x.Price, &x.QuoteQty, &x.QtyInQuote, &x.Kind, &x.AtMarket, &x.Trigger, &x.NoValue, &x.ExitsInMode, &x.Borrows, &x.Leverage, &x.MarginMode,
-		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.GetsNewID, &x.Currency)
+		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.GetsNewID, &x.Currency, &x.Hedged)
 	errs := []error{
 		checkExitFlag(x.ExitFlag), checkIDInstead(x.IDInstead), x.Cancelled.compile(p, sc),
 		checkEdit("price_bound", x.PriceBound, pricePlaceholder), checkEdit("in_coins", x.InCoins, qtyPlaceholder), checkEdit("restate", x.Restate, pricePlaceholder),
 		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
 			&x.LongLeverage, &x.ShortLeverage, &x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
 		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends,
-			&x.GetsNewID, &x.PriceIsSlippage),
+			&x.GetsNewID, &x.PriceIsSlippage, &x.Hedged),
 	}
 	p.takesStakes = p.takesStakes || x.Account.Source != ""
 	for name, value := range x.Derived {

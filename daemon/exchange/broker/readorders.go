@@ -155,6 +155,7 @@ func (r *orderReader) readEffect(x *Attributes, inherited, f *trade.OrderFacts) 
 		f.Leverage = trade.UnknownLeverage
 	}
 	f.ByID = r.holds(&x.ByID)
+	f.IsHedged = f.Effect == trade.Increases && r.holds(&x.Hedged) // some exits name their position in one-way mode too
 	f.Replaces, f.ExitsInMode = r.text(&x.Replaces), r.text(&x.ExitsInMode)
 	f.MarginMode = strings.ToLower(r.word("margin_mode", &x.MarginMode))
 	f.Borrows, f.ChangesAccountMode, f.Amends = r.holds(&x.Borrows), r.holds(&x.ChangesAccountMode), r.holds(&x.Amends)

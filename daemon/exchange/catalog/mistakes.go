@@ -101,6 +101,8 @@ func (r *review) check(part any, at string) {
 		r.checkExpression(part, at)
 	case *broker.Attributes:
 		r.checkAttributes(part, at)
+	case *accountspec.Spec:
+		r.checkModes(at+": hedge_modes", part.HedgeModes...)
 	case *accountspec.Query:
 		r.checkModes(at+": in_mode", part.InMode)
 	case *broker.RateLimit:

@@ -14,7 +14,10 @@ import (
 var NewKeys = slices.Concat(keysOf030, keysOf040, keysOf050)
 
 // keysOf050 need the feature [version.Release050]. A name with a parenthesis is a function.
-var keysOf050 = []string{"account.equity.collateral", "account.**.empty", "sockets.refusals.then", "sockets.incoming.remember.shared", "recall_each("}
+var keysOf050 = []string{
+	"account.equity.collateral", "account.**.empty", "sockets.refusals.then", "sockets.incoming.remember.shared", "recall_each(",
+	"attributes.*.hedged", "account.hedge_modes",
+}
 
 // keysOf040 need the feature [version.Release040].
 var keysOf040 = []string{

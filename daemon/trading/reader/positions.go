@@ -79,19 +79,25 @@ func (r *Reader) Positions(ctx context.Context, name string) []trade.Position {
 	return recent()
 }
 
+// Lists reports whether the exchange's last answer has a futures position on a side.
+func (r *Reader) Lists(name, side string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.answers.positions[name].all, func(p trade.Position) bool { return p.Side == side })
+}
+
 // Holds reports whether there is a one-way futures position on a side, as far as this node knows. Its latest entries count too, because
 // positions can be late. Unless isFresh, so do all entries that the last answer can lack, and isCounted, which stands for those of other nodes.
 func (r *Reader) Holds(name, side string, isFresh bool, isCounted func() bool) bool {
 	r.mu.Lock()
 	read := r.answers.positions[name]
 	isHedged := slices.ContainsFunc(read.all, func(p trade.Position) bool { return p.IsHedged })
-	isListed := slices.ContainsFunc(read.all, func(p trade.Position) bool { return p.Side == side })
 	entered, hasEntered := r.entered.Get(position{name, side})
 	r.mu.Unlock()
 	switch {
 	case isHedged:
 		return false
-	case isListed || r.cfg.Clock().Sub(entered) <= positionLag:
+	case r.Lists(name, side) || r.cfg.Clock().Sub(entered) <= positionLag:
 		return true
 	}
 	return !isFresh && (hasEntered && entered.After(read.asked.Add(-positionLag)) || isCounted())

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"slices"
 
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 )
 
@@ -35,7 +37,7 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	if c.findAmendedExits(ctx, &r) {
 		return c.reserve(ctx, r)
 	}
-	if exit, ok := c.withExitFlag(r, refresh); ok {
+	if exit, ok := c.withExitFlag(r, refresh); ok && !c.onlyOpens(ctx, &r, refresh) {
 		c.findAmendedExits(ctx, &exit)
 		if reserved, err := c.reserve(ctx, exit); err == nil || errors.As(err, new(PassingError)) {
 			return reserved, err
@@ -95,6 +97,49 @@ func (c *Controls) closesPositions(r *Request, refresh func(name string) bool) b
 		}
 	}
 	return true
+}
+
+// onlyOpens reports whether a new reading shows that an unmarked order has nothing to close, although an entry has just been sent on the
+// other side. Without that reading, the order may be an exit.
+func (c *Controls) onlyOpens(ctx context.Context, r *Request, refresh func(name string) bool) bool {
+	current := c.rules.Load()
+	unlisted := slices.DeleteFunc(slices.Clone(r.Orders), func(o trade.OrderFacts) bool {
+		isCounted := slices.ContainsFunc(current.limitsFor(r), func(l *Limit) bool { return l.IsEnforced() && l.limitsPositions() })
+		return !isCounted || o.Kind != trade.Futures || o.Side == "" || !isUnmarked(o) || !current.needs[r.Credential].Filter.Selects(o.Symbol, o.Kind) ||
+			c.Reader(r.Credential).Lists(o.Symbol, trade.OppositeSide(o.Side)) || !refresh(o.Symbol)
+	})
+	if len(unlisted) == 0 {
+		return false
+	}
+	ctx, cancel := ledger.ExitContext(ctx)
+	defer cancel()
+	asked := c.cfg.Clock()
+	c.ledger.NoteChange(r.Credential)
+	if status, err := c.ledger.Status(ctx, r.Credential, true); err != nil || status.ReadAt.Before(asked) {
+		return false
+	}
+	b := c.ledger.Book(r.Credential)
+	return slices.ContainsFunc(unlisted, func(o trade.OrderFacts) bool {
+		return !r.mayClose(b, &o) || len(r.Profile.Account.HedgeModes) > 0 && slices.Contains(b.Hedged, book.SizeKey(o.Symbol, o.Kind))
+	})
+}
+
+// mayClose reports whether the book has anything that an order can close. An entry that is listed as open may just have been filled, so it
+// counts for an order that is no larger.
+func (r *Request) mayClose(b *book.Book, o *trade.OrderFacts) bool {
+	at := book.Slot{Owner: r.Principal, Symbol: o.Symbol, Kind: o.Kind, Side: trade.OppositeSide(o.Side)}
+	isOpposite := func(s book.Slot) bool {
+		return s.Kind == at.Kind && s.Side == at.Side && book.IsSamePair(s.Symbol, at.Symbol)
+	}
+	var openQty, openValue money.Amount
+	for _, e := range b.Reading.Entries {
+		if isOpposite(e.Slot) {
+			openQty, openValue = openQty.Add(e.Qty), openValue.Add(e.Value)
+		}
+	}
+	counted := b.Positions(func(s book.Slot) (book.Slot, bool) { return at, isOpposite(s) })
+	return len(counted) > 0 && (openValue.Less(counted[0].Value) || !openQty.Less(o.Qty)) ||
+		b.HasAllowance(at, func(process string, a book.Allowance) bool { return process != b.Reading.By && a.Side == at.Side })
 }
 
 // NeedsExitFlag reports whether the request was admitted only in the form that [Request.WithExitFlag] has returned.

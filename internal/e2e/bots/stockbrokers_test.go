@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -191,6 +192,20 @@ func TestBotAtOanda(t *testing.T) {
 	})
 	b.send("PUT "+own+"/trades/1/close", "", http.StatusOK, "orderFillTransaction")
 	b.wantNoPosition()
+}
+
+func TestHedgingAtOanda(t *testing.T) {
+	t.Parallel()
+	b := newStockBot(t, "oanda", "api-fxpractice.oanda.com/v3/accounts/", "--environment practice --symbols EUR_USD --budget 1000")
+	b.header.Set("Authorization", "Bearer "+b.lease["api_key"])
+	b.send("GET "+b.lease["account_id"]+"/transactions/echo", "", http.StatusNotFound, "Authorization")
+	must(t, b.account.SetHedge(true))
+	b.account.SetPositionLag(time.Minute)
+	target, order := "POST "+b.lease["account_id"]+"/orders", `{"order":{"instrument":"EUR_USD","units":"%d"}}`
+	b.send(target, fmt.Sprintf(order, 700), http.StatusCreated, "orderFillTransaction")
+	b.send(target, fmt.Sprintf(order, -700), http.StatusCreated, "orderFillTransaction")
+	time.Sleep(3 * time.Second) // until then, even entries that cancel each other count
+	b.send(target, fmt.Sprintf(order, 700), http.StatusForbidden, "all long positions")
 }
 
 func TestBotAtSchwab(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
-// oanda imitates OANDA's API v20 for an account without hedging (github.com/oanda/v20-openapi). The key's ID is the token. Each position is one
+// oanda imitates OANDA's API v20 (github.com/oanda/v20-openapi). The key's ID is the token. Each position is one
 // trade, whose ID is the instrument's number, from 1.
 func oanda() exchange {
 	return exchange{
@@ -79,7 +79,7 @@ func oandaSummary(a *engine.Account) object {
 		unrealized += p.Unrealized
 	}
 	return object{
-		"id": AccountID("oanda"), "currency": a.Setting("currency", "USD"), "NAV": decimal(a.Equity("")), "hedgingEnabled": false, "financing": "0",
+		"id": AccountID("oanda"), "currency": a.Setting("currency", "USD"), "NAV": decimal(a.Equity("")), "hedgingEnabled": a.Hedge(), "financing": "0",
 		"pl": decimal(totals[engine.Profit]), "unrealizedPL": decimal(unrealized), "commission": decimal(-totals[engine.Fee]), "guaranteedExecutionFees": "0",
 	}
 }
@@ -102,6 +102,9 @@ func placeOandaOrder(a *engine.Account, body fields) (engine.Order, error) {
 	o := engine.Order{
 		Instrument: i, Side: map[bool]string{true: engine.Buy, false: engine.Sell}[units > 0], Qty: math.Abs(units), ClientID: body.object("clientExtensions").text("id"),
 		ReduceOnly: body.text("positionFill") == "REDUCE_ONLY", Extra: map[string]string{"type": orderType},
+	}
+	if a.Hedge() {
+		o.PositionSide = map[bool]string{true: engine.Long, false: engine.Short}[(units > 0) != o.ReduceOnly]
 	}
 	o.Then = cfdExits(o, body.object("takeProfitOnFill").number("price"), body.object("stopLossOnFill").number("price"))
 	switch {

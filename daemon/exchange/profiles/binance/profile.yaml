@@ -309,6 +309,7 @@ attributes:
       any(eq(opt(param('reduceOnly')), 'true'), eq(opt(param('closePosition')), 'true'),
       all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT')))
     exit_flag: reduceOnly="true"
+    hedged: not(is('positionSide', '', 'BOTH'))
     amends: eq(method, 'PUT')
     amended_id: param('orderId') # it prevails over a client ID
     id_instead: origClientOrderId=orderId
@@ -412,6 +413,7 @@ attributes:
       all(starts_with(path, '/sapi/v1/algo/futures/'),
       any(eq(opt(param('reduceOnly')), 'true'), all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT'))))
     exit_flag: reduceOnly="true"
+    hedged: not(is('positionSide', '', 'BOTH'))
     client_id: param('clientAlgoId')
     listed_in: if(starts_with(path, '/sapi/v1/algo/spot/'), 'spot-algo', 'um-algo')
     refuse: [*opens_and_reduces]

@@ -107,6 +107,7 @@ attributes: # www.bitget.com/api-doc
     at_market: is('orderType', 'market')
     reduce_only: all(eq(opt(param('reduceOnly')), 'YES'), is('tradeSide', '', 'close'))
     exit_flag: reduceOnly="YES"
+    hedged: not(is('tradeSide', ''))
     reduces_in_mode: if(single(opt(param('tradeSide')), '^[cC]lose$'), cat(upper(param('productType')), ' hedge_mode'), '') # ccxt sends Close
     margin_mode: if(is('marginMode', 'isolated'), 'isolated', 'cross')
     listed_in: if(all(is('tradeSide', '', 'open'), not(is('productType', 'COIN-FUTURES'))), 'futures', '')
@@ -189,6 +190,7 @@ attributes: # www.bitget.com/api-doc
     trigger_when: "'unknown'"
     reduce_only: all(contains('category', '-FUTURES'), single(opt(param('reduceOnly')), '^(yes|YES)$'))
     exit_flag: reduceOnly="yes"
+    hedged: not(is('posSide', ''))
     reduces_in_mode: >-
       if(all(contains('category', '-FUTURES'), any(all(is('side', 'sell'), eq(opt(param('posSide')), 'long')), all(is('side', 'buy'), eq(opt(param('posSide')), 'short')))), 'unified hedge_mode', '')
     borrows: is('category', 'MARGIN')

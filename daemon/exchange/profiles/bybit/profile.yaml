@@ -110,6 +110,7 @@ attributes:
         all(is('category', 'linear', 'inverse'), eq(opt(param('closeOnTrigger')), 'true')),
         all(is('category', 'linear'), any(all(is('positionIdx', '1'), is('side', 'Sell')), all(is('positionIdx', '2'), is('side', 'Buy')))))
     exit_flag: reduceOnly=true
+    hedged: not(is('positionIdx', '', '0'))
     in_coins: marketUnit="baseCoin" qty="{qty}"
     client_id: param('orderLinkId')
     listed_in: *category

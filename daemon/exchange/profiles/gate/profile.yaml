@@ -342,7 +342,9 @@ account:
     - request: {url: "https://api.gateio.ws/api/v4/spot/accounts?currency=USDT"}
     - request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}
   modes: # the documents have two names for the mode with split positions
-    - {request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}, mode: "if(is('/position_mode', 'dual_plus', 'split'), 'dual_plus', '')"}
+    - request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}
+      mode: if(is('/position_mode', 'dual_plus', 'split'), 'dual_plus', if(any(is('/position_mode', 'single'), is('/in_dual_mode', 'false')), '', 'dual'))
+  hedge_modes: [dual, dual_plus]
   quotas: [{limit: 200, window: 10s, per_path: true}]
   test_orders:
     - markets: [spot]

@@ -73,6 +73,7 @@ attributes:
     currency: param('currencyCode')
     price: if(is('orderType', 'LIMIT', 'QUOTE'), param('level'), '')
     at_market: not(is('orderType', 'LIMIT', 'QUOTE'))
+    hedged: not(is('forceOpen', 'false'))
     client_id: param('dealReference')
     listed_in: "'orders'"
     refuse: [{if: "not(single(opt(header('Version')), '^[12]?$'))", because: the header Version must be 1 or 2}]

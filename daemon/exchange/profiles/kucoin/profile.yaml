@@ -128,6 +128,7 @@ attributes:
     reduces_in_mode: >-
       if(all(not(contains('symbol', '-')), not(single(path, '/copy-trade/')), any(all(is('side', 'sell'), eq(opt(param('positionSide')), 'LONG')), all(is('side', 'buy'), eq(opt(param('positionSide')), 'SHORT')))), 'hedge', '')
     exit_flag: reduceOnly=true
+    hedged: not(is('positionSide', '', 'BOTH'))
     leverage: param('leverage')
     margin_mode: if(is('marginMode', ''), 'isolated', param('marginMode'))
     client_id: param('clientOid')
@@ -160,6 +161,7 @@ attributes:
       all(is('tradeType', 'FUTURES'), eq(param('reduceOnly'), 'true'),
       any(is('positionSide', '', 'BOTH'), all(is('side', 'sell'), eq(opt(param('positionSide')), 'LONG')), all(is('side', 'buy'), eq(opt(param('positionSide')), 'SHORT'))))
     exit_flag: reduceOnly=true
+    hedged: not(is('positionSide', '', 'BOTH'))
     borrows: any(on('autoBorrow'), is('tradeType', 'MARGIN'))
     leverage: param('leverage')
     margin_mode: if(is('tradeType', 'CROSS', 'MARGIN'), 'cross', if(is('tradeType', 'ISOLATED'), 'isolated', param('marginMode')))

@@ -95,6 +95,10 @@ account:
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '404'), eq(status, '429'))
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/errorMessage')))
   key: {request: {url: "https://api-fxtrade.oanda.com/v3/accounts/this_account/summary"}}
+  modes:
+    - request: {url: "https://api-fxtrade.oanda.com/v3/accounts/this_account/summary", row: /account}
+      mode: if(is('/hedgingEnabled', 'false'), '', 'hedging')
+  hedge_modes: [hedging]
   not_covered: [the stop-losses and take-profits of open trades]
   closing:
     orders:

@@ -77,6 +77,7 @@ attributes:
     borrows: all(empty(opt(part(param('instId'), '-', '2'))), not(is('tdMode', 'cash', 'spot_isolated')))
     margin_mode: if(all(empty(opt(part(param('instId'), '-', '2'))), is('tdMode', 'cross'), is('ccy', '')), '', if(is('tdMode', 'cross', 'isolated'), param('tdMode'), ''))
     exit_flag: reduceOnly=true
+    hedged: not(is('posSide', '', 'net'))
     price_bound: ordType="ioc" px="{price}" pxAmendType="1" tgtCcy=null banAmend=null # OKX lowers a price above its own limit
     in_coins: tgtCcy="base_ccy" sz="{qty}"
     client_id: param('clOrdId')

@@ -96,8 +96,25 @@ func (e Exchange) Take(ctx context.Context, request Request) (*book.Snapshot, er
 	}
 	missing = cmp.Or(missing, g.valueEntries(lists), g.readPositions(lists), g.readLoss(ctx))
 	g.readCollateral(ctx)
+	if missing == nil {
+		missing = g.readHedgeMode(ctx)
+	}
 	g.s.IsPartial = missing != nil
 	return &g.s, missing
+}
+
+// readHedgeMode reads the mode where orders do not show it. That comes last, and never from a cache, because a bot can change it at any node.
+func (g *reading) readHedgeMode(ctx context.Context) error {
+	hedged, kinds := g.exchange.Profile.Account.HedgeModes, g.Needs.Filter.Kinds
+	if len(hedged) == 0 || !g.Needs.Positions || len(kinds) > 0 && !slices.Contains(kinds, trade.Futures) {
+		return nil
+	}
+	modes, err := g.exchange.Modes(ctx)
+	if err != nil {
+		return fmt.Errorf("the account's mode: %w", err)
+	}
+	g.s.IsHedged = slices.ContainsFunc(modes, func(mode string) bool { return slices.Contains(hedged, mode) })
+	return nil
 }
 
 var zero money.Amount

@@ -18,9 +18,8 @@ type Answer struct {
 	// NeedsExit means that the bot must be able to sell the purchase, although no limit on positions or losses applies.
 	NeedsExit bool
 	Credit    Credit // is set for an order on credit
-	// Quote is the price at which an order for futures or margin was admitted. IsHedged is as in [trade.OrderFacts].
-	Quote    loss.Quote
-	IsHedged bool
+	// Quote is the price at which an order for futures or margin was admitted.
+	Quote loss.Quote
 }
 
 // Settle adds an answer that has arrived at a time.

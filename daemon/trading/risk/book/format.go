@@ -129,7 +129,7 @@ func (b *Book) restrict(now time.Time) {
 		if f < WithBalances {
 			o.IsStop, o.IsGone, o.Lost, o.OtherFee, o.lateFill = false, false, time.Time{}, zero, lateFill{}
 		}
-		o.HasEnded = o.HasEnded && f >= WithLeeway
+		o.HasEnded, o.IsHedged = o.HasEnded && f >= WithLeeway, false
 	}
 	for _, c := range b.Coins {
 		if f < Release040 {

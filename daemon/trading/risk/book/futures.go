@@ -19,6 +19,7 @@ type lateFill struct {
 	CanRest  bool `json:"has_limit,omitempty"`
 	HasStop  bool `json:"has_stop,omitempty"` // an exit that Warder does not see can close the position
 	IsExit   bool `json:"exit,omitempty"`
+	IsHedged bool `json:"hedged,omitempty"` // as in [trade.OrderFacts]
 }
 
 // size is the position in one symbol and kind of market. A short position is negative.
@@ -59,7 +60,7 @@ func signed(qty money.Amount, side string) money.Amount {
 
 // presumeFill returns what a new order does to a position if the exchange accepts it: an entry is filled, and a resting exit is not.
 func presumeFill(f *trade.OrderFacts) lateFill {
-	late := lateFill{CanRest: !f.AtMarket || f.Trigger != "", HasStop: len(f.Attached) > 0, IsExit: f.Effect == trade.Reduces}
+	late := lateFill{CanRest: !f.AtMarket || f.Trigger != "", HasStop: len(f.Attached) > 0, IsExit: f.Effect == trade.Reduces, IsHedged: f.IsHedged}
 	if f.Kind == trade.Spot {
 		return lateFill{}
 	} else if f.Side != "" && !f.Amends && (!late.IsExit || !late.CanRest) {
@@ -79,10 +80,10 @@ func StatedCost(state *trade.ListedOrder) money.Amount {
 // addFuturesOrder adds an order for futures or margin with its answer. An exit stays only if its fill can offset that of an entry.
 func (b *Book) addFuturesOrder(a *Answer, now time.Time) {
 	o, state, key := &a.Order, a.State, SizeKey(a.Order.Symbol, a.Order.Kind)
-	if a.IsHedged || o.isUnshown() && !o.IsExit { // an exchange accepts only the entries of its mode
-		b.setHedged(key, a.IsHedged)
+	if o.IsHedged || o.isUnshown() && !o.IsExit { // an exchange accepts only the entries of its mode
+		b.setHedged(key, o.IsHedged)
 	}
-	o.HasStop = o.HasStop || a.IsHedged && b.Format < Release050 // that too keeps an entry of the other side from cancelling it
+	o.HasStop = o.HasStop || o.IsHedged && b.Format < Release050 // that too keeps an entry of the other side from cancelling it
 	if state != nil {
 		b.noteNewFill(o, state, now)
 	}
@@ -189,8 +190,8 @@ func (o *Order) findIn(states []trade.ListedOrder) *trade.ListedOrder {
 func (o *Order) stateFill(state *trade.ListedOrder, now time.Time) {
 	filled, shown := rest(state.Filled, o.Filled), rest(o.unfilled(), o.Unshown)
 	o.Value, o.Unshown = Scale(o.Value, filled, o.unfilled()), rest(filled, shown)
+	o.Seen, o.IsStated, o.HasStop = later(o.Seen, now), true, o.HasStop || o.ID == "" // no exit was noted for it
 	o.name(state.ID, "")
-	o.Seen, o.IsStated, o.HasStop = later(o.Seen, now), true, true
 }
 
 // isClosedIn reports whether a position's history has an entry, and from then on as many fills on the other side as on its own.
@@ -208,7 +209,7 @@ func (o *Order) isClosedIn(history []trade.ListedOrder) bool {
 // matchFills compares the fills of the book's orders with the change of the positions since the last reading. It returns the new sizes.
 func (b *Book) matchFills(s *Snapshot) map[string]size {
 	b.followEntries(s)
-	waiting, sizes := map[string][]*Order{}, map[string]size{}
+	waiting, sizes, presumed := map[string][]*Order{}, map[string]size{}, where(b.Orders, func(o *Order) bool { return !o.IsStated })
 	for key := range b.Reading.Sizes {
 		sizes[key] = size{}
 	}
@@ -221,16 +222,15 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 			b.setHedged(net, true)
 		}
 	}
-	for _, o := range slices.Backward(b.Orders) { // the newest first, so that a fill that no reading will show grows old
-		if o.Unshown.IsZero() {
-			continue
-		}
+	for _, o := range where(b.Orders, func(o *Order) bool { return !o.Unshown.IsZero() }) {
 		if state := cmp.Or(o.findIn(s.Orders.Open), o.findIn(s.Cancelled), o.findIn(s.EndedFutures)); state != nil && !o.IsStated {
 			o.stateFill(state, s.Began)
 		}
-		if !o.isUnshown() {
-			continue
+		if o.isUnshown() && (o.IsHedged || s.IsHedged && o.Kind == trade.Futures) { // at IG, each order has its own mode
+			b.setHedged(SizeKey(o.Symbol, o.Kind), true)
 		}
+	}
+	for _, o := range slices.Backward(where(b.Orders, (*Order).isUnshown)) { // the newest first, so that a fill that no reading will show grows old
 		key := b.positionOf(o.Symbol, o.Kind, o.Side, o.IsExit)
 		waiting[key], sizes[key] = append(waiting[key], o), size{Net: sizes[key].Net}
 	}
@@ -245,7 +245,7 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 			return b.positionOf(o.Symbol, o.Kind, o.Side, o.Effect == trade.Reduces || o.Forced) == key
 		})
 		for _, o := range orders {
-			o.HasStop = o.HasStop || now.Net != last.Net // the change can include an exit
+			o.HasStop = o.HasStop || now.Net != last.Net || o.IsStated && slices.Contains(presumed, o) // an exit can have come in between
 			if o.isClosedIn(history) {
 				o.Unshown = zero
 			}

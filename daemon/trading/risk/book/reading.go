@@ -62,6 +62,7 @@ type Snapshot struct {
 
 	Orders       Report
 	Positions    []trade.Position
+	IsHedged     bool                // the account is in a hedge mode that its orders do not show
 	Cancelled    []trade.ListedOrder // the ended orders for futures and margin that answers have lately stated to the reading node
 	EndedFutures []trade.ListedOrder // since the oldest of [Book.UnshownEntries]
 

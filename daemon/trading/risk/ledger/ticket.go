@@ -49,8 +49,7 @@ func (l *Ledger) Follow(o Order) *Ticket {
 	if o.HasTwoIDs { // it names only one of the two
 		order.ClientID = ""
 	}
-	quote := loss.QuoteOf(o.Facts, r.needs().Margin)
-	return &Ticket{replica: r, answer: book.Answer{Order: order, NeedsExit: o.NeedsExit, Quote: quote, IsHedged: o.Facts.IsHedged}}
+	return &Ticket{replica: r, answer: book.Answer{Order: order, NeedsExit: o.NeedsExit, Quote: loss.QuoteOf(o.Facts, r.needs().Margin)}}
 }
 
 // WriteOff returns a ticket for a spot sale whose end Warder cannot find out. The coins are no longer the bot's own once it is sent.

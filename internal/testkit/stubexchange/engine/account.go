@@ -38,6 +38,7 @@ type Account struct {
 
 	feeAsset    string
 	positionLag time.Duration
+	transferLag time.Duration
 	frozen      frozenWallet
 }
 
@@ -302,7 +303,9 @@ func (a *Account) Deposit(wallet, asset string, amount float64) {
 func (a *Account) Ledger(wallet string, since time.Time) []Entry {
 	defer a.lock()()
 	first, _ := slices.BinarySearchFunc(a.ledger, since, func(e Entry, t time.Time) int { return e.Time.Compare(t) })
-	return slices.DeleteFunc(slices.Clone(a.ledger[first:]), func(e Entry) bool { return e.Wallet != wallet })
+	return slices.DeleteFunc(slices.Clone(a.ledger[first:]), func(e Entry) bool {
+		return e.Wallet != wallet || e.Type == Transfer && time.Since(e.Time).Abs() < a.transferLag
+	})
 }
 
 func (a *Account) book(why EntryType, wallet, asset string, amount float64) {

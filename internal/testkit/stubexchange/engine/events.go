@@ -92,6 +92,12 @@ func (a *Account) SetPositionLag(lag time.Duration) {
 	a.positionLag = lag
 }
 
+// SetTransferLag makes [Account.Ledger] leave out the transfers that are younger than lag. Balances show them at once.
+func (a *Account) SetTransferLag(lag time.Duration) {
+	defer a.lock()()
+	a.transferLag = lag
+}
+
 type frozenWallet struct {
 	name     string
 	balances []Balance
