@@ -170,6 +170,12 @@ func (t *truth) wrongStart(start, end view) float64 {
 	var before, across, after float64
 	for _, m := range near {
 		others := sumOf(t.misstated(period{t.horizon(m.from.Add(-idleInterval)), m.until.Add(idleInterval)})) - m.value
+		for i, flow := range t.exchange.flows { // an equal transfer in the other direction leaves the sum of the list unchanged
+			isNear := period{m.from.Add(-idleInterval), m.until.Add(idleInterval)}.has(flow.at)
+			if whole := t.transfers[i]; isNear && whole.from.IsZero() && whole.value == m.value {
+				others += whole.value
+			}
+		}
 		isDistinct := 10*(trading+others) < m.value && !t.wasBlind(period{m.from, m.until.Add(idleInterval)})
 		switch {
 		case m.from.After(start.until):

@@ -27,6 +27,7 @@ type change struct {
 	symbol    int
 	qty, cash float64
 	order     *order    // nil unless it is a fill
+	excess    float64   // what the sale of coins beyond the bot's has brought in
 	filled    float64   // of the order, with this fill
 	shown     time.Time // when the first reading began that must have found it, or zero
 	booked    time.Time // the first reading after which the book has had it, or zero

@@ -50,7 +50,7 @@ func (w *world) checkMissingCoins() {
 		least, most := w.exchange.balances[symbol].between(after.from, after.until)
 		isAssigned := slices.ContainsFunc(w.truth.doubts, func(d *doubt) bool { return d.cause == assignedCoins && after.has(d.began) })
 		isTold := strings.Contains(fmt.Sprint(w.heard), coinNames[symbol]+" ha")
-		if !at.IsZero() && least == most && !isAssigned && !isTold && !w.truth.hadFault() {
+		if !at.IsZero() && least == most && !isAssigned && !isTold && !w.truth.hadFault() && !w.truth.wasBlind(after) {
 			w.violate("6 unheard", "the bots' %s have left the account, and the owner has heard nothing", coinNames[symbol])
 		}
 	}

@@ -45,6 +45,7 @@ func (t *truth) checkStep(b *book.Book) {
 		}
 		if c.booked.IsZero() && hasFill(b, c) {
 			c.booked, expected, others[c.symbol] = t.read, expected-c.cash, others[c.symbol]-c.qty
+			slack += c.excess // the book can take another sale for the one that has exceeded the coins
 		}
 		if c.booked.After(horizon) && (t.setup.LateFees || c.order.inBNB > 0) { // these fees count later
 			slack += c.order.cost / 1000 * margin
