@@ -19,12 +19,10 @@ import (
 // fills are orders with what they have filled.
 type fills []trade.ListedOrder
 
-// of returns the orders in a position's symbol, the oldest first. Some exchanges state only seconds, and count their IDs up.
+// of returns the orders in a position's symbol, the oldest first.
 func (all fills) of(p *position) fills {
 	own := filter(all, func(o trade.ListedOrder) bool { return o.Kind == p.Kind && book.IsSamePair(o.Symbol, p.Symbol) })
-	slices.SortStableFunc(own, func(a, b trade.ListedOrder) int {
-		return cmp.Or(a.Created.Compare(b.Created), len(a.ID)-len(b.ID), cmp.Compare(a.ID, b.ID))
-	})
+	slices.SortStableFunc(own, snapshot.ByAge)
 	return own
 }
 

@@ -46,7 +46,9 @@ var ceilings = map[excuse]float64{
 
 // excuse counts that an excuse applies in this history. It returns true, so that it can end a condition.
 func (w *world) excuse(e excuse) bool {
-	w.reached["excuse: "+string(e)] = 1
+	if !w.hasEnded {
+		w.reached["excuse: "+string(e)] = 1
+	}
 	return true
 }
 

@@ -98,7 +98,7 @@ func generate(seed, number uint64, length int) history {
 	for len(g.steps) < length {
 		oneOf(g, cast...)(g)
 	}
-	g.steps = g.steps[:length]
+	g.steps, g.setup.Ending = g.steps[:length], rarely(g, 0.7, 1+g.IntN(1e6))
 	return g.history
 }
 

@@ -27,6 +27,7 @@ type setup struct {
 	Owner    float64 // the value of the owner's coins of each symbol
 	Peers    int     // the number of further nodes
 	Unified  bool    // the equity of futures includes the owner's coins
+	Ending   int     // the seed of a rare event after the history, or 0
 	Aged     bool    // two days pass after the history, and the size of the record is checked
 	Old      bool    // the gate of release 0.4.0 is off
 	Previous bool    // only the gate of release 0.5.0 is off

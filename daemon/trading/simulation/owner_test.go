@@ -35,10 +35,7 @@ func (w *world) transfer(s step, value float64) {
 		e := w.exchange
 		w.reach("owner: " + s.verb)
 		if e.isFutures() {
-			value = max(value, -e.cash.now()/2)
-			e.cash.add(value)
-			e.flows = append(e.flows, sample{time.Now(), value})
-			w.truth.noteCashTransfer(value)
+			w.moveCash(max(value, -e.cash.now()/2))
 			return
 		}
 		qty := max(round(value/e.price(s.Symbol)), -e.free(s.Symbol))
@@ -49,6 +46,12 @@ func (w *world) transfer(s step, value float64) {
 		w.truth.noteOwnersChange(s.Symbol, qty)
 		w.withdrawn[s.Symbol] = max(0, -qty)
 	})
+}
+
+func (w *world) moveCash(value float64) {
+	w.exchange.cash.add(value)
+	w.exchange.flows = append(w.exchange.flows, sample{time.Now(), value})
+	w.truth.noteCashTransfer(value)
 }
 
 // tradeByHand buys for the value Size at the market, or sells if it is negative. With the type "copy", the owner repeats the last order of

@@ -32,10 +32,18 @@ type api struct {
 	frozen                 map[string]period // a part shows the start of its period
 	unpricedUntil          [symbolCount]time.Time
 	// meanwhile happens right after the next read of a part, between two requests of a reading.
-	meanwhile map[string]func()
-	hangUp    chan struct{} // nil while no read may hang
-	rotations uint64        // of the key
-	lastRead  time.Time     // of the open orders
+	meanwhile    map[string]func()
+	hangUp       chan struct{} // nil while no read may hang
+	lastBalances time.Time
+	// Only endings change these. extra is a part of the equity that belongs to no fill and no transfer.
+	accountID, wallets string
+	extra              float64
+	deposit            trade.Flow
+	deposited          time.Time
+	lacksFeePrice      bool
+
+	rotations uint64    // of the key
+	lastRead  time.Time // of the open orders
 
 	mu sync.Mutex // held by lookups while they note what they have stated
 }
@@ -204,6 +212,7 @@ func (a *api) Balances(ctx context.Context, assets []string) (map[string]money.A
 		return nil, account.ErrUnsupported
 	}
 	defer a.pass("balances")
+	a.lastBalances = time.Now()
 	balances := map[string]money.Amount{"USDT": amount(a.exchange.cash.at(shown))}
 	for symbol, coin := range coinNames {
 		if !a.exchange.isFutures() && (len(assets) == 0 || slices.Contains(assets, coin)) {
@@ -247,7 +256,7 @@ func (a *api) Equity(ctx context.Context, _ account.Filter) (trade.Equity, error
 		return trade.Equity{}, err
 	}
 	defer a.pass("balances")
-	equity := a.exchange.cash.at(shown)
+	equity := a.exchange.cash.at(shown) + a.extra
 	for symbol := range symbolCount {
 		equity += a.exchange.balances[symbol].at(shown) * a.exchange.prices[symbol].at(shown)
 	}
@@ -259,13 +268,13 @@ func (a *api) Equity(ctx context.Context, _ account.Filter) (trade.Equity, error
 	if time.Now().Before(a.emptyUntil["balances"]) {
 		_, highest := a.exchange.prices[0].between(time.Time{}, time.Now())
 		a.truth.noteEquity(shown, equity, 0, math.Abs(equity)+coins*highest)
-		return trade.Equity{Markets: a.market.Name, IncludesSpot: a.setup.Unified}, nil
+		return trade.Equity{Markets: a.market.Name + a.wallets, IncludesSpot: a.setup.Unified}, nil
 	}
 	a.truth.noteEquity(shown, equity, equity+value, 0)
 	if !a.setup.Unified {
-		return trade.Equity{Value: amount(equity), Markets: a.market.Name}, nil
+		return trade.Equity{Value: amount(equity), Markets: a.market.Name + a.wallets}, nil
 	}
-	return trade.Equity{Value: amount(equity + value), Markets: a.market.Name, IncludesSpot: true, Coins: map[string]trade.Valuation{
+	return trade.Equity{Value: amount(equity + value), Markets: a.market.Name + a.wallets, IncludesSpot: true, Coins: map[string]trade.Valuation{
 		"USDT": {Amount: amount(equity), Dollars: amount(equity)}, coinNames[0]: {Amount: amount(coins), Dollars: amount(value)},
 	}}, nil
 }
@@ -278,6 +287,9 @@ func (a *api) Flows(ctx context.Context, _ account.Filter, since time.Time) (flo
 			flows = append(flows, trade.Flow{Asset: "USDT", Amount: amount(flow.value)})
 		}
 	}
+	if a.deposited.Add(a.setup.Skew).After(since) {
+		flows = append(flows, a.deposit)
+	}
 	return flows, err
 }
 
@@ -286,8 +298,10 @@ func (*api) Modes(context.Context) ([]string, error)                  { return n
 func (a *api) Revision(context.Context, credential.Handle) (uint64, error) {
 	return 1 + a.rotations, nil
 }
-func (*api) AccountID(context.Context, credential.Handle) (string, error) { return "account", nil }
-func (*api) NewDirectory(market.FetchFunc) *market.Directory              { return nil }
+func (a *api) AccountID(context.Context, credential.Handle) (string, error) {
+	return "account" + a.accountID, nil
+}
+func (*api) NewDirectory(market.FetchFunc) *market.Directory { return nil }
 
 func (a *api) Market(name string) *trade.Market {
 	if name == a.market.Name {
@@ -299,7 +313,7 @@ func (a *api) Market(name string) *trade.Market {
 func (a *api) isPriced(symbol int) bool { return !time.Now().Before(a.unpricedUntil[symbol]) }
 
 func (a *api) Price(_ context.Context, _ *trade.Market, name string) (money.Amount, error) {
-	if strings.HasPrefix(name, "BNB") {
+	if strings.HasPrefix(name, "BNB") && !a.lacksFeePrice {
 		return money.Int(bnbPrice), nil
 	}
 	symbol := slices.Index(a.symbols, name)

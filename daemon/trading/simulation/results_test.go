@@ -170,7 +170,9 @@ func (t *truth) movement(symbol int, p period, qtyAt func(time.Time) float64) (v
 	}
 	for _, c := range t.changes {
 		if c.symbol == symbol && c.order != nil && c.qty != 0 && p.has(c.at) {
-			value += min(1, qtyAt(c.at)/math.Abs(c.qty)) * math.Abs(c.qty*prices.at(c.at)+c.cash)
+			o, price := c.order, prices.at(c.at)
+			fees := o.quoteFee + o.inBNB*bnbPrice + o.fee*price // they can count while a good price does not
+			value += min(1, qtyAt(c.at)/math.Abs(c.qty)) * (math.Abs(c.qty*price+c.cash+fees) + fees)
 		}
 	}
 	return value

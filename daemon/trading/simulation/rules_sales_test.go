@@ -181,7 +181,7 @@ func (t *truth) soldOfOwner() (value float64) {
 func (w *world) checkState() {
 	t := w.truth
 	n := w.cluster.leader()
-	if n == nil {
+	if n == nil || w.hasEnded {
 		return
 	}
 	if sold := t.soldOfOwner(); sold > cent {

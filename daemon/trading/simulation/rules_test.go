@@ -17,6 +17,7 @@ import (
 //     faults, breaches and acts of the owner has no message.
 //  7. The record does not grow with the length of the history.
 //  8. With --close-on-loss, Warder sells at once for a loss that trading explains, and for any other one only if it lasts.
+//  9. A rare event at rest has the exact result that the manual states.
 
 const (
 	cent = 0.01

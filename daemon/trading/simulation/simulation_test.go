@@ -128,7 +128,11 @@ func TestSimulation(t *testing.T) {
 	}
 	isEnough := total.done >= usualHistories && *without+*onlyAccount == ""
 	checkJudge(t, total, isEnough)
-	for _, what := range mustReach {
+	wanted := slices.Clone(mustReach)
+	for _, e := range slices.Concat(spotEndings, futuresEndings) {
+		wanted = append(wanted, "ending: "+e.name)
+	}
+	for _, what := range wanted {
 		if total.reached[what] == 0 && isEnough {
 			t.Errorf("no history has reached %q", what)
 		}

@@ -52,7 +52,8 @@ func (t *truth) checkStep(b *book.Book) {
 		}
 	}
 	t.hasFreshPrices[t.read.UnixNano()] = true
-	isPlain := now.since.Equal(last.since) && t.restored.Before(last.read)
+	isSoon := isSameDay(last.read, t.read) && t.read.Sub(last.read) < time.Hour/2 // the book forgets ended orders
+	isPlain := isSoon && now.since.Equal(last.since) && t.restored.Before(last.read)
 	for symbol := range symbolCount {
 		worth := now.coins[symbol] * t.exchange.prices[symbol].at(t.read)
 		expected += last.worth[symbol] - worth

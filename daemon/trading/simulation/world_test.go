@@ -67,6 +67,7 @@ type world struct {
 	heard    messages
 
 	events    []event // the earliest first
+	hasEnded  bool    // only the ending judges
 	lastTick  time.Time
 	steps     int // that have begun
 	names     int // how many client IDs the bots have made
@@ -149,6 +150,9 @@ func run(t *testing.T, h history, options runOptions) (result outcome) {
 		w.rest(step{})
 		if h.setup.Aged && !w.has(options.stopAt) {
 			w.checkRecordSize()
+		}
+		if h.setup.Ending > 0 && h.setup.Account != "credit" && !w.has(options.stopAt) {
+			w.end(h.setup.Ending)
 		}
 	})
 	return result

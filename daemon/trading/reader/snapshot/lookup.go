@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -134,4 +135,9 @@ func (e Exchange) AddLookups(ctx context.Context, p *book.Report, orders []*book
 	err := reading.Wait()
 	p.States = slices.DeleteFunc(states, func(state trade.ListedOrder) bool { return state.ID == "" })
 	return err
+}
+
+// ByAge sorts orders, the oldest first. Some exchanges state only seconds, and count their IDs up.
+func ByAge(a, b trade.ListedOrder) int {
+	return cmp.Or(a.Created.Compare(b.Created), len(a.ID)-len(b.ID), cmp.Compare(a.ID, b.ID))
 }

@@ -252,7 +252,7 @@ func (g *reading) readPositions(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timing.Read/2) // the rest of the reading matters more
 	defer cancel()
 	if ended, err := history.RecentFills(ctx, filter, since.Add(g.exchange.ahead)); err == nil {
-		g.s.EndedFutures = ended
+		g.s.EndedFutures = slices.SortedStableFunc(slices.Values(ended), ByAge)
 	}
 	return nil
 }

@@ -194,16 +194,17 @@ func (o *Order) stateFill(state *trade.ListedOrder, now time.Time) {
 	o.name(state.ID, "")
 }
 
-// isClosedIn reports whether a position's history has an entry, and from then on as many fills on the other side as on its own.
+// isClosedIn reports whether a position's sorted history has an entry, and from then on as many fills on the other side as on its own.
+// An entry that can rest may have been filled last, so for it only the whole history counts.
 func (o *Order) isClosedIn(history []trade.ListedOrder) bool {
-	at := slices.IndexFunc(history, func(other trade.ListedOrder) bool { return other.ID == o.ID })
-	if at < 0 || history[at].Created.IsZero() {
-		return false
+	at, open := slices.IndexFunc(history, func(other trade.ListedOrder) bool { return other.ID == o.ID && !other.Created.IsZero() }), zero
+	for i := at; at >= 0 && i < len(history); i++ {
+		open = open.Add(signed(signed(history[i].Filled, history[i].Side), o.Side))
+		if open.Sign() <= 0 && (!o.CanRest || i == len(history)-1) {
+			return true
+		}
 	}
-	since := where(history, func(other trade.ListedOrder) bool { // some exchanges state only seconds, and count their IDs up
-		return cmp.Or(other.Created.Compare(history[at].Created), len(other.ID)-len(o.ID), cmp.Compare(other.ID, o.ID)) >= 0
-	})
-	return signed(sum(since, func(other trade.ListedOrder) money.Amount { return signed(other.Filled, other.Side) }), o.Side).Sign() <= 0
+	return false
 }
 
 // matchFills compares the fills of the book's orders with the change of the positions since the last reading. It returns the new sizes.
@@ -237,7 +238,10 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 	for key, now := range sizes {
 		last, orders := b.Reading.Sizes[key], waiting[key]
 		certain := where(orders, (*Order).isFilled)
-		orders = slices.Concat(certain, slices.DeleteFunc(orders, (*Order).isFilled))
+		if len(orders) > 1 && !s.mayHide(orders[0], orders) { // the positions show the oldest fill first
+			slices.Reverse(orders)
+		}
+		orders = slices.Concat(where(orders, (*Order).isFilled), slices.DeleteFunc(orders, (*Order).isFilled))
 		takeChange(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
 		now.Unexplained = takeChange(orders, now.Net.Sub(last.Net))
 		offset(certain, now.Net)
@@ -256,6 +260,12 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 		}
 	}
 	return sizes
+}
+
+// mayHide reports whether an order of the other side can have undone a fill, so that no reading will show it.
+func (s *Snapshot) mayHide(o *Order, unshown []*Order) bool {
+	return slices.ContainsFunc(unshown, func(other *Order) bool { return other.Side != o.Side }) ||
+		slices.ContainsFunc(s.Orders.Open, func(other trade.ListedOrder) bool { return other.Side != o.Side && IsSamePair(other.Symbol, o.Symbol) })
 }
 
 // takeChange takes a position's change from the unshown fills of the orders that can have caused it, and returns the rest.

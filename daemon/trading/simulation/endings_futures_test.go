@@ -1,0 +1,180 @@
+package simulation_test
+
+import (
+	"math"
+	"time"
+
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/book"
+)
+
+var futuresEndings = []namedEnding{
+	{"another account", (*ending).otherAccount}, {"midnight", (*ending).midnight}, {"a loss at the limit", (*ending).exactLimit},
+	{"another wallet", (*ending).otherWallet}, {"a deposit of coins", (*ending).coinsArrive}, {"a false loss", (*ending).falseLoss},
+	{"an unexplained loss", (*ending).unexplainedLoss}, {"a squeeze", (*ending).squeeze}, {"failing transfers", (*ending).failingFlows},
+	{"round trips", (*ending).roundTrips}, {"a resting entry", (*ending).restingEntry}, {"a late deposit", (*ending).lateDeposit},
+}
+
+// otherWallet lets the key read a further wallet.
+func (e *ending) otherWallet() {
+	e.api.wallets, e.api.extra = "more", e.between(1000, 5000)
+	e.read()
+	e.wantLoss()
+	e.movePriceBy(0.97)
+	e.read()
+	e.wantLoss()
+}
+
+// coinsArrive deposits BTC in a unified account, and a coin without a price in any other.
+func (e *ending) coinsArrive() {
+	flow := trade.Flow{Asset: "ODD", Amount: amount(e.between(5, 50))}
+	if e.setup.Unified {
+		flow.Asset, e.setup.Owner = coinNames[0], e.setup.Owner+flow.Amount.Float64()*firstPrices[0]
+	} else {
+		e.api.extra = e.between(100, 900)
+	}
+	e.api.deposit, e.api.deposited = flow, time.Now()
+	for _, wait := range []time.Duration{idleInterval, idleInterval, 25 * time.Minute, idleInterval} {
+		e.pass(wait)
+		e.wantLossWithin(endingsLimit / 10)
+		e.movePriceBy(map[bool]float64{true: 1.06, false: 0.94}[e.loss > 50])
+	}
+}
+
+// falseLoss lets one or two readings show an empty account, or a withdrawal without its entry in the list. The owner may resume meanwhile.
+func (e *ending) falseLoss() {
+	if e.either() {
+		e.empty(step{Part: "balances", For: time.Hour})
+	} else {
+		e.lag(step{Part: "flows", For: 2 * time.Minute})
+		time.Sleep(time.Second)
+		e.moveCash(-endingsLimit - e.between(0, 300))
+	}
+	e.read()
+	e.want(e.isHaltedForLoss(), "trading is not halted")
+	isResumed := e.either()
+	if isResumed {
+		e.resume(step{Type: "peak"})
+		e.loss, e.drawdown = 0, 0
+	}
+	e.read()
+	e.want(!e.isSelling(), "Warder sells")
+	e.endFaults()
+	e.read()
+	e.wantLoss()
+	e.want(!e.isSelling() && e.says("was not real") != isResumed, "the halts are %q", e.haltReasons())
+	e.squeeze()
+}
+
+// lateDeposit lets the equity show a deposit before a count begins, and the list afterwards. A later loss of that size counts.
+func (e *ending) lateDeposit() {
+	e.movePriceBy(0.4)
+	e.read()
+	e.lag(step{Part: "flows", For: 2 * time.Minute})
+	time.Sleep(time.Second)
+	size := e.between(100, 150)
+	e.moveCash(size)
+	e.resume(step{})
+	e.loss = 0
+	e.watch(searchTime+10*time.Second, func() bool { return false })
+	e.wantLoss()
+	e.exchange.cash.add(-size)
+	e.lose(size)
+	e.read()
+	e.wantLoss()
+}
+
+// unexplainedLoss takes a little more than the rest of the limit, perhaps while no bot trades.
+func (e *ending) unexplainedLoss() {
+	e.pass(time.Duration(e.IntN(2)) * 5 * time.Minute)
+	e.movePriceBy(1 - (endingsLimit-e.loss)*e.between(0, 0.7)/e.exchange.price(0)/e.exchange.balances[0].now())
+	e.read()
+	e.exchange.cash.add(e.loss - endingsLimit - 1)
+	e.read()
+	e.want(e.isHaltedForLoss(), "trading is not halted")
+	waited := e.watch(5*time.Minute, e.isSelling)
+	e.want(waited >= unexplainedFor && waited < unexplainedFor+e.profile.Account.ReadingInterval(), "Warder sells after %v", waited)
+}
+
+// squeeze checks that Warder sells at the first reading, also with funding, a new position, or a stop that has fired.
+func (e *ending) squeeze() {
+	qty, factor := e.exchange.balances[0].now(), 0.4
+	switch choice := e.IntN(4); {
+	case len(e.halts()) > 0:
+	case choice == 0:
+		e.mustTrade(step{}, sell, -qty)
+		e.mustTrade(step{Answer: []string{"", "id"}[e.IntN(2)]}, sell, 5)
+		factor = 1.6
+	case choice == 1:
+		e.mustTrade(step{Type: "stop"}, sell, -qty)
+	case choice == 2:
+		e.lose(qty*e.exchange.price(0) - e.mustTrade(step{Slip: 2}, sell, -qty).cost)
+	}
+	e.movePriceBy(factor)
+	e.exchange.cash.add(-1)
+	e.lose(1)
+	e.read()
+	e.wantLoss()
+	e.want(e.isSelling(), "Warder does not sell at once: %q", e.haltReasons())
+}
+
+// failingFlows checks that a transfer neither hides a loss nor sells anything while its list fails.
+func (e *ending) failingFlows() {
+	e.fail(step{Part: "flows", For: time.Hour})
+	e.moveCash(500)
+	e.pass(idleInterval)
+	e.wantLoss()
+	e.moveCash(-1000)
+	e.pass(recovery)
+	e.want(e.isHaltedForLoss() && !e.isSelling(), "the halts are %q", e.haltReasons())
+	e.endFaults()
+	e.read()
+	e.wantLoss()
+	e.want(e.says("was not real"), "the halts are %q", e.haltReasons())
+}
+
+// counted returns what counts against the position limit on one side of ETH, as a quantity.
+func (e *ending) counted(side string) float64 {
+	covers := func(s book.Slot) bool { return s.Side == side && s.Symbol == e.symbols[1] }
+	return e.cluster.leader().book().Used(book.Bound{Covers: covers}).Float64() / e.exchange.price(1)
+}
+
+// roundTrips checks that closed fills stop counting at once, and that the others do not while the positions lag.
+func (e *ending) roundTrips() {
+	e.fail(step{Part: []string{"history", "lookups"}[e.IntN(2)], For: time.Hour})
+	e.lag(step{Part: "positions", For: time.Duration(e.IntN(2)) * 2 * time.Minute})
+	at, side, qty := step{Symbol: 1, Answer: []string{"", "id"}[e.IntN(2)]}, []string{buy, sell}[e.IntN(2)], e.between(1, 5)
+	e.mustTrade(at, side, qty)
+	e.mustTrade(at, trade.OppositeSide(side), qty*float64(1-2*e.IntN(2)))
+	if e.either() {
+		e.mustTrade(at, side, qty)
+	}
+	e.read()
+	e.read()
+	for _, side := range []string{buy, sell} {
+		held := e.exchange.held(1, side, time.Now())
+		e.want(e.counted(side) > held-epsilon && e.counted(side) < held*margin+epsilon, "%v count as %s, and the truth is %v", e.counted(side), side, held)
+	}
+}
+
+// restingEntry checks that an entry counts from its admission until the positions show its fills, whichever list lags.
+func (e *ending) restingEntry() {
+	at := step{Symbol: 1, Type: "limit", Rest: 1, Answer: []string{"", "id", "lost"}[e.IntN(3)]}
+	e.lag(step{Part: "open", For: time.Duration(e.IntN(2)) * 100 * time.Second})
+	e.lag(step{Part: "positions", For: 115 * time.Second})
+	o, first, isCancelled := e.mustTrade(at, buy, 10), e.IntN(8), e.either()
+	for reading := range 24 {
+		switch {
+		case reading == first:
+			e.fill(step{Symbol: 1, Rest: e.between(0.1, 0.9)})
+		case reading == first+2 && isCancelled:
+			e.cancel(step{Symbol: 1})
+		case reading == first+2:
+			e.fill(step{Symbol: 1})
+		}
+		e.read()
+		e.want(e.counted(buy) > o.filled+o.unfilled()-1e-3, "%v count after reading %d, and the truth is %v", e.counted(buy), reading, o.filled+o.unfilled())
+	}
+	e.pass(recovery / 2)
+	e.want(math.Abs(e.counted(buy)-o.filled) < epsilon, "%v count at the end, and the truth is %v", e.counted(buy), o.filled)
+}

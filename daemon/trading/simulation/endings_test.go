@@ -1,0 +1,188 @@
+package simulation_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/trading/risk"
+)
+
+// Rule 9: rare events. In the midst of faults, the judge could allow only a wide range for them. So a history can end with one of them, at
+// rest and with random amounts. The manual then states the exact result.
+
+// ending is such an event.
+type ending struct {
+	*world
+	*rand.Rand
+	name           string
+	loss, drawdown float64 // that Warder must state
+}
+
+const endingsLimit = 200 // of the daily loss
+
+func (w *world) end(seed int) {
+	e, all := &ending{world: w, Rand: rand.New(rand.NewPCG(uint64(seed), 0))}, spotEndings
+	if w.exchange.isFutures() {
+		all = futuresEndings
+	}
+	chosen := all[e.IntN(len(all))]
+	w.hasEnded, e.name = true, chosen.name
+	w.tracef("the ending: %s", e.name)
+	e.prepare()
+	w.reach("ending: " + e.name)
+	chosen.play(e)
+}
+
+type namedEnding struct {
+	name string
+	play func(*ending)
+}
+
+// prepare begins a new day without orders, halts and earlier positions. Each bot then buys some BTC, which loses a little.
+func (e *ending) prepare() {
+	e.upgrade(step{})
+	for symbol := range symbolCount {
+		e.closeByForce(symbol, buy, 0)
+		e.closeByForce(symbol, sell, 0)
+		e.exchange.prices[symbol].set(firstPrices[symbol])
+		e.exchange.balances[symbol].set(0)
+		e.truth.share(symbol)
+	}
+	if !e.exchange.isFutures() {
+		e.exchange.cash.set(100 * firstCash)
+	}
+	e.stateAllCoins()
+	e.limit.MaxPosition, e.limit.MaxDailyLoss, e.limit.MaxDrawdown, e.limit.CloseOnLoss = amount(1000), amount(endingsLimit), amount(2000), true
+	e.setLimit(e.limit)
+	time.Sleep(time.Until(time.Now().Truncate(day).Add(2*day + time.Hour)))
+	e.pass(idleInterval)
+	check(e.cluster.leader().controls.Ledger().ResetPeak(e.ctx, theCredential))
+	e.resume(step{})
+	e.pass(idleInterval)
+	e.exchange.setup.Fees = ""
+	for bot := range botCount {
+		e.mustTrade(step{Bot: bot}, buy, e.between(2, 4))
+	}
+	e.movePriceBy(e.between(0.9, 0.98))
+	e.pass(recovery / 2)
+	e.wantLoss()
+}
+
+func (e *ending) between(low, high float64) float64 {
+	return math.Round((low+e.Float64()*(high-low))*100) / 100
+}
+func (e *ending) either() bool { return e.IntN(2) == 0 }
+
+func (e *ending) want(isTrue bool, format string, args ...any) {
+	if !isTrue {
+		e.violate("9 "+e.name, format, args...)
+	}
+}
+
+// try asks for an order, and does not send it.
+func (e *ending) try(s step, side string, qty float64) error {
+	reserved, err := e.reserve(e.cluster.leader(), e.newOrder(s, side, round(qty), false))
+	reserved.Settle(time.Now(), risk.Settlement{})
+	return err
+}
+
+// mustTrade sends an order. Negative quantities are exits from futures.
+func (e *ending) mustTrade(s step, side string, qty float64) *order {
+	o, n := e.newOrder(s, side, round(math.Abs(qty)), qty < 0), e.cluster.leader()
+	o.estimate = must(e.api.Value(e.ctx, o.facts, money.Int(5))).Float64()
+	e.tracef("%s %v %v", side, qty, s)
+	reserved, err := e.reserve(n, o)
+	e.want(err == nil, "an order is refused: %v", err)
+	if err == nil {
+		e.send(n, s, o, func(result risk.Settlement) { reserved.Settle(time.Now(), result) })
+	}
+	return o
+}
+
+// watch lets time pass second by second, until something has happened. It returns how long that took.
+func (e *ending) watch(longest time.Duration, hasHappened func() bool) time.Duration {
+	began := time.Now()
+	for !hasHappened() && time.Since(began) < longest {
+		e.pass(time.Second)
+	}
+	return time.Since(began)
+}
+
+// read waits for the next reading.
+func (e *ending) read() {
+	began := time.Now()
+	e.watch(idleInterval, func() bool { return e.api.lastRead.After(began) })
+	e.traceBook()
+}
+
+func (e *ending) lose(value float64) { e.loss, e.drawdown = e.loss+value, e.drawdown+value }
+
+// movePriceBy moves the price of BTC, and expects the bots to bear that.
+func (e *ending) movePriceBy(factor float64) {
+	before, qty := e.exchange.price(0), e.truth.botsCoins(0)
+	if e.exchange.isFutures() {
+		qty = e.exchange.balances[0].now()
+	}
+	e.exchange.move(0, round(before*factor))
+	e.lose(qty * (before - e.exchange.price(0)))
+}
+
+func (e *ending) wantLoss() { e.wantLossWithin(cent) }
+
+func (e *ending) wantLossWithin(most float64) {
+	s := must(e.cluster.leader().controls.Ledger().Status(e.ctx, theCredential, false))
+	e.want(math.Abs(s.Loss.Float64()-e.loss) < most && math.Abs(s.Drawdown.Float64()-max(0, e.drawdown)) < most,
+		"the loss is %v and the drawdown %v, but they must be %.2f and %.2f", s.Loss, s.Drawdown, e.loss, e.drawdown)
+}
+
+// says reports whether a halt or a notice has a text.
+func (e *ending) says(text string) bool {
+	return strings.Contains(fmt.Sprint(e.haltReasons(), e.cluster.leader().notices()), text)
+}
+
+// midnight lets the rest of the day pass, and checks that the peak is the lowest result of the last minutes.
+func (e *ending) midnight() {
+	e.movePriceBy(e.between(1.2, 1.3))
+	time.Sleep(time.Until(time.Now().Truncate(day).Add(day - 10*time.Minute)))
+	e.watch(8*time.Minute+30*time.Second, func() bool { return false })
+	e.drawdown = 0
+	e.movePriceBy(1.1)
+	e.watch(4*time.Minute, func() bool { return false })
+	e.loss = 0
+	e.movePriceBy(0.85)
+	e.read()
+	e.wantLoss()
+}
+
+// otherAccount gives the credential a key of another account, and then one of the first again.
+func (e *ending) otherAccount() {
+	balance := e.exchange.balances[0].now()
+	e.api.rotations, e.api.accountID, e.api.extra = e.api.rotations+1, "other", e.between(-5000, 5000)
+	e.pass(idleInterval)
+	e.wantLoss()
+	if !e.exchange.isFutures() && !e.limit.Dedicated {
+		e.want(e.try(step{}, sell, 1) != nil && e.says("another account"), "a bot may sell coins of another account, or the owner has heard nothing")
+	}
+	e.api.rotations, e.api.accountID, e.api.extra = e.api.rotations+1, "", 0
+	e.pass(idleInterval)
+	e.want(e.exchange.isFutures() || math.Abs(e.coins(0)+e.coins(1)-balance) < epsilon, "the bots lack their coins in the first account")
+	e.movePriceBy(0.98)
+	e.read()
+	e.wantLoss()
+}
+
+// exactLimit lowers the limit to just above the loss, and then to the loss.
+func (e *ending) exactLimit() {
+	e.limit.MaxDailyLoss = e.cluster.leader().book().Day.Loss.Add(amount(cent))
+	e.setLimit(e.limit)
+	e.read()
+	e.want(len(e.halts()) == 0, "trading is halted below the limit")
+	e.limit.MaxDailyLoss = e.cluster.leader().book().Day.Loss
+	e.setLimit(e.limit)
+	e.read()
+	e.want(e.isSelling(), "Warder does not sell at the limit")
+}
