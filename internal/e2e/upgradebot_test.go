@@ -21,8 +21,8 @@ import (
 )
 
 // TestRollingUpgradeWithABot goes from the last release to this source under a hold, back, and forward for good. The last release has
-// added the bot, and runs its agent throughout. The bot has a bid and a stop open all the time, and sales in doubt. No stop, cancellation
-// or sale may be refused.
+// added the bot, and runs its agent throughout. The bot has a bid and a stop open all the time, sales in doubt, and a futures position.
+// No stop, cancellation or sale may be refused. Other programs read secrets meanwhile.
 func TestRollingUpgradeWithABot(t *testing.T) {
 	old, next := releaseProgram{testcluster.LastRelease, testcluster.BuildLastRelease(t)}, thisRelease()
 	t.Setenv(testcluster.BinaryEnv, old.path)
@@ -31,7 +31,7 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	c.Env = []string{"KEY=" + exchange.Key().ID, "SECRET=" + exchange.Key().Secret}
 	c.Run(t, "credential", "delete", "trading/binance", "--yes") // the bot has the account for itself
 	dir := filepath.Join(t.TempDir(), "bot")
-	c.Run(t, "bot", "add", "trading/grid", "--exchange", "binance", "--symbols", "BTC/USDT", "--budget", "50000", "--out", dir,
+	c.Run(t, "bot", "add", "trading/grid", "--exchange", "binance", "--symbols", "BTC/USDT,BTC/USDT:USDT", "--markets", "spot,futures", "--budget", "50000", "--out", dir,
 		"--field", "api_key=env:KEY", "--field", "secret=env:SECRET")
 	context := filepath.Join(dir, "context.yaml")
 	bot := &stopBot{
@@ -46,6 +46,9 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	testcluster.Eventually(t, "the bot buys the coins that it holds throughout", time.Minute, func() error { return bot.order("side=BUY&type=MARKET&quantity=0.002") })
 	testcluster.Eventually(t, "the bot bids", time.Minute, func() error { return bot.order("side=BUY&type=LIMIT&timeInForce=GTC&price=48000&quantity=0.001") })
 	bot.exit("the first stop", http.MethodPost, "side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&stopPrice=49000&price=48900&newClientOrderId=first&quantity=0.00199")
+	testcluster.Eventually(t, "the bot opens the position that it holds throughout", time.Minute, func() error {
+		return bot.send(http.MethodPost, futuresOrders, "side=BUY&type=MARKET&quantity=0.1")
+	})
 	stop := bot.start()
 	defer stop()
 	next.awaitCheckPasses(t, c)
@@ -60,6 +63,10 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	stop()
 	bot.exit("the cancellation of the first stop", http.MethodDelete, "origClientOrderId=first")
 	bot.exit("the sale of the first coins", http.MethodPost, "side=SELL&type=MARKET&quantity=0.00199")
+	bot.exitAt(futuresOrders, "the exit from the first position", http.MethodPost, "side=SELL&type=MARKET&reduceOnly=true&quantity=0.1")
+	if open := exchange.Account("binance").Positions(); len(open) > 0 {
+		t.Errorf("positions are left: %+v", open)
+	}
 	if alerts := next.run(t, c, 0, "alert", "list"); !strings.Contains(alerts, "sale-in-doubt") || strings.Contains(alerts, "oversold") {
 		t.Errorf("want sales in doubt that have oversold nothing; the alerts are:\n%s", alerts)
 	}
@@ -76,6 +83,8 @@ func awaitFeaturesOf(t *testing.T, u rollingUpgrade, release string) (names []st
 	u.awaitFeatures(t, names)
 	return names
 }
+
+const spotOrders, futuresOrders, futuresStops = "api.binance.com/api/v3/order", "fapi.binance.com/fapi/v1/order", "fapi.binance.com/fapi/v1/algoOrder"
 
 // stopBot buys, protects the coins with a stop, cancels that, and sells. It repeats only a sale that has not arrived.
 type stopBot struct {
@@ -108,7 +117,9 @@ func (b *stopBot) start() (stop func()) {
 				end()
 			}
 			b.exit("a sale", http.MethodPost, "side=SELL&type=MARKET"+coins)
-			b.trades.Add(1)
+			if b.tradeFutures(i) {
+				b.trades.Add(1)
+			}
 		}
 	})
 	return sync.OnceFunc(func() {
@@ -116,6 +127,19 @@ func (b *stopBot) start() (stop func()) {
 		trading.Wait()
 		b.t.Logf("the bot has completed %d trades", b.trades.Load())
 	})
+}
+
+// tradeFutures places and cancels a stop for the first position. It then adds to that position, and reports whether it could.
+func (b *stopBot) tradeFutures(round int) bool {
+	const stop = "algoType=CONDITIONAL&side=SELL&type=STOP_MARKET&triggerPrice=49000&reduceOnly=true&quantity=0.1&clientAlgoId=stop"
+	b.exitAt(futuresStops, "a stop in futures", http.MethodPost, fmt.Sprint(stop, round))
+	b.exitAt(futuresStops, "a cancellation in futures", http.MethodDelete, fmt.Sprint("clientAlgoId=stop", round))
+	if err := b.send(http.MethodPost, futuresOrders, "side=BUY&type=MARKET&quantity=0.002"); err != nil {
+		b.t.Logf("an entry in futures has failed: %v", err)
+		return false
+	}
+	b.exitAt(futuresOrders, "an exit in futures", http.MethodPost, fmt.Sprint("side=SELL&type=MARKET&quantity=0.002&reduceOnly=", round%2 == 0))
+	return true
 }
 
 func (b *stopBot) awaitTrades(count int64) {
@@ -129,19 +153,21 @@ func (b *stopBot) awaitTrades(count int64) {
 	})
 }
 
-func (b *stopBot) order(params string) error { return b.send(http.MethodPost, params) }
+func (b *stopBot) order(params string) error { return b.send(http.MethodPost, spotOrders, params) }
 
-func (b *stopBot) exit(what, method, params string) {
-	if err := b.send(method, params); err != nil {
+func (b *stopBot) exit(what, method, params string) { b.exitAt(spotOrders, what, method, params) }
+
+func (b *stopBot) exitAt(address, what, method, params string) {
+	if err := b.send(method, address, params); err != nil {
 		b.t.Errorf("%s: %s has failed: %v", time.Now().UTC().Format(time.StampMilli), what, err)
 	}
 }
 
-func (b *stopBot) send(method, params string) error {
+func (b *stopBot) send(method, address, params string) error {
 	params = fmt.Sprint("symbol=BTCUSDT&", params, "&timestamp=", time.Now().UnixMilli())
 	mac := hmac.New(sha256.New, []byte(b.lease["secret"]))
 	mac.Write([]byte(params))
-	request, err := http.NewRequest(method, fmt.Sprintf("http://%s/x/api.binance.com/api/v3/order?%s&signature=%x", b.agent, params, mac.Sum(nil)), nil)
+	request, err := http.NewRequest(method, fmt.Sprintf("http://%s/x/%s?%s&signature=%x", b.agent, address, params, mac.Sum(nil)), nil)
 	if err != nil {
 		return err
 	}
