@@ -16,12 +16,16 @@ func mayBeExit(o *trade.OrderFacts) bool {
 	return o.Symbol != "" && (o.Effect == trade.Reduces || o.Kind == trade.Spot && o.Side == "sell" && !o.Borrows && !o.Amends)
 }
 
-// NoteSent remembers an order that the exchange may have placed. id is "" if the exchange has named none.
-func (r *Reader) NoteSent(o *trade.OrderFacts, id string) {
+// NoteSent remembers an order that the exchange may have placed. id is "" if the exchange has named none, and state is nil if
+// its answer has none.
+func (r *Reader) NoteSent(o *trade.OrderFacts, id string, state *trade.ListedOrder) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if id != "" && mayBeExit(o) {
 		r.noteExit(id, *o)
+	}
+	if o.Kind == trade.Futures && o.AtMarket && (state == nil || !state.Ended) {
+		r.presumed.Put(position{o.Symbol, o.Side}, r.cfg.Clock(), keptEntries)
 	}
 	if o.Kind == trade.Futures && o.Effect == trade.Increases && !o.Amends {
 		r.entered.Put(position{o.Symbol, o.Side}, r.cfg.Clock(), keptEntries)

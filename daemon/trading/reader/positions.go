@@ -103,6 +103,15 @@ func (r *Reader) Holds(name, side string, isFresh bool, isCounted func() bool) b
 	return !isFresh && (hasEntered && entered.After(read.asked.Add(-positionLag)) || isCounted())
 }
 
+// HasPresumedFill reports whether the positions can still lack a market order of this node whose answer has not stated its end. The book
+// counts such an order as filled, although it may have closed only a part of a position.
+func (r *Reader) HasPresumedFill(name, side string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	sent, _ := r.presumed.Get(position{name, side})
+	return r.cfg.Clock().Sub(sent) <= positionLag
+}
+
 // HasEntered reports whether this node has ever sent a futures entry.
 func (r *Reader) HasEntered() bool {
 	r.mu.Lock()

@@ -172,7 +172,7 @@ func TestANewKeyDropsTheAnswers(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, r := open()
 		stop := trade.OrderFacts{Symbol: "BTCUSDT", Effect: trade.Reduces, ClientID: "stop"}
-		r.NoteSent(&stop, "7")
+		r.NoteSent(&stop, "7", nil)
 		if !r.HasMode(t.Context(), "one-way") || !r.RefreshPositions(t.Context(), "BTCUSDT", false) || !holds(r) {
 			t.Fatal("the reader has not learned the mode and the position")
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"
@@ -99,7 +98,7 @@ func (c *Controls) closesPositions(r *Request, refresh func(name string) bool) b
 	return true
 }
 
-// onlyOpens reports whether a new reading shows that an unmarked order has nothing to close, although an entry has just been sent on the
+// onlyOpens reports whether a new reading proves that an unmarked order has nothing to close, although an entry has just been sent on the
 // other side. Without that reading, the order may be an exit.
 func (c *Controls) onlyOpens(ctx context.Context, r *Request, refresh func(name string) bool) bool {
 	current := c.rules.Load()
@@ -120,25 +119,18 @@ func (c *Controls) onlyOpens(ctx context.Context, r *Request, refresh func(name 
 	}
 	b := c.ledger.Book(r.Credential)
 	return slices.ContainsFunc(unlisted, func(o trade.OrderFacts) bool {
-		return !r.mayClose(b, &o) || len(r.Profile.Account.HedgeModes) > 0 && slices.Contains(b.Hedged, book.SizeKey(o.Symbol, o.Kind))
+		return !r.mayClose(b, &o) && !c.Reader(r.Credential).HasPresumedFill(o.Symbol, o.Side) ||
+			len(r.Profile.Account.HedgeModes) > 0 && slices.Contains(b.Hedged, book.SizeKey(o.Symbol, o.Kind))
 	})
 }
 
-// mayClose reports whether the book has anything that an order can close. An entry that is listed as open may just have been filled, so it
-// counts for an order that is no larger.
+// mayClose reports whether the book has anything that an order can close. An entry that is listed as open may just have been filled.
 func (r *Request) mayClose(b *book.Book, o *trade.OrderFacts) bool {
 	at := book.Slot{Owner: r.Principal, Symbol: o.Symbol, Kind: o.Kind, Side: trade.OppositeSide(o.Side)}
-	isOpposite := func(s book.Slot) bool {
-		return s.Kind == at.Kind && s.Side == at.Side && book.IsSamePair(s.Symbol, at.Symbol)
-	}
-	var openQty, openValue money.Amount
-	for _, e := range b.Reading.Entries {
-		if isOpposite(e.Slot) {
-			openQty, openValue = openQty.Add(e.Qty), openValue.Add(e.Value)
-		}
-	}
-	counted := b.Positions(func(s book.Slot) (book.Slot, bool) { return at, isOpposite(s) })
-	return len(counted) > 0 && (openValue.Less(counted[0].Value) || !openQty.Less(o.Qty)) ||
+	counted := b.Positions(func(s book.Slot) (book.Slot, bool) {
+		return at, s.Kind == at.Kind && s.Side == at.Side && book.IsSamePair(s.Symbol, at.Symbol)
+	})
+	return len(counted) > 0 ||
 		b.HasAllowance(at, func(process string, a book.Allowance) bool { return process != b.Reading.By && a.Side == at.Side })
 }
 

@@ -336,7 +336,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 			t.Settle(each)
 		}
 		if s.IsSent && !each.Rejected {
-			a.Reader(a.request.Credential).NoteSent(&o.OrderFacts, each.OrderID)
+			a.Reader(a.request.Credential).NoteSent(&o.OrderFacts, each.OrderID, each.Order)
 		}
 		if s.IsSent && !each.Rejected && a.request.Class == broker.ClassTrade && o.Effect != trade.Setting {
 			a.noteTraded(a.request.Credential, traded{o.Symbol, o.Kind})

@@ -22,8 +22,9 @@ func Summarize(used Reservation, err error) string {
 	if refusal, ok := errors.AsType[refusalError](err); ok {
 		return refusal.summary
 	}
-	if used.NeedsExitFlag() && !used.countsFills() { // after a crash, the node needs the value of a batch's entries
-		return strings.TrimSuffix("sent with the exchange's flag for exits, "+used.summarizeLimits(), ", ")
+	const flagged = "sent with the exchange's flag for exits"
+	if used.NeedsExitFlag() && !used.countsFills() {
+		return strings.TrimSuffix(flagged+", "+used.summarizeLimits(), ", ")
 	}
 	if used.admission == nil || !used.countsFills() {
 		return used.summarizeLimits()
@@ -33,6 +34,9 @@ func Summarize(used Reservation, err error) string {
 		if o := &used.orders[i]; o.Effect == trade.Increases {
 			value = value.Add(o.Notional)
 		}
+	}
+	if used.NeedsExitFlag() { // the note is short, and after a crash the node needs the value of a batch's entries
+		return flagged + countsMarker + value.String()
 	}
 	return used.summarizeLimits() + countsMarker + value.String()
 }

@@ -94,6 +94,14 @@ func (b *futuresBot) wantRefusal(side string, dollars float64, reason string) {
 	}
 }
 
+// wantExitFlag checks that a sale beyond the limit reaches the exchange, and opens nothing there.
+func (b *futuresBot) wantExitFlag() {
+	b.t.Helper()
+	if b.takes(engine.Sell, 1500); b.worth() != 0 || strings.Contains(fmt.Sprint(b.failures), "Warder") {
+		b.t.Fatalf("got %q and a position of %v", b.failures, b.worth())
+	}
+}
+
 // worth returns the value of the net position. A short one is negative.
 func (b *futuresBot) worth() float64 {
 	held := b.account.Holding(b.instrument)
@@ -314,7 +322,7 @@ func TestFuturesOrderGetsTheExitFlagOnlyIfItCanClose(t *testing.T) {
 			if b.offers(engine.Buy, 400, 0.98).ID == 0 {
 				b.t.Fatal(b.failures)
 			}
-			b.wantRefusal(engine.Sell, 1500, reason)
+			b.wantExitFlag() // the list of orders may be late too
 			b.movePrice(0.97)
 		},
 		"cancelled": func(b *futuresBot) {
@@ -325,6 +333,15 @@ func TestFuturesOrderGetsTheExitFlagOnlyIfItCanClose(t *testing.T) {
 		"closed": func(b *futuresBot) {
 			b.mustTrade(engine.Sell, b.mustTake(engine.Buy, 400).Filled)
 			b.wantRefusal(engine.Sell, 1500, reason)
+			b.mustTake(engine.Buy, 400)
+		},
+		"closed at the market": func(b *futuresBot) {
+			b.mustPlace(exiting, b.MarketExit, b.newOrder(engine.Sell, b.mustTake(engine.Buy, 400).Filled, 0.99*b.account.Price(b.instrument)))
+			if slices.Contains([]string{"binance", "gate"}, b.exchange.name) { // Warder reads the fill from their answers
+				b.wantRefusal(engine.Sell, 1500, reason)
+			} else {
+				b.wantExitFlag()
+			}
 			b.mustTake(engine.Buy, 400)
 		},
 	}
