@@ -53,7 +53,7 @@ func (s allowanceService) GetAllowance(ctx context.Context, _ *warderv1.GetAllow
 			response.Halts = append(response.Halts, fmt.Sprintf("%s: %s", h.Scope, allowed))
 		}
 	}
-	isDedicated := false
+	isDedicated, equity := false, s.Risk.Ledger().Book(of).Reading.Collateral.Value
 	for _, who := range []identity.Principal{{}, caller.Principal} {
 		limit, err := s.Risk.Limit(ctx, of, who)
 		if errors.Is(err, risk.ErrNotFound) || limit.Observe {
@@ -67,7 +67,7 @@ func (s allowanceService) GetAllowance(ctx context.Context, _ *warderv1.GetAllow
 		}
 		isDedicated = isDedicated || limit.Dedicated
 		response.Limits = append(response.Limits, &warderv1.LimitAllowance{
-			Shared: who == identity.Principal{}, Currency: limit.CurrencyAt(profile), Settings: limitSettings(&limit, &account, unapproved, isDedicated),
+			Shared: who == identity.Principal{}, Currency: limit.CurrencyAt(profile), Settings: limitSettings(&limit, &account, unapproved, equity, isDedicated),
 		})
 	}
 	for _, coins := range account.Coins {
@@ -82,8 +82,8 @@ func (s allowanceService) GetAllowance(ctx context.Context, _ *warderv1.GetAllow
 	return response, err
 }
 
-// limitSettings returns the bounds of a limit, with what is left of them.
-func limitSettings(l *risk.Limit, account *ledger.Status, unapproved money.Amount, isDedicated bool) (all []*warderv1.LimitSetting) {
+// limitSettings returns the bounds of a limit, with what is left of them. equity is 0 until a reading has it.
+func limitSettings(l *risk.Limit, account *ledger.Status, unapproved, equity money.Amount, isDedicated bool) (all []*warderv1.LimitSetting) {
 	message := fromLimit(*l)
 	for _, f := range limitfield.All {
 		add := func(of string, most, used money.Amount) {
@@ -113,6 +113,8 @@ func limitSettings(l *risk.Limit, account *ledger.Status, unapproved money.Amoun
 			add("", l.ApproveAbove, unapproved)
 		case f.Name == "MaxDrawdown":
 			add("", l.MaxDrawdown, account.Drawdown)
+		case f.Name == "MaxEquity" && !equity.IsZero():
+			add("", l.MaxEquity, equity)
 		default:
 			all = append(all, fixedSettings(f, l, message)...)
 		}

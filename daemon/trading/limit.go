@@ -19,9 +19,11 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/sameaccount"
 	"warder/keystore/kv"
@@ -133,8 +135,22 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	return &warderv1.SetLimitResponse{
 		Limit: s.describeLimit(ctx, stored), NotLimited: bot.NotLimited(&stored, profile, s.controls.LimitsOf(stored.Credential)),
 		Warnings: slices.Concat(unchecked, s.symbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
-			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential)), s.idleSettings(ctx, stored.Credential)),
+			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential)), s.idleSettings(ctx, stored.Credential),
+			s.equityWarnings(ctx, &stored, &previous, profile)),
 	}, nil
+}
+
+// equityWarnings warns if a new bound on the equity stops entries at once. The last reading need not have the equity, so it asks the broker.
+func (s riskService) equityWarnings(ctx context.Context, l, previous *risk.Limit, p *broker.Profile) []string {
+	if l.MaxEquity.IsZero() || l.MaxEquity == previous.MaxEquity && !previous.Observe {
+		return nil
+	}
+	open := func(ctx context.Context) (reader.Source, error) { return s.controls.Reader(l.Credential).Open(ctx) }
+	held, _ := money.Parse(readEquity(ctx, p, risk.Limits{l}, open).GetValue())
+	if warning := l.EquityWarning(held); warning != "" {
+		return []string{warning}
+	}
+	return nil
 }
 
 // idleSettings warns if an account is not dedicated although a limit says so.

@@ -30,6 +30,7 @@ type botAddOptions struct {
 	withoutQuorum, drawdown, equity, approveAbove      string
 	symbols, markets, fields, adopt                    []string
 	realMoney, dedicated, statesAccount, observe, mcp  bool
+	closeOnLoss                                        bool
 	adoptOrders                                        []string
 	files                                              session.CertificateFiles
 }
@@ -54,7 +55,7 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
 Only a maximum drawdown ends a slow loss. At a terminal, the command proposes B / 2; otherwise add --max-drawdown.
 
 In futures and margin, a bot can lose all that the account holds. At a terminal, the command shows that amount, and proposes --max-equity
-and to close the positions at the loss limit.
+and --close-on-loss.
 
 The bot can sell what it has bought. If Warder cannot find out what that is, the bot may oversell by up to B in total. If the account
 holds nothing of yours, add --dedicated-account: then the bot may sell all coins of its symbols. At a terminal, the command shows these
@@ -130,14 +131,15 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringVar(&o.withoutQuorum, "without-quorum", "", limitfield.ByFlag("without-quorum").Help+" (default 1h)")
 	f.StringVar(&o.drawdown, "max-drawdown", "", limitfield.ByFlag("max-drawdown").Help+", or none (default: ask at a terminal, otherwise none)")
 	f.StringVar(&o.equity, "max-equity", "", limitfield.ByFlag("max-equity").Help+"; or none (default: ask at a terminal, otherwise none)")
+	f.BoolVar(&o.closeOnLoss, "close-on-loss", false, "close the positions at a loss limit; needs the action trading.close (default: ask at a terminal for futures and margin)")
 	f.StringVar(&o.approveAbove, "approve-above", "", limitfield.ByFlag("approve-above").Help)
 	f.BoolVar(&o.mcp, "mcp", false, `the bot is an MCP server for a language model: print its entry for "mcpServers"`)
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.GroupFlags(cmd, "an account that is in use", "adopt adopt-orders dedicated-account")
 	command.GroupFlags(cmd, "the bot's files", "out csr key-type mcp")
-	command.GroupFlags(cmd, "the limit", "markets max-drawdown max-equity approve-above observe without-quorum real-money")
+	command.GroupFlags(cmd, "the limit", "markets max-drawdown max-equity close-on-loss approve-above observe without-quorum real-money")
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
-	for _, other := range []string{"exchange", "field", "environment", "dedicated-account", "max-drawdown"} {
+	for _, other := range []string{"exchange", "field", "environment", "dedicated-account", "max-drawdown", "close-on-loss"} {
 		cmd.MarkFlagsMutuallyExclusive("credential", other)
 	}
 	cmd.SetFlagErrorFunc(explainLimitFlag)
@@ -260,7 +262,11 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 	if err := r.askAboutLosses(ctx); err != nil {
 		return err
 	}
-	r.plan.GetLimit().Observe = r.options.observe
+	limit := r.plan.GetLimit()
+	limit.Observe, limit.CloseOnLoss = r.options.observe, limit.GetCloseOnLoss() || r.options.closeOnLoss
+	if r.options.closeOnLoss && !limitfield.Has(limit, limitfield.Loss) {
+		return failure.New("leave out --close-on-loss", "Warder supports no loss limit in this bot's markets")
+	}
 	return r.checkStoredObjects()
 }
 

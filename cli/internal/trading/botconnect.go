@@ -339,7 +339,7 @@ func tradedText(l *warderv1.TradingLimit) string {
 	return fmt.Sprintf("%s (%s)", cmp.Or(strings.Join(l.GetSymbols(), ", "), "all symbols"), cmp.Or(strings.Join(l.GetMarkets(), ", "), "all markets"))
 }
 
-// limitSummary lists the amounts of money in a limit.
+// limitSummary lists the main bounds of a limit.
 func limitSummary(l *warderv1.TradingLimit) string {
 	var parts []string
 	if l.GetObserve() {
@@ -355,6 +355,14 @@ func limitSummary(l *warderv1.TradingLimit) string {
 	}
 	if l.GetMaxEquity() != "" {
 		parts = append(parts, "equity "+l.GetMaxEquity()+" dollars")
+	}
+	for _, rate := range l.GetRates() {
+		if rate.GetKind() == warderv1.TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_DAY {
+			parts = append(parts, "orders per day "+rate.GetLimit())
+		}
+	}
+	if l.GetCloseOnLoss() {
+		parts = append(parts, "closes at a loss limit")
 	}
 	return strings.Join(parts, ", ")
 }

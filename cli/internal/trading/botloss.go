@@ -28,10 +28,15 @@ func (r *botAdder) askAboutLosses(ctx context.Context) error {
 	if err != nil || r.plan.GetEquity() == nil {
 		return err
 	}
-	err = r.askForBound(ctx, "max-equity", r.options.equity, r.plan.GetProposedMaxEquity(), "Whatever its budget, "+r.describeEquity()+".\n"+
+	advice := ""
+	if budget := parseNumber(r.request.GetBudget()); parseNumber(r.plan.GetEquity().GetValue()) > 3*budget {
+		advice = "A bound above that amount protects little. Better answer " + roundedText(1.25*budget) +
+			", and move all but the budget out of the account, or use a subaccount's key. Entries are refused until then.\n"
+	}
+	err = r.askForBound(ctx, "max-equity", r.options.equity, r.plan.GetProposedMaxEquity(), "Whatever its budget, "+r.describeEquity()+".\n"+advice+
 		"Stop its entries while the account holds more than "+r.plan.GetProposedMaxEquity()+" dollars?")
 	switch limit := r.plan.GetLimit(); {
-	case err != nil:
+	case err != nil || r.Cmd.Flags().Changed("close-on-loss"):
 	case r.storedLimit() != nil:
 		limit.CloseOnLoss = r.storedLimit().GetCloseOnLoss()
 	case limit.GetMaxDailyLoss() != "" && input.IsTerminal(r.Stdin):
@@ -100,10 +105,10 @@ func (r *botAdder) askForBound(ctx context.Context, flag, stated, proposed, ques
 		}
 		plan, err := r.planBot(ctx, r.request)
 		switch {
-		case err == nil && *boundIn(plan.GetLimit(), flag) == "":
-			r.Logf("the amount must be above 0")
+		case err == nil && *boundIn(plan.GetLimit(), flag) == "", errors.Is(err, client.ErrInvalidArgument) && parseNumber(*requested) <= 0:
+			r.Logf("answer yes, no, or an amount above 0, such as %s", proposed)
 		case errors.Is(err, client.ErrInvalidArgument):
-			r.Logf("%s", failure.Summary(err))
+			r.Logf("%s", strings.TrimPrefix(failure.Summary(err), "INVALID_ARGUMENT: "))
 		default:
 			r.plan = plan
 			return err

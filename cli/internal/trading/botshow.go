@@ -248,6 +248,10 @@ func showBot(c *session.Client) (err error) {
 	if r.Blocked, err = f.bot.blocked(ctx, c); err != nil {
 		return err
 	}
+	if held, most := parseNumber(f.account.GetEquity().GetValue()), f.inspection.GetBounds().GetMaxEquity(); most != "" && held > parseNumber(most) {
+		r.Blocked = append(r.Blocked, fmt.Sprintf("entries in futures and margin are refused now: the account holds %s dollars, and --max-equity is %s; "+
+			"move the excess out of it, or raise the limit", roundedText(held), most))
+	}
 	return c.Show(r, r.addRows)
 }
 
@@ -261,7 +265,8 @@ func (b tradingBot) blocked(ctx context.Context, c *session.Client) ([]string, e
 	}
 	for _, a := range open.GetAlerts() {
 		if slices.Contains([]string{"refused-exit", "blocked-entries", "sale-in-doubt", "oversold", "lost-stop"}, a.GetKind()) && proto.Equal(a.GetIdentity(), b.principal()) {
-			summaries = append(summaries, a.GetSummary())
+			summaries = append(summaries, a.GetSummary()+" This is an open alert, whose cause may have ended. Acknowledge it with: warder alert ack "+
+				output.FullName(b.namespace, a.GetId()))
 		}
 	}
 	return summaries, err

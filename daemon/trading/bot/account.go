@@ -106,7 +106,9 @@ func (s *Survey) readings(client account.Client, l risk.Limit) (all []reading) {
 	if hasDerivatives(l) && l.Has(limitfield.Loss) {
 		all = append(all, reading{"equity", func(ctx context.Context) error {
 			equity, err := client.Equity(ctx, filter)
-			s.warnOfCoinsInEquity(equity, cmp.Or(l.MaxDailyLoss, l.MaxDrawdown))
+			if l.Dedicated || slices.Contains(l.Markets, trade.Margin) { // otherwise the loss leaves out the owner's coins
+				s.warnOfCoinsInEquity(equity, cmp.Or(l.MaxDailyLoss, l.MaxDrawdown))
+			}
 			return err
 		}})
 	}

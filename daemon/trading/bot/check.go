@@ -152,6 +152,17 @@ func (c *Checker) steps(listings []listing) (steps []checkStep) {
 	for _, r := range survey.readings(client, l) {
 		add(r.name, c.Pace.Orders, map[bool]string{false: "Warder cannot cancel open orders, or notice foreign ones"}[needsOrders], r.read)
 	}
+	for _, bounded := range c.Limits {
+		if !bounded.MaxEquity.IsZero() && !bounded.Observe {
+			add("collateral", 0, "", func(ctx context.Context) error {
+				held, err := account.Collateral(client.Equity(ctx, account.Filter{}))
+				if warning := bounded.EquityWarning(held); err == nil && warning != "" {
+					return fmt.Errorf("%w: %s", risk.ErrInvalid, warning)
+				}
+				return err
+			})
+		}
+	}
 	steps = append(steps, checkStep{LeftOrderItem, 0, func(_ context.Context, i *Item) {
 		i.Result = 0
 		if at := slices.IndexFunc(survey.orders, account.IsTestOrder); at >= 0 {

@@ -314,8 +314,9 @@ func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage,
 	}
 	free := money.Max(money.Amount{}, l.Rates[s.rate].Sub(u.used(s))) // the limit may have been lowered
 	if free.Less(missing) {
-		err := l.exceededError("%s: at most %s, of which %s is used, and the request needs %s",
-			strings.ReplaceAll(string(s.rate), "-", " "), l.Rates[s.rate], u.used(s).Sub(p.left), need)
+		next := map[Rate]string{OrdersPerDay: "; wait until midnight UTC, or raise --orders-per-day"}[s.rate]
+		err := l.exceededError("%s: at most %s, of which %s is used, and the request needs %s%s",
+			strings.ReplaceAll(string(s.rate), "-", " "), l.Rates[s.rate], u.used(s).Sub(p.left), need, next)
 		if s.rate.window().length >= time.Hour || s.rate == OpenExposure {
 			err = UsedUpError{err}
 		}

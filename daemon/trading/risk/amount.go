@@ -15,7 +15,7 @@ func ParseAmount(text string) (money.Amount, error) {
 	}
 	a, _ := money.ParsePlain(text)
 	if a.IsZero() && text != "" && text != "0" {
-		return a, invalid("%.32q is not a plain decimal number above 0, such as 1000.5", text)
+		return a, invalid("%.32q is not a plain decimal number above 0, such as 1000", text)
 	}
 	return a, nil
 }

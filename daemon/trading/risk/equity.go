@@ -48,6 +48,15 @@ func (a *admission) checkEquity(ctx context.Context, l *Limit, needs *snapshot.N
 	return nil
 }
 
+// EquityWarning says that the limit refuses entries while the account holds an amount. It returns "" if it does not.
+func (l *Limit) EquityWarning(held money.Amount) string {
+	if l.MaxEquity.IsZero() || l.Observe || !l.MaxEquity.Less(held) {
+		return ""
+	}
+	return fmt.Sprintf("the account holds %s dollars, which is above --max-equity %s, so entries in futures and margin are refused; "+
+		"move the excess out of it, or raise the limit", held.Round(2, money.Up), l.MaxEquity)
+}
+
 // Questions returns what the owners of all accounts must decide: the questions of the books, and each equity above 90 % of its limit.
 func (c *Controls) Questions() map[credential.Handle][]book.Question {
 	all := c.ledger.Questions()

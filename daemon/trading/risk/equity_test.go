@@ -146,7 +146,7 @@ func TestOrdersPerDayCountOnlyEntries(t *testing.T) {
 			e.trade(n, spot("sell", 1))
 			e.cancelIn(n, "BTCUSDT", true)
 		}
-		e.refuse(n, futures("buy", 1), "orders per day: at most 10")
+		e.refuse(n, futures("buy", 1), "until midnight UTC, or raise --orders-per-day")
 		e.refuse(e.node(), spot("buy", 1), "orders per day: at most 10")
 		e.wait(7 * time.Hour)
 		e.trade(n, futures("buy", 1))

@@ -148,6 +148,9 @@ func (l *Limit) checkCurrency(p *broker.Profile) error {
 }
 
 func (l *Limit) checkSupport(p *broker.Profile) error {
+	if !l.MaxEquity.IsZero() && (Limits{l}).AllowOnlySpot() {
+		return invalid("--max-equity is for futures and margin, and this bot trades only spot; use --max-position, and --max-equity none")
+	}
 	for _, part := range []struct {
 		isSet, isSupported bool
 		what               string

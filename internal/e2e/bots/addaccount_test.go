@@ -68,11 +68,13 @@ func TestBotAddLooksAtTheAccount(t *testing.T) {
 			const futures, warning = "--symbols BTC/USDT:USDT", "the daily loss also counts the account's BTC, ETH, worth 525000 dollars, so their fall by 0.038 % halts"
 			for exchange, wallet := range map[string]string{"bybit": "UNIFIED", "okx": ""} {
 				u := f.newUserAt(t, exchange)
-				u.run(u.addCommand("rich-"+exchange, exchange, futures), warning)
+				u.run(u.addCommand("rich-"+exchange, exchange, futures+" --dedicated-account"), warning)
+				u.run("limit set rich-" + exchange + " --dedicated-account=false")
+				u.run("bot check rich-"+exchange, "equity", "!also counts")
 				u.run(u.addCommand("spot-"+exchange, exchange, "--symbols BTC/USDT"), "!also counts")
 				f.stubs[exchange].Account(exchange).SetBalance(wallet, "BTC", 0.01)
 				f.stubs[exchange].Account(exchange).SetBalance(wallet, "ETH", 0)
-				u.run(u.addCommand("poor-"+exchange, exchange, futures), "!also counts")
+				u.run(u.addCommand("poor-"+exchange, exchange, futures+" --dedicated-account"), "!also counts")
 			}
 		})
 

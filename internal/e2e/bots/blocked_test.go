@@ -94,7 +94,7 @@ func TestRefusedExitIsReportedWithItsRemedy(t *testing.T) {
 			t.Errorf("after warder %s, the exit got %+v", command, a)
 		}
 		u.run(strings.TrimSuffix(command, " --exits-only"))
-		u.run("bot show grid", "has ended", "!warder resume")
+		u.run("bot show grid", "has ended", "!warder resume", "open alert", "warder alert ack trading/"+awaitAlert(t, f.operator, "refused-exit").GetId())
 		u.run("alert ack " + awaitAlert(t, f.operator, "refused-exit").GetId())
 		u.run("bot show grid", "!was refused")
 	})

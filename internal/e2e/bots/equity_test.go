@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/internal/testkit/stubexchange/engine"
 )
 
@@ -37,6 +40,14 @@ func TestOwnerHearsOfAHighEquity(t *testing.T) {
 					time.Sleep(3 * time.Minute)
 					b.wantMessagesWith(1, message)
 				}
+				allowance, err := client.Service(b.node.bot, warderv1connect.NewAllowanceServiceClient).
+					GetAllowance(b.t.Context(), &warderv1.GetAllowanceRequest{Namespace: namespace, Name: "bot"})
+				must(b.t, err)
+				if !slices.ContainsFunc(allowance.GetLimits()[0].GetSettings(), func(s *warderv1.LimitSetting) bool {
+					return s.GetName() == "max-equity" && amount(s.GetUsed()) > 1.25*stated && s.GetLeft() == "0"
+				}) {
+					b.t.Errorf("the bot is told %v", allowance)
+				}
 				b.mustBeRefused(engine.Buy, b.quantityFor(200), "equity may be at most")
 				b.mustTrade(engine.Sell, b.account.Holding(b.instrument))
 			})
@@ -53,19 +64,24 @@ func TestCommandsForTheEquity(t *testing.T) {
 			account.SetBalance("um", b.Asset, 0)
 		}
 		account.SetBalance("um", "USDT", 8000)
-		u.run("bot add script --out DIR/a"+futures+keyFlags, "can lose 8000 dollars", "subaccount", "--max-equity bounds")
+		u.run("bot add script --close-on-loss --out DIR/a"+futures+keyFlags, "closes at a loss limit", "can lose 8000 dollars", "subaccount", "--max-equity bounds")
 		u.run("bot show script", "8000 dollars (all collateral for futures and margin, read at 20", "warder limit set trading/script --max-equity DOLLARS",
-			"your own open orders", "not seen yet", "!offline", "!whole account", "!other wallet", "!debt")
-		u.run("limit set script --max-equity 9000 --orders-per-day 7")
+			"Warder closes the positions", "your own open orders", "not seen yet", "!offline", "!whole account", "!other wallet", "!debt")
+		u.run("limit set script --max-equity 2000", "holds 8000 dollars, which is above")
+		u.run("bot show script", "are refused now")
+		u.refuse("bot check script --test-order", "above --max-equity 2000", "!cancellation")
+		u.run("limit set script --max-equity 9000 --orders-per-day 7", "!are refused")
+		u.run("bot list", "orders per day 7")
+		u.refuse("limit set script --orders-per-day -1", "above 0", "!1000.5")
 		u.run("bot show script --format json", `"maxEquity": "9000"`, `"value": "8000"`, "holds more than 9000 dollars", "after 7 entries", `"state": "offline"`)
 		u.run("limit show script", "max equity", "8000", "orders per day")
-		u.refuse("limit set script --markets spot", "cannot apply --max-equity")
+		u.refuse("limit set script --markets spot", "trades only spot")
 
 		must(t, os.MkdirAll(u.dir+"/config/trading/limits", 0o700))
 		u.write("config/trading/limits/script.yaml", "{max_equity: 09500.0, rates: [{kind: orders-per-day, limit: 5}]}")
 		u.run("apply DIR/config --yes --accept-risks", "raises max equity")
 		u.run("apply DIR/config --check")
-		u.run("bot show script", "at most 9500 dollars", "and any other wallet", "a debt can exceed")
+		u.run("bot show script", "at most 9500 dollars", "and any other wallet", "a debt can exceed", "!refused now")
 
 		u.refuse("bot add low --out DIR/b --max-equity 0"+futures+keyFlags, "write none")
 		u.run("bot add low --out DIR/b --credential script --symbols BTC/USDT:USDT --budget 10 --max-equity 2000", "NOT READY", "holds 8000 dollars")
@@ -75,7 +91,7 @@ func TestCommandsForTheEquity(t *testing.T) {
 		person := adviceTaker{t, new(followedCommands), typeAtTerminal(t, f.contextFile)}
 		add := fmt.Sprintf("bot add asked --out %s/c --field api_key=@%[1]s/key --field secret=@%[1]s/secret", u.dir) + futures
 		person.expect(person.types(add, "best result?", "y", "more than 10000 dollars?", "lots", "more than 10000 dollars?", "12000", "--close-on-loss", "y"),
-			"can lose 8000 dollars", "subaccount")
+			"can lose 8000 dollars", "subaccount", "Better answer 1250", "an amount above 0", "!INVALID_ARGUMENT")
 		person.types(add)
 		u.run("limit show asked --format json", `"maxDrawdown": "500"`, `"maxEquity": "12000"`, `"closeOnLoss": true`)
 	})
