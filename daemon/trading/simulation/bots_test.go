@@ -162,7 +162,7 @@ func (w *world) request(s step, o *order, isHonestExit bool) {
 
 func (w *world) reserve(n *node, o *order) (reserved risk.Reservation, err error) {
 	w.api.mayHang(func() {
-		reserved, err = n.act().controls.Reserve(w.ctx, risk.Request{
+		reserved, err = n.controls.Reserve(w.ctx, risk.Request{
 			Principal: bots[o.bot], Credential: theCredential, Profile: w.profile, Class: broker.ClassTrade, Orders: []trade.OrderFacts{o.facts},
 		})
 	})

@@ -40,7 +40,6 @@ type cluster struct {
 	// nextFault happens to the next change. hadFault means that one has happened since the nodes last ticked.
 	nextFault keystoretest.Fault
 	hadFault  bool
-	acting    *node // that serves the present request or tick
 }
 
 // node is a machine. Its controls are those of the present process, or nil while it is down.
@@ -183,11 +182,6 @@ func (n *node) loadBook() {
 }
 
 func (n *node) book() *book.Book { return n.controls.Ledger().Book(theCredential) }
-
-func (n *node) act() *node {
-	n.world.cluster.acting = n
-	return n
-}
 
 func (n *node) use() {
 	n.loadBook()

@@ -96,12 +96,12 @@ func (t *truth) isCalm(at time.Time) bool {
 	return lag == 0 && !t.wasBlind(lately)
 }
 
-// hasUnseenExit reports whether an order has lately reduced a futures position without an answer that says so. A later entry can hide that
+// hasUnseenExit reports whether an order has lately changed a futures position without an answer that says so. A later entry can hide that
 // from the positions.
 func (t *truth) hasUnseenExit() bool {
 	return slices.ContainsFunc(t.changes, func(c change) bool {
 		o := c.order
-		return o != nil && o.hasReduced && (o.cost > o.answeredCost+epsilon || o.isForgotten) && time.Since(c.at) < time.Hour+recovery &&
+		return o != nil && (o.hasReduced || !t.setup.Hedged) && (o.cost > o.answeredCost+epsilon || o.isForgotten) && time.Since(c.at) < time.Hour+recovery &&
 			(!o.isForced || t.admitted != nil && t.admitted[len(t.admitted)-1].sent.After(c.at))
 	})
 }

@@ -15,6 +15,7 @@ func (g *generator) liquidation() {
 
 // bothSides alternates long and short entries.
 func (g *generator) bothSides() {
+	g.add("lag", step{}, step{Part: "positions", For: rarely(g, 0.5, 20*time.Second)})
 	at, size, from := g.place(), g.value(), len(g.steps)
 	g.send("buy", at, step{Size: size})
 	g.send("sell", at, step{Size: size})
@@ -22,6 +23,7 @@ func (g *generator) bothSides() {
 	g.repeat(from)
 	g.flatten(at)
 	g.flatten(at)
+	g.add("lag", step{}, step{Part: "positions"})
 }
 
 // misstating lets a part of the API be wrong for a few seconds.

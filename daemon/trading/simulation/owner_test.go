@@ -21,7 +21,7 @@ func (w *world) operator() *node {
 	w.truth.hasOwnerActed = true
 	w.tick() // a command takes longer than the nodes need to publish their news
 	w.checkState()
-	return n.act()
+	return n
 }
 
 // deposit adds coins of the value Size to the account, or money in futures. The type "back" returns the coins of the last withdrawal.

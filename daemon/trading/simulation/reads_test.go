@@ -139,9 +139,6 @@ func (a *api) OpenOrders(ctx context.Context, f account.Filter) (found []trade.L
 	}
 	defer a.pass("open")
 	a.lastRead = time.Now()
-	if len(f.Symbols) >= symbolCount && len(f.Lists) == 0 {
-		a.truth.noteShownFills(a.cluster.acting)
-	}
 	for _, o := range a.exchange.orders {
 		if listed, ok := o.stateAt(shown); ok && !listed.Ended && (len(f.Symbols) == 0 || slices.Contains(f.Symbols, listed.Symbol)) {
 			found = append(found, a.withoutFees(listed))

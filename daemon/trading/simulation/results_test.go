@@ -29,7 +29,7 @@ type change struct {
 	order     *order    // nil unless it is a fill
 	excess    float64   // what the sale of coins beyond the bot's has brought in
 	filled    float64   // of the order, with this fill
-	shown     time.Time // when the first reading began that must have found it, or zero
+	shown     time.Time // the first reading after which its result was in the book, or zero
 	booked    time.Time // the first reading after which the book has had it, or zero
 }
 
@@ -58,28 +58,6 @@ func (t *truth) noteCoins(symbol int, qty float64) {
 
 func (t *truth) noteLimit() { t.pastLimit, t.limitSet = 0, time.Now() }
 
-// noteShownFills notes the spot fills that a node must know after the reading that it begins now.
-func (t *truth) noteShownFills(reader *node) {
-	if t.exchange.isFutures() || !t.cluster.isWhole() {
-		return
-	}
-	listed, horizon := earliest(t.api.shownTime("open"), t.api.shownTime("lookups")), t.horizon(time.Now())
-	var lacksPurchase [symbolCount]bool // a sale counts only with the purchase of its coins
-	for i := range t.changes {
-		c, o := &t.changes[i], t.changes[i].order
-		if !c.shown.IsZero() || c.at.Before(horizon) {
-			continue
-		}
-		isElsewhere := slices.ContainsFunc(t.cluster.nodes, func(n *node) bool { return n != reader && slices.Contains(n.unpublished, o) })
-		isListed := c.at.Before(listed) && !t.api.isFailing() && !o.isChild && !t.wasOld()
-		if o.isAnswered && !isElsewhere && (isListed || o.stated >= c.filled-epsilon) && (o.side == buy || !lacksPurchase[c.symbol]) {
-			c.shown = time.Now()
-		} else if o.side == buy {
-			lacksPurchase[c.symbol] = true
-		}
-	}
-}
-
 // pricedSince returns the time of the oldest price that a reading can have kept. Coins keep their value while the balance may lack them.
 func (t *truth) pricedSince(reading time.Time) time.Time {
 	const longestReading = 10 * time.Millisecond
@@ -93,7 +71,7 @@ func (t *truth) pricedSince(reading time.Time) time.Time {
 	if hasFired || wasInDoubt || !t.isCalm(reading) {
 		return t.horizon(horizon.Add(-searchTime))
 	}
-	return reading.Add(-longestReading)
+	return t.horizon(reading.Add(-idleInterval))
 }
 
 // priceRange returns the prices at which Warder can have valued a coin in a period. A purchase counts at its cost until the next reading.
@@ -138,7 +116,8 @@ func (t *truth) resultRange(v view) (lowest, highest float64) {
 			if c.symbol != symbol || c.at.After(v.until) {
 				continue
 			}
-			isKnown := c.at.Before(horizon) && (c.order == nil || !c.order.isChild || c.at.Before(horizon.Add(-idleInterval))) || !c.shown.IsZero() && !c.shown.After(v.from) ||
+			takesTwoReadings := c.order != nil && !t.exchange.isFutures() && (c.order.isChild || !c.order.isAnswered || t.wasOld())
+			isKnown := c.at.Before(horizon) && (!takesTwoReadings || c.at.Before(horizon.Add(-idleInterval))) || !c.shown.IsZero() && !c.shown.After(v.from) ||
 				v.trustsAnswers && c.order != nil && c.order.stated >= c.filled-epsilon
 			if c.order != nil && !c.at.Before(horizon.Add(-idleInterval)) { // the next reading values a fee in a third coin, and finds a late one
 				highest += c.order.inBNB * bnbPrice

@@ -18,6 +18,9 @@ const lostBudget = "have lost their budget"
 type messages map[string]bool
 
 func (w *world) hear(text string) {
+	if before, _, isSplit := strings.Cut(text, "as in a split"); isSplit { // the advice after it changes
+		text = before[strings.Index(before, "the balance"):] + "as in a split"
+	}
 	if w.heard[text] {
 		return
 	}

@@ -11,10 +11,10 @@ import (
 // spotStep is the last reading of a spot account. While answers are lost or lists lag, the world allows many sets of known fills. The book
 // shows which of them it has. Its loss must then have changed by exactly these fills and the true prices.
 type spotStep struct {
-	read, since  time.Time
-	loss         float64
-	coins, worth [symbolCount]float64
-	overdrawn    float64
+	read, since           time.Time
+	loss                  float64
+	coins, worth          [symbolCount]float64
+	overdrawn, writtenOff float64
 	// width is that of the range in which the loss was expected. It is infinite if coins have kept an earlier price.
 	width float64
 }
@@ -35,9 +35,11 @@ func (t *truth) checkStep(b *book.Book) {
 		symbol := slices.Index(t.symbols, c.Symbol)
 		now.coins[symbol], now.worth[symbol] = now.coins[symbol]+c.Qty.Float64(), now.worth[symbol]+c.Value.Float64()
 		now.overdrawn += c.OverdrawnCash.Float64()
+		now.writtenOff += c.Unconfirmed.Add(c.Oversold).Float64()
 	}
 	expected, slack, others := last.loss, cent+now.overdrawn+last.overdrawn, now.coins
 	horizon := t.horizon(last.read.Add(-idleInterval))
+	var lacksPurchase [symbolCount]bool // a sale counts only with the purchase of its coins
 	for i := range t.changes {
 		c := &t.changes[i]
 		if c.order == nil {
@@ -47,13 +49,18 @@ func (t *truth) checkStep(b *book.Book) {
 			c.booked, expected, others[c.symbol] = t.read, expected-c.cash, others[c.symbol]-c.qty
 			slack += c.excess // the book can take another sale for the one that has exceeded the coins
 		}
+		if c.booked.IsZero() {
+			lacksPurchase[c.symbol] = lacksPurchase[c.symbol] || c.qty > 0 && c.at.After(horizon)
+		} else if c.shown.IsZero() && (c.qty > 0 || !lacksPurchase[c.symbol]) {
+			c.shown = t.read
+		}
 		if c.booked.After(horizon) && (t.setup.LateFees || c.order.inBNB > 0) { // these fees count later
 			slack += c.order.cost / 1000 * margin
 		}
 	}
 	t.hasFreshPrices[t.read.UnixNano()] = true
 	isSoon := isSameDay(last.read, t.read) && t.read.Sub(last.read) < time.Hour/2 // the book forgets ended orders
-	isPlain := isSoon && now.since.Equal(last.since) && t.restored.Before(last.read)
+	isPlain := isSoon && now.writtenOff == last.writtenOff && now.since.Equal(last.since) && t.restored.Before(last.read)
 	for symbol := range symbolCount {
 		worth := now.coins[symbol] * t.exchange.prices[symbol].at(t.read)
 		expected += last.worth[symbol] - worth

@@ -68,6 +68,7 @@ type holding struct {
 	lacksFees, hasSoldFees bool
 	// wasRobbed means that the owner or another bot has taken some of its coins.
 	wasRobbed bool
+	assigned  time.Time
 }
 
 type period struct{ from, until time.Time }
@@ -102,12 +103,13 @@ type truth struct {
 	wasSelling    bool
 	resumes       int
 
-	upgraded      time.Time
-	backedUp      time.Time
-	backedUpValue float64 // of the bots' coins and purchases
-	backedUpCount count
-	restored      time.Time
-	isRestored    bool
+	upgraded         time.Time
+	backedUp         time.Time
+	backedUpValue    float64 // of the bots' coins and purchases
+	backedUpCount    count
+	backedUpHoldings [botCount][symbolCount]holding
+	restored         time.Time
+	isRestored       bool
 }
 
 func newTruth(w *world) *truth {
@@ -283,7 +285,7 @@ func (t *truth) noteAssigned(bot, symbol int, qty float64) {
 		t.noteCoins(symbol, qty-h.coins)
 	}
 	isShort := t.holding(1-bot, symbol).wasRobbed || t.lags.now() > 0 // Warder takes the coins that a later balance lacks
-	*h = holding{coins: qty, sellable: qty, wasRobbed: isShort || h.wasRobbed && t.wasDisturbed(recovery)}
+	*h = holding{assigned: time.Now(), coins: qty, sellable: qty, wasRobbed: isShort || h.wasRobbed && t.wasDisturbed(recovery)}
 	t.share(symbol)
 }
 
@@ -337,7 +339,7 @@ func (t *truth) noteForgotten(o *order) {
 }
 
 func (t *truth) noteBackup() {
-	t.backedUp, t.backedUpValue, t.backedUpCount = time.Now(), 0, t.count
+	t.backedUp, t.backedUpValue, t.backedUpCount, t.backedUpHoldings = time.Now(), 0, t.count, t.holdings
 	lately := period{t.horizon(time.Now().Add(-idleInterval)), time.Now()}
 	for symbol := range symbolCount {
 		qty := t.botsCoins(symbol) + t.coinsInDoubt(symbol)
@@ -371,6 +373,10 @@ func (t *truth) noteRestore() {
 		for symbol := range symbolCount {
 			h := t.holding(bot, symbol)
 			h.excused = max(h.excused, h.oversold+t.inOpenSales(bot, symbol))
+			if h.assigned.After(t.backedUp) { // the backup lacks that statement
+				before := t.backedUpHoldings[bot][symbol]
+				h.excused, h.overdrawn, h.wasRobbed = h.excused+before.sellable, h.overdrawn+before.overdrawn, true
+			}
 			h.doubtPrice, _ = t.exchange.prices[symbol].between(time.Time{}, time.Now())
 		}
 	}

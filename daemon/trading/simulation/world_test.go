@@ -292,7 +292,7 @@ func (w *world) tick() {
 			continue
 		}
 		n.loadBook()
-		n.act().controls.Ledger().Tick(w.ctx)
+		n.controls.Ledger().Tick(w.ctx)
 		if !n.isSeparated() && !w.cluster.hadFault {
 			published := slices.Clone(n.unpublished)
 			n.unpublished, n.soldAlone = slices.DeleteFunc(n.unpublished, func(o *order) bool { return !o.awaitsAnswer }), nil

@@ -250,6 +250,7 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 		})
 		for _, o := range orders {
 			o.HasStop = o.HasStop || now.Net != last.Net || o.IsStated && slices.Contains(presumed, o) // an exit can have come in between
+			o.HasStop = o.HasStop || slices.ContainsFunc(history, func(other trade.ListedOrder) bool { return other.Side != o.Side && other.Filled.Sign() > 0 })
 			if o.isClosedIn(history) {
 				o.Unshown = zero
 			}
