@@ -171,7 +171,7 @@ func (t *truth) wrongStart(start, end view) float64 {
 	for _, m := range near {
 		others := sumOf(t.misstated(period{t.horizon(m.from.Add(-idleInterval)), m.until.Add(idleInterval)})) - m.value
 		for i, flow := range t.exchange.flows { // an equal transfer in the other direction leaves the sum of the list unchanged
-			isNear := period{m.from.Add(-idleInterval), m.until.Add(idleInterval)}.has(flow.at)
+			isNear := period{t.horizon(m.from.Add(-t.flowsAge())), m.until.Add(idleInterval)}.has(flow.at)
 			if whole := t.transfers[i]; isNear && whole.from.IsZero() && whole.value == m.value {
 				others += whole.value
 			}

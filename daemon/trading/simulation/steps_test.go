@@ -15,6 +15,7 @@ type spotStep struct {
 	loss                  float64
 	coins, worth          [symbolCount]float64
 	overdrawn, writtenOff float64
+	isUnfollowed          bool // only the balance will show a sale
 	// width is that of the range in which the loss was expected. It is infinite if coins have kept an earlier price.
 	width float64
 }
@@ -35,6 +36,7 @@ func (t *truth) checkStep(b *book.Book) {
 		symbol := slices.Index(t.symbols, c.Symbol)
 		now.coins[symbol], now.worth[symbol] = now.coins[symbol]+c.Qty.Float64(), now.worth[symbol]+c.Value.Float64()
 		now.overdrawn += c.OverdrawnCash.Float64()
+		now.isUnfollowed = now.isUnfollowed || !c.Unfollowed.IsZero()
 		now.writtenOff += c.Unconfirmed.Add(c.Oversold).Float64()
 	}
 	expected, slack, others := last.loss, cent+now.overdrawn+last.overdrawn, now.coins
@@ -59,8 +61,9 @@ func (t *truth) checkStep(b *book.Book) {
 		}
 	}
 	t.hasFreshPrices[t.read.UnixNano()] = true
+	hasAllOrders := now.writtenOff == last.writtenOff && !now.isUnfollowed && !last.isUnfollowed
 	isSoon := isSameDay(last.read, t.read) && t.read.Sub(last.read) < time.Hour/2 // the book forgets ended orders
-	isPlain := isSoon && now.writtenOff == last.writtenOff && now.since.Equal(last.since) && t.restored.Before(last.read)
+	isPlain := isSoon && hasAllOrders && now.since.Equal(last.since) && t.restored.Before(last.read)
 	for symbol := range symbolCount {
 		worth := now.coins[symbol] * t.exchange.prices[symbol].at(t.read)
 		expected += last.worth[symbol] - worth

@@ -219,7 +219,7 @@ func (t *truth) noteOwnersChange(symbol int, qty float64) {
 	}
 	if t.limit.Dedicated {
 		t.noteCoins(symbol, qty)
-		t.addDoubt(ownersChange, symbol, math.Abs(qty))
+		t.addDoubt(map[bool]excuse{false: ownersChange, true: missingCoins}[qty < 0], symbol, math.Abs(qty))
 	} else if t.wasDisturbed(recovery) { // the balance can move as an order with a lost answer would move it
 		t.addDoubt(ownersChange, symbol, 0)
 	}
