@@ -40,6 +40,8 @@ func (a *admission) checkEquity(ctx context.Context, l *Limit, needs *snapshot.N
 		switch held := a.ledger.Book(l.Credential).Reading.Collateral; {
 		case held.Unread != "":
 			return l.explainReading(fmt.Errorf("%w: equity: %s", book.ErrUnread, held.Unread))
+		case held.Value.IsZero(): // the answer may be wrong, and otherwise the exchange would refuse the order
+			return l.explainReading(fmt.Errorf("%w: the exchange shows the account as empty", book.ErrUnread))
 		case l.MaxEquity.Less(held.Value):
 			return l.exceededError("the account's equity may be at most %s dollars, and is %s; move the excess out of the account, or raise --max-equity",
 				l.MaxEquity, held.Value)

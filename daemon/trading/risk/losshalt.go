@@ -35,8 +35,6 @@ func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, cause error) err
 	breach, isLoss := errors.AsType[*loss.Error](cause)
 	reason := cause.Error()
 	switch {
-	case errors.Is(cause, loss.ErrFalseHalt) && !h.ByLossLimit:
-		return nil
 	case errors.Is(cause, loss.ErrFalseHalt):
 		h.ClosingDue = false
 	case isLoss && !breach.IsConfirmed && c.closesOnLoss(of):
@@ -59,9 +57,9 @@ func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, cause error) err
 	return putHalt(tx, h)
 }
 
-func isHaltedForLoss(tx *kv.Tx, of credential.Handle) (bool, error) {
+func isResumed(tx *kv.Tx, of credential.Handle) bool {
 	h, _, err := credentialHalt(tx, of)
-	return h.ByLossLimit, err
+	return err == nil && !h.ByLossLimit
 }
 
 // IsFalse reports whether the exchange has taken back the last loss that the halt names.

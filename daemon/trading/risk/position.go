@@ -23,7 +23,7 @@ import (
 
 func (c *Controls) newLedger() *ledger.Ledger {
 	return ledger.New(ledger.Config{
-		DB: c.cfg.DB, Reader: c.Reader, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsHalted: isHaltedForLoss, IsLeader: c.cfg.IsLeader,
+		DB: c.cfg.DB, Reader: c.Reader, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsResumed: isResumed, IsLeader: c.cfg.IsLeader,
 		Needs: func(of credential.Handle) *snapshot.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
 		Keys: c.cfg.Keys, Outage: c.cfg.Outage,
 	})

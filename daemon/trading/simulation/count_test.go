@@ -11,7 +11,7 @@ import (
 
 const day = 24 * time.Hour
 
-// count says from where the loss and the drawdown count. Midnight and a resume allow several readings as a start. Warder states which of them
+// count says from where the loss and the drawdown count. Midnight allows several readings as a start. Warder states which of them
 // it has taken, and any other statement breaks a rule. A backup has a copy.
 type count struct {
 	start view
@@ -22,8 +22,6 @@ type count struct {
 	checkedLoss float64
 	totals      series   // the results that Warder has stated last; never changed in place
 	statedPeak  *float64 // nil after a reset
-	// resumed is when the owner has ended a halt for the loss. It is zero once the new count has begun.
-	resumed time.Time
 	// unread is what the equity has done in outages for which the exchange no longer lists the transfers.
 	unread float64
 }
@@ -51,9 +49,7 @@ func (t *truth) followCount(n *node) {
 		least, most := t.lossRange(readingAt(last), anyReadingSince(t.horizon(now.At).Add(now.At.Sub(last)).Add(-recovery)))
 		t.unread += max(math.Abs(least), math.Abs(most)) + t.wrongEquity(readingAt(last))
 	}
-	switch isResumed := !t.resumed.IsZero() && !now.Since.Before(t.resumed); {
-	case isResumed:
-		t.start, t.resumed, t.pastLimit = readingAt(now.Since), time.Time{}, 0
+	switch {
 	case isLongOutage && isSameDay(now.Since, now.At):
 		t.start, t.pastLimit = readingAt(now.Since), 0
 	case isNewDay && !now.Since.Before(last) && !isSameDay(now.Since, now.At):
@@ -97,8 +93,8 @@ func (t *truth) noteResume() {
 	for _, o := range t.admitted {
 		o.isForgiven = o.isForgiven || o.cost > o.estimate
 	}
-	if t.isHaltedForLoss() && t.resumed.IsZero() {
-		t.resumed = time.Now()
+	if t.isHaltedForLoss() {
+		t.start, t.checked, t.lastStep, t.pastLimit = sinceReading(t.read), view{}, spotStep{}, 0
 	}
 }
 

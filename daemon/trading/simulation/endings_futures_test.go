@@ -13,6 +13,7 @@ var futuresEndings = []namedEnding{
 	{"another wallet", (*ending).otherWallet}, {"a deposit of coins", (*ending).coinsArrive}, {"a false loss", (*ending).falseLoss},
 	{"an unexplained loss", (*ending).unexplainedLoss}, {"a squeeze", (*ending).squeeze}, {"failing transfers", (*ending).failingFlows},
 	{"round trips", (*ending).roundTrips}, {"a resting entry", (*ending).restingEntry}, {"a late deposit", (*ending).lateDeposit},
+	{"late withdrawals", (*ending).lateWithdrawals}, {"a squeeze without an equity", (*ending).blindSqueeze},
 }
 
 // otherWallet lets the key read a further wallet.
@@ -74,6 +75,7 @@ func (e *ending) lateDeposit() {
 	time.Sleep(time.Second)
 	size := e.between(100, 150)
 	e.moveCash(size)
+	e.read()
 	e.resume(step{})
 	e.loss = 0
 	e.watch(searchTime+10*time.Second, func() bool { return false })
@@ -99,7 +101,7 @@ func (e *ending) unexplainedLoss() {
 // squeeze checks that Warder sells at the first reading, also with funding, a new position, or a stop that has fired.
 func (e *ending) squeeze() {
 	qty, factor := e.exchange.balances[0].now(), 0.4
-	switch choice := e.IntN(4); {
+	switch choice := e.IntN(5); {
 	case len(e.halts()) > 0:
 	case choice == 0:
 		e.mustTrade(step{}, sell, -qty)
@@ -107,6 +109,10 @@ func (e *ending) squeeze() {
 		factor = 1.6
 	case choice == 1:
 		e.mustTrade(step{Type: "stop"}, sell, -qty)
+	case choice == 3:
+		e.empty(step{Part: "positions", For: time.Hour})
+		e.read()
+		e.endFaults()
 	case choice == 2:
 		e.lose(qty*e.exchange.price(0) - e.mustTrade(step{Slip: 2}, sell, -qty).cost)
 	}
@@ -177,4 +183,43 @@ func (e *ending) restingEntry() {
 	}
 	e.pass(recovery / 2)
 	e.want(math.Abs(e.counted(buy)-o.filled) < epsilon, "%v count at the end, and the truth is %v", e.counted(buy), o.filled)
+}
+
+// lateWithdrawals lets withdrawals overlap, each of which is listed in time. The owner may resume meanwhile, and a fee may come in between.
+func (e *ending) lateWithdrawals() {
+	e.want(e.try(step{}, buy, 0.1) == nil, "an entry is refused")
+	e.lag(step{Part: "flows", For: time.Duration(e.between(14, 35)) * time.Second})
+	count, isResumed := 1+e.IntN(5), e.either()
+	for range count {
+		time.Sleep(time.Second)
+		e.moveCash(-300)
+		e.read()
+		e.want(!e.isSelling(), "Warder sells")
+	}
+	if isResumed {
+		e.resume(step{})
+		e.loss = 0
+	}
+	if e.either() {
+		e.exchange.cash.add(-45)
+		e.lose(45)
+	}
+	e.want(e.watch(2*time.Minute, e.isSelling) >= 2*time.Minute, "Warder sells")
+	e.wantLoss()
+}
+
+// blindSqueeze checks that the positions stand in for an equity that fails, or that can include a deposit. A loss just after a resume counts.
+func (e *ending) blindSqueeze() {
+	e.fail(step{Part: []string{"flows", "balances"}[e.IntN(2)], For: time.Hour})
+	e.moveCash(1000)
+	e.movePriceBy(0.3)
+	e.read()
+	e.want(e.isSelling(), "Warder does not sell")
+	e.endFaults()
+	e.read()
+	e.resume(step{})
+	e.loss = 0
+	e.movePriceBy(0.8)
+	e.read()
+	e.wantLoss()
 }

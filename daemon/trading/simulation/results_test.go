@@ -167,9 +167,6 @@ func (t *truth) lossRange(start, end view) (least, most float64) {
 
 // dayRange returns the range of the day's loss in a view.
 func (t *truth) dayRange(end view) (least, most float64) {
-	if end == t.start {
-		return 0, 0
-	}
 	least, most = t.lossRange(t.start, end)
 	if !t.checked.from.IsZero() && !t.checked.from.Before(t.start.until) && !end.from.Before(t.checked.from) {
 		low, high := t.lossRange(t.checked, end)

@@ -15,7 +15,7 @@ func (w *world) checkLoss(n *node, o *order) {
 	t := w.truth
 	w.reach(limitedEntries)
 	w.observe(n)
-	if time.Since(t.read) > t.freshness() || !isSameDay(t.read, time.Now()) || !t.resumed.IsZero() {
+	if time.Since(t.read) > t.freshness() || !isSameDay(t.read, time.Now()) {
 		w.violate("3 unread", "an entry has passed although the loss was last counted at %v", t.read)
 		return
 	}
@@ -30,7 +30,7 @@ func (w *world) checkLoss(n *node, o *order) {
 	if stated := n.book().Day.Loss; !stated.Less(w.promised.DailyLoss) {
 		w.violate("3 loss", "an entry has passed although the book has a loss of %v", stated)
 	}
-	if breach := t.certainBreach(readingAt(t.read)); breach != "" && t.read.After(t.limitSet) {
+	if breach := t.certainBreach(readingAt(t.read)); breach != "" && t.read.After(latest(t.limitSet, t.start.until)) {
 		w.violate("3 loss", "an entry has passed after a reading with %s", breach)
 	}
 	lately := anyReadingSince(t.horizon(time.Now()))
@@ -53,7 +53,7 @@ func (w *world) checkReading(d *loss.Day) {
 	if most-least < 1 && !w.exchange.isFutures() || t.wrongEquity(now) > 0 {
 		return
 	}
-	now.isFinal = len(d.Jumps.After(d.Began)) == len(d.Jumps)
+	now.isFinal = !slices.ContainsFunc(d.Jumps, func(j loss.Jump) bool { return j.IsInStart })
 	if low, high := t.lossRange(now, now); high-low < (most-least)/2 || w.exchange.isFutures() && now.isFinal {
 		t.checked, t.checkedLoss = now, stated
 	}
@@ -104,6 +104,9 @@ func (w *world) checkHalt(reason string) {
 		return
 	}
 	t.hasBreach = true
+	if most < limit && w.exchange.isFutures() && t.wasBlind(lately.period) && w.excuse(wrongPositions) { // they stand in for a failing equity
+		most += t.trading(lately.period)
+	}
 	if most < limit || limit == 0 {
 		w.violate("3 false halt", "the truth is at most %.2f, but trading is halted: %s", most, reason)
 	}
@@ -112,7 +115,7 @@ func (w *world) checkHalt(reason string) {
 // checkHaltIsDue checks that a lasting loss halts trading although no bot tries to enter, and that --close-on-loss acts on it.
 func (w *world) checkHaltIsDue() {
 	t := w.truth
-	if w.setup.Account == "credit" || time.Since(t.haltChecked) < 10*time.Second || !t.resumed.IsZero() {
+	if w.setup.Account == "credit" || time.Since(t.haltChecked) < 10*time.Second {
 		return
 	}
 	t.haltChecked = time.Now()
@@ -121,7 +124,8 @@ func (w *world) checkHaltIsDue() {
 		kind, since = "8 no sale", t.horizon(time.Now().Add(-idleInterval-unexplainedFor))
 	}
 	isDone := w.isHaltedForLoss() && (w.isSelling() || !w.limit.CloseOnLoss)
-	if isDone || latest(t.limitSet, t.start.until).After(since) || !isSameDay(t.read, time.Now()) {
+	hasTransfer := slices.ContainsFunc(w.exchange.flows, func(flow sample) bool { return flow.at.After(since) }) // it can be that of the fall
+	if isDone || hasTransfer && w.isHaltedForLoss() || latest(t.limitSet, t.start.until).After(since) || !isSameDay(t.read, time.Now()) {
 		return
 	}
 	if breach := t.certainBreach(anyReadingSince(since)); breach != "" {
@@ -150,7 +154,7 @@ func (w *world) checkSelling() {
 		}
 		isPlain := !t.wasDisturbed(recovery) && !t.wasEarlier() && t.wrongEquity(lately) == 0 && !slices.ContainsFunc(t.changes, isUnstated) &&
 			!lately.has(t.changedMidway) && !t.hasUnseenExit()
-		if !w.exchange.isFutures() || isPlain && t.read.After(t.limitSet) && t.certainBreach(readingAt(t.read)) != "" {
+		if !w.exchange.isFutures() || isPlain && t.read.After(latest(t.limitSet, t.start.until)) && t.certainBreach(readingAt(t.read)) != "" {
 			w.violate("8 late sale", "trading explains the loss, but Warder does not sell")
 		}
 		return

@@ -31,7 +31,7 @@ func (g *reading) readLoss(ctx context.Context) error {
 		return err
 	}
 	next := g.Before.Clone()
-	next.ApplyReading(&g.s, false, g.exchange.clock())
+	next.ApplyReading(&g.s, g.exchange.clock())
 	if !g.Needs.ObservesLoss && next.Breach(&g.Needs.Limits) != nil || len(count.NewDeposits(&e.Flows)) > 0 {
 		count.FlowsRead, count.Unpriced = loss.Valuation{}, e.Flows.Unpriced
 		if again, err := g.readEquity(ctx, count); err == nil { // otherwise the first reading counts
@@ -56,6 +56,9 @@ func (g *reading) readEquity(ctx context.Context, before loss.Day) (e *loss.Equi
 		e.Equity, err = g.exchange.Equity(ctx, filter)
 		e.IsRead = !errors.Is(err, account.ErrUnsupported) // some environments have only spot
 	}
+	if e.IsRead && g.Before.Format >= book.Release050 && (err == nil || len(g.s.Positions) > 0) {
+		g.s.Quotes = g.readQuotes(ctx)
+	}
 	if e.IsRead && err != nil {
 		return nil, fmt.Errorf("equity: %w", err)
 	}
@@ -69,9 +72,6 @@ func (g *reading) readEquity(ctx context.Context, before loss.Day) (e *loss.Equi
 		e.Since = count.Start.At
 	}
 	var unlisted error
-	if e.IsRead && g.Before.Format >= book.Release050 {
-		e.Quotes = g.readQuotes(ctx)
-	}
 	if isContinued && e.IsRead {
 		unlisted = g.readFlows(ctx, e, &count, filter)
 	}

@@ -10,35 +10,42 @@ import (
 
 func resultOf(c *coins) money.Amount { return c.Value.Add(c.Cash) }
 
-// applyEquity counts the loss with a snapshot. After a halt, the count ends with this reading and a new one begins.
-func (b *Book) applyEquity(s *Snapshot, isResumed bool) {
-	step := func(change func()) {
-		last := b.Day.Count()
-		change()
-		b.News.Counts = append(b.News.Counts, [2]loss.Count{last, b.Day.Count()})
-	}
-	switch {
-	case !s.Rules.CountsLoss():
-		step(func() { b.Day = loss.Day{} })
-	case s.Equity != nil:
-		step(func() { b.countLoss(s) })
-		if b.Day.IsHalted && isResumed && !s.Equity.LacksFlows {
-			step(b.Day.Resume)
+// changeCount adds a step of the count to the news.
+func (b *Book) changeCount(change func()) {
+	last := b.Day.Count()
+	change()
+	b.News.Counts = append(b.News.Counts, [2]loss.Count{last, b.Day.Count()})
+}
+
+// Resume notes that an operator has ended the halt for a loss.
+func (b *Book) Resume() { b.changeCount(b.Day.Resume) }
+
+// applyEquity counts the loss with a snapshot.
+func (b *Book) applyEquity(s *Snapshot) {
+	if !s.Rules.CountsLoss() {
+		b.Day = loss.Day{}
+	} else if s.Equity == nil || !b.countLoss(s) {
+		shown := map[string]money.Amount{}
+		for _, p := range s.Positions {
+			shown[SizeKey(p.Symbol, p.Kind)] = shown[SizeKey(p.Symbol, p.Kind)].Add(signed(p.Qty, p.Side))
 		}
+		b.Estimate(s.Quotes, shown)
 	}
 }
 
-func (b *Book) countLoss(s *Snapshot) {
+func (b *Book) countLoss(s *Snapshot) bool {
 	e, result := s.Equity, sum(b.Coins, resultOf)
-	r := loss.Reading{Equity: e, Limits: &s.Rules.Limits, Lag: s.Lag, SpotGain: result.Sub(b.counted), Sizes: b.netSizes()}
+	r := loss.Reading{Equity: e, Limits: &s.Rules.Limits, Lag: s.Lag, Quotes: s.Quotes, SpotGain: result.Sub(b.counted), Sizes: b.netSizes()}
 	r.SpotResult = sum(where(b.Coins, func(c *coins) bool { return e.Counts == nil || e.Counts(c.Symbol) }), resultOf)
 	r.Notify = func(format string, args ...any) { b.notify(e.At, format, args...) }
 	r.CoinsOfBots = func(asset string) money.Amount {
 		return sum(where(b.Coins, func(c *coins) bool { return symbol.Parse(c.Symbol).Base == asset }), qtyOf)
 	}
-	if b.AddReading(&r) {
-		b.counted = result
+	if !b.AddReading(&r) {
+		return false
 	}
+	b.counted = result
+	return true
 }
 
 // Halts returns what the credential's halt must say now: the result of [loss.Counter.Decide], and an [Overrun].

@@ -69,6 +69,7 @@ type Snapshot struct {
 	Prices    map[string]money.Amount // of the bots' coins, by symbol
 	Unpriced  []string                // the symbols of the coins that have left the limits, and of dust without a price
 	Delisted  []string                // the symbols of the dust and the common coins that have lost their price
+	Quotes    map[string]loss.Quote   // by [SizeKey]
 	FeePrices map[FeePair]money.Amount
 
 	Balances           *BalanceReading // nil if they were not read
@@ -85,8 +86,8 @@ type ListedEntry struct {
 	Created time.Time    `json:"created,omitzero"`
 }
 
-// ApplyReading adds a snapshot. isResumed means that an operator has ended the halt of a loss limit.
-func (b *Book) ApplyReading(s *Snapshot, isResumed bool, now time.Time) {
+// ApplyReading adds a snapshot.
+func (b *Book) ApplyReading(s *Snapshot, now time.Time) {
 	b.ApplyReport(&s.Orders, now)
 	if b.Reading.Began.After(s.Began) && b.Reading.Began.Sub(now) < timing.Listing { // another node has stored a newer reading
 		return
@@ -99,7 +100,7 @@ func (b *Book) ApplyReading(s *Snapshot, isResumed bool, now time.Time) {
 	}
 	b.compareBalances(s)
 	b.revalueCoins(s)
-	b.applyEquity(s, isResumed)
+	b.changeCount(func() { b.applyEquity(s) })
 }
 
 func (b *Book) applyPositions(s *Snapshot, now time.Time) {

@@ -40,10 +40,10 @@ type Config struct {
 	WithKey func(context.Context, credential.Handle) context.Context
 	// Needs returns what the limits of a credential need to know, or nil if it has no limit on positions or losses.
 	Needs func(credential.Handle) *snapshot.Needs
-	// Halt halts a credential as reduce-only, and IsHalted reports whether a halt is still in force. Both run in the transaction that
+	// Halt halts a credential as reduce-only, and IsResumed reports whether a halt for a loss has ended. Both run in the transaction that
 	// changes the book. The cause is from [book.Book.Halts].
-	Halt     func(tx *kv.Tx, of credential.Handle, cause error) error
-	IsHalted func(tx *kv.Tx, of credential.Handle) (bool, error)
+	Halt      func(tx *kv.Tx, of credential.Handle, cause error) error
+	IsResumed func(tx *kv.Tx, of credential.Handle) bool
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
 	IsLeader func() bool
 	Outage   *outage.State

@@ -110,17 +110,11 @@ func (r *replica) readAndStore(ctx context.Context, needs *snapshot.Needs) error
 	if s == nil {
 		return missing
 	}
-	stored := r.update(ctx, func(tx *kv.Tx, b *book.Book) error {
+	stored := r.update(ctx, func(_ *kv.Tx, b *book.Book) error {
 		if read := request.Before.Key.Account; read != "" && b.Key.Account != read {
 			return errors.New("the API key changed while Warder read the account")
 		}
-		isHalted := true
-		if b.Day.IsHalted {
-			if isHalted, err = r.cfg.IsHalted(tx, r.of); err != nil {
-				return err
-			}
-		}
-		b.ApplyReading(s, !isHalted, r.now())
+		b.ApplyReading(s, r.now())
 		return nil
 	})
 	return cmp.Or(missing, stored)

@@ -215,6 +215,9 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Bo
 			return cmp.Or(err, ErrOldCluster)
 		}
 		b = stored.Clone()
+		if b.Day.IsHalted && r.cfg.IsResumed(tx, r.of) {
+			b.Resume()
+		}
 		r.addOwnState(b)
 		merged = r.localSales() // after the facts, because a local sale has its answer before they do
 		b.Merge(merged, r.now())

@@ -3,12 +3,11 @@
 // Warder halts for every loss, but sells at once only for one that the positions explain: see [Marks]. Any other change of the equity can be
 // half of a transfer, or a wrong answer: see [Jumps].
 //
-// The package is a part of the account's book, and like that has no clock, network or storage. No method changes a map or a slice in place.
+// The package is a part of the account's book, and like that has no clock, network or storage. No exported method changes a map or a slice in place.
 package loss
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"warder/daemon/exchange/money"
@@ -21,14 +20,17 @@ type Counter struct {
 	Day   Day   `json:"day,omitzero"`
 	Total Total `json:"total,omitzero"`
 
-	isHaltFalse bool // from a reading until [Counter.Decide]
+	// These last from a reading until [Counter.Decide].
+	isHaltFalse bool
+	estimate    money.Amount
 }
 
 // Reading is an equity with what the account's book knows.
 type Reading struct {
 	*Equity
 	Limits *Limits
-	Lag    time.Duration // of the exchange
+	Quotes map[string]Quote // if they are nil, every loss counts as explained
+	Lag    time.Duration    // of the exchange
 	// SpotResult is that of the bots' coins. SpotGain is the part of it that the counter has not got yet.
 	SpotResult, SpotGain money.Amount
 	Sizes                map[string]money.Amount // the positions, with the keys of the Quotes
@@ -54,10 +56,7 @@ func (c *Counter) AddReading(e *Reading) bool {
 		return false
 	}
 	before, deposits := d.Loss, d.NewDeposits(&e.Flows)
-	step := Step{At: e.At, IsEmpty: e.Value.IsZero()}
-	if e.Flows.Inflow != d.Inflow {
-		step.Transfers = append(slices.Clip(e.Flows.Values), e.Flows.Inflow.Sub(d.Inflow))
-	}
+	step := Step{At: e.At, IsEmpty: e.Value.IsZero(), Inflow: e.Flows.Inflow.Sub(d.Inflow), Transfers: e.Flows.Values}
 	if isContinued {
 		d.Flows, d.FlowsRead = e.Flows, e.FlowsRead
 	} else {
@@ -89,14 +88,20 @@ func (c *Counter) AddReading(e *Reading) bool {
 	return true
 }
 
+// Estimate stands in for a reading whose equity cannot count. The least that the positions have lost since the last one can halt trading.
+func (c *Counter) Estimate(quotes map[string]Quote, positions map[string]money.Amount) {
+	_, lost := c.Day.Marks.Revalue(quotes, positions, time.Time{})
+	c.estimate = money.Max(zero, lost.Least.Sub(lost.Tolerance))
+}
+
 // explainStep compares a step of the loss with the positions. If it takes back a jump from before the count began, it does not count either.
 // explainStep reports whether such a jump can have caused the present halt.
 func (c *Counter) explainStep(step Step, e *Reading) (wasHaltedByJump bool) {
 	d, unreal := &c.Day, Jumps{}
-	d.Marks, step.Explained = d.Marks.Revalue(e.Quotes, e.Sizes)
+	d.Marks, step.Explained = d.Marks.Revalue(e.Quotes, e.Sizes, e.At)
 	d.Jumps, unreal = d.Jumps.Add(step)
 	d.Jumps = d.Jumps.After(d.FlowsRead.At.Add(-e.Lag - timing.Idle))
-	inStart := unreal.Sum(func(j Jump) bool { return !j.At.After(d.Began) })
+	inStart := unreal.Sum(func(j Jump) bool { return j.IsInStart })
 	d.Carried, d.Loss = d.Carried.Add(inStart), d.Loss.Add(inStart)
 	c.Total.Peak = c.Total.Peak.Add(unreal.Sum(func(j Jump) bool { return j.IsInPeak }))
 	return d.IsHalted && unreal.Sum(func(j Jump) bool { return d.IsUnconfirmed || !d.isRecent(j) }).Sign() > 0

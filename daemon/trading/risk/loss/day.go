@@ -74,8 +74,6 @@ type Equity struct {
 	Counts func(symbol string) bool
 	// HasOwnersCoins means that the bots get coins only through the orders of the book, so all others in the equity are the owner's.
 	HasOwnersCoins bool
-	// Quotes can explain a change of the equity. If they are nil, every loss counts as explained.
-	Quotes map[string]Quote
 
 	Since      time.Time // the start of Flows; zero if the count begins with this reading
 	Flows      Flows
@@ -107,14 +105,17 @@ func (d Day) Continued(scope string, now time.Time) (next Day, ok bool) {
 }
 
 // restart begins a new count at the last reading.
-func (d *Day) restart() { d.Carried, d.Loss, d.Began = d.Carried.Sub(d.Loss), zero, d.Last.At }
+func (d *Day) restart() {
+	d.Carried, d.Loss, d.Began = d.Carried.Sub(d.Loss), zero, d.Last.At
+	d.Jumps = d.Jumps.with(func(j *Jump) { j.IsInStart = true })
+}
 
 // NewDeposits returns the assets without a price of which more has come in than the count knows, sorted.
 func (d *Day) NewDeposits(f *Flows) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.Unpriced)), func(asset string) bool { return !d.Unpriced[asset].Less(f.Unpriced[asset]) })
 }
 
-// Resume begins a new count, because an operator has ended the halt.
+// Resume begins a new count at the last reading, because an operator has ended the halt.
 func (d *Day) Resume() {
 	d.restart()
 	d.IsHalted, d.IsUnconfirmed = false, false

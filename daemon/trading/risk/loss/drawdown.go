@@ -23,7 +23,9 @@ type Total struct {
 func (t *Total) Drawdown() money.Amount { return money.Max(zero, t.Peak.Sub(t.Result)) }
 
 // ResetPeak makes the present result the peak.
-func (c *Counter) ResetPeak() { c.Total.Peak, c.Day.Jumps = c.Total.Result, c.Day.Jumps.InPeak() }
+func (c *Counter) ResetPeak() {
+	c.Total.Peak, c.Day.Jumps = c.Total.Result, c.Day.Jumps.with(func(j *Jump) { j.IsInPeak = true })
+}
 
 // add notes the gain between two readings.
 func (t *Total) add(gain money.Amount, last, now time.Time) {

@@ -16,8 +16,9 @@ type Jump struct {
 	Loss money.Amount `json:"loss"`
 	// IsSuspect means that only the list of transfers has moved, or that the account was shown as empty.
 	IsSuspect bool `json:"suspect,omitempty"`
-	// IsInPeak means that an operator has reset the peak of the drawdown since.
-	IsInPeak bool `json:"in_peak,omitempty"`
+	// IsInStart means that a new count has begun since, and IsInPeak that an operator has reset the peak of the drawdown.
+	IsInStart bool `json:"in_start,omitempty"`
+	IsInPeak  bool `json:"in_peak,omitempty"`
 }
 
 // Jumps are those that a later reading can still take back, the oldest first.
@@ -27,40 +28,77 @@ type Jumps []Jump
 type Step struct {
 	At        time.Time
 	Loss      money.Amount
-	Transfers []money.Amount // if their list has changed: each of them, and the whole change
+	Inflow    money.Amount   // the change of the list of transfers
+	Transfers []money.Amount // all that the list has
 	IsEmpty   bool           // the equity is 0
 	Explained Range
 }
 
-// Add adds the unexplained part of a step. If that takes back one earlier jump, or all of them, these are used up. It returns them as unreal
-// if a transfer or an empty answer has caused them. Otherwise the equity and the prices have only shown a result at different times.
-func (all Jumps) Add(s Step) (next, unreal Jumps) {
-	loss := s.Loss.Sub(money.Max(s.Explained.Least, money.Min(s.Explained.Most, s.Loss)))
-	if !s.Explained.Tolerance.Less(loss.Abs()) {
-		return all, nil
+// listed returns the part of an unexplained loss that only the list of transfers has shown.
+func (s *Step) listed(loss money.Amount) money.Amount {
+	if at := slices.IndexFunc(s.Transfers, func(value money.Amount) bool { return IsAbout(loss, value) }); at >= 0 && !s.Inflow.IsZero() {
+		return s.Transfers[at]
 	}
-	isTransfer := slices.ContainsFunc(s.Transfers, func(value money.Amount) bool { return IsAbout(loss, value) })
-	jump := Jump{At: s.At, Loss: loss, IsSuspect: s.IsEmpty && loss.Sign() > 0 || isTransfer}
-	from, to := 0, len(all)
-	for i, earlier := range all {
-		if IsAbout(loss.Neg(), earlier.Loss) {
-			from, to = i, i+1
-		}
+	if s.Inflow.Sign() == loss.Sign() && s.Inflow.Abs().Less(loss.Add(loss).Abs()) {
+		return s.Inflow
 	}
-	undone := all[from:to]
-	total := undone.Sum(func(Jump) bool { return true })
-	if !IsAbout(loss.Neg(), total) {
-		return append(slices.Clone(all[max(0, len(all)+1-maxJumps):]), jump), nil
-	}
-	next = slices.Concat(all[:from], all[to:])
-	if rest := loss.Add(total); s.Explained.Tolerance.Less(rest.Abs()) {
-		next = append(next, Jump{At: s.At, Loss: rest})
-	}
-	if jump.IsSuspect || undone.HasSuspect() {
-		return next, undone
-	}
-	return next, nil
+	return zero
 }
+
+// Add adds the unexplained part of a step. What that takes back of earlier jumps is used up. Add returns it as unreal if a transfer or an
+// empty answer has caused it. Otherwise the equity and the prices have only shown a result at different times.
+func (all Jumps) Add(s Step) (next, unreal Jumps) {
+	next = slices.Clone(all)
+	loss := s.Loss.Sub(money.Max(s.Explained.Least, money.Min(s.Explained.Most, s.Loss)))
+	isJump := func(loss money.Amount) bool { return s.Explained.Tolerance.Less(loss.Abs()) }
+	if !isJump(loss) {
+		if at := next.opposing(s.Inflow); at >= 0 { // the list may have this jump's transfer, and the equity an equal new one
+			next[at].At = s.At
+			slices.SortStableFunc(next, func(a, b Jump) int { return a.At.Compare(b.At) })
+		}
+		return next, nil
+	}
+	listed := s.listed(loss)
+	unreal = next.takeBack(listed, func(Jump) bool { return true })
+	listed = listed.Add(unreal.total())
+	if rest := loss.Add(unreal.total()); isJump(rest) {
+		unreal = append(unreal, next.takeBack(rest, func(j Jump) bool { return j.IsSuspect })...)
+	}
+	loss = loss.Add(unreal.total())
+	if at := next.opposing(loss); at >= 0 {
+		loss, next[at].Loss = loss.Add(next[at].Loss), zero
+	}
+	if isJump(loss) {
+		isListed := loss.Sign() == listed.Sign() && loss.Abs().Less(listed.Add(listed).Abs())
+		next = append(next, Jump{At: s.At, Loss: loss, IsSuspect: isListed || s.IsEmpty && loss.Sign() > 0})
+	}
+	next = slices.DeleteFunc(next, func(j Jump) bool { return j.Loss.IsZero() })
+	return next[max(0, len(next)-maxJumps):], unreal
+}
+
+// opposing returns the index of the oldest jump that a loss would about take back, or -1.
+func (all Jumps) opposing(loss money.Amount) int {
+	return slices.IndexFunc(all, func(j Jump) bool { return IsAbout(loss.Neg(), j.Loss) })
+}
+
+// takeBack lowers the selected jumps in place: the one of the loss's size, or else the oldest ones. It returns the parts that it has taken.
+func (all Jumps) takeBack(loss money.Amount, selects func(Jump) bool) (taken Jumps) {
+	if at := all.opposing(loss); at >= 0 && selects(all[at]) {
+		all, loss = all[at:at+1], all[at].Loss.Neg()
+	}
+	for i, part := range all {
+		if !selects(part) || part.Loss.Sign()*loss.Sign() >= 0 {
+			continue
+		}
+		if loss.Abs().Less(part.Loss.Abs()) {
+			part.Loss = loss.Neg()
+		}
+		all[i].Loss, loss, taken = all[i].Loss.Sub(part.Loss), loss.Add(part.Loss), append(taken, part)
+	}
+	return taken
+}
+
+func (all Jumps) total() money.Amount { return all.Sum(func(Jump) bool { return true }) }
 
 // HasSuspect reports whether the exchange seems to misstate the result.
 func (all Jumps) HasSuspect() bool {
@@ -82,11 +120,11 @@ func (all Jumps) After(t time.Time) Jumps {
 	return slices.DeleteFunc(slices.Clone(all), func(j Jump) bool { return !j.At.After(t) })
 }
 
-// InPeak returns the jumps after a reset of the peak.
-func (all Jumps) InPeak() Jumps {
+// with returns the jumps after a change of each.
+func (all Jumps) with(change func(*Jump)) Jumps {
 	all = slices.Clone(all)
 	for i := range all {
-		all[i].IsInPeak = true
+		change(&all[i])
 	}
 	return all
 }

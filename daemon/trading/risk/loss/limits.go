@@ -55,15 +55,15 @@ func (c *Counter) AwaitsConfirmation(r *Limits) bool {
 
 // Decide returns what the credential's halt must say now: an [*Error] when a breach begins or is confirmed, [ErrFalseHalt], or nil.
 func (c *Counter) Decide(r *Limits, now time.Time) error {
-	isFalse := c.isHaltFalse
-	c.isHaltFalse = false
-	switch d, breach := &c.Day, c.Breach(r); {
+	isFalse, estimate := c.isHaltFalse, c.estimate
+	c.isHaltFalse, c.estimate = false, zero
+	switch d, breach := &c.Day, c.BreachAfter(r, estimate); {
 	case isFalse && d.IsHalted:
 		d.IsUnconfirmed = true
 		return ErrFalseHalt
 	case breach != nil && !r.ObservesLoss && IsSameDay(d.Last.At, now):
 		unexplained := d.Jumps.Sum(func(j Jump) bool { return j.Loss.Sign() > 0 && d.isRecent(j) })
-		breach.IsConfirmed = c.BreachAfter(r, unexplained.Neg()) != nil
+		breach.IsConfirmed = c.BreachAfter(r, estimate.Sub(unexplained)) != nil
 		if !d.IsHalted || d.IsUnconfirmed && breach.IsConfirmed {
 			d.IsHalted, d.IsUnconfirmed = true, !breach.IsConfirmed
 			return breach

@@ -3,9 +3,11 @@ package loss
 import (
 	"cmp"
 	"maps"
+	"time"
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
 )
 
 var zero money.Amount
@@ -40,6 +42,7 @@ type Mark struct {
 	Qty    money.Amount `json:"qty,omitzero"`
 	Value  money.Amount `json:"value,omitzero"`
 	Traded money.Amount `json:"traded,omitzero"` // the value of these fills
+	Unused time.Time    `json:"unused,omitzero"` // since when the symbol has had no position and no order
 }
 
 // Marks are the positions of an account, by any key.
@@ -56,7 +59,7 @@ func (all Marks) WithFill(key string, at Quote, qty money.Amount, stated *trade.
 	}
 	m, value, next := all[key], round(qty.Mul(at.Unit)), Marks{}
 	maps.Copy(next, all)
-	next[key] = Mark{cmp.Or(m.Quote, first), m.Qty.Add(qty), m.Value.Add(value), m.Traded.Add(value.Abs())}
+	next[key] = Mark{cmp.Or(m.Quote, first), m.Qty.Add(qty), m.Value.Add(value), m.Traded.Add(value.Abs()), time.Time{}}
 	return next
 }
 
@@ -64,7 +67,7 @@ func (all Marks) WithFill(key string, at Quote, qty money.Amount, stated *trade.
 type Range struct{ Least, Most, Tolerance money.Amount }
 
 // Revalue returns the marks at new quotes, and what they have lost. sizes are the present positions. A mark without a quote stays as it is.
-func (all Marks) Revalue(quotes map[string]Quote, sizes map[string]money.Amount) (next Marks, lost Range) {
+func (all Marks) Revalue(quotes map[string]Quote, sizes map[string]money.Amount, at time.Time) (next Marks, lost Range) {
 	next = Marks{}
 	maps.Copy(next, all)
 	for key, now := range quotes {
@@ -78,8 +81,11 @@ func (all Marks) Revalue(quotes map[string]Quote, sizes map[string]money.Amount)
 		next[key] = Mark{Quote: now, Qty: qty, Value: round(qty.Mul(now.Unit))}
 		held := money.Max(m.Value.Abs(), next[key].Value.Abs())
 		lost.Tolerance = lost.Tolerance.Add(part(held, 200)).Add(part(m.Traded, 500)).Add(part(loss.Abs(), 10))
-		if _, isInUse := sizes[key]; !isInUse {
-			delete(next, key)
+		if _, isInUse := sizes[key]; !isInUse { // the quote stays for a moment, because the positions can be empty by mistake
+			next[key] = Mark{Quote: now, Unused: cmp.Or(m.Unused, at)}
+			if at.Sub(next[key].Unused) > timing.Unexplained {
+				delete(next, key)
+			}
 		}
 	}
 	return next, lost
