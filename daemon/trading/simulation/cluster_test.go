@@ -123,7 +123,7 @@ func (c *cluster) begin(state *kv.Store) {
 func (n *node) setFeatures() {
 	names := []string{
 		release.AccountLimits, release.WideAmounts, release.ExitLeeway, release.CreditOrders, release.AccountBalances,
-		release.ExitsWithoutQuorum, release.Closing,
+		release.ExitsWithoutQuorum, release.Closing, release.ObservingLimits,
 	}
 	if s := n.world.setup; s.Previous {
 		names = append(names, release.Release040)
@@ -258,6 +258,7 @@ func (n *node) hasLocalSales() bool { return n.world.cluster.hasOwnStores && out
 
 func newCluster(w *world, h history, dir string) *cluster {
 	c := &cluster{hasOwnStores: slices.ContainsFunc(h.steps, func(s step) bool { return s.verb == "separate" })}
+	c.hasOwnStores = c.hasOwnStores || h.setup.ending().name == withoutQuorum
 	if !c.hasOwnStores {
 		dir = filepath.Join(dir, "missing")
 	}

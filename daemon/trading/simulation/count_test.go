@@ -46,6 +46,7 @@ func (t *truth) followCount(n *node) {
 		t.peaks = append(slices.Clip(t.peaks), anyReadingSince(t.horizon(t.horizon(last.Add(-3*idleInterval)).Add(-3*idleInterval))))
 	}
 	if isLongOutage && t.exchange.isFutures() && t.excuse(longOutage) {
+		t.lastFault = latest(t.lastFault, last)
 		least, most := t.lossRange(readingAt(last), anyReadingSince(t.horizon(now.At).Add(now.At.Sub(last)).Add(-recovery)))
 		t.unread += max(math.Abs(least), math.Abs(most)) + t.wrongEquity(readingAt(last))
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 var futuresEndings = []namedEnding{
-	{"another account", (*ending).otherAccount}, {"midnight", (*ending).midnight}, {"a loss at the limit", (*ending).exactLimit},
+	{"a stopped entry", (*ending).stoppedEntry}, {"coins of the bots", (*ending).unifiedCoins},
 	{"another wallet", (*ending).otherWallet}, {"a deposit of coins", (*ending).coinsArrive}, {"a false loss", (*ending).falseLoss},
 	{"an unexplained loss", (*ending).unexplainedLoss}, {"a squeeze", (*ending).squeeze}, {"failing transfers", (*ending).failingFlows},
 	{"round trips", (*ending).roundTrips}, {"a resting entry", (*ending).restingEntry}, {"a late deposit", (*ending).lateDeposit},
@@ -222,4 +222,43 @@ func (e *ending) blindSqueeze() {
 	e.movePriceBy(0.8)
 	e.read()
 	e.wantLoss()
+}
+
+// stoppedEntry checks that a sale opens a short position if a stop may have closed the long one unseen.
+func (e *ending) stoppedEntry() {
+	e.lag(step{Part: "positions", For: 2 * time.Minute})
+	e.lag(step{Part: "history", For: 2 * time.Minute})
+	if e.either() {
+		e.mustTrade(step{Symbol: 1, Type: "attached"}, buy, 10)
+		e.closeByForce(1, buy, 0)
+	} else {
+		e.mustTrade(step{Symbol: 1}, buy, 10)
+		e.mustTrade(step{Symbol: 1, Type: "limit", Rest: 1, Answer: []string{"", "lost", "late"}[e.IntN(3)], For: time.Minute}, sell, -10)
+		e.fill(step{Symbol: 1})
+	}
+	e.mustTrade(step{Symbol: 1}, sell, 10)
+	for range 14 {
+		e.read()
+		e.want(e.counted(sell) > 10-epsilon, "only %v count as a short position", e.counted(sell))
+	}
+	e.want(e.counted(buy) == 0 && e.counted(sell) < 10+epsilon, "%v and %v count at the end", e.counted(buy), e.counted(sell))
+}
+
+// unifiedCoins gives a bot spot coins beside its futures. Their price counts once, and that of the owner's coins does not.
+func (e *ending) unifiedCoins() {
+	if e.setup.Owner == 0 {
+		return
+	}
+	e.api.spot, e.limit.Markets = e.profile.MarketIn(e.profile.DefaultEnvironment(), "spot"), []trade.MarketKind{trade.Spot, trade.Futures}
+	e.setLimit(e.limit)
+	_, _, err := e.cluster.leader().controls.Ledger().Assign(e.ctx, theCredential, bots[0], e.symbols[0], amount(4))
+	check(err)
+	e.pass(idleInterval)
+	for _, factor := range []float64{0.97, 0.7} {
+		e.lose(4 * e.exchange.price(0) * (1 - factor))
+		e.movePriceBy(factor)
+		e.read()
+		e.wantLoss()
+	}
+	e.want(e.isSelling(), "Warder does not sell at once")
 }

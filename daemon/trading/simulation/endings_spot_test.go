@@ -6,7 +6,7 @@ import (
 )
 
 var spotEndings = []namedEnding{
-	{"another account", (*ending).otherAccount}, {"midnight", (*ending).midnight}, {"a loss at the limit", (*ending).exactLimit},
+	{withoutQuorum, (*ending).sellAlone}, {"fees", (*ending).sellFees}, {"a sale that only the balance shows", (*ending).unlistedSale},
 	{"coins leave", (*ending).coinsLeave}, {"coins come back", (*ending).coinsComeBack}, {"a wrong balance", (*ending).wrongBalance},
 	{"a split", (*ending).split}, {"a symbol leaves the limit", (*ending).symbolLeaves}, {"cash leaves", (*ending).cashLeaves},
 	{"a lost answer", (*ending).lostAnswer}, {"an order never arrives", (*ending).droppedOrder}, {"doubt", (*ending).doubt},
@@ -183,7 +183,7 @@ func (e *ending) restored() {
 	e.cluster.backup = e.cluster.store.CloneInMemory()
 	hasSold, isOld := e.either(), e.IntN(3) == 0
 	if hasSold {
-		e.mustTrade(step{}, sell, 1)
+		e.mustTrade(step{Type: "limit", Rest: float64(e.IntN(3)) / 2}, sell, 1)
 	}
 	e.pass(5 * time.Minute)
 	if isOld {
@@ -193,4 +193,39 @@ func (e *ending) restored() {
 	e.pass(recovery)
 	e.want(e.says("may have sold") == (hasSold || isOld), "the owner hears: %q", e.cluster.leader().notices())
 	e.want(e.try(step{}, sell, e.truth.holding(0, 0).coins) == nil, "the bot cannot sell its coins")
+}
+
+// sellFees checks that a bot may sell what fees have taken, up to a hundredth of its purchase, and only once.
+func (e *ending) sellFees() {
+	e.exchange.setup.Fees = []string{"coin", "high"}[e.IntN(2)]
+	e.exchange.balances[1].add(100)
+	for i := 0; i < 2 && !e.limit.Dedicated; i++ {
+		o := e.mustTrade(step{Symbol: 1}, buy, 10)
+		most := o.filled - o.fee
+		if !e.limit.NoFeeExcess {
+			most += min(o.fee, most/99)
+		}
+		e.want(e.try(step{Symbol: 1}, sell, most+0.001) != nil, "a bot may sell more than %v", most)
+		e.mustTrade(step{Symbol: 1}, sell, math.Floor(most*1e4)/1e4)
+	}
+}
+
+// unlistedSale checks that a sale counts at its price, and no coins are taken, although the balance shows it long before Warder can read it.
+// In a dedicated account, that also holds for a sale that Warder cannot follow.
+func (e *ending) unlistedSale() {
+	at := step{Type: "limit", Off: -0.03}
+	if e.limit.Dedicated {
+		at = step{Type: "attached", Slip: 0.03}
+	}
+	o := e.mustTrade(at, sell, 2)
+	e.pass(recovery)
+	for _, part := range []string{"open", "lookups"} {
+		e.lag(step{Part: part, For: 110 * time.Second})
+	}
+	time.Sleep(time.Second)
+	e.fill(step{})
+	e.lose(2*e.exchange.price(0) - o.cost)
+	e.pass(recovery)
+	e.wantCoins(1)
+	e.wantLoss()
 }

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 )
 
@@ -24,12 +26,8 @@ type ending struct {
 
 const endingsLimit = 200 // of the daily loss
 
-func (w *world) end(seed int) {
-	e, all := &ending{world: w, Rand: rand.New(rand.NewPCG(uint64(seed), 0))}, spotEndings
-	if w.exchange.isFutures() {
-		all = futuresEndings
-	}
-	chosen := all[e.IntN(len(all))]
+func (w *world) end() {
+	e, chosen := &ending{world: w, Rand: rand.New(rand.NewPCG(uint64(w.setup.Ending), 0))}, w.setup.ending()
 	w.hasEnded, e.name = true, chosen.name
 	w.tracef("the ending: %s", e.name)
 	e.prepare()
@@ -40,6 +38,19 @@ func (w *world) end(seed int) {
 type namedEnding struct {
 	name string
 	play func(*ending)
+}
+
+func (s setup) ending() namedEnding {
+	all := slices.Concat(commonEndings, spotEndings)
+	if s.Account == "futures" {
+		all = slices.Concat(commonEndings, futuresEndings)
+	}
+	return all[s.Ending%len(all)]
+}
+
+var commonEndings = []namedEnding{
+	{"another account", (*ending).otherAccount}, {"midnight", (*ending).midnight}, {"a loss at the limit", (*ending).exactLimit},
+	{"a dead node", (*ending).deadNode}, {"a rising price", (*ending).risingPrice}, {"an outage", (*ending).sleepLong},
 }
 
 // prepare begins a new day without orders, halts and earlier positions. Each bot then buys some BTC, which loses a little.
@@ -92,15 +103,23 @@ func (e *ending) try(s step, side string, qty float64) error {
 
 // mustTrade sends an order. Negative quantities are exits from futures.
 func (e *ending) mustTrade(s step, side string, qty float64) *order {
-	o, n := e.newOrder(s, side, round(math.Abs(qty)), qty < 0), e.cluster.leader()
+	o, err := e.sendThrough(e.cluster.leader(), s, side, qty)
+	e.want(err == nil, "an order is refused: %v", err)
+	return o
+}
+
+func (e *ending) sendThrough(n *node, s step, side string, qty float64) (*order, error) {
+	o := e.newOrder(s, side, round(math.Abs(qty)), qty < 0)
+	if s.Type == "attached" {
+		o.facts.Attached = []trade.OrderFacts{e.newOrder(step{Symbol: s.Symbol, Type: "stop"}, trade.OppositeSide(side), o.qty, true).facts}
+	}
 	o.estimate = must(e.api.Value(e.ctx, o.facts, money.Int(5))).Float64()
 	e.tracef("%s %v %v", side, qty, s)
 	reserved, err := e.reserve(n, o)
-	e.want(err == nil, "an order is refused: %v", err)
 	if err == nil {
 		e.send(n, s, o, func(result risk.Settlement) { reserved.Settle(time.Now(), result) })
 	}
-	return o
+	return o, err
 }
 
 // watch lets time pass second by second, until something has happened. It returns how long that took.
@@ -175,14 +194,33 @@ func (e *ending) otherAccount() {
 	e.wantLoss()
 }
 
-// exactLimit lowers the limit to just above the loss, and then to the loss.
+// exactLimit lowers a limit to just above the loss, and then to the loss. A limit that observes halts nothing.
 func (e *ending) exactLimit() {
-	e.limit.MaxDailyLoss = e.cluster.leader().book().Day.Loss.Add(amount(cent))
-	e.setLimit(e.limit)
+	limit, lost := []*money.Amount{&e.limit.MaxDailyLoss, &e.limit.MaxDrawdown}[e.IntN(2)], e.cluster.leader().book().Day.Loss
+	if e.either() {
+		e.limit.MaxDailyLoss, e.limit.MaxDrawdown = money.Amount{}, money.Amount{}
+	}
+	for _, above := range []float64{cent, -cent, 0} {
+		*limit, e.limit.Observe, e.limit.CloseOnLoss = lost.Add(amount(above)), above < 0, above >= 0
+		e.setLimit(e.limit)
+		e.read()
+		e.want(e.isSelling() == (above == 0) && e.isHaltedForLoss() == (above == 0), "with %v left, the halts are %q", above, e.haltReasons())
+	}
+}
+
+// sleepLong lets the price fall in an outage across midnight, of less or more than a day.
+func (e *ending) sleepLong() {
+	isLong, before := e.either(), e.drawdown
+	e.loss = 0
+	e.movePriceBy(0.95)
+	time.Sleep(map[bool]time.Duration{false: day - 10*time.Minute, true: day + 10*time.Minute}[isLong])
+	if isLong {
+		e.loss = 0
+	}
+	if isLong && e.exchange.isFutures() {
+		e.drawdown = before
+	}
 	e.read()
-	e.want(len(e.halts()) == 0, "trading is halted below the limit")
-	e.limit.MaxDailyLoss = e.cluster.leader().book().Day.Loss
-	e.setLimit(e.limit)
-	e.read()
-	e.want(e.isSelling(), "Warder does not sell at the limit")
+	e.wantLoss()
+	e.want(!isLong || e.says("the drawdown lacks") == e.exchange.isFutures(), "the owner hears: %q", e.cluster.leader().notices())
 }

@@ -40,6 +40,7 @@ type api struct {
 	extra              float64
 	deposit            trade.Flow
 	deposited          time.Time
+	spot               *trade.Market // beside futures
 	lacksFeePrice      bool
 
 	rotations uint64    // of the key
@@ -216,6 +217,9 @@ func (a *api) Balances(ctx context.Context, assets []string) (map[string]money.A
 			balances[coin] = amount(a.exchange.balances[symbol].at(shown))
 		}
 	}
+	if a.spot != nil {
+		balances[coinNames[0]] = amount(a.setup.Owner / firstPrices[0])
+	}
 	return balances, nil
 }
 
@@ -301,6 +305,9 @@ func (a *api) AccountID(context.Context, credential.Handle) (string, error) {
 func (*api) NewDirectory(market.FetchFunc) *market.Directory { return nil }
 
 func (a *api) Market(name string) *trade.Market {
+	if a.spot != nil && name == a.spot.Name {
+		return a.spot
+	}
 	if name == a.market.Name {
 		return a.market
 	}

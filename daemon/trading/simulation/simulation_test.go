@@ -129,7 +129,7 @@ func TestSimulation(t *testing.T) {
 	isEnough := total.done >= usualHistories && *without+*onlyAccount == ""
 	checkJudge(t, total, isEnough)
 	wanted := slices.Clone(mustReach)
-	for _, e := range slices.Concat(spotEndings, futuresEndings) {
+	for _, e := range slices.Concat(commonEndings, spotEndings, futuresEndings) {
 		wanted = append(wanted, "ending: "+e.name)
 	}
 	for _, what := range wanted {

@@ -152,7 +152,7 @@ func run(t *testing.T, h history, options runOptions) (result outcome) {
 			w.checkRecordSize()
 		}
 		if h.setup.Ending > 0 && h.setup.Account != "credit" && !w.has(options.stopAt) {
-			w.end(h.setup.Ending)
+			w.end()
 		}
 	})
 	return result
