@@ -126,7 +126,7 @@ func TestJournalKeepsTheResultOfEarlierCounts(t *testing.T) {
 		}
 		e.gain(n, -3, time.Minute)
 		e.gain(n, 20, time.Minute)
-		e.want(n, 0, -20, "")
+		e.want(n, 0, -17, "")
 		e.wantDays("03-02: -233 to 9767")
 
 		e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})

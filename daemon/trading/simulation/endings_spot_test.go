@@ -215,7 +215,7 @@ func (e *ending) sellFees() {
 func (e *ending) unlistedSale() {
 	at := step{Type: "limit", Off: -0.03}
 	if e.limit.Dedicated {
-		at = step{Type: "attached", Slip: 0.03}
+		at = step{Type: "unlisted", Slip: 0.03}
 	}
 	o := e.mustTrade(at, sell, 2)
 	e.pass(recovery)

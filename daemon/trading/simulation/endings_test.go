@@ -110,6 +110,9 @@ func (e *ending) mustTrade(s step, side string, qty float64) *order {
 
 func (e *ending) sendThrough(n *node, s step, side string, qty float64) (*order, error) {
 	o := e.newOrder(s, side, round(math.Abs(qty)), qty < 0)
+	if s.Type == "unlisted" { // in a list that Warder does not read
+		o.facts.List = ""
+	}
 	if s.Type == "attached" {
 		o.facts.Attached = []trade.OrderFacts{e.newOrder(step{Symbol: s.Symbol, Type: "stop"}, trade.OppositeSide(side), o.qty, true).facts}
 	}

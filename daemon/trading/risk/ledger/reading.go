@@ -18,12 +18,7 @@ import (
 var noNeeds snapshot.Needs
 
 // needs is Config.Needs, but never nil.
-func (r *replica) needs() *snapshot.Needs {
-	if needs := r.cfg.Needs(r.of); needs != nil {
-		return needs
-	}
-	return &noNeeds
-}
+func (r *replica) needs() *snapshot.Needs { return cmp.Or(r.cfg.Needs(r.of), &noNeeds) }
 
 // AdmitEntries returns nil if there is a fresh reading, and no loss is at its limit. It reads the account if necessary. The error wraps
 // [book.ErrUnread], or is [book.ErrTooManyOrders] or a [*loss.Error].
