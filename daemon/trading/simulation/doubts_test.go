@@ -48,9 +48,6 @@ func (t *truth) doubtOrder(cause excuse, o *order) {
 	}
 	d := t.addDoubt(cause, o.symbol, max(o.qty, o.money/o.marketPrice))
 	d.order, d.from = o, earliest(d.from, o.sent)
-	if o.side == buy {
-		d.from = o.sent
-	}
 	if t.limit.Dedicated && o.side == buy { // coins that appear then count at the most that the order can have cost
 		d.cash = o.estimate / 4
 	}

@@ -10,6 +10,7 @@ import (
 
 var futuresEndings = []namedEnding{
 	{"a stopped entry", (*ending).stoppedEntry}, {"coins of the bots", (*ending).unifiedCoins},
+	{"a last fee", (*ending).lastFee}, {"a liquidation", (*ending).liquidated},
 	{"another wallet", (*ending).otherWallet}, {"a deposit of coins", (*ending).coinsArrive}, {"a false loss", (*ending).falseLoss},
 	{"an unexplained loss", (*ending).unexplainedLoss}, {"a squeeze", (*ending).squeeze}, {"failing transfers", (*ending).failingFlows},
 	{"round trips", (*ending).roundTrips}, {"a resting entry", (*ending).restingEntry}, {"a late deposit", (*ending).lateDeposit},
@@ -44,12 +45,16 @@ func (e *ending) coinsArrive() {
 
 // falseLoss lets one or two readings show an empty account, or a withdrawal without its entry in the list. The owner may resume meanwhile.
 func (e *ending) falseLoss() {
+	size := endingsLimit + e.between(0, 300)
+	if e.either() { // just above the tolerance
+		size = round(e.loseAllBut(1)/150) + 1
+	}
 	if e.either() {
 		e.empty(step{Part: "balances", For: time.Hour})
 	} else {
 		e.lag(step{Part: "flows", For: 2 * time.Minute})
 		time.Sleep(time.Second)
-		e.moveCash(-endingsLimit - e.between(0, 300))
+		e.moveCash(-size)
 	}
 	e.read()
 	e.want(e.isHaltedForLoss(), "trading is not halted")
@@ -64,7 +69,44 @@ func (e *ending) falseLoss() {
 	e.read()
 	e.wantLoss()
 	e.want(!e.isSelling() && e.says("was not real") != isResumed, "the halts are %q", e.haltReasons())
-	e.squeeze()
+	if !isResumed || size >= endingsLimit {
+		e.squeeze()
+	}
+}
+
+// loseAllBut lets the price take the loss limit apart from a rest, and returns the position's value.
+func (e *ending) loseAllBut(rest float64) float64 {
+	qty := e.exchange.balances[0].now()
+	e.movePriceBy(1 - (endingsLimit-e.loss-rest)/e.exchange.price(0)/qty)
+	e.read()
+	return qty * e.exchange.price(0)
+}
+
+// lastFee checks that funding, or the fee of an exit, explains the last part of a loss.
+func (e *ending) lastFee() {
+	value := e.loseAllBut(0.1)
+	e.exchange.cash.add(-value * 0.0045)
+	if e.either() {
+		e.mustTrade(step{}, sell, -e.exchange.balances[0].now())
+		e.exchange.cash.add(-value * 0.002)
+	}
+	e.read()
+	e.want(e.isSelling(), "Warder does not sell at once: %q", e.haltReasons())
+}
+
+// liquidated checks that a fill stops counting as soon as the history shows its liquidation. The other side of hedge mode goes on counting.
+func (e *ending) liquidated() {
+	side := []string{buy, sell}[e.IntN(2)]
+	e.lag(step{Part: "positions", For: 2 * time.Minute})
+	e.mustTrade(step{Symbol: 1}, side, 10)
+	if e.setup.Hedged {
+		e.mustTrade(step{Symbol: 1}, trade.OppositeSide(side), 10)
+	}
+	e.closeByForce(1, side, 0)
+	e.read()
+	e.read()
+	other := e.counted(trade.OppositeSide(side))
+	e.want(e.counted(side) == 0 && (other >= 10) == e.setup.Hedged, "%v count after the liquidation, and %v on the other side", e.counted(side), other)
 }
 
 // lateDeposit lets the equity show a deposit before a count begins, and the list afterwards. A later loss of that size counts.
@@ -126,8 +168,9 @@ func (e *ending) squeeze() {
 
 // failingFlows checks that a transfer neither hides a loss nor sells anything while its list fails.
 func (e *ending) failingFlows() {
+	e.loseAllBut(50)
 	e.fail(step{Part: "flows", For: time.Hour})
-	e.moveCash(500)
+	e.moveCash([]float64{500, round(e.loss / 2)}[e.IntN(2)])
 	e.pass(idleInterval)
 	e.wantLoss()
 	e.moveCash(-1000)
@@ -210,9 +253,16 @@ func (e *ending) lateWithdrawals() {
 
 // blindSqueeze checks that the positions stand in for an equity that fails, or that can include a deposit. A loss just after a resume counts.
 func (e *ending) blindSqueeze() {
+	factor := 0.3
+	if e.either() {
+		e.mustTrade(step{}, sell, -e.exchange.balances[0].now())
+		e.mustTrade(step{}, sell, 5)
+		e.read()
+		factor = 1.7
+	}
 	e.fail(step{Part: []string{"flows", "balances"}[e.IntN(2)], For: time.Hour})
 	e.moveCash(1000)
-	e.movePriceBy(0.3)
+	e.movePriceBy(factor)
 	e.read()
 	e.want(e.isSelling(), "Warder does not sell")
 	e.endFaults()

@@ -38,9 +38,15 @@ func (e *ending) deadNode() {
 	e.wantRoom(10)
 }
 
-// risingPrice checks that a node stops spending its reserve once prices have taken the position past the limit.
+// risingPrice checks that a node stops spending its reserve once the position is past the limit, by its price or by a lower limit.
 func (e *ending) risingPrice() {
 	e.mustTrade(step{}, buy, 0.01)
+	if e.either() {
+		e.limit.MaxPosition = amount(300)
+		e.setLimit(e.limit)
+		e.want(e.try(step{}, buy, 0.01) != nil, "an entry has passed above the new limit")
+		return
+	}
 	e.movePriceBy(e.between(1010, 1100) / e.exchange.price(0) / e.exchange.balances[0].now())
 	for began := time.Now(); !e.api.lastRead.After(began); e.pass(time.Second) {
 		_ = e.try(step{}, buy, 0.01) // it keeps the reserve in use

@@ -10,7 +10,7 @@ var spotEndings = []namedEnding{
 	{"coins leave", (*ending).coinsLeave}, {"coins come back", (*ending).coinsComeBack}, {"a wrong balance", (*ending).wrongBalance},
 	{"a split", (*ending).split}, {"a symbol leaves the limit", (*ending).symbolLeaves}, {"cash leaves", (*ending).cashLeaves},
 	{"a lost answer", (*ending).lostAnswer}, {"an order never arrives", (*ending).droppedOrder}, {"doubt", (*ending).doubt},
-	{"a fee without a price", (*ending).unpricedFee}, {"a restore", (*ending).restored},
+	{"a fee without a price", (*ending).unpricedFee}, {"a restore", (*ending).restored}, {"an amendment", (*ending).amended},
 }
 
 func (e *ending) coins(bot int) float64 {
@@ -228,4 +228,19 @@ func (e *ending) unlistedSale() {
 	e.pass(recovery)
 	e.wantCoins(1)
 	e.wantLoss()
+}
+
+// amended checks that a sale holds the coins of its largest size, also before a reading shows that.
+func (e *ending) amended() {
+	if !e.addOwnersCoins(10) {
+		return
+	}
+	o, size := e.mustTrade(step{Type: "limit", Off: -0.01}, sell, 1), e.between(1.1, 1.9)
+	e.pass(2 * time.Second)
+	change := e.newOrder(step{}, sell, 1, false)
+	change.facts = e.newFacts(0, "")
+	change.facts.Amends, change.facts.AmendedID, change.facts.Qty = true, o.id, amount(size)
+	_, err := e.reserve(e.cluster.leader(), change) // it is still on its way
+	left := e.coins(0) - size
+	e.want(err == nil && e.try(step{}, sell, left+0.01) != nil && e.try(step{}, sell, left) == nil, "not exactly %.2f coins are free: %v", left, err)
 }

@@ -27,6 +27,11 @@ func (t *truth) noteLag(longest time.Duration) {
 	if longest > 0 || t.lags.now() > 0 {
 		t.lastFault = latest(t.lastFault, time.Now())
 	}
+	for _, o := range t.admitted { // a lagging balance can move as an order with a lost answer would move it
+		if longest > 0 && t.lags.now() == 0 && !o.isAnswered && o.id == "" && t.mayCount(o) {
+			t.doubtOrder(ambiguousOrder, o)
+		}
+	}
 	if longest.Seconds() != t.lags.now() {
 		t.lags.set(longest.Seconds())
 	}

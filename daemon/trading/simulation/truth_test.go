@@ -300,7 +300,7 @@ func (t *truth) noteAnswer(o *order, result *risk.Settlement) {
 	case result.OrderID == "" && len(result.BatchIDs) == 0, o.isPair && result.SecondOrderID == "":
 		t.lastFault = time.Now().Add(validity)
 		t.noteEqualOrders(o)
-		mayBeOthers := !o.hasOwnName || o.isPair || t.setup.Renames || t.setup.Skew != 0 || t.hasOwnerActed || t.isInDoubt()
+		mayBeOthers := !o.hasOwnName || o.isPair || t.setup.Renames || t.setup.Skew != 0 || t.hasOwnerActed || t.isInDoubt() || !t.isCalm(time.Now())
 		if mayBeOthers || result.IsAnswered || result.IsCutShort {
 			t.doubtOrder(ambiguousOrder, o)
 		}

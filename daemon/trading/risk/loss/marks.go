@@ -41,6 +41,7 @@ type Mark struct {
 	Quote
 	Qty    money.Amount `json:"qty,omitzero"`
 	Value  money.Amount `json:"value,omitzero"`
+	Held   money.Amount `json:"held,omitzero"`   // the position's worth at that reading
 	Traded money.Amount `json:"traded,omitzero"` // the value of these fills
 	Unused time.Time    `json:"unused,omitzero"` // since when the symbol has had no position and no order
 }
@@ -59,7 +60,7 @@ func (all Marks) WithFill(key string, at Quote, qty money.Amount, stated *trade.
 	}
 	m, value, next := all[key], round(qty.Mul(at.Unit)), Marks{}
 	maps.Copy(next, all)
-	next[key] = Mark{cmp.Or(m.Quote, first), m.Qty.Add(qty), m.Value.Add(value), m.Traded.Add(value.Abs()), time.Time{}}
+	next[key] = Mark{cmp.Or(m.Quote, first), m.Qty.Add(qty), m.Value.Add(value), m.Held, m.Traded.Add(value.Abs()), time.Time{}}
 	return next
 }
 
@@ -78,8 +79,9 @@ func (all Marks) Revalue(quotes map[string]Quote, sizes map[string]money.Amount,
 		loss := round(m.Value.Sub(m.Qty.Mul(unit)))
 		unknown := round(qty.Sub(m.Qty).Mul(cmp.Or(m.Unit, unit).Sub(unit))) // of the fills at unknown prices between the two quotes
 		lost.Least, lost.Most = lost.Least.Add(loss).Add(money.Min(zero, unknown)), lost.Most.Add(loss).Add(money.Max(zero, unknown))
-		next[key] = Mark{Quote: now, Qty: qty, Value: round(qty.Mul(now.Unit))}
-		held := money.Max(m.Value.Abs(), next[key].Value.Abs())
+		value := round(qty.Mul(now.Unit))
+		next[key] = Mark{Quote: now, Qty: qty, Value: value, Held: value.Abs()}
+		held := money.Max(money.Max(m.Held, m.Value.Abs()), value.Abs())
 		lost.Tolerance = lost.Tolerance.Add(part(held, 200)).Add(part(m.Traded, 500)).Add(part(loss.Abs(), 10))
 		if _, isInUse := sizes[key]; !isInUse { // the quote stays for a moment, because the positions can be empty by mistake
 			next[key] = Mark{Quote: now, Unused: cmp.Or(m.Unused, at)}
