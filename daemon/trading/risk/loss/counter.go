@@ -97,10 +97,10 @@ func (c *Counter) Estimate(quotes map[string]Quote, positions map[string]money.A
 // explainStep compares a step of the loss with the positions. If it takes back a jump from before the count began, it does not count either.
 // explainStep reports whether such a jump can have caused the present halt.
 func (c *Counter) explainStep(step Step, e *Reading) (wasHaltedByJump bool) {
-	d, unreal := &c.Day, Jumps{}
+	d := &c.Day
 	d.Marks, step.Explained = d.Marks.Revalue(e.Quotes, e.Sizes, e.At)
-	d.Jumps, unreal = d.Jumps.Add(step)
-	d.Jumps = d.Jumps.After(d.FlowsRead.At.Add(-e.Lag - timing.Idle))
+	jumps, unreal := d.Jumps.Add(step)
+	d.Jumps = jumps.After(d.FlowsRead.At.Add(-e.Lag - timing.Idle))
 	inStart := unreal.Sum(func(j Jump) bool { return j.IsInStart })
 	d.Carried, d.Loss = d.Carried.Add(inStart), d.Loss.Add(inStart)
 	c.Total.Peak = c.Total.Peak.Add(unreal.Sum(func(j Jump) bool { return j.IsInPeak }))
