@@ -15,8 +15,8 @@ import (
 
 // Diagnose implements [core.Examiner].
 func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
-	if m.fullDisk.Err() != nil {
-		return m.newDiagnosis(diagnose.FromConditions(warderv1.Check_CHECK_SERVICE, m.fullDiskProblem()), diagnose.Disk(m.cfg.DataDir)), nil
+	if full := m.fullDiskProblem(); full.Problem != "" {
+		return m.newDiagnosis(diagnose.FromConditions(warderv1.Check_CHECK_SERVICE, full), diagnose.Disk(m.cfg.DataDir)), nil
 	}
 	members, err := m.raft.ProbeMembers(ctx)
 	if err != nil {
