@@ -9,6 +9,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 )
 
 var errFlagInVain = errors.New("the order would be an entry also with the flag for exits")
@@ -126,12 +127,16 @@ func (c *Controls) onlyOpens(ctx context.Context, r *Request, refresh func(name 
 
 // mayClose reports whether the book has anything that an order can close. An entry that is listed as open may just have been filled.
 func (r *Request) mayClose(b *book.Book, o *trade.OrderFacts) bool {
+	for process, n := range b.Nodes { // only another node knows what the answers to its latest orders have stated
+		if process != b.Reading.By && b.Reading.Began.Sub(n.Updated) < timing.Idle {
+			return true
+		}
+	}
 	at := book.Slot{Owner: r.Principal, Symbol: o.Symbol, Kind: o.Kind, Side: trade.OppositeSide(o.Side)}
 	counted := b.Positions(func(s book.Slot) (book.Slot, bool) {
 		return at, s.Kind == at.Kind && s.Side == at.Side && book.IsSamePair(s.Symbol, at.Symbol)
 	})
-	return len(counted) > 0 ||
-		b.HasAllowance(at, func(process string, a book.Allowance) bool { return process != b.Reading.By && a.Side == at.Side })
+	return len(counted) > 0
 }
 
 // NeedsExitFlag reports whether the request was admitted only in the form that [Request.WithExitFlag] has returned.

@@ -170,7 +170,11 @@ func (e *ending) says(text string) bool {
 func (e *ending) midnight() {
 	e.movePriceBy(e.between(1.2, 1.3))
 	time.Sleep(time.Until(time.Now().Truncate(day).Add(day - 10*time.Minute)))
-	e.watch(8*time.Minute+30*time.Second, func() bool { return false })
+	e.watch(8*time.Minute, func() bool { return false })
+	_ = e.try(step{}, buy, 0.01) // from now on, a minute has several readings
+	e.read()
+	e.movePriceBy(0.98)
+	e.read()
 	e.drawdown = 0
 	e.movePriceBy(1.1)
 	e.watch(4*time.Minute, func() bool { return false })

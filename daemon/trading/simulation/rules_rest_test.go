@@ -210,6 +210,7 @@ const longestRecord = 5000
 
 // checkRecordSize ends all orders, and lets two days pass. Nothing new may be said, and nothing of the history may be left after the next trade.
 func (w *world) checkRecordSize() {
+	w.pass(2 * idleInterval) // the owner may just have stated the coins
 	heard := len(w.heard)
 	w.pass(2 * idleInterval)
 	if len(w.heard) > heard {

@@ -138,9 +138,6 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 
 // sellableFee returns the part of a purchase's fee that the bot may sell.
 func (f fills) sellableFee() money.Amount {
-	if f.Fee.IsZero() {
-		return zero
-	}
 	return money.Min(f.Fee, f.Filled.Div(money.Int(100), money.Up))
 }
 

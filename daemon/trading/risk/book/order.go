@@ -188,8 +188,9 @@ func (b *Book) writeOff(o *Order) {
 			return
 		}
 		qty = rest(cmp.Or(o.Qty, c.Qty.Add(o.Filled)), o.Filled)
-		value = Scale(c.Value, money.Min(qty, c.Qty), c.Qty).Add(ValueAt(c.DoubtPrice, rest(qty, c.Qty)))
-		c.overdraw(o, qty.Sub(c.withdraw(qty)), zero)
+		beyond := ValueAt(c.DoubtPrice, rest(qty, c.Qty))
+		value = Scale(c.Value, money.Min(qty, c.Qty), c.Qty).Add(beyond)
+		c.overdraw(o, qty.Sub(c.withdraw(qty)), beyond)
 	}
 	if o.IsLimited {
 		c := b.coinsAt(o.Place)
