@@ -315,3 +315,15 @@ func TestDelistedDustStopsNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestEntryPassesJustAfterTheLastReadingOfADay(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		n := e.node()
+		e.setTime(start.Add(24*time.Hour - 200*time.Millisecond))
+		e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
+		e.status(n)
+		e.wait(400 * time.Millisecond)
+		e.trade(n, futures("buy", 1))
+	})
+}

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 )
@@ -39,12 +40,15 @@ func (l *Ledger) AdmitEntries(ctx context.Context, of credential.Handle, needs *
 	if r.current().Day.IsHalted { // an operator has resumed trading, or the order would not have come this far
 		l.NoteChange(of)
 	}
-	if err := r.readForOrder(ctx); errors.Is(err, reader.ErrBusy) {
-		return err
-	} else if err != nil {
+	err := r.readForOrder(ctx)
+	if err == nil && needs.CountsLoss() && !loss.IsSameDay(r.current().Day.Last.At, l.now()) { // that reading began before midnight
+		l.NoteChange(of)
+		err = r.readForOrder(ctx)
+	}
+	if err != nil && !errors.Is(err, reader.ErrBusy) {
 		return unread(err)
 	}
-	return admits()
+	return cmp.Or(err, admits())
 }
 
 // readForOrder is read for a request. Other orders wait for the result, so the reading outlasts ctx.
