@@ -98,9 +98,9 @@ func (r *route) measure(t testing.TB, rate int, duration time.Duration, request 
 	if r.agent == nil {
 		return measure(t, r.server, r.conns, rate, duration, request.signed(r.key, r.base)), 0
 	}
-	before, start := r.agent.cpuTime(t), time.Now()
+	before := r.agent.cpuTime(t)
 	m = measure(t, r.server, r.conns, rate, duration, request.signed(r.key, r.base))
-	return m, (r.agent.cpuTime(t) - before).Seconds() * 1e6 / max(1, m.perSecond*time.Since(start).Seconds())
+	return m, (r.agent.cpuTime(t) - before).Seconds() * 1e6 / m.requests
 }
 
 // measureLatency sends requests on each route in turn. rate is their number per second. The first route is direct, and the last is the baseline.

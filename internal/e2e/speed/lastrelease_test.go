@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,12 +15,12 @@ import (
 
 const (
 	lastRelease = testcluster.LastRelease
-	// maxCostRatio is how much more an order may cost than with the last release.
-	maxCostRatio = 1.1
+	// maxCostRatio is how much time and memory this program may need, as a multiple of what the last release needs.
+	maxCostRatio = 1.05
 )
 
 // TestOrdersAgainstTheLastRelease compares what entries and exits cost with this program and with the last release. Each has the defaults of its
-// own "warder bot add". The table says for each kind of order whether the median ratios are within maxCostRatio.
+// own "warder bot add". The tables say whether the ratios of time and memory are within maxCostRatio.
 func TestOrdersAgainstTheLastRelease(t *testing.T) {
 	certificate := filepath.Join(t.TempDir(), "exchange.pem")
 	exchange := startServer(t, exchangeEnv, certificate)
@@ -38,8 +39,9 @@ func TestOrdersAgainstTheLastRelease(t *testing.T) {
 
 	report := &table{
 		title:   "An order, compared with " + lastRelease,
-		columns: []string{"order", "program", "p50 ms", "ratio", "CPU of the node, µs", "ratio", fmt.Sprint("within ", maxCostRatio)},
+		columns: costColumns("order", "cost"),
 	}
+	nodes, agents := make([]memoryUse, len(routes)), make([]memoryUse, len(routes))
 	const rate, order = 100, "symbol=BTCUSDT&quantity=0.00001&"
 	duration := time.Duration(shortOrLong(100, 1000)) * time.Millisecond
 	for _, request := range []exchangeRequest{ // the exits sell the coins of the entries
@@ -52,27 +54,77 @@ func TestOrdersAgainstTheLastRelease(t *testing.T) {
 		if request.name == "limit entry" {
 			count++ // for the coins that fees take
 		}
-		all := make([]rounds, len(routes))
+		all, agentCPU := make([]rounds, len(routes)), make([][]float64, len(routes))
 		for round := range count {
-			for turn := range routes {
-				i := (round + turn) % len(routes)                                     // they take turns at going first
-				if m, _ := routes[i].measure(t, rate, duration, request); round > 0 { // the first order waits for a price and a reading
-					all[i] = append(all[i], m)
+			for _, i := range turns(round, len(routes)) {
+				m, ofAgent := routes[i].measure(t, rate, duration, request)
+				if round > 0 { // the first order waits for a price and a reading
+					all[i], agentCPU[i] = append(all[i], m), append(agentCPU[i], ofAgent)
+					nodes[i].sample(t, routes[i].server)
+					agents[i].sample(t, routes[i].agent)
 				}
 			}
 		}
 		before, now := all[0], all[1]
-		latency, cpuRatio := ratios(now.values(p50), before.values(p50)), sum(now.values(cpu))/sum(before.values(cpu)) // a round has few ticks of CPU time
-		verdict := map[bool]string{true: "yes", false: "**no**"}[max(median(latency), cpuRatio) <= maxCostRatio]
-		report.add(request.name, lastRelease, spread(before.values(p50)), "", spread(before.values(cpu)), "", "")
-		report.add("", today.name, spread(now.values(p50)), spread(latency), spread(now.values(cpu)), formatNumber(cpuRatio), verdict)
+		report.addCost(request.name, "p50 ms", before.values(p50), now.values(p50), median)
+		report.addCost("", "CPU of the node, µs", before.values(cpu), now.values(cpu), mean)
+		report.addCost("", "CPU of the agent, µs", agentCPU[0], agentCPU[1], mean)
 	}
+	report.publish(t)
+	report = &table{title: "Memory under these orders, compared with " + lastRelease, columns: costColumns("process", "memory, MiB")}
+	report.addMemory("node", nodes[0], nodes[1])
+	report.addMemory("agent", agents[0], agents[1])
 	report.publish(t)
 }
 
-func sum(values []float64) (total float64) {
-	for _, value := range values {
-		total += value
+// turns returns the order in which some servers are measured in a round. Two or three servers go through all possible orders.
+func turns(round, servers int) (order []int) {
+	for turn := range servers {
+		order = append(order, (round+turn)%servers)
 	}
-	return total
+	if round/servers%2 == 1 {
+		slices.Reverse(order)
+	}
+	return order
+}
+
+// memoryUse is the memory of a process, in MiB.
+type memoryUse struct {
+	highest float64 // resident
+	// anonymous is without mapped files. It rises and falls between garbage collections, so it has a value for each round.
+	anonymous []float64
+}
+
+func (m *memoryUse) sample(t testing.TB, s *server) {
+	t.Helper()
+	highest, anonymous := testcluster.Memory(t, s.pid)
+	m.highest, m.anonymous = float64(highest)/(1<<20), append(m.anonymous, float64(anonymous)/(1<<20))
+}
+
+// costColumns returns the columns that addCost fills.
+func costColumns(subject, cost string) []string {
+	return []string{subject, cost, lastRelease, "this program", "ratio", "ratios of the rounds", fmt.Sprint("within ", maxCostRatio)}
+}
+
+// addCost adds a row that compares the rounds of the last release and of this program. CPU times need the mean as their average, because
+// the median would leave out work that only some rounds have, such as a garbage collection.
+func (r *table) addCost(subject, cost string, before, now []float64, average func([]float64) float64) {
+	ratio, verdict := average(now)/average(before), "**no**"
+	if ratio <= maxCostRatio {
+		verdict = "yes"
+	}
+	r.add(subject, cost, formatNumber(average(before)), formatNumber(average(now)), fmt.Sprintf("%.3f", ratio), spread(ratios(now, before)), verdict)
+}
+
+func (r *table) addMemory(process string, before, now memoryUse) {
+	r.addCost(process, "highest resident", []float64{before.highest}, []float64{now.highest}, mean)
+	r.addCost("", "without mapped files", before.anonymous, now.anonymous, mean)
+}
+
+func mean(values []float64) float64 {
+	sum := 0.0
+	for _, value := range values {
+		sum += value
+	}
+	return sum / float64(len(values))
 }

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"warder/internal/testkit/rawhttp"
 	"warder/internal/testkit/testcluster"
 )
@@ -33,22 +35,17 @@ func ownProcess() *server { return &server{pid: os.Getpid()} }
 
 func nodeServer(n *testcluster.Node) *server { return &server{address: n.API, pid: n.PID(), node: n} }
 
-// clockTick is the unit of the CPU times in /proc: 1/USER_HZ, which is 10 ms on every Linux that Go runs on.
-const clockTick = 10 * time.Millisecond
-
 // cpuTime returns the CPU time that the server and its child processes have used. A node's HSM module runs in a child process.
 func (s *server) cpuTime(t testing.TB) time.Duration {
 	t.Helper()
 	sum := time.Duration(0)
 	for _, pid := range append(childProcesses(t, s.pid), strconv.Itoa(s.pid)) {
-		stat, err := os.ReadFile(filepath.Join("/proc", pid, "stat"))
+		number, err := strconv.ParseInt(pid, 10, 32)
 		expectNoError(t, err)
-		_, fields, _ := strings.Cut(string(stat), ") ") // skip the process name, which may contain spaces
-		for _, field := range strings.Fields(fields)[11:13] {
-			ticks, err := strconv.ParseInt(field, 10, 64)
-			expectNoError(t, err)
-			sum += time.Duration(ticks) * clockTick
-		}
+		// This is the clock that clock_getcpuclockid(3) returns. /proc counts in steps of 10 ms, which would hide a difference of 5 %.
+		var used unix.Timespec
+		expectNoError(t, unix.ClockGettime(^int32(number)<<3|2, &used))
+		sum += time.Duration(used.Nano())
 	}
 	return sum
 }
@@ -77,6 +74,7 @@ func (s *server) allocations(t testing.TB) float64 {
 
 // measurement is the result of sending requests to a server for some time.
 type measurement struct {
+	requests       float64 // at least 1
 	perSecond      float64
 	p50, p99, p999 float64 // latency quantiles in ms
 	cpu            float64 // CPU time of the server per request, in µs
@@ -181,7 +179,7 @@ func newMeasurement(latencies []time.Duration, duration, cpu time.Duration, allo
 	}
 	return measurement{
 		perSecond: float64(len(latencies)) / duration.Seconds(), p50: quantile(0.5), p99: quantile(0.99), p999: quantile(0.999),
-		cpu: cpu.Seconds() * 1e6 / count, allocations: allocations / count,
+		requests: count, cpu: cpu.Seconds() * 1e6 / count, allocations: allocations / count,
 	}
 }
 

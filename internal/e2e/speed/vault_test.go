@@ -116,50 +116,103 @@ func (v *vaultServer) request(path, body string) []byte {
 	return rawhttp.Post("/v1/"+path, v.token, body)
 }
 
-// sameJob is a request to a node, and the request that does its job at Vault.
+// sameJob is an operation of a node, and the request that does its job at Vault.
 type sameJob struct {
-	name            string
-	toNode, toVault []byte
-	signatures      float64 // how many Ed25519 signatures the job needs
+	name       string
+	atNode     operation
+	toVault    []byte
+	signatures float64 // how many Ed25519 signatures the job needs
 }
 
-// compareWithVault publishes a table of the jobs. Both servers take turns in each round.
-// It also shows the most that any server could reach: the plain server with the job's Ed25519 signatures.
-func compareWithVault(t testing.TB, cluster *testcluster.Cluster, b *bot, vault *vaultServer, jobs ...sameJob) {
-	node, plain := nodeServer(cluster.Nodes[0]), startPlainServer(t, cluster)
-	duration := time.Duration(shortOrLong(1000, 3000)) * time.Millisecond
-	toNode, toVault, toPlain := dial(t, node, b.certificate, 64), dial(t, vault.server, nil, 64), dial(t, plain, b.certificate, 64)
-	perCPUSecond := func(m measurement) float64 { return 1e6 / m.cpu }
-	r := &table{title: "A node and Vault, 64 connections", columns: []string{
-		"operation", "node, per CPU-second", "Vault, per CPU-second", "times Vault", "at most, times Vault", "node, per second", "Vault, per second",
-	}}
-	for _, job := range jobs {
-		var own, other rounds
-		var unavoidable []float64
-		for range 1 + shortOrLong(1, 5) {
-			own = append(own, measure(t, node, toNode, 0, duration, repeated(job.toNode)))
-			other = append(other, measure(t, vault.server, toVault, 0, duration, repeated(job.toVault)))
-			unavoidable = append(unavoidable, measure(t, plain, toPlain, 0, duration/4, repeated(job.toNode)).cpu+job.signatures*measureSignature(t, duration/20))
-		}
-		own, other = own[1:], other[1:] // the first round warms up
-		r.add(job.name, spread(own.values(perCPUSecond)), spread(other.values(perCPUSecond)), spread(ratios(other.values(cpu), own.values(cpu))),
-			spread(ratios(other.values(cpu), unavoidable[1:])), spread(own.values(perSecond)), spread(other.values(perSecond)))
-	}
-	r.publish(t)
-	own, _ := testcluster.Memory(t, node.pid)
-	other, _ := testcluster.Memory(t, vault.pid)
-	r = &table{title: "Highest resident memory under that load, MiB", columns: []string{"node", "Vault", "ratio"}}
-	r.add(fmt.Sprint(own>>20), fmt.Sprint(other>>20), formatNumber(float64(own)/float64(other)))
-	r.publish(t)
+var encrypt = operation{
+	path: "/warder.v1.EncryptionService/Encrypt", body: fmt.Sprintf(`{"namespace":%q,"name":"data","plaintext":%q}`, namespace, secretValue),
 }
 
-// TestAgainstVault compares the most frequent requests. Both servers check the caller and a policy, and write an audit record.
-// Vault issues batch tokens at an AppRole login, which is its cheapest way.
-func TestAgainstVault(t *testing.T) {
-	cluster, vault := newCluster(t, 1, ""), startVault(t)
+// comparedServer is one of the servers that do the same jobs.
+type comparedServer struct {
+	*server
+	certificate *tls.Certificate // of the caller
+	request     func(sameJob) []byte
+	conns       []*rawhttp.Conn
+	memory      memoryUse
+}
+
+// prepareNode stores what the jobs need in a cluster of one node.
+func prepareNode(t testing.TB, cluster *testcluster.Cluster) *comparedServer {
+	t.Helper()
 	b := createFixtures(t, cluster)
 	cluster.Run(t, "key", "create", namespace+"/data", "--purpose", "encryption")
 	encrypter := &bot{token: cluster.IssueToken(t, b.certificate, testcluster.Grant("key.encrypt", "key", namespace, "data")).GetToken()}
+	return &comparedServer{server: nodeServer(cluster.Nodes[0]), certificate: b.certificate, request: func(job sameJob) []byte {
+		if job.atNode == encrypt {
+			return encrypt.request(encrypter)
+		}
+		return job.atNode.request(b)
+	}}
+}
+
+// measure connects only at its first call, because a node closes new connections that send no request for five seconds.
+func (s *comparedServer) measure(t testing.TB, job sameJob, duration time.Duration) measurement {
+	t.Helper()
+	if s.conns == nil {
+		s.conns = dial(t, s.server, s.certificate, 64)
+	}
+	return measure(t, s.server, s.conns, 0, duration, repeated(s.request(job)))
+}
+
+// compareWithVault publishes tables of the jobs. A node of this program, one of the last release and Vault take turns in each round.
+// It also shows the most that any server could reach: the plain server with the job's Ed25519 signatures.
+func compareWithVault(t testing.TB, cluster, oldCluster *testcluster.Cluster, vault *vaultServer, jobs ...sameJob) {
+	node, oldNode := prepareNode(t, cluster), prepareNode(t, oldCluster)
+	other := &comparedServer{server: vault.server, request: func(job sameJob) []byte { return job.toVault }}
+	plain := &comparedServer{server: startPlainServer(t, cluster), certificate: node.certificate, request: node.request}
+	servers := []*comparedServer{node, oldNode, other}
+	duration := time.Duration(shortOrLong(1000, 1500)) * time.Millisecond
+	perCPUSecond := func(m measurement) float64 { return 1e6 / m.cpu }
+	r := &table{title: "A node and Vault, 64 connections", columns: []string{
+		"operation", "node, per CPU-second", "Vault, per CPU-second", "times Vault", lastRelease + ", times Vault", "at most, times Vault",
+		"node, per second", "Vault, per second",
+	}}
+	costs := &table{title: "The same rounds, compared with " + lastRelease, columns: costColumns("operation", "cost")}
+	for _, job := range jobs {
+		all := map[*comparedServer]rounds{}
+		var unavoidable []float64
+		for round := range 1 + shortOrLong(1, 11) {
+			for _, i := range turns(round, len(servers)) {
+				s := servers[i]
+				m := s.measure(t, job, duration)
+				if round > 0 { // the first round warms up
+					all[s] = append(all[s], m)
+					s.memory.sample(t, s.server)
+				}
+			}
+			unavoidable = append(unavoidable, plain.measure(t, job, duration/4).cpu+job.signatures*measureSignature(t, duration/20))
+		}
+		timesVault := func(cpuTimes []float64) string { return spread(ratios(all[other].values(cpu), cpuTimes)) }
+		r.add(job.name, spread(all[node].values(perCPUSecond)), spread(all[other].values(perCPUSecond)),
+			timesVault(all[node].values(cpu)), timesVault(all[oldNode].values(cpu)), timesVault(unavoidable[1:]),
+			spread(all[node].values(perSecond)), spread(all[other].values(perSecond)))
+		costs.addCost(job.name, "CPU, µs", all[oldNode].values(cpu), all[node].values(cpu), mean)
+	}
+	r.publish(t)
+	r = &table{title: "Memory under that load, MiB", columns: []string{"memory", "node", "Vault", "ratio"}}
+	addMemory := func(name string, own, ofVault float64) {
+		r.add(name, formatNumber(own), formatNumber(ofVault), formatNumber(own/ofVault))
+	}
+	addMemory("highest resident", node.memory.highest, other.memory.highest)
+	addMemory("without mapped files", mean(node.memory.anonymous), mean(other.memory.anonymous))
+	r.publish(t)
+	costs.addMemory("memory, MiB", oldNode.memory, node.memory)
+	costs.publish(t)
+}
+
+// TestAgainstVault compares the most frequent requests. All servers check the caller and a policy, and write an audit record.
+// Vault issues batch tokens at an AppRole login, which is its cheapest way.
+func TestAgainstVault(t *testing.T) {
+	old := testcluster.BuildLastRelease(t)
+	cluster := newCluster(t, 1, "")
+	t.Setenv(testcluster.BinaryEnv, old) // a cluster keeps the program with which it has started
+	oldCluster, vault := newCluster(t, 1, ""), startVault(t)
 	vault.write(t, "sys/mounts/secret", `{"type": "kv-v2"}`)
 	vault.write(t, "sys/mounts/transit", `{"type": "transit"}`)
 	vault.write(t, "transit/keys/data", `{}`)
@@ -171,12 +224,11 @@ func TestAgainstVault(t *testing.T) {
 	testcluster.Eventually(t, "Vault's new mount is ready", time.Minute, func() error {
 		return vault.call("POST", "secret/data/static", `{"data": {"secret": "a secret of some length"}}`, nil)
 	})
-	encrypt := operation{path: "/warder.v1.EncryptionService/Encrypt", body: fmt.Sprintf(`{"namespace":%q,"name":"data","plaintext":%q}`, namespace, secretValue)}
-	compareWithVault(t, cluster, b, vault,
-		sameJob{"read a secret", readSecret.request(b), vault.request("secret/data/static", ""), 0},
-		sameJob{"issue a token", issueToken.request(b), rawhttp.Post("/v1/auth/approle/login", "", `{"role_id":"bot","secret_id":"secret"}`), 1},
-		sameJob{"sign an order, Ed25519", signEd25519.request(b), vault.request("transit/sign/eddsa", fmt.Sprintf(`{"input":%q}`, secretValue)), 1},
-		sameJob{"sign a digest, P-256", signSealedKey.request(b),
+	compareWithVault(t, cluster, oldCluster, vault,
+		sameJob{"read a secret", readSecret, vault.request("secret/data/static", ""), 0},
+		sameJob{"issue a token", issueToken, rawhttp.Post("/v1/auth/approle/login", "", `{"role_id":"bot","secret_id":"secret"}`), 1},
+		sameJob{"sign an order, Ed25519", signEd25519, vault.request("transit/sign/eddsa", fmt.Sprintf(`{"input":%q}`, secretValue)), 1},
+		sameJob{"sign a digest, P-256", signSealedKey,
 			vault.request("transit/sign/sealed", `{"prehashed":true,"input":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}`), 0},
-		sameJob{"encrypt 100 bytes", encrypt.request(encrypter), vault.request("transit/encrypt/data", fmt.Sprintf(`{"plaintext":%q}`, secretValue)), 0})
+		sameJob{"encrypt 100 bytes", encrypt, vault.request("transit/encrypt/data", fmt.Sprintf(`{"plaintext":%q}`, secretValue)), 0})
 }
