@@ -30,6 +30,7 @@ import (
 	"warder/daemon/signin/session"
 	"warder/daemon/trading"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/rules"
 	"warder/internal/version"
 )
 
@@ -102,7 +103,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	}
 	coreParts, err := core.New(n, core.Config{
 		Member: m, WarnOfUnreached: trade.Risk.WarnOfUnreached, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
-		PolicyReviewer: trading.PolicyReviewer(identities, stores.Credentials), WrapDestination: m.program.WrapDestination,
+		PolicyReviewer: rules.StoredReviewer(identities, stores.Credentials), WrapDestination: m.program.WrapDestination,
 		Features: func() []feature.Parts { return m.parts },
 	})
 	if err != nil {

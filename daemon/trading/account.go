@@ -3,7 +3,6 @@ package trading
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,18 +10,12 @@ import (
 	"warder/cluster"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
-	"warder/daemon/exchange/accountspec"
-	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
-	"warder/daemon/secrets/credential"
-	"warder/daemon/trading/account"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/loss"
-	"warder/daemon/trading/risk/timing"
 	"warder/internal/version"
 )
 
@@ -65,7 +58,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	}
 	response.Positions, response.SpotPositionsOfBots = rpc.ConvertAll(status.Positions, fromPosition), rpc.ConvertAll(status.OfBots, fromPosition)
 	response.Coins, response.Notices = rpc.ConvertAll(status.Coins, fromCoins), status.Notices
-	response.ReviewGaps = bot.ReviewGaps(profile, s.countAccounts(ctx, profile))
+	response.ReviewGaps = bot.ReviewGaps(profile, bot.CountAccounts(ctx, s.controls, s.credentials, profile))
 	if read := s.controls.Ledger().Book(of).Reading; read.Collateral.Unread != "" {
 		response.Equity = &warderv1.AccountEquity{Error: read.Collateral.Unread}
 	} else if !read.Collateral.Value.IsZero() {
@@ -73,34 +66,11 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	}
 	who, err := rpc.ToOptionalPrincipal(request.GetEquityFor())
 	if who != (identity.Principal{}) {
-		response.Equity = readEquity(ctx, profile, s.controls.EnforcedLimits(of, who), func(ctx context.Context) (reader.Source, error) {
+		response.Equity = bot.ReadEquity(ctx, profile, s.controls.EnforcedLimits(of, who), func(ctx context.Context) (reader.Source, error) {
 			return s.controls.Reader(of).Open(ctx)
 		})
 	}
 	return response, err
-}
-
-// readEquity returns what the wallets hold that a bot can reach under its limits, or why that is not known.
-func readEquity(ctx context.Context, p *broker.Profile, limits risk.Limits, open func(context.Context) (reader.Source, error)) *warderv1.AccountEquity {
-	ctx, cancel := context.WithTimeout(ctx, timing.Read)
-	defer cancel()
-	e := &warderv1.AccountEquity{Error: "Warder does not value the wallets of these markets"}
-	e.DebtCanExceed = p.ShareCurrency != "" || p.Account.HasAccountCurrencies() || limits.AllowMarket(trade.Margin) && p.HasMarket(trade.Margin)
-	isRead := slices.ContainsFunc(risk.LossMarkets(p), func(kind trade.MarketKind) bool { return kind != trade.Spot && limits.AllowMarket(kind) })
-	if !isRead && !slices.ContainsFunc(p.Account.Equity, func(s accountspec.EquitySpec) bool { return s.IncludesSpot }) {
-		return e
-	}
-	var equity trade.Equity
-	source, err := open(ctx)
-	if err == nil {
-		equity, err = source.Equity(ctx, account.Filter{})
-	}
-	if held, err := account.Collateral(equity, err); err != nil {
-		e.Error = strings.ToValidUTF8(err.Error(), "?")
-	} else if isRead || equity.IncludesSpot {
-		e.Value, e.ReadAt, e.IncludesSpot, e.Error = held.String(), rpc.Timestamp(time.Now()), equity.IncludesSpot, ""
-	}
-	return e
 }
 
 func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCoinsRequest) (*warderv1.AssignCoinsResponse, error) {
@@ -108,7 +78,7 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 	if _, err := profileOf(ctx, s.credentials, secrets.AuthorizedCredential(ctx)); err != nil {
 		return nil, err
 	}
-	if err := s.checkIdentity(ctx, owner, secrets.AuthorizedCredential(ctx).Namespace); err != nil {
+	if err := s.selectors.CheckIdentity(ctx, owner, secrets.AuthorizedCredential(ctx).Namespace); err != nil {
 		return nil, err
 	}
 	quantity, err := risk.ParseAmount(request.GetQuantity())
@@ -124,39 +94,16 @@ func fromSample(s loss.Sample) *warderv1.LossSample {
 }
 
 func fromPosition(p book.Position) *warderv1.AccountPosition {
-	position := &warderv1.AccountPosition{
-		Symbol: p.Symbol, Market: string(p.Kind), Side: p.Side,
+	return &warderv1.AccountPosition{
+		Symbol: p.Symbol, Market: string(p.Kind), Side: p.Side, Identity: rpc.FromOptionalPrincipal(p.Owner),
 		Value: p.Value.String(), UnknownOutcomeValue: fromAmount(p.UnknownOutcome),
 	}
-	if p.Owner != (identity.Principal{}) {
-		position.Identity = rpc.FromPrincipal(p.Owner)
-	}
-	return position
 }
 
 func fromCoins(c book.Coins) *warderv1.OwnCoins {
-	coins := &warderv1.OwnCoins{
-		Symbol: c.Symbol, Quantity: c.Qty.String(),
+	return &warderv1.OwnCoins{
+		Symbol: c.Symbol, Quantity: c.Qty.String(), Identity: rpc.FromOptionalPrincipal(c.Owner),
 		InOpenSales: fromAmount(c.InOpenSales), UnconfirmedValue: fromAmount(c.Unconfirmed), Oversold: fromAmount(c.Oversold),
 		Credit: fromAmount(c.Credit), InDoubt: fromAmount(c.InDoubt),
 	}
-	if c.Owner != (identity.Principal{}) {
-		coins.Identity = rpc.FromPrincipal(c.Owner)
-	}
-	return coins
-}
-
-// countAccounts returns how many accounts with limits share the rate limit of an exchange.
-func (s riskService) countAccounts(ctx context.Context, at *broker.Profile) int {
-	if at.Account.Spacing == 0 {
-		return 1
-	}
-	limits, _ := s.controls.AllLimits(ctx) // a node that cannot read its records reports that as a problem of its own
-	accounts := map[credential.Handle]bool{}
-	for i := range limits {
-		if profile, err := s.credentials.Profile(ctx, limits[i].Credential); err == nil && profile.Name == at.Name {
-			accounts[limits[i].Credential] = true
-		}
-	}
-	return len(accounts)
 }

@@ -20,6 +20,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/limitfield"
@@ -93,9 +94,9 @@ func limitSettings(l *risk.Limit, account *ledger.Status, unapproved, equity mon
 			}
 		}
 		addPosition := func(of string, most money.Amount, counted *risk.Limit) {
-			add(strings.TrimSpace(of+" long"), most, positionValue(counted, account, "buy", isDedicated))
+			add(strings.TrimSpace(of+" long"), most, bot.PositionValue(counted, account, "buy", isDedicated))
 			if len(l.Markets) != 1 || l.Markets[0] != trade.Spot {
-				add(strings.TrimSpace(of+" short"), most, positionValue(counted, account, "sell", isDedicated))
+				add(strings.TrimSpace(of+" short"), most, bot.PositionValue(counted, account, "sell", isDedicated))
 			}
 		}
 		switch used, isCounted := l.Used[risk.Rate(f.Flag)]; {
@@ -147,24 +148,4 @@ func fixedSettings(f *limitfield.Field, l *risk.Limit, message *warderv1.Trading
 		add(bounds.GetSymbol(), strings.Join(numbers, "-"))
 	}
 	return all
-}
-
-// positionValue returns the value of the positions and open entries that a limit counts on one side.
-func positionValue(l *risk.Limit, account *ledger.Status, side string, isDedicated bool) (sum money.Amount) {
-	isOwn := l.Identity != identity.Principal{}
-	for _, p := range account.Positions {
-		if p.Side == side && l.Allows(p.Symbol, p.Kind) && (!isOwn || isDedicated || p.Kind != trade.Spot) {
-			sum = sum.Add(p.Value)
-		}
-	}
-	for _, p := range account.OfBots {
-		switch {
-		case !isOwn || p.Side != side || !l.Allows(p.Symbol, p.Kind):
-		case isDedicated && p.Owner != l.Identity: // the coins without an owner remain
-			sum = sum.Sub(p.Value)
-		case !isDedicated && p.Owner == l.Identity:
-			sum = sum.Add(p.Value)
-		}
-	}
-	return sum
 }

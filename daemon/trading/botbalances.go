@@ -4,17 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/gateway"
@@ -23,17 +22,13 @@ import (
 
 // addBalances adds what the account has of the limit's spot symbols, so that the operator can say whose account it is. For a pattern, these
 // are the symbols that open orders sell, and the adopted ones.
-func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wire.Environment, limit risk.Limit, survey bot.Survey, adopt []*warderv1.AdoptedCoins, response *warderv1.PlanBotResponse) {
-	var assets, symbols []string
-	for _, name := range slices.Concat(limit.Symbols, survey.SoldSymbols, rpc.ConvertAll(adopt, (*warderv1.AdoptedCoins).GetSymbol)) {
-		if asset := of.Profile.AssetIn(name, limit.Symbols); !symbol.Parse(name).IsContract && !symbol.IsPattern(name) && !slices.Contains(assets, asset) {
-			assets, symbols = append(assets, asset), append(symbols, name)
-		}
-	}
+func (s botService) addBalances(ctx context.Context, of gateway.Account, site bot.Site, limit risk.Limit, survey bot.Survey, adopt []*warderv1.AdoptedCoins, response *warderv1.PlanBotResponse) {
+	adopted := rpc.ConvertAll(adopt, (*warderv1.AdoptedCoins).GetSymbol)
+	assets, symbols := bot.SpotAssets(of.Profile, limit, slices.Concat(limit.Symbols, survey.SoldSymbols, adopted))
 	if len(assets) == 0 || !slices.Contains(limit.Markets, trade.Spot) || !limit.SellInDoubt { // without it, the cluster knows no dedicated accounts
 		return
 	}
-	amounts, err := s.orders.Client(of, in).Balances(ctx, assets)
+	amounts, err := s.orders.Client(of, site.Environment).Balances(ctx, assets)
 	if err != nil {
 		if !errors.Is(err, account.ErrUnsupported) {
 			response.Warnings = append(response.Warnings, fmt.Sprintf("Warder cannot read the account's balances; give the key that right: %s", strings.ToValidUTF8(err.Error(), "?")))
@@ -46,7 +41,7 @@ func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wir
 	if !limit.Dedicated || limit.MaxPosition.IsZero() {
 		return
 	}
-	if value := s.valueOfCoins(ctx, of, in, limit.Symbols, amounts); !value.Less(limit.MaxPosition) {
+	if value := bot.ValueOfCoins(ctx, s.controls, of.Credential, site, limit.Symbols, amounts); !value.Less(limit.MaxPosition) {
 		response.Warnings = append(response.Warnings, fmt.Sprintf("the account's coins are worth %s %s, and the budget is only %s %[2]s, so every entry that buys will be refused; "+
 			"sell coins or move them out of the account, or raise the limit with: %[4]s --max-position AMOUNT", value, limit.Currency, limit.MaxPosition, limit.SetCommand()))
 	}
@@ -77,16 +72,12 @@ func toAdoptedCoins(messages []*warderv1.AdoptedCoins, p *broker.Profile, limit 
 }
 
 // checkAdoptedCoins refuses to adopt more than the balances show, apart from the coins of other bots. It adds the quantities to them.
-func (s botService) checkAdoptedCoins(of gateway.Account, adopter *warderv1.Principal, adopted map[string]money.Amount, balances []*warderv1.AssetBalance) error {
-	own, err := rpc.ToOptionalPrincipal(adopter)
-	if err != nil {
-		return err
-	}
+func (s botService) checkAdoptedCoins(of gateway.Account, adopter identity.Principal, adopted map[string]money.Amount, balances []*warderv1.AssetBalance) error {
 	for _, b := range balances {
 		free, _ := money.ParsePlain(b.GetQuantity()) // 0 for a short position
-		if adopter != nil {                          // only a shared credential has other bots
+		if adopter != (identity.Principal{}) {       // only a shared credential has other bots
 			for _, c := range s.controls.Ledger().CoinsOf(of.Credential) {
-				if c.Owner != own && of.Profile.AssetIn(c.Symbol, []string{b.GetSymbol()}) == b.GetAsset() {
+				if c.Owner != adopter && of.Profile.AssetIn(c.Symbol, []string{b.GetSymbol()}) == b.GetAsset() {
 					free = free.Sub(money.Min(free, c.Qty))
 				}
 			}
@@ -97,29 +88,4 @@ func (s botService) checkAdoptedCoins(of gateway.Account, adopter *warderv1.Prin
 		b.Adopted = fromAmount(adopted[b.GetAsset()])
 	}
 	return nil
-}
-
-// valueOfCoins returns what the amounts of the symbols' assets are worth at the last prices. Coins without a price count as 0.
-func (s botService) valueOfCoins(ctx context.Context, of gateway.Account, in *wire.Environment, symbols []string, amounts map[string]money.Amount) (value money.Amount) {
-	ctx, stop := context.WithTimeout(ctx, maxSymbolSearch)
-	defer stop()
-	directory, unvalued := s.controls.NewDirectory(of.Credential), maps.Clone(amounts)
-	for _, name := range slices.Sorted(maps.Keys(of.Profile.Markets)) {
-		m := of.Profile.MarketIn(in, name)
-		for _, entry := range symbols {
-			asset, pair := of.Profile.AssetOf(entry), symbol.Parse(entry)
-			if m == nil || m.Kind != trade.Spot || pair.IsContract || unvalued[asset].Sign() <= 0 {
-				continue
-			}
-			found := directory.Find(ctx, []*trade.Market{m}, entry, func(listed string, _ trade.MarketKind) bool { return pair.Matches(listed, false) })
-			if len(found.Names) == 0 {
-				continue
-			}
-			if price, err := s.controls.Price(ctx, of.Credential, m, found.Names[0]); err == nil {
-				value = value.Add(unvalued[asset].Mul(price))
-				delete(unvalued, asset)
-			}
-		}
-	}
-	return value
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,7 +20,6 @@ import (
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
@@ -59,57 +56,45 @@ func (s botCheckService) checkTarget(_ context.Context, _ access.Caller, message
 	}}, err
 }
 
-// checkedBot is the bot of a request.
-type checkedBot struct {
-	registry.Identity
-	credential credential.Handle
-	profile    *broker.Profile
-	limits     []risk.Limit
-}
-
-func (s botCheckService) findBot(ctx context.Context, message *warderv1.Principal) (b checkedBot, err error) {
-	b.credential = secrets.AuthorizedCredential(ctx)
+func (s botCheckService) findBot(ctx context.Context, message *warderv1.Principal) (b *bot.Stored, err error) {
+	b = &bot.Stored{Credential: secrets.AuthorizedCredential(ctx), Policies: s.node.Policies}
 	principal, err := rpc.ToPrincipal(message)
 	if err != nil {
 		return b, err
 	}
-	if principal.Namespace != b.credential.Namespace {
+	if principal.Namespace != b.Credential.Namespace {
 		return b, fmt.Errorf("%w: the identity must be in the credential's namespace", rpc.ErrField)
 	}
-	if b.profile, err = profileOf(ctx, s.credentials, b.credential); err != nil {
+	if b.Profile, err = profileOf(ctx, s.credentials, b.Credential); err != nil {
 		return b, err
 	}
 	switch b.Identity, err = s.node.Identities.Get(principal); {
 	case err != nil:
 		return b, err
-	case !b.profile.SupportsTrading():
-		return b, fmt.Errorf("%w: a bot cannot trade with a credential of the profile %s", rpc.ErrField, b.profile.Name)
-	case b.profile.HasNonces() && !s.node.Cluster.IsLeader():
-		return b, fmt.Errorf("only the cluster's leader sends requests to %s: %w", b.profile.Title, cluster.ErrNoLeader)
+	case !b.Profile.SupportsTrading():
+		return b, fmt.Errorf("%w: a bot cannot trade with a credential of the profile %s", rpc.ErrField, b.Profile.Name)
+	case b.Profile.HasNonces() && !s.node.Cluster.IsLeader():
+		return b, fmt.Errorf("only the cluster's leader sends requests to %s: %w", b.Profile.Title, cluster.ErrNoLeader)
 	}
-	limits, err := s.Risk.Limits(ctx, b.credential.Namespace)
-	b.limits = slices.DeleteFunc(limits, func(l risk.Limit) bool {
-		return l.Credential != b.credential || l.Identity != principal && l.Identity != identity.Principal{}
-	})
-	return b, err
+	return b, b.LoadLimits(ctx, s.Risk)
 }
 
-func (s botCheckService) newChecker(ctx context.Context, b checkedBot, withShapes bool) (*bot.Checker, error) {
+func (s botCheckService) newChecker(ctx context.Context, b *bot.Stored, withShapes bool) (*bot.Checker, error) {
 	rpc.Release(ctx) // the broker may be slow
-	client, err := s.Orders.Account(ctx, b.credential)
+	client, err := s.Orders.Account(ctx, b.Credential)
 	if err != nil {
 		return nil, err
 	}
 	if client.Environment == nil {
-		client.Environment = b.profile.DefaultEnvironment()
+		client.Environment = b.Profile.DefaultEnvironment()
 	}
 	return bot.NewChecker(bot.CheckConfig{
-		Client: s.Risk.Reader(b.credential).Attach(ctx, client, 0), SendPublic: s.Orders.SendPublic, Limits: b.limits,
-		Pace: s.Risk.Ledger().Pace(b.credential, b.profile), WithShapes: withShapes, Coins: s.Risk.Ledger().CoinsOf(b.credential),
+		Client: s.Risk.Reader(b.Credential).Attach(ctx, client, 0), SendPublic: s.Orders.SendPublic, Limits: b.Limits,
+		Pace: s.Risk.Ledger().Pace(b.Credential, b.Profile), WithShapes: withShapes, Coins: s.Risk.Ledger().CoinsOf(b.Credential),
 		Site: bot.Site{
-			Credential: b.credential, Profile: b.profile, Environment: client.Environment, Fetch: s.Orders.Fetch,
+			Credential: b.Credential, Profile: b.Profile, Environment: client.Environment, Fetch: s.Orders.Fetch,
 			FetchWithKey: func(ctx context.Context, url string) ([]byte, time.Time, error) {
-				return s.Orders.FetchWithKey(ctx, b.credential, url)
+				return s.Orders.FetchWithKey(ctx, b.Credential, url)
 			},
 		},
 	}), nil
@@ -120,14 +105,15 @@ func (s botCheckService) CheckBot(ctx context.Context, request *warderv1.CheckBo
 	if err != nil {
 		return nil, err
 	}
-	items := s.checkRules(ctx, b)
+	mayReadPolicies := rpc.Permits(ctx, policy.PolicyRead, policy.Resource{Type: policy.Namespace, Namespace: b.Credential.Namespace})
+	items := b.CheckRules(s.Risk.Halts(), mayReadPolicies)
 	ctx, cancel := context.WithTimeout(ctx, maxChecking)
 	defer cancel()
 	checker, err := s.newChecker(ctx, b, request.GetWithShapes())
 	if err != nil {
 		return nil, err
 	}
-	shared, err := s.accounts.Check(ctx, b.credential)
+	shared, err := s.accounts.Check(ctx, b.Credential)
 	if err != nil {
 		return nil, err
 	}
@@ -135,75 +121,25 @@ func (s botCheckService) CheckBot(ctx context.Context, request *warderv1.CheckBo
 		items = append(items, bot.Item{Name: "same account", Result: bot.Warning, Detail: shared})
 	}
 	items = append(items, checker.Read(ctx)...)
-	quotas := b.profile.Account.Quotas
-	response := &warderv1.CheckBotResponse{Exchange: b.profile.Name, Environment: checker.Site.Environment.Name, Items: fromCheckItems(items, quotas)}
+	quotas := b.Profile.Account.Quotas
+	response := &warderv1.CheckBotResponse{Exchange: b.Profile.Name, Environment: checker.Site.Environment.Name, Items: fromCheckItems(items, quotas)}
 	if percent, name := bot.Share(quotas, items...); name != "" {
 		response.RateLimitPercent, response.RateLimit = &percent, name
 	}
 	return response, nil
 }
 
-// decide returns what the policies say about a request of the bot.
-func (s botCheckService) decide(b checkedBot, facts map[string]any) policy.Decision {
-	asked := policyRequest(b.Identity, policy.CredentialUse, b.credential)
-	asked.Context = facts
-	return s.node.Policies.Current().Decide(asked)
-}
-
-// checkPolicies reports the first class of requests that the bot needs and lacks. A policy that forbids trading can depend on the order.
-func (s botCheckService) checkPolicies(b checkedBot) (bot.Result, string) {
-	if b.State != registry.Enabled {
-		return bot.Failed, fmt.Sprintf(`the identity %s is disabled; see "warder identity show"`, b.Principal)
-	}
-	for _, class := range []broker.Class{broker.ClassRead, broker.ClassTrade, broker.ClassCancel} {
-		if !s.node.Policies.Current().CouldPermitClass(policyRequest(b.Identity, policy.CredentialUse, b.credential), b.profile.Name, string(class)) {
-			return bot.Failed, fmt.Sprintf(`no policy lets the bot %s; see "warder policy list"`, class)
-		}
-		method := map[bool]string{true: http.MethodGet, false: http.MethodPost}[class == broker.ClassRead]
-		d := s.decide(b, map[string]any{"broker": b.profile.Name, "class": string(class), "host": b.profile.Hosts[0], "method": method})
-		if d.Denied() && len(d.Policies) > 0 {
-			return bot.Warning, fmt.Sprintf("%s forbids the bot some or all requests to %s", strings.Join(d.Policies, ", "), class)
-		}
-	}
-	return bot.OK, "the bot may read, trade and cancel"
-}
-
 // botTester sends only an order that the policies would also permit the bot.
 type botTester struct {
 	*gateway.Tester
-	isDenied func(broker.LeasedCall) bool
+	bot *bot.Stored
 }
 
 func (t botTester) Place(ctx context.Context, call broker.LeasedCall) (_ risk.Settlement, status int, body []byte, err error) {
-	if t.isDenied(call) {
+	if t.bot.State != registry.Enabled || t.bot.Decide(call.PolicyContext()).Denied() {
 		return risk.Settlement{}, 0, nil, errors.New("the bot is disabled, or the policies would deny it this order")
 	}
 	return t.Tester.Place(ctx, call)
-}
-
-// checkRules returns the items about what Warder itself allows the bot.
-func (s botCheckService) checkRules(ctx context.Context, b checkedBot) (items []bot.Item) {
-	add := func(name string, result bot.Result, format string, args ...any) {
-		items = append(items, bot.Item{Name: name, Result: result, Detail: fmt.Sprintf(format, args...)})
-	}
-	if rpc.Permits(ctx, policy.PolicyRead, policy.Resource{Type: policy.Namespace, Namespace: b.credential.Namespace}) {
-		result, detail := s.checkPolicies(b)
-		add("policy", result, "%s", detail)
-	}
-	switch {
-	case len(b.limits) == 0:
-		add("limit", bot.Warning, `the bot has no limit; set one with "warder limit set %s"`, b.credential)
-	case slices.ContainsFunc(b.limits, func(l risk.Limit) bool { return l.Observe }):
-		add("limit", bot.Warning, "the limit only observes, and is NOT ENFORCED")
-	default:
-		add("limit", bot.OK, "the limit is enforced")
-	}
-	for _, h := range s.Risk.Halts() {
-		if h.Scope.Includes(b.credential, b.profile.Name, b.Principal) {
-			add("halt", bot.Warning, `%s is halted: %s; see "warder halt list"`, h.Scope, h.Reason)
-		}
-	}
-	return items
 }
 
 func (s botCheckService) PlaceTestOrder(ctx context.Context, request *warderv1.PlaceTestOrderRequest) (*warderv1.PlaceTestOrderResponse, error) {
@@ -212,19 +148,15 @@ func (s botCheckService) PlaceTestOrder(ctx context.Context, request *warderv1.P
 		return nil, err
 	}
 	node := gateway.Closer{Principal: s.self, Record: rpc.GrantOf(ctx).RecordStep}
-	tester := botTester{
-		Tester: s.Orders.Tester(rpc.RequestOf(ctx), rpc.GrantOf(ctx), gateway.Account{Credential: b.credential, Profile: b.profile}, b.Principal, node),
-		isDenied: func(call broker.LeasedCall) bool {
-			return b.State != registry.Enabled || s.decide(b, call.PolicyContext()).Denied()
-		},
-	}
+	account := gateway.Account{Credential: b.Credential, Profile: b.Profile}
+	tester := botTester{s.Orders.Tester(rpc.RequestOf(ctx), rpc.GrantOf(ctx), account, b.Principal, node), b}
 	checker, err := s.newChecker(ctx, b, request.GetWithShapes())
 	if err != nil {
 		return nil, err
 	}
 	order, items := checker.TryOrder(ctx, tester, request.GetSymbol())
 	if order.State == bot.MayBeOpen || order.State == bot.MayBeFilled { // the caller may have gone
-		s.node.Logger.ErrorContext(ctx, "a test order may be open or filled; look at the exchange", "credential", b.credential, "symbol", order.Symbol, "client_id", order.ClientID)
+		s.node.Logger.ErrorContext(ctx, "a test order may be open or filled; look at the exchange", "credential", b.Credential, "symbol", order.Symbol, "client_id", order.ClientID)
 	}
 	return &warderv1.PlaceTestOrderResponse{Items: fromCheckItems(items, nil), Order: &warderv1.TestOrder{
 		State: testOrderStates[order.State], Symbol: order.Symbol, Quantity: fromAmount(order.Qty), Price: fromAmount(order.Price),

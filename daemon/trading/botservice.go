@@ -31,6 +31,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/sameaccount"
+	"warder/daemon/trading/selector"
 	"warder/internal/version"
 )
 
@@ -86,25 +87,18 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		return nil, err
 	}
 	wanted.IsOldCluster = !hasLeeway
-	splitting, stop := context.WithTimeout(ctx, maxSymbolSearch)
+	splitting, stop := context.WithTimeout(ctx, selector.MaxSymbolSearch)
 	defer stop()
 	wanted.Symbols = bot.SplitSymbols(splitting, s.orders.Client(of, environment).ForClosing(splitting, s.orders.SendPublic), wanted.Symbols)
 	limit, notes, err := bot.DefaultLimit(of.Profile, wanted)
 	if err != nil {
 		return nil, err
 	}
-	if limit.WithoutQuorum, err = s.planWithoutQuorum(ctx, request.GetWithoutQuorum()); err != nil {
+	if err := bot.AddClusterDefaults(ctx, s.controls, of.Profile, &limit); err != nil {
 		return nil, err
 	}
-	if limit.BoundsSlippage(of.Profile) {
-		if limit.AllowSlippage, err = s.controls.HasFeature(ctx, version.ExitSlippage); err != nil {
-			return nil, err
-		}
-	}
-	if limit.HasPattern() {
-		if limit.BoundMarketEntries, err = s.controls.HasFeature(ctx, version.Release040); err != nil {
-			return nil, err
-		}
+	if stated := request.GetWithoutQuorum(); stated != nil {
+		limit.WithoutQuorum = stated.AsDuration()
 	}
 	if limit.MaxDrawdown, err = risk.ParseAmount(request.GetMaxDrawdown()); err != nil {
 		return nil, fmt.Errorf("max_drawdown: %w", err)
@@ -151,7 +145,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder could not compare the adopted coins with the account's balance at %s; check the quantities there, "+
 			`and correct a wrong one with "warder limit assign %s"`, of.Profile.Title, of.Credential))
 	}
-	if err := s.checkAdoptedCoins(of, request.GetIdentity(), adopted, response.GetBalances()); err != nil {
+	if err := s.checkAdoptedCoins(of, wanted.Identity, adopted, response.GetBalances()); err != nil {
 		return nil, err
 	}
 	return response, s.checkSharedLimit(ctx, bot.Site{Profile: of.Profile, Environment: cmp.Or(environment, of.Profile.DefaultEnvironment())}, limit)
@@ -253,7 +247,7 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 		return err
 	}
 	response.Account, response.Problems, response.Warnings = survey.Facts, survey.Problems, slices.Concat(response.Warnings, unidentified, survey.Warnings)
-	s.addBalances(ctx, of, environment, limit, survey, request.GetAdopt(), response)
+	s.addBalances(ctx, of, site, limit, survey, request.GetAdopt(), response)
 	s.checkEntries(ctx, of, site, limit, request.GetAdopt(), response)
 	if err := s.planEquity(ctx, client, limit, response); err != nil {
 		return err
@@ -266,7 +260,7 @@ func (s botService) planEquity(ctx context.Context, client account.Client, l ris
 	if (risk.Limits{&l}).AllowOnlySpot() || len(l.Markets) == 0 && !risk.CanBoundEquity(client.Profile, nil) {
 		return nil
 	}
-	response.Equity = readEquity(ctx, client.Profile, risk.Limits{&l}, func(context.Context) (reader.Source, error) { return client, nil })
+	response.Equity = bot.ReadEquity(ctx, client.Profile, risk.Limits{&l}, func(context.Context) (reader.Source, error) { return client, nil })
 	switch held, isKnown := money.Parse(response.GetEquity().GetValue()); {
 	case l.MaxEquity.IsZero():
 		l.MaxEquity = money.Max(held, l.MaxPosition).Mul(money.Int(5)).Div(money.Int(4), money.Up).Round(0, money.Up)

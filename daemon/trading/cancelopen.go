@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/selector"
 )
 
 // CancelOpenOrders asks the brokers to cancel orders, for several credentials at the same time.
@@ -26,16 +27,16 @@ func (s riskService) CancelOpenOrders(ctx context.Context, _ *warderv1.CancelOpe
 	if err := scope.Check(); err != nil {
 		return nil, err
 	}
-	found, err := s.resolveScope(ctx, scope)
+	found, err := s.selectors.Resolve(ctx, scope)
 	if err != nil {
 		return nil, err
 	}
-	found = slices.DeleteFunc(found, func(c tradingCredential) bool { return !c.profile.SupportsTrading() })
+	found = slices.DeleteFunc(found, func(c selector.Credential) bool { return !c.Profile.SupportsTrading() })
 	caller := rpc.CallerOf(ctx)
 	for _, c := range found {
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
-		if c.profile.Account.CancelsOpenOrders() && c.profile.HasNonces() && !caller.Local() && !s.isLeader() {
-			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.profile.Title, cluster.ErrNoLeader)
+		if c.Profile.Account.CancelsOpenOrders() && c.Profile.HasNonces() && !caller.Local() && !s.isLeader() {
+			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.Profile.Title, cluster.ErrNoLeader)
 		}
 	}
 	rpc.Release(ctx) // the brokers may be slow
@@ -82,13 +83,13 @@ const (
 	maxCancelledAtOnce = 32
 )
 
-func (s riskService) cancelCredentialOrders(ctx context.Context, by *access.Request, c tradingCredential, scope risk.Scope) *warderv1.OpenOrdersResult {
+func (s riskService) cancelCredentialOrders(ctx context.Context, by *access.Request, c selector.Credential, scope risk.Scope) *warderv1.OpenOrdersResult {
 	result := &warderv1.OpenOrdersResult{Namespace: c.Namespace.String(), Name: c.Name.String(), Outcome: warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_NOT_SUPPORTED}
-	if !c.profile.Account.CancelsOpenOrders() {
+	if !c.Profile.Account.CancelsOpenOrders() {
 		return result
 	}
-	symbols, err := s.cancelOpen(ctx, by, c.Handle, c.profile, scope)
-	result.Symbols, result.NotCovered = symbols, c.profile.Account.NotCovered
+	symbols, err := s.cancelOpen(ctx, by, c.Handle, c.Profile, scope)
+	result.Symbols, result.NotCovered = symbols, c.Profile.Account.NotCovered
 	switch {
 	case err != nil:
 		result.Outcome, result.Error = warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_FAILED, strings.ToValidUTF8(err.Error(), "?")

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
@@ -68,14 +66,9 @@ func (s riskService) judgeSetLimit(_ context.Context, tx *kv.Tx, change *access.
 	replacement.After.BySymbol = after.BySymbol
 	change.Replaces(replacement.Before)
 	if replacement.IsNew {
-		workloads, err := registry.ListTx(tx, after.Credential.Namespace, identity.Workload)
-		if err != nil {
+		if replacement.MayHavePositions, err = limitchange.HasActiveWorkload(tx, after.Credential.Namespace); err != nil {
 			return err
 		}
-		replacement.MayHavePositions = slices.ContainsFunc(workloads, func(w registry.Identity) bool {
-			key, hasKey := w.NewestKey()
-			return w.State == registry.Enabled && hasKey && (key.Estimated || key.Ends.After(time.Now()))
-		})
 	}
 	addForLimit(change, after.Identity, replacement.Effects()...)
 	if replacement.SellsMore() {
@@ -158,7 +151,7 @@ func (s closeService) judgeClose(ctx context.Context, _ *kv.Tx, change *access.C
 	if !scope.Credential.IsZero() {
 		return nil
 	}
-	all, err := s.risks.credentials.ListWithHosts(ctx)
+	all, err := s.credentials.ListWithHosts(ctx)
 	for _, c := range all {
 		if c.Profile.SupportsTrading() && scope.Includes(c.Handle, c.Profile.Name, scope.Identity) {
 			change.Needs = append(change.Needs, access.Permission{Action: tradingClose, Resource: c.Handle.Resource()})

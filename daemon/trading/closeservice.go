@@ -25,6 +25,7 @@ import (
 	"warder/daemon/trading/closing"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/selector"
 	"warder/internal/version"
 )
 
@@ -38,9 +39,11 @@ var errMayNotCloseAll = problem.Public(problem.PermissionDenied,
 	"nothing was closed: for one of the selected credentials, the policies deny trading.close or demand more; name each credential by itself")
 
 type closeService struct {
-	risks  riskService
-	closer *closing.Closer
-	node   identity.Principal
+	*Trading
+	selectors selector.Resolver
+	isLeader  func() bool
+	closer    *closing.Closer
+	node      identity.Principal
 }
 
 // closingParts returns the feature that closes positions.
@@ -54,8 +57,8 @@ func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher
 		DB: n.DB, Controls: t.Risk, Open: t.Orders.ClosingAccount, Node: as("CloseOnLoss"), Finisher: as("FinishClosing"), IsLeader: n.Leads,
 		Report: watcher.SawLostStop, Clock: n.Clock, Logger: n.Logger,
 	})
-	s := closeService{closer: closer, node: node, risks: riskService{
-		controls: t.Risk, credentials: t.credentials, profiles: t.credentials.Profiles().Registry(), identities: n.Identities, isLeader: n.Cluster.IsLeader,
+	s := closeService{Trading: t, closer: closer, node: node, isLeader: n.Cluster.IsLeader, selectors: selector.Resolver{
+		Controls: t.Risk, Credentials: t.credentials, Profiles: t.credentials.Profiles().Registry(), Identities: n.Identities, CallerOf: rpc.CallerOf,
 	}}
 	return feature.Parts{
 		Name: "closing",
@@ -101,9 +104,9 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 		return nil, err
 	}
 	response := &warderv1.ClosePositionsResponse{Results: make([]*warderv1.CloseResult, len(found))}
-	isRepeat := slices.ContainsFunc(s.risks.controls.Halts(), func(h risk.Halt) bool { return h.Scope.IsSame(scope) })
+	isRepeat := slices.ContainsFunc(s.Risk.Halts(), func(h risk.Halt) bool { return h.Scope.IsSame(scope) })
 	if !request.GetDryRun() {
-		halt, err := s.risks.controls.HaltForClosing(ctx, risk.Halt{Scope: scope, Reason: risk.FitReason("closing the positions: " + risk.FitReason(request.GetReason())), By: caller.Principal})
+		halt, err := s.Risk.HaltForClosing(ctx, risk.Halt{Scope: scope, Reason: risk.FitReason("closing the positions: " + risk.FitReason(request.GetReason())), By: caller.Principal})
 		if err != nil {
 			return nil, err
 		}
@@ -121,9 +124,9 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 			return nil
 		})
 	}
-	unreached := s.risks.controls.Outage().Unreached(ctx)
+	unreached := s.Risk.Outage().Unreached(ctx)
 	err = all.Wait()
-	times := s.risks.controls.TimesWithoutQuorum()
+	times := s.Risk.TimesWithoutQuorum()
 	for i, c := range found {
 		if times[c.Handle] > 0 {
 			noteUnreached(response.Results[i], unreached)
@@ -131,12 +134,12 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 	}
 	hasFindings := func(r *warderv1.CloseResult) bool { return len(r.GetPositions()) > 0 || !r.GetComplete() }
 	if err == nil && scope.Symbol != "" && !slices.ContainsFunc(response.GetResults(), hasFindings) {
-		if hint, isWrong := s.risks.suspectSymbol(ctx, scope, found, isRepeat); isWrong {
+		if hint, isWrong := s.selectors.SuspectSymbol(ctx, scope, found, isRepeat); isWrong {
 			effect := "nothing was closed; its halt is stored"
 			if request.GetDryRun() {
 				effect = "nothing would be closed"
 			}
-			return nil, fmt.Errorf("%w: no limit, position or order has the symbol %s, so %s%s", errNoMatch, scope.Symbol, effect, hint)
+			return nil, fmt.Errorf("%w: no limit, position or order has the symbol %s, so %s%s", selector.ErrNoMatch, scope.Symbol, effect, hint)
 		}
 	}
 	return response, err
@@ -155,19 +158,19 @@ func noteUnreached(result *warderv1.CloseResult, nodes []string) {
 }
 
 // credentialsToClose returns the credentials of a scope that can place orders. There is at least one.
-func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) ([]tradingCredential, error) {
+func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) ([]selector.Credential, error) {
 	if scope.Identity != (identity.Principal{}) && scope.Credential.IsZero() {
 		return nil, fmt.Errorf("%w: scope.identity needs scope.credential, because a position in futures is the account's", rpc.ErrField)
 	}
 	if err := scope.Check(); err != nil {
 		return nil, err
 	}
-	found, err := s.risks.resolveScope(ctx, scope)
+	found, err := s.selectors.Resolve(ctx, scope)
 	if err != nil {
 		return nil, err
 	}
-	if found = slices.DeleteFunc(found, func(c tradingCredential) bool { return !c.profile.SupportsTrading() }); len(found) == 0 {
-		return nil, fmt.Errorf("%w: there is no credential of an exchange for: %s", errNoMatch, scope)
+	if found = slices.DeleteFunc(found, func(c selector.Credential) bool { return !c.Profile.SupportsTrading() }); len(found) == 0 {
+		return nil, fmt.Errorf("%w: there is no credential of an exchange for: %s", selector.ErrNoMatch, scope)
 	}
 	caller := rpc.CallerOf(ctx)
 	for _, c := range found {
@@ -176,8 +179,8 @@ func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) 
 			return nil, errMayNotCloseAll
 		}
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
-		if len(c.profile.Account.Closing.Orders) > 0 && c.profile.HasNonces() && !caller.Local() && !s.risks.isLeader() {
-			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.profile.Title, cluster.ErrNoLeader)
+		if len(c.Profile.Account.Closing.Orders) > 0 && c.Profile.HasNonces() && !caller.Local() && !s.isLeader() {
+			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.Profile.Title, cluster.ErrNoLeader)
 		}
 	}
 	return found, nil
@@ -189,7 +192,7 @@ var closeOutcomes = map[closing.Outcome]warderv1.CloseOutcome{
 	closing.Failed: warderv1.CloseOutcome_CLOSE_OUTCOME_FAILED, closing.NotTheBots: warderv1.CloseOutcome_CLOSE_OUTCOME_OUTSIDE_LIMIT,
 }
 
-func fromCloseResult(c tradingCredential, r closing.Result) *warderv1.CloseResult {
+func fromCloseResult(c selector.Credential, r closing.Result) *warderv1.CloseResult {
 	valid := func(text string) string { return strings.ToValidUTF8(text, "?") }
 	return &warderv1.CloseResult{
 		Namespace: c.Namespace.String(), Name: c.Name.String(), Complete: r.IsComplete(), Problems: rpc.ConvertAll(r.Problems, valid), NotCovered: r.NotCovered,

@@ -27,7 +27,7 @@ func (s riskService) resetPeak(ctx context.Context, scope risk.Scope) error {
 func (s riskService) drawdownWarnings(ctx context.Context, scope risk.Scope) (warnings []string) {
 	scope.Identity = identity.Principal{} // the drawdown stops every identity
 	for _, d := range s.controls.Drawdowns() {
-		own := s.withBroker(ctx, risk.Scope{Namespace: d.Credential.Namespace, Credential: d.Credential.Name})
+		own := s.selectors.WithBroker(ctx, risk.Scope{Namespace: d.Credential.Namespace, Credential: d.Credential.Name})
 		if !d.Now.Less(d.Max) && scope.Overlaps(own) && rpc.Sees(ctx, d.Credential.Namespace) {
 			warnings = append(warnings, fmt.Sprintf("the drawdown of %s is %s, and still at its limit of %s, so entries stay refused and Warder halts it again; "+
 				"to count from the present result, run: %s", d.Credential, d.Now, d.Max, remedy.ResetPeak(d.Credential.String())))

@@ -2,8 +2,6 @@ package trading
 
 import (
 	"context"
-	"fmt"
-	"slices"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
@@ -13,11 +11,9 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
-	"warder/daemon/exchange/accountspec"
-	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/journal"
 	"warder/internal/version"
@@ -96,30 +92,7 @@ func (s journalService) ListFills(ctx context.Context, request *warderv1.ListFil
 		}
 	})}
 	if hasJournal {
-		response.NotCovered = unknownFills(profile, limits)
+		response.NotCovered = bot.UnknownFills(profile, limits)
 	}
 	return response, nil
-}
-
-// unknownFills returns a sentence for each kind of market in which the bots may trade, and in which Warder does not follow their orders.
-func unknownFills(p *broker.Profile, limits []risk.Limits) (texts []string) {
-	if len(p.Markets) == 0 {
-		return []string{fmt.Sprintf("Warder does not follow orders at %s, so it knows no fills there", p.Title)}
-	}
-	for _, kind := range trade.MarketKinds() {
-		hasAnswer := func(l accountspec.OrderListSpec) bool {
-			return l.Answer != nil && slices.ContainsFunc(l.Markets(), func(name string) bool { return p.Markets[name].Kind == kind })
-		}
-		known := "no fills there"
-		switch {
-		case !p.HasMarket(kind) || kind == trade.Spot && p.Account.FollowsSpot() || !slices.ContainsFunc(limits, func(l risk.Limits) bool { return l.AllowMarket(kind) }):
-			continue
-		case kind == trade.Spot && p.Account.Unfilled != nil:
-			known = "only the fills of the orders that it looks up for --sell-in-doubt and --count-fills"
-		case kind != trade.Spot && slices.ContainsFunc(p.Account.Orders, hasAnswer):
-			known = "only the fills that the exchange states in its answer to a bot's order, under a position limit"
-		}
-		texts = append(texts, fmt.Sprintf("Warder does not follow %s orders at %s, so it knows %s", kind, p.Title, known))
-	}
-	return texts
 }

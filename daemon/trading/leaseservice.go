@@ -23,6 +23,7 @@ import (
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/lease"
+	"warder/daemon/trading/selector"
 )
 
 type leaseService struct {
@@ -134,7 +135,7 @@ func (s leaseService) ListBrokers(ctx context.Context, _ *warderv1.ListBrokersRe
 	caller, isListed := rpc.CallerOf(ctx), map[*broker.Profile]bool{}
 	for _, c := range all {
 		resource := c.Handle.Resource()
-		if c.Profile.Version > 0 && !isListed[c.Profile] && canReach(caller.Principal, c.Handle.Namespace) &&
+		if c.Profile.Version > 0 && !isListed[c.Profile] && selector.CanReach(caller.Principal, c.Handle.Namespace) &&
 			s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialUse, resource, nil)) {
 			isListed[c.Profile], response.Pinned = true, append(response.Pinned, catalog.Describe(c.Profile))
 		}

@@ -19,11 +19,8 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/money"
 	"warder/daemon/secrets"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
-	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/sameaccount"
 	"warder/keystore/kv"
@@ -94,7 +91,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	}
 	previous, err := s.controls.Limit(ctx, limit.Credential, limit.Identity)
 	if errors.Is(err, risk.ErrNotFound) {
-		err = s.checkIdentity(ctx, limit.Identity, limit.Credential.Namespace)
+		err = s.selectors.CheckIdentity(ctx, limit.Identity, limit.Credential.Namespace)
 	}
 	if err != nil {
 		return nil, err
@@ -134,32 +131,10 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	rpc.Release(ctx) // the broker may be slow
 	return &warderv1.SetLimitResponse{
 		Limit: s.describeLimit(ctx, stored), NotLimited: bot.NotLimited(&stored, profile, s.controls.LimitsOf(stored.Credential)),
-		Warnings: slices.Concat(unchecked, s.symbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
-			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential)), s.idleSettings(ctx, stored.Credential),
-			s.equityWarnings(ctx, &stored, &previous, profile)),
+		Warnings: slices.Concat(unchecked, s.selectors.SymbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
+			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential)),
+			bot.IdleSettings(ctx, s.controls, stored.Credential), bot.EquityWarnings(ctx, s.controls, &stored, &previous, profile)),
 	}, nil
-}
-
-// equityWarnings warns if a new bound on the equity stops entries at once. The last reading need not have the equity, so it asks the broker.
-func (s riskService) equityWarnings(ctx context.Context, l, previous *risk.Limit, p *broker.Profile) []string {
-	if l.MaxEquity.IsZero() || l.MaxEquity == previous.MaxEquity && !previous.Observe {
-		return nil
-	}
-	open := func(ctx context.Context) (reader.Source, error) { return s.controls.Reader(l.Credential).Open(ctx) }
-	held, _ := money.Parse(readEquity(ctx, p, risk.Limits{l}, open).GetValue())
-	if warning := l.EquityWarning(held); warning != "" {
-		return []string{warning}
-	}
-	return nil
-}
-
-// idleSettings warns if an account is not dedicated although a limit says so.
-func (s riskService) idleSettings(ctx context.Context, of credential.Handle) []string {
-	shared, err := s.controls.Limit(ctx, of, identity.Principal{})
-	if err != nil || !shared.Dedicated || bot.IsDedicated(s.controls.LimitsOf(of)) {
-		return nil
-	}
-	return []string{"--dedicated-account has no effect while its limit only observes and a bot's own limit is enforced"}
 }
 
 var errLosesExits = problem.Public(problem.IllegalState, "an open trade would lose its exit")
@@ -201,7 +176,7 @@ func (s riskService) GetLimit(ctx context.Context, _ *warderv1.GetLimitRequest) 
 	of := secrets.AuthorizedCredential(ctx)
 	limit, err := s.controls.Limit(ctx, of, rpc.AuthorizedObject[identity.Principal](ctx))
 	if err != nil {
-		return nil, s.explainMissingLimit(ctx, of, err)
+		return nil, s.selectors.ExplainMissingLimit(ctx, of, err)
 	}
 	response := &warderv1.GetLimitResponse{Limit: s.describeLimit(ctx, limit)}
 	if profile, err := profileOf(ctx, s.credentials, of); err == nil {
@@ -213,29 +188,7 @@ func (s riskService) GetLimit(ctx context.Context, _ *warderv1.GetLimitRequest) 
 func (s riskService) DeleteLimit(ctx context.Context, _ *warderv1.DeleteLimitRequest) (*warderv1.DeleteLimitResponse, error) {
 	of := secrets.AuthorizedCredential(ctx)
 	if err := s.controls.DeleteLimit(rpc.Rejudging(ctx), of, rpc.AuthorizedObject[identity.Principal](ctx)); err != nil {
-		return nil, s.explainMissingLimit(ctx, of, err)
+		return nil, s.selectors.ExplainMissingLimit(ctx, of, err)
 	}
 	return &warderv1.DeleteLimitResponse{Remaining: s.describeLimits(ctx, s.controls.LimitsOf(of))}, nil
-}
-
-// explainMissingLimit adds the credential's other limits, or the nearest credential, to a [risk.ErrNotFound].
-func (s riskService) explainMissingLimit(ctx context.Context, of credential.Handle, err error) error {
-	if !errors.Is(err, risk.ErrNotFound) {
-		return err
-	}
-	var owners []string
-	for _, limit := range s.controls.LimitsOf(of) {
-		if limit.Identity == (identity.Principal{}) {
-			owners = append(owners, "all identities together")
-		} else {
-			owners = append(owners, limit.Identity.String())
-		}
-	}
-	if len(owners) > 0 {
-		return fmt.Errorf("%w; the credential has limits for: %s", err, strings.Join(owners, ", "))
-	}
-	if _, missing := profileOf(ctx, s.credentials, of); errors.Is(missing, credential.ErrNotFound) {
-		return missing
-	}
-	return err
 }

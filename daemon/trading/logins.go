@@ -2,9 +2,7 @@ package trading
 
 import (
 	"context"
-	"fmt"
 	"math"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -70,38 +68,8 @@ func loginParts(n *feature.Node, keeper *brokerlogin.Keeper) feature.Parts {
 		},
 		Attention: attention.Sources{{For: attention.Status | attention.Diagnosis | attention.Messages, Find: func(ctx context.Context) ([]attention.Condition, error) {
 			all, err := keeper.List(ctx)
-			return loginTroubles(all), err
+			return brokerlogin.Troubles(all, rpc.Permits), err
 		}}},
 		Seal: keeper.ClearCache,
 	}
-}
-
-func mayReadLogin(ctx context.Context, s brokerlogin.Status) bool {
-	return rpc.Permits(ctx, policy.CredentialRead, s.Credential.Resource())
-}
-
-// loginPatience is the time in which a renewal may still succeed.
-const loginPatience = time.Minute
-
-// loginTroubles returns the logins that end soon, fail or have ended.
-func loginTroubles(all []brokerlogin.Status) (troubles []attention.Condition) {
-	for _, s := range all {
-		t := s.Trouble
-		t.Subject, t.Namespace, t.Patience = fmt.Sprintln(s.Credential, s.Recipe, s.Host), s.Credential.Namespace, loginPatience
-		t.IsShownTo = func(ctx context.Context) bool { return mayReadLogin(ctx, s) }
-		switch {
-		case s.Trouble.Problem == "":
-			continue
-		case s.Began.IsZero(): // it has never worked, which is no news to the person who sets it up
-		case s.State == brokerlogin.Ending:
-			t.Kind, t.Title, t.Patience = "login-ending", "ends soon", 0
-		case s.State == brokerlogin.Failing:
-			t.Kind, t.Title = "login-failing", "fails"
-		default:
-			t.Kind, t.Title = "login-ended", "needs a person"
-		}
-		t.Title = fmt.Sprintf("the login of %s %s", s.Credential, t.Title)
-		troubles = append(troubles, t)
-	}
-	return troubles
 }

@@ -62,17 +62,9 @@ func (s botService) planOpenOrders(ctx context.Context, client account.Client, l
 	case limit.Dedicated && !isShared && len(words) > 0 && !slices.Contains(words, bot.AllOrders):
 		return fmt.Errorf("%w: in a dedicated account, all orders are the bot's; leave out --adopt-orders", rpc.ErrField)
 	case limit.Dedicated && !isShared:
-		err = bot.Select(orders, []string{bot.AllOrders})
-	case len(words) == 0:
-		bot.SelectFittingSales(orders, coins)
-	default:
-		err = bot.Select(orders, words)
+		words = []string{bot.AllOrders}
 	}
-	if err == nil && !isDedicated {
-		err = bot.CheckSales(orders, coins, func(name string, lacking money.Amount) string {
-			return fmt.Sprintf("name the bot's coins with --adopt %s=%s", name, coins(name).Add(lacking))
-		})
-	}
+	err = bot.SelectForNewBot(orders, words, coins, isDedicated)
 	response.OpenOrders, response.ListsOpenOrders = fromOpenOrders(orders), true
 	response.Warnings = append(response.Warnings, bot.WarnOfUnfollowed(orders)...)
 	return err
@@ -84,7 +76,7 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkIdentity(ctx, owner, of.Namespace); err != nil {
+	if err := s.selectors.CheckIdentity(ctx, owner, of.Namespace); err != nil {
 		return nil, err
 	}
 	switch {
@@ -113,18 +105,8 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 	if err := bot.AdoptOrders(ctx, s.controls, of, owner, orders); err != nil {
 		return nil, err
 	}
-	known := s.controls.Ledger().Book(of)
-	for _, o := range orders {
-		if o.IsAdopted = bot.OwnerOf(known, o.Symbol, o.ID) == owner; !o.IsAdopted {
-			response.Warnings = append(response.Warnings, fmt.Sprintf("the order %s is or may be one that a bot has placed through Warder, so it stays as it is", o.ID))
-		}
-	}
-	response.Orders = fromOpenOrders(slices.DeleteFunc(slices.Clone(orders), func(o *bot.OpenOrder) bool { return !o.IsAdopted }))
-	if changed := bot.NameOrders(orders, func(o *bot.OpenOrder) bool { return o.Ended || o.FilledSince.Sign() > 0 }); changed != "" {
-		response.Warnings = append(response.Warnings, "these orders were filled or triggered meanwhile, which changes the bot's coins: "+changed)
-		// If this reading fails, the next one counts the fills. Until then, the orders count in full.
-		_, _ = s.controls.Ledger().Holdings(ctx, of, func(who identity.Principal, _ string) bool { return who == owner })
-	}
+	response.Warnings = append(response.Warnings, bot.ConfirmAdoption(ctx, s.controls, of, owner, orders)...)
+	response.Orders = fromOpenOrders(slices.DeleteFunc(orders, func(o *bot.OpenOrder) bool { return !o.IsAdopted }))
 	ownCoins := slices.DeleteFunc(s.controls.Ledger().CoinsOf(of), func(c book.Coins) bool { return c.Owner != owner })
 	response.Coins = rpc.ConvertAll(ownCoins, fromCoins)
 	return response, nil

@@ -7,18 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
-	"warder/internal/version"
 )
-
-// defaultWithoutQuorum is the time without quorum of a new bot.
-const defaultWithoutQuorum = time.Hour
 
 func newOutage(n *feature.Node) *outage.State {
 	return outage.New(outage.Config{
@@ -30,18 +24,6 @@ func newOutage(n *feature.Node) *outage.State {
 
 // isRoot is the [access.Operation.WithoutQuorum] of the requests with which root on a node halts, resumes and closes.
 func isRoot(_ context.Context, caller access.Caller) bool { return caller.Local() }
-
-// planWithoutQuorum returns the time without quorum for a new bot's limit.
-func (s botService) planWithoutQuorum(ctx context.Context, wanted *durationpb.Duration) (time.Duration, error) {
-	isEnabled, err := s.controls.HasFeature(ctx, version.ExitsWithoutQuorum)
-	switch {
-	case err != nil || wanted == nil && !isEnabled:
-		return 0, err
-	case wanted == nil:
-		return defaultWithoutQuorum, nil
-	}
-	return wanted.AsDuration(), nil
-}
 
 // TimeIsOver is in the sentence of DescribeOutage about a credential whose exits no longer pass.
 const TimeIsOver = "the time without quorum is over"

@@ -11,6 +11,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
 	"warder/daemon/core/access/accesstest"
+	"warder/daemon/core/diagnose"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
@@ -19,6 +20,7 @@ import (
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/signingkey"
+	"warder/daemon/trading/rules"
 	"warder/keystore"
 )
 
@@ -208,7 +210,7 @@ func TestDiagnosisNamesOnlyRulesThatTheCallerMayRead(t *testing.T) {
 		s.PutPolicy(t, "system", policy)
 		caller := access.Caller{}
 		caller.Principal = identity.Principal{Kind: identity.Operator, Namespace: identity.MustName("system"), Name: identity.MustName("anna")}
-		if got := DiagnoseRules(t.Context(), s.Pipeline.Pipeline, caller, s.Credentials, s.Profiles, s.Risk); len(got) != 1 || !strings.Contains(got[0].GetMessage(), want) {
+		if got := s.diagnoseRules(t, caller); len(got) != 1 || !strings.Contains(got[0].GetMessage(), want) {
 			t.Errorf("%s: got %v, want %q", policy, got, want)
 		}
 	}
@@ -235,7 +237,7 @@ func TestPoliciesThatAPersonReadsDifferentlyAreRefusedOrNamed(t *testing.T) {
 			t.Errorf("%q: got %s, want %q", text, response.Body, want)
 		}
 		s.PutPolicy(t, "trading", rpctest.PermitAll+"\n"+text) // as an earlier release has stored it
-		got := DiagnoseRules(t.Context(), s.Pipeline.Pipeline, operator.(*accesstest.FakeEvidence).Caller, s.Credentials, s.Profiles, s.Risk)
+		got := s.diagnoseRules(t, operator.(*accesstest.FakeEvidence).Caller)
 		if found := fmt.Sprint(got); want != "" && (!strings.Contains(found, "policy trading/test, line 2") || !strings.Contains(found, want)) {
 			t.Errorf("%q: the diagnosis is %s", text, found)
 		}
@@ -243,4 +245,8 @@ func TestPoliciesThatAPersonReadsDifferentlyAreRefusedOrNamed(t *testing.T) {
 	if answer := s.putPolicy(t, operator, forbid+" when { context has symbol && context.symbol == \"\u0412TCUSDT\" };"); !strings.Contains(fmt.Sprint(answer.Warnings), "mixes Latin letters") {
 		t.Errorf("a Cyrillic letter in a symbol: %+v", answer)
 	}
+}
+
+func (s *testServer) diagnoseRules(t *testing.T, caller access.Caller) diagnose.Findings {
+	return rules.Diagnose(t.Context(), s.Pipeline.Pipeline, caller, s.Credentials, s.Profiles, s.Risk, visibleHalts(s.Risk, caller), fromLimit)
 }

@@ -22,13 +22,13 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/sameaccount"
+	"warder/daemon/trading/selector"
 )
 
 type riskService struct {
 	controls    *risk.Controls
 	credentials *credential.Store
-	profiles    *catalog.Registry
-	identities  *registry.Registry
+	selectors   selector.Resolver
 	cancelOpen  CancelOpenFunc
 	isLeader    func() bool
 	accounts    *sameaccount.Finder
@@ -40,7 +40,8 @@ type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.
 
 // NewRiskService returns warder.v1.RiskService.
 func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool, accounts *sameaccount.Finder) *rpc.Service {
-	s := riskService{controls, credentials, profiles, identities, cancelOpen, isLeader, accounts}
+	selectors := selector.Resolver{Controls: controls, Credentials: credentials, Profiles: profiles, Identities: identities, CallerOf: rpc.CallerOf}
+	s := riskService{controls, credentials, selectors, cancelOpen, isLeader, accounts}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
 		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: judgeHalt},
 		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: cancelsOrders},
@@ -54,6 +55,10 @@ func NewRiskService(controls *risk.Controls, credentials *credential.Store, prof
 		"AssignOrders":     {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeAssignment},
 		"DeleteLimit":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeDeleteLimit},
 	}).ForWorkloads("SetLimit", "DeleteLimit").WithSteps(rpc.NewStep(s.SetLimit), rpc.NewStep(s.DeleteLimit))
+}
+
+func profileOf(ctx context.Context, credentials *credential.Store, of credential.Handle) (*broker.Profile, error) {
+	return selector.Resolver{Credentials: credentials, CallerOf: rpc.CallerOf}.ProfileOf(ctx, of)
 }
 
 // haltTarget returns the authorization target of a halt request. The resource is the first of these that the scope sets: the credential, the namespace, the
@@ -111,8 +116,8 @@ func fromHalt(h risk.Halt) *warderv1.Halt {
 
 func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTradingRequest) (*warderv1.HaltTradingResponse, error) {
 	scope, caller := rpc.AuthorizedObject[risk.Scope](ctx), rpc.CallerOf(ctx)
-	credentials, unresolved := s.resolveScope(ctx, scope)
-	hasOnlyServices := errors.Is(unresolved, errOnlyServices) && scope.Symbol == ""
+	credentials, unresolved := s.selectors.Resolve(ctx, scope)
+	hasOnlyServices := errors.Is(unresolved, selector.ErrOnlyServices) && scope.Symbol == ""
 	if unresolved != nil && !hasOnlyServices && scope != (risk.Scope{}) { // nothing may hold back a halt of all trading
 		return nil, unresolved
 	}
@@ -125,9 +130,9 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 	}
 	rpc.Release(ctx) // the brokers may be slow
 	response := &warderv1.HaltTradingResponse{Halt: fromHalt(halted)}
-	credentials = slices.DeleteFunc(credentials, func(c tradingCredential) bool { return scope.Namespace.IsZero() && !caller.Sees(c.Namespace) })
+	credentials = slices.DeleteFunc(credentials, func(c selector.Credential) bool { return scope.Namespace.IsZero() && !caller.Sees(c.Namespace) })
 	if scope.Symbol != "" {
-		if response.Symbols, response.Warnings, err = s.matchHaltedSymbol(ctx, scope, credentials); err != nil {
+		if response.Symbols, response.Warnings, err = s.selectors.MatchHaltedSymbol(ctx, scope, credentials); err != nil {
 			return nil, err
 		}
 	}
@@ -138,7 +143,7 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 	var withoutExits []string
 	for _, c := range credentials {
 		response.Credentials = append(response.Credentials, c.String())
-		if halted.ReduceOnly && !c.profile.RecognizesExits() && !c.profile.TakesStakes() { // closing a binary option is always an exit
+		if halted.ReduceOnly && !c.Profile.RecognizesExits() && !c.Profile.TakesStakes() { // closing a binary option is always an exit
 			withoutExits = append(withoutExits, c.String())
 		}
 	}
@@ -159,14 +164,14 @@ func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.Resume
 			return nil, err
 		}
 	}
-	response, resumed := &warderv1.ResumeTradingResponse{PeakReset: request.GetResetPeak()}, s.withBroker(ctx, scope)
+	response, resumed := &warderv1.ResumeTradingResponse{PeakReset: request.GetResetPeak()}, s.selectors.WithBroker(ctx, scope)
 	var all, overlapping []string
 	for _, h := range s.controls.Halts() {
 		switch {
 		case h.Scope.IsSame(scope):
 			response.Halt = fromHalt(h)
 		case !canSeeHalt(rpc.CallerOf(ctx), h):
-		case s.withBroker(ctx, h.Scope).Overlaps(resumed):
+		case s.selectors.WithBroker(ctx, h.Scope).Overlaps(resumed):
 			response.Remaining, overlapping = append(response.Remaining, fromHalt(h)), append(overlapping, h.Scope.String())
 		default:
 			all = append(all, h.Scope.String())
@@ -199,16 +204,6 @@ func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.Resume
 
 // maxNamedHalts is how many other halts an error names.
 const maxNamedHalts = 5
-
-// withBroker returns a scope with the broker of its credential, if it has one.
-func (s riskService) withBroker(ctx context.Context, scope risk.Scope) risk.Scope {
-	if scope.Broker == "" && !scope.Credential.IsZero() {
-		if profile, err := s.credentials.Profile(ctx, credential.Handle{Namespace: scope.Namespace, Name: scope.Credential}); err == nil { // it may have been deleted
-			scope.Broker = profile.Name
-		}
-	}
-	return scope
-}
 
 func (s riskService) ListHalts(ctx context.Context, _ *warderv1.ListHaltsRequest) (*warderv1.ListHaltsResponse, error) {
 	return &warderv1.ListHaltsResponse{Halts: visibleHalts(s.controls, rpc.CallerOf(ctx))}, nil

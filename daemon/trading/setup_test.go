@@ -20,6 +20,7 @@ import (
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/rules"
 	"warder/daemon/trading/sameaccount"
 )
 
@@ -52,7 +53,7 @@ func newServer(t testing.TB) *testServer {
 	}
 	s.Server = rpctest.New(t, p,
 		core.NewTokenService(p.Tokens, p.Registry),
-		core.NewPolicyService(p.Policies, p.Registry, PolicyReviewer(p.Registry, s.Credentials)),
+		core.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials)),
 		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now),
 		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
 		NewJournalService(s.Risk, s.Credentials),

@@ -37,6 +37,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/deadman"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/rules"
 	"warder/daemon/trading/sameaccount"
 )
 
@@ -153,7 +154,8 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	}, loginParts(n, logins), t.closingParts(n, node, watcher), t.journalParts(n), {
 		Name: "rules",
 		Diagnose: func(ctx context.Context) diagnose.Findings {
-			return DiagnoseRules(ctx, n.Access, rpc.CallerOf(ctx), credentials, profiles, t.Risk)
+			caller := rpc.CallerOf(ctx)
+			return rules.Diagnose(ctx, n.Access, caller, credentials, profiles, t.Risk, visibleHalts(t.Risk, caller), fromLimit)
 		},
 	}}
 	return t, nil

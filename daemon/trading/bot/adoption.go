@@ -106,6 +106,22 @@ func AdoptOrders(ctx context.Context, controls *risk.Controls, of credential.Han
 	return err
 }
 
+// ConfirmAdoption unmarks the orders that [AdoptOrders] has not given to the bot. It warns of these, and of those that have changed.
+func ConfirmAdoption(ctx context.Context, controls *risk.Controls, of credential.Handle, owner identity.Principal, orders []*OpenOrder) (warnings []string) {
+	known := controls.Ledger().Book(of)
+	for _, o := range orders {
+		if o.IsAdopted = OwnerOf(known, o.Symbol, o.ID) == owner; !o.IsAdopted {
+			warnings = append(warnings, fmt.Sprintf("the order %s is or may be one that a bot has placed through Warder, so it stays as it is", o.ID))
+		}
+	}
+	if changed := NameOrders(orders, func(o *OpenOrder) bool { return o.Ended || o.FilledSince.Sign() > 0 }); changed != "" {
+		warnings = append(warnings, "these orders were filled or triggered meanwhile, which changes the bot's coins: "+changed)
+		// If this reading fails, the next one counts the fills. Until then, the orders count in full.
+		_, _ = controls.Ledger().Holdings(ctx, of, func(who identity.Principal, _ string) bool { return who == owner })
+	}
+	return warnings
+}
+
 // NotFollowed returns the error for an exchange whose spot orders no bot can get.
 func NotFollowed(p *broker.Profile) error {
 	return fmt.Errorf("%w: Warder cannot find out what a spot order fills at %s; cancel the bot's orders there, and give it only its coins", ErrAdoption, p.Title)

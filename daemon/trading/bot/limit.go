@@ -3,8 +3,10 @@
 package bot
 
 import (
+	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
@@ -12,6 +14,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/internal/version"
 )
 
 var (
@@ -169,4 +172,22 @@ func Controls(p *broker.Profile, markets []trade.MarketKind) (controls []string)
 		}
 	}
 	return controls
+}
+
+// defaultWithoutQuorum is the time without quorum of a new bot.
+const defaultWithoutQuorum = time.Hour
+
+// AddClusterDefaults adds the defaults to a new bot's limit that need a feature of the cluster.
+func AddClusterDefaults(ctx context.Context, controls *risk.Controls, p *broker.Profile, l *risk.Limit) error {
+	hasOutages, err := controls.HasFeature(ctx, version.ExitsWithoutQuorum)
+	if hasOutages {
+		l.WithoutQuorum = defaultWithoutQuorum
+	}
+	if err == nil && l.BoundsSlippage(p) {
+		l.AllowSlippage, err = controls.HasFeature(ctx, version.ExitSlippage)
+	}
+	if err == nil && l.HasPattern() {
+		l.BoundMarketEntries, err = controls.HasFeature(ctx, version.Release040)
+	}
+	return err
 }

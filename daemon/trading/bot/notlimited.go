@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/internal/limitfield"
 )
@@ -90,4 +92,51 @@ func ReviewGaps(profile *broker.Profile, accounts int) (gaps []string) {
 		gaps = append(gaps, fmt.Sprintf("many accounts share the rate limit, so Warder looks for transfers between wallets every %g minutes, and when a reading shows one", minutes(pace.Turn)))
 	}
 	return gaps
+}
+
+// CountAccounts returns how many accounts with limits share the rate limit of an exchange.
+func CountAccounts(ctx context.Context, controls *risk.Controls, credentials *credential.Store, at *broker.Profile) int {
+	if at.Account.Spacing == 0 {
+		return 1
+	}
+	limits, _ := controls.AllLimits(ctx) // a node that cannot read its records reports that as a problem of its own
+	accounts := map[credential.Handle]bool{}
+	for i := range limits {
+		if profile, err := credentials.Profile(ctx, limits[i].Credential); err == nil && profile.Name == at.Name {
+			accounts[limits[i].Credential] = true
+		}
+	}
+	return len(accounts)
+}
+
+// IdleSettings warns if an account is not dedicated although a limit says so.
+func IdleSettings(ctx context.Context, controls *risk.Controls, of credential.Handle) []string {
+	shared, err := controls.Limit(ctx, of, identity.Principal{})
+	if err != nil || !shared.Dedicated || IsDedicated(controls.LimitsOf(of)) {
+		return nil
+	}
+	return []string{"--dedicated-account has no effect while its limit only observes and a bot's own limit is enforced"}
+}
+
+// UnknownFills returns a sentence for each kind of market in which the bots may trade, and in which Warder does not follow their orders.
+func UnknownFills(p *broker.Profile, limits []risk.Limits) (texts []string) {
+	if len(p.Markets) == 0 {
+		return []string{fmt.Sprintf("Warder does not follow orders at %s, so it knows no fills there", p.Title)}
+	}
+	for _, kind := range trade.MarketKinds() {
+		hasAnswer := func(l accountspec.OrderListSpec) bool {
+			return l.Answer != nil && slices.ContainsFunc(l.Markets(), func(name string) bool { return p.Markets[name].Kind == kind })
+		}
+		known := "no fills there"
+		switch {
+		case !p.HasMarket(kind) || kind == trade.Spot && p.Account.FollowsSpot() || !slices.ContainsFunc(limits, func(l risk.Limits) bool { return l.AllowMarket(kind) }):
+			continue
+		case kind == trade.Spot && p.Account.Unfilled != nil:
+			known = "only the fills of the orders that it looks up for --sell-in-doubt and --count-fills"
+		case kind != trade.Spot && slices.ContainsFunc(p.Account.Orders, hasAnswer):
+			known = "only the fills that the exchange states in its answer to a bot's order, under a position limit"
+		}
+		texts = append(texts, fmt.Sprintf("Warder does not follow %s orders at %s, so it knows %s", kind, p.Title, known))
+	}
+	return texts
 }

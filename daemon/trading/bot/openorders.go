@@ -209,6 +209,20 @@ func Select(orders []*OpenOrder, words []string) error {
 	return nil
 }
 
+// SelectForNewBot marks the orders that the words name, or without words the sales that fit. The bot's coins must cover the marked sales,
+// unless the account is dedicated.
+func SelectForNewBot(orders []*OpenOrder, words []string, coins func(symbol string) money.Amount, isDedicated bool) error {
+	if len(words) == 0 {
+		SelectFittingSales(orders, coins)
+	}
+	if err := Select(orders, words); err != nil || isDedicated {
+		return err
+	}
+	return CheckSales(orders, coins, func(name string, lacking money.Amount) string {
+		return fmt.Sprintf("name the bot's coins with --adopt %s=%s", name, coins(name).Add(lacking))
+	})
+}
+
 // SelectFittingSales marks as many sales as the bot's coins cover. A sale of all these coins is most likely the bot's, and then a stop.
 func SelectFittingSales(orders []*OpenOrder, coins func(symbol string) money.Amount) {
 	rank := func(o *OpenOrder) (rank int) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/core/attention"
+	"warder/daemon/core/policy"
 	"warder/daemon/exchange/loginspec"
 	"warder/daemon/secrets/credential"
 )
@@ -121,4 +122,30 @@ func (k *Keeper) List(ctx context.Context) (all []Status, err error) {
 		}
 	}
 	return all, err
+}
+
+// loginPatience is the time in which a renewal may still succeed.
+const loginPatience = time.Minute
+
+// Troubles returns the logins that end soon, fail or have ended. permits says what a handler's caller may do.
+func Troubles(all []Status, permits func(context.Context, policy.Action, policy.Resource) bool) (troubles []attention.Condition) {
+	for _, s := range all {
+		t := s.Trouble
+		t.Subject, t.Namespace, t.Patience = fmt.Sprintln(s.Credential, s.Recipe, s.Host), s.Credential.Namespace, loginPatience
+		t.IsShownTo = func(ctx context.Context) bool { return permits(ctx, policy.CredentialRead, s.Credential.Resource()) }
+		switch {
+		case s.Trouble.Problem == "":
+			continue
+		case s.Began.IsZero(): // it has never worked, which is no news to the person who sets it up
+		case s.State == Ending:
+			t.Kind, t.Title, t.Patience = "login-ending", "ends soon", 0
+		case s.State == Failing:
+			t.Kind, t.Title = "login-failing", "fails"
+		default:
+			t.Kind, t.Title = "login-ended", "needs a person"
+		}
+		t.Title = fmt.Sprintf("the login of %s %s", s.Credential, t.Title)
+		troubles = append(troubles, t)
+	}
+	return troubles
 }

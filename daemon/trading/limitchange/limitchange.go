@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
@@ -47,6 +49,15 @@ func In(tx *kv.Tx, after risk.Limit, profile *broker.Profile) (Change, error) {
 	}
 	c.Book, _ = ledger.BookIn(tx, after.Credential) // a damaged record must not prevent a tighter limit, and admits no entries
 	return c, err
+}
+
+// HasActiveWorkload reports whether a namespace has an enabled workload whose key may be valid.
+func HasActiveWorkload(tx *kv.Tx, namespace identity.Name) (bool, error) {
+	workloads, err := registry.ListTx(tx, namespace, identity.Workload)
+	return slices.ContainsFunc(workloads, func(w registry.Identity) bool {
+		key, hasKey := w.NewestKey()
+		return w.State == registry.Enabled && hasKey && (key.Estimated || key.Ends.After(time.Now()))
+	}), err
 }
 
 // Effects returns what the change loosens and interrupts.

@@ -1,4 +1,4 @@
-package trading
+package brokerlogin_test
 
 import (
 	"slices"
@@ -12,11 +12,11 @@ import (
 func TestOnlyLoginsThatHaveWorkedCauseMessages(t *testing.T) {
 	began := time.Unix(1_800_000_000, 0)
 	var kinds []string
-	for _, trouble := range loginTroubles([]brokerlogin.Status{
+	for _, trouble := range brokerlogin.Troubles([]brokerlogin.Status{
 		{State: brokerlogin.Working, Began: began}, {State: brokerlogin.Unused}, {State: brokerlogin.LoggedOut, Trouble: attention.New("", "needs a person")},
 		{State: brokerlogin.Ending, Began: began, Trouble: attention.New("", "ends")}, {State: brokerlogin.Failing, Began: began, Trouble: attention.New("", "fails")},
 		{State: brokerlogin.LoggedOut, Began: began, Trouble: attention.New("", "is lost")},
-	}) {
+	}, nil) {
 		kinds = append(kinds, trouble.Kind+" "+trouble.Warning())
 	}
 	if want := []string{" needs a person", "login-ending ends", "login-failing fails", "login-ended is lost"}; !slices.Equal(kinds, want) {

@@ -1,4 +1,4 @@
-package trading
+package rules
 
 import (
 	"cmp"
@@ -6,7 +6,7 @@ import (
 	"errors"
 	"strings"
 
-	"warder/daemon/core"
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/identity"
@@ -15,7 +15,6 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/rules"
 	"warder/internal/version"
 	"warder/keystore/keyring"
 )
@@ -30,31 +29,33 @@ func credentialProfiles(ctx context.Context, store *credential.Store) (map[polic
 	return profiles, err
 }
 
-func policyReviewer(registered *registry.Registry, profiles *catalog.Registry, credentials map[policy.Resource]string) *policy.Reviewer {
+func reviewerOf(registered *registry.Registry, profiles *catalog.Registry, credentials map[policy.Resource]string) *policy.Reviewer {
 	var identities []policy.Subject
 	for known := range registered.All() {
 		identities = append(identities, policy.Subject{Principal: known.Principal, Groups: known.Groups})
 	}
-	return rules.PolicyReviewer(profiles, credentials, identities)
+	return PolicyReviewer(profiles, credentials, identities)
 }
 
-// PolicyReviewer returns the function with which PolicyService learns of the credentials and exchanges.
-func PolicyReviewer(identities *registry.Registry, store *credential.Store) core.ReviewerFunc {
+// StoredReviewer returns the function with which PolicyService learns of the credentials and exchanges.
+func StoredReviewer(identities *registry.Registry, store *credential.Store) func(context.Context) (*policy.Reviewer, error) {
 	return func(ctx context.Context) (*policy.Reviewer, error) {
 		credentials, err := credentialProfiles(ctx, store)
-		return policyReviewer(identities, store.Profiles().Registry(), credentials), err
+		return reviewerOf(identities, store.Profiles().Registry(), credentials), err
 	}
 }
 
-// DiagnoseRules names the stored policies, limits and halts that do not do what their authors meant. It only counts those that the
-// caller may not read, and leaves out the namespaces that it does not see.
-func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *catalog.Registry, controls *risk.Controls) diagnose.Findings {
+// Diagnose names the stored policies, limits and halts that do not do what their authors meant. It only counts those that the
+// caller may not read, and leaves out the namespaces that it does not see. halts are those that it sees.
+func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *catalog.Registry,
+	controls *risk.Controls, halts []*warderv1.Halt, toMessage func(risk.Limit) *warderv1.TradingLimit,
+) diagnose.Findings {
 	credentials, err := credentialProfiles(ctx, store)
 	if errors.Is(err, keyring.ErrSealed) {
 		return nil
 	}
 	if err != nil {
-		return rules.Rules(nil, 0, err)
+		return Rules(nil, 0, err)
 	}
 	var findings diagnose.Findings
 	hidden, policies := 0, pipeline.Policies.Current()
@@ -68,17 +69,17 @@ func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access
 			hidden += len(found)
 		}
 	}
-	for document, review := range policyReviewer(pipeline.Registry, profiles, credentials).Reviews(policies) {
-		add(policy.PolicyRead, document.Namespace, rules.Policy(document, review))
+	for document, review := range reviewerOf(pipeline.Registry, profiles, credentials).Reviews(policies) {
+		add(policy.PolicyRead, document.Namespace, Policy(document, review))
 	}
-	for _, halt := range visibleHalts(controls, caller) {
-		add(policy.LimitRead, caller.Principal.Namespace, rules.OldRules{}.CheckHalt(halt))
+	for _, halt := range halts {
+		add(policy.LimitRead, caller.Principal.Namespace, OldRules{}.CheckHalt(halt))
 	}
 	limits, err := controls.OldLimits(ctx)
 	for _, l := range limits {
 		_, exists := pipeline.Registry.Lookup(l.Identity)
 		profile, _, _ := strings.Cut(credentials[l.Credential.Resource()], "@")
-		add(policy.LimitRead, l.Credential.Namespace, rules.OldRules{}.CheckLimit(fromLimit(l), profile, !exists && l.Identity != identity.Principal{}))
+		add(policy.LimitRead, l.Credential.Namespace, OldRules{}.CheckLimit(toMessage(l), profile, !exists && l.Identity != identity.Principal{}))
 	}
 	all, readErr := controls.AllLimits(ctx)
 	hasLeeway, featureErr := controls.HasFeature(ctx, version.ExitLeeway)
@@ -90,8 +91,8 @@ func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access
 			if to, err := store.Destination(ctx, l.Credential); err == nil && canSlip && l.BoundsSlippage(to.Profile) {
 				flags = append(flags, "--allow-slippage")
 			}
-			add(policy.LimitRead, l.Credential.Namespace, rules.Settings(l, flags))
+			add(policy.LimitRead, l.Credential.Namespace, Settings(l, flags))
 		}
 	}
-	return rules.Rules(findings, hidden, cmp.Or(err, readErr, featureErr, outageErr, slipErr))
+	return Rules(findings, hidden, cmp.Or(err, readErr, featureErr, outageErr, slipErr))
 }

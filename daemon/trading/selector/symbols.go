@@ -1,4 +1,4 @@
-package trading
+package selector
 
 import (
 	"cmp"
@@ -24,16 +24,16 @@ import (
 )
 
 const (
-	// maxSymbolSearch is how long a command waits for brokers to say whether they have a symbol. The halt or limit is in force by then.
-	maxSymbolSearch = 2 * time.Second
+	// MaxSymbolSearch is how long a command waits for brokers to say whether they have a symbol. The halt or limit is in force by then.
+	MaxSymbolSearch = 2 * time.Second
 	// maxSearchedSymbols is how many new symbols of a limit are looked for. Some brokers need a request for each.
 	maxSearchedSymbols = 20
 	maxSearchesAtOnce  = 4
 )
 
 // marketsOf returns the markets with prices in a credential's environment, spot first. Empty kinds select all.
-func (s riskService) marketsOf(ctx context.Context, of credential.Handle, kinds []trade.MarketKind) (found []*trade.Market) {
-	d, err := s.credentials.Destination(ctx, of)
+func (r Resolver) marketsOf(ctx context.Context, of credential.Handle, kinds []trade.MarketKind) (found []*trade.Market) {
+	d, err := r.Credentials.Destination(ctx, of)
 	if err != nil {
 		return nil
 	}
@@ -48,14 +48,14 @@ func (s riskService) marketsOf(ctx context.Context, of credential.Handle, kinds 
 	return found
 }
 
-// matchHaltedSymbol returns the names that the symbol of a stored halt has in limits or at brokers. If it cannot tell, it returns a warning.
+// MatchHaltedSymbol returns the names that the symbol of a stored halt has in limits or at brokers. If it cannot tell, it returns a warning.
 // If the symbol is known to match nothing, it returns an error.
-func (s riskService) matchHaltedSymbol(ctx context.Context, scope risk.Scope, credentials []tradingCredential) (names, warnings []string, err error) {
-	allowed, isComplete := s.allowedSymbols(scope.Identity, credentials)
+func (r Resolver) MatchHaltedSymbol(ctx context.Context, scope risk.Scope, credentials []Credential) (names, warnings []string, err error) {
+	allowed, isComplete := r.allowedSymbols(scope.Identity, credentials)
 	if names = slices.DeleteFunc(slices.Clone(allowed), func(name string) bool { return !scope.HasSymbol(name) }); len(names) > 0 {
 		return names, nil, nil
 	}
-	found := s.findAtBrokers(ctx, scope, credentials)
+	found := r.findAtBrokers(ctx, scope, credentials)
 	hint := spelling.Hint(cmp.Or(symbol.Nearest(scope.Symbol, allowed), found.Nearest))
 	switch {
 	case len(found.Names) > 0 && isComplete:
@@ -67,22 +67,22 @@ func (s riskService) matchHaltedSymbol(ctx context.Context, scope risk.Scope, cr
 		if !found.IsAbsent {
 			where = "the limits allow"
 		}
-		return nil, nil, fmt.Errorf("%w: %s no symbol %s, so its halt is stored, but stops nothing%s", errNoMatch, where, scope.Symbol, hint)
+		return nil, nil, fmt.Errorf("%w: %s no symbol %s, so its halt is stored, but stops nothing%s", ErrNoMatch, where, scope.Symbol, hint)
 	}
 	return nil, []string{"Warder cannot confirm that an exchange lists " + scope.Symbol + ", so check its spelling" + hint}, nil
 }
 
-// suspectSymbol reports whether a symbol without positions and orders is probably not the one that the caller means. isRepeat means that
+// SuspectSymbol reports whether a symbol without positions and orders is probably not the one that the caller means. isRepeat means that
 // the scope was halted before, so an earlier call may have closed a position that no limit lists.
-func (s riskService) suspectSymbol(ctx context.Context, scope risk.Scope, credentials []tradingCredential, isRepeat bool) (hint string, isWrong bool) {
-	allowed, isComplete := s.allowedSymbols(scope.Identity, credentials)
+func (r Resolver) SuspectSymbol(ctx context.Context, scope risk.Scope, credentials []Credential, isRepeat bool) (hint string, isWrong bool) {
+	allowed, isComplete := r.allowedSymbols(scope.Identity, credentials)
 	if slices.ContainsFunc(allowed, scope.HasSymbol) {
 		return "", false
 	}
 	if nearest := symbol.Nearest(scope.Symbol, allowed); nearest != "" {
 		return spelling.Hint(nearest), true
 	}
-	found := s.findAtBrokers(ctx, scope, credentials)
+	found := r.findAtBrokers(ctx, scope, credentials)
 	if len(found.Names) > 0 {
 		return "", isComplete && !isRepeat
 	}
@@ -91,11 +91,11 @@ func (s riskService) suspectSymbol(ctx context.Context, scope risk.Scope, creden
 
 // allowedSymbols returns the symbols that the credentials' limits list. isComplete means that no other symbol can be traded.
 // If who is not zero, the limits of other identities do not count.
-func (s riskService) allowedSymbols(who identity.Principal, credentials []tradingCredential) (allowed []string, isComplete bool) {
+func (r Resolver) allowedSymbols(who identity.Principal, credentials []Credential) (allowed []string, isComplete bool) {
 	isComplete = len(credentials) > 0
 	for _, c := range credentials {
 		isRestricted := false
-		for _, l := range s.controls.LimitsOf(c.Handle) {
+		for _, l := range r.Controls.LimitsOf(c.Handle) {
 			appliesToAll := l.Identity == identity.Principal{} || l.Identity == who
 			if appliesToAll || who == (identity.Principal{}) {
 				allowed = append(allowed, slices.DeleteFunc(slices.Clone(l.Symbols), symbol.IsPattern)...)
@@ -109,14 +109,14 @@ func (s riskService) allowedSymbols(who identity.Principal, credentials []tradin
 }
 
 // findAtBrokers looks for the scope's symbol at all brokers of the credentials at once. It stops when one has it.
-func (s riskService) findAtBrokers(ctx context.Context, scope risk.Scope, credentials []tradingCredential) market.Finding {
-	ctx, stop := context.WithTimeout(ctx, maxSymbolSearch)
+func (r Resolver) findAtBrokers(ctx context.Context, scope risk.Scope, credentials []Credential) market.Finding {
+	ctx, stop := context.WithTimeout(ctx, MaxSymbolSearch)
 	defer stop()
 	var searching sync.WaitGroup
 	var findings []*market.Finding
 	isSearched := map[*trade.Market]bool{} // by the first market of an environment
 	for _, c := range credentials {
-		markets := s.marketsOf(ctx, c.Handle, nil)
+		markets := r.marketsOf(ctx, c.Handle, nil)
 		if isSearched[cmp.Or(markets...)] {
 			continue
 		}
@@ -124,7 +124,7 @@ func (s riskService) findAtBrokers(ctx context.Context, scope risk.Scope, creden
 		finding := &market.Finding{}
 		findings = append(findings, finding)
 		searching.Go(func() {
-			*finding = s.controls.NewDirectory(c.Handle).Find(ctx, markets, scope.Symbol, func(name string, _ trade.MarketKind) bool { return scope.HasSymbol(name) })
+			*finding = r.Controls.NewDirectory(c.Handle).Find(ctx, markets, scope.Symbol, func(name string, _ trade.MarketKind) bool { return scope.HasSymbol(name) })
 			if len(finding.Names) > 0 {
 				stop()
 			}
@@ -140,17 +140,17 @@ func (s riskService) findAtBrokers(ctx context.Context, scope risk.Scope, creden
 	return all
 }
 
-// symbolWarnings names the new symbols of a limit that its broker does not list, and those that Warder cannot check.
-func (s riskService) symbolWarnings(ctx context.Context, l, previous *risk.Limit, profile *broker.Profile) (warnings []string) {
+// SymbolWarnings names the new symbols of a limit that its broker does not list, and those that Warder cannot check.
+func (r Resolver) SymbolWarnings(ctx context.Context, l, previous *risk.Limit, profile *broker.Profile) (warnings []string) {
 	added := slices.DeleteFunc(slices.Clone(l.Symbols), func(name string) bool {
 		return symbol.IsPattern(name) || slices.Contains(previous.Symbols, name) && slices.Equal(previous.Markets, l.Markets)
 	})
 	if warnings = l.PatternWarnings(previous); len(added) == 0 || !profile.SupportsTrading() {
 		return warnings
 	}
-	ctx, stop := context.WithTimeout(ctx, maxSymbolSearch)
+	ctx, stop := context.WithTimeout(ctx, MaxSymbolSearch)
 	defer stop()
-	directory, markets := s.controls.NewDirectory(l.Credential), s.marketsOf(ctx, l.Credential, l.Markets)
+	directory, markets := r.Controls.NewDirectory(l.Credential), r.marketsOf(ctx, l.Credential, l.Markets)
 	findings := make([]market.Finding, len(added))
 	var searching errgroup.Group
 	searching.SetLimit(maxSearchesAtOnce)

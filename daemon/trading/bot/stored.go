@@ -1,0 +1,131 @@
+package bot
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+)
+
+// Stored is a bot that exists, with one of its credentials. It says what Warder itself allows the bot.
+type Stored struct {
+	registry.Identity
+	Credential credential.Handle
+	Profile    *broker.Profile
+	Policies   *policy.Store
+	// Limits are the bot's own and the credential's, after [Stored.LoadLimits].
+	Limits []risk.Limit
+}
+
+// LoadLimits reads the limits that apply to the bot.
+func (b *Stored) LoadLimits(ctx context.Context, controls *risk.Controls) error {
+	limits, err := controls.Limits(ctx, b.Credential.Namespace)
+	b.Limits = slices.DeleteFunc(limits, func(l risk.Limit) bool {
+		return l.Credential != b.Credential || l.Identity != b.Principal && l.Identity != identity.Principal{}
+	})
+	return err
+}
+
+// Markets returns the markets that the bot's limits allow, or nil for all.
+func (b *Stored) Markets() (markets []trade.MarketKind) {
+	for _, l := range b.Limits { // an identity's limit comes after the credential's
+		if len(l.Markets) > 0 {
+			markets = l.Markets
+		}
+	}
+	return markets
+}
+
+// PolicyRequest returns the question whether the bot may act on a credential.
+func (b *Stored) PolicyRequest(action policy.Action, on credential.Handle) policy.Request {
+	return policy.Request{Principal: b.Principal, Groups: b.Groups, Action: action, Resource: on.Resource()}
+}
+
+// CouldPermit reports whether a policy could permit the bot an action.
+func (b *Stored) CouldPermit(action policy.Action, on credential.Handle) bool {
+	return b.Policies.Current().CouldPermit(b.PolicyRequest(action, on))
+}
+
+// CouldPermitClass reports whether a policy could permit the bot a class of requests with its credential.
+func (b *Stored) CouldPermitClass(action policy.Action, class broker.Class) bool {
+	return b.Policies.Current().CouldPermitClass(b.PolicyRequest(action, b.Credential), b.Profile.Name, string(class))
+}
+
+// CouldUse reports whether a policy could let the bot use a credential in any way.
+func (b *Stored) CouldUse(on credential.Handle) bool {
+	return b.CouldPermit(policy.CredentialUse, on) || b.CouldPermit(policy.CredentialSign, on) || b.CouldPermit(policy.CredentialReveal, on)
+}
+
+// OtherUsers returns the other identities that could use the credential, without its administrators and without removed bots.
+func (b *Stored) OtherUsers(identities *registry.Registry) (users []identity.Principal) {
+	for _, namespace := range slices.Compact([]identity.Name{b.Credential.Namespace, policy.SystemNamespace()}) {
+		for _, who := range identities.List(namespace, 0) {
+			other := Stored{Identity: who, Policies: b.Policies}
+			isRemoved := other.State != registry.Enabled && len(other.Keys) == 0
+			isAdministrator := other.Principal.Kind == identity.Operator && other.CouldPermit(policy.CredentialDelete, b.Credential)
+			if other.Principal != b.Principal && !isRemoved && !isAdministrator && other.CouldUse(b.Credential) {
+				users = append(users, other.Principal)
+			}
+		}
+	}
+	return users
+}
+
+// Decide returns what the policies say about a request of the bot.
+func (b *Stored) Decide(facts map[string]any) policy.Decision {
+	asked := b.PolicyRequest(policy.CredentialUse, b.Credential)
+	asked.Context = facts
+	return b.Policies.Current().Decide(asked)
+}
+
+// checkPolicies reports the first class of requests that the bot needs and lacks. A policy that forbids trading can depend on the order.
+func (b *Stored) checkPolicies() (Result, string) {
+	if b.State != registry.Enabled {
+		return Failed, fmt.Sprintf(`the identity %s is disabled; see "warder identity show"`, b.Principal)
+	}
+	for _, class := range []broker.Class{broker.ClassRead, broker.ClassTrade, broker.ClassCancel} {
+		if !b.CouldPermitClass(policy.CredentialUse, class) {
+			return Failed, fmt.Sprintf(`no policy lets the bot %s; see "warder policy list"`, class)
+		}
+		method := map[bool]string{true: http.MethodGet, false: http.MethodPost}[class == broker.ClassRead]
+		d := b.Decide(map[string]any{"broker": b.Profile.Name, "class": string(class), "host": b.Profile.Hosts[0], "method": method})
+		if d.Denied() && len(d.Policies) > 0 {
+			return Warning, fmt.Sprintf("%s forbids the bot some or all requests to %s", strings.Join(d.Policies, ", "), class)
+		}
+	}
+	return OK, "the bot may read, trade and cancel"
+}
+
+// CheckRules returns the items about what Warder itself allows the bot.
+func (b *Stored) CheckRules(halts []risk.Halt, withPolicies bool) (items []Item) {
+	add := func(name string, result Result, format string, args ...any) {
+		items = append(items, Item{Name: name, Result: result, Detail: fmt.Sprintf(format, args...)})
+	}
+	if withPolicies {
+		result, detail := b.checkPolicies()
+		add("policy", result, "%s", detail)
+	}
+	switch {
+	case len(b.Limits) == 0:
+		add("limit", Warning, `the bot has no limit; set one with "warder limit set %s"`, b.Credential)
+	case slices.ContainsFunc(b.Limits, func(l risk.Limit) bool { return l.Observe }):
+		add("limit", Warning, "the limit only observes, and is NOT ENFORCED")
+	default:
+		add("limit", OK, "the limit is enforced")
+	}
+	for _, h := range halts {
+		if h.Scope.Includes(b.Credential, b.Profile.Name, b.Principal) {
+			add("halt", Warning, `%s is halted: %s; see "warder halt list"`, h.Scope, h.Reason)
+		}
+	}
+	return items
+}
