@@ -24,6 +24,7 @@ import (
 	"warder/internal/testkit/testnode"
 	"warder/internal/version"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // storedByFeature says what a baseline must contain for each feature since 0.3.0. An entry has the first part of a record's key, a space,
@@ -60,6 +61,9 @@ var storedByFeature = map[string][]string{
 	version.Release050: {
 		`signer "issuer_url".*"active"`, `signer "ssh".*"next"`, `policy token\.federate`, `bot-state "stream"`,
 		`trading-limit orders-per-day.*"max_equity"`, `trading-symbols "kind"`, `trading-closing "halted_at".*"exits"`,
+		`trading-account "marks".*"jumps".*"unconfirmed":true`, `trading-account "hedged":\[.*"hedged":true`, `trading-account "collateral"`,
+		`signer "restores":1`, `signer-restores "count":1`, `backup "node":"one","backup":"\d`, `seal-join-token "accepts_weaker_key"`,
+		`exchange-profile-file hedged`, `credential-deleted "path":""`, `policy policy\.review`, `policy ssh_principal`,
 	},
 }
 
@@ -134,8 +138,8 @@ func writeBaseline(t *testing.T) {
 	})
 	f.Warder("recovery setup --socket $SOCKET --threshold 2 --holder a --holder b --holder c --yes --out $DIR/shares")
 	reserveTurnover, beginClosing := createBaselineTurnover(t, n), createBaselineClosing(t, n, exchange)
-	b := baseline{Certificate: n.Operator.Certificate.Certificate, Calls: createBaselineRecords(t, n, exchange)}
-	f.BackUp("--socket $SOCKET", "full")
+	b := baseline{Certificate: n.Operator.Certificate.Certificate, Calls: createBaselineRecords(t, n, exchange, db.Load())}
+	full := f.BackUp("--socket $SOCKET", "full")
 	testnode.FailOn(t, run.End())
 
 	run = n.Launch(t)
@@ -147,6 +151,10 @@ func writeBaseline(t *testing.T) {
 	beginClosing()
 	afterCrash := reserveTurnover()
 	f.BackUp("--socket $SOCKET", "incremental")
+	// A node stores this only with a scheduled backup, which would delete backup/request. A manual backup would empty it.
+	testnode.FailOn(t, db.Load().Update(t.Context(), func(tx *kv.Tx) error {
+		return kvjson.Put(tx, kv.K("backup", "loss"), backup.Loss{Node: "one", Backup: full})
+	}))
 	hasCrashed.Store(true)
 	testnode.FailOn(t, findMissingRecords(t.Context(), db.Load()))
 	testnode.FailOn(t, run.End())

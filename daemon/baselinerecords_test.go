@@ -11,13 +11,15 @@ import (
 
 	"golang.org/x/crypto/acme"
 
+	"warder/daemon/secrets/signer"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/testnode"
+	"warder/keystore/kv"
 )
 
 // createBaselineRecords stores records of many kinds, and returns calls that read and change them. Add each new kind here.
 // No later release may have a reason to give another answer, so leave texts for people and the results of later checks out of it.
-func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) (calls []recordedCall) {
+func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchange.Server, db *kv.DB) (calls []recordedCall) {
 	first := slices.Concat(createBaselineTrading(t, n, exchange), createBaselineReceivers(t, n)) // the halt below becomes a message
 	bodies := testnode.SampleRequests(t, "default")
 	bodies["ClusterService/CreateJoinToken"] = strings.Replace(bodies["ClusterService/CreateJoinToken"], "{", `{"acceptWeakerKey":true,`, 1)
@@ -59,6 +61,9 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 	n.CallJSON(t, "CredentialService/PutCredential", `{`+imported+`,"profile":"static","fields":[{"name":"warder.vault","value":"eyJtb3VudCI6InNlY3JldCIsInBhdGgiOiJpbXBvcnRlZCJ9"}]}`)
 	n.CallJSON(t, "CredentialService/DeleteCredential", `{`+imported+`}`)
 	calls = append(calls, readBack(t, n, "CredentialService/ListVaultFolder", `{"namespace":"default","mount":"secret","deleted":true}`))
+	const pathless = `"namespace":"default","name":"pathless"`
+	n.CallJSON(t, "CredentialService/PutCredential", `{`+pathless+`,"profile":"static","fields":[{"name":"key","value":"a2V5"}]}`)
+	n.CallJSON(t, "CredentialService/DeleteCredential", `{`+pathless+`}`)
 	const postQuantum = `"namespace":"default","name":"post-quantum","algorithm":"KEY_ALGORITHM_ML_DSA_44"`
 	n.CallJSON(t, "KeyService/CreateKey", `{`+postQuantum+`,"custody":"KEY_CUSTODY_SEALED","purpose":"KEY_PURPOSE_ORDER",
 		"owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"}}`)
@@ -68,8 +73,9 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 	calls = append(calls, createBaselineDevices(t, n, bodies)...)
 	calls = append(calls, createBaselineEnrolment(t, n)...)
 	calls = append(calls, createBaselineACME(t, n))
-	calls = append(calls, createBaselineSigners(t, n)...)
+	calls = append(calls, createBaselineSigners(t, n, db)...)
 	calls = append(calls, first...)
+	calls = append(calls, recordedCall{Method: "BackupService/GetBackupStatus", Request: `{}`}) // reads backup/loss
 	calls = append(calls, createBaselineApproval(t, n), createBaselineLogin(t, n), createBaselineProfile(t, n), createBaselinePolicy(t, n))
 	calls = append(calls, createBaselineDatabase(t, n)...)
 	for _, method := range []string{"IdentityService/IssueCertificate", "CredentialService/RotateCredential", "RiskService/ResumeTrading", "ClusterService/RotateData"} {
@@ -78,13 +84,17 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 	return calls
 }
 
-// createBaselineSigners stores an issuer of tokens, and a CA for SSH with its next key. The calls also hold after a restore.
-func createBaselineSigners(t *testing.T, n *testnode.Node) []recordedCall {
+// createBaselineSigners stores an issuer of tokens, a CA for SSH with its next key, and the count of restores.
+// The calls also hold after a restore.
+func createBaselineSigners(t *testing.T, n *testnode.Node, db *kv.DB) []recordedCall {
 	const cloud, servers = `{"namespace":"default","name":"cloud"`, `{"namespace":"default","name":"servers"`
 	n.CallJSON(t, "SignerService/PutSigner", cloud+`,"settings":{"issuerUrl":"https://id.example.com"}}`)
 	n.CallJSON(t, "SignerService/PutSigner", servers+`,"settings":{"ssh":true}}`)
 	n.CallJSON(t, "SignerService/PrepareSignerKey", servers+"}")
-	n.Permit(t, "system", "federation", `permit (principal, action == Action::"token.federate", resource is Signer) when { context.audience == "a" };`)
+	testnode.FailOn(t, db.Update(t.Context(), signer.NoteRestore))
+	n.Permit(t, "system", "federation", `permit (principal, action == Action::"token.federate", resource is Signer) when { context.audience == "a" };
+permit (principal, action == Action::"ssh.forward", resource is Signer) when { context.ssh_principal == "deploy" && !context.forwards_agent };
+permit (principal == Workload::"shop/reviewer", action == Action::"policy.review", resource);`)
 	return []recordedCall{
 		readBack(t, n, "SignerService/ConfirmSigner", cloud+"}"), readBack(t, n, "SignerService/ExportSigner", cloud+"}"),
 		readBack(t, n, "SignerService/ConfirmSigner", servers+"}"), readBack(t, n, "SignerService/ExportSigner", servers+"}"),
@@ -163,12 +173,15 @@ func createBaselineACME(t *testing.T, n *testnode.Node) recordedCall {
 	return readBack(t, n, "ACMEService/ListACMEAccounts", `{"namespace":"assembly"}`)
 }
 
-// createBaselineProfile stores the profile of an exchange, with keys that release 0.2.0 does not know, and a credential for it.
+// createBaselineProfile stores the profile of an exchange, with keys of the releases 0.3.0 and 0.5.0, and a credential for it.
 func createBaselineProfile(t *testing.T, n *testnode.Node) recordedCall {
 	const file = `{name: shop, title: Shop, hosts: [shop.example.com], public_hosts: [data.example.com], spot_needs_coins: true,
  sample_url: "https://shop.example.com/balance", secret_fields: {api_key: utf8}, clock: {unit: s, window: 30s},
  schemes: [{name: key, signature_covers: [], place: [{at: "header:Key", value: "cred('api_key')"}]}],
- refusals: [{status: 403, body: '"{message}"'}], endpoints: [{methods: [GET], paths: [/balance], class: read}]}`
+ refusals: [{status: 403, body: '"{message}"'}],
+ attributes: {order: {symbol: "param('symbol')", side: "param('side')", qty: "param('qty')", hedged: "is('mode', 'hedge')"}},
+ endpoints: [{methods: [GET], paths: [/balance], class: read},
+  {methods: [POST], paths: [/order], class: trade, effect: increases, value: none, params: symbol side qty mode, attributes: order}]}`
 	n.CallJSON(t, "ExchangeService/PutExchangeProfile", fmt.Sprintf(`{"file":%q}`, file))
 	n.CallJSON(t, "CredentialService/PutCredential", `{"namespace":"shop","name":"key","profile":"shop@1","fields":[{"name":"api_key","value":"a2V5"}]}`)
 	return recordedCall{"ExchangeService/GetExchangeProfile", `{"profile":"shop@1"}`, map[string]any{

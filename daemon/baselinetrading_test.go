@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"warder/api/client"
 	"warder/api/gateway"
@@ -21,7 +22,8 @@ const baselineOwner = `"identity":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":
 func createBaselineTrading(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) []recordedCall {
 	n.Workload(t, "trading", "bot")
 	return slices.Concat(createBaselineFormerAccount(t, n, exchange), createBaselineMissingCoins(t, n), createBaselineAccount(t, n, exchange),
-		createBaselineLimits(t, n), createBaselineJournal(t, n), createBaselineCredit(t, n), createBaselineBotStates(t, n))
+		createBaselineLimits(t, n), createBaselineJournal(t, n), createBaselineCredit(t, n), createBaselineFutures(t, n, exchange),
+		createBaselineBotStates(t, n))
 }
 
 // readAccount records some members of an account's description.
@@ -107,7 +109,8 @@ func putBaselineKey(t *testing.T, n *testnode.Node, namespace, name, profile str
 	testnode.FailOn(t, err)
 }
 
-// createBaselineBot stores a credential, a limit, a policy and a workload of one name. order sends a spot order in the form of Binance and MEXC.
+// createBaselineBot stores a credential, a limit, a policy and a workload of one name. order sends a spot order in the form of Binance and MEXC,
+// or with positionSide a futures order.
 func createBaselineBot(t *testing.T, n *testnode.Node, name, profile, settings string) (order func(params string, want gateway.Outcome)) {
 	putBaselineKey(t, n, "default", name, profile)
 	n.CallJSON(t, "RiskService/SetLimit", fmt.Sprintf(`{"limit":{"namespace":"default","name":%q,"symbols":["BTCUSDT"],%s}}`, name, settings))
@@ -115,6 +118,9 @@ func createBaselineBot(t *testing.T, n *testnode.Node, name, profile, settings s
 	b := n.BotWith(t, name, name)
 	return func(params string, want gateway.Outcome) {
 		request := b.Sign("POST", "/api/v3/order", params)
+		if strings.Contains(params, "positionSide") {
+			request.URL = strings.Replace(request.URL, "api.binance.com/api/v3", "fapi.binance.com/fapi/v1", 1)
+		}
 		if profile == "mexc" {
 			request.URL, request.Header = strings.Replace(request.URL, "binance", "mexc", 1), http.Header{"X-Mexc-Apikey": {b.Key}}
 		}
@@ -149,7 +155,29 @@ func createBaselineCredit(t *testing.T, n *testnode.Node) []recordedCall {
 	return []recordedCall{readAccount(t, n, name, "coins")}
 }
 
-// createBaselineBotStates stores an agent's report, a listen key's time, and a bot's refused order. Its call also shows the other bots as trading.
+// createBaselineFutures stores a fill and an open order in hedge mode, a day's count of entries, and a halt for a loss that no position explains.
+// Most of that loss goes away, so the halt stays unconfirmed.
+func createBaselineFutures(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) []recordedCall {
+	const name = `"namespace":"default","name":"futures"`
+	account := exchange.Account("binance")
+	testnode.FailOn(t, account.SetHedge(true))
+	account.SetBalance("um", "USDT", 8000)
+	account.SetPositionLag(time.Hour) // the book keeps an order until the positions show its fill
+	order := createBaselineBot(t, n, "futures", "binance", `"markets":["futures"],"maxPosition":"5000","maxDailyLoss":"500",
+		"maxEquity":"90000000","rates":[{"kind":"TRADING_RATE_KIND_ORDERS_PER_DAY","limit":"50"}]`)
+	order("symbol=BTCUSDT&side=BUY&positionSide=LONG&type=MARKET&quantity=0.01", gateway.Answered)
+	order("symbol=BTCUSDT&side=SELL&positionSide=SHORT&type=LIMIT&timeInForce=GTC&quantity=0.01&price=51000", gateway.Answered)
+	for _, loss := range []float64{600, 200} {
+		account.SetBalance("um", "USDT", 8000-loss)
+		awaitAccount(t, n, name, fmt.Sprintf("loss:%v lossHistory", loss))
+	}
+	return []recordedCall{
+		readAccount(t, n, name, "loss", "positions"),
+		{"RiskService/GetLimit", `{` + name + `}`, map[string]any{"limit": map[string]any{"rates": []any{map[string]any{"used": "2"}}}}},
+	}
+}
+
+// createBaselineBotStates stores an agent's report, a listen key's time, and a bot's refused order. Its call also has the states of the other bots.
 func createBaselineBotStates(t *testing.T, n *testnode.Node) []recordedCall {
 	reporter := n.Dial(t, n.Workload(t, "trading", "reporter")) // not one of the bots, which would be offline a minute after the report
 	_, err := client.Service(reporter, warderv1connect.NewAlertServiceClient).ReportAgent(t.Context(), &warderv1.ReportAgentRequest{})
@@ -164,8 +192,8 @@ func createBaselineBotStates(t *testing.T, n *testnode.Node) []recordedCall {
 	order(testnode.LimitOrder, gateway.Refused)
 	state := func(credential, state string) any { return map[string]any{"credential": credential, "state": state} }
 	return []recordedCall{{"BotStatusService/ListBotStatuses", `{"namespace":"default"}`, map[string]any{"bots": []any{
-		state("default/crashed", "trading"), state("default/credit", "trading"), state("default/journal", "trading"), state("default/refused", "idle"),
-		state("default/streams", "idle"),
+		state("default/futures", "halted"), state("default/crashed", "trading"), state("default/credit", "trading"), state("default/journal", "trading"),
+		state("default/refused", "idle"), state("default/streams", "idle"),
 	}}}}
 }
 
