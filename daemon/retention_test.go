@@ -208,5 +208,8 @@ func TestScheduledBackupsGoOnInALostDestinationWithAWarning(t *testing.T) {
 		f.Warder("backup create")
 		passHour()
 		f.Warder("status", "!backup")
+
+		f.Check(os.RemoveAll(folder))
+		f.BackUp("", "full")
 	})
 }
