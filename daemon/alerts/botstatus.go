@@ -255,6 +255,7 @@ func (s botStates) judge(ctx context.Context, who *registry.Identity, of credent
 	facts.IsModel, facts.HowToClose = gateway.IsModel(who.Groups), howToClose(ctx, s.credentials, of, facts.Identity)
 	facts.Obstacle.Problem, facts.Obstacle.Remedy = s.obstacle(who, of, facts.HowToClose, isAdded, exists)
 	facts.Halts = haltsOf(slices.DeleteFunc(slices.Clone(s.trading.Risk.Halts()), func(h risk.Halt) bool { return !h.Scope.Includes(of, stored.Profile, who.Principal) }), limits)
+	facts.EquityExcess = s.trading.Risk.EquityExcess(of, who.Principal)
 	facts.Silence = s.alerts.LastSeen(detect.Finding{Kind: detect.Silence, Identity: facts.Identity})
 	if facts.DeadKey = s.alerts.LastSeen(detect.Finding{Kind: detect.DeadKey, Credential: facts.Credential}); exists && facts.DeadKey.After(facts.KeyStored) {
 		account, _ := s.trading.Risk.Ledger().Status(ctx, of, false) // without a reading, the key stays dead

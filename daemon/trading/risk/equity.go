@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"warder/daemon/core/attention"
+	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -51,12 +53,26 @@ func (a *admission) checkEquity(ctx context.Context, l *Limit, needs *snapshot.N
 }
 
 // EquityWarning says that the limit refuses entries while the account holds an amount. It returns "" if it does not.
-func (l *Limit) EquityWarning(held money.Amount) string {
+func (l *Limit) EquityWarning(held money.Amount) string { return l.equityExcess(held).Warning() }
+
+func (l *Limit) equityExcess(held money.Amount) attention.Condition {
 	if l.MaxEquity.IsZero() || l.Observe || !l.MaxEquity.Less(held) {
-		return ""
+		return attention.Condition{}
 	}
-	return fmt.Sprintf("the account holds %s dollars, which is above --max-equity %s, so entries in futures and margin are refused; "+
-		"move the excess out of it, or raise the limit", held.Round(2, money.Up), l.MaxEquity)
+	return attention.New("move the excess out of it, or raise the limit",
+		"the account holds %s dollars, which is above --max-equity %s, so entries in futures and margin are refused",
+		held.Round(2, money.Up), l.MaxEquity)
+}
+
+// EquityExcess says that the equity of the last reading stops a bot's entries. It returns the zero value if it does not.
+func (c *Controls) EquityExcess(of credential.Handle, who identity.Principal) (excess attention.Condition) {
+	limits := c.EnforcedLimits(of, who)
+	for _, l := range limits {
+		if excess.Problem == "" && !l.MaxEquity.IsZero() && !limits.AllowOnlySpot() {
+			excess = l.equityExcess(c.ledger.Book(of).Reading.Collateral.Value)
+		}
+	}
+	return excess
 }
 
 // Questions returns what the owners of all accounts must decide: the questions of the books, and each equity above 90 % of its limit.

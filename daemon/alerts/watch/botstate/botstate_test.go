@@ -126,14 +126,18 @@ func TestStates(t *testing.T) {
 		"the limit was raised":   {func(s *scene) { s.send(3, tooLarge); s.LimitRevision++ }, botstate.Idle, ""},
 		"refusals after failure": {func(s *scene) { s.send(3, unauthorized); s.send(3, tooLarge) }, botstate.Blocked, "last 3 orders"},
 		"a used-up limit":        {func(s *scene) { s.send(1, refused(botstate.Entry, botstate.ByUsedUp)) }, botstate.Blocked, "Raise it."},
-		"an exit makes room":     {func(s *scene) { s.send(1, refused(botstate.Entry, botstate.ByUsedUp)); s.send(1, exit) }, botstate.Trading, ""},
-		"a refused exit":         {func(s *scene) { s.send(1, refused(botstate.Exit, botstate.ByLimit)); s.send(1, entry) }, botstate.Blocked, "last exit"},
-		"the policy was mended":  {func(s *scene) { s.send(3, refused(botstate.Other, botstate.ByPolicy)); s.PolicyChanged = s.later() }, botstate.Idle, ""},
-		"a revoked lease":        {func(s *scene) { s.send(1, entry); s.nodes[1].AddRefusedLease(bot, s.later(), "revoked") }, botstate.Blocked, "bot connect"},
-		"a new lease":            {func(s *scene) { s.nodes[1].AddRefusedLease(bot, s.Now, "revoked"); s.send(1, read) }, botstate.Idle, ""},
-		"halted and offline":     {func(s *scene) { s.halt(botstate.Halt{ReduceOnly: true}); s.Now = s.Now.Add(time.Hour) }, botstate.Halted, "has not called"},
-		"resumed":                {func(s *scene) { s.send(9, refused(botstate.Exit, botstate.ByHalt)) }, botstate.Idle, ""},
-		"another symbol halted":  {func(s *scene) { s.halt(botstate.Halt{IsPartial: true}); s.send(1, entry) }, botstate.Trading, "A halt of"},
+		"too much equity": {func(s *scene) {
+			s.send(1, entry)
+			s.EquityExcess.Problem, s.EquityExcess.Remedy = "it holds more", "move it"
+		}, botstate.Blocked, "It holds more."},
+		"an exit makes room":    {func(s *scene) { s.send(1, refused(botstate.Entry, botstate.ByUsedUp)); s.send(1, exit) }, botstate.Trading, ""},
+		"a refused exit":        {func(s *scene) { s.send(1, refused(botstate.Exit, botstate.ByLimit)); s.send(1, entry) }, botstate.Blocked, "last exit"},
+		"the policy was mended": {func(s *scene) { s.send(3, refused(botstate.Other, botstate.ByPolicy)); s.PolicyChanged = s.later() }, botstate.Idle, ""},
+		"a revoked lease":       {func(s *scene) { s.send(1, entry); s.nodes[1].AddRefusedLease(bot, s.later(), "revoked") }, botstate.Blocked, "bot connect"},
+		"a new lease":           {func(s *scene) { s.nodes[1].AddRefusedLease(bot, s.Now, "revoked"); s.send(1, read) }, botstate.Idle, ""},
+		"halted and offline":    {func(s *scene) { s.halt(botstate.Halt{ReduceOnly: true}); s.Now = s.Now.Add(time.Hour) }, botstate.Halted, "has not called"},
+		"resumed":               {func(s *scene) { s.send(9, refused(botstate.Exit, botstate.ByHalt)) }, botstate.Idle, ""},
+		"another symbol halted": {func(s *scene) { s.halt(botstate.Halt{IsPartial: true}); s.send(1, entry) }, botstate.Trading, "A halt of"},
 		"its symbol halted": {func(s *scene) {
 			s.halt(botstate.Halt{IsPartial: true})
 			s.send(3, refused(botstate.Entry, botstate.ByHalt))

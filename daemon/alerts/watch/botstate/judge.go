@@ -74,6 +74,7 @@ type Facts struct {
 
 	// Obstacle says why Warder refuses all requests of the bot, or is empty.
 	Obstacle      attention.Condition
+	EquityExcess  attention.Condition // set while --max-equity stops the bot's entries
 	Halts         []Halt
 	LimitRevision uint64
 	PolicyChanged time.Time
@@ -102,7 +103,7 @@ func newFinding(state State, problem, advice string) finding {
 }
 
 // Judge returns a bot's state. Of several that apply, the first in this order counts, and the others become notes: an obstacle, a halt,
-// offline, a dead key, and the latest series of failures.
+// offline, a dead key, the latest series of failures, and too much equity.
 func Judge(f Facts) Status {
 	var all []finding
 	if f.Obstacle.Problem != "" {
@@ -117,6 +118,9 @@ func Judge(f Facts) Status {
 			all = append(all, newFinding("", problem, ""))
 		}
 		usual = f.usual(use)
+	}
+	if excess := f.EquityExcess; excess.Problem != "" {
+		all = append(all, newFinding(Blocked, attention.Sentence(excess.Problem), attention.Sentence(excess.Remedy)))
 	}
 	status := Status{isNew: f.Record != nil && f.Record.lastSeen().IsZero()}
 	for _, one := range all {
