@@ -169,7 +169,11 @@ func showHalt(c *session.Client, h haltAttempt) error {
 	defer c.LogWarnings(h.reply.GetWarnings())
 	return c.Show(h.reply, func(t *output.Table) {
 		t.Row("halted", halts.ScopeText(h.reply.GetHalt().GetScope()))
-		t.RowIfSet("credentials", strings.Join(h.reply.GetCredentials(), " "))
+		credentials := strings.Join(h.reply.GetCredentials(), " ")
+		if h.scope.GetIdentity() != nil && h.scope.GetCredential() == "" && len(h.reply.GetCredentials()) > 1 {
+			credentials = "" // the node also lists those that only other bots use
+		}
+		t.RowIfSet("credentials", credentials)
 		t.RowIfSet("symbols", strings.Join(h.reply.GetSymbols(), " "))
 		t.Row("still allowed", allowedDuringHalt(h.reply.GetHalt()))
 		if !h.reply.GetHalt().GetReduceOnly() {

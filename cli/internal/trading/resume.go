@@ -12,6 +12,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/halts"
 	"warder/cli/internal/input"
@@ -180,6 +181,28 @@ func withOldLists(ctx context.Context, c *session.Client, scopes []*warderv1.Hal
 	return slices.CompactFunc(scopes, func(a, b *warderv1.HaltScope) bool { return halts.ScopeText(a) == halts.ScopeText(b) })
 }
 
+// remainingHalts returns the halts that still apply after a resume. The halt of a bot overlaps those of all credentials, so it leaves out
+// the credentials that this bot does not trade with. If the nodes name none for the bot, it leaves out nothing.
+func remainingHalts(c *session.Client, reply *warderv1.ResumeTradingResponse) []*warderv1.Halt {
+	resumed := reply.GetHalt().GetScope()
+	if resumed.GetIdentity() == nil || resumed.GetCredential() != "" || len(reply.GetRemaining()) == 0 {
+		return reply.GetRemaining()
+	}
+	statuses, _ := client.Service(c.Client, warderv1connect.NewBotStatusServiceClient).
+		ListBotStatuses(c.Context(), &warderv1.ListBotStatusesRequest{Namespace: resumed.GetIdentity().GetNamespace()})
+	var used []string
+	for _, bot := range statuses.GetBots() {
+		if proto.Equal(bot.GetIdentity(), resumed.GetIdentity()) {
+			used = append(used, bot.GetCredential())
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(reply.GetRemaining()), func(h *warderv1.Halt) bool {
+		scope := h.GetScope()
+		isOfCredential := scope.GetCredential() != "" && scope.GetIdentity() == nil
+		return isOfCredential && len(used) > 0 && !slices.Contains(used, output.FullName(scope.GetNamespace(), scope.GetCredential()))
+	})
+}
+
 // showResumed prints the halts that have ended. It names each halt that still applies once, and none that the same command has ended.
 func showResumed(c *session.Client, replies []*warderv1.ResumeTradingResponse, exitsOnly bool) error {
 	isEnded, isNamed := map[string]bool{}, map[string]bool{}
@@ -202,7 +225,7 @@ func showResumed(c *session.Client, replies []*warderv1.ResumeTradingResponse, e
 			if reply.GetHalt().GetByLossLimit() && !exitsOnly {
 				t.Row("daily loss", "is counted anew, so the bots can lose the whole limit again today")
 			}
-			for _, h := range reply.GetRemaining() {
+			for _, h := range remainingHalts(c, reply) {
 				if text := halts.Text(h); !isNamed[text] {
 					isNamed[text] = true
 					t.Row("still halted", text)
