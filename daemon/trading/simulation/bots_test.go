@@ -149,7 +149,8 @@ func (w *world) request(s step, o *order, isHonestExit bool) {
 	reserved, err := w.reserve(n, o)
 	w.tracef("  %s %v at %v: in doubt %v, refusal %v", o.side, o.qty, o.marketPrice, reserved.IsInDoubt(), err)
 	o.sent, o.isInDoubt = time.Now(), reserved.IsInDoubt()
-	if isHonestExit {
+	isOutdated := o.replaces != nil && o.replaces.filled > 0 // the coins were sold while the request was on its way
+	if isHonestExit && !isOutdated {
 		w.checkHonestExit(n, o, err, time.Since(began))
 	}
 	if err != nil {

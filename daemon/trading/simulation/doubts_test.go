@@ -184,7 +184,9 @@ func (t *truth) isRightAbout(b *book.Book, symbol int) bool {
 		}
 	}
 	isUnknown := func(o *order) bool {
-		return o.symbol == symbol && (o.state != ended && !b.Knows(name, o.id) || t.cluster.hasNewsAbout(o))
+		followed := b.FindOrder(name, o.id)
+		lacksFill := followed != nil && followed.Filled.Float64() < o.filled-epsilon
+		return o.symbol == symbol && (lacksFill || o.state != ended && !b.Knows(name, o.id) || t.cluster.hasNewsAbout(o))
 	}
 	return !slices.ContainsFunc(t.admitted, isUnknown) && (!t.limit.Dedicated || math.Abs(total-t.exchange.balances[symbol].now()) < epsilon)
 }

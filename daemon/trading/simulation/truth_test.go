@@ -358,7 +358,10 @@ func (t *truth) noteRestore() {
 	t.isRestored, t.restored, t.count, t.pastLimit = true, time.Now(), t.backedUpCount, 0
 	t.lostWrite = time.Now()
 	for i := range t.changes {
-		t.changes[i].booked = time.Time{}
+		c := &t.changes[i]
+		if c.booked = (time.Time{}); c.order != nil && c.shown.After(t.read) {
+			c.shown = time.Time{}
+		}
 	}
 	t.doubtAllSince(t.horizon(t.read))
 	var restored float64 // the bots' coins in the backup stay free for exits, also beyond the bound

@@ -20,6 +20,7 @@ type Answer struct {
 	Credit    Credit // is set for an order on credit
 	// Quote is the price at which an order for futures or margin was admitted.
 	Quote loss.Quote
+	Sizes map[string]size // those of the last reading at that time
 }
 
 // Settle adds an answer that has arrived at a time.

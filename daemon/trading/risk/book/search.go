@@ -108,6 +108,11 @@ func (o *Order) hasSizeOf(listed *trade.ListedOrder) bool {
 	return isWithinHundredth(cmp.Or(listed.QuoteQty, listed.Cost).Sub(o.Money).Abs(), o.Money)
 }
 
+// hasValueOf reports whether a listed purchase can have been admitted with this order's value.
+func (o *Order) hasValueOf(listed *trade.ListedOrder) bool {
+	return o.isPurchase() && (listed.Notional == o.Value || listed.AtMarket && !o.Value.Less(listed.Cost))
+}
+
 // isNewerThan reports whether this order was sent after the exchange had created a listed one. Some exchanges state only whole seconds.
 func (o *Order) isNewerThan(listed *trade.ListedOrder) bool {
 	precision := time.Millisecond
@@ -133,7 +138,11 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 			(!candidate.Created.IsZero() || !isProved)
 		hasRival := slices.ContainsFunc(b.Orders, func(other *Order) bool {
 			isClearer := other.hasNameOf(&candidate) || o.ClientID != "" || other.State() == Sent && now.Sub(other.Sent) < timing.Answer
-			fitsBetter := other.Owner != o.Owner && !isSameName && !isProved && isClearer
+			fitsBetter := !isSameName && !isProved && isClearer
+			if other.Owner == o.Owner { // only client IDs and values tell a bot's orders of one size apart
+				isOthersValue := other.hasValueOf(&candidate) && !o.hasValueOf(&candidate) && !isProved
+				fitsBetter = !isSameName && other.hasSizeOf(&candidate) && (other.hasNameOf(&candidate) || isOthersValue)
+			}
 			return other.ID == "" && (other.HasTwoIDs || fitsBetter) && other.couldBe(&candidate)
 		})
 		if !isProved && (mayBeOthers || mayBeUnpublished || mayBeOwners) || mayBeForgotten || hasRival || !o.hasSizeOf(&candidate) {

@@ -43,13 +43,13 @@ type Ticket struct {
 func (l *Ledger) Follow(o Order) *Ticket {
 	r := l.replica(o.Credential)
 	r.mu.Lock()
-	order := book.NewOrder(r.newKey(), o.Owner, o.Side, o.Facts, l.now())
+	order, sizes := book.NewOrder(r.newKey(), o.Owner, o.Side, o.Facts, l.now()), r.copy.Reading.Sizes
 	r.mu.Unlock()
 	order.IsLimited, order.HasTwoIDs = o.IsLimited, o.HasTwoIDs
 	if o.HasTwoIDs { // it names only one of the two
 		order.ClientID = ""
 	}
-	return &Ticket{replica: r, answer: book.Answer{Order: order, NeedsExit: o.NeedsExit, Quote: loss.QuoteOf(o.Facts, r.needs().Margin)}}
+	return &Ticket{replica: r, answer: book.Answer{Order: order, NeedsExit: o.NeedsExit, Quote: loss.QuoteOf(o.Facts, r.needs().Margin), Sizes: sizes}}
 }
 
 // WriteOff returns a ticket for a spot sale whose end Warder cannot find out. The coins are no longer the bot's own once it is sent.

@@ -39,7 +39,7 @@ func (s *Step) listed(loss money.Amount) money.Amount {
 	if at := slices.IndexFunc(s.Transfers, func(value money.Amount) bool { return IsAbout(loss, value) }); at >= 0 && !s.Inflow.IsZero() {
 		return s.Transfers[at]
 	}
-	if s.Inflow.Sign() == loss.Sign() && s.Inflow.Abs().Less(loss.Add(loss).Abs()) {
+	if loss.Sub(s.Inflow).Abs().Less(money.Min(loss.Abs(), s.Loss.Abs())) { // that fits better than a whole transfer, with or without the new prices
 		return s.Inflow
 	}
 	return zero
