@@ -166,6 +166,11 @@ func (t *truth) isRightAbout(b *book.Book, symbol int) bool {
 		return !t.setup.Old && t.read.After(t.upgraded) && !t.wasDisturbed(recovery)
 	}
 	name, total := t.symbols[symbol], 0.0
+	for _, c := range b.Coins {
+		if c.Symbol == name && !c.Unfollowed.IsZero() { // that sale still counts at its worst
+			return false
+		}
+	}
 	for _, c := range b.AllCoins() {
 		if c.Symbol != name {
 			continue
