@@ -166,7 +166,7 @@ func (b *Book) largestFill(o *Order, listed []trade.ListedOrder) (filled money.A
 		if !other.Ended {
 			return zero, false
 		}
-		filled = money.Max(filled, other.Filled)
+		filled = money.Max(filled, mostFilled(*other))
 	}
 	return filled, true
 }

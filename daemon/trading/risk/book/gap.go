@@ -107,9 +107,9 @@ func (a *deadAllowance) possibleCost(listed trade.ListedOrder) money.Amount {
 	return value
 }
 
-// mostFilled returns the most that a listed order fills.
+// mostFilled returns the most that a listed order fills, with the order that it has placed as a stop.
 func mostFilled(listed trade.ListedOrder) money.Amount {
-	if listed.Ended {
+	if listed.Ended && listed.Successor == "" {
 		return listed.Filled
 	}
 	return money.Max(listed.Qty, listed.Filled)

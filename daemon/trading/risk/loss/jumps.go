@@ -60,7 +60,9 @@ func (all Jumps) Add(s Step) (next, unreal Jumps) {
 	}
 	listed := s.listed(loss)
 	unreal = next.takeBack(listed, func(Jump) bool { return true })
-	listed = listed.Add(unreal.total())
+	if listed = listed.Add(unreal.total()); listed.Sign() == unreal.total().Sign() { // the jump has also had a result of trading
+		listed = zero
+	}
 	if rest := loss.Add(unreal.total()); isJump(rest) {
 		unreal = append(unreal, next.takeBack(rest, func(j Jump) bool { return j.IsSuspect })...)
 	}
