@@ -79,6 +79,7 @@ A new token replaces the file, and never restarts the program. The file is delet
 }
 
 func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables []string) *exec.Cmd) error {
+	c.SharesStderr = true
 	wanted, err := parseEnvironment(o, c.Settings.Namespace)
 	if err != nil {
 		return err

@@ -23,6 +23,8 @@ type Renewer struct {
 	Renew   func(context.Context) error
 	// report sends a status message to the log and to the service manager.
 	report func(format string, args ...any)
+	// reportPlan is report for the time of the next renewal.
+	reportPlan func(format string, args ...any)
 	// AfterExpiry means that renew needs no valid certificate.
 	AfterExpiry bool
 	caFile      string // which Renew updates; optional
@@ -51,7 +53,7 @@ func (r *Renewer) run(ctx context.Context) error {
 		}
 		pause := min(time.Until(due), maxPause)
 		if pause > 0 && !due.Equal(reported) {
-			r.report("the certificate expires at %s and will be renewed at %s", own.NotAfter.UTC().Format(time.RFC3339), due.UTC().Format(time.RFC3339))
+			r.reportPlan("the certificate expires at %s and will be renewed at %s", own.NotAfter.UTC().Format(time.RFC3339), due.UTC().Format(time.RFC3339))
 			reported = due
 		}
 		if pause <= 0 {
@@ -119,10 +121,15 @@ func (sess *Session) KeepRenewingAfterExpiry(ctx context.Context, s settings.Con
 
 // RunRenewer runs a renewer that reports its status to the log and to systemd (sd_notify(3)).
 func (sess *Session) RunRenewer(ctx context.Context, r Renewer) error {
+	setStatus := func(format string, args ...any) {
+		sess.notifySystemd("READY=1\nSTATUS=" + output.Safe(fmt.Sprintf(format, args...)))
+	}
 	r.report = func(format string, args ...any) {
-		text := fmt.Sprintf(format, args...)
-		sess.Notice(text)
-		sess.notifySystemd("READY=1\nSTATUS=" + output.Safe(text))
+		sess.Notice(fmt.Sprintf(format, args...))
+		setStatus(format, args...)
+	}
+	if r.reportPlan = r.report; sess.SharesStderr {
+		r.reportPlan = setStatus
 	}
 	err := r.run(ctx)
 	sess.notifySystemd("STOPPING=1")

@@ -32,6 +32,7 @@ type Session struct {
 	Relay     sockets.DialFunc  // if set, it opens all connections to the cluster
 	renewable *settings.Context // the context, if the command used its certificate; see renewIfDue
 
+	SharesStderr    bool                                                       // with a program that the command runs, so a start without trouble prints nothing
 	askBeforeChange func(context.Context, *client.Client, proto.Message) error // see ConfirmChange
 	handlesSignals  atomic.Bool
 }
