@@ -155,9 +155,33 @@ func (t *truth) wrongEquity(v view) (value float64) {
 	return value
 }
 
+// around is for how long a change of the equity can wait for its other half: the exchange's lag, and a reading.
+const around = 4 * time.Minute
+
+// maskedTransfers returns by how much whole transfers around a start can make a count wrong. Beside a result of their size from fills
+// that no answer has stated, the readings equal those of a transfer that only the list shows.
+func (t *truth) maskedTransfers(start, end view) (value float64) {
+	if start.isFinal {
+		return 0
+	}
+	near := period{t.horizon(start.from.Add(-around)), earliest(end.until, start.until.Add(around))}
+	for _, flow := range t.exchange.flows {
+		if !near.has(flow.at) {
+			continue
+		}
+		step := period{t.horizon(flow.at.Add(-idleInterval)), near.until}
+		isUnstated := func(c change) bool {
+			return c.order != nil && c.at.After(step.from.Add(-around)) && c.at.Before(step.until) && (c.order.answeredCost < c.order.cost-epsilon || c.order.isForgotten)
+		}
+		if size := math.Abs(flow.value); slices.ContainsFunc(t.changes, isUnstated) && t.trading(step) > size/2 && t.excuse(wrongStart) {
+			value += min(t.trading(step), 2*size)
+		}
+	}
+	return value
+}
+
 // wrongStart returns what can remain in a count of the misstatements around its start. Warder must correct one that comes alone.
 func (t *truth) wrongStart(start, end view) float64 {
-	const around = 4 * time.Minute // the exchange's lag and a reading
 	p := period{t.horizon(start.from.Add(-around)), start.until}
 	near := slices.DeleteFunc(t.misstated(period{p.from, end.until}), func(m *misstatement) bool {
 		return t.horizon(m.from.Add(-around)).After(start.until)

@@ -161,7 +161,7 @@ func (t *truth) movement(symbol int, p period, qtyAt func(time.Time) float64) (v
 func (t *truth) lossRange(start, end view) (least, most float64) {
 	startLow, startHigh := t.resultRange(start)
 	endLow, endHigh := t.resultRange(end)
-	slack := cent + t.worthOfDoubts(start, end) + t.wrongStart(start, end) + t.wrongEquity(end)
+	slack := cent + t.worthOfDoubts(start, end) + t.wrongStart(start, end) + t.maskedTransfers(start, end) + t.wrongEquity(end)
 	return startLow - endHigh - slack, startHigh - endLow + slack
 }
 

@@ -45,6 +45,11 @@ func (s *Step) listed(loss money.Amount) money.Amount {
 	return zero
 }
 
+// isBelowTransfers reports whether a loss is too small to be any listed transfer.
+func (s *Step) isBelowTransfers(loss money.Amount) bool {
+	return len(s.Transfers) > 0 && !slices.ContainsFunc(s.Transfers, func(value money.Amount) bool { return value.Abs().Less(loss.Add(loss).Abs()) })
+}
+
 // Add adds the unexplained part of a step. What that takes back of earlier jumps is used up. Add returns it as unreal if a transfer or an
 // empty answer has caused it. Otherwise the equity and the prices have only shown a result at different times.
 func (all Jumps) Add(s Step) (next, unreal Jumps) {
@@ -63,7 +68,7 @@ func (all Jumps) Add(s Step) (next, unreal Jumps) {
 	if listed = listed.Add(unreal.total()); listed.Sign() == unreal.total().Sign() { // the jump has also had a result of trading
 		listed = zero
 	}
-	if rest := loss.Add(unreal.total()); isJump(rest) {
+	if rest := loss.Add(unreal.total()); isJump(rest) && !s.isBelowTransfers(rest) {
 		unreal = append(unreal, next.takeBack(rest, func(j Jump) bool { return j.IsSuspect })...)
 	}
 	loss = loss.Add(unreal.total())
