@@ -180,7 +180,10 @@ func (l *Ledger) load(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			if r := known[item.Key]; r != nil && r.cached(item.Rev, format) != nil {
+			if r := known[item.Key]; r != nil {
+				if _, err := r.decode(item.Value, item.Rev, format); err != nil {
+					return err
+				}
 				continue
 			}
 			b, err := book.Decode(item.Value, format)

@@ -42,6 +42,7 @@ type replica struct {
 	isPublishing, isReading atomic.Bool
 	waitingLookups          atomic.Int32
 	readingLoad             atomic.Pointer[load]
+	proposed                atomic.Pointer[encodedBook] // the last write, which the store can announce before it returns
 
 	mu         sync.Mutex // guards the fields below
 	copy       *book.Book // immutable
@@ -55,6 +56,11 @@ type replica struct {
 	isPlanned  bool              // a timer will ask for the facts to be published
 	published  time.Time         // when that last happened
 	activity
+}
+
+type encodedBook struct {
+	book *book.Book
+	text []byte
 }
 
 // fact is something that this node has learned, until the book has it. apply can run for several books.
@@ -77,14 +83,24 @@ func (r *replica) current() *book.Book {
 	return r.copy
 }
 
-// cached returns the copy if it has a revision, or nil.
-func (r *replica) cached(revision uint64, format book.Format) *book.Book {
+// decode returns a stored book, and updates the copy. It saves the work if the copy has that revision, or if this node has written the text.
+func (r *replica) decode(text []byte, revision uint64, format book.Format) (b *book.Book, err error) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.revision != revision || r.copy.Format != format {
-		return nil
+	b, isCurrent := r.copy, r.revision == revision && r.copy.Format == format
+	r.mu.Unlock()
+	switch own := r.proposed.Load(); {
+	case isCurrent:
+		return b, nil
+	case own != nil && own.book.Format == book.LatestFormat && bytes.Equal(own.text, text):
+		b = own.book
+	default:
+		if b, err = book.Decode(text, format); err != nil {
+			return nil, err
+		}
+		b.Credential = r.of
 	}
-	return r.copy
+	r.setCopy(b, revision)
+	return b, nil
 }
 
 // setCopy replaces the copy by a newer one. Prices and orders from elsewhere can take a position past its limit, and no allowance may be
@@ -119,7 +135,7 @@ func (l *Ledger) format(tx *kv.Tx) (f book.Format, err error) {
 	return f, nil
 }
 
-// stored returns the book that a transaction sees, and its text. It decodes the text only if the copy has another revision.
+// stored returns the book that a transaction sees, and its text.
 func (r *replica) stored(tx *kv.Tx) (b *book.Book, text []byte, err error) {
 	text, revision, err := tx.Get(r.key)
 	if errors.Is(err, kv.ErrNotFound) {
@@ -129,15 +145,8 @@ func (r *replica) stored(tx *kv.Tx) (b *book.Book, text []byte, err error) {
 	if err := cmp.Or(err, unknown); err != nil {
 		return nil, nil, err
 	}
-	if b = r.cached(revision, format); b != nil {
-		return b, text, nil
-	}
-	if b, err = book.Decode(text, format); err != nil {
-		return nil, nil, err
-	}
-	b.Credential = r.of
-	r.setCopy(b, revision)
-	return b, text, nil
+	b, err = r.decode(text, revision, format)
+	return b, text, err
 }
 
 // reload brings the copy up to date.
@@ -234,6 +243,7 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Bo
 		after, err := b.Encode(r.now())
 		if err == nil && !bytes.Equal(before, after) {
 			tx.Put(r.key, after)
+			r.proposed.Store(&encodedBook{b, after})
 			addToJournal(tx, r.of, &b.News)
 			tx.OnCommit(func(revision uint64) { committed = revision })
 		}
