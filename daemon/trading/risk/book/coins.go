@@ -114,6 +114,7 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 	o.fills, c.Traded = total, later(c.Traded, o.Seen)
 	b.addOtherFee(c, o, total.OtherFee.Sub(before.OtherFee), state.OtherFeeAsset)
 	if o.isPurchase() {
+		c.IsUnpriced = c.IsUnpriced && !c.Qty.Less(qty) // dust without a price must not hide what a purchase loses
 		c.deposit(qty, cost)
 		c.Cash, c.Bought = c.Cash.Sub(quoteFee), rest(c.Bought.Add(qty), fee)
 		c.payFee(fee, total.sellableFee().Sub(before.sellableFee()))
