@@ -108,31 +108,44 @@ func killDuringSnapshot(t *testing.T, cluster *testcluster.Cluster, random *rand
 func killDuringSnapshotInstall(t *testing.T, cluster *testcluster.Cluster, random *rand.Rand) []*testcluster.Node {
 	t.Helper()
 	victim := cluster.Others(cluster.Leader(t))[random.IntN(2)]
-	victim.Kill()
-	newest := func() string { return listFiles(t, cluster.Leader(t), "raft/snapshots/*.snap*") }
-	for range 2 { // the first may have started before the kill
-		before := newest()
-		testcluster.Eventually(t, "the leader takes a snapshot", time.Minute, func() error {
-			if newest() == before {
-				return errors.New("the leader has no new snapshot")
-			}
-			return nil
-		})
+	for range 4 { // the leader keeps the entries of a member that was lagging at its last report
+		victim.Kill()
+		newest := func() string { return listFiles(t, cluster.Leader(t), "raft/snapshots/*.snap*") }
+		for range 2 { // the first may have started before the kill
+			before := newest()
+			testcluster.Eventually(t, "the leader takes a snapshot", time.Minute, func() error {
+				if newest() == before {
+					return errors.New("the leader has no new snapshot")
+				}
+				return nil
+			})
+		}
+		before := listFiles(t, victim, "state/gen-*")
+		victim.Launch(t)
+		if happensSoon(func() bool { return listFiles(t, victim, "state/gen-*") != before }) {
+			return kill(victim)
+		}
+		cluster.WaitReady(t, victim)
 	}
-	before := listFiles(t, victim, "state/gen-*")
-	victim.Launch(t)
-	waitClosely(t, victim, "installs a snapshot", func() bool { return listFiles(t, victim, "state/gen-*") != before })
-	return kill(victim)
+	t.Fatalf("node %s never installs a snapshot:\n%s", victim.ID, victim.LogTail())
+	return nil
 }
 
 // waitClosely waits until a node does something that takes only a few milliseconds. Eventually checks too rarely for that.
 func waitClosely(t testing.TB, n *testcluster.Node, action string, check func() bool) {
 	t.Helper()
+	if !happensSoon(check) {
+		t.Fatalf("waited a minute until node %s %s:\n%s", n.ID, action, n.LogTail())
+	}
+}
+
+func happensSoon(check func() bool) bool {
 	for deadline := time.Now().Add(time.Minute); !check(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("waited a minute until node %s %s:\n%s", n.ID, action, n.LogTail())
+			return false
 		}
 	}
+	return true
 }
 
 // listFiles returns the names of the files in a node's data folder that match a pattern.
