@@ -23,7 +23,7 @@ type Renewer struct {
 	Renew   func(context.Context) error
 	// report sends a status message to the log and to the service manager.
 	report func(format string, args ...any)
-	// reportPlan is report for the time of the next renewal.
+	// reportPlan is report for the time of the next renewal. It is optional.
 	reportPlan func(format string, args ...any)
 	// AfterExpiry means that renew needs no valid certificate.
 	AfterExpiry bool
@@ -52,7 +52,7 @@ func (r *Renewer) run(ctx context.Context) error {
 			due = forCAFile.Add(time.Duration(early * float64(30*output.Day))) // the whole fleet has the same file
 		}
 		pause := min(time.Until(due), maxPause)
-		if pause > 0 && !due.Equal(reported) {
+		if pause > 0 && !due.Equal(reported) && r.reportPlan != nil {
 			r.reportPlan("the certificate expires at %s and will be renewed at %s", own.NotAfter.UTC().Format(time.RFC3339), due.UTC().Format(time.RFC3339))
 			reported = due
 		}

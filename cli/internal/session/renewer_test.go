@@ -36,7 +36,7 @@ func (r *renewals) renewer() *Renewer {
 			r.own = issue(r.life)
 			return nil
 		},
-		report: func(string, ...any) {}, reportPlan: func(string, ...any) {},
+		report: func(string, ...any) {},
 	}
 }
 
