@@ -190,7 +190,8 @@ func (l *Ledger) NoteStates(of credential.Handle, states ...trade.ListedOrder) {
 			r.cancelled = append(r.cancelled[max(0, len(r.cancelled)+1-book.MaxUnlimited):], s)
 		}
 	}
-	news := slices.DeleteFunc(slices.Clone(states), func(s trade.ListedOrder) bool { return s.Kind != trade.Spot || r.isCurrent() && !r.copy.IsNews(&s) })
+	isCurrent := r.isCurrent() && !slices.ContainsFunc(states, func(s trade.ListedOrder) bool { return s.Successor != "" && r.copy.IsNews(&s) })
+	news := slices.DeleteFunc(slices.Clone(states), func(s trade.ListedOrder) bool { return s.Kind != trade.Spot || isCurrent && !r.copy.IsNews(&s) })
 	if len(news) > 0 && len(r.facts) < maxFacts {
 		r.addFact(func(b *book.Book) { b.NoteStates(news, now) })
 		r.publishSoon()
