@@ -53,6 +53,12 @@ func (c *coins) repayFromCoins() {
 	c.Overdrawn = c.Overdrawn.Sub(qty)
 }
 
+// repayFromFees takes the overdrawn coins for those that fees have taken, as far as the bot may sell these.
+func (c *coins) repayFromFees() {
+	left := rest(c.Overdrawn, c.Fees)
+	c.Fees, c.Overdrawn, c.OverdrawnCash = rest(c.Fees, c.Overdrawn), left, Scale(c.OverdrawnCash, left, c.Overdrawn)
+}
+
 // concludeDoubt turns the overdrawn coins that no order can explain any more into oversold ones, and forgets doubt that has proved harmless.
 func (b *Book) concludeDoubt(c *coins) {
 	if c.Overdrawn.IsZero() && c.DoubtPrice.IsZero() {
@@ -60,10 +66,10 @@ func (b *Book) concludeDoubt(c *coins) {
 	}
 	c.repayFromCoins()
 	if !b.mayExplainOverdrawn(c) {
-		if !c.DoubtPrice.IsZero() && !b.Balances.ShowSales {
-			c.Oversold = c.Oversold.Add(rest(c.Overdrawn, c.Fees))
+		if c.repayFromFees(); !c.DoubtPrice.IsZero() && !b.Balances.ShowSales {
+			c.Oversold = c.Oversold.Add(c.Overdrawn)
 		}
-		c.Fees, c.Overdrawn, c.OverdrawnCash = rest(c.Fees, c.Overdrawn), zero, zero
+		c.Overdrawn, c.OverdrawnCash = zero, zero
 	}
 	if b.owed(c).IsZero() && b.uncovered(c).IsZero() {
 		c.DoubtPrice = zero
