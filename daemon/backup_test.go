@@ -205,9 +205,9 @@ func TestInterruptedExportResumes(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
 		id, export := f.BackUp("--to $DIR/export", "full"), filepath.Join(f.Dir, "export")
-		f.Check(os.CopyFS(export+"-spool", os.DirFS(export)))
-		f.Check(os.RemoveAll(export + "-spool/data")) // so the export fails if the node sends the state again
-		f.Check(os.Rename(export+"-spool", filepath.Join(f.Node.Config.DataDir, "backup-spool", "export")))
+		spool := filepath.Join(f.Node.Config.DataDir, "backup-spool", "export")
+		f.Check(os.CopyFS(spool, os.DirFS(export)))
+		f.Check(os.RemoveAll(filepath.Join(spool, "data"))) // so the export fails if the node sends the state again
 		f.Check(os.Rename(filepath.Join(export, "manifests", id+".json"), filepath.Join(export, "unfinished.json")))
 		f.Check(os.RemoveAll(filepath.Join(export, "audit")))
 		f.BackUp("--to $DIR/export", "incremental")
