@@ -122,6 +122,18 @@ func (o *Order) isNewerThan(listed *trade.ListedOrder) bool {
 	return !listed.Created.IsZero() && listed.Created.Before(o.Sent.Truncate(precision))
 }
 
+// publishingTime returns for how long the book can lack another order like this one. A purchase is added only with its answer.
+func (b *Book) publishingTime(o *Order) time.Duration {
+	for _, n := range b.Nodes {
+		if slices.ContainsFunc(n.Allowances, func(a Allowance) bool {
+			return a.Owner != o.Owner && a.Side == o.Side && IsSamePair(a.Symbol, o.Symbol)
+		}) {
+			return timing.Answer
+		}
+	}
+	return timing.Publish
+}
+
 // identify gives an order without an ID that of a listed order, if it is certain that no other order is meant. It reports whether no
 // listed order can be the wanted one. isComplete means that the lists lag no longer.
 func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, now time.Time) (isAbsent bool) {
@@ -132,7 +144,7 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 		isProved := holder != nil && o.NeedsProof && holder.Owner == o.Owner && holder.Lost.Sub(o.Lost).Abs() < timing.Tick // one batch
 		mayBeOthers := holder != nil || o.NeedsProof || o.isNewerThan(&candidate) ||
 			o.hasOtherNameThan(&candidate) && (!isComplete || len(candidates) > 1)
-		mayBeUnpublished := !isSameName && now.Sub(candidate.Created) < timing.Publish // by another node
+		mayBeUnpublished := !isSameName && now.Sub(candidate.Created) < b.publishingTime(o)
 		mayBeOwners := !isSameName && o.isPurchase() && o.Qty.IsZero() && (o.Money.IsZero() || candidate.QuoteQty != o.Money)
 		mayBeForgotten := !b.Ended.Forgotten.IsZero() && !candidate.Created.After(b.Ended.Forgotten.Add(timing.ClockError)) &&
 			(!candidate.Created.IsZero() || !isProved)
