@@ -26,7 +26,7 @@ var (
 	// ErrNoMatch means that the selectors of a halt or limit fit nothing that exists.
 	ErrNoMatch = problem.Public(problem.NotFound, "nothing matches")
 	// ErrOnlyServices means that they fit only credentials of services such as GitHub. A halt still refuses their requests that change something.
-	ErrOnlyServices = fmt.Errorf("%w that can trade", ErrNoMatch)
+	ErrOnlyServices = problem.Public(problem.NotFound, "nothing matches that can trade")
 )
 
 // Credential is a credential with which orders can be placed.
