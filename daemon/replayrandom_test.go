@@ -212,7 +212,9 @@ func (c *replayCluster) round(totals map[string]int) {
 	}
 	c.store()
 	for i, result := range c.send(requests) {
-		if result != after[i] && after[i] != "refused" {
+		// A new identity needs a second factor only for the rights that it gets, and these can be among the unused ones.
+		givesLess := result == "passed" && strings.HasSuffix(requests[i].procedure, "/CreateIdentity")
+		if result != after[i] && after[i] != "refused" && !givesLess {
 			c.t.Fatalf("without the unused permits, %v is %s, and not %s\n%s\n%v", requests[i], result, after[i], reviewed, c.policies)
 		}
 	}
