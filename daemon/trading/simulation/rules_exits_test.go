@@ -113,7 +113,7 @@ func (n *node) isOversold(o *order) bool {
 func (w *world) hasOutgrownItsValue(o *order) bool {
 	lacksQty := o.money > 0 || o.isForgotten || w.truth.wasOld()
 	low, _ := w.truth.priceRange(o.symbol, period{until: time.Now()})
-	return lacksQty && !o.isAnswered && w.exchange.price(o.symbol) > 1.25*low
+	return (lacksQty && !o.isAnswered || o.side == buy && w.truth.isStranded(o)) && w.exchange.price(o.symbol) > 1.25*low
 }
 
 // isUnstoredPurchase reports whether only an allowance stands for a purchase: its answer is on its way, or its node has just been lost.
