@@ -76,7 +76,7 @@ func tryJoin(t testing.TB, cluster *testcluster.Cluster, n *testcluster.Node) er
 func verifyAuditLog(t testing.TB, cluster *testcluster.Cluster, n *testcluster.Node, mustKeepLogs []*testcluster.Node) {
 	t.Helper()
 	acknowledge := regexp.MustCompile(`warder (audit acknowledge warder/audit/(\w+)/\S+ --entries \d+)`)
-	testcluster.Eventually(t, "the audit log of node "+n.ID+" is proved", time.Minute, func() error {
+	testcluster.Eventually(t, "the audit log of node "+n.ID+" is proved", 5*time.Minute, func() error { // each attempt reads all logs
 		out, err := cluster.TryRun("audit", "verify", "--endpoint", n.Endpoint())
 		if err == nil {
 			return nil
