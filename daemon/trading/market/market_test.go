@@ -92,6 +92,15 @@ var builtin = sync.OnceValues(catalog.Builtin)
 // parse returns the only order in a request. The body is JSON or a form, and the request has the method GET without a body.
 func parse(t *testing.T, profile, target, body string) trade.OrderFacts {
 	t.Helper()
+	orders := parseAll(t, profile, target, body)
+	if len(orders) != 1 {
+		t.Fatalf("got the orders %+v, want one", orders)
+	}
+	return orders[0]
+}
+
+func parseAll(t *testing.T, profile, target, body string) []trade.OrderFacts {
+	t.Helper()
 	profiles, err := builtin()
 	if err != nil {
 		t.Fatal(err)
@@ -110,10 +119,7 @@ func parse(t *testing.T, profile, target, body string) trade.OrderFacts {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(call.Orders()) != 1 {
-		t.Fatalf("got the orders %+v, want one", call.Orders())
-	}
-	return call.Orders()[0]
+	return call.Orders()
 }
 
 // binance returns an order at Binance's spot market.

@@ -278,3 +278,24 @@ func BenchmarkValueAndDeviation(b *testing.B) {
 		}
 	}
 }
+
+// The pending order of a list begins to wait when the market has risen from 100 to the working sale's 200.
+func TestPendingOrderIsValuedAfterItsWorkingOrder(t *testing.T) {
+	const working = "symbol=BTCUSDT&workingType=LIMIT&workingSide=SELL&workingPrice=200&workingQuantity=1&pendingQuantity=1&"
+	for pending, want := range map[string]int64{
+		"pendingSide=SELL&pendingType=STOP_LOSS&pendingStopPrice=190":  190,
+		"pendingSide=BUY&pendingType=TAKE_PROFIT&pendingStopPrice=190": 190,
+		"pendingSide=BUY&pendingType=TAKE_PROFIT&pendingStopPrice=90":  90,
+		"pendingSide=BUY&pendingType=STOP_LOSS&pendingStopPrice=110":   200,
+		"pendingSide=BUY&pendingType=STOP_LOSS&pendingStopPrice=210":   210,
+	} {
+		orders := parseAll(t, "binance", "api.binance.com/api/v3/orderList/oto", working+pending)
+		virtualtime.Test(t, func(t *testing.T) {
+			e := open(t)
+			e.SetPrice("BTCUSDT", "100")
+			if got, err := e.Value(t.Context(), orders[1], money.Amount{}); err != nil || got != money.Int(want) {
+				t.Errorf("%s: got %s, %v, want %d", pending, got, err, want)
+			}
+		})
+	}
+}

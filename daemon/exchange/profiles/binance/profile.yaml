@@ -248,6 +248,7 @@ attributes:
       - {role: additional, if: "on('pendingQuantity')", attributes: pending_pair}
       - {role: attached, if: "not(on('pendingQuantity'))", attributes: pending_above}
       - {role: attached, if: "all(not(on('pendingQuantity')), on('pendingBelowType'))", attributes: pending_below}
+  # A pending order begins to wait when the working order is filled. If that is a sale, the market has risen to its price by then.
   pending:
     side: param('pendingSide')
     qty: param('pendingQuantity')
@@ -255,11 +256,14 @@ attributes:
     at_market: is('pendingType', 'MARKET', 'STOP_LOSS', 'TAKE_PROFIT')
     trigger: >-
       if(on('pendingTrailingDelta'), 'trailing',
-      if(contains('pendingType', 'STOP', 'TAKE_PROFIT'), param('pendingStopPrice'), param('workingPrice')))
+      if(not(contains('pendingType', 'STOP', 'TAKE_PROFIT')), param('workingPrice'),
+      if(any(all(is('pendingSide', 'SELL'), contains('pendingType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingType', 'TAKE_PROFIT')),
+      not(is('workingSide', 'SELL')), not(on('pendingStopPrice'))), param('pendingStopPrice'), max(param('pendingStopPrice'), param('workingPrice')))))
     no_value: on('pendingTrailingDelta')
     trigger_when: >-
-      if(contains('pendingType', 'STOP'), if(is('pendingSide', 'SELL'), 'falls', 'rises'),
-      if(contains('pendingType', 'TAKE_PROFIT'), if(is('pendingSide', 'SELL'), 'rises', 'falls'), if(is('workingSide', 'SELL'), 'rises', 'falls')))
+      if(any(all(is('pendingSide', 'SELL'), contains('pendingType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingType', 'TAKE_PROFIT'))),
+      if(is('workingSide', 'SELL'), if(eq(max(param('pendingStopPrice'), param('workingPrice')), max(param('workingPrice'))), 'reached', 'unknown'), 'falls'),
+      if(any(contains('pendingType', 'STOP', 'TAKE_PROFIT'), is('workingSide', 'SELL')), 'rises', 'falls'))
   pending_above: &pending_above
     side: param('pendingSide')
     qty: param('pendingQuantity')
@@ -267,11 +271,14 @@ attributes:
     at_market: is('pendingAboveType', 'MARKET', 'STOP_LOSS', 'TAKE_PROFIT')
     trigger: >-
       if(on('pendingAboveTrailingDelta'), 'trailing',
-      if(contains('pendingAboveType', 'STOP', 'TAKE_PROFIT'), param('pendingAboveStopPrice'), param('workingPrice')))
+      if(not(contains('pendingAboveType', 'STOP', 'TAKE_PROFIT')), param('workingPrice'),
+      if(any(all(is('pendingSide', 'SELL'), contains('pendingAboveType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingAboveType', 'TAKE_PROFIT')),
+      not(is('workingSide', 'SELL')), not(on('pendingAboveStopPrice'))), param('pendingAboveStopPrice'), max(param('pendingAboveStopPrice'), param('workingPrice')))))
     no_value: on('pendingAboveTrailingDelta')
     trigger_when: >-
-      if(contains('pendingAboveType', 'STOP'), if(is('pendingSide', 'SELL'), 'falls', 'rises'),
-      if(contains('pendingAboveType', 'TAKE_PROFIT'), if(is('pendingSide', 'SELL'), 'rises', 'falls'), if(is('workingSide', 'SELL'), 'rises', 'falls')))
+      if(any(all(is('pendingSide', 'SELL'), contains('pendingAboveType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingAboveType', 'TAKE_PROFIT'))),
+      if(is('workingSide', 'SELL'), if(eq(max(param('pendingAboveStopPrice'), param('workingPrice')), max(param('workingPrice'))), 'reached', 'unknown'), 'falls'),
+      if(any(contains('pendingAboveType', 'STOP', 'TAKE_PROFIT'), is('workingSide', 'SELL')), 'rises', 'falls'))
   pending_below:
     side: param('pendingSide')
     qty: param('pendingQuantity')
@@ -279,11 +286,14 @@ attributes:
     at_market: is('pendingBelowType', 'MARKET', 'STOP_LOSS', 'TAKE_PROFIT')
     trigger: >-
       if(on('pendingBelowTrailingDelta'), 'trailing',
-      if(contains('pendingBelowType', 'STOP', 'TAKE_PROFIT'), param('pendingBelowStopPrice'), param('workingPrice')))
+      if(not(contains('pendingBelowType', 'STOP', 'TAKE_PROFIT')), param('workingPrice'),
+      if(any(all(is('pendingSide', 'SELL'), contains('pendingBelowType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingBelowType', 'TAKE_PROFIT')),
+      not(is('workingSide', 'SELL')), not(on('pendingBelowStopPrice'))), param('pendingBelowStopPrice'), max(param('pendingBelowStopPrice'), param('workingPrice')))))
     no_value: on('pendingBelowTrailingDelta')
     trigger_when: >-
-      if(contains('pendingBelowType', 'STOP'), if(is('pendingSide', 'SELL'), 'falls', 'rises'),
-      if(contains('pendingBelowType', 'TAKE_PROFIT'), if(is('pendingSide', 'SELL'), 'rises', 'falls'), if(is('workingSide', 'SELL'), 'rises', 'falls')))
+      if(any(all(is('pendingSide', 'SELL'), contains('pendingBelowType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingBelowType', 'TAKE_PROFIT'))),
+      if(is('workingSide', 'SELL'), if(eq(max(param('pendingBelowStopPrice'), param('workingPrice')), max(param('workingPrice'))), 'reached', 'unknown'), 'falls'),
+      if(any(contains('pendingBelowType', 'STOP', 'TAKE_PROFIT'), is('workingSide', 'SELL')), 'rises', 'falls'))
   pending_pair: {<<: *pending_above, parts: [{role: alternative, if: "on('pendingBelowType')", attributes: pending_below}]}
   amend: {<<: *spot_account, qty: param('newQty')}
   # Futures. Binance refuses reduceOnly in hedge mode, and positionSide LONG or SHORT in one-way mode (error -4061). So an order that names the
