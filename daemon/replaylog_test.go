@@ -102,7 +102,7 @@ func TestReplayClaimsOnlyWhatARecordShows(t *testing.T) {
 		action := "credential." + c.action
 		n := nodeWithLog(t, 1, func(int) (string, string, map[string]any) { return "operator:shop/ann", action, c.facts })
 		forbid := fmt.Sprintf(`forbid (principal, action == Action::%q, resource) when { %s };`, action, c.forbid)
-		differences, err := n.Replay(t.Context(), shopPolicies(t, permitEverything+forbid))
+		differences, err := n.Replay(t.Context(), shopPolicies(t, permitEverything+forbid), false)
 		testnode.FailOn(t, err)
 		got := ""
 		for _, d := range differences {
@@ -151,7 +151,7 @@ func BenchmarkReplay(b *testing.B) {
 	small, large := nodeWithLog(b, records/10, request), nodeWithLog(b, records, request)
 	proposed := shopPolicies(b, `permit (principal, action == Action::"credential.use", resource) when { context.class == "read" };`)
 	replay := func(ctx context.Context, n *review.Node) {
-		differences, err := n.Replay(ctx, proposed)
+		differences, err := n.Replay(ctx, proposed, false)
 		if err != nil || len(differences) != 1000 || differences[0].GetRequests() != n.Log.Size()/1000 {
 			b.Fatalf("got %d differences, and %v", len(differences), err)
 		}

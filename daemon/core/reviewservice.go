@@ -102,7 +102,8 @@ func (s reviewService) ReplayPolicies(ctx context.Context, request *warderv1.Rep
 		}
 		proposed, err := node.Policies.Propose(writes...)
 		if err == nil {
-			differences, err = node.Replay(ctx, proposed)
+			changesSystem := slices.ContainsFunc(writes, func(w policy.Write) bool { return w.Namespace == policy.SystemNamespace() })
+			differences, err = node.Replay(ctx, proposed, changesSystem)
 		}
 		return err
 	})

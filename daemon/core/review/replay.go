@@ -26,13 +26,14 @@ type verdict struct {
 }
 
 // Replay returns the recorded requests that the proposed policies decide differently than the present ones, in no order.
-func (n *Node) Replay(ctx context.Context, proposed *policy.Set) ([]*warderv1.ReplayDifference, error) {
+// changesSystem means that the two can differ in the namespace system.
+func (n *Node) Replay(ctx context.Context, proposed *policy.Set, changesSystem bool) ([]*warderv1.ReplayDifference, error) {
 	type key struct {
 		verdict
 		identity, action, resource string
 	}
 	found, counts := map[key]*warderv1.ReplayDifference{}, map[warderv1.ReplayOutcome]int{}
-	c := comparison{n.Policies, proposed, policy.ReadAttributes(n.Policies, proposed)}
+	c := comparison{n.Policies, proposed, policy.ReadAttributes(n.Policies, proposed), changesSystem}
 	s := scan{Node: n, isRead: c.isRead, needsFacts: func(r *request) bool { return c.judge(r) != verdict{} }}
 	s.add = func(r *request) {
 		k := key{c.judge(r), n.nameOf(r.Principal), cmp.Or(string(r.Action), r.method), access.ResourceText(r.Resource)}
@@ -56,6 +57,7 @@ func (n *Node) Replay(ctx context.Context, proposed *policy.Set) ([]*warderv1.Re
 type comparison struct {
 	present, proposed *policy.Set
 	isRead            map[string]bool
+	changesSystem     bool
 }
 
 // answers is a check with what the present and the proposed policies say.
@@ -69,6 +71,15 @@ func (a answers) wasDenied() bool { return a.isNeeded() && a.was.Denies() }
 func (a answers) isDenied() bool  { return a.isNeeded() && a.is.Denies() }
 func (a answers) isSure() bool    { return a.was.IsSure && a.is.IsSure }
 
+// dependsOnSystem reports whether a policy that the caller can never write may give the managed identity more rights than the caller has.
+func (a answers) dependsOnSystem() bool {
+	return a.role == controls && a.Principal.Namespace != policy.SystemNamespace()
+}
+
+func (a answers) mayRefuse(e policy.Estimate) bool {
+	return a.role != shows && !e.Allows() || a.dependsOnSystem()
+}
+
 // steps returns the requirements that the caller's sign-in did not meet already.
 func (a answers) steps(e policy.Estimate) policy.Requirements {
 	required := e.Decision.Requirements
@@ -81,7 +92,7 @@ func (a answers) steps(e policy.Estimate) policy.Requirements {
 // mayDiffer reports whether the change can matter to a check.
 func (c comparison) mayDiffer(a answers) bool {
 	// A caller who may not write every policy must have all rights of the other identity. Any statement can change that.
-	if a.role == controls && (!a.is.Allows() || !c.present.HasSameRequirements(c.proposed)) {
+	if a.role == controls && (!a.is.Allows() || !c.present.HasSameRequirements(c.proposed)) || c.changesSystem && a.dependsOnSystem() {
 		return true
 	}
 	if !a.isSure() {
@@ -111,12 +122,11 @@ func (c comparison) judge(r *request) verdict {
 	doubt := slices.IndexFunc(all, func(a answers) bool {
 		switch {
 		case denied >= 0: // it is refused; was it so before?
-			return r.reason != "" && a.role != shows && !a.was.Allows()
+			return r.reason != "" && a.mayRefuse(a.was)
 		case wasDenied: // does it pass all checks?
-			return a.role != shows && !a.is.Allows()
+			return a.mayRefuse(a.is)
 		}
-		mayRefuse := a.role != shows && !a.is.Allows()
-		return c.mayDiffer(a) && (!a.isNeeded() || !a.isSure()) && (mayRefuse || before.Includes(after))
+		return c.mayDiffer(a) && (!a.isNeeded() || !a.isSure()) && (a.mayRefuse(a.is) || before.Includes(after))
 	})
 	switch {
 	case doubt >= 0:
