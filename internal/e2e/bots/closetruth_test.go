@@ -31,6 +31,7 @@ type protectedBot struct {
 	exits  []engine.Order // before closing
 	placed int            // the number of orders before closing
 	rules  engine.Rules   // the last that were set
+	listed engine.Rules   // the last of them that the exchange has published
 
 	isCutOff atomic.Bool // no request reaches the exchange
 
@@ -111,6 +112,9 @@ func (b *protectedBot) setRules(r engine.Rules) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.rules = b.stub.SetRules(b.exchange.name, b.instrument, r)
+	if !r.IsUnlisted {
+		b.listed = b.rules
+	}
 }
 
 func (b *protectedBot) movePrice(factor float64) {
@@ -149,6 +153,14 @@ func (b *protectedBot) isDust(qty float64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return qty < b.rules.MinQty+b.size/100 || b.instrument.Value(qty, b.account.Price(b.instrument)) < max(b.rules.MinValue, 10)+stake/100
+}
+
+// seemsDust is isDust, also by the last published minimum. Nobody can know that the exchange has lowered it since.
+func (b *protectedBot) seemsDust(qty float64) bool {
+	b.mu.Lock()
+	least := b.listed.MinValue
+	b.mu.Unlock()
+	return b.isDust(qty) || !b.isFutures() && b.instrument.Value(qty, b.account.Price(b.instrument)) < least
 }
 
 // original returns the exit that an order stands for, if there is one.
@@ -241,7 +253,7 @@ func (b *protectedBot) falseReports(result *warderv1.CloseResult, hasBlindSpots 
 		}
 	}
 	held, open := b.held(), b.account.Open(engine.Filter{})
-	check(!result.GetComplete() || b.isDust(held), "complete, but the position is open")
+	check(!result.GetComplete() || b.seemsDust(held), "complete, but the position is open")
 	for _, p := range result.GetPositions() {
 		if p.GetSymbol() != b.instrument.Symbol { // a dedicated account has a line for each symbol whose balance is unknown
 			check(p.GetQuantity() == "0", "a position in "+p.GetSymbol())
@@ -256,7 +268,7 @@ func (b *protectedBot) falseReports(result *warderv1.CloseResult, hasBlindSpots 
 			check(held < b.size/100, "closed")
 			check(len(open) == 0 || !result.GetComplete(), "closed, but orders are open")
 		case warderv1.CloseOutcome_CLOSE_OUTCOME_DUST:
-			check(b.isDust(held), "dust")
+			check(b.seemsDust(held), "dust")
 			check(len(open) == 0 || says("stay open"), "dust, but orders are open")
 		default:
 			check(hasBlindSpots || hasFilled || math.Abs(remaining-held) <= inDoubt+b.size/100, "the remaining size")
