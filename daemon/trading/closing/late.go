@@ -141,9 +141,12 @@ func (all botLimits) limitPositions() bool {
 // withholdUnshown withholds the coins that the balance lacks soon after an order, so that they keep their stops.
 func (c *coins) withholdUnshown() {
 	lacking := c.holding.Qty.Sub(c.withheld).Sub(c.Qty)
+	if c.isDust(lacking) || lacking.Mul(money.Int(100)).Less(c.holding.Qty) { // fees explain that
+		return
+	}
 	for _, o := range c.cfg.Controls.Ledger().Book(c.Credential).Ended.Orders {
 		isRecent := c.cfg.Clock().Sub(time.Unix(o.At, 0)) < c.account.Profile.Account.LongestLag()
-		if isRecent && book.IsSamePair(o.Symbol, c.Symbol) && c.withheld.IsZero() && !c.isDust(lacking) {
+		if isRecent && book.IsSamePair(o.Symbol, c.Symbol) && c.withheld.IsZero() {
 			c.withheld, c.whyWithheld, c.isLate = lacking, "the exchange's balance does not show them yet", true
 		}
 	}
