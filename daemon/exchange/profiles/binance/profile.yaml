@@ -258,11 +258,11 @@ attributes:
       if(on('pendingTrailingDelta'), 'trailing',
       if(not(contains('pendingType', 'STOP', 'TAKE_PROFIT')), param('workingPrice'),
       if(any(all(is('pendingSide', 'SELL'), contains('pendingType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingType', 'TAKE_PROFIT')),
-      not(is('workingSide', 'SELL')), not(on('pendingStopPrice'))), param('pendingStopPrice'), max(param('pendingStopPrice'), param('workingPrice')))))
+      not(is('workingSide', 'SELL')), not(on('pendingStopPrice'))), param('pendingStopPrice'), max(opt(param('pendingStopPrice')), opt(param('workingPrice'))))))
     no_value: on('pendingTrailingDelta')
     trigger_when: >-
       if(any(all(is('pendingSide', 'SELL'), contains('pendingType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingType', 'TAKE_PROFIT'))),
-      if(is('workingSide', 'SELL'), if(eq(max(param('pendingStopPrice'), param('workingPrice')), max(param('workingPrice'))), 'reached', 'unknown'), 'falls'),
+      if(is('workingSide', 'SELL'), if(eq(max(opt(param('pendingStopPrice')), opt(param('workingPrice'))), max(opt(param('workingPrice')))), 'reached', 'unknown'), 'falls'),
       if(any(contains('pendingType', 'STOP', 'TAKE_PROFIT'), is('workingSide', 'SELL')), 'rises', 'falls'))
   pending_above: &pending_above
     side: param('pendingSide')
@@ -273,11 +273,11 @@ attributes:
       if(on('pendingAboveTrailingDelta'), 'trailing',
       if(not(contains('pendingAboveType', 'STOP', 'TAKE_PROFIT')), param('workingPrice'),
       if(any(all(is('pendingSide', 'SELL'), contains('pendingAboveType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingAboveType', 'TAKE_PROFIT')),
-      not(is('workingSide', 'SELL')), not(on('pendingAboveStopPrice'))), param('pendingAboveStopPrice'), max(param('pendingAboveStopPrice'), param('workingPrice')))))
+      not(is('workingSide', 'SELL')), not(on('pendingAboveStopPrice'))), param('pendingAboveStopPrice'), max(opt(param('pendingAboveStopPrice')), opt(param('workingPrice'))))))
     no_value: on('pendingAboveTrailingDelta')
     trigger_when: >-
       if(any(all(is('pendingSide', 'SELL'), contains('pendingAboveType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingAboveType', 'TAKE_PROFIT'))),
-      if(is('workingSide', 'SELL'), if(eq(max(param('pendingAboveStopPrice'), param('workingPrice')), max(param('workingPrice'))), 'reached', 'unknown'), 'falls'),
+      if(is('workingSide', 'SELL'), if(eq(max(opt(param('pendingAboveStopPrice')), opt(param('workingPrice'))), max(opt(param('workingPrice')))), 'reached', 'unknown'), 'falls'),
       if(any(contains('pendingAboveType', 'STOP', 'TAKE_PROFIT'), is('workingSide', 'SELL')), 'rises', 'falls'))
   pending_below:
     side: param('pendingSide')
@@ -288,11 +288,11 @@ attributes:
       if(on('pendingBelowTrailingDelta'), 'trailing',
       if(not(contains('pendingBelowType', 'STOP', 'TAKE_PROFIT')), param('workingPrice'),
       if(any(all(is('pendingSide', 'SELL'), contains('pendingBelowType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingBelowType', 'TAKE_PROFIT')),
-      not(is('workingSide', 'SELL')), not(on('pendingBelowStopPrice'))), param('pendingBelowStopPrice'), max(param('pendingBelowStopPrice'), param('workingPrice')))))
+      not(is('workingSide', 'SELL')), not(on('pendingBelowStopPrice'))), param('pendingBelowStopPrice'), max(opt(param('pendingBelowStopPrice')), opt(param('workingPrice'))))))
     no_value: on('pendingBelowTrailingDelta')
     trigger_when: >-
       if(any(all(is('pendingSide', 'SELL'), contains('pendingBelowType', 'STOP')), all(not(is('pendingSide', 'SELL')), contains('pendingBelowType', 'TAKE_PROFIT'))),
-      if(is('workingSide', 'SELL'), if(eq(max(param('pendingBelowStopPrice'), param('workingPrice')), max(param('workingPrice'))), 'reached', 'unknown'), 'falls'),
+      if(is('workingSide', 'SELL'), if(eq(max(opt(param('pendingBelowStopPrice')), opt(param('workingPrice'))), max(opt(param('workingPrice')))), 'reached', 'unknown'), 'falls'),
       if(any(contains('pendingBelowType', 'STOP', 'TAKE_PROFIT'), is('workingSide', 'SELL')), 'rises', 'falls'))
   pending_pair: {<<: *pending_above, parts: [{role: alternative, if: "on('pendingBelowType')", attributes: pending_below}]}
   amend: {<<: *spot_account, qty: param('newQty')}
