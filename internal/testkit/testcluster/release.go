@@ -45,5 +45,8 @@ func BuildCommit(t testing.TB, commit string) (path string) {
 	run(run(".", "git", "rev-parse", "--show-toplevel"), "git", "archive", "--output", archive, commit)
 	run(dir, "tar", "-xf", archive)
 	run(dir, "go", "build", "-trimpath", "-buildvcs=false", "-o", "warder", "./cli/warder")
+	// Linux can map a file that the linker has written with huge pages. That program would be faster than a release, which tar has unpacked.
+	run(dir, "tar", "--remove-files", "-cf", archive, "warder")
+	run(dir, "tar", "-xf", archive)
 	return filepath.Join(dir, "warder")
 }
