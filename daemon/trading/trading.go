@@ -34,9 +34,9 @@ import (
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
 	"warder/daemon/trading/market"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/deadman"
-	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/rules"
 	"warder/daemon/trading/sameaccount"
 )
@@ -180,7 +180,7 @@ func (t *Trading) timerClient(ctx context.Context, of credential.Handle) (accoun
 }
 
 // openAccount returns a reader of the broker account that a credential belongs to.
-func (t *Trading) openAccount(ctx context.Context, of credential.Handle) (ledger.Account, *broker.Profile, error) {
+func (t *Trading) openAccount(ctx context.Context, of credential.Handle) (reader.Source, *broker.Profile, error) {
 	client, err := t.Orders.Account(ctx, of)
 	return client, client.Profile, err
 }

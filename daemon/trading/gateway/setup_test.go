@@ -33,8 +33,8 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
 	"warder/internal/sockets"
 	"warder/internal/testkit/memnet"
 	"warder/keystore"
@@ -123,7 +123,7 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 	return n
 }
 
-func (n *testNode) openAccount(ctx context.Context, of credential.Handle) (ledger.Account, *broker.Profile, error) {
+func (n *testNode) openAccount(ctx context.Context, of credential.Handle) (reader.Source, *broker.Profile, error) {
 	client, err := n.Account(ctx, of)
 	return client, client.Profile, err
 }

@@ -12,8 +12,8 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	prices "warder/daemon/trading/market"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -65,7 +65,7 @@ func openSlowExchange(t *testing.T, l risk.Limit) (*slowExchange, *risk.Controls
 	e.now, e.modes = time.Now, []string{"one-way"}
 	n := risk.New(risk.Config{
 		DB: e.db, Current: func() error { return nil }, ClockOffset: func() time.Duration { return 0 }, Market: e, Node: "one",
-		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
+		OpenAccount: func(context.Context, credential.Handle) (reader.Source, *broker.Profile, error) {
 			return e, profile("binance"), nil
 		},
 		IsLeader: func() bool { return true }, Clock: time.Now, Logger: slog.New(slog.DiscardHandler),

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	prices "warder/daemon/trading/market"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/version"
@@ -54,7 +55,7 @@ type exchange struct {
 	clockSkew  time.Duration
 	// unifiedCoins are the whole coins that the equity includes. source replaces the exchange as the nodes' account.
 	unifiedCoins map[string]int64
-	source       ledger.Account
+	source       reader.Source
 	wallet
 }
 
@@ -87,8 +88,8 @@ func (e *exchange) nodeWith(db *kv.DB) *risk.Controls {
 	e.t.Helper()
 	n := risk.New(risk.Config{
 		DB: db, Current: func() error { return nil }, ClockOffset: func() time.Duration { return e.clockSkew }, Market: e, Keys: e, Node: "one",
-		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
-			return cmp.Or[ledger.Account](e.source, e), profile(cmp.Or(e.profile, "binance")), nil
+		OpenAccount: func(context.Context, credential.Handle) (reader.Source, *broker.Profile, error) {
+			return cmp.Or[reader.Source](e.source, e), profile(cmp.Or(e.profile, "binance")), nil
 		},
 		IsLeader: func() bool { return true }, Clock: func() time.Time { return e.now() }, Logger: slog.New(slog.DiscardHandler),
 	})

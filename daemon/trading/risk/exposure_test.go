@@ -18,8 +18,8 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/virtualtime"
@@ -28,11 +28,11 @@ import (
 
 // orderBook has the open orders of a broker.
 type orderBook struct {
-	ledger.Account // only OpenOrders is called
-	open           []trade.OrderFacts
-	err            error
-	listings       int
-	meanwhile      func() // if set, it is called once while the list is on its way to the node
+	reader.Source // only OpenOrders is called
+	open          []trade.OrderFacts
+	err           error
+	listings      int
+	meanwhile     func() // if set, it is called once while the list is on its way to the node
 }
 
 func (b *orderBook) OpenOrders(context.Context, account.Filter) (listed []trade.ListedOrder, _ error) {

@@ -60,7 +60,7 @@ type Config struct {
 	// FetchWithKey reads prices that a broker shows only to callers with a key. made is when the broker made the answer.
 	FetchWithKey func(ctx context.Context, of credential.Handle, url string) (body []byte, made time.Time, err error)
 	// OpenAccount returns a reader of a credential's account, and the profile of its broker.
-	OpenAccount func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error)
+	OpenAccount func(context.Context, credential.Handle) (reader.Source, *broker.Profile, error)
 	// Keys tells which account a key belongs to. If it is nil, a new key counts as one of the same account.
 	Keys ledger.Keys
 	// CheckTimers returns an error if a credential's account cannot have the cancel-all timers.

@@ -12,8 +12,8 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -25,7 +25,7 @@ type node struct {
 	currentErr  error
 	clockOffset time.Duration
 	market      market
-	account     ledger.Account
+	account     reader.Source
 }
 
 // start is the beginning of a day, on a Monday.
@@ -41,7 +41,7 @@ func newNamedNode(t testing.TB, db *kv.DB, name string) *node {
 	n := &node{now: start.Add(12 * time.Hour)}
 	n.Controls = risk.New(risk.Config{
 		DB: db, Current: func() error { return n.currentErr }, ClockOffset: func() time.Duration { return n.clockOffset }, Market: &n.market, Node: name, Clock: func() time.Time { return n.now }, Logger: slog.New(slog.DiscardHandler),
-		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
+		OpenAccount: func(context.Context, credential.Handle) (reader.Source, *broker.Profile, error) {
 			return n.account, profile("binance"), nil
 		},
 		IsLeader: func() bool { return true },

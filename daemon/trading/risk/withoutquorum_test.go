@@ -20,8 +20,8 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 )
@@ -61,7 +61,7 @@ func (m *member) restart() {
 			return nil
 		},
 		Outage: outage.New(outage.Config{Cluster: m, Patience: time.Second, IsRoot: func(context.Context) bool { return m.isRoot }, Dir: m.dir, Clock: clock}),
-		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
+		OpenAccount: func(context.Context, credential.Handle) (reader.Source, *broker.Profile, error) {
 			return e, profile(cmp.Or(e.profile, "binance")), nil
 		},
 		Logger: slog.New(slog.DiscardHandler),

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
@@ -149,7 +150,7 @@ func (n *node) start() {
 		Current:     func() error { return n.Barrier(w.ctx) },
 		ClockOffset: func() time.Duration { return 0 },
 		IsLeader:    func() bool { return w.cluster.leader() == n },
-		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
+		OpenAccount: func(context.Context, credential.Handle) (reader.Source, *broker.Profile, error) {
 			return w.api, w.profile, nil
 		},
 		Outage: outage.New(outage.Config{

@@ -31,8 +31,8 @@ import (
 	"warder/daemon/trading/gateway/fix"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
 	"warder/internal/fixwire"
 	"warder/internal/testkit/memnet"
 	"warder/keystore"
@@ -115,7 +115,7 @@ func newNodeFor(t testing.TB, setting, version string) *node {
 	n.risk = risk.New(risk.Config{
 		DB: n.access.DB, Current: n.access.CheckNodeHealthy, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
 		Market: n.prices, IsLeader: func() bool { return true }, Clock: func() time.Time { return now },
-		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
+		OpenAccount: func(context.Context, credential.Handle) (reader.Source, *broker.Profile, error) {
 			return nil, nil, errors.ErrUnsupported
 		},
 	})

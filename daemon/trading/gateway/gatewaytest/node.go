@@ -26,8 +26,8 @@ import (
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
 	"warder/internal/sockets"
 	"warder/internal/wsconn"
 )
@@ -76,7 +76,7 @@ func New(t *testing.T, profile string, values credential.Values, prices risk.Mar
 	n.Risk = risk.New(risk.Config{
 		DB: n.access.DB, Current: n.access.CheckNodeCurrent, CheckClock: n.access.CheckClock, ClockOffset: func() time.Duration { return 0 }, Node: "one",
 		Market: prices, IsLeader: isLeader, Clock: time.Now, Logger: logger,
-		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
+		OpenAccount: func(context.Context, credential.Handle) (reader.Source, *broker.Profile, error) {
 			return nil, nil, errors.New("the test has no account")
 		},
 	})

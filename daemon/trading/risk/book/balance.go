@@ -279,9 +279,7 @@ func (b *Book) newComparing(asset string, last *balance, s *Snapshot) *comparing
 	for _, o := range h.orders { // the balance lacks the fees that the book does not know yet
 		h.maySell = h.maySell.Add(o.withheldForFees(Leeway{}))
 	}
-	for _, n := range b.Nodes {
-		h.hasOrders = h.hasOrders || slices.ContainsFunc(n.Allowances, func(a Allowance) bool { return now.isOf(a.Symbol) })
-	}
+	h.hasOrders = h.hasOrders || slices.ContainsFunc(b.allowances(), func(a Allowance) bool { return now.isOf(a.Symbol) })
 	return h
 }
 

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/journal"
 	"warder/daemon/trading/risk/loss"
 )
 
@@ -41,7 +42,7 @@ type Book struct {
 
 // News is what has happened since the book was cloned.
 type News struct {
-	Fills    []Fill
+	Fills    []journal.Fill
 	Notices  []string
 	Counts   [][2]loss.Count // each step of the count of the loss
 	Overruns []Overrun
@@ -55,18 +56,6 @@ type Overrun struct {
 
 func (o Overrun) Error() string {
 	return fmt.Sprintf("a purchase of %s by %s has cost %s, although it was admitted with a value of at most %s", o.Symbol, o.Owner, o.Cost, o.Value)
-}
-
-// Fill is what one statement of the exchange adds to an order's fills.
-type Fill struct {
-	Seen    time.Time
-	Owner   identity.Principal
-	Symbol  string
-	Kind    trade.MarketKind
-	Side    string
-	Qty     money.Amount
-	Cost    money.Amount // 0 if it is unknown
-	OrderID string
 }
 
 // Rules are the parts of a credential's limits that the book applies.

@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/journal"
 	"warder/daemon/trading/risk/timing"
 )
 
@@ -165,7 +166,7 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 
 // noteNewFill adds to the news what a state adds to an order's fills.
 func (b *Book) noteNewFill(o *Order, state *trade.ListedOrder, now time.Time) {
-	f := Fill{Seen: now, Owner: o.Owner, Symbol: o.Symbol, Kind: o.Kind, Side: o.Side, Qty: state.Filled.Sub(o.Filled), OrderID: o.ID}
+	f := journal.Fill{Seen: now, Owner: o.Owner, Symbol: o.Symbol, Kind: o.Kind, Side: o.Side, Qty: state.Filled.Sub(o.Filled), OrderID: o.ID}
 	if o.Kind == trade.Spot || state.QtyInCoins {
 		f.Cost = rest(state.Cost, o.Cost)
 	}

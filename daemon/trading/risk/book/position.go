@@ -36,10 +36,8 @@ func (b *Book) Exposures() []Exposure {
 // Used returns how much of a bound is in use or reserved.
 func (b *Book) Used(bound Bound) (total money.Amount) {
 	all, covered := b.Exposures(), map[Slot]bool{}
-	for _, n := range b.Nodes {
-		for _, a := range n.Allowances {
-			all = append(all, Exposure{a.Slot, a.Value})
-		}
+	for _, a := range b.allowances() {
+		all = append(all, Exposure{a.Slot, a.Value})
 	}
 	for _, e := range all {
 		if _, isKnown := covered[e.Slot]; !isKnown && !e.Value.IsZero() {
@@ -93,6 +91,13 @@ func (b *Book) Node(process string, now time.Time) *Node {
 		b.Nodes[process] = &Node{Updated: now}
 	}
 	return b.Nodes[process]
+}
+
+func (b *Book) allowances() (all []Allowance) {
+	for _, n := range b.Nodes {
+		all = append(all, n.Allowances...)
+	}
+	return all
 }
 
 // HasAllowance reports whether a process has an allowance that matches, for a bot's symbol and kind of market.

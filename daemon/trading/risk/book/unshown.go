@@ -24,10 +24,8 @@ func (b *Book) LateEntries(t Times, now time.Time) (all []trade.ListedOrder) {
 	for _, a := range where(b.dead, func(a *deadAllowance) bool { return !a.isOver(t, now) }) {
 		add(a.worstCase(), false)
 	}
-	for _, n := range b.Nodes {
-		for _, a := range n.Allowances {
-			add(&Order{Place: a.Place, Sent: now}, false)
-		}
+	for _, a := range b.allowances() {
+		add(&Order{Place: a.Place, Sent: now}, false)
 	}
 	return where(all, func(o trade.ListedOrder) bool { return o.Kind != trade.Spot })
 }

@@ -6,19 +6,11 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
-
-// Reading is the count of an account's daily loss at one time. The zero value means that nothing is counted.
-type Reading struct {
-	At     time.Time
-	Equity money.Amount
-	// Loss is counted from Since on, without deposits and withdrawals. A new count begins each day, and when an operator ends a loss limit's halt.
-	Loss  money.Amount
-	Since time.Time
-}
 
 // day is the record of one day in UTC. It has at least one point.
 type day struct {
@@ -50,8 +42,8 @@ func dateOf(at time.Time) string { return at.UTC().Format(time.DateOnly) }
 
 // AddReading notes that an account's count has moved from one reading to the next. It stores the first reading of each five minutes, and
 // the first and the last one of each count.
-func AddReading(tx *kv.Tx, of credential.Handle, last, next Reading) {
-	due := []Reading{last, next}
+func AddReading(tx *kv.Tx, of credential.Handle, last, next loss.Count) {
+	due := []loss.Count{last, next}
 	if last.Since.Equal(next.Since) {
 		if last.At.Truncate(timing.StepToday).Equal(next.At.Truncate(timing.StepToday)) {
 			return
@@ -69,7 +61,7 @@ func AddReading(tx *kv.Tx, of credential.Handle, last, next Reading) {
 }
 
 // add adds a reading of this day. Apart from the day's first point, each five minutes have only one.
-func (d *day) add(r Reading) {
+func (d *day) add(r loss.Count) {
 	at, count := r.At.UTC().Truncate(time.Second), len(d.Points)
 	if count == 0 {
 		*d = day{Since: r.Since.UTC(), Count: r.Since.UTC()}
@@ -119,7 +111,7 @@ type Point struct {
 }
 
 // Results returns the days with readings, and their points, the oldest first. latest is the account's last reading, which may not be stored yet.
-func Results(tx *kv.Tx, of credential.Handle, latest Reading, now time.Time) (days []Day, points []Point, err error) {
+func Results(tx *kv.Tx, of credential.Handle, latest loss.Count, now time.Time) (days []Day, points []Point, err error) {
 	stored, err := kvjson.List[day](tx, resultsKey(of))
 	if err != nil {
 		return nil, nil, err
@@ -152,11 +144,11 @@ func Results(tx *kv.Tx, of credential.Handle, latest Reading, now time.Time) (da
 }
 
 // CountSoFar returns the stored readings of the count that a reading belongs to, the oldest first.
-func CountSoFar(tx *kv.Tx, of credential.Handle, latest Reading) (readings []Reading) {
+func CountSoFar(tx *kv.Tx, of credential.Handle, latest loss.Count) (readings []loss.Count) {
 	d := get[day](tx, resultsKey(of, dateOf(latest.At)))
 	for _, p := range d.Points {
 		if d.Count.Equal(latest.Since) && !p.At.Before(d.Count.Truncate(time.Second)) {
-			readings = append(readings, Reading{p.At, p.Equity, d.Earlier.Sub(p.Result), d.Count})
+			readings = append(readings, loss.Count{At: p.At, Equity: p.Equity, Loss: d.Earlier.Sub(p.Result), Since: d.Count})
 		}
 	}
 	return readings

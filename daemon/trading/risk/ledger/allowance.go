@@ -13,7 +13,6 @@ import (
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
-	"warder/keystore/kv"
 )
 
 // share is a divisor: a node reserves 1/share of what is left of a position limit.
@@ -106,28 +105,26 @@ func (r *replica) reserve(ctx context.Context, t *Ticket, terms Terms) error {
 	if r.spend(t, terms) { // another order has refilled the allowance meanwhile
 		return nil
 	}
-	var refusal error
 	g, need := grant{place: t.answer.Order.Place, terms: terms.Revision, bounds: terms.Bounds()}, t.answer.Order.Value
-	err := r.updateInTurn(ctx, func(_ *kv.Tx, b *book.Book) error {
+	err := r.updateInTurn(ctx, func(b *book.Book) error {
 		free, tightest := b.Free(g.bounds)
 		if free.Less(need) { // this node's other allowances may be in the way
 			r.dropUnused()
 			r.addOwnState(b)
 			free, tightest = b.Free(g.bounds)
 		}
-		refusal = nil
 		if breach := b.Breach(&terms.Needs.Limits); breach != nil {
-			refusal = breach
-		} else if free.Less(need) && len(g.bounds) > 0 {
-			refusal = &ExceededError{Index: tightest, Used: b.Used(g.bounds[tightest])}
-		} else {
-			g.value = extra(free.Sub(need), need)
-			b.Nodes[r.process].Grant(g.place, need.Add(g.value), r.now())
+			return breach
 		}
+		if free.Less(need) && len(g.bounds) > 0 {
+			return &ExceededError{Index: tightest, Used: b.Used(g.bounds[tightest])}
+		}
+		g.value = extra(free.Sub(need), need)
+		b.Nodes[r.process].Grant(g.place, need.Add(g.value), r.now())
 		return nil
 	})
-	if err != nil || refusal != nil {
-		return cmp.Or(err, refusal)
+	if err != nil {
+		return err
 	}
 	r.addGrants(g)
 	r.mu.Lock()

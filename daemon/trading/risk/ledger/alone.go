@@ -31,19 +31,12 @@ func (r *replica) localSales() []book.LocalSale {
 func (r *replica) changeLocalSales(change func(own []book.LocalSale) []book.LocalSale) error {
 	r.local.mu.Lock()
 	defer r.local.mu.Unlock()
-	var own, others []book.LocalSale
-	for _, s := range r.local.all {
-		if s.Credential == r.of {
-			own = append(own, s)
-		} else {
-			others = append(others, s)
-		}
-	}
+	own := slices.DeleteFunc(slices.Clone(r.local.all), func(s book.LocalSale) bool { return s.Credential != r.of })
 	changed := change(slices.Clone(own))
 	if r.local.err != nil || slices.Equal(changed, own) {
 		return r.local.err
 	}
-	all := append(others, changed...)
+	all := append(slices.DeleteFunc(slices.Clone(r.local.all), func(s book.LocalSale) bool { return s.Credential == r.of }), changed...)
 	if err := outage.Save(r.cfg.Outage, outage.Sales, all); err != nil {
 		return fmt.Errorf("store the sales without quorum: %w", err)
 	}
@@ -57,10 +50,8 @@ func (r *replica) storeLocalSale(ctx context.Context, t *Ticket, s *Sale, asked 
 	known, o := r.known(), &t.answer.Order
 	sale := book.LocalSale{Credential: r.of, Process: r.process, Price: r.priceForDoubt(ctx, s), IsCredit: s.IsOnCredit}
 	err := r.changeLocalSales(func(own []book.LocalSale) []book.LocalSale {
-		r.mu.Lock()
-		o.Key, o.Sent = r.newKey(), r.now() // the numbers of the sales rise in the order of the list
-		sale.Number, sale.Order = r.lastNumber, *o
-		r.mu.Unlock()
+		o.Key, o.Sent = r.newKey(), r.now()
+		sale.Number, sale.Order = r.lastOrder.Add(1), *o // the numbers of the sales rise in the order of the list
 		if refusal = known.CheckLocalSale(own, sale, s.Facts.Replaces, s.Leeway, asked != nil); refusal != nil {
 			return own
 		}

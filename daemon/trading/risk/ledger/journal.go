@@ -28,7 +28,7 @@ func (l *Ledger) Results(ctx context.Context, of credential.Handle) (results Res
 	err = l.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		b, _, err := r.stored(tx)
 		if results.HasJournal = journal.IsEnabled(tx); err == nil {
-			results.Days, results.Points, err = journal.Results(tx, of, journal.Reading(b.Day.Count()), l.cfg.Clock())
+			results.Days, results.Points, err = journal.Results(tx, of, b.Day.Count(), l.cfg.Clock())
 		}
 		return err
 	})
@@ -53,7 +53,7 @@ func (l *Ledger) WholeLossHistory(ctx context.Context, of credential.Handle, s *
 	first := s.LossHistory[0].At
 	err = l.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		samples = nil
-		for _, r := range journal.CountSoFar(tx, of, journal.Reading{At: first, Since: s.LossSince}) {
+		for _, r := range journal.CountSoFar(tx, of, loss.Count{At: first, Since: s.LossSince}) {
 			if r.At.Before(first.Truncate(time.Minute)) {
 				samples = append(samples, loss.Sample{At: r.At, Loss: r.Loss})
 			}

@@ -9,7 +9,6 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
-	"warder/keystore/kv"
 )
 
 // Keys tells which account a credential's key belongs to.
@@ -52,7 +51,7 @@ func (r *replica) identifyKey(ctx context.Context) error {
 			next.Account = hex.EncodeToString(digest[:12])
 		}
 		r.NoteChange(r.of)
-		return r.update(ctx, func(_ *kv.Tx, b *book.Book) error { b.SetKey(next, r.now()); return nil })
+		return r.update(ctx, func(b *book.Book) error { b.SetKey(next, r.now()); return nil })
 	})
 	if !isNeeded {
 		return nil

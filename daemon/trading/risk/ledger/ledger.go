@@ -27,9 +27,6 @@ import (
 	"warder/keystore/kv"
 )
 
-// Account reads one account from its exchange.
-type Account = reader.Source
-
 // Config configures a Ledger. Every field but Keys and Outage is required.
 type Config struct {
 	DB     *kv.DB
@@ -85,12 +82,13 @@ func (l *Ledger) now() time.Time { return l.cfg.Clock().Round(0) }
 func (l *Ledger) replica(of credential.Handle) *replica {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r := l.replicas[of]
-	if r == nil {
-		r = newReplica(l, of)
-		l.replicas[of] = r
+	if l.replicas[of] == nil {
+		l.replicas[of] = &replica{
+			Ledger: l, of: of, key: bookKey(of), writing: make(chan struct{}, 1), copy: &book.Book{Credential: of},
+			allowances: map[book.Place]*allowance{}, refunds: map[string]refund{},
+		}
 	}
-	return r
+	return l.replicas[of]
 }
 
 func (l *Ledger) allReplicas() []*replica {

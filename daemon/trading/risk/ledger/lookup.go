@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
-	"warder/keystore/kv"
 )
 
 // creditLookups is how many orders on credit a node looks up at once if no sale waits for that.
@@ -62,16 +62,14 @@ func (r *replica) storeReport(ctx context.Context) func(*book.Report) error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timing.Store)
 		defer cancel()
 		defer context.AfterFunc(r.running, cancel)()
-		return r.update(ctx, func(_ *kv.Tx, b *book.Book) error { b.ApplyReport(report, r.now()); return nil })
+		return r.update(ctx, func(b *book.Book) error { b.ApplyReport(report, r.now()); return nil })
 	}
 }
 
 // readCredit looks up some orders on credit. One that cannot be read keeps counting as filled.
 func (r *replica) readCredit(ctx context.Context) {
 	now := r.now()
-	r.mu.Lock()
-	r.creditRead = now
-	r.mu.Unlock()
+	r.noteActivity(func(a *activity, _ time.Time) { a.creditRead = now })
 	ctx, cancel := context.WithTimeout(ctx, timing.Read)
 	defer cancel()
 	if e, err := r.open(ctx); err == nil {

@@ -45,7 +45,7 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 	defer cancel()
 	_ = r.followOrdersAt(wait, at) // the operator's quantity includes the fills so far, so they must not count again
 	isCredit := closed == nil && !e.Profile.Account.FollowsSpot()
-	err = r.update(ctx, func(_ *kv.Tx, b *book.Book) (err error) {
+	err = r.update(ctx, func(b *book.Book) (err error) {
 		before, err = b.Assign(at, qty, price, isCredit)
 		now, _ = b.CoinsOf(owner, name)
 		return err
@@ -55,23 +55,20 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 
 // AdoptOrders makes open spot orders a bot's. What they fill from now on changes its coins. Orders that the book knows stay as they are.
 func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner identity.Principal, orders []trade.ListedOrder) (err error) {
-	r, values, keys := l.replica(of), make([]money.Amount, len(orders)), make([]string, len(orders))
+	r, values := l.replica(of), make([]money.Amount, len(orders))
 	if err := r.followKey(ctx); err != nil {
 		return err
 	}
 	for i := range orders {
-		r.mu.Lock()
-		keys[i] = r.newKey()
-		r.mu.Unlock()
 		if o := &orders[i]; o.Side == book.Buy {
 			if values[i], err = snapshot.UnfilledValue(l.cfg.WithKey(ctx, of), l.cfg.Prices, o, r.needs().Margin); err != nil {
 				return err
 			}
 		}
 	}
-	return r.update(ctx, func(_ *kv.Tx, b *book.Book) error {
+	return r.update(ctx, func(b *book.Book) error {
 		for i := range orders {
-			b.Adopt(keys[i], owner, &orders[i], values[i], r.needs().IsDedicated, l.now())
+			b.Adopt(r.newKey(), owner, &orders[i], values[i], r.needs().IsDedicated, l.now())
 		}
 		return nil
 	})
@@ -79,10 +76,10 @@ func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner id
 
 // ResetPeak makes an account's present result the peak from which its drawdown counts.
 func (l *Ledger) ResetPeak(ctx context.Context, of credential.Handle) error {
-	return l.replica(of).update(ctx, func(tx *kv.Tx, b *book.Book) error {
-		b.ResetPeak()
-		return upgrade.Require(tx, version.Release040, "--reset-peak")
-	})
+	if err := l.cfg.DB.View(ctx, func(tx *kv.Tx) error { return upgrade.Require(tx, version.Release040, "--reset-peak") }); err != nil {
+		return err
+	}
+	return l.replica(of).update(ctx, func(b *book.Book) error { b.ResetPeak(); return nil })
 }
 
 // BookIn returns the book of a credential as a transaction sees it, or [kv.ErrNotFound].

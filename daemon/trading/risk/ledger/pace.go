@@ -37,26 +37,25 @@ type activity struct {
 	balancesAsked        time.Time // when a sale last wanted them
 }
 
-func (l *Ledger) noteActivity(of credential.Handle, note func(a *activity, now time.Time)) {
-	r := l.replica(of)
+func (r *replica) noteActivity(note func(a *activity, now time.Time)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	note(&r.activity, l.now())
+	note(&r.activity, r.now())
 }
 
 // NoteChange notes that orders or positions of a credential may have ended. An entry that does not fit then leads to a new reading at once.
 func (l *Ledger) NoteChange(of credential.Handle) {
-	l.noteActivity(of, func(a *activity, now time.Time) { a.hasChanged, a.lastChange = true, now })
+	l.replica(of).noteActivity(func(a *activity, now time.Time) { a.hasChanged, a.lastChange = true, now })
 }
 
 // NoteFill notes that the exchange has reported a fill. This node then reads the account as soon as the exchange's interval allows.
 func (l *Ledger) NoteFill(of credential.Handle) {
-	l.noteActivity(of, func(a *activity, now time.Time) { a.hasChanged, a.lastFill = true, now })
+	l.replica(of).noteActivity(func(a *activity, now time.Time) { a.hasChanged, a.lastFill = true, now })
 }
 
 // NoteCancellation notes that a bot has cancelled orders.
 func (l *Ledger) NoteCancellation(of credential.Handle) {
-	l.noteActivity(of, func(a *activity, now time.Time) { a.lastCancellation = now })
+	l.replica(of).noteActivity(func(a *activity, now time.Time) { a.lastCancellation = now })
 }
 
 // askForBalances makes the next reading include the balances. It returns false if they are new, or if this node has news about orders.

@@ -13,7 +13,6 @@ import (
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
-	"warder/keystore/kv"
 )
 
 var noNeeds snapshot.Needs
@@ -30,7 +29,7 @@ func (l *Ledger) AdmitEntries(ctx context.Context, of credential.Handle, needs *
 	if err := r.followKey(ctx); err != nil {
 		return unread(err)
 	}
-	l.noteActivity(of, func(a *activity, now time.Time) { a.lastEntry = now })
+	r.noteActivity(func(a *activity, now time.Time) { a.lastEntry = now })
 	if admits() == nil {
 		return nil
 	}
@@ -67,7 +66,7 @@ func (r *replica) read(ctx, work context.Context) error {
 	}
 	r.mu.Unlock()
 	return r.cfg.Reader(r.of).Share(ctx, "the book "+needs.Scope, since, func() error {
-		r.noteActivity(r.of, func(a *activity, now time.Time) { a.hasChanged, a.lastRead = false, now })
+		r.noteActivity(func(a *activity, now time.Time) { a.hasChanged, a.lastRead = false, now })
 		reading, cancel := context.WithTimeout(r.cfg.WithKey(work, r.of), snapshot.Longest+timing.Store)
 		defer cancel()
 		err := r.readAndStore(reading, needs)
@@ -109,7 +108,7 @@ func (r *replica) readAndStore(ctx context.Context, needs *snapshot.Needs) error
 	if s == nil {
 		return missing
 	}
-	stored := r.update(ctx, func(_ *kv.Tx, b *book.Book) error {
+	stored := r.update(ctx, func(b *book.Book) error {
 		if read := request.Before.Key.Account; read != "" && b.Key.Account != read {
 			return errors.New("the API key changed while Warder read the account")
 		}

@@ -40,6 +40,7 @@ type replica struct {
 
 	writing                 chan struct{} // capacity 1; held while this node changes the book
 	isPublishing, isReading atomic.Bool
+	lastOrder               atomic.Uint64
 	waitingLookups          atomic.Int32
 	readingLoad             atomic.Pointer[load]
 	proposed                atomic.Pointer[encodedBook] // the last write, which the store can announce before it returns
@@ -51,7 +52,7 @@ type replica struct {
 	allowances map[book.Place]*allowance
 	renewed    time.Time         // when the book last got this node's allowances
 	facts      []fact            // that the copy lacks, the oldest first
-	lastNumber uint64            // of an order or a fact
+	lastNumber uint64            // of a fact
 	refunds    map[string]refund // by the key of the order
 	isPlanned  bool              // a timer will ask for the facts to be published
 	published  time.Time         // when that last happened
@@ -67,13 +68,6 @@ type encodedBook struct {
 type fact struct {
 	number uint64
 	apply  func(*book.Book)
-}
-
-func newReplica(l *Ledger, of credential.Handle) *replica {
-	return &replica{
-		Ledger: l, of: of, key: bookKey(of), writing: make(chan struct{}, 1), copy: &book.Book{Credential: of},
-		allowances: map[book.Place]*allowance{}, refunds: map[string]refund{},
-	}
 }
 
 // current returns this node's copy of the book. The caller must not change it.
@@ -163,10 +157,9 @@ func (r *replica) addFact(apply func(*book.Book)) {
 	r.facts = append(r.facts, fact{r.lastNumber, apply})
 }
 
-// newKey returns a key for an order. The caller holds mu.
+// newKey returns a key for an order.
 func (r *replica) newKey() string {
-	r.lastNumber++
-	return r.process[:8] + "-" + strconv.FormatUint(r.lastNumber, 10)
+	return r.process[:8] + "-" + strconv.FormatUint(r.lastOrder.Add(1), 10)
 }
 
 // addFacts adds the facts that a book lacks, and returns this node's entry.
@@ -192,13 +185,14 @@ func (r *replica) known() *book.Book {
 }
 
 // update changes the book in a transaction that also publishes this node's facts, allowances and local sales. change can run several times.
-func (r *replica) update(ctx context.Context, change func(*kv.Tx, *book.Book) error) error {
+// If it refuses, the transaction still commits, and update returns the refusal.
+func (r *replica) update(ctx context.Context, change func(*book.Book) error) error {
 	return r.inTurn(ctx, func() error { return r.updateInTurn(ctx, change) })
 }
 
 // flush publishes what the book lacks.
 func (r *replica) flush(ctx context.Context) error {
-	return r.update(ctx, func(*kv.Tx, *book.Book) error { return nil })
+	return r.update(ctx, func(*book.Book) error { return nil })
 }
 
 func (r *replica) inTurn(ctx context.Context, write func() error) error {
@@ -211,11 +205,12 @@ func (r *replica) inTurn(ctx context.Context, write func() error) error {
 	}
 }
 
-func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Book) error) error {
+func (r *replica) updateInTurn(ctx context.Context, change func(*book.Book) error) error {
 	var (
 		b         *book.Book
 		merged    []book.LocalSale
 		halts     []error
+		refusal   error
 		committed uint64
 	)
 	err := r.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
@@ -230,9 +225,7 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Bo
 		r.addOwnState(b)
 		merged = r.localSales() // after the facts, because a local sale has its answer before they do
 		b.Merge(merged, r.now())
-		if err := change(tx, b); err != nil {
-			return err
-		}
+		refusal = change(b)
 		b.Conclude(r.now())
 		halts = b.Halts(&r.needs().Rules, r.now())
 		for _, cause := range halts {
@@ -244,7 +237,10 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Bo
 		if err == nil && !bytes.Equal(before, after) {
 			tx.Put(r.key, after)
 			r.proposed.Store(&encodedBook{b, after})
-			addToJournal(tx, r.of, &b.News)
+			journal.AddFills(tx, r.of, b.News.Fills)
+			for _, step := range b.News.Counts {
+				journal.AddReading(tx, r.of, step[0], step[1])
+			}
 			tx.OnCommit(func(revision uint64) { committed = revision })
 		}
 		return err
@@ -272,7 +268,7 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Bo
 	for _, text := range b.News.Notices {
 		r.cfg.Logger.WarnContext(ctx, "an account needs its owner's attention", "credential", r.of, "notice", text)
 	}
-	return nil
+	return refusal
 }
 
 // addOwnState writes this node's facts and allowances into a book. Orders that start or end afterwards stay within these allowances.
@@ -313,7 +309,7 @@ func (r *replica) publishNews(ctx context.Context) {
 	defer cancel()
 	_ = r.inTurn(ctx, func() error {
 		var grants []grant
-		err := r.updateInTurn(ctx, func(_ *kv.Tx, b *book.Book) error { grants = r.planRefills(b); return nil })
+		err := r.updateInTurn(ctx, func(b *book.Book) error { grants = r.planRefills(b); return nil })
 		if err == nil {
 			r.addGrants(grants...)
 		}
@@ -340,16 +336,5 @@ func (r *replica) askToPublish() {
 	select {
 	case r.toPublish <- r:
 	default: // the next tick does it
-	}
-}
-
-func addToJournal(tx *kv.Tx, of credential.Handle, news *book.News) {
-	var fills []journal.Fill
-	for _, f := range news.Fills {
-		fills = append(fills, journal.Fill(f))
-	}
-	journal.AddFills(tx, of, fills)
-	for _, step := range news.Counts {
-		journal.AddReading(tx, of, journal.Reading(step[0]), journal.Reading(step[1]))
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
-	"warder/keystore/kv"
 )
 
 // Sale is a spot sale that needs the bot's own coins. If its facts amend a sale that keeps its ID, it changes that sale's quantity.
@@ -100,9 +99,8 @@ func (r *replica) prepareSale(ctx context.Context, sale *book.Order, isDedicated
 }
 
 func (r *replica) storeSale(ctx context.Context, t *Ticket, s *Sale, asked *book.Inquiry) error {
-	var refusal error
 	sale := &book.Sale{Order: t.answer.Order, Replaces: s.Facts.Replaces, Amends: s.Facts.AmendedID, Listed: s.Listed, IsOnCredit: s.IsOnCredit, IsClosing: s.IsClosing}
-	err := r.update(ctx, func(_ *kv.Tx, b *book.Book) error {
+	return r.update(ctx, func(b *book.Book) (refusal error) {
 		if s.IsDedicated {
 			b.Claim(&sale.Order)
 		}
@@ -110,9 +108,8 @@ func (r *replica) storeSale(ctx context.Context, t *Ticket, s *Sale, asked *book
 		if t.isInDoubt, refusal = b.Sell(sale, s.Leeway, asked, now); refusal == nil {
 			t.answer.Order.Sent, t.answer.IsStored = now, true
 		}
-		return nil
+		return refusal
 	})
-	return cmp.Or(err, refusal)
 }
 
 // sellOrAsk calls store. If the coins are lacking, it reads the bot's orders with ask, and tries again, at last in doubt. A slow answer is a
@@ -180,9 +177,7 @@ func (r *replica) askForExit(ctx context.Context, ask func(context.Context) erro
 		return ask(work)
 	})
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.lastSlow = r.now()
+		r.noteActivity(func(a *activity, now time.Time) { a.lastSlow = now })
 	}
 	return err
 }

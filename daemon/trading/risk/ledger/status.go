@@ -13,7 +13,6 @@ import (
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
-	"warder/keystore/kv"
 )
 
 // Status is what Warder knows about an account.
@@ -152,6 +151,6 @@ func (l *Ledger) StoreModes(ctx context.Context, of credential.Handle, modes []s
 	if !slices.Equal(modes, l.Book(of).Modes) && !l.cfg.Outage.IsSeparated() {
 		ctx, cancel := context.WithTimeout(ctx, timing.Tick) // an exit waits, and the quorum may just have been lost
 		defer cancel()
-		_ = l.replica(of).update(ctx, func(_ *kv.Tx, b *book.Book) error { b.Modes = modes; return nil })
+		_ = l.replica(of).update(ctx, func(b *book.Book) error { b.Modes = modes; return nil })
 	}
 }

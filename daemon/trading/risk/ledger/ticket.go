@@ -42,9 +42,7 @@ type Ticket struct {
 // Follow returns a ticket for an order that no position limit counts. A spot order changes its owner's coins when it is filled.
 func (l *Ledger) Follow(o Order) *Ticket {
 	r := l.replica(o.Credential)
-	r.mu.Lock()
-	order, sizes := book.NewOrder(r.newKey(), o.Owner, o.Side, o.Facts, l.now()), r.copy.Reading.Sizes
-	r.mu.Unlock()
+	order, sizes := book.NewOrder(r.newKey(), o.Owner, o.Side, o.Facts, l.now()), r.current().Reading.Sizes
 	order.IsLimited, order.HasTwoIDs = o.IsLimited, o.HasTwoIDs
 	if o.HasTwoIDs { // it names only one of the two
 		order.ClientID = ""

@@ -58,7 +58,7 @@ type heldCoins struct {
 type Count struct {
 	At           time.Time
 	Equity, Loss money.Amount
-	Since        time.Time
+	Since        time.Time // a new count begins each day, and when an operator ends a halt for a loss
 }
 
 // Count returns the present count.
