@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -26,9 +27,7 @@ func (b *Balances) Add(asset, name string) {
 	if b.Assets == nil {
 		b.Assets = map[string]*balance{}
 	}
-	if b.Assets[asset] == nil {
-		b.Assets[asset] = &balance{}
-	}
+	b.Assets[asset] = cmp.Or(b.Assets[asset], &balance{})
 	if each := b.Assets[asset]; !each.isOf(name) {
 		each.Symbols = append(each.Symbols, symbol.Key(name))
 	}

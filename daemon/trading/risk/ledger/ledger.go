@@ -165,30 +165,22 @@ func (r *replica) tick(ctx context.Context, start func(isRunning *atomic.Bool, j
 
 // load brings this node's copy of every book up to date.
 func (l *Ledger) load(ctx context.Context) error {
-	known := map[kv.Key]*replica{}
-	for _, r := range l.allReplicas() {
-		known[r.key] = r
-	}
 	return l.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		format, err := l.format(tx)
 		if err != nil {
 			return err
 		}
 		for item, err := range tx.Scan(kv.K(prefix)) {
+			var of credential.Handle
+			if parts := item.Key.Parts(); len(parts) == 3 { // as in bookKey
+				err = errors.Join(err, of.Namespace.UnmarshalText([]byte(parts[1])), of.Name.UnmarshalText([]byte(parts[2])))
+			}
 			if err != nil {
 				return err
 			}
-			if r := known[item.Key]; r != nil {
-				if _, err := r.decode(item.Value, item.Rev, format); err != nil {
-					return err
-				}
-				continue
-			}
-			b, err := book.Decode(item.Value, format)
-			if err != nil {
+			if _, err := l.replica(of).decode(item.Value, item.Rev, format); err != nil {
 				return err
 			}
-			l.replica(b.Credential).setCopy(b, item.Rev)
 		}
 		return nil
 	})

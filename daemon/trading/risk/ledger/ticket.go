@@ -149,7 +149,6 @@ func (t *Ticket) Settle(result Settlement) {
 	if o.ID == result.OrderID {
 		a.State = result.Order
 	}
-	isSpot := o.Kind == trade.Spot
 	if t.isLocal {
 		r.settleLocalSale(&a)
 	}
@@ -166,10 +165,10 @@ func (t *Ticket) Settle(result Settlement) {
 	if !a.Credit.Coins.IsZero() {
 		r.lastChange = now
 	}
-	if isSpot && t.correct != nil {
+	if o.Kind == trade.Spot && t.correct != nil {
 		r.refunds[o.Key] = refund{r.lastNumber, t.correct}
 	}
-	if isSpot {
+	if o.Kind == trade.Spot {
 		r.publishSoon()
 	}
 }
