@@ -364,7 +364,7 @@ func TestClosedFillsDoNotWaitForAReading(t *testing.T) {
 			e.wait(3 * time.Second)
 		}
 		e.latePositions = []trade.Position{}
-		e.fillAtOnce(n, reducing(futures("sell", 90)), false) // there is nothing to close
+		e.rest(n, reducing(futures("sell", 90))).Ended = true // there is nothing to close
 		e.fillAtOnce(n, futures("buy", 90), true)
 		e.wait(10 * time.Second)
 		e.refuse(n, futures("buy", 90), "of which 900 is held")

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -243,15 +244,21 @@ func (g *reading) readPositions(ctx context.Context) (err error) {
 	}
 	history, hasHistory := g.exchange.Source.(reader.FillSource)
 	unshown := g.Before.UnshownEntries(&g.s)
-	if !hasHistory || len(unshown) == 0 {
+	if g.s.HasNoHistory = !hasHistory; !hasHistory || len(unshown) == 0 {
 		return nil
+	}
+	for _, o := range g.Before.Orders { // an earlier exit can explain why the positions have not changed
+		if o.IsExit && !o.IsStated && slices.ContainsFunc(unshown, func(entry *book.Order) bool { return entry.Symbol == o.Symbol && entry.Kind == o.Kind }) {
+			unshown = append(unshown, o)
+		}
 	}
 	filter, oldest := filterFor(unshown), slices.MinFunc(unshown, func(a, b *book.Order) int { return a.Sent.Compare(b.Sent) })
 	filter.Lists, filter.Kinds = nil, []trade.MarketKind{oldest.Kind} // a stop can be in another list
 	since := later(oldest.Sent.Add(-timing.ClockError), g.s.Began.Add(-timing.History))
 	ctx, cancel := context.WithTimeout(ctx, timing.Read/2) // the rest of the reading matters more
 	defer cancel()
-	if ended, err := history.RecentFills(ctx, filter, since.Add(g.exchange.ahead)); err == nil {
+	ended, err := history.RecentFills(ctx, filter, since.Add(g.exchange.ahead))
+	if g.s.HasNoHistory = errors.Is(err, account.ErrUnsupported) || errors.Is(err, account.ErrNoAccess); err == nil {
 		g.s.EndedFutures = slices.SortedStableFunc(slices.Values(ended), ByAge)
 	}
 	return nil

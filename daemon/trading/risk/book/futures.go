@@ -192,7 +192,10 @@ func (o *Order) findIn(states []trade.ListedOrder) *trade.ListedOrder {
 func (o *Order) stateFill(state *trade.ListedOrder, now time.Time) {
 	filled, shown := rest(state.Filled, o.Filled), rest(o.unfilled(), o.Unshown)
 	o.Value, o.Unshown = Scale(o.Value, filled, o.unfilled()), rest(filled, shown)
-	o.Seen, o.IsStated, o.HasStop = later(o.Seen, now), true, o.HasStop || o.ID == "" // no exit was noted for it
+	if o.CanRest || o.ID == "" || !state.Ended { // otherwise it was filled by the time of its answer
+		o.Seen = later(o.Seen, now)
+	}
+	o.IsStated, o.HasStop = true, o.HasStop || o.ID == "" // no exit was noted for it
 	o.name(state.ID, "")
 }
 
@@ -246,7 +249,7 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 		orders = slices.Concat(where(orders, (*Order).isFilled), slices.DeleteFunc(orders, (*Order).isFilled))
 		takeChange(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
 		now.Unexplained = takeChange(orders, now.Net.Sub(last.Net))
-		offset(certain, now.Net)
+		s.offset(certain, now.Net)
 		history := where(s.EndedFutures, func(o trade.ListedOrder) bool {
 			return b.positionOf(o.Symbol, o.Kind, o.Side, o.Effect == trade.Reduces || o.Forced) == key
 		})
@@ -282,8 +285,8 @@ func takeChange(orders []*Order, change money.Amount) money.Amount {
 
 // offset lets unshown purchases and sales cancel each other, because no reading needs to show the position between them. The orders are
 // the newest first. An exit is filled for at most the position that there was. An entry does not cancel one that an exit may have closed
-// before: it would then open a position of its own.
-func offset(orders []*Order, net money.Amount) {
+// before: it would then open a position of its own. A market order can end without a fill, so the history must state that first.
+func (s *Snapshot) offset(orders []*Order, net money.Amount) {
 	for i, o := range slices.Backward(orders) {
 		if o.IsExit && !o.IsStated {
 			o.Unshown = money.Min(o.Unshown, money.Max(zero, signed(net, o.Side).Neg()))
@@ -291,7 +294,7 @@ func offset(orders []*Order, net money.Amount) {
 		net = net.Add(signed(o.Unshown, o.Side))
 		mayBeClosed := func(e *Order) bool { return !o.IsExit && !e.IsExit && e.HasStop && e.Side != o.Side && e.isUnshown() }
 		o.HasStop = o.HasStop || slices.ContainsFunc(orders[i+1:], mayBeClosed) // its own fill may never appear
-		earlier := slices.DeleteFunc(slices.Clone(orders[i+1:]), mayBeClosed)
+		earlier := where(orders[i+1:], func(e *Order) bool { return !mayBeClosed(e) && (e.IsStated && o.IsStated || s.HasNoHistory) })
 		o.Unshown = takeChange(earlier, signed(o.Unshown, o.Side).Neg()).Abs()
 	}
 }

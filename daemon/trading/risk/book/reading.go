@@ -65,6 +65,7 @@ type Snapshot struct {
 	IsHedged     bool                // the account is in a hedge mode that its orders do not show
 	Cancelled    []trade.ListedOrder // the ended orders for futures and margin that answers have lately stated to the reading node
 	EndedFutures []trade.ListedOrder // since the oldest of [Book.UnshownEntries]; the oldest first
+	HasNoHistory bool                // the exchange has no list of these
 
 	Prices    map[string]money.Amount // of the bots' coins, by symbol
 	Unpriced  []string                // the symbols of the coins that have left the limits, and of dust without a price
