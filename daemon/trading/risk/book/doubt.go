@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 )
 
@@ -20,6 +21,7 @@ type surplus struct {
 	// OverdrawnCash is what they have brought in.
 	Overdrawn     money.Amount `json:"overdrawn,omitzero"`
 	OverdrawnCash money.Amount `json:"overdrawn_cash,omitzero"`
+	LastSales     loss.Sales   `json:"last_sales,omitempty"`
 	// Oversold are the overdrawn coins that no order explains. Only an operator clears them.
 	Oversold money.Amount `json:"oversold,omitzero"`
 	// Doubted are the coins that the bot may sell, although an unknown order may have sold them before. Only an operator clears them.
@@ -51,6 +53,9 @@ func (c *coins) repayFromCoins() {
 		c.Cash, c.OverdrawnCash = c.Cash.Add(proceeds), c.OverdrawnCash.Sub(proceeds)
 	}
 	c.Overdrawn = c.Overdrawn.Sub(qty)
+	if newest := c.LastSales.CashOfLast(c.Overdrawn); !newest.IsZero() && !c.OverdrawnCash.IsZero() {
+		c.Cash, c.OverdrawnCash = c.Cash.Add(c.OverdrawnCash).Sub(newest), newest
+	}
 }
 
 // repayFromFees takes the overdrawn coins for those that fees have taken, as far as the bot may sell these.
@@ -61,6 +66,9 @@ func (c *coins) repayFromFees() {
 
 // concludeDoubt turns the overdrawn coins that no order can explain any more into oversold ones, and forgets doubt that has proved harmless.
 func (b *Book) concludeDoubt(c *coins) {
+	if c.Overdrawn.IsZero() && len(c.LastSales) > 0 && b.inOpenSales(c).IsZero() {
+		c.LastSales = nil
+	}
 	if c.Overdrawn.IsZero() && c.DoubtPrice.IsZero() {
 		return
 	}

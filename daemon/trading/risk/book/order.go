@@ -141,7 +141,7 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 		o.Qty = money.Max(o.Qty, state.Qty) // the order may have been amended, or stored in the old format
 	}
 	b.noteNewFill(o, state, now)
-	b.addFills(o, state)
+	b.addFills(o, state, lastSeen)
 	if !state.Ended {
 		return
 	}
@@ -190,7 +190,7 @@ func (b *Book) writeOff(o *Order) {
 		}
 		qty = rest(cmp.Or(o.Qty, c.Qty.Add(o.Filled)), o.Filled)
 		beyond := ValueAt(c.DoubtPrice, rest(qty, c.Qty))
-		value = Scale(c.Value, money.Min(qty, c.Qty), c.Qty).Add(beyond)
+		value, c.LastSales = Scale(c.Value, money.Min(qty, c.Qty), c.Qty).Add(beyond), nil
 		c.overdraw(o, qty.Sub(c.withdraw(qty)), beyond)
 	}
 	if o.IsLimited {
