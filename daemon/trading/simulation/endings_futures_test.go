@@ -188,9 +188,11 @@ func (e *ending) counted(side string) float64 {
 	return e.cluster.leader().book().Used(book.Bound{Covers: covers}).Float64() / e.exchange.price(1)
 }
 
-// roundTrips checks that closed fills stop counting at once, and that the others do not while the positions lag.
+// roundTrips checks that closed fills stop counting at once, and that the others do not while the positions lag. An answer or the history
+// must state them: otherwise the exit may have ended without a fill.
 func (e *ending) roundTrips() {
-	e.fail(step{Part: []string{"history", "lookups"}[e.IntN(2)], For: time.Hour})
+	failing := []string{"history", "lookups"}[e.IntN(2)]
+	e.fail(step{Part: failing, For: time.Hour})
 	e.lag(step{Part: "positions", For: time.Duration(e.IntN(2)) * 2 * time.Minute})
 	at, side, qty := step{Symbol: 1, Answer: []string{"", "id"}[e.IntN(2)]}, []string{buy, sell}[e.IntN(2)], e.between(1, 5)
 	e.mustTrade(at, side, qty)
@@ -200,6 +202,11 @@ func (e *ending) roundTrips() {
 	}
 	e.read()
 	e.read()
+	if failing == "history" && at.Answer == "id" {
+		e.want(e.counted(side) > qty-epsilon, "%v count as %s, although nothing has stated the exit from %v", e.counted(side), side, qty)
+		e.pass(searchTime)
+		e.read()
+	}
 	for _, side := range []string{buy, sell} {
 		held := e.exchange.held(1, side, time.Now())
 		e.want(e.counted(side) > held-epsilon && e.counted(side) < held*margin+epsilon, "%v count as %s, and the truth is %v", e.counted(side), side, held)
