@@ -3,7 +3,6 @@ package book
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
@@ -95,7 +94,7 @@ func (c *coins) deposit(qty, value money.Amount) {
 }
 
 // addFills changes the coins of an order's owner by the fills that a state adds.
-func (b *Book) addFills(o *Order, state *trade.ListedOrder, lastSeen time.Time) {
+func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 	total := fills{state.Filled, state.Cost, money.Max(o.Fee, state.Fee), money.Max(o.QuoteFee, state.QuoteFee), money.Max(o.OtherFee, state.OtherFee)}
 	qty := total.Filled.Sub(o.Filled)
 	if total.Cost.IsZero() { // a sale without a price is neither a gain nor a loss
@@ -130,7 +129,7 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder, lastSeen time.Time) 
 		return
 	}
 	sold, proceeds := qty.Add(fee), cost.Sub(quoteFee)
-	c.Sold, c.LastSales = c.Sold.Add(sold), c.LastSales.With(loss.Sale{At: later(lastSeen, o.Sent), Qty: sold, Cash: proceeds})
+	c.Sold, c.LastSales = c.Sold.Add(sold), c.LastSales.With(loss.Sale{Sent: o.Sent, Qty: sold, Cash: proceeds})
 	b.claim(c, sold)
 	excess := rest(qty, c.Qty)
 	if sold.Sign() > 0 { // without a position limit, a bot can sell more than its own coins

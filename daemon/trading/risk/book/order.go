@@ -141,7 +141,7 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 		o.Qty = money.Max(o.Qty, state.Qty) // the order may have been amended, or stored in the old format
 	}
 	b.noteNewFill(o, state, now)
-	b.addFills(o, state, lastSeen)
+	b.addFills(o, state)
 	if !state.Ended {
 		return
 	}

@@ -16,7 +16,7 @@ type Sales []Sale
 
 // Sale is a fill, and what it has brought in.
 type Sale struct {
-	At   time.Time    `json:"at"` // when the exchange last described the order before
+	Sent time.Time    `json:"sent"` // its order
 	Qty  money.Amount `json:"qty"`
 	Cash money.Amount `json:"cash"`
 }
@@ -27,7 +27,7 @@ func (s Sales) With(sale Sale) Sales {
 		return s
 	}
 	all := append(Sales{sale}, s...)
-	slices.SortStableFunc(all, func(a, b Sale) int { return b.At.Compare(a.At) })
+	slices.SortStableFunc(all, func(a, b Sale) int { return b.Sent.Compare(a.Sent) })
 	return all[:min(len(all), maxSales)]
 }
 
