@@ -79,11 +79,12 @@ func (c *Counter) AddReading(e *Reading) bool {
 	if e.LacksFlows && step.Loss.Sign() < 0 { // the gain can be a deposit
 		return false
 	}
-	wasAtLimit := c.Breach(e.Limits) != nil
+	last := *c
 	c.Total.add(step.Loss.Neg(), c.Day.Last.At, e.At)
 	c.Day, step.Loss = d, step.Loss.Add(e.SpotGain) // the bots' coins explain their own part
 	if e.Quotes != nil {
-		c.isHaltFalse = c.explainStep(step, e) && wasAtLimit && c.Breach(e.Limits) == nil
+		unreal := c.explainStep(step, e)
+		c.isHaltFalse = d.IsHalted && last.Breach(e.Limits) != nil && last.BreachAfter(e.Limits, unreal.Neg()) == nil && c.Breach(e.Limits) == nil
 	}
 	return true
 }
@@ -95,8 +96,8 @@ func (c *Counter) Estimate(quotes map[string]Quote, positions map[string]money.A
 }
 
 // explainStep compares a step of the loss with the positions. If it takes back a jump from before the count began, it does not count either.
-// explainStep reports whether such a jump can have caused the present halt.
-func (c *Counter) explainStep(step Step, e *Reading) (wasHaltedByJump bool) {
+// explainStep returns the loss that has proved unreal, as far as it can have caused a halt. Beside a larger new jump, nothing is proved.
+func (c *Counter) explainStep(step Step, e *Reading) money.Amount {
 	d := &c.Day
 	d.Marks, step.Explained = d.Marks.Revalue(e.Quotes, e.Sizes, e.At)
 	jumps, unreal := d.Jumps.Add(step)
@@ -104,7 +105,10 @@ func (c *Counter) explainStep(step Step, e *Reading) (wasHaltedByJump bool) {
 	inStart := unreal.Sum(func(j Jump) bool { return j.IsInStart })
 	d.Carried, d.Loss = d.Carried.Add(inStart), d.Loss.Add(inStart)
 	c.Total.Peak = c.Total.Peak.Add(unreal.Sum(func(j Jump) bool { return j.IsInPeak }))
-	return d.IsHalted && unreal.Sum(func(j Jump) bool { return d.IsUnconfirmed || !d.isRecent(j) }).Sign() > 0
+	if unreal.total().Less(jumps.Sum(func(j Jump) bool { return j.At.Equal(e.At) }).Abs()) {
+		return zero
+	}
+	return unreal.Sum(func(j Jump) bool { return d.IsUnconfirmed || !d.isRecent(j) })
 }
 
 // isRecent reports whether a jump is too new to sell for. Time counts only while the exchange lists the transfers.
