@@ -193,7 +193,9 @@ func (t *truth) noteFill(o *order, qty, cash, coinFee float64) {
 		t.noteResult(o, qty, cash)
 	} else {
 		t.noteResult(o, -own, cash*own/-qty) // the rest has sold the owner's coins
-		t.changes[len(t.changes)-1].excess = cash * (1 - own/-qty)
+	}
+	if beyond := -qty - own; !t.limit.Dedicated || beyond > t.owners[o.symbol].now()+epsilon { // there it takes another bot's coins
+		t.changes[len(t.changes)-1].excess = cash * beyond / -qty
 	}
 	if o.isAlone {
 		h.excused -= qty
