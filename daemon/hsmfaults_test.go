@@ -1,6 +1,7 @@
 package daemon_test
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"path/filepath"
@@ -16,11 +17,12 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-// faultyToken needs keyTime for a root key. While it is away or locked, it fails its health check.
+// faultyToken needs keyTime for a root key, and other requests wait while it is busy.
+// While it is away or locked, it fails its health check.
 type faultyToken struct {
 	hsm.Token
-	keyTime          time.Duration
-	isAway, isLocked atomic.Bool
+	keyTime                  time.Duration
+	isAway, isLocked, isBusy atomic.Bool
 }
 
 func (f *faultyToken) IsFailing() bool { return f.isAway.Load() || f.isLocked.Load() }
@@ -30,7 +32,21 @@ func (f *faultyToken) Check(ctx context.Context) error {
 	if f.IsFailing() {
 		return hsm.ErrUnavailable
 	}
-	return f.Token.Check(ctx)
+	return cmp.Or(f.wait(ctx), f.Token.Check(ctx))
+}
+
+func (f *faultyToken) NodeKey(ctx context.Context) (hsm.Signer, error) {
+	if err := f.wait(ctx); err != nil {
+		return nil, err
+	}
+	return f.Token.NodeKey(ctx)
+}
+
+func (f *faultyToken) wait(ctx context.Context) error {
+	if f.isBusy.Load() {
+		<-ctx.Done()
+	}
+	return ctx.Err()
 }
 
 func (f *faultyToken) CreateRootKey(ctx context.Context, label string) (hsm.RootKey, error) {
@@ -67,6 +83,17 @@ func TestCommandsWaitForASlowHSM(t *testing.T) {
 				t.Fatalf("%s: exit code %d, want 0 and progress:\n%s", command, code, &output)
 			}
 		}
+	})
+}
+
+// An HSM that generates an RSA key can do nothing else for minutes.
+func TestStatusAnswersWhileTheHSMIsBusy(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		token, f := &faultyToken{}, &testnode.Fixture{T: t, Dir: t.TempDir(), Node: testnode.New(t, "one")}
+		f.Warder("operator init" + token.launch(t, f.Node))
+		token.isBusy.Store(true)
+		f.Warder("status", "node key +sha256:")
+		f.Warder("status --format json", "has not answered within 2s")
 	})
 }
 

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"fmt"
 	"context"
 	"errors"
 	"time"
@@ -16,6 +17,9 @@ import (
 	"warder/daemon/core/seal"
 	"warder/keystore/keyring"
 )
+
+// hsmWait is how long the status waits for the HSM, which can need minutes to generate a key. "warder status" waits 3 seconds.
+const hsmWait = 2 * time.Second
 
 // Status implements [core.Member].
 func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error) {
@@ -52,12 +56,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	case m.audit.Mode() == audit.Relaxed:
 		answer.AuditMode = warderv1.AuditMode_AUDIT_MODE_RELAXED
 	}
-	token, err := m.keeper.Token()
-	answer.Hsm = core.HSMStatus(ctx, token, errors.Join(err, m.keeper.HSMError()))
-	answer.Hsm.RootKeyFingerprint = m.keeper.RootFingerprint()
-	if own, found, err := m.keeper.Member(ctx, self.Node); err == nil && found { // a sealed node cannot read it
-		answer.Hsm.RootKeyBits = uint32(own.Root.Bits())
-	}
+	answer.Hsm = m.hsmStatus(ctx)
 	for _, parts := range m.parts {
 		answer.Warnings = append(answer.Warnings, parts.Attention.Warnings(ctx)...)
 		if parts.Status != nil {
@@ -70,6 +69,25 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 		return answer, nil
 	}
 	return answer, err
+}
+
+func (m *member) hsmStatus(ctx context.Context) *warderv1.HsmStatus {
+	wait, cancel := context.WithTimeout(ctx, hsmWait)
+	defer cancel()
+	token, err := m.keeper.Token()
+	status := core.HSMStatus(wait, token, errors.Join(err, m.keeper.HSMError()))
+	isBusy := status.GetHealthy() && status.GetNodeKeyFingerprint() == ""
+	if isBusy {
+		status.Detail = fmt.Sprintf("it has not answered within %v, and may be generating a key", hsmWait)
+	}
+	status.RootKeyFingerprint = m.keeper.RootFingerprint()
+	if own, found, err := m.keeper.Member(ctx, m.shared.Self.Node); err == nil && found { // a sealed node cannot read it
+		status.RootKeyBits = uint32(own.Root.Bits())
+		if isBusy {
+			status.NodeKeyFingerprint = own.NodeFingerprint().String()
+		}
+	}
+	return status
 }
 
 func (e *environment) localStatus() *warderv1.LocalStatus {

@@ -65,13 +65,16 @@ func (s systemService) JoinCluster(context.Context, *warderv1.SystemServiceJoinC
 }
 
 func (s systemService) Unseal(ctx context.Context, _ *warderv1.UnsealRequest) (*warderv1.UnsealResponse, error) {
+	wasSealed := s.keeper.Sealed()
 	if err := s.keeper.Unseal(ctx); err != nil {
 		return nil, rpc.Disclose(fmt.Errorf("the node is still sealed: %w", err)) // it names the HSM, but the caller is on the local socket
 	}
 	if err := rpc.PipelineOf(ctx).Reload(ctx); err != nil {
 		return nil, err
 	}
-	s.keeper.CheckHSM(ctx)
+	if !wasSealed || s.keeper.HSMError() != nil { // otherwise the HSM has just opened the keyring, and may be generating a key by now
+		s.keeper.CheckHSM(ctx)
+	}
 	if err := s.keeper.HSMError(); err != nil {
 		return nil, rpc.Disclose(fmt.Errorf("the node is unsealed, but its HSM does not work: %w", err))
 	}
