@@ -281,7 +281,7 @@ release: $(if $(filter $(SIMPLE_FILES),$(FILE)),,deps-release) ## build a releas
 # Build a release twice, install it and run it, as root; RUN= selects tests, SHORT=1 uses the build cache.
 release-test: deps deps-release
 	@deploy/install-packages mmdebstrap systemd-container skopeo umoci runc iproute2 socat qemu-user-static
-	$(ROOT) go test -C deploy/release -tags release $(if $(SHORT),-short) -count 1 -timeout 60m -v -run '$(RUN)' ./releasetest
+	$(ROOT) go test -C deploy/release -tags release $(if $(SHORT),-short) -count 1 -timeout 180m -v -run '$(RUN)' ./releasetest
 
 # Check the Kubernetes manifests, the systemd unit and the manual in the package.
 deploy-check:
