@@ -23,7 +23,7 @@ type coins struct {
 	Unconfirmed money.Amount `json:"unconfirmed,omitzero"`
 	// UnconfirmedQty is the quantity of these orders, as far as they state one. It counts only while Unconfirmed is not 0.
 	UnconfirmedQty money.Amount `json:"unconfirmed_qty,omitzero"`
-	// IsUnpriced means that readings no longer bring Value up to date. What the price does meanwhile is neither a loss nor a gain.
+	// IsUnpriced means that readings no longer bring Value up to date. What the price does meanwhile counts only for dust.
 	IsUnpriced bool       `json:"unpriced,omitempty"`
 	OtherFees  []OtherFee `json:"other_fees,omitempty"` // never changed in place
 	IsClosed   bool       `json:"closed,omitempty"`     // Warder has sent a closing sale since the bot last got coins

@@ -142,7 +142,7 @@ func (b *Book) revalueCoins(s *Snapshot) {
 		}
 		if isKnown && c.OldPrice.IsZero() && !b.mayBeGone(c, s) {
 			value := ValueAt(price, c.Qty)
-			if c.IsUnpriced {
+			if c.IsUnpriced && s.Rules.Dust.Less(c.Value) {
 				c.Cash = c.Cash.Add(c.Value).Sub(value)
 			}
 			c.Value = value
