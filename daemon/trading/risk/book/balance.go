@@ -275,9 +275,7 @@ func (b *Book) newComparing(asset string, last *balance, s *Snapshot) *comparing
 	if !h.hasUnconfirmed { // the balances were read before the orders, so they show no later fill unless the lists lag
 		h.maySell = zero
 	}
-	for _, o := range h.orders { // the balance lacks the fees that the book does not know yet
-		h.maySell = h.maySell.Add(o.withheldForFees(Leeway{}))
-	}
+	h.maySell = h.maySell.Add(sum(h.orders, func(o *Order) money.Amount { return o.withheldForFees(Leeway{}) })) // the balance lacks these too
 	h.hasOrders = h.hasOrders || slices.ContainsFunc(b.allowances(), func(a Allowance) bool { return now.isOf(a.Symbol) })
 	return h
 }

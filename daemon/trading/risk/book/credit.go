@@ -105,17 +105,18 @@ func (b *Book) advanceCreditOrder(wanted *Order, state *trade.ListedOrder, now t
 	}
 }
 
-// endCreditOrder takes the unfilled part of an order out of the credit. A purchase's turnover returns only as far as its coins are still
+// endCreditOrder corrects the credit by what an order has really filled. A purchase's turnover returns only as far as its coins are still
 // there: what the bot has sold of them counts as an entry.
 func (b *Book) endCreditOrder(c *coins, o creditOrder, now time.Time) {
 	c.Unread = where(c.Unread, func(other creditOrder) bool { return other.Key != o.Key })
-	unfilled := rest(o.Coins, o.Filled)
+	unfilled, added := rest(o.Coins, o.Filled), zero
 	if o.isSale() {
-		c.Credit, c.Overdrawn = c.Credit.Add(rest(unfilled, c.Overdrawn)), rest(c.Overdrawn, unfilled)
+		added = unfilled
 	} else if !o.GivesNothing {
-		unfilled = money.Min(unfilled, c.Credit)
+		unfilled, added = money.Min(unfilled, c.Credit), rest(o.Filled, o.Coins)
 		c.Credit = c.Credit.Sub(unfilled)
 	}
+	c.Credit, c.Overdrawn = c.Credit.Add(rest(added, c.Overdrawn)), rest(c.Overdrawn, added)
 	if o.ID == "" {
 		return
 	}
@@ -142,7 +143,7 @@ func (b *Book) applyCreditReport(p *Report, now time.Time) {
 		}
 		o.Asked = p.Began
 		if history, isSearched := p.Searches[o.Key]; isSearched && !history.IsPartial && o.ID == "" {
-			if filled, isKnown := b.largestFill(&o.Order, history.Ended); isKnown && !p.Began.Before(o.shownBy(p.Times)) {
+			if filled, isKnown := b.largestFill(o, history.Ended); isKnown && !p.Began.Before(o.shownBy(p.Times)) {
 				o.Filled = filled
 				b.endCreditOrder(c, *o, now)
 			}
@@ -154,7 +155,7 @@ func (b *Book) applyCreditReport(p *Report, now time.Time) {
 }
 
 // largestFill returns the largest fill among the listed orders that could be an order without an ID. isKnown is false while one is open.
-func (b *Book) largestFill(o *Order, listed []trade.ListedOrder) (filled money.Amount, isKnown bool) {
+func (b *Book) largestFill(o *creditOrder, listed []trade.ListedOrder) (filled money.Amount, isKnown bool) {
 	for i := range listed {
 		other := &listed[i]
 		isInTime := other.Created.IsZero() || other.Created.Sub(o.Sent).Abs() < 2*timing.Delivery
@@ -166,7 +167,9 @@ func (b *Book) largestFill(o *Order, listed []trade.ListedOrder) (filled money.A
 		if !other.Ended {
 			return zero, false
 		}
-		filled = money.Max(filled, mostFilled(*other))
+		if filled = money.Max(filled, money.Min(mostFilled(*other), o.Coins)); !o.Money.IsZero() && o.hasSizeOf(other) {
+			filled = money.Max(filled, other.Filled)
+		}
 	}
 	return filled, true
 }

@@ -139,8 +139,7 @@ func (b *Book) Held() (all []Place) {
 // HoldingAt returns what the owner of a place has of its symbol.
 func (b *Book) HoldingAt(at Place) Holding {
 	c := b.coinsOrNone(at.Owner, at.Symbol)
-	h := Holding{Coins: b.describe(c), Market: at.Market, Doubted: money.Min(c.Qty, b.doubted(c))}
-	h.orders = b.OrdersOf(at.Owner, at.Symbol)
+	h := Holding{Coins: b.describe(c), Market: at.Market, Doubted: money.Min(c.Qty, b.doubted(c)), orders: b.OrdersOf(at.Owner, at.Symbol)}
 	h.InDoubt = sum(where(h.orders, func(o *Order) bool { return o.ID == "" }), (*Order).unfilled)
 	if last := b.lastBalance(at.Symbol); last != nil {
 		h.LeastBalance, h.Unmerged = b.leastBalance(last), last.Unmerged
