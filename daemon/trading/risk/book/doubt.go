@@ -88,7 +88,8 @@ func (b *Book) concludeDoubt(c *coins) {
 func (b *Book) mayExplainOverdrawn(c *coins) bool {
 	shown := c.Traded.Add(cmp.Or(b.Reading.Lag, timing.Delivery)) // the record of release 0.3.0 has no lag
 	isUnread := func(o *Order) bool { return o.isPurchase() && o.State() != Ended && o.Seen.Before(shown) }
-	return slices.ContainsFunc(c.Unread, func(o creditOrder) bool { return o.isSale() }) || slices.ContainsFunc(b.OrdersOf(c.Owner, c.Symbol), isUnread) ||
+	mayAddCredit := func(o creditOrder) bool { return o.isSale() || o.Qty.IsZero() }
+	return slices.ContainsFunc(c.Unread, mayAddCredit) || slices.ContainsFunc(b.OrdersOf(c.Owner, c.Symbol), isUnread) ||
 		b.HasAllowance(c.slot(), func(_ string, a Allowance) bool { return a.Since.Before(c.Traded) })
 }
 
