@@ -100,7 +100,7 @@ func (e Exchange) AddLookups(ctx context.Context, p *book.Report, orders []*book
 		mu      sync.Mutex
 	)
 	reading.SetLimit(fewOrders)
-	states := make([]trade.ListedOrder, len(orders))
+	states := make([][]trade.ListedOrder, len(orders))
 	p.Searches = map[string]book.History{}
 	for i, o := range orders {
 		p.Asked = append(p.Asked, o.Key)
@@ -118,23 +118,40 @@ func (e Exchange) AddLookups(ctx context.Context, p *book.Report, orders []*book
 				}
 				return err
 			}
-			state, err := e.LookUp(ctx, o.List, o.Symbol, o.ID)
+			found, err := e.lookUpWithNext(ctx, o)
 			if errors.Is(err, account.ErrNotFound) { // the order keeps counting
 				mu.Lock()
 				defer mu.Unlock()
 				p.Missing = append(p.Missing, o.Key)
 				return nil
 			}
-			if err == nil {
-				state.ID, state.Symbol, state.Kind = o.ID, o.Symbol, trade.Spot
-				states[i] = state
-			}
+			states[i] = found
 			return err
 		})
 	}
 	err := reading.Wait()
-	p.States = slices.DeleteFunc(states, func(state trade.ListedOrder) bool { return state.ID == "" })
+	p.States = slices.Concat(states...)
 	return err
+}
+
+// lookUpWithNext returns the state of a spot order. If that has ended, the second order of its pair follows, or the order that it has placed
+// as a stop. That one has the fill. If it cannot be read, the next report asks for it.
+func (e Exchange) lookUpWithNext(ctx context.Context, o *book.Order) ([]trade.ListedOrder, error) {
+	lookUp := func(list, id string) (trade.ListedOrder, error) {
+		state, err := e.LookUp(ctx, list, o.Symbol, id)
+		state.ID, state.Symbol, state.Kind = id, o.Symbol, trade.Spot
+		return state, err
+	}
+	state, err := lookUp(o.List, o.ID)
+	if err != nil {
+		return nil, err
+	}
+	if id := cmp.Or(state.Successor, o.SecondID); id != "" && state.Ended && e.Profile.Account.FollowsSpot() {
+		if next, err := lookUp(cmp.Or(state.SuccessorList, o.List), id); err == nil {
+			return []trade.ListedOrder{state, next}, nil
+		}
+	}
+	return []trade.ListedOrder{state}, nil
 }
 
 // ByAge sorts orders, the oldest first. Some exchanges state only seconds, and count their IDs up.
