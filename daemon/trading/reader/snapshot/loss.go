@@ -105,7 +105,8 @@ func (g *reading) readFlows(ctx context.Context, e *loss.Equity, count *loss.Day
 	}
 	recent, failed := since(count.Next.At)
 	e.Flows, err = since(count.Start.At)
-	if len(e.Flows.Moved) == 0 && (len(count.Moved) > 0 || count.Jumps.HasSuspect()) { // the list may be empty by mistake
+	hadTransfers := len(count.Moved) > 0 || len(e.Flows.Values) == 0 && !count.Inflow.IsZero() // the record of release 0.3.0 has only the sum
+	if len(e.Flows.Moved) == 0 && (hadTransfers || count.Jumps.HasSuspect()) {                 // the list may be empty by mistake
 		return err
 	}
 	if again, failedAgain := since(count.Next.At); cmp.Or(failed, failedAgain) == nil && again.Inflow == recent.Inflow { // no transfer came in between
