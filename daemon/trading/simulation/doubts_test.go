@@ -118,7 +118,7 @@ func (t *truth) worthOfDoubts(start, end view) (value float64) {
 				continue
 			}
 			if d.began.Before(settled) && d.cause != missingCoins && d.found.IsZero() {
-				d.from = t.beforeGapsInPrices(symbol, priced)
+				d.from = t.beforeGapsInPrices(symbol, earliest(priced, t.firstSaleInDoubt(symbol, settled)))
 			}
 			counting, value = append(counting, d), value+d.cash
 		}
@@ -134,6 +134,17 @@ func (t *truth) worthOfDoubts(start, end view) (value float64) {
 		}
 	}
 	return value
+}
+
+// firstSaleInDoubt returns the time of the first such fill since a time, or now. It can have sold the coins of an order that Warder cannot
+// know. Its result then comes with the next purchase.
+func (t *truth) firstSaleInDoubt(symbol int, since time.Time) time.Time {
+	for _, c := range t.changes {
+		if c.symbol == symbol && c.order != nil && c.order.isInDoubt && c.at.After(since) {
+			return c.at
+		}
+	}
+	return time.Now()
 }
 
 // narrowDoubts ends the doubts that a book has overcome. From then on, it must stay right.
