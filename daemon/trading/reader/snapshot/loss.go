@@ -105,8 +105,9 @@ func (g *reading) readFlows(ctx context.Context, e *loss.Equity, count *loss.Day
 	}
 	recent, failed := since(count.Next.At)
 	e.Flows, err = since(count.Start.At)
-	hadTransfers := len(count.Moved) > 0 || len(e.Flows.Values) == 0 && !count.Inflow.IsZero() // the record of release 0.3.0 has only the sum
-	if len(e.Flows.Moved) == 0 && (hadTransfers || count.Jumps.HasSuspect()) {                 // the list may be empty by mistake
+	// The list may be empty by mistake. The record of release 0.3.0 has only its sum.
+	hadTransfers := len(count.Moved) > 0 || len(e.Flows.Values) == 0 && !count.Inflow.IsZero()
+	if len(e.Flows.Moved) == 0 && (hadTransfers || count.Jumps.HasSuspect()) {
 		return err
 	}
 	if again, failedAgain := since(count.Next.At); cmp.Or(failed, failedAgain) == nil && again.Inflow == recent.Inflow { // no transfer came in between
