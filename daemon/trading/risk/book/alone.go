@@ -140,6 +140,8 @@ func (b *Book) Merge(sales []LocalSale, now time.Time) {
 		o, c := s.Order, b.coinsAt(s.Order.Place)
 		if !s.IsCredit && b.Knows(o.Symbol, o.ID) { // a search has given the ID to an equal order, so this one stands for that
 			o.lose(now, o.Others)
+		} else if !s.IsCredit && o.State() == Open && s.Unsold.Sign() > 0 { // the exchange has stated its end
+			o.end(s.sold())
 		}
 		if s.IsCredit {
 			c.sellOnCredit(o)

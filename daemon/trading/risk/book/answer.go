@@ -33,7 +33,7 @@ func (b *Book) Settle(a Answer, now time.Time) {
 	if a.IsStored {
 		stored := first(b.Orders, func(stored *Order) bool { return stored.Key == o.Key })
 		if stored == nil || stored.ID != "" { // a search has found it
-			b.noteState(a.State, now)
+			b.NoteState(a.State, now)
 			return
 		}
 		b.remove(stored)
@@ -45,7 +45,7 @@ func (b *Book) Settle(a Answer, now time.Time) {
 		b.addFuturesOrder(&a, now)
 		return
 	case o.ID != "" && b.Knows(o.Symbol, o.ID): // a search has given the ID to a lost order, which may be this one or an equal one
-		b.noteState(a.State, now)
+		b.NoteState(a.State, now)
 		o.lose(now, nil)
 		a.State = nil
 	}
@@ -68,11 +68,12 @@ func (b *Book) Settle(a Answer, now time.Time) {
 // NoteStates adds what the exchange has said about spot orders in the answer to any request: a batch, a cancellation, or a bot's lookup.
 func (b *Book) NoteStates(states []trade.ListedOrder, now time.Time) {
 	for i := range states {
-		b.noteState(&states[i], now)
+		b.NoteState(&states[i], now)
 	}
 }
 
-func (b *Book) noteState(state *trade.ListedOrder, now time.Time) {
+// NoteState is [Book.NoteStates] for one state, or nil.
+func (b *Book) NoteState(state *trade.ListedOrder, now time.Time) {
 	if state == nil || state.ID == "" || state.Kind != trade.Spot {
 		return
 	}

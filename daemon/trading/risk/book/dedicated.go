@@ -88,10 +88,7 @@ func (b *Book) isLeftToBalance(sale *Order) bool {
 
 // UnfollowedSales returns the first such sale of each symbol whose coins new balances lack.
 func (b *Book) UnfollowedSales(read *Balances) (sales []*Order) {
-	for _, c := range b.Coins {
-		if c.Unfollowed.IsZero() {
-			continue
-		}
+	for _, c := range where(b.Coins, func(c *coins) bool { return !c.Unfollowed.IsZero() }) {
 		if now := read.Assets[read.AssetOf(c.Symbol)]; now != nil && now.Qty.Less(sum(b.coinsIn(now), qtyOf)) {
 			sales = append(sales, &Order{Place: Place{Slot: c.slot(), Market: c.Market}, Sent: c.Unfollowed})
 		}

@@ -178,11 +178,9 @@ func (b *Book) NeededPrices() (all []*Priced) {
 			p.Value = p.Value.Add(c.Value)
 		}
 	}
-	for _, o := range b.PossibleOrders() {
-		if o.Kind == trade.Spot {
-			p := of(o.Symbol, o.Market)
-			p.Value, p.HadPrice = p.Value.Add(o.exposure()), true
-		}
+	for _, o := range where(b.PossibleOrders(), func(o *Order) bool { return o.Kind == trade.Spot }) {
+		p := of(o.Symbol, o.Market)
+		p.Value, p.HadPrice = p.Value.Add(o.exposure()), true
 	}
 	return all
 }

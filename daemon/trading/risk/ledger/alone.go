@@ -106,6 +106,7 @@ func (r *replica) settleLocalSale(a *book.Answer) {
 		}
 		return own
 	})
+	r.advanceLocalSales(func(b *book.Book) { b.NoteState(a.State, r.now()) })
 }
 
 // dropMerged forgets the local sales that the book has. After an error, the next change of the book tries again.
