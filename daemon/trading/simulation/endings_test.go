@@ -65,6 +65,8 @@ func (e *ending) prepare() {
 	}
 	if !e.exchange.isFutures() {
 		e.exchange.cash.set(100 * firstCash)
+	} else if cash := e.exchange.cash.now(); cash < firstCash/10 { // after a debt, an empty account would look like a gain
+		e.moveCash(firstCash - cash)
 	}
 	e.stateAllCoins()
 	e.limit.MaxPosition, e.limit.MaxDailyLoss, e.limit.MaxDrawdown, e.limit.CloseOnLoss = amount(1000), amount(endingsLimit), amount(2000), true
