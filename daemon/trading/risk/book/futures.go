@@ -288,7 +288,8 @@ func takeChange(orders []*Order, change money.Amount) money.Amount {
 // before: it would then open a position of its own. A market order can end without a fill, so the history must state that first.
 func (s *Snapshot) offset(orders []*Order, net money.Amount) {
 	for i, o := range slices.Backward(orders) {
-		if o.IsExit && !o.IsStated {
+		isNextEntry := func(e *Order) bool { return !e.IsExit && e.Sent.After(o.Sent) } // until then, a node can publish what the exit has closed
+		if o.IsExit && (!o.IsStated || slices.ContainsFunc(orders, isNextEntry)) {
 			o.Unshown = money.Min(o.Unshown, money.Max(zero, signed(net, o.Side).Neg()))
 		}
 		net = net.Add(signed(o.Unshown, o.Side))
