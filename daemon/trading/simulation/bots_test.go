@@ -220,7 +220,7 @@ func (w *world) send(n *node, s step, o *order, settle func(risk.Settlement)) {
 	}
 	if o.awaitsAnswer = true; s.Answer == "late" {
 		w.disturb(s.For)
-		w.after(min(s.For, 10*time.Second), answer)
+		w.after(min(s.For, 10*time.Second)-time.Microsecond, answer) // no real clock gives it the very time of a later step
 	} else {
 		answer()
 	}
