@@ -92,7 +92,7 @@ func TestStatusAnswersWhileTheHSMIsBusy(t *testing.T) {
 		token, f := &faultyToken{}, &testnode.Fixture{T: t, Dir: t.TempDir(), Node: testnode.New(t, "one")}
 		f.Warder("operator init" + token.launch(t, f.Node))
 		token.isBusy.Store(true)
-		f.Warder("status", "node key +sha256:")
+		f.Warder("status", "node key +sha256:", "warning +the HSM is busy")
 		f.Warder("status --format json", "has not answered within 2s")
 	})
 }

@@ -56,7 +56,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	case m.audit.Mode() == audit.Relaxed:
 		answer.AuditMode = warderv1.AuditMode_AUDIT_MODE_RELAXED
 	}
-	answer.Hsm = m.hsmStatus(ctx)
+	answer.Hsm, answer.Warnings = m.hsmStatus(ctx)
 	for _, parts := range m.parts {
 		answer.Warnings = append(answer.Warnings, parts.Attention.Warnings(ctx)...)
 		if parts.Status != nil {
@@ -71,14 +71,15 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	return answer, err
 }
 
-func (m *member) hsmStatus(ctx context.Context) *warderv1.HsmStatus {
+func (m *member) hsmStatus(ctx context.Context) (status *warderv1.HsmStatus, warnings []string) {
 	wait, cancel := context.WithTimeout(ctx, hsmWait)
 	defer cancel()
 	token, err := m.keeper.Token()
-	status := core.HSMStatus(wait, token, errors.Join(err, m.keeper.HSMError()))
+	status = core.HSMStatus(wait, token, errors.Join(err, m.keeper.HSMError()))
 	isBusy := status.GetHealthy() && status.GetNodeKeyFingerprint() == ""
 	if isBusy {
 		status.Detail = fmt.Sprintf("it has not answered within %v, and may be generating a key", hsmWait)
+		warnings = []string{"the HSM is busy: " + status.GetDetail()}
 	}
 	status.RootKeyFingerprint = m.keeper.RootFingerprint()
 	if own, found, err := m.keeper.Member(ctx, m.shared.Self.Node); err == nil && found { // a sealed node cannot read it
@@ -87,7 +88,7 @@ func (m *member) hsmStatus(ctx context.Context) *warderv1.HsmStatus {
 			status.NodeKeyFingerprint = own.NodeFingerprint().String()
 		}
 	}
-	return status
+	return status, warnings
 }
 
 func (e *environment) localStatus() *warderv1.LocalStatus {
