@@ -56,18 +56,18 @@ func (n *Node) advanceTowardVoter(ctx context.Context, server raft.Server, state
 	id, err := string(server.ID), error(nil)
 	switch {
 	case server.Suffrage == raft.Voter && state.ineligible && state.demotedAt == 0:
-		n.logger.Warn("a voter has lost its disk and becomes a non-voter until it is up to date", "node", id)
+		n.logger.Warn("a voter has lost its disk and becomes a non-voter until it is up to date", "member", id)
 		err = n.changeConfiguration(func() raft.IndexFuture { return n.raft.DemoteVoter(server.ID, 0, enqueueTimeout) })
 	case server.Suffrage == raft.Voter, state.nonVoting:
 	case state.ineligible && state.demotedAt == 0:
 		err = n.confirmDemotion(ctx, id, state.incarnation)
 	case state.ineligible: // if this member became a voter now, the cluster could lack a majority for an election
 	case state.lastIndex >= upToDate && upToDate > 0 && n.clock.agreesWithMember(id):
-		n.logger.Info("a member is up to date and becomes a voter", "node", id)
+		n.logger.Info("a member is up to date and becomes a voter", "member", id)
 		err = n.changeConfiguration(func() raft.IndexFuture { return n.raft.AddVoter(server.ID, server.Address, 0, enqueueTimeout) })
 	}
 	if err != nil && ctx.Err() == nil {
-		n.logger.Warn("cannot make a member a voter yet", "node", id, "error", err)
+		n.logger.Warn("cannot make a member a voter yet", "member", id, "error", err)
 	}
 }
 
@@ -102,7 +102,7 @@ func (n *Node) compareStates(ctx context.Context, states map[string]memberState)
 			continue
 		}
 		if _, err := n.peers.callWithTimeout(ctx, id, opDiverged, encodeIndex(index)); err != nil && ctx.Err() == nil {
-			n.logger.Error("cannot stop a member whose state differs", "node", id, "error", err)
+			n.logger.Error("cannot stop a member whose state differs", "member", id, "error", err)
 		}
 	}
 }
