@@ -64,6 +64,7 @@ var storedByFeature = map[string][]string{
 		`trading-account "marks".*"jumps".*"unconfirmed":true`, `trading-account "hedged":\[.*"hedged":true`, `trading-account "collateral"`,
 		`signer "restores":1`, `signer-restores "count":1`, `backup "node":"one","backup":"\d`, `seal-join-token "accepts_weaker_key"`,
 		`exchange-profile-file hedged`, `credential-deleted "path":""`, `policy policy\.review`, `policy ssh_principal`,
+		`trading-account "last_sales"`,
 	},
 }
 

@@ -138,6 +138,8 @@ func createBaselineJournal(t *testing.T, n *testnode.Node) []recordedCall {
 	order(testnode.LimitOrder, gateway.Answered)
 	awaitAccount(t, n, name, "quantity:0.000999")
 	order("symbol=BTCUSDT&side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&quantity=0.0009&price=40000&stopPrice=41000", gateway.Answered)
+	order("symbol=BTCUSDT&side=SELL&type=MARKET&quantity=0.00009", gateway.Answered) // beside an open sale, the book keeps its price
+	awaitAccount(t, n, name, "quantity:0.000909")
 	awaitAccount(t, n, name, "inOpenSales:0.0009")
 	day := n.CallJSON(t, "JournalService/GetResults", request)["days"].([]any)[0].(map[string]any)
 	return []recordedCall{
