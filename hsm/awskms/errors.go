@@ -48,7 +48,7 @@ func isDefinite(err error) bool {
 
 // call makes one request. It never returns [hsm.ErrKeyNotFound], because only its caller knows whether a key may be late.
 func call[In, Out any](
-	ctx context.Context, t *token, method func(context.Context, *In, ...func(*kms.Options)) (*Out, error), in *In, options ...func(*kms.Options),
+	ctx context.Context, t *token, method operation[In, Out], in *In, options ...func(*kms.Options),
 ) (*Out, error) {
 	if t.closed.Load() {
 		return nil, errClosed

@@ -94,11 +94,11 @@ func connect(ctx context.Context, c Config) (*token, error) {
 	}
 	t := &token{config: c, notes: notes, prefix: kmsnames.AliasPrefix(c.TrustDomain, c.Node), creating: make(chan struct{}, 1)}
 	t.descriptions = map[string]string{}
-	t.client = kms.NewFromConfig(settings, func(o *kms.Options) {
+	t.client = operationsOf(kms.NewFromConfig(settings, func(o *kms.Options) {
 		if c.Endpoint != "" {
 			o.BaseEndpoint = &c.Endpoint
 		}
-	})
+	}))
 	t.credentials = fmt.Sprintf("%s, from %s", t.owner(ctx, settings, credentials), credentials.Source)
 	return t, nil
 }

@@ -16,7 +16,7 @@ import (
 
 type token struct {
 	config      Config
-	client      *kms.Client
+	client      operations
 	credentials string // whose they are
 	prefix      string // of all aliases
 	notes       *notes
