@@ -197,7 +197,7 @@ func TestACMEIsOffUntilAProfileAllowsIt(t *testing.T) {
 		f.Fails("device acme key device:plant/a --profile servers", "only a workload")
 		f.Fails("device profile put plant/x --issuer devices --acme --subject CN={id}", "a workload has neither")
 		node, _, _ := strings.Cut(f.Node.Config.API.Advertise, ":")
-		f.WantExit(0, "device profile put plant/beside --issuer devices --server --ip "+node, "could pose as a node")
+		f.WantExit(0, "device profile put plant/beside --issuer devices --server --ip "+node, "warning: a certificate for .* could pose as a node")
 		c := f.register("broker")
 		if _, stderr, _ := f.Try("device profile put plant/servers --issuer devices --server", ""); !strings.Contains(stderr, "switch ACME off") {
 			t.Errorf("the command does not say that it switches ACME off:\n%s", stderr)

@@ -128,7 +128,7 @@ func TestNodesNamesAreRefused(t *testing.T) {
 		"10.0.0.2": false, "mqtt.plant.example": false, "*.warder.plant.example": false,
 	} {
 		err := db.View(t.Context(), func(tx *kv.Tx) error { return CheckNoNode(tx, []string{"a.example", name}) })
-		if errors.Is(err, errName) != isRefused {
+		if errors.Is(err, errNodeName) != isRefused {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

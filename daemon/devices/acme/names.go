@@ -91,8 +91,7 @@ func CheckNoNode(tx *kv.Tx, names []string) error {
 		for _, host := range append(pki.NodeHosts(addresses), strings.Fields(m.TLS.Hosts)...) {
 			_, parent, _ := strings.Cut(host, ".")
 			if at := slices.IndexFunc(names, func(name string) bool { return name == host || name == "*."+parent }); at >= 0 {
-				return fmt.Errorf("%w: a certificate for %s could pose as a node of the cluster; give the server a name or address of its own",
-					errName, names[at])
+				return fmt.Errorf("a certificate for %s %w", names[at], errNodeName)
 			}
 		}
 	}

@@ -51,6 +51,7 @@ var (
 	errContact        = badRequest("unsupportedContact", "an account can have at most 8 contacts, each a mailto: URL of at most 256 bytes")
 	errNameType       = badRequest("unsupportedIdentifier", "an identifier must have the type dns or ip")
 	errName           = badRequest("rejectedIdentifier", "refused name")
+	errNodeName       = badRequest("rejectedIdentifier", "could pose as a node of the cluster; give the server a name or address of its own")
 	errCSR            = badRequest("badCSR", "refused certificate request")
 	errReason         = badRequest("badRevocationReason", "unsupported reason")
 	errAlreadyRevoked = badRequest("alreadyRevoked", "the certificate is revoked already")
