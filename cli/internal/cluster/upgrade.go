@@ -75,13 +75,14 @@ func newUpgradeHoldCmd(sess *session.Session) *cobra.Command {
 
 If such features are already on, the cluster converts their records back and switches them off. The command waits for that.
 It changes nothing if one of them is not reversible.`,
-		Example: "  warder upgrade hold 0.1.0",
+		Example: "  warder upgrade hold 0.4.0",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if args[0] == "" { // an empty release would end the hold
 				return failure.New("name a release, such as 0.1.0", "the argument RELEASE is empty")
 			}
 			return sess.WithClient(func(c *session.Client) error {
 				if _, err := c.Upgrades.SetUpgradeHold(c.Context(), &warderv1.SetUpgradeHoldRequest{Release: args[0]}); err != nil {
+					err = failure.WithHint(err, client.ReasonError(warderv1.Reason_REASON_ILLEGAL_STATE), "to see which release the cluster needs, run: warder upgrade check")
 					return failure.WithHint(err, client.ErrInvalidArgument, "name a release, such as 0.1.0")
 				}
 				status, err := awaitHold(c.Context(), c, args[0])

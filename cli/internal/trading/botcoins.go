@@ -21,7 +21,7 @@ func (f *botFacts) risksOfOtherCoins() []string {
 	}
 	lines := []string{boundsText(bounds)}
 	if bounds.GetArrivingCoins() {
-		lines = append(lines, "beyond that, while reads fail or answers are lost: coins of its symbols that you add within an hour after Warder's last reading, unless an answer states their sale")
+		lines = append(lines, "beyond that, while reads fail or answers are lost: it can sell coins of its symbols that you deposit or buy in the hour after Warder's last reading")
 	}
 	lines = append(lines, "after a restore from a backup: as many of your coins as the bot had at that backup")
 	if bounds.GetPerSeparatedNode() != "" {

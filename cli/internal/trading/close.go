@@ -297,6 +297,9 @@ func closedPositionText(p *warderv1.ClosedPosition, isPlan bool) string {
 	}
 	if !isPlan && p.GetRemaining() != "0" {
 		text += "; " + p.GetRemaining() + " left"
+		if p.GetOutcome() == warderv1.CloseOutcome_CLOSE_OUTCOME_DUST && parseNumber(p.GetRemaining()) < parseNumber(p.GetQuantity()) {
+			text += " after closing"
+		}
 	}
 	if p.GetInDoubt() != "" {
 		text += "; " + p.GetInDoubt() + " in doubt"

@@ -228,7 +228,7 @@ func TestBotCommands(t *testing.T) {
 			u := f.newUserAt(t, "binance")
 			u.run("bot add shown --out DIR/a" + atBinance)
 			u.run("bot show shown", "about 2000 USDT a day", "pass at any price", "every 12 s", "!whole account", "!missing")
-			u.run("bot show shown", "up to 1000 USDT in total while Warder is in doubt", "up to 200 USDT a day in place of fees", "that you add within an hour")
+			u.run("bot show shown", "up to 1000 USDT in total while Warder is in doubt", "up to 200 USDT a day in place of fees", "that you deposit or buy in the hour")
 			u.run("limit set shown --sell-in-doubt=false --no-fee-excess")
 			u.run("bot show shown", "none of your other coins")
 			u.run("limit set shown --dedicated-account", "the bots can now sell all its coins")

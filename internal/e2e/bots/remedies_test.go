@@ -420,5 +420,5 @@ func followRemediesOfSetUp(t *testing.T, f *fixture, followed *followedCommands)
 	}
 
 	u.run("identity revoke --yes workload:" + bot)
-	owner.expect(owner.follow(u.run("status"), "warder close "+bot, "Type yes", "yes"), "0.000008 left")
+	owner.expect(owner.follow(u.run("status"), "warder close "+bot, "Type yes", "yes"), "0.000008 left after closing")
 }

@@ -178,7 +178,8 @@ func (f *Facts) offline() []finding {
 	orClose := " Its orders and positions stay open; you can close them " + f.HowToClose + "."
 	switch {
 	case contact.IsZero():
-		return []finding{newFinding(Offline, "Warder has seen neither the bot nor its agent yet.", `Start "warder agent" with the bot's context, and then the bot.`)}
+		return []finding{newFinding(Offline, "Warder has seen neither the bot nor its agent yet.",
+			`Start "warder agent" with the bot's context, and then the bot. That shows here after a few seconds.`)}
 	case hasAgent && f.Now.Sub(contact) >= agentTimeout:
 		return []finding{newFinding(Offline, "The bot's agent has not called since "+stamp(contact)+".", "Start the agent, or read in its log why it cannot reach a node."+orClose)}
 	case hasAgent && f.IsModel:
