@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 )
 
@@ -49,7 +51,7 @@ func (o *order) followSequence(seen *Observed, call *broker.Call) (blocksStop bo
 	if seen.IsOwn || o.profile == nil || seen.Refusal == nil && (!hasPassed || seen.Purpose == 0 || seen.Purpose == ToPrepare) {
 		return false
 	}
-	mayProtect := seen.Purpose == ToEnter && slices.ContainsFunc(call.Orders(), o.mayClose)
+	mayProtect := seen.Purpose == ToEnter && slices.ContainsFunc(call.Orders(), o.mayClose) && !errors.As(seen.Refusal, new(risk.NothingToCloseError))
 	o.sequences.mu.Lock()
 	defer o.sequences.mu.Unlock()
 	key, now := sequenceKey{seen.Sender, seen.Credential}, o.cfg.Clock()

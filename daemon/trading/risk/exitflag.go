@@ -14,6 +14,11 @@ import (
 
 var errFlagInVain = errors.New("the order would be an entry also with the flag for exits")
 
+// NothingToCloseError is the refusal of an order that looks like an unmarked exit, although a new reading proves it to be an entry.
+type NothingToCloseError struct{ error }
+
+func (e NothingToCloseError) Unwrap() error { return e.error }
+
 // reserveEntryOrExit admits a request as it is. If that fails, it tries the request as an exit that the bot has not marked.
 func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
 	r.mayBeUnmarkedExit = c.MayBeUnmarkedExit(&r)
@@ -37,7 +42,9 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	if c.findAmendedExits(ctx, &r) {
 		return c.reserve(ctx, r)
 	}
-	if exit, ok := c.withExitFlag(r, refresh); ok && !c.onlyOpens(ctx, &r, refresh) {
+	if exit, ok := c.withExitFlag(r, refresh); ok && c.onlyOpens(ctx, &r, refresh) {
+		refusal = NothingToCloseError{refusal}
+	} else if ok {
 		c.findAmendedExits(ctx, &exit)
 		if reserved, err := c.reserve(ctx, exit); err == nil || errors.As(err, new(PassingError)) {
 			return reserved, err

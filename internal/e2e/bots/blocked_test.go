@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
@@ -97,5 +98,21 @@ func TestRefusedExitIsReportedWithItsRemedy(t *testing.T) {
 		u.run("bot show grid", "has ended", "!warder resume", "open alert", "warder alert ack trading/"+awaitAlert(t, f.operator, "refused-exit").GetId())
 		u.run("alert ack " + awaitAlert(t, f.operator, "refused-exit").GetId())
 		u.run("bot show grid", "!was refused")
+	})
+}
+
+func TestAnUnfilledEntryLeavesNoPosition(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, u := f.addBotAt(t, "binance", "--markets futures")
+		send := func(side, qty, price string) answer {
+			params := map[string]any{"symbol": "BTCUSDT", "side": side, "type": "LIMIT", "timeInForce": "IOC", "quantity": qty, "price": price}
+			return s.send(request{"POST", "fapi.binance.com", "/fapi/v1/order", params})
+		}
+		for range 3 {
+			wantTexts(t, send("BUY", "0.012", "49000").body, "EXPIRED")
+		}
+		wantTexts(t, send("SELL", "0.05", "50000").body, "at most")
+		time.Sleep(10 * time.Second)
+		u.run("alert list", "!refused-exit")
 	})
 }

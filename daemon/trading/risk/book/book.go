@@ -149,12 +149,7 @@ func ValueAt(price, qty money.Amount) money.Amount { return Scale(price, qty, mo
 // isWithinHundredth reports whether a part is at most a hundredth of a whole.
 func isWithinHundredth(part, whole money.Amount) bool { return !whole.Less(part.Mul(money.Int(100))) }
 
-func later(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return b
-	}
-	return a
-}
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
 
 func where[T any](all []T, keep func(T) bool) (kept []T) {
 	for _, each := range all {

@@ -97,6 +97,9 @@ func (b *Book) addFuturesOrder(a *Answer, now time.Time) {
 		b.NoteExit(o.Symbol)
 	} else {
 		b.noteOverrun(o, zero, StatedCost(state))
+		if o.IsStated && o.Unshown.Less(o.Qty) && state.Successor == "" { // the rest has expired
+			o.Value = Scale(o.Value, o.Unshown, o.Qty)
+		}
 		o.Value = money.Max(o.Value, StatedCost(state))
 	}
 	if !o.IsExit || o.isUnshown() {
