@@ -111,7 +111,7 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 	if o.isPurchase() && o.Seen.Before(c.Traded) { // a node has published it late, so it explains the sales in between
 		explained := money.Min(c.Oversold, qty)
 		c.Oversold, c.Overdrawn = c.Oversold.Sub(explained), c.Overdrawn.Add(explained)
-	} else if o.isPurchase() && o.Sent.After(c.Traded) { // it explains no earlier sale, so it must not repay the excess for fees
+	} else if o.isPurchase() && o.Sent.After(c.Traded) && !c.SoldNoFees { // it explains no earlier sale, so it must not repay the excess for fees
 		c.repayFromFees()
 	}
 	o.fills, c.Traded = total, later(c.Traded, o.Seen)

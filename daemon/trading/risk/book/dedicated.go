@@ -41,14 +41,11 @@ func (b *Book) Claim(sale *Order) {
 
 // claim gives a bot common coins until it has qty.
 func (b *Book) claim(c *coins, qty money.Amount) {
-	if !c.Qty.Less(qty) {
-		return
-	}
 	in := b.lastBalance(c.Symbol)
 	common := first(b.Coins, func(other *coins) bool {
 		return other != c && other.isCommon() && other.Qty.Sign() > 0 && in != nil && in.isOf(other.Symbol)
 	})
-	if common != nil {
+	if common != nil && c.Qty.Less(qty) {
 		before := common.Value
 		taken := common.withdraw(qty.Sub(c.Qty))
 		c.deposit(taken, before.Sub(common.Value))

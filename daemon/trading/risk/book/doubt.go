@@ -22,6 +22,7 @@ type surplus struct {
 	Overdrawn     money.Amount `json:"overdrawn,omitzero"`
 	OverdrawnCash money.Amount `json:"overdrawn_cash,omitzero"`
 	LastSales     loss.Sales   `json:"last_sales,omitempty"`
+	SoldNoFees    bool         `json:"sold_no_fees,omitempty"` // the last sale in doubt had no leeway for Fees
 	// Oversold are the overdrawn coins that no order explains. Only an operator clears them.
 	Oversold money.Amount `json:"oversold,omitzero"`
 	// Doubted are the coins that the bot may sell, although an unknown order may have sold them before. Only an operator clears them.
@@ -80,7 +81,7 @@ func (b *Book) concludeDoubt(c *coins) {
 		c.Overdrawn, c.OverdrawnCash = zero, zero
 	}
 	if b.owed(c).IsZero() && b.uncovered(c).IsZero() {
-		c.DoubtPrice = zero
+		c.DoubtPrice, c.SoldNoFees = zero, false
 	}
 }
 

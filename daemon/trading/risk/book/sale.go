@@ -83,7 +83,10 @@ func (b *Book) Sell(s *Sale, leeway Leeway, asked *Inquiry, now time.Time) (isIn
 	c.IsClosed = s.IsClosing
 	isInDoubt = rest(own, b.doubted(c)).Less(needed)
 	if !lacking.IsZero() {
-		c.DoubtPrice = money.Max(c.DoubtPrice, asked.Price)
+		c.DoubtPrice, c.SoldNoFees = money.Max(c.DoubtPrice, asked.Price), !leeway.Fees
+		if c.SoldNoFees {
+			c.Fees = zero
+		}
 	}
 	switch {
 	case resized != nil:
