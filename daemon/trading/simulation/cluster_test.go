@@ -300,7 +300,9 @@ func (w *world) separate(s step) {
 	w.reach("fault: partition")
 	w.cluster.useAll()
 	w.disturb(s.For)
-	n.separated = time.Now()
+	if n.separated = time.Now(); !n.hasLocalSales() { // it has passed them on, also if a write of that tick has failed
+		n.soldAlone = nil
+	}
 	for _, o := range n.unpublished {
 		w.truth.doubtOrder(lostNode, o)
 	}

@@ -83,9 +83,22 @@ func (t *truth) checkPeak(total *loss.Total, isNewDay bool) {
 		}
 		most = max(most, lowest)
 	}
-	if mayHaveFills := isNewDay && len(t.cluster.nodes) > 1; peak < *before-cent || peak > most+cent && !mayHaveFills {
+	wrong := *before - peak
+	if mayHaveFills := isNewDay && len(t.cluster.nodes) > 1; !mayHaveFills {
+		wrong = max(wrong, peak-most)
+	}
+	if wrong > cent && wrong > cent+t.maskedPeak() {
 		t.violate("3 peak", "the peak has moved from %.2f to %.2f, and may be at most %.2f", *before, peak, most)
 	}
+}
+
+// maskedPeak returns the value of the recent transfers that fills can have hidden, and that Warder can take for a fall before the last peak.
+func (t *truth) maskedPeak() float64 {
+	start := t.peaks[len(t.peaks)-1]
+	if t.horizon(t.read.Add(-recovery)).After(start.until) {
+		return 0
+	}
+	return t.maskedTransfers(start, readingAt(t.read))
 }
 
 // noteResume notes that an operator ends a halt. After one for the loss, the count begins again.
