@@ -57,6 +57,7 @@ func TestOnlyNodesAreServers(t *testing.T) {
 
 func TestReasonsForRefusedClientCertificates(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
+		memnet.SetLatency(t, time.Millisecond) // net/http drops an alert that arrives before it has begun the first request
 		ca, other := newAuthority(t), newAuthority(t)
 		n := newNode(t, ca)
 		const id = "spiffe://" + trustDomain + "/ns/a/workload/bot"
