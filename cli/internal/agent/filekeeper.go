@@ -52,7 +52,10 @@ func (k *fileKeeper) writeAll() (err error) {
 func (k *fileKeeper) update(ctx context.Context) {
 	for i, file := range k.files {
 		file, err := file.withEdits(ctx, k.watcher)
-		if k.files[i] = file; err != nil {
+		k.mu.Lock()
+		k.files[i] = file // the end of a reload reads the first file's path
+		k.mu.Unlock()
+		if err != nil {
 			k.Noticef("%s keeps its old template: %s", file.path, describe(err))
 		}
 	}
