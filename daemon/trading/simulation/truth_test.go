@@ -395,6 +395,7 @@ func (t *truth) doubtAllSince(since time.Time) {
 		}
 	}
 	t.blind = append(t.blind, gap{period: period{t.backedUp, time.Now()}})
+	slices.SortStableFunc(t.blind, func(a, b gap) int { return a.from.Compare(b.from) })
 	for symbol := range symbolCount {
 		var bought, sold float64
 		for _, c := range t.changes {
