@@ -72,7 +72,7 @@ func (b *Book) NoteStates(states []trade.ListedOrder, now time.Time) {
 	}
 }
 
-// NoteState is [Book.NoteStates] for one state, or nil.
+// NoteState is [Book.NoteStates] for one state, or nil. A node can publish it late, so it names no order that was sent after it.
 func (b *Book) NoteState(state *trade.ListedOrder, now time.Time) {
 	if state == nil || state.ID == "" || state.Kind != trade.Spot {
 		return
@@ -84,7 +84,7 @@ func (b *Book) NoteState(state *trade.ListedOrder, now time.Time) {
 		b.advance(o, state, now)
 		return
 	}
-	for _, o := range where(b.Orders, func(o *Order) bool { return o.mayBeNamedBy(state) }) {
+	for _, o := range where(b.Orders, func(o *Order) bool { return o.mayBeNamedBy(state) && !o.Sent.After(now) }) {
 		b.identify(o, []trade.ListedOrder{*state}, false, now)
 	}
 }
