@@ -68,7 +68,7 @@ func tryJoin(t testing.TB, cluster *testcluster.Cluster, n *testcluster.Node) er
 		}
 		n.Start(t)
 	}
-	return fmt.Errorf("the node is not ready yet: %w: %s", err, out)
+	return fmt.Errorf("the node is not ready yet: %w", errors.Join(err, errors.New(out)))
 }
 
 // verifyAuditLog verifies the audit logs through a node. If a joining node had to start again with an empty disk, its first log is

@@ -189,5 +189,6 @@ func (b *Book) canStoreFills(o *Order, state *trade.ListedOrder, now time.Time) 
 		return false
 	}
 	isUnread := func(other *Order) bool { return other.isPurchase() && other.Seen.Before(now) }
-	return !o.IsOwnSale || !c.Qty.Add(c.Fees).Less(added) || !slices.ContainsFunc(b.OrdersOf(o.Owner, o.Symbol), isUnread)
+	mayBeUnpublished := b.HasAllowance(o.Slot, func(_ string, a Allowance) bool { return a.Since.Before(o.Sent) })
+	return !o.IsOwnSale || !c.Qty.Add(c.Fees).Less(added) || !mayBeUnpublished && !slices.ContainsFunc(b.OrdersOf(o.Owner, o.Symbol), isUnread)
 }

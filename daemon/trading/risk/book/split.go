@@ -14,8 +14,8 @@ func (c *coins) hasJumped(price money.Amount) bool {
 }
 
 // isExplained reports whether the bots' orders can explain the change since the last balance. Each of the two balances can lack a fill.
-func (h *comparing) isExplained() bool {
-	least := money.Min(h.last.Qty.Sub(sum(h.coins, soldOf)), h.last.Others.Add(sum(h.coins, qtyOf))).Sub(h.maySell)
+func (h *comparing) isExplained(maySell money.Amount) bool {
+	least := money.Min(h.last.Qty.Sub(sum(h.coins, soldOf)), h.last.Others.Add(sum(h.coins, qtyOf))).Sub(maySell)
 	most := money.Max(h.last.Qty.Add(sum(h.coins, boughtOf)), h.last.Others.Add(sum(h.coins, qtyOf))).Add(h.mayBuy)
 	return !h.now.Qty.Less(least) && !most.Less(h.now.Qty)
 }
@@ -25,7 +25,7 @@ func (h *comparing) isExplained() bool {
 func (h *comparing) applySplits(applied []string) {
 	for _, split := range h.s.Balances.ListedSplits {
 		isKnown := slices.Contains(applied, split.ID) || h.last == nil || h.last.Qty == split.New || h.last.Qty.Add(sum(h.coins, boughtOf)).IsZero()
-		isUnshown := !isKnown && (h.now.Qty == split.Old || h.now.Qty != split.New && h.isExplained())
+		isUnshown := !isKnown && (h.now.Qty == split.Old || h.now.Qty != split.New && h.isExplained(h.maySell))
 		if split.Asset != h.asset || isUnshown {
 			continue
 		}
@@ -39,7 +39,7 @@ func (h *comparing) applySplits(applied []string) {
 		}
 	}
 	c := first(h.coins, func(c *coins) bool { return c.OldPrice.IsZero() && c.hasJumped(h.s.Prices[c.Symbol]) })
-	if c == nil || h.last == nil || h.isExplained() {
+	if c == nil || h.last == nil || h.isExplained(money.Max(h.maySell, h.holdingOf(h.now).maySell)) { // a lagging list shows a filled sale as open
 		return
 	}
 	expected := h.last.Qty.Add(sum(h.coins, boughtOf)).Sub(sum(h.coins, soldOf))
