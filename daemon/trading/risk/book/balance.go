@@ -315,7 +315,8 @@ func (h *comparing) compare() {
 			difference = rest(difference, h.mayBuy)
 		}
 	}
-	if difference.IsZero() {
+	_, hasPrice := h.s.Balances.Places[h.asset]
+	if difference.IsZero() || difference.Sign() > 0 && !hasPrice && !h.hasOrders {
 		return
 	}
 	h.noteDifference(difference)
@@ -324,6 +325,8 @@ func (h *comparing) compare() {
 	isCertain := isConfirmed && (age >= h.s.Lag || !slices.ContainsFunc(h.orders, explainedBy)) // the lists may lack a fill that the balance shows
 	mayBeMerged := h.s.Balances.Nodes != nil && len(h.s.Balances.Nodes.Unmerged) > 0 && age < timing.Memory
 	switch {
+	case difference.Sign() > 0 && !hasPrice: // it stays noted, so that the next price need not wait for the lag
+		return
 	case difference.Sign() > 0 && (isCertain || !h.hasOrders && sold.IsZero()):
 		h.adopt(h.now.Difference)
 	case isCertain && !mayBeMerged:

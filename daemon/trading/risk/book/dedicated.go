@@ -16,10 +16,7 @@ func (c *coins) isCommon() bool { return c.Owner == identity.Principal{} }
 // adopt adds coins that a dedicated account has although no known order has bought them. Unconfirmed purchases get them first, at the most
 // that they can have cost: otherwise a bot could hide a bad price.
 func (h *comparing) adopt(qty money.Amount) {
-	at, hasPrice := h.s.Balances.Places[h.asset]
-	if !hasPrice {
-		return
-	}
+	at := h.s.Balances.Places[h.asset]
 	value := ValueAt(h.s.Prices[at.Symbol], qty)
 	c := first(h.coins, func(c *coins) bool { return c.Unconfirmed.Sign() > 0 })
 	if c == nil {
