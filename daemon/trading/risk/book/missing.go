@@ -39,8 +39,7 @@ func (h *comparing) takeAway(qty money.Amount) {
 	held := sum(h.coins, qtyOf)
 	canReturn := !slices.ContainsFunc(h.coins, func(c *coins) bool { return c.Stopped != "" && c.Missing.Qty.IsZero() }) // an operator must look anyway
 	text := h.describeMissing(qty)
-	isReported := text != ""
-	if isReported {
+	if text != "" {
 		h.report("%s", text)
 	}
 	mayBeSold := !h.unfollowedSince().IsZero()
@@ -56,7 +55,7 @@ func (h *comparing) takeAway(qty money.Amount) {
 		held = held.Sub(c.Qty)
 		taken := c.withdraw(part)
 		qty, c.Fees = rest(qty, taken), money.Min(c.Fees, c.Qty.Div(money.Int(99), money.Up))
-		if m := &c.Missing; isReported && canReturn && taken.Sign() > 0 {
+		if m := &c.Missing; text != "" && canReturn && taken.Sign() > 0 {
 			if m.Qty.IsZero() {
 				m.At, m.Others = h.Balances.At, h.now.OthersBefore
 			}

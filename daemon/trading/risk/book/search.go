@@ -136,13 +136,14 @@ func (b *Book) publishingTime(o *Order) time.Duration {
 // listed order can be the wanted one. isComplete means that the lists lag no longer.
 func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, now time.Time) (isAbsent bool) {
 	candidates := where(listed, func(other trade.ListedOrder) bool { return o.couldBe(&other) && !b.Knows(other.Symbol, other.ID) })
-	for _, candidate := range candidates {
+	best := where(candidates, func(other trade.ListedOrder) bool { return o.hasNameOf(&other) && o.hasValueOf(&other) })
+	for _, candidate := range slices.Concat(best, candidates) {
 		isSameName := o.hasNameOf(&candidate)
 		holder := first(b.Orders, func(other *Order) bool { return other.BatchID == candidate.ID })
 		isProved := holder != nil && o.NeedsProof && holder.Owner == o.Owner && holder.Lost.Sub(o.Lost).Abs() < timing.Tick // one batch
 		mayBeOthers := holder != nil || o.NeedsProof || o.isNewerThan(&candidate) ||
 			o.hasOtherNameThan(&candidate) && (!isComplete || len(candidates) > 1)
-		mayBeUnpublished := !isSameName && now.Sub(candidate.Created) < b.publishingTime(o)
+		mayBeUnpublished := (!isSameName || len(candidates) > 1) && now.Sub(candidate.Created) < b.publishingTime(o)
 		mayBeOwners := !isSameName && o.isPurchase() && o.Qty.IsZero() && (o.Money.IsZero() || candidate.QuoteQty != o.Money)
 		mayBeForgotten := !b.Ended.Forgotten.IsZero() && !candidate.Created.After(b.Ended.Forgotten.Add(timing.ClockError)) &&
 			(!candidate.Created.IsZero() || !isProved)
