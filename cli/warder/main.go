@@ -33,5 +33,5 @@ func heapBudget() uint64 {
 	if len(os.Args) > 1 && os.Args[1] == "server" {
 		return 64 << 20
 	}
-	return 12 << 20
+	return 11 << 20
 }
