@@ -63,12 +63,11 @@ func (h *comparing) convert(from, to money.Amount) {
 	if from.Less(to) { // if the owner's deposit has only looked like a split, the bots still have their coins
 		converted = money.Max(converted, held)
 	}
+	hadJumped := slices.ContainsFunc(h.coins, func(c *coins) bool { return c.hasJumped(h.s.Prices[c.Symbol]) })
 	for _, c := range h.coins {
-		price := h.s.Prices[c.Symbol]
-		hadJumped := c.hasJumped(price)
 		c.Qty, c.Fees = Scale(c.Qty, converted, held), Scale(c.Fees, to, from)
 		c.Bought, c.Sold, c.OldPrice = zero, zero, zero
-		if !hadJumped && c.hasJumped(price) {
+		if price := h.s.Prices[c.Symbol]; !hadJumped && c.hasJumped(price) {
 			c.OldPrice = price
 		}
 	}
