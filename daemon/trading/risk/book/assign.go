@@ -31,6 +31,9 @@ func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before 
 	if last := b.lastBalance(c.Symbol); last != nil {
 		last.othersPeak = othersPeak{}
 	}
+	if !c.Unfollowed.IsZero() { // the quantity includes the sales so far, so these must not explain a later balance
+		c.Unfollowed = later(c.Unfollowed, b.Balances.At)
+	}
 	b.Notices = slices.DeleteFunc(b.Notices, func(n notice) bool { return n.Text == c.Stopped })
 	c.Unconfirmed, c.surplus, c.Stopped, c.Missing = zero, surplus{DoubtPrice: c.DoubtPrice}, "", missing{}
 	b.concludeDoubt(c)

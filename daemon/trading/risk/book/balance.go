@@ -157,12 +157,8 @@ func (b *Book) AreBalancesDue(s *Snapshot) bool {
 
 // HasDifference reports whether a balance differs from the book, and a later one must confirm that.
 func (b *Book) HasDifference() bool {
-	for _, each := range b.Balances.Assets {
-		if !each.Difference.IsZero() {
-			return true
-		}
-	}
-	return b.Balances.Cash.IsLow
+	differs := func(asset string) bool { return !b.Balances.Assets[asset].Difference.IsZero() }
+	return b.Balances.Cash.IsLow || slices.ContainsFunc(sortedKeys(b.Balances.Assets), differs)
 }
 
 // HasCoins reports whether a bot has coins, or missing ones that can come back.
