@@ -115,7 +115,7 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 		c.repayFromFees()
 	}
 	o.fills, c.Traded = total, later(c.Traded, o.Seen)
-	b.addOtherFee(c, o, total.OtherFee.Sub(before.OtherFee), state.OtherFeeAsset)
+	b.addOtherFee(c, total, total.OtherFee.Sub(before.OtherFee), state.OtherFeeAsset)
 	if o.isPurchase() {
 		c.IsUnpriced = c.IsUnpriced && !c.Qty.Less(qty) // dust without a price must not hide what a purchase loses
 		c.deposit(qty, cost)
@@ -177,7 +177,7 @@ type FeePair struct{ Asset, Symbol string }
 // assumedFeeShare is a divisor: a fee in a coin without a price counts as 0.2 % of its fills, twice the usual rate.
 const assumedFeeShare = 500
 
-func (b *Book) addOtherFee(c *coins, o *Order, qty money.Amount, asset string) {
+func (b *Book) addOtherFee(c *coins, of fills, qty money.Amount, asset string) {
 	if b.Format < WithBalances || qty.IsZero() || b.Day.Began.IsZero() {
 		return
 	}
@@ -187,7 +187,7 @@ func (b *Book) addOtherFee(c *coins, o *Order, qty money.Amount, asset string) {
 		at, c.OtherFees = len(c.OtherFees), append(c.OtherFees, OtherFee{Asset: asset})
 	}
 	fee := &c.OtherFees[at]
-	fee.Qty, fee.Cost = fee.Qty.Add(qty), fee.Cost.Add(Scale(o.Cost, qty, o.OtherFee))
+	fee.Qty, fee.Cost = fee.Qty.Add(qty), fee.Cost.Add(Scale(of.Cost, qty, of.OtherFee))
 }
 
 // UnpaidFees returns the prices that the fees in third coins need.

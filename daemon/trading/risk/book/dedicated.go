@@ -124,6 +124,7 @@ func (h *comparing) bookUnfollowedSales() {
 		for _, c := range sellersFirst {
 			sold := c.remove(qty)
 			o.Slot = Slot{c.Owner, c.Symbol, trade.Spot, Sell}
+			h.addOtherFee(c, fills{Cost: sale.Cost, OtherFee: sale.OtherFee}, Scale(sale.OtherFee, sold, sale.Filled), sale.OtherFeeAsset)
 			h.noteNewFill(o, &trade.ListedOrder{Filled: sold, Cost: Scale(sale.Cost, sold, sale.Filled)}, h.s.Began)
 			qty, c.Cash = qty.Sub(sold), c.Cash.Add(Scale(sale.Cost.Sub(sale.QuoteFee), sold, sale.Filled))
 		}

@@ -78,7 +78,7 @@ func (b *Book) concludeDoubt(c *coins) {
 		if c.repayFromFees(); !c.DoubtPrice.IsZero() && !b.Balances.ShowSales {
 			c.Oversold = c.Oversold.Add(c.Overdrawn)
 		}
-		c.Overdrawn, c.OverdrawnCash = zero, zero
+		c.Overdrawn, c.OverdrawnCash, c.LastSales = zero, zero, nil
 	}
 	if b.owed(c).IsZero() && b.uncovered(c).IsZero() {
 		c.DoubtPrice, c.SoldNoFees = zero, false
