@@ -173,6 +173,10 @@ func (t *truth) noteFill(o *order, qty, cash, coinFee float64) {
 	}
 	if o.bot == theOwner {
 		t.noteOwnersChange(o.symbol, qty)
+		isUnfollowed := func(sale *order) bool { return sale.symbol == o.symbol && sale.side == sell && !sale.isAnswered }
+		if t.limit.Dedicated && o.side == sell && slices.ContainsFunc(t.admitted, isUnfollowed) { // it can pass for that sale, with its fee
+			t.addDoubt(ambiguousOrder, o.symbol, 0).cash = o.cost - cash
+		}
 		return
 	}
 	h := t.holding(o.bot, o.symbol)
