@@ -233,6 +233,8 @@ func (e *ending) restingEntry() {
 	}
 	e.pass(recovery / 2)
 	e.want(math.Abs(e.counted(buy)-o.filled) < epsilon, "%v count at the end, and the truth is %v", e.counted(buy), o.filled)
+	e.mustTrade(step{Symbol: 1, Type: "limit", Rest: 0.9}, sell, 90)
+	e.want(e.try(step{Symbol: 1}, sell, 20) != nil, "the open rest of an entry does not count")
 }
 
 // lateWithdrawals lets withdrawals overlap, each of which is listed in time. The owner may resume meanwhile, and a fee may come in between.

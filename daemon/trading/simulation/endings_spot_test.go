@@ -11,6 +11,7 @@ var spotEndings = []namedEnding{
 	{"a split", (*ending).split}, {"a symbol leaves the limit", (*ending).symbolLeaves}, {"cash leaves", (*ending).cashLeaves},
 	{"a lost answer", (*ending).lostAnswer}, {"an order never arrives", (*ending).droppedOrder}, {"doubt", (*ending).doubt},
 	{"a fee without a price", (*ending).unpricedFee}, {"a restore", (*ending).restored}, {"an amendment", (*ending).amended},
+	{"an assignment", (*ending).assignUnreadFill},
 }
 
 func (e *ending) coins(bot int) float64 {
@@ -48,6 +49,18 @@ func (e *ending) coinsLeave() {
 	e.assignCoins(step{})
 	e.assignCoins(step{Bot: 1})
 	e.want(e.try(step{}, buy, 0.1) == nil, "entries are refused after the owner has assigned the coins")
+}
+
+// assignUnreadFill checks that assigned coins include a fill that no reading has shown.
+func (e *ending) assignUnreadFill() {
+	if e.addOwnersCoins(10) {
+		e.mustTrade(step{Type: "limit", Rest: 1}, buy, 1)
+		e.read()
+		e.fill(step{})
+		e.assignCoins(step{})
+		e.pass(idleInterval)
+		e.wantCoins(1)
+	}
 }
 
 func (e *ending) coinsComeBack() {
