@@ -51,8 +51,7 @@ func (o *order) followSequence(seen *Observed, call *broker.Call) (blocksStop bo
 	if seen.IsOwn || o.profile == nil || seen.Refusal == nil && (!hasPassed || seen.Purpose == 0 || seen.Purpose == ToPrepare) {
 		return false
 	}
-	mayProtect := seen.Purpose == ToEnter && slices.ContainsFunc(call.Orders(), o.mayClose) &&
-		(len(call.Orders()) > 1 || !errors.As(seen.Refusal, new(risk.NothingToCloseError))) // that is proved for only one order
+	mayProtect := seen.Purpose == ToEnter && slices.ContainsFunc(call.Orders(), o.mayClose) && !errors.As(seen.Refusal, new(risk.NothingToCloseError))
 	o.sequences.mu.Lock()
 	defer o.sequences.mu.Unlock()
 	key, now := sequenceKey{seen.Sender, seen.Credential}, o.cfg.Clock()

@@ -116,20 +116,3 @@ func TestAnUnfilledEntryLeavesNoPosition(t *testing.T) {
 		u.run("alert list", "!refused-exit")
 	})
 }
-
-func TestAnExitThatIsRefusedWithItsBatchIsReported(t *testing.T) {
-	withNode(t, func(t *testing.T, f *fixture) {
-		s, _ := f.addBotAt(t, "binance", "--markets futures --symbols ETH/USDT")
-		order := func(name, side, qty, price string) map[string]any {
-			return map[string]any{"symbol": name, "side": side, "type": "LIMIT", "timeInForce": "IOC", "quantity": qty, "price": price}
-		}
-		send := func(path string, params map[string]any) string {
-			return s.send(request{"POST", "fapi.binance.com", "/fapi/v1/" + path, params}).body
-		}
-		wantTexts(t, send("order", order("ETHUSDT", "BUY", "0.1", "2510")), "FILLED")
-		wantTexts(t, send("order", order("BTCUSDT", "BUY", "0.005", "49000")), "EXPIRED")
-		batch := []any{order("ETHUSDT", "SELL", "0.1", "2490"), order("BTCUSDT", "SELL", "0.05", "50000")}
-		wantTexts(t, send("batchOrders", map[string]any{"batchOrders": batch}), "at most")
-		awaitAlert(t, f.operator, "refused-exit")
-	})
-}
