@@ -84,7 +84,8 @@ func (t *truth) checkPeak(total *loss.Total, isNewDay bool) {
 		most = max(most, lowest)
 	}
 	wrong := *before - peak
-	if mayHaveFills := isNewDay && len(t.cluster.nodes) > 1; !mayHaveFills {
+	wasLookedUp := t.setup.LateFees && t.api.lastLookup.After(t.read.Add(-time.Millisecond)) // the result can have fees that the reading lacked
+	if mayHaveFills := isNewDay && (len(t.cluster.nodes) > 1 || wasLookedUp); !mayHaveFills {
 		wrong = max(wrong, peak-most)
 	}
 	if wrong > cent && wrong > cent+t.maskedPeak() {

@@ -46,7 +46,8 @@ type api struct {
 	rotations uint64    // of the key
 	lastRead  time.Time // of the open orders
 
-	mu sync.Mutex // held by lookups while they note what they have stated
+	mu         sync.Mutex // held by lookups while they note what they have stated
+	lastLookup time.Time
 }
 
 // lag says that a part shows the state of some time ago. It never goes back behind what it has shown.
@@ -169,6 +170,7 @@ func (a *api) LookUp(ctx context.Context, _, name, id string) (trade.ListedOrder
 func (a *api) noteLookup(o *order, listed *trade.ListedOrder) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.lastLookup = time.Now()
 	if !a.isFailing() && a.cluster.isWhole() && o.isAnswered {
 		o.noteStated(listed)
 	}

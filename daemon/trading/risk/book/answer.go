@@ -49,6 +49,9 @@ func (b *Book) Settle(a Answer, now time.Time) {
 		o.lose(now, nil)
 		a.State = nil
 	}
+	if last := b.lastBalance(o.Symbol); o.isPurchase() && o.Sent.Before(b.Balances.At) && last != nil && len(last.Unmerged) == 0 {
+		last.Peak = rest(last.Peak, o.Qty) // that balance may have shown its coins as the owner's
+	}
 	b.Orders = append(b.Orders, o)
 	switch {
 	case o.ID == "":

@@ -227,9 +227,7 @@ type holding struct {
 
 func (b *Book) holdingOf(asset *balance) holding {
 	h := holding{coins: b.coinsIn(asset), orders: where(b.PossibleOrders(), func(o *Order) bool { return o.Kind == trade.Spot && asset.isOf(o.Symbol) })}
-	if at := slices.IndexFunc(h.coins, (*coins).isCommon); at >= 0 {
-		h.coins[0], h.coins[at] = h.coins[at], h.coins[0]
-	}
+	h.coins = withFirst(h.coins, (*coins).isCommon)
 	for _, o := range h.orders {
 		switch {
 		case o.isSale() && o.Qty.IsZero():
@@ -272,7 +270,9 @@ func (b *Book) newComparing(asset string, last *balance, s *Snapshot) *comparing
 		h.maySell = zero
 	}
 	h.maySell = h.maySell.Add(sum(h.orders, func(o *Order) money.Amount { return o.withheldForFees(Leeway{}) })) // the balance lacks these too
-	h.hasOrders = h.hasOrders || slices.ContainsFunc(b.allowances(), func(a Allowance) bool { return now.isOf(a.Symbol) })
+	for _, a := range where(b.allowances(), func(a Allowance) bool { return now.isOf(a.Symbol) }) {
+		h.hasOrders, h.mayBuy = true, h.mayBuy.Add(Scale(a.Value, money.Int(1), s.Prices[a.Symbol]))
+	}
 	return h
 }
 

@@ -160,6 +160,11 @@ func where[T any](all []T, keep func(T) bool) (kept []T) {
 	return kept
 }
 
+// withFirst returns a copy in which the selected elements come first.
+func withFirst[T any](all []T, selects func(T) bool) []T {
+	return append(where(all, selects), slices.DeleteFunc(slices.Clone(all), selects)...)
+}
+
 // first returns the first element that matches, or nil.
 func first[T any](all []*T, matches func(*T) bool) *T {
 	if at := slices.IndexFunc(all, matches); at >= 0 {

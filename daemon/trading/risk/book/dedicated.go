@@ -112,8 +112,6 @@ func (h *comparing) bookUnfollowedSales() {
 		return isSale && !o.Created.Before(known) && !slices.ContainsFunc(h.Orders, func(lost *Order) bool { return lost.ID == "" && lost.couldBe(&o) })
 	})
 	slices.SortFunc(sales, func(a, b trade.ListedOrder) int { return a.Cost.Mul(b.Filled).Cmp(b.Cost.Mul(a.Filled)) })
-	isSeller := func(c *coins) bool { return !c.Unfollowed.IsZero() }
-	sellersFirst := append(where(h.coins, isSeller), slices.DeleteFunc(slices.Clone(h.coins), isSeller)...)
 	for _, sale := range sales {
 		qty := money.Min(sale.Filled, rest(sum(h.coins, qtyOf), h.now.Qty))
 		if qty.IsZero() || h.Knows(sale.Symbol, sale.ID) {
@@ -121,7 +119,7 @@ func (h *comparing) bookUnfollowedSales() {
 		}
 		o := &Order{names: names{ID: sale.ID}, Place: Place{Slot: Slot{Symbol: sale.Symbol}}}
 		h.noteEnded(o, h.s.Began)
-		for _, c := range sellersFirst {
+		for _, c := range withFirst(h.coins, func(c *coins) bool { return !c.Unfollowed.IsZero() }) {
 			sold := c.remove(qty)
 			o.Slot = Slot{c.Owner, c.Symbol, trade.Spot, Sell}
 			h.addOtherFee(c, fills{Cost: sale.Cost, OtherFee: sale.OtherFee}, Scale(sale.OtherFee, sold, sale.Filled), sale.OtherFeeAsset)

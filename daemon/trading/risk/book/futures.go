@@ -27,6 +27,7 @@ type size struct {
 	Net money.Amount `json:"net,omitzero"`
 	// Unexplained is the part of the last change of Net that no order in the book has explained. Its order may not be published yet.
 	Unexplained money.Amount `json:"unexplained,omitzero"`
+	RoundTrip   roundTrip    `json:"round_trip,omitzero"`
 }
 
 // SizeKey names the net position in a symbol.
@@ -202,17 +203,20 @@ func (o *Order) stateFill(state *trade.ListedOrder, now time.Time) {
 	o.name(state.ID, "")
 }
 
-// isClosedIn reports whether a position's sorted history has an entry, and from then on as many fills on the other side as on its own.
+// closeBy ends an entry's fill if a position's sorted history has as many fills on the other side from then on. That uses up these fills.
 // An entry that can rest may have been filled last, so for it only the whole history counts.
-func (o *Order) isClosedIn(history []trade.ListedOrder) bool {
+// It returns the part of these fills that was taken for a change of the position before.
+func (o *Order) closeBy(history []trade.ListedOrder, unshown []*Order) (taken money.Amount) {
 	at, open := slices.IndexFunc(history, func(other trade.ListedOrder) bool { return other.ID == o.ID && !other.Created.IsZero() }), zero
-	for i := at; at >= 0 && i < len(history); i++ {
+	for i := at; at >= 0 && i < len(history) && o.isUnshown(); i++ {
 		open = open.Add(signed(signed(history[i].Filled, history[i].Side), o.Side))
 		if open.Sign() <= 0 && (!o.CanRest || i == len(history)-1) {
-			return true
+			closing := where(unshown, func(c *Order) bool { return !o.IsExit && c.Side != o.Side && c.findIn(history[at:i+1]) != nil })
+			used := rest(sum(closing, func(c *Order) money.Amount { return c.findIn(history).Filled }), open.Neg())
+			taken, o.Unshown = takeChange(closing, signed(money.Min(used, o.Unshown), o.Side).Neg()), zero
 		}
 	}
-	return false
+	return taken
 }
 
 // matchFills compares the fills of the book's orders with the change of the positions since the last reading. It returns the new sizes.
@@ -239,29 +243,33 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 			b.setHedged(SizeKey(o.Symbol, o.Kind), true)
 		}
 	}
-	for _, o := range slices.Backward(where(b.Orders, (*Order).isUnshown)) { // the newest first, so that a fill that no reading will show grows old
+	byAge := slices.SortedStableFunc(slices.Values(where(b.Orders, (*Order).isUnshown)), func(a, b *Order) int { return a.Sent.Compare(b.Sent) })
+	for _, o := range slices.Backward(byAge) { // the newest first, so that a fill that no reading will show grows old
 		key := b.positionOf(o.Symbol, o.Kind, o.Side, o.IsExit)
 		waiting[key], sizes[key] = append(waiting[key], o), size{Net: sizes[key].Net}
 	}
 	for key, now := range sizes {
-		last, orders := b.Reading.Sizes[key], waiting[key]
+		last, orders := b.Reading.Sizes[key], slices.Clone(waiting[key])
 		certain := where(orders, (*Order).isFilled)
 		if len(orders) > 1 && !s.mayHide(orders[0], orders) { // the positions show the oldest fill first
 			slices.Reverse(orders)
 		}
-		orders = slices.Concat(where(orders, (*Order).isFilled), slices.DeleteFunc(orders, (*Order).isFilled))
-		takeChange(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
+		closesShown := func(o *Order) bool { return o.IsExit && signed(last.Net, o.Side).Sign() < 0 }
+		orders = withFirst(withFirst(orders, closesShown), (*Order).isFilled)
+		unexplained := takeChange(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
 		now.Unexplained = takeChange(orders, now.Net.Sub(last.Net))
+		unshown, change := cloneAll(orders), now.Unexplained
 		s.offset(certain, now.Net)
 		history := where(s.EndedFutures, func(o trade.ListedOrder) bool {
 			return b.positionOf(o.Symbol, o.Kind, o.Side, o.Effect == trade.Reduces || o.Forced) == key
 		})
-		for _, o := range orders {
-			o.HasStop = o.HasStop || now.Net != last.Net || o.IsStated && slices.Contains(presumed, o) // an exit can have come in between
+		for _, o := range slices.Backward(waiting[key]) {
+			o.HasStop = o.HasStop || now.Net != last.Net || !last.RoundTrip.Change.IsZero() || o.IsStated && slices.Contains(presumed, o) // an exit can have come in between
 			o.HasStop = o.HasStop || slices.ContainsFunc(history, func(other trade.ListedOrder) bool { return other.Side != o.Side && other.Filled.Sign() > 0 })
-			if o.isClosedIn(history) {
-				o.Unshown = zero
-			}
+			change = change.Add(o.closeBy(history, orders))
+		}
+		if b.Format >= Release050 {
+			now.RoundTrip = last.RoundTrip.next(newRoundTrip(unshown, orders, s.Began), change, last.Unexplained.Sub(unexplained), s)
 		}
 		sizes[key] = now
 		if now == (size{}) {
@@ -298,7 +306,10 @@ func (s *Snapshot) offset(orders []*Order, net money.Amount) {
 		net = net.Add(signed(o.Unshown, o.Side))
 		mayBeClosed := func(e *Order) bool { return !o.IsExit && !e.IsExit && e.HasStop && e.Side != o.Side && e.isUnshown() }
 		o.HasStop = o.HasStop || slices.ContainsFunc(orders[i+1:], mayBeClosed) // its own fill may never appear
-		earlier := where(orders[i+1:], func(e *Order) bool { return !mayBeClosed(e) && (e.IsStated && o.IsStated || s.HasNoHistory) })
+		earlier := where(orders[i+1:], func(e *Order) bool { return e.IsStated && o.IsStated || s.HasNoHistory })
+		if at := slices.IndexFunc(earlier, mayBeClosed); at >= 0 { // the history can use this fill for that entry
+			earlier = earlier[:at]
+		}
 		o.Unshown = takeChange(earlier, signed(o.Unshown, o.Side).Neg()).Abs()
 	}
 }

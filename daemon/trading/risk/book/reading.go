@@ -111,6 +111,9 @@ func (b *Book) applyPositions(s *Snapshot, now time.Time) {
 		b.Reading.Sizes, b.Reading.Ended = sizes, now
 	}
 	b.Reading.Exposures = slices.Clone(s.Exposures)
+	for _, key := range where(sortedKeys(sizes), func(key string) bool { return !sizes[key].hidden().Value.IsZero() }) {
+		b.Reading.AddExposure(sizes[key].hidden())
+	}
 	b.Reading.Entries = where(s.Entries, func(e ListedEntry) bool { return e.Kind != trade.Spot && e.Filled.Less(e.Qty) })
 	for _, e := range s.Entries {
 		if e.Kind != trade.Spot || !b.Knows(e.Symbol, e.ID) {

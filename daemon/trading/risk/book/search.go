@@ -136,8 +136,7 @@ func (b *Book) publishingTime(o *Order) time.Duration {
 // listed order can be the wanted one. isComplete means that the lists lag no longer.
 func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, now time.Time) (isAbsent bool) {
 	candidates := where(listed, func(other trade.ListedOrder) bool { return o.couldBe(&other) && !b.Knows(other.Symbol, other.ID) })
-	best := where(candidates, func(other trade.ListedOrder) bool { return o.hasNameOf(&other) && o.hasValueOf(&other) })
-	for _, candidate := range slices.Concat(best, candidates) {
+	for _, candidate := range withFirst(candidates, func(other trade.ListedOrder) bool { return o.hasNameOf(&other) && o.hasValueOf(&other) }) {
 		isSameName := o.hasNameOf(&candidate)
 		holder := first(b.Orders, func(other *Order) bool { return other.BatchID == candidate.ID })
 		isProved := holder != nil && o.NeedsProof && holder.Owner == o.Owner && holder.Lost.Sub(o.Lost).Abs() < timing.Tick // one batch
