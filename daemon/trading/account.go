@@ -50,7 +50,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 		response.Drawdown, response.Result, response.Peak = status.Drawdown.String(), status.Result.String(), status.Peak.String()
 	}
 	if request.GetWithLossHistory() {
-		samples, err := s.controls.Ledger().WholeLossHistory(ctx, of, &status)
+		samples, err := s.controls.WholeLossHistory(ctx, of, &status)
 		if err != nil {
 			return nil, err
 		}

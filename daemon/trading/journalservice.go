@@ -47,7 +47,7 @@ func (s journalService) GetResults(ctx context.Context, _ *warderv1.GetResultsRe
 	if _, err := profileOf(ctx, s.credentials, of); err != nil {
 		return nil, err
 	}
-	results, err := s.controls.Ledger().Results(ctx, of)
+	results, err := s.controls.Results(ctx, of)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (s journalService) ListFills(ctx context.Context, request *warderv1.ListFil
 	if err != nil {
 		return nil, err
 	}
-	fills, hasJournal, err := s.controls.Ledger().Fills(ctx, of, owner)
+	fills, hasJournal, err := s.controls.Fills(ctx, of, owner)
 	if err != nil {
 		return nil, err
 	}

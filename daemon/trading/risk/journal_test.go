@@ -11,7 +11,6 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/journal"
-	"warder/daemon/trading/risk/ledger"
 	"warder/internal/testkit/memnet"
 	"warder/keystore/kv"
 )
@@ -31,9 +30,9 @@ func (e *exchange) gain(n *risk.Controls, dollars int64, wait time.Duration) {
 }
 
 // results asks a node that has just started.
-func (e *exchange) results() ledger.Results {
+func (e *exchange) results() risk.Results {
 	e.t.Helper()
-	results, err := e.node().Ledger().Results(e.t.Context(), binance)
+	results, err := e.node().Results(e.t.Context(), binance)
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -53,7 +52,7 @@ func (e *exchange) wantDays(want ...string) {
 
 func (e *exchange) wantFills(owner identity.Principal, want ...string) {
 	e.t.Helper()
-	fills, _, err := e.node().Ledger().Fills(e.t.Context(), binance, owner)
+	fills, _, err := e.node().Fills(e.t.Context(), binance, owner)
 	var got []string
 	for _, f := range fills {
 		got = append(got, fmt.Sprintf("%s %s %s %s at %s", f.Owner.Name, f.Side, f.Qty, f.Kind, f.Price()))
@@ -167,7 +166,7 @@ func TestJournalIsWrittenEveryFiveMinutes(t *testing.T) {
 
 		e.gain(n, -1, time.Minute)
 		restarted := e.node()
-		samples, err := restarted.Ledger().WholeLossHistory(t.Context(), binance, new(e.status(restarted)))
+		samples, err := restarted.WholeLossHistory(t.Context(), binance, new(e.status(restarted)))
 		var losses []int64
 		for _, s := range samples {
 			losses = append(losses, s.Loss.Units()/1e8)

@@ -77,10 +77,8 @@ func (b *Book) askForCoins(c *coins, quantity string) string {
 // Messages returns what stops entries, the questions, and then the recent notices.
 func (b *Book) Messages(r *Rules, now time.Time) (texts []string) {
 	var stopping []string
-	for _, c := range b.Coins {
-		if c.Stopped != "" {
-			texts, stopping = append(texts, b.describeStop(c)), append(stopping, c.Stopped)
-		}
+	for _, c := range where(b.Coins, func(c *coins) bool { return c.Stopped != "" }) {
+		texts, stopping = append(texts, b.describeStop(c)), append(stopping, c.Stopped)
 	}
 	for _, q := range b.Questions(r) {
 		texts = append(texts, q.Warning())

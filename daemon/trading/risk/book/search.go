@@ -124,10 +124,10 @@ func (o *Order) isNewerThan(listed *trade.ListedOrder) bool {
 
 // publishingTime returns for how long the book can lack another order like this one. A purchase is added only with its answer.
 func (b *Book) publishingTime(o *Order) time.Duration {
-	for _, a := range b.allowances() {
-		if a.Owner != o.Owner && a.Side == o.Side && IsSamePair(a.Symbol, o.Symbol) {
-			return timing.Answer
-		}
+	if slices.ContainsFunc(b.allowances(), func(a Allowance) bool {
+		return a.Owner != o.Owner && a.Side == o.Side && IsSamePair(a.Symbol, o.Symbol)
+	}) {
+		return timing.Answer
 	}
 	return timing.Publish
 }

@@ -1,13 +1,16 @@
-package ledger
+package risk
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/journal"
+	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/loss"
 	"warder/keystore/kv"
 )
@@ -22,13 +25,16 @@ type Results struct {
 }
 
 // Results returns an account's equity and daily results, up to its last reading.
-func (l *Ledger) Results(ctx context.Context, of credential.Handle) (results Results, err error) {
-	r := l.replica(of)
-	results.HasLossLimit = r.needs().CountsLoss()
-	err = l.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		b, _, err := r.stored(tx)
+func (c *Controls) Results(ctx context.Context, of credential.Handle) (results Results, err error) {
+	needs := c.rules.Load().needs[of]
+	results.HasLossLimit = needs != nil && needs.CountsLoss()
+	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		b, err := ledger.BookIn(tx, of)
+		if errors.Is(err, kv.ErrNotFound) {
+			b, err = &book.Book{}, nil
+		}
 		if results.HasJournal = journal.IsEnabled(tx); err == nil {
-			results.Days, results.Points, err = journal.Results(tx, of, b.Day.Count(), l.cfg.Clock())
+			results.Days, results.Points, err = journal.Results(tx, of, b.Day.Count(), c.cfg.Clock())
 		}
 		return err
 	})
@@ -36,22 +42,22 @@ func (l *Ledger) Results(ctx context.Context, of credential.Handle) (results Res
 }
 
 // Fills is [journal.Fills]. hasJournal is [journal.IsEnabled].
-func (l *Ledger) Fills(ctx context.Context, of credential.Handle, owner identity.Principal) (fills []journal.Fill, hasJournal bool, err error) {
-	err = l.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
+func (c *Controls) Fills(ctx context.Context, of credential.Handle, owner identity.Principal) (fills []journal.Fill, hasJournal bool, err error) {
+	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
 		hasJournal = journal.IsEnabled(tx)
-		fills, err = journal.Fills(tx, of, owner, l.cfg.Clock())
+		fills, err = journal.Fills(tx, of, owner, c.cfg.Clock())
 		return err
 	})
 	return fills, hasJournal, err
 }
 
-// WholeLossHistory returns [Status.LossHistory], after the journal's samples from before this node has started.
-func (l *Ledger) WholeLossHistory(ctx context.Context, of credential.Handle, s *Status) (samples []loss.Sample, err error) {
+// WholeLossHistory returns [ledger.Status.LossHistory], after the journal's samples from before this node has started.
+func (c *Controls) WholeLossHistory(ctx context.Context, of credential.Handle, s *ledger.Status) (samples []loss.Sample, err error) {
 	if len(s.LossHistory) == 0 {
 		return nil, nil
 	}
 	first := s.LossHistory[0].At
-	err = l.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		samples = nil
 		for _, r := range journal.CountSoFar(tx, of, loss.Count{At: first, Since: s.LossSince}) {
 			if r.At.Before(first.Truncate(time.Minute)) {
