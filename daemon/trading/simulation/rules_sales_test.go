@@ -60,7 +60,7 @@ func (t *truth) noteExcess(sale *order, wanted float64) {
 	switch {
 	case excess > fees+epsilon:
 		sale.excess = t.addDoubt(saleBeyondCoins, sale.symbol, excess)
-	case t.wasOld() && wanted > t.statedCoins(sale.bot, sale.symbol)+fees+epsilon: // that record loses what such a sale has brought in
+	case t.wasOld() && wanted+h.oversold > t.statedCoins(sale.bot, sale.symbol)+fees+epsilon: // that record loses what such a sale has brought in
 		sale.excess = t.addDoubt(earlierFormat, sale.symbol, sale.qty)
 	case fees > epsilon:
 		sale.excess = t.addDoubt(feesOutOfOrder, sale.symbol, fees)

@@ -120,11 +120,10 @@ func (b *Book) IsNews(state *trade.ListedOrder) bool {
 func (b *Book) NoteGone(gone []trade.Cancellation) {
 	for _, c := range gone {
 		named := where(b.Orders, func(o *Order) bool { return !o.IsGone && o.isNamedBy(&c) })
-		if c.ClientID != "" && len(named) > 1 { // the exchange may have cancelled only one of them
-			continue
-		}
 		for _, o := range named {
-			o.acceptCancellation(&c)
+			if c.ClientID == "" || len(named) == 1 { // otherwise the exchange may have cancelled only one of them
+				o.acceptCancellation(&c)
+			}
 		}
 	}
 }

@@ -271,8 +271,7 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 		if b.Format >= Release050 {
 			now.RoundTrip = last.RoundTrip.next(newRoundTrip(unshown, orders, s.Began), change, last.Unexplained.Sub(unexplained), s)
 		}
-		sizes[key] = now
-		if now == (size{}) {
+		if sizes[key] = now; now == (size{}) {
 			delete(sizes, key)
 		}
 	}
