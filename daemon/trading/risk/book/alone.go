@@ -117,10 +117,8 @@ func (b *Book) takenIDs(sales []LocalSale, now time.Time) endedOrders {
 // withoutHarmless drops the sales that have ended without a fill. It keeps those that a search for another sale could find.
 func (b *Book) withoutHarmless(sales []LocalSale) []LocalSale {
 	lost := where(b.Orders, func(o *Order) bool { return o.ID == "" && o.isSale() })
-	for _, s := range sales {
-		if s.Order.ID == "" && !s.sold().IsZero() {
-			lost = append(lost, &s.Order)
-		}
+	for _, s := range where(sales, func(s LocalSale) bool { return s.Order.ID == "" && !s.sold().IsZero() }) {
+		lost = append(lost, &s.Order)
 	}
 	return slices.DeleteFunc(sales, func(s LocalSale) bool {
 		mayBeFound := s.Order.ID != "" && slices.ContainsFunc(lost, func(o *Order) bool { return s.Order.Sent.Before(o.lastArrival()) })

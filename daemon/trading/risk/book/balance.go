@@ -279,10 +279,8 @@ func (b *Book) newComparing(asset string, last *balance, s *Snapshot) *comparing
 // report tells the owner of a difference that no order explains. In a shared account, it stops the entries in the asset's symbols.
 func (h *comparing) report(format string, args ...any) {
 	h.notify(h.s.Began, format, args...)
-	for _, c := range h.coins {
-		if !h.s.Rules.IsDedicated && c.Qty.Sign() > 0 {
-			c.Stopped = fmt.Sprintf(format, args...)
-		}
+	for _, c := range where(h.coins, func(c *coins) bool { return !h.s.Rules.IsDedicated && c.Qty.Sign() > 0 }) {
+		c.Stopped = fmt.Sprintf(format, args...)
 	}
 }
 

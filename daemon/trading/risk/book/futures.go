@@ -249,33 +249,41 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 		waiting[key], sizes[key] = append(waiting[key], o), size{Net: sizes[key].Net}
 	}
 	for key, now := range sizes {
-		last, orders := b.Reading.Sizes[key], slices.Clone(waiting[key])
-		certain := where(orders, (*Order).isFilled)
-		if len(orders) > 1 && !s.mayHide(orders[0], orders) { // the positions show the oldest fill first
-			slices.Reverse(orders)
-		}
-		closesShown := func(o *Order) bool { return o.IsExit && signed(last.Net, o.Side).Sign() < 0 }
-		orders = withFirst(withFirst(orders, closesShown), (*Order).isFilled)
-		unexplained := takeChange(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
-		now.Unexplained = takeChange(orders, now.Net.Sub(last.Net))
-		unshown, change := cloneAll(orders), now.Unexplained
-		s.offset(certain, now.Net)
-		history := where(s.EndedFutures, func(o trade.ListedOrder) bool {
-			return b.positionOf(o.Symbol, o.Kind, o.Side, o.Effect == trade.Reduces || o.Forced) == key
-		})
-		for _, o := range slices.Backward(waiting[key]) {
-			o.HasStop = o.HasStop || now.Net != last.Net || !last.RoundTrip.Change.IsZero() || o.IsStated && slices.Contains(presumed, o) // an exit can have come in between
-			o.HasStop = o.HasStop || slices.ContainsFunc(history, func(other trade.ListedOrder) bool { return other.Side != o.Side && other.Filled.Sign() > 0 })
-			change = change.Add(o.closeBy(history, orders))
-		}
-		if b.Format >= Release050 {
-			now.RoundTrip = last.RoundTrip.next(newRoundTrip(unshown, orders, s.Began), change, last.Unexplained.Sub(unexplained), s)
-		}
-		if sizes[key] = now; now == (size{}) {
+		if sizes[key] = b.matchPosition(s, key, now, waiting[key], presumed); sizes[key] == (size{}) {
 			delete(sizes, key)
 		}
 	}
 	return sizes
+}
+
+// matchPosition does that for one position and its unshown orders, the newest first. No fill of the presumed ones was stated before s.
+func (b *Book) matchPosition(s *Snapshot, key string, now size, waiting, presumed []*Order) size {
+	last := b.Reading.Sizes[key]
+	orders := where(waiting, func(o *Order) bool { // a smaller position can come from an exit, so it proves no fill of an entry that may be open
+		return o.isFilled() || !o.IsLimited || s.HasNoHistory || signed(now.Net, o.Side).Sign() > 0
+	})
+	if len(waiting) > 1 && !s.mayHide(waiting[0], waiting) { // the positions show the oldest fill first
+		slices.Reverse(orders)
+	}
+	closesShown := func(o *Order) bool { return o.IsExit && signed(last.Net, o.Side).Sign() < 0 }
+	orders = withFirst(withFirst(orders, closesShown), (*Order).isFilled)
+	unexplained := takeChange(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
+	now.Unexplained = takeChange(orders, now.Net.Sub(last.Net))
+
+	unshown, change, hasMoved := cloneAll(waiting), now.Unexplained, now.Net != last.Net || !last.RoundTrip.Change.IsZero()
+	s.offset(where(waiting, (*Order).isFilled), now.Net)
+	history := where(s.EndedFutures, func(o trade.ListedOrder) bool {
+		return b.positionOf(o.Symbol, o.Kind, o.Side, o.Effect == trade.Reduces || o.Forced) == key
+	})
+	for _, o := range slices.Backward(waiting) {
+		o.HasStop = o.HasStop || hasMoved || o.IsStated && slices.Contains(presumed, o) // an exit can have come in between
+		o.HasStop = o.HasStop || slices.ContainsFunc(history, func(other trade.ListedOrder) bool { return other.Side != o.Side && other.Filled.Sign() > 0 })
+		change = change.Add(o.closeBy(history, orders))
+	}
+	if b.Format >= Release050 {
+		now.RoundTrip = last.RoundTrip.next(newRoundTrip(unshown, waiting, s.Began), change, last.Unexplained.Sub(unexplained), s)
+	}
+	return now
 }
 
 // mayHide reports whether an order of the other side can have undone a fill, so that no reading will show it.

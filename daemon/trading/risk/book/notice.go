@@ -83,10 +83,8 @@ func (b *Book) Messages(r *Rules, now time.Time) (texts []string) {
 	for _, q := range b.Questions(r) {
 		texts = append(texts, q.Warning())
 	}
-	for _, n := range b.Notices {
-		if now.Sub(n.At) <= timing.Day && !slices.Contains(stopping, n.Text) {
-			texts = append(texts, n.At.UTC().Format(time.RFC3339)+": "+n.Text)
-		}
+	for _, n := range where(b.Notices, func(n notice) bool { return now.Sub(n.At) <= timing.Day && !slices.Contains(stopping, n.Text) }) {
+		texts = append(texts, n.At.UTC().Format(time.RFC3339)+": "+n.Text)
 	}
 	return texts
 }

@@ -115,17 +115,13 @@ func (b *Book) applyPositions(s *Snapshot, now time.Time) {
 		b.Reading.AddExposure(sizes[key].hidden())
 	}
 	b.Reading.Entries = where(s.Entries, func(e ListedEntry) bool { return e.Kind != trade.Spot && e.Filled.Less(e.Qty) })
-	for _, e := range s.Entries {
-		if e.Kind != trade.Spot || !b.Knows(e.Symbol, e.ID) {
-			b.Reading.AddExposure(e.Exposure)
-		}
+	for _, e := range where(s.Entries, func(e ListedEntry) bool { return e.Kind != trade.Spot || !b.Knows(e.Symbol, e.ID) }) {
+		b.Reading.AddExposure(e.Exposure)
 	}
 	b.Orders = slices.DeleteFunc(b.Orders, s.includes)
 	b.dead = where(b.dead, func(a *deadAllowance) bool { return a.Kind == trade.Spot || !a.isOver(s.Orders.Times, s.Began) })
-	for _, o := range b.Orders {
-		if o.isUnshown() && o.IsStated && s.Began.Sub(o.Seen) >= s.Lag {
-			b.notify(now, "the exchange's positions lack a fill in %s; it counts against position limits until they show it, for up to an hour", o.Symbol)
-		}
+	for _, o := range where(b.Orders, func(o *Order) bool { return o.isUnshown() && o.IsStated && s.Began.Sub(o.Seen) >= s.Lag }) {
+		b.notify(now, "the exchange's positions lack a fill in %s; it counts against position limits until they show it, for up to an hour", o.Symbol)
 	}
 }
 
