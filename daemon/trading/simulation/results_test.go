@@ -125,6 +125,9 @@ func (t *truth) resultRange(v view) (lowest, highest float64) {
 					highest += c.order.quoteFee + c.order.fee*high
 				}
 			}
+			if !isKnown && c.order != nil && c.order.isInDoubt { // that fee counts while the sale's result waits for its purchase
+				lowest -= c.order.inBNB * bnbPrice
+			}
 			for i, price := range [2]float64{low, high} {
 				value := c.qty*price + c.cash
 				if isKnown {
