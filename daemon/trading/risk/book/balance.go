@@ -193,7 +193,7 @@ func (b *Book) mayBeGone(c *coins, s *Snapshot) bool {
 	}
 	unshown := money.Min(c.Bought, rest(sum(b.coinsIn(last), qtyOf), last.Qty))
 	lacksPurchase := c.Traded.Before(b.Balances.At) && c.Qty.Less(unshown.Add(unshown)) && s.Began.Sub(c.Traded) < s.Lag+timing.Idle
-	return lacksPurchase || last.Difference.Sign() < 0 && s.Began.Sub(last.Since) < s.Lag+timing.Idle
+	return lacksPurchase || !isWithinHundredth(last.Difference.Neg(), last.Qty) && s.Began.Sub(last.Since) < s.Lag+timing.Idle
 }
 
 // compareBalances brings the bots' coins in line with the balances of a snapshot. No such change is a gain or a loss.
