@@ -134,6 +134,9 @@ func (w *world) compareCoins(status *ledger.Status) (isExact bool) {
 func (w *world) compareHolding(known book.Coins, bot, symbol int, mayDiffer bool) (isExact bool) {
 	h, sales := w.truth.holding(bot, symbol), w.truth.inOpenSales(bot, symbol)
 	difference, most := math.Abs(known.Qty.Float64()-h.coins), h.overdrawn+epsilon
+	if other := w.truth.holding(1-bot, symbol); w.truth.doubtsFor(feesOutOfOrder) { // all bots lose the fees that the balance lacks
+		most += min(other.overdrawn, h.coins/100)
+	}
 	if mayDiffer || h.wasRobbed {
 		most += w.truth.coinsInDoubt(symbol)
 	}

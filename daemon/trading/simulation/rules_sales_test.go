@@ -27,6 +27,7 @@ func (w *world) checkSale(n *node, o *order) {
 	t.mostDoubt = max(t.mostDoubt, bounds.Total.Float64())
 	if o.isInDoubt {
 		w.reach("state: a sale in doubt")
+		t.hasBreach = t.hasBreach || bounds.UsesCredit && wanted > h.sellable+epsilon
 		w.hear("sale in doubt")
 	}
 	if o.isInDoubt || wanted > h.sellable+epsilon {

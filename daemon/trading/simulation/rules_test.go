@@ -101,6 +101,9 @@ func (t *truth) position(side string, since time.Time) (value float64) {
 		for bot := range botCount {
 			coins += max(0, t.holding(bot, symbol).coins-t.holding(bot, symbol).overdrawn)
 		}
+		if slices.ContainsFunc(t.doubts, func(d *doubt) bool { return d.cause == falseSplit && d.symbol == symbol && d.lasts() }) {
+			coins = 0 // a reverse split takes coins from the bots
+		}
 		if t.exchange.isFutures() {
 			coins = t.ownPosition(symbol, side, since)
 		} else if t.limit.Dedicated {

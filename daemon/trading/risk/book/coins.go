@@ -153,7 +153,7 @@ func (c *coins) payFee(fee, sellable money.Amount) {
 		c.Overdrawn = c.Overdrawn.Add(sold)
 	}
 	if c.Fees = c.Fees.Add(rest(sellable, sold)); !c.Fees.IsZero() {
-		c.Fees = money.Min(c.Fees, c.Qty.Div(money.Int(99), money.Up).Add(used))
+		c.Fees = money.Min(c.Fees, c.Qty.Add(c.unconfirmedQty()).Div(money.Int(99), money.Up).Add(used))
 	}
 }
 
