@@ -164,12 +164,12 @@ func (t *truth) maskedTransfers(start, end view) (value float64) {
 	if start.isFinal {
 		return 0
 	}
-	near := period{t.horizon(start.from.Add(-around)), earliest(end.until, start.until.Add(around))}
+	near := period{t.horizon(start.from.Add(-around)), end.until}
 	for _, flow := range t.exchange.flows {
-		if !near.has(flow.at) {
+		if !near.has(flow.at) || earliest(flow.at.Add(-around), t.horizon(flow.at)).After(start.until) {
 			continue
 		}
-		step := period{t.horizon(flow.at.Add(-idleInterval)), near.until}
+		step := period{t.horizon(flow.at.Add(-idleInterval)), earliest(end.until, latest(start.until.Add(around), flow.at))}
 		isUnstated := func(c change) bool {
 			return c.order != nil && c.at.After(step.from.Add(-around)) && c.at.Before(step.until) && (c.order.answeredCost < c.order.cost-epsilon || c.order.isForgotten)
 		}
