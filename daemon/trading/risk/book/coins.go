@@ -119,6 +119,9 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 	if o.isPurchase() {
 		c.IsUnpriced = c.IsUnpriced && !c.Qty.Less(qty) // dust without a price must not hide what a purchase loses
 		c.deposit(qty, cost)
+		for _, r := range where(b.restored, func(r *restoredCoins) bool { return r.isOf(c) && o.Qty.IsZero() && o.Sent.Before(r.Until) }) {
+			r.Qty, c.DoubtPrice = r.Qty.Add(qty), money.Max(c.DoubtPrice, c.price()) // the backup had only its amount of money
+		}
 		c.Cash, c.Bought = c.Cash.Sub(quoteFee), rest(c.Bought.Add(qty), fee)
 		c.payFee(fee, total.sellableFee().Sub(before.sellableFee()))
 		if b.Balances.ShowSales { // the exchange sells no coins that fees have taken

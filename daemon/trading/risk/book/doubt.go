@@ -108,7 +108,8 @@ func (b *Book) NoteRestore(now time.Time) {
 		b.coinsAt(o.Place) // the bot's first purchase may still have been open
 	}
 	for _, c := range b.Coins {
-		qty := c.Qty.Add(sum(where(b.OrdersOf(c.Owner, c.Symbol), (*Order).isPurchase), (*Order).unfilled))
+		mayBuy := func(o *Order) money.Amount { return cmp.Or(o.unfilled(), money.Min(o.Money, money.FromUnits(1))) } // addFills adds the rest
+		qty := c.Qty.Add(sum(where(b.OrdersOf(c.Owner, c.Symbol), (*Order).isPurchase), mayBuy))
 		if qty.IsZero() || c.isCommon() || b.Balances.ShowSales {
 			continue
 		}

@@ -111,10 +111,8 @@ func (b *Book) restrict(now time.Time) {
 	f := b.Format
 	b.Hedged, b.Day.Marks, b.Day.Jumps, b.Day.IsUnconfirmed = nil, nil, nil, false
 	if f < Release040 {
-		for _, q := range b.Questions(&Rules{Dust: largestOld}) { // the owner hears of doubt that cannot be stored
-			if q.Topic == InDoubt {
-				b.notify(now, "%s", q.Warning())
-			}
+		for _, q := range where(b.Questions(&Rules{Dust: largestOld}), func(q Question) bool { return q.Topic == InDoubt }) {
+			b.notify(now, "%s", q.Warning()) // the owner hears of doubt that cannot be stored
 		}
 		b.Total, b.Day.Owners, b.Day.Moved = loss.Total{}, nil, nil
 		b.Balances.Cash, b.Reading.Entries, b.Reading.Lag = Cash{}, nil, 0
