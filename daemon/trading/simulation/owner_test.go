@@ -119,6 +119,9 @@ func (w *world) assignCoins(s step) bool {
 	gift := min(round(s.Size/w.exchange.price(s.Symbol)), w.truth.ownersCoins(s.Symbol))
 	qty := round(w.truth.holding(s.Bot, s.Symbol).coins + gift)
 	_, _, err := n.controls.Ledger().Assign(w.ctx, theCredential, bots[s.Bot], w.symbols[s.Symbol], amount(qty))
+	if err != nil && w.api.rotations > 0 && time.Since(w.truth.lostWrite) <= 5*time.Second { // a node asks for a key's account at most that often
+		return !w.excuse(failedWrite)
+	}
 	check(err)
 	w.truth.noteAssigned(s.Bot, s.Symbol, qty)
 	return true
