@@ -140,7 +140,7 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 	} else if o.IsOwnSale { // the price or the fees have come later than the fill
 		c.Cash = c.Cash.Add(proceeds)
 	}
-	c.overdraw(o, excess, Scale(proceeds, excess, sold))
+	b.overdraw(c, o, excess, Scale(proceeds, excess, sold))
 }
 
 // sellableFee returns the part of a purchase's fee that the bot may sell.

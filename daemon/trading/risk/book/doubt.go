@@ -31,10 +31,11 @@ type surplus struct {
 }
 
 // overdraw notes that a sale has taken more than the bot's own coins, and what that has brought in.
-func (c *coins) overdraw(o *Order, qty, proceeds money.Amount) {
-	beyondCredit := rest(qty, c.Credit)
+func (b *Book) overdraw(c *coins, o *Order, qty, proceeds money.Amount) {
+	beyondCredit, last := rest(qty, c.Credit), b.lastBalance(c.Symbol)
+	mayBeFees := !c.Fees.Less(beyondCredit) && (last == nil || !last.Others.Less(beyondCredit)) // these come from the owner's coins
 	c.Credit = rest(c.Credit, qty)
-	if !o.IsOwnSale || !c.Fees.Less(beyondCredit) && c.Overdrawn.IsZero() { // the next purchase must not repay the excess for fees
+	if !o.IsOwnSale || mayBeFees && c.Overdrawn.IsZero() { // the next purchase must not repay the excess for fees
 		c.Fees = rest(c.Fees, beyondCredit)
 		return
 	}

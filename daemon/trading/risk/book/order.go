@@ -191,7 +191,7 @@ func (b *Book) writeOff(o *Order) {
 		qty = rest(cmp.Or(o.Qty, c.Qty.Add(o.Filled)), o.Filled)
 		beyond := ValueAt(c.DoubtPrice, rest(qty, c.Qty))
 		value, c.LastSales = Scale(c.Value, money.Min(qty, c.Qty), c.Qty).Add(beyond), nil
-		c.overdraw(o, qty.Sub(c.withdraw(qty)), beyond)
+		b.overdraw(c, o, qty.Sub(c.withdraw(qty)), beyond)
 	}
 	if o.IsLimited {
 		c := b.coinsAt(o.Place)
