@@ -171,7 +171,7 @@ func (a *api) noteLookup(o *order, listed *trade.ListedOrder) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.lastLookup = time.Now()
-	if !a.isFailing() && a.cluster.isWhole() && o.isAnswered {
+	if !a.isFailing() && a.hangUp == nil && a.cluster.isWhole() && o.isAnswered {
 		o.noteStated(listed)
 	}
 }
