@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
@@ -173,10 +174,15 @@ func (l *OrderListSpec) readRow(spec *placementSpec, row expr.Row, sent *trade.O
 		return nil
 	}
 	order, err := spec.Order.readOrder(l.Name, name, cmp.Or(spec.Fees, l.Fees))
-	if err != nil {
+	if err != nil || sent != nil && isRoundedDown(&order, sent) {
 		return nil
 	}
 	return &order
+}
+
+// isRoundedDown reports whether the answer to an entry has only its whole contracts, as Gate's has. Its fill is then too small.
+func isRoundedDown(stated *trade.ListedOrder, sent *trade.OrderFacts) bool {
+	return !sent.QtyInCoins && sent.Kind == trade.Futures && sent.Effect != trade.Reduces && stated.Qty.Less(sent.Qty) && stated.Qty == sent.Qty.Round(0, money.Down)
 }
 
 // readFillOf reads an answer that states a new order's ID and fill, and repeats nothing of the request.

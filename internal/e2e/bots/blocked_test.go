@@ -116,3 +116,18 @@ func TestAnUnfilledEntryLeavesNoPosition(t *testing.T) {
 		u.run("alert list", "!refused-exit")
 	})
 }
+
+func TestFillsThatAnAnswerRoundsDownCount(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, _ := f.addBotAt(t, "gate", "--markets futures --symbols ETH/USDT")
+		buy := func(contracts string) string { // each is worth 25
+			params := map[string]any{"contract": "ETH_USDT", "price": "2500", "size": contracts}
+			return s.send(request{"POST", "api.gateio.ws", "/api/v4/futures/usdt/orders", params}).body
+		}
+		wantTexts(t, buy("0.8"), `"size":0`)
+		wantTexts(t, buy("1.8"), `"size":1`)
+		wantTexts(t, buy("38"), "all long positions")
+		time.Sleep(5 * time.Second) // a new fill counts twice for a moment
+		wantTexts(t, buy("37"), "finished")
+	})
+}
