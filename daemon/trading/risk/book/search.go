@@ -80,7 +80,8 @@ func (b *Book) applySearch(o *Order, listed []trade.ListedOrder, isPartial bool,
 
 // couldBe reports whether a listed order could be this order, which has no ID.
 func (o *Order) couldBe(listed *trade.ListedOrder) bool {
-	isInTime := listed.Created.After(o.Sent.Add(-timing.ClockError)) && listed.Created.Before(o.lastArrival())
+	isOwnID := listed.ID == o.BatchID && o.Sent.Sub(listed.Created) < timing.Delivery // an answer's time is not corrected for the exchange's clock
+	isInTime := (isOwnID || listed.Created.After(o.Sent.Add(-timing.ClockError))) && listed.Created.Before(o.lastArrival())
 	switch {
 	case listed.ID == "" || listed.Side != o.Side || !IsSamePair(listed.Symbol, o.Symbol):
 		return false

@@ -66,10 +66,8 @@ func (b *Book) CoinsOf(owner identity.Principal, name string) (Coins, bool) {
 
 // AllCoins returns the coins of all bots and symbols that have any, or any doubt. They are sorted.
 func (b *Book) AllCoins() (all []Coins) {
-	for _, c := range b.Coins {
-		if c.Qty.Add(c.Unconfirmed).Add(c.Oversold).Add(c.DoubtPrice).Add(c.Credit).Sign() > 0 {
-			all = append(all, b.describe(c))
-		}
+	for _, c := range where(b.Coins, func(c *coins) bool { return !cmp.Or(c.Qty, c.Unconfirmed, c.Oversold, c.DoubtPrice, c.Credit).IsZero() }) {
+		all = append(all, b.describe(c))
 	}
 	slices.SortFunc(all, func(a, b Coins) int { return cmp.Compare(a.Symbol+" "+a.Owner.String(), b.Symbol+" "+b.Owner.String()) })
 	return all
