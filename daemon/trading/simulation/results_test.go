@@ -84,7 +84,7 @@ func (t *truth) priceRange(symbol int, p period) (low, high float64) {
 		}
 		if c.symbol == symbol && c.order != nil && c.qty > 0 && !c.at.After(p.until) && !t.exchange.isFutures() {
 			price := c.order.cost / c.order.filled
-			low, high = min(low, price, -c.cash/c.qty), max(high, price)
+			low, high = min(low, price, -c.cash/c.qty), max(high, price, min(-c.cash/c.qty, c.order.limit))
 		}
 	}
 	return low, high
