@@ -128,6 +128,9 @@ func (t *truth) resultRange(v view) (lowest, highest float64) {
 			if !isKnown && c.order != nil && c.order.isInDoubt { // that fee counts while the sale's result waits for its purchase
 				lowest -= c.order.inBNB * bnbPrice
 			}
+			if !isKnown && c.order != nil && c.qty > 0 && c.at.Before(priced) && !t.exchange.isFutures() { // at its cost, it adds only its fees
+				lowest -= c.order.quoteFee + c.order.fee*c.order.cost/c.order.filled
+			}
 			for i, price := range [2]float64{low, high} {
 				value := c.qty*price + c.cash
 				if isKnown {

@@ -116,7 +116,10 @@ func (b *Book) NoteRestore(now time.Time) {
 		}
 		at := Place{Slot{c.Owner, c.Symbol, trade.Spot, Sell}, c.Market, ""}
 		key := "restore " + c.Owner.String() + " " + c.Symbol + " " + now.UTC().Format(time.RFC3339)
-		from := later(later(b.Reading.Began, c.Traded), now.Add(-timing.History))
+		from := now.Add(-timing.History)
+		if len(b.HoldingAt(at).Unmerged) == 0 { // otherwise a separated node may have sold them at any time before the backup
+			from = later(from, later(b.Reading.Began, c.Traded).Add(-b.Reading.Lag-timing.Idle)) // the balance needs that long to prove such a sale
+		}
 		b.restored = append(b.restored, &restoredCoins{gap{Key: key, Place: at, From: from, Until: now}, qty})
 		b.addDoubt(at, zero)
 	}

@@ -72,15 +72,11 @@ func (l *Ledger) Sell(ctx context.Context, s Sale) (t *Ticket, err error) {
 
 // hasSale reports whether this node knows an open sale of a bot with an ID and at least its quantity.
 func (r *replica) hasSale(wanted *book.Order) bool {
-	orders := slices.Clone(r.current().Orders)
-	for _, s := range r.localSales() {
-		if !s.HasEnded {
-			orders = append(orders, &s.Order)
-		}
-	}
-	return slices.ContainsFunc(orders, func(o *book.Order) bool {
+	isIt := func(o *book.Order) bool {
 		return o.Owner == wanted.Owner && o.IsOwnSale && !o.HasTwoIDs && o.HasID(wanted.Symbol, wanted.ID) && !o.Qty.Less(wanted.Qty)
-	})
+	}
+	return slices.ContainsFunc(r.current().Orders, isIt) ||
+		slices.ContainsFunc(r.localSales(), func(s book.LocalSale) bool { return !s.HasEnded && isIt(&s.Order) })
 }
 
 // prepareSale brings a bot's coins up to date where the account can have changed without an order: the credential has another key, or the
