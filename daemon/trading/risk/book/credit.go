@@ -41,7 +41,7 @@ func (c *coins) addUnread(o creditOrder) {
 }
 
 func (c *coins) sellOnCredit(sale Order) {
-	c.Overdrawn, c.Credit = c.Overdrawn.Add(rest(sale.Qty, c.Credit)), rest(c.Credit, sale.Qty)
+	c.Overdrawn, c.Credit, c.Traded = c.Overdrawn.Add(rest(sale.Qty, c.Credit)), rest(c.Credit, sale.Qty), later(c.Traded, sale.Sent)
 	c.addUnread(creditOrder{Order: sale, Coins: sale.Qty})
 }
 
@@ -72,9 +72,11 @@ func (b *Book) settleCredit(a *Answer, now time.Time) {
 	switch c, stored := b.findUnread(&a.Order); {
 	case a.Order.isPurchase():
 		c = b.coinsAt(a.Order.Place)
-		c.CreditPrice = a.Credit.Price
-		if !a.Credit.GivesNothing {
+		if c.CreditPrice = a.Credit.Price; !a.Credit.GivesNothing {
 			c.Credit = c.Credit.Add(a.Credit.Coins)
+		}
+		if a.Order.Sent.Before(c.Traded) { // its answer is late, so it explains the sales in between
+			c.Credit, c.Overdrawn = rest(c.Credit, c.Overdrawn), rest(c.Overdrawn, c.Credit)
 		}
 		if a.Order.List != "" {
 			c.addUnread(creditOrder{a.Order, a.Credit.Coins, a.Credit.GivesNothing})
