@@ -36,6 +36,8 @@ func (t *truth) inDoubt(n *node, sale *order) (value float64) {
 					}
 				case o.isAnswered:
 					lacking += o.qty - o.filled
+				case t.setup.Account == "credit" && t.hasSoldAndBoughtSince(o): // the bot may sell the new coins, so they repay nothing
+					doubted += o.qty
 				case t.hasOwnerSoldSince(o): // the balance can show that as this sale, and the bot's coins stay free for exits
 					doubted += o.qty
 				default:
@@ -47,6 +49,13 @@ func (t *truth) inDoubt(n *node, sale *order) (value float64) {
 		}
 	}
 	return value
+}
+
+// hasSoldAndBoughtSince reports whether an order's bot has sent a further sale of its symbol, and then a purchase.
+func (t *truth) hasSoldAndBoughtSince(lost *order) bool {
+	later := slices.DeleteFunc(slices.Clone(t.admitted), func(o *order) bool { return o.bot != lost.bot || o.symbol != lost.symbol || !o.sent.After(lost.sent) })
+	at := slices.IndexFunc(later, func(o *order) bool { return o.side == sell })
+	return at >= 0 && slices.ContainsFunc(later[at:], func(o *order) bool { return o.side == buy })
 }
 
 // hasOwnerSoldSince reports whether the owner's coins have fallen while Warder searched for a sale that has never arrived.
