@@ -278,7 +278,11 @@ func (b *Book) matchPosition(s *Snapshot, key string, now size, waiting, presume
 	for _, o := range slices.Backward(waiting) {
 		o.HasStop = o.HasStop || hasMoved || o.IsStated && slices.Contains(presumed, o) // an exit can have come in between
 		o.HasStop = o.HasStop || slices.ContainsFunc(history, func(other trade.ListedOrder) bool { return other.Side != o.Side && other.Filled.Sign() > 0 })
-		change = change.Add(o.closeBy(history, orders))
+		published := where(history, func(other trade.ListedOrder) bool { // an unpublished entry would close a second order later
+			return other.Side == o.Side || other.Effect == trade.Reduces || other.Forced || first(waiting, func(w *Order) bool { return w.ID == other.ID }) != nil ||
+				!b.HasAllowance(o.Slot, func(_ string, a Allowance) bool { return a.Side == other.Side })
+		})
+		change = change.Add(o.closeBy(published, orders))
 	}
 	if b.Format >= Release050 {
 		now.RoundTrip = last.RoundTrip.next(newRoundTrip(unshown, waiting, s.Began), change, last.Unexplained.Sub(unexplained), s)

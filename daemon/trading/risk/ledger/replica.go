@@ -290,14 +290,10 @@ func (r *replica) hasNews() bool {
 	now, hasLocalSales := r.now(), len(r.localSales()) > 0
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, a := range r.allowances {
-		if a.isLow() || a.isIdle(now) {
-			return true
-		}
-	}
+	isDue := slices.ContainsFunc(r.places(), func(at book.Place) bool { return r.allowances[at].isLow() || r.allowances[at].isIdle(now) })
 	own := r.copy.Nodes[r.process]
 	needsRenewal := own != nil && len(own.Allowances) > 0 && (len(r.allowances) == 0 || now.Sub(r.renewed) > timing.Allowance/3)
-	return hasLocalSales || len(r.facts) > 0 || needsRenewal
+	return isDue || hasLocalSales || len(r.facts) > 0 || needsRenewal
 }
 
 // publishNews stores this node's facts, and refills or gives back its allowances. After a failure, the next call tries again.
