@@ -178,7 +178,7 @@ func (t *truth) isRightAbout(b *book.Book, symbol int) bool {
 	}
 	name, total := t.symbols[symbol], 0.0
 	for _, c := range b.Coins {
-		if c.Symbol == name && !c.Unfollowed.IsZero() { // that sale still counts at its worst
+		if c.Symbol == name && (!c.Unfollowed.IsZero() || t.limit.Dedicated && !c.Overdrawn.IsZero()) { // that sale is not booked yet
 			return false
 		}
 	}

@@ -226,8 +226,8 @@ type holding struct {
 }
 
 func (b *Book) holdingOf(asset *balance) holding {
-	h := holding{coins: b.coinsIn(asset), orders: where(b.PossibleOrders(), func(o *Order) bool { return o.Kind == trade.Spot && asset.isOf(o.Symbol) })}
-	h.coins = withFirst(h.coins, (*coins).isCommon)
+	h := holding{coins: withFirst(b.coinsIn(asset), (*coins).isCommon)}
+	h.orders = where(b.PossibleOrders(), func(o *Order) bool { return o.Kind == trade.Spot && asset.isOf(o.Symbol) })
 	for _, o := range h.orders {
 		switch {
 		case o.isSale() && o.Qty.IsZero():

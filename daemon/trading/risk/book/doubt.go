@@ -40,7 +40,7 @@ func (b *Book) overdraw(c *coins, o *Order, qty, proceeds money.Amount) {
 		return
 	}
 	c.Overdrawn, c.OverdrawnCash = c.Overdrawn.Add(beyondCredit), c.OverdrawnCash.Add(Scale(proceeds, beyondCredit, qty))
-	if !o.IsCovered && c.DoubtPrice.IsZero() {
+	if !o.IsCovered && c.DoubtPrice.IsZero() && qty.Sign() > 0 {
 		c.DoubtPrice = proceeds.Div(qty, money.Up)
 	}
 }

@@ -282,7 +282,9 @@ func (b *Book) matchPosition(s *Snapshot, key string, now size, waiting, presume
 			return other.Side == o.Side || other.Effect == trade.Reduces || other.Forced || first(waiting, func(w *Order) bool { return w.ID == other.ID }) != nil ||
 				!b.HasAllowance(o.Slot, func(_ string, a Allowance) bool { return a.Side == other.Side })
 		})
-		change = change.Add(o.closeBy(published, orders))
+		if !o.closeBy(published, orders).IsZero() { // so the fills that have ended explain no change
+			change = now.Unexplained.Add(sum(waiting, (*Order).certainFill)).Sub(sum(unshown, (*Order).certainFill))
+		}
 	}
 	if b.Format >= Release050 {
 		now.RoundTrip = last.RoundTrip.next(newRoundTrip(unshown, waiting, s.Began), change, last.Unexplained.Sub(unexplained), s)

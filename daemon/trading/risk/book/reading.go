@@ -106,8 +106,7 @@ func (b *Book) ApplyReading(s *Snapshot, now time.Time) {
 
 func (b *Book) applyPositions(s *Snapshot, now time.Time) {
 	sizes := b.matchFills(s)
-	b.Reading = s.Reading
-	if len(sizes) > 0 {
+	if b.Reading = s.Reading; len(sizes) > 0 {
 		b.Reading.Sizes, b.Reading.Ended = sizes, now
 	}
 	b.Reading.Exposures = slices.Clone(s.Exposures)

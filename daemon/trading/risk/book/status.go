@@ -22,8 +22,7 @@ func (b *Book) Positions(group func(Slot) (Slot, bool)) []Position {
 	sums := map[Slot]Position{}
 	count := func(e Exposure, unknown money.Amount) {
 		if slot, counts := group(e.Slot); counts {
-			total := sums[slot]
-			sums[slot] = Position{Exposure{slot, total.Value.Add(e.Value)}, total.UnknownOutcome.Add(unknown)}
+			sums[slot] = Position{Exposure{slot, sums[slot].Value.Add(e.Value)}, sums[slot].UnknownOutcome.Add(unknown)}
 		}
 	}
 	for _, e := range b.Exposures() {
