@@ -1,6 +1,9 @@
 package simulation_test
 
-import "time"
+import (
+	"math/rand/v2"
+	"time"
+)
 
 // The actors that only futures have.
 
@@ -67,4 +70,26 @@ func (g *generator) blindSqueeze() {
 	g.add("fail", step{}, step{Part: oneOf(g, parts...), For: 140 * time.Second})
 	g.add("price", at, step{Size: oneOf(g, 0.7, 1.4)})
 	g.add("wait", step{}, step{For: 150 * time.Second})
+}
+
+// withLatePositions returns a history in which one bot trades quickly on both sides, while the positions lag all the time.
+func withLatePositions(seed, number uint64) history {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, number)), bots: 1, symbols: 1, names: []string{""}}
+	g.setup = setup{Account: "futures", Hedged: g.chance(0.3), Peers: oneOf(g, 0, 0, 1), Loss: 100_000}
+	g.answers = append(someOf(g, 0.2, "id", "batch", "lost", "cut", "dropped", "delayed", "late", "unclear"), "", "", "")
+	g.types = append(someOf(g, 0.5, "limit", "stop"), "")
+	g.add("lag", step{}, step{Part: "positions", For: oneOf(g, 8*time.Second, 20*time.Second, 40*time.Second, 70*time.Second)})
+	for len(g.steps) < 40 {
+		verb, size := oneOf(g, "buy", "buy", "buy", "sell", "exit", "exit", "fill"), oneOf(g, 250., 450, 900)
+		switch verb {
+		case "fill":
+			g.add(oneOf(g, "fill", "fill", "cancel"), g.place(), step{})
+		case "exit":
+			g.send(verb, g.place(), g.anyKind(oneOf(g, 1, 1, 0.5)))
+		default:
+			g.send(verb, g.place(), g.anyKind(size))
+		}
+		g.maybeWait(0.8)
+	}
+	return g.history
 }

@@ -110,9 +110,7 @@ func TestSimulation(t *testing.T) {
 					}
 					h.steps = slices.DeleteFunc(h.steps, func(s step) bool { return slices.Contains(strings.Split(*without, ","), s.verb) })
 					for _, v := range total.add(number, run(t, h, runOptions{dir: dir})) {
-						short := shrink(history{h.setup, h.steps[:v.steps]}, func(h history) bool { return new(run(t, h, runOptions{dir: dir, stopAt: v.kind})).has(v.kind) })
-						t.Errorf("history %d breaks rule %s; to see its course, save it in testdata, and run TestScenarios:\n%s%s",
-							number, v.kind, describe(run(t, short, runOptions{dir: dir})), short)
+						report(t, number, h, v, dir)
 					}
 				}
 			})
@@ -137,6 +135,25 @@ func TestSimulation(t *testing.T) {
 			t.Errorf("no history has reached %q", what)
 		}
 	}
+}
+
+// TestLatePositions runs short histories of a kind that is rare in TestSimulation.
+func TestLatePositions(t *testing.T) {
+	seed, dir := seedtest.Seed(t), t.TempDir()
+	for number := range cmp.Or(*histories, seedtest.Size[uint64](20, usualHistories)) {
+		h := withLatePositions(seed, number)
+		for _, v := range run(t, h, runOptions{dir: dir}).violations {
+			report(t, number, h, v, dir)
+		}
+	}
+}
+
+// report shrinks a history that breaks a rule, and fails the test with it.
+func report(t *testing.T, number uint64, h history, v violation, dir string) {
+	t.Helper()
+	short := shrink(history{h.setup, h.steps[:v.steps]}, func(h history) bool { return new(run(t, h, runOptions{dir: dir, stopAt: v.kind})).has(v.kind) })
+	t.Errorf("history %d breaks rule %s; to see its course, save it in testdata, and run TestScenarios:\n%s%s",
+		number, v.kind, describe(run(t, short, runOptions{dir: dir})), short)
 }
 
 // TestHistoryRepeatsItself checks that a failure can be shrunk and replayed, also from its text.

@@ -257,7 +257,7 @@ func (g *reading) readPositions(ctx context.Context) (err error) {
 	since := later(oldest.Sent.Add(-timing.ClockError), g.s.Began.Add(-timing.History))
 	ctx, cancel := context.WithTimeout(ctx, timing.Read/2) // the rest of the reading matters more
 	defer cancel()
-	ended, err := history.RecentFills(ctx, filter, since.Add(g.exchange.ahead))
+	ended, err := g.exchange.inOwnTime(history.RecentFills(ctx, filter, since.Add(g.exchange.ahead)))
 	if g.s.HasNoHistory = errors.Is(err, account.ErrUnsupported) || errors.Is(err, account.ErrNoAccess); err == nil {
 		g.s.EndedFutures = slices.SortedStableFunc(slices.Values(ended), ByAge)
 	}

@@ -20,6 +20,8 @@ type lateFill struct {
 	HasStop  bool `json:"has_stop,omitempty"` // an exit that Warder does not see can close the position
 	IsExit   bool `json:"exit,omitempty"`
 	IsHedged bool `json:"hedged,omitempty"` // as in [trade.OrderFacts]
+	// OpenAt is a time before which no fill that has left the book has closed this one.
+	OpenAt time.Time `json:"open_at,omitzero"`
 }
 
 // size is the position in one symbol and kind of market. A short position is negative.
@@ -87,15 +89,22 @@ func (b *Book) addFuturesOrder(a *Answer, now time.Time) {
 	o.HasStop = o.HasStop || o.IsHedged && b.Format < Release050 // that too keeps an entry of the other side from cancelling it
 	position := b.positionOf(o.Symbol, o.Kind, o.Side, o.IsExit)
 	o.HasStop = o.HasStop || a.Sizes[position].Net != b.Reading.Sizes[position].Net // readings before a late answer may have shown the fill
+	o.HasStop = o.HasStop || !o.IsExit && b.hasExitAfter(o)
+	if at := b.Reading.Sizes[position].RoundTrip.At; at.After(o.Sent) { // the fills until then have cancelled other entries
+		o.OpenAt, o.HasStop = at, true
+	}
 	if state != nil {
 		b.noteNewFill(o, state, now)
 	}
 	if state != nil && (state.Ended || o.IsExit && state.Filled.Sign() > 0) {
-		o.Unshown, o.IsStated = state.Filled, true
+		o.Unshown, o.IsStated, o.CanRest = state.Filled, true, o.CanRest && !state.Ended
 	}
 	b.Day.Marks = b.Day.Marks.WithFill(key, a.Quote, o.certainFill(), state)
 	if o.IsExit {
 		b.NoteExit(o.Symbol)
+		if o.IsLimited && (o.CanRest || o.ID == "") && (state == nil || !state.Ended) {
+			b.noteUnstatedExit(unstatedExit{Slot{Symbol: o.Symbol, Kind: o.Kind, Side: o.Side}, o.ID, o.Sent, now, o.certainFill().Abs()})
+		}
 	} else {
 		b.noteOverrun(o, zero, StatedCost(state))
 		if o.IsStated && o.Unshown.Less(o.Qty) && state.Successor == "" { // the rest has expired
@@ -158,15 +167,16 @@ func (s *Snapshot) includes(o *Order) bool {
 }
 
 // UnshownEntries returns the entries that the positions of a snapshot do not show, and whose end the exchange's history can explain.
+// It adds the exits whose fill could be taken for an entry's.
 func (b *Book) UnshownEntries(s *Snapshot) []*Order {
 	if len(b.Reading.Entries) == 0 && !slices.ContainsFunc(b.Orders, func(o *Order) bool { return o.Unshown.Sign() > 0 }) {
 		return nil
 	}
 	next := b.Clone()
-	next.matchFills(s)
-	return where(next.Orders, func(o *Order) bool { // after a moment, a liquidation is likelier than late positions
+	exits := next.ambiguousExits(s, next.matchFills(s))
+	return append(exits, where(next.Orders, func(o *Order) bool { // after a moment, a liquidation is likelier than late positions
 		return o.Unshown.Sign() > 0 && !o.IsExit && (o.HasStop || !o.IsStated || s.Began.Sub(o.Seen) >= timing.Listing)
-	})
+	})...)
 }
 
 // followEntries makes an order of each entry that the last reading has listed, and that has been filled or has left the list since.
@@ -174,6 +184,9 @@ func (b *Book) followEntries(s *Snapshot) {
 	for _, last := range b.Reading.Entries {
 		o := &Order{Key: "listed " + last.ID, Place: Place{Slot: last.Slot}, Qty: last.Qty, Value: last.Value, Sent: cmp.Or(last.Created, b.Reading.Began)}
 		o.ID, o.Filled, o.Seen, o.lateFill = last.ID, last.Filled, s.Began, lateFill{Unshown: rest(last.Qty, last.Filled), CanRest: true, HasStop: true}
+		if b.Format >= Release050 {
+			o.OpenAt = b.Reading.Began
+		}
 		if state := o.findIn(s.Orders.Open); state == nil || o.Filled.Less(state.Filled) {
 			b.Orders = append(b.Orders, o)
 		}
@@ -192,6 +205,10 @@ func (o *Order) findIn(states []trade.ListedOrder) *trade.ListedOrder {
 	return nil
 }
 
+func (o *Order) stateIn(s *Snapshot) *trade.ListedOrder {
+	return cmp.Or(o.findIn(s.Orders.Open), o.findIn(s.Cancelled), o.findIn(s.EndedFutures))
+}
+
 // stateFill replaces a presumed fill by the one that the exchange states. The reading counts the rest of an open order.
 func (o *Order) stateFill(state *trade.ListedOrder, now time.Time) {
 	filled, shown := rest(state.Filled, o.Filled), rest(o.unfilled(), o.Unshown)
@@ -206,13 +223,15 @@ func (o *Order) stateFill(state *trade.ListedOrder, now time.Time) {
 // closeBy ends an entry's fill if a position's sorted history has as many fills on the other side from then on. That uses up these fills.
 // An entry that can rest may have been filled last, so for it only the whole history counts.
 // It returns the part of these fills that was taken for a change of the position before.
-func (o *Order) closeBy(history []trade.ListedOrder, unshown []*Order) (taken money.Amount) {
+func (o *Order) closeBy(history []trade.ListedOrder, unshown []*Order, exits []*unstatedExit) (taken money.Amount) {
 	at, open := slices.IndexFunc(history, func(other trade.ListedOrder) bool { return other.ID == o.ID && !other.Created.IsZero() }), zero
 	for i := at; at >= 0 && i < len(history) && o.isUnshown(); i++ {
 		open = open.Add(signed(signed(history[i].Filled, history[i].Side), o.Side))
 		if open.Sign() <= 0 && (!o.CanRest || i == len(history)-1) {
 			closing := where(unshown, func(c *Order) bool { return !o.IsExit && c.Side != o.Side && c.findIn(history[at:i+1]) != nil })
 			used := rest(sum(closing, func(c *Order) money.Amount { return c.findIn(history).Filled }), open.Neg())
+			reversed := rest(history[at].Filled, o.Filled.Add(o.Unshown)) // it may have closed another position, and an exit the rest
+			used = rest(used, money.Min(reversed, filledBy(exits, history[at:i+1])))
 			taken, o.Unshown = takeChange(closing, signed(money.Min(used, o.Unshown), o.Side).Neg()), zero
 		}
 	}
@@ -222,6 +241,7 @@ func (o *Order) closeBy(history []trade.ListedOrder, unshown []*Order) (taken mo
 // matchFills compares the fills of the book's orders with the change of the positions since the last reading. It returns the new sizes.
 func (b *Book) matchFills(s *Snapshot) map[string]size {
 	b.followEntries(s)
+	b.followExits(s)
 	waiting, sizes, presumed := map[string][]*Order{}, map[string]size{}, where(b.Orders, func(o *Order) bool { return !o.IsStated })
 	for key := range b.Reading.Sizes {
 		sizes[key] = size{}
@@ -236,7 +256,7 @@ func (b *Book) matchFills(s *Snapshot) map[string]size {
 		}
 	}
 	for _, o := range where(b.Orders, func(o *Order) bool { return !o.Unshown.IsZero() }) {
-		if state := cmp.Or(o.findIn(s.Orders.Open), o.findIn(s.Cancelled), o.findIn(s.EndedFutures)); state != nil && !o.IsStated {
+		if state := o.stateIn(s); state != nil && !o.IsStated {
 			o.stateFill(state, s.Began)
 		}
 		if o.isUnshown() && (o.IsHedged || s.IsHedged && o.Kind == trade.Futures) { // at IG, each order has its own mode
@@ -268,29 +288,59 @@ func (b *Book) matchPosition(s *Snapshot, key string, now size, waiting, presume
 	closesShown := func(o *Order) bool { return o.IsExit && signed(last.Net, o.Side).Sign() < 0 }
 	orders = withFirst(withFirst(orders, closesShown), (*Order).isFilled)
 	unexplained := takeChange(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
-	now.Unexplained = takeChange(orders, now.Net.Sub(last.Net))
+	lateExits := where(orders, func(o *Order) bool { return o.IsExit && o.Sent.Before(last.RoundTrip.At) })
+	last.RoundTrip.Unbooked = takeChange(lateExits, last.RoundTrip.Unbooked)
+
+	exits := where(b.Exits, func(e *unstatedExit) bool { return SizeKey(e.Symbol, e.Kind) == key })
+	left := takeChange(where(orders, closesShown), now.Net.Sub(last.Net))
+	noteShown(where(exits, func(e *unstatedExit) bool { return e.ID == "" }), last.Net, now.Net.Sub(last.Net).Sub(left))
+	byExits := s.takeStated(exits, now.Net.Sub(left), left)
+	now.Unexplained = takeChange(orders, left.Sub(byExits))
+	noteShown(where(exits, func(e *unstatedExit) bool { return e.stateIn(s) == nil }), last.Net, now.Unexplained)
 
 	unshown, change, hasMoved := cloneAll(waiting), now.Unexplained, now.Net != last.Net || !last.RoundTrip.Change.IsZero()
-	s.offset(where(waiting, (*Order).isFilled), now.Net)
-	history := where(s.EndedFutures, func(o trade.ListedOrder) bool {
-		return b.positionOf(o.Symbol, o.Kind, o.Side, o.Effect == trade.Reduces || o.Forced) == key
-	})
+	s.offset(where(waiting, (*Order).isFilled), now.Net, last.RoundTrip.Change.Abs())
+	history := where(s.EndedFutures, func(o trade.ListedOrder) bool { return b.positionOf(o.Symbol, o.Kind, o.Side, closes(o)) == key })
+	beforeHistory := sum(waiting, (*Order).certainFill)
 	for _, o := range slices.Backward(waiting) {
 		o.HasStop = o.HasStop || hasMoved || o.IsStated && slices.Contains(presumed, o) // an exit can have come in between
 		o.HasStop = o.HasStop || slices.ContainsFunc(history, func(other trade.ListedOrder) bool { return other.Side != o.Side && other.Filled.Sign() > 0 })
-		published := where(history, func(other trade.ListedOrder) bool { // an unpublished entry would close a second order later
-			return other.Side == o.Side || other.Effect == trade.Reduces || other.Forced || first(waiting, func(w *Order) bool { return w.ID == other.ID }) != nil ||
-				!b.HasAllowance(o.Slot, func(_ string, a Allowance) bool { return a.Side == other.Side })
-		})
-		if !o.closeBy(published, orders).IsZero() { // so the fills that have ended explain no change
+		if !o.closeBy(b.historyFor(o, history, waiting), orders, exits).IsZero() { // so the fills that have ended explain no change
 			change = now.Unexplained.Add(sum(waiting, (*Order).certainFill)).Sub(sum(unshown, (*Order).certainFill))
 		}
 	}
 	if b.Format >= Release050 {
-		now.RoundTrip = last.RoundTrip.next(newRoundTrip(unshown, waiting, s.Began), change, last.Unexplained.Sub(unexplained), s)
+		cancelled := newRoundTrip(unshown, waiting, s.Began)
+		if !cancelled.Qty.IsZero() {
+			cancelled.Unbooked = sum(waiting, (*Order).certainFill).Sub(beforeHistory)
+		}
+		now.RoundTrip = last.RoundTrip.next(cancelled, change.Add(byExits), last.Unexplained.Sub(unexplained), s)
 	}
 	return now
 }
+
+// historyFor returns a position's history without the fills that must not count as the close of an order.
+func (b *Book) historyFor(o *Order, history []trade.ListedOrder, waiting []*Order) (kept []trade.ListedOrder) {
+	mayBeClosed := false // then an entry of the other side may open a position of its own
+	for _, fill := range history {
+		isExit := closes(fill)
+		isWaiting := first(waiting, func(w *Order) bool { return w.ID == fill.ID }) != nil
+		mayBeLater := fill.Trigger != "" || first(b.Exits, func(e *unstatedExit) bool { return e.ID == fill.ID && !e.Open.Before(o.OpenAt) }) != nil
+		switch {
+		case fill.Side == o.Side:
+			kept = append(kept, fill)
+		case !isWaiting && !mayBeLater && fill.Created.Before(o.OpenAt):
+			mayBeClosed = mayBeClosed || isExit && !o.CanRest && fill.Created.After(o.Sent)
+		case isExit, !mayBeClosed && isWaiting:
+			kept = append(kept, fill)
+		case !mayBeClosed && !b.HasAllowance(o.Slot, func(_ string, a Allowance) bool { return a.Side == fill.Side }):
+			kept = append(kept, fill) // no node can still publish this entry, and close a second order with it
+		}
+	}
+	return kept
+}
+
+func closes(o trade.ListedOrder) bool { return o.Effect == trade.Reduces || o.Forced }
 
 // mayHide reports whether an order of the other side can have undone a fill, so that no reading will show it.
 func (s *Snapshot) mayHide(o *Order, unshown []*Order) bool {
@@ -308,13 +358,14 @@ func takeChange(orders []*Order, change money.Amount) money.Amount {
 }
 
 // offset lets unshown purchases and sales cancel each other, because no reading needs to show the position between them. The orders are
-// the newest first. An exit is filled for at most the position that there was. An entry does not cancel one that an exit may have closed
-// before: it would then open a position of its own. A market order can end without a fill, so the history must state that first.
-func (s *Snapshot) offset(orders []*Order, net money.Amount) {
+// the newest first. An exit is filled for at most the position that there was, which net can misstate by doubt. An entry does not cancel
+// one that an exit may have closed before: it would then open a position of its own.
+// A market order can end without a fill, so the history must state that first.
+func (s *Snapshot) offset(orders []*Order, net, doubt money.Amount) {
 	for i, o := range slices.Backward(orders) {
 		isNextEntry := func(e *Order) bool { return !e.IsExit && e.Sent.After(o.Sent) } // until then, a node can publish what the exit has closed
 		if o.IsExit && (!o.IsStated || slices.ContainsFunc(orders, isNextEntry)) {
-			o.Unshown = money.Min(o.Unshown, money.Max(zero, signed(net, o.Side).Neg()))
+			o.Unshown = money.Min(o.Unshown, money.Max(zero, doubt.Sub(signed(net, o.Side))))
 		}
 		net = net.Add(signed(o.Unshown, o.Side))
 		mayBeClosed := func(e *Order) bool { return !o.IsExit && !e.IsExit && e.HasStop && e.Side != o.Side && e.isUnshown() }

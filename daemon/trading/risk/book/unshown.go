@@ -36,6 +36,8 @@ type roundTrip struct {
 	Exposure
 	Qty money.Amount `json:"qty"`
 	At  time.Time    `json:"at"`
+	// Unbooked is the part of these fills that only the history has stated. An exit that is published later must not cancel a second entry with it.
+	Unbooked money.Amount `json:"unbooked,omitzero"`
 	// Change is what the position has done since then without an order in the book, last at the time Changed.
 	Change  money.Amount `json:"change,omitzero"`
 	Changed time.Time    `json:"changed,omitzero"`
@@ -63,8 +65,9 @@ func (r roundTrip) next(cancelled roundTrip, change, explained money.Amount, s *
 	if !canShow && r.Change.IsZero() {
 		return cancelled
 	}
-	if r.At = later(r.At, cancelled.At); r.Qty.Less(cancelled.Qty) {
-		r.Exposure, r.Qty = cancelled.Exposure, cancelled.Qty
+	r.At, r.Unbooked = later(r.At, cancelled.At), r.Unbooked.Add(cancelled.Unbooked)
+	if r.Qty = r.Qty.Add(cancelled.Qty); !cancelled.Qty.IsZero() {
+		r.Value = Scale(cancelled.Value, r.Qty, cancelled.Qty) // at the latest price
 	}
 	return r
 }
