@@ -105,6 +105,40 @@ func (w *positionsRun) findLate(ctx context.Context, exits []account.Open) (mayB
 	return mayBeMissing || isBlind && time.Since(w.began) < positionLag
 }
 
+func (w *positionsRun) showsPositionFor(o account.Open) bool {
+	return slices.ContainsFunc(w.positions, func(p *position) bool { return p.hasOrder(o) && !p.Left.IsZero() })
+}
+
+// exitsOfUnshown returns the plain orders that close a position which only the history shows. The latest fills and those of the day must
+// both leave that position, because the latest ones can be plain exits themselves.
+func (w *positionsRun) exitsOfUnshown(ctx context.Context, orders []account.Open) []account.Open {
+	ctx, cancel := context.WithTimeout(ctx, time.Second) // the entries stay open meanwhile
+	defer cancel()
+	orders = filter(orders, func(o account.Open) bool { return !o.IsHedged && !w.showsPositionFor(o) })
+	for _, age := range []time.Duration{w.account.Profile.Account.LongestLag() + timing.ClockError, timing.History} {
+		if len(orders) == 0 {
+			break
+		}
+		var closed []*position
+		for _, o := range orders {
+			if p := w.at(o.Symbol, o.Kind, trade.OppositeSide(o.Side)); !slices.Contains(closed, p) {
+				closed = append(closed, p)
+			}
+		}
+		history, err := w.readHistory(ctx, age)
+		if err != nil {
+			return nil
+		}
+		var exits []account.Open
+		for _, p := range closed {
+			_, _, net := history.of(p).replay(p.Side)
+			exits = append(exits, w.exitsOf(ctx, &position{Item: p.Item, unshown: net}, orders)...)
+		}
+		orders = exits
+	}
+	return orders
+}
+
 // isFlatToday reports whether a day's purchases and sales in a symbol are equal. An entry that the book waits for was then a plain exit.
 func (w *positionsRun) isFlatToday(ctx context.Context, p *position) bool {
 	day, err := w.readHistory(ctx, timing.History)

@@ -112,6 +112,7 @@ const firstAsk = 4 * time.Second
 // close cancels the entries, closes the positions, and cancels the exits of those that are gone.
 func (w *positionsRun) close(ctx context.Context, orders []account.Open) error {
 	kept := w.possibleExits(ctx, orders)
+	kept = append(kept, w.exitsOfUnshown(ctx, without(orders, kept))...)
 	entries := without(orders, kept)
 	_ = w.cancel(ctx, entries) // the last step repeats what fails here
 	w.closeAll(ctx, kept, len(entries) > 0)
@@ -222,8 +223,7 @@ func (r *run) exitsOf(ctx context.Context, p *position, orders []account.Open) (
 func (w *positionsRun) possibleExits(ctx context.Context, orders []account.Open) []account.Open {
 	kept := filter(orders, func(o account.Open) bool {
 		mayBeExit := o.MayBeStop() || w.account.Profile.Account.Closing.IsWallet(o.List) || w.opposesKnownPosition(o)
-		isShown := slices.ContainsFunc(w.positions, func(p *position) bool { return p.hasOrder(o) && !p.Left.IsZero() })
-		return !o.IsRead || o.Effect == trade.Reduces || w.unread != nil && mayBeExit || o.MayBeStop() && !isShown
+		return !o.IsRead || o.Effect == trade.Reduces || w.unread != nil && mayBeExit || o.MayBeStop() && !w.showsPositionFor(o)
 	})
 	for _, p := range w.positions {
 		kept = append(kept, without(w.exitsOf(ctx, p, orders), kept)...)

@@ -30,6 +30,18 @@ func TestCloseWithLatePositions(t *testing.T) {
 	}
 }
 
+func TestCloseKeepsThePlainTakeProfitOfALatePosition(t *testing.T) {
+	longFormOf(t, TestCloseWithLatePositions)
+	for name, hasOnlyLossLimit := range map[string]bool{"only-loss": true, "position-limit": false} {
+		t.Run(name, func(t *testing.T) {
+			inClosingMarkets(t, titled("binance-futures"), func(t *testing.T, m *twinMarket) {
+				h := closingHistory{lag: 119 * time.Second, hasOnlyLossLimit: hasOnlyLossLimit, exits: []string{"limit-profit"}}
+				h.run(t, m.as(hummingbot))
+			})
+		})
+	}
+}
+
 // awaitClosed waits until the position and all orders are gone.
 func (b *protectedBot) awaitClosed(t *testing.T, limit time.Duration) {
 	t.Helper()
