@@ -125,7 +125,7 @@ func (t *truth) resultRange(v view) (lowest, highest float64) {
 					highest += c.order.quoteFee + c.order.fee*high
 				}
 			}
-			if !isKnown && c.order != nil && c.order.isInDoubt { // that fee counts while the sale's result waits for its purchase
+			if !isKnown && c.order != nil && (c.order.isInDoubt || t.setup.Account == "dedicated" && c.qty < 0) { // that fee counts while the sale's result waits for its purchase
 				lowest -= c.order.inBNB * bnbPrice
 			}
 			if !isKnown && c.order != nil && c.qty > 0 && c.at.Before(priced) && !t.exchange.isFutures() { // at its cost, it adds only its fees

@@ -86,9 +86,10 @@ func noteShown(exits []*unstatedExit, net, change money.Amount) {
 	}
 }
 
-// hasExitAfter reports whether the book has an exit that was sent after an order of its symbol.
-func (b *Book) hasExitAfter(o *Order) bool {
-	return slices.ContainsFunc(b.Orders, func(e *Order) bool { return e.IsExit && e.Sent.After(o.Sent) && IsSamePair(e.Symbol, o.Symbol) }) ||
+// mayHaveExitAfter reports whether an exit can have followed an order that the book gets late. A reading can have removed that exit.
+func (b *Book) mayHaveExitAfter(o *Order) bool {
+	return b.Reading.Began.Sub(o.Sent) >= timing.Listing ||
+		slices.ContainsFunc(b.Orders, func(e *Order) bool { return e.IsExit && e.Sent.After(o.Sent) && IsSamePair(e.Symbol, o.Symbol) }) ||
 		slices.ContainsFunc(b.Exits, func(e *unstatedExit) bool { return e.Sent.After(o.Sent) && IsSamePair(e.Symbol, o.Symbol) })
 }
 

@@ -89,7 +89,7 @@ func (b *Book) addFuturesOrder(a *Answer, now time.Time) {
 	o.HasStop = o.HasStop || o.IsHedged && b.Format < Release050 // that too keeps an entry of the other side from cancelling it
 	position := b.positionOf(o.Symbol, o.Kind, o.Side, o.IsExit)
 	o.HasStop = o.HasStop || a.Sizes[position].Net != b.Reading.Sizes[position].Net // readings before a late answer may have shown the fill
-	o.HasStop = o.HasStop || !o.IsExit && b.hasExitAfter(o)
+	o.HasStop = o.HasStop || !o.IsExit && b.mayHaveExitAfter(o)
 	if at := b.Reading.Sizes[position].RoundTrip.At; at.After(o.Sent) { // the fills until then have cancelled other entries
 		o.OpenAt, o.HasStop = at, true
 	}

@@ -161,7 +161,8 @@ func (s *Snapshot) offset(orders []*Order, net, doubt money.Amount) {
 	for i, o := range slices.Backward(orders) {
 		isNextEntry := func(e *Order) bool { return !e.IsExit && e.Sent.After(o.Sent) } // until then, a node can publish what the exit has closed
 		if o.IsExit && (!o.IsStated || slices.ContainsFunc(orders, isNextEntry)) {
-			o.Unshown = money.Min(o.Unshown, money.Max(zero, doubt.Sub(signed(net, o.Side))))
+			opened := signed(sum(orders[i+1:], (*Order).certainFill), o.Side).Neg() // net can include later entries
+			o.Unshown = money.Min(o.Unshown, money.Max(money.Max(zero, opened), doubt.Sub(signed(net, o.Side))))
 		}
 		net = net.Add(signed(o.Unshown, o.Side))
 		mayBeClosed := func(e *Order) bool { return !o.IsExit && !e.IsExit && e.HasStop && e.Side != o.Side && e.isUnshown() }

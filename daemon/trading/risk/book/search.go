@@ -123,14 +123,15 @@ func (o *Order) isNewerThan(listed *trade.ListedOrder) bool {
 	return !listed.Created.IsZero() && listed.Created.Before(o.Sent.Truncate(precision))
 }
 
-// publishingTime returns for how long the book can lack another order like this one. A purchase is added only with its answer.
-func (b *Book) publishingTime(o *Order) time.Duration {
+// mayLackEqual reports whether the book can still lack an order of some age that is like this one. A purchase is added only with its answer.
+// isDistinct means that only another bot's order can be mistaken for it.
+func (b *Book) mayLackEqual(o *Order, age time.Duration, isDistinct bool) bool {
 	if slices.ContainsFunc(b.allowances(), func(a Allowance) bool {
 		return a.Owner != o.Owner && a.Side == o.Side && IsSamePair(a.Symbol, o.Symbol)
 	}) {
-		return timing.Answer
+		return age < timing.Answer
 	}
-	return timing.Publish
+	return !isDistinct && age < timing.Publish
 }
 
 // identify gives an order without an ID that of a listed order, if it is certain that no other order is meant. It reports whether no
@@ -143,7 +144,7 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 		isProved := holder != nil && o.NeedsProof && holder.Owner == o.Owner && holder.Lost.Sub(o.Lost).Abs() < timing.Tick // one batch
 		mayBeOthers := holder != nil || o.NeedsProof || o.isNewerThan(&candidate) ||
 			o.hasOtherNameThan(&candidate) && (!isComplete || len(candidates) > 1)
-		mayBeUnpublished := (!isSameName || len(candidates) > 1) && now.Sub(candidate.Created) < b.publishingTime(o)
+		mayBeUnpublished := b.mayLackEqual(o, now.Sub(candidate.Created), isSameName && len(candidates) == 1)
 		mayBeOwners := !isSameName && o.isPurchase() && o.Qty.IsZero() && (o.Money.IsZero() || candidate.QuoteQty != o.Money)
 		mayBeForgotten := !b.Ended.Forgotten.IsZero() && !candidate.Created.After(b.Ended.Forgotten.Add(timing.ClockError)) &&
 			(!candidate.Created.IsZero() || !isProved)
