@@ -98,14 +98,18 @@ func exitsFrom(net money.Amount) func(*Order) bool {
 }
 
 // closeBy ends an entry's fill if a position's sorted history has as many fills on the other side from then on. That uses up these fills.
-// An entry that can rest may have been filled last, so for it only the whole history counts.
+// An entry that can rest may have been filled last, so with one on either side only the whole history counts.
 // It returns the part of these fills that was taken for a change of the position before.
 func (o *Order) closeBy(history []trade.ListedOrder, unshown []*Order, exits []*unstatedExit) (taken money.Amount) {
 	at, open := slices.IndexFunc(history, func(other trade.ListedOrder) bool { return other.ID == o.ID && !other.Created.IsZero() }), zero
 	for i := at; at >= 0 && i < len(history) && o.isUnshown(); i++ {
 		open = open.Add(signed(signed(history[i].Filled, history[i].Side), o.Side))
-		if open.Sign() <= 0 && (!o.CanRest || i == len(history)-1) {
-			closing := where(unshown, func(c *Order) bool { return !o.IsExit && c.Side != o.Side && c.findIn(history[at:i+1]) != nil })
+		isLast := i == len(history)-1
+		if open.Sign() > 0 || o.CanRest && !isLast {
+			continue
+		}
+		closing := where(unshown, func(c *Order) bool { return !o.IsExit && c.Side != o.Side && c.findIn(history[at:i+1]) != nil })
+		if isLast || !slices.ContainsFunc(closing, func(c *Order) bool { return c.CanRest && !c.IsExit }) {
 			used := rest(sum(closing, func(c *Order) money.Amount { return c.findIn(history).Filled }), open.Neg())
 			reversed := rest(history[at].Filled, o.Filled.Add(o.Unshown)) // it may have closed another position, and an exit the rest
 			used = rest(used, money.Min(reversed, filledBy(exits, history[at:i+1])))
