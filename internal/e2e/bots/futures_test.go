@@ -279,7 +279,7 @@ func TestFuturesSqueezeIsClosedAtTheFirstReading(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withFuturesBot(t, false, func(b *futuresBot) {
 				if b.mustTake(engine.Sell, 900); isShown {
-					time.Sleep(b.interval + 300*time.Millisecond) // readings begin at whole seconds, and the price must not move within one
+					time.Sleep(b.interval)
 				}
 				b.lose(300)
 				for began := time.Now(); amount(b.status(false).GetLoss()) < 200 && time.Since(began) < b.interval; {

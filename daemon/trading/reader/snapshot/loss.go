@@ -37,6 +37,7 @@ func (g *reading) readLoss(ctx context.Context) error {
 		if again, err := g.readEquity(ctx, count); err == nil { // otherwise the first reading counts
 			g.s.Equity, again.EarlierLoss = again, e.EarlierLoss
 		}
+		g.renewQuotes(ctx)
 	}
 	return nil
 }

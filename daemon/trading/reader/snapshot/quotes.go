@@ -2,9 +2,12 @@ package snapshot
 
 import (
 	"context"
+	"maps"
+	"time"
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/loss"
 )
@@ -39,4 +42,13 @@ func (g *reading) readQuotes(ctx context.Context) map[string]loss.Quote {
 		}
 	}
 	return quotes
+}
+
+// renewQuotes replaces the cached prices, which can be older than a loss that the equity shows. A halt waits at most a second for that.
+func (g *reading) renewQuotes(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(market.WithNewPrice(ctx), time.Second)
+	defer cancel()
+	if len(g.s.Quotes) > 0 {
+		maps.Copy(g.s.Quotes, g.readQuotes(ctx))
+	}
 }
