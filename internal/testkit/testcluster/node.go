@@ -168,6 +168,9 @@ func (n *Node) PID() int {
 // ports counts the ports that FreeAddress has tried. No two nodes of this process get the same port.
 var ports atomic.Int32
 
+// reservations has an abstract socket for each of these ports. It keeps other test processes from taking the port of a node that is down.
+var reservations sync.Map
+
 // FreeAddress returns a loopback address whose port is free. The port is below the range that Linux uses for outgoing connections
 // (ip_local_port_range). Otherwise an outgoing connection could take the port of a node that is down.
 func FreeAddress(t testing.TB) string {
@@ -176,6 +179,11 @@ func FreeAddress(t testing.TB) string {
 	for range 1000 {
 		port := first + (os.Getpid()*1000+int(ports.Add(1)))%count // other test processes start elsewhere
 		address := fmt.Sprintf("127.0.0.1:%d", port)
+		reservation, err := net.Listen("unix", "@warder-test-"+address)
+		if err != nil {
+			continue
+		}
+		reservations.Store(port, reservation)
 		listener, err := net.Listen("tcp", address)
 		if err == nil && listener.Close() == nil {
 			return address
