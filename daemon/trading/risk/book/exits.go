@@ -10,7 +10,7 @@ import (
 	"warder/daemon/trading/risk/timing"
 )
 
-// maxUnstatedExits is the most entries in [Book.Exits]. The oldest make room.
+// maxUnstatedExits bounds [Book.Exits]. A further exit replaces the oldest.
 const maxUnstatedExits = 50
 
 // unstatedExit is an exit from futures or margin whose fill no answer states, because it rests or its answer is lost. Late positions that
@@ -61,7 +61,7 @@ func (b *Book) noteUnstatedExit(e unstatedExit) {
 	}
 }
 
-// followExits brings these exits up to date with the list of open orders.
+// followExits brings [Book.Exits] up to date with the list of open orders.
 func (b *Book) followExits(s *Snapshot) {
 	b.Exits = where(b.Exits, func(e *unstatedExit) bool {
 		state := e.stateIn(s)

@@ -20,7 +20,7 @@ type lateFill struct {
 	HasStop  bool `json:"has_stop,omitempty"` // an exit that Warder does not see can close the position
 	IsExit   bool `json:"exit,omitempty"`
 	IsHedged bool `json:"hedged,omitempty"` // as in [trade.OrderFacts]
-	// OpenAt is a time before which no fill that has left the book has closed this one.
+	// OpenAt is a time at which the order or its fill was still open. Earlier fills that have left the book cannot have closed it.
 	OpenAt time.Time `json:"open_at,omitzero"`
 }
 

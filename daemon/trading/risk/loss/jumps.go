@@ -36,7 +36,8 @@ type Step struct {
 
 // listed returns the part of an unexplained loss that only the list of transfers has shown.
 func (s *Step) listed(loss money.Amount) money.Amount {
-	if at := slices.IndexFunc(s.Transfers, func(value money.Amount) bool { return IsAbout(loss, value) }); at >= 0 && !s.Inflow.IsZero() {
+	mayBeSeveral := !s.Inflow.IsZero() && !slices.Contains(s.Transfers, s.Inflow) // otherwise the other transfers are old
+	if at := slices.IndexFunc(s.Transfers, func(value money.Amount) bool { return IsAbout(loss, value) && (mayBeSeveral || value == s.Inflow) }); at >= 0 {
 		return s.Transfers[at]
 	}
 	if loss.Sub(s.Inflow).Abs().Less(money.Min(loss.Abs(), s.Loss.Abs())) { // that fits better than a whole transfer, with or without the new prices
