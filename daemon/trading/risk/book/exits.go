@@ -88,7 +88,7 @@ func noteShown(exits []*unstatedExit, net, change money.Amount) {
 
 // mayHaveExitAfter reports whether an exit can have followed an order that the book gets late. A reading can have removed that exit.
 func (b *Book) mayHaveExitAfter(o *Order) bool {
-	return b.Reading.Began.Sub(o.Sent) >= timing.Listing ||
+	return b.Reading.Began.Sub(o.Seen) >= timing.Listing ||
 		slices.ContainsFunc(b.Orders, func(e *Order) bool { return e.IsExit && e.Sent.After(o.Sent) && IsSamePair(e.Symbol, o.Symbol) }) ||
 		slices.ContainsFunc(b.Exits, func(e *unstatedExit) bool { return e.Sent.After(o.Sent) && IsSamePair(e.Symbol, o.Symbol) })
 }

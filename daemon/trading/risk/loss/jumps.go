@@ -36,14 +36,31 @@ type Step struct {
 
 // listed returns the part of an unexplained loss that only the list of transfers has shown.
 func (s *Step) listed(loss money.Amount) money.Amount {
-	mayBeSeveral := !s.Inflow.IsZero() && !slices.Contains(s.Transfers, s.Inflow) // otherwise the other transfers are old
-	if at := slices.IndexFunc(s.Transfers, func(value money.Amount) bool { return IsAbout(loss, value) && (mayBeSeveral || value == s.Inflow) }); at >= 0 {
-		return s.Transfers[at]
+	for _, value := range s.newTransfers() {
+		if IsAbout(loss, value) {
+			return value
+		}
 	}
 	if loss.Sub(s.Inflow).Abs().Less(money.Min(loss.Abs(), s.Loss.Abs())) { // that fits better than a whole transfer, with or without the new prices
 		return s.Inflow
 	}
 	return zero
+}
+
+// newTransfers returns the transfers that the list may have for the first time: neighbours that add up to Inflow, or else all.
+func (s *Step) newTransfers() []money.Amount {
+	if s.Inflow.IsZero() {
+		return nil
+	}
+	for first := range slices.Backward(s.Transfers) {
+		total := zero
+		for i, value := range s.Transfers[first:] {
+			if total = total.Add(value); total == s.Inflow {
+				return s.Transfers[first : first+i+1]
+			}
+		}
+	}
+	return s.Transfers
 }
 
 // isBelowTransfers reports whether a loss is too small to be any listed transfer.
