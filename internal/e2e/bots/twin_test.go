@@ -314,6 +314,10 @@ func (p *twins) runSession(events []twinEvent) {
 		p.trade(endings[i], events[n])
 		p.hadFailingReads = p.hadFailingReads || strings.HasPrefix(events[n].name, "reads-")
 	}
+	if last := events[len(endings)-1]; p.compared < minCompared && !last.endsEntries { // an outage can take two exits of each trade from both bots
+		time.Sleep(last.recovery)
+		p.trade(exitAtMarket, last)
+	}
 	if p.compared < minCompared {
 		p.fatalf("only %d stops and exits were compared, want at least %d", p.compared, minCompared)
 	}
