@@ -156,7 +156,7 @@ func fillAuditLog(t testing.TB, n *testcluster.Node, reader *bot) {
 	t.Helper()
 	conns := inParallel(t, 32, func(i int) (*rawhttp.Conn, error) { return reader.dial(t, n, sourceAddress(i)) })
 	defer closeAll(conns)
-	testcluster.Eventually(t, "the audit log has 30,000 records", 2*time.Minute, func() error {
+	testcluster.Eventually(t, "the audit log has 30,000 records", 10*time.Minute, func() error {
 		sendContinuously(t, n, conns, time.Second)
 		if records := n.Metric(t, "warder_audit_records"); records < 30000 {
 			return fmt.Errorf("the audit log has %.0f records", records)
