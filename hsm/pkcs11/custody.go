@@ -219,6 +219,9 @@ func (e *engine) newWrapped(id []byte, name hsm.SigningAlgorithm, pkcs8 []byte) 
 
 func (e *engine) signWrapped(id []byte, key hsm.WrappedKey, digest []byte) ([][]byte, error) {
 	algorithm, err := e.wrappable(key.Algorithm)
+	if err == nil {
+		e.probeWithStoredKey(id, key, algorithm)
+	}
 	if err := cmp.Or(e.requireKeyWrapping(), err); err != nil {
 		return nil, err
 	}

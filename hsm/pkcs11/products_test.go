@@ -30,9 +30,7 @@ func imitation(t *testing.T, product string) pkcs11.Config {
 	t.Helper()
 	config := newProxy(t).config
 	if product == "kms" { // it decrypts only with SHA-256, which SoftHSM lacks
-		proxy := config.Module
-		config = nssToken(t)
-		config.Module, config.Env = proxy, append(config.Env, "PROXY_MODULE="+config.Module)
+		config = newProxyFor(t, nssToken(t)).config
 	}
 	config.Env = append(config.Env, "PROXY_IMITATE="+product)
 	return config

@@ -18,7 +18,11 @@ type proxy struct {
 
 func newProxy(t testing.TB) *proxy {
 	t.Helper()
-	config := softToken(t)
+	return newProxyFor(t, softToken(t))
+}
+
+func newProxyFor(t testing.TB, config pkcs11.Config) *proxy {
+	t.Helper()
 	dir := t.TempDir()
 	p := &proxy{config: config, faults: filepath.Join(dir, "faults"), calls: filepath.Join(dir, "calls")}
 	p.config.Module = filepath.Join(dir, proxyLibrary) // its own copy, because a test may remove it

@@ -128,23 +128,45 @@ func TestCardBehindPolkit(t *testing.T) {
 }
 
 // Another application has filled the token when the module's process starts. That says nothing about what the token can do.
-func TestDeviceKeysSignOnceAFullTokenHasRoom(t *testing.T) {
+func TestDeviceKeysSignWithAFullToken(t *testing.T) {
 	t.Parallel()
-	p, kek, digest := newProxy(t), hsm.KEKID{1}, make([]byte, 32)
-	token := open(t, p.config)
+	t.Run("SoftHSM", func(t *testing.T) { signWithFullToken(t, newProxy(t), hsm.ECDSAP256SHA256) })
+	t.Run("NSS", func(t *testing.T) {
+		skipSlowNSSKeys(t)
+		signWithFullToken(t, newProxyFor(t, nssToken(t)), hsm.RSA2048PKCS1SHA256, hsm.ECDSAP256SHA256)
+	})
+}
+
+func signWithFullToken(t *testing.T, p *proxy, algorithms ...hsm.SigningAlgorithm) {
+	t.Helper()
+	token, kek, digest := open(t, p.config), hsm.KEKID{1}, make([]byte, hsm.DigestSize)
 	_, rootErr := token.CreateRootKey(t.Context(), "warder-root-1") // for the health check
-	kekErr := token.CreateKEK(t.Context(), kek)
-	key, err := token.GenerateWrapped(t.Context(), kek, hsm.ECDSAP256SHA256)
-	if err := errors.Join(rootErr, kekErr, err, token.Close()); err != nil {
+	errs := []error{rootErr, token.CreateKEK(t.Context(), kek)}
+	var keys []hsm.WrappedKey
+	for _, algorithm := range algorithms {
+		key, err := token.GenerateWrapped(t.Context(), kek, algorithm)
+		keys, errs = append(keys, key), append(errs, err)
+	}
+	if err := errors.Join(append(errs, token.Close())...); err != nil {
 		t.Fatal(err)
 	}
-	p.fail(t, "C_GenerateKeyPair rv 0x31")
+	noNewKeys := []string{"C_GenerateKey rv 0x31", "C_GenerateKeyPair rv 0x31"} // CKR_DEVICE_MEMORY
+	p.fail(t, append(noNewKeys, "C_UnwrapKey rv 0x31")...)
 	token = open(t, p.config)
-	if _, err := token.SignWrapped(t.Context(), kek, key, digest); !errors.Is(err, hsm.ErrTokenFull) {
-		t.Errorf("while the token is full: got %v, want %v", err, hsm.ErrTokenFull)
+	if _, err := token.SignWrapped(t.Context(), kek, keys[0], digest); !errors.Is(err, hsm.ErrTokenFull) {
+		t.Errorf("without room to unwrap a key: got %v, want %v", err, hsm.ErrTokenFull)
+	}
+	p.fail(t, noNewKeys...)
+	for _, key := range keys {
+		if _, err := token.SignWrapped(t.Context(), kek, key, digest); err != nil {
+			t.Errorf("%s, without room for new keys: %v", key.Algorithm, err)
+		}
+	}
+	if _, err := token.GenerateWrapped(t.Context(), kek, hsm.ECDSAP256SHA256); !errors.Is(err, hsm.ErrTokenFull) {
+		t.Errorf("a new key: got %v, want %v", err, hsm.ErrTokenFull)
 	}
 	p.fail(t)
-	if _, err := token.SignWrapped(t.Context(), kek, key, digest); err != nil {
+	if _, err := token.GenerateWrapped(t.Context(), kek, hsm.ECDSAP256SHA256); err != nil {
 		t.Errorf("after room was made: %v", err)
 	}
 }

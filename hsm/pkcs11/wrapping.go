@@ -2,12 +2,15 @@ package pkcs11
 
 import (
 	"cmp"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 
 	p11 "github.com/miekg/pkcs11"
 
 	"warder/hsm"
+	"warder/internal/signing"
 )
 
 // netscapeDB is CKA_NETSCAPE_DB (pkcs11n.h of NSS). NSS needs the public point in this attribute to unwrap an EC key.
@@ -57,7 +60,7 @@ func (e *engine) probeKeyWrapping() error {
 	}
 	// Closing the session deletes the keys of the probe.
 	defer e.closeSession(s)
-	err = e.findWrapMechanism(s)
+	err = e.probeWithNewKeys(s)
 	e.info.CustodyCapable, e.probeFoundFull = err == nil, nil
 	if classify(err) == classFull {
 		e.probeFoundFull = e.permanentError("trying a device key", err)
@@ -83,8 +86,7 @@ func errorText(err error) string {
 	return errorTextForParent(err)
 }
 
-// findWrapMechanism tries all known mechanisms for wrapping keys, and keeps the first one that works.
-func (e *engine) findWrapMechanism(s *session) error {
+func (e *engine) probeWithNewKeys(s *session) error {
 	kek, err := e.generateKEK(s, []byte("probe"), false)
 	if err != nil {
 		return err
@@ -92,9 +94,42 @@ func (e *engine) findWrapMechanism(s *session) error {
 	if stored, err := e.destroyIfOnToken(s, kek); stored || err != nil {
 		return cmp.Or(err, errors.New("it stores temporary keys on the token"))
 	}
+	return e.findWrapMechanism(s, kek, func() (wrappedKey, error) { return e.createWrappedKey(s, kek, p256) })
+}
+
+// probeWithStoredKey repeats a probe that has found the token full. It generates nothing, so it needs no more room than signing does.
+// A failure changes nothing, because the stored key may be its cause.
+func (e *engine) probeWithStoredKey(id []byte, key hsm.WrappedKey, algorithm signing.Algorithm) {
+	e.probing.Lock()
+	defer e.probing.Unlock()
+	if e.probeFoundFull == nil {
+		return
+	}
+	public, _ := x509.ParsePKIXPublicKey(key.Public)
+	if !algorithm.Fits(public) {
+		return
+	}
+	_, _, err := e.runOnSession(func(s *session) ([][]byte, error) {
+		kek, err := e.findKEK(s, id)
+		if err != nil {
+			return nil, err
+		}
+		return nil, e.findWrapMechanism(s, kek, func() (wrappedKey, error) {
+			blob, err := e.parseWrappedKey(key)
+			return wrappedKey{algorithm: algorithm, public: public, blob: blob}, err
+		})
+	})
+	if err == nil {
+		e.info.CustodyCapable, e.probeFoundFull = true, nil
+	}
+}
+
+// findWrapMechanism tries all known mechanisms for wrapping keys, and keeps the first one that works. deviceKey returns a key that is
+// wrapped with the mechanism in e.wrap.
+func (e *engine) findWrapMechanism(s *session, kek p11.ObjectHandle, deviceKey func() (wrappedKey, error)) error {
 	var failed error
 	for _, mechanism := range []uint{ckmKeyWrapKWP, p11.CKM_AES_KEY_WRAP_PAD} {
-		err := e.tryWrapping(s, kek, mechanism)
+		err := e.tryWrapping(s, kek, mechanism, deviceKey)
 		if err == nil {
 			return nil
 		}
@@ -121,7 +156,7 @@ func moreSpecific(first, second error) error {
 	return first
 }
 
-func (e *engine) tryWrapping(s *session, kek p11.ObjectHandle, mechanism uint) error {
+func (e *engine) tryWrapping(s *session, kek p11.ObjectHandle, mechanism uint, deviceKey func() (wrappedKey, error)) error {
 	e.wrap = keyWrapMethod{mechanism: mechanism}
 	self, err := e.ctx.WrapKey(s.handle, e.wrap.mechanisms(), kek, kek)
 	if err != nil {
@@ -135,12 +170,16 @@ func (e *engine) tryWrapping(s *session, kek p11.ObjectHandle, mechanism uint) e
 	if form != wrapRFC5649 {
 		e.info.Detail = "wraps device keys in a format of its own: the HSMs of all nodes must be of this make"
 	}
-	key, err := e.createWrappedKey(s, kek, p256)
+	key, err := deviceKey()
 	if err != nil {
 		return err
 	}
+	forms := []unwrapTemplateKind{unwrapPlain, unwrapWithPoint}
+	if key.algorithm.Curve == nil { // NSS unwraps an RSA key with either template, but an EC key only with the point
+		slices.Reverse(forms)
+	}
 	var failed error
-	for _, form := range []unwrapTemplateKind{unwrapPlain, unwrapWithPoint} {
+	for _, form := range forms {
 		e.unwrap = form
 		err := e.tryUnwrap(s, kek, key)
 		if err == nil {
