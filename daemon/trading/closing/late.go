@@ -109,11 +109,13 @@ func (w *positionsRun) showsPositionFor(o account.Open) bool {
 	return slices.ContainsFunc(w.positions, func(p *position) bool { return p.hasOrder(o) && !p.Left.IsZero() })
 }
 
-// exitsOfUnshown returns the plain orders that close a position which only the history shows. The latest fills and those of the day must
-// both leave that position, because the latest ones can be plain exits themselves.
+// exitsOfUnshown returns the plain orders that close a position which the exchange does not show yet. The latest fills and those of the day must
+// both leave that position, because the latest ones can be plain exits themselves. If a history cannot be read in time, the fills that
+// are already known decide.
 func (w *positionsRun) exitsOfUnshown(ctx context.Context, orders []account.Open) []account.Open {
-	ctx, cancel := context.WithTimeout(ctx, time.Second) // the entries stay open meanwhile
+	reading, cancel := context.WithTimeout(ctx, time.Second) // the entries stay open meanwhile
 	defer cancel()
+	known := fills(w.cfg.Controls.Ledger().Book(w.Credential).LateEntries(snapshot.TimesAt(w.account.Profile), w.cfg.Clock()))
 	orders = filter(orders, func(o account.Open) bool { return !o.IsHedged && !w.showsPositionFor(o) })
 	for _, age := range []time.Duration{w.account.Profile.Account.LongestLag() + timing.ClockError, timing.History} {
 		if len(orders) == 0 {
@@ -125,13 +127,12 @@ func (w *positionsRun) exitsOfUnshown(ctx context.Context, orders []account.Open
 				closed = append(closed, p)
 			}
 		}
-		history, err := w.readHistory(ctx, age)
-		if err != nil {
-			return nil
+		if history, err := w.readHistory(reading, age); err == nil {
+			known = history
 		}
 		var exits []account.Open
 		for _, p := range closed {
-			_, _, net := history.of(p).replay(p.Side)
+			_, _, net := known.of(p).replay(p.Side)
 			exits = append(exits, w.exitsOf(ctx, &position{Item: p.Item, unshown: net}, orders)...)
 		}
 		orders = exits

@@ -38,6 +38,7 @@ type closingHistory struct {
 	isDedicated, hasOnlyLossLimit, hasCluster bool
 
 	lag             time.Duration // of the positions
+	historyDelay    time.Duration // of Binance's history of orders, while closing
 	entersTwice     bool          // the positions show the first entry
 	losesAnswer     bool          // to the last entry
 	exits           []string
@@ -97,6 +98,9 @@ func (h closingHistory) enter(t *testing.T, m *twinMarket) *protectedBot {
 	}
 	b.placeExits(t, h.exits...)
 	time.Sleep(h.pause)
+	if h.historyDelay > 0 {
+		b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "allOrders", Delay: h.historyDelay})
+	}
 	return b
 }
 

@@ -32,10 +32,15 @@ func TestCloseWithLatePositions(t *testing.T) {
 
 func TestCloseKeepsThePlainTakeProfitOfALatePosition(t *testing.T) {
 	longFormOf(t, TestCloseWithLatePositions)
-	for name, hasOnlyLossLimit := range map[string]bool{"only-loss": true, "position-limit": false} {
+	for name, h := range map[string]closingHistory{
+		"only-loss":                   {hasOnlyLossLimit: true},
+		"only-loss-slow-history":      {hasOnlyLossLimit: true, historyDelay: 700 * time.Millisecond},
+		"position-limit":              {},
+		"position-limit-slow-history": {historyDelay: 2 * time.Second},
+	} {
+		h.lag, h.exits = 119*time.Second, []string{"limit-profit"}
 		t.Run(name, func(t *testing.T) {
 			inClosingMarkets(t, titled("binance-futures"), func(t *testing.T, m *twinMarket) {
-				h := closingHistory{lag: 119 * time.Second, hasOnlyLossLimit: hasOnlyLossLimit, exits: []string{"limit-profit"}}
 				h.run(t, m.as(hummingbot))
 			})
 		})
