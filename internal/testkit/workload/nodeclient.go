@@ -77,7 +77,7 @@ func closeAll(nodes []*nodeClient) {
 func call[Request, Response any](node *nodeClient, op history.Op, rpc func(context.Context, *Request) (*Response, error), request *Request, expected ...warderv1.Reason) (*Response, history.Op) {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	if op.Linearizable && !node.workload.simulateViolations {
+	if op.Linearizable {
 		ctx = client.Linearizable(ctx)
 	}
 	ctx, info := connect.NewClientContext(ctx)

@@ -94,9 +94,15 @@ func (w *Workload) createCredential(node *nodeClient, name, value string) histor
 
 // read reads a credential and records the result.
 func (w *Workload) read(node *nodeClient, name string, linearizable bool) {
-	if name != "" {
-		w.record(readCredential(node, name, linearizable))
+	if name == "" {
+		return
 	}
+	op := readCredential(node, name, linearizable)
+	if w.simulateViolations && linearizable && op.Value != "" {
+		first, _ := w.firstValues.LoadOrStore(name, op.Value)
+		op.Value, _ = first.(string)
+	}
+	w.record(op)
 }
 
 // readCredential reads a credential. The value of a credential that does not exist is "".

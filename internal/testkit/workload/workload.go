@@ -38,6 +38,7 @@ type Workload struct {
 	copies     []context.CancelFunc // guarded by mu: stop the clients of copied nodes, see UseCopiedNode
 
 	rotationsPaused atomic.Bool
+	firstValues     sync.Map // with simulateViolations: a credential's name -> the value that all its linearizable reads return
 }
 
 // Start creates the workload's identities, credentials and keys, and starts its clients. Together they send some tens of requests
