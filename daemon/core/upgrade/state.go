@@ -49,17 +49,23 @@ type UsedFeature struct {
 // Enabled reports whether tx may write the format of a feature. If the feature is switched off before the change is applied,
 // the transaction runs again.
 func Enabled(tx *kv.Tx, feature string) (bool, error) {
+	features, err := readFeatures(tx)
+	return slices.ContainsFunc(features, func(f UsedFeature) bool { return f.Name == feature && !f.SwitchingOff }), err
+}
+
+// readFeatures returns the features that the cluster uses. The caller must not change them.
+func readFeatures(tx *kv.Tx) ([]UsedFeature, error) {
 	text, _, err := tx.Get(StateKey())
 	last := lastFeatures.Load()
 	if err != nil || last == nil || !bytes.Equal(last.text, text) {
 		state, err := readState(tx)
 		if err != nil || len(text) == 0 {
-			return false, err
+			return nil, err
 		}
 		last = &decodedFeatures{text, state.Features}
 		lastFeatures.Store(last)
 	}
-	return slices.ContainsFunc(last.features, func(f UsedFeature) bool { return f.Name == feature && !f.SwitchingOff }), nil
+	return last.features, nil
 }
 
 type decodedFeatures struct {
@@ -67,7 +73,7 @@ type decodedFeatures struct {
 	features []UsedFeature
 }
 
-// lastFeatures spares [Enabled] the decoding of a state that it has just decoded. A transaction for an order asks for several features.
+// lastFeatures spares readFeatures the decoding of a state that it has just decoded. A transaction for an order asks for several features.
 var lastFeatures atomic.Pointer[decodedFeatures]
 
 // Require returns nil if tx may write the format of a feature. Otherwise the error wraps [ErrFeatureOff], and says that what needs the
@@ -95,11 +101,11 @@ func CheckReadable(tx *kv.Tx) error { return CheckSupported(tx, version.Current(
 
 // CheckSupported is [CheckReadable] for another program, which supports the named features.
 func CheckSupported(tx *kv.Tx, supported []string) error {
-	state, err := readState(tx)
+	features, err := readFeatures(tx)
 	if err != nil {
 		return err
 	}
-	return state.checkSupported(supported)
+	return State{Features: features}.checkSupported(supported)
 }
 
 // checkSupported names the newest missing feature, because its release supports all the others too.

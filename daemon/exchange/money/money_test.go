@@ -136,6 +136,12 @@ func FuzzParse(f *testing.F) {
 		if plain, isPlain := money.ParsePlain(text); isPlain != (ok && strings.Trim(text, "0123456789.") == "") || isPlain && plain != a {
 			t.Errorf("ParsePlain(%q) = %s, %t", text, plain, isPlain)
 		}
+		var stored money.Amount
+		if err := stored.UnmarshalJSON([]byte(`"` + text + `"`)); err == nil {
+			want(t, text, stored, exact(t, text))
+		} else if ok && !strings.ContainsAny(text, "+eE") {
+			t.Errorf("the stored form of %q: %v", text, err)
+		}
 	})
 }
 

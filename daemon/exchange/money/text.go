@@ -18,16 +18,23 @@ var (
 
 // Parse parses untrusted text such as "0.5" or "-1e-12". It allows 64 digits on each side of the point, and two in the exponent.
 func Parse(text string) (_ Amount, ok bool) {
-	whole, fraction, hasPoint := strings.Cut(text, ".")
-	if whole != "" && len(whole) <= 10 && len(fraction) <= Decimals && hasPoint == (fraction != "") { // the usual case needs no pattern
-		if units, err := strconv.ParseUint(whole+fraction+"00000000"[len(fraction):], 10, 63); err == nil {
-			return Amount{units: int64(units)}, true
-		}
+	if a, ok := parseShort(text); ok {
+		return a, true
 	}
 	if !numberPattern.MatchString(text) {
 		return Amount{}, false
 	}
 	return fromDecimal(decimal.RequireFromString(text)), true
+}
+
+// parseShort quickly parses the usual number, which has no sign, no exponent and few digits.
+func parseShort(text string) (_ Amount, ok bool) {
+	whole, fraction, hasPoint := strings.Cut(text, ".")
+	if whole == "" || len(whole) > 10 || len(fraction) > Decimals || hasPoint != (fraction != "") {
+		return Amount{}, false
+	}
+	units, err := strconv.ParseUint(whole+fraction+"00000000"[len(fraction):], 10, 63)
+	return Amount{units: int64(units)}, err == nil
 }
 
 // ParsePlain is [Parse] for a number without a sign or an exponent.
@@ -56,7 +63,11 @@ func (a Amount) MarshalJSON() ([]byte, error) { return []byte(`"` + a.String() +
 
 // UnmarshalJSON reads a stored amount: a string, or a whole number of hundred-millionths. It does not bound the length of the text.
 func (a *Amount) UnmarshalJSON(text []byte) error {
-	if units, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+	number, hasOpeningQuote := strings.CutPrefix(string(text), `"`)
+	number, hasClosingQuote := strings.CutSuffix(number, `"`)
+	if short, ok := parseShort(number); ok && hasOpeningQuote && hasClosingQuote {
+		*a = short
+	} else if units, err := strconv.ParseInt(string(text), 10, 64); err == nil {
 		*a = FromUnits(units)
 	} else if storedPattern.Match(text) {
 		*a = fromDecimal(decimal.RequireFromString(string(text[1 : len(text)-1])))

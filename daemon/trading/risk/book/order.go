@@ -211,13 +211,14 @@ type endedOrder struct {
 	ID     string `json:"id"`
 	At     int64  `json:"at"` // Unix time in seconds
 	// Key and Unfilled are set if the order's sender must correct its turnover. Unfilled is negative if the order has cost more than its value.
-	Key      string       `json:"key,omitempty"`
-	Unfilled money.Amount `json:"unfilled,omitzero"`
+	// It is a pointer, because the encoder would allocate for each amount that it omits.
+	Key      string        `json:"key,omitempty"`
+	Unfilled *money.Amount `json:"unfilled,omitzero"`
 }
 
 func (e *endedOrder) noteUnfilled(o *Order, unfilled money.Amount) {
 	if unfilled.Sign() < 0 && o.isPurchase() || unfilled.Sign() > 0 && o.HasRefund {
-		e.Key, e.Unfilled = o.Key, unfilled
+		e.Key, e.Unfilled = o.Key, &unfilled
 	}
 }
 

@@ -111,8 +111,8 @@ func (r *replica) payRefunds(b *book.Book, published uint64) {
 		return
 	}
 	for _, ended := range b.Ended.Orders {
-		if waiting, exists := r.refunds[ended.Key]; exists {
-			waiting.correct(ended.Unfilled)
+		if waiting, exists := r.refunds[ended.Key]; exists && ended.Unfilled != nil {
+			waiting.correct(*ended.Unfilled)
 			delete(r.refunds, ended.Key)
 		}
 	}
