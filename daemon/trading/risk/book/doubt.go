@@ -22,7 +22,7 @@ type surplus struct {
 	Overdrawn     money.Amount `json:"overdrawn,omitzero"`
 	OverdrawnCash money.Amount `json:"overdrawn_cash,omitzero"`
 	LastSales     loss.Sales   `json:"last_sales,omitempty"`
-	SoldNoFees    bool         `json:"sold_no_fees,omitempty"` // the last sale in doubt had no leeway for Fees
+	SoldNoFees    bool         `json:"sold_no_fees,omitempty"` // the last sale in doubt had no leeway for Fees, or the owner had no coins
 	// Oversold are the overdrawn coins that no order explains. Only an operator clears them.
 	Oversold money.Amount `json:"oversold,omitzero"`
 	// Doubted are the coins that the bot may sell, although an unknown order may have sold them before. Only an operator clears them.
@@ -40,6 +40,7 @@ func (b *Book) overdraw(c *coins, o *Order, qty, proceeds money.Amount) {
 		return
 	}
 	c.Overdrawn, c.OverdrawnCash = c.Overdrawn.Add(beyondCredit), c.OverdrawnCash.Add(Scale(proceeds, beyondCredit, qty))
+	c.SoldNoFees = c.SoldNoFees || beyondCredit.Sign() > 0 && last != nil && last.Others.IsZero()
 	if !o.IsCovered && c.DoubtPrice.IsZero() && qty.Sign() > 0 {
 		c.DoubtPrice = proceeds.Div(qty, money.Up)
 	}
