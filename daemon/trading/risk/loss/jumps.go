@@ -83,8 +83,10 @@ func (all Jumps) Add(s Step) (next, unreal Jumps) {
 	}
 	listed := s.listed(loss)
 	unreal = next.takeBack(listed, func(Jump) bool { return true })
-	if listed = listed.Add(unreal.total()); listed.Sign() == unreal.total().Sign() { // the jump has also had a result of trading
+	if IsAbout(listed.Neg(), unreal.total()) { // the difference is a result of trading
 		listed = zero
+	} else {
+		listed = listed.Add(unreal.total())
 	}
 	if rest := loss.Add(unreal.total()); isJump(rest) && !s.isBelowTransfers(rest) {
 		unreal = append(unreal, next.takeBack(rest, func(j Jump) bool { return j.IsSuspect })...)
