@@ -153,7 +153,8 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 			fitsBetter := !isSameName && !isProved && isClearer
 			if other.Owner == o.Owner { // only client IDs and values tell a bot's orders of one size apart
 				isOthersValue := other.hasValueOf(&candidate) && !o.hasValueOf(&candidate) && !isProved
-				fitsBetter = !isSameName && other.hasSizeOf(&candidate) && (other.hasNameOf(&candidate) || isOthersValue)
+				isLessExact := !isSameName || o.Qty.IsZero() && !other.Qty.IsZero() && candidate.QuoteQty != o.Money
+				fitsBetter = isLessExact && other.hasSizeOf(&candidate) && (other.hasNameOf(&candidate) || isOthersValue)
 			}
 			return other.ID == "" && (other.HasTwoIDs || fitsBetter) && other.couldBe(&candidate)
 		})
