@@ -58,7 +58,8 @@ func (g *reading) readBalances(ctx context.Context) error {
 	}
 	if g.Needs.IsDedicated {
 		err = g.readDedicated(ctx, read, ofLimits)
-	} else if b.HasFallen(&read.Balances) {
+	}
+	if b.HasFallen(&read.Balances) {
 		read.Nodes = g.FindNodes(ctx)
 	}
 	if err == nil {

@@ -317,7 +317,7 @@ func (h *comparing) compare() {
 	age := h.Balances.At.Sub(h.now.Since)
 	isConfirmed := age >= timing.Balances/2
 	isCertain := isConfirmed && (age >= h.s.Lag || !slices.ContainsFunc(h.orders, explainedBy)) // the lists may lack a fill that the balance shows
-	mayBeMerged := h.s.Balances.Nodes != nil && len(h.s.Balances.Nodes.Unmerged) > 0 && age < timing.Memory
+	mayBeMerged := h.awaitsNodes() && age < timing.Memory
 	switch {
 	case difference.Sign() > 0 && !hasPrice: // it stays noted, so that the next price need not wait for the lag
 		return
@@ -332,6 +332,13 @@ func (h *comparing) compare() {
 		return
 	}
 	h.now.Difference, h.now.Since, h.now.OthersBefore = zero, time.Time{}, zero
+}
+
+// awaitsNodes reports whether a node may have a sale that the book lacks. A node does not announce its sales in a dedicated account, so
+// it has until the next balance to publish them.
+func (h *comparing) awaitsNodes() bool {
+	asked := h.s.Balances.Nodes
+	return asked != nil && len(asked.Unmerged) > 0 || h.s.Rules.IsDedicated && h.last != nil && len(h.last.Unmerged) > 0
 }
 
 // noteDifference notes the part of a difference that has lasted since it began.
@@ -351,10 +358,13 @@ func (h *comparing) noteDifference(difference money.Amount) {
 
 // notePeak follows compare. A node that has left the cluster never merges its sales, so it stays until an operator assigns coins.
 func (h *comparing) notePeak() {
+	now, held, asked := &h.now.othersPeak, sum(h.coins, qtyOf), h.s.Balances.Nodes
 	if h.s.Rules.IsDedicated {
+		if asked != nil {
+			now.Unmerged = asked.Unmerged
+		}
 		return
 	}
-	now, held, asked := &h.now.othersPeak, sum(h.coins, qtyOf), h.s.Balances.Nodes
 	if h.last != nil {
 		*now = h.last.othersPeak
 	}
