@@ -135,6 +135,7 @@ func TestHelpRefusesWordsThatItDoesNotKnow(t *testing.T) {
 	for command, want := range map[string]string{
 		"help limitz": "did you mean warder limit?", "help bot addd": "did you mean warder bot add?", "help nonsense": "warder help topics",
 		"limits --help": "did you mean warder limit?", "bot addd --help": "did you mean warder bot add?", "help ../go.mod": "unknown command or topic",
+		"hlat": "did you mean warder halt?", "help bot shwo": "did you mean warder bot show?", "help Vault": "see warder help guides/from-vault",
 	} {
 		if code, out := runWithoutContext(t, command); code != 1 || !strings.Contains(out, want) || strings.Contains(out, "Commands:") {
 			t.Errorf("warder %s: exit code %d, want 1 and %q\n%s", command, code, want, out)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -141,9 +142,15 @@ func commandSynonyms(verb string) []string {
 	return nil
 }
 
+// suggestions returns the subcommands that differ from a word by one letter, or by the order of their letters.
 func suggestions(cmd *cobra.Command, word string) []string {
 	cmd.SuggestionsMinimumDistance = 1
-	return cmd.SuggestionsFor(word)
+	if near := cmd.SuggestionsFor(word); len(near) > 0 {
+		return near
+	}
+	letters := func(text string) string { return string(slices.Sorted(slices.Values([]byte(text)))) }
+	cmd.SuggestionsMinimumDistance = 2
+	return slices.DeleteFunc(cmd.SuggestionsFor(word), func(name string) bool { return letters(name) != letters(word) })
 }
 
 // rejectUnknownCommand reports an unknown subcommand and suggests similar ones. It quotes the argument only if that looks like a command

@@ -43,6 +43,9 @@ func newHelpCmd() *cobra.Command {
 			if similar := similarTopics(strings.Join(args, "-")); len(similar) > 0 {
 				return failure.New("did you mean warder help "+strings.Join(similar, " or ")+"?", "unknown command or topic")
 			}
+			if pages := topicsAbout(strings.Join(args, " ")); len(pages) > 0 {
+				return failure.New("the manual mentions it: see warder help "+strings.Join(pages, " or "), "unknown command or topic")
+			}
 			return failure.New(`"warder help" lists the commands, and "warder help topics" the pages`, "unknown command or topic")
 		},
 		ValidArgsFunction: completeTopic,
@@ -87,6 +90,26 @@ func similarTopics(word string) (similar []string) {
 		}
 	}
 	return similar
+}
+
+// topicsAbout returns the three pages that mention some words most often. A heading counts like ten other lines.
+func topicsAbout(words string) []string {
+	scores := map[string]int{}
+	for _, topic := range topics() {
+		page, _ := readTopic(topic)
+		for line := range strings.Lines(strings.ToLower(page)) {
+			switch {
+			case !strings.Contains(line, strings.ToLower(words)):
+			case strings.HasPrefix(line, "#"):
+				scores[topic] += 10
+			default:
+				scores[topic]++
+			}
+		}
+	}
+	found := slices.DeleteFunc(topics(), func(topic string) bool { return scores[topic] == 0 })
+	slices.SortStableFunc(found, func(a, b string) int { return scores[b] - scores[a] })
+	return found[:min(len(found), 3)]
 }
 
 func topics() (all []string) {
