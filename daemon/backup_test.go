@@ -194,6 +194,9 @@ func TestExportToFolderAndPipe(t *testing.T) {
 		if _, stderr, _ := f.Try("backup verify --from -", tarFile[:len(tarFile)/2]); !strings.Contains(stderr, "damaged backup") {
 			t.Errorf("half of a tar file: %s", stderr)
 		}
+		if _, stderr, _ := f.Try("backup verify --from -", ""); !strings.Contains(stderr, "the tar file is empty") {
+			t.Errorf("the output of a failed backup: %s", stderr)
+		}
 		f.LoseDisk()
 		f.Pipe(tarFile, "backup restore --from - --socket $SOCKET --yes")
 		f.Warder("credential show "+testnode.CanaryName+" --reveal", testnode.CanarySecret)

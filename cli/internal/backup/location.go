@@ -85,6 +85,9 @@ func unpack(ctx context.Context, files *tar.Reader, to storage.Folder, report ou
 	for count := uint64(0); ctx.Err() == nil; count++ {
 		report(&warderv1.Progress{Step: "unpacking the tar file", Done: count, Unit: "files"})
 		header, err := files.Next()
+		if errors.Is(err, io.EOF) && count == 0 {
+			return fmt.Errorf("%w: the tar file is empty", archive.ErrDamaged)
+		}
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
