@@ -93,7 +93,7 @@ func (f *botFacts) halts() []string {
 	for _, h := range f.inspection.GetHalts() {
 		allowed := "it can cancel its stops, but not replace them"
 		if h.GetReduceOnly() {
-			allowed = "exits still pass"
+			allowed = "this halt lets exits pass"
 		}
 		lines = append(lines, fmt.Sprintf("%s since %s (%s); %s", halts.ScopeText(h.GetScope()), output.Time(h.GetHaltedAt()), h.GetReason(), allowed))
 	}
