@@ -53,7 +53,7 @@ func (e *engine) generateKEK(s *session, id []byte, token bool) (p11.ObjectHandl
 func (e *engine) requireKeyWrapping() error {
 	e.probing.Lock()
 	defer e.probing.Unlock()
-	if e.probeFoundFull != nil {
+	if e.needsProbe() {
 		if err := e.probeKeyWrapping(); err != nil || e.probeFoundFull != nil {
 			return cmp.Or(err, e.probeFoundFull)
 		}

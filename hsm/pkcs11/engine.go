@@ -32,9 +32,10 @@ type engine struct {
 	// generation counts how often rebuildSessions has replaced all sessions. Sessions and handles of an earlier generation are invalid.
 	generation atomic.Uint64
 
-	// probing guards probeFoundFull, and what a repeated probe of key wrapping sets: wrap, unwrap, and the info about custody.
+	// probing guards the next two fields, and what a repeated probe of key wrapping sets: wrap, unwrap, and the info about custody.
 	probing        sync.Mutex
-	probeFoundFull error
+	probeFoundFull error // of the last probe
+	wasFull        bool  // at any probe
 
 	creating sync.Mutex // held while a key is searched for and generated if it is missing
 

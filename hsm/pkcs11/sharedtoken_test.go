@@ -156,6 +156,10 @@ func signWithFullToken(t *testing.T, p *proxy, algorithms ...hsm.SigningAlgorith
 	if _, err := token.SignWrapped(t.Context(), kek, keys[0], digest); !errors.Is(err, hsm.ErrTokenFull) {
 		t.Errorf("without room to unwrap a key: got %v, want %v", err, hsm.ErrTokenFull)
 	}
+	p.fail(t, "C_WrapKey rv 0x30") // CKR_DEVICE_ERROR
+	if _, err := token.SignWrapped(t.Context(), kek, keys[0], digest); err == nil {
+		t.Error("the probe has passed despite a device error")
+	}
 	p.fail(t, noNewKeys...)
 	for _, key := range keys {
 		if _, err := token.SignWrapped(t.Context(), kek, key, digest); err != nil {

@@ -64,6 +64,7 @@ func (e *engine) probeKeyWrapping() error {
 	e.info.CustodyCapable, e.probeFoundFull = err == nil, nil
 	if classify(err) == classFull {
 		e.probeFoundFull = e.permanentError("trying a device key", err)
+		e.wasFull = true
 	}
 	if err != nil {
 		// If the token does not work at all, the probe proves nothing.
@@ -72,11 +73,14 @@ func (e *engine) probeKeyWrapping() error {
 		}
 		e.info.Detail = "cannot keep device keys (custody level hsm): " + errorText(err)
 		if e.probeFoundFull != nil {
-			e.info.Detail += "; it was full when the node started: make room, and restart the node"
+			e.info.Detail = "had no room for a new device key when the node started (" + errorText(err) + "): make room, and restart the node"
 		}
 	}
 	return nil
 }
+
+// needsProbe reports whether the token was full, and no probe has succeeded since. The caller holds probing.
+func (e *engine) needsProbe() bool { return e.wasFull && !e.info.CustodyCapable }
 
 // errorText returns the shortest useful text of an error: the return code of a failed PKCS#11 call, for example.
 func errorText(err error) string {
@@ -102,7 +106,7 @@ func (e *engine) probeWithNewKeys(s *session) error {
 func (e *engine) probeWithStoredKey(id []byte, key hsm.WrappedKey, algorithm signing.Algorithm) {
 	e.probing.Lock()
 	defer e.probing.Unlock()
-	if e.probeFoundFull == nil {
+	if !e.needsProbe() {
 		return
 	}
 	public, _ := x509.ParsePKIXPublicKey(key.Public)
