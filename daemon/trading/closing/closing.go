@@ -120,6 +120,8 @@ type Result struct {
 	Problems []string
 	// NotCovered names the kinds of orders and positions at the broker about which the result says nothing.
 	NotCovered []string
+
+	noHistory error // why the history cannot rule out a position that the exchange shows late
 }
 
 // IsComplete reports whether nothing but dust remains. After a dry run, it reports whether nothing is known to fail.
@@ -128,7 +130,7 @@ func (r *Result) IsComplete() bool {
 }
 
 func (r *Result) isLate() bool {
-	return slices.ContainsFunc(r.Items, func(i Item) bool { return i.isLate })
+	return r.noHistory != nil || slices.ContainsFunc(r.Items, func(i Item) bool { return i.isLate })
 }
 
 // awaitsOrder reports whether a position only waits for the outcome of an order.
@@ -183,7 +185,8 @@ func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
 	both.Go(func() { coins = r.sellCoins(ctx) })
 	both.Wait()
 	c.cfg.Controls.Ledger().NoteChange(request.Credential)
-	result = Result{Items: append(positions.Items, coins.Items...), Problems: append(positions.Problems, coins.Problems...)}
+	result = positions
+	result.Items, result.Problems = append(result.Items, coins.Items...), append(result.Problems, coins.Problems...)
 	r.noteUncovered(&result)
 	return result
 }

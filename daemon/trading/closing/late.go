@@ -52,8 +52,8 @@ func (all fills) replay(side string) (open, opposed, net money.Amount) {
 	return open, opposed, net
 }
 
-// findLate compares the positions with the book and the exchange's history of orders, and sets unshown and isLate. It reports whether a
-// position may be missing without such proof: the exchange gets positionLag to show that one.
+// findLate compares the positions with the book and the exchange's history of orders, and sets unshown, isLate and noHistory. It reports
+// whether a position may be missing without such proof: the exchange gets positionLag to show that one.
 func (w *positionsRun) findLate(ctx context.Context, exits []account.Open) (mayBeMissing bool) {
 	ctx, cancel := context.WithTimeout(ctx, timing.Cheap)
 	defer cancel()
@@ -101,9 +101,24 @@ func (w *positionsRun) findLate(ctx context.Context, exits []account.Open) (mayB
 		isSold := !p.sentAt.IsZero() && p.failure == nil
 		mayBeMissing = mayBeMissing || isExpected && !isSold && p.Left.IsZero() && time.Since(cmp.Or(p.seenAt, w.began)) < positionLag
 	}
-	isBlind := unread != nil && !isCounted && !errors.Is(unread, account.ErrUnsupported)
+	needsHistory := !isCounted || slices.ContainsFunc(entries, isUnstated)
+	isBlind := unread != nil && needsHistory && !errors.Is(unread, account.ErrUnsupported) && !errors.Is(unread, account.ErrNoAccess)
+	w.noHistory = nil
+	if isBlind && now.Sub(w.haltedAt) < times.Lag {
+		w.noHistory = unread
+	}
 	return mayBeMissing || isBlind && time.Since(w.began) < positionLag
 }
+
+// isUnstated reports whether only the history can say what a late entry of the book has filled.
+func isUnstated(o trade.ListedOrder) bool { return o.ID != "" && o.Filled.IsZero() }
+
+func (w *positionsRun) hasLatePosition() bool {
+	return slices.ContainsFunc(w.positions, func(p *position) bool { return p.isLate })
+}
+
+// mayLackPosition reports whether the run cannot rule out a position that it does not see.
+func (w *positionsRun) mayLackPosition() bool { return w.unread != nil || w.noHistory != nil }
 
 func (w *positionsRun) showsPositionFor(o account.Open) bool {
 	return slices.ContainsFunc(w.positions, func(p *position) bool { return p.hasOrder(o) && !p.Left.IsZero() })
@@ -113,11 +128,16 @@ func (w *positionsRun) showsPositionFor(o account.Open) bool {
 // both leave that position, because the latest ones can be plain exits themselves. If a history cannot be read in time, the fills that
 // are already known decide.
 func (w *positionsRun) exitsOfUnshown(ctx context.Context, orders []account.Open) []account.Open {
-	reading, cancel := context.WithTimeout(ctx, time.Second) // the entries stay open meanwhile
-	defer cancel()
 	known := fills(w.cfg.Controls.Ledger().Book(w.Credential).LateEntries(snapshot.TimesAt(w.account.Profile), w.cfg.Clock()))
+	for i, o := range known {
+		if isUnstated(o) && !slices.ContainsFunc(slices.Concat(orders, w.cancelled), func(open account.Open) bool { return open.ID == o.ID }) {
+			known[i].Filled = o.Qty
+		}
+	}
 	orders = filter(orders, func(o account.Open) bool { return !o.IsHedged && !w.showsPositionFor(o) })
-	for _, age := range []time.Duration{w.account.Profile.Account.LongestLag() + timing.ClockError, timing.History} {
+	for _, read := range []struct{ age, wait time.Duration }{ // the entries stay open during each wait
+		{w.account.Profile.Account.LongestLag() + timing.ClockError, time.Second}, {timing.History, 3 * time.Second},
+	} {
 		if len(orders) == 0 {
 			break
 		}
@@ -127,9 +147,11 @@ func (w *positionsRun) exitsOfUnshown(ctx context.Context, orders []account.Open
 				closed = append(closed, p)
 			}
 		}
-		if history, err := w.readHistory(reading, age); err == nil {
+		reading, cancel := context.WithTimeout(ctx, read.wait)
+		if history, err := w.readHistory(reading, read.age); err == nil {
 			known = history
 		}
+		cancel()
 		var exits []account.Open
 		for _, p := range closed {
 			_, _, net := known.of(p).replay(p.Side)

@@ -91,6 +91,8 @@ func (r *run) closePositions(ctx context.Context) Result {
 	}
 	if w.unread != nil {
 		w.problemf("cannot read the positions, so their stops stay: %v", w.unread)
+	} else if w.noHistory != nil {
+		w.problemf("the exchange may show a position late, so the stops stay: cannot read its history of orders: %v", w.noHistory)
 	}
 	for _, p := range filter(w.positions, func(p *position) bool { return p.Orders > 0 || p.Qty.Add(p.unshown).Sign() > 0 }) {
 		w.judge(ctx, p)
@@ -112,7 +114,6 @@ const firstAsk = 4 * time.Second
 // close cancels the entries, closes the positions, and cancels the exits of those that are gone.
 func (w *positionsRun) close(ctx context.Context, orders []account.Open) error {
 	kept := w.possibleExits(ctx, orders)
-	kept = append(kept, w.exitsOfUnshown(ctx, without(orders, kept))...)
 	entries := without(orders, kept)
 	_ = w.cancel(ctx, entries) // the last step repeats what fails here
 	w.closeAll(ctx, kept, len(entries) > 0)
@@ -122,7 +123,11 @@ func (w *positionsRun) close(ctx context.Context, orders []account.Open) error {
 	}
 	err := w.cancelRest(ctx)
 	if slices.ContainsFunc(kept, func(o account.Open) bool { return o.IsRead && o.Effect != trade.Reduces }) && w.unread == nil {
-		w.closeAll(ctx, nil, true) // such an exit opens a position if it is filled after the closing order
+		wasLate := w.noHistory != nil || w.hasLatePosition()
+		w.closeAll(ctx, nil, true)     // such an exit opens a position if it is filled after the closing order
+		if wasLate && !w.isResumed() { // the orders that were kept may have no position any more
+			err = w.cancelRest(ctx)
+		}
 	}
 	return err
 }
@@ -228,7 +233,7 @@ func (w *positionsRun) possibleExits(ctx context.Context, orders []account.Open)
 	for _, p := range w.positions {
 		kept = append(kept, without(w.exitsOf(ctx, p, orders), kept)...)
 	}
-	return kept
+	return append(kept, w.exitsOfUnshown(ctx, without(orders, kept))...)
 }
 
 // opposesKnownPosition reports whether the book last had a position or an entry on the other side of an order.
@@ -258,7 +263,7 @@ func (w *positionsRun) closeAll(ctx context.Context, orders []account.Open, mayH
 		} else if w.unread == nil && time.Since(compared) >= timing.Cheap {
 			mayBeMissing, compared = w.findLate(ctx, orders), time.Now()
 		}
-		isLate := time.Since(w.began) < latePatience && slices.ContainsFunc(w.positions, func(p *position) bool { return p.isLate })
+		isLate := time.Since(w.began) < latePatience && w.hasLatePosition()
 		if !isWaiting && (w.unread != nil || !isLate && !mayBeMissing) {
 			return
 		}
@@ -291,7 +296,7 @@ func (w *positionsRun) cancelRest(ctx context.Context) error {
 		orders, err = w.openOrders(ctx)
 	}
 	var kept []account.Open
-	if w.unread != nil {
+	if w.mayLackPosition() {
 		kept = w.possibleExits(ctx, orders)
 	}
 	for _, p := range w.positions {
@@ -334,7 +339,7 @@ func (w *positionsRun) judge(ctx context.Context, p *position) {
 		p.Qty, p.Left = money.Max(p.Qty, p.unshown), p.unshown
 	}
 	p.isLate = !p.Left.IsZero() && (p.isLate || p.sentFor == p.Left && p.failure == nil && len(p.all) == 0)
-	mayBeOpen := !p.Left.IsZero() || w.unread != nil
+	mayBeOpen := !p.Left.IsZero() || w.mayLackPosition()
 	for _, o := range filter(w.cancelled, func(o account.Open) bool { return p.hasOrder(o) && o.Side != p.Side && mayBeOpen }) {
 		if !p.has(func(x *exit) bool { return x.Is(o) }) {
 			p.notef("the order %s is cancelled, because it could open a position: %s", o.ID, describe(o))
@@ -348,7 +353,7 @@ func (w *positionsRun) judge(ctx context.Context, p *position) {
 		p.failf("the position cannot be closed now: %v", p.failure)
 	case w.DryRun:
 		p.Outcome = Planned
-	case p.Side == "" && (w.unread != nil || slices.ContainsFunc(w.positions, func(o *position) bool { return o.Symbol == p.Symbol && o.isLate })):
+	case p.Side == "" && (w.mayLackPosition() || slices.ContainsFunc(w.positions, func(o *position) bool { return o.Symbol == p.Symbol && o.isLate })):
 		p.Outcome = Unknown
 		p.notef("Warder cannot read whether the symbol has a position")
 	case p.Left.IsZero():

@@ -37,10 +37,10 @@ func TestCloseHistories(t *testing.T) {
 type closingHistory struct {
 	isDedicated, hasOnlyLossLimit, hasCluster bool
 
-	lag             time.Duration // of the positions
-	historyDelay    time.Duration // of Binance's history of orders, while closing
-	entersTwice     bool          // the positions show the first entry
-	losesAnswer     bool          // to the last entry
+	lag             time.Duration      // of the positions
+	historyFault    stubexchange.Fault // of the history of orders, while closing
+	entersTwice     bool               // the positions show the first entry
+	losesAnswer     bool               // to the last entry
 	exits           []string
 	pause           time.Duration // before closing
 	isForLoss       bool
@@ -98,10 +98,18 @@ func (h closingHistory) enter(t *testing.T, m *twinMarket) *protectedBot {
 	}
 	b.placeExits(t, h.exits...)
 	time.Sleep(h.pause)
-	if h.historyDelay > 0 {
-		b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "allOrders", Delay: h.historyDelay})
+	if h.historyFault != (stubexchange.Fault{}) {
+		b.disturbHistory(h.historyFault)
 	}
 	return b
+}
+
+// disturbHistory adds a fault to the history of orders at Binance, Bybit, OKX and Gate.
+func (b *protectedBot) disturbHistory(f stubexchange.Fault) {
+	f.Endpoints = stubexchange.Reads
+	for _, f.Path = range []string{"allOrders", "order/history", "orders-history", "orders_timerange"} {
+		b.stub.AddFault(f)
+	}
 }
 
 // crashAtRequest makes a request the last thing that the first node sends or stores. It closes the channel then.
@@ -219,7 +227,7 @@ func (h closingHistory) run(t *testing.T, m *twinMarket) (end string) {
 		return "resumed"
 	case b.isDust(b.held()) && hasCrashed:
 		return "closed despite a crash"
-	case b.isDust(b.held()) && len(b.lostStops()) > 0:
+	case b.isDust(b.held()) && len(b.lostStops()) > 0 && h.historyFault.Failure == 0:
 		fail("an alert, although nothing has failed")
 	case b.isDust(b.held()):
 		return "closed"

@@ -34,14 +34,45 @@ func TestCloseKeepsThePlainTakeProfitOfALatePosition(t *testing.T) {
 	longFormOf(t, TestCloseWithLatePositions)
 	for name, h := range map[string]closingHistory{
 		"only-loss":                   {hasOnlyLossLimit: true},
-		"only-loss-slow-history":      {hasOnlyLossLimit: true, historyDelay: 700 * time.Millisecond},
+		"only-loss-slow-history":      {hasOnlyLossLimit: true, historyFault: stubexchange.Fault{Delay: 700 * time.Millisecond}},
 		"position-limit":              {},
-		"position-limit-slow-history": {historyDelay: 2 * time.Second},
+		"position-limit-slow-history": {historyFault: stubexchange.Fault{Delay: 2 * time.Second}},
+		"position-limit-no-history":   {historyFault: stubexchange.Fault{Failure: stubexchange.Busy}},
 	} {
 		h.lag, h.exits = 119*time.Second, []string{"limit-profit"}
 		t.Run(name, func(t *testing.T) {
-			inClosingMarkets(t, titled("binance-futures"), func(t *testing.T, m *twinMarket) {
+			inClosingMarkets(t, titled("binance-futures", "bybit-futures"), func(t *testing.T, m *twinMarket) {
 				h.run(t, m.as(hummingbot))
+			})
+		})
+	}
+}
+
+func TestCloseKeepsTheStopOfALatePositionWhileTheHistoryFails(t *testing.T) {
+	longFormOf(t, TestCloseWithLatePositions)
+	for name, hasOnlyLossLimit := range map[string]bool{"only-loss": true, "position-limit": false} {
+		h := closingHistory{lag: time.Minute, hasOnlyLossLimit: hasOnlyLossLimit, exits: []string{"stop"}, pause: time.Second}
+		h.historyFault.Failure = stubexchange.Busy
+		t.Run(name, func(t *testing.T) {
+			inClosingMarkets(t, titled("binance-futures", "bybit-futures", "okx-futures"), func(t *testing.T, m *twinMarket) { h.run(t, m) })
+		})
+	}
+}
+
+// In the latest fills, a plain exit looks like a short position, and the next entry like its take-profit.
+func TestCloseCancelsTheEntryAfterAPlainExit(t *testing.T) {
+	longFormOf(t, TestCloseWithLatePositions)
+	for _, age := range []time.Duration{time.Second, 107 * time.Second} { // the second exit leaves the latest fills during the run
+		t.Run(age.String(), func(t *testing.T) {
+			inClosingMarkets(t, titled("binance-futures"), func(t *testing.T, m *twinMarket) {
+				b := closingHistory{hasOnlyLossLimit: true, pause: 200 * time.Second}.enter(t, m)
+				b.exit(unmarked(m.Exit))
+				b.mustPlace(entering, m.Entry, b.newOrder(engine.Buy, b.size, 0.97*b.account.Price(b.instrument)))
+				time.Sleep(age)
+				b.disturbHistory(stubexchange.Fault{Delay: 700 * time.Millisecond})
+				_, err := b.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()})
+				must(t, err)
+				b.awaitClosed(t, 0)
 			})
 		})
 	}
