@@ -149,8 +149,9 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 		mayBeForgotten := !b.Ended.Forgotten.IsZero() && !candidate.Created.After(b.Ended.Forgotten.Add(timing.ClockError)) &&
 			(!candidate.Created.IsZero() || !isProved)
 		hasRival := slices.ContainsFunc(b.Orders, func(other *Order) bool {
-			isClearer := other.hasNameOf(&candidate) || o.ClientID != "" || other.State() == Sent && now.Sub(other.Sent) < timing.Answer
-			fitsBetter := !isSameName && !isProved && isClearer
+			awaitsAnswer := other.State() == Sent && now.Sub(other.Sent) < timing.Answer
+			isClearer := other.hasNameOf(&candidate) || o.ClientID != "" || awaitsAnswer
+			fitsBetter := !isProved && (!isSameName && isClearer || awaitsAnswer && other.hasNameOf(&candidate) && other.hasSizeOf(&candidate))
 			if other.Owner == o.Owner { // only client IDs and values tell a bot's orders of one size apart
 				isOthersValue := other.hasValueOf(&candidate) && !o.hasValueOf(&candidate) && !isProved
 				isLessExact := !isSameName || o.Qty.IsZero() && !other.Qty.IsZero() && candidate.QuoteQty != o.Money
