@@ -123,7 +123,7 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 			r.Qty, c.DoubtPrice = r.Qty.Add(qty), money.Max(c.DoubtPrice, c.price()) // the backup had only its amount of money
 		}
 		c.Cash, c.Bought = c.Cash.Sub(quoteFee), rest(c.Bought.Add(qty), fee)
-		c.payFee(fee, total.sellableFee().Sub(before.sellableFee()))
+		b.payFee(c, fee, total.sellableFee().Sub(before.sellableFee()))
 		if b.Balances.ShowSales { // the exchange sells no coins that fees have taken
 			c.Fees = zero
 		}
@@ -150,13 +150,15 @@ func (f fills) sellableFee() money.Amount {
 
 // payFee takes a purchase's fee from the coins. The sellable fees stay below a hundredth of what the bot has ordered and holds, so that it
 // cannot save them up. If the bot has sold the coins before their fee was known, it has sold these fees.
-func (c *coins) payFee(fee, sellable money.Amount) {
+func (b *Book) payFee(c *coins, fee, sellable money.Amount) {
 	sold, used := fee.Sub(c.remove(fee)), money.Min(c.Fees, c.Overdrawn)
 	if c.Overdrawn.Sign() > 0 { // a purchase that the book lacks may have the coins
 		c.Overdrawn = c.Overdrawn.Add(sold)
 	}
 	if c.Fees = c.Fees.Add(rest(sellable, sold)); !c.Fees.IsZero() {
-		c.Fees = money.Min(c.Fees, c.Qty.Add(c.unconfirmedQty()).Div(money.Int(99), money.Up).Add(used))
+		lost := where(b.Orders, func(o *Order) bool { return o.ID == "" && o.Slot == c.slot() })
+		held := c.Qty.Add(c.unconfirmedQty()).Add(sum(lost, (*Order).unfilled))
+		c.Fees = money.Min(c.Fees, held.Div(money.Int(99), money.Up).Add(used))
 	}
 }
 

@@ -22,7 +22,7 @@ type surplus struct {
 	Overdrawn     money.Amount `json:"overdrawn,omitzero"`
 	OverdrawnCash money.Amount `json:"overdrawn_cash,omitzero"`
 	LastSales     loss.Sales   `json:"last_sales,omitempty"`
-	SoldNoFees    bool         `json:"sold_no_fees,omitempty"` // the last sale in doubt had no leeway for Fees, or the owner had no coins
+	SoldNoFees    bool         `json:"sold_no_fees,omitempty"` // the last sale in doubt had no leeway for Fees
 	// Oversold are the overdrawn coins that no order explains. Only an operator clears them.
 	Oversold money.Amount `json:"oversold,omitzero"`
 	// Doubted are the coins that the bot may sell, although an unknown order may have sold them before. Only an operator clears them.
@@ -32,18 +32,25 @@ type surplus struct {
 
 // overdraw notes that a sale has taken more than the bot's own coins, and what that has brought in.
 func (b *Book) overdraw(c *coins, o *Order, qty, proceeds money.Amount) {
-	beyondCredit, last := rest(qty, c.Credit), b.lastBalance(c.Symbol)
-	mayBeFees := !c.Fees.Less(beyondCredit) && (last == nil || !last.Others.Less(beyondCredit)) // these come from the owner's coins
+	beyondCredit := rest(qty, c.Credit)
+	mayBeFees := !c.Fees.Less(beyondCredit) && b.mayHaveSoldFees(c, beyondCredit)
 	c.Credit = rest(c.Credit, qty)
 	if !o.IsOwnSale || mayBeFees && c.Overdrawn.IsZero() { // the next purchase must not repay the excess for fees
 		c.Fees = rest(c.Fees, beyondCredit)
 		return
 	}
 	c.Overdrawn, c.OverdrawnCash = c.Overdrawn.Add(beyondCredit), c.OverdrawnCash.Add(Scale(proceeds, beyondCredit, qty))
-	c.SoldNoFees = c.SoldNoFees || beyondCredit.Sign() > 0 && last != nil && last.Others.IsZero()
 	if !o.IsCovered && c.DoubtPrice.IsZero() && qty.Sign() > 0 {
 		c.DoubtPrice = proceeds.Div(qty, money.Up)
 	}
+}
+
+// mayHaveSoldFees reports whether a sale's excess can be the bot's fees. These come from the owner's coins.
+// If the last balance has too few of those, the unread fill of a purchase is the likelier cause.
+func (b *Book) mayHaveSoldFees(c *coins, qty money.Amount) bool {
+	last := b.lastBalance(c.Symbol)
+	isUnread := func(o *Order) bool { return o.isPurchase() && o.State() != Ended }
+	return last == nil || !last.Others.Less(qty) || !slices.ContainsFunc(b.OrdersOf(c.Owner, c.Symbol), isUnread)
 }
 
 // repayFromCoins books the overdrawn coins as sold, as far as the bot has coins again. So the order of two statements does not matter.

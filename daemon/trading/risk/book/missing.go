@@ -54,6 +54,9 @@ func (h *comparing) takeAway(qty money.Amount) {
 		before := *c
 		held = held.Sub(c.Qty)
 		taken := c.withdraw(part)
+		if text == "" && c.Fees.Sign() > 0 { // these can be another bot's fees, so this one keeps its whole exit
+			c.Fees = c.Fees.Add(taken)
+		}
 		qty, c.Fees = rest(qty, taken), money.Min(c.Fees, c.Qty.Div(money.Int(99), money.Up))
 		if m := &c.Missing; text != "" && canReturn && taken.Sign() > 0 {
 			if m.Qty.IsZero() {
