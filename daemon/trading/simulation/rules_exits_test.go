@@ -101,7 +101,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	case w.cluster.hadFault && w.excuse(failedWrite):
 	case slices.ContainsFunc(own, w.isUnstoredPurchase) && (errors.As(refusal, new(risk.PassingError)) || n.isSeparated()):
 		w.excuse(unstoredOrder)
-	case slices.ContainsFunc(own, w.isMisstated) && w.excuse(outdatedLookup):
+	case slices.ContainsFunc(own, func(o *order) bool { return w.isMisstated(n, o) }) && w.excuse(outdatedLookup):
 	case w.setup.Account == "credit" && slices.ContainsFunc(own, w.mayLackCredit) && w.excuse(missingCredit):
 	case doubt > 0 && o.wasUnpriced && (t.statedCoins(o.bot, o.symbol) < epsilon || n.isSeparated() || t.wasOld()) && w.excuse(missingPrice):
 	case doubt > allowance && (t.wasDisturbed(recovery) || t.isInDoubt()) && w.excuse(usedUpDoubt):
@@ -137,9 +137,10 @@ func (w *world) mayLackCredit(o *order) bool {
 	return w.isUnstoredPurchase(o) || o.isForgotten || o.side == buy && o.wasUnpriced || o.side == sell && !o.isAnswered && time.Since(o.sent) > validity
 }
 
-// isMisstated reports whether the exchange shows an outdated state of an order, and Warder has no reason to doubt it.
-func (w *world) isMisstated(o *order) bool {
-	return !o.isEndStated && !(o.isCancelled && !w.setup.Old) && slices.ContainsFunc([]string{"open", "lookups", "history"}, func(part string) bool {
+// isMisstated reports whether the exchange shows an outdated state of an order, and a node has no reason to doubt it.
+func (w *world) isMisstated(at *node, o *order) bool {
+	isKeptByNode := slices.ContainsFunc(w.cluster.nodes, func(n *node) bool { return n != at && n.isSeparated() && slices.Contains(n.unpublished, o) })
+	return (!o.isEndStated || isKeptByNode) && !(o.isCancelled && !w.setup.Old) && slices.ContainsFunc([]string{"open", "lookups", "history"}, func(part string) bool {
 		shown, isListed := o.stateAt(w.api.shownTime(part))
 		return isListed && (shown.Filled != amount(o.filled) || shown.Ended != (o.state == ended))
 	})

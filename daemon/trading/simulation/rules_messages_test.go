@@ -60,13 +60,17 @@ func (w *world) listen(n *node) {
 	}
 }
 
-// observe follows the count and the doubts in a node's book.
-func (w *world) observe(n *node) {
+func (w *world) hearSplits(n *node) {
 	for _, text := range n.notices() {
 		if strings.Contains(text, "as in a split") {
 			w.hear(text)
 		}
 	}
+}
+
+// observe follows the count and the doubts in a node's book.
+func (w *world) observe(n *node) {
+	w.hearSplits(n)
 	w.truth.keepFlows()
 	w.truth.followCount(n)
 	w.truth.narrowDoubts(n.book())

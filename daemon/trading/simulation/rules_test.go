@@ -31,6 +31,7 @@ func (w *world) isEntry(o *order) bool {
 
 func (w *world) checkAdmission(n *node, o *order) {
 	if !w.isEntry(o) {
+		w.hearSplits(n) // the admission may have read the balance
 		w.checkSale(n, o)
 		return
 	}
