@@ -70,7 +70,7 @@ func (w *world) amend(s step) {
 	}
 	w.reach("state: a sale is enlarged")
 	w.checkSale(n, change)
-	if o.state == open {
+	if o.state == open && added <= w.exchange.free(s.Symbol) { // the owner can withdraw coins during the admission
 		o.qty = round(o.qty + added)
 		w.exchange.publish(o)
 	}
