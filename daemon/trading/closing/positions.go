@@ -124,9 +124,9 @@ func (w *positionsRun) close(ctx context.Context, orders []account.Open) error {
 	err := w.cancelRest(ctx)
 	if slices.ContainsFunc(kept, func(o account.Open) bool { return o.IsRead && o.Effect != trade.Reduces }) && w.unread == nil {
 		wasLate := w.noHistory != nil || w.hasLatePosition()
-		w.closeAll(ctx, nil, true)     // such an exit opens a position if it is filled after the closing order
-		if wasLate && !w.isResumed() { // the orders that were kept may have no position any more
-			err = w.cancelRest(ctx)
+		w.closeAll(ctx, nil, true) // such an exit opens a position if it is filled after the closing order
+		if wasLate && !w.isResumed() {
+			err = w.cancelRest(ctx) // the orders that were kept may have no position any more
 		}
 	}
 	return err
