@@ -21,11 +21,13 @@ func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before 
 		before, c.surplus = c.Credit, surplus{credit: credit{Credit: qty, CreditPrice: cmp.Or(price, c.CreditPrice)}}
 		return before, nil
 	}
+	before = c.Qty
+	b.claim(c, qty)
 	value := ValueAt(price, qty)
 	if c.Qty.Sign() > 0 { // at the price with which the loss was last counted
 		value = Scale(c.Value, qty, c.Qty)
 	}
-	before = c.withdraw(c.Qty)
+	c.withdraw(c.Qty)
 	c.deposit(qty, value)
 	b.restored = where(b.restored, func(r *restoredCoins) bool { return !r.isOf(c) })
 	if last := b.lastBalance(c.Symbol); last != nil {
