@@ -36,7 +36,8 @@ func (t *truth) checkStep(b *book.Book) {
 		symbol := slices.Index(t.symbols, c.Symbol)
 		now.coins[symbol], now.worth[symbol] = now.coins[symbol]+c.Qty.Float64(), now.worth[symbol]+c.Value.Float64()
 		now.overdrawn += c.OverdrawnCash.Float64()
-		now.isUnfollowed = now.isUnfollowed || !c.Unfollowed.IsZero()
+		awaitsFee := last.isUnfollowed && len(c.OtherFees) > 0 // the next reading finds its price
+		now.isUnfollowed = now.isUnfollowed || !c.Unfollowed.IsZero() || awaitsFee
 		now.writtenOff += c.Unconfirmed.Add(c.Oversold).Float64()
 	}
 	expected, slack, others := last.loss, cent+now.overdrawn+last.overdrawn, now.coins
