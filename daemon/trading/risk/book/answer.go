@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -58,6 +59,10 @@ func (b *Book) Settle(a Answer, now time.Time) {
 		o.lose(now, b.othersBefore(o))
 	case a.State != nil && !a.IsUnfollowed:
 		b.advance(o, a.State, now)
+	}
+	c := b.findCoins(o.Owner, o.Symbol)
+	if c != nil && o.isPurchase() && now.Before(c.Traded) && slices.Contains(b.Orders, o) { // published late, so it may have been filled since
+		c.reopenDoubt(cmp.Or(o.unfilled(), Scale(o.exposure(), priceDrift, c.DoubtPrice)))
 	}
 	if a.State != nil && a.IsUnfollowed && !b.isLeftToBalance(o) { // Warder learns no more about it
 		b.noteNewFill(o, a.State, now)

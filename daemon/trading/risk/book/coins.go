@@ -109,8 +109,7 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 	c, before := b.coinsAt(o.Place), o.fills
 	cost, fee, quoteFee := total.Cost.Sub(o.Cost), total.Fee.Sub(o.Fee), total.QuoteFee.Sub(o.QuoteFee)
 	if o.isPurchase() && o.Seen.Before(c.Traded) { // a node has published it late, so it explains the sales in between
-		explained := money.Min(c.Oversold, qty)
-		c.Oversold, c.Overdrawn = c.Oversold.Sub(explained), c.Overdrawn.Add(explained)
+		c.reopenDoubt(qty)
 	} else if o.isPurchase() && o.Sent.After(c.Traded) && !c.SoldNoFees { // it explains no earlier sale, so it must not repay the excess for fees
 		c.repayFromFees()
 	}

@@ -74,6 +74,12 @@ func (c *coins) repayFromFees() {
 	c.Fees, c.Overdrawn, c.OverdrawnCash = rest(c.Fees, c.Overdrawn), left, Scale(c.OverdrawnCash, left, c.Overdrawn)
 }
 
+// reopenDoubt turns up to qty oversold coins into overdrawn ones, because a purchase may explain them after all.
+func (c *coins) reopenDoubt(qty money.Amount) {
+	qty = money.Min(c.Oversold, qty)
+	c.Oversold, c.Overdrawn = c.Oversold.Sub(qty), c.Overdrawn.Add(qty)
+}
+
 // concludeDoubt turns the overdrawn coins that no order can explain any more into oversold ones, and forgets doubt that has proved harmless.
 func (b *Book) concludeDoubt(c *coins) {
 	if c.Overdrawn.IsZero() && len(c.LastSales) > 0 && b.inOpenSales(c).IsZero() {
