@@ -250,7 +250,8 @@ func (w *positionsRun) closeAll(ctx context.Context, orders []account.Open, mayH
 		forEach(filter(w.positions, (*position).isDue), func(p *position) { w.send(ctx, p, orders) })
 		if w.unread != nil {
 			failedReadings++
-		} else if slices.ContainsFunc(w.positions, func(p *position) bool { return p.isDue() && p.isClear && p.failures == maxFailures-1 }) {
+		}
+		if slices.ContainsFunc(w.positions, func(p *position) bool { return p.isDue() && p.isClear && p.failures == maxFailures-1 }) {
 			w.findLate(ctx, orders) // the last attempt cancels take-profits, unless the position is gone
 		}
 		now := w.cfg.Clock()

@@ -59,6 +59,14 @@ func TestCloseKeepsTheStopOfALatePositionWhileTheHistoryFails(t *testing.T) {
 	}
 }
 
+// The leader takes over while Bitget still shows the closed position. A part of its second reading of the positions fails.
+func TestCloseRaisesNoAlertForAPositionThatItHasClosed(t *testing.T) {
+	longFormOf(t, TestCloseWithLatePositions)
+	inClosingMarkets(t, titled("bitget-futures"), func(t *testing.T, m *twinMarket) {
+		closingHistory{lag: 30 * time.Second, pause: 15 * time.Second, exits: []string{"limit-profit"}}.run(t, m.as(hummingbot))
+	})
+}
+
 // In the latest fills, a plain exit looks like a short position, and the next entry like its take-profit.
 func TestCloseCancelsTheEntryAfterAPlainExit(t *testing.T) {
 	longFormOf(t, TestCloseWithLatePositions)
