@@ -38,7 +38,7 @@ func (s *Server) limitRequests(next http.Handler, memory *ratelimit.Pool) http.H
 		header.Set(RequestHeader, id)
 		header.Set("Cache-Control", "no-store")
 		header.Set("X-Content-Type-Options", "nosniff")
-		if shouldReconnect(r, s.cfg.Clock()) || s.isUntrusted(r) {
+		if shouldReconnect(r, s.cfg.Clock()) || s.isUntrusted(r) || s.stopping.Err() != nil {
 			header.Set("Connection", "close") // for HTTP/2, net/http sends a GOAWAY frame instead
 		}
 		response := &trackedResponseWriter{ResponseWriter: w}

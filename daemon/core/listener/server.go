@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -97,8 +98,9 @@ type Server struct {
 // listener is one open listener.
 type listener struct {
 	net.Listener
-	name   string // "api", "socket" or "metrics"
-	server *http.Server
+	name    string // "api", "socket" or "metrics"
+	server  *http.Server
+	drainer *drainer // only for "api"
 }
 
 // Open opens the listeners. From now on the kernel queues connections; Run serves them.
@@ -155,7 +157,12 @@ func (s *Server) open() error {
 }
 
 func (s *Server) add(name string, inner net.Listener, server *http.Server) {
-	s.listeners = append(s.listeners, listener{inner, name, server})
+	l := listener{Listener: inner, name: name, server: server}
+	if server.TLSConfig != nil {
+		l.drainer = &drainer{}
+		server.ConnState = l.drainer.track
+	}
+	s.listeners = append(s.listeners, l)
 }
 
 func (s *Server) newConnectionPool() *ratelimit.Pool {
@@ -217,7 +224,7 @@ func (s *Server) Run(ctx context.Context) error {
 			if l.server.TLSConfig != nil {
 				serve = func(inner net.Listener) error { return l.server.ServeTLS(inner, "", "") }
 			}
-			if err := serve(l.Listener); !errors.Is(err, http.ErrServerClosed) {
+			if err := serve(l.Listener); s.stopping.Err() == nil {
 				return fmt.Errorf("serve %s requests on %s: %w", l.name, l.Addr(), err)
 			}
 			return nil
@@ -236,7 +243,13 @@ func (s *Server) shutdown(ctx context.Context, l listener) {
 	s.stop()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.Limits.ShutdownTimeout)
 	defer cancel()
-	if err := l.server.Shutdown(ctx); err != nil {
+	var warnings sync.WaitGroup
+	defer warnings.Wait()
+	if l.drainer != nil {
+		_ = l.Close() // so that the warned clients turn to another node
+		l.drainer.drain(&warnings, s.cfg.Limits.ShutdownTimeout/2)
+	}
+	if err := l.server.Shutdown(ctx); err != nil && !errors.Is(err, net.ErrClosed) {
 		s.cfg.Logger.Warn("some requests did not complete before the shutdown timeout", "listener", l.name, "error", err)
 		if err := l.server.Close(); err != nil {
 			s.cfg.Logger.Warn("cannot close all connections", "error", err)
