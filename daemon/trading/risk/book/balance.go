@@ -293,8 +293,12 @@ func (h *comparing) compare() {
 		h.now.Others = money.Min(h.now.Others, money.Max(h.last.Others, surplus))
 	}
 	mayBuy := func(e ListedEntry) bool { return e.Kind == trade.Spot && h.now.isOf(e.Symbol) }
+	unshown := missing
+	if h.last != nil && h.last.Qty == h.now.Qty { // the owner's coins in a balance that stands still show no purchase
+		unshown = unshown.Add(h.last.Others)
+	}
 	for _, c := range h.coins {
-		c.keepUnshown(missing, surplus)
+		c.keepUnshown(unshown, surplus)
 		if h.s.Rules.IsDedicated && !h.s.IsPartial && !h.hasOrders && held == h.now.Qty && !slices.ContainsFunc(h.s.Entries, mayBuy) {
 			c.Unconfirmed, c.Doubted = zero, zero
 		}
