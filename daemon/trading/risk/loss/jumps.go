@@ -88,7 +88,7 @@ func (all Jumps) Add(s Step) (next, unreal Jumps) {
 	} else {
 		listed = listed.Add(unreal.total())
 	}
-	if rest := loss.Add(unreal.total()); isJump(rest) && !s.isBelowTransfers(rest) {
+	if rest := loss.Add(unreal.total()); isJump(rest) && !s.isBelowTransfers(rest) && !next.fitsTradingBetter(rest) {
 		unreal = append(unreal, next.takeBack(rest, func(j Jump) bool { return j.IsSuspect })...)
 	}
 	loss = loss.Add(unreal.total())
@@ -106,6 +106,16 @@ func (all Jumps) Add(s Step) (next, unreal Jumps) {
 // opposing returns the index of the oldest jump that a loss would about take back, or -1.
 func (all Jumps) opposing(loss money.Amount) int {
 	return slices.IndexFunc(all, func(j Jump) bool { return IsAbout(loss.Neg(), j.Loss) })
+}
+
+// fitsTradingBetter reports whether a loss about takes back a jump that is not suspect, and fits every suspect one worse.
+func (all Jumps) fitsTradingBetter(loss money.Amount) bool {
+	return slices.ContainsFunc(all, func(j Jump) bool {
+		fitsAsWell := func(other Jump) bool {
+			return other.IsSuspect && !loss.Add(j.Loss).Abs().Less(loss.Add(other.Loss).Abs())
+		}
+		return IsAbout(loss.Neg(), j.Loss) && !slices.ContainsFunc(all, fitsAsWell)
+	})
 }
 
 // takeBack lowers the selected jumps in place: the one of the loss's size, or else the oldest ones. It returns the parts that it has taken.
