@@ -109,7 +109,8 @@ func (h *comparing) bookUnfollowedSales() {
 	known := later(since.Add(-timing.ClockError), h.Ended.Forgotten.Add(timing.ClockError))
 	sales := where(h.s.Balances.Ended, func(o trade.ListedOrder) bool {
 		isSale := o.Kind == trade.Spot && o.Side == Sell && o.Ended && !o.Filled.IsZero() && !o.Cost.IsZero() && h.now.isOf(o.Symbol)
-		return isSale && !o.Created.Before(known) && !slices.ContainsFunc(h.Orders, func(lost *Order) bool { return lost.ID == "" && lost.couldBe(&o) })
+		isInTime := !o.Created.Before(known) && h.s.Began.Sub(o.Created) >= timing.Publish // a node can still publish a newer one
+		return isSale && isInTime && !slices.ContainsFunc(h.Orders, func(lost *Order) bool { return lost.ID == "" && lost.couldBe(&o) })
 	})
 	slices.SortFunc(sales, func(a, b trade.ListedOrder) int { return a.Cost.Mul(b.Filled).Cmp(b.Cost.Mul(a.Filled)) })
 	for _, sale := range sales {
