@@ -327,6 +327,10 @@ func (h *comparing) compare() {
 		return
 	case difference.Sign() > 0 && (isCertain || !h.hasOrders && sold.IsZero()):
 		h.adopt(h.now.Difference)
+		if newer := difference.Sub(h.now.Difference); newer.Sign() > 0 { // its time begins with this balance
+			h.now.Difference, h.now.Since = newer, h.Balances.At
+			return
+		}
 	case isCertain && !mayBeMerged:
 		h.takeAway(h.now.Difference.Neg())
 	default:
