@@ -217,8 +217,9 @@ func TestSmallDifferenceStopsNothing(t *testing.T) {
 
 func TestConvertedCoinsNeedNoPrice(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		e, n := openWithBalance(t, risk.Limit{}, 50)
+		e, n := openWithBalance(t, risk.Limit{}, 0)
 		e.trade(n, spot("buy", 50))
+		e.setBalance(50)
 		e.readFor(n, time.Minute)
 		e.setBalance(0)
 		e.delisted = "BTCUSDT"
