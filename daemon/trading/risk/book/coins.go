@@ -139,6 +139,7 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 	} else if o.IsOwnSale { // the price or the fees have come later than the fill
 		c.Cash = c.Cash.Add(proceeds)
 	}
+	c.Cash = c.Cash.Sub(b.lossOnOthersCoins(c, excess, Scale(proceeds, excess, sold)))
 	b.overdraw(c, o, excess, Scale(proceeds, excess, sold))
 }
 

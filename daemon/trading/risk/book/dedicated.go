@@ -49,6 +49,17 @@ func (b *Book) claim(c *coins, qty money.Amount) {
 	}
 }
 
+// lossOnOthersCoins returns what a sale beyond a bot's coins has lost, if only other bots' coins can explain it. The comparison with the
+// balance takes these away later, at their last value.
+func (b *Book) lossOnOthersCoins(c *coins, excess, proceeds money.Amount) money.Amount {
+	if excess.IsZero() || proceeds.IsZero() || !b.Balances.ShowSales || !c.Unconfirmed.IsZero() || b.mayExplainOverdrawn(c) {
+		return zero
+	}
+	others := where(b.Coins, func(other *coins) bool { return other != c && IsSamePair(other.Symbol, c.Symbol) })
+	taken := money.Min(excess, sum(others, qtyOf))
+	return rest(Scale(sum(others, valueOf), taken, sum(others, qtyOf)), Scale(proceeds, taken, excess))
+}
+
 // dropCommonCoins gives the coins of no bot back to the owner, because the account is shared again. A sale that Warder does not
 // follow may still take a bot's coins, so these become unconfirmed.
 func (b *Book) dropCommonCoins() {
