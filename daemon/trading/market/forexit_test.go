@@ -34,6 +34,28 @@ func TestExitGetsAPriceFromTheExitsShare(t *testing.T) {
 	})
 }
 
+func TestPricesReturnWithinASecondAfterTheRateLimit(t *testing.T) {
+	for _, length := range []time.Duration{1500 * time.Millisecond, 20 * time.Second, 2 * time.Minute} {
+		virtualtime.Test(t, func(t *testing.T) {
+			end := time.Now().Add(length)
+			e := &exchanges{Prices: market.New(market.Config{Logger: slog.New(slog.DiscardHandler), Fetch: func(context.Context, string) ([]byte, time.Time, error) {
+				if wait := time.Until(end); wait > 0 {
+					return nil, time.Time{}, &ratelimit.LimitedError{RetryAfter: wait}
+				}
+				return []byte(keyedPrices), time.Now(), nil
+			}})}
+			e.run(t)
+			m := keyedMarket()
+			if price, err := e.Price(t.Context(), m, "COIN"); err == nil {
+				t.Fatalf("got the price %s without a request", price)
+			}
+			time.Sleep(length + time.Second)
+			price, err := e.Price(t.Context(), m, "COIN")
+			checkResult(t, "after "+length.String(), price, err, 100)
+		})
+	}
+}
+
 func TestAPriceIsRenewedAtMostOnceASecond(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		api, m := &publicAPI{body: keyedPrices}, keyedMarket()

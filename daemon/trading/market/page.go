@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/trade"
 )
 
@@ -61,7 +62,7 @@ func contractSchedule() refreshSchedule {
 
 const (
 	// firstFailurePause is the pause after a failed fetch. It doubles with each further failure, up to longestFailurePause: brokers prolong a
-	// ban if requests continue.
+	// ban if requests continue. A request that the node holds back does not reach the broker, and does not double the pause.
 	firstFailurePause   = time.Second
 	longestFailurePause = 16 * time.Second
 	// hostPause is the average pause between background fetches from one host, unless the profile states a spacing. Most exchanges allow at least
@@ -171,12 +172,17 @@ func (p *page) waitForNextFetch(ctx context.Context, sameHost int) {
 }
 
 // update stores the result of a fetch and wakes the waiting orders. It reports whether this fetch failed and the previous fetch did not.
-func (p *page) update(rows symbolRows, current time.Time, failed, isSavedForExits bool) (isFirstFailure bool) {
+func (p *page) update(rows symbolRows, current time.Time, err error, isForExit bool) (isFirstFailure bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	isFirstFailure = failed && p.latest.failurePause == 0
-	if p.latest.ended, p.latest.isSavedForExits = time.Now(), isSavedForExits; failed {
-		p.latest.failurePause = min(max(2*p.latest.failurePause, firstFailurePause, p.listing.Refresh), longestFailurePause)
+	isFirstFailure = err != nil && p.latest.failurePause == 0
+	_, isHeldBack := ratelimit.RetryAfter(err)
+	p.latest.ended, p.latest.isSavedForExits = time.Now(), isHeldBack && !isForExit
+	if err != nil {
+		if !isHeldBack {
+			p.latest.failurePause *= 2
+		}
+		p.latest.failurePause = min(max(p.latest.failurePause, firstFailurePause, p.listing.Refresh), longestFailurePause)
 	} else {
 		p.latest.rows, p.latest.current, p.latest.failurePause = rows, current, 0
 	}

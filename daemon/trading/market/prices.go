@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"warder/daemon/core/problem"
-	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -133,8 +132,7 @@ func (s *Prices) fetch(ctx context.Context, p *page) {
 	if err == nil {
 		rows, err = readRows(p.listing, body)
 	}
-	_, isHeldBack := ratelimit.RetryAfter(err)
-	if p.update(rows, made, err != nil, isHeldBack && !isForExit) {
+	if p.update(rows, made, err, isForExit) {
 		s.cfg.Logger.WarnContext(ctx, "cannot read prices or sizes of contracts; entries that need them are refused", "url", p.url, "error", err)
 	}
 }
