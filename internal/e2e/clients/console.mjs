@@ -1,10 +1,11 @@
 // Plays an operator who uses "warder console" in headless Chromium, for internal/e2e/console.
-// Each line of stdin is a JSON list: the name of a step, and its arguments. Each line of stdout is a step's result.
+// Each line of stdin is a JSON list: the name of a step, and its arguments. Each line of stdout has a step's result or error.
 // The script fails if a page runs foreign markup, breaks its policy, calls another host, or receives a secret.
 /** @import { Locator } from "playwright-core" */
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
+import { stripVTControlCharacters } from "node:util";
 import { chromium } from "playwright-core";
 
 const [executablePath, canary] = process.argv.slice(2);
@@ -587,7 +588,13 @@ const steps = {
     await page.getByLabel("Identity").fill("workload:trading/grid");
     await page.getByLabel("Decision").selectOption("deny");
     await press("Search", main);
-    await page.getByRole("row").filter({ hasText: "at most 1100" }).first().getByRole("button").click();
+    const denials = page.getByRole("row").filter({ hasText: "at most 1100" });
+    await loaded();
+    while (!(await denials.count())) { // the bot repeats a refused order, so newer denials can fill pages
+      await press("Older", main);
+      await loaded();
+    }
+    await denials.first().getByRole("button").click();
     await see("at most 1100", dialog);
     await picture("dialog-denial");
     await press("OK");
@@ -639,9 +646,10 @@ for await (const line of createInterface({ input: process.stdin })) {
     const result = await steps[name](...args);
     await checkMarkup();
     assert.deepEqual(faults, []);
-    console.log(JSON.stringify(result ?? ""));
+    console.log(JSON.stringify({ result }));
   } catch (error) {
     console.error(error, faults, await page.locator("body").innerText());
+    console.log(JSON.stringify({ error: stripVTControlCharacters(String(error)).replace(/\s+/g, " ") }));
     await browser.close();
     process.exit(1);
   }

@@ -111,7 +111,9 @@ func (s scene) useBots() {
 	s.browser("seeLongJournal")
 
 	s.browser("changeLimit", hostile)
-	grid.expect("0.003", "at most 120")
+	for range 60 { // more denials than one page of the audit log shows
+		grid.expect("0.003", "at most 120")
+	}
 	s.expect("limit show trading/grid", "20000") // the other bounds have stayed
 	s.browser("setOwnLimit")
 	s.expect("limit show trading/grid --identity workload:trading/grid", "77")

@@ -131,13 +131,17 @@ func startBrowser(t *testing.T) func(step string, args ...string) string {
 	input, err := command.StdinPipe()
 	check(t, err)
 	results := json.NewDecoder(start(t, command))
-	return func(step string, args ...string) (result string) {
+	return func(step string, args ...string) string {
 		t.Helper()
 		check(t, json.NewEncoder(input).Encode(append([]string{step}, args...)))
-		if err := results.Decode(&result); err != nil {
-			t.Fatalf("the browser has failed at the step %s: %v", step, err)
+		var answer struct{ Result, Error string }
+		if err := results.Decode(&answer); err != nil {
+			answer.Error = err.Error()
 		}
-		return result
+		if answer.Error != "" {
+			t.Fatalf("the browser has failed at the step %s: %s", step, answer.Error)
+		}
+		return answer.Result
 	}
 }
 
