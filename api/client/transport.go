@@ -74,7 +74,7 @@ func newBrokerTransport(config Config) *http1.Transport {
 	})
 	// A node waits 5 s for the first request of a connection.
 	return &http1.Transport{IdleTimeout: 90 * time.Second, SpareTimeout: time.Second, Dial: func(ctx context.Context, address string) (net.Conn, error) {
-		return dialNode(ctx, dialer, config, address, "http/1.1")
+		return dialNode(ctx, dialer, config, address, "http/1.1", http1.StopWarning)
 	}}
 }
 

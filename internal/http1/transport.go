@@ -10,6 +10,10 @@ import (
 	"time"
 )
 
+// StopWarning is a name that a client offers in ALPN beside "http/1.1". It asks a stopping node for an interim response while the connection
+// is idle. A [Transport] skips that response if it has sent a request (RFC 9110, section 15.2), and otherwise does not use the connection again.
+const StopWarning = "warder-stop-warning"
+
 // Transport is an [http.RoundTripper] that sends each request at most once. It is safe for concurrent use.
 type Transport struct {
 	// Dial connects to a host:port, and completes the TLS handshake. It must limit its own duration, because ctx is never cancelled.

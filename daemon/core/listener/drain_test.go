@@ -34,7 +34,9 @@ func TestStoppingLeavesNoOutcomeUnknown(t *testing.T) {
 				if err != nil {
 					return nil, err
 				}
-				conn := tls.Client(distantConn{inner}, clientConfig())
+				config := clientConfig()
+				config.NextProtos = []string{"http/1.1", http1.StopWarning}
+				conn := tls.Client(distantConn{inner}, config)
 				return conn, conn.HandshakeContext(ctx)
 			}}
 			defer transport.CloseIdleConnections()
@@ -80,6 +82,29 @@ func TestStoppingServesTheFirstRequestOfAConnection(t *testing.T) {
 		answer, readErr := io.ReadAll(conn)
 		if err := errors.Join(writeErr, readErr, <-stopped); err != nil || !strings.HasSuffix(string(answer), "order") {
 			t.Errorf("got %q, %v", answer, err)
+		}
+	})
+}
+
+// curl 7.88 takes an old interim response for the start of its next answer, and Node's fetch fails at one.
+func TestStoppingWarnsNoClientThatHasNotAsked(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		r := serve(t, listener.Config{})
+		conn, err := r.dialTLS(t, clientConfig())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		stopped := make(chan error, 1)
+		time.AfterFunc(time.Second, func() { stopped <- r.stop() })
+		const request = "POST / HTTP/1.1\r\nHost: node\r\nContent-Length: 5\r\n\r\norder"
+		_, firstErr := io.WriteString(conn, request)
+		time.Sleep(1500 * time.Millisecond)
+		_, secondErr := io.WriteString(conn, request)
+		data, readErr := io.ReadAll(conn)
+		answers, err := string(data), errors.Join(firstErr, secondErr, readErr, <-stopped)
+		if err != nil || strings.Contains(answers, "100 Continue") || strings.Count(answers, "200 OK") != 2 || !strings.Contains(answers, "Connection: close") {
+			t.Errorf("got %q, %v", answers, err)
 		}
 	})
 }

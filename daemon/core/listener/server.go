@@ -160,7 +160,7 @@ func (s *Server) add(name string, inner net.Listener, server *http.Server) {
 	l := listener{Listener: inner, name: name, server: server}
 	if server.TLSConfig != nil {
 		l.drainer = &drainer{}
-		server.ConnState = l.drainer.track
+		server.ConnState, server.TLSConfig.GetConfigForClient = l.drainer.track, l.drainer.readHello
 	}
 	s.listeners = append(s.listeners, l)
 }
