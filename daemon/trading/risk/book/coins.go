@@ -28,6 +28,8 @@ type coins struct {
 	OtherFees  []OtherFee `json:"other_fees,omitempty"` // never changed in place
 	IsClosed   bool       `json:"closed,omitempty"`     // Warder has sent a closing sale since the bot last got coins
 
+	SoldByOthers soldByOthers `json:"sold_by_others,omitzero"`
+
 	surplus
 	comparison
 }
@@ -139,7 +141,7 @@ func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
 	} else if o.IsOwnSale { // the price or the fees have come later than the fill
 		c.Cash = c.Cash.Add(proceeds)
 	}
-	c.Cash = c.Cash.Sub(b.lossOnOthersCoins(c, excess, Scale(proceeds, excess, sold)))
+	b.bookLossOnOthersCoins(c, excess, Scale(proceeds, excess, sold))
 	b.overdraw(c, o, excess, Scale(proceeds, excess, sold))
 }
 

@@ -49,15 +49,33 @@ func (b *Book) claim(c *coins, qty money.Amount) {
 	}
 }
 
-// lossOnOthersCoins returns what a sale beyond a bot's coins has lost, if only other bots' coins can explain it. The comparison with the
+// soldByOthers are coins of a bot that another bot seems to have sold since the last reading, and the loss that was counted for that.
+type soldByOthers struct {
+	Qty  money.Amount `json:"qty"`
+	Loss money.Amount `json:"loss"`
+}
+
+// bookLossOnOthersCoins counts what a sale beyond a bot's coins has lost, if only other bots' coins can explain it. The comparison with the
 // balance takes these away later, at their last value.
-func (b *Book) lossOnOthersCoins(c *coins, excess, proceeds money.Amount) money.Amount {
+func (b *Book) bookLossOnOthersCoins(c *coins, excess, proceeds money.Amount) {
 	if excess.IsZero() || proceeds.IsZero() || !b.Balances.ShowSales || !c.Unconfirmed.IsZero() || b.mayExplainOverdrawn(c) {
-		return zero
+		return
 	}
 	others := where(b.Coins, func(other *coins) bool { return other != c && IsSamePair(other.Symbol, c.Symbol) })
-	taken := money.Min(excess, sum(others, qtyOf))
-	return rest(Scale(sum(others, valueOf), taken, sum(others, qtyOf)), Scale(proceeds, taken, excess))
+	held := sum(others, qtyOf)
+	taken := money.Min(excess, held)
+	lost := rest(Scale(sum(others, valueOf), taken, held), Scale(proceeds, taken, excess))
+	c.Cash = c.Cash.Sub(lost)
+	for _, other := range others {
+		sold := &other.SoldByOthers
+		sold.Qty, sold.Loss = sold.Qty.Add(Scale(taken, other.Qty, held)), sold.Loss.Add(Scale(lost, other.Qty, held))
+	}
+}
+
+// revalue gives the coins a new value. The part of a fall that another bot's sale has counted does not count again.
+func (c *coins) revalue(value money.Amount) {
+	fall := Scale(rest(c.Value, value), money.Min(c.SoldByOthers.Qty, c.Qty), c.Qty)
+	c.Value, c.Cash = value, c.Cash.Add(money.Min(fall, c.SoldByOthers.Loss))
 }
 
 // dropCommonCoins gives the coins of no bot back to the owner, because the account is shared again. A sale that Warder does not

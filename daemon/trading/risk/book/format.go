@@ -130,7 +130,7 @@ func (b *Book) restrict(now time.Time) {
 		o.HasEnded, o.IsHedged = o.HasEnded && f >= WithLeeway, false
 	}
 	for _, c := range b.Coins {
-		c.LastSales, c.SoldNoFees = nil, false
+		c.LastSales, c.SoldNoFees, c.SoldByOthers = nil, false, soldByOthers{}
 		if f < Release040 {
 			c.Doubted, c.OverdrawnCash, c.UnconfirmedQty, c.Older, c.IsClosed = zero, zero, zero, olderFills{}, false
 		}

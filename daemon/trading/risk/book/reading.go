@@ -143,9 +143,9 @@ func (b *Book) revalueCoins(s *Snapshot) {
 			if c.IsUnpriced && s.Rules.Dust.Less(c.Value) {
 				c.Cash = c.Cash.Add(c.Value).Sub(value)
 			}
-			c.Value = value
+			c.revalue(value)
 		}
-		c.IsUnpriced = slices.Contains(s.Unpriced, c.Symbol)
+		c.IsUnpriced, c.SoldByOthers = slices.Contains(s.Unpriced, c.Symbol), soldByOthers{}
 	}
 }
 
