@@ -122,6 +122,8 @@ type Result struct {
 	NotCovered []string
 
 	noHistory error // why the history cannot rule out a position that the exchange shows late
+
+	heldFor time.Duration // see [gateway.ClosingAccount.HeldFor]
 }
 
 // IsComplete reports whether nothing but dust remains. After a dry run, it reports whether nothing is known to fail.
@@ -187,6 +189,7 @@ func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
 	c.cfg.Controls.Ledger().NoteChange(request.Credential)
 	result = positions
 	result.Items, result.Problems = append(result.Items, coins.Items...), append(result.Problems, coins.Problems...)
+	result.heldFor = r.account.HeldFor()
 	r.noteUncovered(&result)
 	return result
 }

@@ -86,6 +86,9 @@ func (c *Closer) closeForLoss(ctx context.Context, h risk.Halt) {
 		} else if result.awaitsOrder() {
 			wait = min(wait, outcomeRetry)
 		}
+		if result.heldFor > 0 {
+			wait = min(wait, max(result.heldFor, retryPause))
+		}
 		for end := time.Now().Add(wait); time.Now().Before(end) && isDue(); {
 			if !sleep(ctx, time.Second) {
 				return

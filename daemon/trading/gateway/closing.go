@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"sync/atomic"
 	"time"
 
 	protocol "warder/api/gateway"
 	"warder/api/verify"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
@@ -33,7 +35,12 @@ type ClosingAccount struct {
 	path   *Path
 	target Account
 	by     Closer
+
+	heldFor atomic.Int64
 }
+
+// HeldFor returns how long the last request that a rate limit has held back would have had to wait, or 0.
+func (a *ClosingAccount) HeldFor() time.Duration { return time.Duration(a.heldFor.Load()) }
 
 // ClosingAccount returns the account of a credential. It reads the account's modes at most once, within ctx.
 func (p *Path) ClosingAccount(ctx context.Context, of credential.Handle, by Closer) (*ClosingAccount, error) {
@@ -89,6 +96,9 @@ func (a *ClosingAccount) send(ctx context.Context, call broker.LeasedCall) (*ord
 	o := a.path.newOwnOrder(&access.Request{}, a.target, call, haltPriority)
 	defer o.releaseSlot()
 	if err := o.waitForRateLimit(ctx, maxHaltWait); err != nil {
+		if wait, isHeldBack := ratelimit.RetryAfter(err); isHeldBack {
+			a.heldFor.Store(int64(wait))
+		}
 		return o, o.refused(err)
 	}
 	if call.OnlyReads() {

@@ -2,6 +2,7 @@ package market_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -39,7 +40,9 @@ func TestPricesReturnWithinASecondAfterTheRateLimit(t *testing.T) {
 		virtualtime.Test(t, func(t *testing.T) {
 			end := time.Now().Add(length)
 			e := &exchanges{Prices: market.New(market.Config{Logger: slog.New(slog.DiscardHandler), Fetch: func(context.Context, string) ([]byte, time.Time, error) {
-				if wait := time.Until(end); wait > 0 {
+				if wait := time.Until(end); wait > time.Minute { // the longest case begins with failures of the exchange
+					return nil, time.Time{}, errors.New("status 503")
+				} else if wait > 0 {
 					return nil, time.Time{}, &ratelimit.LimitedError{RetryAfter: wait}
 				}
 				return []byte(keyedPrices), time.Now(), nil

@@ -82,6 +82,8 @@ type fetchResult struct {
 	failurePause time.Duration
 	// isSavedForExits means that the node has not sent the last request, because the rest of the rate limit may be needed for exits.
 	isSavedForExits bool
+	// heldFor is how long the rate limit had no room for the last request. It is 0 if the node has sent that request.
+	heldFor time.Duration
 }
 
 func newPage(l *trade.Listing, key pageKey, pace refreshSchedule, fetch FetchFunc) *page {
@@ -109,6 +111,9 @@ func (p *page) awaitSymbolRow(ctx context.Context, symbol string) (*symbolRow, e
 		pause, problem := max(latest.failurePause, firstFailurePause), "does not answer, or does not know the symbol"
 		if latest.failurePause == 0 && isFresh {
 			pause, problem = p.pace.recheck, "does not list the symbol"
+		}
+		if latest.heldFor > 0 {
+			pause = min(pause, latest.heldFor)
 		}
 		if latest.isSavedForExits && IsForExit(ctx) {
 			p.hasWaitingExit.Store(true)
@@ -176,8 +181,8 @@ func (p *page) update(rows symbolRows, current time.Time, err error, isForExit b
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	isFirstFailure = err != nil && p.latest.failurePause == 0
-	_, isHeldBack := ratelimit.RetryAfter(err)
-	p.latest.ended, p.latest.isSavedForExits = time.Now(), isHeldBack && !isForExit
+	heldFor, isHeldBack := ratelimit.RetryAfter(err)
+	p.latest.ended, p.latest.heldFor, p.latest.isSavedForExits = time.Now(), heldFor, isHeldBack && !isForExit
 	if err != nil {
 		if !isHeldBack {
 			p.latest.failurePause *= 2
