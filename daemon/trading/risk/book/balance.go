@@ -91,6 +91,8 @@ type comparison struct {
 	Missing  missing      `json:"missing,omitzero"`
 	// Unfollowed is the time of the first sale that only the balance will show.
 	Unfollowed time.Time `json:"unfollowed,omitzero"`
+	// MayFillUntil is the last time at which an unconfirmed purchase can have been open.
+	MayFillUntil time.Time `json:"may_fill_until,omitzero"`
 }
 
 type olderFills struct {
@@ -292,15 +294,19 @@ func (h *comparing) compare() {
 	if h.last != nil {
 		h.now.Others = money.Min(h.now.Others, money.Max(h.last.Others, surplus))
 	}
-	mayBuy := func(e ListedEntry) bool { return e.Kind == trade.Spot && h.now.isOf(e.Symbol) }
+	isBuying := slices.ContainsFunc(h.s.Entries, func(e ListedEntry) bool { return e.Kind == trade.Spot && h.now.isOf(e.Symbol) })
 	unshown := missing
 	if h.last != nil && h.last.Qty == h.now.Qty { // the owner's coins in a balance that stands still show no purchase
 		unshown = unshown.Add(h.last.Others)
 	}
 	for _, c := range h.coins {
 		c.keepUnshown(unshown, surplus)
-		if h.s.Rules.IsDedicated && !h.s.IsPartial && !h.hasOrders && held == h.now.Qty && !slices.ContainsFunc(h.s.Entries, mayBuy) {
-			c.Unconfirmed, c.Doubted = zero, zero
+		if isBuying && !c.Unconfirmed.IsZero() {
+			c.MayFillUntil = h.s.Began
+		}
+		showsAll := !isBuying && !h.s.IsPartial && !h.hasOrders && h.Balances.At.Sub(c.MayFillUntil) > h.s.Lag
+		if h.s.Rules.IsDedicated && showsAll && held == h.now.Qty {
+			c.Unconfirmed, c.Doubted, c.MayFillUntil = zero, zero, time.Time{}
 		}
 		if h.now.Qty.IsZero() && held.IsZero() { // no coins are left for such sales
 			c.Unfollowed = time.Time{}
@@ -325,7 +331,7 @@ func (h *comparing) compare() {
 	switch {
 	case difference.Sign() > 0 && !hasPrice: // it stays noted, so that the next price need not wait for the lag
 		return
-	case difference.Sign() > 0 && (isCertain || !h.hasOrders && sold.IsZero()):
+	case difference.Sign() > 0 && (isCertain || !h.hasOrders):
 		h.adopt(h.now.Difference)
 		if newer := difference.Sub(h.now.Difference); newer.Sign() > 0 { // its time begins with this balance
 			h.now.Difference, h.now.Since = newer, h.Balances.At

@@ -130,7 +130,7 @@ func (b *Book) restrict(now time.Time) {
 		o.HasEnded, o.IsHedged = o.HasEnded && f >= WithLeeway, false
 	}
 	for _, c := range b.Coins {
-		c.LastSales, c.SoldNoFees, c.SoldByOthers = nil, false, soldByOthers{}
+		c.LastSales, c.SoldNoFees, c.SoldByOthers, c.MayFillUntil = nil, false, soldByOthers{}, time.Time{}
 		if f < Release040 {
 			c.Doubted, c.OverdrawnCash, c.UnconfirmedQty, c.Older, c.IsClosed = zero, zero, zero, olderFills{}, false
 		}

@@ -196,6 +196,9 @@ func (b *Book) writeOff(o *Order) {
 	if o.IsLimited {
 		c := b.coinsAt(o.Place)
 		c.Unconfirmed, c.UnconfirmedQty = c.Unconfirmed.Add(value), c.unconfirmedQty().Add(qty)
+		if o.isPurchase() {
+			c.MayFillUntil = later(c.MayFillUntil, o.Asked)
+		}
 	}
 }
 
