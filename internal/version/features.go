@@ -125,6 +125,9 @@ const Release040 = "release-0.4.0"
 // Release050 is the one feature for all formats that release 0.5.0 adds. Like [Release040], it is not reversible.
 const Release050 = "release-0.5.0"
 
+// Release060 is the one feature for all formats that release 0.6.0 adds. Like [Release040], it is not reversible.
+const Release060 = "release-0.6.0"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. From 0.4.0 on, a release adds one at most. Clusters
 // store the names, so never remove or rename one. docs/upgrades.md explains when a change needs the feature.
 var features = []Feature{
@@ -160,4 +163,5 @@ var features = []Feature{
 	{Name: Databases, Release: "0.3.0"},
 	{Name: Release040, Release: "0.4.0"},
 	{Name: Release050, Release: "0.5.0"},
+	{Name: Release060, Release: "0.6.0"},
 }

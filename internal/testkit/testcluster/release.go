@@ -11,8 +11,8 @@ import (
 const (
 	FirstRelease       = "0.1.0"
 	firstReleaseCommit = "12c7dcfbdc470bbbd40d70ff63c3811fe6261433"
-	LastRelease        = "0.4.0"
-	lastReleaseCommit  = "3f292c99a04d79d4fcdacdb8989d45689c91cf12"
+	LastRelease        = "0.5.0"
+	lastReleaseCommit  = "0b3aca35a593b7ce1d8a333d41f4af7dcc57f9b6"
 )
 
 // BuildFirstRelease builds the program of [FirstRelease] from the Git history, and returns its path.
