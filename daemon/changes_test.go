@@ -146,9 +146,6 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 		asked := 0
 		for _, procedure := range testnode.Procedures(t, bodies) {
 			_, method, _ := strings.Cut(procedure, "/")
-			if dryRun, _ := checkChange(t, n.Client, procedure, bodies[procedure]); strings.Contains(dryRun.String(), "uses the action") {
-				t.Errorf("the row of %s has no Judge", procedure)
-			}
 			if slices.Contains([]string{"Seal", "StepDown", "RotateAuthority", "DropOldAuthority", "RotateData"}, method) {
 				continue // they are slow, or end the test's connection
 			}

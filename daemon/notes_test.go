@@ -53,7 +53,10 @@ func notesFeature() daemon.Feature {
 
 func noteParts(n *feature.Node) feature.Parts {
 	s := &notes{n.DB, n.Clock}
-	row := access.Operation{Action: noteWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName("Note")}
+	row := access.Operation{
+		Action: noteWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName("Note"),
+		Judge: access.Neutral, JudgedFields: 3,
+	}
 	return feature.Parts{
 		Name:     "notes",
 		Services: []*rpc.Service{rpc.NewService(newNoteServiceHandler, s, rpc.Rows{"WriteNote": row, "DeleteNote": row})},

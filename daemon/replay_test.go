@@ -4,9 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +11,6 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/policy"
 	"warder/daemon/core/review"
 	"warder/internal/testkit/testnode"
 )
@@ -158,21 +154,4 @@ func TestReviewAdvisesRemovingOnlyWhatNobodyNeeds(t *testing.T) {
 		wantUnused("", unused)
 		f.Warder("policy review credential:shop/db", `shop/web +credential.reveal +no +2 `)
 	})
-}
-
-func TestTheFurtherChecksOfAReviewNameWhatExists(t *testing.T) {
-	source, err := os.ReadFile("core/review/actions.go")
-	testnode.FailOn(t, err)
-	procedures := append(testnode.Procedures(t, testnode.SampleRequests(t, "default")), "est/simplereenroll")
-	rows := regexp.MustCompile(`\{"(.*)", \w+, "(.*)", "(.*)"\}`).FindAllStringSubmatch(string(source), -1)
-	if len(rows) == 0 {
-		t.Fatal("found no rows")
-	}
-	for _, row := range rows {
-		for name := range strings.FieldsSeq(strings.Join(row[1:], " ")) {
-			if !policy.Action(name).Exists() && !slices.ContainsFunc(procedures, func(p string) bool { return strings.HasSuffix(p, "/"+name) }) {
-				t.Errorf("%s is neither an action nor a method", name)
-			}
-		}
-	}
 }

@@ -67,6 +67,7 @@ func nodeWithLog(t testing.TB, count int, request func(i int) (who, action strin
 	}}
 	return &review.Node{
 		Log: log, Identities: withoutGroups{}, Policies: shopPolicies(t, permitEverything), Sources: []review.Source{path},
+		Rows:      map[string]*access.Operation{"/warder.v1.CredentialService/RevealCredential": {HasVaultPath: true}},
 		Namespace: identity.MustName("shop"), Sees: func(identity.Name) bool { return true }, Coverage: &warderv1.ReviewCoverage{},
 	}
 }

@@ -206,8 +206,7 @@ func TestAWorkloadIssuesCertificatesAsItsPageSays(t *testing.T) {
 	})
 }
 
-// No judge says that accept_weaker_key is safe.
-func TestAFieldThatNoJudgeKnowsLoosens(t *testing.T) {
+func TestAcceptingAWeakerRootKeyLoosens(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
 		for body, loosens := range map[string]bool{`{}`: false, `{"acceptWeakerKey":true}`: true} {

@@ -25,8 +25,12 @@ import (
 
 var (
 	alertRead        = declare("alert.read", "read or list alerts, and their settings without the decoys", identity.Operator, identity.Workload)
-	alertAcknowledge = declare("alert.acknowledge", "acknowledge an alert, which ends its throttle", identity.Operator)
-	alertConfigure   = declare("alert.configure", "mute alerts, set decoys, and set responses, which can halt or disable the namespace's identities", identity.Operator)
+	alertAcknowledge = policy.Declare(policy.ActionSpec{
+		Name: "alert.acknowledge", Resources: []policy.ResourceType{policy.Namespace}, Principals: []identity.Kind{identity.Operator},
+		Feature: version.Alerts, ForEmergencies: true, Doc: "acknowledge an alert, which ends its throttle",
+	})
+	alertConfigure = declare("alert.configure",
+		"mute alerts, set decoys, and set responses, which can halt or disable the namespace's identities", identity.Operator)
 )
 
 func declare(name policy.Action, doc string, principals ...identity.Kind) policy.Action {
@@ -42,21 +46,26 @@ type alertService struct {
 }
 
 func newAlertService(observer *Observer, credentials *credential.Store, identities *registry.Registry, halts func() []risk.Halt) *rpc.Service {
-	row := func(action policy.Action, limit ratelimit.Class) access.Operation {
-		return access.Operation{Action: action, Callers: access.Registered, Limit: limit, Resolve: rpc.NamespaceTarget}
-	}
-	change := func(action policy.Action, judge access.Judge) access.Operation {
-		return access.Operation{Action: action, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judge}
+	change := func(action policy.Action, judge access.Judge, fields int) access.Operation {
+		return access.Operation{
+			Action: action, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judge, JudgedFields: fields,
+		}
 	}
 	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.NewAlertServiceHandler, alertService{observer.alerts, credentials, identities, halts, observer}, rpc.Rows{
-		"ListAlerts":       row(alertRead, ratelimit.Read),
-		"GetAlert":         row(alertRead, ratelimit.Read),
-		"GetAlertSettings": row(alertRead, ratelimit.Read),
-		"AcknowledgeAlert": change(alertAcknowledge, judgeAcknowledgement),
-		"MuteAlerts":       change(alertConfigure, judgeMute),
-		"SetAlertResponse": change(alertConfigure, judgeResponse),
+		"ListAlerts": {
+			Action: alertRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {alertRead}},
+		},
+		"GetAlert": {Action: alertRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"GetAlertSettings": {
+			Action: alertRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {alertConfigure}},
+		},
+		"AcknowledgeAlert": change(alertAcknowledge, judgeAcknowledgement, 3),
+		"MuteAlerts":       change(alertConfigure, judgeMute, 7),
+		"SetAlertResponse": change(alertConfigure, judgeResponse, 7),
 		"ReportAgent":      {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
-		"SetDecoy":         change(alertConfigure, judgeDecoy),
+		"SetDecoy":         change(alertConfigure, judgeDecoy, 3),
 	})
 }
 

@@ -60,7 +60,10 @@ func botStateParts(n *feature.Node, observer *Observer, credentials *credential.
 	return feature.Parts{
 		Name: "bot states",
 		Services: []*rpc.Service{rpc.NewService[warderv1connect.BotStatusServiceHandler](warderv1connect.NewBotStatusServiceHandler, s, rpc.Rows{
-			"ListBotStatuses": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+			"ListBotStatuses": {
+				Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+				Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.LimitRead}},
+			},
 		})},
 		Loops:   []func(context.Context) error{func(ctx context.Context) error { return s.keepStoring(ctx, writer) }},
 		Metrics: []prometheus.Collector{botCounts{s, prometheus.NewDesc("warder_bots", "The cluster's bots in each state; NaN while the node is sealed or out of date.", []string{"state"}, nil)}},

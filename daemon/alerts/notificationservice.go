@@ -32,10 +32,22 @@ type notificationService struct {
 func newNotificationService(notifier *notify.Notifier, sender channel.Sender, credentials *credential.Store) *rpc.Service {
 	s := notificationService{notifier, sender, credentials}
 	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, s, rpc.Rows{
-		"PutReceiver":    {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.putReceiverTarget, Judge: judgePutReceiver},
-		"ListReceivers":  {Action: notifyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"DeleteReceiver": {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget, Judge: judgeDeleteReceiver},
-		"TestReceiver":   {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget, Judge: access.Neutral},
+		"PutReceiver": {
+			Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.putReceiverTarget,
+			Judge: judgePutReceiver, JudgedFields: 5, Asks: access.Asks{access.MayNeedElsewhere: {policy.CredentialReveal}},
+		},
+		"ListReceivers": {
+			Action: notifyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {notifyRead}},
+		},
+		"DeleteReceiver": {
+			Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget,
+			Judge: judgeDeleteReceiver, JudgedFields: 2,
+		},
+		"TestReceiver": {
+			Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget,
+			Judge: access.Neutral, JudgedFields: 2,
+		},
 	})
 }
 

@@ -22,11 +22,28 @@ func NewApprovalService(approvals *approval.Store) *rpc.Service {
 	s := approvalService{approvals}
 	return rpc.NewService[warderv1connect.ApprovalServiceHandler](warderv1connect.NewApprovalServiceHandler, s, rpc.Rows{
 		// Methods with Open need no policy. They show a request only to its requester and its approvers.
-		"ListApprovals": {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: listApprovalsTarget},
-		"GetApproval":   {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: s.approvalTarget},
-		"Reject":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: s.approvalTarget},
-		"Approve":       {Action: policy.ApprovalApprove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.voteTarget(policy.ApprovalApprove), Judge: judgeVote("approves")},
-		"BreakGlass":    {Action: policy.ApprovalBreakGlass, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.voteTarget(policy.ApprovalBreakGlass), Judge: judgeVote("skips the approvals of")},
+		"ListApprovals": {
+			Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: listApprovalsTarget,
+			Asks: access.Asks{access.Shows: {policy.ApprovalApprove, policy.LimitWrite}},
+		},
+		"GetApproval": {
+			Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: s.approvalTarget,
+			Asks: access.Asks{access.MayNeedElsewhere: {policy.ApprovalApprove, policy.LimitWrite}},
+		},
+		"Reject": {
+			Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: s.approvalTarget,
+			Asks: access.Asks{access.MayNeedElsewhere: {policy.ApprovalApprove, policy.LimitWrite}},
+		},
+		"Approve": {
+			Action: policy.ApprovalApprove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.voteTarget(policy.ApprovalApprove),
+			Judge: judgeVote("approves"), JudgedFields: 1,
+			Asks: access.Asks{access.Prepares: {policy.LimitWrite}},
+		},
+		"BreakGlass": {
+			Action: policy.ApprovalBreakGlass, Callers: access.Registered, Limit: ratelimit.Admin,
+			Resolve: s.voteTarget(policy.ApprovalBreakGlass), Judge: judgeVote("skips the approvals of"), JudgedFields: 2,
+			Asks: access.Asks{access.Prepares: {policy.ApprovalApprove, policy.LimitWrite}},
+		},
 	})
 }
 

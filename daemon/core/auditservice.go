@@ -43,12 +43,15 @@ type auditService struct {
 func NewAuditService(log *audit.Log, anchors *audit.AnchorStore, witnesses witness.Set, self seal.NodeIdentity, clock func() time.Time) *rpc.Service {
 	s := auditService{log, anchors, auditWitnesses{witnesses}, self, clock}
 	return rpc.NewService[warderv1connect.AuditServiceHandler](warderv1connect.NewAuditServiceHandler, s, rpc.Rows{
-		"TailAudit":            {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
-		"SearchAudit":          {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
-		"GetAuditCheckpoint":   {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
-		"ListAuditEntries":     {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
-		"ListAuditAnchors":     {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
-		"AcknowledgeAuditLoss": {Action: policy.AuditAcknowledge, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget, Judge: acceptsAuditLoss},
+		"TailAudit":          {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"SearchAudit":        {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"GetAuditCheckpoint": {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"ListAuditEntries":   {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"ListAuditAnchors":   {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"AcknowledgeAuditLoss": {
+			Action: policy.AuditAcknowledge, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget,
+			Judge: acceptsAuditLoss, JudgedFields: 4,
+		},
 	})
 }
 

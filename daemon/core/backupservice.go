@@ -27,12 +27,25 @@ type backupService struct{ backups *backup.Service }
 func NewBackupService(backups *backup.Service) *rpc.Service {
 	s := backupService{backups}
 	return rpc.NewService[warderv1connect.BackupServiceHandler](warderv1connect.NewBackupServiceHandler, s, rpc.Rows{
-		"CreateBackup":      {Action: policy.BackupCreate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"ExportBackup":      {Action: policy.BackupExport, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"VerifyBackup":      {Action: policy.BackupCreate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"ListBackups":       {Action: policy.BackupRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"GetBackupStatus":   {Action: policy.BackupRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"SetBackupSchedule": {Action: policy.BackupSchedule, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: judgeBackupSchedule},
+		"CreateBackup": {
+			Action: policy.BackupCreate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+		},
+		"ExportBackup": {
+			Action: policy.BackupExport, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+		},
+		"VerifyBackup": {
+			Action: policy.BackupCreate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+		},
+		"ListBackups": {
+			Action: policy.BackupRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+		},
+		"GetBackupStatus": {
+			Action: policy.BackupRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+		},
+		"SetBackupSchedule": {
+			Action: policy.BackupSchedule, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: judgeBackupSchedule, JudgedFields: 3,
+		},
 		"SearchBackupAudit": {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget},
 		"ReadBackupAudit":   {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget},
 	})

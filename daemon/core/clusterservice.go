@@ -55,17 +55,45 @@ func NewClusterService(
 	unreached UnreachedFunc, upgrades *upgrade.Manager,
 ) *rpc.Service {
 	s := clusterService{cluster, db, keeper, authority, identities, self, unreached, upgrades}
+	namesIdentities := access.Asks{access.Shows: {policy.IdentityRead}}
 	return rpc.NewService[warderv1connect.ClusterServiceHandler](warderv1connect.NewClusterServiceHandler, s, rpc.Rows{
-		"ListMembers":      {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
-		"CreateJoinToken":  {Action: policy.ClusterJoinToken, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Both(invitesNode, judgeWeakerKey)},
-		"JoinCluster":      {Callers: access.Admitted, EvidenceInMessage: admission.InMessage(identity.Node), Limit: ratelimit.Unauthenticated, Resolve: rpc.ClusterTarget},
-		"RemoveMember":     {Action: policy.ClusterRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Interrupts("removes a node, which serves no further request")},
-		"StepDown":         {Action: policy.ClusterStepDown, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
-		"RotateRoot":       {Action: policy.ClusterRotateRoot, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: judgeWeakerKey},
-		"RotateData":       {Action: policy.ClusterRotateData, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
-		"GetRotation":      {Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
-		"RotateAuthority":  {Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Neutral},
-		"DropOldAuthority": {Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Interrupts("refuses all certificates of the old authority")},
+		"ListMembers": {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
+		"CreateJoinToken": {
+			Action: policy.ClusterJoinToken, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: access.Both(invitesNode, judgeWeakerKey), JudgedFields: 4,
+		},
+		"JoinCluster": {
+			Callers: access.Admitted, EvidenceInMessage: admission.InMessage(identity.Node), Limit: ratelimit.Unauthenticated,
+			Resolve: rpc.ClusterTarget,
+		},
+		"RemoveMember": {
+			Action: policy.ClusterRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: access.Interrupts("removes a node, which serves no further request"), JudgedFields: 1,
+		},
+		"StepDown": {
+			Action: policy.ClusterStepDown, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: access.Neutral,
+		},
+		"RotateRoot": {
+			Action: policy.ClusterRotateRoot, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: judgeWeakerKey, JudgedFields: 2,
+		},
+		"RotateData": {
+			Action: policy.ClusterRotateData, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: access.Neutral,
+		},
+		"GetRotation": {
+			Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget,
+			Asks: namesIdentities,
+		},
+		"RotateAuthority": {
+			Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: access.Neutral, Asks: namesIdentities,
+		},
+		"DropOldAuthority": {
+			Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: access.Interrupts("refuses all certificates of the old authority"), Asks: namesIdentities,
+		},
 	})
 }
 

@@ -25,7 +25,10 @@ type diagnosisService struct{ examiner Examiner }
 func NewDiagnosisService(examiner Examiner) *rpc.Service {
 	s := diagnosisService{examiner}
 	return rpc.NewService[warderv1connect.DiagnosisServiceHandler](warderv1connect.NewDiagnosisServiceHandler, s, rpc.Rows{
-		"Diagnose":     {Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
+		"Diagnose": {
+			Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true,
+			Resolve: rpc.ClusterTarget, Asks: access.Asks{access.Shows: append([]policy.Action{policy.PolicyRead}, statusReads...)},
+		},
 		"GetDebugData": {Action: policy.SystemDebug, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 	})
 }

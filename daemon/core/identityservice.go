@@ -35,16 +35,38 @@ type identityService struct {
 func NewIdentityService(identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string, unreached UnreachedFunc) *rpc.Service {
 	s := identityService{identities, authority, endSession, trustDomain, rpc.NewLister(), unreached}
 	return rpc.NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, rpc.Rows{
-		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups, Judge: judgeCreateIdentity},
-		"GetIdentity":       {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
-		"ListIdentities":    {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"SetIdentityGroups": {Action: policy.IdentitySetGroups, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups, Judge: judgeSetGroups},
-		"IssueCertificate":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ExistingIdentityTarget, Judge: givesCertificate},
-		"RenewCertificate":  {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: RenewalTarget},
-		"EndSession":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
-		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: judgeDisable},
-		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ExistingIdentityTarget, Judge: judgeEnable},
-		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: access.Interrupts("ends the identity's certificates, tokens and leases")},
+		"CreateIdentity": {
+			Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups,
+			Judge: judgeCreateIdentity, JudgedFields: 7, ControlsIdentity: true,
+			Asks: access.Asks{access.MayNeed: {policy.IdentitySetGroups}, access.MayNeedElsewhere: {"device.set-state"}},
+		},
+		"GetIdentity":    {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
+		"ListIdentities": {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"SetIdentityGroups": {
+			Action: policy.IdentitySetGroups, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups,
+			Judge: judgeSetGroups, JudgedFields: 5, ControlsIdentity: true,
+		},
+		"IssueCertificate": {
+			Action: policy.IdentityIssueCertificate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ExistingIdentityTarget,
+			Judge: givesCertificate, JudgedFields: 6, ControlsIdentity: true,
+		},
+		"RenewCertificate": {
+			Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: RenewalTarget,
+			Asks: access.Asks{access.Needs: {policy.DeviceRenew}},
+		},
+		"EndSession": {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
+		"DisableIdentity": {
+			Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind,
+			Judge: judgeDisable, JudgedFields: 4,
+		},
+		"EnableIdentity": {
+			Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ExistingIdentityTarget,
+			Judge: judgeEnable, JudgedFields: 4, ControlsIdentity: true, Asks: access.Asks{access.MayNeedElsewhere: {"device.set-state"}},
+		},
+		"RevokeIdentity": {
+			Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind,
+			Judge: access.Interrupts("ends the identity's certificates, tokens and leases"), JudgedFields: 4,
+		},
 	}).ForWorkloads("CreateIdentity", "SetIdentityGroups", "DisableIdentity", "EnableIdentity").
 		WithSteps(rpc.NewStep(s.CreateIdentity), rpc.NewStep(s.SetIdentityGroups), rpc.NewStep(s.DisableIdentity))
 }

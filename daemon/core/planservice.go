@@ -31,8 +31,15 @@ func NewPlanService(policies *policy.Store, identities *registry.Registry, revie
 	s := planService{policyService{policies, identities, reviewer}}
 	// No policy decides about a plan as a whole. Its judge authorizes each step by the step's own row.
 	row := access.Operation{Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: planTarget, Judge: s.judgePlan}
+	reads := []policy.Action{policy.PolicyRead, policy.IdentityRead, policy.IssuerRead, policy.LimitRead, "device.read", "signer.read"}
+	row.Asks = access.Asks{access.MayNeedElsewhere: reads}
+	check := row // its steps leave no records of their own
+	check.Asks = access.Asks{access.MayNeedElsewhere: append([]policy.Action{
+		policy.PolicyWrite, policy.IdentityCreate, policy.IdentityUpdate, policy.IdentitySetGroups, policy.IssuerAdd, policy.IssuerRemove,
+		policy.LimitWrite, "device.configure", "signer.write",
+	}, reads...)}
 	return rpc.NewService[warderv1connect.PlanServiceHandler](warderv1connect.NewPlanServiceHandler, s, rpc.Rows{
-		"CheckPlan": row, "ApplyPlan": row,
+		"CheckPlan": check, "ApplyPlan": row,
 	}).WithLargeRequests(maxPlan, "CheckPlan", "ApplyPlan")
 }
 

@@ -35,11 +35,25 @@ type policyService struct {
 func NewPolicyService(policies *policy.Store, identities *registry.Registry, reviewer ReviewerFunc) *rpc.Service {
 	s := policyService{policies, identities, reviewer}
 	return rpc.NewService[warderv1connect.PolicyServiceHandler](warderv1connect.NewPolicyServiceHandler, s, rpc.Rows{
-		"PutPolicy":       {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.putTarget, Judge: judgePutPolicy},
-		"GetPolicy":       {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Policy)},
-		"ListPolicies":    {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"DeletePolicy":    {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Policy), Judge: judgeDeletePolicy},
-		"TestPolicy":      {Action: policy.PolicyTest, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: policyTestTarget},
+		"PutPolicy": {
+			Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.putTarget,
+			Judge: judgePutPolicy, JudgedFields: 4,
+		},
+		"GetPolicy": {
+			Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read,
+			Resolve: rpc.TargetByName(policy.Policy),
+		},
+		"ListPolicies": {
+			Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+		},
+		"DeletePolicy": {
+			Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin,
+			Resolve: rpc.TargetByName(policy.Policy), Judge: judgeDeletePolicy, JudgedFields: 3,
+		},
+		"TestPolicy": {
+			Action: policy.PolicyTest, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: policyTestTarget,
+			Asks: access.Asks{access.Shows: {policy.PolicyRead}},
+		},
 		"GetPolicySchema": {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget},
 	}).ForWorkloads("PutPolicy", "GetPolicy", "ListPolicies", "DeletePolicy", "GetPolicySchema").WithSteps(rpc.NewStep(s.PutPolicy), rpc.NewStep(s.DeletePolicy))
 }

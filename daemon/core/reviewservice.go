@@ -38,11 +38,16 @@ type reviewService struct {
 // newReviewService returns warder.v1.ReviewService.
 func newReviewService(n *feature.Node, features func() []feature.Parts) *rpc.Service {
 	s := reviewService{n, features, make(chan struct{}, 1)}
-	row := access.Operation{Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: s.target}
 	return rpc.NewService[warderv1connect.ReviewServiceHandler](warderv1connect.NewReviewServiceHandler, s, rpc.Rows{
-		"ListReviewNodes": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget},
-		"ReplayPolicies":  row,
-		"ReviewAccess":    row,
+		"ListReviewNodes": {
+			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget,
+			Asks: access.Asks{access.Prepares: {policy.AuditRead, policy.PolicyReview}},
+		},
+		"ReplayPolicies": {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: s.target},
+		"ReviewAccess": {
+			Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: s.target,
+			Asks: access.Asks{access.Shows: {"alert.configure"}},
+		},
 	})
 }
 
@@ -164,7 +169,7 @@ func (s reviewService) run(ctx context.Context, since *timestamppb.Timestamp, ot
 		return nil, err
 	}
 	node := &review.Node{
-		Log: n.Audit, Identities: n.Identities, Policies: n.Policies.Latest(ctx), Coverage: coverage,
+		Log: n.Audit, Identities: n.Identities, Policies: n.Policies.Latest(ctx), Coverage: coverage, Rows: rpc.RowsOf(ctx),
 		Sources:   rpc.ConvertAll(s.features(), func(p feature.Parts) review.Source { return p.Review }),
 		Namespace: rpc.AuthorizedObject[identity.Name](ctx), Since: since.AsTime(),
 		Sees: func(namespace identity.Name) bool {

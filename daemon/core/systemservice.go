@@ -40,6 +40,12 @@ type systemService struct {
 	self       seal.NodeIdentity
 }
 
+// statusReads are the actions that decide which conditions of the products a caller sees in the status and the diagnosis.
+var statusReads = []policy.Action{
+	policy.CredentialRead, policy.KeyRead, policy.LimitRead, policy.IdentityRead, policy.ClusterRead,
+	"database.read", "alert.read", "notify.read", "signer.read",
+}
+
 // NewSystemService returns warder.v1.SystemService.
 func NewSystemService(node Member, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity) *rpc.Service {
 	s := systemService{node, keeper, authority, identities, self}
@@ -49,7 +55,10 @@ func NewSystemService(node Member, keeper *seal.Keeper, authority *pki.Authority
 		"Unseal":                   {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 		"IssueOperatorCertificate": {Callers: access.Local, Limit: ratelimit.Admin, Resolve: operatorRecoveryTarget},
 		"Seal":                     {Action: policy.SystemSeal, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget, Judge: access.Interrupts("seals the node, which then passes no order and no exit")},
-		"GetStatus":                {Action: policy.SystemStatus, Callers: access.Registered | access.Local, Limit: ratelimit.Read, WhileSealed: true, Resolve: rpc.ClusterTarget},
+		"GetStatus": {
+			Action: policy.SystemStatus, Callers: access.Registered | access.Local, Limit: ratelimit.Read, WhileSealed: true,
+			Resolve: rpc.ClusterTarget, Asks: access.Asks{access.Shows: statusReads},
+		},
 	})
 }
 

@@ -37,7 +37,10 @@ func NewTokenService(tokens *token.Service, identities *registry.Registry) *rpc.
 	return rpc.NewService[warderv1connect.TokenServiceHandler](warderv1connect.NewTokenServiceHandler, s, rpc.Rows{
 		"IssueToken":   {Action: policy.TokenIssue, Callers: access.Registered, Limit: ratelimit.Read, Resolve: issueTokenTarget},
 		"InspectToken": {Action: policy.TokenInspect, Callers: access.Registered, Limit: ratelimit.Read, Resolve: s.inspectTokenTarget},
-		"RevokeToken":  {Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token), Judge: access.Neutral},
+		"RevokeToken": {
+			Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token),
+			Judge: access.Neutral, JudgedFields: 2,
+		},
 	}).WithFastPaths(rpc.NewFastPath("IssueToken", s.IssueToken)).WithRoute("GET /.well-known/jwks.json", s.serveJWKS)
 }
 

@@ -19,7 +19,10 @@ func NewUpgradeService(upgrades *upgrade.Manager) *rpc.Service {
 	s := upgradeService{upgrades}
 	return rpc.NewService[warderv1connect.UpgradeServiceHandler](warderv1connect.NewUpgradeServiceHandler, s, rpc.Rows{
 		"GetUpgradeStatus": {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"SetUpgradeHold":   {Action: policy.ClusterUpgrade, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: judgeHold},
+		"SetUpgradeHold": {
+			Action: policy.ClusterUpgrade, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: judgeHold, JudgedFields: 1,
+		},
 	})
 }
 

@@ -26,7 +26,8 @@ func newACMEService(store *acme.Store, url string, clock func() time.Time) *rpc.
 	return rpc.NewService[warderv1connect.ACMEServiceHandler](warderv1connect.NewACMEServiceHandler, acmeService{store, url, clock}, rpc.Rows{
 		"CreateACMEKey": {
 			Action: policy.IdentityIssueCertificate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ExistingIdentityTarget,
-			Judge: access.Loosens("lets the key's holder order the certificates that policies permit to the workload"),
+			Judge: access.Loosens("lets the key's holder order the certificates that policies permit to the workload"), JudgedFields: 6,
+			ControlsIdentity: true,
 		},
 		"ListACMEAccounts": {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 	})

@@ -37,18 +37,24 @@ type caService struct {
 }
 
 func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delegation.Service) *rpc.Service {
-	configure := func(resolve rpc.TargetResolver, judge access.Judge) access.Operation {
-		return access.Operation{Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve, Judge: judge}
+	configure := func(resolve rpc.TargetResolver, judge access.Judge, fields int) access.Operation {
+		return access.Operation{
+			Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve, Judge: judge, JudgedFields: fields,
+		}
 	}
 	s := caService{db, cas, devices, tokens}
 	byName := rpc.TargetByName(policy.DeviceCA)
 	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, s, rpc.Rows{
-		"CreateDeviceCA":        configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts")),
-		"InstallDeviceCA":       configure(byName, access.Loosens("sets the chain with which the CA issues certificates")),
-		"DeleteDeviceCA":        configure(byName, access.Interrupts("destroys the CA's key, so it signs no further revocation list")),
-		"ListDeviceCAs":         {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"PutDeviceProfile":      configure(profileTarget, access.Replacing(profileSettings, judgePutProfile)),
-		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile), deletesProfile),
+		"CreateDeviceCA":  configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts"), 8),
+		"InstallDeviceCA": configure(byName, access.Loosens("sets the chain with which the CA issues certificates"), 3),
+		"DeleteDeviceCA":  configure(byName, access.Interrupts("destroys the CA's key, so it signs no further revocation list"), 2),
+		"ListDeviceCAs":   {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"PutDeviceProfile": {
+			Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: profileTarget,
+			Judge: access.Replacing(profileSettings, judgePutProfile), JudgedFields: 17, ControlsIdentity: true,
+			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}},
+		},
+		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile), deletesProfile, 2),
 		"CountDependentDevices": {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: countTarget},
 	}).ForWorkloads("PutDeviceProfile", "DeleteDeviceProfile").WithSteps(rpc.NewStep(s.PutDeviceProfile), rpc.NewStep(s.DeleteDeviceProfile))
 }

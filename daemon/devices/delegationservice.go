@@ -23,7 +23,10 @@ type delegationService struct {
 func newDelegationService(tokens *delegation.Service, clock func() time.Time) *rpc.Service {
 	return rpc.NewService[warderv1connect.DelegationServiceHandler](warderv1connect.NewDelegationServiceHandler, delegationService{tokens, clock}, rpc.Rows{
 		"IssueDelegatedToken": {Action: tokenDelegate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: delegationTarget},
-		"RotateDelegationKey": {Action: rotateDelegation, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget, Judge: access.Interrupts("verifiers refuse new tokens until they have the new key")},
+		"RotateDelegationKey": {
+			Action: rotateDelegation, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: access.Interrupts("verifiers refuse new tokens until they have the new key"), JudgedFields: 1,
+		},
 	})
 }
 

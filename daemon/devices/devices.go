@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/review"
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
@@ -66,6 +67,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		},
 		Routes:         slices.Concat(public.routes(), feature.Routes(server, est.Paths()...), feature.Routes(forServers, acme.Path)),
 		Authenticators: append(server.Authenticators(), forServers.Authenticator()),
+		Review:         review.Source{Routes: server.Operations()},
 		Judges:         identityJudges(),
 		Loops:          []func(context.Context) error{devices.Run},
 		Jobs: []feature.Job{
@@ -83,22 +85,31 @@ var (
 	operators = []identity.Kind{identity.Operator}
 	programs  = []identity.Kind{identity.Operator, identity.Workload}
 
-	deviceConfigure = declare("device.configure", operators, "create or delete a device CA or a profile", nil, policy.DeviceCA, policy.DeviceProfile)
-	deviceImport    = declare("device.import", operators, "add devices to the inventory, and set their IDs, labels and profiles", nil, policy.Namespace)
-	deviceRead      = declare("device.read", programs, "read or list devices, device CAs and profiles", nil, policy.Device, policy.Namespace)
-	deviceSetState  = declare("device.set-state", operators, "suspend, resume, revoke, replace or delete a device",
-		[]policy.ContextAttribute{{Name: "state", Type: policy.TypeString, Doc: "suspended, active, revoked, deleted, or pending for a replacement"}}, policy.Device)
+	deviceConfigure = declare("device.configure", operators, "create or delete a device CA or a profile",
+		policy.DeviceCA, policy.DeviceProfile)
+	deviceImport = declare("device.import", operators, "add devices to the inventory, and set their IDs, labels and profiles",
+		policy.Namespace)
+	deviceRead     = declare("device.read", programs, "read or list devices, device CAs and profiles", policy.Device, policy.Namespace)
+	deviceSetState = policy.Declare(policy.ActionSpec{
+		Name: "device.set-state", Resources: []policy.ResourceType{policy.Device}, Principals: operators, Feature: version.Devices,
+		ForEmergencies: true, Doc: "suspend, resume, revoke, replace or delete a device", Context: []policy.ContextAttribute{
+			{Name: "state", Type: policy.TypeString, Doc: "suspended, active, revoked, deleted, or pending for a replacement"},
+		},
+	})
 	tokenDelegate = policy.Declare(policy.ActionSpec{
 		Name: "token.delegate", Resources: []policy.ResourceType{policy.Token}, Principals: append(programs, identity.Device), Feature: version.Devices,
 		NeverLoosens: true, Doc: "get a token with which one signs by oneself", Context: []policy.ContextAttribute{
 			{Name: "purpose", Type: policy.TypeString, Doc: "telemetry, firmware or order"}, {Name: "ttl", Type: policy.TypeLong, Doc: "requested validity period, in seconds"},
 		},
 	})
-	rotateDelegation = declare("cluster.rotate-delegation", operators, "replace the key that signs delegated tokens", nil, policy.Cluster)
-	keyCertify       = declare("key.certify", operators, "give a firmware key a certificate", nil, policy.Key)
-	keyResetVersion  = declare("key.reset-version", operators, "let a firmware key sign lower versions again", nil, policy.Key)
+	rotateDelegation = policy.Declare(policy.ActionSpec{
+		Name: "cluster.rotate-delegation", Resources: []policy.ResourceType{policy.Cluster}, Principals: operators, Feature: version.Devices,
+		ForEmergencies: true, Doc: "replace the key that signs delegated tokens",
+	})
+	keyCertify      = declare("key.certify", operators, "give a firmware key a certificate", policy.Key)
+	keyResetVersion = declare("key.reset-version", operators, "let a firmware key sign lower versions again", policy.Key)
 )
 
-func declare(name policy.Action, principals []identity.Kind, doc string, facts []policy.ContextAttribute, on ...policy.ResourceType) policy.Action {
-	return policy.Declare(policy.ActionSpec{Name: name, Resources: on, Principals: principals, Context: facts, Doc: doc, Feature: version.Devices})
+func declare(name policy.Action, principals []identity.Kind, doc string, on ...policy.ResourceType) policy.Action {
+	return policy.Declare(policy.ActionSpec{Name: name, Resources: on, Principals: principals, Doc: doc, Feature: version.Devices})
 }

@@ -30,10 +30,19 @@ type deviceService struct {
 func NewDeviceService(devices *fleet.Store, identities *registry.Registry, authority *pki.Authority) *rpc.Service {
 	s, token := deviceService{devices, identities, authority}, admission.InMessage(identity.Device)
 	return rpc.NewService[warderv1connect.DeviceServiceHandler](warderv1connect.NewDeviceServiceHandler, s, rpc.Rows{
-		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget, Judge: access.Both(judgeToken, judgeTokenProfile)},
-		"RenewDevice":          {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: deviceRenewalTarget},
-		"EnrolDevice":          {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: s.enrolmentTarget},
-		"ChallengeTPM":         {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByCaller(policy.Device)},
+		"CreateEnrolmentToken": {
+			Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget,
+			Judge: access.Both(judgeToken, judgeTokenProfile), JudgedFields: 7, ControlsIdentity: true,
+			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups, policy.IdentityIssueCertificate, deviceImport}},
+		},
+		"RenewDevice": {
+			Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: deviceRenewalTarget,
+			Asks: access.Asks{access.Needs: {policy.DeviceRenew}},
+		},
+		"EnrolDevice": {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: s.enrolmentTarget},
+		"ChallengeTPM": {
+			Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByCaller(policy.Device),
+		},
 	}).ForWorkloads("CreateEnrolmentToken")
 }
 

@@ -40,9 +40,15 @@ func newFirmwareService(keys *signingkey.Keys, signer *firmware.Signer, clock fu
 	byName := rpc.TargetByName(policy.Key)
 	return rpc.NewService[warderv1connect.FirmwareServiceHandler](warderv1connect.NewFirmwareServiceHandler, s, rpc.Rows{
 		"SignImage": sign(s.imageTarget, nil), "CreateSigningGrant": sign(s.grantTarget, nil), "SignWithGrant": sign(s.useTarget, signer),
-		"ListSignatures":    {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: byName},
-		"ResetImageVersion": {Action: keyResetVersion, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: byName, Judge: access.Loosens("lets the key sign lower versions again")},
-		"CertifyKey":        {Action: keyCertify, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: byName, Judge: access.Loosens("makes devices trust the key")},
+		"ListSignatures": {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: byName},
+		"ResetImageVersion": {
+			Action: keyResetVersion, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: byName,
+			Judge: access.Loosens("lets the key sign lower versions again"), JudgedFields: 2,
+		},
+		"CertifyKey": {
+			Action: keyCertify, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: byName,
+			Judge: access.Loosens("makes devices trust the key"), JudgedFields: 10,
+		},
 	}).WithLargeRequests(maxImageRequest, "SignImage")
 }
 

@@ -23,11 +23,25 @@ type fleetService struct {
 func newFleetService(devices *fleet.Store) *rpc.Service {
 	s := fleetService{devices, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.FleetServiceHandler](warderv1connect.NewFleetServiceHandler, s, rpc.Rows{
-		"ImportDevices":  {Action: deviceImport, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judgeImport},
-		"GetDevice":      {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Device)},
-		"ListDevices":    {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"SetDeviceState": {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.stateTarget, Judge: access.Replacing(fleet.StandingIn, judgeState)},
-		"DeleteDevice":   {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.deletionTarget, Judge: access.Replacing(fleet.StandingIn, access.Loosens("forgets the device, and frees its name"))},
+		"ImportDevices": {
+			Action: deviceImport, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget,
+			Judge: judgeImport, JudgedFields: 8,
+		},
+		"GetDevice": {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Device)},
+		"ListDevices": {
+			Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {deviceRead}},
+		},
+		"SetDeviceState": {
+			Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.stateTarget,
+			Judge: access.Replacing(fleet.StandingIn, judgeState), JudgedFields: 4, ControlsIdentity: true,
+			Asks: access.Asks{access.MayNeedElsewhere: {deviceSetState}},
+		},
+		"DeleteDevice": {
+			Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.deletionTarget,
+			Judge: access.Replacing(fleet.StandingIn, access.Loosens("forgets the device, and frees its name")), JudgedFields: 2,
+			ControlsIdentity: true, Asks: access.Asks{access.MayNeedElsewhere: {deviceSetState}},
+		},
 	})
 }
 

@@ -64,16 +64,45 @@ type credentialService struct {
 func NewCredentialService(credentials *credential.Store, limits Limits, policies *policy.Store, tokens *token.Service, checks *rotation.Checker, readers *rotation.Readers, clock func() time.Time) *rpc.Service {
 	s := credentialService{credentials, limits, policies, tokens, checks, readers, clock, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
-		"PutCredential":            {Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: judgeVaultPath},
-		"ListCredentials":          {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
-		"ListVaultFolder":          {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: vaultFolderTarget},
-		"GetCredential":            {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath},
-		"RevealCredential":         {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath},
-		"RotateCredential":         {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: rotatesSecret},
-		"SetCredentialEnvironment": {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: movesEnvironment},
-		"SignWithCredential":       {Action: policy.CredentialSign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.brokerRequestTarget},
-		"DestroyCredentialVersion": {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: destroysSecret},
-		"DeleteCredential":         {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: destroysSecret},
+		"PutCredential": {
+			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
+			Judge: judgeVaultPath, JudgedFields: 8, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+		},
+		"ListCredentials": {
+			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+		},
+		"ListVaultFolder": {
+			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: vaultFolderTarget,
+		},
+		"GetCredential": {
+			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath,
+			HasVaultPath: true,
+		},
+		"RevealCredential": {
+			Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath,
+			HasVaultPath: true,
+		},
+		"RotateCredential": {
+			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
+			Judge: rotatesSecret, JudgedFields: 11, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+		},
+		"SetCredentialEnvironment": {
+			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
+			Judge: movesEnvironment, JudgedFields: 3,
+		},
+		"SignWithCredential": {
+			Action: policy.CredentialSign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.brokerRequestTarget,
+			Asks: access.Asks{access.MayNeed: {policy.CredentialSign, policy.CredentialReveal}},
+		},
+		"DestroyCredentialVersion": {
+			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
+			Judge: destroysSecret, JudgedFields: 3,
+		},
+		"DeleteCredential": {
+			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
+			Judge: destroysSecret, JudgedFields: 2,
+		},
 	}).ForWorkloads("PutCredential", "RotateCredential").WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").
 		WithFastPaths(rpc.NewFastPath("RevealCredential", s.RevealCredential), rpc.NewFastPath("PutCredential", s.PutCredential), rpc.NewFastPath("SignWithCredential", s.SignWithCredential))
 }

@@ -47,21 +47,26 @@ func newDatabaseService(s databaseService) *rpc.Service {
 	row := func(action policy.Action, limit ratelimit.Class, resolve rpc.TargetResolver) access.Operation {
 		return access.Operation{Action: action, Callers: access.Registered, Limit: limit, NeedsToken: action == databaseConnect, Resolve: resolve}
 	}
-	change := func(action policy.Action, resolve rpc.TargetResolver, judge access.Judge) access.Operation {
-		return access.Operation{Action: action, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve, Judge: judge}
+	change := func(action policy.Action, resolve rpc.TargetResolver, judge access.Judge, fields int) access.Operation {
+		return access.Operation{
+			Action: action, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve, Judge: judge, JudgedFields: fields,
+		}
 	}
 	return rpc.NewService[warderv1connect.DatabaseServiceHandler](warderv1connect.NewDatabaseServiceHandler, s, rpc.Rows{
-		"PutDatabase":            change(databaseWrite, rpc.TargetByName(policy.Database), setsServer),
+		"PutDatabase":            change(databaseWrite, rpc.TargetByName(policy.Database), setsServer, 9),
 		"ListDatabases":          row(databaseRead, ratelimit.Read, rpc.NamespaceTarget),
-		"RotateDatabasePassword": change(databaseWrite, rpc.TargetByName(policy.Database), access.Neutral),
-		"DeleteDatabase":         change(databaseWrite, rpc.TargetByName(policy.Database), judgeDeleteDatabase),
-		"PutDatabaseRole":        change(databaseWrite, newRoleTarget, setsRole),
-		"DeleteDatabaseRole":     change(databaseWrite, rpc.TargetByName(policy.DatabaseRole), endsUsers),
-		"CreateDatabaseUser":     row(databaseConnect, ratelimit.Write, s.userTarget),
-		"RenewDatabaseUser":      row(databaseConnect, ratelimit.Write, s.userTarget),
-		"ReleaseDatabaseUser":    row(databaseConnect, ratelimit.Write, s.userTarget),
-		"ListDatabaseUsers":      row(databaseRead, ratelimit.Read, rpc.NamespaceTarget),
-		"RevokeDatabaseUsers":    change(databaseRevoke, s.userTarget, endsUsers),
+		"RotateDatabasePassword": change(databaseWrite, rpc.TargetByName(policy.Database), access.Neutral, 2),
+		"DeleteDatabase":         change(databaseWrite, rpc.TargetByName(policy.Database), judgeDeleteDatabase, 3),
+		"PutDatabaseRole": {
+			Action: databaseWrite, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newRoleTarget,
+			Judge: setsRole, JudgedFields: 9, Asks: access.Asks{access.MayNeedElsewhere: {databaseWrite}},
+		},
+		"DeleteDatabaseRole":  change(databaseWrite, rpc.TargetByName(policy.DatabaseRole), endsUsers, 2),
+		"CreateDatabaseUser":  row(databaseConnect, ratelimit.Write, s.userTarget),
+		"RenewDatabaseUser":   row(databaseConnect, ratelimit.Write, s.userTarget),
+		"ReleaseDatabaseUser": row(databaseConnect, ratelimit.Write, s.userTarget),
+		"ListDatabaseUsers":   row(databaseRead, ratelimit.Read, rpc.NamespaceTarget),
+		"RevokeDatabaseUsers": change(databaseRevoke, s.userTarget, endsUsers, 7),
 	})
 }
 

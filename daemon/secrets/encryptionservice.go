@@ -42,12 +42,18 @@ func encryptionParts(n *feature.Node, keys *signingkey.Keys, encrypting *encrypt
 	rewrap := use(policy.KeyRewrap, ciphertextTarget)
 	rewrap.Limit = ratelimit.Write // it waits for the leader
 	service := rpc.NewService[warderv1connect.EncryptionServiceHandler](warderv1connect.NewEncryptionServiceHandler, s, rpc.Rows{
-		"CreateEncryptionKey": {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.createTarget, Judge: judgeNewKey},
-		"SetMinKeyVersion":    {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedKey, Judge: s.judgeMinVersion},
-		"Encrypt":             use(policy.KeyEncrypt, rpc.TargetByName(policy.Key)),
-		"GenerateDataKey":     use(policy.KeyEncrypt, rpc.TargetByName(policy.Key)),
-		"Decrypt":             use(policy.KeyDecrypt, ciphertextTarget),
-		"Rewrap":              rewrap,
+		"CreateEncryptionKey": {
+			Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.createTarget,
+			Judge: judgeNewKey, JudgedFields: 5, Asks: access.Asks{access.MayNeed: {policy.KeyRotate}},
+		},
+		"SetMinKeyVersion": {
+			Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedKey,
+			Judge: s.judgeMinVersion, JudgedFields: 3,
+		},
+		"Encrypt":         use(policy.KeyEncrypt, rpc.TargetByName(policy.Key)),
+		"GenerateDataKey": use(policy.KeyEncrypt, rpc.TargetByName(policy.Key)),
+		"Decrypt":         use(policy.KeyDecrypt, ciphertextTarget),
+		"Rewrap":          rewrap,
 	}).WithLargeRequests(maxEncryptionRequest, "Encrypt", "Decrypt", "Rewrap").
 		WithFastPaths(rpc.NewFastPath("Encrypt", s.Encrypt), rpc.NewFastPath("Decrypt", s.Decrypt), rpc.NewFastPath("GenerateDataKey", s.GenerateDataKey))
 	return feature.Parts{

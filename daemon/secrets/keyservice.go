@@ -32,12 +32,23 @@ type keyService struct {
 func NewKeyService(keys *signingkey.Keys, encrypting *encryption.Service) *rpc.Service {
 	s := keyService{keys, encrypting, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.KeyServiceHandler](warderv1connect.NewKeyServiceHandler, s, rpc.Rows{
-		"CreateKey":         {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget, Judge: judgeNewKey},
-		"ListKeys":          {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
-		"GetKey":            {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.TargetByName(policy.Key)},
-		"RotateKey":         {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.storedKeyTarget, Judge: access.Neutral},
-		"SignWithKey":       {Action: policy.KeySign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.signingTarget},
-		"DestroyKeyVersion": {Action: policy.KeyDestroy, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Key), Judge: access.Interrupts("destroys a version, which can then neither sign nor decrypt")},
+		"CreateKey": {
+			Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget,
+			Judge: judgeNewKey, JudgedFields: 11, Asks: access.Asks{access.Shows: {policy.IdentityRead}},
+		},
+		"ListKeys": {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
+		"GetKey": {
+			Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.TargetByName(policy.Key),
+		},
+		"RotateKey": {
+			Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.storedKeyTarget,
+			Judge: access.Neutral, JudgedFields: 2,
+		},
+		"SignWithKey": {Action: policy.KeySign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.signingTarget},
+		"DestroyKeyVersion": {
+			Action: policy.KeyDestroy, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Key),
+			Judge: access.Interrupts("destroys a version, which can then neither sign nor decrypt"), JudgedFields: 3,
+		},
 	}).WithFastPaths(rpc.NewFastPath("SignWithKey", s.SignWithKey))
 }
 

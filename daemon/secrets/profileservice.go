@@ -37,15 +37,24 @@ type profileService struct {
 // profileParts stores the profiles that operators write, and moves credentials between their versions.
 func profileParts(credentials *credential.Store, limits Limits, clock func() time.Time) feature.Parts {
 	s := profileService{credentials.Profiles(), credentials.Profiles().Registry(), credentials, limits, clock}
-	change := func(judge access.Judge) access.Operation {
-		return access.Operation{Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget, Judge: judge}
-	}
 	read := access.Operation{Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: readProfileTarget}
+	read.Asks = access.Asks{access.Shows: {policy.CredentialRead}}
 	return feature.Parts{
 		Name: "exchange-profiles",
 		Services: []*rpc.Service{rpc.NewService[warderv1connect.ExchangeServiceHandler](warderv1connect.NewExchangeServiceHandler, s, rpc.Rows{
-			"PutExchangeProfile": change(storesProfile), "DeleteExchangeProfile": change(access.Neutral), "ListExchangeProfiles": read, "GetExchangeProfile": read,
-			"SetCredentialProfile": {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.moveTarget, Judge: movesProfile},
+			"PutExchangeProfile": {
+				Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget,
+				Judge: storesProfile, JudgedFields: 1, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			},
+			"DeleteExchangeProfile": {
+				Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget,
+				Judge: access.Neutral, JudgedFields: 2,
+			},
+			"ListExchangeProfiles": read, "GetExchangeProfile": read,
+			"SetCredentialProfile": {
+				Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.moveTarget,
+				Judge: movesProfile, JudgedFields: 4, Asks: access.Asks{access.MayNeed: {policy.CredentialRotate}},
+			},
 		})},
 		Attention: attention.Sources{attention.From(attention.Status|attention.Diagnosis, s.warnings)},
 	}

@@ -34,9 +34,18 @@ func newRotationService(s rotationService) *rpc.Service {
 		return KeyTarget(ctx, s.schedules.Keys, caller, message)
 	}
 	return rpc.NewService[warderv1connect.RotationServiceHandler](warderv1connect.NewRotationServiceHandler, s, rpc.Rows{
-		"GetRotationStatus": {Action: policy.SystemStatus, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
-		"CheckCredential":   {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: access.Neutral},
-		"SetKeySchedule":    {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: keyTarget, Judge: setsSchedule},
+		"GetRotationStatus": {
+			Action: policy.SystemStatus, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.KeyRead}},
+		},
+		"CheckCredential": {
+			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
+			Judge: access.Neutral, JudgedFields: 2,
+		},
+		"SetKeySchedule": {
+			Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: keyTarget, Judge: setsSchedule,
+			JudgedFields: 3,
+		},
 	}).ForWorkloads("CheckCredential")
 }
 

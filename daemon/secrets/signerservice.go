@@ -22,16 +22,18 @@ type signerService struct {
 
 func newSignerService(s signerService) *rpc.Service {
 	byName := rpc.TargetByName(policy.Signer)
-	change := func(action policy.Action, judge access.Judge) access.Operation {
-		return access.Operation{Action: action, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: byName, Judge: judge}
+	change := func(action policy.Action, judge access.Judge, fields int) access.Operation {
+		return access.Operation{
+			Action: action, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: byName, Judge: judge, JudgedFields: fields,
+		}
 	}
 	return rpc.NewService[warderv1connect.SignerServiceHandler](warderv1connect.NewSignerServiceHandler, s, rpc.Rows{
-		"PutSigner":         change(signerWrite, judgePutSigner),
-		"PrepareSignerKey":  change(signerWrite, access.Neutral),
-		"ActivateSignerKey": change(signerWrite, judgeSignerKeys),
-		"ConfirmSigner":     change(signerWrite, judgeSignerKeys),
-		"DropSignerKey":     change(signerRevoke, judgeSignerKeys),
-		"DeleteSigner":      change(signerRevoke, judgeSignerKeys),
+		"PutSigner":         change(signerWrite, judgePutSigner, 5),
+		"PrepareSignerKey":  change(signerWrite, access.Neutral, 2),
+		"ActivateSignerKey": change(signerWrite, judgeSignerKeys, 3),
+		"ConfirmSigner":     change(signerWrite, judgeSignerKeys, 2),
+		"DropSignerKey":     change(signerRevoke, judgeSignerKeys, 3),
+		"DeleteSigner":      change(signerRevoke, judgeSignerKeys, 2),
 		"ListSigners":       {Action: signerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"ExportSigner":      {Action: signerRead, Callers: access.Registered, Limit: ratelimit.Federation, Resolve: byName},
 		"FederateToken":     {Action: tokenFederate, Callers: access.Registered, Limit: ratelimit.Federation, Resolve: s.tokenTarget},

@@ -38,10 +38,21 @@ type factorService struct {
 func NewFactorService(factors *factor.Store, sessions *session.Store, approvals *approval.Store, authority *pki.Authority, trustDomain string, clock func() time.Time) *rpc.Service {
 	s := factorService{factors, sessions, approvals, authority, trustDomain, clock}
 	return rpc.NewService[warderv1connect.FactorServiceHandler](warderv1connect.NewFactorServiceHandler, s, rpc.Rows{
-		"CreateInvitation":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: invitationTarget, Judge: invitesFactor},
-		"ListFactors":       {Action: policy.IdentityRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
-		"RemoveFactor":      {Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: removesFactors},
-		"ResetFactors":      {Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind, Judge: removesFactors},
+		"CreateInvitation": {
+			Action: policy.IdentityIssueCertificate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin,
+			Resolve: invitationTarget, Judge: invitesFactor, JudgedFields: 5, ControlsIdentity: true,
+		},
+		"ListFactors": {
+			Action: policy.IdentityRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget,
+		},
+		"RemoveFactor": {
+			Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin,
+			Resolve: rpc.IdentityTargetWithKind, Judge: removesFactors, JudgedFields: 5,
+		},
+		"ResetFactors": {
+			Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin,
+			Resolve: rpc.IdentityTargetWithKind, Judge: removesFactors, JudgedFields: 4,
+		},
 		"ListOwnFactors":    {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: ownFactorsTarget},
 		"ProveFactor":       {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: s.factorProofTarget},
 		"ConfirmInvitation": {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: s.factorProofTarget},

@@ -34,12 +34,25 @@ type issuerService struct {
 func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority *pki.Authority, self seal.NodeIdentity) *rpc.Service {
 	s := issuerService{issuers, sessions, authority, self}
 	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.NewIssuerServiceHandler, s, rpc.Rows{
-		"AddIssuer":     {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget, Judge: judgeAddIssuer},
-		"ListIssuers":   {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"GetIssuer":     {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Issuer)},
-		"RemoveIssuer":  {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Issuer), Judge: judgeRemoveIssuer},
-		"LinkAccount":   {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newLinkTarget, Judge: judgeLink},
-		"UnlinkAccount": {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: linkTarget, Judge: access.Interrupts("ends the operator's sessions from this issuer")},
+		"AddIssuer": {
+			Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget,
+			Judge: judgeAddIssuer, JudgedFields: 20, ControlsIdentity: true,
+			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}},
+		},
+		"ListIssuers": {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"GetIssuer":   {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Issuer)},
+		"RemoveIssuer": {
+			Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Issuer),
+			Judge: judgeRemoveIssuer, JudgedFields: 2,
+		},
+		"LinkAccount": {
+			Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newLinkTarget,
+			Judge: judgeLink, JudgedFields: 7, ControlsIdentity: true, Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}},
+		},
+		"UnlinkAccount": {
+			Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: linkTarget,
+			Judge: access.Interrupts("ends the operator's sessions from this issuer"), JudgedFields: 6,
+		},
 		"ExchangeProof": {Callers: access.Admitted, EvidenceInMessage: issuerEvidence, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByName(policy.Issuer)},
 	}).WithRoute("GET /.well-known/warder-login", s.serveLoginProviders).ForWorkloads("AddIssuer", "ListIssuers", "GetIssuer", "RemoveIssuer").
 		WithSteps(rpc.NewStep(s.AddIssuer), rpc.NewStep(s.RemoveIssuer), rpc.NewStep(s.LinkAccount), rpc.NewStep(s.UnlinkAccount))

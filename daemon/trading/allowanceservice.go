@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/broker"
@@ -36,7 +37,10 @@ type allowanceService struct {
 func (t *Trading) newAllowanceService(n *feature.Node) *rpc.Service {
 	s := allowanceService{t, n}
 	return rpc.NewService[warderv1connect.AllowanceServiceHandler](warderv1connect.NewAllowanceServiceHandler, s, rpc.Rows{
-		"GetAllowance": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(n.Policies, t.credentials)},
+		"GetAllowance": {
+			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(n.Policies, t.credentials),
+			Asks: access.Asks{access.NeedsScope: {policy.CredentialUse}},
+		},
 	})
 }
 

@@ -37,9 +37,15 @@ type botCheckService struct {
 func (t *Trading) newBotCheckService(n *feature.Node, self identity.Principal) *rpc.Service {
 	s := botCheckService{t, n, self}
 	return rpc.NewService[warderv1connect.BotCheckServiceHandler](warderv1connect.NewBotCheckServiceHandler, s, rpc.Rows{
-		"CheckBot": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.checkTarget},
+		"CheckBot": {
+			Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.checkTarget,
+			Asks: access.Asks{access.MayNeed: {policy.LimitWrite}, access.Shows: {policy.PolicyRead, policy.CredentialRead, policy.LimitRead}},
+		},
 		// No limit counts the order, so it is authorized and approved as a change of the limits is. The policies decide about the order too.
-		"PlaceTestOrder": {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Credential), Judge: placesOrder},
+		"PlaceTestOrder": {
+			Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Credential),
+			Judge: placesOrder, JudgedFields: 8,
+		},
 	})
 }
 

@@ -50,8 +50,14 @@ type botService struct {
 func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool, watcher Watcher, accounts *sameaccount.Finder) *rpc.Service {
 	s := botService{orders, controls, credentials, policies, identities, isLeader, watcher, accounts}
 	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, rpc.Rows{
-		"PlanBot":    {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget},
-		"InspectBot": {Action: policy.PolicyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"PlanBot": {
+			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget,
+			Asks: access.Asks{access.MayNeed: {policy.CredentialWrite}, access.Shows: {policy.CredentialRead, policy.LimitRead, "notify.read"}},
+		},
+		"InspectBot": {
+			Action: policy.PolicyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.LimitRead}},
+		},
 	})
 }
 

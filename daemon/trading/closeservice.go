@@ -32,7 +32,8 @@ import (
 // Only operators can have the action, because it passes halts and limits: a policy that permits a bot all actions must not give it that.
 var tradingClose = policy.Declare(policy.ActionSpec{
 	Name: "trading.close", Resources: []policy.ResourceType{policy.Cluster, policy.Namespace, policy.Credential}, Principals: []identity.Kind{identity.Operator},
-	Feature: version.Closing, NeverLoosens: true, Doc: "halt entries, cancel the orders of bots and close their positions, whatever halts and limits say",
+	Feature: version.Closing, NeverLoosens: true, ForEmergencies: true,
+	Doc: "halt entries, cancel the orders of bots and close their positions, whatever halts and limits say",
 })
 
 var errMayNotCloseAll = problem.Public(problem.PermissionDenied,
@@ -63,7 +64,10 @@ func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher
 	return feature.Parts{
 		Name: "closing",
 		Services: []*rpc.Service{rpc.NewService[warderv1connect.CloseServiceHandler](warderv1connect.NewCloseServiceHandler, s, rpc.Rows{
-			"ClosePositions": {Action: tradingClose, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: closeTarget, WithoutQuorum: isRoot, Judge: s.judgeClose},
+			"ClosePositions": {
+				Action: tradingClose, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: closeTarget,
+				WithoutQuorum: isRoot, Judge: s.judgeClose, JudgedFields: 11, Asks: access.Asks{access.MayNeedElsewhere: {tradingClose}},
+			},
 		})},
 		Loops:     []func(context.Context) error{withWrongClock(closer.Run)},
 		Attention: attention.Sources{attention.From(attention.Status, t.unclosedLosses)},

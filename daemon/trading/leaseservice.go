@@ -40,10 +40,19 @@ type leaseService struct {
 func NewLeaseService(leases *lease.Service, credentials *credential.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry, unreached core.UnreachedFunc) *rpc.Service {
 	s := leaseService{leases, credentials, profiles, policies, tokens, identities, unreached}
 	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
-		"CreateLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(policies, credentials)},
-		"RenewLease":  {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
-		"RevokeLease": {Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token), Judge: access.Interrupts("ends a lease, so its bot can no longer exit or cancel with it")},
-		"ListBrokers": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
+		"CreateLease": {
+			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(policies, credentials),
+			Asks: access.Asks{access.NeedsScope: {policy.CredentialUse}},
+		},
+		"RenewLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
+		"RevokeLease": {
+			Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token),
+			Judge: access.Interrupts("ends a lease, so its bot can no longer exit or cancel with it"), JudgedFields: 1,
+		},
+		"ListBrokers": {
+			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget,
+			Asks: access.Asks{access.Prepares: {policy.CredentialUse}},
+		},
 	})
 }
 

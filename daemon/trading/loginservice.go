@@ -18,13 +18,22 @@ type loginService struct{ keeper *brokerlogin.Keeper }
 
 // NewBrokerLoginService returns warder.v1.BrokerLoginService. A login decides which account a credential trades in, so it counts as a rotation.
 func NewBrokerLoginService(keeper *brokerlogin.Keeper, policies *policy.Store) *rpc.Service {
-	change := func(judge access.Judge) access.Operation {
-		return access.Operation{Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential), Judge: judge}
+	change := func(judge access.Judge, fields int) access.Operation {
+		return access.Operation{
+			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
+			Judge: judge, JudgedFields: fields,
+		}
 	}
 	return rpc.NewService[warderv1connect.BrokerLoginServiceHandler](warderv1connect.NewBrokerLoginServiceHandler, loginService{keeper}, rpc.Rows{
-		"BeginBrokerLogin": change(beginsLogin), "EndBrokerLogin": change(endsLogin),
-		"FinishBrokerLogin": {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: finishLoginTarget(policies)},
-		"ListBrokerLogins":  {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
+		"BeginBrokerLogin": change(beginsLogin, 3), "EndBrokerLogin": change(endsLogin, 2),
+		"FinishBrokerLogin": {
+			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true,
+			Resolve: finishLoginTarget(policies), Asks: access.Asks{access.NeedsScope: {policy.CredentialRotate}},
+		},
+		"ListBrokerLogins": {
+			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+		},
 	})
 }
 

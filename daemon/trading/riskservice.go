@@ -43,17 +43,46 @@ func NewRiskService(controls *risk.Controls, credentials *credential.Store, prof
 	selectors := selector.Resolver{Controls: controls, Credentials: credentials, Profiles: profiles, Identities: identities, CallerOf: rpc.CallerOf}
 	s := riskService{controls, credentials, selectors, cancelOpen, isLeader, accounts}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
-		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: judgeHalt},
-		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: cancelsOrders},
-		"ResumeTrading":    {Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot, Judge: judgeResume},
-		"ListHalts":        {Action: policy.LimitRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget, WithoutQuorum: isRoot},
-		"SetLimit":         {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget, Judge: s.judgeSetLimit},
-		"ListLimits":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"GetLimit":         {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: storedLimitTarget},
-		"GetAccount":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
-		"AssignCoins":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeAssignment},
-		"AssignOrders":     {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeAssignment},
-		"DeleteLimit":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget, Judge: judgeDeleteLimit},
+		"HaltTrading": {
+			Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget,
+			WithoutQuorum: isRoot, Judge: judgeHalt, JudgedFields: 11,
+		},
+		"CancelOpenOrders": {
+			Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget,
+			WithoutQuorum: isRoot, Judge: cancelsOrders, JudgedFields: 9,
+		},
+		"ResumeTrading": {
+			Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget,
+			WithoutQuorum: isRoot, Judge: judgeResume, JudgedFields: 11,
+			Asks: access.Asks{access.MayNeedElsewhere: {policy.LimitWrite}, access.Shows: {policy.CredentialRead, policy.LimitRead}},
+		},
+		"ListHalts": {
+			Action: policy.LimitRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget,
+			WithoutQuorum: isRoot, Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.LimitRead}},
+		},
+		"SetLimit": {
+			Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget,
+			Judge: s.judgeSetLimit, JudgedFields: 51,
+			Asks: access.Asks{access.MayNeedElsewhere: {tradingClose}, access.Shows: {policy.CredentialRead, policy.LimitRead}},
+		},
+		"ListLimits": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"GetLimit":   {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: storedLimitTarget},
+		"GetAccount": {
+			Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential),
+			Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.LimitRead}},
+		},
+		"AssignCoins": {
+			Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget,
+			Judge: judgeAssignment, JudgedFields: 8,
+		},
+		"AssignOrders": {
+			Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget,
+			Judge: judgeAssignment, JudgedFields: 12,
+		},
+		"DeleteLimit": {
+			Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget,
+			Judge: judgeDeleteLimit, JudgedFields: 6, Asks: access.Asks{access.MayNeedElsewhere: {tradingClose}},
+		},
 	}).ForWorkloads("SetLimit", "DeleteLimit").WithSteps(rpc.NewStep(s.SetLimit), rpc.NewStep(s.DeleteLimit))
 }
 

@@ -19,7 +19,7 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 		return ErrDenied
 	}
 	if g.operation.Open && g.target.Check != nil {
-		return g.target.Check(g.caller)
+		return g.target.Check(g.Caller())
 	}
 	if g.operation.Open && g.change != nil && g.change.IsPlan {
 		return g.requireBecause(g.change.Requires, g.change.RequiresBecause)
@@ -42,7 +42,7 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 		}
 	}
 	if g.target.Check != nil {
-		if err := g.target.Check(g.caller); err != nil {
+		if err := g.target.Check(g.Caller()); err != nil {
 			return p.attributeRefusal(g, err)
 		}
 	}
@@ -155,6 +155,7 @@ func (p *Pipeline) Permits(caller Caller, action policy.Action, resource policy.
 
 // Covers reports whether the request may also perform an action, with the second factor and the approvals that it has presented.
 func (g *Grant) Covers(action policy.Action, resource policy.Resource) bool {
+	g.operation.noteAsk(action)
 	_, err := g.checkPermission(g.policySet(), Permission{Action: action, Resource: resource})
 	return g.caller.Local() || err == nil
 }
@@ -162,6 +163,7 @@ func (g *Grant) Covers(action policy.Action, resource policy.Resource) bool {
 // checkPrivilegeEscalation refuses to give an identity a right that the caller neither holds nor may grant.
 // Any request that sets groups also needs the action identity.set-groups. If policies cause the refusal, refusing holds their IDs.
 func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refusing []string, err error) {
+	g.operation.noteAsk(policy.PolicyWrite)
 	caller, control := &g.caller, g.target.Control
 	// Without the latest groups and policies, this node could miss rights that the identity has.
 	if g.rehearsal == nil {

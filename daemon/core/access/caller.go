@@ -73,7 +73,8 @@ type Caller struct {
 	SignIn identity.SignIn
 
 	kind          CallerKind
-	authenticated time.Time // when the request was authenticated, to compute the ages of SignIn; zero if SignIn has no times
+	operation     *Operation // set only in the copies that [Grant.Caller] returns
+	authenticated time.Time  // when the request was authenticated, to compute the ages of SignIn; zero if SignIn has no times
 }
 
 // Local reports whether the caller uses the node's Unix socket.
@@ -99,6 +100,7 @@ func (c *Caller) InScope(action policy.Action, resource policy.Resource) bool {
 
 // PolicyRequest builds the policy query that asks whether the caller may perform an action.
 func (c *Caller) PolicyRequest(action policy.Action, resource policy.Resource, context map[string]any) policy.Request {
+	c.operation.noteAsk(action)
 	return policy.Request{Principal: c.Principal, Groups: c.Groups, Action: action, Resource: resource, Context: context, SignIn: c.signInFacts()}
 }
 

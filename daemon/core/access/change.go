@@ -118,7 +118,7 @@ func Both(first, second Judge) Judge {
 
 // judgeIn judges a request against the state that a transaction sees. Without a Judge, an operation loosens if its action may.
 func (g *Grant) judgeIn(ctx context.Context, tx *kv.Tx) (*Change, error) {
-	o, change := g.operation, &Change{Caller: g.caller, Target: g.target, Message: g.request.Message, grant: g}
+	o, change := g.operation, &Change{Caller: g.Caller(), Target: g.target, Message: g.request.Message, grant: g}
 	if o.Judge != nil {
 		return change, o.Judge(ctx, tx, change)
 	}

@@ -7,6 +7,44 @@ import (
 	"warder/daemon/core/policy"
 )
 
+// Asks has the further actions of an [Operation], by what they mean for its requests. The pipeline records [Target.Also] and [Change.Needs]
+// itself, so their actions are only needed here for records from before release 0.5.0.
+type Asks map[Role][]policy.Action
+
+// Role says what a question to the policies means for a request.
+type Role int
+
+// The roles. The first three are about the request's own resource, and the others about any.
+const (
+	Needs            Role = iota // the request is refused without the action
+	NeedsScope                   // it is refused unless a permit has the action in its scope: see [policy.Set.CouldPermit]
+	MayNeed                      // some such requests are refused without the action
+	MayNeedElsewhere             // like MayNeed, for other resources
+	Controls                     // follows from [Operation.ControlsIdentity]: see [policy.Set.RightsBeyondCaller]
+	Shows                        // the response shows less without the action
+	Prepares                     // the answer only prepares a recorded use of the action, so a review ignores it
+)
+
+// FurtherActions yields what a request can ask the policies besides its own action, in the order of the roles.
+func (o *Operation) FurtherActions(yield func(Role, policy.Action) bool) {
+	for role := Needs; role <= Prepares; role++ {
+		if role == Controls && o.ControlsIdentity && !yield(role, policy.PolicyWrite) {
+			return
+		}
+		for _, action := range o.Asks[role] {
+			if !yield(role, action) {
+				return
+			}
+		}
+	}
+}
+
+func (o *Operation) noteAsk(action policy.Action) {
+	if o != nil && o.OnAsk != nil && action != "" && action != o.Action {
+		o.OnAsk(action)
+	}
+}
+
 // NoteAlso is the audit note with the further actions about which the node has asked the policies, separated by spaces. Each has the form
 // ACTION=TYPE:NAMESPACE/NAME. If that is too long, the note has only the actions.
 const NoteAlso = "note_also"

@@ -52,6 +52,17 @@ type Operation struct {
 	Resolve func(ctx context.Context, caller Caller, message any) (Target, error)
 	// Judge says what kind of change a request is. Every operation that writes has one. Its audit record then has the whole request.
 	Judge Judge
+	// JudgedFields is how many fields of an RPC's request the Judge knows, with those of nested messages. A node does not start if the
+	// request has more, so a new field cannot pass as harmless before somebody has considered it.
+	JudgedFields int
+	// Asks lists what a request asks the policies besides Action, so that a review knows which permits it needs.
+	Asks Asks
+	// ControlsIdentity means that Resolve can set [Target.Control].
+	ControlsIdentity bool
+	// HasVaultPath means that Resolve adds the secret's path to the context, but only while a policy reads it.
+	HasVaultPath bool
+	// OnAsk, if set, learns of each action about which a handler, Resolve or Judge asks the policies for the caller.
+	OnAsk func(policy.Action)
 	// Approvals stores the requests for which policies demand approvals. If it is nil, such requests are denied.
 	Approvals Approvals
 	// Confirmations has the changes for which callers have shown a second factor. If it is nil, requests that need one are denied.

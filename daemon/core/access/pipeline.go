@@ -111,7 +111,11 @@ type Grant struct {
 }
 
 // Caller returns who sent the request.
-func (g *Grant) Caller() Caller { return g.caller }
+func (g *Grant) Caller() Caller {
+	caller := g.caller
+	caller.operation = g.operation
+	return caller
+}
 
 // RequestID returns the ID of the request's audit records.
 func (g *Grant) RequestID() string { return g.request.ID }
@@ -230,7 +234,8 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 
 // resolveAndAuthorize finds a request's target, judges its change, and asks the policies.
 func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
-	target, err := g.operation.Resolve(ctx, g.caller, g.request.Message)
+	g.caller.operation = nil // that of a plan or a dry run
+	target, err := g.operation.Resolve(ctx, g.Caller(), g.request.Message)
 	if err == nil {
 		err = checkRecordable(target.Context)
 	}

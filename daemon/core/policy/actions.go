@@ -93,7 +93,8 @@ type ContextAttribute struct {
 	Name     string
 	Type     ContextType
 	Optional bool
-	Default  any // if set, a request may lack the attribute, and policies then read this value
+	Default  any  // if set, a request may lack the attribute, and policies then read this value
+	IsShared bool // all parts of a request have the same value, so its audit record has that
 	Doc      string
 }
 
@@ -114,6 +115,10 @@ type ActionSpec struct {
 	NeverLoosens bool
 	// Reveals means that the caller gets a secret. Policies read it as context.reveals.
 	Reveals bool
+	// ForEmergencies means that the action is rightly unused, so a review never advises removing it.
+	ForEmergencies bool
+	// HasParts means that policies decide about each part of a request, as they do for a batch of orders.
+	HasParts bool
 	// MustBeNamed means that a permit for all actions does not give this one. With ExceptForAdmins, it does in the group system/admins.
 	MustBeNamed, ExceptForAdmins bool
 }
@@ -232,10 +237,10 @@ func signingContext() []ContextAttribute {
 
 func signContext() []ContextAttribute {
 	return []ContextAttribute{
-		{Name: "broker", Type: TypeString, Doc: "name of the exchange's profile, such as binance"},
+		{Name: "broker", Type: TypeString, IsShared: true, Doc: "name of the exchange's profile, such as binance"},
 		{Name: "class", Type: TypeString, Doc: "read, trade, cancel, transfer, withdraw, keymgmt or token"},
-		{Name: "host", Type: TypeString, Doc: "host of the request"},
-		{Name: "method", Type: TypeString, Doc: "HTTP method of the request, or WS or FIX for a message"},
+		{Name: "host", Type: TypeString, IsShared: true, Doc: "host of the request"},
+		{Name: "method", Type: TypeString, IsShared: true, Doc: "HTTP method of the request, or WS or FIX for a message"},
 		{Name: "symbol", Type: TypeString, Optional: true, Doc: "symbol as the exchange writes it"},
 		{Name: "side", Type: TypeString, Optional: true, Doc: "buy or sell"},
 		{Name: "qty", Type: TypeLong, Optional: true, Doc: "quantity in the exchange's unit, in hundred-millionths"},

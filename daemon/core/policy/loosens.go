@@ -36,10 +36,19 @@ var (
 	revealing = []Action{CredentialReveal, KeyDecrypt, BackupExport}
 )
 
+// forEmergencies are the built-in actions with [ActionSpec.ForEmergencies], besides those that end with ".revoke".
+var forEmergencies = []Action{
+	TradingHalt, TradingResume, BackupCreate, BackupExport, BackupRead, BackupSchedule, RecoveryChallenge, RecoveryDrill,
+	ApprovalApprove, ApprovalBreakGlass, SystemSeal, ClusterRemove, ClusterJoinToken, ClusterStepDown, ClusterRotateRoot,
+	ClusterRotateAuthority, ClusterRotateData, IdentityUpdate, IssuerRemove, KeyDestroy, AuditAcknowledge,
+}
+
 // completeSpec sets what the table of built-in actions leaves out.
 func completeSpec(spec ActionSpec) ActionSpec {
 	spec.NeverLoosens = spec.NeverLoosens || strings.HasSuffix(string(spec.Name), ".read") || slices.Contains(neverLoosening, spec.Name)
 	spec.Reveals = spec.Reveals || slices.Contains(revealing, spec.Name)
+	spec.ForEmergencies = spec.ForEmergencies || strings.HasSuffix(string(spec.Name), ".revoke") || slices.Contains(forEmergencies, spec.Name)
+	spec.HasParts = spec.HasParts || spec.Name == ACMEOrder
 	return spec
 }
 
@@ -51,6 +60,11 @@ func (a Action) MayLoosen() bool {
 
 // Reveals reports whether the action gives its caller a secret.
 func (a Action) Reveals() bool { return actionSpecs()[a].Reveals }
+
+// IsUse reports whether the action uses its resource, and does not just describe, manage or stop it.
+func (a Action) IsUse() bool {
+	return a.Spec().NeverLoosens && !a.Spec().ForEmergencies && !strings.HasSuffix(string(a), ".read")
+}
 
 // Reader returns the action that reads what this one changes, such as limit.read for limit.write, or "" if there is none.
 func (a Action) Reader() Action {

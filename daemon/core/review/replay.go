@@ -66,18 +66,18 @@ type answers struct {
 	was, is policy.Estimate
 }
 
-func (a answers) isNeeded() bool  { return a.role == needs || a.role == needsScope }
+func (a answers) isNeeded() bool  { return a.role == access.Needs || a.role == access.NeedsScope }
 func (a answers) wasDenied() bool { return a.isNeeded() && a.was.Denies() }
 func (a answers) isDenied() bool  { return a.isNeeded() && a.is.Denies() }
 func (a answers) isSure() bool    { return a.was.IsSure && a.is.IsSure }
 
 // dependsOnSystem reports whether a policy that the caller can never write may give the managed identity more rights than the caller has.
 func (a answers) dependsOnSystem() bool {
-	return a.role == controls && a.Principal.Namespace != policy.SystemNamespace()
+	return a.role == access.Controls && a.Principal.Namespace != policy.SystemNamespace()
 }
 
 func (a answers) mayRefuse(e policy.Estimate) bool {
-	return a.role != shows && !e.Allows() || a.dependsOnSystem()
+	return a.role != access.Shows && !e.Allows() || a.dependsOnSystem()
 }
 
 // steps returns the requirements that the caller's sign-in did not meet already.
@@ -92,7 +92,8 @@ func (a answers) steps(e policy.Estimate) policy.Requirements {
 // mayDiffer reports whether the change can matter to a check.
 func (c comparison) mayDiffer(a answers) bool {
 	// A caller who may not write every policy must have all rights of the other identity. Any statement can change that.
-	if a.role == controls && (!a.is.Allows() || !c.present.HasSameRequirements(c.proposed)) || c.changesSystem && a.dependsOnSystem() {
+	if a.role == access.Controls && (!a.is.Allows() || !c.present.HasSameRequirements(c.proposed)) ||
+		c.changesSystem && a.dependsOnSystem() {
 		return true
 	}
 	if !a.isSure() {
@@ -148,13 +149,13 @@ func (c comparison) judge(r *request) verdict {
 func (c comparison) explainDoubt(r *request, about check) string {
 	lacking := slices.DeleteFunc(slices.Clone(about.Unknown), func(name string) bool { return !c.isRead[name] })
 	switch {
-	case about.role == shows:
+	case about.role == access.Shows:
 		return "its answer can show more or less, depending on the right " + string(about.Action)
-	case about.role == controls:
+	case about.role == access.Controls:
 		return "it depends on the rights of the identity that it manages"
 	case about.Action != r.Action:
 		return "it can also depend on " + string(about.Action)
-	case about.role == mayNeed || len(lacking) == 0:
+	case about.role == access.MayNeed || about.role == access.MayNeedElsewhere || len(lacking) == 0:
 		return "it can also need this action for another resource, or with other attributes"
 	}
 	return "the record lacks " + strings.Join(lacking, ", ")

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,30 +21,37 @@ type request struct {
 	also            string // see [access.NoteAlso]
 	reason          string // of the refusal; empty if the requests were allowed
 	statements      []string
+	row             *access.Operation
 
 	count uint64 // 0 for a [Read]
 	last  time.Time
 }
 
+var (
+	// plainRow stands for the requests that ask the policies only about their own action.
+	plainRow = &access.Operation{}
+	// earlierRead stands for a [Read].
+	earlierRead = &access.Operation{HasVaultPath: true, Asks: access.Asks{access.MayNeedElsewhere: {policy.TokenIssue, policy.CredentialRead}}}
+)
+
 // check is one question that a request asks the policies.
 type check struct {
 	policy.Question
-	role role
+	role access.Role
 }
 
 // checks returns the request's own question, and the further ones.
 func (r *request) checks() (all []check) {
 	if r.Action != "" {
-		all = append(all, check{r.Question, needs})
+		all = append(all, check{r.Question, access.Needs})
 	}
-	add := func(role role, name string, on policy.Resource) {
-		action := policy.Action(name)
-		asked := policy.Question{Request: r.Request, Unknown: attributesOf(action), OnlyScope: role == needsScope}
+	add := func(role access.Role, action policy.Action, on policy.Resource) {
+		asked := policy.Question{Request: r.Request, Unknown: attributesOf(action), OnlyScope: role == access.NeedsScope}
 		asked.Action, asked.Resource, asked.Context, asked.Loosens = action, on, nil, nil
 		if slices.Contains(r.Unknown, policy.SignInAttribute) {
 			asked.Unknown = append(asked.Unknown, policy.SignInAttribute)
 		}
-		if role == needs && action.MayLoosen() && r.Loosens != nil {
+		if role == access.Needs && action.MayLoosen() && r.Loosens != nil {
 			asked.Loosens = r.Loosens
 		} else if action.MayLoosen() || action == r.Action {
 			asked.Unknown = append(asked.Unknown, policy.LoosensAttribute)
@@ -58,15 +66,14 @@ func (r *request) checks() (all []check) {
 		kind, rest, _ := strings.Cut(rest, ":")
 		namespace, name, _ := strings.Cut(rest, "/")
 		if policy.Action(action).Exists() {
-			add(needs, action, parseResource(verify.Resource{Type: kind, Namespace: namespace, Name: name}))
+			add(access.Needs, policy.Action(action), parseResource(verify.Resource{Type: kind, Namespace: namespace, Name: name}))
 		}
 	}
-	for _, row := range slices.Concat(furtherChecksOf[r.method], furtherChecksOf[string(r.Action)]) {
-		for action := range strings.FieldsSeq(row.onSame) {
-			add(row.role, action, r.Resource)
-		}
-		for action := range strings.FieldsSeq(row.onAny) {
-			add(row.role, action, policy.Resource{})
+	for role, action := range r.row.FurtherActions {
+		if role <= access.MayNeed {
+			add(role, action, r.Resource)
+		} else if role != access.Prepares {
+			add(role, action, policy.Resource{})
 		}
 	}
 	return all
@@ -90,10 +97,20 @@ func parseResource(recorded verify.Resource) (r policy.Resource) {
 	return r
 }
 
+// rowOf returns the row of a recorded method.
+func (n *Node) rowOf(method string) *access.Operation {
+	for _, source := range n.Sources {
+		if at := slices.IndexFunc(source.Routes, func(o *access.Operation) bool { return o.Name == method }); at >= 0 {
+			return source.Routes[at]
+		}
+	}
+	return cmp.Or(n.Rows["/"+method], plainRow)
+}
+
 // newRequest returns a request with today's groups, whose context and sign-in are unknown.
 func (n *Node) newRequest(who identity.Principal, method string, action policy.Action, on policy.Resource) *request {
 	known, _ := n.Identities.Lookup(who)
-	return &request{method: method, Question: policy.Question{
+	return &request{method: method, row: plainRow, Question: policy.Question{
 		Request: policy.Request{Principal: who, Groups: known.Groups, Action: action, Resource: on},
 		Unknown: append(attributesOf(action), policy.LoosensAttribute, policy.SignInAttribute),
 	}}
@@ -112,13 +129,13 @@ func inputOf(record *audit.Record, name string) verify.Input {
 func (r *request) readFacts(record *audit.Record) {
 	r.Context, r.Unknown, r.Loosens = map[string]any{}, nil, recordedLoosens(record)
 	attributes := r.Action.Spec().Context
-	hasParts := inputOf(record, verify.NoteBatchSize).Kind != 0 || slices.Contains(actionsWithParts, r.Action)
+	hasParts := inputOf(record, verify.NoteBatchSize).Kind != 0 || r.Action.Spec().HasParts
 	isIncomplete := slices.ContainsFunc(attributes, func(a policy.ContextAttribute) bool { // it was refused before the node knew all facts
 		return !a.Optional && a.Default == nil && inputOf(record, a.Name).Kind == 0
 	})
 	for _, a := range attributes {
 		switch in := inputOf(record, a.Name); {
-		case hasParts && !slices.Contains(sharedByParts, a.Name), isIncomplete && in.Kind == 0, access.MayBeAltered(in.Text):
+		case hasParts && !a.IsShared, isIncomplete && in.Kind == 0, access.MayBeAltered(in.Text):
 			r.Unknown = append(r.Unknown, a.Name)
 		case in.Kind == verify.Text:
 			r.Context[a.Name] = in.Text

@@ -32,6 +32,8 @@ type Source struct {
 	Facts func(ctx context.Context, secret policy.Resource) (Facts, error)
 	// Reads returns who may still hold a secret, however long ago it was read.
 	Reads func(ctx context.Context) ([]Read, error)
+	// Routes are the feature's operations that are not RPCs. Only those with further actions are needed.
+	Routes []*access.Operation
 }
 
 // Secret is a resource that exists to be used, such as a credential or a key.
@@ -64,6 +66,7 @@ type Node struct {
 	Identities Identities
 	Policies   *policy.Set
 	Sources    []Source
+	Rows       map[string]*access.Operation // of the RPCs, by their paths
 	// Namespace selects the requests by its identities or for its resources. System selects all, because its policies decide about all.
 	Namespace identity.Name
 	Since     time.Time
@@ -175,6 +178,7 @@ func (s *scan) parse(record *audit.Record) *request {
 		return s.newRequest(who, "", "", on)
 	}
 	r := s.newRequest(who, method, policy.Action(record.Action), on)
+	r.row = s.rowOf(record.Method)
 	r.also, r.reason, r.statements = inputOf(record, access.NoteAlso).Text, record.Reason, record.Policies
 	if r.Action != "" && !r.Action.Exists() {
 		s.addGap("this release does not know the recorded action " + record.Action)
@@ -188,7 +192,8 @@ func (s *scan) addRead(ctx context.Context, read Read) error {
 	if isInLog || reader.State != registry.Enabled || !s.selects(read.Reader, read.Credential) {
 		return nil
 	}
-	r := s.newRequest(read.Reader, earlierRead, policy.CredentialReveal, read.Credential)
+	r := s.newRequest(read.Reader, "", policy.CredentialReveal, read.Credential)
+	r.row = earlierRead
 	r.Context, r.Unknown, r.last = map[string]any{}, []string{policy.SignInAttribute}, read.Time
 	err := s.addPath(ctx, r)
 	s.add(r)
@@ -198,7 +203,7 @@ func (s *scan) addRead(ctx context.Context, read Read) error {
 // addPath gives a request the path that its credential has today, if the record has none.
 func (s *scan) addPath(ctx context.Context, r *request) error {
 	const path = policy.VaultPathAttribute
-	if !s.isRead[path] || r.Context[path] != nil || !slices.Contains(methodsWithPath, r.method) {
+	if !s.isRead[path] || r.Context[path] != nil || !r.row.HasVaultPath {
 		return nil
 	}
 	facts, err := s.factsOf(ctx, r.Resource)

@@ -113,11 +113,11 @@ func (u *usage) needsFacts(r *request) bool {
 
 func (u *usage) add(r *request) {
 	because := fmt.Sprintf("%s may need it for %s", u.nameOf(r.Principal), r.method)
-	if r.method == earlierRead {
+	if r.row == earlierRead {
 		because = fmt.Sprintf("%s read %s on %s, and may still run", u.nameOf(r.Principal), access.ResourceText(r.Resource), r.last.Format(time.DateOnly))
 	}
 	use := func(object *warderv1.ReviewedObject) {
-		if r.method == earlierRead {
+		if r.row == earlierRead {
 			keep(object, because)
 		} else if object != nil {
 			object.Used = true
@@ -126,19 +126,19 @@ func (u *usage) add(r *request) {
 	use(u.identities[r.Principal])
 	for _, c := range r.checks() {
 		e := u.Policies.Estimate(c.Question)
-		if r.reason == "" && isUse(c.Action) && (c.role == needs || c.role == needsScope) {
+		if r.reason == "" && c.Action.IsUse() && (c.role == access.Needs || c.role == access.NeedsScope) {
 			use(u.secrets[c.Resource])
 		}
 		switch {
-		case e.Denies() && c.role == needs && r.reason != "":
+		case e.Denies() && c.role == access.Needs && r.reason != "":
 			return // it was refused, and still is
 		case e.Denies():
 			continue
-		case c.role == needs:
+		case c.role == access.Needs:
 			for _, id := range e.SurePermits {
 				use(u.permits[id])
 			}
-		case c.role == controls && !e.IsSure:
+		case c.role == access.Controls && !e.IsSure:
 			u.managers[r.Principal] = c.Question
 		}
 		key := fmt.Sprint(e.Permits, e.SurePermits)
@@ -160,7 +160,7 @@ func (n *Node) reasonToKeepIdentity(who identity.Principal) string {
 		return "a device can use its certificate without calling a node"
 	}
 	for spec := range policy.Actions() {
-		isRare := isForEmergencies(spec.Name) && spec.Name != policy.TokenRevoke // most programs may revoke their own tokens
+		isRare := spec.Name.Spec().ForEmergencies && spec.Name != policy.TokenRevoke // most programs may revoke their own tokens
 		if isRare && !n.Policies.Estimate(n.newRequest(who, "", spec.Name, policy.Resource{}).Question).Denies() {
 			return fmt.Sprintf("it has %s, a right for emergencies", spec.Name)
 		}
@@ -170,7 +170,7 @@ func (n *Node) reasonToKeepIdentity(who identity.Principal) string {
 
 func (u *usage) reasonToKeepPermit(p policy.Permit) string {
 	for _, action := range slices.Backward(p.Actions) {
-		if isForEmergencies(action) {
+		if action.Spec().ForEmergencies {
 			return fmt.Sprintf("it permits %s, a right for emergencies", action)
 		}
 	}

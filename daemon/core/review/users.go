@@ -58,7 +58,7 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 	s := scan{Node: n, needsFacts: func(*request) bool { return false }, add: func(r *request) {
 		for i, c := range r.checks() {
 			isRepeated := i > 0 && c.Action == r.Action
-			if r.reason == "" && c.role == needs && c.Resource == secret && isUse(c.Action) && !isRepeated {
+			if r.reason == "" && c.role == access.Needs && c.Resource == secret && c.Action.IsUse() && !isRepeated {
 				user := userOf(r.Principal, c.Action)
 				user.Requests, user.LastAt = user.GetRequests()+r.count, later(user.GetLastAt(), r.last)
 			}
@@ -72,7 +72,7 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 func usesOf(all []Secret, secret policy.Resource) (actions []policy.Action) {
 	for spec := range policy.Actions() {
 		isImpossible := func(s Secret) bool { return s.Resource == secret && slices.Contains(s.Cannot, spec.Name) }
-		if isUse(spec.Name) && slices.Contains(spec.Resources, secret.Type) && !slices.ContainsFunc(all, isImpossible) {
+		if spec.Name.IsUse() && slices.Contains(spec.Resources, secret.Type) && !slices.ContainsFunc(all, isImpossible) {
 			actions = append(actions, spec.Name)
 		}
 	}

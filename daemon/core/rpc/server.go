@@ -2,11 +2,9 @@ package rpc
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -17,6 +15,7 @@ import (
 
 	"warder/api/codec"
 	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
 )
 
 // MaxMessage is the largest request, in bytes. A broker request has a body of up to 256 KiB.
@@ -89,9 +88,7 @@ func (s *Server) register(service *Service) (string, error) {
 				row.Judge = access.Both(row.Judge, more)
 			}
 		}
-		if row.Judge != nil && !row.Open { // the steps of a plan have their own rows
-			row.Judge = access.Both(row.Judge, judgeUnknownFields)
-		}
+		row.OnAsk = func(action policy.Action) { s.checkAsk(&row, action) }
 		s.operations[path+method] = &row
 	}
 	s.mux.Handle(path, handler)
@@ -114,24 +111,6 @@ func (s *Server) register(service *Service) (string, error) {
 		s.mux.Handle(pattern, route) // panics if the pattern is registered twice
 	}
 	return strings.Trim(path, "/"), nil
-}
-
-// checkRows compares the rows with the RPCs of the package and of the named services.
-func (s *Server) checkRows(services []string) (err error) {
-	for procedure, method := range methodsInSchema() {
-		needed := method.ParentFile().Package() == s.Package || slices.Contains(services, string(method.Parent().FullName()))
-		if needed && s.operations[procedure] == nil {
-			err = errors.Join(err, fmt.Errorf("%s has no row", procedure))
-		}
-	}
-	for procedure, row := range s.operations {
-		if methodsInSchema()[procedure] == nil {
-			err = errors.Join(err, fmt.Errorf("%s is not an RPC", procedure))
-		} else if !row.HasRequiredFields() {
-			err = errors.Join(err, fmt.Errorf("%s has an incomplete row", procedure))
-		}
-	}
-	return err
 }
 
 // methodsInSchema returns the RPCs of all .proto files in the program, by their paths.

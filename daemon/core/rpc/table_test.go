@@ -46,6 +46,17 @@ func TestTheTableOfRPCsIsComplete(t *testing.T) {
 		row.Action = ""
 		keys.Rows()["GetKey"] = row
 		wantError("with a row without an action", "GetKey has an incomplete row", keys)
+		for want, spoil := range map[string]func(*access.Operation){
+			"has no Judge":                           func(o *access.Operation) { o.Judge, o.JudgedFields = nil, 0 },
+			"has 2 fields, but its Judge knows 1":    func(o *access.Operation) { o.JudgedFields-- },
+			"asks about the unknown action key.raed": func(o *access.Operation) { o.Asks = access.Asks{access.Shows: {"key.raed"}} },
+		} {
+			keys = secrets.NewKeyService(nil, nil)
+			row = keys.Rows()["RotateKey"]
+			spoil(&row)
+			keys.Rows()["RotateKey"] = row
+			wantError("with a wrong part of a row", "RotateKey "+want, keys)
+		}
 	})
 }
 

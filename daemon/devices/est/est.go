@@ -68,8 +68,12 @@ func New(cfg Config) *Server {
 	s.enrol, s.renew = operation, operation
 	s.enrol.Name, s.enrol.EvidenceInMessage, s.enrol.Resolve = "est/simpleenroll", s.enrolmentEvidence, s.enrolmentTarget
 	s.renew.Name, s.renew.EvidenceInMessage, s.renew.Resolve = "est/simplereenroll", renewalEvidence, s.renewalTarget
+	s.renew.Asks = access.Asks{access.Needs: {policy.DeviceRenew}}
 	return s
 }
+
+// Operations returns the rules by which the server authorizes its requests.
+func (s *Server) Operations() []*access.Operation { return []*access.Operation{&s.enrol, &s.renew} }
 
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	began, reason := time.Now(), "unspecified"

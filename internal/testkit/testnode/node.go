@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -21,6 +22,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/config"
+	"warder/daemon/core/rpc"
 	"warder/hsm/hsmtest"
 	"warder/internal/testkit/memnet"
 	"warder/keystore/keystoretest"
@@ -174,6 +176,9 @@ func (n *Node) Launch(t testing.TB) *Running {
 	t.Cleanup(func() { // a failed test must not remove the files of a running node
 		stop()
 		<-finished
+		if _, rest, isLogged := strings.Cut(n.Output.String(), rpc.UnlistedAsk); isLogged {
+			t.Errorf("%s; add it to Asks: %s", rpc.UnlistedAsk, strings.SplitN(rest, "\n", 2)[0])
+		}
 	})
 	return run
 }
