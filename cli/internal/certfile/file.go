@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"warder/cli/internal/failure"
 	"warder/internal/durable"
@@ -64,10 +65,18 @@ func WriteNew(path string, data []byte, mode fs.FileMode) error {
 
 // CheckNotExist returns an error if one of the files exists. Commands call it before a request whose result they must write to these files.
 func CheckNotExist(paths ...string) error {
+	var existing []string
 	for _, path := range paths {
 		if _, err := os.Lstat(path); err == nil {
-			return failure.New("move the file away or choose another path; warder does not overwrite files", "%s exists", path)
+			existing = append(existing, path)
 		}
 	}
-	return nil
+	switch len(existing) {
+	case 0:
+		return nil
+	case 1:
+		return failure.New("move the file away or choose another path; warder does not overwrite files", "%s exists", existing[0])
+	}
+	return failure.New("move these files away and repeat the command, or choose another directory; warder does not overwrite files",
+		"%s exists, as well as %s", existing[0], strings.Join(existing[1:], " and "))
 }

@@ -35,7 +35,8 @@ func newFeedSignCmd(sess *session.Session) *cobra.Command {
 		Long: `Sign each line that is not empty, and print the feed. A line can have 64 KiB of UTF-8. Others are reported and left out.
 
 The readings are numbered across runs and tokens. The last number is in a file beside the token's, with .position added to its name.
-The command notices a new token by itself.`,
+The command notices a new token by itself. While the token is expired or used up, it leaves the readings out, and keeps running.
+If it has left out a line, the exit code is 2.`,
 		Example: "  read-meter | warder feed sign --token-file feed.json | mosquitto_pub -l -t meters/7",
 		RunE:    func(_ *cobra.Command, args []string) error { return signFeed(sess, path, fileOrStdin(args)) },
 	}
@@ -58,21 +59,34 @@ func signFeed(sess *session.Session, tokenPath, source string) error {
 		return failure.New("delete the file to start a new stream", "cannot read %s", positionPath)
 	}
 	var signer *feed.Signer
-	skipped := 0
+	var lastProblem error
+	skipped, waitsForToken := 0, false
 	err := sess.EachLines(sess.Context(), "readings", source, feed.MaxData, func(lines []input.Line) (err error) {
-		if token.hasChanged() {
-			if signer, err = loadSigner(tokenPath, position); err != nil {
+		if token.hasChanged() || waitsForToken {
+			switch renewed, err := loadSigner(tokenPath, position); {
+			case err == nil:
+				signer = renewed
+			case signer == nil:
 				return err
+			default: // another program may still be copying the file
+				sess.Noticef("the earlier token stays in use: %v", err)
 			}
 		}
 		var out []byte
-		for _, line := range lines {
-			if out, err = signer.Append(out, string(line.Text), time.Now()); errors.Is(err, feed.ErrMalformed) { // a live feed must go on
+		for _, line := range lines { // a live feed must go on after any line
+			out, err = signer.Append(out, string(line.Text), time.Now())
+			needsToken := errors.Is(err, feed.ErrToken)
+			switch {
+			case needsToken && !waitsForToken:
+				sess.Noticef("from line %d on, readings are left out: %v; %s", line.Number, err, signHint(err))
+			case err != nil && !needsToken:
 				sess.Noticef("line %d is not signed: %v", line.Number, err)
-				skipped, err = skipped+1, nil
-			} else if err != nil {
-				err = failure.Refusal("check the clock, or get a new token: warder feed token", "line %d: %w", line.Number, err)
-				break
+			case err == nil && waitsForToken:
+				sess.Noticef("from line %d on, readings are signed again", line.Number)
+			}
+			waitsForToken = needsToken
+			if err != nil {
+				skipped, lastProblem = skipped+1, err
 			}
 		}
 		position = signer.Position
@@ -80,13 +94,20 @@ func signFeed(sess *session.Session, tokenPath, source string) error {
 		if err := certfile.WriteShared(positionPath, text, 0o600); err != nil {
 			return failure.New("check the disk", "store the position: %w", err)
 		}
-		_, writeErr := sess.Stdout.Write(out)
-		return cmp.Or(err, writeErr)
+		_, err = sess.Stdout.Write(out)
+		return err
 	})
 	if err == nil && skipped > 0 {
-		return failure.Refusal("encode such readings, for example in base64", "lines that are not signed: %d", skipped)
+		return failure.Refusal(signHint(lastProblem), "lines that are not signed: %d; the last: %w", skipped, lastProblem)
 	}
 	return err
+}
+
+func signHint(err error) string {
+	if errors.Is(err, feed.ErrMalformed) {
+		return "encode such readings, for example in base64"
+	}
+	return "check the clock, or get a new token: warder feed token"
 }
 
 func loadSigner(path string, at feed.Position) (signer *feed.Signer, err error) {
@@ -175,7 +196,7 @@ func verifyFeed(sess *session.Session, file *changedFile, o feed.Options, source
 			reading, err := verifier.Verify(line.Text)
 			if err != nil {
 				problems++
-				sess.Noticef("line %d: %v", line.Number, err)
+				sess.Noticef("line %d: %v%s", line.Number, err, verifyHint(err, o))
 			}
 			if reading == nil {
 				continue
@@ -194,4 +215,19 @@ func verifyFeed(sess *session.Session, file *changedFile, o feed.Options, source
 		return failure.Refusal("trust only the readings that were printed", "valid readings: %d, problems: %d", valid, problems)
 	}
 	return err
+}
+
+// verifyHint returns the next step for a problem that an honest feed can have.
+func verifyHint(err error, o feed.Options) string {
+	switch {
+	case errors.Is(err, feed.ErrStale) && o.MaxAge == feed.Forever:
+		return "; that is in the future, so check both clocks"
+	case errors.Is(err, feed.ErrStale):
+		return "; for readings older than " + output.Duration(o.MaxAge) + ", raise --max-age; otherwise check both clocks"
+	case errors.Is(err, feed.ErrOldTrust):
+		return "; run warder feed trust again, or raise --max-trust-age"
+	case errors.Is(err, feed.ErrPurpose):
+		return "; check --purpose and --from"
+	}
+	return ""
 }

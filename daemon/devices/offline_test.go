@@ -1,0 +1,76 @@
+package devices_test
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"warder/cli"
+	"warder/internal/testkit/testnode"
+)
+
+func TestFeedSignOutlivesItsTokens(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFleetFixture(t, "")
+		renew := "feed token --ttl 1m --max-uses 2 --out $DIR/token" + f.enrol("a")
+		f.Warder(renew)
+		stdin, meter := io.Pipe()
+		var stdout, stderr testnode.LockedBuffer
+		code := make(chan int, 1)
+		go func() {
+			defer stdin.Close()
+			code <- cli.Run(t.Context(), cli.Env{
+				Args:  []string{"feed", "sign", "--token-file", f.Dir + "/token"},
+				Stdin: stdin, Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" },
+			})
+		}()
+		send := func(lines string) {
+			fmt.Fprintln(meter, lines)
+			time.Sleep(time.Second)
+		}
+		send("one")
+		time.Sleep(time.Minute)
+		send("expired\nexpired")
+		f.Warder(renew)
+		send("two\nthree\nspent")
+		f.Warder(renew)
+		send("four")
+		f.Check(os.Remove(f.Dir + "/token"))
+		send("five")
+		meter.Close()
+		if got := <-code; got != 2 {
+			t.Errorf("exit code %d, although readings were left out", got)
+		}
+		f.Match("feed sign", stderr.String(), []string{"line 2 on.*warder feed token", "!line 3", "line 4 on.*again", "line 6 on", "signed: 3"})
+
+		f.WriteFile("feed", []byte(stdout.String()))
+		f.Warder("feed trust -n plant --out $DIR/trust")
+		f.Check(f.Run.End())
+		time.Sleep(12 * time.Minute)
+		const verify = "feed verify --trust $DIR/trust $DIR/feed --from-start"
+		f.Fails(verify, "stale.*older than 5m.*--max-age")
+		f.Fails(verify+" --max-trust-age 1m", "warder feed trust.*--max-trust-age")
+		f.Fails(verify+" --purpose order", "check --purpose")
+		f.Warder(verify+" --max-age 1h", `\A.* one\n.* two\n.* three\n.* four\n.* 5 .* five\n\z`)
+	})
+}
+
+func TestExpiredDeviceEnrolsIntoItsOldDirectory(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFleetFixture(t, "--lifetime 1m")
+		asDevice := f.enrol("a")
+		time.Sleep(61 * time.Second)
+		f.WriteFile("token", []byte(f.token("a")))
+		const enrol = "device enrol --enrolment-token @$DIR/token --out $DIR/a"
+		files := []string{"a/certificate.pem", "a/ca.pem", "a/context.yaml"}
+		f.Fails(enrol, append(files, "move these files away and repeat")...)
+		for _, name := range files {
+			f.Check(os.Remove(filepath.Join(f.Dir, name)))
+		}
+		f.Warder(enrol)
+		f.Warder("identity renew" + asDevice)
+	})
+}
