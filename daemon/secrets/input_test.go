@@ -92,3 +92,17 @@ func TestValuesAsPeopleTypeThem(t *testing.T) {
 		}
 	})
 }
+
+func TestTheLimitOfAPolicyIsTheSameInEachEncoding(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		const statement = "forbid (principal is Device, action, resource);"
+		longest := statement + strings.Repeat("\n", 64<<10-len(statement))
+		for form, file := range usertexttest.Saved(longest) {
+			f.WriteFile("policy", file)
+			f.Warder("policy put shop/long $DIR/policy")
+			f.WriteFile("policy", usertexttest.Saved(longest + "\n")[form])
+			f.Fails("policy put shop/long $DIR/policy", "the limit is 65536 bytes")
+		}
+	})
+}

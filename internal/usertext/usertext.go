@@ -27,24 +27,40 @@ var ErrTooLarge = errors.New("too large")
 func ReadBytes(from io.Reader, limit int) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(from, int64(limit)+1))
 	if err == nil && len(data) > limit {
-		return nil, fmt.Errorf("%w: the limit is %d bytes", ErrTooLarge, limit)
+		return nil, tooLarge(limit)
 	}
 	return data, err
 }
 
+func tooLarge(limit int) error { return fmt.Errorf("%w: the limit is %d bytes", ErrTooLarge, limit) }
+
+// ReadText reads to the end, and applies [Normalize]. The limit applies to the result, so that it is the same in each encoding.
+func ReadText(from io.Reader, limit int) ([]byte, error) {
+	data, err := ReadBytes(from, min(4*(limit+1), MaxFile)) // in UTF-16, CR LF has four bytes
+	defer clear(data)
+	text := Normalize(data)
+	if errors.Is(err, ErrTooLarge) || len(text) > limit {
+		clear(text)
+		return nil, tooLarge(limit)
+	}
+	return text, err
+}
+
 // ReadFile reads a file of at most [MaxFile] bytes, and applies [Normalize].
-func ReadFile(path string) ([]byte, error) {
+func ReadFile(path string) ([]byte, error) { return ReadShortFile(path, MaxFile) }
+
+// ReadShortFile is [ReadText] for a file.
+func ReadShortFile(path string, limit int) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	data, err := ReadBytes(file, MaxFile)
+	text, err := ReadText(file, limit)
 	if errors.Is(err, ErrTooLarge) {
 		return nil, fmt.Errorf("%s is %w", path, err)
 	}
-	defer clear(data)
-	return Normalize(data), err
+	return text, err
 }
 
 const byteOrderMark = "\uFEFF"

@@ -92,10 +92,10 @@ func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err err
 	if o.settings.Conditions, err = parseConditions(o.conditions); err != nil {
 		return err
 	}
-	if o.settings.Keys, err = readOptionalFile(sess, "--keys-file", o.keysFile); err != nil {
+	if o.settings.Keys, err = readOptionalFile(sess, "--keys-file", o.keysFile, 32<<10); err != nil {
 		return err
 	}
-	if o.settings.CaCertificatePem, err = readOptionalFile(sess, "--issuer-ca", o.caFile); err != nil {
+	if o.settings.CaCertificatePem, err = readOptionalFile(sess, "--issuer-ca", o.caFile, 8<<10); err != nil {
 		return err
 	}
 	return sess.WithClient(func(c *session.Client) error {
@@ -122,11 +122,11 @@ func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err err
 
 // readOptionalFile returns the text of a file, or "" if path is empty.
 // It refuses an empty file, because the node would treat the setting as not given.
-func readOptionalFile(sess *session.Session, flag, path string) (string, error) {
+func readOptionalFile(sess *session.Session, flag, path string, limit int) (string, error) {
 	if path == "" {
 		return "", nil
 	}
-	text, err := sess.ReadText(flag, path)
+	text, err := sess.ReadLongText(flag, path, limit)
 	if err == nil && len(text) == 0 {
 		return "", failure.New("check the input", "%s is empty", flag)
 	}

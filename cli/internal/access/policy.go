@@ -63,7 +63,7 @@ such a permit, of identities, groups and credentials that do not exist, of missp
   );
   END`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, err := sess.ReadText("policy", strings.TrimPrefix(args[1], "@"))
+			text, err := sess.ReadLongText("policy", strings.TrimPrefix(args[1], "@"), input.MaxPolicy)
 			if err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -89,11 +90,14 @@ func readFolder(dir, ownNamespace, audience string) (objects, error) {
 }
 
 func readObject(dir, file string, r ref, audience string) (*object, error) {
-	data, err := usertext.ReadFile(filepath.Join(dir, file))
-	if err != nil {
-		return nil, err
+	limit := usertext.MaxSettingsFile
+	if r.kind == policy {
+		limit = maxPolicy
 	}
-	text := usertext.Normalize(data)
+	text, err := usertext.ReadShortFile(filepath.Join(dir, file), limit)
+	if err != nil {
+		return nil, cmp.Or(errors.Unwrap(err), err) // the caller adds the path
+	}
 	if err := usertext.Check(text); err != nil {
 		return nil, err
 	}

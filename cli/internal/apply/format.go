@@ -22,8 +22,7 @@ import (
 	"warder/internal/usertext"
 )
 
-// maxPolicy is the size in bytes of the longest policy that a node accepts.
-const maxPolicy = 64 << 10
+const maxPolicy = input.MaxPolicy
 
 // keysOf returns the fields of a message that are keys in files. The others are in the file's path, or are set by the nodes.
 func keysOf(m protoreflect.Message) (keys []protoreflect.FieldDescriptor) {
@@ -45,9 +44,6 @@ func keysOf(m protoreflect.Message) (keys []protoreflect.FieldDescriptor) {
 // parse returns the settings in a file's text.
 func parse(r ref, text []byte) (proto.Message, error) {
 	if r.kind == policy {
-		if len(text) > maxPolicy {
-			return nil, errors.New("a policy can have at most 64 KiB")
-		}
 		statements, err := cedar.NewPolicyListFromBytes("", text)
 		if err == nil && len(statements) == 0 {
 			err = errors.New("the policy has no statement")
@@ -142,6 +138,7 @@ func parseValue(node *yaml.Node, field protoreflect.FieldDescriptor, empty proto
 		}
 		return protoreflect.ValueOfMessage(p.ProtoReflect()), nil
 	case field.Kind() == protoreflect.BoolKind:
+		text = strings.ToLower(text)
 		if text != "true" && text != "false" {
 			return invalid("true or false")
 		}
@@ -149,7 +146,8 @@ func parseValue(node *yaml.Node, field protoreflect.FieldDescriptor, empty proto
 	case field.Kind() == protoreflect.EnumKind:
 		var known []string
 		for i, values := 1, field.Enum().Values(); i < values.Len(); i++ {
-			if known = append(known, enumName(field, values.Get(i).Number())); known[i-1] == text {
+			known = append(known, enumName(field, values.Get(i).Number()))
+			if strings.EqualFold(known[i-1], text) {
 				return protoreflect.ValueOfEnum(values.Get(i).Number()), nil
 			}
 		}

@@ -89,7 +89,8 @@ func (r *Reader) ReadStdin(what string) ([]byte, error) {
 func (r *Reader) ReadSecretText(what, source string) (string, error) {
 	data, err := r.ReadSecret(what, source)
 	if err == nil {
-		data, err = decode(what, data)
+		data = usertext.Normalize(data)
+		err = checkText(what, data)
 	}
 	if err != nil {
 		return "", err
@@ -112,21 +113,23 @@ func (r *Reader) ReadText(what, path string) ([]byte, error) {
 	return r.ReadLongText(what, path, usertext.MaxFile)
 }
 
-// ReadLongText is ReadText for a file of up to limit bytes.
+// MaxPolicy is the size in bytes of the longest policy that a node accepts.
+const MaxPolicy = 64 << 10
+
+// ReadLongText is ReadText for a text of up to limit bytes.
 func (r *Reader) ReadLongText(what, path string, limit int) ([]byte, error) {
-	data, err := r.ReadLongFile(what, path, limit)
+	data, err := r.read(what, path, limit, usertext.ReadText)
 	if err != nil {
 		return nil, err
 	}
-	return decode(what, data)
+	return data, checkText(what, data)
 }
 
-func decode(what string, data []byte) ([]byte, error) {
-	text := usertext.Normalize(data)
+func checkText(what string, text []byte) error {
 	if err := usertext.Check(text); err != nil {
-		return nil, failure.New("save it as plain text in UTF-8", "%s: %w", what, err)
+		return failure.New("save it as plain text in UTF-8", "%s: %w", what, err)
 	}
-	return text, nil
+	return nil
 }
 
 // ReadFile returns the bytes of a file, or of stdin if the path is "-".
@@ -136,12 +139,16 @@ func (r *Reader) ReadFile(what, path string) ([]byte, error) {
 
 // ReadLongFile is ReadFile for a file of up to limit bytes.
 func (r *Reader) ReadLongFile(what, path string, limit int) ([]byte, error) {
+	return r.read(what, path, limit, usertext.ReadBytes)
+}
+
+func (r *Reader) read(what, path string, limit int, readAll func(io.Reader, int) ([]byte, error)) ([]byte, error) {
 	file, err := r.open(what, path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	data, err := usertext.ReadBytes(file, limit)
+	data, err := readAll(file, limit)
 	switch {
 	case errors.Is(err, usertext.ErrTooLarge):
 		return nil, failure.New("use a smaller input", "%s is %w", what, err)
@@ -186,7 +193,7 @@ func (r *Reader) open(what, path string) (io.ReadCloser, error) {
 
 // ReadCSR reads a certificate request in PEM or DER.
 func (r *Reader) ReadCSR(path string) (*x509.CertificateRequest, error) {
-	data, err := r.ReadFile("certificate request", path)
+	data, err := r.ReadLongFile("certificate request", path, MaxKeyFile)
 	if err != nil {
 		return nil, err
 	}

@@ -82,7 +82,7 @@ func readChanges(c *session.Client, deleted []string, approval string) (changes 
 		if len(pair) == 1 {
 			return nil, failure.New(usage, "the policy %s has no file", pair[0])
 		}
-		text, err := c.ReadText("policy", strings.TrimPrefix(pair[1], "@"))
+		text, err := c.ReadLongText("policy", strings.TrimPrefix(pair[1], "@"), input.MaxPolicy)
 		if err != nil || len(text) == 0 {
 			return nil, cmp.Or(err, failure.New(usage, "the file of the policy %s is empty", pair[0]))
 		}

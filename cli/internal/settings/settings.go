@@ -26,7 +26,7 @@ type Context struct {
 }
 
 func Read(path string) (Context, error) {
-	text, err := usertext.ReadFile(path)
+	text, err := usertext.ReadShortFile(path, usertext.MaxSettingsFile)
 	if err != nil {
 		return Context{}, err
 	}

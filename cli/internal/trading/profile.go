@@ -17,6 +17,9 @@ import (
 	"warder/internal/usertext"
 )
 
+// maxProfile is the size in bytes of the longest profile that a node accepts.
+const maxProfile = 128 << 10
+
 func newExchangePutCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "put FILE", Short: "Store a profile of your own, or additions to a built-in one",
@@ -29,7 +32,7 @@ move them with "warder credential set-profile". Every operator can read the file
 The command needs the action exchange.configure.`,
 		Example: "  warder exchange put inventory.yaml",
 		RunE: func(_ *cobra.Command, args []string) error {
-			file, err := sess.ReadText("profile", args[0])
+			file, err := sess.ReadLongText("profile", args[0], maxProfile)
 			if err != nil {
 				return err
 			}
