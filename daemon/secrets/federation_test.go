@@ -156,6 +156,22 @@ func TestFederatedTokensNeedAPermitAndOpenNothingInWarder(t *testing.T) {
 	})
 }
 
+func TestShortTokenFilesForAzureHaveAWarning(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFederationFixture(t)
+		f.Warder("identity issue workload:shop/web --ttl 10m --out $DIR/brief")
+		for flags, pattern := range map[string]string{
+			"api://AzureADTokenExchange --federate-ttl 5m":                 "Azure's SDKs.*--federate-ttl",
+			"api://AzureADTokenExchangeUSGov --federate-ttl 13m":           "Azure's SDKs",
+			"api://AzureADTokenExchange --context $DIR/brief/context.yaml": "Azure's SDKs",
+			"api://AzureADTokenExchange":                                   "!Azure's SDKs",
+			"sts.amazonaws.com --federate-ttl 5m":                          "!Azure's SDKs",
+		} {
+			f.WantExit(0, "agent secrets --once --context $DIR/web/context.yaml --federate $DIR/token=shop/cloud:"+flags, pattern)
+		}
+	})
+}
+
 func TestTokenFilesAreRenewedAndWithdrawn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFederationFixture(t)

@@ -49,7 +49,11 @@ type tokenFile struct {
 	users   *flock.Flock // shared by all commands that keep this path
 
 	renewAt, expires time.Time // by this machine's wall clock, which also runs while the machine sleeps
+	hasWarned        bool      // of a short lifetime
 }
+
+// minAzureLifetime leaves ten minutes to a token that is about to be replaced. Azure's SDKs cache a file's content that long.
+const minAzureLifetime = 14 * time.Minute
 
 type tokenFiles []*tokenFile
 
@@ -158,6 +162,12 @@ func (f *tokenFile) write(ctx context.Context, c *session.Client) error {
 		c.LogWarnings(reply.GetWarnings())
 	}
 	now, lifetime := time.Now().Round(0), reply.GetExpiresIn().AsDuration()
+	if lifetime < minAzureLifetime && f.isFor("AZURE") && !f.hasWarned {
+		f.hasWarned = true
+		c.LogWarnings([]string{fmt.Sprintf("the token in %s lasts %s, but Azure's SDKs read the file only every 10m, "+
+			"and can send an expired token: --federate-ttl, and your certificate or sign-in, should last at least 15m",
+			f.path, output.Duration(lifetime.Round(time.Second)))})
+	}
 	f.renewAt, f.expires = now.Add(lifetime/4), now.Add(lifetime) // early, so that two thirds always remain
 	return nil
 }
