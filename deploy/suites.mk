@@ -95,6 +95,7 @@ deploying: trial-image deps deps-sshd deps-kms
 .PHONY: federation
 # Give tokens and SSH certificates to real verifiers, as root; needs micromamba. RUN= selects tests.
 federation: build deps deps-sshd
+	@deploy/install-packages gpg-agent
 	@deploy/install-programs $(BIN)/programs kubernetes-server kubernetes-client etcd minio-server
 	@deploy/install-programs $(BIN)/aws awscli=2
 	go build -C internal/e2e/clients -o $(BIN)/verify-oidc ./oidc

@@ -3,6 +3,7 @@ package secrets_test
 import (
 	"fmt"
 	"maps"
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"warder/internal/testkit/testnode"
+	"warder/internal/testkit/usertexttest"
 )
 
 const (
@@ -156,12 +158,56 @@ func TestSignersRotateInTwoStepsAndWaitAfterARestore(t *testing.T) {
 	})
 }
 
+func TestEachRestoreNeedsAConfirmationOfEachSigner(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		addSSHSigner(f)
+		f.Warder("signer put shop/servers-2 --ssh")
+		for range 2 {
+			f.Restore(f.BackUp("--full", "full"))
+			f.Fails(certify, "nothing after the restore")
+			f.Warder("signer confirm shop/servers --yes")
+			f.Warder(certify)
+			f.Fails("signer export shop/servers-2 --out $DIR", "nothing after the restore")
+		}
+	})
+}
+
+func TestPublicSSHKeysInOtherFormats(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		addSSHSigner(f)
+		expect := func(file []byte, want string) {
+			f.WriteFile("id.pub", file)
+			if got := string(ssh.MarshalAuthorizedKey(sshCertificate(f, "").Key)); strings.Fields(got)[1] != strings.Fields(want)[1] {
+				t.Errorf("%q is read as %s", file, got)
+			}
+		}
+		blob := strings.Fields(userKey)[1]
+		for _, file := range usertexttest.Saved("---- BEGIN SSH2 PUBLIC KEY ----\nSubject: ann\nComment: \"two \\\nlines\"\n" +
+			blob[:64] + "\n" + blob[64:] + "\n---- END SSH2 PUBLIC KEY ----\n") {
+			expect(file, userKey)
+		}
+		keygen := func(args ...string) []byte {
+			out, err := exec.CommandContext(t.Context(), "ssh-keygen", append(args, "-f", f.Dir+"/rsa")...).Output()
+			f.Check(err)
+			return out
+		}
+		keygen("-t", "rsa", "-b", "2048", "-m", "PEM", "-N", "")
+		for _, format := range []string{"RFC4716", "PKCS8", "PEM"} {
+			expect(keygen("-e", "-m", format), f.ReadFile("rsa.pub"))
+		}
+		f.Fails(certify+" --public-key $DIR/rsa", "not a file with a public SSH key")
+	})
+}
+
 func TestApplyStoresSignersAndNeverDeletesThem(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
 		f.Warder("signer put shop/servers --ssh")
 		f.Warder("export $DIR/config shop")
 		f.Match("the file", f.ReadFile("config/shop/signers/servers.yaml"), []string{`\Assh: true\n\z`})
+		f.WriteFile("config/shop/signers/servers.yaml", []byte("ssh: True"))
 		f.Warder("signer put shop/other --ssh")
 		put := func(text string) { f.WriteFile("config/shop/signers/cloud.yaml", []byte(text)) }
 		put("issuer_url: https://a.example.com")

@@ -1,9 +1,6 @@
 package secrets
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
-	"errors"
 	"fmt"
 	"path"
 	"strings"
@@ -11,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/crypto/ssh"
-	"golang.org/x/crypto/ssh/agent"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/client"
@@ -33,6 +29,9 @@ func newSSHCmd(sess *session.Session) *cobra.Command {
 		Short: "Put a short-lived SSH certificate into your ssh-agent",
 		Long: `Make a key on this machine, get a certificate for it, and give both to your ssh-agent until the certificate expires. Plain ssh then
 works. A permit must name the action ssh.sign for each principal, and ssh.forward for forwarding.
+
+If your agent has many keys, or you set IdentitiesOnly, add the line that the command prints to ~/.ssh/config. It names a copy of the
+certificate in ~/.ssh/warder. gpg-agent cannot hold certificates: certify one of its keys with --public-key.
 
 The certificate cannot be revoked. It ends no later than your own certificate or sign-in.`,
 		Example: "  warder ssh shop/servers --user deploy\n  warder ssh shop/servers --public-key ~/.ssh/id_ed25519_sk.pub --ttl 10m",
@@ -60,6 +59,9 @@ The certificate cannot be revoked. It ends no later than your own certificate or
 			err = failure.WithHint(err, client.ErrPermissionDenied, fmt.Sprintf(
 				"check --user (%s) and --ttl (%s): a permit must name the action ssh.sign for them, and ssh.forward for forwarding",
 				strings.Join(request.GetPrincipals(), ", "), output.Duration(ttl)))
+			if err == nil && keyFile == "" {
+				defer adviseSSHConfig(c, &request, reply.GetCertificate())
+			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Rows("principal", request.GetPrincipals())
 				t.Row("expires", output.Time(reply.GetExpiresAt()))
@@ -77,12 +79,22 @@ The certificate cannot be revoked. It ends no later than your own certificate or
 	return cmd
 }
 
+func adviseSSHConfig(c *session.Client, request *warderv1.SignSSHKeyRequest, certificate string) {
+	line, err := writeForSSHConfig(c, request, certificate)
+	switch {
+	case err != nil:
+		c.Noticef("the certificate has no copy for ssh_config, so ssh may not offer it; if a login fails, use --public-key: %v", err)
+	case !c.JSON():
+		c.Notice("with many keys or IdentitiesOnly, add this line below these servers' Host in ~/.ssh/config: " + line)
+	}
+}
+
 func certifyKeyFile(c *session.Client, request *warderv1.SignSSHKeyRequest, keyFile, certificateFile string) (*warderv1.SignSSHKeyResponse, error) {
-	text, err := c.ReadText("public key", keyFile)
+	text, err := c.ReadLongText("public key", keyFile, input.MaxKeyFile)
 	if err != nil {
 		return nil, err
 	}
-	key, _, _, _, err := ssh.ParseAuthorizedKey(text) // a private key must not leave the machine
+	key, err := input.ParseSSHKey(text) // a private key must not leave the machine
 	if err != nil || keyFile == "-" {
 		return nil, failure.New("name a file such as ~/.ssh/id_ed25519.pub", "%s is not a file with a public SSH key", keyFile)
 	}
@@ -92,58 +104,4 @@ func certifyKeyFile(c *session.Client, request *warderv1.SignSSHKeyRequest, keyF
 		return nil, err
 	}
 	return reply, writePublicFile(certificateFile, reply.GetCertificate())
-}
-
-// certifyIntoAgent connects to the agent first, so that a missing one wastes no approval.
-func certifyIntoAgent(c *session.Client, request *warderv1.SignSSHKeyRequest) (*warderv1.SignSSHKeyResponse, error) {
-	const hint = `start OpenSSH's agent with eval "$(ssh-agent)", or certify a key in a file with --public-key`
-	socket := c.Getenv("SSH_AUTH_SOCK")
-	if socket == "" {
-		return nil, failure.New(hint, "there is no ssh-agent: SSH_AUTH_SOCK is not set")
-	}
-	connection, err := c.Env.Network.Dial(c.Context(), "unix", socket)
-	if err != nil {
-		return nil, failure.New(hint, "connect to the ssh-agent: %w", err)
-	}
-	defer connection.Close()
-	public, private, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	key, err := ssh.NewPublicKey(public)
-	if err != nil {
-		return nil, err
-	}
-	request.PublicKey = string(ssh.MarshalAuthorizedKey(key))
-	reply, err := c.Signers.SignSSHKey(c.Context(), request)
-	if err != nil {
-		return nil, err
-	}
-	parsed, _, _, _, err := ssh.ParseAuthorizedKey([]byte(reply.GetCertificate()))
-	certificate, ok := parsed.(*ssh.Certificate)
-	if err != nil || !ok {
-		return nil, failure.New("run warder diagnose", "the node has returned no SSH certificate")
-	}
-	signer := output.FullName(request.GetNamespace(), request.GetName())
-	if err := replaceInAgent(agent.NewClient(connection), agent.AddedKey{
-		PrivateKey: private, Certificate: certificate, LifetimeSecs: uint32(reply.GetExpiresIn().GetSeconds()) + 1, // 0 would mean for ever
-		Comment: fmt.Sprintf("warder %s %s %s", session.ClusterLabel(c.Settings), signer, strings.Join(request.GetPrincipals(), ",")),
-	}); err != nil {
-		return nil, failure.New(hint, "give the certificate to the ssh-agent: %w", err)
-	}
-	return reply, nil
-}
-
-// replaceInAgent adds a key, and removes the earlier ones with its comment. By default, sshd lets a client try only six keys.
-func replaceInAgent(keys agent.Agent, added agent.AddedKey) error {
-	earlier, err := keys.List()
-	if err := errors.Join(err, keys.Add(added)); err != nil {
-		return err
-	}
-	for _, key := range earlier {
-		if key.Comment == added.Comment {
-			_ = keys.Remove(key) // it may just have expired
-		}
-	}
-	return nil
 }

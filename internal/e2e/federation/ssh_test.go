@@ -65,6 +65,43 @@ func TestSSHDAdmitsOnlyTheRightCertificate(t *testing.T) {
 	refused(withFile, "Certificate invalid: expired")
 }
 
+func TestSSHBesideOtherKeysAgentsAndCAs(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, 1)
+	guide := func(text string) string {
+		return strings.NewReplacer("/etc/ssh", s.dir, "~", s.dir, "deploy", programs.SSHUser, "example.com", testcluster.TrustDomain).
+			Replace(s.guideBlock(text))
+	}
+	s.write("all.cedar", `permit (principal, action == Action::"ssh.sign", resource);`)
+	s.run(guide("--ssh") + `warder policy put system/ssh all.cedar
+		for key in vault old gpg; do ssh-keygen -q -t ed25519 -N '' -f $key; done
+		tr -d '\n' <vault.pub >trusted-user-ca-keys.pem
+		ssh-keygen -q -s vault -I old -n ` + programs.SSHUser + " old.pub\n" + guide("user-cas.pub") + guide("principals-deploy"))
+	sshd := programs.StartSSHD(t, "TrustedUserCAKeys "+s.path("user-cas.pub"), guide("Match User"))
+	ssh := "ssh -F " + sshd.Config + " "
+	s.run(ssh + "-i old web-1 true")
+
+	s = s.with("SSH_AUTH_SOCK=" + s.path("agent"))
+	s.start("agent", "ssh-agent -D -a $SSH_AUTH_SOCK")
+	s.await("test -S agent")
+	const certify = "warder ssh shop/servers --user "
+	s.run(certify + "ann; " + ssh + "web-1 true; ssh-add -D")
+	s.run("for user in a b c d e f; do " + certify + "$user; done")
+	printed := regexp.MustCompile("IdentityFile .*").FindString(s.run(certify + programs.SSHUser))
+	s.fails(ssh+"web-1 true", "Too many authentication failures")
+	for _, lines := range []string{printed, guide("Host web-*")} {
+		s.write("config", "Include "+sshd.Config+"\n"+lines)
+		s.run("ssh -F config web-1 true; " + certify + programs.SSHUser + "; ssh -F config -o IdentitiesOnly=yes web-1 true")
+	}
+
+	s.write("pinentry", "#!/bin/sh\necho OK; while read -r line; do echo OK; done") // chooses no passphrase
+	s.write("script", "if "+certify+"ann; then exit 1; fi; test -z \"$(ls gnupg/private-keys-v1.d)\"; ssh-add gpg; rm gpg\n"+
+		strings.Replace(strings.TrimSpace(guide("agent.pub")), "\nssh ", "\n"+ssh, 1)+" echo admitted")
+	s.run(`chmod +x pinentry; mkdir -m 700 gnupg
+		gpg-agent --homedir $PWD/gnupg --enable-ssh-support --disable-scdaemon --pinentry-program $PWD/pinentry --daemon bash -e script`,
+		"cannot hold SSH certificates", "admitted")
+}
+
 // logIn gives an operator an authenticator app, and runs "warder login".
 func (s scene) logIn(operator string) scene {
 	invitation := s.run("warder factor invite " + operator + " --socket " + s.Nodes[0].Socket() + ` --format json 2>/dev/null | sed -n 's/.*"token": *"\([^"]*\)".*/\1/p'`)
