@@ -115,6 +115,30 @@ func TestReplayClaimsOnlyWhatARecordShows(t *testing.T) {
 	}
 }
 
+func TestReplayTellsSimilarRequestsApart(t *testing.T) {
+	for _, c := range []struct {
+		fact, condition    string
+		permitted, refused any
+	}{
+		{"qty", "context.qty > 5", int64(1), int64(10)},
+		{"symbol", `context.symbol == "BTCUSDT"`, "BTCUSD", "BTCUSDT"},
+		{"borrows", "context.borrows", false, true},
+	} {
+		for position := range 3 {
+			values := []any{c.permitted, c.permitted, c.permitted}
+			values[position] = c.refused
+			n := nodeWithLog(t, len(values), func(i int) (string, string, map[string]any) {
+				return "operator:shop/ann", "credential.use", orderFacts(c.fact, values[i])
+			})
+			forbid := `forbid (principal, action == Action::"credential.use", resource) when { context has ` + c.fact + " && " + c.condition + "};"
+			got, err := n.Replay(t.Context(), shopPolicies(t, permitEverything+forbid), false)
+			if err != nil || len(got) != 1 || got[0].GetRequests() != 1 || got[0].GetOutcome() != warderv1.ReplayOutcome_REPLAY_OUTCOME_REFUSED {
+				t.Errorf("%s of %v: got %v, %v; want one refusal", c.fact, values, got, err)
+			}
+		}
+	}
+}
+
 // heapProbe measures the live heap while a replay runs, which asks its context at each record.
 type heapProbe struct {
 	context.Context
