@@ -16,6 +16,7 @@ BUF            := github.com/bufbuild/buf/cmd/buf@v1.75.0
 PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 PROTOC_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 GOLANGCI       := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+GOVULNCHECK    := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.8.0
 LOCAL_KMS      := github.com/nsmithuk/local-kms@v0.0.0-20260228092603-2a5e92d09ab6
 TORCHWOOD      := v0.6.1
@@ -52,7 +53,7 @@ deps:
 
 # Install what the tests need.
 deps-test: deps
-	@deploy/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules iproute2 libtpm2-pkcs11-1 swtpm tpm2-tools libengine-pkcs11-openssl
+	@deploy/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules iproute2 libtpm2-pkcs11-1 swtpm tpm2-tools libengine-pkcs11-openssl openssh-client
 	@deploy/install-postgresql
 
 # Install what the fault tests need.
@@ -181,14 +182,19 @@ tools:
 deps-s3:
 	@$(INSTALL_TOOLS) $(VERSITYGW)
 
-.PHONY: deps-lint deps-workflow workflow-check
+.PHONY: deps-lint deps-workflow workflow-check vulncheck
 deps-lint:
 	@$(INSTALL_TOOLS) $(GOLANGCI)
 
 lint: tools deps-lint ## lint the Go code and the .proto files
 	$(NICE) $(BIN)/golangci-lint run --allow-serial-runners ./...
 	cd deploy/release && $(NICE) $(BIN)/golangci-lint run --allow-serial-runners --build-tags release ./...
+	$(NICE) deploy/lint-new-lines $(BIN)/golangci-lint
 	$(BIN)/buf lint
+
+vulncheck: ## look for known vulnerabilities in Go and the dependencies; VULNDB= names a folder or URL with a copy of the database
+	@$(INSTALL_TOOLS) $(GOVULNCHECK)
+	$(BIN)/govulncheck $(if $(VULNDB),-db "$(if $(findstring ://,$(VULNDB)),$(VULNDB),file://$$(realpath -m '$(VULNDB)'))") $(or $(PKG),./...)
 
 deps-workflow:
 	@deploy/install-programs $(CACHE)/actionlint-$(ACTIONLINT) actionlint=$(ACTIONLINT)
