@@ -28,6 +28,9 @@ func withoutCertificate() []string {
 	return []string{"ClusterService/JoinCluster", "DeviceService/EnrolDevice", "DeviceService/ChallengeTPM", "FactorService/GetInvitation", "FactorService/AddFactor", "IssuerService/ExchangeProof"}
 }
 
+// longPoll is the only RPC without a record of its own. It confirms only what a recorded read has returned.
+const longPoll = "ConsumerService/WaitForSecrets"
+
 // TestEveryRequestIsRecordedOnce calls every RPC as callers of every kind. Each request of a known caller must leave exactly
 // one audit record, whether it succeeds or not. Each request of an unknown caller must be counted exactly once. A workload
 // without rights may only renew its own certificate and list the brokers.
@@ -60,6 +63,12 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 				records, strangers := n.AuditCounts(t)
 				records, strangers = records-allRecords, strangers-allStrangers
 				allRecords, allStrangers = allRecords+records, allStrangers+strangers
+				if procedure == longPoll && c.known {
+					if records+strangers != 0 || !bytes.Contains(got.Body, []byte(testnode.CanaryName)) {
+						t.Errorf("%s without a tag: %d records, and %s; want no record, and no confirmation", procedure, records, got.Body)
+					}
+					continue
+				}
 				if records+strangers != 1 || (records == 1) != c.known {
 					t.Errorf("%s, %s: %d records, and counted %d times; want one record for a known caller, or one count for an unknown caller", procedure, c.name, records, strangers)
 				}
@@ -74,6 +83,7 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 				}
 				needsNoRights := slices.Contains([]string{
 					"IdentityService/RenewCertificate", "LeaseService/ListBrokers", "AlertService/ReportAgent", "TurnService/TakeTurn",
+					"ConsumerService/ReportUse",
 				}, procedure)
 				if permitted := c.known && needsNoRights && got.Status == http.StatusOK; !permitted && !slices.Contains(c.reasons, got.Reason) {
 					t.Errorf("%s, %s: %d %s; want a refusal with one of %v", procedure, c.name, got.Status, got.Body, c.reasons)
@@ -111,6 +121,8 @@ func TestSecretsDoNotLeak(t *testing.T) {
 			got := n.Post(t, n.Operator, "/warder.v1."+procedure, bodies[procedure])
 			if procedure == "PlanService/ApplyPlan" {
 				before++ // its step has a record of its own
+			} else if procedure == longPoll {
+				before--
 			}
 			if after := n.AuditRecords(t); after != before+1 {
 				t.Errorf("%s by an operator: %d records; want 1", procedure, after-before)

@@ -151,7 +151,7 @@ func (m *member) runServices(ctx context.Context) error {
 		MinVersion:  minTLSVersion(m.cfg.TLS.MinVersion), MetricsAddress: m.cfg.Metrics.Listen, MetricsHandler: m.metrics.handler(),
 		HSMWorks: m.hsmWorks,
 		Live:     m.audit.Healthy, Ready: m.ready, Limits: withinMemoryLimit(m.cfg.Limits), Logger: m.logger,
-		Handler: http.HandlerFunc(m.serveTLS), Stream: isStream,
+		Handler: http.HandlerFunc(m.serveTLS), Stream: func(r *http.Request) bool { return isStream(r) || m.rpcs.IsLongPoll(r.URL.Path) },
 	})
 	if err != nil {
 		m.stop(errors.Join(errStopping, err))

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"bytes"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -84,10 +85,15 @@ func (m *member) savePeers(ctx context.Context) error {
 	})
 }
 
-// answerQuery sends this node's audit records to the member that makes a backup.
-func (m *member) answerQuery(_ context.Context, request []byte) ([]byte, error) {
+// answerQuery passes a member's query to the feature that it names. A query without a name asks for audit records to back up.
+func (m *member) answerQuery(ctx context.Context, request []byte) ([]byte, error) {
 	if !m.opened.Load() {
 		return nil, errors.New("the node is starting")
+	}
+	for _, parts := range m.parts {
+		if rest, isNamed := bytes.CutPrefix(request, []byte(parts.Name+"\n")); isNamed && parts.HandleQuery != nil {
+			return parts.HandleQuery(ctx, rest)
+		}
 	}
 	return backup.AnswerQuery(m.audit, *m.identity.saved.Load(), request)
 }

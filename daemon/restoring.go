@@ -25,6 +25,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/devices"
 	"warder/daemon/devices/ca"
+	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
 	"warder/daemon/trading/brokerlogin"
@@ -211,7 +212,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 		now := r.program.Clock()
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
 		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now), signingkey.NoteRestore(tx, now),
-			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now), signer.NoteRestore(tx), closing.NoteRestore(tx))
+			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now), signer.NoteRestore(tx), closing.NoteRestore(tx), consumer.NoteRestore(tx))
 	})
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)

@@ -69,6 +69,9 @@ type Entry struct {
 // an entry.
 func Prefix(kind string) kv.Key { return kv.K("entry", kind) }
 
+// Key returns the key to watch for changes of the entry.
+func (r Ref) Key() kv.Key { return r.key() }
+
 func (r Ref) key() kv.Key { return kv.K("entry", r.Kind, r.Namespace, r.Name) }
 
 // Active returns the active version. ok is false if there is none.

@@ -21,6 +21,7 @@ type Client struct {
 	Policies    warderv1connect.PolicyServiceClient
 	Approvals   warderv1connect.ApprovalServiceClient
 	Credentials warderv1connect.CredentialServiceClient
+	Consumers   warderv1connect.ConsumerServiceClient
 	Keys        warderv1connect.KeyServiceClient
 	Encryption  warderv1connect.EncryptionServiceClient
 	Databases   warderv1connect.DatabaseServiceClient
@@ -67,6 +68,7 @@ func Dial(config Config) (*Client, error) {
 	c.Policies = Service(c, warderv1connect.NewPolicyServiceClient)
 	c.Approvals = Service(c, warderv1connect.NewApprovalServiceClient)
 	c.Credentials = Service(c, warderv1connect.NewCredentialServiceClient)
+	c.Consumers = Service(c, warderv1connect.NewConsumerServiceClient)
 	c.Keys = Service(c, warderv1connect.NewKeyServiceClient)
 	c.Encryption = Service(c, warderv1connect.NewEncryptionServiceClient)
 	c.Databases = Service(c, warderv1connect.NewDatabaseServiceClient)

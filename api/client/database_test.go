@@ -91,9 +91,9 @@ func TestStoreKeepsADatabaseUserUnlessItIsRefused(t *testing.T) {
 		if err := store.ReleaseDatabaseUsers(t.Context()); err != nil || fmt.Sprint(cluster.released) != "[u1 u3 u4]" {
 			t.Errorf("released %v, %v", cluster.released, err)
 		}
-		store.refresh(t.Context())
+		store.refresh(t.Context(), store.names())
 		cluster.renewal = denied
-		store.refresh(t.Context())
+		store.refresh(t.Context(), store.names())
 		if _, err := store.Get(name); !errors.Is(err, ErrPermissionDenied) {
 			t.Errorf("after a refusal: %v", err)
 		}
@@ -111,7 +111,7 @@ func TestStoreKnowsWhichVersionsOfAUserStillWork(t *testing.T) {
 		defer store.Close()
 		want := func(link string, version uint32, previous time.Duration) {
 			t.Helper()
-			store.refresh(t.Context())
+			store.refresh(t.Context(), store.names())
 			got, err := store.Get(name)
 			left := store.UsableFor(t.Context(), name, version-1)
 			if link = "postgresql://" + link; got.Fields["DATABASE_URL"] != link || got.Version != version || left != previous {

@@ -78,13 +78,20 @@ func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
 	}
 }
 
+// longPollKey is the key of a function that prepares a request before each attempt, and returns how long the node may let it wait.
+type longPollKey struct{}
+
 // attempt sends the request to one endpoint. AttemptTimeout applies only to idempotent requests: if any other request were
 // interrupted, its outcome would be unknown.
 func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error) {
 	c.attempts++
 	if c.idempotent() {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.client.config.AttemptTimeout)
+		timeout := c.client.config.AttemptTimeout
+		if prepare, isLongPoll := ctx.Value(longPollKey{}).(func() time.Duration); isLongPoll {
+			timeout += prepare()
+		}
+		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
 	ctx, a := withAttempt(ctx, c.client.endpoints[at])

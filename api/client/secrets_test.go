@@ -8,12 +8,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/internal/testkit/virtualtime"
+	"warder/internal/wait"
 )
 
 // oneCredential is a cluster with one credential. Package daemon has the tests with a node.
@@ -144,4 +146,64 @@ func TestExpiryIsReportedWhileAReadHangs(t *testing.T) {
 			t.Errorf("a second after the expiry, the caller has seen %v", err)
 		}
 	})
+}
+
+// confirmingNode returns tags, and confirms them or not.
+type confirmingNode struct {
+	warderv1connect.CredentialServiceClient
+	warderv1connect.ConsumerServiceClient
+	readAgain      []string
+	failure        error
+	reads, reports atomic.Int64
+}
+
+func (n *confirmingNode) RevealCredential(context.Context, *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
+	n.reads.Add(1)
+	return &warderv1.RevealCredentialResponse{Version: 1, Tag: []byte("tag")}, nil
+}
+
+func (n *confirmingNode) ReportUse(context.Context, *warderv1.ReportUseRequest) (*warderv1.ReportUseResponse, error) {
+	n.reports.Add(1)
+	return &warderv1.ReportUseResponse{}, nil
+}
+
+func (n *confirmingNode) WaitForSecrets(ctx context.Context, r *warderv1.WaitForSecretsRequest) (*warderv1.WaitForSecretsResponse, error) {
+	timeout := ctx.Value(longPollKey{}).(func() time.Duration)()
+	if n.failure != nil || len(n.readAgain) > 0 && len(r.GetSecrets()) > 0 {
+		return &warderv1.WaitForSecretsResponse{ReadAgain: n.readAgain}, n.failure
+	}
+	return &warderv1.WaitForSecretsResponse{Waited: r.GetTimeout()}, wait.Sleep(ctx, timeout)
+}
+
+func TestReadsOfADay(t *testing.T) {
+	const polls = 24 * 60 * 2
+	for name, c := range map[string]struct {
+		node        *confirmingNode
+		hasToken    bool
+		least, most int64
+	}{
+		"confirmed":       {&confirmingNode{}, false, 4, 5},
+		"never confirmed": {&confirmingNode{readAgain: []string{"shop/db"}}, false, polls, polls + 6},
+		"too many wait":   {&confirmingNode{failure: &Error{Reason: warderv1.Reason_REASON_LIMIT_REACHED}}, false, polls, polls + 6},
+		"waiting refused": {&confirmingNode{failure: &Error{Reason: warderv1.Reason_REASON_PERMISSION_DENIED}}, false, polls, polls + 6},
+		"own token":       {&confirmingNode{}, true, polls, polls + 6},
+	} {
+		virtualtime.Test(t, func(t *testing.T) {
+			cluster := &Client{Credentials: c.node, Consumers: c.node}
+			if c.hasToken {
+				cluster.config.Token = func(context.Context) (string, error) { return "token", nil }
+			}
+			store, err := NewSecretStore(t.Context(), cluster, SecretStoreConfig{Names: []string{"shop/db"}, MaxAge: time.Minute, Spread: -1})
+			if err != nil {
+				t.Fatal(err)
+			}
+			ctx, stop := context.WithTimeout(t.Context(), 24*time.Hour)
+			defer stop()
+			store.Run(ctx, nil)
+			_, err = store.Get("shop/db")
+			if reads, reports := c.node.reads.Load(), c.node.reports.Load(); err != nil || reads < c.least || reads > c.most || reports != 1 {
+				t.Errorf("%s: %d reads and %d reports, %v", name, reads, reports, err)
+			}
+		})
+	}
 }

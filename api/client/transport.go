@@ -139,6 +139,9 @@ func (t *transport) send(request *http.Request, network http.RoundTripper) (*htt
 	if request.Context().Value(linearizableKey{}) != nil {
 		request.Header.Set("Warder-Consistency", "linearizable")
 	}
+	if consumer, ok := request.Context().Value(consumerKey{}).(string); ok {
+		request.Header.Set("Warder-Consumer", consumer)
+	}
 	if err := t.addToken(request); err != nil {
 		return nil, err
 	}

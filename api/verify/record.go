@@ -190,6 +190,14 @@ const (
 	NoteKeyVersion = NotePrefix + "key_version" // the version that signs
 )
 
+// Notes about a read of a secret.
+const (
+	NoteVersion = NotePrefix + "version" // the number of the version that the node returns
+	// NoteStored is when that version was stored, in nanoseconds since 1970. Numbers alone repeat after a deletion.
+	NoteStored   = NotePrefix + "stored"
+	NoteConsumer = NotePrefix + "consumer" // the request's header Warder-Consumer
+)
+
 // The notes about an alert that a node raises, or responds to.
 const (
 	NoteAlert         = NotePrefix + "alert" // its ID

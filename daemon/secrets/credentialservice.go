@@ -1,7 +1,6 @@
 package secrets
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -27,6 +25,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
 	"warder/keystore"
@@ -55,14 +54,17 @@ type credentialService struct {
 	policies    *policy.Store
 	tokens      *token.Service
 	checks      *rotation.Checker
-	readers     *rotation.Readers
+	consumers   *consumer.Tracker
 	clock       func() time.Time
 	lister      *rpc.Lister
 }
 
 // NewCredentialService returns warder.v1.CredentialService.
-func NewCredentialService(credentials *credential.Store, limits Limits, policies *policy.Store, tokens *token.Service, checks *rotation.Checker, readers *rotation.Readers, clock func() time.Time) *rpc.Service {
-	s := credentialService{credentials, limits, policies, tokens, checks, readers, clock, rpc.NewLister()}
+func NewCredentialService(
+	credentials *credential.Store, limits Limits, policies *policy.Store, tokens *token.Service, checks *rotation.Checker,
+	consumers *consumer.Tracker, clock func() time.Time,
+) *rpc.Service {
+	s := credentialService{credentials, limits, policies, tokens, checks, consumers, clock, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
 			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
@@ -80,7 +82,7 @@ func NewCredentialService(credentials *credential.Store, limits Limits, policies
 			HasVaultPath: true,
 		},
 		"RevealCredential": {
-			Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath,
+			Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.revealTarget,
 			HasVaultPath: true,
 		},
 		"RotateCredential": {
@@ -173,27 +175,6 @@ func (s credentialService) otherNamespaces(ctx context.Context) (names []string,
 func (s credentialService) GetCredential(ctx context.Context, _ *warderv1.GetCredentialRequest) (*warderv1.GetCredentialResponse, error) {
 	stored, err := s.credentials.Get(ctx, AuthorizedCredential(ctx))
 	return &warderv1.GetCredentialResponse{Credential: s.fromCredential(ctx, stored)}, err
-}
-
-func (s credentialService) RevealCredential(ctx context.Context, request *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
-	values, version, err := s.credentials.Reveal(ctx, AuthorizedCredential(ctx), request.GetVersion(), s.clock())
-	if err != nil {
-		return nil, err
-	}
-	defer values.Wipe()
-	if err := checkAuthorizedPath(ctx, request, values); err != nil {
-		return nil, err
-	}
-	s.readers.Note(AuthorizedCredential(ctx), rpc.CallerOf(ctx).Principal, version.Number, version.Created)
-	answer := &warderv1.RevealCredentialResponse{Version: version.Number, State: versionStates.Wire(version.State)}
-	if !version.Destroyed.IsZero() {
-		answer.EndsIn = durationpb.New(version.Destroyed.Sub(s.clock()))
-	}
-	for name, value := range values {
-		answer.Fields = append(answer.Fields, &warderv1.SecretField{Name: name, Value: bytes.Clone(value.Reveal())})
-	}
-	slices.SortFunc(answer.Fields, func(a, b *warderv1.SecretField) int { return strings.Compare(a.Name, b.Name) })
-	return answer, nil
 }
 
 func (s credentialService) RotateCredential(ctx context.Context, request *warderv1.RotateCredentialRequest) (*warderv1.RotateCredentialResponse, error) {

@@ -10,18 +10,18 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/review"
 	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
-	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signingkey"
 )
 
 // reviewSource tells "warder policy review" about credentials and keys.
-func (s Stores) reviewSource(readers *rotation.Readers) review.Source {
+func (s Stores) reviewSource(consumers *consumer.Tracker) review.Source {
 	return review.Source{List: s.listForReview, Facts: s.factsForReview, Reads: func(ctx context.Context) ([]review.Read, error) {
-		reads, err := readers.All(ctx)
-		return rpc.ConvertAll(reads, func(r rotation.Read) review.Read {
-			return review.Read{Credential: r.Credential.Resource(), Reader: r.Reader, Time: r.Time}
+		reads, err := consumers.Readers(ctx)
+		return rpc.ConvertAll(reads, func(r consumer.Reader) review.Read {
+			return review.Read{Credential: r.Credential.Resource(), Reader: r.Identity, Time: r.Time}
 		}), err
 	}}
 }

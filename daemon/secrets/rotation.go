@@ -13,12 +13,13 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signingkey"
 )
 
 // rotationParts checks the keys of exchanges, rotates signing keys on their schedules, and reports on both.
-func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Checker, readers *rotation.Readers) feature.Parts {
+func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Checker, consumers *consumer.Tracker) feature.Parts {
 	schedules := &rotation.Schedules{
 		DB: n.DB, Keys: keys, Clock: n.Clock, Audit: rotationAuditor(n),
 		Explain: func(err error) string {
@@ -26,13 +27,11 @@ func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Chec
 			return message
 		},
 	}
-	s := rotationService{checks, schedules, readers, n.Clock}
+	s := rotationService{checks, schedules, consumers, n.Clock}
 	return feature.Parts{
 		Name:     "rotation",
 		Services: []*rpc.Service{newRotationService(s)},
 		Jobs: []feature.Job{
-			{Every: 5 * time.Second, When: n.Current, Run: readers.Store},
-			{Every: 24 * time.Hour, When: n.Leads, Run: readers.DeleteOutdated},
 			{Every: 5 * time.Minute, When: n.Leads, Slow: true, Run: func(ctx context.Context) error { return errors.Join(schedules.RotateDue(ctx), checks.CheckDue(ctx)) }},
 		},
 		Attention: attention.Sources{{For: attention.Status, Find: s.urgentConcerns}, {For: attention.Messages, Find: s.endingKeys}},

@@ -15,6 +15,8 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/consumer"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signingkey"
 )
@@ -25,7 +27,7 @@ const maxEntries = 1000
 type rotationService struct {
 	checks    *rotation.Checker
 	schedules *rotation.Schedules
-	readers   *rotation.Readers
+	consumers *consumer.Tracker
 	clock     func() time.Time
 }
 
@@ -72,19 +74,12 @@ func (s rotationService) visible(ctx context.Context, namespace string) ([]rotat
 
 func (s rotationService) GetRotationStatus(ctx context.Context, request *warderv1.GetRotationStatusRequest) (*warderv1.GetRotationStatusResponse, error) {
 	checks, schedules, err := s.visible(ctx, request.GetNamespace())
-	reads, failed := s.readers.OfOldVersions(ctx)
-	if err = cmp.Or(err, failed); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	reads = slices.DeleteFunc(reads, func(r rotation.OldRead) bool {
-		return hides(ctx, request.GetNamespace(), policy.Credential, r.Credential.Namespace, r.Credential.Name)
-	})
 	now, response := s.clock(), &warderv1.GetRotationStatusResponse{}
 	slices.SortFunc(checks, func(a, b rotation.KeyCheck) int { return cmp.Compare(a.Credential.String(), b.Credential.String()) })
 	slices.SortFunc(schedules, func(a, b rotation.Schedule) int { return a.Next().Compare(b.Next()) })
-	slices.SortFunc(reads, func(a, b rotation.OldRead) int {
-		return cmp.Or(cmp.Compare(a.Credential.String(), b.Credential.String()), cmp.Compare(a.Reader.String(), b.Reader.String()))
-	})
 	urgentFirst(checks, func(k rotation.KeyCheck) bool { return len(k.Concerns(now)) > 0 || !k.RefusedRotation.Time.IsZero() })
 	for _, check := range checks[:min(len(checks), maxEntries)] {
 		response.ExchangeKeys = append(response.ExchangeKeys, s.fromCheck(check))
@@ -92,16 +87,50 @@ func (s rotationService) GetRotationStatus(ctx context.Context, request *warderv
 	for _, schedule := range schedules[:min(len(schedules), maxEntries)] {
 		response.Schedules = append(response.Schedules, s.fromSchedule(schedule))
 	}
-	for _, read := range reads[:min(len(reads), maxEntries)] {
-		response.OldVersionReaders = append(response.OldVersionReaders, &warderv1.OldVersionReader{
-			Namespace: read.Credential.Namespace.String(), Name: read.Credential.Name.String(), Reader: rpc.FromPrincipal(read.Reader),
-			Version: read.Version, ActiveVersion: read.Active, ReadAt: rpc.Timestamp(read.Time),
-		})
-	}
-	for _, count := range []int{len(checks), len(schedules), len(reads)} {
+	for _, count := range []int{len(checks), len(schedules)} {
 		response.Omitted += uint32(max(count-maxEntries, 0)) //nolint:gosec // a count of records in memory
 	}
-	return response, nil
+	return response, s.addConsumers(ctx, request.GetNamespace(), response)
+}
+
+func (s rotationService) addConsumers(ctx context.Context, namespace string, response *warderv1.GetRotationStatusResponse) (err error) {
+	rpc.Release(ctx)
+	if response.Doubts, err = s.consumers.Collect(ctx); err != nil {
+		return err
+	}
+	entries, err := s.consumers.List(ctx, credential.Handle{})
+	caller, isHidden := rpc.CallerOf(ctx), map[credential.Handle]bool{}
+	type reader struct {
+		secret credential.Handle
+		who    identity.Principal
+	}
+	isListed := map[reader]bool{}
+	for _, e := range entries {
+		if _, isKnown := isHidden[e.Secret]; !isKnown {
+			isHidden[e.Secret] = hides(ctx, namespace, policy.Credential, e.Secret.Namespace, e.Secret.Name)
+		}
+		isOld := e.Blocks || e.Version != e.Active
+		if isHidden[e.Secret] || !seesConsumer(&caller, e) || e.ID == "" && !isOld {
+			continue
+		}
+		c := fromConsumer(e)
+		appendOrCount(&response.Consumers, c, &response.OmittedConsumers)
+		if isOld && !isListed[reader{e.Secret, e.Identity}] {
+			isListed[reader{e.Secret, e.Identity}] = true
+			appendOrCount(&response.OldVersionReaders, &warderv1.OldVersionReader{
+				Namespace: c.Namespace, Name: c.Name, Reader: c.Identity, Version: c.Version, ActiveVersion: e.Active.Number, ReadAt: c.Since,
+			}, &response.Omitted)
+		}
+	}
+	return err
+}
+
+func appendOrCount[Item any](list *[]Item, item Item, omitted *uint32) {
+	if len(*list) < maxEntries {
+		*list = append(*list, item)
+	} else {
+		*omitted++
+	}
 }
 
 // urgentFirst moves the urgent items to the front, keeps their order, and returns their number.

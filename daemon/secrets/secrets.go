@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
+	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/encryption"
@@ -31,6 +32,7 @@ var Restores = feature.Restores{
 	"rotation":          {rotation.FindRevocations},
 	"databases":         {database.FindRevocations},
 	"signers":           {signer.FindRevocations},
+	consumer.Feature:    {feature.NothingToList},
 	"turns":             {feature.NothingToList},
 }
 
@@ -53,20 +55,22 @@ func Open(n *feature.Node) (Stores, error) {
 func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Exchanges) []feature.Parts {
 	credentials, keys := stores.Credentials, stores.Keys
 	checks := &rotation.Checker{DB: n.DB, Credentials: credentials, Exchanges: exchanges, IsLeader: n.Cluster.IsLeader, Clock: n.Clock}
-	readers := &rotation.Readers{DB: n.DB, Clock: n.Clock}
+	consumers := consumer.New(n)
 	encrypting := encryption.New(encryption.Config{DB: n.DB, Keys: keys, AuditRotation: rotationAuditor(n)})
 	return []feature.Parts{{
-		Name:     "secrets",
-		Services: []*rpc.Service{NewCredentialService(credentials, limits, n.Policies, n.Tokens, checks, readers, n.Clock), NewKeyService(keys, encrypting)},
-		Loops:    []func(context.Context) error{credentials.Run, keys.Run},
+		Name: "secrets",
+		Services: []*rpc.Service{
+			NewCredentialService(credentials, limits, n.Policies, n.Tokens, checks, consumers, n.Clock), NewKeyService(keys, encrypting),
+		},
+		Loops: []func(context.Context) error{credentials.Run, keys.Run},
 		Jobs: []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: func(ctx context.Context) error {
 			_, err := credentials.Sweep(ctx, n.Clock())
 			return err
 		}}},
-		Review: stores.reviewSource(readers),
+		Review: stores.reviewSource(consumers),
 		Seal:   func() { credentials.ClearCache(); keys.ClearCache() },
-	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers), encryptionParts(n, keys, encrypting), databaseParts(n),
-		turnParts(n), signerParts(n)}
+	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, consumers), encryptionParts(n, keys, encrypting),
+		databaseParts(n), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers)}
 }
 
 // custodyKeySource provides [signingkey.Keys] with the HSM and the ID of the custody key, which wraps device keys.

@@ -39,7 +39,7 @@ func (s credentialService) targetWithVaultPath(ctx context.Context, caller acces
 
 // checkAuthorizedPath returns an error unless the values have the path that the policies have seen.
 func checkAuthorizedPath(ctx context.Context, request *warderv1.RevealCredentialRequest, values credential.Values) error {
-	switch path, isSeen := rpc.GrantOf(ctx).Object().(string); {
+	switch path, isSeen := rpc.AuthorizedObject[*authorizedRead](ctx).vaultPath.(string); {
 	case !isSeen || path == values.Origin().FullPath():
 		return nil
 	case request.GetVaultPath() != "":

@@ -10,13 +10,14 @@ import (
 	"warder/daemon/core"
 	"warder/daemon/core/access"
 	"warder/daemon/core/access/accesstest"
+	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
+	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/rotation"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
@@ -54,7 +55,7 @@ func newServer(t testing.TB) *testServer {
 	s.Server = rpctest.New(t, p,
 		core.NewTokenService(p.Tokens, p.Registry),
 		core.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials)),
-		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now),
+		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, consumer.New(&feature.Node{DB: p.DB}), time.Now),
 		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
 		NewJournalService(s.Risk, s.Credentials),
 		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &sameaccount.Finder{

@@ -995,7 +995,9 @@ type RevealCredentialResponse struct {
 	Version uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	State   VersionState           `protobuf:"varint,3,opt,name=state,proto3,enum=warder.v1.VersionState" json:"state,omitempty"`
 	// What is left of a retired version's grace period.
-	EndsIn        *durationpb.Duration `protobuf:"bytes,4,opt,name=ends_in,json=endsIn,proto3" json:"ends_in,omitempty"`
+	EndsIn *durationpb.Duration `protobuf:"bytes,4,opt,name=ends_in,json=endsIn,proto3" json:"ends_in,omitempty"`
+	// Stands for this version in ConsumerService. Only a request with the header Warder-Consumer gets it.
+	Tag           []byte `protobuf:"bytes,5,opt,name=tag,proto3,oneof" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1054,6 +1056,13 @@ func (x *RevealCredentialResponse) GetState() VersionState {
 func (x *RevealCredentialResponse) GetEndsIn() *durationpb.Duration {
 	if x != nil {
 		return x.EndsIn
+	}
+	return nil
+}
+
+func (x *RevealCredentialResponse) GetTag() []byte {
+	if x != nil {
+		return x.Tag
 	}
 	return nil
 }
@@ -1855,12 +1864,14 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x12'\n" +
 	"\n" +
-	"vault_path\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\"\xc7\x01\n" +
+	"vault_path\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\"\xe6\x01\n" +
 	"\x18RevealCredentialResponse\x12.\n" +
 	"\x06fields\x18\x01 \x03(\v2\x16.warder.v1.SecretFieldR\x06fields\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12-\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\x122\n" +
-	"\aends_in\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x06endsIn\"\xde\x03\n" +
+	"\aends_in\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x06endsIn\x12\x15\n" +
+	"\x03tag\x18\x05 \x01(\fH\x00R\x03tag\x88\x01\x01B\x06\n" +
+	"\x04_tag\"\xde\x03\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x129\n" +
@@ -2047,6 +2058,7 @@ func file_warder_v1_credential_proto_init() {
 		return
 	}
 	file_warder_v1_common_proto_init()
+	file_warder_v1_credential_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -325,7 +325,7 @@ func (x *KeySchedule) GetFailure() *RotationFailure {
 	return nil
 }
 
-// OldVersionReader is an identity whose last read of a credential returned another version than the active one.
+// OldVersionReader is an identity that may still use another version of a credential than the active one.
 type OldVersionReader struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -462,8 +462,13 @@ type GetRotationStatusResponse struct {
 	ExchangeKeys      []*ExchangeKey         `protobuf:"bytes,1,rep,name=exchange_keys,json=exchangeKeys,proto3" json:"exchange_keys,omitempty"`
 	Schedules         []*KeySchedule         `protobuf:"bytes,2,rep,name=schedules,proto3" json:"schedules,omitempty"`
 	OldVersionReaders []*OldVersionReader    `protobuf:"bytes,3,rep,name=old_version_readers,json=oldVersionReaders,proto3" json:"old_version_readers,omitempty"`
-	// The number of entries that did not fit.
-	Omitted       uint32 `protobuf:"varint,4,opt,name=omitted,proto3" json:"omitted,omitempty"`
+	// The number of entries that did not fit into these three lists.
+	Omitted uint32 `protobuf:"varint,4,opt,name=omitted,proto3" json:"omitted,omitempty"`
+	// The programs that report their use, and all other readers of old versions.
+	Consumers        []*Consumer `protobuf:"bytes,5,rep,name=consumers,proto3" json:"consumers,omitempty"`
+	OmittedConsumers uint32      `protobuf:"varint,6,opt,name=omitted_consumers,json=omittedConsumers,proto3" json:"omitted_consumers,omitempty"`
+	// Why consumers and readers may be missing, each with the next step.
+	Doubts        []string `protobuf:"bytes,7,rep,name=doubts,proto3" json:"doubts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -524,6 +529,27 @@ func (x *GetRotationStatusResponse) GetOmitted() uint32 {
 		return x.Omitted
 	}
 	return 0
+}
+
+func (x *GetRotationStatusResponse) GetConsumers() []*Consumer {
+	if x != nil {
+		return x.Consumers
+	}
+	return nil
+}
+
+func (x *GetRotationStatusResponse) GetOmittedConsumers() uint32 {
+	if x != nil {
+		return x.OmittedConsumers
+	}
+	return 0
+}
+
+func (x *GetRotationStatusResponse) GetDoubts() []string {
+	if x != nil {
+		return x.Doubts
+	}
+	return nil
 }
 
 type CheckCredentialRequest struct {
@@ -740,7 +766,7 @@ var File_warder_v1_rotation_proto protoreflect.FileDescriptor
 
 const file_warder_v1_rotation_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/rotation.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"u\n" +
+	"\x18warder/v1/rotation.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/consumer.proto\"u\n" +
 	"\x0fRotationFailure\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x18\n" +
@@ -778,12 +804,15 @@ const file_warder_v1_rotation_proto_rawDesc = "" +
 	"\x0eactive_version\x18\x05 \x01(\rR\ractiveVersion\x123\n" +
 	"\aread_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\"^\n" +
 	"\x18GetRotationStatusRequest\x12B\n" +
-	"\tnamespace\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"\xf5\x01\n" +
+	"\tnamespace\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"\xed\x02\n" +
 	"\x19GetRotationStatusResponse\x12;\n" +
 	"\rexchange_keys\x18\x01 \x03(\v2\x16.warder.v1.ExchangeKeyR\fexchangeKeys\x124\n" +
 	"\tschedules\x18\x02 \x03(\v2\x16.warder.v1.KeyScheduleR\tschedules\x12K\n" +
 	"\x13old_version_readers\x18\x03 \x03(\v2\x1b.warder.v1.OldVersionReaderR\x11oldVersionReaders\x12\x18\n" +
-	"\aomitted\x18\x04 \x01(\rR\aomitted\"\x90\x01\n" +
+	"\aomitted\x18\x04 \x01(\rR\aomitted\x121\n" +
+	"\tconsumers\x18\x05 \x03(\v2\x13.warder.v1.ConsumerR\tconsumers\x12+\n" +
+	"\x11omitted_consumers\x18\x06 \x01(\rR\x10omittedConsumers\x12\x16\n" +
+	"\x06doubts\x18\a \x03(\tR\x06doubts\"\x90\x01\n" +
 	"\x16CheckCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"C\n" +
@@ -828,6 +857,7 @@ var file_warder_v1_rotation_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil),     // 10: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),       // 11: google.protobuf.Duration
 	(*Principal)(nil),                 // 12: warder.v1.Principal
+	(*Consumer)(nil),                  // 13: warder.v1.Consumer
 }
 var file_warder_v1_rotation_proto_depIdxs = []int32{
 	10, // 0: warder.v1.RotationFailure.time:type_name -> google.protobuf.Timestamp
@@ -843,20 +873,21 @@ var file_warder_v1_rotation_proto_depIdxs = []int32{
 	1,  // 10: warder.v1.GetRotationStatusResponse.exchange_keys:type_name -> warder.v1.ExchangeKey
 	2,  // 11: warder.v1.GetRotationStatusResponse.schedules:type_name -> warder.v1.KeySchedule
 	3,  // 12: warder.v1.GetRotationStatusResponse.old_version_readers:type_name -> warder.v1.OldVersionReader
-	1,  // 13: warder.v1.CheckCredentialResponse.key:type_name -> warder.v1.ExchangeKey
-	11, // 14: warder.v1.SetKeyScheduleRequest.every:type_name -> google.protobuf.Duration
-	2,  // 15: warder.v1.SetKeyScheduleResponse.schedule:type_name -> warder.v1.KeySchedule
-	4,  // 16: warder.v1.RotationService.GetRotationStatus:input_type -> warder.v1.GetRotationStatusRequest
-	6,  // 17: warder.v1.RotationService.CheckCredential:input_type -> warder.v1.CheckCredentialRequest
-	8,  // 18: warder.v1.RotationService.SetKeySchedule:input_type -> warder.v1.SetKeyScheduleRequest
-	5,  // 19: warder.v1.RotationService.GetRotationStatus:output_type -> warder.v1.GetRotationStatusResponse
-	7,  // 20: warder.v1.RotationService.CheckCredential:output_type -> warder.v1.CheckCredentialResponse
-	9,  // 21: warder.v1.RotationService.SetKeySchedule:output_type -> warder.v1.SetKeyScheduleResponse
-	19, // [19:22] is the sub-list for method output_type
-	16, // [16:19] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	13, // 13: warder.v1.GetRotationStatusResponse.consumers:type_name -> warder.v1.Consumer
+	1,  // 14: warder.v1.CheckCredentialResponse.key:type_name -> warder.v1.ExchangeKey
+	11, // 15: warder.v1.SetKeyScheduleRequest.every:type_name -> google.protobuf.Duration
+	2,  // 16: warder.v1.SetKeyScheduleResponse.schedule:type_name -> warder.v1.KeySchedule
+	4,  // 17: warder.v1.RotationService.GetRotationStatus:input_type -> warder.v1.GetRotationStatusRequest
+	6,  // 18: warder.v1.RotationService.CheckCredential:input_type -> warder.v1.CheckCredentialRequest
+	8,  // 19: warder.v1.RotationService.SetKeySchedule:input_type -> warder.v1.SetKeyScheduleRequest
+	5,  // 20: warder.v1.RotationService.GetRotationStatus:output_type -> warder.v1.GetRotationStatusResponse
+	7,  // 21: warder.v1.RotationService.CheckCredential:output_type -> warder.v1.CheckCredentialResponse
+	9,  // 22: warder.v1.RotationService.SetKeySchedule:output_type -> warder.v1.SetKeyScheduleResponse
+	20, // [20:23] is the sub-list for method output_type
+	17, // [17:20] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_rotation_proto_init() }
@@ -865,6 +896,7 @@ func file_warder_v1_rotation_proto_init() {
 		return
 	}
 	file_warder_v1_common_proto_init()
+	file_warder_v1_consumer_proto_init()
 	file_warder_v1_rotation_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -56,6 +57,9 @@ A new token replaces the file, and never restarts the program. The file is delet
   warder exec --env-from shop/app --restart -- ./server`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			lockStderr(sess)
+			o.consumer = client.ConsumerConfig{
+				Program: filepath.Base(args[0]), Confirms: o.restart, StopsAtMaxAge: o.restart, KeepsFirstValues: !o.restart,
+			}
 			return sess.WithClient(func(c *session.Client) error {
 				return withShellExitCode(execWithSecrets(c, o, func(variables []string) *exec.Cmd {
 					program := exec.Command(args[0], args[1:]...)
@@ -137,6 +141,9 @@ func keepRenewing(w *watcher, names []string, tokens tokenFiles) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(w.Context())) // a signal is for the program, which may go on
 	var watching sync.WaitGroup
 	names = slices.DeleteFunc(names, func(name string) bool { return !client.IsDatabaseUser(name) })
+	if len(names) == 0 {
+		watching.Go(func() { w.store.Run(ctx, nil) }) // it only reports that the program is running
+	}
 	switch {
 	case len(names) > 0:
 		watching.Go(func() { keepDatabaseUsers(ctx, w, names) })
@@ -191,25 +198,33 @@ func keepDatabaseUsers(ctx context.Context, w *watcher, names []string) {
 
 // runAndRestart runs the program again after each change of its variables, until it ends by itself or may no longer run.
 func runAndRestart(runner *childRunner, w *watcher, wanted environment, variables []string, patience time.Duration, newProgram func([]string) *exec.Cmd) error {
-	var mu sync.Mutex // guards variables and whyEnded, and is held to fill or empty stop
+	var mu sync.Mutex // guards variables and these three, and is held to fill or empty stop
 	var whyEnded error
+	confirm := w.store.BeginSwitch() // reports the versions in variables
+	var isStarting bool              // no program has the variables yet
+	confirm()
 	stop := make(chan struct{}, 1)
-	update := func(next []string, err error) {
+	update := func(next []string, confirmNext func(...string), err error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if whyEnded = cmp.Or(whyEnded, err); len(stop) == 0 && (err != nil || !slices.Equal(next, variables)) {
 			stop <- struct{}{}
 		}
-		variables = next
+		isStarting = isStarting || !slices.Equal(next, variables)
+		variables, confirm = next, confirmNext
+		if !isStarting && whyEnded == nil {
+			confirm() // no field that the program uses has changed
+		}
 	}
 	ctx, stopWatching := context.WithCancel(context.WithoutCancel(w.Context())) // a signal is for the program, which may go on
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer stopWatching()
 	watching.Go(func() {
-		update(nil, w.run(ctx, func() {
+		update(nil, func(...string) {}, w.run(ctx, func() {
 			var next []string
 			var err error
+			confirmNext := w.store.BeginSwitch()
 			if w.mustWait(ctx, func() bool {
 				next, err = wanted.variables(w)
 				return err == nil && !slices.Equal(next, variables) // only this goroutine writes variables
@@ -217,7 +232,7 @@ func runAndRestart(runner *childRunner, w *watcher, wanted environment, variable
 				return
 			}
 			if err == nil || isWithdrawn(err) {
-				update(next, err)
+				update(next, confirmNext, err)
 			} else {
 				w.Noticef("the program keeps its old values: %s", describe(err))
 			}
@@ -228,6 +243,10 @@ func runAndRestart(runner *childRunner, w *watcher, wanted environment, variable
 		current, err := variables, whyEnded
 		if len(stop) > 0 {
 			<-stop // the program starts with the newest values
+		}
+		isStarting = false
+		if err == nil {
+			confirm() // the previous program has ended
 		}
 		mu.Unlock()
 		switch {

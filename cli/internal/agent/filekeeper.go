@@ -26,6 +26,7 @@ type fileKeeper struct {
 
 	mu          sync.Mutex    // held while files change, so that no reload starts in between
 	needsReload bool          // guarded by mu while reloadAfterUpdates runs
+	confirm     func()        // reports the versions in the files; guarded like needsReload
 	updated     chan struct{} // has room for one element
 }
 
@@ -34,6 +35,8 @@ func (k *fileKeeper) writeAll() (err error) {
 	if _, err := os.Lstat(k.markPath()); err == nil {
 		k.needsReload = true
 	}
+	confirm := k.store.BeginSwitch()
+	k.confirm = func() { confirm() }
 	contents := make([][]byte, len(k.files))
 	for i, file := range k.files {
 		if contents[i], err = file.content(k.watcher); err != nil {
@@ -59,6 +62,7 @@ func (k *fileKeeper) update(ctx context.Context) {
 			k.Noticef("%s keeps its old template: %s", file.path, describe(err))
 		}
 	}
+	confirm := k.store.BeginSwitch()
 	contents, failures, isOutdated := make([][]byte, len(k.files)), make([]error, len(k.files)), make([]bool, len(k.files))
 	mustWait := k.mustWait(ctx, func() bool {
 		for i, file := range k.files {
@@ -70,6 +74,7 @@ func (k *fileKeeper) update(ctx context.Context) {
 	})
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	var notSwitched []string
 	for i, file := range k.files {
 		err := failures[i]
 		if err == nil && !(mustWait && isOutdated[i]) {
@@ -80,7 +85,13 @@ func (k *fileKeeper) update(ctx context.Context) {
 		} else if err != nil {
 			k.Noticef("%s keeps its old content: %s", file.path, describe(err))
 		}
+		_, statErr := os.Lstat(file.path)
+		isDeleted := isWithdrawn(err) && errors.Is(statErr, fs.ErrNotExist)
+		if err != nil && !isDeleted || mustWait && isOutdated[i] {
+			notSwitched = append(notSwitched, file.credentials...)
+		}
 	}
+	k.confirm = func() { confirm(notSwitched...) }
 	if len(k.updated) == 0 {
 		k.updated <- struct{}{}
 	}
@@ -98,7 +109,7 @@ func (k *fileKeeper) reloadAfterUpdates(ctx context.Context) {
 }
 
 func (k *fileKeeper) write(file secretFile, content []byte) error {
-	k.keepsUsers = true
+	k.keepsUsers, k.leavesValues = true, true
 	if file.has(content, k.mode, k.owner) {
 		return nil
 	}
@@ -150,10 +161,11 @@ func (k *fileKeeper) remove(file secretFile, why error) {
 
 func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
 	k.mu.Lock()
-	isNeeded := k.needsReload
+	isNeeded, confirm := k.needsReload, k.confirm
 	k.needsReload = false
 	k.mu.Unlock()
 	if !isNeeded {
+		confirm()
 		return nil
 	}
 	err := k.RunShell(ctx, k.reload)
@@ -163,6 +175,7 @@ func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
 		k.needsReload = true
 		return failure.New("the files are up to date; correct the --reload command", "--reload command %q failed: %w", k.reload, err)
 	}
+	confirm()
 	if !k.needsReload {
 		_ = os.Remove(k.markPath()) // a mark that stays only causes another reload
 	}

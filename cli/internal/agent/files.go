@@ -3,9 +3,11 @@ package agent
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -163,4 +165,16 @@ func (f secretFile) has(content []byte, mode fs.FileMode, owner *certfile.Owner)
 	}
 	old, err := os.ReadFile(f.path)
 	return err == nil && bytes.Equal(old, content)
+}
+
+// destinationOf returns a text that only an agent with the same files on the same machine has.
+func destinationOf(files []secretFile) string {
+	host, _ := os.Hostname() // these three only tell agents apart
+	machine, _ := os.ReadFile("/etc/machine-id")
+	paths := session.NamesOf(files, func(f secretFile) string {
+		absolute, _ := filepath.Abs(f.path)
+		return absolute
+	})
+	slices.Sort(paths)
+	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", host, machine, paths)))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"warder/api/client"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/kubernetes"
@@ -204,6 +205,7 @@ func keepKubernetesSecrets(c *session.Client, o kubernetesOptions) error {
 		names = append(names, secret.credentials()...)
 	}
 	o.allowsRefusals = true // a credential may have been deleted while no agent ran
+	o.consumer = client.ConsumerConfig{Program: "agent kubernetes", HandsOn: func(string) bool { return true }}
 	w, err := newWatcher(c, o.watchOptions, names)
 	if err != nil {
 		return err

@@ -2,12 +2,14 @@ package agent
 
 import (
 	"io/fs"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"warder/api/client"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
@@ -101,6 +103,13 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 		names = append(names, file.credentials...)
 	}
 	names = append(names, served...)
+	o.consumer = client.ConsumerConfig{
+		Program: "agent secrets", Confirms: true,
+		HandsOn: func(name string) bool { return o.reload == "" || slices.Contains(served, name) },
+	}
+	if o.reload != "" {
+		o.consumer.Destination = destinationOf(files)
+	}
 	w, err := newWatcher(c, o.watchOptions, names)
 	if err != nil {
 		return err

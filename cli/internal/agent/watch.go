@@ -26,10 +26,11 @@ type watchOptions struct {
 	refresh, maxAge time.Duration
 	spread          time.Duration
 	allowsRefusals  bool // at the start
+	consumer        client.ConsumerConfig
 }
 
 func (o *watchOptions) addFlags(cmd *cobra.Command) {
-	command.DurationVar(cmd.Flags(), &o.refresh, "refresh", 30*time.Second, "pause between two reads of the secrets, at least 1s")
+	command.DurationVar(cmd.Flags(), &o.refresh, "refresh", 30*time.Second, "longest pause between two checks of the secrets, at least 1s")
 	command.DurationVar(cmd.Flags(), &o.maxAge, "max-age", output.Day, "how long a secret is used while the cluster does not answer")
 	command.DurationVar(cmd.Flags(), &o.spread, "spread", time.Minute, "time over which replicas spread their reads and restarts, from 0s to 1d")
 }
@@ -40,7 +41,9 @@ type watcher struct {
 	store *client.SecretStore
 	// keepsUsers means that a file or a Secret has the values, and outlasts the command. Otherwise Close ends the database users.
 	keepsUsers bool
-	turn       turn
+	// leavesValues means that something may use the values after the command, so that they still count in a rotation.
+	leavesValues bool
+	turn         turn
 }
 
 // newWatcher reads the credentials. The caller must close the watcher.
@@ -59,7 +62,7 @@ func newWatcher(c *session.Client, o watchOptions, names []string) (*watcher, er
 	}
 	store, err := client.NewSecretStore(c.Context(), own.Client, client.SecretStoreConfig{
 		Names: names, Refresh: o.refresh, Spread: cmp.Or(o.spread, -1), MaxAge: o.maxAge, AllowRefusals: o.allowsRefusals,
-		OnError: func(err error) { c.Notice(describe(err)) },
+		OnError: func(err error) { c.Notice(describe(err)) }, Consumer: &o.consumer,
 	})
 	if err != nil {
 		own.Close()
@@ -80,7 +83,11 @@ func (w *watcher) Close() {
 			w.Noticef("%s; the cluster ends the user when it expires, or at once if your identity is revoked", describe(err))
 		}
 	}
-	w.store.Close()
+	if w.leavesValues {
+		w.store.Detach()
+	} else {
+		w.store.Close()
+	}
 	w.Client.Close()
 }
 

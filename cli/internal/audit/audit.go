@@ -149,7 +149,7 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 			about := strings.TrimSuffix(" about "+Attribute(r, verify.NoteAlertIdentity), " about ")
 			parts = append(parts, fmt.Sprintf("alert %s (%s%s)", alert, Attribute(r, verify.NoteAlertKind), about), "response "+Attribute(r, verify.NoteAlertResponse))
 		}
-		for _, name := range []string{"level", "dns", "wildcard", "ip", verify.NoteSerial} {
+		for _, name := range []string{"level", "dns", "wildcard", "ip", verify.NoteSerial, verify.NoteVersion} {
 			if value := Attribute(r, name); value != "" {
 				parts = append(parts, strings.TrimPrefix(name, verify.NotePrefix)+" "+value)
 			}

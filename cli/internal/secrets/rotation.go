@@ -18,8 +18,10 @@ import (
 )
 
 func newRotationCmd(sess *session.Session) *cobra.Command {
-	return command.Parent("rotation", "See which keys need replacing, and rotate signing keys on a schedule",
-		newRotationStatusCmd(sess),
+	return command.Parent("rotation", "See what needs rotating, and who still uses an old version",
+		sess.CompleteArg(newRotationStatusCmd(sess), "credential.read", CredentialNames),
+		sess.CompleteArg(newRotationWaitCmd(sess), "credential.read", CredentialNames),
+		sess.CompleteArg(newRotationForgetCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newRotationCheckCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newRotationScheduleCmd(sess), "key.read", keyNames),
 	)
@@ -31,32 +33,45 @@ func rotationService(c *session.Client) warderv1connect.RotationServiceClient {
 
 func newRotationStatusCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:   "status",
-		Short: "Show what is due, what has failed, and who still uses an old version",
-		Long: `Show the keys of exchanges, the schedules of keys, and the identities that have read an old version of a credential
-and not yet the active one. A read appears within ten seconds. Bots with a lease always use the active version.
+		Use:   "status [SECRET]",
+		Short: "Show what is due, what has failed, and which program uses which version",
+		Long: `Show the keys of exchanges, the schedules of keys, and the programs that use each secret. A program is in one of these states:
 
-The command covers all namespaces that you may read, unless you give --namespace.`,
-		Example: "  warder rotation status\n  warder rotation status --namespace trading --format json",
-		RunE: sess.Call(func(c *session.Client) error {
-			reply, err := rotationService(c).GetRotationStatus(c.Context(), &warderv1.GetRotationStatusRequest{Namespace: sess.Flags.Namespace})
-			if omitted := reply.GetOmitted(); omitted > 0 {
-				c.Noticef("%d more entries are not shown; --namespace shows fewer", omitted)
+  current  it uses the active version
+  old      it uses an earlier version
+  silent   it has not been heard for two minutes, and counts with its last version
+  unknown  it was given an earlier version, and Warder cannot see whether that is still used
+
+Bots with a lease always use the active version. The command covers all namespaces that you may read, unless you give --namespace.
+With SECRET, it shows only who uses that secret.`,
+		Example: "  warder rotation status\n  warder rotation status shop/db\n  warder rotation status --namespace trading --format json",
+		RunE: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return sess.WithScopedToken(args[0], "credential.read", "credential", showConsumers)
 			}
-			if namespace := sess.Flags.Namespace; err == nil && namespace != "" && isEmpty(reply) {
-				c.Noticef("namespace %s has nothing to show; without --namespace, the command covers all", namespace)
-			}
-			return c.ShowResponse(reply, err, func(t *output.Table) { addRotationRows(t, reply) })
-		}),
+			return sess.WithClient(showRotationStatus)
+		},
 	}
 }
 
+func showRotationStatus(c *session.Client) error {
+	reply, err := rotationService(c).GetRotationStatus(c.Context(), &warderv1.GetRotationStatusRequest{Namespace: c.Flags.Namespace})
+	if omitted := reply.GetOmitted() + reply.GetOmittedConsumers(); omitted > 0 {
+		c.Noticef("%d more entries are not shown; --namespace shows fewer", omitted)
+	}
+	if namespace := c.Flags.Namespace; err == nil && namespace != "" && isEmpty(reply) {
+		c.Noticef("namespace %s has nothing to show; without --namespace, the command covers all", namespace)
+	}
+	c.LogWarnings(reply.GetDoubts())
+	return c.ShowResponse(reply, err, func(t *output.Table) { addRotationRows(t, reply) })
+}
+
 func isEmpty(status *warderv1.GetRotationStatusResponse) bool {
-	return len(status.GetExchangeKeys())+len(status.GetSchedules())+len(status.GetOldVersionReaders()) == 0
+	return len(status.GetExchangeKeys())+len(status.GetSchedules())+len(status.GetOldVersionReaders())+len(status.GetConsumers()) == 0
 }
 
 func addRotationRows(t *output.Table, status *warderv1.GetRotationStatusResponse) {
-	if isEmpty(status) {
+	if isEmpty(status) && len(status.GetDoubts()) == 0 {
 		t.Row("no key that an exchange could check, no schedule, and no reader of an old version")
 		return
 	}
@@ -91,7 +106,13 @@ func addRotationRows(t *output.Table, status *warderv1.GetRotationStatusResponse
 		}
 		t.Row(state, "key "+output.FullName(s.GetNamespace(), s.GetName()), s.GetActiveVersion(), details)
 	}
-	for _, r := range status.GetOldVersionReaders() {
+	for _, c := range status.GetConsumers() {
+		t.Row(output.Enum(c.GetState()), "credential "+output.FullName(c.GetNamespace(), c.GetName()), c.GetVersion(), describeConsumer(c))
+	}
+	if len(status.GetConsumers()) > 0 {
+		return
+	}
+	for _, r := range status.GetOldVersionReaders() { // from a node before 0.6.0
 		t.Row("old", "credential "+output.FullName(r.GetNamespace(), r.GetName()), r.GetVersion(),
 			fmt.Sprintf("%s read it at %s, and has not read the active version since", output.Principal(r.GetReader()), output.Time(r.GetReadAt())))
 	}

@@ -35,6 +35,9 @@ type Operation struct {
 	NeedsToken bool
 	// ForWorkloads opens the operation to workloads although its action needs a special permit: see [policy.Action.NeedsWorkloadPermit].
 	ForWorkloads bool
+	// IsLongPoll means that the handler waits for a change, and reveals nothing that a recorded request has not returned before. Only its
+	// refusals have audit records. It has no deadline, and its context ends when the node stops.
+	IsLongPoll bool
 	// WhileSealed means that a sealed node serves the operation too.
 	WhileSealed bool
 	// WithWrongClock means that a node whose clock is wrong decides about the operation too. Its handler must call [Pipeline.CheckClock]

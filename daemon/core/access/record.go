@@ -28,6 +28,9 @@ const maxPolicies = 32
 // Refusals of unknown callers are only counted in memory and share records. Otherwise one address could fill the disk or keep it
 // busy.
 func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) error {
+	if refused == nil && g.operation.IsLongPoll {
+		return nil
+	}
 	nobody := identity.Principal{}
 	evidence := g.request.Evidence
 	if refused != nil && g.caller.Principal == nobody && !g.evidenceChecked && evidence != nil &&
@@ -214,6 +217,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteWouldRefuse: verify.Text, verify.NoteValue: verify.Text, verify.NotePosition: verify.Text, verify.NoteLoss: verify.Text,
 		verify.NoteTrigger: verify.Text, verify.NoteDryRun: verify.Text, verify.NoteProfile: verify.Text, verify.NoteDigest: verify.Text, verify.NoteKeyVersion: verify.Text,
 		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text, NoteAlso: verify.Text,
+		verify.NoteVersion: verify.Text, verify.NoteStored: verify.Text, verify.NoteConsumer: verify.Text,
 		NoteSignerKey: verify.Text, NoteSSHKey: verify.Text, NoteForwards: verify.Text,
 		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,

@@ -50,6 +50,8 @@ type Parts struct {
 	Diagnose func(ctx context.Context) diagnose.Findings
 	// Review tells "warder policy review" about the feature's secrets.
 	Review review.Source
+	// HandleQuery responds to another member's [Node.Query].
+	HandleQuery func(ctx context.Context, request []byte) ([]byte, error)
 	// Seal removes secrets from memory when an operator seals the node.
 	Seal func()
 	// Close releases resources after the loops have ended.

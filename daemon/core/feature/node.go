@@ -1,6 +1,7 @@
 package feature
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
@@ -56,3 +57,8 @@ func (n *Node) Current() bool {
 
 // Leads reports whether the node is current and the leader. Use it for work that one node does for the cluster.
 func (n *Node) Leads() bool { return n.Cluster.IsLeader() && n.Current() }
+
+// Query returns the response of a feature's [Parts].HandleQuery at a member, which may be this node.
+func (n *Node) Query(ctx context.Context, member, feature string, request []byte) ([]byte, error) {
+	return n.Cluster.Query(ctx, member, append([]byte(feature+"\n"), request...))
+}

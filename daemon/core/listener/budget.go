@@ -1,6 +1,7 @@
 package listener
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -50,7 +51,20 @@ func (b *meteredRequestBody) reserveMemory(bytes int) {
 }
 
 // release returns the reserved memory to the pool at the end of the request.
-func (b *meteredRequestBody) release() { b.memory.Release(b.from, b.used) }
+func (b *meteredRequestBody) release() {
+	b.memory.Release(b.from, b.used)
+	b.used = 0
+}
+
+type budgetContextKey struct{}
+
+// ReleaseMemory returns the memory of a long poll to the pool, so that it does not crowd out other requests. Its handler must have read
+// the body, and must limit the number of such requests itself.
+func ReleaseMemory(ctx context.Context) {
+	if budget, isStream := ctx.Value(budgetContextKey{}).(*meteredRequestBody); isStream {
+		budget.release()
+	}
+}
 
 // Read implements io.Reader. At the end of the body it removes the read deadline. The server goes on reading to notice when the
 // caller disconnects, and would mistake an expired deadline for a disconnect.

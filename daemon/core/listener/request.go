@@ -44,7 +44,8 @@ func (s *Server) limitRequests(next http.Handler, memory *ratelimit.Pool) http.H
 		response := &trackedResponseWriter{ResponseWriter: w}
 		ctx, deadline := WithRequestID(r.Context(), id), time.Now().Add(s.cfg.Limits.RequestTimeout)
 		var cancel context.CancelFunc
-		if s.cfg.Stream(r) {
+		isStream := s.cfg.Stream(r)
+		if isStream {
 			response.writeTimeout = s.cfg.Limits.RequestTimeout
 			ctx, cancel = context.WithCancel(ctx)
 			defer context.AfterFunc(s.stopping, cancel)()
@@ -53,7 +54,6 @@ func (s *Server) limitRequests(next http.Handler, memory *ratelimit.Pool) http.H
 			_ = response.controller().SetWriteDeadline(deadline.Add(time.Second)) // a refusal at the deadline is still sent
 		}
 		defer cancel()
-		r = r.WithContext(ctx)
 		body := r.Body
 		if body != http.NoBody {
 			_ = response.controller().SetReadDeadline(deadline)
@@ -61,6 +61,10 @@ func (s *Server) limitRequests(next http.Handler, memory *ratelimit.Pool) http.H
 		}
 		budget := newMeteredRequestBody(w, r, body, memory)
 		defer budget.release()
+		if isStream {
+			ctx = context.WithValue(ctx, budgetContextKey{}, budget)
+		}
+		r = r.WithContext(ctx)
 		if body != http.NoBody || budget.full != nil {
 			r.Body = budget
 		}

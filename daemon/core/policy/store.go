@@ -124,6 +124,9 @@ func (s *Store) reload(ctx context.Context) error {
 // HasUnseenChanges reports whether a policy on this node has changed since Current was compiled.
 func (s *Store) HasUnseenChanges() bool { return s.watcher.HasUnseen() }
 
+// Prefix returns the key to watch for changes of any policy.
+func Prefix() kv.Key { return kv.K(keyPrefix) }
+
 func (d Document) key() kv.Key { return kv.K(keyPrefix, d.Namespace.String(), d.ID.String()) }
 
 // Get returns a policy, or [ErrNotFound].

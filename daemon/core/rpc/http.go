@@ -33,6 +33,7 @@ const (
 type callState struct {
 	server   *Server
 	request  access.Request
+	header   http.Header
 	method   string        // the path of the RPC, or unknownMethod
 	grant    *access.Grant // nil until the request is authorized
 	recorded bool          // the decision about the request is in the audit log
@@ -111,7 +112,7 @@ func (s *Server) authorize(ctx context.Context, procedure string, header http.He
 		return errMethodUnknown
 	}
 	call := callFromContext(ctx)
-	call.method = procedure
+	call.method, call.header = procedure, header
 	consistency := header[ConsistencyHeader]
 	request := &call.request
 	request.Message, request.Linearizable = message, slices.Equal(consistency, []string{Linearizable})

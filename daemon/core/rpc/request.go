@@ -39,6 +39,9 @@ func GrantOf(ctx context.Context) *access.Grant { return callFromContext(ctx).gr
 // RequestOf returns the request with its caller's address and proof of identity.
 func RequestOf(ctx context.Context) *access.Request { return &callFromContext(ctx).request }
 
+// HeaderOf returns the value of one of the request's headers, or "".
+func HeaderOf(ctx context.Context, name string) string { return callFromContext(ctx).header.Get(name) }
+
 // PipelineOf returns the pipeline that has authorized the request.
 func PipelineOf(ctx context.Context) *access.Pipeline { return callFromContext(ctx).server.Access }
 

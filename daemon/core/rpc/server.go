@@ -132,3 +132,8 @@ func IsStream(path string) bool {
 	method := methodsInSchema()[path]
 	return path == reflectionV1 || path == reflectionV1Alpha || method != nil && (method.IsStreamingServer() || method.IsStreamingClient())
 }
+
+// IsLongPoll reports whether a path belongs to an RPC with [access.Operation.IsLongPoll].
+func (s *Server) IsLongPoll(path string) bool {
+	return s.operations[path] != nil && s.operations[path].IsLongPoll
+}

@@ -46,6 +46,9 @@ func (h Handle) Resource() policy.Resource {
 // String returns "namespace/name".
 func (h Handle) String() string { return h.Namespace.String() + "/" + h.Name.String() }
 
+// Ref returns the credential as the keystore names it.
+func (h Handle) Ref() keystore.Ref { return h.ref() }
+
 func (h Handle) ref() keystore.Ref {
 	return keystore.Ref{Kind: Kind, Namespace: h.Namespace.String(), Name: h.Name.String()}
 }

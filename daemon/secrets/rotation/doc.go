@@ -2,7 +2,6 @@
 //
 //   - [Checker] tries an exchange's key with a harmless request: before a rotation, when the key is stored, and once a day.
 //   - [Schedules] rotates the signing keys in the cluster's custody by their age.
-//   - [Readers] remembers which version of a credential each identity has read last.
 package rotation
 
 import (

@@ -30,6 +30,11 @@ func recordKey(prefix string, p identity.Principal, key registry.KeyHash) kv.Key
 	return kv.K(prefix, p.String(), key.String())
 }
 
+// RecordKey returns the key to watch for changes of the session that has a public key.
+func RecordKey(p identity.Principal, key registry.KeyHash) kv.Key {
+	return recordKey(sessionPrefix, p, key)
+}
+
 func countKey(p identity.Principal) kv.Key { return kv.K(countPrefix, p.String()) }
 
 func (r *record) exists() bool { return r.Epoch != 0 }

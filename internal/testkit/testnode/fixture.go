@@ -87,7 +87,11 @@ func (f *Fixture) Try(command, stdin string) (stdout, stderr string, code int) {
 	getenv := func(name string) string { return variables[name] }
 	var out, errs bytes.Buffer
 	own, program, hasProgram := strings.Cut(command, " -- ")
-	if command = own + " --timeout 1m"; hasProgram {
+	command = own
+	if !strings.Contains(own, "--timeout") {
+		command += " --timeout 1m"
+	}
+	if hasProgram {
 		command += " -- " + program
 	}
 	passMoment(f.T)

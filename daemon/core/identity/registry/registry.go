@@ -322,3 +322,6 @@ func decode(text []byte, revision uint64) (Identity, error) {
 	found.Revision = revision
 	return found, nil
 }
+
+// RecordKey returns the key to watch for changes of an identity.
+func RecordKey(p identity.Principal) kv.Key { return recordKey(p) }

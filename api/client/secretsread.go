@@ -1,0 +1,185 @@
+package client
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/reason"
+	warderv1 "warder/api/warder/v1"
+)
+
+// maxGrants is the most resources that one token can name.
+const maxGrants = 16
+
+// refresh reads some of the store's names once, and returns the errors in their order.
+func (s *SecretStore) refresh(ctx context.Context, names []string) (failures []error) {
+	for batch := range slices.Chunk(names, maxGrants) {
+		ctx := s.client.sharingToken(ctx, slices.DeleteFunc(slices.Clone(batch), IsDatabaseUser))
+		results := make([]error, len(batch))
+		var readers sync.WaitGroup
+		for i, name := range batch {
+			readers.Go(func() { results[i] = s.refreshOne(ctx, name) })
+		}
+		readers.Wait()
+		failures = append(failures, results...)
+	}
+	return slices.DeleteFunc(failures, func(err error) bool { return err == nil })
+}
+
+// refreshOne reads linearizably, because a follower could return a value that the store has already replaced or dropped. Only the first
+// read falls back to a follower, so that a program can start during an election.
+func (s *SecretStore) refreshOne(ctx context.Context, name string) error {
+	s.mu.RLock()
+	entry, isKnown := s.entries[name]
+	s.mu.RUnlock()
+	began := time.Now()
+	ctx, endRead := s.usage.beginRead(ctx, name)
+	entry, err := s.read(Linearizable(ctx), name, entry)
+	if !isKnown && errors.Is(err, ErrNoLeader) {
+		entry, err = s.read(ctx, name, entry)
+	}
+	entry.err = err
+	if err == nil {
+		entry.confirmedAt = began
+	} else if isRevocation(err) {
+		entry = secretEntry{secret: Secret{Version: entry.secret.Version}, err: err}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.entries[name] = entry
+	endRead(entry.tag)
+	return entry.err
+}
+
+// read returns an entry with its current value. With an error, the entry keeps its old one.
+func (s *SecretStore) read(ctx context.Context, name string, entry secretEntry) (secretEntry, error) {
+	if IsDatabaseUser(name) {
+		entry, err := s.keepDatabaseUser(ctx, name, entry)
+		if err != nil && isRevocation(err) {
+			err = fmt.Errorf("read %s: %w", name, err)
+		} else if err != nil {
+			err = fmt.Errorf("read %s%s: %w", name, entry.describeUser(), err)
+		}
+		return entry, err
+	}
+	response, err := s.client.reveal(ctx, name, &warderv1.RevealCredentialRequest{})
+	if err != nil {
+		return entry, fmt.Errorf("read credential %s: %w", name, err)
+	}
+	return secretEntry{secret: secretOf(response), tag: response.GetTag()}, nil
+}
+
+// isRevocation reports whether the cluster has said that the caller may not have a credential, or that it is gone.
+func isRevocation(err error) bool {
+	why := Reason(err)
+	switch why {
+	case warderv1.Reason_REASON_UNSPECIFIED, warderv1.Reason_REASON_INTERNAL, warderv1.Reason_REASON_CANCELED,
+		warderv1.Reason_REASON_METHOD_UNKNOWN, warderv1.Reason_REASON_TOO_LARGE, // may come from a proxy
+		warderv1.Reason_REASON_LIMIT_REACHED, warderv1.Reason_REASON_CONFLICT, // no new database user at the moment
+		warderv1.Reason_REASON_TOKEN_NOT_BOUND, warderv1.Reason_REASON_TOKEN_EXPIRED, // after a renewal or a pause between the two requests
+		warderv1.Reason_REASON_CERTIFICATE_EXPIRED, warderv1.Reason_REASON_CERTIFICATE_NOT_YET_VALID:
+		return false
+	}
+	return reason.Lookup(why).Retry == reason.Never
+}
+
+// ReadCredential returns the active version of the credential namespace/name. For a workload or a device without [Config].Token, it
+// requests a new token each time. So a refusal is never about an old token.
+func (c *Client) ReadCredential(ctx context.Context, fullName string) (Secret, error) {
+	return c.ReadCredentialAt(ctx, fullName, "")
+}
+
+// ReadCredentialAt is like [Client.ReadCredential]. Unless vaultPath is empty, a credential with another path in Vault gives [ErrNotFound].
+func (c *Client) ReadCredentialAt(ctx context.Context, fullName, vaultPath string) (Secret, error) {
+	response, err := c.reveal(ctx, fullName, &warderv1.RevealCredentialRequest{VaultPath: vaultPath})
+	if err != nil {
+		return Secret{}, err
+	}
+	return secretOf(response), nil
+}
+
+func secretOf(response *warderv1.RevealCredentialResponse) Secret {
+	secret := Secret{response.GetVersion(), map[string]string{}}
+	for _, field := range response.GetFields() {
+		secret.Fields[field.GetName()] = string(field.GetValue())
+	}
+	return secret
+}
+
+func (c *Client) reveal(ctx context.Context, fullName string, request *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
+	if issue, isShared := ctx.Value(sharedTokenKey{}).(func() (string, error)); isShared {
+		token, err := issue()
+		request.Namespace, request.Name, _ = strings.Cut(fullName, "/")
+		if err == nil {
+			return c.Credentials.RevealCredential(context.WithValue(ctx, tokenKey{}, token), request)
+		}
+		if !isRevocation(err) && !errors.Is(err, ErrNoLeader) { // otherwise, a token for this name alone or from a follower may work
+			return nil, err
+		}
+	}
+	ctx, namespace, name, err := c.withOwnToken(ctx, "credential.reveal", "credential", fullName)
+	if err != nil {
+		return nil, err
+	}
+	request.Namespace, request.Name = namespace, name
+	return c.Credentials.RevealCredential(ctx, request)
+}
+
+// withOwnToken splits a resource's full name. If the caller needs a token and has none, the context gets a new one for the action.
+func (c *Client) withOwnToken(ctx context.Context, action, resourceType, fullName string) (_ context.Context, namespace, name string, err error) {
+	namespace, name, _ = strings.Cut(fullName, "/")
+	if c.config.Token != nil || !c.isWorkloadOrDevice(ctx) {
+		return ctx, namespace, name, nil
+	}
+	token, err := c.issueToken(ctx, action, resourceType, fullName)
+	return context.WithValue(ctx, tokenKey{}, token), namespace, name, err
+}
+
+type sharedTokenKey struct{}
+
+// sharingToken returns a context in which the reads of some credentials share one new token, if they need any.
+func (c *Client) sharingToken(ctx context.Context, fullNames []string) context.Context {
+	if len(fullNames) < 2 || c.config.Token != nil || !c.isWorkloadOrDevice(ctx) {
+		return ctx
+	}
+	return context.WithValue(ctx, sharedTokenKey{}, sync.OnceValues(func() (string, error) {
+		return c.issueToken(Linearizable(ctx), "credential.reveal", "credential", fullNames...)
+	}))
+}
+
+func (c *Client) issueToken(ctx context.Context, action, resourceType string, fullNames ...string) (string, error) {
+	request := &warderv1.IssueTokenRequest{Ttl: durationpb.New(time.Minute)}
+	for _, fullName := range fullNames {
+		namespace, name, _ := strings.Cut(fullName, "/")
+		request.Grants = append(request.Grants, &warderv1.Grant{
+			Actions: []string{action}, Resource: &warderv1.Resource{Type: resourceType, Namespace: namespace, Name: name},
+		})
+	}
+	issued, err := c.Tokens.IssueToken(ctx, request)
+	return issued.GetToken(), err
+}
+
+// isWorkloadOrDevice reports whether the SPIFFE ID of the client's certificate, /ns/<namespace>/<kind>/<name>, has one of these kinds.
+func (c *Client) isWorkloadOrDevice(ctx context.Context) bool {
+	if c.config.Certificate == nil {
+		return false
+	}
+	pair, err := c.config.Certificate(ctx)
+	if err != nil || pair == nil || len(pair.Certificate) == 0 {
+		return false // the first request reports the error
+	}
+	leaf, err := x509.ParseCertificate(pair.Certificate[0])
+	if err != nil || len(leaf.URIs) != 1 {
+		return false
+	}
+	parts := strings.Split(leaf.URIs[0].Path, "/")
+	return len(parts) == 5 && (parts[3] == "workload" || parts[3] == "device")
+}

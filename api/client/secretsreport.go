@@ -1,0 +1,219 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+)
+
+const (
+	// maxNames is the most secrets in a waiting request or a report.
+	maxNames = 256
+	// requestPatience bounds a report, and how late a waiting request may return. Reads and renewals wait meanwhile.
+	requestPatience = 7 * time.Second
+)
+
+// ConsumerConfig says how a [SecretStore] reports its versions. By default, its program counts as using what the store holds.
+type ConsumerConfig struct {
+	// Program is the name that operators see beside the host's. The default is the name of the executable.
+	Program string
+	// Confirms means that the program counts as using its earlier versions until it confirms new ones: see [SecretStore.BeginSwitch].
+	Confirms bool
+	// StopsAtMaxAge means that a program with Confirms stops using a value when Get returns [ErrSecretTooOld]. Without it, such a program
+	// counts until it closes the store, however long it is silent.
+	StopsAtMaxAge bool
+	// KeepsFirstValues means that the program takes no new values. Run then only reports, and renews database users.
+	KeepsFirstValues bool
+	// HandsOn, if set, reports whether the program gives a secret to others without seeing when they switch. Each earlier version of
+	// such a secret counts as used until an operator says otherwise.
+	HandsOn func(name string) bool
+	// Destination identifies where the values stay after [SecretStore.Detach], in at most 64 bytes. A later store with the same identity
+	// and destination takes them over.
+	Destination string
+}
+
+// BeginSwitch is for a program with [ConsumerConfig].Confirms. Call it before you Get the values, also the first ones. Call confirm when
+// the program uses no earlier values any more, except of the named secrets:
+//
+//	confirm := store.BeginSwitch()
+//	secret, err := store.Get("shop/db")
+//	// open a new pool of connections, and close the old one
+//	confirm()
+func (s *SecretStore) BeginSwitch() (confirm func(except ...string)) {
+	u := s.usage
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	began := maps.Clone(u.secrets)
+	return func(except ...string) {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		for name, then := range began {
+			now := u.secrets[name]
+			isBack := then.held == nil && now.held != nil // the program may have got that value
+			if !slices.Contains(except, name) && !isBack && u.Confirms {
+				now.inUse, now.isConfirmed = then.held, true
+				u.secrets[name] = now
+			}
+		}
+		u.signal()
+	}
+}
+
+// consumerKey is the key of the header Warder-Consumer in the context of a read. Older nodes would refuse a new field, but ignore a header.
+type consumerKey struct{}
+
+// usage tells the cluster which versions a store's program uses.
+type usage struct {
+	ConsumerConfig
+	client  *Client
+	id      string
+	maxAge  time.Duration
+	changed chan struct{}
+
+	hasTags      atomic.Bool // the cluster follows consumers
+	mustReport   atomic.Bool
+	acknowledged atomic.Uint64
+	sending      chan struct{}          // holds one element during a report, and guards reported
+	reported     []*warderv1.HeldSecret // in the last report
+
+	mu        sync.Mutex // guards the fields below
+	sequence  uint64     // numbers reads and reports
+	acquiring int        // running reads of secrets that the store does not hold
+	secrets   map[string]usedSecret
+	hasEnded  bool
+}
+
+type usedSecret struct {
+	acquired    uint64 // the number of the read since which the store holds the secret
+	held, inUse []byte // the tags of the store's version, and of the oldest one that the program may use
+	isConfirmed bool
+}
+
+func newUsage(c *Client, config SecretStoreConfig) *usage {
+	u := &usage{
+		client: c, id: strings.ToLower(rand.Text()[:13]), maxAge: config.MaxAge, secrets: map[string]usedSecret{},
+		changed: make(chan struct{}, 1), sending: make(chan struct{}, 1),
+	}
+	if config.Consumer != nil {
+		u.ConsumerConfig = *config.Consumer
+	}
+	return u
+}
+
+func (u *usage) signal() {
+	select {
+	case u.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (u *usage) handsOn(name string) bool { return u.HandsOn != nil && u.HandsOn(name) }
+
+// beginRead returns the context for a read. Call end with the tag of what the store holds afterwards.
+func (u *usage) beginRead(ctx context.Context, name string) (_ context.Context, end func(held []byte)) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	used, isKnown := u.secrets[name]
+	if IsDatabaseUser(name) || u.hasEnded || !isKnown && len(u.secrets) == maxNames {
+		return ctx, func([]byte) {}
+	}
+	acquires := used.held == nil
+	if acquires {
+		u.acquiring++
+		u.sequence++
+		used.acquired = u.sequence
+		u.secrets[name] = used
+	}
+	header := fmt.Sprintf("%s/%d", u.id, used.acquired)
+	if u.handsOn(name) {
+		header = "none"
+	}
+	return context.WithValue(ctx, consumerKey{}, header), func(held []byte) {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		used := u.secrets[name]
+		used.held = held
+		if !u.Confirms || used.inUse == nil {
+			used.inUse = held
+		}
+		u.secrets[name] = used
+		if acquires {
+			u.acquiring--
+		}
+		if held != nil {
+			u.hasTags.Store(true)
+		}
+	}
+}
+
+// newReport describes the present use. The caller holds u.mu.
+func (u *usage) newReport() *warderv1.ReportUseRequest {
+	u.sequence++
+	report := &warderv1.ReportUseRequest{Sequence: u.sequence}
+	for _, name := range slices.Sorted(maps.Keys(u.secrets)) {
+		if used := u.secrets[name]; used.inUse != nil {
+			report.Secrets = append(report.Secrets, &warderv1.HeldSecret{Name: name, Tag: used.inUse, Pending: u.Confirms && !used.isConfirmed})
+		}
+	}
+	return report
+}
+
+// report sends a report if the cluster lacks it. After a failure, the next call tries again, and the earlier versions count meanwhile.
+func (u *usage) report(ctx context.Context) {
+	u.sending <- struct{}{}
+	defer func() { <-u.sending }()
+	u.mu.Lock()
+	report := u.newReport()
+	isComplete := u.acquiring == 0 && !u.hasEnded // otherwise it would replace a read whose value it lacks
+	u.mu.Unlock()
+	isSame := slices.EqualFunc(report.GetSecrets(), u.reported, func(a, b *warderv1.HeldSecret) bool { return proto.Equal(a, b) })
+	if !isComplete || !u.mustReport.Swap(false) && isSame {
+		return
+	}
+	u.reported = report.GetSecrets()
+	if u.send(ctx, report, requestPatience) == nil {
+		u.acknowledged.Store(report.GetSequence())
+	} else {
+		u.mustReport.Store(true)
+	}
+}
+
+// end sends the last report.
+func (u *usage) end(leavesValues bool) {
+	u.mu.Lock()
+	report, hadEnded := u.newReport(), u.hasEnded
+	u.hasEnded = true
+	u.mu.Unlock()
+	report.Ended = true
+	report.Secrets = slices.DeleteFunc(report.Secrets, func(h *warderv1.HeldSecret) bool { return !leavesValues || u.handsOn(h.GetName()) })
+	if !hadEnded && u.hasTags.Load() {
+		_ = u.send(context.Background(), report, 2*time.Second) // otherwise the cluster lists the consumer as silent
+	}
+}
+
+func (u *usage) send(ctx context.Context, report *warderv1.ReportUseRequest, patience time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.WithValue(ctx, withoutTokenKey{}, true), patience)
+	defer cancel()
+	host, _ := os.Hostname() // both are only for display
+	executable, _ := os.Executable()
+	shorten := func(text string) string { return strings.ToValidUTF8(text[:min(len(text), 255)], "?") }
+	report.Consumer, report.Host, report.Program = u.id, shorten(host), shorten(cmp.Or(u.Program, filepath.Base(executable)))
+	report.Destination, report.MaxAge = u.Destination, durationpb.New(u.maxAge)
+	report.Expires = !u.KeepsFirstValues && (!u.Confirms || u.StopsAtMaxAge)
+	_, err := u.client.Consumers.ReportUse(ctx, report)
+	return err
+}

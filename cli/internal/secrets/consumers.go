@@ -1,0 +1,200 @@
+package secrets
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/spf13/cobra"
+
+	"warder/api/client"
+	"warder/api/reason"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// listConsumers returns who uses a secret. A workload's client needs a token for credential.read.
+func listConsumers(c *session.Client, namespace, name string) (*warderv1.ListConsumersResponse, error) {
+	reply, err := c.Consumers.ListConsumers(c.Context(), &warderv1.ListConsumersRequest{Namespace: namespace, Name: name})
+	return reply, explainOldNode(err)
+}
+
+func explainOldNode(err error) error {
+	if connect.CodeOf(err) == connect.CodeUnimplemented {
+		return failure.New("upgrade the nodes to 0.6.0", "the node does not know which programs use a secret")
+	}
+	return err
+}
+
+func describeConsumer(c *warderv1.Consumer) string {
+	text := fmt.Sprintf("%s read it at %s", output.Principal(c.GetIdentity()), output.Time(c.GetSince()))
+	if c.GetId() != "" {
+		text = fmt.Sprintf("%s on %s (%s, %s)", output.Escape(cmp.Or(c.GetProgram(), "a program")),
+			output.Escape(cmp.Or(c.GetHost(), "an unknown host")), output.Principal(c.GetIdentity()), c.GetId())
+	}
+	if c.GetDetail() != "" {
+		text += "; " + c.GetDetail()
+	}
+	return text
+}
+
+func showConsumers(c *session.Client, namespace, name string) error {
+	reply, err := listConsumers(c, namespace, name)
+	if err != nil {
+		return err
+	}
+	return printConsumers(c, reply, func(*warderv1.Consumer) bool { return true })
+}
+
+// printConsumers prints the consumers that match, and a summary of all.
+func printConsumers(c *session.Client, reply *warderv1.ListConsumersResponse, matches func(*warderv1.Consumer) bool) error {
+	c.LogWarnings(reply.GetDoubts())
+	return c.ShowResponse(reply, nil, func(t *output.Table) {
+		hasHeader := false
+		for _, consumer := range reply.GetConsumers() {
+			if !matches(consumer) {
+				continue
+			}
+			if !hasHeader {
+				t.Row("STATE", "VERSION", "CONSUMER")
+				hasHeader = true
+			}
+			t.Row(output.Enum(consumer.GetState()), consumer.GetVersion(), describeConsumer(consumer))
+		}
+		if omitted := int(reply.GetTotal()) - len(reply.GetConsumers()); omitted > 0 && hasHeader {
+			t.Row(fmt.Sprintf("%d more are not shown", omitted))
+		}
+		t.Row(summarizeConsumers(reply))
+	})
+}
+
+func summarizeConsumers(reply *warderv1.ListConsumersResponse) string {
+	switch {
+	case reply.GetAllClear():
+		return fmt.Sprintf("no program uses an old version (active version: %d, consumers: %d)", reply.GetActiveVersion(), reply.GetTotal())
+	case reply.GetBlocking() == 0:
+		return "some reads are unknown, so a program may still use an old version"
+	}
+	return fmt.Sprintf("%d of %d consumers may still use an old version", reply.GetBlocking(), reply.GetTotal())
+}
+
+func newRotationWaitCmd(sess *session.Session) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "wait SECRET",
+		Short: "Wait until no program uses an old version of a secret",
+		Long: `Wait until every program has switched to the active version of a secret, and show the progress. After that, you can end the
+old password or key at its source.
+
+The command exits with 0 only if no program may still use an old version. Otherwise, it names those programs after --timeout,
+which is 10m here by default. A node that is down also prevents success, because its last reads are unknown. People who have
+read an old version are listed, and do not block. The command needs the action credential.read.`,
+		Example: "  warder rotation wait shop/db\n  warder rotation wait shop/db --timeout 1h && ./drop-old-login",
+	}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		limit := 10 * time.Minute
+		if cmd.Flags().Changed("timeout") {
+			limit, sess.Flags.Timeout = sess.Flags.Timeout, 10*time.Second
+		}
+		return sess.WithScopedToken(args[0], "credential.read", "credential", func(c *session.Client, namespace, name string) error {
+			return awaitConsumers(c, namespace, name, limit)
+		})
+	}
+	return cmd
+}
+
+func awaitConsumers(c *session.Client, namespace, name string, limit time.Duration) error {
+	waiting, cancel := context.WithTimeout(c.Context(), limit)
+	defer cancel()
+	isNotCurrent := func(c *warderv1.Consumer) bool { return c.GetState() != warderv1.ConsumerState_CONSUMER_STATE_CURRENT }
+	var shown string
+	for {
+		reply, err := listConsumers(c, namespace, name)
+		switch {
+		case err != nil && (waiting.Err() != nil || !mayPass(err)):
+			return err
+		case reply.GetAllClear():
+			return printConsumers(c, reply, isNotCurrent)
+		case waiting.Err() != nil:
+			hint := fmt.Sprintf("wait again, or check them yourself and run: warder rotation forget %s CONSUMER", output.FullName(namespace, name))
+			if reply.GetBlocking() == 0 {
+				hint = reply.GetDoubts()[0]
+			}
+			return cmp.Or(printConsumers(c, reply, isNotCurrent),
+				failure.New(hint, "an old version may still be in use after %s", output.Duration(limit)))
+		}
+		if progress := describeProgress(reply, err); progress != shown {
+			c.Notice(progress)
+			shown = progress
+		}
+		_ = session.Sleep(waiting, time.Second) // at the limit, one more request names the consumers
+	}
+}
+
+// mayPass reports whether a request has failed for a passing cause, such as an election.
+func mayPass(err error) bool {
+	remote, isRemote := errors.AsType[*client.Error](err)
+	return isRemote && (remote.Reason == 0 || reason.Lookup(remote.Reason).Retry != reason.Never)
+}
+
+func describeProgress(reply *warderv1.ListConsumersResponse, err error) string {
+	switch consumers := reply.GetConsumers(); {
+	case err != nil:
+		return "waiting for the cluster: " + failure.Summary(err)
+	case reply.GetBlocking() == 0:
+		return reply.GetDoubts()[0]
+	case len(consumers) > 0 && consumers[0].GetBlocks():
+		return summarizeConsumers(reply) + ", such as " + describeConsumer(consumers[0])
+	}
+	return summarizeConsumers(reply)
+}
+
+func newRotationForgetCmd(sess *session.Session) *cobra.Command {
+	var node string
+	var restore bool
+	cmd := &cobra.Command{
+		Use:   "forget [SECRET] [CONSUMER]",
+		Short: "State that a consumer no longer uses an old version",
+		Long: `Remove what keeps "warder rotation wait" from succeeding, after you have checked it yourself. CONSUMER is one of these:
+
+  an ID        one program, as "warder rotation status" shows it
+  an identity  its reads that no program has reported, such as workload:shop/web
+  unknown      all consumers of the secret in that state
+  silent       all silent consumers with an old version
+
+A program that is still running reports again, and returns to the list. This needs the action credential.rotate.
+
+--node accepts that the last reads of a lost node are unknown, and --restore does so for the reads after the restored backup.
+Both apply to all secrets, and need the action cluster.remove.`,
+		Example: "  warder rotation forget shop/db workload:shop/web\n  warder rotation forget shop/db unknown\n  warder rotation forget --node two",
+	}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		switch hasNode := node != ""; {
+		case len(args) == 2 && !hasNode && !restore:
+			return sess.WithScopedToken(args[0], "credential.rotate", "credential", func(c *session.Client, namespace, name string) error {
+				return forgetConsumers(c, &warderv1.ForgetConsumersRequest{Namespace: namespace, Name: name, Consumer: args[1]})
+			})
+		case len(args) > 0 || hasNode == restore:
+			return failure.New("for example: warder rotation forget shop/db unknown", "give either SECRET and CONSUMER, --node, or --restore")
+		}
+		return sess.WithClient(func(c *session.Client) error {
+			reply, err := c.Consumers.ForgetMissingReads(c.Context(), &warderv1.ForgetMissingReadsRequest{Node: node})
+			return c.ShowResponse(reply, explainOldNode(err), func(t *output.Table) { t.Row("these missing reads no longer block a rotation") })
+		})
+	}
+	cmd.Flags().StringVar(&node, "node", "", "`name` of a node that is lost, or stays down")
+	cmd.Flags().BoolVar(&restore, "restore", false, "accept that the reads after the restored backup are lost")
+	return cmd
+}
+
+func forgetConsumers(c *session.Client, request *warderv1.ForgetConsumersRequest) error {
+	reply, err := c.Consumers.ForgetConsumers(c.Context(), request)
+	if reply.GetRunning() > 0 {
+		c.Noticef("consumers heard in the last two minutes: %d; one that is still running returns to the list", reply.GetRunning())
+	}
+	return c.ShowResponse(reply, explainOldNode(err), func(t *output.Table) { t.Row("forgotten", reply.GetForgotten()) })
+}

@@ -1,0 +1,185 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
+	"warder/daemon/secrets/credential"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const readerPrefix = "secret-reader"
+
+// keepOldReads is how long a reader stays listed after both its read and the replacement of that version.
+const keepOldReads = 30 * 24 * time.Hour
+
+// Reader is what an identity has read of one secret.
+type Reader struct {
+	Credential credential.Handle  `json:"credential"`
+	Identity   identity.Principal `json:"reader"`
+	Version    uint32             `json:"version"` // of its last read
+	Time       time.Time          `json:"time"`    // when it began to read this version
+	// Unreported has the two newest versions that it was given outside a consumer. Many replicas can share an identity, so a later read
+	// does not replace an earlier one. It is nil in the format of release 0.5.0.
+	Unreported []given `json:"unreported,omitzero"`
+	// Forgotten is an operator's statement, at that time, that it uses neither this version nor an earlier one.
+	Forgotten given `json:"forgotten,omitzero"`
+}
+
+// given is a version that an identity has got at a time.
+type given struct {
+	Version Version   `json:"version"`
+	Time    time.Time `json:"time"`
+}
+
+func readersOf(h credential.Handle) kv.Key {
+	return kv.K(readerPrefix, h.Namespace.String(), h.Name.String())
+}
+
+func (r *Reader) key() kv.Key {
+	return kv.K(readerPrefix, r.Credential.Namespace.String(), r.Credential.Name.String(), r.Identity.String())
+}
+
+// updateReader changes an identity's record of a secret, and stores it if it differs.
+func updateReader(tx *kv.Tx, h credential.Handle, who identity.Principal, change func(*Reader, credential.Credential)) error {
+	before := Reader{Credential: h, Identity: who}
+	_, findErr := kvjson.Find(tx, before.key(), &before)
+	secret, secretErr := readSecret(tx, h)
+	hasNewFormat, err := isEnabled(tx)
+	if err := errors.Join(findErr, secretErr, err); err != nil {
+		return err
+	}
+	r := before
+	r.Unreported = before.unreported(secret)
+	change(&r, secret)
+	if !hasNewFormat {
+		r.Unreported = nil
+	}
+	switch {
+	case reflect.DeepEqual(r, before):
+	case r.Version == 0:
+		tx.Delete(r.key())
+	default:
+		return kvjson.Put(tx, r.key(), r)
+	}
+	return nil
+}
+
+// lastRead returns the version of the last read. It is zero if the secret was deleted since.
+func (r *Reader) lastRead(secret credential.Credential) Version {
+	for _, v := range secret.Versions {
+		if v.Number == r.Version && !v.Created.After(r.Time) { // otherwise it belongs to a later secret of the same name
+			return NewVersion(v.Number, v.Created)
+		}
+	}
+	return Version{}
+}
+
+// unreported returns a copy of r.Unreported. The old format has only the last read, so a replica may also have the version before it.
+func (r *Reader) unreported(secret credential.Credential) []given {
+	all := append([]given{}, r.Unreported...)
+	if r.Unreported != nil || r.lastRead(secret).Number == 0 {
+		return all
+	}
+	for _, v := range secret.Versions {
+		if v.Number == r.Version {
+			all = append(all, given{NewVersion(v.Number, v.Created), r.Time})
+		} else if v.Number == r.Version-1 && !r.isPerson() {
+			all = append(all, given{NewVersion(v.Number, v.Created), v.Created})
+		}
+	}
+	return all
+}
+
+func (r *Reader) isPerson() bool { return r.Identity.Kind == identity.Operator }
+
+// addRead adds a read. hasConsumer means that a consumer's record follows its use.
+func (r *Reader) addRead(read Read, hasConsumer bool, secret credential.Credential) {
+	isLast := !read.Time.Before(r.Time)
+	if isLast && r.lastRead(secret) != read.Version {
+		r.Version, r.Time = read.Version.Number, read.Time
+	}
+	isForgotten := read.Time.Before(r.Forgotten.Time) && read.Version.compare(r.Forgotten.Version) <= 0
+	if hasConsumer || isForgotten || r.isPerson() && !isLast {
+		return
+	}
+	if r.isPerson() { // a person has no replicas
+		r.Unreported = slices.DeleteFunc(r.Unreported, func(g given) bool { return g.Version != read.Version })
+	}
+	r.addUnreported(given{read.Version, read.Time})
+}
+
+func (r *Reader) addUnreported(added given) {
+	if slices.ContainsFunc(r.Unreported, func(g given) bool { return g.Version == added.Version }) {
+		return
+	}
+	if r.Version == 0 {
+		r.Version, r.Time = added.Version.Number, added.Time
+	}
+	r.Unreported = append(r.Unreported, added)
+	slices.SortFunc(r.Unreported, func(a, b given) int { return a.Version.compare(b.Version) })
+	r.Unreported = r.Unreported[max(len(r.Unreported)-2, 0):]
+}
+
+// isOutdated reports whether a version was both read and replaced before a time. For a deleted secret, it knows only the read.
+func (g given) isOutdated(secret credential.Credential, cutoff time.Time) bool {
+	replaced := secret.Active().Created
+	for _, v := range secret.Versions {
+		if NewVersion(v.Number, v.Created) == g.Version {
+			replaced = v.Retired
+		}
+	}
+	return g.Version != activeOf(secret) && replaced.Before(cutoff) && g.Time.Before(cutoff)
+}
+
+// eachReader calls visit for the readers below a prefix, each with its secret.
+func eachReader(tx *kv.Tx, prefix kv.Key, visit func(*Reader, credential.Credential)) error {
+	all, err := kvjson.List[Reader](tx, prefix)
+	var secret credential.Credential
+	for _, r := range all {
+		if secret.Handle != r.Credential {
+			if secret, err = readSecret(tx, r.Credential); err != nil {
+				return err
+			}
+		}
+		visit(&r, secret)
+	}
+	return err
+}
+
+// Readers returns the last reads of the secrets that still exist.
+func (t *Tracker) Readers(ctx context.Context) ([]Reader, error) {
+	return kvread.View(ctx, t.node.DB, func(tx *kv.Tx) (all []Reader, err error) {
+		err = eachReader(tx, kv.K(readerPrefix), func(r *Reader, secret credential.Credential) {
+			if r.lastRead(secret).Number != 0 {
+				all = append(all, *r)
+			}
+		})
+		return all, err
+	})
+}
+
+// SweepReaders forgets the reads of versions that were replaced long ago.
+func (t *Tracker) SweepReaders(ctx context.Context) error {
+	all, err := kvread.View(ctx, t.node.DB, func(tx *kv.Tx) ([]Reader, error) { return kvjson.List[Reader](tx, kv.K(readerPrefix)) })
+	if err != nil {
+		return err
+	}
+	cutoff := t.node.Clock().Add(-keepOldReads)
+	return kvwrite.Each(ctx, t.node.DB, all, recordsPerBatch, func(tx *kv.Tx, listed Reader) error {
+		return updateReader(tx, listed.Credential, listed.Identity, func(r *Reader, secret credential.Credential) {
+			r.Unreported = slices.DeleteFunc(r.Unreported, func(g given) bool { return g.isOutdated(secret, cutoff) })
+			last := given{r.lastRead(secret), r.Time}
+			if len(r.Unreported) == 0 && (last.Version.Number == 0 || last.isOutdated(secret, cutoff)) {
+				r.Version = 0
+			}
+		})
+	})
+}

@@ -1,0 +1,113 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+const (
+	maxQueuedReports = 4096
+	// consumersPerBatch keeps a batch of the largest records below [kv.MaxBatchSize].
+	consumersPerBatch = 25
+)
+
+var errTooMany = problem.Public(problem.LimitReached, "too many consumers")
+
+type queuedReport struct {
+	Report
+	predecessors []Key
+	stored       chan error
+}
+
+// Report stores a consumer's report. It may be repeated.
+func (t *Tracker) Report(ctx context.Context, report Report) error {
+	hasRoom, err := t.hasRoomFor(ctx, report.Key)
+	if err == nil && !hasRoom {
+		err = fmt.Errorf("%w: an identity can have %d, and a cluster %d", errTooMany, maxPerIdentity, maxConsumers)
+	}
+	queued := queuedReport{Report: report, stored: make(chan error, 1)}
+	if err == nil && report.Destination != "" {
+		err = t.withIndex(ctx, func() {
+			for _, c := range t.consumers[report.Identity] {
+				if c.HasEnded && c.Destination == report.Destination && c.ID != report.ID && len(c.Uses) > 0 {
+					queued.predecessors = append(queued.predecessors, c.Key)
+				}
+			}
+		})
+	}
+	if err != nil {
+		return err
+	}
+	t.Hear(report.Key)
+	select {
+	case t.reports <- queued:
+	default:
+		return ratelimit.ErrOverloaded
+	}
+	select {
+	case err := <-queued.stored:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Run stores reports until ctx ends. Those that arrive during one write share the next.
+func (t *Tracker) Run(ctx context.Context) error {
+	defer t.changes.Close()
+	defer t.Versions.changes.Close()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case first := <-t.reports:
+			batch := []queuedReport{first}
+			for len(batch) < consumersPerBatch && len(t.reports) > 0 {
+				batch = append(batch, <-t.reports)
+			}
+			err := t.storeReports(ctx, batch)
+			for _, report := range batch {
+				report.stored <- err
+			}
+		}
+	}
+}
+
+func (t *Tracker) storeReports(ctx context.Context, batch []queuedReport) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	now := t.node.Clock().UTC()
+	return kvwrite.Each(ctx, t.node.DB, batch, consumersPerBatch, func(tx *kv.Tx, report queuedReport) error {
+		err := errors.Join(upgrade.Require(tx, version.Release060, "a consumer's report"),
+			update(tx, report.Key, func(c *record, _ bool) bool { return c.addReport(report.Report, now) }))
+		for _, key := range report.predecessors[:min(len(report.predecessors), consumersPerBatch)] {
+			err = errors.Join(err, update(tx, key, func(c *record, _ bool) bool { return c.drop(report.takesOver) }))
+		}
+		return err
+	})
+}
+
+// takesOver reports whether the consumer has replaced what an ended one has left at the same destination.
+func (r *Report) takesOver(left Use) bool {
+	own := r.useOf(left.Secret)
+	return own != nil && !own.IsPending
+}
+
+// HasReport reports whether a consumer's record is its report with this number, or a later one. Otherwise, the node must not confirm
+// its values: the record may lack them, or be about to expire.
+func (t *Tracker) HasReport(ctx context.Context, key Key, sequence uint64) (has bool, err error) {
+	err = t.withIndex(ctx, func() {
+		c := t.consumers[key.Identity][key.ID]
+		has = c != nil && c.Sequence >= sequence && !c.IsOutdated && !c.isSilent()
+	})
+	return has, err
+}

@@ -1,0 +1,122 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"warder/daemon/core/kvwrite"
+	"warder/daemon/secrets/credential"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	// maxSilence is how long a consumer may go unheard. A running one is heard every 25 seconds.
+	maxSilence = 2 * time.Minute
+	// maxQueried keeps a query below the cluster's limit of size.
+	maxQueried = 5000
+)
+
+// Hear notes in memory that a consumer is running.
+func (t *Tracker) Hear(key Key) { t.hearAt(key, t.node.Clock()) }
+
+func (t *Tracker) hearAt(key Key, at time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if known, _ := t.heard.Get(key); at.After(known) {
+		t.heard.Put(key, at, maxConsumers)
+	}
+}
+
+func (t *Tracker) lastHeard(keys []Key) []time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	times := make([]time.Time, len(keys))
+	for i, key := range keys {
+		times[i], _ = t.heard.Get(key)
+	}
+	return times
+}
+
+// MarkSilent marks the consumers that no member has heard. A mark by mistake is harmless: that consumer is asked to report again.
+func (t *Tracker) MarkSilent(ctx context.Context) error {
+	now := t.node.Clock().UTC()
+	var overdue []Key
+	err := t.each(ctx, func(c *record) {
+		if heard, isKnown := t.heard.Get(c.Key); !isKnown { // a node that has crashed may have heard it just now
+			t.heard.Put(c.Key, now, maxConsumers)
+		} else if !c.isSilent() && now.Sub(heard) >= maxSilence && len(overdue) < maxQueried {
+			overdue = append(overdue, c.Key)
+		}
+	})
+	if len(overdue) == 0 {
+		return err
+	}
+	responses, err := t.askMembers(ctx, query{overdue})
+	if err != nil {
+		return err
+	}
+	for _, response := range responses {
+		for i := range min(len(response.Heard), len(overdue)) {
+			t.hearAt(overdue[i], response.Heard[i])
+		}
+	}
+	var silent []Key
+	for i, heard := range t.lastHeard(overdue) {
+		if now.Sub(heard) >= maxSilence {
+			silent = append(silent, overdue[i])
+		}
+	}
+	return kvwrite.Each(ctx, t.node.DB, silent, consumersPerBatch, func(tx *kv.Tx, key Key) error {
+		return update(tx, key, func(c *record, exists bool) bool {
+			c.SilentSince = t.node.Clock().UTC()
+			return exists
+		})
+	})
+}
+
+// SweepConsumers deletes the consumers that are gone. What they may still use counts for their identities from then on.
+func (t *Tracker) SweepConsumers(ctx context.Context) error {
+	now := t.node.Clock()
+	isGone := func(c *record) bool {
+		return c.hasExpired(now) || len(c.Uses) == 0 && c.isSilentFor(maxSilence, now) ||
+			c.isPastMaxAge(now) && (c.Sequence == 0 || c.isSilentFor(keepOldReads, now))
+	}
+	var gone []*record
+	err := t.each(ctx, func(c *record) {
+		if isGone(c) {
+			gone = append(gone, c)
+		}
+	})
+	if len(gone) == 0 {
+		return err
+	}
+	missing, err := t.collect(ctx)
+	if err != nil {
+		return err
+	}
+	// A read that a member stores after the deletion would bring its consumer back. So the deletion waits for a member that is down.
+	if slices.ContainsFunc(missing, func(l readLog) bool { return l.Node != "" && l.Log == "" }) {
+		gone = slices.DeleteFunc(gone, func(c *record) bool { return !c.isSilentFor(defaultMaxAge, now) })
+	}
+	const perBatch = 4 // each can update 256 readers
+	return kvwrite.Each(ctx, t.node.DB, gone, perBatch, func(tx *kv.Tx, listed *record) error {
+		var c record
+		exists, err := kvjson.Find(tx, listed.stored(), &c)
+		if !exists || !isGone(&c) {
+			return err
+		}
+		tx.Delete(c.stored())
+		if c.hasExpired(now) {
+			return nil
+		}
+		for _, use := range c.Uses {
+			err = errors.Join(err, updateReader(tx, use.Secret, c.Identity, func(r *Reader, _ credential.Credential) {
+				r.addUnreported(given{use.Version, use.Since})
+			}))
+		}
+		return err
+	})
+}

@@ -1,0 +1,185 @@
+package consumer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/credential"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// State says what the cluster knows about a consumer's version. warder.v1.ConsumerState describes the states.
+type State string
+
+// The states of a consumer.
+const (
+	Current State = "current"
+	Old     State = "old"
+	Silent  State = "silent"
+	Unknown State = "unknown"
+)
+
+// Entry is a consumer's use of one secret. Without an ID, it stands for the unreported reads of an identity.
+type Entry struct {
+	Key
+	Use
+	Active        Version
+	Host, Program string
+	State         State
+	Detail        string // explains State; may be empty
+	IsRunning     bool   // it was heard lately
+	Blocks        bool   // a program may still use an old version
+}
+
+// Status is who uses one secret.
+type Status struct {
+	Active  Version
+	Entries []Entry
+	Doubts  []string // why entries may be missing
+}
+
+// IsClear reports whether no program may still use another version than s.Active.
+func (s Status) IsClear() bool {
+	return len(s.Doubts) == 0 && !slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Blocks })
+}
+
+// Status collects the reads of all nodes, and returns who uses a secret.
+func (t *Tracker) Status(ctx context.Context, h credential.Handle) (status Status, err error) {
+	for {
+		before, err := t.Versions.Find(ctx, h, 0)
+		if err == nil {
+			status.Doubts, err = t.Collect(ctx)
+		}
+		if err == nil {
+			status.Entries, err = t.List(ctx, h)
+		}
+		after, findErr := t.Versions.Find(ctx, h, 0)
+		switch err := cmp.Or(err, findErr, ctx.Err()); {
+		case err != nil:
+			return Status{}, err
+		case after.Revision == 0:
+			return Status{}, fmt.Errorf("%w: %s", credential.ErrNotFound, h)
+		case after.Version == before.Version: // otherwise a node may have returned the replaced version after it was asked
+			status.Active = after.Version
+			return status, nil
+		}
+	}
+}
+
+// List returns the stored uses of a secret, or of all for the zero Handle. Those that block come first.
+func (t *Tracker) List(ctx context.Context, only credential.Handle) (entries []Entry, err error) {
+	now, listsAll := t.node.Clock(), only == credential.Handle{}
+	var consumers []*record // before the readers, which inherit from them
+	if err := t.each(ctx, func(c *record) { consumers = append(consumers, c) }); err != nil {
+		return nil, err
+	}
+	for _, c := range consumers {
+		for _, use := range c.Uses {
+			if !listsAll && use.Secret != only || c.hasExpired(now) {
+				continue
+			}
+			active, err := t.Versions.Find(ctx, use.Secret, 0)
+			if err != nil {
+				return nil, err
+			}
+			if active.Revision != 0 {
+				entries = append(entries, c.entry(use, active.Version, now))
+			}
+		}
+	}
+	prefix := kv.K(readerPrefix)
+	if !listsAll {
+		prefix = readersOf(only)
+	}
+	err = t.node.DB.View(ctx, func(tx *kv.Tx) error {
+		return eachReader(tx, prefix, func(r *Reader, secret credential.Credential) { entries = append(entries, r.entries(secret, now)...) })
+	})
+	slices.SortFunc(entries, func(a, b Entry) int {
+		switch {
+		case a.Blocks && !b.Blocks:
+			return -1
+		case b.Blocks && !a.Blocks:
+			return 1
+		case a.Secret != b.Secret:
+			return cmp.Compare(a.Secret.String(), b.Secret.String())
+		case a.Identity != b.Identity:
+			return cmp.Compare(a.Identity.String(), b.Identity.String())
+		}
+		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.ID, b.ID))
+	})
+	return entries, err
+}
+
+func (c *record) entry(use Use, active Version, now time.Time) Entry {
+	e := Entry{Key: c.Key, Use: use, Active: active, Host: c.Host, Program: c.Program, Blocks: use.Version != active || use.IsPending}
+	ifBlocks := Unknown
+	e.State, e.IsRunning = Current, !c.isSilent()
+	switch {
+	case c.HasEnded:
+		e.Detail = "it has ended, and has left the value in files or processes"
+	case c.isSilent():
+		e.State, e.Detail = Silent, "not heard since "+c.SilentSince.Add(-maxSilence).Format(time.RFC3339)
+		if !c.isPastMaxAge(now) {
+			ifBlocks = Silent
+		}
+	case use.IsPending:
+		e.Detail = "the program has not taken this version yet"
+	case c.Sequence == 0:
+		e.Detail = "it has not reported yet"
+	default:
+		ifBlocks = Old
+	}
+	if e.Blocks {
+		e.State = ifBlocks
+	}
+	return e
+}
+
+// entries returns one entry if the identity has unreported reads: that of its newest old version, or else that of the active one.
+func (r *Reader) entries(secret credential.Credential, now time.Time) (found []Entry) {
+	if len(secret.Versions) == 0 || r.isPerson() && r.lastRead(secret).Number == 0 {
+		return nil
+	}
+	for _, g := range r.unreported(secret) {
+		e := Entry{Key: Key{Identity: r.Identity}, Use: Use{Secret: r.Credential, Version: g.Version, Since: g.Time}, Active: activeOf(secret)}
+		switch {
+		case g.isOutdated(secret, now.Add(-keepOldReads)), g.Version == e.Active && found != nil:
+			continue
+		case g.Version == e.Active:
+			e.State = Current
+		case r.isPerson():
+			e.State, e.Detail = Old, "a person's read does not block"
+		default:
+			e.State, e.Blocks, e.Detail = Unknown, true, "Warder cannot see whether that value is still used"
+		}
+		found = []Entry{e}
+	}
+	return found
+}
+
+// Forget removes the entries of a secret that match, and returns them. A consumer that is still running reports again.
+func (t *Tracker) Forget(ctx context.Context, h credential.Handle, matches func(Entry) bool) ([]Entry, error) {
+	now := t.node.Clock().UTC()
+	status, err := t.Status(ctx, h)
+	if err != nil {
+		return nil, err
+	}
+	entries := slices.DeleteFunc(status.Entries, func(e Entry) bool { return !matches(e) })
+	return entries, kvwrite.Each(ctx, t.node.DB, entries, consumersPerBatch, func(tx *kv.Tx, e Entry) error {
+		err := upgrade.Require(tx, version.Release060, "forgetting a consumer")
+		if e.ID != "" {
+			return errors.Join(err, update(tx, e.Key, func(c *record, _ bool) bool { return c.drop(func(u Use) bool { return u.Secret == h }) }))
+		}
+		return errors.Join(err, updateReader(tx, h, e.Identity, func(r *Reader, _ credential.Credential) {
+			r.Forgotten = given{e.Version, now}
+			r.Unreported = slices.DeleteFunc(r.Unreported, func(g given) bool { return g.Version.compare(e.Version) <= 0 })
+		}))
+	})
+}

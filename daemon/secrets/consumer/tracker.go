@@ -1,0 +1,127 @@
+// Package consumer knows which program uses which version of a secret. A consumer is one run of a program.
+//
+// Whoever was given a version counts as using it, until a report, an expiry or an operator says otherwise:
+//
+//   - A read counts as soon as its value leaves a node. It waits for no write: the node stores reads in batches, and finds them in its
+//     audit log after a crash (reads.go).
+//   - A consumer's report replaces its earlier reads (consumer.go). Other reads count for their identity (readers.go).
+//   - The leader marks consumers that no node has heard. No node confirms their values, so they expire (silence.go).
+//   - [Tracker.Collect] makes each node store its reads. What it cannot collect is a doubt, and prevents an all-clear (nodes.go).
+package consumer
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"warder/daemon/core/cache"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// Feature is the name of the feature that has [Tracker.HandleQuery].
+const Feature = "consumers"
+
+const recordsPerBatch = 100
+
+// Tracker is one node's part in following consumers. It is safe for concurrent use.
+type Tracker struct {
+	Versions *Versions
+
+	node      *feature.Node
+	isEnabled atomic.Bool
+	reports   chan queuedReport
+	pending   pendingReads
+
+	storing chan struct{} // holds one element while reads are stored, and guards cursor
+	cursor  cursor
+
+	mu        sync.Mutex // guards the fields below
+	changes   *kv.Follower
+	consumers map[identity.Principal]map[string]*record // by their IDs; the records never change
+	keys      map[kv.Target]Key
+	heard     cache.Generations[Key, time.Time]
+}
+
+// New returns a tracker. The node must run [Tracker.Run], [Tracker.StoreReads] and, as the leader, [Tracker.MarkSilent] and the sweeps.
+func New(n *feature.Node) *Tracker {
+	t := &Tracker{
+		Versions: newVersions(n), node: n, changes: n.DB.Follow(kv.K(consumerPrefix)),
+		reports: make(chan queuedReport, maxQueuedReports), storing: make(chan struct{}, 1),
+	}
+	t.pending.isIncomplete = true // the node may have crashed
+	return t
+}
+
+// IsEnabled reports whether all nodes follow consumers. Until then, programs poll, and their reads count for their identities.
+func (t *Tracker) IsEnabled(ctx context.Context) bool {
+	if !t.isEnabled.Load() {
+		if isOn, _ := kvread.View(ctx, t.node.DB, isEnabled); isOn { // a node that cannot read its features serves no secret either
+			t.isEnabled.Store(true) // the feature is not reversible
+		}
+	}
+	return t.isEnabled.Load()
+}
+
+func isEnabled(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.Release060) }
+
+// withIndex calls read while t.consumers has every change that this node has applied.
+func (t *Tracker) withIndex(ctx context.Context, read func()) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.keys == nil || t.changes.HasUnseen() {
+		seen := t.changes.ChangeCount()
+		reset := func() { t.consumers, t.keys = map[identity.Principal]map[string]*record{}, map[kv.Target]Key{} }
+		if err := t.changes.CatchUp(ctx, reset, t.index); err != nil {
+			t.keys = nil
+			return err
+		}
+		t.changes.SetSeen(seen)
+	}
+	read()
+	return nil
+}
+
+func (t *Tracker) index(_ *kv.Tx, change kv.Change) error {
+	if change.Item == nil {
+		deleted := t.keys[change.Target]
+		delete(t.consumers[deleted.Identity], deleted.ID)
+		delete(t.keys, change.Target)
+		return nil
+	}
+	c, err := kvjson.Decode[record](change.Item.Value)
+	if err != nil {
+		return err
+	}
+	if t.consumers[c.Identity] == nil {
+		t.consumers[c.Identity] = map[string]*record{}
+	}
+	t.consumers[c.Identity][c.ID], t.keys[change.Target] = &c, c.Key
+	return nil
+}
+
+// each calls visit for each consumer, and holds t.mu meanwhile.
+func (t *Tracker) each(ctx context.Context, visit func(*record)) error {
+	return t.withIndex(ctx, func() {
+		for _, ofIdentity := range t.consumers {
+			for _, c := range ofIdentity {
+				visit(c)
+			}
+		}
+	})
+}
+
+// hasRoomFor reports whether a consumer has a record, or may get one.
+func (t *Tracker) hasRoomFor(ctx context.Context, key Key) (hasRoom bool, err error) {
+	err = t.withIndex(ctx, func() {
+		known := t.consumers[key.Identity]
+		hasRoom = known[key.ID] != nil || len(known) < maxPerIdentity && len(t.keys) < maxConsumers
+	})
+	return hasRoom, err
+}

@@ -1,0 +1,154 @@
+package consumer
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"hash"
+	"strings"
+	"sync"
+	"time"
+
+	"warder/daemon/core/cache"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/secrets/credential"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// Version identifies a version of a secret. Its number alone would not: numbers repeat after a deletion or a restore.
+type Version struct {
+	Number uint32 `json:"number"`
+	Stored int64  `json:"stored"` // in nanoseconds since 1970
+}
+
+// NewVersion returns the Version that has a number, and was stored at a time. Number 0 gives the zero value.
+func NewVersion(number uint32, stored time.Time) Version {
+	if number == 0 {
+		return Version{}
+	}
+	return Version{number, stored.UnixNano()}
+}
+
+func (v Version) compare(other Version) int {
+	return cmp.Or(cmp.Compare(v.Stored, other.Stored), cmp.Compare(v.Number, other.Number))
+}
+
+func activeOf(c credential.Credential) Version {
+	active := c.Active()
+	return NewVersion(active.Number, active.Created)
+}
+
+// readSecret returns the zero value for a secret that does not exist.
+func readSecret(tx *kv.Tx, h credential.Handle) (credential.Credential, error) {
+	c, err := credential.Read(tx, h)
+	if errors.Is(err, credential.ErrNotFound) {
+		return c, nil
+	}
+	return c, err
+}
+
+// Found is a version with the revision of its secret. Each is zero if it does not exist.
+type Found struct {
+	Version
+	Revision uint64
+}
+
+// Versions looks up versions without their values, and issues their tags. It is safe for concurrent use.
+type Versions struct {
+	node    *feature.Node
+	changes *kv.Watcher
+
+	mu     sync.Mutex // guards the fields below
+	asOf   uint64     // the count of changes for which active is valid
+	active cache.Generations[credential.Handle, Found]
+}
+
+const maxCachedVersions = 1 << 16
+
+func newVersions(n *feature.Node) *Versions {
+	return &Versions{node: n, changes: n.DB.Watch(keystore.Prefix(credential.Kind))}
+}
+
+// Find returns a secret's version with a number, or its active one for 0.
+func (v *Versions) Find(ctx context.Context, h credential.Handle, number uint32) (Found, error) {
+	v.mu.Lock()
+	asOf := v.changes.ChangeCount()
+	if asOf != v.asOf {
+		v.asOf, v.active = asOf, cache.Generations[credential.Handle, Found]{}
+	}
+	found, isCached := v.active.Get(h)
+	v.mu.Unlock()
+	if isCached && number == 0 {
+		return found, nil
+	}
+	entry, err := kvread.View(ctx, v.node.DB, func(tx *kv.Tx) (keystore.Entry, error) { return keystore.Get(tx, h.Ref()) })
+	if err != nil && !errors.Is(err, keystore.ErrNotFound) {
+		return Found{}, err
+	}
+	version, _ := entry.Active()
+	if number != 0 {
+		version, _ = entry.Version(number) // zero if it does not exist
+	}
+	found = Found{NewVersion(version.Number, version.Created), entry.Revision}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if number == 0 && asOf == v.asOf {
+		v.active.Put(h, found, maxCachedVersions)
+	}
+	return found, nil
+}
+
+// A tag proves that a recorded read has returned a version to an identity. Clients treat it as opaque.
+//
+//	number u32 | stored u64 | the first 16 bytes of HMAC-SHA-256(number | stored | secret's name)
+//
+// The key is HMAC-SHA-256 of the identity, under a key that all nodes derive.
+const tagSize = 4 + 8 + 16
+
+// Tags issues and verifies the tags of one identity. It is not safe for concurrent use.
+type Tags struct{ mac hash.Hash }
+
+// TagsOf returns the tags of an identity. It fails on a sealed node.
+func (v *Versions) TagsOf(reader identity.Principal) (Tags, error) {
+	ring, err := v.node.Holder.Keyring()
+	if err != nil {
+		return Tags{}, err
+	}
+	shared := ring.Derive("tags of secrets")
+	key := hmac.New(sha256.New, shared[:])
+	key.Write([]byte(reader.String()))
+	return Tags{hmac.New(sha256.New, key.Sum(nil))}, nil
+}
+
+// Issue returns the tag of a version.
+func (t Tags) Issue(h credential.Handle, version Version) []byte {
+	tag := binary.BigEndian.AppendUint32(make([]byte, 0, 12+sha256.Size), version.Number)
+	tag = binary.BigEndian.AppendUint64(tag, uint64(version.Stored)) //nolint:gosec // Verify converts it back
+	t.mac.Reset()
+	t.mac.Write(tag)
+	t.mac.Write([]byte(h.String()))
+	return t.mac.Sum(tag)[:tagSize]
+}
+
+// Verify returns the secret and the version for which the identity has got a tag. name is namespace/name.
+func (t Tags) Verify(name string, tag []byte) (h credential.Handle, version Version, isValid bool) {
+	h, err := parseHandle(name)
+	if err != nil || len(tag) != tagSize {
+		return credential.Handle{}, Version{}, false
+	}
+	version = Version{binary.BigEndian.Uint32(tag), int64(binary.BigEndian.Uint64(tag[4:]))} //nolint:gosec // see Issue
+	return h, version, hmac.Equal(tag, t.Issue(h, version))
+}
+
+func parseHandle(fullName string) (credential.Handle, error) {
+	first, second, _ := strings.Cut(fullName, "/")
+	namespace, namespaceErr := identity.ParseName(first)
+	name, err := identity.ParseName(second)
+	return credential.Handle{Namespace: namespace, Name: name}, errors.Join(namespaceErr, err)
+}

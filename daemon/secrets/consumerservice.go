@@ -1,0 +1,138 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/consumer"
+	"warder/daemon/secrets/credential"
+)
+
+type consumerService struct {
+	*longPolls
+	consumers *consumer.Tracker
+}
+
+// consumerParts tells programs of changes, and follows which versions they use.
+func consumerParts(n *feature.Node, credentials *credential.Store, consumers *consumer.Tracker) feature.Parts {
+	s := consumerService{newLongPolls(n, credentials, consumers), consumers}
+	self, secret := rpc.TargetByCaller(policy.Identity), rpc.TargetByName(policy.Credential)
+	service := rpc.NewService[warderv1connect.ConsumerServiceHandler](warderv1connect.NewConsumerServiceHandler, s, rpc.Rows{
+		"WaitForSecrets": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: self, IsLongPoll: true},
+		"ReportUse":      {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: self},
+		"ListConsumers":  {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Admin, NeedsToken: true, Resolve: secret},
+		"ForgetConsumers": {
+			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: secret,
+			Judge: access.Neutral, JudgedFields: 3,
+		},
+		"ForgetMissingReads": {
+			Action: policy.ClusterRemove, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ClusterTarget,
+			Judge: access.Neutral, JudgedFields: 1,
+		},
+	}).ForWorkloads("ForgetConsumers")
+	return feature.Parts{
+		Name: consumer.Feature, Services: []*rpc.Service{service}, HandleQuery: consumers.HandleQuery, Close: s.changes.Close,
+		Loops: []func(context.Context) error{consumers.Run},
+		Jobs: []feature.Job{
+			{Every: time.Second, Run: s.wakeIfStale},
+			{Every: 5 * time.Second, When: n.Current, Slow: true, Run: consumers.StoreReads},
+			{Every: 5 * time.Second, When: n.Leads, Slow: true, Run: consumers.MarkSilent},
+			{Every: time.Minute, When: n.Leads, Slow: true, Run: consumers.SweepConsumers},
+			{Every: 24 * time.Hour, When: n.Leads, Run: consumers.SweepReaders},
+		},
+	}
+}
+
+func (s consumerService) ReportUse(ctx context.Context, request *warderv1.ReportUseRequest) (*warderv1.ReportUseResponse, error) {
+	report := consumer.Report{
+		Key: consumer.Key{Identity: rpc.CallerOf(ctx).Principal, ID: request.GetConsumer()}, Sequence: request.GetSequence(),
+		Host: request.GetHost(), Program: request.GetProgram(), Destination: request.GetDestination(),
+		MaxAge: request.GetMaxAge().AsDuration(), Expires: request.GetExpires(), HasEnded: request.GetEnded(),
+	}
+	tags, err := s.consumers.Versions.TagsOf(report.Identity)
+	if err != nil {
+		return nil, err
+	}
+	for _, held := range request.GetSecrets() {
+		secret, version, isValid := tags.Verify(held.GetName(), held.GetTag())
+		if !isValid {
+			return nil, fmt.Errorf("%w: no read of %q has returned this tag to the caller", rpc.ErrField, held.GetName())
+		}
+		report.Uses = append(report.Uses, consumer.Use{Secret: secret, Version: version, IsPending: held.GetPending()})
+	}
+	rpc.Release(ctx) // reports have a queue of their own
+	return &warderv1.ReportUseResponse{}, s.consumers.Report(ctx, report)
+}
+
+func (s consumerService) ListConsumers(ctx context.Context, _ *warderv1.ListConsumersRequest) (*warderv1.ListConsumersResponse, error) {
+	secret, caller := AuthorizedCredential(ctx), rpc.CallerOf(ctx)
+	rpc.Release(ctx)
+	status, err := s.consumers.Status(ctx, secret)
+	response := &warderv1.ListConsumersResponse{Doubts: status.Doubts, ActiveVersion: status.Active.Number, AllClear: status.IsClear()}
+	for _, e := range status.Entries {
+		response.Total++
+		if e.Blocks {
+			response.Blocking++
+		}
+		if len(response.Consumers) < maxEntries && seesConsumer(&caller, e) {
+			response.Consumers = append(response.Consumers, fromConsumer(e))
+		}
+	}
+	return response, err
+}
+
+// seesConsumer keeps the namespaces that share a secret from learning each other's programs.
+func seesConsumer(caller *access.Caller, e consumer.Entry) bool {
+	return caller.Sees(e.Secret.Namespace) || caller.Sees(e.Identity.Namespace)
+}
+
+func (s consumerService) ForgetConsumers(
+	ctx context.Context, request *warderv1.ForgetConsumersRequest,
+) (*warderv1.ForgetConsumersResponse, error) {
+	secret, which := AuthorizedCredential(ctx), request.GetConsumer()
+	isState := which == string(consumer.Silent) || which == string(consumer.Unknown)
+	entries, err := s.consumers.Forget(ctx, secret, func(e consumer.Entry) bool {
+		if isState {
+			return e.Blocks && string(e.State) == which
+		}
+		return e.ID == which || e.ID == "" && e.Identity.String() == which
+	})
+	if err == nil && len(entries) == 0 && !isState {
+		err = fmt.Errorf("%w: %s has no consumer %q", consumer.ErrNothingToForget, secret, which)
+	}
+	response := &warderv1.ForgetConsumersResponse{}
+	for _, e := range entries {
+		response.Forgotten++
+		if e.IsRunning {
+			response.Running++
+		}
+	}
+	return response, err
+}
+
+func (s consumerService) ForgetMissingReads(
+	ctx context.Context, request *warderv1.ForgetMissingReadsRequest,
+) (*warderv1.ForgetMissingReadsResponse, error) {
+	return &warderv1.ForgetMissingReadsResponse{}, s.consumers.ForgetMissingReads(ctx, request.GetNode())
+}
+
+var consumerStates = rpc.Enum[warderv1.ConsumerState, consumer.State]{
+	warderv1.ConsumerState_CONSUMER_STATE_CURRENT: consumer.Current, warderv1.ConsumerState_CONSUMER_STATE_OLD: consumer.Old,
+	warderv1.ConsumerState_CONSUMER_STATE_SILENT: consumer.Silent, warderv1.ConsumerState_CONSUMER_STATE_UNKNOWN: consumer.Unknown,
+}
+
+func fromConsumer(e consumer.Entry) *warderv1.Consumer {
+	return &warderv1.Consumer{
+		Namespace: e.Secret.Namespace.String(), Name: e.Secret.Name.String(), Identity: rpc.FromPrincipal(e.Identity), Id: e.ID,
+		Host: e.Host, Program: e.Program, State: consumerStates.Wire(e.State), Version: e.Version.Number, Since: rpc.Timestamp(e.Since),
+		Blocks: e.Blocks, Detail: e.Detail,
+	}
+}

@@ -1,0 +1,226 @@
+package secrets
+
+import (
+	"context"
+	"crypto/sha256"
+	"runtime"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/listener"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/consumer"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/signin/session"
+	"warder/internal/wait"
+	"warder/keystore/kv"
+)
+
+// This file has the part of ConsumerService that waits for changes.
+
+const (
+	// maxWait is below 30 seconds, a common idle timeout of proxies.
+	maxWait = 25 * time.Second
+	// maxWaiting bounds the memory of a node's waiting requests. Each counts as its names and requestWeight more.
+	maxWaiting, requestWeight = 500_000, 40
+	// Woken programs may cause so many requests, so that other callers are still served.
+	requestsPerSecond, requestsAtOnce = 1000, 1500
+)
+
+var (
+	errTooManyWaiting = problem.Public(problem.LimitReached, "too many requests are waiting at this node", problem.Hint("poll instead"))
+	errStopping       = problem.Public(problem.ShuttingDown, "the node is stopping")
+)
+
+// longPolls serves the requests that wait.
+type longPolls struct {
+	node        *feature.Node
+	credentials *credential.Store
+	consumers   *consumer.Tracker
+	changes     *kv.WatchGroup
+	waiting     *semaphore.Weighted
+	checking    *semaphore.Weighted // keeps thousands of woken requests from taking all processors
+
+	mu        sync.Mutex
+	busyUntil time.Time // when the requests of the programs woken so far are paid for; guarded by mu
+}
+
+func newLongPolls(n *feature.Node, credentials *credential.Store, consumers *consumer.Tracker) *longPolls {
+	return &longPolls{
+		node: n, credentials: credentials, consumers: consumers, changes: n.DB.NewWatchGroup(),
+		waiting: semaphore.NewWeighted(maxWaiting), checking: semaphore.NewWeighted(int64(runtime.GOMAXPROCS(0))),
+	}
+}
+
+// wakeIfStale sends the waiting programs to other nodes if this one may miss changes.
+func (l *longPolls) wakeIfStale(context.Context) error {
+	if !l.node.Current() {
+		l.changes.WakeAll()
+	}
+	return nil
+}
+
+// longPoll is one waiting request.
+type longPoll struct {
+	*longPolls
+	request  *warderv1.WaitForSecretsRequest
+	consumer consumer.Key
+	secrets  []heldSecret
+}
+
+type heldSecret struct {
+	name     string
+	handle   credential.Handle
+	version  consumer.Version
+	isValid  bool   // its tag is
+	revision uint64 // at the last check
+}
+
+func (l *longPolls) WaitForSecrets(ctx context.Context, request *warderv1.WaitForSecretsRequest) (*warderv1.WaitForSecretsResponse, error) {
+	p := &longPoll{longPolls: l, request: request, consumer: consumer.Key{Identity: rpc.CallerOf(ctx).Principal, ID: request.GetConsumer()}}
+	l.consumers.Hear(p.consumer)
+	weight := int64(requestWeight + len(request.GetSecrets()))
+	if !l.waiting.TryAcquire(weight) {
+		return nil, errTooManyWaiting
+	}
+	defer l.waiting.Release(weight)
+	rpc.Release(ctx)
+	listener.ReleaseMemory(ctx)
+	changes, err := p.watch(rpc.CallerOf(ctx))
+	if err != nil {
+		return nil, err
+	}
+	defer changes.Close()
+	response, err := p.wait(ctx, changes.C())
+	if ctx.Err() != nil { // or the caller is gone
+		return nil, errStopping
+	}
+	return response, err
+}
+
+// watch verifies the request's tags, and watches all records on which its reads depend.
+func (p *longPoll) watch(caller access.Caller) (*kv.Watcher, error) {
+	tags, err := p.consumers.Versions.TagsOf(caller.Principal)
+	if err != nil {
+		return nil, err
+	}
+	keys := []kv.Key{policy.Prefix(), registry.RecordKey(caller.Principal)}
+	if caller.Certificate != nil {
+		keys = append(keys, session.RecordKey(caller.Principal, sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo)))
+	}
+	p.secrets = make([]heldSecret, len(p.request.GetSecrets()))
+	for i, held := range p.request.GetSecrets() {
+		handle, version, isValid := tags.Verify(held.GetName(), held.GetTag())
+		p.secrets[i] = heldSecret{name: held.GetName(), handle: handle, version: version, isValid: isValid}
+		if isValid {
+			keys = append(keys, handle.Ref().Key())
+		}
+	}
+	return p.changes.Watch(keys...)
+}
+
+func (p *longPoll) wait(ctx context.Context, changes <-chan struct{}) (*warderv1.WaitForSecretsResponse, error) {
+	began, timeout := time.Now(), min(max(p.request.GetTimeout().AsDuration(), 0), maxWait)
+	end := began.Add(timeout)
+	end = end.Add(-end.Sub(end.Truncate(timeout / 25))) // requests that end together share a barrier
+	_, hasNews, err := p.check(ctx)
+	for err == nil {
+		if !hasNews {
+			select {
+			case <-changes:
+			case <-time.After(time.Until(end)):
+			case <-ctx.Done():
+			}
+		}
+		waited := time.Since(began)
+		if err := p.node.Access.CheckNodeHealthy(); err != nil {
+			return nil, err
+		}
+		if err := p.node.DB.Barrier(ctx); err != nil {
+			return nil, err
+		}
+		var response *warderv1.WaitForSecretsResponse
+		response, hasNews, err = p.check(ctx)
+		if err == nil && (hasNews || !time.Now().Before(end)) {
+			response.Waited = durationpb.New(waited)
+			return response, p.pace(ctx, len(response.GetReadAgain()), end)
+		}
+	}
+	return nil, err
+}
+
+// check compares the caller's versions with what reads would return now, as far as this node knows.
+func (p *longPoll) check(ctx context.Context) (response *warderv1.WaitForSecretsResponse, hasNews bool, err error) {
+	if err := p.checking.Acquire(ctx, 1); err != nil {
+		return nil, false, err
+	}
+	defer p.checking.Release(1)
+	hasReport, err := p.consumers.HasReport(ctx, p.consumer, p.request.GetSequence())
+	if err != nil {
+		return nil, false, err
+	}
+	response = &warderv1.WaitForSecretsResponse{ReportAgain: !hasReport && p.consumer.ID != ""}
+	mayRead := !response.GetReportAgain() && mayGetToken(ctx)
+	for i := range p.secrets {
+		held := &p.secrets[i]
+		active := p.readable(ctx, held, mayRead)
+		if active.Number == 0 || active.Version != held.version {
+			response.ReadAgain = append(response.ReadAgain, held.name)
+		}
+		// A program that waits for its turn must also learn that its old version was destroyed.
+		hasNews = hasNews || held.revision != 0 && held.revision != active.Revision
+		held.revision = active.Revision
+	}
+	return response, hasNews || len(response.ReadAgain) > 0, nil
+}
+
+// mayGetToken reports whether the caller is still authenticated, and would get the token that its reads need.
+func mayGetToken(ctx context.Context) bool {
+	grant := rpc.GrantOf(ctx)
+	if grant.Reauthenticate(ctx) != nil {
+		return false
+	}
+	caller := grant.Caller()
+	return caller.Principal.Kind == identity.Operator || grant.WouldGrant(ctx, access.Permission{
+		Action: policy.TokenIssue, Resource: caller.OwnResource(policy.Token), Context: map[string]any{"bound": true, "ttl": int64(60)},
+	})
+}
+
+// readable returns the version that a read would return. It is zero if the read would fail, which then reports the cause.
+func (p *longPoll) readable(ctx context.Context, held *heldSecret, mayRead bool) (active consumer.Found) {
+	if !mayRead || !held.isValid {
+		return active
+	}
+	var err error
+	read := access.Permission{Action: policy.CredentialReveal, Resource: held.handle.Resource()}
+	if p.node.Policies.Current().ReadsVaultPath() {
+		read.Context, err = VaultPathContext(ctx, p.credentials, read.Resource, 0)
+	}
+	if err == nil && rpc.GrantOf(ctx).WouldGrant(ctx, read) {
+		active, _ = p.consumers.Versions.Find(ctx, held.handle, 0)
+	}
+	return active
+}
+
+// pace delays a response that causes reads while the node is waking many programs, but not beyond its end.
+func (l *longPolls) pace(ctx context.Context, reads int, end time.Time) error {
+	if reads == 0 {
+		return nil
+	}
+	const each, others = time.Second / requestsPerSecond, 3 // a token, a report, and the next wait
+	l.mu.Lock()
+	backlog := min(max(time.Until(l.busyUntil), 0)+time.Duration(reads+others)*each, maxWait)
+	l.busyUntil = time.Now().Add(backlog)
+	l.mu.Unlock()
+	return wait.Sleep(ctx, min(backlog-requestsAtOnce*each, time.Until(end)))
+}
