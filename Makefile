@@ -73,7 +73,7 @@ deps-clients: deps-browser internal/e2e/clients/node_modules/.package-lock.json
 .PHONY: deps-workloads
 # Install PostgreSQL, Vault and its clients, sops, OpenTofu, OpenSSL 3.5, Kubernetes, nginx, rsyslog and HAProxy for the tests; needs micromamba.
 deps-workloads: deps
-	@deploy/install-packages python3-hvac rsyslog rsyslog-relp rsyslog-gnutls haproxy
+	@deploy/install-packages python3-hvac rsyslog rsyslog-relp rsyslog-gnutls haproxy systemd
 	@deploy/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 opentofu=1.11.5 terraform-provider-vault=5.9.0 postgresql=18.6 kubernetes-server kubernetes-client etcd nginx
 	@deploy/install-programs $(BIN)/openssl35 openssl=3.5
 

@@ -233,3 +233,34 @@ func TestReviewSeesAProgramThatHasRunForAMonth(t *testing.T) {
 		f.Says("policy replay shop/stop $DIR/stop.cedar", "workload:shop/old")
 	})
 }
+
+func TestExecNamesTheFieldsThatARotationDrops(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		p := f.start("exec --env-from app --restart -- sh -c", `echo "$DB_USER"; exec sleep 600`)
+		p.await(&p.stdout, "ann\n")
+		f.set("rotate shop/app", "DB_USER", "bob")
+		p.await(&p.stderr, "keeps its old values: .* db_password")
+		f.Fails(waitForApp, `old +1 `)
+		f.set("update shop/app", "DB_USER", "eve", "db.password", "two")
+		p.await(&p.stdout, `\Aann\neve\n`)
+		f.Warder("policy delete shop/web --yes")
+		p.expectEnd(2, "the program was stopped")
+	})
+}
+
+func TestProcessInTheBackgroundStillCounts(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		background := fmt.Sprintf(`setsid sh -c 'touch %s/up; while test -d %[1]s; do sleep 0.2; done' &
+			until rm %[1]s/up 2>/dev/null; do sleep 0.01; done; `, f.Dir)
+		f.start("exec --env USER=app:DB_USER -- sh -c", background).expectEnd(0, "")
+		p := f.start("exec --env USER=app:DB_USER --restart -- sh -c", background+printUser)
+		p.await(&p.stdout, "ann\n")
+		f.rotate("bob")
+		p.await(&p.stdout, "bob\n")
+		f.Fails(waitForApp, `unknown +1 .*has ended`, `old +1 `)
+		f.Warder("policy delete shop/web --yes")
+		p.expectEnd(2, "the program was stopped")
+	})
+}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -21,13 +22,17 @@ type childRunner struct {
 	signals chan os.Signal
 	wait    func(*exec.Cmd) error
 	// wasTerminated means that the caller has sent SIGTERM, or SIGINT while the program was being stopped. Many programs survive a SIGINT.
-	wasTerminated bool
+	wasTerminated  bool
+	ignoresHangups bool // as under nohup
 }
 
 // newChildRunner takes over the signals until close is called. So no signal is lost between two programs.
 func newChildRunner(env session.Env) *childRunner {
-	r := &childRunner{signals: make(chan os.Signal, 8), wait: env.WaitForProgram}
-	signal.Notify(r.signals, process.ForwardedSignals...)
+	r := &childRunner{signals: make(chan os.Signal, 32), wait: env.WaitForProgram, ignoresHangups: signal.Ignored(syscall.SIGHUP)}
+	signal.Notify(r.signals, process.EndingSignals...)
+	if env.Exit != nil { // the command has the process to itself
+		signal.Notify(r.signals, process.ForwardedSignals...)
+	}
 	return r
 }
 
@@ -41,18 +46,22 @@ func (r *childRunner) close() { signal.Stop(r.signals) }
 func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time.Duration) (code int, wasStopped bool, err error) {
 	terminal := input.IsTerminal(program.Stdin)
 	signalAll := process.PrepareSignals(program, stop != nil, terminal)
-	if err := process.Start(program); err != nil {
+	if err := r.start(program); err != nil {
 		return 0, false, failure.New("check the command after --", "%w", startError{err})
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- process.Wait(program, r.wait) }()
 	var kill <-chan time.Time
 	var wasSignalled bool
+	var job process.JobControl
 	for { // an error from a signal means that the program has exited
 		select {
 		case received := <-r.signals:
+			if job.Handle(received, program.Process) {
+				continue
+			}
 			r.wasTerminated = r.wasTerminated || received == syscall.SIGTERM || received == syscall.SIGINT && wasStopped
-			wasSignalled = true
+			wasSignalled = wasSignalled || slices.Contains(process.EndingSignals, received)
 			// After Ctrl-C, the terminal has sent the signal to the program too. Many skip their clean shutdown on a second signal.
 			if fromTerminal := terminal && (received == syscall.SIGINT || received == syscall.SIGQUIT); !fromTerminal {
 				_ = program.Process.Signal(received)
@@ -82,6 +91,14 @@ func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time
 			return program.ProcessState.ExitCode(), wasStopped, nil
 		}
 	}
+}
+
+func (r *childRunner) start(program *exec.Cmd) error {
+	if r.ignoresHangups { // a program inherits an ignored signal, but not a handled one
+		signal.Ignore(syscall.SIGHUP)
+		defer signal.Notify(r.signals, syscall.SIGHUP)
+	}
+	return process.Start(program)
 }
 
 // startError means that the program could not be started.

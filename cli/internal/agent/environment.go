@@ -1,7 +1,9 @@
 package agent
 
 import (
+	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +16,7 @@ type environment struct {
 	whole  []string // credentials
 	single map[string]fieldRef
 	paths  map[string]string // of the files with tokens
+	kept   []string          // the variables whose inherited values win over whole
 }
 
 var (
@@ -31,6 +34,14 @@ func parseEnvironment(o execOptions, namespace string) (e environment, err error
 	}
 	for _, name := range o.envFrom {
 		e.whole = append(e.whole, fullName(name, namespace))
+	}
+	for _, name := range o.keepEnv {
+		if !variableName.MatchString(name) { // do not quote the text: it may have a value
+			return e, failure.New("write it as in --keep-env DATABASE_URL", "--keep-env must name variables")
+		}
+		if _, isSet := os.LookupEnv(name); isSet {
+			e.kept = append(e.kept, name)
+		}
 	}
 	e.single, e.paths = map[string]fieldRef{}, map[string]string{}
 	for _, text := range o.env {
@@ -69,7 +80,7 @@ func (e environment) variables(w *watcher) (variables []string, err error) {
 			name, from := strings.NewReplacer(".", "_", "-", "_").Replace(field), fieldRef{credential, field}
 			hint := "choose the field for this variable with --env " + name + "=CREDENTIAL:FIELD"
 			switch other, isTaken := sources[name]; {
-			case e.single[name] != fieldRef{}, other == from:
+			case e.single[name] != fieldRef{}, other == from, slices.Contains(e.kept, name):
 			case isTaken:
 				return nil, failure.New(hint, "%s:%s and %s:%s would both set the variable %s", other.credential, other.field, credential, field, name)
 			case choosesCode.MatchString(name):
@@ -93,4 +104,20 @@ func (e environment) variables(w *watcher) (variables []string, err error) {
 		variables = append(variables, name+"="+e.paths[name])
 	}
 	return variables, nil
+}
+
+// checkNoneLost returns an error if a program would lose some of its variables.
+func checkNoneLost(current, next []string) error {
+	var lost []string
+	for _, variable := range current {
+		name, _, _ := strings.Cut(variable, "=")
+		isOptional := name == "PGTARGETSESSIONATTRS" // a database user has it only with several addresses
+		if !isOptional && !slices.ContainsFunc(next, func(other string) bool { return strings.HasPrefix(other, name+"=") }) {
+			lost = append(lost, name)
+		}
+	}
+	if len(lost) > 0 {
+		return fmt.Errorf("the new version has no fields for %s; store them again, or restart this command", strings.Join(lost, ", "))
+	}
+	return nil
 }

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 	"warder/api/client"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/process"
 	"warder/cli/internal/session"
 )
 
@@ -24,6 +24,7 @@ type execOptions struct {
 	watchOptions
 	tokens       tokenOptions
 	envFrom, env []string
+	keepEnv      []string
 	restart      bool
 	stopTimeout  time.Duration
 }
@@ -39,11 +40,11 @@ renews the context's certificate when that is due.
 
 With --env-from, each field becomes a variable of the same name; dots and hyphens become underscores. The command refuses two fields for
 one variable, and fields that would choose the program's code, such as PATH or LD_PRELOAD. --env names any variable, and wins over
---env-from. WARDER_TOKEN is not passed on.
+--env-from. --keep-env lets your own value of a variable win instead. WARDER_TOKEN is not passed on.
 
 Without --restart, the program keeps its values until it ends. With --restart, the command stops it with its children, and starts it again
 after a rotation or a failover. Replicas take turns within --spread. The command stops the program at once, and for good, if the cluster
-refuses a secret, or has not answered for --max-age.
+refuses a secret, or has not answered for --max-age. If a new version lacks one of its fields, the program keeps its old values.
 
 The name database/NAMESPACE/ROLE stands for a new user in a database, with the fields PGUSER, PGPASSWORD, PGHOST, PGPORT, PGDATABASE and
 DATABASE_URL. The command renews the user, and ends it when the program ends.
@@ -60,12 +61,14 @@ A new token replaces the file, and never restarts the program. The file is delet
 			o.consumer = client.ConsumerConfig{
 				Program: filepath.Base(args[0]), Confirms: o.restart, StopsAtMaxAge: o.restart, KeepsFirstValues: !o.restart,
 			}
-			return sess.WithClient(func(c *session.Client) error {
+			return o.withClient(sess, func(c *session.Client) error {
 				return withShellExitCode(execWithSecrets(c, o, func(variables []string) *exec.Cmd {
 					program := exec.Command(args[0], args[1:]...)
 					program.Stdin, program.Stdout, program.Stderr = sess.Stdin, sess.Stdout, sess.Stderr
 					inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WARDER_TOKEN=") })
 					program.Env = append(inherited, variables...) // the last value of a name counts
+					process.StandIn(program)
+					o.waits = false // a later failure must not start the program again
 					return program
 				}))
 			})
@@ -74,6 +77,7 @@ A new token replaces the file, and never restarts the program. The file is delet
 	f := cmd.Flags()
 	f.StringArrayVar(&o.envFrom, "env-from", nil, "`credential` whose fields become variables; may be repeated")
 	f.StringArrayVar(&o.env, "env", nil, "one variable, as `NAME=CREDENTIAL:FIELD`; may be repeated")
+	f.StringSliceVar(&o.keepEnv, "keep-env", nil, "`variables` that --env-from leaves as they are, if they are set")
 	f.BoolVar(&o.restart, "restart", false, "start the program again when its values change")
 	command.DurationVar(f, &o.stopTimeout, "stop-timeout", 10*time.Second, "with --restart: time between SIGTERM and SIGKILL")
 	o.addFlags(cmd)
@@ -128,11 +132,15 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 	if err := c.Context().Err(); err != nil { // a signal has arrived before the runner took over
 		return err
 	}
+	var started starts
+	defer func() { w.leavesValues = started.haveSurvivors(0) }()
+	newMarkedProgram := func(variables []string) *exec.Cmd { return started.mark(newProgram(variables)) }
 	if !o.restart {
-		c.ExitCode, _, err = runner.run(newProgram(variables), nil, 0)
+		c.ExitCode, _, err = runner.run(newMarkedProgram(variables), nil, 0)
 		return err
 	}
-	return runAndRestart(runner, w, wanted, variables, o.stopTimeout, newProgram)
+	r := &restarter{watcher: w, wanted: wanted, started: &started, variables: variables, stop: make(chan struct{}, 1)}
+	return r.runAndRestart(runner, o.stopTimeout, newMarkedProgram)
 }
 
 // keepRenewing renews the certificate and the database users of a program that keeps its values, until stop is called. Without a valid
@@ -194,73 +202,4 @@ func keepDatabaseUsers(ctx context.Context, w *watcher, names []string) {
 			}
 		}
 	})
-}
-
-// runAndRestart runs the program again after each change of its variables, until it ends by itself or may no longer run.
-func runAndRestart(runner *childRunner, w *watcher, wanted environment, variables []string, patience time.Duration, newProgram func([]string) *exec.Cmd) error {
-	var mu sync.Mutex // guards variables and these three, and is held to fill or empty stop
-	var whyEnded error
-	confirm := w.store.BeginSwitch() // reports the versions in variables
-	var isStarting bool              // no program has the variables yet
-	confirm()
-	stop := make(chan struct{}, 1)
-	update := func(next []string, confirmNext func(...string), err error) {
-		mu.Lock()
-		defer mu.Unlock()
-		if whyEnded = cmp.Or(whyEnded, err); len(stop) == 0 && (err != nil || !slices.Equal(next, variables)) {
-			stop <- struct{}{}
-		}
-		isStarting = isStarting || !slices.Equal(next, variables)
-		variables, confirm = next, confirmNext
-		if !isStarting && whyEnded == nil {
-			confirm() // no field that the program uses has changed
-		}
-	}
-	ctx, stopWatching := context.WithCancel(context.WithoutCancel(w.Context())) // a signal is for the program, which may go on
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	defer stopWatching()
-	watching.Go(func() {
-		update(nil, func(...string) {}, w.run(ctx, func() {
-			var next []string
-			var err error
-			confirmNext := w.store.BeginSwitch()
-			if w.mustWait(ctx, func() bool {
-				next, err = wanted.variables(w)
-				return err == nil && !slices.Equal(next, variables) // only this goroutine writes variables
-			}) {
-				return
-			}
-			if err == nil || isWithdrawn(err) {
-				update(next, confirmNext, err)
-			} else {
-				w.Noticef("the program keeps its old values: %s", describe(err))
-			}
-		}))
-	})
-	for isFirst := true; ; isFirst = false {
-		mu.Lock()
-		current, err := variables, whyEnded
-		if len(stop) > 0 {
-			<-stop // the program starts with the newest values
-		}
-		isStarting = false
-		if err == nil {
-			confirm() // the previous program has ended
-		}
-		mu.Unlock()
-		switch {
-		case err != nil:
-			w.Notice("the program was stopped, because it may no longer use its secrets")
-			return err
-		case runner.wasTerminated:
-			return nil
-		case !isFirst:
-			w.Notice("a secret has changed, so the program starts again")
-		}
-		var wasStopped bool
-		if w.ExitCode, wasStopped, err = runner.run(newProgram(current), stop, patience); err != nil || !wasStopped {
-			return err
-		}
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/cli"
 	"warder/internal/testkit/memnet"
 )
@@ -26,6 +27,7 @@ func TestSecretsOverrideInheritedVariables(t *testing.T) {
 		for flags, want := range map[string]string{
 			"--env-from app":                            "EMPTY=,OTHER=inherited,PASSWORD=secret of app,api_key=key",
 			"--env-from app --restart":                  "EMPTY=,OTHER=inherited,PASSWORD=secret of app,api_key=key",
+			"--env-from app --keep-env PASSWORD":        "EMPTY=,OTHER=inherited,PASSWORD=inherited,api_key=key",
 			"--env OTHER=db:PASSWORD":                   "EMPTY=inherited,OTHER=secret of db,PASSWORD=inherited,api_key=inherited",
 			"--env PASSWORD=db:PASSWORD --env-from app": "EMPTY=,OTHER=inherited,PASSWORD=secret of db,api_key=key",
 			"--env WARDER_TOKEN=db:api.key":             "EMPTY=inherited,OTHER=inherited,PASSWORD=inherited,WARDER_TOKEN=key,api_key=inherited",
@@ -86,4 +88,22 @@ func TestTerminationReachesTheProgramsChildren(t *testing.T) {
 	if text, _ := os.ReadFile(output.Name()); code != 128+int(syscall.SIGTERM) || !strings.Contains(string(text), "stopped") {
 		t.Errorf("exit code %d, and the server has not been stopped: %s", code, text)
 	}
+}
+
+func TestCommandsCanWaitForTheCluster(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		n := startNode(t)
+		n.writeContext(t, year)
+		for _, command := range []string{"exec --wait --env-from app -- true", "agent secrets --wait --file $DIR/app=app:PASSWORD --once"} {
+			n.fail("app", warderv1.Reason_REASON_SEALED)
+			time.AfterFunc(time.Minute, func() { n.fail("app", noFailure) })
+			if got := n.run(t.Context(), command); got.code != 0 || strings.Count(got.stderr, "waiting for the cluster: SEALED") != 1 {
+				t.Errorf("%s: exit code %d: %s", command, got.code, got.stderr)
+			}
+			n.fail("app", warderv1.Reason_REASON_PERMISSION_DENIED)
+			if got := n.run(t.Context(), command); got.code == 0 || strings.Contains(got.stderr, "waiting") {
+				t.Errorf("%s after a refusal: exit code %d: %s", command, got.code, got.stderr)
+			}
+		}
+	})
 }

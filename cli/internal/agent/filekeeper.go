@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"syscall"
 
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
@@ -120,7 +121,9 @@ func (k *fileKeeper) write(file secretFile, content []byte) error {
 	if err == nil {
 		err = k.writeForOwner(file.path, content)
 	}
-	if err != nil {
+	if errors.Is(err, syscall.EBUSY) {
+		return failure.New("mount its directory instead", "%s is a mount point, so it cannot be replaced", file.path)
+	} else if err != nil {
 		return failure.New("check that the directory exists, that the agent may write to it, and that it may set --owner", "write %s: %w", file.path, err)
 	}
 	k.needsReload = true

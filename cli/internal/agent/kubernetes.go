@@ -48,7 +48,7 @@ In a pod, the command uses the pod's service account. Elsewhere, run "kubectl pr
 		RunE: func(*cobra.Command, []string) error {
 			lockStderr(sess)
 			defer ignoreHangups(sess)()
-			return sess.WithClient(func(c *session.Client) error { return keepKubernetesSecrets(c, o) })
+			return o.withClient(sess, func(c *session.Client) error { return keepKubernetesSecrets(c, o) })
 		},
 	}
 	f := cmd.Flags()

@@ -54,7 +54,7 @@ The keys in --vault-signing-key sign as with "warder key sign", and verify. Both
 		RunE: func(*cobra.Command, []string) error {
 			lockStderr(sess)
 			defer ignoreHangups(sess)()
-			return sess.WithClient(func(c *session.Client) error { return keepSecrets(c, o) })
+			return o.withClient(sess, func(c *session.Client) error { return keepSecrets(c, o) })
 		},
 	}
 	f := cmd.Flags()

@@ -34,7 +34,9 @@ func (r *rotation) reveal(version uint32) (*warderv1.RevealCredentialResponse, e
 	switch {
 	case version == 0:
 		r.wasRevealed.Store(true)
-		return &warderv1.RevealCredentialResponse{Version: 2, Fields: []*warderv1.SecretField{{Name: "PASSWORD", Value: []byte("rotated")}}}, nil
+		return &warderv1.RevealCredentialResponse{Version: 2, Fields: []*warderv1.SecretField{
+			{Name: "PASSWORD", Value: []byte("rotated")}, {Name: "api.key"}, {Name: "EMPTY"},
+		}}, nil
 	case r.grace == 0:
 		return nil, reason.New(warderv1.Reason_REASON_NOT_FOUND, "the version is destroyed")
 	}

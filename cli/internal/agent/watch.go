@@ -26,6 +26,7 @@ type watchOptions struct {
 	refresh, maxAge time.Duration
 	spread          time.Duration
 	allowsRefusals  bool // at the start
+	waits           bool // for the cluster, at the start
 	consumer        client.ConsumerConfig
 }
 
@@ -33,6 +34,24 @@ func (o *watchOptions) addFlags(cmd *cobra.Command) {
 	command.DurationVar(cmd.Flags(), &o.refresh, "refresh", 30*time.Second, "longest pause between two checks of the secrets, at least 1s")
 	command.DurationVar(cmd.Flags(), &o.maxAge, "max-age", output.Day, "how long a secret is used while the cluster does not answer")
 	command.DurationVar(cmd.Flags(), &o.spread, "spread", time.Minute, "time over which replicas spread their reads and restarts, from 0s to 1d")
+	cmd.Flags().BoolVar(&o.waits, "wait", false, "if the cluster is unavailable at the start, wait for it instead of failing")
+}
+
+// withClient is [session.Session.WithClient]. With --wait, it repeats run while that cannot reach the cluster.
+func (o *watchOptions) withClient(sess *session.Session, run func(*session.Client) error) error {
+	for shown := ""; ; {
+		err := sess.WithClient(run)
+		if !o.waits || !failure.IsTemporary(err) || sess.Context().Err() != nil {
+			return err
+		}
+		if why := failure.Summary(err); why != shown {
+			sess.Notice("waiting for the cluster: " + why)
+			shown = why
+		}
+		if session.Sleep(sess.Context(), time.Second) != nil {
+			return err
+		}
+	}
 }
 
 // watcher holds the current values of credentials.

@@ -129,3 +129,9 @@ func Summary(err error) string {
 	}
 	return remote.Message
 }
+
+// IsTemporary reports whether a request has failed for a cause that can end by itself, such as an election.
+func IsTemporary(err error) bool {
+	remote, isRemote := errors.AsType[*client.Error](err)
+	return isRemote && (remote.Reason == 0 || reason.Lookup(remote.Reason).Retry != reason.Never)
+}

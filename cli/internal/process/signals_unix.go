@@ -4,6 +4,7 @@ package process
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	"maps"
@@ -18,8 +19,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ForwardedSignals are passed on to a program.
-var ForwardedSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2}
+// EndingSignals usually ask a program to end.
+var EndingSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2}
+
+// ForwardedSignals are passed on to a program. Go itself causes PIPE, PROF and URG, so these are missing.
+var ForwardedSignals = slices.Concat(EndingSignals, platformSignals(), []os.Signal{
+	syscall.SIGABRT, syscall.SIGALRM, syscall.SIGVTALRM, syscall.SIGWINCH, syscall.SIGIO, syscall.SIGXCPU, syscall.SIGXFSZ,
+	syscall.SIGTRAP, syscall.SIGSYS, syscall.SIGILL, syscall.SIGSEGV, syscall.SIGBUS, syscall.SIGFPE,
+})
 
 // PrepareSignals returns the function that signals the program once it runs, and with withChildren also these. At a terminal, a process
 // group of its own would keep the program from reading its input, so the function must search for them.
@@ -28,7 +35,8 @@ func PrepareSignals(program *exec.Cmd, withChildren, atTerminal bool) func(sysca
 	case !withChildren:
 		return func(signal syscall.Signal) error { return program.Process.Signal(signal) }
 	case !atTerminal:
-		program.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+		program.SysProcAttr = cmp.Or(program.SysProcAttr, &syscall.SysProcAttr{})
+		program.SysProcAttr.Setpgid = true
 		return func(signal syscall.Signal) error { return syscall.Kill(-program.Process.Pid, signal) }
 	}
 	mark := "WARDER_EXEC_RUN=" + rand.Text()

@@ -6,6 +6,9 @@ import (
 	"syscall"
 )
 
+// EndingSignals usually ask a program to end.
+var EndingSignals = ForwardedSignals
+
 // ForwardedSignals are passed on to a program. The console sends these to the program too.
 var ForwardedSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM}
 

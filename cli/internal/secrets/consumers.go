@@ -3,15 +3,12 @@ package secrets
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"connectrpc.com/connect"
 	"github.com/spf13/cobra"
 
-	"warder/api/client"
-	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
@@ -115,7 +112,7 @@ func awaitConsumers(c *session.Client, namespace, name string, limit time.Durati
 	for {
 		reply, err := listConsumers(c, namespace, name)
 		switch {
-		case err != nil && (waiting.Err() != nil || !mayPass(err)):
+		case err != nil && (waiting.Err() != nil || !failure.IsTemporary(err)):
 			return err
 		case reply.GetAllClear():
 			return printConsumers(c, reply, isNotCurrent)
@@ -133,12 +130,6 @@ func awaitConsumers(c *session.Client, namespace, name string, limit time.Durati
 		}
 		_ = session.Sleep(waiting, time.Second) // at the limit, one more request names the consumers
 	}
-}
-
-// mayPass reports whether a request has failed for a passing cause, such as an election.
-func mayPass(err error) bool {
-	remote, isRemote := errors.AsType[*client.Error](err)
-	return isRemote && (remote.Reason == 0 || reason.Lookup(remote.Reason).Retry != reason.Never)
 }
 
 func describeProgress(reply *warderv1.ListConsumersResponse, err error) string {

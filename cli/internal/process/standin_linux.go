@@ -1,0 +1,90 @@
+package process
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// This file lets a command stand in for its program, towards a shell and systemd.
+
+// platformSignals returns the signals of job control, and the real-time signals that the C library leaves to programs (signal(7)).
+func platformSignals() []os.Signal {
+	signals := []os.Signal{syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGTTOU, syscall.SIGCONT, syscall.SIGCHLD, syscall.SIGPWR}
+	for number := 35; number <= 64; number++ {
+		signals = append(signals, syscall.Signal(number))
+	}
+	return signals
+}
+
+// JobControl stops this process when a signal that it has passed on stops the program. A shell waits for that after Ctrl-Z.
+type JobControl struct{ mayStop bool }
+
+// Handle passes a signal on if it belongs to job control, and reports whether it does.
+func (j *JobControl) Handle(signal os.Signal, program *os.Process) bool {
+	switch signal {
+	case syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGTTOU, syscall.SIGCONT:
+		j.mayStop = signal != syscall.SIGCONT
+		_ = program.Signal(signal) // an error means that the program has exited
+	case syscall.SIGCHLD:
+	default:
+		return false
+	}
+	const state, terminal = 0, 4
+	if stat := readStat(program.Pid); j.mayStop && len(stat) > terminal && stat[state] == "T" && stat[terminal] != "0" {
+		j.mayStop = false
+		_ = syscall.Kill(os.Getpid(), syscall.SIGSTOP) // a process may always signal itself
+	}
+	return true
+}
+
+// readStat returns the fields after a process's name, see proc_pid_stat(5). A process that has ended has none.
+func readStat(pid int) []string {
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	return strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+}
+
+// launcher is the name under which this executable only sets the variables with a process ID, and then becomes the program.
+const launcher = "warder-exec-launcher"
+
+// pidVariables name the process for which systemd has passed sockets or a watchdog: see sd_listen_fds(3) and sd_watchdog_enabled(3).
+var pidVariables = []string{"LISTEN_PID", "WATCHDOG_PID"}
+
+// StandIn makes a program end when this process is killed, and gives it what systemd has passed to this process.
+func StandIn(program *exec.Cmd) {
+	program.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	namesThisProcess := func(name string) bool { return os.Getenv(name) == strconv.Itoa(os.Getpid()) }
+	if _, err := exec.LookPath(program.Path); err == nil && slices.ContainsFunc(pidVariables, namesThisProcess) {
+		program.Path, program.Args = "/proc/self/exe", append([]string{launcher, program.Path}, program.Args...)
+	}
+}
+
+// Only an init function is certain to run on the first thread, which alone has the signal for its parent's death.
+func init() {
+	if len(os.Args) < 3 || os.Args[0] != launcher {
+		return
+	}
+	variables := slices.DeleteFunc(os.Environ(), func(text string) bool { return strings.HasPrefix(text, "LISTEN_PIDFDID=") })
+	for _, name := range pidVariables {
+		if i := slices.Index(variables, fmt.Sprintf("%s=%d", name, os.Getppid())); i >= 0 {
+			variables[i] = fmt.Sprintf("%s=%d", name, os.Getpid())
+		}
+	}
+	err := syscall.Exec(os.Args[1], os.Args[2:], variables) //nolint:gosec // the user has named the program
+	fmt.Fprintln(os.Stderr, "warder exec: start the program:", err)
+	os.Exit(126)
+}
+
+// AnyHas reports whether a running process was started with a variable, which is given as NAME=VALUE.
+func AnyHas(variable string) bool {
+	entries, _ := os.ReadDir("/proc") // otherwise no process is known
+	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
+		variables, _ := os.ReadFile("/proc/" + entry.Name() + "/environ")
+		return bytes.Contains(variables, []byte(variable))
+	})
+}

@@ -1,0 +1,24 @@
+//go:build !linux
+
+package process
+
+import (
+	"os"
+	"os/exec"
+)
+
+// Only on Linux can a command see that its program has stopped or has left processes. Elsewhere, a terminal stops both by itself.
+
+func platformSignals() []os.Signal { return nil }
+
+// JobControl does nothing on this system.
+type JobControl struct{}
+
+// Handle reports false.
+func (*JobControl) Handle(os.Signal, *os.Process) bool { return false }
+
+// StandIn does nothing on this system.
+func StandIn(*exec.Cmd) {}
+
+// AnyHas reports false.
+func AnyHas(string) bool { return false }
