@@ -137,7 +137,8 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 				"RemoveIssuer UnlinkAccount EndSession EndBrokerLogin RemoveMember DropOldAuthority Seal SetDeviceState DestroyKeyVersion SetMinKeyVersion "+
 				"DeleteDeviceCA DeleteDeviceProfile DeleteExchangeProfile DeleteDatabase DeleteDatabaseRole RevokeDatabaseUsers Reject DropSignerKey DeleteSigner"), // they stop something
 			strings.Fields("StepDown RotateRoot RotateData RotateAuthority RotateKey RotateDelegationKey RotateDatabasePassword CreateBackup StartDrill "+
-				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn ReportUse PrepareSignerKey"), // they give nobody a right
+				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
+			strings.Fields("WaitForSecrets ReportUse ForgetConsumers ForgetMissingReads"), // they only say who uses which version
 			strings.Fields("IssueToken IssueDelegatedToken CreateLease RenewLease RenewCertificate RenewDevice SignWithKey SignImage CreateSigningGrant "+
 				"SignWithGrant Encrypt GenerateDataKey Rewrap"), // they use a right, and policies decide about each use of a token or a lease
 			strings.Fields("ProveFactor ConfirmInvitation SignInWithFactor FinishBrokerLogin"), // they need a proof

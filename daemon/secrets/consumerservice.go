@@ -40,7 +40,7 @@ func consumerParts(n *feature.Node, credentials *credential.Store, consumers *co
 	}).ForWorkloads("ForgetConsumers")
 	return feature.Parts{
 		Name: consumer.Feature, Services: []*rpc.Service{service}, HandleQuery: consumers.HandleQuery, Close: s.changes.Close,
-		Loops: []func(context.Context) error{consumers.Run},
+		Loops: []func(context.Context) error{consumers.RunReports, consumers.RunReads},
 		Jobs: []feature.Job{
 			{Every: time.Second, Run: s.wakeIfStale},
 			{Every: 5 * time.Second, When: n.Current, Slow: true, Run: consumers.StoreReads},

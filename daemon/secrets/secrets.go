@@ -55,7 +55,9 @@ func Open(n *feature.Node) (Stores, error) {
 func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Exchanges) []feature.Parts {
 	credentials, keys := stores.Credentials, stores.Keys
 	checks := &rotation.Checker{DB: n.DB, Credentials: credentials, Exchanges: exchanges, IsLeader: n.Cluster.IsLeader, Clock: n.Clock}
-	consumers := consumer.New(n)
+	consumers := consumer.New(consumer.Config{
+		Node: n.Self.Node, DB: n.DB, Audit: n.Audit, Holder: n.Holder, Clock: n.Clock, Members: n.Cluster.Members, Query: n.Query,
+	})
 	encrypting := encryption.New(encryption.Config{DB: n.DB, Keys: keys, AuditRotation: rotationAuditor(n)})
 	return []feature.Parts{{
 		Name: "secrets",

@@ -10,7 +10,6 @@ import (
 	"warder/daemon/core"
 	"warder/daemon/core/access"
 	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
 	"warder/daemon/exchange/broker"
@@ -55,7 +54,7 @@ func newServer(t testing.TB) *testServer {
 	s.Server = rpctest.New(t, p,
 		core.NewTokenService(p.Tokens, p.Registry),
 		core.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials)),
-		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, consumer.New(&feature.Node{DB: p.DB}), time.Now),
+		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), time.Now),
 		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
 		NewJournalService(s.Risk, s.Credentials),
 		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &sameaccount.Finder{

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/token"
+	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/internal/testkit/memnet"
 )
@@ -57,7 +58,12 @@ func (s textService) reveal(ctx context.Context, caller access.Evidence, line st
 		Resolve: func(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
 			namespace, name, _ := strings.Cut(message.(string), "/")
 			wanted := policy.Resource{Type: policy.Credential, Namespace: identity.MustName(namespace), Name: identity.MustName(name)}
-			return access.Target{Resource: wanted}, nil
+			notes := map[string]string{}
+			return access.Target{Resource: wanted, Notes: notes, Check: func(access.Caller) error {
+				stored, err := s.credentials.Get(ctx, credential.Handle{Namespace: wanted.Namespace, Name: wanted.Name})
+				consumer.Read{Version: consumer.NewVersion(stored.ActiveVersion(), stored.Active().Created)}.Describe(notes)
+				return err
+			}}, nil
 		},
 	}
 	grant, err := s.access.Authorize(ctx, operation, &access.Request{

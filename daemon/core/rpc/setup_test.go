@@ -8,7 +8,6 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/audit/witness"
-	"warder/daemon/core/feature"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
@@ -50,7 +49,7 @@ func services(p *accesstest.Pipeline, credentials *credential.Store) []*rpc.Serv
 		core.NewPolicyService(nil, nil, nil), core.NewApprovalService(nil),
 		core.NewPlanService(nil, nil, nil), core.NewChangeService(),
 		signin.NewIssuerService(nil, nil, nil, self), signin.NewFactorService(nil, nil, nil, nil, "", nil),
-		secrets.NewCredentialService(credentials, nil, p.Policies, p.Tokens, nil, consumer.New(&feature.Node{DB: p.DB}), time.Now),
+		secrets.NewCredentialService(credentials, nil, p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), time.Now),
 		secrets.NewKeyService(nil, nil),
 		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil), trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),
 		devices.NewDeviceService(nil, nil, nil),

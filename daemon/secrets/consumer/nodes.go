@@ -56,22 +56,43 @@ type cursor struct {
 }
 
 // StoreReads stores this node's reads. Call it every few seconds.
-func (t *Tracker) StoreReads(ctx context.Context) error { return t.flush(ctx, true) }
+func (t *Tracker) StoreReads(ctx context.Context) error { return t.awaitFlush(ctx, true) }
 
-func (t *Tracker) flush(ctx context.Context, isPeriodic bool) error {
+type flushRequest struct {
+	isPeriodic bool
+	done       chan error
+}
+
+// RunReads stores reads on request, until ctx ends. A caller that gives up interrupts nothing, so a long search of the log can finish.
+func (t *Tracker) RunReads(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case request := <-t.flushes:
+			request.done <- t.flush(ctx, request.isPeriodic)
+		}
+	}
+}
+
+func (t *Tracker) awaitFlush(ctx context.Context, isPeriodic bool) error {
+	request := flushRequest{isPeriodic, make(chan error, 1)}
 	select {
-	case t.storing <- struct{}{}:
-		defer func() { <-t.storing }()
+	case t.flushes <- request:
+		return await(ctx, request.done)
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	log, c := t.node.Audit, &t.cursor
+}
+
+func (t *Tracker) flush(ctx context.Context, isPeriodic bool) error {
+	log, c := t.cfg.Audit, &t.cursor
 	size := log.Size()
 	if isPeriodic {
 		c.settled, c.latest = c.latest, size
 	}
-	own := readLog{Node: t.node.Self.Node, Log: log.Origin().String(), Next: max(size-min(size, maxUnstoredRecords), log.Start().Index)}
-	exists, err := kvread.View(ctx, t.node.DB, func(tx *kv.Tx) (bool, error) { return kvjson.Find(tx, own.key(), &own) })
+	own := readLog{Node: t.cfg.Node, Log: log.Origin().String(), Next: max(size-min(size, maxUnstoredRecords), log.Start().Index)}
+	exists, err := kvread.View(ctx, t.cfg.DB, func(tx *kv.Tx) (bool, error) { return kvjson.Find(tx, own.key(), &own) })
 	if err != nil {
 		return err
 	}
@@ -86,7 +107,7 @@ func (t *Tracker) flush(ctx context.Context, isPeriodic bool) error {
 		return err
 	}
 	own.Next, own.IsForgotten, c.storedAt = max(own.Next, c.settled), false, time.Now()
-	return t.node.DB.Update(ctx, func(tx *kv.Tx) error {
+	return t.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		tx.Delete(readLog{Node: own.Node}.key())
 		return kvjson.Put(tx, own.key(), own)
 	})
@@ -94,8 +115,8 @@ func (t *Tracker) flush(ctx context.Context, isPeriodic bool) error {
 
 // noteDeletedRecords stores the doubt about audit records that the retention has deleted too early.
 func (t *Tracker) noteDeletedRecords(ctx context.Context) error {
-	lost := readLog{Node: t.node.Self.Node, Log: deletedRecords}
-	return t.node.DB.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, lost.key(), lost) })
+	lost := readLog{Node: t.cfg.Node, Log: deletedRecords}
+	return t.cfg.DB.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, lost.key(), lost) })
 }
 
 // NoteRestore replaces the logs of a restored state by one doubt: programs may have read secrets after the backup.
@@ -129,13 +150,13 @@ func (t *Tracker) HandleQuery(ctx context.Context, request []byte) ([]byte, erro
 	if len(q.Consumers) > 0 {
 		return json.Marshal(queryResponse{Heard: t.lastHeard(q.Consumers)})
 	}
-	if err := t.node.DB.Barrier(ctx); err != nil { // from here on, this node returns no version that was replaced before the query
+	if err := t.cfg.DB.Barrier(ctx); err != nil { // from here on, this node returns no version that was replaced before the query
 		return nil, err
 	}
-	if err := t.flush(ctx, false); err != nil {
+	if err := t.awaitFlush(ctx, false); err != nil {
 		return nil, err
 	}
-	return json.Marshal(queryResponse{Log: t.node.Audit.Origin().String()})
+	return json.Marshal(queryResponse{Log: t.cfg.Audit.Origin().String()})
 }
 
 // askMembers returns each member's response, which is empty after a failure.
@@ -143,14 +164,14 @@ func (t *Tracker) askMembers(ctx context.Context, q query) (map[string]*queryRes
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	request, encodeErr := json.Marshal(q)
-	members, err := t.node.Cluster.Members(ctx)
+	members, err := t.cfg.Members(ctx)
 	responses := map[string]*queryResponse{}
 	var asking sync.WaitGroup
 	for _, member := range members {
 		response := &queryResponse{}
 		responses[member.ID] = response
 		asking.Go(func() {
-			if text, err := t.node.Query(ctx, member.ID, Feature, request); err == nil {
+			if text, err := t.cfg.Query(ctx, member.ID, Feature, request); err == nil {
 				_ = json.Unmarshal(text, response) // an invalid response counts as none
 			}
 		})
@@ -162,10 +183,10 @@ func (t *Tracker) askMembers(ctx context.Context, q query) (map[string]*queryRes
 // collect makes all members store their reads, and returns the logs whose reads may be missing.
 func (t *Tracker) collect(ctx context.Context) (missing []readLog, err error) {
 	responses, err := t.askMembers(ctx, query{})
-	if err := cmp.Or(err, t.node.DB.Barrier(ctx)); err != nil {
+	if err := cmp.Or(err, t.cfg.DB.Barrier(ctx)); err != nil {
 		return nil, err
 	}
-	logs, err := kvread.View(ctx, t.node.DB, func(tx *kv.Tx) ([]readLog, error) { return kvjson.List[readLog](tx, kv.K(logPrefix)) })
+	logs, err := kvread.View(ctx, t.cfg.DB, func(tx *kv.Tx) ([]readLog, error) { return kvjson.List[readLog](tx, kv.K(logPrefix)) })
 	for node, response := range responses {
 		if response.Log == "" && !slices.Contains(logs, readLog{Node: node, IsForgotten: true}) {
 			logs = append(logs, readLog{Node: node}) // it may have begun another log
@@ -205,7 +226,7 @@ func (t *Tracker) ForgetMissingReads(ctx context.Context, node string) error {
 	if len(missing) == 0 {
 		return fmt.Errorf("%w: no reads of %s are missing", ErrNothingToForget, cmp.Or(node, "a restore"))
 	}
-	return t.node.DB.Update(ctx, func(tx *kv.Tx) error {
+	return t.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		err := upgrade.Require(tx, version.Release060, "forgetting reads")
 		for _, l := range missing {
 			l.IsForgotten = true

@@ -156,7 +156,7 @@ func eachReader(tx *kv.Tx, prefix kv.Key, visit func(*Reader, credential.Credent
 
 // Readers returns the last reads of the secrets that still exist.
 func (t *Tracker) Readers(ctx context.Context) ([]Reader, error) {
-	return kvread.View(ctx, t.node.DB, func(tx *kv.Tx) (all []Reader, err error) {
+	return kvread.View(ctx, t.cfg.DB, func(tx *kv.Tx) (all []Reader, err error) {
 		err = eachReader(tx, kv.K(readerPrefix), func(r *Reader, secret credential.Credential) {
 			if r.lastRead(secret).Number != 0 {
 				all = append(all, *r)
@@ -168,12 +168,12 @@ func (t *Tracker) Readers(ctx context.Context) ([]Reader, error) {
 
 // SweepReaders forgets the reads of versions that were replaced long ago.
 func (t *Tracker) SweepReaders(ctx context.Context) error {
-	all, err := kvread.View(ctx, t.node.DB, func(tx *kv.Tx) ([]Reader, error) { return kvjson.List[Reader](tx, kv.K(readerPrefix)) })
+	all, err := kvread.View(ctx, t.cfg.DB, func(tx *kv.Tx) ([]Reader, error) { return kvjson.List[Reader](tx, kv.K(readerPrefix)) })
 	if err != nil {
 		return err
 	}
-	cutoff := t.node.Clock().Add(-keepOldReads)
-	return kvwrite.Each(ctx, t.node.DB, all, recordsPerBatch, func(tx *kv.Tx, listed Reader) error {
+	cutoff := t.cfg.Clock().Add(-keepOldReads)
+	return kvwrite.Each(ctx, t.cfg.DB, all, recordsPerBatch, func(tx *kv.Tx, listed Reader) error {
 		return updateReader(tx, listed.Credential, listed.Identity, func(r *Reader, secret credential.Credential) {
 			r.Unreported = slices.DeleteFunc(r.Unreported, func(g given) bool { return g.isOutdated(secret, cutoff) })
 			last := given{r.lastRead(secret), r.Time}

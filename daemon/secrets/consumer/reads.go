@@ -138,7 +138,7 @@ func (t *Tracker) storePending(ctx context.Context, from uint64) (hadReads bool,
 
 // storeRecorded stores the reads in the audit log, from an index on.
 func (t *Tracker) storeRecorded(ctx context.Context, from uint64) error {
-	log, reads := t.node.Audit, readTimes{}
+	log, reads := t.cfg.Audit, readTimes{}
 	if first := log.Start().Index; from < first {
 		if err := t.noteDeletedRecords(ctx); err != nil {
 			return err
@@ -169,7 +169,7 @@ func (t *Tracker) store(ctx context.Context, all readTimes) error {
 	if len(all) == 0 {
 		return nil
 	}
-	if err := t.node.DB.Barrier(ctx); err != nil { // a transaction that writes nothing would not notice that it is out of date
+	if err := t.cfg.DB.Barrier(ctx); err != nil { // a transaction that writes nothing would not notice that it is out of date
 		return err
 	}
 	byConsumer, ofIdentities := map[Key][]Read{}, readTimes{}
@@ -187,7 +187,7 @@ func (t *Tracker) store(ctx context.Context, all readTimes) error {
 		}
 		ofIdentities.add(read)
 	}
-	err := kvwrite.Each(ctx, t.node.DB, slices.Collect(maps.Keys(byConsumer)), consumersPerBatch, func(tx *kv.Tx, key Key) error {
+	err := kvwrite.Each(ctx, t.cfg.DB, slices.Collect(maps.Keys(byConsumer)), consumersPerBatch, func(tx *kv.Tx, key Key) error {
 		return update(tx, key, func(c *record, _ bool) (hasChanged bool) {
 			for _, read := range byConsumer[key] {
 				if len(c.Uses) < maxUses || c.useOf(read.Secret) != nil {
@@ -203,7 +203,7 @@ func (t *Tracker) store(ctx context.Context, all readTimes) error {
 	inOrder := slices.SortedFunc(maps.Keys(ofIdentities), func(a, b Read) int {
 		return cmp.Or(ofIdentities[a].Compare(ofIdentities[b]), cmp.Compare(a.Version.Number, b.Version.Number))
 	})
-	return errors.Join(err, kvwrite.Each(ctx, t.node.DB, inOrder, recordsPerBatch, func(tx *kv.Tx, read Read) error {
+	return errors.Join(err, kvwrite.Each(ctx, t.cfg.DB, inOrder, recordsPerBatch, func(tx *kv.Tx, read Read) error {
 		read.Time = ofIdentities[read]
 		return updateReader(tx, read.Secret, read.Identity, func(r *Reader, secret credential.Credential) {
 			r.addRead(read, read.ID != "", secret)

@@ -50,19 +50,23 @@ func (t *Tracker) Report(ctx context.Context, report Report) error {
 	t.Hear(report.Key)
 	select {
 	case t.reports <- queued:
+		return await(ctx, queued.stored)
 	default:
 		return ratelimit.ErrOverloaded
 	}
+}
+
+func await(ctx context.Context, done <-chan error) error {
 	select {
-	case err := <-queued.stored:
+	case err := <-done:
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-// Run stores reports until ctx ends. Those that arrive during one write share the next.
-func (t *Tracker) Run(ctx context.Context) error {
+// RunReports stores reports until ctx ends. Those that arrive during one write share the next.
+func (t *Tracker) RunReports(ctx context.Context) error {
 	defer t.changes.Close()
 	defer t.Versions.changes.Close()
 	for {
@@ -85,8 +89,8 @@ func (t *Tracker) Run(ctx context.Context) error {
 func (t *Tracker) storeReports(ctx context.Context, batch []queuedReport) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	now := t.node.Clock().UTC()
-	return kvwrite.Each(ctx, t.node.DB, batch, consumersPerBatch, func(tx *kv.Tx, report queuedReport) error {
+	now := t.cfg.Clock().UTC()
+	return kvwrite.Each(ctx, t.cfg.DB, batch, consumersPerBatch, func(tx *kv.Tx, report queuedReport) error {
 		err := errors.Join(upgrade.Require(tx, version.Release060, "a consumer's report"),
 			update(tx, report.Key, func(c *record, _ bool) bool { return c.addReport(report.Report, now) }))
 		for _, key := range report.predecessors[:min(len(report.predecessors), consumersPerBatch)] {

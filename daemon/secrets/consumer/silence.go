@@ -20,7 +20,7 @@ const (
 )
 
 // Hear notes in memory that a consumer is running.
-func (t *Tracker) Hear(key Key) { t.hearAt(key, t.node.Clock()) }
+func (t *Tracker) Hear(key Key) { t.hearAt(key, t.cfg.Clock()) }
 
 func (t *Tracker) hearAt(key Key, at time.Time) {
 	t.mu.Lock()
@@ -42,7 +42,7 @@ func (t *Tracker) lastHeard(keys []Key) []time.Time {
 
 // MarkSilent marks the consumers that no member has heard. A mark by mistake is harmless: that consumer is asked to report again.
 func (t *Tracker) MarkSilent(ctx context.Context) error {
-	now := t.node.Clock().UTC()
+	now := t.cfg.Clock().UTC()
 	var overdue []Key
 	err := t.each(ctx, func(c *record) {
 		if heard, isKnown := t.heard.Get(c.Key); !isKnown { // a node that has crashed may have heard it just now
@@ -69,9 +69,9 @@ func (t *Tracker) MarkSilent(ctx context.Context) error {
 			silent = append(silent, overdue[i])
 		}
 	}
-	return kvwrite.Each(ctx, t.node.DB, silent, consumersPerBatch, func(tx *kv.Tx, key Key) error {
+	return kvwrite.Each(ctx, t.cfg.DB, silent, consumersPerBatch, func(tx *kv.Tx, key Key) error {
 		return update(tx, key, func(c *record, exists bool) bool {
-			c.SilentSince = t.node.Clock().UTC()
+			c.SilentSince = t.cfg.Clock().UTC()
 			return exists
 		})
 	})
@@ -79,7 +79,7 @@ func (t *Tracker) MarkSilent(ctx context.Context) error {
 
 // SweepConsumers deletes the consumers that are gone. What they may still use counts for their identities from then on.
 func (t *Tracker) SweepConsumers(ctx context.Context) error {
-	now := t.node.Clock()
+	now := t.cfg.Clock()
 	isGone := func(c *record) bool {
 		return c.hasExpired(now) || len(c.Uses) == 0 && c.isSilentFor(maxSilence, now) ||
 			c.isPastMaxAge(now) && (c.Sequence == 0 || c.isSilentFor(keepOldReads, now))
@@ -102,7 +102,7 @@ func (t *Tracker) SweepConsumers(ctx context.Context) error {
 		gone = slices.DeleteFunc(gone, func(c *record) bool { return !c.isSilentFor(defaultMaxAge, now) })
 	}
 	const perBatch = 4 // each can update 256 readers
-	return kvwrite.Each(ctx, t.node.DB, gone, perBatch, func(tx *kv.Tx, listed *record) error {
+	return kvwrite.Each(ctx, t.cfg.DB, gone, perBatch, func(tx *kv.Tx, listed *record) error {
 		var c record
 		exists, err := kvjson.Find(tx, listed.stored(), &c)
 		if !exists || !isGone(&c) {

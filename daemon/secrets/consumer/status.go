@@ -75,7 +75,7 @@ func (t *Tracker) Status(ctx context.Context, h credential.Handle) (status Statu
 
 // List returns the stored uses of a secret, or of all for the zero Handle. Those that block come first.
 func (t *Tracker) List(ctx context.Context, only credential.Handle) (entries []Entry, err error) {
-	now, listsAll := t.node.Clock(), only == credential.Handle{}
+	now, listsAll := t.cfg.Clock(), only == credential.Handle{}
 	var consumers []*record // before the readers, which inherit from them
 	if err := t.each(ctx, func(c *record) { consumers = append(consumers, c) }); err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (t *Tracker) List(ctx context.Context, only credential.Handle) (entries []E
 	if !listsAll {
 		prefix = readersOf(only)
 	}
-	err = t.node.DB.View(ctx, func(tx *kv.Tx) error {
+	err = t.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		return eachReader(tx, prefix, func(r *Reader, secret credential.Credential) { entries = append(entries, r.entries(secret, now)...) })
 	})
 	slices.SortFunc(entries, func(a, b Entry) int {
@@ -166,13 +166,13 @@ func (r *Reader) entries(secret credential.Credential, now time.Time) (found []E
 
 // Forget removes the entries of a secret that match, and returns them. A consumer that is still running reports again.
 func (t *Tracker) Forget(ctx context.Context, h credential.Handle, matches func(Entry) bool) ([]Entry, error) {
-	now := t.node.Clock().UTC()
+	now := t.cfg.Clock().UTC()
 	status, err := t.Status(ctx, h)
 	if err != nil {
 		return nil, err
 	}
 	entries := slices.DeleteFunc(status.Entries, func(e Entry) bool { return !matches(e) })
-	return entries, kvwrite.Each(ctx, t.node.DB, entries, consumersPerBatch, func(tx *kv.Tx, e Entry) error {
+	return entries, kvwrite.Each(ctx, t.cfg.DB, entries, consumersPerBatch, func(tx *kv.Tx, e Entry) error {
 		err := upgrade.Require(tx, version.Release060, "forgetting a consumer")
 		if e.ID != "" {
 			return errors.Join(err, update(tx, e.Key, func(c *record, _ bool) bool { return c.drop(func(u Use) bool { return u.Secret == h }) }))

@@ -15,12 +15,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/cluster"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/cache"
-	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/upgrade"
 	"warder/internal/version"
+	"warder/keystore/keyring"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -30,17 +32,29 @@ const Feature = "consumers"
 
 const recordsPerBatch = 100
 
+// Config has the parts of a node that a [Tracker] uses.
+type Config struct {
+	Node    string
+	DB      *kv.DB
+	Audit   *audit.Log
+	Holder  *keyring.Holder
+	Clock   func() time.Time
+	Members func(context.Context) ([]cluster.Member, error)
+	// Query calls [Tracker.HandleQuery] at a member.
+	Query func(ctx context.Context, member, feature string, request []byte) ([]byte, error)
+}
+
 // Tracker is one node's part in following consumers. It is safe for concurrent use.
 type Tracker struct {
 	Versions *Versions
 
-	node      *feature.Node
+	cfg       Config
 	isEnabled atomic.Bool
 	reports   chan queuedReport
 	pending   pendingReads
 
-	storing chan struct{} // holds one element while reads are stored, and guards cursor
-	cursor  cursor
+	flushes chan flushRequest
+	cursor  cursor // only RunReads uses it
 
 	mu        sync.Mutex // guards the fields below
 	changes   *kv.Follower
@@ -49,11 +63,11 @@ type Tracker struct {
 	heard     cache.Generations[Key, time.Time]
 }
 
-// New returns a tracker. The node must run [Tracker.Run], [Tracker.StoreReads] and, as the leader, [Tracker.MarkSilent] and the sweeps.
-func New(n *feature.Node) *Tracker {
+// New returns a tracker. The node must run its two loops, [Tracker.StoreReads] and, as the leader, [Tracker.MarkSilent] and the sweeps.
+func New(cfg Config) *Tracker {
 	t := &Tracker{
-		Versions: newVersions(n), node: n, changes: n.DB.Follow(kv.K(consumerPrefix)),
-		reports: make(chan queuedReport, maxQueuedReports), storing: make(chan struct{}, 1),
+		Versions: newVersions(cfg), cfg: cfg, changes: cfg.DB.Follow(kv.K(consumerPrefix)),
+		reports: make(chan queuedReport, maxQueuedReports), flushes: make(chan flushRequest),
 	}
 	t.pending.isIncomplete = true // the node may have crashed
 	return t
@@ -62,7 +76,7 @@ func New(n *feature.Node) *Tracker {
 // IsEnabled reports whether all nodes follow consumers. Until then, programs poll, and their reads count for their identities.
 func (t *Tracker) IsEnabled(ctx context.Context) bool {
 	if !t.isEnabled.Load() {
-		if isOn, _ := kvread.View(ctx, t.node.DB, isEnabled); isOn { // a node that cannot read its features serves no secret either
+		if isOn, _ := kvread.View(ctx, t.cfg.DB, isEnabled); isOn { // a node that cannot read its features serves no secret either
 			t.isEnabled.Store(true) // the feature is not reversible
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"warder/daemon/core/cache"
-	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/secrets/credential"
@@ -61,7 +60,7 @@ type Found struct {
 
 // Versions looks up versions without their values, and issues their tags. It is safe for concurrent use.
 type Versions struct {
-	node    *feature.Node
+	cfg     Config
 	changes *kv.Watcher
 
 	mu     sync.Mutex // guards the fields below
@@ -71,8 +70,8 @@ type Versions struct {
 
 const maxCachedVersions = 1 << 16
 
-func newVersions(n *feature.Node) *Versions {
-	return &Versions{node: n, changes: n.DB.Watch(keystore.Prefix(credential.Kind))}
+func newVersions(cfg Config) *Versions {
+	return &Versions{cfg: cfg, changes: cfg.DB.Watch(keystore.Prefix(credential.Kind))}
 }
 
 // Find returns a secret's version with a number, or its active one for 0.
@@ -87,7 +86,7 @@ func (v *Versions) Find(ctx context.Context, h credential.Handle, number uint32)
 	if isCached && number == 0 {
 		return found, nil
 	}
-	entry, err := kvread.View(ctx, v.node.DB, func(tx *kv.Tx) (keystore.Entry, error) { return keystore.Get(tx, h.Ref()) })
+	entry, err := kvread.View(ctx, v.cfg.DB, func(tx *kv.Tx) (keystore.Entry, error) { return keystore.Get(tx, h.Ref()) })
 	if err != nil && !errors.Is(err, keystore.ErrNotFound) {
 		return Found{}, err
 	}
@@ -116,7 +115,7 @@ type Tags struct{ mac hash.Hash }
 
 // TagsOf returns the tags of an identity. It fails on a sealed node.
 func (v *Versions) TagsOf(reader identity.Principal) (Tags, error) {
-	ring, err := v.node.Holder.Keyring()
+	ring, err := v.cfg.Holder.Keyring()
 	if err != nil {
 		return Tags{}, err
 	}
