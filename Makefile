@@ -192,9 +192,11 @@ lint: tools deps-lint ## lint the Go code and the .proto files
 	$(NICE) deploy/lint-new-lines $(BIN)/golangci-lint
 	$(BIN)/buf lint
 
-vulncheck: ## look for known vulnerabilities in Go and the dependencies; VULNDB= names a folder or URL with a copy of the database
+# govulncheck takes any folder for a database, and finds nothing in an empty one.
+vulncheck: ## look for known vulnerabilities in Go and the dependencies; VULNDB= names a folder with a copy of the database
+	@[ -z "$(VULNDB)" ] || [ -s "$(VULNDB)/index/modules.json" ] || { echo "VULNDB must be a folder with index/modules.json" >&2; exit 1; }
 	@$(INSTALL_TOOLS) $(GOVULNCHECK)
-	$(BIN)/govulncheck $(if $(VULNDB),-db "$(if $(findstring ://,$(VULNDB)),$(VULNDB),file://$$(realpath -m '$(VULNDB)'))") $(or $(PKG),./...)
+	$(BIN)/govulncheck $(if $(VULNDB),-db "file://$$(realpath "$(VULNDB)")") $(or $(PKG),./...)
 
 deps-workflow:
 	@deploy/install-programs $(CACHE)/actionlint-$(ACTIONLINT) actionlint=$(ACTIONLINT)
