@@ -49,8 +49,9 @@ func certifyIntoAgent(c *session.Client, request *warderv1.SignSSHKeyRequest) (*
 		return nil, failure.New("run warder diagnose", "the node has returned no SSH certificate")
 	}
 	signer := output.FullName(request.GetNamespace(), request.GetName())
+	seconds := uint32(reply.GetExpiresIn().GetSeconds()) //nolint:gosec // at most a day
 	if err := replaceInAgent(keys, agent.AddedKey{
-		PrivateKey: private, Certificate: certificate, LifetimeSecs: uint32(reply.GetExpiresIn().GetSeconds()) + 1, // 0 would mean for ever
+		PrivateKey: private, Certificate: certificate, LifetimeSecs: seconds + 1, // 0 would mean for ever
 		Comment: fmt.Sprintf("warder %s %s %s", session.ClusterLabel(c.Settings), signer, strings.Join(request.GetPrincipals(), ",")),
 	}); err != nil {
 		return nil, failure.New(hint, "give the certificate to the ssh-agent: %w", err)
