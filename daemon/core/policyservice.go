@@ -187,14 +187,17 @@ func (s policyService) TestPolicy(ctx context.Context, request *warderv1.TestPol
 	for _, attribute := range request.GetContext() {
 		facts[attribute.GetName()] = fromAttribute(attribute)
 	}
-	var loosens *bool
-	if given, ok := facts[policy.LoosensAttribute].(bool); ok {
-		loosens = &given
-		delete(facts, policy.LoosensAttribute)
+	take := func(name string) *bool {
+		given, isGiven := facts[name].(bool)
+		if !isGiven {
+			return nil
+		}
+		delete(facts, name)
+		return &given
 	}
 	verdict, findings, err := s.policies.Current().Explain(policy.Request{
 		Principal: principal, Groups: known.Groups, Action: policy.Action(request.GetAction()), Resource: wanted, Context: facts,
-		SignIn: toSignInFacts(request.GetSignIn()), Loosens: loosens,
+		SignIn: toSignInFacts(request.GetSignIn()), Loosens: take(policy.LoosensAttribute), Destroys: take(policy.DestroysAttribute),
 	})
 	if err != nil {
 		return nil, err

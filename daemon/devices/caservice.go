@@ -47,7 +47,7 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, s, rpc.Rows{
 		"CreateDeviceCA":  configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts"), 8),
 		"InstallDeviceCA": configure(byName, access.Loosens("sets the chain with which the CA issues certificates"), 3),
-		"DeleteDeviceCA":  configure(byName, access.Interrupts("destroys the CA's key, so it signs no further revocation list"), 2),
+		"DeleteDeviceCA":  configure(byName, access.Destroys("destroys the CA's key, so it signs no further revocation list"), 2),
 		"ListDeviceCAs":   {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"PutDeviceProfile": {
 			Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: profileTarget,

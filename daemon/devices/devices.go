@@ -85,8 +85,10 @@ var (
 	operators = []identity.Kind{identity.Operator}
 	programs  = []identity.Kind{identity.Operator, identity.Workload}
 
-	deviceConfigure = declare("device.configure", operators, "create or delete a device CA or a profile",
-		policy.DeviceCA, policy.DeviceProfile)
+	deviceConfigure = policy.Declare(policy.ActionSpec{
+		Name: "device.configure", Resources: []policy.ResourceType{policy.DeviceCA, policy.DeviceProfile}, Principals: operators,
+		Feature: version.Devices, MayDestroy: true, Doc: "create or delete a device CA or a profile",
+	})
 	deviceImport = declare("device.import", operators, "add devices to the inventory, and set their IDs, labels and profiles",
 		policy.Namespace)
 	deviceRead     = declare("device.read", programs, "read or list devices, device CAs and profiles", policy.Device, policy.Namespace)

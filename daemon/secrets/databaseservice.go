@@ -26,6 +26,8 @@ var (
 	databaseWrite = policy.Declare(policy.ActionSpec{
 		Name: "database.write", Resources: []policy.ResourceType{policy.Database, policy.DatabaseRole}, Principals: []identity.Kind{identity.Operator}, Feature: version.Databases,
 		Doc: "store or delete a database or a role, or rotate the administrator's password; storing a role also needs it for the role's database",
+
+		MayDestroy: true,
 	})
 	databaseRead = policy.Declare(policy.ActionSpec{
 		Name: "database.read", Resources: []policy.ResourceType{policy.Namespace}, Principals: []identity.Kind{identity.Operator}, Feature: version.Databases,

@@ -26,7 +26,7 @@ var (
 	})
 	signerRevoke = policy.Declare(policy.ActionSpec{
 		Name: "signer.revoke", Resources: onSigner, Principals: []identity.Kind{identity.Operator}, Feature: version.Release050,
-		NeverLoosens: true, MustBeNamed: true, ExceptForAdmins: true,
+		NeverLoosens: true, MayDestroy: true, MustBeNamed: true, ExceptForAdmins: true,
 		Doc: "drop a signer's key, or delete the signer; outside the group system/admins, only a permit that names this action gives it",
 	})
 	signerRead = policy.Declare(policy.ActionSpec{

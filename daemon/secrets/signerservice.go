@@ -70,7 +70,7 @@ func judgeSignerKeys(_ context.Context, tx *kv.Tx, change *access.Change) error 
 			change.Add(effect.Interrupts("signs nothing until another key is activated"))
 		}
 	case *warderv1.DeleteSignerRequest:
-		change.AddQuoting("", effect.Interrupts("destroys its keys, and signs nothing more"))
+		change.AddQuoting("", effect.Interrupts("destroys its keys, and signs nothing more").Destroy())
 	default:
 		change.AddQuoting("", effect.Loosens("uses and exports the keys from a backup again"))
 	}

@@ -27,6 +27,11 @@ const (
 	protectionNamespace, protectionName = "system", "confirm-changes"
 	protectionQuestion                  = "A program of your user, such as a model with a shell, can use your key to raise a limit or read a secret.\n" +
 		"Demand a second factor for each such change? Halts and exits never wait for it. [y/N] "
+
+	// Releases before 0.6.0 know only the older condition.
+	olderCondition = "when { context.loosens || context.reveals }"
+	condition      = "when { context.loosens || context.reveals || context.destroys }"
+	olderWarning   = "the policy does not cover final destruction; once the cluster uses release 0.6.0, run: warder policy protect --update"
 )
 
 // protection returns the request for the policy. It demands a second factor if approvals is 0.
@@ -35,18 +40,19 @@ func protection(approvals int) *warderv1.PutPolicyRequest {
 	if approvals > 0 {
 		demand = fmt.Sprintf(`@approvals("%d")`, approvals)
 	}
-	text := demand + "\nforbid (principal, action, resource)\nwhen { context.loosens || context.reveals };\n"
+	text := demand + "\nforbid (principal, action, resource)\n" + condition + ";\n"
 	return &warderv1.PutPolicyRequest{Namespace: protectionNamespace, Name: protectionName, Text: text, ExpectedRevision: new(uint64)}
 }
 
 func newPolicyProtectCmd(sess *session.Session) *cobra.Command {
 	var approvals int
-	var useApp bool
+	var useApp, update bool
 	cmd := &cobra.Command{
 		Use:   "protect",
 		Short: "Demand a second factor for each change that loosens, and for each secret",
-		Long: `Store the policy system/confirm-changes. It demands a second factor for each request that loosens something or reveals a secret, from
-everybody. A command then shows its change, and asks for the factor. Halts, revocations and exits never wait.
+		Long: `Store the policy system/confirm-changes. It demands a second factor for each request that loosens something, reveals
+a secret, or destroys a key or a secret for good, from everybody. A command then shows its change, and asks for the factor.
+Halts, revocations and exits never wait.
 
 Programs that read secrets need an exception in the policy. See docs/guides/changes.md.
 
@@ -65,6 +71,12 @@ If you have no factor yet, run the command as root on a node, with --socket and 
 				dial = sess.DialSocket
 			}
 			return session.Run(dial, func(c *session.Client) error {
+				show := func(reply *warderv1.PutPolicyResponse, err error) error {
+					return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("policy", output.FullName(protectionNamespace, protectionName)) })
+				}
+				if update {
+					return show(updateProtection(c))
+				}
 				if isRoot && approvals == 0 {
 					if err := addFirstFactor(c, func() bool { return useApp }); err != nil {
 						return err
@@ -73,30 +85,62 @@ If you have no factor yet, run the command as root on a node, with --socket and 
 				if !isRoot && approvals == 0 && lacksFactor(c) && isUnprotected(c) {
 					return failure.Refusal("run on the node's machine: "+commandForRoot(c), "you have no second factor, so the policy would lock you out")
 				}
-				reply, err := storeProtection(c, approvals)
-				return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("policy", output.FullName(protectionNamespace, protectionName)) })
+				return show(storeProtection(c, approvals))
 			})(cmd, nil)
 		},
 	}
 	cmd.Flags().IntVar(&approvals, "approvals", 0, "demand this many approvals by other operators instead")
 	cmd.Flags().BoolVar(&useApp, "totp", false, "with --socket: add an authenticator app instead of a security key")
-	cmd.MarkFlagsMutuallyExclusive("approvals", "totp")
+	cmd.Flags().BoolVar(&update, "update", false, "extend the stored policy to final destruction, and keep its exceptions")
+	cmd.MarkFlagsMutuallyExclusive("approvals", "totp", "update")
 	return cmd
+}
+
+func readProtection(c *session.Client) (*warderv1.Policy, error) {
+	request := &warderv1.GetPolicyRequest{Namespace: protectionNamespace, Name: protectionName}
+	stored, err := c.Policies.GetPolicy(client.Linearizable(c.Context()), request)
+	return stored.GetPolicy(), err
+}
+
+func updateProtection(c *session.Client) (*warderv1.PutPolicyResponse, error) {
+	stored, err := readProtection(c)
+	switch {
+	case err != nil:
+		return nil, failure.WithHint(err, client.ErrNotFound, "run the command without --update")
+	case strings.Contains(stored.GetText(), condition):
+		return &warderv1.PutPolicyResponse{Policy: stored}, nil
+	case strings.Count(stored.GetText(), olderCondition) != 1:
+		return nil, failure.Refusal(`add "|| context.destroys" to it with warder policy show and put`, "the policy has a condition of your own")
+	}
+	request := protection(0)
+	request.Text, request.ExpectedRevision = strings.Replace(stored.GetText(), olderCondition, condition, 1), new(stored.GetRevision())
+	reply, err := c.Policies.PutPolicy(c.Context(), request)
+	c.LogWarnings(reply.GetWarnings())
+	return reply, err
 }
 
 // storeProtection never replaces a policy of that name, which may have exceptions.
 func storeProtection(c *session.Client, approvals int) (*warderv1.PutPolicyResponse, error) {
 	request := protection(approvals)
-	stored, err := c.Policies.GetPolicy(client.Linearizable(c.Context()), &warderv1.GetPolicyRequest{Namespace: protectionNamespace, Name: protectionName})
-	if err == nil && stored.GetPolicy().GetText() == request.GetText() {
-		return &warderv1.PutPolicyResponse{Policy: stored.GetPolicy()}, nil
-	} else if err == nil {
+	older := strings.Replace(request.GetText(), condition, olderCondition, 1)
+	switch stored, err := readProtection(c); {
+	case stored.GetText() == older:
+		c.LogWarnings([]string{olderWarning})
+		return &warderv1.PutPolicyResponse{Policy: stored}, nil
+	case stored.GetText() == request.GetText():
+		return &warderv1.PutPolicyResponse{Policy: stored}, nil
+	case err == nil:
 		return nil, failure.Refusal("change it with: warder policy put", "the policy %s/%s exists with another text", protectionNamespace, protectionName)
 	}
 	if verdict := c.DryRun(request); input.IsTerminal(c.Stdin) && !c.CanAskForFactor() { // otherwise the question for the factor shows them
 		c.ShowEffects(slices.DeleteFunc(verdict.GetEffects(), func(e *warderv1.Effect) bool { return e.GetKind() == warderv1.EffectKind_EFFECT_KIND_LOOSENS }))
 	}
 	reply, err := c.Policies.PutPolicy(c.Context(), request)
+	if client.Reason(err) == warderv1.Reason_REASON_INVALID_ARGUMENT && strings.Contains(err.Error(), "destroys") {
+		c.LogWarnings([]string{olderWarning})
+		request.Text = older
+		reply, err = c.Policies.PutPolicy(c.Context(), request)
+	}
 	c.LogWarnings(reply.GetWarnings())
 	return reply, err
 }

@@ -106,6 +106,9 @@ func Loosens(text string) Judge { return Always(effect.Loosens("%s", text)) }
 // Interrupts returns the [Judge] of a change that always interrupts.
 func Interrupts(text string) Judge { return Always(effect.Interrupts("%s", text)) }
 
+// Destroys returns the [Judge] of a change that always destroys something for good. Its action needs [policy.ActionSpec.MayDestroy].
+func Destroys(text string) Judge { return Always(effect.Interrupts("%s", text).Destroy()) }
+
 // Both returns a [Judge] that calls two others.
 func Both(first, second Judge) Judge {
 	return func(ctx context.Context, tx *kv.Tx, change *Change) error {
@@ -167,13 +170,13 @@ func (p *Pipeline) deniesAnyChange(g *Grant) bool {
 	return checkScope(&g.caller, g.operation.Action, g.target.Resource) != nil || deniesEither(g.policySet(), asked)
 }
 
-// deniesEither reports whether policies deny a request whether it loosens or not.
+// deniesEither reports whether policies deny a request whatever its effects are.
 func deniesEither(policies *policy.Set, asked policy.Request) bool {
-	denies := func(loosens bool) bool {
-		asked.Loosens = &loosens
+	denies := func(loosens, destroys bool) bool {
+		asked.Loosens, asked.Destroys = &loosens, &destroys
 		return policies.Decide(asked).Denied()
 	}
-	return denies(false) && denies(true)
+	return denies(false, false) && denies(true, false) && (!asked.Action.Spec().MayDestroy || denies(false, true) && denies(true, true))
 }
 
 // loosens reports whether the node has judged that the request loosens.
@@ -183,7 +186,7 @@ func (g *Grant) loosens() bool { return g.Effects().Loosens() }
 func (g *Grant) policyRequest(needed Permission) policy.Request {
 	asked := g.caller.PolicyRequest(needed.Action, needed.Resource, needed.Context)
 	if g.change != nil && (needed.Action == g.operation.Action || needed.Action.MayLoosen()) {
-		asked.Loosens = new(g.loosens())
+		asked.Loosens, asked.Destroys = new(g.loosens()), new(g.Effects().Destroys())
 	}
 	return asked
 }
@@ -223,7 +226,8 @@ func (g *Grant) isExceededBy(now *Change) bool {
 	isOther := func(digest string) bool { return !slices.Contains(g.change.Replaced, digest) }
 	required := cmp.Or(g.plan, g).required
 	wasShown := required.FactorForEachChange || len(required.Approvals) > 0
-	return slices.ContainsFunc(now.Effects.Loosening(), isNewEffect) || wasShown && slices.ContainsFunc(now.Replaced, isOther)
+	return slices.ContainsFunc(now.Effects.Loosening(), isNewEffect) || wasShown && slices.ContainsFunc(now.Replaced, isOther) ||
+		now.Effects.Destroys() && !g.change.Effects.Destroys()
 }
 
 // News returns the change that receivers should learn of, or nil. The steps of a plan have none, because the plan has all their effects.

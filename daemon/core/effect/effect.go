@@ -38,6 +38,8 @@ type Effect struct {
 	Announced bool
 	// GivesAccess is like Announced, but only where there is an exchange's credential to reach.
 	GivesAccess bool
+	// Destroys means that a key or a secret is lost for good. Policies can make that wait, so it is not for what stops a leaked key's use.
+	Destroys bool
 	// DependsOnTrading means that the effect comes and goes with the bots' positions, so that an approval does not cover its text.
 	DependsOnTrading bool
 	// HiddenWithout, if set, is the action that the caller lacks to read what the text quotes. Approvers, receivers and the audit log get the text.
@@ -95,6 +97,12 @@ func (e Effect) GiveAccess() Effect {
 	return e
 }
 
+// Destroy sets Destroys.
+func (e Effect) Destroy() Effect {
+	e.Destroys = true
+	return e
+}
+
 // String returns the effect with its kind and subject.
 func (e Effect) String() string { return fmt.Sprintf("%s: %s: %s", e.Kind, e.Subject, e.Text) }
 
@@ -103,6 +111,11 @@ type List []Effect
 
 // Loosens reports whether one of the effects loosens.
 func (l List) Loosens() bool { return len(l.Loosening()) > 0 }
+
+// Destroys reports whether one of the effects destroys something for good.
+func (l List) Destroys() bool {
+	return slices.ContainsFunc(l, func(e Effect) bool { return e.Destroys })
+}
 
 // Loosening returns the effects that loosen.
 func (l List) Loosening() List {

@@ -115,6 +115,8 @@ type ActionSpec struct {
 	NeverLoosens bool
 	// Reveals means that the caller gets a secret. Policies read it as context.reveals.
 	Reveals bool
+	// MayDestroy means that context.destroys is true unless the node has judged the request.
+	MayDestroy bool
 	// ForEmergencies means that the action is rightly unused, so a review never advises removing it.
 	ForEmergencies bool
 	// HasParts means that policies decide about each part of a request, as they do for a batch of orders.

@@ -24,6 +24,9 @@ func cacheKey(buffer []byte, r Request) []byte {
 	} else if r.Loosens != nil {
 		key[len(key)-1] = 'n'
 	}
+	if r.Destroys != nil && *r.Destroys != spec.MayDestroy {
+		key[len(key)-1] |= 0x80
+	}
 	for _, part := range []string{
 		r.Principal.Namespace.String(), r.Principal.Name.String(), string(r.Action),
 		string(r.Resource.Type), r.Resource.Namespace.String(), r.Resource.Name.String(),

@@ -73,6 +73,7 @@ var newAttributes = map[string]string{
 	AudienceAttribute: version.Release050, "ssh_principal": version.Release050,
 	"forwards_ports": version.Release050, "forwards_agent": version.Release050, "forwards_x11": version.Release050,
 	"owner": version.Devices, "by_owner": version.Devices, "level": version.Devices, "image_version": version.Devices, "security_counter": version.Devices,
+	DestroysAttribute: version.Release060,
 }
 
 // newTypesIn returns the types of resources in a statement that release 0.1.0 does not know.

@@ -19,11 +19,14 @@ const (
 	// LoosensAttribute is true if the request lets somebody do or risk more, or lets less be noticed.
 	LoosensAttribute = "loosens"
 	revealsAttribute = "reveals"
+	// DestroysAttribute is true if the request destroys a key or a secret for good.
+	DestroysAttribute = "destroys"
 )
 
 const changeSchema = `
         loosens: Bool,
-        reveals: Bool,`
+        reveals: Bool,
+        destroys: Bool,`
 
 // The built-in actions with [ActionSpec.NeverLoosens], besides those that end with ".read", and those with [ActionSpec.Reveals].
 var (
@@ -49,6 +52,7 @@ func completeSpec(spec ActionSpec) ActionSpec {
 	spec.Reveals = spec.Reveals || slices.Contains(revealing, spec.Name)
 	spec.ForEmergencies = spec.ForEmergencies || strings.HasSuffix(string(spec.Name), ".revoke") || slices.Contains(forEmergencies, spec.Name)
 	spec.HasParts = spec.HasParts || spec.Name == ACMEOrder
+	spec.MayDestroy = spec.MayDestroy || spec.Name == KeyDestroy || spec.Name == CredentialDelete
 	return spec
 }
 
@@ -88,14 +92,25 @@ func (r *Request) loosens() bool {
 	return r.Action.MayLoosen()
 }
 
-// withChange adds context.loosens and context.reveals to a request's context.
+// destroys returns the value of context.destroys.
+func (r *Request) destroys() bool {
+	if r.Destroys != nil {
+		return *r.Destroys
+	}
+	return r.Action.Spec().MayDestroy
+}
+
+// withChange adds context.loosens, context.reveals and context.destroys to a request's context.
 func withChange(context types.Record, r *Request) types.Record {
 	all := types.RecordMap{LoosensAttribute: types.Boolean(r.loosens()), revealsAttribute: types.Boolean(r.Action.Reveals())}
+	all[DestroysAttribute] = types.Boolean(r.destroys())
 	maps.Insert(all, context.All())
 	return types.NewRecord(all)
 }
 
-func isChangeAttribute(name string) bool { return name == LoosensAttribute || name == revealsAttribute }
+func isChangeAttribute(name string) bool {
+	return name == LoosensAttribute || name == revealsAttribute || name == DestroysAttribute
+}
 
 // DeletionLoosens reports whether somebody could do more without a stored policy. That is not so if it only permits, and
 // cannot fail: a damaged policy denies, and so does one that fails to evaluate.

@@ -3,6 +3,7 @@ package policy
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,6 +17,9 @@ var neededActions = map[Action]bool{
 	CredentialUse: true, CredentialSign: true, CredentialReveal: false, KeySign: false, KeyDecrypt: false, "database.connect": false,
 	"token.federate": false, "ssh.sign": false,
 }
+
+// protection matches the condition that "warder policy protect" stores.
+var protection = regexp.MustCompile(`\nwhen { context.loosens \|\| context.reveals( \|\| context.destroys)? }`)
 
 // Standing is a workload with the policies that decide about it at one moment. The zero value is a workload that cannot send requests.
 type Standing struct {
@@ -128,7 +132,7 @@ func (f *LossFinder) rulesIn(s statement) []rule {
 	}
 	for _, action := range append(slices.Collect(maps.Keys(neededActions)), TokenIssue) {
 		isNeutral := neededActions[action] || action == TokenIssue || !action.MayLoosen() && !action.Reveals() // if a workload asks
-		if !r.isPermit && isNeutral && strings.Contains(r.text, "\nwhen { context.loosens || context.reveals }") {
+		if !r.isPermit && isNeutral && protection.MatchString(r.text) {
 			continue
 		}
 		if s.coversAction(cedar.NewEntityUID("Action", cedar.String(action))) && (only == "" || slices.Contains(actionSpecs()[action].Resources, only)) {

@@ -99,6 +99,8 @@ type Request struct {
 	SignIn    SignIn
 	// Loosens is what the node has judged about a concrete change. If it is nil, the action decides: see [ActionSpec.NeverLoosens].
 	Loosens *bool
+	// Destroys is context.destroys. If it is nil, [ActionSpec.MayDestroy] counts.
+	Destroys *bool
 }
 
 // Decision is the result of evaluating a request.

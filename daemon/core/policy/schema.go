@@ -24,6 +24,7 @@ entity Cluster, Audit in [Namespace] { namespace: String };
 entity %s in [Namespace] { namespace: String, name: String };
 
 // In each context, loosens says whether the request lets somebody do or risk more, and reveals whether its caller gets a secret.
+// destroys says whether a key or a secret is lost for good.
 `
 
 // Schema returns the Cedar schema that policies are validated against, in Cedar's schema syntax. Comments in it explain each action and
@@ -83,7 +84,8 @@ var schemaChecker = sync.OnceValues(func() (*checker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("policy schema made from the action table: %w", err)
 	}
-	c := &checker{schema: s, validator: validate.New(s), members: append(signInMembers(), "namespace", "name", LoosensAttribute, revealsAttribute)}
+	c := &checker{schema: s, validator: validate.New(s), members: signInMembers()}
+	c.members = append(c.members, "namespace", "name", LoosensAttribute, revealsAttribute, DestroysAttribute)
 	for spec := range Actions() {
 		c.actions = append(c.actions, string(spec.Name))
 		for _, a := range spec.Context {

@@ -83,6 +83,9 @@ func attributesOf(action policy.Action) (names []string) {
 	for _, a := range action.Spec().Context {
 		names = append(names, a.Name)
 	}
+	if action.Spec().MayDestroy {
+		names = append(names, policy.DestroysAttribute)
+	}
 	return names
 }
 
@@ -147,6 +150,9 @@ func (r *request) readFacts(record *audit.Record) {
 	}
 	if r.Loosens == nil && (r.Action.MayLoosen() || slices.Contains(r.Unknown, "class")) {
 		r.Unknown = append(r.Unknown, policy.LoosensAttribute)
+	}
+	if r.Action.Spec().MayDestroy {
+		r.Unknown = append(r.Unknown, policy.DestroysAttribute)
 	}
 	summary := inputOf(record, verify.NoteSignIn).Text
 	r.SignIn = parseSignIn(summary)

@@ -69,8 +69,12 @@ func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Call
 			hidden += len(found)
 		}
 	}
+	knowsDestruction, releaseErr := controls.HasFeature(ctx, version.Release060)
 	for document, review := range reviewerOf(pipeline.Registry, profiles, credentials).Reviews(policies) {
 		add(policy.PolicyRead, document.Namespace, Policy(document, review))
+		if knowsDestruction {
+			add(policy.PolicyRead, document.Namespace, olderProtection(document))
+		}
 	}
 	for _, halt := range halts {
 		add(policy.LimitRead, caller.Principal.Namespace, OldRules{}.CheckHalt(halt))
@@ -94,5 +98,14 @@ func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Call
 			add(policy.LimitRead, l.Credential.Namespace, Settings(l, flags))
 		}
 	}
-	return Rules(findings, hidden, cmp.Or(err, readErr, featureErr, outageErr, slipErr))
+	return Rules(findings, hidden, cmp.Or(err, releaseErr, readErr, featureErr, outageErr, slipErr))
+}
+
+// olderProtection offers an update of the policy that "warder policy protect" stored before release 0.6.0.
+func olderProtection(doc policy.Document) diagnose.Findings {
+	r := diagnose.Report{Check: warderv1.Check_CHECK_RULES}
+	if doc.Namespace == policy.SystemNamespace() && doc.ID.String() == "confirm-changes" && !strings.Contains(doc.Text, "context.destroys") {
+		r.Warn("run warder policy protect --update", "policy system/confirm-changes lets one stolen key destroy keys and secrets for good")
+	}
+	return r.Findings
 }
