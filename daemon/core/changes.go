@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
 	"warder/daemon/core/upgrade"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -72,7 +73,7 @@ func judgeCreateIdentity(_ context.Context, _ *kv.Tx, change *access.Change) err
 	return nil
 }
 
-// givesAccess returns a judge that notes the identity's epoch, so that an approval does not undo a later revocation or disabling.
+// givesAccess returns a judge that also notes an identity's first epoch, because the approvals of release 0.5.0 cover that.
 func givesAccess(text string) access.Judge {
 	return func(_ context.Context, tx *kv.Tx, change *access.Change) error {
 		known, _ := registry.GetTx(tx, change.Target.Control.Identity) // the handler returns the error
@@ -80,6 +81,17 @@ func givesAccess(text string) access.Judge {
 		change.AddQuoting("", effect.Loosens("%s", text).GiveAccess())
 		return nil
 	}
+}
+
+// judgeJoinToken notes the node's membership, so that an approval does not undo its later removal.
+func judgeJoinToken(ctx context.Context, tx *kv.Tx, change *access.Change) error {
+	members, err := seal.Members(tx)
+	for _, m := range members {
+		if m.Node == change.Message.(*warderv1.CreateJoinTokenRequest).GetNodeId() {
+			change.Replaces(m.Admitted)
+		}
+	}
+	return errors.Join(err, invitesNode(ctx, tx, change), judgeWeakerKey(ctx, tx, change))
 }
 
 func judgeBackupSchedule(_ context.Context, tx *kv.Tx, change *access.Change) error {

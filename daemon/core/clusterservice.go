@@ -60,7 +60,7 @@ func NewClusterService(
 		"ListMembers": {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
 		"CreateJoinToken": {
 			Action: policy.ClusterJoinToken, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
-			Judge: access.Both(invitesNode, judgeWeakerKey), JudgedFields: 4,
+			Judge: judgeJoinToken, JudgedFields: 4,
 		},
 		"JoinCluster": {
 			Callers: access.Admitted, EvidenceInMessage: admission.InMessage(identity.Node), Limit: ratelimit.Unauthenticated,

@@ -87,7 +87,7 @@ func (s identityService) CreateIdentity(ctx context.Context, request *warderv1.C
 		answer.Certificate, keys = certificate, append(keys, key)
 	}
 	// The certificate is returned only after its identity was registered.
-	created, err := s.identities.Create(ctx, principal, groups, keys...)
+	created, err := s.identities.Create(rpc.Rejudging(ctx), principal, groups, keys...)
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +147,8 @@ func (s identityService) IssueCertificate(ctx context.Context, request *warderv1
 	if err != nil {
 		return nil, err
 	}
-	message, err := issueAndBindCertificate(ctx, s.authority, s.identities, known, request.GetCsr(), certificateTTL(request.GetTtl()))
+	ttl := certificateTTL(request.GetTtl())
+	message, err := issueAndBindCertificate(rpc.Rejudging(ctx), s.authority, s.identities, known, request.GetCsr(), ttl)
 	return &warderv1.IssueCertificateResponse{Certificate: message}, err
 }
 
@@ -160,7 +161,7 @@ func (s identityService) DisableIdentity(ctx context.Context, _ *warderv1.Disabl
 }
 
 func (s identityService) EnableIdentity(ctx context.Context, _ *warderv1.EnableIdentityRequest) (*warderv1.EnableIdentityResponse, error) {
-	changed, err := s.identities.SetState(ctx, rpc.AuthorizedObject[identity.Principal](ctx), registry.Enabled)
+	changed, err := s.identities.SetState(rpc.Rejudging(ctx), rpc.AuthorizedObject[identity.Principal](ctx), registry.Enabled)
 	return &warderv1.EnableIdentityResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
 }
 

@@ -32,6 +32,8 @@ func identityJudges() map[string]access.Judge {
 		if p.Kind != identity.Device {
 			return nil
 		}
+		standing, _ := fleet.StandingIn(tx, p.Namespace, p.Name) // a device can be revoked before it has an identity
+		change.Replaces(standing)
 		isSuspended, err := fleet.IsSuspended(tx, p)
 		if isSuspended {
 			change.Needs = append(change.Needs, permissionToResume(policy.Resource{Type: policy.Device, Namespace: p.Namespace, Name: p.Name}))

@@ -32,7 +32,7 @@ func NewDeviceService(devices *fleet.Store, identities *registry.Registry, autho
 	return rpc.NewService[warderv1connect.DeviceServiceHandler](warderv1connect.NewDeviceServiceHandler, s, rpc.Rows{
 		"CreateEnrolmentToken": {
 			Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget,
-			Judge: access.Both(judgeToken, judgeTokenProfile), JudgedFields: 7, ControlsIdentity: true,
+			Judge: access.Replacing(fleet.StandingIn, access.Both(judgeToken, judgeTokenProfile)), JudgedFields: 7, ControlsIdentity: true,
 			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups, policy.IdentityIssueCertificate, deviceImport}},
 		},
 		"RenewDevice": {
@@ -49,7 +49,8 @@ func NewDeviceService(devices *fleet.Store, identities *registry.Registry, autho
 func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warderv1.CreateEnrolmentTokenRequest) (*warderv1.CreateEnrolmentTokenResponse, error) {
 	token := rpc.AuthorizedObject[enrolment.Token](ctx)
 	lacksProfile := token.Profile.IsZero() && s.fleet.HasProfiles(ctx, token.Device.Namespace)
-	text, expires, err := s.fleet.Invite(ctx, rpc.CallerAsTokenCreator(ctx), token, request.GetTtl().AsDuration(), request.GetRevokeEarlier())
+	text, expires, err := s.fleet.Invite(rpc.Rejudging(ctx), rpc.CallerAsTokenCreator(ctx), token,
+		request.GetTtl().AsDuration(), request.GetRevokeEarlier())
 	return &warderv1.CreateEnrolmentTokenResponse{Token: text, ExpiresAt: rpc.Timestamp(expires), LacksProfile: lacksProfile}, err
 }
 

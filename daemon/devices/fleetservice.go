@@ -126,7 +126,8 @@ func (s fleetService) stateTarget(ctx context.Context, caller access.Caller, mes
 
 func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetDeviceStateRequest) (*warderv1.SetDeviceStateResponse, error) {
 	at, state := rpc.AuthorizedResource(ctx), states[request.GetState()]
-	if err := s.devices.SetState(ctx, fleet.Principal(at.Namespace, at.Name), state, request.GetId(), mayResume(ctx, state)); err != nil {
+	device := fleet.Principal(at.Namespace, at.Name)
+	if err := s.devices.SetState(rpc.Rejudging(ctx), device, state, request.GetId(), mayResume(ctx, state)); err != nil {
 		return nil, err
 	}
 	found, err := s.devices.Get(ctx, fleet.Principal(at.Namespace, at.Name))
@@ -147,5 +148,5 @@ func (s fleetService) deletionTarget(ctx context.Context, caller access.Caller, 
 
 func (s fleetService) DeleteDevice(ctx context.Context, _ *warderv1.DeleteDeviceRequest) (*warderv1.DeleteDeviceResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
-	return &warderv1.DeleteDeviceResponse{}, s.devices.Delete(ctx, fleet.Principal(at.Namespace, at.Name), needsResume(ctx))
+	return &warderv1.DeleteDeviceResponse{}, s.devices.Delete(rpc.Rejudging(ctx), fleet.Principal(at.Namespace, at.Name), needsResume(ctx))
 }

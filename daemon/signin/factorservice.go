@@ -116,7 +116,8 @@ func (s factorService) factorProofTarget(ctx context.Context, caller access.Call
 }
 
 func (s factorService) CreateInvitation(ctx context.Context, request *warderv1.CreateInvitationRequest) (*warderv1.CreateInvitationResponse, error) {
-	created, err := s.factors.Invite(ctx, rpc.CallerAsTokenCreator(ctx), rpc.AuthorizedObject[identity.Principal](ctx), request.GetTtl().AsDuration())
+	operator := rpc.AuthorizedObject[identity.Principal](ctx)
+	created, err := s.factors.Invite(rpc.Rejudging(ctx), rpc.CallerAsTokenCreator(ctx), operator, request.GetTtl().AsDuration())
 	if err != nil {
 		return nil, err
 	}

@@ -173,7 +173,8 @@ func (s issuerService) RemoveIssuer(ctx context.Context, _ *warderv1.RemoveIssue
 }
 
 func (s issuerService) LinkAccount(ctx context.Context, request *warderv1.LinkAccountRequest) (*warderv1.LinkAccountResponse, error) {
-	return &warderv1.LinkAccountResponse{}, s.issuers.Link(ctx, authorizedIssuer(ctx), request.GetAccount(), rpc.AuthorizedObject[identity.Principal](ctx))
+	operator := rpc.AuthorizedObject[identity.Principal](ctx)
+	return &warderv1.LinkAccountResponse{}, s.issuers.Link(rpc.Rejudging(ctx), authorizedIssuer(ctx), request.GetAccount(), operator)
 }
 
 func (s issuerService) UnlinkAccount(ctx context.Context, _ *warderv1.UnlinkAccountRequest) (*warderv1.UnlinkAccountResponse, error) {

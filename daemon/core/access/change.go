@@ -11,6 +11,7 @@ import (
 
 	"warder/daemon/core/effect"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
 	"warder/keystore/kv"
@@ -123,12 +124,24 @@ func Both(first, second Judge) Judge {
 func (g *Grant) judgeIn(ctx context.Context, tx *kv.Tx) (*Change, error) {
 	o, change := g.operation, &Change{Caller: g.Caller(), Target: g.target, Message: g.request.Message, grant: g}
 	if o.Judge != nil {
-		return change, o.Judge(ctx, tx, change)
+		return change, Both(o.Judge, noteRevocations)(ctx, tx, change)
 	}
 	if o.Action.MayLoosen() {
 		change.AddQuoting("", effect.Loosens("uses the action %s", o.Action))
 	}
 	return change, nil
+}
+
+// noteRevocations ends the approvals of a request that controls an identity when that identity is revoked or disabled.
+// It notes nothing for an identity that never was, so that an approval from an earlier release stays valid.
+func noteRevocations(_ context.Context, tx *kv.Tx, change *Change) error {
+	if change.Target.Control == nil {
+		return nil
+	}
+	if known, _ := registry.GetTx(tx, change.Target.Control.Identity); known.Epoch > 1 { // the handler returns the error
+		change.Replaces(known.Epoch)
+	}
+	return nil
 }
 
 // isChange reports whether requests of the operation are judged.
