@@ -228,3 +228,17 @@ func TestDeletingAPermitLoosensOnlyIfItCanFail(t *testing.T) {
 		}
 	}
 }
+
+func TestTheOwnerLearnsThatANameHasAnotherPath(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		const put = "credential put shop/prod-db --profile static --field password=env:KEY"
+		const asWorkload = put + " --vault-mount secret/ci --vault-path secret/ci/prod/db"
+		f.Pipe(folderReader("ci", "ci"), "policy put shop/ci -")
+		f.Warder(asWorkload)
+		f.Fails(put+" --vault-path secret/prod/db", "secret/ci/prod/db", "ALREADY_EXISTS", "!rotate", `prod-db-[0-9a-f]{8}`)
+		f.Fails(put, "secret/ci/prod/db", "!rotate")
+		f.Fails(asWorkload, "rotate")
+		f.Says("credential rotate shop/prod-db --field password=env:KEY", "secret/ci/prod/db")
+	})
+}

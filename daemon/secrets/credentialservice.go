@@ -123,7 +123,7 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 	defer values.Wipe()
 	stored, err := s.credentials.CreateIn(rpc.Rejudging(ctx), AuthorizedCredential(ctx), request.GetProfile(), request.GetEnvironment(), values, s.clock())
 	if err != nil {
-		return nil, err
+		return nil, s.explainTakenName(ctx, values.Origin(), err)
 	}
 	warnings := DuplicateKeyWarnings(ctx, s.credentials, stored, values)
 	if request.GetCheckKey() {
@@ -210,6 +210,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	stored, warnings := rotated.Credential, rotated.Warnings
 	warnings = append(warnings, DuplicateKeyWarnings(ctx, s.credentials, stored, values)...)
 	warnings = append(warnings, loginWarnings(ctx, s.credentials, stored)...)
+	warnings = append(warnings, s.inheritedPathWarnings(ctx, values)...)
 	if dropped := stored.DroppedFields(); len(dropped) > 0 && !request.GetKeepOtherFields() {
 		warnings = append(warnings, fmt.Sprintf(`the new version lacks the fields %s; "warder credential update" keeps the fields that you do not give`, strings.Join(dropped, ", ")))
 	}

@@ -1,7 +1,9 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -10,6 +12,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
+	"warder/internal/vaultorigin"
 )
 
 // This file has the part of CredentialService that knows the paths of secrets in Vault.
@@ -71,4 +74,44 @@ func (s credentialService) ListVaultFolder(ctx context.Context, request *warderv
 		return list(ctx, namespace, request.GetMount(), request.GetFolder())
 	})
 	return &warderv1.ListVaultFolderResponse{Keys: keys, NextPageToken: next}, err
+}
+
+// describePath returns the path of the request's secret, and how its caller may learn of it.
+func (s credentialService) describePath(ctx context.Context) (path, text string, _ error) {
+	path, err := s.credentials.VaultPath(ctx, AuthorizedCredential(ctx), 0)
+	switch {
+	case path == "":
+		return path, "no Vault path", err
+	case !rpc.Permits(ctx, policy.CredentialRead, rpc.AuthorizedResource(ctx)):
+		return path, "a Vault path of its own", err
+	}
+	return path, fmt.Sprintf("the Vault path %q", path), err
+}
+
+// explainTakenName replaces the advice to rotate if the name belongs to another path. That path's readers would get the new value.
+func (s credentialService) explainTakenName(ctx context.Context, wanted vaultorigin.Origin, cause error) error {
+	if !errors.Is(cause, credential.ErrExists) {
+		return cause
+	}
+	path, text, err := s.describePath(ctx)
+	if err != nil || path == wanted.FullPath() {
+		return cmp.Or(err, cause)
+	}
+	taken, advice := AuthorizedCredential(ctx), "choose another name"
+	if names := vaultorigin.Names(wanted.Mount, wanted.Path); wanted.Mount != "" && names[len(names)-1] != taken.Name.String() {
+		advice = "use the name " + names[len(names)-1]
+	}
+	return fmt.Errorf("%w: %s is another secret, with %s, so others may read any value under this name; %s",
+		credential.ErrExists, taken, text, advice)
+}
+
+// inheritedPathWarnings names the path that a new value has got without asking for it, if policies choose readers by paths.
+func (s credentialService) inheritedPathWarnings(ctx context.Context, given credential.Values) []string {
+	if !s.policies.Current().ReadsVaultPath() {
+		return nil
+	}
+	if path, text, _ := s.describePath(ctx); path != "" && path != given.Origin().FullPath() {
+		return []string{"the secret keeps " + text + ", and whoever may read that path gets the new value"}
+	}
+	return nil
 }
