@@ -155,3 +155,22 @@ func TestReviewAdvisesRemovingOnlyWhatNobodyNeeds(t *testing.T) {
 		f.Warder("policy review credential:shop/db", `shop/web +credential.reveal +no +2 `)
 	})
 }
+
+func TestReviewCountsEveryReadableVersion(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		n.Workload(t, "shop", "ci")
+		n.Workload(t, "shop", "web")
+		n.Permit(t, "shop", "folders", folderReader("ci", "ci")+folderReader("web", "prod"))
+		const secret = `{"namespace":"shop","name":"db",`
+		n.CallJSON(t, "CredentialService/PutCredential", secret+`"profile":"static",`+secretFields("ci/db")+"}")
+		n.CallJSON(t, "CredentialService/RotateCredential", secret+`"grace":"2s",`+secretFields("prod/db")+"}")
+		for _, isReadable := range []bool{true, false} {
+			got := askFor(t, n, n.Operator, `ReviewService/ReviewAccess {"resource":`+secret+`"type":"credential"}}`, "")
+			if strings.Contains(got, "workload:shop/ci") != isReadable || !strings.Contains(got, "workload:shop/web") {
+				t.Errorf("version 1 is readable: %t, but the review has %s", isReadable, got)
+			}
+			time.Sleep(3 * time.Second)
+		}
+	})
+}

@@ -63,7 +63,7 @@ func nodeWithLog(t testing.TB, count int, request func(i int) (who, action strin
 		}
 	}
 	path := review.Source{Facts: func(context.Context, policy.Resource) (review.Facts, error) {
-		return func(identity.Principal) map[string]any { return map[string]any{"vault_path": "secret/prod/db"} }, nil
+		return func(identity.Principal) []map[string]any { return []map[string]any{{"vault_path": "secret/prod/db"}} }, nil
 	}}
 	return &review.Node{
 		Log: log, Identities: withoutGroups{}, Policies: shopPolicies(t, permitEverything), Sources: []review.Source{path},

@@ -450,3 +450,17 @@ func TestACMEWorksAtAnyNode(t *testing.T) {
 		f.Check(c.RevokeCert(t.Context(), nil, issued.Leaf.Raw, 0))
 	})
 }
+
+func TestAServerWithAValidCertificateIsInUse(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpACME(testnode.NewOperatorFixture(t))
+		f.Warder("identity create workload:plant/idle")
+		f.certificate(f.register("broker"), "mqtt.plant.example")
+		time.Sleep(3 * time.Second)
+		const review = "policy review --namespace plant --since 1s"
+		f.Warder(review, "workload +plant/idle", "!workload +plant/broker", "plant/broker#0 .*may need it")
+		f.Warder("policy replay --delete plant/broker --since 1s", "would have refused .*acme.order")
+		f.Warder("identity revoke workload:plant/broker --yes")
+		f.Warder(review, "workload +plant/broker")
+	})
+}

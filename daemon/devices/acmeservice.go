@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/review"
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/acme"
 )
@@ -66,4 +67,19 @@ func (s acmeService) ListACMEAccounts(ctx context.Context, request *warderv1.Lis
 			Certificates: certificates[a.ID],
 		}
 	})}, err
+}
+
+// holdings returns the valid certificates of all namespaces.
+func (s acmeService) holdings(ctx context.Context) (all []review.Holding, _ error) {
+	accounts, orders, err := s.store.List(ctx, identity.Principal{})
+	profiles := map[string]policy.Resource{}
+	for _, a := range accounts {
+		profiles[a.ID] = policy.Resource{Type: policy.DeviceProfile, Namespace: a.Workload.Namespace, Name: a.Profile}
+	}
+	for _, o := range orders {
+		if o.IsValid(s.clock()) {
+			all = append(all, review.Holding{Holder: o.Workload, Action: policy.ACMEOrder, Resource: profiles[o.Account], Issued: o.Created})
+		}
+	}
+	return all, err
 }

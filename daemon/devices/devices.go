@@ -67,7 +67,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		},
 		Routes:         slices.Concat(public.routes(), feature.Routes(server, est.Paths()...), feature.Routes(forServers, acme.Path)),
 		Authenticators: append(server.Authenticators(), forServers.Authenticator()),
-		Review:         review.Source{Routes: server.Operations()},
+		Review:         review.Source{Routes: server.Operations(), Holdings: acmeService{store: servers, clock: n.Clock}.holdings},
 		Judges:         identityJudges(),
 		Loops:          []func(context.Context) error{devices.Run},
 		Jobs: []feature.Job{

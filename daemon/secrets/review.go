@@ -3,6 +3,7 @@ package secrets
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
@@ -14,11 +15,15 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/signingkey"
+	"warder/keystore"
 )
 
 // reviewSource tells "warder policy review" about credentials and keys.
-func (s Stores) reviewSource(consumers *consumer.Tracker) review.Source {
-	return review.Source{List: s.listForReview, Facts: s.factsForReview, Reads: func(ctx context.Context) ([]review.Read, error) {
+func (s Stores) reviewSource(consumers *consumer.Tracker, clock func() time.Time) review.Source {
+	facts := func(ctx context.Context, of policy.Resource) (review.Facts, error) {
+		return s.factsForReview(ctx, of, clock())
+	}
+	return review.Source{List: s.listForReview, Facts: facts, Reads: func(ctx context.Context) ([]review.Read, error) {
 		reads, err := consumers.Readers(ctx)
 		return rpc.ConvertAll(reads, func(r consumer.Reader) review.Read {
 			return review.Read{Credential: r.Credential.Resource(), Reader: r.Identity, Time: r.Time}
@@ -52,21 +57,54 @@ func (s Stores) listForReview(ctx context.Context, namespace identity.Name) (all
 	return all, cmp.Or(err, keysErr)
 }
 
-func (s Stores) factsForReview(ctx context.Context, of policy.Resource) (facts review.Facts, err error) {
+func (s Stores) factsForReview(ctx context.Context, of policy.Resource, now time.Time) (facts review.Facts, err error) {
 	switch of.Type {
 	case policy.Credential:
-		var path string
-		path, err = s.Credentials.VaultPath(ctx, credential.Handle{Namespace: of.Namespace, Name: of.Name}, 0)
-		facts = func(identity.Principal) map[string]any { return map[string]any{policy.VaultPathAttribute: path} }
+		var paths []map[string]any
+		paths, err = s.readablePaths(ctx, credential.Handle{Namespace: of.Namespace, Name: of.Name}, now)
+		facts = func(identity.Principal) []map[string]any { return paths }
 	case policy.Key:
 		var key signingkey.Key
 		key, err = s.Keys.Get(ctx, of.Namespace, of.Name)
-		facts = func(who identity.Principal) map[string]any {
-			return keyPolicyContext(key.Spec, access.Caller{Identity: registry.Identity{Principal: who}})
+		facts = func(who identity.Principal) []map[string]any {
+			return []map[string]any{keyPolicyContext(key.Spec, access.Caller{Identity: registry.Identity{Principal: who}})}
 		}
 	default:
 	}
 	return facts, err
+}
+
+// readablePaths returns the context of each distinct path among the active version and those in their grace period.
+func (s Stores) readablePaths(ctx context.Context, h credential.Handle, now time.Time) (all []map[string]any, _ error) {
+	stored, _ := s.Credentials.Get(ctx, h) // a deleted secret has only its last path, and VaultPath returns other errors
+	numbers, seen := []uint32{0}, map[string]bool{}
+	for _, v := range stored.Versions {
+		if v.State == keystore.Retired && (v.Ends.IsZero() || now.Before(v.Ends)) {
+			numbers = append(numbers, v.Number)
+		}
+	}
+	for _, number := range numbers {
+		path, err := s.Credentials.VaultPath(ctx, h, number)
+		if err != nil {
+			return nil, err
+		}
+		if !seen[path] {
+			seen[path] = true
+			all = append(all, map[string]any{policy.VaultPathAttribute: path})
+		}
+	}
+	return all, nil
+}
+
+func (s databaseService) holdings(ctx context.Context) (all []review.Holding, _ error) {
+	users, err := s.store.Users(ctx, identity.Name{})
+	for _, u := range users {
+		if u.State == database.Active {
+			role := policy.Resource{Type: policy.DatabaseRole, Namespace: u.Database.Namespace, Name: u.Role}
+			all = append(all, review.Holding{Holder: u.Holder, Action: databaseConnect, Resource: role, Issued: u.Created})
+		}
+	}
+	return all, err
 }
 
 func (s databaseService) listForReview(ctx context.Context, namespace identity.Name) ([]review.Secret, error) {

@@ -69,7 +69,7 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 			_, err := credentials.Sweep(ctx, n.Clock())
 			return err
 		}}},
-		Review: stores.reviewSource(consumers),
+		Review: stores.reviewSource(consumers, n.Clock),
 		Seal:   func() { credentials.ClearCache(); keys.ClearCache() },
 	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, consumers), encryptionParts(n, keys, encrypting),
 		databaseParts(n), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers)}

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 
@@ -225,5 +226,18 @@ func TestApplyStoresSignersAndNeverDeletesThem(t *testing.T) {
 		f.Warder("signer list --namespace shop", strings.Replace(before, "a.example", "b.example", 1))
 		f.Warder("signer delete shop/other --yes")
 		f.Warder("signer list --namespace shop", "!shop/other")
+	})
+}
+
+func TestTheHolderOfAnSSHCertificateIsInUseUntilItExpires(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		addSSHSigner(f)
+		f.Warder(certify + " --ttl 10m")
+		time.Sleep(3 * time.Second)
+		const review = "policy review --namespace shop --since 1s"
+		f.Warder(review, "!workload +shop/web", "!signer +shop/servers")
+		f.ClockOffset.Add(int64(11 * time.Minute))
+		f.Warder(review, "workload +shop/web", "signer +shop/servers")
 	})
 }

@@ -23,7 +23,7 @@ type request struct {
 	statements      []string
 	row             *access.Operation
 
-	count uint64 // 0 for a [Read]
+	count uint64 // 0 for a [Read] or a [Holding]
 	last  time.Time
 }
 

@@ -32,6 +32,8 @@ type Source struct {
 	Facts func(ctx context.Context, secret policy.Resource) (Facts, error)
 	// Reads returns who may still hold a secret, however long ago it was read.
 	Reads func(ctx context.Context) ([]Read, error)
+	// Holdings returns what the feature has issued, and is still valid.
+	Holdings func(ctx context.Context) ([]Holding, error)
 	// Routes are the feature's operations that are not RPCs. Only those with further actions are needed.
 	Routes []*access.Operation
 }
@@ -44,8 +46,9 @@ type Secret struct {
 	Cannot      []policy.Action // the uses of its type that fail whatever the policies say
 }
 
-// Facts returns the attributes that all of a caller's requests for one secret have.
-type Facts func(caller identity.Principal) map[string]any
+// Facts returns the attributes that all of a caller's requests for one secret have: one set for each way in which its readable
+// versions differ, and at least one.
+type Facts func(caller identity.Principal) []map[string]any
 
 // Read says when an identity has begun to read a credential's version.
 type Read struct {
@@ -117,7 +120,7 @@ func (s *scan) run(ctx context.Context) error {
 			return fmt.Errorf("list the readers of secrets: %w", err)
 		}
 	}
-	return nil
+	return s.addStoredHoldings(ctx)
 }
 
 func (s *scan) count(ctx context.Context, record *audit.Record) error {
@@ -207,10 +210,15 @@ func (s *scan) addPath(ctx context.Context, r *request) error {
 		return nil
 	}
 	facts, err := s.factsOf(ctx, r.Resource)
-	if err == nil && facts(r.Principal)[path] != nil {
-		r.Context[path] = facts(r.Principal)[path]
+	if err != nil {
+		return err
 	}
-	return err
+	if versions := facts(r.Principal); len(versions) > 1 {
+		r.Unknown = append(r.Unknown, path)
+	} else if versions[0][path] != nil {
+		r.Context[path] = versions[0][path]
+	}
+	return nil
 }
 
 func (n *Node) factsOf(ctx context.Context, secret policy.Resource) (Facts, error) {
@@ -222,7 +230,7 @@ func (n *Node) factsOf(ctx context.Context, secret policy.Resource) (Facts, erro
 			return facts, err
 		}
 	}
-	return func(identity.Principal) map[string]any { return nil }, nil
+	return func(identity.Principal) []map[string]any { return []map[string]any{nil} }, nil
 }
 
 func (n *Node) selects(who identity.Principal, on policy.Resource) bool {

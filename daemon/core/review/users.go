@@ -46,11 +46,9 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 			continue
 		}
 		for _, action := range actions {
-			if e := n.estimateUse(who, action, secret, facts(who)); !e.Denies() {
-				user := userOf(who, action)
-				user.May = max(user.GetMay(), accessOf(e))
-				if n.Sees(who.Namespace) {
-					user.Permits = slices.DeleteFunc(slices.Clone(e.Permits), func(id string) bool { return !n.Sees(system) && strings.HasPrefix(id, "system/") })
+			for _, version := range facts(who) {
+				if e := n.estimateUse(who, action, secret, version); !e.Denies() {
+					n.addAccess(userOf(who, action), who, e)
 				}
 			}
 		}
@@ -66,6 +64,17 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 	}}
 	err = s.run(ctx)
 	return slices.Collect(maps.Values(users)), err
+}
+
+// addAccess raises what a user may do, and adds the permits that the response may name.
+func (n *Node) addAccess(user *warderv1.SecretUser, who identity.Principal, e policy.Estimate) {
+	user.May = max(user.GetMay(), accessOf(e))
+	for _, id := range e.Permits {
+		isShown := n.Sees(who.Namespace) && (n.Sees(policy.SystemNamespace()) || !strings.HasPrefix(id, "system/"))
+		if isShown && !slices.Contains(user.GetPermits(), id) {
+			user.Permits = append(user.Permits, id)
+		}
+	}
 }
 
 // usesOf returns the actions that use a secret.

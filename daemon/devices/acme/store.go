@@ -51,7 +51,7 @@ func keyOf(prefix string, workload identity.Principal, id ...string) kv.Key {
 	return kv.K(append([]string{prefix, workload.Namespace.String(), workload.Name.String()}, id...)...)
 }
 
-// List returns the accounts and orders of a workload, or of its whole namespace if its name is zero.
+// List returns the accounts and orders of a workload. A zero name or namespace stands for all.
 func (s *Store) List(ctx context.Context, workload identity.Principal) (accounts []Account, orders []Order, err error) {
 	err = s.db.View(ctx, func(tx *kv.Tx) (err error) {
 		accounts, orders, err = list(tx, workload)
@@ -62,6 +62,9 @@ func (s *Store) List(ctx context.Context, workload identity.Principal) (accounts
 
 func list(tx *kv.Tx, workload identity.Principal) ([]Account, []Order, error) {
 	below := func(prefix string) kv.Key {
+		if workload.Namespace.IsZero() {
+			return kv.K(prefix)
+		}
 		if workload.Name.IsZero() {
 			return kv.K(prefix, workload.Namespace.String())
 		}
