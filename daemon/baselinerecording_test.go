@@ -66,6 +66,9 @@ var storedByFeature = map[string][]string{
 		`exchange-profile-file hedged`, `credential-deleted "path":""`, `policy policy\.review`, `policy ssh_principal`,
 		`trading-account "last_sales"`,
 	},
+	version.Release060: {
+		`signer-dropped true`, `policy context\.destroys`,
+	},
 }
 
 // findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of some features.

@@ -91,6 +91,9 @@ func createBaselineSigners(t *testing.T, n *testnode.Node, db *kv.DB) []recorded
 	n.CallJSON(t, "SignerService/PutSigner", cloud+`,"settings":{"issuerUrl":"https://id.example.com"}}`)
 	n.CallJSON(t, "SignerService/PutSigner", servers+`,"settings":{"ssh":true}}`)
 	n.CallJSON(t, "SignerService/PrepareSignerKey", servers+"}")
+	n.CallJSON(t, "SignerService/PutSigner", `{"namespace":"default","name":"gone","settings":{"ssh":true}}`)
+	n.CallJSON(t, "SignerService/DeleteSigner", `{"namespace":"default","name":"gone"}`)
+	n.Permit(t, "system", "keep-signers", `forbid (principal, action, resource is Signer) when { context.destroys };`)
 	testnode.FailOn(t, db.Update(t.Context(), signer.NoteRestore))
 	n.Permit(t, "system", "federation", `permit (principal, action == Action::"token.federate", resource is Signer) when { context.audience == "a" };
 permit (principal, action == Action::"ssh.forward", resource is Signer) when { context.ssh_principal == "deploy" && !context.forwards_agent };

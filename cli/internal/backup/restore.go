@@ -29,7 +29,7 @@ expired authority.
 The command restores the newest backup, or BACKUP, or the state at the time --at. It first shows a plan. The plan lists each later
 revocation that the restore would undo, such as a revoked identity or a destroyed key. If the command is interrupted, run it again.
 
-Devices, their certificates and single tokens stay revoked if any backup in the location knows that.
+Devices, their certificates, single tokens and signers' keys stay revoked if any backup in the location knows that.
 
 ` + locationHelp
 
@@ -82,7 +82,8 @@ func newRestoreCmd(sess *session.Session, shares *shareFlags, cmd *cobra.Command
 	cmd.Flags().StringVar(&r.at, "at", "", "restore the state at this `time`, such as 2026-01-31T09:30:00Z, or at an age such as 2h")
 	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "only show the plan")
 	cmd.Flags().BoolVar(&r.undoRevocations, "undo-revocations", false, "with --yes: continue even if the restore may undo later revocations")
-	cmd.Flags().BoolVar(&r.request.ReadmitDevices, "readmit-devices", false, "undo later revocations of devices and tokens too, because they were the mistake")
+	cmd.Flags().BoolVar(&r.request.ReadmitDevices, "readmit-devices", false,
+		"undo later revocations of devices, tokens and signers' keys too, because they were the mistake")
 	if shares != nil {
 		shares.addFlags(cmd)
 		command.AddWeakerKeyFlag(cmd, &r.request.AcceptWeakerKey)

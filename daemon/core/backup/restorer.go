@@ -36,7 +36,7 @@ type RestorerConfig struct {
 	Dir         string // for uploaded files and sandboxes; on the same file system as the node's state
 	Node        string
 	TrustDomain string
-	Keep        RevocationKeeper
+	Keep        []RevocationKeeper
 	Finders     []RevocationFinder // they see the state after Keep
 	// CheckReadable returns an error if a state needs a newer version of the program.
 	CheckReadable func(*kv.Tx) error
@@ -235,7 +235,9 @@ func (r *Restorer) compare(
 	}
 	return other.db.View(ctx, func(otherTx *kv.Tx) (keepErr error) {
 		if !request.GetReadmitDevices() {
-			keepErr = r.cfg.Keep(ctx, restored.db, otherTx, from.backup.ID >= r.backup.ID, kept)
+			for _, keep := range r.cfg.Keep {
+				keepErr = errors.Join(keepErr, keep(ctx, restored.db, otherTx, from.backup.ID >= r.backup.ID, kept))
+			}
 		}
 		if from.backup.ID != request.GetLaterBackupId() {
 			return keepErr

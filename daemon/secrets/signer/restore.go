@@ -1,12 +1,16 @@
 package signer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
 	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -87,7 +91,7 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		}
 		after, err := kvjson.Decode[Signer](laterValue)
 		for _, k := range before.Keys {
-			if _, missing := after.findKey(k.ID); missing != nil {
+			if !after.hasKey(k) {
 				report("key "+k.ID+" of "+object, "was dropped")
 			}
 		}
@@ -96,4 +100,45 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		}
 		return err
 	})
+}
+
+func (s *Signer) hasKey(k Key) bool {
+	return slices.ContainsFunc(s.Keys, func(own Key) bool { return own.ID == k.ID })
+}
+
+func droppedKey(k Key) kv.Key { return kv.K("signer-dropped", k.ID) }
+
+// noteDropped remembers keys that must not return. Their absence would prove nothing, because a restore also loses newer keys.
+func noteDropped(tx *kv.Tx, keys []Key) error {
+	isEnabled, err := upgrade.Enabled(tx, version.Release060)
+	for i := 0; isEnabled && err == nil && i < len(keys); i++ {
+		err = kvjson.Put(tx, droppedKey(keys[i]), true)
+	}
+	return err
+}
+
+// KeepRevocations removes from a restored state the keys that another state has dropped, also with their signer.
+func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater bool, report func(object, change string)) error {
+	all, err := Store{DB: restored}.List(ctx, identity.Name{})
+	return cmp.Or(err, kvwrite.Each(ctx, restored, all, 16, func(tx *kv.Tx, s *Signer) error {
+		theirs, exists, err := find(other, s.ID)
+		isSuccessor := isLater && exists && theirs.restores == s.restores // release 0.5.0 noted nothing, but no restore came between
+		var dropped []Key
+		for _, k := range slices.Clone(s.Keys) {
+			isNoted, readErr := kvjson.Find(other, droppedKey(k), new(bool))
+			err = cmp.Or(err, readErr)
+			if err == nil && !theirs.hasKey(k) && (isNoted || isSuccessor) {
+				report("key "+k.ID+" of signer "+s.String(), "was dropped")
+				dropped, err = append(dropped, k), s.Drop(k.ID)
+			}
+		}
+		switch {
+		case err != nil || len(dropped) == 0:
+			return err
+		case !exists && len(s.Keys) == 0:
+			tx.Delete(s.key())
+			return noteDropped(tx, dropped)
+		}
+		return cmp.Or(noteDropped(tx, dropped), kvjson.Put(tx, s.key(), s))
+	}))
 }

@@ -109,10 +109,11 @@ func (st Store) Update(ctx context.Context, id ID, change func(*Signer) error) (
 		if s, err = Read(tx, id); err != nil {
 			return err
 		}
+		before := slices.Clone(s.Keys)
 		if err := change(s); err != nil {
 			return err
 		}
-		return kvjson.Put(tx, id.key(), s)
+		return cmp.Or(noteDropped(tx, slices.DeleteFunc(before, s.hasKey)), kvjson.Put(tx, id.key(), s))
 	})
 	return s, err
 }
@@ -120,8 +121,8 @@ func (st Store) Update(ctx context.Context, id ID, change func(*Signer) error) (
 // Delete removes a signer with its keys.
 func (st Store) Delete(ctx context.Context, id ID) error {
 	return st.DB.Update(ctx, func(tx *kv.Tx) error {
-		_, err := Read(tx, id)
+		s, err := Read(tx, id)
 		tx.Delete(id.key())
-		return err
+		return cmp.Or(err, noteDropped(tx, s.Keys))
 	})
 }
