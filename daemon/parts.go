@@ -13,6 +13,8 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/socket"
 	"warder/daemon/signin"
@@ -148,5 +150,18 @@ func (m *member) closeFeatures() {
 		if parts.Close != nil {
 			parts.Close()
 		}
+	}
+}
+
+// resources implements [feature.Node.Resources].
+func (m *member) resources(ctx context.Context) policy.ResourceLister {
+	return func(kind policy.ResourceType) ([]string, bool) {
+		for _, parts := range m.parts {
+			if list := parts.Resources[kind]; list != nil {
+				ids, err := kvread.View(ctx, m.db, list)
+				return ids, err == nil // a damaged record must not keep operators from changing policies
+			}
+		}
+		return nil, false
 	}
 }

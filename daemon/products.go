@@ -81,7 +81,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	n := &feature.Node{
 		Config: m.cfg, Settings: m.settings, Self: self, Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,
 		Network: m.program.Network, Cluster: m.raft, DB: db, Holder: m.holder, Keeper: m.keeper, Audit: m.audit, Anchors: audit.NewAnchorStore(db),
-		Authority: authority, Identities: identities, Tokens: tokens, Policies: policies,
+		Authority: authority, Identities: identities, Tokens: tokens, Policies: policies, Resources: m.resources,
 		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),
 		Access: access.New(access.Config{
 			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, DB: db, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,

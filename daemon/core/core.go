@@ -57,6 +57,11 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 		return nil, err
 	}
 	auditLog.Services = append(auditLog.Services, newReviewService(n, cfg.Features))
+	reviewer := func(ctx context.Context) (*policy.Reviewer, error) {
+		r, err := cfg.PolicyReviewer(ctx)
+		r.Others = n.Resources(ctx)
+		return r, err
+	}
 	return []feature.Parts{
 		{
 			Name: "cluster",
@@ -77,10 +82,13 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 			Jobs:     []feature.Job{{Every: token.SweepInterval, When: n.Current, Run: func(ctx context.Context) error { n.Tokens.Sweep(ctx); return nil }}},
 		},
 		{
-			Name:     "policies",
-			Services: []*rpc.Service{NewPolicyService(n.Policies, n.Identities, cfg.PolicyReviewer), NewChangeService(), NewPlanService(n.Policies, n.Identities, cfg.PolicyReviewer)},
-			Judges:   policyService{n.Policies, n.Identities, cfg.PolicyReviewer}.lossJudges(),
-			Loops:    []func(context.Context) error{n.Policies.Run},
+			Name: "policies",
+			Services: []*rpc.Service{
+				NewPolicyService(n.Policies, n.Identities, reviewer), NewChangeService(), NewPlanService(n.Policies, n.Identities, reviewer),
+			},
+			Resources: feature.Resources{policy.Policy: policy.IDs},
+			Judges:    policyService{n.Policies, n.Identities, reviewer}.lossJudges(),
+			Loops:     []func(context.Context) error{n.Policies.Run},
 		},
 		recoveryParts(n), backupParts(n, backups), approvalParts(n), auditLog,
 	}, nil

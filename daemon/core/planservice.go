@@ -220,3 +220,14 @@ func (e stepError) AddDetails(info *warderv1.ErrorInfo) {
 	}
 	info.Field = fmt.Sprintf("steps[%d]", e.index)
 }
+
+// plannedResources returns the resource of a request, or those of its steps. grant is nil while a plan is rehearsed.
+func plannedResources(grant *access.Grant) []policy.Resource {
+	if grant == nil {
+		return nil
+	}
+	if p, isPlan := grant.Object().(*plan); isPlan {
+		return rpc.ConvertAll(p.results, func(r stepResult) policy.Resource { return r.resource })
+	}
+	return []policy.Resource{grant.Resource()}
+}

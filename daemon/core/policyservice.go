@@ -110,6 +110,7 @@ func (s policyService) write(ctx context.Context, grants ...*access.Grant) ([]*w
 			continue
 		}
 		reviewer, credentialsErr := newReviewer() // a damaged credential must not keep operators from changing policies
+		reviewer.Planned = plannedResources(rpc.GrantOf(ctx))
 		warnings, coverage, err := reviewer.Check(writes[i].Document)
 		if err != nil {
 			invalid = append(invalid, policy.WriteError{Err: err, Index: i})

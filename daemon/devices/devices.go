@@ -67,6 +67,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		},
 		Routes:         slices.Concat(public.routes(), feature.Routes(server, est.Paths()...), feature.Routes(forServers, acme.Path)),
 		Authenticators: append(server.Authenticators(), forServers.Authenticator()),
+		Resources:      feature.Resources{policy.DeviceCA: ca.IDs, policy.DeviceProfile: ca.ProfileIDs},
 		Review:         review.Source{Routes: server.Operations(), Holdings: acmeService{store: servers, clock: n.Clock}.holdings},
 		Judges:         identityJudges(),
 		Loops:          []func(context.Context) error{devices.Run},

@@ -37,9 +37,10 @@ func databaseParts(n *feature.Node) feature.Parts {
 		},
 	})}
 	return feature.Parts{
-		Name:     "databases",
-		Services: []*rpc.Service{newDatabaseService(s)},
-		Review:   review.Source{List: s.listForReview, Holdings: s.holdings},
+		Name:      "databases",
+		Services:  []*rpc.Service{newDatabaseService(s)},
+		Resources: feature.Resources{policy.Database: database.IDs, policy.DatabaseRole: database.RoleIDs},
+		Review:    review.Source{List: s.listForReview, Holdings: s.holdings},
 		Jobs: []feature.Job{
 			{Every: time.Second, When: n.Leads, Slow: true, Run: s.store.Sweep},
 			{Every: 2 * time.Second, When: n.Leads, Slow: true, Run: s.store.Follow},

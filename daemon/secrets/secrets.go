@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/core/feature"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/daemon/exchange/catalog"
@@ -69,8 +70,9 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 			_, err := credentials.Sweep(ctx, n.Clock())
 			return err
 		}}},
-		Review: stores.reviewSource(consumers, n.Clock),
-		Seal:   func() { credentials.ClearCache(); keys.ClearCache() },
+		Resources: feature.Resources{policy.Key: keys.IDs},
+		Review:    stores.reviewSource(consumers, n.Clock),
+		Seal:      func() { credentials.ClearCache(); keys.ClearCache() },
 	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, consumers), encryptionParts(n, keys, encrypting),
 		databaseParts(n), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers)}
 }

@@ -56,6 +56,7 @@ func signerParts(n *feature.Node) feature.Parts {
 		Name:      "signers",
 		Services:  []*rpc.Service{newSignerService(s)},
 		Attention: attention.Sources{{For: attention.Status | attention.Diagnosis | attention.Messages, Most: 10, Find: s.findStopped}},
+		Resources: feature.Resources{policy.Signer: signer.IDs},
 		Review:    review.Source{List: s.listForReview},
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/token"
 	"warder/daemon/signin/authn/bearer"
@@ -47,6 +48,7 @@ func New(n *feature.Node, certificates *mtls.Authenticator, sessions *session.St
 			Name:           "issuers", // proofs from other systems, such as a CI job's token
 			Services:       []*rpc.Service{NewIssuerService(issuers, sessions, n.Authority, n.Self)},
 			Authenticators: []access.Authenticator{federated.New(issuers)},
+			Resources:      feature.Resources{policy.Issuer: issuer.IDs},
 			Jobs:           []feature.Job{{Every: time.Hour, When: n.Leads, Run: issuers.DeleteExpired}},
 		},
 		{

@@ -248,5 +248,6 @@ func TestPoliciesThatAPersonReadsDifferentlyAreRefusedOrNamed(t *testing.T) {
 }
 
 func (s *testServer) diagnoseRules(t *testing.T, caller access.Caller) diagnose.Findings {
-	return rules.Diagnose(t.Context(), s.Pipeline.Pipeline, caller, s.Credentials, s.Profiles, s.Risk, visibleHalts(s.Risk, caller), fromLimit)
+	return rules.Diagnose(t.Context(), s.Pipeline.Pipeline, caller, s.Credentials, s.Profiles, s.Risk,
+		visibleHalts(s.Risk, caller), fromLimit, nil)
 }

@@ -155,7 +155,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Name: "rules",
 		Diagnose: func(ctx context.Context) diagnose.Findings {
 			caller := rpc.CallerOf(ctx)
-			return rules.Diagnose(ctx, n.Access, caller, credentials, profiles, t.Risk, visibleHalts(t.Risk, caller), fromLimit)
+			return rules.Diagnose(ctx, n.Access, caller, credentials, profiles, t.Risk, visibleHalts(t.Risk, caller), fromLimit, n.Resources(ctx))
 		},
 	}}
 	return t, nil

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/attention"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/diagnose"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/review"
 	"warder/daemon/core/rpc"
 	"warder/keystore/kv"
@@ -52,11 +53,16 @@ type Parts struct {
 	Review review.Source
 	// HandleQuery responds to another member's [Node.Query].
 	HandleQuery func(ctx context.Context, request []byte) ([]byte, error)
+	// Resources lists the feature's resources, so that a policy that names a missing one gets a warning.
+	Resources Resources
 	// Seal removes secrets from memory when an operator seals the node.
 	Seal func()
 	// Close releases resources after the loops have ended.
 	Close func()
 }
+
+// Resources has, for each type, the function that returns "namespace/name" of all resources.
+type Resources map[policy.ResourceType]func(*kv.Tx) ([]string, error)
 
 // Route is an HTTP endpoint on the API's address, with the time limit of requests. Its handler must get a grant from [Node.Access] before it acts.
 type Route struct {

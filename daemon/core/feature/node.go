@@ -48,6 +48,8 @@ type Node struct {
 	Tokens     *token.Service
 	Policies   *policy.Store
 	Approvals  *approval.Store
+	// Resources returns what finds the [Parts.Resources] of all features.
+	Resources func(context.Context) policy.ResourceLister
 }
 
 // Current reports whether the node may act on expiry times: it is unsealed and up to date, and a majority has confirmed its clock.

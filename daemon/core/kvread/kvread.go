@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"strings"
 
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -52,4 +53,9 @@ func Collect[Item, Result any](scan iter.Seq2[Item, error], convert func(Item) (
 		results = append(results, result)
 	}
 	return results, nil
+}
+
+// IDs returns "namespace/name" for each record whose key is the prefix, a namespace and a name.
+func IDs(tx *kv.Tx, prefix string) ([]string, error) {
+	return Collect(tx.Scan(kv.K(prefix)), func(item kv.Item) (string, error) { return strings.Join(item.Key.Parts()[1:], "/"), nil })
 }

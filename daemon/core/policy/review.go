@@ -22,12 +22,19 @@ type Inventory struct {
 	Hosts       func() []string // all values of context.host; can be nil
 	Identities  []Subject
 	Credentials []Resource
+	// Others lists the resources of the remaining types. It can be nil.
+	Others ResourceLister
+	// Planned are the resources that the reviewed request or its plan stores.
+	Planned []Resource
 	// Trading has the namespaces with a key of an exchange.
 	Trading map[identity.Name]bool
 	// Misspelling returns how the brokers of some credentials write a symbol, or "" if one of them may write it as it is. It ignores
 	// a broker whose spelling is among the alternatives, which the same comparison lists.
 	Misspelling func(symbol string, credentials []Resource, alternatives ...string) string
 }
+
+// ResourceLister returns "namespace/name" of all resources of a type, if they are known.
+type ResourceLister func(ResourceType) (ids []string, areKnown bool)
 
 // Review lists the parts of a valid policy that probably do not do what its author meant.
 type Review struct {
@@ -47,7 +54,9 @@ type Reviewer struct {
 func NewReviewer(inventory Inventory) *Reviewer {
 	r := &Reviewer{inventory, map[types.EntityType]map[string]bool{
 		"Operator": {}, "Workload": {}, "Device": {}, "Identity": {}, "Group": {}, "Credential": {}, "Namespace": {System: true},
+		"Cluster": {System: true}, "Audit": {System: true},
 	}}
+	r.ids["Token"] = r.ids["Identity"] // a token has the name of its holder
 	for _, subject := range inventory.Identities {
 		entities := subject.entities()
 		for _, uid := range append(entities, types.NewEntityUID("Identity", entities[0].ID), namespaceEntity(subject.Principal.Namespace)) {
@@ -60,6 +69,20 @@ func NewReviewer(inventory Inventory) *Reviewer {
 		r.ids["Credential"][credential.id()], r.ids["Namespace"][credential.Namespace.String()] = true, true
 	}
 	return r
+}
+
+// idsOf returns the entities of a type that exist, or nil if they are unknown. It lists a type only when a policy names it.
+func (r *Reviewer) idsOf(kind types.EntityType) map[string]bool {
+	if r.ids[kind] != nil || r.Others == nil {
+		return r.ids[kind]
+	}
+	if ids, areKnown := r.Others(ResourceType(kind)); areKnown {
+		r.ids[kind] = map[string]bool{}
+		for _, id := range ids {
+			r.ids[kind][id] = true
+		}
+	}
+	return r.ids[kind]
 }
 
 // Check reviews a policy before it is stored. It returns the warnings, and a sentence for each statement that says whom and what it covers.
@@ -134,9 +157,10 @@ func (r statementReviewer) warn(word, message, hint string) {
 
 // checkExists warns of an entity that does not exist. The author of a policy outside System must not learn what other namespaces contain.
 func (r statementReviewer) checkExists(uid types.EntityUID) {
-	id, ids, own := string(uid.ID), r.ids[uid.Type], r.statement.document.namespace.String()
+	id, ids, own := string(uid.ID), r.idsOf(uid.Type), r.statement.document.namespace.String()
 	isVisible := func(id string) bool { return own == System || strings.HasPrefix(id+"/", own+"/") }
-	if ids == nil || ids[id] || !isVisible(id) || len(r.found.Warnings) >= maxProblems {
+	isPlanned := slices.ContainsFunc(r.Planned, func(p Resource) bool { return p.Type == ResourceType(uid.Type) && p.id() == id })
+	if ids == nil || ids[id] || isPlanned || !isVisible(id) || len(r.found.Warnings) >= maxProblems {
 		return
 	}
 	message, hint := uid.String()+" does not exist", "correct the name, or create it"

@@ -184,3 +184,6 @@ func decode(item kv.Item) (Stored, error) {
 	one.Text, one.Updated, one.IsForWorkloads = r.Text, r.Updated, r.IsForWorkloads
 	return one, nil
 }
+
+// IDs returns all policies as other policies name them.
+func IDs(tx *kv.Tx) ([]string, error) { return kvread.IDs(tx, keyPrefix) }

@@ -288,3 +288,6 @@ func (s *Store) Issue(ctx context.Context, profile Profile, to Holder, public cr
 	}
 	return pki.ParseIssued(append([][]byte{der}, ca.Chain[:len(ca.Chain)-1]...)) // verifiers have the root
 }
+
+// IDs returns all CAs as policies name them.
+func IDs(tx *kv.Tx) ([]string, error) { return kvread.IDs(tx, caPrefix) }

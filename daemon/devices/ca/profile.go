@@ -252,3 +252,6 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		return nil
 	})
 }
+
+// ProfileIDs returns all profiles as policies name them.
+func ProfileIDs(tx *kv.Tx) ([]string, error) { return kvread.IDs(tx, profilePrefix) }

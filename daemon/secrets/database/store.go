@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
 	"warder/daemon/secrets/database/postgres"
 	"warder/internal/version"
@@ -165,3 +166,9 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		return err
 	})
 }
+
+// IDs returns all databases as policies name them.
+func IDs(tx *kv.Tx) ([]string, error) { return kvread.IDs(tx, databasePrefix) }
+
+// RoleIDs returns all roles as policies name them.
+func RoleIDs(tx *kv.Tx) ([]string, error) { return kvread.IDs(tx, rolePrefix) }

@@ -126,3 +126,6 @@ func (st Store) Delete(ctx context.Context, id ID) error {
 		return cmp.Or(err, noteDropped(tx, s.Keys))
 	})
 }
+
+// IDs returns all signers as policies name them.
+func IDs(tx *kv.Tx) ([]string, error) { return kvread.IDs(tx, signerPrefix) }

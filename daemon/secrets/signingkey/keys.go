@@ -187,3 +187,10 @@ func (k *Keys) hsmAndWrappingKey(ctx context.Context) (hsm.Token, hsm.KEKID, err
 	token, err := k.hardware.Token()
 	return token, id, err
 }
+
+// IDs returns all keys as policies name them.
+func (k *Keys) IDs(tx *kv.Tx) ([]string, error) {
+	return kvread.Collect(keystore.ListAll(tx, k.kind), func(e keystore.Entry) (string, error) {
+		return e.Ref.Namespace + "/" + e.Ref.Name, nil
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"warder/daemon/core/kvread"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -39,3 +40,6 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		return nil
 	})
 }
+
+// IDs returns all issuers as policies name them.
+func IDs(tx *kv.Tx) ([]string, error) { return kvread.IDs(tx, issuerPrefix) }

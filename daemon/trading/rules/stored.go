@@ -48,7 +48,7 @@ func StoredReviewer(identities *registry.Registry, store *credential.Store) func
 // Diagnose names the stored policies, limits and halts that do not do what their authors meant. It only counts those that the
 // caller may not read, and leaves out the namespaces that it does not see. halts are those that it sees.
 func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *catalog.Registry,
-	controls *risk.Controls, halts []*warderv1.Halt, toMessage func(risk.Limit) *warderv1.TradingLimit,
+	controls *risk.Controls, halts []*warderv1.Halt, toMessage func(risk.Limit) *warderv1.TradingLimit, others policy.ResourceLister,
 ) diagnose.Findings {
 	credentials, err := credentialProfiles(ctx, store)
 	if errors.Is(err, keyring.ErrSealed) {
@@ -70,7 +70,9 @@ func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Call
 		}
 	}
 	knowsDestruction, releaseErr := controls.HasFeature(ctx, version.Release060)
-	for document, review := range reviewerOf(pipeline.Registry, profiles, credentials).Reviews(policies) {
+	reviewer := reviewerOf(pipeline.Registry, profiles, credentials)
+	reviewer.Others = others
+	for document, review := range reviewer.Reviews(policies) {
 		add(policy.PolicyRead, document.Namespace, Policy(document, review))
 		if knowsDestruction {
 			add(policy.PolicyRead, document.Namespace, olderProtection(document))
