@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
+	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
 
@@ -51,7 +53,15 @@ code 2.`,
 			if HasEmptyRange(query) {
 				c.Noticef("the range of time is empty, because --until %s is not after --since %s", filter.Until, filter.Since)
 			}
-			return Search(c.Context(), c, query, RecordPrinter(sess))
+			show, isEmpty := RecordPrinter(sess), true
+			err = Search(c.Context(), c, query, func(record *warderv1.TailAuditResponse) error {
+				isEmpty = false
+				return show(record)
+			})
+			if err == nil && isEmpty && !HasEmptyRange(query) {
+				c.Notice(explainNoMatch(c, filter, query))
+			}
+			return err
 		}),
 	}
 	f := cmd.Flags()
@@ -64,6 +74,31 @@ code 2.`,
 	f.StringVar(&filter.Decision, "decision", "", "only requests with this decision: allow or deny")
 	f.StringVar(&incident, "incident", "", "only the request with this incident ID, from the caller's error message")
 	return cmd
+}
+
+// explainNoMatch repeats a search with its full names, because a wrong name looks the same as an identity that did nothing.
+func explainNoMatch(c *session.Client, filter Filter, query *warderv1.SearchAuditRequest) string {
+	text, on := "no record matches", query.GetResource()
+	for _, flag := range [][2]string{
+		{"identity", output.Principal(query.GetPrincipal())}, {"action", filter.Action},
+		{"resource", strings.TrimRight(on.GetType()+":"+on.GetNamespace()+"/"+on.GetName(), ":/")},
+		{"decision", filter.Decision}, {"incident", query.GetRequestId()}, {"since", filter.Since}, {"until", filter.Until},
+	} {
+		if flag[1] != "" {
+			text += " --" + flag[0] + " " + flag[1]
+		}
+	}
+	if who := query.GetPrincipal(); who != nil {
+		if _, err := c.Identities.GetIdentity(c.Context(), &warderv1.GetIdentityRequest{Principal: who}); errors.Is(err, client.ErrNotFound) {
+			text += "; there is no such identity, so check its kind, namespace and name"
+		}
+	}
+	if on.GetType() == "secret" {
+		return text + "; in the audit log, a secret has the type credential"
+	} else if on != nil {
+		return text + "; check the resource's type, namespace and name"
+	}
+	return text
 }
 
 // Filter has the flags of "warder audit search" that select records. Each may be empty.
