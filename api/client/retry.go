@@ -164,13 +164,30 @@ func (c *call) backoff(failure *Error) time.Duration {
 	return longest/2 + rand.N(longest/2+1) //nolint:gosec // jitter, not a secret
 }
 
-// WrapStreamingClient implements connect.Interceptor. A stream uses one endpoint. The client does not resume it, because only
-// the reader knows how far it had read.
+// WrapStreamingClient implements connect.Interceptor. A stream passes over the endpoints that cannot begin it, once each.
+// The client does not resume it, because only the reader knows how far it had read.
 func (r *retrier) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
 	return func(ctx context.Context, spec connect.Spec) connect.StreamingClientConn {
 		requested, err := r.client.requestedEndpoint(ctx)
-		ctx, a := withAttempt(ctx, r.client.endpoints[r.client.firstEndpoint(requested)])
-		return &streamConn{StreamingClientConn: next(ctx, spec), attempt: a, invalid: err}
+		c, at := &call{client: r.client, requested: requested}, r.client.firstEndpoint(requested)
+		open := func() connect.StreamingClientConn {
+			c.attempts++
+			ctx, a := withAttempt(ctx, r.client.endpoints[at])
+			return &streamConn{StreamingClientConn: next(ctx, spec), attempt: a, invalid: err}
+		}
+		if spec.StreamType != connect.StreamTypeServer {
+			return open()
+		}
+		return &waitingStream{StreamingClientConn: open(), open: open, wait: func(err error) error {
+			failure, isOurs := errors.AsType[*Error](err)
+			mayMove := isOurs && (failure.retryRule() == reason.Elsewhere || failure.retryRule() == reason.Later && !failure.sent)
+			if !mayMove || ctx.Err() != nil || c.attempts == c.countUsableEndpoints() || c.attempts == r.client.config.Retry.Attempts {
+				return err
+			}
+			at = (at + 1) % len(r.client.endpoints)
+			c.preferEndpoint(at)
+			return nil
+		}}
 	}
 }
 
