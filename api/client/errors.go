@@ -155,7 +155,7 @@ func inferReason(err error) warderv1.Reason {
 		return warderv1.Reason_REASON_CANCELED
 	case fromServer && code == connect.CodeResourceExhausted:
 		return warderv1.Reason_REASON_TOO_LARGE
-	case fromServer && code == connect.CodeUnimplemented:
+	case code == connect.CodeUnimplemented: // a node that lacks a whole service answers with a plain 404
 		return warderv1.Reason_REASON_METHOD_UNKNOWN
 	}
 	return warderv1.Reason_REASON_UNSPECIFIED
@@ -166,7 +166,7 @@ func (e *Error) retryRule() reason.Retry {
 	switch {
 	case isUntrustedServer(e.cause):
 		return reason.Never
-	case errors.Is(e.cause, errOtherNode):
+	case errors.Is(e.cause, errOtherNode), e.Reason == warderv1.Reason_REASON_METHOD_UNKNOWN && !connect.IsWireError(e.cause):
 		return reason.Elsewhere
 	case e.Reason != 0 && e.Reason != warderv1.Reason_REASON_DEADLINE_EXCEEDED:
 		return reason.Lookup(e.Reason).Retry

@@ -1,0 +1,53 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"warder/internal/testkit/testcluster"
+)
+
+// TestThisClientWorksAtEarlierNodes uses the real programs, because a fake does not answer an unknown RPC or field as they do.
+func TestThisClientWorksAtEarlierNodes(t *testing.T) {
+	for release, build := range map[string]func(testing.TB) string{
+		"0.4.0": func(t testing.TB) string {
+			return testcluster.BuildCommit(t, "3f292c99a04d79d4fcdacdb8989d45689c91cf12")
+		},
+		testcluster.LastRelease: testcluster.BuildLastRelease,
+	} {
+		t.Run(release, func(t *testing.T) {
+			client, dir := thisRelease(), t.TempDir()
+			t.Setenv(testcluster.BinaryEnv, build(t))
+			t.Setenv("KEY", "value")
+			c := testcluster.New(t, testcluster.Options{Nodes: 1})
+			run := func(command, want string) {
+				t.Helper()
+				if got := client.run(t, c, 0, strings.Fields(strings.ReplaceAll(command, "DIR", dir))...); !strings.Contains(got, want) {
+					t.Errorf("warder %s: want %q in\n%s", command, want, got)
+				}
+			}
+			const permit = `permit (principal == Workload::"shop/web", action == Action::"credential.reveal", resource);`
+			if err := os.WriteFile(filepath.Join(dir, "web.cedar"), []byte(permit), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			run("identity create workload:shop/web", "shop/web")
+			run("credential put shop/db --profile static --field password=env:KEY", "shop/db")
+			run("credential rotate shop/db --field password=env:KEY", "shop/db")
+			run("credential show shop/db --reveal", "value")
+			run("policy put shop/web DIR/web.cedar", "shop/web")
+			run("export DIR/config shop", "")
+			run("policy put shop/extra DIR/web.cedar", "shop/extra")
+			run("apply DIR/config --prune --yes", "shop/extra")
+			run("apply DIR/config --prune --check", "")
+			run("audit search --identity workload:web", "no record matches")
+			run("status", "")
+			run("identity create operator:system/bob --group admins --out DIR/bob", "")
+			run("policy protect --approvals 1", "does not cover final destruction")
+			run("policy show system/confirm-changes", "context.reveals }")
+		})
+	}
+}
