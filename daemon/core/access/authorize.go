@@ -27,7 +27,7 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 	if g.caller.kind != Registered || g.operation.Open {
 		return nil
 	}
-	if err := checkScope(&g.caller, g.operation.Action, g.target.Resource); err != nil {
+	if err := p.checkLatestScope(ctx, g); err != nil {
 		return err
 	}
 	if err := p.checkLatestPolicies(ctx, g); err != nil {
@@ -132,11 +132,19 @@ func (p *Pipeline) checkPolicies(g *Grant) error {
 	return nil
 }
 
-// checkScope refuses a resource outside the caller's namespace or its token's grants. It uses only the resource's name, so the
-// result does not reveal whether the resource exists.
-func checkScope(caller *Caller, action policy.Action, resource policy.Resource) error {
-	own, system := caller.Principal.Namespace, policy.SystemNamespace()
-	if resource.Namespace != own && own != system && resource.Namespace != system {
+// checkLatestScope is to checkScope what checkLatestPolicies is to checkPolicies.
+func (p *Pipeline) checkLatestScope(ctx context.Context, g *Grant) error {
+	err := checkScope(g.policySet(), &g.caller, g.operation.Action, g.target.Resource)
+	if errors.Is(err, ErrForeign) && g.rehearsal == nil {
+		return checkScope(p.Policies.Latest(ctx), &g.caller, g.operation.Action, g.target.Resource)
+	}
+	return err
+}
+
+// checkScope refuses a resource of another namespace that is not shared with the caller, and one outside its token's grants. It uses only
+// the resource's name, so the result does not reveal whether the resource exists.
+func checkScope(policies *policy.Set, caller *Caller, action policy.Action, resource policy.Resource) error {
+	if !policies.Reaches(policy.Request{Principal: caller.Principal, Groups: caller.Groups, Action: action, Resource: resource}) {
 		return ErrForeign
 	}
 	if !caller.InScope(action, resource) {
@@ -150,7 +158,7 @@ func checkScope(caller *Caller, action policy.Action, resource policy.Resource) 
 func (p *Pipeline) Permits(caller Caller, action policy.Action, resource policy.Resource) bool {
 	asked := caller.PolicyRequest(action, resource, nil)
 	asked.Loosens = new(false) // the caller only looks
-	return caller.Local() || checkScope(&caller, action, resource) == nil && p.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
+	return caller.Local() || caller.InScope(action, resource) && p.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
 }
 
 // Covers reports whether the request may also perform an action, with the second factor and the approvals that it has presented.
@@ -197,7 +205,7 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refu
 
 // checkPermission checks a further action that a request needs, and adds its requirements to the request.
 func (g *Grant) checkPermission(policies *policy.Set, needed Permission) (refusing []string, err error) {
-	if err := checkScope(&g.caller, needed.Action, needed.Resource); err != nil {
+	if err := checkScope(policies, &g.caller, needed.Action, needed.Resource); err != nil {
 		return nil, err
 	}
 	g.noteCheck(needed)
@@ -232,7 +240,7 @@ func (p *Pipeline) maskNotFound(g *Grant, err error) error {
 	if slices.Contains(nodeReasons, reason) {
 		return err
 	}
-	if refused := checkScope(&g.caller, g.operation.Action, wanted); refused != nil {
+	if refused := checkScope(g.policySet(), &g.caller, g.operation.Action, wanted); refused != nil {
 		return refused
 	}
 	reads := map[policy.ResourceType]policy.Action{policy.Key: policy.KeyRead, policy.Credential: policy.CredentialRead}

@@ -180,7 +180,7 @@ func (p *Pipeline) deniesAnyChange(g *Grant) bool {
 		return false
 	}
 	asked := g.caller.PolicyRequest(g.operation.Action, g.target.Resource, g.target.Context)
-	return checkScope(&g.caller, g.operation.Action, g.target.Resource) != nil || deniesEither(g.policySet(), asked)
+	return checkScope(g.policySet(), &g.caller, g.operation.Action, g.target.Resource) != nil || deniesEither(g.policySet(), asked)
 }
 
 // deniesEither reports whether policies deny a request whatever its effects are.

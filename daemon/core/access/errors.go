@@ -17,7 +17,8 @@ var (
 	ErrTokenScope      = problem.Public(problem.TokenScope, "the token's grants do not cover this action on this resource")
 	ErrTokenNotAllowed = problem.Public(problem.TokenScope, "no token covers this method: it needs a client certificate",
 		problem.Hint("send the request without the token, with the certificate alone"))
-	ErrForeign       = problem.Public(problem.NamespaceForeign, "the resource and the caller are in different namespaces")
+	ErrForeign = problem.Public(problem.NamespaceForeign, "the resource and the caller are in different namespaces",
+		problem.Hint("use a resource of your own namespace; an operator of system can share a secret with warder secret allow"))
 	ErrDenied        = problem.Public(problem.PermissionDenied, "no policy permits this request")
 	ErrRights        = problem.Public(problem.RightsNotHeld, "refused: this would give the identity rights that you do not have and may not grant")
 	ErrOverOperators = problem.Public(problem.RightsNotHeld, "refused: only operators may manage operators, and only identities of namespace system may manage identities of system")

@@ -74,7 +74,8 @@ func (s *Store) PolicyFor(caller access.Caller, action policy.Action, r Request)
 	return r.Demands[0].Policy(), false
 }
 
-// maySee reports whether the caller is the requester or an approver. Only approvers of the namespace system see other namespaces.
+// maySee reports whether the caller is the requester or an approver. An approver outside the namespace system sees the requests of
+// other namespaces only for a shared secret, if a policy of the approver's namespace demands the approval.
 func (s *Store) maySee(caller access.Caller, r Request) bool {
 	if caller.Principal == r.Requester {
 		return true
@@ -84,7 +85,8 @@ func (s *Store) maySee(caller access.Caller, r Request) bool {
 	}
 	on, isApprover := s.PolicyFor(caller, policy.ApprovalApprove, r)
 	namespace := caller.Principal.Namespace
-	return isApprover && caller.InScope(policy.ApprovalApprove, on) && (namespace == r.Requester.Namespace || namespace.String() == policy.System)
+	isConcerned := namespace == r.Requester.Namespace || namespace == on.Namespace || namespace.String() == policy.System
+	return isApprover && caller.InScope(policy.ApprovalApprove, on) && isConcerned
 }
 
 // CheckVoter returns an error if the caller must not vote with the action, whatever the policies permit. The requester must not approve.

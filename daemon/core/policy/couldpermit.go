@@ -1,6 +1,8 @@
 package policy
 
 import (
+	"slices"
+
 	"github.com/cedar-policy/cedar-go"
 	publicast "github.com/cedar-policy/cedar-go/ast"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
@@ -11,6 +13,18 @@ import (
 func (s *Set) CouldPermit(r Request) bool {
 	r.Context = actionSpecs()[r.Action].placeholderContext()
 	return s.anyPermitMatches(r, func([]ast.ConditionType) []ast.ConditionType { return nil })
+}
+
+// PossibleActions returns the names of the actions that a permit may give a subject on some resource, sorted. It ignores all forbids.
+func (s *Set) PossibleActions(of Subject) (names []string) {
+	for spec := range Actions() {
+		asked := Question{Request: Request{Principal: of.Principal, Groups: of.Groups, Action: spec.Name}, OnlyScope: true}
+		if len(s.Estimate(asked).Permits) > 0 {
+			names = append(names, string(spec.Name))
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // placeholderContext returns a request context in which every required attribute has its zero value.

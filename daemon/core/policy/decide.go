@@ -41,6 +41,9 @@ func (s *Set) evaluate(r Request) Decision {
 	if err != nil {
 		return deny(err.Error())
 	}
+	if !s.Reaches(r) {
+		return Decision{}
+	}
 	for _, p := range q.partitions {
 		if p.broken != nil {
 			return deny("a stored policy is invalid, so every request that its namespace's policies decide is denied: " + p.broken.Error())
@@ -59,6 +62,9 @@ func (q *cedarQuery) candidates(form func(statement) *cedar.Policy) statements {
 		for _, p := range q.partitions {
 			for _, scope := range q.scopes {
 				for _, s := range p.index[scope] {
+					if q.source.isStoppedByNamespace(s) {
+						continue
+					}
 					if policy := form(s); policy != nil && !yield(s.id, policy) {
 						return
 					}
@@ -73,7 +79,7 @@ func (q *cedarQuery) counted(s statement) *cedar.Policy {
 	switch r := &q.source; {
 	case r.mustNameAction() && !decidesBreakGlass(s.policy),
 		r.Action == IdentityIssueCertificate && r.Principal.Kind == identity.Workload && !decidesIssuingByWorkload(s.policy),
-		r.breaksWorkloadRules(s):
+		r.breaksWorkloadRules(s), r.isStoppedByNamespace(s):
 		return nil
 	}
 	return s.policy
@@ -86,7 +92,12 @@ func (r *Request) mustNameAction() bool {
 
 // applicablePartitions returns the partitions whose policies decide a request: always that of [System], and also that of the resource's
 // namespace if the principal is in the same namespace. So no other namespace can forbid anything to the operators of System.
+// A request that crosses namespaces has the partitions of both.
 func (s *Set) applicablePartitions(r Request) []*partition {
+	if r.CrossesNamespaces() {
+		all := append(s.partitionsOf(r.Resource.Namespace), s.namespaces[r.Principal.Namespace])
+		return slices.DeleteFunc(all, func(p *partition) bool { return p == nil })
+	}
 	if r.Principal.Namespace != r.Resource.Namespace {
 		return s.partitionsOf(systemNamespace)
 	}

@@ -4,7 +4,8 @@
 // and the policies that led to it. Three rules are built in, and no policy can change them:
 //
 //   - Policies of the namespace [System] apply to every principal and resource. All other policies apply only if principal and resource
-//     are both in the policy's namespace. So no namespace can lock out the operators of [System].
+//     are both in the policy's namespace. So no namespace can lock out the operators of [System]. Requests between two other
+//     namespaces need a special permit: see sharing.go.
 //   - A policy that fails to evaluate denies the request. Cedar itself would ignore the policy, and a forbid that reads a missing
 //     attribute would then have no effect.
 //   - An invalid stored policy denies every request that its namespace's policies decide, until it is replaced or deleted.

@@ -40,6 +40,9 @@ func (s *Set) Explain(r Request) (Decision, []Finding, error) {
 	if err != nil {
 		return Decision{}, nil, fmt.Errorf("%w: %w", ErrRequest, err)
 	}
+	if !s.Reaches(r) {
+		decision = deny("the principal and the resource are in different namespaces, and no permit with @share joins them; " + shareHint)
+	}
 	var deciding, near []Finding
 	examined, permitted := 0, false
 	for _, p := range q.partitions {

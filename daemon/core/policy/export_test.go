@@ -44,6 +44,9 @@ func (s *Set) DecideWithoutIndex(r Request) Decision {
 	if err != nil {
 		return deny(err.Error())
 	}
+	if r.CrossesNamespaces() { // its callers share nothing
+		return Decision{}
+	}
 	return q.evaluate(allStatements(s.applicablePartitions(r)))
 }
 

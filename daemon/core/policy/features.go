@@ -56,6 +56,9 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 	if s.requirements.FactorForEachChange && !yield(`@second_factor("each")`, version.Release040) {
 		return
 	}
+	if s.shares && !yield("@share", version.Release060) {
+		return
+	}
 	if s.needsWorkloadActions() && !yield("a statement about workloads that write", version.Release040) {
 		return
 	}

@@ -52,7 +52,7 @@ func completeSpec(spec ActionSpec) ActionSpec {
 	spec.Reveals = spec.Reveals || slices.Contains(revealing, spec.Name)
 	spec.ForEmergencies = spec.ForEmergencies || strings.HasSuffix(string(spec.Name), ".revoke") || slices.Contains(forEmergencies, spec.Name)
 	spec.HasParts = spec.HasParts || spec.Name == ACMEOrder
-	spec.MayDestroy = spec.MayDestroy || spec.Name == KeyDestroy || spec.Name == CredentialDelete
+	spec.MayDestroy = spec.MayDestroy || spec.Name == KeyDestroy || spec.Name == CredentialDelete || spec.Name == CredentialRotate
 	return spec
 }
 

@@ -178,6 +178,10 @@ func TestPoliciesPermitNothingInOtherNamespaces(t *testing.T) {
 				}
 				mustBeNamed := r.Action == policy.PolicyReview || r.Action == policy.ApprovalBreakGlass || r.Action == policy.ExchangeConfigure || r.Action == policy.KeyDecrypt || r.Action == policy.ACMEOrder ||
 					r.Action == policy.IdentityIssueCertificate && kind == identity.Workload || r.Action.NeedsWorkloadPermit(kind)
+				if path != "system" && system.Decide(r).Allow {
+					t.Errorf("%s on %s: an ordinary permit of system joins two namespaces", spec.Name, r.Resource)
+				}
+				r.Principal = principal(t, kind, "b/x")
 				if d := system.Decide(r); d.Allow == mustBeNamed {
 					t.Errorf("%s on %s under a policy of system: got %+v, want allow = %t", spec.Name, r.Resource, d, !mustBeNamed)
 				}
@@ -278,7 +282,7 @@ func TestNamespacePoliciesApplyToOwnPrincipals(t *testing.T) {
 	}{
 		{"trading/nothing", "trading/eve", false},
 		{"trading/nothing", "system/admin", true},
-		{"trading/nothing", "other/operator", true}, // package rpc refuses requests for other namespaces
+		{"trading/nothing", "other/operator", false}, // no ordinary permit joins two namespaces
 		{"other/nothing", "trading/eve", true},
 		{"system/nothing", "trading/eve", false},
 		{"system/nothing", "system/admin", false},

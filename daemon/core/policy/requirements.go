@@ -104,7 +104,7 @@ func (v *statementValidator) requirements() (found Requirements) {
 	annotations := v.policy.Annotations()
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
 		switch name, value := string(key), string(annotations[key]); name {
-		case "id":
+		case "id", shareAnnotation:
 		case secondFactorAnnotation:
 			if value == forEachChange {
 				found.SecondFactorWithin, found.FactorForEachChange = ConfirmationLifetime, true
@@ -122,7 +122,8 @@ func (v *statementValidator) requirements() (found Requirements) {
 			}
 			found.Approvals = []Demand{{Namespace: v.doc.Namespace, Name: v.doc.ID, Count: count}}
 		default:
-			v.report(name, fmt.Sprintf("unknown annotation @%.40s", name), spellingHint(name, []string{"id", secondFactorAnnotation, approvalsAnnotation}))
+			known := []string{"id", secondFactorAnnotation, approvalsAnnotation, shareAnnotation}
+			v.report(name, fmt.Sprintf("unknown annotation @%.40s", name), spellingHint(name, known))
 		}
 	}
 	if !found.IsZero() && v.policy.Effect() == cedar.Permit {

@@ -123,6 +123,7 @@ func (r *Reviewer) review(d *compiledDocument) (review Review) {
 	for n, s := range d.statements {
 		one := statementReviewer{Reviewer: r, statement: s, text: statementText(d.document.Text, list, n), found: &review}
 		tree := s.tree()
+		one.checkReaches(tree)
 		one.checkExists(scopeEntity(tree.Principal))
 		one.checkExists(scopeEntity(tree.Resource))
 		for term := range terms(tree.Conditions) {

@@ -46,6 +46,7 @@ type statement struct {
 	mentions conditionReferences
 
 	requirements   Requirements // zero unless the statement is a forbid with @second_factor or @approvals
+	shares         bool         // it is a permit with @share
 	isForWorkloads bool         // see [Stored.IsForWorkloads]; only set in a partition
 }
 

@@ -104,7 +104,8 @@ func (c comparison) mayDiffer(a answers) bool {
 }
 
 func (c comparison) judge(r *request) verdict {
-	if !slices.Contains(byPolicies, r.reason) {
+	wasNotShared := r.reason == "namespace_foreign" && r.CrossesNamespaces()
+	if !slices.Contains(byPolicies, r.reason) && !wasNotShared {
 		return verdict{}
 	}
 	var all []answers

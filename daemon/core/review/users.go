@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -41,13 +42,13 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 	}
 	actions := usesOf(secrets, secret)
 	for known := range n.Identities.All() {
-		who, system := known.Principal, policy.SystemNamespace()
-		if known.State != registry.Enabled || who.Namespace != secret.Namespace && who.Namespace != system && secret.Namespace != system {
+		who := known.Principal
+		if known.State != registry.Enabled {
 			continue
 		}
 		for _, action := range actions {
 			for _, version := range facts(who) {
-				if e := n.estimateUse(who, action, secret, version); !e.Denies() {
+				if e := n.estimateUse(known, action, secret, version); !e.Denies() {
 					n.addAccess(userOf(who, action), who, e)
 				}
 			}
@@ -77,6 +78,26 @@ func (n *Node) addAccess(user *warderv1.SecretUser, who identity.Principal, e po
 	}
 }
 
+// Readers returns those of some identities that may reveal a credential, in no order. An identity without a name stands for any member of
+// its first group. Readers needs only the fields Policies and Sees.
+func (n *Node) Readers(among []registry.Identity, secret policy.Resource, facts Facts) []*warderv1.SecretUser {
+	readers := map[string]*warderv1.SecretUser{}
+	for _, known := range among {
+		name := n.nameOf(known.Principal)
+		if known.Principal.Name.IsZero() {
+			name = fmt.Sprintf("group:%s/%s", known.Principal.Namespace, known.Groups[0])
+			known.Principal.Name = identity.MustName("any-new-member")
+		}
+		for _, version := range facts(known.Principal) {
+			if e := n.estimateUse(known, policy.CredentialReveal, secret, version); !e.Denies() {
+				readers[name] = cmp.Or(readers[name], &warderv1.SecretUser{Identity: name, Action: string(policy.CredentialReveal)})
+				n.addAccess(readers[name], known.Principal, e)
+			}
+		}
+	}
+	return slices.Collect(maps.Values(readers))
+}
+
 // usesOf returns the actions that use a secret.
 func usesOf(all []Secret, secret policy.Resource) (actions []policy.Action) {
 	for spec := range policy.Actions() {
@@ -88,8 +109,9 @@ func usesOf(all []Secret, secret policy.Resource) (actions []policy.Action) {
 	return actions
 }
 
-func (n *Node) estimateUse(who identity.Principal, action policy.Action, secret policy.Resource, facts map[string]any) policy.Estimate {
-	asked := n.newRequest(who, "", action, secret).Question
+func (n *Node) estimateUse(known registry.Identity, action policy.Action, secret policy.Resource, facts map[string]any) policy.Estimate {
+	who := known.Principal
+	asked := policy.Question{Request: policy.Request{Principal: who, Groups: known.Groups, Action: action, Resource: secret}}
 	asked.Context, asked.Unknown = map[string]any{}, []string{policy.SignInAttribute}
 	for _, name := range attributesOf(action) {
 		if value, isKnown := facts[name]; isKnown {

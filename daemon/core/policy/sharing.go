@@ -1,0 +1,71 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cedar-policy/cedar-go"
+	"github.com/cedar-policy/cedar-go/types"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
+)
+
+// This file has the rule for requests between two namespaces other than [System]. Ordinary permits do not count for them, because each
+// broad permit of System would otherwise open all namespaces. Only a permit with @share("read") does, and the forbids of both apply.
+
+const (
+	shareAnnotation = "share"
+	shareHint       = "warder secret allow shares a secret between namespaces"
+)
+
+// CrossesNamespaces reports whether the principal and the resource are in different namespaces, of which neither is [System].
+func (r *Request) CrossesNamespaces() bool {
+	return areSeparate(r.Principal.Namespace.String(), r.Resource.Namespace.String())
+}
+
+func areSeparate(a, b string) bool { return a != b && a != System && b != System }
+
+// Reaches reports whether policies decide about a request at all: it does not cross namespaces, or a statement shares the resource with
+// the principal. It uses only names, so the result does not reveal whether the resource exists.
+func (s *Set) Reaches(r Request) bool { return !r.CrossesNamespaces() || s.CouldPermit(r) }
+
+// isStoppedByNamespace reports whether a statement is a permit that does not count, because the request crosses namespaces.
+func (r *Request) isStoppedByNamespace(s statement) bool {
+	return r.CrossesNamespaces() && s.policy.Effect() == cedar.Permit && !s.shares
+}
+
+// shares reports whether the statement has @share, and checks that it gives one credential to one identity or group.
+func (v *statementValidator) shares(tree *ast.Policy) bool {
+	value, isSet := v.policy.Annotations()[shareAnnotation]
+	if !isSet {
+		return false
+	}
+	actions := []types.EntityUID{scopeEntity(tree.Action)}
+	if set, ok := tree.Action.(ast.ScopeTypeInSet); ok {
+		actions = set.Entities
+	}
+	givesMore := func(a types.EntityUID) bool {
+		return Action(a.ID) != CredentialRead && Action(a.ID) != CredentialReveal
+	}
+	switch {
+	case value != "read":
+		v.report(shareAnnotation, `@share needs the value "read"`, shareHint)
+	case v.doc.Namespace != systemNamespace || tree.Effect != ast.EffectPermit:
+		v.report(shareAnnotation, "only a permit of the namespace system can have @share", shareHint)
+	case !slices.Contains([]types.EntityType{"Operator", "Workload", "Group"}, scopeEntity(tree.Principal).Type):
+		v.report("principal", "a permit with @share must name one operator, workload or group", shareHint)
+	case slices.ContainsFunc(actions, givesMore):
+		v.report("action", "a permit with @share must name credential.read, credential.reveal or both, and no other action", shareHint)
+	case ResourceType(scopeEntity(tree.Resource).Type) != Credential:
+		v.report("resource", "a permit with @share must name one credential", shareHint)
+	}
+	return true
+}
+
+// checkReaches warns of a permit whose scope has only requests for which it does not count.
+func (r statementReviewer) checkReaches(tree *ast.Policy) {
+	from, _, _ := strings.Cut(string(scopeEntity(tree.Principal).ID), "/")
+	to, _, _ := strings.Cut(string(scopeEntity(tree.Resource).ID), "/")
+	if from != "" && to != "" && areSeparate(from, to) && tree.Effect == ast.EffectPermit && !r.statement.shares {
+		r.warn("permit", "this permit has no effect, because it joins the namespaces "+from+" and "+to+" without @share", shareHint)
+	}
+}
