@@ -102,6 +102,9 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 		}
 		testnode.FailOn(t, n.Admin().Put(t.Context(), "default", testnode.CanaryName, `forbid (principal == Workload::"default/bot", action == Action::"credential.reveal", resource);`))
 		addSigners(t, n, bodies)
+		const annotate = "SecretService/AnnotateSecret"
+		n.CallJSON(t, annotate, `{"namespace":"default","name":"desk","metadata":{"expiresAt":"2099-01-01T00:00:00Z"}}`)
+		bodies[annotate] = `{"namespace":"default","name":"desk","metadata":{"neverExpires":true}}`
 		for procedure, body := range bodies { // so that each request would really take effect
 			service, _, _ := strings.Cut(procedure, "/")
 			switch {

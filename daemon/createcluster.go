@@ -17,6 +17,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/daemon/core/token"
 	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/credential"
 	"warder/hsm"
 	"warder/internal/durable"
 	"warder/internal/version"
@@ -177,6 +178,9 @@ func (c *clusterCreation) writeFirstRecords(tx *kv.Tx, m *member) error {
 		return err
 	}
 	if err := policy.StoreBootstrapPolicy(tx, c.program.Clock()); err != nil {
+		return err
+	}
+	if err := credential.InitCluster(tx); err != nil {
 		return err
 	}
 	_, err := m.shared.Identities.CreateTx(tx, c.operator, []identity.Name{identity.MustName(policy.AdminGroup)}, c.certificate.RegistryKey())

@@ -19,7 +19,7 @@ func TestProtectionCoversFinalDestruction(t *testing.T) {
 		f.Warder("policy protect --approvals 1")
 		for _, stop := range []string{
 			"signer drop shop/servers --yes " + leaked, "key rotate shop/cards", "halt --credential shop/main --reason leak",
-			"credential rotate shop/db --field secret=env:KEY --grace 0s",
+			"credential rotate shop/db --field secret=env:KEY --grace 1s",
 		} {
 			f.Warder(stop)
 		}

@@ -125,7 +125,7 @@ func (w rightsWorld) observe() judgetest.Behaviour {
 	path, err := secrets.VaultPathContext(w.Context(), w.credentials, on, 0)
 	testnode.FailOn(w, err)
 	for who := range w.inside.Identities.All() {
-		if who.State != registry.Enabled || who.Principal.Namespace != on.Namespace {
+		if who.State != registry.Enabled || who.Principal.Namespace == policy.SystemNamespace() {
 			continue
 		}
 		for _, key := range who.Keys {

@@ -127,6 +127,7 @@ func credentialJudges() map[string]access.Judge {
 		warderv1connect.CredentialServiceRotateCredentialProcedure:         judgeReceiverCredential,
 		warderv1connect.CredentialServiceDestroyCredentialVersionProcedure: judgeReceiverCredential,
 		warderv1connect.CredentialServiceDeleteCredentialProcedure:         judgeReceiverCredential,
+		warderv1connect.SecretServiceRestoreSecretProcedure:                judgeReceiverCredential,
 		warderv1connect.ExchangeServiceSetCredentialProfileProcedure:       judgeReceiverCredential,
 	}
 }

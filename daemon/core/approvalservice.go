@@ -9,7 +9,6 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/approval"
-	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
@@ -23,7 +22,7 @@ func NewApprovalService(approvals *approval.Store) *rpc.Service {
 	return rpc.NewService[warderv1connect.ApprovalServiceHandler](warderv1connect.NewApprovalServiceHandler, s, rpc.Rows{
 		// Methods with Open need no policy. They show a request only to its requester and its approvers.
 		"ListApprovals": {
-			Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: listApprovalsTarget,
+			Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: rpc.OperatorTarget,
 			Asks: access.Asks{access.Shows: {policy.ApprovalApprove, policy.LimitWrite}},
 		},
 		"GetApproval": {
@@ -51,13 +50,6 @@ func NewApprovalService(approvals *approval.Store) *rpc.Service {
 type storedApproval struct {
 	approval.Request
 	content string
-}
-
-func listApprovalsTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	if caller.Principal.Kind != identity.Operator {
-		return access.Target{}, access.ErrDenied
-	}
-	return rpc.OwnNamespaceTarget(ctx, caller, message)
 }
 
 // approvalTarget loads the request that a message names. It refuses everybody except the requester and the approvers.

@@ -55,6 +55,9 @@ func NewPolicyService(policies *policy.Store, identities *registry.Registry, rev
 			Asks: access.Asks{access.Shows: {policy.PolicyRead}},
 		},
 		"GetPolicySchema": {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget},
+		"ListOwnActions": {
+			Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.OperatorTarget,
+		},
 	}).ForWorkloads("PutPolicy", "GetPolicy", "ListPolicies", "DeletePolicy", "GetPolicySchema").WithSteps(rpc.NewStep(s.PutPolicy), rpc.NewStep(s.DeletePolicy))
 }
 
@@ -229,6 +232,13 @@ func (s policyService) TestPolicy(ctx context.Context, request *warderv1.TestPol
 
 func (s policyService) GetPolicySchema(context.Context, *warderv1.GetPolicySchemaRequest) (*warderv1.GetPolicySchemaResponse, error) {
 	return &warderv1.GetPolicySchemaResponse{Cedar: policy.Schema()}, nil
+}
+
+// ListOwnActions uses no permit, so its row lists none for reviews.
+func (s policyService) ListOwnActions(ctx context.Context, _ *warderv1.ListOwnActionsRequest) (*warderv1.ListOwnActionsResponse, error) {
+	caller := rpc.CallerOf(ctx)
+	subject := policy.Subject{Principal: caller.Principal, Groups: caller.Groups}
+	return &warderv1.ListOwnActionsResponse{Actions: s.policies.Latest(ctx).PossibleActions(subject)}, nil
 }
 
 func fromAttribute(attribute *warderv1.ContextAttribute) any {

@@ -27,7 +27,6 @@ var (
 	setsRole         = access.Replacing(database.RoleIn, access.Loosens("sets the rights of the role's users"))
 	setsSchedule     = access.Replacing(rotation.PeriodIn, access.Loosens("can make rotations rarer, or end them"))
 	storesProfile    = access.Always(effect.Loosens("stores a profile of an exchange, which says what bots may send and how it counts").GiveAccess())
-	destroysSecret   = access.Replacing(credentialSettings, judgeDestruction)
 	endsUsers        = access.Interrupts("ends users that running programs may have in the database")
 )
 
@@ -38,16 +37,6 @@ func ofCredential(e effect.Effect) access.Judge {
 func credentialSettings(tx *kv.Tx, namespace, name identity.Name) ([]any, error) {
 	c, err := credential.Read(tx, credential.Handle{Namespace: namespace, Name: name})
 	return []any{c.Profile, c.ProfileVersion, c.Environment, c.Active().Number, c.Active().Created}, err
-}
-
-// judgeDestruction does not count a replaced version as final destruction. It would end with its grace period anyway, and may have leaked.
-func judgeDestruction(_ context.Context, tx *kv.Tx, change *access.Change) error {
-	stored, err := credential.Read(tx, credential.Handle{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name})
-	request, isOneVersion := change.Message.(*warderv1.DestroyCredentialVersionRequest)
-	e := effect.Interrupts("destroys a secret, which running programs can no longer read")
-	e.Destroys = err != nil || !isOneVersion || request.GetVersion() >= stored.ActiveVersion()
-	change.AddQuoting("", e)
-	return nil
 }
 
 // judgeVaultPath judges a new value of a secret. Policies choose its readers by its path, and later values inherit that. So it is neutral

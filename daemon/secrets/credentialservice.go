@@ -68,7 +68,7 @@ func NewCredentialService(
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
 			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: judgeVaultPath, JudgedFields: 8, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			Judge: judgeVaultPath, JudgedFields: 13, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
 		},
 		"ListCredentials": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget,
@@ -87,7 +87,8 @@ func NewCredentialService(
 		},
 		"RotateCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: rotatesSecret, JudgedFields: 11, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			Judge: access.Both(rotatesSecret, withHistory(clock, judgeReplacement)), JudgedFields: 17,
+			Asks: access.Asks{access.Shows: {policy.CredentialRead}},
 		},
 		"SetCredentialEnvironment": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
@@ -99,11 +100,11 @@ func NewCredentialService(
 		},
 		"DestroyCredentialVersion": {
 			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: destroysSecret, JudgedFields: 3,
+			Judge: withHistory(clock, judgeDestruction), JudgedFields: 4,
 		},
 		"DeleteCredential": {
 			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: destroysSecret, JudgedFields: 2,
+			Judge: withHistory(clock, judgeDeletion), JudgedFields: 4,
 		},
 	}).ForWorkloads("PutCredential", "RotateCredential").WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").
 		WithFastPaths(rpc.NewFastPath("RevealCredential", s.RevealCredential), rpc.NewFastPath("PutCredential", s.PutCredential), rpc.NewFastPath("SignWithCredential", s.SignWithCredential))
@@ -121,7 +122,9 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 		return nil, err
 	}
 	defer values.Wipe()
-	stored, err := s.credentials.CreateIn(rpc.Rejudging(ctx), AuthorizedCredential(ctx), request.GetProfile(), request.GetEnvironment(), values, s.clock())
+	h := AuthorizedCredential(ctx)
+	first := credential.Change{Values: values, By: rpc.CallerOf(ctx).Principal, Metadata: toMetadata(request.GetMetadata())}
+	stored, err := s.credentials.CreateIn(rpc.Rejudging(ctx), h, request.GetProfile(), request.GetEnvironment(), first, s.clock())
 	if err != nil {
 		return nil, s.explainTakenName(ctx, values.Origin(), err)
 	}
@@ -187,6 +190,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 		Values: values, Keep: request.GetKeepOtherFields(), Remove: request.GetRemoveFields(), From: request.GetKeepFromVersion(),
 		Grace: defaultGrace, IsDefaultGrace: request.GetGrace() == nil, NeedsProof: request.GetRequireCheck(),
 		KeepsDestination: rpc.CallerOf(ctx).Principal.Kind == identity.Workload,
+		IfRevision:       request.IfRevision, By: rpc.CallerOf(ctx).Principal, Metadata: toMetadata(request.GetMetadata()),
 	}
 	if asked := request.GetGrace(); asked != nil {
 		change.Grace = asked.AsDuration()
@@ -214,7 +218,10 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	if dropped := stored.DroppedFields(); len(dropped) > 0 && !request.GetKeepOtherFields() {
 		warnings = append(warnings, fmt.Sprintf(`the new version lacks the fields %s; "warder credential update" keeps the fields that you do not give`, strings.Join(dropped, ", ")))
 	}
-	return &warderv1.RotateCredentialResponse{Credential: s.fromCredential(ctx, stored), Warnings: warnings, KeyUnproven: rotated.IsUnproven}, nil
+	return &warderv1.RotateCredentialResponse{
+		Credential: s.fromCredential(ctx, stored), Warnings: warnings, KeyUnproven: rotated.IsUnproven,
+		RestorableUntil: s.replacedUntil(ctx, stored),
+	}, nil
 }
 
 func (s credentialService) SetCredentialEnvironment(ctx context.Context, request *warderv1.SetCredentialEnvironmentRequest) (*warderv1.SetCredentialEnvironmentResponse, error) {
@@ -235,12 +242,15 @@ func (s credentialService) SignWithCredential(ctx context.Context, _ *warderv1.S
 }
 
 func (s credentialService) DestroyCredentialVersion(ctx context.Context, request *warderv1.DestroyCredentialVersionRequest) (*warderv1.DestroyCredentialVersionResponse, error) {
-	stored, err := s.credentials.Destroy(rpc.Rejudging(ctx), AuthorizedCredential(ctx), request.GetVersion(), s.clock())
+	stored, err := s.credentials.Destroy(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), s.clock())
 	return &warderv1.DestroyCredentialVersionResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 
-func (s credentialService) DeleteCredential(ctx context.Context, _ *warderv1.DeleteCredentialRequest) (*warderv1.DeleteCredentialResponse, error) {
-	err := s.credentials.Delete(rpc.Rejudging(ctx), AuthorizedCredential(ctx))
+func (s credentialService) DeleteCredential(
+	ctx context.Context, request *warderv1.DeleteCredentialRequest,
+) (*warderv1.DeleteCredentialResponse, error) {
+	how := credential.Deletion{IsFinal: request.GetDestroy(), IfRevision: request.IfRevision}
+	until, err := s.credentials.Delete(rpc.Rejudging(ctx), AuthorizedCredential(ctx), how, s.clock())
 	if err != nil && !errors.Is(err, credential.ErrNotFound) {
 		return nil, err
 	}
@@ -249,7 +259,8 @@ func (s credentialService) DeleteCredential(ctx context.Context, _ *warderv1.Del
 		return nil, err
 	}
 	reloaded := s.tokens.ReloadIfChanged(ctx) // ends its leases on this node at once
-	return &warderv1.DeleteCredentialResponse{}, kv.WrapPostCommitReadError(errors.Join(forgotten, reloaded))
+	response := &warderv1.DeleteCredentialResponse{RestorableUntil: rpc.Timestamp(until)}
+	return response, kv.WrapPostCommitReadError(errors.Join(forgotten, reloaded))
 }
 
 // brokerRequestTarget parses the unsigned broker request with the credential's profile, so that policies can check what it would do.
@@ -392,17 +403,22 @@ func (s credentialService) fromCredential(ctx context.Context, stored credential
 	message := &warderv1.Credential{
 		Namespace: stored.Handle.Namespace.String(), Name: stored.Handle.Name.String(), Profile: stored.Profile, ProfileVersion: stored.ProfileVersion, Environment: stored.Environment,
 		ActiveVersion: stored.ActiveVersion(), Revision: stored.Revision, ExperimentalNote: s.credentials.ExperimentalNote(ctx, stored),
+		Description: stored.Description, Owner: stored.Owner, ExpiresAt: rpc.Timestamp(stored.Active().Expires),
 	}
 	for i, version := range stored.Versions {
 		if i == 0 {
 			message.CreatedAt = rpc.Timestamp(version.Created)
 		}
-		message.Versions = append(message.Versions, &warderv1.CredentialVersion{
-			Number: version.Number, State: versionStates.Wire(version.State), CreatedAt: rpc.Timestamp(version.Created),
-			RetiredAt: rpc.Timestamp(version.Retired), DestroyAt: rpc.Timestamp(version.Ends), FieldNames: version.Fields,
-		})
+		message.Versions = append(message.Versions, fromCredentialVersion(version))
 	}
 	return message
+}
+
+func fromCredentialVersion(v credential.Version) *warderv1.CredentialVersion {
+	return &warderv1.CredentialVersion{
+		Number: v.Number, State: versionStates.Wire(v.State), CreatedAt: rpc.Timestamp(v.Created), FieldNames: v.Fields,
+		RetiredAt: rpc.Timestamp(v.Retired), DestroyAt: rpc.Timestamp(v.Ends), ExpiresAt: rpc.Timestamp(v.Expires),
+	}
 }
 
 var httpMethods = rpc.Enum[warderv1.HttpMethod, string]{

@@ -34,6 +34,7 @@ var Restores = feature.Restores{
 	"databases":         {database.FindRevocations},
 	"signers":           {signer.FindRevocations},
 	consumer.Feature:    {feature.NothingToList},
+	"secret-recovery":   {credential.FindWindowChange},
 	"turns":             {feature.NothingToList},
 }
 
@@ -74,7 +75,7 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 		Review:    stores.reviewSource(consumers, n.Clock),
 		Seal:      func() { credentials.ClearCache(); keys.ClearCache() },
 	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, consumers), encryptionParts(n, keys, encrypting),
-		databaseParts(n), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers)}
+		databaseParts(n), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers), secretParts(n, credentials)}
 }
 
 // custodyKeySource provides [signingkey.Keys] with the HSM and the ID of the custody key, which wraps device keys.

@@ -23,7 +23,14 @@ import (
 // TestTutorial enters the commands of the tutorial, and of the guides to secrets and policies, in the shell of "make tutorial".
 func TestTutorial(t *testing.T) {
 	t.Parallel()
-	followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"}, tutorialPage{"guides/policies.md", "bots.cedar"})
+	enter := followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"})
+	enter("ln -s bots.cedar developers.cedar; ln -s bots.cedar services.cedar")
+	followPagesIn(t, enter, tutorialPage{"guides/policies.md", "bots.cedar"})
+}
+
+func TestEverydaySecretsPage(t *testing.T) {
+	t.Parallel()
+	followPages(t, tutorialPage{"guides/everyday-secrets.md", ""})
 }
 
 func TestTutorialForSecrets(t *testing.T) {
@@ -37,7 +44,7 @@ func TestTutorialForSecrets(t *testing.T) {
 	if output, ok := enter("until grep -qs Ctrl-C node.log || ! kill -0 $node; do sleep 0.1; done; cat node.log; kill -0 $node"); !ok {
 		t.Fatal(output)
 	}
-	followPagesIn(t, enter, tutorialPage{"first-secret.md", "web.cedar"})
+	followPagesIn(t, enter, tutorialPage{"first-secret.md", ""})
 }
 
 func TestPagesAboutDevices(t *testing.T) {

@@ -214,7 +214,9 @@ type CredentialVersion struct {
 	// When the version's secret was or will be destroyed; absent if no time is set.
 	DestroyAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=destroy_at,json=destroyAt,proto3" json:"destroy_at,omitempty"`
 	// The names of the fields, without their values.
-	FieldNames    []string `protobuf:"bytes,6,rep,name=field_names,json=fieldNames,proto3" json:"field_names,omitempty"`
+	FieldNames []string `protobuf:"bytes,6,rep,name=field_names,json=fieldNames,proto3" json:"field_names,omitempty"`
+	// For the profile "static": when the value expires. Warder reminds of that, and never refuses a read for it.
+	ExpiresAt     *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -291,6 +293,13 @@ func (x *CredentialVersion) GetFieldNames() []string {
 	return nil
 }
 
+func (x *CredentialVersion) GetExpiresAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return nil
+}
+
 type Credential struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -308,8 +317,13 @@ type Credential struct {
 	Environment string `protobuf:"bytes,8,opt,name=environment,proto3" json:"environment,omitempty"`
 	// See Broker.experimental_note.
 	ExperimentalNote string `protobuf:"bytes,9,opt,name=experimental_note,json=experimentalNote,proto3" json:"experimental_note,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// See SecretMetadata.
+	Description string `protobuf:"bytes,10,opt,name=description,proto3" json:"description,omitempty"`
+	Owner       string `protobuf:"bytes,11,opt,name=owner,proto3" json:"owner,omitempty"`
+	// That of the active version.
+	ExpiresAt     *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Credential) Reset() {
@@ -412,6 +426,129 @@ func (x *Credential) GetExperimentalNote() string {
 	return ""
 }
 
+func (x *Credential) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+func (x *Credential) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *Credential) GetExpiresAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return nil
+}
+
+// SecretMetadata changes what people know about a credential of the profile "static". Absent fields stay as they are. None is secret.
+type SecretMetadata struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Description *string                `protobuf:"bytes,1,opt,name=description,proto3,oneof" json:"description,omitempty"`
+	// Whom to ask, such as a team or an address. It gives no rights.
+	Owner *string `protobuf:"bytes,2,opt,name=owner,proto3,oneof" json:"owner,omitempty"`
+	// Of the active or new version. By default, a version expires with the first of the PEM certificates in its fields that does.
+	//
+	// Types that are valid to be assigned to Expiry:
+	//
+	//	*SecretMetadata_ExpiresAt
+	//	*SecretMetadata_NeverExpires
+	Expiry        isSecretMetadata_Expiry `protobuf_oneof:"expiry"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SecretMetadata) Reset() {
+	*x = SecretMetadata{}
+	mi := &file_warder_v1_credential_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SecretMetadata) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SecretMetadata) ProtoMessage() {}
+
+func (x *SecretMetadata) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SecretMetadata.ProtoReflect.Descriptor instead.
+func (*SecretMetadata) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SecretMetadata) GetDescription() string {
+	if x != nil && x.Description != nil {
+		return *x.Description
+	}
+	return ""
+}
+
+func (x *SecretMetadata) GetOwner() string {
+	if x != nil && x.Owner != nil {
+		return *x.Owner
+	}
+	return ""
+}
+
+func (x *SecretMetadata) GetExpiry() isSecretMetadata_Expiry {
+	if x != nil {
+		return x.Expiry
+	}
+	return nil
+}
+
+func (x *SecretMetadata) GetExpiresAt() *timestamppb.Timestamp {
+	if x != nil {
+		if x, ok := x.Expiry.(*SecretMetadata_ExpiresAt); ok {
+			return x.ExpiresAt
+		}
+	}
+	return nil
+}
+
+func (x *SecretMetadata) GetNeverExpires() bool {
+	if x != nil {
+		if x, ok := x.Expiry.(*SecretMetadata_NeverExpires); ok {
+			return x.NeverExpires
+		}
+	}
+	return false
+}
+
+type isSecretMetadata_Expiry interface {
+	isSecretMetadata_Expiry()
+}
+
+type SecretMetadata_ExpiresAt struct {
+	ExpiresAt *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=expires_at,json=expiresAt,proto3,oneof"`
+}
+
+type SecretMetadata_NeverExpires struct {
+	NeverExpires bool `protobuf:"varint,4,opt,name=never_expires,json=neverExpires,proto3,oneof"`
+}
+
+func (*SecretMetadata_ExpiresAt) isSecretMetadata_Expiry() {}
+
+func (*SecretMetadata_NeverExpires) isSecretMetadata_Expiry() {}
+
 type PutCredentialRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -422,14 +559,15 @@ type PutCredentialRequest struct {
 	// Optional: one of the broker's environments, see Broker.environments.
 	Environment string `protobuf:"bytes,5,opt,name=environment,proto3" json:"environment,omitempty"`
 	// After storing the key, ask the exchange about it, and add warnings. Otherwise the leader asks within minutes.
-	CheckKey      bool `protobuf:"varint,15,opt,name=check_key,json=checkKey,proto3" json:"check_key,omitempty"`
+	CheckKey      bool            `protobuf:"varint,15,opt,name=check_key,json=checkKey,proto3" json:"check_key,omitempty"`
+	Metadata      *SecretMetadata `protobuf:"bytes,6,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutCredentialRequest) Reset() {
 	*x = PutCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[3]
+	mi := &file_warder_v1_credential_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +579,7 @@ func (x *PutCredentialRequest) String() string {
 func (*PutCredentialRequest) ProtoMessage() {}
 
 func (x *PutCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[3]
+	mi := &file_warder_v1_credential_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +592,7 @@ func (x *PutCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutCredentialRequest.ProtoReflect.Descriptor instead.
 func (*PutCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PutCredentialRequest) GetNamespace() string {
@@ -499,6 +637,13 @@ func (x *PutCredentialRequest) GetCheckKey() bool {
 	return false
 }
 
+func (x *PutCredentialRequest) GetMetadata() *SecretMetadata {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
 type PutCredentialResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -510,7 +655,7 @@ type PutCredentialResponse struct {
 
 func (x *PutCredentialResponse) Reset() {
 	*x = PutCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[4]
+	mi := &file_warder_v1_credential_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +667,7 @@ func (x *PutCredentialResponse) String() string {
 func (*PutCredentialResponse) ProtoMessage() {}
 
 func (x *PutCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[4]
+	mi := &file_warder_v1_credential_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +680,7 @@ func (x *PutCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutCredentialResponse.ProtoReflect.Descriptor instead.
 func (*PutCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PutCredentialResponse) GetCredential() *Credential {
@@ -565,7 +710,7 @@ type ListCredentialsRequest struct {
 
 func (x *ListCredentialsRequest) Reset() {
 	*x = ListCredentialsRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[5]
+	mi := &file_warder_v1_credential_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +722,7 @@ func (x *ListCredentialsRequest) String() string {
 func (*ListCredentialsRequest) ProtoMessage() {}
 
 func (x *ListCredentialsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[5]
+	mi := &file_warder_v1_credential_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +735,7 @@ func (x *ListCredentialsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCredentialsRequest.ProtoReflect.Descriptor instead.
 func (*ListCredentialsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListCredentialsRequest) GetNamespace() string {
@@ -633,7 +778,7 @@ type ListCredentialsResponse struct {
 
 func (x *ListCredentialsResponse) Reset() {
 	*x = ListCredentialsResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[6]
+	mi := &file_warder_v1_credential_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +790,7 @@ func (x *ListCredentialsResponse) String() string {
 func (*ListCredentialsResponse) ProtoMessage() {}
 
 func (x *ListCredentialsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[6]
+	mi := &file_warder_v1_credential_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +803,7 @@ func (x *ListCredentialsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCredentialsResponse.ProtoReflect.Descriptor instead.
 func (*ListCredentialsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListCredentialsResponse) GetCredentials() []*Credential {
@@ -699,7 +844,7 @@ type ListVaultFolderRequest struct {
 
 func (x *ListVaultFolderRequest) Reset() {
 	*x = ListVaultFolderRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[7]
+	mi := &file_warder_v1_credential_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +856,7 @@ func (x *ListVaultFolderRequest) String() string {
 func (*ListVaultFolderRequest) ProtoMessage() {}
 
 func (x *ListVaultFolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[7]
+	mi := &file_warder_v1_credential_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +869,7 @@ func (x *ListVaultFolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVaultFolderRequest.ProtoReflect.Descriptor instead.
 func (*ListVaultFolderRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListVaultFolderRequest) GetNamespace() string {
@@ -780,7 +925,7 @@ type ListVaultFolderResponse struct {
 
 func (x *ListVaultFolderResponse) Reset() {
 	*x = ListVaultFolderResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[8]
+	mi := &file_warder_v1_credential_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +937,7 @@ func (x *ListVaultFolderResponse) String() string {
 func (*ListVaultFolderResponse) ProtoMessage() {}
 
 func (x *ListVaultFolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[8]
+	mi := &file_warder_v1_credential_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +950,7 @@ func (x *ListVaultFolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVaultFolderResponse.ProtoReflect.Descriptor instead.
 func (*ListVaultFolderResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListVaultFolderResponse) GetKeys() []string {
@@ -832,7 +977,7 @@ type GetCredentialRequest struct {
 
 func (x *GetCredentialRequest) Reset() {
 	*x = GetCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[9]
+	mi := &file_warder_v1_credential_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +989,7 @@ func (x *GetCredentialRequest) String() string {
 func (*GetCredentialRequest) ProtoMessage() {}
 
 func (x *GetCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[9]
+	mi := &file_warder_v1_credential_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +1002,7 @@ func (x *GetCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCredentialRequest.ProtoReflect.Descriptor instead.
 func (*GetCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetCredentialRequest) GetNamespace() string {
@@ -883,7 +1028,7 @@ type GetCredentialResponse struct {
 
 func (x *GetCredentialResponse) Reset() {
 	*x = GetCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[10]
+	mi := &file_warder_v1_credential_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -895,7 +1040,7 @@ func (x *GetCredentialResponse) String() string {
 func (*GetCredentialResponse) ProtoMessage() {}
 
 func (x *GetCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[10]
+	mi := &file_warder_v1_credential_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -908,7 +1053,7 @@ func (x *GetCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCredentialResponse.ProtoReflect.Descriptor instead.
 func (*GetCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetCredentialResponse) GetCredential() *Credential {
@@ -933,7 +1078,7 @@ type RevealCredentialRequest struct {
 
 func (x *RevealCredentialRequest) Reset() {
 	*x = RevealCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[11]
+	mi := &file_warder_v1_credential_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -945,7 +1090,7 @@ func (x *RevealCredentialRequest) String() string {
 func (*RevealCredentialRequest) ProtoMessage() {}
 
 func (x *RevealCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[11]
+	mi := &file_warder_v1_credential_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -958,7 +1103,7 @@ func (x *RevealCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RevealCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RevealCredentialRequest) GetNamespace() string {
@@ -1004,7 +1149,7 @@ type RevealCredentialResponse struct {
 
 func (x *RevealCredentialResponse) Reset() {
 	*x = RevealCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[12]
+	mi := &file_warder_v1_credential_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1016,7 +1161,7 @@ func (x *RevealCredentialResponse) String() string {
 func (*RevealCredentialResponse) ProtoMessage() {}
 
 func (x *RevealCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[12]
+	mi := &file_warder_v1_credential_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1029,7 +1174,7 @@ func (x *RevealCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RevealCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RevealCredentialResponse) GetFields() []*SecretField {
@@ -1086,13 +1231,16 @@ type RotateCredentialRequest struct {
 	RequireCheck bool `protobuf:"varint,8,opt,name=require_check,json=requireCheck,proto3" json:"require_check,omitempty"`
 	// With keep_other_fields: take the other fields from this version, which may be retired. 0 means the active version.
 	KeepFromVersion uint32 `protobuf:"varint,9,opt,name=keep_from_version,json=keepFromVersion,proto3" json:"keep_from_version,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
+	IfRevision    *uint64         `protobuf:"varint,10,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
+	Metadata      *SecretMetadata `protobuf:"bytes,11,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotateCredentialRequest) Reset() {
 	*x = RotateCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[13]
+	mi := &file_warder_v1_credential_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1104,7 +1252,7 @@ func (x *RotateCredentialRequest) String() string {
 func (*RotateCredentialRequest) ProtoMessage() {}
 
 func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[13]
+	mi := &file_warder_v1_credential_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1117,7 +1265,7 @@ func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RotateCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RotateCredentialRequest) GetNamespace() string {
@@ -1183,20 +1331,36 @@ func (x *RotateCredentialRequest) GetKeepFromVersion() uint32 {
 	return 0
 }
 
+func (x *RotateCredentialRequest) GetIfRevision() uint64 {
+	if x != nil && x.IfRevision != nil {
+		return *x.IfRevision
+	}
+	return 0
+}
+
+func (x *RotateCredentialRequest) GetMetadata() *SecretMetadata {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
 type RotateCredentialResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
 	// For people. One warning is that another credential has the same API key, so that its limits and halts can be avoided.
 	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// With check_key: the exchange has neither accepted nor rejected the new key. The warnings say why.
-	KeyUnproven   bool `protobuf:"varint,3,opt,name=key_unproven,json=keyUnproven,proto3" json:"key_unproven,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KeyUnproven bool `protobuf:"varint,3,opt,name=key_unproven,json=keyUnproven,proto3" json:"key_unproven,omitempty"`
+	// For the profile "static": until when RestoreSecret can bring the previous version back. Absent if it cannot.
+	RestorableUntil *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=restorable_until,json=restorableUntil,proto3" json:"restorable_until,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RotateCredentialResponse) Reset() {
 	*x = RotateCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	mi := &file_warder_v1_credential_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1372,7 @@ func (x *RotateCredentialResponse) String() string {
 func (*RotateCredentialResponse) ProtoMessage() {}
 
 func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	mi := &file_warder_v1_credential_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1385,7 @@ func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RotateCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RotateCredentialResponse) GetCredential() *Credential {
@@ -1245,6 +1409,13 @@ func (x *RotateCredentialResponse) GetKeyUnproven() bool {
 	return false
 }
 
+func (x *RotateCredentialResponse) GetRestorableUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RestorableUntil
+	}
+	return nil
+}
+
 type SetCredentialEnvironmentRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -1257,7 +1428,7 @@ type SetCredentialEnvironmentRequest struct {
 
 func (x *SetCredentialEnvironmentRequest) Reset() {
 	*x = SetCredentialEnvironmentRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[15]
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1440,7 @@ func (x *SetCredentialEnvironmentRequest) String() string {
 func (*SetCredentialEnvironmentRequest) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[15]
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1453,7 @@ func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentRequest.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetCredentialEnvironmentRequest) GetNamespace() string {
@@ -1315,7 +1486,7 @@ type SetCredentialEnvironmentResponse struct {
 
 func (x *SetCredentialEnvironmentResponse) Reset() {
 	*x = SetCredentialEnvironmentResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1498,7 @@ func (x *SetCredentialEnvironmentResponse) String() string {
 func (*SetCredentialEnvironmentResponse) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1511,7 @@ func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentResponse.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetCredentialEnvironmentResponse) GetCredential() *Credential {
@@ -1362,7 +1533,7 @@ type HttpHeader struct {
 
 func (x *HttpHeader) Reset() {
 	*x = HttpHeader{}
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1545,7 @@ func (x *HttpHeader) String() string {
 func (*HttpHeader) ProtoMessage() {}
 
 func (x *HttpHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1558,7 @@ func (x *HttpHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpHeader.ProtoReflect.Descriptor instead.
 func (*HttpHeader) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HttpHeader) GetName() string {
@@ -1417,7 +1588,7 @@ type HttpRequest struct {
 
 func (x *HttpRequest) Reset() {
 	*x = HttpRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1429,7 +1600,7 @@ func (x *HttpRequest) String() string {
 func (*HttpRequest) ProtoMessage() {}
 
 func (x *HttpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1442,7 +1613,7 @@ func (x *HttpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpRequest.ProtoReflect.Descriptor instead.
 func (*HttpRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HttpRequest) GetMethod() HttpMethod {
@@ -1484,7 +1655,7 @@ type SignWithCredentialRequest struct {
 
 func (x *SignWithCredentialRequest) Reset() {
 	*x = SignWithCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1496,7 +1667,7 @@ func (x *SignWithCredentialRequest) String() string {
 func (*SignWithCredentialRequest) ProtoMessage() {}
 
 func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1509,7 +1680,7 @@ func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialRequest.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SignWithCredentialRequest) GetNamespace() string {
@@ -1545,7 +1716,7 @@ type SignWithCredentialResponse struct {
 
 func (x *SignWithCredentialResponse) Reset() {
 	*x = SignWithCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1557,7 +1728,7 @@ func (x *SignWithCredentialResponse) String() string {
 func (*SignWithCredentialResponse) ProtoMessage() {}
 
 func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1570,7 +1741,7 @@ func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialResponse.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SignWithCredentialResponse) GetRequest() *HttpRequest {
@@ -1595,17 +1766,20 @@ func (x *SignWithCredentialResponse) GetVersion() uint32 {
 }
 
 type DestroyCredentialVersionRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Version       uint32                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Set either this or kept_id.
+	Version uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	// See SecretVersion.kept_id.
+	KeptId        string `protobuf:"bytes,4,opt,name=kept_id,json=keptId,proto3" json:"kept_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DestroyCredentialVersionRequest) Reset() {
 	*x = DestroyCredentialVersionRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1617,7 +1791,7 @@ func (x *DestroyCredentialVersionRequest) String() string {
 func (*DestroyCredentialVersionRequest) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1630,7 +1804,7 @@ func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionRequest.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DestroyCredentialVersionRequest) GetNamespace() string {
@@ -1654,6 +1828,13 @@ func (x *DestroyCredentialVersionRequest) GetVersion() uint32 {
 	return 0
 }
 
+func (x *DestroyCredentialVersionRequest) GetKeptId() string {
+	if x != nil {
+		return x.KeptId
+	}
+	return ""
+}
+
 type DestroyCredentialVersionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -1663,7 +1844,7 @@ type DestroyCredentialVersionResponse struct {
 
 func (x *DestroyCredentialVersionResponse) Reset() {
 	*x = DestroyCredentialVersionResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1856,7 @@ func (x *DestroyCredentialVersionResponse) String() string {
 func (*DestroyCredentialVersionResponse) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1869,7 @@ func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionResponse.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DestroyCredentialVersionResponse) GetCredential() *Credential {
@@ -1699,16 +1880,20 @@ func (x *DestroyCredentialVersionResponse) GetCredential() *Credential {
 }
 
 type DeleteCredentialRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Keep nothing for the recovery window, and destroy what is kept under this name. The credential may be deleted already.
+	Destroy bool `protobuf:"varint,3,opt,name=destroy,proto3" json:"destroy,omitempty"`
+	// If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
+	IfRevision    *uint64 `protobuf:"varint,4,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeleteCredentialRequest) Reset() {
 	*x = DeleteCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1720,7 +1905,7 @@ func (x *DeleteCredentialRequest) String() string {
 func (*DeleteCredentialRequest) ProtoMessage() {}
 
 func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1733,7 +1918,7 @@ func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialRequest.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteCredentialRequest) GetNamespace() string {
@@ -1750,15 +1935,31 @@ func (x *DeleteCredentialRequest) GetName() string {
 	return ""
 }
 
+func (x *DeleteCredentialRequest) GetDestroy() bool {
+	if x != nil {
+		return x.Destroy
+	}
+	return false
+}
+
+func (x *DeleteCredentialRequest) GetIfRevision() uint64 {
+	if x != nil && x.IfRevision != nil {
+		return *x.IfRevision
+	}
+	return 0
+}
+
 type DeleteCredentialResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Until when RestoreSecret can undo the deletion. Absent if it cannot.
+	RestorableUntil *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=restorable_until,json=restorableUntil,proto3" json:"restorable_until,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DeleteCredentialResponse) Reset() {
 	*x = DeleteCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1770,7 +1971,7 @@ func (x *DeleteCredentialResponse) String() string {
 func (*DeleteCredentialResponse) ProtoMessage() {}
 
 func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1783,7 +1984,14 @@ func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialResponse.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *DeleteCredentialResponse) GetRestorableUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RestorableUntil
+	}
+	return nil
 }
 
 var File_warder_v1_credential_proto protoreflect.FileDescriptor
@@ -1793,7 +2001,7 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x1awarder/v1/credential.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"l\n" +
 	"\vSecretField\x129\n" +
 	"\x04name\x18\x01 \x01(\tB%\xbaH\"r \x18?2\x1c^[A-Za-z0-9][A-Za-z0-9._-]*$R\x04name\x12\"\n" +
-	"\x05value\x18\x02 \x01(\fB\f\xbaH\x06z\x04\x18\x80\x80@\x80\x01\x01R\x05value\"\xac\x02\n" +
+	"\x05value\x18\x02 \x01(\fB\f\xbaH\x06z\x04\x18\x80\x80@\x80\x01\x01R\x05value\"\xe7\x02\n" +
 	"\x11CredentialVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\x129\n" +
@@ -1804,7 +2012,9 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\n" +
 	"destroy_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tdestroyAt\x12\x1f\n" +
 	"\vfield_names\x18\x06 \x03(\tR\n" +
-	"fieldNames\"\x88\x03\n" +
+	"fieldNames\x129\n" +
+	"\n" +
+	"expires_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"\xfb\x03\n" +
 	"\n" +
 	"Credential\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
@@ -1817,14 +2027,29 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"created_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x12\x1a\n" +
 	"\brevision\x18\a \x01(\x04R\brevision\x12 \n" +
 	"\venvironment\x18\b \x01(\tR\venvironment\x12+\n" +
-	"\x11experimental_note\x18\t \x01(\tR\x10experimentalNote\"\xdd\x02\n" +
+	"\x11experimental_note\x18\t \x01(\tR\x10experimentalNote\x12 \n" +
+	"\vdescription\x18\n" +
+	" \x01(\tR\vdescription\x12\x14\n" +
+	"\x05owner\x18\v \x01(\tR\x05owner\x129\n" +
+	"\n" +
+	"expires_at\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"\xee\x01\n" +
+	"\x0eSecretMetadata\x12/\n" +
+	"\vdescription\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\bH\x01R\vdescription\x88\x01\x01\x12#\n" +
+	"\x05owner\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01H\x02R\x05owner\x88\x01\x01\x12;\n" +
+	"\n" +
+	"expires_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampH\x00R\texpiresAt\x12%\n" +
+	"\rnever_expires\x18\x04 \x01(\bH\x00R\fneverExpiresB\b\n" +
+	"\x06expiryB\x0e\n" +
+	"\f_descriptionB\b\n" +
+	"\x06_owner\"\x94\x03\n" +
 	"\x14PutCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12H\n" +
 	"\aprofile\x18\x03 \x01(\tB.\xbaH+r)\x18J2%^[a-z0-9]+(-[a-z0-9]+)*(@[a-z0-9]+)?$R\aprofile\x12;\n" +
 	"\x06fields\x18\x04 \x03(\v2\x16.warder.v1.SecretFieldB\v\xbaH\b\x92\x01\x05\b\x01\x10\xf4\x03R\x06fields\x12)\n" +
 	"\venvironment\x18\x05 \x01(\tB\a\xbaH\x04r\x02\x18?R\venvironment\x12\x1b\n" +
-	"\tcheck_key\x18\x0f \x01(\bR\bcheckKey\"j\n" +
+	"\tcheck_key\x18\x0f \x01(\bR\bcheckKey\x125\n" +
+	"\bmetadata\x18\x06 \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadata\"j\n" +
 	"\x15PutCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
@@ -1871,7 +2096,7 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\x122\n" +
 	"\aends_in\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x06endsIn\x12\x15\n" +
 	"\x03tag\x18\x05 \x01(\fH\x00R\x03tag\x88\x01\x01B\x06\n" +
-	"\x04_tag\"\xde\x03\n" +
+	"\x04_tag\"\xcb\x04\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x129\n" +
@@ -1881,13 +2106,19 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\rremove_fields\x18\x06 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\xf4\x03\"\x04r\x02\x18?R\fremoveFields\x12\x1b\n" +
 	"\tcheck_key\x18\a \x01(\bR\bcheckKey\x12#\n" +
 	"\rrequire_check\x18\b \x01(\bR\frequireCheck\x12*\n" +
-	"\x11keep_from_version\x18\t \x01(\rR\x0fkeepFromVersion\"\x90\x01\n" +
+	"\x11keep_from_version\x18\t \x01(\rR\x0fkeepFromVersion\x12$\n" +
+	"\vif_revision\x18\n" +
+	" \x01(\x04H\x00R\n" +
+	"ifRevision\x88\x01\x01\x125\n" +
+	"\bmetadata\x18\v \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadataB\x0e\n" +
+	"\f_if_revision\"\xd7\x01\n" +
 	"\x18RotateCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12!\n" +
-	"\fkey_unproven\x18\x03 \x01(\bR\vkeyUnproven\"\xc4\x01\n" +
+	"\fkey_unproven\x18\x03 \x01(\bR\vkeyUnproven\x12E\n" +
+	"\x10restorable_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\"\xc4\x01\n" +
 	"\x1fSetCredentialEnvironmentRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12)\n" +
@@ -1913,19 +2144,25 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x1aSignWithCredentialResponse\x120\n" +
 	"\arequest\x18\x01 \x01(\v2\x16.warder.v1.HttpRequestR\arequest\x12?\n" +
 	"\x0eendpoint_class\x18\x02 \x01(\x0e2\x18.warder.v1.EndpointClassR\rendpointClass\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\rR\aversion\"\xbc\x01\n" +
+	"\aversion\x18\x03 \x01(\rR\aversion\"\xd5\x01\n" +
 	"\x1fDestroyCredentialVersionRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
-	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
-	"\aversion\x18\x03 \x01(\rB\a\xbaH\x04*\x02(\x01R\aversion\"Y\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\rR\aversion\x12 \n" +
+	"\akept_id\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06keptId\"Y\n" +
 	" DestroyCredentialVersionResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
-	"credential\"\x91\x01\n" +
+	"credential\"\xe1\x01\n" +
 	"\x17DeleteCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
-	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x1a\n" +
-	"\x18DeleteCredentialResponse*\x98\x01\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
+	"\adestroy\x18\x03 \x01(\bR\adestroy\x12$\n" +
+	"\vif_revision\x18\x04 \x01(\x04H\x00R\n" +
+	"ifRevision\x88\x01\x01B\x0e\n" +
+	"\f_if_revision\"a\n" +
+	"\x18DeleteCredentialResponse\x12E\n" +
+	"\x10restorable_until\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil*\x98\x01\n" +
 	"\n" +
 	"HttpMethod\x12\x1b\n" +
 	"\x17HTTP_METHOD_UNSPECIFIED\x10\x00\x12\x13\n" +
@@ -1968,88 +2205,96 @@ func file_warder_v1_credential_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_credential_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_warder_v1_credential_proto_goTypes = []any{
 	(HttpMethod)(0),                          // 0: warder.v1.HttpMethod
 	(EndpointClass)(0),                       // 1: warder.v1.EndpointClass
 	(*SecretField)(nil),                      // 2: warder.v1.SecretField
 	(*CredentialVersion)(nil),                // 3: warder.v1.CredentialVersion
 	(*Credential)(nil),                       // 4: warder.v1.Credential
-	(*PutCredentialRequest)(nil),             // 5: warder.v1.PutCredentialRequest
-	(*PutCredentialResponse)(nil),            // 6: warder.v1.PutCredentialResponse
-	(*ListCredentialsRequest)(nil),           // 7: warder.v1.ListCredentialsRequest
-	(*ListCredentialsResponse)(nil),          // 8: warder.v1.ListCredentialsResponse
-	(*ListVaultFolderRequest)(nil),           // 9: warder.v1.ListVaultFolderRequest
-	(*ListVaultFolderResponse)(nil),          // 10: warder.v1.ListVaultFolderResponse
-	(*GetCredentialRequest)(nil),             // 11: warder.v1.GetCredentialRequest
-	(*GetCredentialResponse)(nil),            // 12: warder.v1.GetCredentialResponse
-	(*RevealCredentialRequest)(nil),          // 13: warder.v1.RevealCredentialRequest
-	(*RevealCredentialResponse)(nil),         // 14: warder.v1.RevealCredentialResponse
-	(*RotateCredentialRequest)(nil),          // 15: warder.v1.RotateCredentialRequest
-	(*RotateCredentialResponse)(nil),         // 16: warder.v1.RotateCredentialResponse
-	(*SetCredentialEnvironmentRequest)(nil),  // 17: warder.v1.SetCredentialEnvironmentRequest
-	(*SetCredentialEnvironmentResponse)(nil), // 18: warder.v1.SetCredentialEnvironmentResponse
-	(*HttpHeader)(nil),                       // 19: warder.v1.HttpHeader
-	(*HttpRequest)(nil),                      // 20: warder.v1.HttpRequest
-	(*SignWithCredentialRequest)(nil),        // 21: warder.v1.SignWithCredentialRequest
-	(*SignWithCredentialResponse)(nil),       // 22: warder.v1.SignWithCredentialResponse
-	(*DestroyCredentialVersionRequest)(nil),  // 23: warder.v1.DestroyCredentialVersionRequest
-	(*DestroyCredentialVersionResponse)(nil), // 24: warder.v1.DestroyCredentialVersionResponse
-	(*DeleteCredentialRequest)(nil),          // 25: warder.v1.DeleteCredentialRequest
-	(*DeleteCredentialResponse)(nil),         // 26: warder.v1.DeleteCredentialResponse
-	(VersionState)(0),                        // 27: warder.v1.VersionState
-	(*timestamppb.Timestamp)(nil),            // 28: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),              // 29: google.protobuf.Duration
+	(*SecretMetadata)(nil),                   // 5: warder.v1.SecretMetadata
+	(*PutCredentialRequest)(nil),             // 6: warder.v1.PutCredentialRequest
+	(*PutCredentialResponse)(nil),            // 7: warder.v1.PutCredentialResponse
+	(*ListCredentialsRequest)(nil),           // 8: warder.v1.ListCredentialsRequest
+	(*ListCredentialsResponse)(nil),          // 9: warder.v1.ListCredentialsResponse
+	(*ListVaultFolderRequest)(nil),           // 10: warder.v1.ListVaultFolderRequest
+	(*ListVaultFolderResponse)(nil),          // 11: warder.v1.ListVaultFolderResponse
+	(*GetCredentialRequest)(nil),             // 12: warder.v1.GetCredentialRequest
+	(*GetCredentialResponse)(nil),            // 13: warder.v1.GetCredentialResponse
+	(*RevealCredentialRequest)(nil),          // 14: warder.v1.RevealCredentialRequest
+	(*RevealCredentialResponse)(nil),         // 15: warder.v1.RevealCredentialResponse
+	(*RotateCredentialRequest)(nil),          // 16: warder.v1.RotateCredentialRequest
+	(*RotateCredentialResponse)(nil),         // 17: warder.v1.RotateCredentialResponse
+	(*SetCredentialEnvironmentRequest)(nil),  // 18: warder.v1.SetCredentialEnvironmentRequest
+	(*SetCredentialEnvironmentResponse)(nil), // 19: warder.v1.SetCredentialEnvironmentResponse
+	(*HttpHeader)(nil),                       // 20: warder.v1.HttpHeader
+	(*HttpRequest)(nil),                      // 21: warder.v1.HttpRequest
+	(*SignWithCredentialRequest)(nil),        // 22: warder.v1.SignWithCredentialRequest
+	(*SignWithCredentialResponse)(nil),       // 23: warder.v1.SignWithCredentialResponse
+	(*DestroyCredentialVersionRequest)(nil),  // 24: warder.v1.DestroyCredentialVersionRequest
+	(*DestroyCredentialVersionResponse)(nil), // 25: warder.v1.DestroyCredentialVersionResponse
+	(*DeleteCredentialRequest)(nil),          // 26: warder.v1.DeleteCredentialRequest
+	(*DeleteCredentialResponse)(nil),         // 27: warder.v1.DeleteCredentialResponse
+	(VersionState)(0),                        // 28: warder.v1.VersionState
+	(*timestamppb.Timestamp)(nil),            // 29: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),              // 30: google.protobuf.Duration
 }
 var file_warder_v1_credential_proto_depIdxs = []int32{
-	27, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
-	28, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
-	28, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
-	28, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
-	3,  // 4: warder.v1.Credential.versions:type_name -> warder.v1.CredentialVersion
-	28, // 5: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
-	2,  // 6: warder.v1.PutCredentialRequest.fields:type_name -> warder.v1.SecretField
-	4,  // 7: warder.v1.PutCredentialResponse.credential:type_name -> warder.v1.Credential
-	4,  // 8: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
-	4,  // 9: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
-	2,  // 10: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
-	27, // 11: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
-	29, // 12: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
-	2,  // 13: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
-	29, // 14: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
-	4,  // 15: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
-	4,  // 16: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
-	0,  // 17: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
-	19, // 18: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
-	20, // 19: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
-	20, // 20: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
-	1,  // 21: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
-	4,  // 22: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
-	5,  // 23: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
-	7,  // 24: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
-	9,  // 25: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
-	11, // 26: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
-	13, // 27: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
-	15, // 28: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
-	17, // 29: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
-	21, // 30: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
-	23, // 31: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
-	25, // 32: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
-	6,  // 33: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
-	8,  // 34: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
-	10, // 35: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
-	12, // 36: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
-	14, // 37: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
-	16, // 38: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
-	18, // 39: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
-	22, // 40: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
-	24, // 41: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
-	26, // 42: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
-	33, // [33:43] is the sub-list for method output_type
-	23, // [23:33] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	28, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
+	29, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
+	29, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
+	29, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
+	29, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
+	3,  // 5: warder.v1.Credential.versions:type_name -> warder.v1.CredentialVersion
+	29, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
+	29, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
+	29, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
+	2,  // 9: warder.v1.PutCredentialRequest.fields:type_name -> warder.v1.SecretField
+	5,  // 10: warder.v1.PutCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
+	4,  // 11: warder.v1.PutCredentialResponse.credential:type_name -> warder.v1.Credential
+	4,  // 12: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
+	4,  // 13: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
+	2,  // 14: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
+	28, // 15: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
+	30, // 16: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
+	2,  // 17: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
+	30, // 18: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
+	5,  // 19: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
+	4,  // 20: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
+	29, // 21: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	4,  // 22: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
+	0,  // 23: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
+	20, // 24: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
+	21, // 25: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
+	21, // 26: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
+	1,  // 27: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
+	4,  // 28: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
+	29, // 29: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	6,  // 30: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
+	8,  // 31: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
+	10, // 32: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
+	12, // 33: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
+	14, // 34: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
+	16, // 35: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
+	18, // 36: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
+	22, // 37: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
+	24, // 38: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
+	26, // 39: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
+	7,  // 40: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
+	9,  // 41: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
+	11, // 42: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
+	13, // 43: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
+	15, // 44: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
+	17, // 45: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
+	19, // 46: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
+	23, // 47: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
+	25, // 48: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
+	27, // 49: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
+	40, // [40:50] is the sub-list for method output_type
+	30, // [30:40] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_credential_proto_init() }
@@ -2058,14 +2303,20 @@ func file_warder_v1_credential_proto_init() {
 		return
 	}
 	file_warder_v1_common_proto_init()
-	file_warder_v1_credential_proto_msgTypes[12].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[3].OneofWrappers = []any{
+		(*SecretMetadata_ExpiresAt)(nil),
+		(*SecretMetadata_NeverExpires)(nil),
+	}
+	file_warder_v1_credential_proto_msgTypes[13].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[14].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_credential_proto_rawDesc), len(file_warder_v1_credential_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

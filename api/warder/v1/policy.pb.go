@@ -1126,6 +1126,87 @@ func (x *GetPolicySchemaResponse) GetCedar() string {
 	return ""
 }
 
+type ListOwnActionsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListOwnActionsRequest) Reset() {
+	*x = ListOwnActionsRequest{}
+	mi := &file_warder_v1_policy_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListOwnActionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListOwnActionsRequest) ProtoMessage() {}
+
+func (x *ListOwnActionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_policy_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListOwnActionsRequest.ProtoReflect.Descriptor instead.
+func (*ListOwnActionsRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{16}
+}
+
+type ListOwnActionsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The actions that the caller may have on at least one resource, perhaps under conditions or after further steps.
+	Actions       []string `protobuf:"bytes,1,rep,name=actions,proto3" json:"actions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListOwnActionsResponse) Reset() {
+	*x = ListOwnActionsResponse{}
+	mi := &file_warder_v1_policy_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListOwnActionsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListOwnActionsResponse) ProtoMessage() {}
+
+func (x *ListOwnActionsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_policy_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListOwnActionsResponse.ProtoReflect.Descriptor instead.
+func (*ListOwnActionsResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ListOwnActionsResponse) GetActions() []string {
+	if x != nil {
+		return x.Actions
+	}
+	return nil
+}
+
 var File_warder_v1_policy_proto protoreflect.FileDescriptor
 
 const file_warder_v1_policy_proto_rawDesc = "" +
@@ -1203,11 +1284,14 @@ const file_warder_v1_policy_proto_rawDesc = "" +
 	"\brequires\x18\x05 \x01(\bR\brequires\"\x18\n" +
 	"\x16GetPolicySchemaRequest\"/\n" +
 	"\x17GetPolicySchemaResponse\x12\x14\n" +
-	"\x05cedar\x18\x01 \x01(\tR\x05cedar*K\n" +
+	"\x05cedar\x18\x01 \x01(\tR\x05cedar\"\x17\n" +
+	"\x15ListOwnActionsRequest\"2\n" +
+	"\x16ListOwnActionsResponse\x12\x18\n" +
+	"\aactions\x18\x01 \x03(\tR\aactions*K\n" +
 	"\bDecision\x12\x18\n" +
 	"\x14DECISION_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eDECISION_ALLOW\x10\x01\x12\x11\n" +
-	"\rDECISION_DENY\x10\x022\xfa\x03\n" +
+	"\rDECISION_DENY\x10\x022\xd6\x04\n" +
 	"\rPolicyService\x12F\n" +
 	"\tPutPolicy\x12\x1b.warder.v1.PutPolicyRequest\x1a\x1c.warder.v1.PutPolicyResponse\x12K\n" +
 	"\tGetPolicy\x12\x1b.warder.v1.GetPolicyRequest\x1a\x1c.warder.v1.GetPolicyResponse\"\x03\x90\x02\x02\x12T\n" +
@@ -1215,7 +1299,8 @@ const file_warder_v1_policy_proto_rawDesc = "" +
 	"\fDeletePolicy\x12\x1e.warder.v1.DeletePolicyRequest\x1a\x1f.warder.v1.DeletePolicyResponse\x12N\n" +
 	"\n" +
 	"TestPolicy\x12\x1c.warder.v1.TestPolicyRequest\x1a\x1d.warder.v1.TestPolicyResponse\"\x03\x90\x02\x02\x12]\n" +
-	"\x0fGetPolicySchema\x12!.warder.v1.GetPolicySchemaRequest\x1a\".warder.v1.GetPolicySchemaResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\x0fGetPolicySchema\x12!.warder.v1.GetPolicySchemaRequest\x1a\".warder.v1.GetPolicySchemaResponse\"\x03\x90\x02\x02\x12Z\n" +
+	"\x0eListOwnActions\x12 .warder.v1.ListOwnActionsRequest\x1a!.warder.v1.ListOwnActionsResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_policy_proto_rawDescOnce sync.Once
@@ -1230,7 +1315,7 @@ func file_warder_v1_policy_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_policy_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_policy_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_warder_v1_policy_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_warder_v1_policy_proto_goTypes = []any{
 	(Decision)(0),                   // 0: warder.v1.Decision
 	(*Policy)(nil),                  // 1: warder.v1.Policy
@@ -1249,41 +1334,45 @@ var file_warder_v1_policy_proto_goTypes = []any{
 	(*PolicyFinding)(nil),           // 14: warder.v1.PolicyFinding
 	(*GetPolicySchemaRequest)(nil),  // 15: warder.v1.GetPolicySchemaRequest
 	(*GetPolicySchemaResponse)(nil), // 16: warder.v1.GetPolicySchemaResponse
-	(*timestamppb.Timestamp)(nil),   // 17: google.protobuf.Timestamp
-	(*Principal)(nil),               // 18: warder.v1.Principal
-	(*Resource)(nil),                // 19: warder.v1.Resource
-	(*durationpb.Duration)(nil),     // 20: google.protobuf.Duration
-	(*ApprovalDemand)(nil),          // 21: warder.v1.ApprovalDemand
+	(*ListOwnActionsRequest)(nil),   // 17: warder.v1.ListOwnActionsRequest
+	(*ListOwnActionsResponse)(nil),  // 18: warder.v1.ListOwnActionsResponse
+	(*timestamppb.Timestamp)(nil),   // 19: google.protobuf.Timestamp
+	(*Principal)(nil),               // 20: warder.v1.Principal
+	(*Resource)(nil),                // 21: warder.v1.Resource
+	(*durationpb.Duration)(nil),     // 22: google.protobuf.Duration
+	(*ApprovalDemand)(nil),          // 23: warder.v1.ApprovalDemand
 }
 var file_warder_v1_policy_proto_depIdxs = []int32{
-	17, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
+	19, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
 	1,  // 1: warder.v1.PutPolicyResponse.policy:type_name -> warder.v1.Policy
 	1,  // 2: warder.v1.GetPolicyResponse.policy:type_name -> warder.v1.Policy
 	1,  // 3: warder.v1.ListPoliciesResponse.policies:type_name -> warder.v1.Policy
-	18, // 4: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
-	19, // 5: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
+	20, // 4: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
+	21, // 5: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
 	10, // 6: warder.v1.TestPolicyRequest.context:type_name -> warder.v1.ContextAttribute
 	12, // 7: warder.v1.TestPolicyRequest.sign_in:type_name -> warder.v1.SignInFacts
-	20, // 8: warder.v1.SignInFacts.age:type_name -> google.protobuf.Duration
-	20, // 9: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
+	22, // 8: warder.v1.SignInFacts.age:type_name -> google.protobuf.Duration
+	22, // 9: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
 	0,  // 10: warder.v1.TestPolicyResponse.decision:type_name -> warder.v1.Decision
 	14, // 11: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
-	20, // 12: warder.v1.TestPolicyResponse.second_factor_within:type_name -> google.protobuf.Duration
-	21, // 13: warder.v1.TestPolicyResponse.approvals:type_name -> warder.v1.ApprovalDemand
+	22, // 12: warder.v1.TestPolicyResponse.second_factor_within:type_name -> google.protobuf.Duration
+	23, // 13: warder.v1.TestPolicyResponse.approvals:type_name -> warder.v1.ApprovalDemand
 	2,  // 14: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
 	4,  // 15: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
 	6,  // 16: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
 	8,  // 17: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
 	11, // 18: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
 	15, // 19: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
-	3,  // 20: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
-	5,  // 21: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
-	7,  // 22: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
-	9,  // 23: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
-	13, // 24: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
-	16, // 25: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
-	20, // [20:26] is the sub-list for method output_type
-	14, // [14:20] is the sub-list for method input_type
+	17, // 20: warder.v1.PolicyService.ListOwnActions:input_type -> warder.v1.ListOwnActionsRequest
+	3,  // 21: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
+	5,  // 22: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
+	7,  // 23: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
+	9,  // 24: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
+	13, // 25: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
+	16, // 26: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
+	18, // 27: warder.v1.PolicyService.ListOwnActions:output_type -> warder.v1.ListOwnActionsResponse
+	21, // [21:28] is the sub-list for method output_type
+	14, // [14:21] is the sub-list for method input_type
 	14, // [14:14] is the sub-list for extension type_name
 	14, // [14:14] is the sub-list for extension extendee
 	0,  // [0:14] is the sub-list for field type_name
@@ -1309,7 +1398,7 @@ func file_warder_v1_policy_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_policy_proto_rawDesc), len(file_warder_v1_policy_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   16,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -14,6 +14,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/secretpermit"
 )
 
 // What a change does. Identities cannot be deleted.
@@ -254,6 +255,8 @@ func (c *cluster) reasonToKeep(p *plan, r ref) string {
 		return "you have signed in with it"
 	case r == ref{kind: policy, namespace: systemNamespace, name: "bootstrap"}:
 		return "the cluster has made it; use warder policy delete"
+	case r.kind == policy && secretpermit.IsOne(r.name, p.stored[r].policyText()):
+		return "warder secret allow has made it; use warder secret disallow"
 	case r.kind == signer:
 		return "no file can bring its keys back; use warder signer delete " + r.fullName()
 	case r.kind != workload && r.kind != policy && r.kind != limit:

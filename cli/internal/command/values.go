@@ -20,10 +20,11 @@ var (
 		// It would reveal, accept or change more than was asked.
 		"credential show --field", "feed verify --from", "operator rotate root --node", "backup restore --at", "recovery run --at",
 		"export --namespace", "credential export --namespace", "credential export --out", "key decrypt --out", "key data-key --out",
+		"secret show --field", "secret export --namespace", "secret export --out", "secret restore --version",
 		// It would report success, although it has not bound, recorded, set or written what was asked.
 		"key encrypt --associated-data", "key data-key --associated-data", "credential put --vault-path", "agent secrets --owner",
 		"identity create --out", "key sign --out", "key import --verify", "bot add --approve-above", "bot add --max-drawdown",
-		"credential import --drafts",
+		"credential import --drafts", "secret import --drafts", "secret put --vault-path", "generate",
 	}
 	// exitCommands must stop trading also when a script calls them badly.
 	exitCommands = []string{"halt", "close"}

@@ -2,7 +2,6 @@ package secrets
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,13 +23,13 @@ import (
 
 func newCredentialCmd(sess *session.Session) *cobra.Command {
 	return command.Parent("credential", "Store API keys, passwords and private keys, and sign exchange requests with them",
-		newCredentialPutCmd(sess),
+		newCredentialPutCmd(sess, anyCredential),
 		newCredentialImportCmd(sess),
 		newCredentialExportCmd(sess),
 		newCredentialListCmd(sess),
 		sess.CompleteArg(newCredentialShowCmd(sess), "credential.read", CredentialNames),
-		sess.CompleteArg(newCredentialRotateCmd(sess), "credential.read", CredentialNames),
-		sess.CompleteArg(newCredentialUpdateCmd(sess), "credential.read", CredentialNames),
+		sess.CompleteArg(newCredentialRotateCmd(sess, anyCredential), "credential.read", CredentialNames),
+		sess.CompleteArg(newCredentialUpdateCmd(sess, anyCredential), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialRollbackCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialLoginCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialLoginsCmd(sess), "credential.read", CredentialNames),
@@ -39,13 +38,14 @@ func newCredentialCmd(sess *session.Session) *cobra.Command {
 		sess.CompleteArg(newCredentialDestroyCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialEnvironmentCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialProfileCmd(sess), "credential.read", CredentialNames),
-		sess.CompleteArg(newCredentialDeleteCmd(sess), "credential.read", CredentialNames),
+		sess.CompleteArg(newCredentialDeleteCmd(sess, anyCredential), "credential.read", CredentialNames),
 	)
 }
 
-func newCredentialPutCmd(sess *session.Session) *cobra.Command {
-	var profile, environment string
-	var fields []string
+func newCredentialPutCmd(sess *session.Session, of noun) *cobra.Command {
+	profile, environment := staticProfile, AnyEnvironment
+	var fields fieldFlags
+	var metadata metadataFlags
 	var skipsCheck bool
 	var vault vaultPathOptions
 	cmd := &cobra.Command{
@@ -84,14 +84,14 @@ the exchange's JSON file.`,
   # a TLS key with its certificate
   warder credential put web-tls --profile static --field tls.key=@tls.key --field tls.crt=@tls.crt`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			values, err := ReadFields(sess, fields)
+			values, err := fields.read(sess)
 			if err != nil {
 				return err
 			}
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 				request := &warderv1.PutCredentialRequest{
 					Namespace: namespace, Name: name, Profile: profile, Environment: ToEnvironment(environment), Fields: values,
-					CheckKey: !skipsCheck && profile != "static",
+					CheckKey: !skipsCheck && profile != "static", Metadata: metadata.message,
 				}
 				if err := vault.addOrigin(request); err != nil {
 					return err
@@ -112,11 +112,15 @@ the exchange's JSON file.`,
 			})
 		},
 	}
+	fields.add(cmd, of)
+	vault.addFlags(cmd)
+	if of == secret {
+		metadata.add(cmd)
+		return cmd
+	}
 	cmd.Flags().StringVar(&profile, "profile", "", `name from "warder exchange list", or static for any other secret`)
-	cmd.Flags().StringArrayVar(&fields, "field", nil, FieldHelp)
 	cmd.Flags().StringVar(&environment, "environment", AnyEnvironment, EnvironmentHelp)
 	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "do not wait for what the exchange says about the key")
-	vault.addFlags(cmd)
 	return command.Require(cmd, "profile")
 }
 
@@ -165,67 +169,24 @@ func addCredentialRows(t *output.Table, c *warderv1.Credential) {
 	t.Row("profile", Pin(c.GetProfile(), c.GetProfileVersion()))
 	t.RowIfSet("experimental", c.GetExperimentalNote())
 	t.RowIfSet("environment", c.GetEnvironment())
+	t.RowIfSet("description", c.GetDescription())
+	t.RowIfSet("owner", c.GetOwner())
+	t.RowIfSet("expires", output.Time(c.GetExpiresAt()))
+	if c.GetProfile() == staticProfile {
+		t.Row("revision", c.GetRevision())
+	}
 	t.Row("active version", c.GetActiveVersion())
 	for _, v := range c.GetVersions() {
 		line := fmt.Sprintf("%s, created %s, fields %s", output.Enum(v.GetState()), output.Time(v.GetCreatedAt()), strings.Join(v.GetFieldNames(), " "))
-		if v.GetDestroyAt().AsTime().After(time.Now()) {
+		if v.GetDestroyAt() != nil && c.GetProfile() == staticProfile { // it may be kept afterwards
+			line += ", readable until " + output.Time(v.GetDestroyAt())
+		} else if v.GetDestroyAt().AsTime().After(time.Now()) {
 			line += ", will be destroyed at " + output.Time(v.GetDestroyAt())
 		} else if v.GetDestroyAt() != nil {
 			line += ", destroyed at " + output.Time(v.GetDestroyAt())
 		}
 		t.Row(fmt.Sprintf("version %d", v.GetNumber()), line)
 	}
-}
-
-func newCredentialListCmd(sess *session.Session) *cobra.Command {
-	var all bool
-	cmd := &cobra.Command{
-		Use: "list", Short: "List the credentials of one namespace, or of all",
-		Example: "  warder credential list --namespace trading\n  warder credential list --all-namespaces",
-		RunE: sess.Call(func(c *session.Client) error {
-			namesOthers := all || sess.Flags.Namespace == "" && !c.JSON()
-			reply, err := listCredentials(c.Context(), c, c.Settings.Namespace, namesOthers)
-			if !all && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD { // an older node
-				reply, err = listCredentials(c.Context(), c, c.Settings.Namespace, false)
-			}
-			if err != nil {
-				return err
-			}
-			if others := reply.GetOtherNamespaces(); all {
-				for _, namespace := range others {
-					more, err := listCredentials(c.Context(), c, namespace, false)
-					if err != nil {
-						return err
-					}
-					reply.Credentials = append(reply.Credentials, more.GetCredentials()...)
-				}
-				slices.SortStableFunc(reply.Credentials, func(a, b *warderv1.Credential) int { return strings.Compare(a.GetNamespace(), b.GetNamespace()) })
-				reply.OtherNamespaces = nil
-			} else if len(others) > 0 {
-				defer c.Noticef("this is the namespace %s; --all-namespaces also lists %s", c.Settings.Namespace, strings.Join(others, ", "))
-			}
-			var notes ExperimentalNotes
-			defer notes.Log(c)
-			return c.Show(reply, func(t *output.Table) {
-				t.Row("CREDENTIAL", "PROFILE", "VERSION", "VERSIONS", "CREATED", "ENVIRONMENT")
-				for _, c := range reply.GetCredentials() {
-					t.Row(output.FullName(c.GetNamespace(), c.GetName()), notes.Mark(Pin(c.GetProfile(), c.GetProfileVersion()), c.GetExperimentalNote()), c.GetActiveVersion(), len(c.GetVersions()),
-						output.Time(c.GetCreatedAt()), cmp.Or(c.GetEnvironment(), AnyEnvironment))
-				}
-			})
-		}),
-	}
-	cmd.Flags().BoolVarP(&all, "all-namespaces", "A", false, "also list the other namespaces that you may read")
-	return cmd
-}
-
-func listCredentials(ctx context.Context, issuer *session.Client, namespace string, namesOthers bool) (*warderv1.ListCredentialsResponse, error) {
-	c, err := issuer.DialWithGrant(session.NewGrant("credential.read", "namespace", namespace, ""), time.Minute)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	return session.FetchAllPages(ctx, c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: namespace, WithOtherNamespaces: namesOthers})
 }
 
 func newCredentialShowCmd(sess *session.Session) *cobra.Command {
@@ -304,13 +265,19 @@ func newCredentialDestroyCmd(sess *session.Session) *cobra.Command {
 		Use: "destroy NAME VERSION", Short: "Destroy the secret of one version immediately, even during its grace period",
 		Example: "  warder credential destroy trading/main 1",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			version, err := parseVersionNumber(args[1])
+			version, id, err := parseVersionOrID(args[1])
 			if err != nil {
 				return err
 			}
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
-				reply, err := c.Credentials.DestroyCredentialVersion(c.Context(), &warderv1.DestroyCredentialVersionRequest{Namespace: namespace, Name: name, Version: version})
-				return c.ShowResponse(reply, err, func(t *output.Table) { addCredentialRows(t, reply.GetCredential()) })
+				request := &warderv1.DestroyCredentialVersionRequest{Namespace: namespace, Name: name, Version: version, KeptId: id}
+				reply, err := c.Credentials.DestroyCredentialVersion(c.Context(), request)
+				return c.ShowResponse(reply, err, func(t *output.Table) {
+					if len(reply.GetCredential().GetVersions()) > 0 {
+						addCredentialRows(t, reply.GetCredential())
+					}
+					t.Row("undo", "not possible: version "+args[1]+" is destroyed")
+				})
 			})
 		},
 	}, "permanently destroy version %[2]s of credential %[1]s")
@@ -347,28 +314,6 @@ func printSecretValue(sess *session.Session, name string, value []byte) error {
 	}
 	_, err := sess.Stdout.Write(value)
 	return err
-}
-
-func newCredentialDeleteCmd(sess *session.Session) *cobra.Command {
-	var yes bool
-	cmd := &cobra.Command{
-		Use: "delete NAME", Short: "Delete a credential and destroy its versions",
-		Example: "  warder credential delete trading/main",
-		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
-			// A caller who may not read the limit gets no warning, and can still delete the credential.
-			if stored, _ := c.Risk.GetLimit(c.Context(), &warderv1.GetLimitRequest{Namespace: namespace, Name: name}); stored.GetLimit().GetDeadMan() != nil {
-				c.Logf("warning: %s has a dead-man switch; without the credential, Warder cannot disarm the timer that cancels all open orders. "+
-					"To keep them, first run: warder limit set %[1]s --dead-man none", output.FullName(namespace, name))
-			}
-			if err := c.ConfirmChange(yes, "destroy every version of credential %s", c.Args[0]); err != nil {
-				return err
-			}
-			reply, err := c.Credentials.DeleteCredential(c.Context(), &warderv1.DeleteCredentialRequest{Namespace: namespace, Name: name})
-			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("credential " + output.FullName(namespace, name) + " is deleted") })
-		}),
-	}
-	command.AddYesFlag(cmd, &yes)
-	return cmd
 }
 
 func CredentialNames(ctx context.Context, c *session.Client, namespace string) ([]string, error) {

@@ -9,6 +9,7 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Secrets and keys", "store credentials and signing keys, and lend their use",
+		newSecretCmd(sess),
 		newCredentialCmd(sess),
 		newKeyCmd(sess),
 		newDatabaseCmd(sess),

@@ -36,6 +36,8 @@ first, as with "warder credential rotate".`,
 			if err == nil {
 				c.Noticef("version %d has the fields of version %d", reply.GetCredential().GetActiveVersion(), request.GetKeepFromVersion())
 			}
+			err = failure.WithHint(err, client.ReasonError(warderv1.Reason_REASON_KEY_DESTROYED),
+				"if warder secret history lists it as kept, use warder secret restore")
 			c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, func(t *output.Table) { addCredentialRows(t, reply.GetCredential()) })
 		}),

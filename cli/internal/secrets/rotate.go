@@ -15,8 +15,8 @@ import (
 	"warder/cli/internal/session"
 )
 
-func newCredentialRotateCmd(sess *session.Session) *cobra.Command {
-	return withNewVersion(sess, &warderv1.RotateCredentialRequest{}, &cobra.Command{
+func newCredentialRotateCmd(sess *session.Session, of noun) *cobra.Command {
+	return withNewVersion(sess, of, &warderv1.RotateCredentialRequest{}, &cobra.Command{
 		Use:   "rotate NAME",
 		Short: "Store a new version; the old one is kept for a grace period",
 		Long: `Store a new version of a credential and make it active. The new version has only the fields that you give here. To keep the
@@ -27,14 +27,15 @@ stays active. If the exchange gives no clear answer, the command stores the key 
 7 days. With --require-check, the command fails unless the exchange accepts the key.
 
 The old version is destroyed when its grace period ends. Later rotations do not change that time. With --grace 0s, the old
-version is destroyed immediately. To destroy a version before its grace period ends, use "warder credential destroy".`,
+version is destroyed immediately. To destroy a version before its grace period ends, use "warder credential destroy".
+For the profile "static", see "warder secret rotate --help": the cluster may keep a copy for longer.`,
 		Example: "  warder credential rotate orders-db --field password=- --grace 1h",
 	})
 }
 
-func newCredentialUpdateCmd(sess *session.Session) *cobra.Command {
+func newCredentialUpdateCmd(sess *session.Session, of noun) *cobra.Command {
 	request := &warderv1.RotateCredentialRequest{KeepOtherFields: true}
-	cmd := withNewVersion(sess, request, &cobra.Command{
+	cmd := withNewVersion(sess, of, request, &cobra.Command{
 		Use:   "update NAME",
 		Short: "Change, add or remove fields, and keep the others",
 		Long: `Store a new version that has the fields that you give, and the other fields of the active version. The node copies them, so you
@@ -51,18 +52,19 @@ The new key is tried, and the old version is kept for a grace period, as with "w
 }
 
 // withNewVersion makes a command send the request, with the values of the flags --field and --grace.
-func withNewVersion(sess *session.Session, request *warderv1.RotateCredentialRequest, cmd *cobra.Command) *cobra.Command {
-	var fields []string
+func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCredentialRequest, cmd *cobra.Command) *cobra.Command {
+	var fields fieldFlags
+	var metadata metadataFlags
 	var grace time.Duration
-	var allowsEmpty, skipsCheck bool
+	var allowsEmpty, skipsCheck, yes bool
 	cmd.RunE = func(_ *cobra.Command, args []string) (err error) {
-		if len(fields) == 0 && !request.GetKeepOtherFields() && input.IsTerminal(sess.Stdin) {
-			if fields, err = typedFields(sess, args[0]); err != nil {
+		if fields.isEmpty() && !request.GetKeepOtherFields() && input.IsTerminal(sess.Stdin) {
+			if fields.sources, err = typedFields(sess, args[0]); err != nil {
 				return err
 			}
 		}
-		if len(fields) > 0 || len(request.GetRemoveFields()) == 0 && request.GetKeepFromVersion() == 0 {
-			if request.Fields, err = ReadFields(sess, fields); err != nil {
+		if !fields.isEmpty() || len(request.GetRemoveFields()) == 0 && request.GetKeepFromVersion() == 0 {
+			if request.Fields, err = fields.read(sess); err != nil {
 				return err
 			}
 		}
@@ -76,22 +78,33 @@ func withNewVersion(sess *session.Session, request *warderv1.RotateCredentialReq
 		}
 		return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name, request.CheckKey = namespace, name, !skipsCheck
+			request.Metadata = metadata.message
+			if err := confirmDroppedFields(c, request, yes); err != nil {
+				return err
+			}
 			reply, err := c.Credentials.RotateCredential(c.Context(), request)
-			if !skipsCheck && !request.GetRequireCheck() && request.GetKeepFromVersion() == 0 && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD {
+			needsNewerNode := request.GetRequireCheck() || request.GetKeepFromVersion() != 0 || request.IfRevision != nil || metadata.message != nil
+			if !skipsCheck && !needsNewerNode && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD {
 				c.Notice("the node is too old to try a key, so this one is stored without a check")
 				request.CheckKey = false
 				reply, err = c.Credentials.RotateCredential(c.Context(), request)
 			}
 			c.LogWarnings(reply.GetWarnings())
-			return c.ShowResponse(reply, err, func(t *output.Table) { addCredentialRows(t, reply.GetCredential()) })
+			return c.ShowResponse(reply, err, func(t *output.Table) { addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil()) })
 		})
 	}
-	cmd.Flags().StringArrayVar(&fields, "field", nil, FieldHelp)
+	fields.add(cmd, of)
+	addRevisionFlag(cmd, &request.IfRevision)
+	command.AddYesFlag(cmd, &yes)
 	cmd.Flags().BoolVar(&allowsEmpty, "allow-empty", false, "accept an empty value")
+	command.DurationVar(cmd.Flags(), &grace, "grace", 0, "grace period of the old version (default: chosen by the server)")
+	if of == secret {
+		metadata.add(cmd)
+		return cmd
+	}
 	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "store an exchange's key without trying it")
 	cmd.Flags().BoolVar(&request.RequireCheck, "require-check", false, "fail unless the exchange accepts the new key")
 	cmd.MarkFlagsMutuallyExclusive("no-check", "require-check")
-	command.DurationVar(cmd.Flags(), &grace, "grace", 0, "grace period of the old version (default: chosen by the server)")
 	return cmd
 }
 

@@ -33,6 +33,14 @@ func OwnNamespaceTarget(_ context.Context, caller access.Caller, _ any) (access.
 	return access.Target{Resource: policy.Resource{Type: policy.Namespace, Namespace: caller.Principal.Namespace}}, nil
 }
 
+// OperatorTarget is [OwnNamespaceTarget] for an open method that only operators may call.
+func OperatorTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	if caller.Principal.Kind != identity.Operator {
+		return access.Target{}, access.ErrDenied
+	}
+	return OwnNamespaceTarget(ctx, caller, message)
+}
+
 // TargetByName returns a resolver whose target has the given type, and the request's fields namespace and name.
 func TargetByName(kind policy.ResourceType) TargetResolver {
 	return func(_ context.Context, _ access.Caller, message any) (access.Target, error) {

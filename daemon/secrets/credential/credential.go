@@ -1,10 +1,13 @@
 package credential
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"warder/daemon/core/identity"
@@ -18,6 +21,9 @@ import (
 
 // Kind is the entry type under which the keystore stores credentials.
 const Kind = "credential"
+
+// Static is the profile of the credentials that belong to no exchange.
+const Static = "static"
 
 // Limits of a credential.
 const (
@@ -37,6 +43,14 @@ var (
 
 // Handle names a credential.
 type Handle struct{ Namespace, Name identity.Name }
+
+// ParseHandle parses "namespace/name".
+func ParseHandle(text string) (Handle, error) {
+	first, second, _ := strings.Cut(text, "/")
+	namespace, err1 := identity.ParseName(first)
+	name, err2 := identity.ParseName(second)
+	return Handle{namespace, name}, errors.Join(err1, err2)
+}
 
 // Resource returns the credential as policies name it.
 func (h Handle) Resource() policy.Resource {
@@ -88,6 +102,7 @@ type Credential struct {
 	Environment string
 	Versions    []Version
 	Revision    uint64
+	Labels
 }
 
 // Version describes one version of a credential.
@@ -98,6 +113,11 @@ type Version struct {
 	Retired time.Time // zero if the version was never retired
 	Ends    time.Time // when a retired version is destroyed; otherwise zero
 	Fields  []string  // the names of the secret fields, sorted
+	// ID tells apart the versions of secrets that have had the same name. The next fields are set only for secrets.
+	ID           string
+	By           string    // who stored it; empty before release 0.6.0
+	RestoredFrom string    // the ID of a version, or empty
+	Expires      time.Time // zero if it does not
 }
 
 // Active returns the active version. It is empty if there is none.
@@ -133,6 +153,9 @@ type entryInfo struct {
 	Profile        string `json:"profile"`
 	Environment    string `json:"environment,omitempty"`
 	ProfileVersion uint32 `json:"profile_version,omitempty"`
+	Labels
+	// Written is the revision of the last change by a caller, if the node itself has changed the entry since.
+	Written uint64 `json:"written,omitempty"`
 }
 
 func (i entryInfo) pin() profile.Pin { return profile.Pin{Name: i.Profile, Version: i.ProfileVersion} }
@@ -143,6 +166,34 @@ func (c Credential) Pin() profile.Pin { return profile.Pin{Name: c.Profile, Vers
 // versionInfo is the metadata of one credential version, which is stored as JSON.
 type versionInfo struct {
 	Fields []string `json:"fields"`
+	// The other fields need the feature of release 0.6.0.
+	ID                 string     `json:"id,omitempty"`
+	By                 string     `json:"by,omitempty"`
+	RestoredFrom       string     `json:"restored_from,omitempty"`
+	Expires            *time.Time `json:"expires,omitempty"` // as a caller has set it; the zero time means never
+	CertificateExpires time.Time  `json:"certificate_expires,omitzero"`
+}
+
+func versionInfoOf(v keystore.Version) (info versionInfo, err error) {
+	if err := json.Unmarshal(v.Info, &info); err != nil {
+		return info, fmt.Errorf("%w: cannot decode the record of version %d: %w", ErrInvalid, v.Number, err)
+	}
+	return info, nil
+}
+
+func fromVersion(v keystore.Version) (Version, error) {
+	info, err := versionInfoOf(v)
+	version := Version{
+		Number: v.Number, State: v.State, Created: v.Created, Retired: v.Retired, Fields: info.Fields,
+		ID: info.ID, By: info.By, RestoredFrom: info.RestoredFrom, Expires: *cmp.Or(info.Expires, &info.CertificateExpires),
+	}
+	if info.ID == "" {
+		version.ID = "v" + strconv.FormatInt(v.Created.UnixNano()+int64(v.Number), 36)
+	}
+	if v.State == keystore.Retired {
+		version.Ends = v.Destroyed
+	}
+	return version, err
 }
 
 // infoOf returns the metadata that is stored with a credential.
@@ -160,14 +211,11 @@ func fromEntry(h Handle, entry keystore.Entry) (Credential, error) {
 		return Credential{}, err
 	}
 	c := Credential{Handle: h, Profile: stored.Profile, ProfileVersion: stored.ProfileVersion, Environment: stored.Environment, Revision: entry.Revision}
+	c.Labels = stored.Labels
 	for _, v := range entry.Versions {
-		var info versionInfo
-		if err := json.Unmarshal(v.Info, &info); err != nil {
-			return Credential{}, fmt.Errorf("%w: cannot decode the record of version %d: %w", ErrInvalid, v.Number, err)
-		}
-		version := Version{Number: v.Number, State: v.State, Created: v.Created, Retired: v.Retired, Fields: info.Fields}
-		if v.State == keystore.Retired {
-			version.Ends = v.Destroyed
+		version, err := fromVersion(v)
+		if err != nil {
+			return Credential{}, err
 		}
 		c.Versions = append(c.Versions, version)
 	}

@@ -136,8 +136,8 @@ func TestCredentialsOfOtherNamespacesAreUnreachable(t *testing.T) {
 				_, err := f.Rotate(ctx, h, values("api_key", "a", "secret", "b"), 0, now())
 				return err
 			},
-			"destroy": func() error { _, err := f.Destroy(ctx, h, 1, now()); return err },
-			"delete":  func() error { return f.Delete(ctx, h) },
+			"destroy": func() error { _, err := f.Destroy(ctx, h, credential.Selector{Number: 1}, now()); return err },
+			"delete":  func() error { _, err := f.Delete(ctx, h, credential.Deletion{}, now()); return err },
 		}
 		for name, operation := range operations {
 			if err := operation(); !errors.Is(err, credential.ErrNotFound) {
@@ -240,7 +240,8 @@ func TestDestroyTakesEffectAtOnce(t *testing.T) {
 	if _, err := f.Rotate(ctx, h, values("api_key", "second", "secret", "s"), credential.MaxGrace, now()); err != nil {
 		t.Fatal(err)
 	}
-	if c, err := f.Destroy(ctx, h, 1, now()); err != nil || c.Versions[0].State != keystore.Destroyed || c.ActiveVersion() != 2 {
+	first := credential.Selector{Number: 1}
+	if c, err := f.Destroy(ctx, h, first, now()); err != nil || c.Versions[0].State != keystore.Destroyed || c.ActiveVersion() != 2 {
 		t.Errorf("destroyed: %+v, %v", c, err)
 	}
 	if _, _, err := f.Reveal(ctx, h, 1, now()); !errors.Is(err, keystore.ErrDestroyed) {
@@ -276,7 +277,7 @@ func TestSweepIgnoresReplacedCredentials(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.log.BeforeNextProposal(func() {
-		if err := f.Delete(ctx, h); err != nil {
+		if _, err := f.Delete(ctx, h, credential.Deletion{}, now()); err != nil {
 			t.Error(err)
 		}
 		f.create(t, h)
@@ -358,7 +359,7 @@ func TestStaticCredential(t *testing.T) {
 	if err != nil || len(list) != 2 || list[0].Handle.Name.String() != "binance" || list[1].Profile != "static" {
 		t.Errorf("list: %+v %v", list, err)
 	}
-	if err := f.Delete(ctx, h); err != nil {
+	if _, err := f.Delete(ctx, h, credential.Deletion{}, now()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := f.Get(ctx, h); !errors.Is(err, credential.ErrNotFound) {

@@ -1,11 +1,100 @@
 package credential
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
 	"warder/daemon/core/token"
 	"warder/daemon/core/upgrade"
 	"warder/internal/version"
+	"warder/keystore"
 	"warder/keystore/kv"
 )
+
+// Destroy destroys one version immediately, whether it is active, in its grace period or kept. A credential whose active version is
+// destroyed cannot sign until it is rotated. For a deleted secret, the result has no versions.
+func (s *Store) Destroy(ctx context.Context, h Handle, which Selector, now time.Time) (Credential, error) {
+	if which == (Selector{}) {
+		return Credential{}, fmt.Errorf("%w: name the version to destroy", ErrInvalid)
+	}
+	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
+		history, err := ReadHistory(tx, h, now)
+		if err != nil {
+			return keystore.Entry{}, err
+		}
+		v, err := history.Find(which)
+		switch {
+		case err != nil:
+			return keystore.Entry{}, err
+		case v.IsKept && history.Exists():
+			entry, err := keystore.SetInfo(tx, history.entry, history.entry.Info) // the result must have the stored revision
+			return entry, errors.Join(err, keystore.Delete(tx, h.keptRef(v.ID)))
+		case v.IsKept:
+			return v.emptyEntry(h), keystore.Delete(tx, h.keptRef(v.ID))
+		}
+		if err := rememberVaultPath(tx, h, v.Number); err != nil {
+			return keystore.Entry{}, err
+		}
+		return keystore.Destroy(tx, h.ref(), v.Number, now)
+	})
+}
+
+// Deletion has the options of [Store.Delete].
+type Deletion struct {
+	IsFinal    bool    // nothing under the name stays kept
+	IfRevision *uint64 // see [Change]
+}
+
+// Delete deletes a credential. Its tokens and leases do not work with a later credential of that name. Delete returns until when
+// [Store.Restore] can bring the active version back, or zero.
+func (s *Store) Delete(ctx context.Context, h Handle, how Deletion, now time.Time) (until time.Time, err error) {
+	for isDone := false; !isDone && err == nil; { // large retired versions need several transactions
+		err = s.db.Update(ctx, func(tx *kv.Tx) (err error) {
+			until, isDone, err = deleteIn(tx, h, how, now)
+			return err
+		})
+	}
+	s.removeFromCache(h)
+	return until, h.wrapError(err)
+}
+
+func deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time, isDone bool, err error) {
+	_, err = getUnchanged(tx, h, how.IfRevision)
+	if isMissing := errors.Is(err, keystore.ErrNotFound); how.IsFinal && (err == nil || isMissing) {
+		if count, err := destroyKept(tx, h); err != nil || isMissing && count > 0 {
+			return until, true, err
+		}
+	}
+	if err != nil {
+		return until, false, err
+	}
+	if stored, _ := Read(tx, h); stored.Profile == Static && !how.IsFinal { // a damaged credential can be deleted too
+		history, err := ReadHistory(tx, h, now)
+		if err != nil {
+			return until, false, err
+		}
+		isWorthKeeping := func(v keystore.Version) bool { return v.State == keystore.Retired && history.hasRoomFor(v.Number) }
+		if _, isDone, err := history.endVersions(tx, isWorthKeeping); err != nil || !isDone {
+			return until, false, err
+		}
+		if active, exists := history.entry.Active(); exists && history.KeepsDeleted() {
+			until = now.Add(history.Window)
+			if _, err := history.keep(tx, active); err != nil {
+				return until, false, err
+			}
+		}
+	}
+	if err := rememberVaultPath(tx, h, 0); err != nil {
+		return until, false, err
+	}
+	if err := keystore.Delete(tx, h.ref()); err != nil {
+		return until, false, err
+	}
+	tx.Delete(endedSessionKey(h))
+	return until, true, endTokensAndLeases(tx, h)
+}
 
 // endTokensAndLeases records a credential's deletion for its tokens and leases. While a node may still run release 0.1.0, the cluster cannot
 // record it. The deletion must succeed anyway, because the key may be stolen.

@@ -7,6 +7,9 @@
 // A credential has versions. [Store.Rotate] adds a version and makes it active. The previous version is kept for a grace period, and
 // then destroyed by [Store.Sweep].
 //
+// A secret is a credential of the profile [Static]. Where a deletion or the end of a grace period destroys one of its versions, a copy is
+// kept for the cluster's recovery window. Only [Store.Restore] reads such a copy.
+//
 // [Store.Sign] signs with the active version. It keeps the decoded fields in memory, but reads the credential's revision for each
 // signature, so that a rotation takes effect immediately. [Store.Run] removes the fields of changed credentials from memory.
 package credential

@@ -10,7 +10,8 @@ import (
 // Release 0.1.0 would send a credential's requests to every environment.
 func TestEnvironmentIsNotStoredWithoutItsFeature(t *testing.T) {
 	f, h := open(t), newHandle("trading", "binance")
-	if _, err := f.CreateIn(t.Context(), h, "binance", "demo", values("api_key", apiKey, "secret", secret), now()); !errors.Is(err, credential.ErrFeatureOff) {
+	first := credential.Change{Values: values("api_key", apiKey, "secret", secret)}
+	if _, err := f.CreateIn(t.Context(), h, "binance", "demo", first, now()); !errors.Is(err, credential.ErrFeatureOff) {
 		t.Errorf("a new credential: got %v, want %v", err, credential.ErrFeatureOff)
 	}
 	f.create(t, h)

@@ -30,6 +30,7 @@ type index struct {
 	seed    maphash.Seed
 	all     map[kv.Target]indexed
 	byKey   map[uint64][]Summary
+	dated   map[kv.Target]Credential // the secrets whose active version has an expiry date, without their other versions
 }
 
 type indexed struct {
@@ -45,7 +46,9 @@ func (s *Store) readIndex(ctx context.Context, read func(*index)) error {
 	x := &s.index
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	reset := func() { x.all, x.byKey = map[kv.Target]indexed{}, map[uint64][]Summary{} }
+	reset := func() {
+		x.all, x.byKey, x.dated = map[kv.Target]indexed{}, map[uint64][]Summary{}, map[kv.Target]Credential{}
+	}
 	err := x.records.CatchUp(ctx, reset, func(tx *kv.Tx, change kv.Change) error {
 		x.remove(change.Target)
 		if change.Item == nil {
@@ -60,6 +63,7 @@ func (s *Store) readIndex(ctx context.Context, read func(*index)) error {
 }
 
 func (x *index) remove(target kv.Target) {
+	delete(x.dated, target)
 	if old, ok := x.all[target]; ok {
 		delete(x.all, target)
 		if x.byKey[old.keyHash] = slices.DeleteFunc(x.byKey[old.keyHash], func(s Summary) bool { return s == old.Summary }); len(x.byKey[old.keyHash]) == 0 {
@@ -76,6 +80,10 @@ func (s *Store) addToIndex(tx *kv.Tx, change kv.Change) error {
 	c, err := fromListedEntry(entry)
 	if err != nil {
 		return err
+	}
+	if active := c.Active(); !active.Expires.IsZero() {
+		c.Versions = []Version{active}
+		s.index.dated[change.Target] = c
 	}
 	p, unknown := s.profiles.Get(tx, c.Pin())
 	if unknown != nil && !errors.Is(unknown, broker.ErrUnknownProfile) && !errors.Is(unknown, profile.ErrInvalid) {

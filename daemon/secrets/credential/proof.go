@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/secretfield"
@@ -27,6 +28,10 @@ type Change struct {
 	NeedsProof bool
 	// KeepsDestination refuses a version that is sent to another place than the active one.
 	KeepsDestination bool
+	// IfRevision, unless it is nil, makes the change fail with [ErrChanged] if a caller has changed the credential since that revision.
+	IfRevision *uint64
+	By         identity.Principal
+	Metadata   Metadata
 }
 
 // AddVersion is like [Store.Rotate], but can keep fields of the active version.

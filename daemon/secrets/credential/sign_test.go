@@ -52,7 +52,7 @@ func TestSignAfterChangesOnOtherNodes(t *testing.T) {
 	if _, err := f.sign(t, h); err != nil {
 		t.Errorf("the unsealed node cannot sign: %v", err)
 	}
-	if err := elsewhere.Delete(ctx, h); err != nil {
+	if _, err := elsewhere.Delete(ctx, h, credential.Deletion{}, now()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the secret is removed from memory when the credential is deleted", func() bool { return f.Cached() == 0 })
@@ -76,7 +76,7 @@ func TestSignNoticesChangesIfRunIsNotRunning(t *testing.T) {
 	if s, err := f.sign(t, h); err != nil || s.Version != 2 {
 		t.Errorf("version %d signs after the rotation, want 2: %v", s.Version, err)
 	}
-	if err := elsewhere.Delete(t.Context(), h); err != nil {
+	if _, err := elsewhere.Delete(t.Context(), h, credential.Deletion{}, now()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := f.sign(t, h); !errors.Is(err, credential.ErrNotFound) || f.Cached() != 0 {
@@ -92,10 +92,10 @@ func TestChangesRemoveSecretsFromMemory(t *testing.T) {
 	f.create(t, h)
 	for name, change := range map[string]func() error{
 		"rotate":  func() error { _, err := f.Rotate(ctx, h, values("api_key", "k", "secret", "s"), 0, now()); return err },
-		"destroy": func() error { _, err := f.Destroy(ctx, h, 1, now()); return err },
-		"delete":  func() error { return f.Delete(ctx, h) },
+		"destroy": func() error { _, err := f.Destroy(ctx, h, credential.Selector{Number: 1}, now()); return err },
+		"delete":  func() error { _, err := f.Delete(ctx, h, credential.Deletion{}, now()); return err },
 	} {
-		if err := f.Delete(ctx, h); err != nil && !errors.Is(err, credential.ErrNotFound) {
+		if _, err := f.Delete(ctx, h, credential.Deletion{}, now()); err != nil && !errors.Is(err, credential.ErrNotFound) {
 			t.Fatal(err)
 		}
 		f.create(t, h)

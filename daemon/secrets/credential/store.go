@@ -2,7 +2,6 @@ package credential
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/maphash"
@@ -29,6 +28,7 @@ type Store struct {
 	db       *kv.DB
 	profiles *profile.Store
 	index    index
+	kept     keptIndex
 
 	mu    sync.RWMutex
 	cache map[Handle]signer // guarded by mu
@@ -36,7 +36,11 @@ type Store struct {
 
 // New returns a store for the credentials in db. Call [Store.Run] to keep its cache up to date.
 func New(db *kv.DB, builtin *catalog.Registry) *Store {
-	return &Store{db: db, profiles: profile.New(db, builtin), index: index{records: db.Follow(keystore.Prefix(Kind)), seed: maphash.MakeSeed()}, cache: map[Handle]signer{}}
+	return &Store{
+		db: db, profiles: profile.New(db, builtin), cache: map[Handle]signer{},
+		index: index{records: db.Follow(keystore.Prefix(Kind)), seed: maphash.MakeSeed()},
+		kept:  keptIndex{records: db.Follow(keystore.Prefix(keptKind))},
+	}
 }
 
 // Profiles returns the profiles that credentials can use.
@@ -45,11 +49,12 @@ func (s *Store) Profiles() *profile.Store { return s.profiles }
 // Create stores a new credential, whose first version is active. It is pinned to the result of [profile.Store.Choose]. Its errors include [ErrExists], [ErrInvalid],
 // [broker.ErrUnknownProfile] and [secretfield.ErrInvalid].
 func (s *Store) Create(ctx context.Context, h Handle, profileName string, values Values, now time.Time) (Credential, error) {
-	return s.CreateIn(ctx, h, profileName, "", values, now)
+	return s.CreateIn(ctx, h, profileName, "", Change{Values: values}, now)
 }
 
 // CreateIn is [Store.Create] for a key of one of the broker's environments. Its errors also include those of [Store.SetEnvironment].
-func (s *Store) CreateIn(ctx context.Context, h Handle, profileName, environment string, values Values, now time.Time) (Credential, error) {
+func (s *Store) CreateIn(ctx context.Context, h Handle, profileName, environment string, first Change, now time.Time) (Credential, error) {
+	values := first.Values
 	p, err := s.profiles.Choose(ctx, profileName)
 	if err == nil {
 		err = values.Extract(p)
@@ -62,12 +67,17 @@ func (s *Store) CreateIn(ctx context.Context, h Handle, profileName, environment
 		if err != nil {
 			return keystore.Entry{}, err
 		}
-		material, versionInfo, err := encodeVersion(tx, p, values)
+		material, err := encodeVersion(tx, p, values)
 		if err != nil {
 			return keystore.Entry{}, err
 		}
 		defer material.Wipe()
-		return keystore.Create(tx, h.ref(), info, material, versionInfo, now)
+		entry := keystore.Entry{Info: info}
+		described, err := describeVersion(tx, &entry, first, values, versionInfo{})
+		if err != nil {
+			return keystore.Entry{}, err
+		}
+		return keystore.Create(tx, h.ref(), entry.Info, material, described, now)
 	})
 }
 
@@ -115,7 +125,7 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 	}
 	isExtracted := false // the transaction may run again
 	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
-		entry, err := keystore.Get(tx, h.ref())
+		entry, err := getUnchanged(tx, h, change.IfRevision)
 		if err != nil {
 			return keystore.Entry{}, err
 		}
@@ -149,60 +159,34 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 				return keystore.Entry{}, err
 			}
 		}
-		material, versionInfo, err := encodeVersion(tx, d.Profile, all)
+		material, err := encodeVersion(tx, d.Profile, all)
 		if err != nil {
 			return keystore.Entry{}, err
 		}
 		defer material.Wipe()
-		return keystore.AddVersion(tx, entry, material, versionInfo, now, now.Add(grace))
-	})
-}
-
-// Destroy destroys one version immediately, whether it is active or still in its grace period. A credential whose active version is
-// destroyed cannot sign until it is rotated.
-func (s *Store) Destroy(ctx context.Context, h Handle, number uint32, now time.Time) (Credential, error) {
-	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
-		if err := rememberVaultPath(tx, h, number); err != nil {
+		described, err := describeVersion(tx, &entry, change, all, inheritedExpiry(entry, change, kept))
+		if err != nil {
 			return keystore.Entry{}, err
 		}
-		return keystore.Destroy(tx, h.ref(), number, now)
+		return keystore.AddVersion(tx, entry, material, described, now, now.Add(grace))
 	})
 }
 
-// Delete destroys all versions and deletes the credential. Its tokens and leases do not work with a later credential of that name.
-func (s *Store) Delete(ctx context.Context, h Handle) error {
-	err := s.db.Update(ctx, func(tx *kv.Tx) error {
-		if err := rememberVaultPath(tx, h, 0); err != nil {
-			return err
-		}
-		if err := keystore.Delete(tx, h.ref()); err != nil {
-			return err
-		}
-		tx.Delete(endedSessionKey(h))
-		return endTokensAndLeases(tx, h)
-	})
-	s.removeFromCache(h)
-	return h.wrapError(err)
-}
-
-// encodeVersion checks the fields of a version against the profile. It returns them encoded, with the version's public info.
-func encodeVersion(tx *kv.Tx, p *broker.Profile, values Values) (material keystore.Secret, info []byte, err error) {
+// encodeVersion checks the fields of a version against the profile, and returns them encoded.
+func encodeVersion(tx *kv.Tx, p *broker.Profile, values Values) (material keystore.Secret, err error) {
 	fields, err := values.Parse(p)
 	if err != nil {
-		return keystore.Secret{}, nil, err
+		return keystore.Secret{}, err
 	}
 	fields.Wipe()
-	if info, err = json.Marshal(versionInfo{Fields: slices.Sorted(maps.Keys(values))}); err != nil {
-		return keystore.Secret{}, nil, err
-	}
 	if material, err = encode(values); err != nil || values.isSmall() {
-		return material, info, err
+		return material, err
 	}
 	if err := requireFeature(tx, version.LargeCredentials, "an empty value, more than 16 fields, 16 KiB in a field or 64 KiB in all"); err != nil {
 		material.Wipe()
-		return keystore.Secret{}, nil, err
+		return keystore.Secret{}, err
 	}
-	return material, info, nil
+	return material, nil
 }
 
 // Extract replaces each of a user's values by the result of [broker.Profile.ExtractField]. After an error, the values are unchanged.
@@ -236,7 +220,13 @@ func (v Values) Parse(p *broker.Profile) (*secretfield.Fields, error) {
 
 // change runs a transaction that changes a credential, and returns the changed credential.
 func (s *Store) change(ctx context.Context, h Handle, change func(*kv.Tx) (keystore.Entry, error)) (Credential, error) {
-	entry, err := keystore.UpdateEntry(ctx, s.db, change)
+	entry, err := keystore.UpdateEntry(ctx, s.db, func(tx *kv.Tx) (keystore.Entry, error) {
+		entry, err := change(tx)
+		if err != nil {
+			return entry, err
+		}
+		return noteCallersChange(tx, entry)
+	})
 	s.removeFromCache(h)
 	if err != nil {
 		return Credential{}, h.wrapError(err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"warder/daemon/core/kvread"
@@ -12,7 +13,7 @@ import (
 )
 
 // Sweep destroys all retired versions whose grace period has ended, in every namespace, and returns how many it destroyed. One node of
-// the cluster must call it regularly. Several nodes may call it at the same time.
+// the cluster must call it regularly. Several nodes may call it at the same time. It also destroys what is past the recovery window.
 func (s *Store) Sweep(ctx context.Context, now time.Time) (destroyed int, err error) {
 	retired, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]keystore.Ref, error) {
 		return kvread.Collect(keystore.ListWithRetiredVersions(tx, Kind), func(ref keystore.Ref) (keystore.Ref, error) { return ref, nil })
@@ -22,7 +23,7 @@ func (s *Store) Sweep(ctx context.Context, now time.Time) (destroyed int, err er
 		destroyed += n
 		err = errors.Join(err, failed)
 	}
-	return destroyed, err
+	return destroyed, errors.Join(err, s.destroyPastWindow(ctx, now))
 }
 
 // destroyExpiredVersions destroys the versions of one credential whose grace period has ended. It reads the credential again in the same
@@ -37,16 +38,19 @@ func (s *Store) destroyExpiredVersions(ctx context.Context, ref keystore.Ref, no
 		if err != nil {
 			return err
 		}
-		for _, v := range entry.Versions {
-			if !gracePeriodEnded(v, now) {
-				continue
-			}
-			if _, err := keystore.Destroy(tx, ref, v.Number, now); err != nil {
-				return err
-			}
-			destroyed++
+		isOver := func(v keystore.Version) bool { return gracePeriodEnded(v, now) }
+		if !slices.ContainsFunc(entry.Versions, isOver) {
+			return nil
 		}
-		return nil
+		h, err := ParseHandle(ref.Namespace + "/" + ref.Name)
+		if err != nil {
+			return err
+		}
+		history, err := ReadHistory(tx, h, now)
+		if err == nil {
+			destroyed, _, err = history.endVersions(tx, isOver) // the next sweep continues
+		}
+		return err
 	})
 	if err != nil {
 		return 0, err

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
 	"warder/internal/testkit/stubexchange"
 	"warder/keystore/keystoretest"
@@ -205,7 +206,11 @@ func TestLoginEndsWithItsKeyOrARestore(t *testing.T) {
 				_, err := c.credentials.Rotate(t.Context(), account, c.values(), time.Hour, time.Now())
 				return err
 			},
-			"delete":  func() error { defer c.store(); return c.credentials.Delete(t.Context(), account) },
+			"delete": func() error {
+				defer c.store()
+				_, err := c.credentials.Delete(t.Context(), account, credential.Deletion{}, time.Now())
+				return err
+			},
 			"restore": func() error { return c.db.Update(t.Context(), brokerlogin.EndFragileLogins) },
 		} {
 			c.logIn()

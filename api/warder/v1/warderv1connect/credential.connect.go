@@ -90,8 +90,10 @@ type CredentialServiceClient interface {
 	// caller that got no answer may repeat the call.
 	SignWithCredential(context.Context, *v1.SignWithCredentialRequest) (*v1.SignWithCredentialResponse, error)
 	// DestroyCredentialVersion destroys the secret of one version at once, without waiting for its grace period to end.
+	// It also reaches a version that is kept for the recovery window.
 	DestroyCredentialVersion(context.Context, *v1.DestroyCredentialVersionRequest) (*v1.DestroyCredentialVersionResponse, error)
-	// DeleteCredential deletes a credential and destroys all its versions.
+	// DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the
+	// recovery window: see SecretService.
 	DeleteCredential(context.Context, *v1.DeleteCredentialRequest) (*v1.DeleteCredentialResponse, error)
 }
 
@@ -301,8 +303,10 @@ type CredentialServiceHandler interface {
 	// caller that got no answer may repeat the call.
 	SignWithCredential(context.Context, *v1.SignWithCredentialRequest) (*v1.SignWithCredentialResponse, error)
 	// DestroyCredentialVersion destroys the secret of one version at once, without waiting for its grace period to end.
+	// It also reaches a version that is kept for the recovery window.
 	DestroyCredentialVersion(context.Context, *v1.DestroyCredentialVersionRequest) (*v1.DestroyCredentialVersionResponse, error)
-	// DeleteCredential deletes a credential and destroys all its versions.
+	// DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the
+	// recovery window: see SecretService.
 	DeleteCredential(context.Context, *v1.DeleteCredentialRequest) (*v1.DeleteCredentialResponse, error)
 }
 

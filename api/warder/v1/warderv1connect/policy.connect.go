@@ -51,6 +51,9 @@ const (
 	// PolicyServiceGetPolicySchemaProcedure is the fully-qualified name of the PolicyService's
 	// GetPolicySchema RPC.
 	PolicyServiceGetPolicySchemaProcedure = "/warder.v1.PolicyService/GetPolicySchema"
+	// PolicyServiceListOwnActionsProcedure is the fully-qualified name of the PolicyService's
+	// ListOwnActions RPC.
+	PolicyServiceListOwnActionsProcedure = "/warder.v1.PolicyService/ListOwnActions"
 )
 
 // PolicyServiceClient is a client for the warder.v1.PolicyService service.
@@ -68,6 +71,9 @@ type PolicyServiceClient interface {
 	TestPolicy(context.Context, *v1.TestPolicyRequest) (*v1.TestPolicyResponse, error)
 	// GetPolicySchema returns the entity types, actions and attributes that policies can use.
 	GetPolicySchema(context.Context, *v1.GetPolicySchemaRequest) (*v1.GetPolicySchemaResponse, error)
+	// ListOwnActions tells an operator which actions the policies may permit them, so that a user interface can leave out the others.
+	// It needs no permit.
+	ListOwnActions(context.Context, *v1.ListOwnActionsRequest) (*v1.ListOwnActionsResponse, error)
 }
 
 // NewPolicyServiceClient constructs a client for the warder.v1.PolicyService service. By default,
@@ -121,6 +127,13 @@ func NewPolicyServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
+		listOwnActions: connect.NewClient[v1.ListOwnActionsRequest, v1.ListOwnActionsResponse](
+			httpClient,
+			baseURL+PolicyServiceListOwnActionsProcedure,
+			connect.WithSchema(policyServiceMethods.ByName("ListOwnActions")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -132,6 +145,7 @@ type policyServiceClient struct {
 	deletePolicy    *connect.Client[v1.DeletePolicyRequest, v1.DeletePolicyResponse]
 	testPolicy      *connect.Client[v1.TestPolicyRequest, v1.TestPolicyResponse]
 	getPolicySchema *connect.Client[v1.GetPolicySchemaRequest, v1.GetPolicySchemaResponse]
+	listOwnActions  *connect.Client[v1.ListOwnActionsRequest, v1.ListOwnActionsResponse]
 }
 
 // PutPolicy calls warder.v1.PolicyService.PutPolicy.
@@ -188,6 +202,15 @@ func (c *policyServiceClient) GetPolicySchema(ctx context.Context, req *v1.GetPo
 	return nil, err
 }
 
+// ListOwnActions calls warder.v1.PolicyService.ListOwnActions.
+func (c *policyServiceClient) ListOwnActions(ctx context.Context, req *v1.ListOwnActionsRequest) (*v1.ListOwnActionsResponse, error) {
+	response, err := c.listOwnActions.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // PolicyServiceHandler is an implementation of the warder.v1.PolicyService service.
 type PolicyServiceHandler interface {
 	// PutPolicy checks a policy against the schema and stores it. It replaces an existing policy with the same name.
@@ -203,6 +226,9 @@ type PolicyServiceHandler interface {
 	TestPolicy(context.Context, *v1.TestPolicyRequest) (*v1.TestPolicyResponse, error)
 	// GetPolicySchema returns the entity types, actions and attributes that policies can use.
 	GetPolicySchema(context.Context, *v1.GetPolicySchemaRequest) (*v1.GetPolicySchemaResponse, error)
+	// ListOwnActions tells an operator which actions the policies may permit them, so that a user interface can leave out the others.
+	// It needs no permit.
+	ListOwnActions(context.Context, *v1.ListOwnActionsRequest) (*v1.ListOwnActionsResponse, error)
 }
 
 // NewPolicyServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -252,6 +278,13 @@ func NewPolicyServiceHandler(svc PolicyServiceHandler, opts ...connect.HandlerOp
 		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
+	policyServiceListOwnActionsHandler := connect.NewUnaryHandlerSimple(
+		PolicyServiceListOwnActionsProcedure,
+		svc.ListOwnActions,
+		connect.WithSchema(policyServiceMethods.ByName("ListOwnActions")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/warder.v1.PolicyService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case PolicyServicePutPolicyProcedure:
@@ -266,6 +299,8 @@ func NewPolicyServiceHandler(svc PolicyServiceHandler, opts ...connect.HandlerOp
 			policyServiceTestPolicyHandler.ServeHTTP(w, r)
 		case PolicyServiceGetPolicySchemaProcedure:
 			policyServiceGetPolicySchemaHandler.ServeHTTP(w, r)
+		case PolicyServiceListOwnActionsProcedure:
+			policyServiceListOwnActionsHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -297,4 +332,8 @@ func (UnimplementedPolicyServiceHandler) TestPolicy(context.Context, *v1.TestPol
 
 func (UnimplementedPolicyServiceHandler) GetPolicySchema(context.Context, *v1.GetPolicySchemaRequest) (*v1.GetPolicySchemaResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PolicyService.GetPolicySchema is not implemented"))
+}
+
+func (UnimplementedPolicyServiceHandler) ListOwnActions(context.Context, *v1.ListOwnActionsRequest) (*v1.ListOwnActionsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PolicyService.ListOwnActions is not implemented"))
 }

@@ -9,6 +9,7 @@ import (
 
 	"warder/api/client"
 	protocol "warder/api/gateway"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/internal/testkit/memnet"
 )
@@ -323,7 +324,7 @@ func TestTheNodeLogsOutOnBothSides(t *testing.T) {
 		},
 		"is stopping": func(n *node) { n.stop() },
 		"credential not found": func(n *node) {
-			if err := n.credentials.Delete(n.t.Context(), n.credential); err != nil {
+			if _, err := n.credentials.Delete(n.t.Context(), n.credential, credential.Deletion{}, time.Now()); err != nil {
 				n.t.Error(err)
 			}
 		},

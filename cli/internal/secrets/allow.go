@@ -1,0 +1,129 @@
+package secrets
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
+	"warder/cli/internal/review"
+	"warder/cli/internal/secretpermit"
+	"warder/cli/internal/session"
+)
+
+func newSecretAllowCmd(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use: "allow NAME READER", Short: "Let an identity or a group read a secret",
+		Long: `Let a workload, an operator or a group read a secret. The command stores an ordinary policy that permits credential.read and
+credential.reveal on this name, and token.issue for workloads. So it needs the action policy.write.
+
+If the reader is in another namespace, the policy is stored in the namespace system. The command fails if a forbid overrides it.`,
+		Example: `  warder secret allow shop/db workload:shop/web
+  warder secret allow vendors/cards group:shop/backend`,
+		RunE: sess.CallWithName(allow),
+	}
+}
+
+func allow(c *session.Client, namespace, name string) error {
+	p, err := secretpermit.New(namespace, name, c.Args[1], c.Settings.Namespace)
+	if err == nil {
+		err = checkIsSecret(c, namespace, name, "warder bot add lets a program use it without seeing it")
+	}
+	if err != nil {
+		return err
+	}
+	reply, err := c.Policies.PutPolicy(c.Context(), &warderv1.PutPolicyRequest{Namespace: p.Namespace, Name: p.Name, Text: p.Text})
+	if err != nil {
+		return failure.WithHint(err, client.ErrPermissionDenied, "ask somebody who may write the policies of the namespace "+p.Namespace)
+	}
+	policy := output.FullName(p.Namespace, p.Name)
+	readers, err := listReaders(c, namespace, name, p.Reader)
+	if err != nil {
+		reply.Warnings = append(reply.Warnings, "could not check whether a forbid overrides the policy: "+failure.Summary(err))
+	} else if len(readers.GetReaders()) == 0 {
+		return failure.Refusal("find the forbid with warder policy test, or delete the new policy with warder secret disallow",
+			"the policy %s is stored, but a forbid keeps %s from reading %s", policy, p.Reader, p.Secret)
+	}
+	for _, r := range readers.GetReaders() {
+		if r.GetMay() != warderv1.SecretAccess_SECRET_ACCESS_YES && r.GetIdentity() == p.Reader {
+			reply.Warnings = append(reply.Warnings, "another policy demands further steps for these reads, or forbids some; see warder policy test")
+		}
+	}
+	return c.Show(reply, func(t *output.Table) {
+		t.Row("allowed", p.Reader+" may read "+p.Secret)
+		t.Row("policy", policy)
+		t.Rows("warning", reply.GetWarnings())
+	})
+}
+
+func newSecretDisallowCmd(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use: "disallow NAME READER", Short: "Take back the access that allow has given",
+		Long: `Delete the policy that "warder secret allow" has stored. The reader's programs stop if they use the secret. Change the value
+too, because the reader may remember it.
+
+If another permit still gives access to the reader, or to a member of the group, the command names it and fails. That check needs
+the action policy.test.`,
+		Example: "  warder secret disallow shop/db workload:shop/web",
+		RunE:    sess.CallWithName(disallow),
+	}
+}
+
+func disallow(c *session.Client, namespace, name string) error {
+	p, err := secretpermit.New(namespace, name, c.Args[1], c.Settings.Namespace)
+	if err != nil {
+		return err
+	}
+	policy := output.FullName(p.Namespace, p.Name)
+	review.PrintSummary(c, "--help", &warderv1.PolicyChange{Namespace: p.Namespace, Name: p.Name})
+	reply, missing := c.Policies.DeletePolicy(c.Context(), &warderv1.DeletePolicyRequest{Namespace: p.Namespace, Name: p.Name})
+	done := "the policy " + policy + " is deleted"
+	if errors.Is(missing, client.ErrNotFound) {
+		done = fmt.Sprintf("warder secret allow has stored no policy for %s and %s", p.Secret, p.Reader)
+	} else if missing != nil {
+		return missing
+	}
+	readers, err := listReaders(c, namespace, name, p.Reader)
+	others := session.NamesOf(readers.GetReaders(), func(r *warderv1.SecretUser) string {
+		return r.GetIdentity() + " by " + cmp.Or(strings.Join(r.GetPermits(), " and "), "a policy of the namespace system")
+	})
+	switch {
+	case err != nil:
+		return failure.Refusal("check with warder policy review credential:"+p.Secret,
+			"%s, but other permits could not be checked: %s", done, failure.Summary(err))
+	case len(others) > 0:
+		return failure.Refusal("change those policies, or the reader's groups", "%s, but access remains for %s", done, strings.Join(others, ", "))
+	case missing != nil:
+		return failure.Refusal("check the names with warder secret readers "+p.Secret, "%s, which has no access", done)
+	}
+	return c.Show(reply, func(t *output.Table) { t.Row(p.Reader + " may no longer read " + p.Secret) })
+}
+
+func newSecretReadersCmd(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use: "readers NAME", Short: "Show who may read a secret, and by which permits",
+		Long: `Show the enabled identities that may read a secret's values. That needs the action policy.test. "warder policy review" also
+shows who did.`,
+		Example: "  warder secret readers shop/db",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			reply, err := listReaders(c, namespace, name, "")
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				t.Row("IDENTITY", "MAY", "PERMITS")
+				for _, r := range reply.GetReaders() {
+					t.Row(r.GetIdentity(), output.Enum(r.GetMay()), strings.Join(r.GetPermits(), " "))
+				}
+			})
+		}),
+	}
+}
+
+func listReaders(c *session.Client, namespace, name, only string) (*warderv1.ListSecretReadersResponse, error) {
+	request := &warderv1.ListSecretReadersRequest{Namespace: namespace, Name: name, Only: only}
+	return session.FetchAllPages(client.Linearizable(c.Context()), secretService(c).ListSecretReaders, request)
+}

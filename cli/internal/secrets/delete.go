@@ -1,0 +1,90 @@
+package secrets
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/command"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+	"warder/internal/vaultorigin"
+)
+
+func newCredentialDeleteCmd(sess *session.Session, of noun) *cobra.Command {
+	var yes bool
+	request := &warderv1.DeleteCredentialRequest{}
+	cmd := &cobra.Command{
+		Use: "delete NAME", Short: "Delete a " + string(of) + " with all its versions",
+		Long: `Delete a ` + string(of) + `. Reads fail at once, programs that use it stop, and its name is free.
+
+The cluster keeps a secret for its recovery window, and "warder secret restore" brings it back. It keeps no key of an exchange.
+--destroy is final. It also destroys all that is kept under the name, even if the secret is deleted already.`,
+		Example: "  warder " + string(of) + " delete shop/db",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			request.Namespace, request.Name = namespace, name
+			if err := confirmDeletion(c, of, request, yes); err != nil {
+				return err
+			}
+			reply, err := c.Credentials.DeleteCredential(c.Context(), request)
+			if request.GetDestroy() && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD { // a cluster with an older node keeps nothing
+				request.Destroy = false
+				reply, err = c.Credentials.DeleteCredential(c.Context(), request)
+			}
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				t.Row(string(of) + " " + output.FullName(namespace, name) + " is deleted")
+				t.Row("undo: " + undoText(reply.GetRestorableUntil(), output.FullName(namespace, name)))
+			})
+		}),
+	}
+	cmd.Flags().BoolVar(&request.Destroy, "destroy", false, "keep nothing for the recovery window; this cannot be undone")
+	addRevisionFlag(cmd, &request.IfRevision)
+	command.AddYesFlag(cmd, &yes)
+	return cmd
+}
+
+func confirmDeletion(c *session.Client, of noun, request *warderv1.DeleteCredentialRequest, yes bool) error {
+	namespace, name := request.GetNamespace(), request.GetName()
+	if of == anyCredential {
+		warnOfDeadMan(c, namespace, name)
+	} else if err := checkIsSecret(c, namespace, name, "use warder credential delete, which cannot be undone"); err != nil {
+		return err
+	}
+	if !yes && input.IsTerminal(c.Stdin) {
+		logConsumers(c, namespace, name)
+	}
+	if request.GetDestroy() {
+		return c.ConfirmChange(yes, "permanently destroy every version of %s %s", of, c.Args[0])
+	}
+	return c.ConfirmChange(yes, "delete %s %s", of, c.Args[0])
+}
+
+// warnOfDeadMan says nothing to a caller who may not read the limit, and who can still delete the credential.
+func warnOfDeadMan(c *session.Client, namespace, name string) {
+	stored, _ := c.Risk.GetLimit(c.Context(), &warderv1.GetLimitRequest{Namespace: namespace, Name: name})
+	if stored.GetLimit().GetDeadMan() != nil {
+		c.Logf("warning: %s has a dead-man switch; without the credential, Warder cannot disarm the timer that cancels all open orders. "+
+			"To keep them, first run: warder limit set %[1]s --dead-man none", output.FullName(namespace, name))
+	}
+}
+
+// confirmDroppedFields asks at a terminal before a secret loses fields.
+func confirmDroppedFields(c *session.Client, request *warderv1.RotateCredentialRequest, yes bool) error {
+	if yes || request.GetKeepOtherFields() || !input.IsTerminal(c.Stdin) {
+		return nil
+	}
+	stored := readableCredential(c, request.GetNamespace(), request.GetName())
+	given := append(session.NamesOf(request.GetFields(), (*warderv1.SecretField).GetName), vaultorigin.Field)
+	for _, v := range stored.GetVersions() {
+		dropped := slices.DeleteFunc(v.GetFieldNames(), func(name string) bool { return slices.Contains(given, name) })
+		if stored.GetProfile() == staticProfile && v.GetNumber() == stored.GetActiveVersion() && len(dropped) > 0 {
+			logConsumers(c, request.GetNamespace(), request.GetName())
+			return c.ConfirmChange(false, "drop the fields %s, which warder secret update would keep", strings.Join(dropped, ", "))
+		}
+	}
+	return nil
+}

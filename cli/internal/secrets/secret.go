@@ -1,0 +1,149 @@
+package secrets
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// noun is the parent of a command that "warder credential" and "warder secret" share.
+type noun string
+
+const (
+	anyCredential noun = "credential"
+	secret        noun = "secret" // a credential of the profile static
+)
+
+func newSecretCmd(sess *session.Session) *cobra.Command {
+	named := func(cmd *cobra.Command) *cobra.Command {
+		return sess.CompleteArg(cmd, "credential.read", CredentialNames)
+	}
+	return command.Parent("secret", "Store passwords and other secrets, give access to them, and undo mistakes",
+		withHelp(newCredentialPutCmd(sess, secret), secretPutHelp),
+		named(newSecretGetCmd(sess)),
+		newSecretListCmd(sess),
+		named(withHelp(newCredentialShowCmd(sess), secretShowHelp)),
+		named(newSecretHistoryCmd(sess)),
+		named(withHelp(newCredentialRotateCmd(sess, secret), secretRotateHelp)),
+		named(withHelp(newCredentialUpdateCmd(sess, secret), secretUpdateHelp)),
+		named(newSecretAnnotateCmd(sess)),
+		named(newSecretAllowCmd(sess)),
+		named(newSecretDisallowCmd(sess)),
+		named(newSecretReadersCmd(sess)),
+		named(newCredentialDeleteCmd(sess, secret)),
+		named(newSecretRestoreCmd(sess)),
+		named(withHelp(newCredentialDestroyCmd(sess), secretDestroyHelp)),
+		newRecoveryWindowCmd(sess),
+		sameAsCredential(newCredentialImportCmd(sess), ".env shop/app"),
+		sameAsCredential(newCredentialExportCmd(sess), "shop/app --type env"),
+	)
+}
+
+type help struct{ short, long, example string }
+
+func withHelp(cmd *cobra.Command, h help) *cobra.Command {
+	cmd.Short, cmd.Long, cmd.Example = h.short, h.long, h.example
+	return cmd
+}
+
+func sameAsCredential(cmd *cobra.Command, arguments string) *cobra.Command {
+	long := cmd.Short + `. "warder credential ` + cmd.Name() + ` --help" has the details.`
+	return withHelp(cmd, help{cmd.Short, long, "  warder secret " + cmd.Name() + " " + arguments})
+}
+
+var (
+	secretPutHelp = help{"Store a new secret", `Store a new secret. It has up to 500 fields, with 1 MiB in all. You choose their names.
+
+Values are generated, or come from files, stdin or variables. A single line of text is stored without its line end, and all other
+data byte for byte. A secret with a PEM certificate expires with that certificate, unless you give --expires.`,
+		`  warder secret put shop/db --generate password
+  warder secret put shop/cards --field key=- --owner payments --expires 90d
+  warder secret put shop/tls --field tls.key=@tls.key --field tls.crt=@tls.crt`}
+	secretShowHelp   = help{"Show a secret's owner, expiry date, revision and versions", "", "  warder secret show shop/db"}
+	secretRotateHelp = help{"Replace all fields of a secret", `Store a new version that has only the fields that you give.
+
+The old version stays readable for its grace period, by default an hour. The cluster then keeps it for the recovery window, and
+"warder secret restore" brings it back. With --grace 0s, it is destroyed at once, and that cannot be undone.`,
+		`  warder secret rotate shop/db --generate password
+  warder secret rotate shop/db --field password=- --if-revision 42`}
+	secretUpdateHelp = help{"Change, add or remove fields, and keep the others", `Store a new version with the fields that you give.
+
+The node copies the other fields, so you need no right to read them. The old version is kept as with "warder secret rotate".`,
+		"  warder secret update shop/app --generate SESSION_KEY --remove OLD_API_KEY"}
+	secretDestroyHelp = help{"Destroy one version for good", `Destroy one version, even if it is active or kept. That cannot be undone.
+
+VERSION is a number, or an ID from "warder secret history". Other versions can have the same value, and so can earlier backups.`,
+		"  warder secret destroy shop/db 1"}
+)
+
+func secretService(c *session.Client) warderv1connect.SecretServiceClient {
+	return client.Service(c.Client, warderv1connect.NewSecretServiceClient)
+}
+
+func newSecretGetCmd(sess *session.Session) *cobra.Command {
+	var version uint32
+	cmd := &cobra.Command{
+		Use: "get NAME [FIELD]", Short: "Print a secret's values, or one of them",
+		Long: `Print a secret's values. That needs the action credential.reveal, and the audit log records it.
+
+With FIELD, the command prints that value exactly as it is stored, and adds a line end only on a terminal. With --format json,
+values are encoded in base64.`,
+		Example: "  warder secret get shop/db password",
+		RunE: func(_ *cobra.Command, args []string) error {
+			field := strings.Join(args[1:], "")
+			if len(args) > 1 && field == "" {
+				return failure.New("name a field, or leave it out to print all", "FIELD is empty")
+			}
+			return revealCredential(sess, args[0], version, field)
+		},
+	}
+	cmd.Flags().Uint32Var(&version, "version", 0, "print this version, which must be in its grace period (default: the active one)")
+	return cmd
+}
+
+func newSecretAnnotateCmd(sess *session.Session) *cobra.Command {
+	var metadata metadataFlags
+	request := &warderv1.AnnotateSecretRequest{}
+	cmd := &cobra.Command{
+		Use: "annotate NAME", Short: "Set a secret's description, owner or expiry date",
+		Long: `Set a secret's description, owner or expiry date. The values and the version stay the same.
+
+The date belongs to the active version. From 14 days before it, the status warns, and receivers get a message. Warder never refuses a
+read because of it.`,
+		Example: "  warder secret annotate shop/cards --owner payments --expires 2030-06-30",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			request.Namespace, request.Name, request.Metadata = namespace, name, metadata.message
+			reply, err := secretService(c).AnnotateSecret(c.Context(), request)
+			return c.ShowResponse(reply, err, func(t *output.Table) { addCredentialRows(t, reply.GetCredential()) })
+		}),
+	}
+	metadata.add(cmd)
+	addRevisionFlag(cmd, &request.IfRevision)
+	cmd.MarkFlagsOneRequired("description", "owner", "expires")
+	return cmd
+}
+
+// readableCredential returns a credential, or nil after any failure: whoever may change it need not be allowed to read it.
+func readableCredential(c *session.Client, namespace, name string) *warderv1.Credential {
+	if c.NeedsToken(c.Settings) || c.Config.Token != nil {
+		return nil
+	}
+	reply, _ := c.Credentials.GetCredential(c.Context(), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
+	return reply.GetCredential()
+}
+
+// checkIsSecret refuses an exchange's key, for which a command would not keep its promise.
+func checkIsSecret(c *session.Client, namespace, name, hint string) error {
+	if stored := readableCredential(c, namespace, name); stored != nil && stored.GetProfile() != staticProfile {
+		return failure.Refusal(hint, "not done: %s is a key of the exchange %s", output.FullName(namespace, name), stored.GetProfile())
+	}
+	return nil
+}

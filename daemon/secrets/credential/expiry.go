@@ -1,0 +1,120 @@
+package credential
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"slices"
+	"time"
+
+	"warder/daemon/core/upgrade"
+	"warder/internal/vaultorigin"
+	"warder/internal/version"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// expiryNotice is how long before its expiry date a secret needs a replacement.
+const expiryNotice = 14 * 24 * time.Hour
+
+// IsExpiring reports whether the active version expires soon, or has expired.
+func (c Credential) IsExpiring(now time.Time) bool {
+	expires := c.Active().Expires
+	return !expires.IsZero() && expires.Sub(now) < expiryNotice
+}
+
+// Expiring returns the secrets that expire soon or have expired, the earliest first. They have only their active version.
+func (s *Store) Expiring(ctx context.Context, now time.Time) (found []Credential, err error) {
+	err = s.readIndex(ctx, func(x *index) {
+		for _, c := range x.dated {
+			if c.IsExpiring(now) {
+				found = append(found, c)
+			}
+		}
+	})
+	slices.SortFunc(found, func(a, b Credential) int {
+		return cmp.Or(a.Active().Expires.Compare(b.Active().Expires), cmp.Compare(a.Handle.String(), b.Handle.String()))
+	})
+	return found, err
+}
+
+// CertificateExpiry returns the earliest expiry date of the PEM certificates in the values, or zero.
+func (v Values) CertificateExpiry() (earliest time.Time) {
+	for _, value := range v {
+		for block, rest := pem.Decode(value.Reveal()); block != nil; block, rest = pem.Decode(rest) {
+			certificate, err := x509.ParseCertificate(block.Bytes)
+			if err == nil && (earliest.IsZero() || certificate.NotAfter.Before(earliest)) {
+				earliest = certificate.NotAfter
+			}
+			clear(block.Bytes) // it may be a private key
+		}
+	}
+	return earliest
+}
+
+// inheritedExpiry returns the dates of the version from which a change keeps a field, because that may be the field that expires.
+func inheritedExpiry(entry keystore.Entry, change Change, kept Values) versionInfo {
+	source, _ := entry.Active()
+	if change.From != 0 {
+		source, _ = entry.Version(change.From) // its fields were read
+	}
+	for name := range kept {
+		if _, isReplaced := change.Values[name]; !isReplaced && name != vaultorigin.Field {
+			info, _ := versionInfoOf(source) // a damaged record has no dates
+			return versionInfo{Expires: info.Expires, CertificateExpires: info.CertificateExpires}
+		}
+	}
+	return versionInfo{}
+}
+
+// DateOldCertificates gives an expiry date to the certificates that releases before 0.6.0 have stored. It reports whether it has seen all
+// of them, which it does not while the cluster is being upgraded.
+func (s *Store) DateOldCertificates(ctx context.Context) (isDone bool, err error) {
+	var old []keystore.Ref
+	err = s.db.View(ctx, func(tx *kv.Tx) (err error) {
+		isDone, err = upgrade.Enabled(tx, version.Release060)
+		if !isDone {
+			return err
+		}
+		for entry, err := range keystore.ListAll(tx, Kind) {
+			if err != nil || ctx.Err() != nil {
+				return cmp.Or(err, ctx.Err())
+			}
+			if !missingDate(tx, entry).IsZero() {
+				old = append(old, entry.Ref)
+			}
+		}
+		return nil
+	})
+	for _, ref := range old {
+		err = errors.Join(err, s.db.Update(ctx, func(tx *kv.Tx) error {
+			entry, err := keystore.Get(tx, ref)
+			date := missingDate(tx, entry)
+			if date.IsZero() {
+				return err
+			}
+			err = editActive(entry, func(v *versionInfo) error {
+				v.CertificateExpires = date
+				return nil
+			})
+			return cmp.Or(err, noteOwnChange(tx, entry))
+		}))
+	}
+	return isDone && err == nil, err
+}
+
+// missingDate returns the expiry date that an entry's active version lacks. It is zero if there is none, or if the entry is damaged.
+func missingDate(tx *kv.Tx, entry keystore.Entry) time.Time {
+	active, _ := entry.Active()
+	info, _ := infoOf(entry)
+	v, err := versionInfoOf(active)
+	if err != nil || info.Profile != Static || v.ID != "" || !v.CertificateExpires.IsZero() {
+		return time.Time{}
+	}
+	material, _, _ := keystore.Material(tx, entry.Ref, 0)
+	defer material.Wipe()
+	values, _ := decode(material)
+	return values.CertificateExpiry()
+}

@@ -1,0 +1,192 @@
+package credential
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/problem"
+	"warder/internal/version"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+var (
+	historyHint   = problem.Hint("warder secret history lists the versions, with their numbers and IDs")
+	errNotKept    = problem.Public(problem.NotFound, "no such version is kept", historyHint)
+	errAmbiguous  = problem.Public(problem.InvalidArgument, "the version is ambiguous", historyHint)
+	errNotRestore = problem.Public(problem.IllegalState, "nothing was restored", historyHint)
+)
+
+// History is all that is stored under one name at one time, without values.
+type History struct {
+	Credential               // has only its Handle if the name is free
+	Window     time.Duration // the cluster's recovery window
+
+	entry keystore.Entry
+	kept  []PastVersion // in the order in which they were kept
+	now   time.Time
+}
+
+// PastVersion is a version in a [History].
+type PastVersion struct {
+	Version
+	IsKept    bool
+	IsDeleted bool      // it belongs to a deleted secret
+	Until     time.Time // the end of the time in which it can be restored; zero if it is active, or destroyed for good
+
+	kept keptInfo
+}
+
+// ReadHistory returns the history of a name, which may be empty. It leaves out what is past the recovery window.
+func ReadHistory(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) {
+	h = &History{Credential: Credential{Handle: name}, now: now}
+	h.entry, err = keystore.Get(tx, name.ref())
+	if err == nil {
+		h.Credential, err = fromEntry(name, h.entry)
+	}
+	if err != nil && !errors.Is(err, keystore.ErrNotFound) {
+		return h, err
+	}
+	h.Window, _, err = RecoveryWindow(tx)
+	if h.Window == 0 {
+		return h, err
+	}
+	h.kept, err = kvread.Collect(keystore.List(tx, keptKind, name.String()), fromKeptEntry)
+	h.kept = slices.DeleteFunc(h.kept, func(v PastVersion) bool { return !v.kept.Removed.Add(h.Window).After(now) })
+	slices.SortFunc(h.kept, func(a, b PastVersion) int { return a.kept.Order - b.kept.Order })
+	return h, err
+}
+
+// History is [ReadHistory] in a transaction of its own.
+func (s *Store) History(ctx context.Context, name Handle, now time.Time) (*History, error) {
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) (*History, error) { return ReadHistory(tx, name, now) })
+}
+
+// Exists reports whether a credential has the name.
+func (h *History) Exists() bool { return len(h.Versions) > 0 }
+
+// All returns the versions of the present credential, and then those that are kept of deleted secrets. The newest comes first.
+func (h *History) All() (all []PastVersion) {
+	for _, v := range slices.Backward(h.Versions) {
+		until := v.Ends
+		if v.State == keystore.Retired && h.hasRoomFor(v.Number) {
+			until = until.Add(h.Window)
+		}
+		if !until.After(h.now) || h.Profile != Static {
+			until = time.Time{}
+		}
+		all = append(all, PastVersion{Version: v, Until: until})
+	}
+	for _, v := range slices.Backward(h.kept) {
+		v.Until = v.kept.Removed.Add(h.Window)
+		if at := slices.IndexFunc(all, func(present PastVersion) bool { return present.ID == v.ID }); at >= 0 {
+			v.Version = all[at].Version
+			all[at] = v
+		} else {
+			v.IsDeleted = !h.Exists() || v.Number >= h.Versions[0].Number || v.kept.WasActive // a full entry forgets its oldest versions
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// Selector chooses a version in a [History]. The zero Selector chooses the one that was active at the last deletion.
+type Selector struct {
+	Number uint32 // of the present credential or, if that has no such version, of a deleted secret
+	KeptID string
+}
+
+// Find returns the version that a selector chooses.
+func (h *History) Find(which Selector) (PastVersion, error) {
+	found := slices.DeleteFunc(h.All(), func(v PastVersion) bool {
+		return which.Number != 0 && v.Number != which.Number || which.KeptID != "" && (!v.IsKept || v.ID != which.KeptID) ||
+			which == Selector{} && !v.kept.WasActive
+	})
+	switch {
+	case len(found) == 0 && which == Selector{}:
+		return PastVersion{}, fmt.Errorf("%w: no deletion can be undone; for a replaced value, name its version", errNotKept)
+	case len(found) == 0 && !h.Exists() && len(h.kept) == 0:
+		return PastVersion{}, keystore.ErrNotFound
+	case len(found) == 0:
+		return PastVersion{}, errNotKept
+	case len(found) > 1 && which.Number != 0 && found[0].IsDeleted:
+		return PastVersion{}, fmt.Errorf("%w: %d deleted secrets had a version %d; name it by its ID", errAmbiguous, len(found), which.Number)
+	}
+	return found[0], nil
+}
+
+// findRestorable is [History.Find] for [Store.Restore].
+func (h *History) findRestorable(which Selector) (PastVersion, error) {
+	v, err := h.Find(which)
+	switch {
+	case err != nil:
+	case h.Exists() && h.Profile != Static:
+		err = fmt.Errorf("%w: the name belongs to a credential of the profile %s", errNotRestore, h.Profile)
+	case v.State == keystore.Active:
+		err = fmt.Errorf("%w: version %d is active; name a version of a deleted secret by its ID", errNotRestore, v.Number)
+	case v.Until.IsZero():
+		err = fmt.Errorf("%w: version %d", keystore.ErrDestroyed, v.Number)
+	case which == Selector{} && slices.ContainsFunc(h.All(), func(later PastVersion) bool { return later.RestoredFrom == v.ID }):
+		err = fmt.Errorf("%w: the last deletion that is kept was undone already; name a version", errNotRestore)
+	}
+	return v, err
+}
+
+// emptyEntry returns an entry without versions for the secret to which a kept version belonged.
+func (v PastVersion) emptyEntry(h Handle) keystore.Entry {
+	return keystore.Entry{Ref: h.ref(), Info: entryInfo{Profile: Static, Labels: v.kept.Labels}.encode()}
+}
+
+// Restore stores an earlier value as a new version, and returns the secret and that earlier version. It uses the change's Grace, By and
+// IfRevision. A deleted secret also gets its labels back.
+func (s *Store) Restore(ctx context.Context, h Handle, which Selector, change Change, now time.Time) (Credential, Version, error) {
+	var source PastVersion
+	restored, err := s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
+		entry, err := getUnchanged(tx, h, change.IfRevision)
+		if err != nil && !errors.Is(err, keystore.ErrNotFound) {
+			return entry, err
+		}
+		history, err := ReadHistory(tx, h, now)
+		if err := cmp.Or(err, requireFeature(tx, version.Release060, "restoring a secret")); err != nil {
+			return entry, err
+		}
+		source, err = history.findRestorable(which)
+		if err != nil {
+			return entry, err
+		}
+		if !history.Exists() {
+			entry = source.emptyEntry(h)
+		}
+		return source.addTo(tx, h, entry, change, now)
+	})
+	return restored, source.Version, err
+}
+
+// addTo copies the version's value and expiry date into a new version of an entry.
+func (v PastVersion) addTo(tx *kv.Tx, h Handle, entry keystore.Entry, change Change, now time.Time) (keystore.Entry, error) {
+	ref, number := h.ref(), v.Number
+	if v.IsKept {
+		ref, number = h.keptRef(v.ID), 0
+	}
+	material, stored, err := keystore.Material(tx, ref, number)
+	if err != nil {
+		return entry, err
+	}
+	defer material.Wipe()
+	values, err := decode(material)
+	if err != nil {
+		return entry, err
+	}
+	inherited, _ := versionInfoOf(stored) // ReadHistory has decoded it
+	inherited.RestoredFrom = v.ID
+	info, err := describeVersion(tx, &entry, change, values, inherited)
+	if err != nil {
+		return entry, err
+	}
+	return keystore.AddVersion(tx, entry, material, info, now, now.Add(change.Grace))
+}

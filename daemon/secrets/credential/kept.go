@@ -1,0 +1,141 @@
+package credential
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/problem"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// A kept version is a keystore entry of another kind, so no code that reads credentials can find it. The entry's namespace is the secret's
+// full name, its name is the version's ID, and its only version has the original's info and time.
+const keptKind = "kept-secret"
+
+const (
+	// MaxKept is how many versions are kept under one name. Further ones are not kept, so that many writes push out nothing.
+	MaxKept = 100
+	// deletionReserve is further room, which only the active version of a deleted secret can use.
+	deletionReserve = 20
+	// maxCopied is the number of bytes after which a transaction copies no further retired version. It then still fits into one batch.
+	maxCopied = 1 << 20
+)
+
+var errCannotKeep = problem.Public(problem.IllegalState, "its value is damaged, so the deletion could not be undone",
+	problem.Hint("delete it with --destroy"))
+
+// keptInfo is the metadata of a kept version, which is stored as JSON.
+type keptInfo struct {
+	Order     int       `json:"order"` // rises under one name, whatever the clocks say
+	Number    uint32    `json:"number"`
+	Removed   time.Time `json:"removed"`              // the start of its recovery window
+	WasActive bool      `json:"was_active,omitempty"` // when its secret was deleted
+	Labels
+}
+
+func (h Handle) keptRef(id string) keystore.Ref {
+	return keystore.Ref{Kind: keptKind, Namespace: h.String(), Name: id}
+}
+
+func fromKeptEntry(entry keystore.Entry) (v PastVersion, err error) {
+	if err := json.Unmarshal(entry.Info, &v.kept); err != nil {
+		return v, fmt.Errorf("%w: cannot decode the record of %s: %w", ErrInvalid, entry.Ref, err)
+	}
+	stored, _ := entry.Active()
+	v.Version, err = fromVersion(stored)
+	v.Number, v.ID, v.State, v.IsKept = v.kept.Number, entry.Ref.Name, keystore.Destroyed, true
+	return v, err
+}
+
+// hasRoomFor reports whether a version of the present secret is kept when its grace period ends. Older versions have the first claim,
+// even if their grace period ends later.
+func (h *History) hasRoomFor(number uint32) bool {
+	used := len(h.kept)
+	for _, v := range h.entry.Versions {
+		if v.State == keystore.Retired && v.Number < number {
+			used++
+		}
+	}
+	return h.Window > 0 && h.Profile == Static && used < MaxKept
+}
+
+// KeepsDeleted reports whether a deletion would keep the active version.
+func (h *History) KeepsDeleted() bool {
+	return h.Window > 0 && h.Profile == Static && len(h.kept) < MaxKept+deletionReserve
+}
+
+// KeepsReplaced reports whether the active version would be kept after a new version and a grace period.
+func (h *History) KeepsReplaced() bool { return h.hasRoomFor(h.ActiveVersion()) }
+
+// endVersions destroys the retired versions that selects chooses, and keeps those for which there is room. isDone is false if the
+// transaction cannot take them all.
+func (h *History) endVersions(tx *kv.Tx, selects func(keystore.Version) bool) (count int, isDone bool, err error) {
+	if err := noteOwnChange(tx, h.entry); err != nil {
+		return 0, false, err
+	}
+	copied := 0
+	for _, v := range h.entry.Versions {
+		if !selects(v) {
+			continue
+		}
+		if copied >= maxCopied {
+			return count, false, nil
+		}
+		if h.hasRoomFor(v.Number) {
+			size, err := h.keep(tx, v)
+			if err != nil && !errors.Is(err, errCannotKeep) {
+				return 0, false, err
+			}
+			copied += size
+		}
+		h.entry, err = keystore.Destroy(tx, h.entry.Ref, v.Number, h.now)
+		if err != nil {
+			return 0, false, err
+		}
+		count++
+	}
+	return count, true, nil
+}
+
+// keep copies a version that is about to be destroyed, and returns the size of the copy.
+func (h *History) keep(tx *kv.Tx, v keystore.Version) (size int, _ error) {
+	material, _, err := keystore.Material(tx, h.entry.Ref, v.Number)
+	if errors.Is(err, keystore.ErrDamaged) || errors.Is(err, kv.ErrDamaged) {
+		return 0, errCannotKeep
+	} else if err != nil {
+		return 0, err
+	}
+	defer material.Wipe()
+	info := keptInfo{Number: v.Number, Removed: h.now.UTC(), WasActive: v.State == keystore.Active, Labels: h.Labels}
+	if gracePeriodEnded(v, h.now) {
+		info.Removed = v.Destroyed
+	}
+	if len(h.kept) > 0 {
+		info.Order = h.kept[len(h.kept)-1].kept.Order + 1
+	}
+	encoded, err := json.Marshal(info)
+	if err != nil {
+		return 0, err
+	}
+	version, _ := fromVersion(v) // ReadHistory has decoded it
+	h.kept = append(h.kept, PastVersion{Version: version, kept: info})
+	_, err = keystore.Create(tx, h.Handle.keptRef(version.ID), encoded, material, v.Info, v.Created)
+	return material.Len() + len(encoded) + len(v.Info), err
+}
+
+// destroyKept destroys all versions that are kept under a name, and returns their number.
+func destroyKept(tx *kv.Tx, h Handle) (count int, _ error) {
+	for entry, err := range keystore.List(tx, keptKind, h.String()) {
+		if err == nil {
+			err = keystore.Delete(tx, entry.Ref)
+		}
+		if err != nil {
+			return 0, err
+		}
+		count++
+	}
+	return count, nil
+}

@@ -1,0 +1,108 @@
+package credential
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/core/effect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// Labels tell people what a secret is for, and whom to ask about it.
+type Labels struct {
+	Description string `json:"description,omitempty"`
+	Owner       string `json:"owner,omitempty"`
+}
+
+// Metadata is a change of a secret's labels, and of its active version's expiry date. Nil fields change nothing.
+type Metadata struct {
+	Description, Owner *string
+	Expires            *time.Time // the zero time means never
+}
+
+// apply changes an entry's info and that of a version in memory.
+func (m Metadata) apply(tx *kv.Tx, entry *keystore.Entry, v *versionInfo) error {
+	if m == (Metadata{}) {
+		return nil
+	}
+	info, err := infoOf(*entry)
+	if err != nil {
+		return err
+	}
+	const what = "a description, an owner or an expiry date"
+	if info.Profile != Static {
+		return fmt.Errorf("%w: only the profile %s can have %s", ErrInvalid, Static, what)
+	}
+	if m.Expires != nil && (m.Expires.Year() < 1 || m.Expires.Year() > 9999) {
+		return fmt.Errorf("%w: the expiry date must be in the years 1 to 9999", ErrInvalid)
+	}
+	info.Labels = Labels{*cmp.Or(m.Description, &info.Description), *cmp.Or(m.Owner, &info.Owner)}
+	if text := info.Description + info.Owner; text != effect.OneLine(text) { // reminders quote the owner
+		return fmt.Errorf("%w: the description and the owner must each be one line, without control characters", ErrInvalid)
+	}
+	entry.Info, v.Expires = info.encode(), cmp.Or(m.Expires, v.Expires)
+	return requireFeature(tx, version.Release060, what)
+}
+
+// describeVersion returns the stored info of a new version, and sets the entry's labels. inherited is what it takes from another version.
+func describeVersion(tx *kv.Tx, entry *keystore.Entry, change Change, values Values, inherited versionInfo) ([]byte, error) {
+	v := versionInfo{Fields: slices.Sorted(maps.Keys(values)), RestoredFrom: inherited.RestoredFrom}
+	isEnabled, err := upgrade.Enabled(tx, version.Release060)
+	if err != nil {
+		return nil, err
+	}
+	if info, _ := infoOf(*entry); isEnabled && info.Profile == Static { // the caller has decoded it
+		v.ID, v.CertificateExpires = "v"+strings.ToLower(rand.Text()[:9]), values.CertificateExpiry()
+		if change.By != (identity.Principal{}) {
+			v.By = change.By.String()
+		}
+		if v.CertificateExpires.Equal(inherited.CertificateExpires) { // a new certificate brings its own date
+			v.Expires = inherited.Expires
+		}
+	}
+	if err := change.Metadata.apply(tx, entry, &v); err != nil {
+		return nil, err
+	}
+	return json.Marshal(v)
+}
+
+// Annotate changes a secret's metadata, and keeps its values. For ifRevision, see [Change].
+func (s *Store) Annotate(ctx context.Context, h Handle, m Metadata, ifRevision *uint64) (Credential, error) {
+	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
+		entry, err := getUnchanged(tx, h, ifRevision)
+		if err == nil {
+			err = editActive(entry, func(v *versionInfo) error { return m.apply(tx, &entry, v) })
+		}
+		if err != nil {
+			return entry, err
+		}
+		return keystore.SetInfo(tx, entry, entry.Info)
+	})
+}
+
+// editActive changes the info of an entry's active version in memory.
+func editActive(entry keystore.Entry, edit func(*versionInfo) error) error {
+	at := slices.IndexFunc(entry.Versions, func(v keystore.Version) bool { return v.State == keystore.Active })
+	if at < 0 {
+		return keystore.ErrNoActiveVersion
+	}
+	info, err := versionInfoOf(entry.Versions[at])
+	if err == nil {
+		err = edit(&info)
+	}
+	if err == nil {
+		entry.Versions[at].Info, err = json.Marshal(info)
+	}
+	return err
+}

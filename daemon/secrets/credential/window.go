@@ -1,0 +1,138 @@
+package credential
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const defaultWindow = 30 * 24 * time.Hour
+
+type windowRecord struct {
+	Window time.Duration `json:"window"`
+}
+
+func windowKey() kv.Key { return kv.K("secret-recovery", "window") }
+
+// InitCluster gives a new cluster its recovery window. An upgraded cluster has none, because its users expect a deletion to be final.
+func InitCluster(tx *kv.Tx) error { return kvjson.Put(tx, windowKey(), windowRecord{defaultWindow}) }
+
+// RecoveryWindow returns how long the cluster keeps deleted and replaced secrets, and whether that was ever set.
+func RecoveryWindow(tx *kv.Tx) (window time.Duration, isSet bool, _ error) {
+	if isEnabled, err := upgrade.Enabled(tx, version.Release060); !isEnabled {
+		return 0, false, err
+	}
+	var stored windowRecord
+	isSet, err := kvjson.Find(tx, windowKey(), &stored)
+	return stored.Window, isSet, err
+}
+
+// RecoveryWindow returns the window of [RecoveryWindow].
+func (s *Store) RecoveryWindow(ctx context.Context) (time.Duration, error) {
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) (time.Duration, error) {
+		window, _, err := RecoveryWindow(tx)
+		return window, err
+	})
+}
+
+// SetRecoveryWindow sets the window, and destroys what is past it. Only the transaction that sets it calls check.
+func (s *Store) SetRecoveryWindow(ctx context.Context, window time.Duration, now time.Time, check func(*kv.Tx) error) error {
+	if err := s.destroyPastWindow(ctx, now); err != nil { // a longer window must bring nothing back
+		return err
+	}
+	err := s.db.Update(kv.WithCheck(ctx, check), func(tx *kv.Tx) error {
+		return cmp.Or(upgrade.Require(tx, version.Release060, "a recovery window"), kvjson.Put(tx, windowKey(), windowRecord{window}))
+	})
+	if err != nil {
+		return err
+	}
+	return kv.WrapPostCommitReadError(s.destroyPastWindow(ctx, now))
+}
+
+// FindWindowChange reports that a restore would bring back another recovery window.
+func FindWindowChange(earlier, later *kv.Tx, report func(object, change string)) error {
+	before, _, err1 := RecoveryWindow(earlier)
+	after, _, err2 := RecoveryWindow(later)
+	if before != after {
+		report("the recovery window of secrets", "was changed from "+before.String()+" to "+after.String())
+	}
+	return errors.Join(err1, err2)
+}
+
+// keptIndex has the kept versions of all names, so that the sweep need not read them each time.
+type keptIndex struct {
+	mu      sync.Mutex // guards all fields
+	records *kv.Follower
+	all     map[kv.Target]keptVersion
+}
+
+type keptVersion struct {
+	ref     keystore.Ref
+	removed time.Time
+}
+
+func (x *keptIndex) list(ctx context.Context) ([]keptVersion, error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	err := x.records.CatchUp(ctx, func() { x.all = map[kv.Target]keptVersion{} }, func(_ *kv.Tx, change kv.Change) error {
+		delete(x.all, change.Target)
+		if change.Item == nil {
+			return nil
+		}
+		entry, err := keystore.EntryOf(*change.Item)
+		if err != nil {
+			return err
+		}
+		v, err := fromKeptEntry(entry)
+		x.all[change.Target] = keptVersion{entry.Ref, v.kept.Removed}
+		return err
+	})
+	return slices.Collect(maps.Values(x.all)), err
+}
+
+// KeptNames returns the names under which versions are kept, as "namespace/name".
+func (s *Store) KeptNames(ctx context.Context) ([]string, error) {
+	all, err := s.kept.list(ctx)
+	names := map[string]bool{}
+	for _, v := range all {
+		names[v.ref.Namespace] = true
+	}
+	return slices.Collect(maps.Keys(names)), err
+}
+
+func (s *Store) destroyPastWindow(ctx context.Context, now time.Time) error {
+	all, err := s.kept.list(ctx)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	window, err := s.RecoveryWindow(ctx)
+	past := slices.DeleteFunc(all, func(v keptVersion) bool { return window > 0 && v.removed.Add(window).After(now) })
+	for some := range slices.Chunk(past, MaxKept) {
+		if err != nil {
+			break
+		}
+		err = s.db.Update(ctx, func(tx *kv.Tx) error {
+			if present, _, err := RecoveryWindow(tx); err != nil || present > window {
+				return err
+			}
+			for _, v := range some {
+				if err := keystore.Delete(tx, v.ref); err != nil && !errors.Is(err, keystore.ErrNotFound) {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	return err
+}

@@ -1,0 +1,72 @@
+package secrets
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/review"
+	"warder/daemon/core/rpc"
+)
+
+func (s secretService) ListSecretReaders(
+	ctx context.Context, request *warderv1.ListSecretReadersRequest,
+) (*warderv1.ListSecretReadersResponse, error) {
+	secret, err := rpc.NamedResource(policy.Credential, request)
+	if err != nil {
+		return nil, err
+	}
+	facts, err := Stores{Credentials: s.credentials}.factsForReview(ctx, secret, s.clock())
+	if err != nil {
+		return nil, err
+	}
+	among, err := s.possibleReaders(ctx, request.GetOnly())
+	if err != nil {
+		return nil, err
+	}
+	reviewer := review.Node{Policies: s.policies.Latest(ctx), Sees: new(rpc.CallerOf(ctx)).Sees}
+	if reviewer.Policies.Err() != nil {
+		return nil, access.ErrNotReady // and not that nobody may read it
+	}
+	all := reviewer.Readers(among, secret, facts)
+	readers, next, err := rpc.Paginate(all, request.GetPageSize(), request.GetPageToken(), (*warderv1.SecretUser).GetIdentity)
+	return &warderv1.ListSecretReadersResponse{Readers: readers, NextPageToken: next}, err
+}
+
+// possibleReaders returns the identities that a request's field "only" selects, in the form of [review.Node.Readers].
+func (s secretService) possibleReaders(ctx context.Context, only string) ([]registry.Identity, error) {
+	where := func(keep func(registry.Identity) bool) (found []registry.Identity) {
+		for known := range s.node.Identities.All() {
+			if known.Principal.Kind != identity.Device && keep(known) {
+				found = append(found, known)
+			}
+		}
+		return found
+	}
+	if only == "" {
+		return where(func(known registry.Identity) bool { return known.State == registry.Enabled }), nil
+	}
+	who, err := identity.ParsePrincipal(strings.Replace(only, "group:", "workload:", 1))
+	switch {
+	case err != nil:
+		return nil, err
+	case !rpc.Sees(ctx, who.Namespace): // the result would reveal its groups
+		return nil, access.ErrForeign
+	case !strings.HasPrefix(only, "group:"):
+		known, _ := s.node.Identities.Lookup(who)
+		return []registry.Identity{{Principal: who, Groups: known.Groups}}, nil
+	}
+	members := where(func(known registry.Identity) bool {
+		return known.Principal.Namespace == who.Namespace && slices.Contains(known.Groups, who.Name)
+	})
+	for _, kind := range []identity.Kind{identity.Operator, identity.Workload} {
+		anyone := identity.Principal{Kind: kind, Namespace: who.Namespace}
+		members = append(members, registry.Identity{Principal: anyone, Groups: []identity.Name{who.Name}})
+	}
+	return members, nil
+}

@@ -1,0 +1,174 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+var (
+	credentialRestore = policy.Declare(policy.ActionSpec{
+		Name: "credential.restore", Resources: []policy.ResourceType{policy.Credential}, Principals: []identity.Kind{identity.Operator},
+		Feature: version.Release060, ForEmergencies: true, MayDestroy: true, Doc: "bring back a deleted or replaced secret",
+	})
+	setRecoveryWindow = policy.Declare(policy.ActionSpec{
+		Name: "cluster.recovery-window", Resources: []policy.ResourceType{policy.Cluster}, Principals: []identity.Kind{identity.Operator},
+		Feature: version.Release060, MayDestroy: true, Doc: "set how long deleted and replaced secrets are kept",
+	})
+)
+
+type secretService struct {
+	credentialService // only for its store, its conversions and its resolver
+	node              *feature.Node
+}
+
+// secretParts serves warder.v1.SecretService, and reminds of secrets that expire.
+func secretParts(n *feature.Node, credentials *credential.Store) feature.Parts {
+	s := secretService{credentialService{credentials: credentials, policies: n.Policies, clock: n.Clock, lister: rpc.NewLister()}, n}
+	byName := rpc.TargetByName(policy.Credential)
+	rows := rpc.Rows{
+		"ListSecrets": {
+			Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.OperatorTarget,
+			Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.CredentialReveal}},
+		},
+		"GetSecretHistory": {
+			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath,
+			HasVaultPath: true,
+		},
+		"ListSecretReaders": {Action: policy.PolicyTest, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"AnnotateSecret": {
+			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName, ForWorkloads: true,
+			Judge: withHistory(n.Clock, judgeAnnotation), JudgedFields: 8,
+		},
+		"RestoreSecret": {
+			Action: credentialRestore, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName,
+			Judge: withHistory(n.Clock, judgeRestore), JudgedFields: 5, Asks: access.Asks{access.MayNeed: {policy.CredentialRotate}},
+		},
+		"GetRecoveryWindow": {Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.OperatorTarget},
+		"SetRecoveryWindow": {
+			Action: setRecoveryWindow, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ClusterTarget,
+			Judge: judgeWindow, JudgedFields: 1,
+		},
+	}
+	return feature.Parts{
+		Name:     "secret-recovery",
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.SecretServiceHandler](warderv1connect.NewSecretServiceHandler, s, rows)},
+		Jobs:     []feature.Job{s.datingJob()},
+		Attention: attention.Sources{
+			{For: attention.Status | attention.Diagnosis, Check: warderv1.Check_CHECK_KEYS, Most: rpc.MaxNotices, Find: s.expiring},
+			{For: attention.Messages, Find: s.newlyExpiring},
+			{For: attention.Diagnosis, Check: warderv1.Check_CHECK_KEYS, Find: s.missingWindow},
+		},
+	}
+}
+
+func (s secretService) GetSecretHistory(
+	ctx context.Context, _ *warderv1.GetSecretHistoryRequest,
+) (*warderv1.GetSecretHistoryResponse, error) {
+	history, err := s.credentials.History(ctx, AuthorizedCredential(ctx), s.clock())
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.GetSecretHistoryResponse{}
+	if history.Exists() {
+		response.Credential = s.fromCredential(ctx, history.Credential)
+		response.Credential.Versions = nil
+	}
+	for _, v := range history.All() {
+		message := &warderv1.SecretVersion{
+			Version: fromCredentialVersion(v.Version), RestorableUntil: rpc.Timestamp(v.Until), Deleted: v.IsDeleted, Restored: v.RestoredFrom != "",
+		}
+		if v.IsKept {
+			message.KeptId = v.ID
+		}
+		if rpc.Sees(ctx, history.Handle.Namespace) {
+			message.StoredBy = v.By
+		}
+		response.Versions = append(response.Versions, message)
+	}
+	if len(response.GetVersions()) == 0 {
+		return nil, fmt.Errorf("%w: %s", credential.ErrNotFound, history.Handle)
+	}
+	return response, nil
+}
+
+func (s secretService) AnnotateSecret(
+	ctx context.Context, request *warderv1.AnnotateSecretRequest,
+) (*warderv1.AnnotateSecretResponse, error) {
+	stored, err := s.credentials.Annotate(rpc.Rejudging(ctx), AuthorizedCredential(ctx), toMetadata(request.GetMetadata()), request.IfRevision)
+	return &warderv1.AnnotateSecretResponse{Credential: s.fromCredential(ctx, stored)}, err
+}
+
+func (s secretService) RestoreSecret(ctx context.Context, request *warderv1.RestoreSecretRequest) (*warderv1.RestoreSecretResponse, error) {
+	change := credential.Change{Grace: defaultGrace, By: rpc.CallerOf(ctx).Principal, IfRevision: request.IfRevision}
+	stored, source, err := s.credentials.Restore(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), change, s.clock())
+	return &warderv1.RestoreSecretResponse{
+		Credential: s.fromCredential(ctx, stored), Source: fromCredentialVersion(source), RestorableUntil: s.replacedUntil(ctx, stored),
+	}, err
+}
+
+func (s secretService) GetRecoveryWindow(
+	ctx context.Context, _ *warderv1.GetRecoveryWindowRequest,
+) (*warderv1.GetRecoveryWindowResponse, error) {
+	window, err := s.credentials.RecoveryWindow(ctx)
+	return &warderv1.GetRecoveryWindowResponse{Window: durationpb.New(window)}, err
+}
+
+func (s secretService) SetRecoveryWindow(
+	ctx context.Context, request *warderv1.SetRecoveryWindowRequest,
+) (*warderv1.SetRecoveryWindowResponse, error) {
+	rejudge := func(tx *kv.Tx) error { return rpc.GrantOf(ctx).Rejudge(ctx, tx) }
+	err := s.credentials.SetRecoveryWindow(ctx, request.GetWindow().AsDuration(), s.clock(), rejudge)
+	return &warderv1.SetRecoveryWindowResponse{Window: request.GetWindow()}, err
+}
+
+// replacedUntil returns until when the version before a secret's newest one can be restored.
+func (s credentialService) replacedUntil(ctx context.Context, stored credential.Credential) *timestamppb.Timestamp {
+	if stored.Profile != credential.Static || len(stored.Versions) < 2 {
+		return nil
+	}
+	replaced := stored.Versions[len(stored.Versions)-2]
+	history, err := s.credentials.History(ctx, stored.Handle, s.clock())
+	if err != nil {
+		return rpc.Timestamp(replaced.Ends) // the change is made, and this much is certain
+	}
+	found, _ := history.Find(credential.Selector{Number: replaced.Number}) // somebody may have destroyed it since
+	return rpc.Timestamp(found.Until)
+}
+
+func selectorOf(message any) credential.Selector {
+	request := message.(interface {
+		GetVersion() uint32
+		GetKeptId() string
+	})
+	return credential.Selector{Number: request.GetVersion(), KeptID: request.GetKeptId()}
+}
+
+func toMetadata(message *warderv1.SecretMetadata) (m credential.Metadata) {
+	switch {
+	case message == nil:
+		return m
+	case message.GetExpiresAt() != nil:
+		m.Expires = new(message.GetExpiresAt().AsTime())
+	case message.GetNeverExpires():
+		m.Expires = new(time.Time)
+	}
+	m.Description, m.Owner = message.Description, message.Owner
+	return m
+}
