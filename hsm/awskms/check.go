@@ -47,7 +47,7 @@ func Check(ctx context.Context, c Config, waiting func(error)) (Report, error) {
 	report.NodeKey = try(func() error {
 		key, err := t.NodeKey(ctx)
 		if err == nil {
-			_, err = key.Sign(ctx, make([]byte, hsm.DigestSize))
+			_, err = key.(nodeKey).sign(ctx, make([]byte, hsm.DigestSize))
 		}
 		return err
 	})
@@ -56,15 +56,15 @@ func Check(ctx context.Context, c Config, waiting func(error)) (Report, error) {
 
 // deleteTrialKey schedules the deletion of the one key that all notes are about.
 func (t *token) deleteTrialKey(ctx context.Context) error {
-	var id string
-	for _, trial := range t.notes.byAlias {
-		id = trial.KeyID
+	var name, id string
+	for alias, trial := range t.notes.byAlias {
+		name, id = alias, trial.KeyID
 	}
-	clear(t.notes.byAlias)
+	defer clear(t.notes.byAlias)
 	if id == "" {
 		return nil
 	}
-	if err := t.scheduleDeletion(ctx, id); err != nil {
+	if _, err := settle(ctx, t, func() (any, error) { return nil, t.orNotReady(name, t.scheduleDeletion(ctx, id)) }); err != nil {
 		return fmt.Errorf("delete the trial key %s yourself: %w", id, err)
 	}
 	return nil

@@ -41,6 +41,10 @@ func (k rootKey) Public() *rsa.PublicKey { return k.public.(*rsa.PublicKey) }
 func (rootKey) Hash() hsm.Hash           { return hsm.SHA256 }
 
 func (k rootKey) Decrypt(ctx context.Context, ciphertext []byte) ([]byte, error) {
+	return settle(ctx, k.token, func() ([]byte, error) { return k.decrypt(ctx, ciphertext) })
+}
+
+func (k rootKey) decrypt(ctx context.Context, ciphertext []byte) ([]byte, error) {
 	if want := k.Public().Size(); len(ciphertext) != want { // RFC 8017, section 7.1.2, step 1
 		return nil, fmt.Errorf("%w: the ciphertext has %d bytes, but the RSA key requires %d", hsm.ErrBadInput, len(ciphertext), want)
 	}
@@ -65,7 +69,7 @@ func (k rootKey) try(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	plain, err := k.Decrypt(ctx, sealed)
+	plain, err := k.decrypt(ctx, sealed)
 	if err == nil && string(plain) != secret {
 		return fmt.Errorf("%w: AWS KMS decrypts a test value wrongly: check the endpoint", hsm.ErrMechanism)
 	}
@@ -76,7 +80,12 @@ type nodeKey struct{ *key }
 
 func (k nodeKey) Public() crypto.PublicKey { return k.public }
 
+// Sign waits as long as a young key can be missing, because a node signs after the cluster has admitted it, and cannot start over.
 func (k nodeKey) Sign(ctx context.Context, digest []byte) ([]byte, error) {
+	return hsm.Await(ctx, func(ctx context.Context) ([]byte, error) { return k.sign(ctx, digest) })
+}
+
+func (k nodeKey) sign(ctx context.Context, digest []byte) ([]byte, error) {
 	if len(digest) != hsm.DigestSize {
 		return nil, fmt.Errorf("%w: the digest must have %d bytes, not %d", hsm.ErrBadInput, hsm.DigestSize, len(digest))
 	}

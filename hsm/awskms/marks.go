@@ -122,3 +122,10 @@ func (t *token) orNotReady(name string, err error) error {
 	}
 	return err
 }
+
+// settle is [hsm.Await] for the time of one call. A young key can be missing again after it was seen, if another server responds.
+func settle[Result any](ctx context.Context, t *token, try func() (Result, error)) (Result, error) {
+	limited, cancel := context.WithTimeout(ctx, t.config.Timeout)
+	defer cancel()
+	return hsm.Await(limited, func(context.Context) (Result, error) { return try() })
+}

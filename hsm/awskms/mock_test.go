@@ -42,7 +42,14 @@ type mock struct {
 
 	keyDelay, tagDelay, aliasDelay time.Duration
 	faults                         map[string]string // by operation
+
+	// isStale decides whether a server responds that has not heard of a young key yet. It may be nil.
+	isStale        func(operation string) bool
+	staleResponses int
 }
+
+// youth is how long a key can be missing again after it was seen: "AWS KMS eventual consistency" in the developer guide.
+const youth = 30 * time.Second
 
 type tag struct{ TagKey, TagValue string }
 
@@ -131,6 +138,13 @@ func (m *mock) serve(operation string, in request) (out object, code string) {
 	if time.Since(key.created) >= m.tagDelay {
 		tags = key.tags
 	}
+	if m.isStale != nil && time.Since(key.created) < youth && m.isStale(operation) {
+		m.staleResponses++
+		if m.staleResponses%2 == 1 {
+			return nil, "NotFoundException"
+		}
+		tags = nil // this server knows the key, but not its tags
+	}
 	switch {
 	case !allows(m.policy, operation, arn+"key/"+key.KeyID, conditionKeys(key.KeySpec, nil, tags)),
 		operation == "CreateAlias" && !allows(m.policy, operation, arn+in.AliasName, nil):
@@ -174,7 +188,8 @@ func (k *mockKey) use(operation string, in request) (out object, code string) {
 }
 
 func (m *mock) createKey(in request) (out object, code string) {
-	if facts := conditionKeys(in.KeySpec, in.Tags, nil); !allows(m.policy, "CreateKey", "*", facts) || !allows(m.policy, "TagResource", "*", facts) {
+	facts := conditionKeys(in.KeySpec, in.Tags, in.Tags) // the policy in Teleport's guide to AWS KMS relies on both kinds of tags here
+	if !allows(m.policy, "CreateKey", "*", facts) || !allows(m.policy, "TagResource", "*", facts) {
 		return nil, "AccessDeniedException"
 	}
 	key := &mockKey{fmt.Sprint("key-", len(m.keys)), in.KeySpec, in.KeyUsage, "Enabled", "AWS_KMS", in.Description, in.Tags, nil, time.Now()}
@@ -214,7 +229,7 @@ func conditionKeys(spec string, requested, present []tag) kmsnames.Values {
 	return facts
 }
 
-// allows evaluates a policy. Of its three operators, only StringEquals fails for a missing key.
+// allows evaluates a policy. Of its operators, only StringEquals fails for a missing key.
 func allows(policy kmsnames.Document, operation, resource string, facts kmsnames.Values) bool {
 	return slices.ContainsFunc(policy.Statement, func(s kmsnames.Statement) bool {
 		for operator, values := range s.Condition {

@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -22,6 +23,7 @@ import (
 
 	"warder/hsm"
 	"warder/internal/kmsnames"
+	"warder/internal/usertext"
 )
 
 // Config says which keys form the token, and how to reach them.
@@ -57,7 +59,7 @@ func Open(ctx context.Context, c Config) (hsm.Token, error) {
 		return nil, err
 	}
 	if c.RequireNodeKey {
-		_, err = t.NodeKey(ctx)
+		_, err = settle(ctx, t, func() (hsm.Signer, error) { return t.NodeKey(ctx) })
 	} else {
 		err = t.Check(ctx)
 	}
@@ -80,7 +82,12 @@ func connect(ctx context.Context, c Config) (*token, error) {
 	defer cancel()
 	options := []func(*config.LoadOptions) error{config.WithRegion(c.Region), config.WithHTTPClient(c.HTTPClient), config.WithLogger(logging.Nop{})}
 	if c.CredentialsFile != "" { // a named profile must exist, and comes before the environment
-		options = append(options, config.WithSharedCredentialsFiles([]string{c.CredentialsFile}),
+		path, release, err := usertext.NormalizedPath(c.CredentialsFile, usertext.MaxAWSCredentials)
+		if err != nil {
+			return nil, fmt.Errorf("%w: no credentials for AWS KMS: %w", hsm.ErrUnavailable, err)
+		}
+		defer release()
+		options = append(options, config.WithSharedCredentialsFiles([]string{path}),
 			config.WithSharedConfigFiles([]string{}), config.WithSharedConfigProfile("default"))
 	}
 	var credentials aws.Credentials
@@ -99,6 +106,9 @@ func connect(ctx context.Context, c Config) (*token, error) {
 			o.BaseEndpoint = &c.Endpoint
 		}
 	}))
+	if source, _, isFile := strings.Cut(credentials.Source, ": "); isFile && c.CredentialsFile != "" {
+		credentials.Source = source + ": " + c.CredentialsFile // the SDK may have read a pipe
+	}
 	t.credentials = fmt.Sprintf("%s, from %s", t.owner(ctx, settings, credentials), credentials.Source)
 	return t, nil
 }

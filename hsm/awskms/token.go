@@ -43,8 +43,13 @@ func (t *token) Info() hsm.Info {
 	}
 }
 
-// Check also looks for the node key, without which the node could not start again.
 func (t *token) Check(ctx context.Context) error {
+	_, err := settle(ctx, t, func() (any, error) { return nil, t.check(ctx) })
+	return err
+}
+
+// check also looks for the node key, without which the node could not start again.
+func (t *token) check(ctx context.Context) error {
 	known := t.node.Load()
 	id, err := t.locate(ctx, t.nodeAlias(), nodeKind)
 	switch {
@@ -55,7 +60,7 @@ func (t *token) Check(ctx context.Context) error {
 		return fmt.Errorf("%w: %s leads to another key than %s: find out who has changed the alias", hsm.ErrUnavailable, t.nodeAlias(), known.id)
 	case known != nil: // fails if the key is disabled, or its tags no longer permit its use
 		if _, err := call(ctx, t, t.client.GetPublicKey, &kms.GetPublicKeyInput{KeyId: &id}); err != nil {
-			return err
+			return t.nodeError(err)
 		}
 	}
 	if root := t.root.Load(); root != nil {
@@ -123,7 +128,7 @@ func (t *token) findOrCreateNodeKey(ctx context.Context) (*key, error) {
 		if err := t.scheduleDeletion(ctx, spare.KeyID); err != nil {
 			return nil, err
 		}
-		return found, t.notes.set(alias, note{KeyID: found.id, HasAlias: true})
+		return found, t.notes.set(alias, note{KeyID: found.id, Changed: spare.Changed, HasAlias: true})
 	}
 	return found, nil
 }
@@ -170,7 +175,7 @@ func (t *token) CreateRootKey(ctx context.Context, label string) (hsm.RootKey, e
 }
 
 func (t *token) RootKey(ctx context.Context, fp hsm.Fingerprint) (hsm.RootKey, error) {
-	root, err := t.findRoot(ctx, fp)
+	root, err := settle(ctx, t, func() (*key, error) { return t.findRoot(ctx, fp) })
 	if err != nil {
 		return nil, err
 	}
@@ -200,10 +205,13 @@ func (t *token) rootError(fp hsm.Fingerprint, err error) error {
 
 // DestroyKey disables the key at once. KMS deletes it after seven days, unless somebody cancels that.
 func (t *token) DestroyKey(ctx context.Context, fp hsm.Fingerprint) error {
-	root, err := t.findRoot(ctx, fp)
-	if err == nil {
-		err = t.scheduleDeletion(ctx, root.id)
-	}
+	_, err := settle(ctx, t, func() (*key, error) {
+		root, err := t.findRoot(ctx, fp)
+		if err == nil {
+			err = t.orNotReady(t.rootAlias(fp), t.scheduleDeletion(ctx, root.id))
+		}
+		return root, err
+	})
 	if err != nil && !errors.Is(err, hsm.ErrKeyNotFound) {
 		return err
 	}

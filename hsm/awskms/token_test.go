@@ -16,6 +16,8 @@ import (
 	"warder/hsm/awskms"
 	"warder/hsm/hsmtest"
 	"warder/internal/kmsnames"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/usertexttest"
 	"warder/internal/testkit/virtualtime"
 )
 
@@ -146,7 +148,7 @@ func TestLateAnswersMakeNoSecondKey(t *testing.T) {
 		must(t, errorOf(open(t, c).NodeKey(t.Context())))
 		root, err := open(t, c).CreateRootKey(t.Context(), "root")
 		must(t, err)
-		m.aliasDelay += time.Second // another server answers
+		m.aliasDelay, c.Timeout = m.aliasDelay+time.Minute, 10*time.Second // another server answers
 		wantUnavailable(t, errorOf(open(t, c).RootKey(t.Context(), root.Fingerprint())), "not ready yet")
 		m.wantKeys(t, "Enabled", "Enabled")
 	})
@@ -293,7 +295,10 @@ func TestPolicyIsTheSmallest(t *testing.T) {
 		return []tag{{kmsnames.TrustDomainTag, "example.org"}, {kmsnames.NodeTag, node}}
 	}
 	for _, operation := range []string{"Decrypt", "Sign", "TagResource", "CreateAlias", "ScheduleKeyDeletion"} {
-		for _, facts := range []kmsnames.Values{conditionKeys("RSA_3072", of("n1"), of("n2")), conditionKeys("SYMMETRIC_DEFAULT", of("n1"), nil)} {
+		for _, facts := range []kmsnames.Values{
+			conditionKeys("RSA_3072", of("n1"), of("n2")), conditionKeys("SYMMETRIC_DEFAULT", of("n1"), nil),
+			conditionKeys("RSA_3072", of("n1"), nil), conditionKeys("ECC_NIST_P256", of("n1"), of("n1")[:1]),
+		} {
 			if allows(kmsnames.Policy("example.org", []string{"n1"}), operation, arn+"key/other", facts) {
 				t.Errorf("the policy allows %s with %v", operation, facts)
 			}
@@ -307,4 +312,57 @@ func TestMissingCredentialsFileHasNoFallback(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "other")
 	c.CredentialsFile += "-missing"
 	wantUnavailable(t, errorOf(awskms.Open(t.Context(), c)), "no credentials")
+}
+
+func TestCheckExplainsRefusedTags(t *testing.T) {
+	withMock(t, func(t *testing.T, m *mock, c awskms.Config) {
+		m.faults["CreateKey"] = "AccessDeniedException"
+		report, err := awskms.Check(t.Context(), c, func(error) {})
+		wantUnavailable(t, errors.Join(err, report.RootKey), "TagNewKeys")
+	})
+}
+
+func TestCredentialsFileIsReadAsSaved(t *testing.T) {
+	_, c := newMock(t)
+	const text = "[default]\naws_access_key_id = TEST1234\naws_secret_access_key = test\n"
+	for form, saved := range usertexttest.Saved(text) {
+		must(t, os.WriteFile(c.CredentialsFile, saved, 0o600))
+		token, err := awskms.Open(t.Context(), c)
+		if err != nil || !strings.HasSuffix(token.Info().Credentials, c.CredentialsFile) {
+			t.Errorf("%s: the credentials are not from the file: %v", form, err)
+		}
+	}
+	must(t, os.WriteFile(c.CredentialsFile, []byte(text+strings.Repeat("\n", 1<<20)), 0o600))
+	wantUnavailable(t, errorOf(awskms.Open(t.Context(), c)), "too large")
+}
+
+// Each run gets stale responses at a later request, until none is left. The first attempt of each signature gets one too.
+func TestYoungKeyCanBeMissingAgain(t *testing.T) {
+	for first, isReached := 1, true; isReached && !t.Failed(); first += seedtest.Size(7, 1) {
+		withMock(t, func(t *testing.T, m *mock, c awskms.Config) {
+			ctx, requests, missedSign := t.Context(), 0, false
+			m.isStale = func(operation string) bool {
+				requests++
+				missedSign = operation == "Sign" && !missedSign
+				return missedSign || requests == first || requests == first+1
+			}
+			report, err := awskms.Check(ctx, c, func(error) {})
+			must(t, errors.Join(err, report.RootKey, report.NodeKey))
+
+			token := open(t, c)
+			node, err := hsm.Await(ctx, token.NodeKey)
+			must(t, err)
+			root, err := hsm.Await(ctx, func(ctx context.Context) (hsm.RootKey, error) { return token.CreateRootKey(ctx, "root") })
+			must(t, err)
+			must(t, errorOf(node.Sign(ctx, make([]byte, hsm.DigestSize))))
+			sealed, err := hsm.EncryptOAEP(root.Public(), root.Hash(), []byte("secret"))
+			must(t, errors.Join(err, errorOf(root.Decrypt(ctx, sealed))))
+
+			c.RequireNodeKey = true
+			token = open(t, c)
+			must(t, errors.Join(errorOf(token.RootKey(ctx, root.Fingerprint())), token.Check(ctx), token.DestroyKey(ctx, root.Fingerprint())))
+			m.wantKeys(t, "PendingDeletion", "PendingDeletion", "Enabled", "PendingDeletion")
+			isReached = requests >= first
+		})
+	}
 }

@@ -1,5 +1,7 @@
 package kmsnames
 
+import "maps"
+
 // Document is an IAM policy.
 type Document struct {
 	Version   string
@@ -28,16 +30,17 @@ func Policy(trustDomain string, nodes []string) Document {
 		aliases = append(aliases, "arn:*:kms:*:*:"+AliasPrefix(trustDomain, node)+"*")
 	}
 	const requested, present = "aws:RequestTag/", "aws:ResourceTag/"
+	alreadyOwn := tags(requested)
+	maps.Copy(alreadyOwn, tags(present))
 	all := []string{"*"}
 	use := []string{"kms:ListResourceTags", "kms:GetPublicKey", "kms:Decrypt", "kms:Sign", "kms:CreateAlias", "kms:ScheduleKeyDeletion"}
 	return Document{"2012-10-17", []Statement{
 		// An alias that does not exist has no tags, and the answer must be "not found", not "denied". The list is for a lost answer of CreateKey.
 		{"FindKeys", "Allow", []string{"kms:DescribeKey", "kms:ListKeys"}, all, nil},
 		{"CreateKeys", "Allow", []string{"kms:CreateKey"}, all, map[string]Values{"StringEquals": withKinds(tags(requested))}},
-		// CreateKey needs this action for its tags. It must not take over the key of another node.
+		// CreateKey needs this action for its tags. A new key counts as having them, so the role cannot make any other key its own.
 		{"TagNewKeys", "Allow", []string{"kms:TagResource"}, all, map[string]Values{
-			"StringEquals":              tags(requested),
-			"StringEqualsIfExists":      withKinds(tags(present)),
+			"StringEquals":              alreadyOwn,
 			"ForAllValues:StringEquals": {"aws:TagKeys": {TrustDomainTag, NodeTag}},
 		}},
 		{"CreateOwnAliases", "Allow", []string{"kms:CreateAlias"}, aliases, nil},
