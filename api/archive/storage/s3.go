@@ -17,16 +17,13 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-const (
-	// s3Timeout limits each operation with all its attempts, so that a server that hangs causes an error.
-	s3Timeout = 2 * time.Minute
-	// roleTimeout limits the request for the credentials of the machine's IAM role. Outside a cloud, nobody answers it.
-	roleTimeout = 3 * time.Second
-)
+// s3Timeout limits each operation with all its attempts, so that a server that hangs causes an error.
+const s3Timeout = 2 * time.Minute
 
 // bucket is a [Store] on an S3 server.
 type bucket struct {
 	client *minio.Client
+	source *awsCredentials
 	name   string
 	prefix string // empty, or ends with a slash
 }
@@ -38,45 +35,42 @@ func openBucket(cfg Config) (Store, error) {
 	if err != nil || location.Host == "" || location.User != nil || location.Fragment != "" {
 		return nil, errS3Location // the parser's error would quote the location, which may contain a password
 	}
-	endpoint, region, ok := parseS3Options(location.RawQuery)
-	if !ok {
-		return nil, errS3Location
+	endpoint, region, err := parseS3Options(location.RawQuery)
+	if err != nil {
+		return nil, err
 	}
+	source := &awsCredentials{file: cfg.CredentialsFile, region: region}
 	client, err := minio.New(endpoint.Host, &minio.Options{
-		Creds: s3Credentials(cfg.CredentialsFile), Secure: endpoint.Scheme == "https", Region: region, MaxRetries: 5,
+		Creds: credentials.New(source), Secure: endpoint.Scheme == "https", Region: region, MaxRetries: 5,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("S3 endpoint %s: %w", endpoint.Host, err)
 	}
-	return &bucket{client: client, name: location.Host, prefix: strings.TrimPrefix(strings.Trim(location.Path, "/")+"/", "/")}, nil
+	client.SetS3EnableDualstack(isEnabled("AWS_USE_DUALSTACK_ENDPOINT") || strings.Contains(endpoint.Host, "dualstack."))
+	return &bucket{client, source, location.Host, strings.TrimPrefix(strings.Trim(location.Path, "/")+"/", "/")}, nil
 }
 
 // parseS3Options parses the query of an S3 URL. It rejects malformed options, because ignoring one could send the backups to the default endpoint.
-func parseS3Options(query string) (endpoint *url.URL, region string, ok bool) {
+func parseS3Options(query string) (endpoint *url.URL, region string, err error) {
 	options, err := url.ParseQuery(query)
 	if err != nil {
-		return nil, "", false
+		return nil, "", errS3Location
 	}
 	for name, values := range options {
 		if name != "endpoint" && name != "region" || len(values) != 1 || values[0] == "" {
-			return nil, "", false
+			return nil, "", errS3Location
 		}
 	}
-	address := strings.TrimSuffix(cmp.Or(options.Get("endpoint"), "https://s3.amazonaws.com"), "/")
+	address := cmp.Or(options.Get("endpoint"), awsEndpoint("s3", options.Get("region")))
+	if address == "" && isEnabled("AWS_USE_FIPS_ENDPOINT") {
+		return nil, "", errors.New("AWS_USE_FIPS_ENDPOINT needs a region: add ?region=REGION to the S3 location")
+	}
+	address = strings.TrimSuffix(cmp.Or(address, "https://s3.amazonaws.com"), "/")
 	endpoint, err = url.Parse(address)
 	if err != nil || address != "https://"+endpoint.Host && address != "http://"+endpoint.Host {
-		return nil, "", false
+		return nil, "", errors.New("invalid S3 endpoint: write https://HOST:PORT, in the location or in AWS_ENDPOINT_URL")
 	}
-	return endpoint, options.Get("region"), true
-}
-
-func s3Credentials(file string) *credentials.Credentials {
-	if file != "" {
-		return credentials.NewFileAWSCredentials(file, "")
-	}
-	return credentials.NewChainCredentials([]credentials.Provider{
-		&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{Client: &http.Client{Timeout: roleTimeout}},
-	})
+	return endpoint, options.Get("region"), nil
 }
 
 func (b *bucket) Put(ctx context.Context, name string, data []byte) error {
@@ -149,7 +143,9 @@ func (b *bucket) wrapError(operation, name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	switch response := minio.ToErrorResponse(err); {
+	switch response, anonymous := minio.ToErrorResponse(err), b.source.whyAnonymous.Load(); {
+	case response.StatusCode == http.StatusForbidden && anonymous != nil:
+		err = fmt.Errorf("%w: %w", fs.ErrPermission, *anonymous)
 	case response.Code == minio.NoSuchKey:
 		err = fs.ErrNotExist
 	case response.StatusCode == http.StatusInsufficientStorage, strings.HasSuffix(response.Code, "QuotaExceeded"): // S3 has no standard code

@@ -1,0 +1,160 @@
+package storage_test
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/minio/minio-go/v7"
+
+	"warder/api/archive/storage"
+	"warder/internal/testkit/usertexttest"
+)
+
+// cloud responds to all HTTP requests of the process, so that none opens a socket. It records their hosts and access keys.
+type cloud struct{ requests []string }
+
+var accessKey = regexp.MustCompile(`=\w+`)
+
+func (c *cloud) RoundTrip(r *http.Request) (*http.Response, error) {
+	w, key := httptest.NewRecorder(), accessKey.FindString(r.Header.Get("Authorization"))
+	c.requests = append(c.requests, r.URL.Host+key)
+	switch {
+	case r.Method == http.MethodDelete && (key != "" || strings.Contains(r.URL.Path, "public")):
+		w.WriteHeader(http.StatusNoContent)
+	case r.Method == http.MethodDelete:
+		w.WriteHeader(http.StatusForbidden)
+	case r.Method == http.MethodPost:
+		fmt.Fprint(w, `<AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleWithWebIdentityResult>
+<Credentials><AccessKeyId>WEB</AccessKeyId><SecretAccessKey>s</SecretAccessKey><Expiration>2100-01-01T00:00:00Z</Expiration></Credentials>
+</AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`)
+	case r.URL.Path == "/broken":
+		w.WriteHeader(http.StatusBadRequest)
+	case strings.HasSuffix(r.URL.Path, "/role"):
+		fmt.Fprint(w, `{"Code": "Success", "AccessKeyId": "ROLE", "SecretAccessKey": "s", "Expiration": "2100-01-01T00:00:00Z"}`)
+	default: // the metadata service's token, or its list of roles
+		fmt.Fprint(w, "role")
+	}
+	return w.Result(), nil
+}
+
+const profile = "[default]\naws_access_key_id = FILE\naws_secret_access_key = hidden\n"
+
+// newCloud also replaces AWS's variables, and changes to a folder with the files "profile" and "damaged".
+func newCloud(t *testing.T, variables string) *cloud {
+	c, transport, newTransport := &cloud{}, http.DefaultTransport, minio.DefaultTransport
+	t.Cleanup(func() { http.DefaultTransport, minio.DefaultTransport = transport, newTransport })
+	http.DefaultTransport = c
+	minio.DefaultTransport = func(bool) (*http.Transport, error) {
+		local := &http.Transport{Protocols: &http.Protocols{}}
+		local.Protocols.SetHTTP1(true)
+		local.RegisterProtocol("http", c)
+		local.RegisterProtocol("https", c)
+		return local, nil
+	}
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
+			t.Setenv(name, "")
+		}
+	}
+	const defaults = "CONFIG_FILE=none SHARED_CREDENTIALS_FILE=none EC2_METADATA_SERVICE_ENDPOINT=http://127.0.0.1:1 "
+	for variable := range strings.FieldsSeq(defaults + variables) {
+		name, value, _ := strings.Cut(variable, "=")
+		t.Setenv("AWS_"+name, value)
+	}
+	t.Chdir(t.TempDir())
+	write(t, "profile", profile)
+	write(t, "damaged", "[default]\nhidden\n")
+	return c
+}
+
+func write(t *testing.T, name, text string) {
+	t.Helper()
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// want deletes a file twice. The pattern must match the requests, followed by the first error.
+func (c *cloud) want(t *testing.T, cfg storage.Config, pattern string) {
+	t.Helper()
+	c.requests = nil
+	store, err := storage.Open(cfg)
+	for i := 0; i < 2 && err == nil; i++ {
+		err = store.Delete(t.Context(), "file")
+	}
+	got := fmt.Sprintf("%s; %v", strings.Join(c.requests, " "), err)
+	if !regexp.MustCompile("^"+pattern).MatchString(got) || strings.Contains(got, "hidden") {
+		t.Errorf("got %q; want %q", got, pattern)
+	}
+	if errors.Is(err, fs.ErrPermission) && !strings.HasPrefix(got, "localhost") || errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("%q looks like a locked or missing backup", err)
+	}
+}
+
+func TestHostOfS3(t *testing.T) {
+	const region = "region=us-east-2"
+	for _, c := range []struct{ variables, options, want string }{
+		{"", region, "backups.s3.us-east-2.amazonaws.com="},
+		{"", "endpoint=https://s3.eu-west-1.amazonaws.com", "backups.s3.eu-west-1.amazonaws.com="},
+		{"", "endpoint=https://s3.dualstack.eu-west-1.amazonaws.com", "backups.s3.dualstack.eu-west-1.amazonaws.com="},
+		{"USE_DUALSTACK_ENDPOINT=true", region, "backups.s3.dualstack.us-east-2.amazonaws.com="},
+		{"USE_FIPS_ENDPOINT=true REGION=us-west-2", region, "backups.s3-fips.us-east-2.amazonaws.com="},
+		{"USE_FIPS_ENDPOINT=TRUE USE_DUALSTACK_ENDPOINT=true REGION=us-west-2", "", "backups.s3-fips.dualstack.us-west-2.amazonaws.com="},
+		{"USE_FIPS_ENDPOINT=true", "", "; .*needs a region"},
+		{"ENDPOINT_URL=http://127.0.0.1:2", region, "127.0.0.1:2="},
+		{"ENDPOINT_URL=http://127.0.0.1:2 ENDPOINT_URL_S3=http://127.0.0.1:3", region, "127.0.0.1:3="},
+		{"ENDPOINT_URL_S3=http://127.0.0.1:3", region + "&endpoint=http://127.0.0.1:4", "127.0.0.1:4="},
+		{"ENDPOINT_URL=http://127.0.0.1:2 IGNORE_CONFIGURED_ENDPOINT_URLS=true", region, "backups.s3.us-east-2.amazonaws.com="},
+		{"ENDPOINT_URL=127.0.0.1:2", region, "; .*AWS_ENDPOINT_URL"},
+	} {
+		t.Run(c.variables, func(t *testing.T) {
+			newCloud(t, c.variables).want(t, storage.Config{Location: "s3://backups?" + c.options, CredentialsFile: "profile"}, c.want)
+		})
+	}
+}
+
+const localBucket = "?region=eu-west-1&endpoint=http://localhost"
+
+func TestCredentialsForS3(t *testing.T) {
+	const pod, web = "CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:2", "ENDPOINT_URL_STS=http://127.0.0.1:3 WEB_IDENTITY_TOKEN_FILE="
+	for _, c := range []struct{ variables, want string }{
+		{"", "(127.0.0.1:1 )+localhost=ROLE localhost=ROLE; <nil>"},
+		{"EC2_METADATA_DISABLED=true", "localhost; .*no credentials.*AWS_EC2_METADATA_DISABLED"},
+		{"EC2_METADATA_DISABLED=true " + pod + "/role", "127.0.0.1:2 localhost=ROLE localhost=ROLE; <nil>"},
+		{pod + "/broken", "127.0.0.1:2; .*no credentials.*400"},
+		{pod + "/broken SHARED_CREDENTIALS_FILE=profile", "localhost=FILE"},
+		{web + "profile SHARED_CREDENTIALS_FILE=profile", "127.0.0.1:3 localhost=WEB localhost=WEB; <nil>"},
+		{web + "missing", "; .*no credentials.*missing"},
+		{web + "missing ACCESS_KEY_ID=ENV SECRET_ACCESS_KEY=s", "localhost=ENV"},
+		{"SHARED_CREDENTIALS_FILE=profile PROFILE=mistyped", "; .*no credentials.*mistyped"},
+	} {
+		t.Run(c.variables, func(t *testing.T) {
+			newCloud(t, c.variables).want(t, storage.Config{Location: "s3://backups" + localBucket}, c.want)
+		})
+	}
+	newCloud(t, "EC2_METADATA_DISABLED=true").want(t, storage.Config{Location: "s3://public" + localBucket}, "localhost localhost; <nil>")
+}
+
+func TestCredentialsFileForS3(t *testing.T) {
+	c := newCloud(t, "ACCESS_KEY_ID=ENV SECRET_ACCESS_KEY=s")
+	with := func(file string) storage.Config {
+		return storage.Config{Location: "s3://backups" + localBucket, CredentialsFile: file}
+	}
+	for form, saved := range usertexttest.Saved(profile) {
+		write(t, form, string(saved))
+		c.want(t, with(form), "localhost=FILE localhost=FILE; <nil>")
+	}
+	write(t, "long", profile+strings.Repeat("\n", 1<<20))
+	c.want(t, with("long"), "; .*too large")
+	c.want(t, with("missing"), "; .*no credentials.*no such file")
+	c.want(t, with("damaged"), "; .*no credentials.*damaged")
+	write(t, "empty", "[default]\n")
+	c.want(t, with("empty"), "localhost; .*no credentials.*empty")
+}

@@ -1,0 +1,83 @@
+package storage
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"warder/internal/usertext"
+)
+
+// roleTimeout limits the request for the credentials of an IAM role. Outside a cloud, nobody answers it.
+const roleTimeout = 3 * time.Second
+
+// awsCredentials searches in the order of AWS's SDK, which the client program does not contain. If a configured source fails, no other
+// takes its place. Without any, requests are anonymous, as a public bucket allows.
+type awsCredentials struct {
+	credentials.Provider // the latest source, which knows when its credentials expire
+	file, region         string
+	whyAnonymous         atomic.Pointer[error]
+}
+
+func (c *awsCredentials) IsExpired() bool {
+	return c.whyAnonymous.Load() != nil || c.Provider.IsExpired()
+}
+
+func (c *awsCredentials) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
+	value, source, err := c.search(cc)
+	if err == nil && value.AccessKeyID != "" {
+		c.whyAnonymous.Store(nil)
+		return value, nil
+	}
+	// The cause is not wrapped, because a missing file would look like a missing backup.
+	missing := fmt.Errorf("no credentials for S3 from %s: %s", source, cmp.Or(err, errors.New("it has no access key")).Error())
+	c.whyAnonymous.Store(&missing)
+	if err != nil && source != machineRole {
+		return value, missing
+	}
+	return credentials.Value{SignerType: credentials.SignatureAnonymous}, nil
+}
+
+const machineRole = "the environment, ~/.aws or the machine's role"
+
+func (c *awsCredentials) search(cc *credentials.CredContext) (value credentials.Value, source string, err error) {
+	try := func(name string, provider credentials.Provider) (isFound bool) {
+		source, c.Provider = name, provider
+		value, err = provider.RetrieveWithCredContext(cc)
+		if _, isFile := provider.(*credentials.FileAWSCredentials); isFile && err != nil {
+			cause, _, _ := strings.Cut(err.Error(), ":") // the rest can quote a secret
+			err = errors.New(cause)
+		}
+		return value.AccessKeyID != ""
+	}
+	role := func(endpoint string) credentials.Provider {
+		return &credentials.IAM{Client: &http.Client{Timeout: roleTimeout}, Endpoint: endpoint, Region: c.region}
+	}
+	switch {
+	case c.file != "":
+		path, release, err := usertext.NormalizedPath(c.file, usertext.MaxAWSCredentials)
+		if err != nil {
+			return value, "the file", err
+		}
+		defer release()
+		try(c.file, &credentials.FileAWSCredentials{Filename: path})
+	case try("the environment", &credentials.EnvAWS{}):
+	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
+		try("the web identity", role(awsEndpoint("sts", c.region)))
+	case try("the profile in ~/.aws", &credentials.FileAWSCredentials{}), err != nil && os.Getenv("AWS_PROFILE") != "":
+	case os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")+os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "":
+		try("the endpoint of Pod Identity or ECS", role(""))
+	case isEnabled("AWS_EC2_METADATA_DISABLED"):
+		return value, machineRole, errors.New("AWS_EC2_METADATA_DISABLED is set")
+	default:
+		try(machineRole, role(strings.TrimSuffix(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")))
+	}
+	return value, source, err
+}
