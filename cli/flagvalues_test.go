@@ -57,6 +57,8 @@ func tryEveryFlag(t *testing.T, value string, check func(cmd *cobra.Command, fla
 			out.Reset()
 			refusal := root.PersistentPreRunE(cmd, nil)
 			check(cmd, "--"+f.Name, out.String(), refusal)
+			_ = root.PersistentFlags().Set("sign-in", "") // it changes which flags apply
+			root.PersistentFlags().Lookup("sign-in").Changed = false
 			cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Changed = false })
 		})
 	}
@@ -92,9 +94,24 @@ func TestNoFlagIsEmptyInSilence(t *testing.T) {
 	}
 }
 
-func TestAFlagWithAValueGetsNoWarning(t *testing.T) {
+func TestOnlyAFlagThatTheHelpOmitsGetsAWarning(t *testing.T) {
+	listed := map[*cobra.Command][]string{}
 	tryEveryFlag(t, "x", func(cmd *cobra.Command, flag, warnings string, refusal error) {
-		if warnings != "" || refusal != nil && strings.Contains(refusal.Error(), "empty") {
+		if cmd.DisableFlagsInUseLine || !cmd.Runnable() || !cmd.HasParent() { // it only prints help
+			return
+		}
+		if _, isKnown := listed[cmd]; !isKnown {
+			var help bytes.Buffer
+			cmd.SetOut(&help)
+			cmd.HelpFunc()(cmd, nil)
+			_, global, _ := strings.Cut(help.String(), "\nGlobal flags")
+			listed[cmd] = strings.Fields(global)
+		}
+		want := ""
+		if cmd.Flag(flag[2:]) == cmd.Root().PersistentFlags().Lookup(flag[2:]) && !slices.Contains(listed[cmd], flag) {
+			want = "warning: " + flag + " has no effect: it does not apply to this command\n"
+		}
+		if warnings != want || refusal != nil && strings.Contains(refusal.Error(), "empty") {
 			t.Errorf("%s %s x: %q, %v", cmd.CommandPath(), flag, warnings, refusal)
 		}
 	})
@@ -176,4 +193,17 @@ func TestMovedPagesKeepTheirTopics(t *testing.T) {
 			t.Errorf("warder help %s: exit code %d, want 0 and %q\n%.400s", topic, code, heading, out)
 		}
 	}
+}
+
+func TestSetupIgnoresNoFlagInSilence(t *testing.T) {
+	for _, flag := range []string{"--context=a", "--endpoint=https://a", "--timeout=1s", "--wait-for-approval", "--namespace=a", "--ca=a"} {
+		name, _, _ := strings.Cut(flag, "=")
+		wantRefusal(t, "setup "+flag, name+" has no effect")
+	}
+	wantRefusal(t, "hsm check --module /a --label a --kms-endpoint https://a", "--kms-endpoint has no effect")
+	wantRefusal(t, "setup --trust-domain Staging!", "--trust-domain is not valid")
+	wantRefusal(t, "setup --backup-destination /mnt", "--backup-destination is not a bucket")
+	wantRefusal(t, "setup --backup-credentials-file /a", "needs --backup-destination")
+	wantRefusal(t, "setup --backup-destination s3://backups --backup-credentials-file a", "not an absolute path")
+	wantRefusal(t, "setup --cluster a --backup-destination s3://backups", "does not apply to --cluster")
 }

@@ -191,7 +191,11 @@ func TestClusterSetupCreatesNoSecondCluster(t *testing.T) {
 		w.run(false, "--threshold 2", "setup a --threshold 4")
 		const other = " --context ~/other/context.yaml --shares ~/other/shares"
 		w.run(false, "INVALID_ARGUMENT", "setup a --operator Bad!"+other)
-		w.run(true, "creating the cluster on a", "setup a")
+		w.run(false, "a has the trust domain "+testnode.TrustDomain, "setup a --trust-domain staging.example.org")
+		if out := w.run(true, "creating the cluster on a", "setup a --trust-domain "+testnode.TrustDomain); strings.Contains(out, "no effect") {
+			t.Errorf("a flag was ignored:\n%s", out)
+		}
+		w.run(true, "--operator has no effect.*--threshold has no effect", "setup a --operator bob --threshold 3")
 
 		w.run(false, "belongs to a cluster, but none of these nodes does", "setup b")
 		w.run(false, "a belongs to cluster warder", "setup b a"+other)

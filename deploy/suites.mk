@@ -66,8 +66,9 @@ deps-kms:
 	@deploy/install-packages socat iproute2
 	@$(INSTALL_TOOLS) $(LOCAL_KMS)
 
-# Run nodes that local-kms, a TPM with only RSA-2048 and SoftHSM seal; RUN= selects tests.
+# Run nodes that local-kms, a TPM with only RSA-2048 and SoftHSM seal; needs micromamba. RUN= selects tests.
 seals: build deps-test deps-kms
+	@deploy/install-programs $(BIN)/programs minio-server
 	$(E2E) -run '$(RUN)' ./internal/e2e/seals
 
 $(BIN)/sshd:

@@ -67,6 +67,9 @@ func checkHSM(sess *session.Session, token session.HSMToken) error {
 	if token.RootKeyBits != 3072 && token.RootKeyBits != 2048 {
 		return failure.New("give 3072 or 2048", "--root-key-bits is not a supported size")
 	}
+	if token.KMS.Region == "" {
+		sess.WarnIfGiven("it needs --kms-region", "kms-endpoint", "kms-credentials-file")
+	}
 	if sess.Env.HSM == nil {
 		return failure.NoServer()
 	}

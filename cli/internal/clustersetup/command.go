@@ -30,6 +30,8 @@ const (
 	pollInterval   = 500 * time.Millisecond
 	reportInterval = 10 * time.Second
 	runAgain       = "correct this, and run the same command again"
+	// globalFlags apply only with --cluster.
+	globalFlags = "context endpoint ca certificate key-file token sign-in proof timeout linearizable wait-for-approval"
 )
 
 const help = `
@@ -95,11 +97,12 @@ func AddTo(sess *session.Session, cmd *cobra.Command) *cobra.Command {
 			return err
 		}
 		if !*isCluster {
+			s.WarnIfGiven("it needs --cluster", strings.Fields(globalFlags)...)
 			return oneMachine(cmd, args)
 		}
 		return s.explain(s.run())
 	}
-	return command.Uses("format context endpoint timeout wait-for-approval", cmd)
+	return command.Uses("format "+globalFlags, cmd)
 }
 
 // checkMode refuses the arguments and flags that belong to the other form of the command.
@@ -110,7 +113,7 @@ func checkMode(cmd *cobra.Command, clusterFlags *pflag.FlagSet, isCluster bool) 
 	}
 	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
 		switch isClusterFlag := clusterFlags.Lookup(flag.Name) != nil; {
-		case !flag.Changed, flag.Name == "cluster", flag.Name == "shares", isClusterFlag == isCluster:
+		case !flag.Changed, flag.Name == "cluster", flag.Name == "shares", flag.Name == "trust-domain", isClusterFlag == isCluster:
 		case isCluster:
 			err = failure.New("leave it out; each node has its own configuration", "--%s does not apply to --cluster", flag.Name)
 		default:
@@ -174,6 +177,9 @@ func (s *setup) run() error {
 	r := result{ClusterID: s.gateway.status.GetClusterId(), Members: session.NamesOf(members, (*warderv1.Member).GetId), Context: s.contextFile}
 	if r.RecoveryKeyID, r.Shares, err = backup.EnsureRecovery(s.gateway.local, s.gateway.status, s.recovery); err != nil {
 		return err
+	}
+	if r.Shares == "" {
+		s.WarnIfGiven("the cluster has its recovery key; see warder recovery setup", "shares", "holder", "threshold", "exclude-hsm-keys")
 	}
 	if r.Backups, r.Verified, err = s.setUpBackups(r.Members); err != nil {
 		return err

@@ -114,6 +114,9 @@ func (s *setup) askNodes() error {
 			return err
 		}
 		s.Noticef("node %s: key %s, seal %s", n.id(), n.fingerprint(), n.describeSeal())
+		if wanted, has := s.Cmd.Flag("trust-domain"), n.status.GetTrustDomain(); wanted.Changed && wanted.Value.String() != has {
+			return failure.New("check the list of nodes, and their configurations", "%s has the trust domain %s, not %s", n.name, has, wanted.Value)
+		}
 		for _, other := range s.nodes[:i] {
 			if problem := conflict(other, n); problem != "" {
 				return failure.New("check the list of nodes, and their configurations", "%s and %s %s", other.name, n.name, problem)

@@ -19,10 +19,22 @@ const helpWidth = 100
 const globalFlagsKey = "global flags"
 
 // Uses names the global flags that apply to cmd and its subcommands, separated by spaces. The default is all of them. The help
-// shows only these flags, but every command accepts the others too.
+// shows only these flags, and a command accepts the others with a warning.
 func Uses(globalFlags string, cmd *cobra.Command) *cobra.Command {
 	cmd.Annotations = map[string]string{globalFlagsKey: globalFlags}
 	return cmd
+}
+
+// UnusedFlags returns the global flags that do not apply to cmd.
+func UnusedFlags(cmd *cobra.Command) (names []string) {
+	own, used := splitFlags(cmd)
+	used = append(used, "--format", "--timeout", "--linearizable", "--wait-for-approval", "--help") // these hold for any error or request
+	cmd.Root().PersistentFlags().VisitAll(func(flag *pflag.Flag) {
+		if own.Lookup(flag.Name) == nil && !slices.Contains(used, "--"+flag.Name) {
+			names = append(names, flag.Name)
+		}
+	})
+	return names
 }
 
 // printHelp prints the help of any command. It wraps all text, except examples and the indented lines of a description.

@@ -52,6 +52,15 @@ func (sess *Session) AddGlobalFlags(root *cobra.Command) {
 	_ = root.MarkPersistentFlagFilename("context", "yaml", "yml") // the flag exists
 }
 
+// WarnIfGiven says why these flags have no effect, for each that the user has given.
+func (sess *Session) WarnIfGiven(why string, flags ...string) {
+	for _, name := range flags {
+		if sess.Cmd.Flags().Changed(name) {
+			sess.Logf("warning: --%s has no effect: %s", name, why)
+		}
+	}
+}
+
 // WithConfirmation makes a command ask for confirmation before it changes something, unless the user gives --yes. format completes the sentence
 // "This will …" and is filled in with the command's arguments.
 func (sess *Session) WithConfirmation(cmd *cobra.Command, format string) *cobra.Command {

@@ -3,8 +3,10 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"io"
+	"slices"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
@@ -54,6 +56,11 @@ func (sess *Session) Begin(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	sess.LogWarnings(warnings)
+	unused := command.UnusedFlags(cmd)
+	if cmp.Or(sess.Flags.SignIn, sess.Getenv("WARDER_SIGN_IN")) != "" { // the namespace can be the issuer's
+		unused = slices.DeleteFunc(unused, func(name string) bool { return name == "namespace" })
+	}
+	sess.WarnIfGiven("it does not apply to this command", unused...)
 	if err := sess.checkEmptyVariables(); err != nil {
 		return err
 	}

@@ -124,6 +124,7 @@ func (in *installer) setUpRecovery(c *session.Client, owner *user.User, r *resul
 		}
 	}
 	if !exists(filepath.Join(dir, "share-1.txt")) {
+		in.WarnIfGiven("the cluster has its recovery key; see warder recovery setup", "shares")
 		return nil
 	}
 	r.Shares = dir

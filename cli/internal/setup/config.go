@@ -16,6 +16,7 @@ import (
 
 	"warder/cli/internal/failure"
 	"warder/internal/durable"
+	"warder/internal/kmsnames"
 )
 
 const (
@@ -25,8 +26,6 @@ const (
 	dataDir    = "/var/lib/warder"
 	tokenDir   = "/var/lib/warder-hsm"
 	backupDir  = "/var/backups/warder"
-
-	trustDomain = "warder.internal"
 
 	// configHeading marks a configuration that this command has written.
 	configHeading = "# Written by warder setup."
@@ -41,6 +40,9 @@ func (in *installer) checkFlags() error {
 	}
 	if !nodeName.MatchString(in.node) || len(in.node) > 63 {
 		return failure.New("use up to 63 lower-case letters, digits and dashes, as in node-2", "--node is not a valid name")
+	}
+	if !kmsnames.IsTrustDomain(in.trustDomain) {
+		return failure.New("use up to 90 lower-case letters, digits, dots and dashes, as in prod.example.org", "--trust-domain is not valid")
 	}
 	if flags.Changed("shares") && in.shares == "" {
 		return failure.New("name a directory, or leave the flag out", "--shares is empty")
@@ -65,6 +67,9 @@ func (in *installer) configure() (tokenKind, error) {
 		return tokenKind{}, fileError(err)
 	}
 	if err := cmp.Or(checkNoNode(), in.checkPorts()); err != nil {
+		return tokenKind{}, err
+	}
+	if err := in.tryBucket(); err != nil {
 		return tokenKind{}, err
 	}
 	if in.hsm == "kms" {
@@ -101,6 +106,9 @@ func (in *installer) checkEarlierRun(config string) (tokenKind, error) {
 	case isTPM:
 		kind = tpm
 	}
+	has := func(key, value string) bool { // the key includes its indentation
+		return regexp.MustCompile(`(?m)^` + key + `: "?` + regexp.QuoteMeta(value) + `"?( |$)`).MatchString(config)
+	}
 	for _, flag := range []struct {
 		name string
 		same bool
@@ -108,7 +116,10 @@ func (in *installer) checkEarlierRun(config string) (tokenKind, error) {
 		{"hsm", in.hsm == "auto" || strings.EqualFold(in.hsm, kind.name) || in.hsm == "tpm" && kind.isTPM},
 		{"kms-region", strings.Contains(config, " region: "+strconv.Quote(in.kms.Region))},
 		{"kms-endpoint", strings.Contains(config, " endpoint: "+strconv.Quote(in.kms.Endpoint))},
-		{"kms-credentials-file", strings.Contains(config, " credentials_file: "+strconv.Quote(in.kms.CredentialsFile))},
+		{"kms-credentials-file", has("    credentials_file", in.kms.CredentialsFile)},
+		{"backup-destination", has("  destination", in.backups.Location)},
+		{"backup-credentials-file", has("  credentials_file", in.backups.CredentialsFile)},
+		{"trust-domain", has("trust_domain", in.trustDomain)},
 		{"node", strings.Contains(config, "\nnode: "+strconv.Quote(in.node)+"\n")},
 		{"address", strings.Contains(config, strconv.Quote(net.JoinHostPort(in.address, "8444")))},
 	} {
@@ -195,14 +206,26 @@ func (in *installer) writeConfig(hsmSection string) error {
 	api, cluster := in.listeners()
 	config := fmt.Sprintf(`%s You may change it: see docs/reference/configuration.md.
 node: %q
-trust_domain: %s
+trust_domain: %q
 api:
   listen: ["%s"]
 cluster:
   listen: %q
 hsm:
 %sbackup:
-  destination: %s
-`, configHeading, in.node, trustDomain, strings.Join(api, `", "`), cluster, hsmSection, backupDir)
+  destination: %q
+  credentials_file: %q
+`, configHeading, in.node, in.trustDomain, strings.Join(api, `", "`), cluster, hsmSection, in.backups.Location, in.backups.CredentialsFile)
 	return durable.WriteFile(configFile, []byte(config), 0o644)
+}
+
+// checkServiceReads returns an error unless the service's user can read the file, or none is named.
+func (in *installer) checkServiceReads(file string) error {
+	if file == "" {
+		return nil
+	}
+	if _, err := in.execute("", "runuser", "-u", "warder", "--", "test", "-r", file); err != nil {
+		return failure.New("put the file into /etc/warder, and make the user warder its owner", "the service cannot read %s", file)
+	}
+	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
 	"warder/cli/internal/session"
 )
 
@@ -32,23 +33,24 @@ func (in *installer) checkKMSFlags() error {
 // configureKMS tries KMS, and writes the service's files. The node creates its keys itself.
 func (in *installer) configureKMS() error {
 	k := in.kms
-	k.TrustDomain, k.Node = trustDomain, in.node
-	if k.CredentialsFile != "" {
-		if _, err := in.execute("", "runuser", "-u", "warder", "--", "test", "-r", k.CredentialsFile); err != nil {
-			return failure.New("put the file into /etc/warder, and make the user warder its owner", "the service cannot read %s", k.CredentialsFile)
-		}
+	k.TrustDomain, k.Node = in.trustDomain, in.node
+	if err := in.checkServiceReads(k.CredentialsFile); err != nil {
+		return err
 	}
 	in.Notice("trying AWS KMS")
 	report, err := in.Env.HSM.CheckToken(in.Context(), session.HSMToken{KMS: k})
 	if err := cmp.Or(err, report.RootKey, report.NodeKey); err != nil {
-		next := fmt.Sprintf("correct this; for the permissions, see: warder hsm policy --trust-domain %s --node %s", trustDomain, in.node)
+		next := fmt.Sprintf("correct this; for the permissions, see: warder hsm policy --trust-domain %s --node %s", k.TrustDomain, in.node)
 		return failure.New(next, "a node cannot use AWS KMS: %w", err)
 	}
 	if report.HasNodeKey && !in.toJoin {
 		return failure.New("choose another --node; or give --to-join to restore that node here", "this account has the keys of another %s", in.node)
 	}
 	if report.HasNodeKey {
-		in.Noticef("this machine takes over the keys of an earlier %s; if that node still runs, choose another --node", in.node)
+		in.Noticef("this machine takes over the keys of an earlier %s; if it still runs, choose another --node or --trust-domain", in.node)
+		if err := in.Confirm(!input.IsTerminal(in.Env.Stdin), "use the keys of %s in %s", in.node, in.trustDomain); err != nil {
+			return err
+		}
 	}
 	if err := writeDropIn("LoadCredentialEncrypted=\n"); err != nil { // there is no PIN
 		return fileError(err)

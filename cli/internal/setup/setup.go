@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"warder/api/archive/storage"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
@@ -24,6 +25,8 @@ import (
 type installer struct {
 	*session.Session
 	hsm, node, address, shares string
+	trustDomain                string
+	backups                    storage.Config
 	toJoin                     bool
 	kms                        session.KMSToken
 }
@@ -55,13 +58,18 @@ Many TPMs hold only RSA-2048. At a terminal, the command offers such a TPM befor
 --kms-region, the node keeps its keys in AWS KMS instead.
 
 If the command is interrupted, run it again. It never replaces a configuration, a token or a recovery key.`,
-		Example: "  sudo warder setup\n  sudo warder setup --to-join --node node-2 --address 10.0.0.2",
-		RunE:    func(*cobra.Command, []string) error { return in.run() },
+		Example: `  sudo warder setup
+  sudo warder setup --to-join --node node-2 --address 10.0.0.2
+  sudo warder setup --kms-region eu-west-1 --backup-destination 's3://backups/prod?region=eu-west-1'`,
+		RunE: func(*cobra.Command, []string) error { return in.run() },
 	}
 	f := cmd.Flags()
 	f.StringVar(&in.hsm, "hsm", "auto", "where the node keeps its keys: tpm, tpm-2048, kms, softhsm, or auto")
 	sess.AddKMSFlags(f, &in.kms)
 	f.StringVar(&in.node, "node", "node-1", "this node's name in the cluster")
+	f.StringVar(&in.trustDomain, "trust-domain", "warder.internal", "the cluster's trust domain; with --cluster, the nodes must have it")
+	f.StringVar(&in.backups.Location, "backup-destination", backupDir, "bucket for the backups, as s3://BUCKET/PREFIX?region=REGION")
+	f.StringVar(&in.backups.CredentialsFile, "backup-credentials-file", "", "file like ~/.aws/credentials (default: the IAM role)")
 	f.StringVar(&in.address, "address", "", "IP address of this machine at which others reach the node (default: only this machine can)")
 	f.StringVar(&in.shares, "shares", "", "directory to create for the recovery shares (default ~/warder-recovery)")
 	f.BoolVar(&in.toJoin, "to-join", false, "only start the node, so that it can join a cluster; needs --node and --address")
@@ -73,7 +81,8 @@ If the command is interrupted, run it again. It never replaces a configuration, 
 }
 
 func (in *installer) run() error {
-	if err := cmp.Or(in.checkFlags(), input.CheckOneOf("--hsm", in.hsm, hsmChoices...), in.checkKMSFlags()); err != nil {
+	err := cmp.Or(in.checkFlags(), input.CheckOneOf("--hsm", in.hsm, hsmChoices...), in.checkKMSFlags(), in.checkBackupFlags())
+	if err != nil {
 		return err
 	}
 	if err := in.checkMachine(); err != nil {
@@ -123,20 +132,26 @@ func (in *installer) describe(t *output.Table, r result, node string) {
 		if r.HSM == smallTPM.name {
 			t.AppendText("If the cluster has only stronger root keys, add --accept-weaker-key to the command that admits or restores this node.\n\n")
 		}
+		prepare, from := "copy the backups into "+backupDir+", make the user warder their owner, and ", backupDir
+		if in.backups.Location != backupDir {
+			prepare, from = "", output.ShellQuote(in.backups.Location)
+		}
 		t.AppendText("When all nodes run, make them one cluster from your own machine:\n  warder setup --cluster --via 'ssh {node} sudo' HOST HOST HOST\n\n")
 		t.AppendText("Or, as an operator, create a token for this node:\n  warder operator join-token " + output.Safe(node+" "+r.Fingerprint) + " >join-token\n" +
 			"Copy it and your ca.pem to this machine, and run here:\n" +
 			"  sudo warder operator join --join-token @join-token --ca ca.pem --endpoint https://ADDRESS:8443\n\n" +
-			"To restore a backup instead, copy the backups into " + backupDir + ", make the user warder their owner, and run:\n" +
-			"  sudo warder recovery run --from " + backupDir + " --share FILE --share FILE\n" +
+			"To restore a backup instead, " + prepare + "run:\n" +
+			"  sudo warder recovery run --from " + from + " --share FILE --share FILE\n" +
 			"If your operator's key was lost too, continue with docs/operate/one-machine.md.\n")
 		return
 	}
 	if r.Shares != "" {
 		t.AppendText("Any two recovery shares open your backups. Move the three to separate places, and delete them here.\n")
 	}
-	t.AppendText("Copy " + backupDir + " to another machine regularly. Otherwise the backups are lost with this disk.\n\n" +
-		"Next, let a bot trade: warder bot add\n")
+	if r.Backups == backupDir {
+		t.AppendText("Copy " + backupDir + " to another machine regularly. Otherwise the backups are lost with this disk.\n")
+	}
+	t.AppendText("\nNext, let a bot trade: warder bot add\n")
 }
 
 // execute runs a program, and returns its output. The error contains what the program has printed on stderr.

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"warder/internal/testkit/localkms"
+	"warder/internal/testkit/programs"
 	"warder/internal/testkit/softtpm"
 	"warder/internal/testkit/testcluster"
 )
@@ -58,6 +59,39 @@ func TestSetupWithKMS(t *testing.T) {
 	wantText(t, out, "already set up with another --kms-region")
 	out, _ = newMachine(t, port).TryRun(t, setup, "")
 	wantText(t, out, "has the keys of another node-1")
+
+	const toJoin = " --to-join --node node-1 --address 127.0.0.1"
+	staging := newMachine(t, port)
+	out, _ = staging.TryRun(t, strings.Replace(setup, "</dev/null", "", 1)+toJoin, "no\n")
+	wantText(t, out, "takes over the keys", "did not type yes")
+	staging.Run(t, setup+toJoin+" --trust-domain staging.example.org")
+	wantText(t, staging.Run(t, "cat /var/lib/warder/kms-keys.json"), "alias/warder/staging_example_org/node-1/node")
+	out, _ = m.TryRun(t, setup+" --trust-domain staging.example.org", "")
+	wantText(t, out, "already set up with another --trust-domain")
+}
+
+func TestSetupWithBucket(t *testing.T) {
+	address := programs.StartMinIO(t, "backups")
+	_, port, _ := strings.Cut(address, ":")
+	setup := func(secret, prefix string) string {
+		return fmt.Sprintf(`printf '[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n' | iconv -t UTF-16 >/etc/warder/s3
+warder setup </dev/null --hsm softhsm --trust-domain staging.example.org --backup-credentials-file /etc/warder/s3 \
+  --backup-destination 's3://backups/%s?endpoint=http://%s'`, programs.MinIOAccessKey, secret, prefix, address)
+	}
+	m := newMachine(t, port)
+	out, _ := m.TryRun(t, setup("wrong", "mistyped"), "")
+	wantText(t, out, "cannot use the bucket.*signature")
+	wantText(t, m.Run(t, setup(programs.MinIOSecretKey, "prod")), "backups +s3://backups/prod")
+	wantText(t, m.Run(t, setup(programs.MinIOSecretKey, "prod")+" --shares other"), "--shares has no effect")
+	wantText(t, m.Run(t, "warder backup verify && cat .config/warder/context.yaml"), "staging.example.org")
+	out, _ = m.TryRun(t, setup(programs.MinIOSecretKey, "other"), "")
+	wantText(t, out, "already set up with another --backup-destination")
+
+	second := newMachine(t, port)
+	out, _ = second.TryRun(t, setup(programs.MinIOSecretKey, "prod"), "")
+	wantText(t, out, "has the backups of another cluster")
+	out = second.Run(t, setup(programs.MinIOSecretKey, "prod")+" --to-join --node node-2 --address 127.0.0.1")
+	wantText(t, out, "--from 's3://backups/prod")
 }
 
 func TestSetupWithTPM(t *testing.T) {
