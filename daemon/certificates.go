@@ -129,7 +129,7 @@ func (m *member) renewalWarnings() []attention.Condition {
 	if rotation, err := m.shared.Authority.RotationStatus(context.Background(), m.shared.Identities); err == nil && len(rotation.Nodes) > 0 && now.Sub(rotation.Updated) > time.Hour {
 		found = append(found, attention.New("start, unseal or remove them", "the rotation of the authority waits for the nodes %s", strings.Join(rotation.Nodes, ", ")))
 	}
-	return append(found, m.dataKeyWarnings()...)
+	return slices.Concat(found, m.dataKeyWarnings(), m.factorableKeys(context.Background()))
 }
 
 func (m *member) dataKeyWarnings() (found []attention.Condition) {

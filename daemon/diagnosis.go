@@ -8,9 +8,13 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
+	"warder/internal/roca"
 )
 
 // Diagnose implements [core.Examiner].
@@ -35,6 +39,7 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 		diagnose.Disk(m.cfg.DataDir),
 		diagnose.HSM(m.keeper.HSMError(), m.cfg.Dev),
 		diagnose.Credentials(token),
+		diagnose.FromConditions(warderv1.Check_CHECK_HSM, m.factorableKeys(ctx)...),
 		diagnose.Certificates(now, diagnose.Expiries{
 			Node: m.identity.certificateExpiry(), Authority: m.identity.authorityExpiry(), OverdueCallers: len(overdue),
 		}),
@@ -49,6 +54,20 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 	}
 	diagnosis.Members, _ = m.Members(ctx) // a sealed node cannot read them, but must still answer
 	return diagnosis, nil
+}
+
+// factorableKeys looks at all members, because the key of a stopped one opens the keyring too.
+func (m *member) factorableKeys(ctx context.Context) (found []attention.Condition) {
+	members, _ := kvread.View(ctx, m.shared.DB, seal.Members) // a sealed node cannot read them
+	for _, other := range members {
+		if other.HasROCA() {
+			found = append(found, attention.Condition{
+				Problem: "a key of node " + other.Node + " has " + roca.Flaw, IsFault: true, IsUrgent: true,
+				Remedy: "replace the node with one that has updated firmware or another seal: see docs/operate/hsm.md",
+			})
+		}
+	}
+	return found
 }
 
 // DebugData implements [core.Examiner].

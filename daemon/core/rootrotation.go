@@ -36,6 +36,10 @@ func (s clusterService) RotateRoot(ctx context.Context, request *warderv1.Rotate
 		if err != nil {
 			return nil, err
 		}
+		// Whoever names the node says that its firmware is updated.
+		if member, _, err := s.keeper.Member(ctx, node.ID); err == nil && member.HasROCA() && request.GetNodeId() == "" {
+			return nil, fmt.Errorf("%w; replace node %s, or rotate it with --node after the update", seal.ErrROCA, node.ID)
+		}
 		if node.SealType == version.SealAWSKMS {
 			response.Warnings = append(response.Warnings, fmt.Sprintf("AWS KMS deletes the replaced root key of %s only after 7 days: "+
 				"until then, whoever may cancel that can open earlier backups and copies of a disk", node.ID))

@@ -8,6 +8,7 @@ import (
 	p11 "github.com/miekg/pkcs11"
 
 	"warder/hsm"
+	"warder/internal/roca"
 )
 
 // Report says what works on a token.
@@ -39,6 +40,9 @@ func (e *engine) tryRootKey() ([][]byte, error) {
 			public, err := e.rsaPublic(s, pair.public)
 			if err != nil {
 				return err
+			}
+			if roca.Affects(public) {
+				return e.errorf(hsm.ErrMechanism, "its RSA keys have %s: %s", roca.Flaw, roca.Remedy)
 			}
 			fp, err := hsm.FingerprintOf(public)
 			if err != nil {

@@ -12,6 +12,7 @@ import (
 	"warder/hsm"
 	"warder/hsm/hsmtest"
 	"warder/hsm/pkcs11"
+	"warder/internal/testkit/rocatest"
 	"warder/internal/testkit/softtpm"
 )
 
@@ -189,5 +190,17 @@ func TestManualDestroysTheKeysOfANode(t *testing.T) {
 	run(t, b.config.Env[0], "sh", "-c", strings.ReplaceAll(string(command), "LABEL", "'"+label+"'"))
 	if n := storedKeys(t, b.config); n != 0 {
 		t.Errorf("the token has %d objects", n)
+	}
+}
+
+func TestCheckRefusesROCA(t *testing.T) {
+	config, primes := softToken(t), filepath.Join(t.TempDir(), "primes")
+	if err := os.WriteFile(primes, []byte(strings.Repeat(rocatest.Primes, 16)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	config.Env = append(config.Env, "RSA_PRIMES="+primes, "RSA_COUNT="+primes+".count")
+	report, err := pkcs11.Check(t.Context(), config)
+	if err != nil || !errors.Is(report.RootKey, hsm.ErrMechanism) || !strings.Contains(report.RootKey.Error(), "CVE-2017-15361") {
+		t.Errorf("got %v, and for the root key %v", err, report.RootKey)
 	}
 }

@@ -173,6 +173,9 @@ func checkJoinKeys(request JoinRequest) error {
 	if hash := hsm.Hash(request.Root.Hash); hash != hsm.SHA1 && hash != hsm.SHA256 {
 		return fmt.Errorf("invalid root key: unsupported OAEP hash %q: want %s or %s", request.Root.Hash, hsm.SHA1, hsm.SHA256)
 	}
+	if hasROCA(request.Root.Public) || hasROCA(request.TransportKey) {
+		return ErrROCA
+	}
 	if len(request.TransportKey) > 0 && (RootKey{Public: request.TransportKey}).Bits() < hsm.RSABits {
 		return fmt.Errorf("invalid transport key: want an RSA key with at least %d bits", hsm.RSABits)
 	}

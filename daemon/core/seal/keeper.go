@@ -59,6 +59,7 @@ type Keeper struct {
 	// Only Run uses these two fields.
 	reportedEncryptions int64    // how many of this node's encryptions the cluster has counted
 	newRoot             *RootKey // this node's new root key for a rotation; may not be published yet
+	generatesROCA       bool     // further keys would only wear the token out
 
 	loginMu sync.Mutex // held while logging in to the HSM
 	openMu  sync.Mutex // held while opening the keyring, so that an older version never replaces a newer one

@@ -41,6 +41,9 @@ func (k *Keeper) rotationProgress(ctx context.Context) (rotation Rotation, waiti
 	if err != nil {
 		return rotation, nil, members, err
 	}
+	if rotation.Kind == RotateRoot && findMember(members, rotation.Node) != nil && !slices.Contains(voters, rotation.Node) {
+		voters = append(voters, rotation.Node) // a rotation for one non-voter would otherwise end without it
+	}
 	for _, voter := range voters {
 		member := findMember(members, voter)
 		if member == nil || !hasCompletedPhase(rotation, *member, confirmations[voter]) {
@@ -106,7 +109,11 @@ func (k *Keeper) rootKeyForRotation(ctx context.Context, rotation Rotation) (Roo
 	if err != nil {
 		return RootKey{}, err
 	}
+	if k.generatesROCA {
+		return RootKey{}, fmt.Errorf("%w; the rotation waits until you update its firmware and restart the node, or remove the node", ErrROCA)
+	}
 	next, err := NewRootKey(ctx, token, rotation.ID)
+	k.generatesROCA = errors.Is(err, ErrROCA)
 	if err != nil {
 		return RootKey{}, err
 	}
@@ -173,6 +180,9 @@ func NewRootKey(ctx context.Context, token hsm.Token, rotation uint64) (RootKey,
 	public, err := x509.MarshalPKIXPublicKey(key.Public())
 	if err != nil {
 		return RootKey{}, fmt.Errorf("encode the public root key: %w", err)
+	}
+	if hasROCA(public) {
+		return RootKey{}, errors.Join(ErrROCA, token.DestroyKey(ctx, key.Fingerprint()))
 	}
 	return RootKey{Public: public, Hash: string(key.Hash()), Rotation: rotation}, nil
 }

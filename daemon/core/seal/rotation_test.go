@@ -454,3 +454,24 @@ func TestRotationWaitsForEveryVoter(t *testing.T) {
 		}
 	})
 }
+
+func TestRotationForANonVoterWaitsForIt(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, first := newTestCluster(t)
+		standby, bystander := cluster.join(t, first, "n2"), cluster.join(t, first, "n3")
+		old := standby.keeper.RootFingerprint()
+		for _, m := range []*testMember{standby, bystander} {
+			cluster.removeVoter(m.name)
+			m.log.failing.Store(true)
+		}
+		if _, err := first.keeper.StartRootRotation(t.Context(), "n2", false); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Second)
+		standby.log.failing.Store(false)
+		first.waitRotationDone(t)
+		if standby.keeper.RootFingerprint() == old {
+			t.Error("the rotation is done, but the node has its old root key")
+		}
+	})
+}

@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
 	"warder/hsm"
+	"warder/internal/roca"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -15,6 +16,18 @@ import (
 // ErrWeakerKey means that nobody has accepted a root key that would lower the strength of the keyring.
 var ErrWeakerKey = problem.Public(problem.IllegalState, "a smaller root key would weaken the whole cluster",
 	problem.Hint("remove hsm.root_key_bits from that node; or add --accept-weaker-key to the rotation, the recovery, or the command that creates the join token"))
+
+// ErrROCA means that a node's token generates keys that can be factored.
+var ErrROCA = problem.Public(problem.IllegalState, "the token's RSA keys have "+roca.Flaw, problem.Hint(roca.Remedy))
+
+// HasROCA reports whether the root key or the transport key can be factored.
+func (m Member) HasROCA() bool { return hasROCA(m.Root.Public) || hasROCA(m.TransportKey) }
+
+func hasROCA(der []byte) bool {
+	parsed, _ := x509.ParsePKIXPublicKey(der)
+	public, isRSA := parsed.(*rsa.PublicKey)
+	return isRSA && roca.Affects(public)
+}
 
 // Bits returns the size of the key, or 0 if it is no RSA key.
 func (r RootKey) Bits() int {

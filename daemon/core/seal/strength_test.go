@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"math/big"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/daemon/core/upgrade"
 	"warder/hsm"
+	"warder/internal/testkit/rocatest"
 	"warder/internal/testkit/virtualtime"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -67,6 +69,25 @@ func TestRotationWaitsForNodeWithWeakerSetting(t *testing.T) {
 				t.Fatalf("the phase is %s, not %s: %v", status.Phase, want, err)
 			}
 			m.keeper.SetHSMToken(testToken{m.hsm, m})
+		}
+	})
+}
+
+// A node of an earlier release does not check its own keys.
+func TestNodeWithROCAIsNotAdmitted(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster, first := newTestCluster(t)
+		m := cluster.newNode(t, "n2")
+		key, _ := rocatest.NewKey()
+		weak, _ := x509.MarshalPKIXPublicKey(key.Public())
+		requests := []seal.JoinRequest{m.joinRequest(t, ""), m.joinRequest(t, "")}
+		requests[0].Root.Public, requests[1].TransportKey = weak, weak
+		for _, request := range requests {
+			request.Token, _, _ = first.keeper.CreateJoinToken(t.Context(), identity.Creator{}, "n2", request.Fingerprint(), time.Minute, false)
+			m.sign(t, &request)
+			if _, err := first.keeper.Admit(t.Context(), request); err == nil || !strings.Contains(err.Error(), "ROCA") {
+				t.Errorf("got %v", err)
+			}
 		}
 	})
 }
