@@ -7,6 +7,8 @@ image:
 
 trustDomain: "" # required, such as prod.example.org; it cannot change later
 replicas: 3
+# With OnDelete, you evict the pods after "helm upgrade". RollingUpdate needs no such step, but takes the quorum if a pod fails meanwhile.
+updateStrategy: OnDelete
 
 # Choose one seal.
 seal:
@@ -22,7 +24,9 @@ seal:
 backup:
   s3: "" # s3://BUCKET/PREFIX?region=REGION
   credentialsSecret: "" # for s3; as above
-  claim: "" # an existing PersistentVolumeClaim with ReadWriteMany, which all nodes share
+  # An existing PersistentVolumeClaim with ReadWriteMany, which all nodes share. Most CSI drivers apply no fsGroup to such a volume,
+  # so make its root writable for podSecurityContext.runAsUser yourself, for example with an access point of EFS.
+  claim: ""
 
 storage:
   size: 20Gi
@@ -48,6 +52,13 @@ monitoring:
   labels: {} # by which your Prometheus selects both
 
 config: {} # further keys of docs/reference/configuration.md
+
+# On OpenShift, set all three to null. Do not change them later: the nodes' files belong to this user.
+podSecurityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+
+repair:
+  pod: "" # when this pod starts again, it runs a container "repair" with a shell and its data, and no node
+  image: "" # default: busybox:1.37
 
 resources:
   requests: {cpu: 500m, memory: 2Gi}

@@ -45,6 +45,8 @@ metadata:
   name: warder
 spec:
   maxUnavailable: 1
+  # Before the set-up, no pod is ready, and a drain would wait forever.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: warder
@@ -56,8 +58,13 @@ metadata:
 spec:
   serviceName: warder-nodes
   replicas: 3
-  # After all nodes have stopped, the first one cannot become ready without a second one. Updates still replace one pod at a time.
+  # After all nodes have stopped, the first one cannot become ready without a second one.
   podManagementPolicy: Parallel
+  # A rolling update would stop a healthy pod while another is down. Evict the pods instead: see docs/operate/install.md.
+  # Before you apply this file over that of 0.5.0 or earlier, run:
+  #   kubectl patch statefulset warder --patch '{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'
+  updateStrategy:
+    type: OnDelete
   minReadySeconds: 10
   selector:
     matchLabels:

@@ -46,3 +46,25 @@ backup:
   credentials_file: /run/s3/credentials
   {{- end }}
 {{- end }}
+
+{{/*
+The StatefulSet of 0.5.0 has a default "rollingUpdate". OnDelete forbids that field, and server-side apply removes only fields that it has
+set. So the first upgrade sets a partition that holds all pods, and the second one removes it.
+*/}}
+{{- define "warder.updateStrategy" -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if eq (.Values.updateStrategy | default "OnDelete") "RollingUpdate" }}
+  {{- $ready := dig "status" "readyReplicas" 0 $live | int }}
+  {{- $all := dig "spec" "replicas" 0 $live | int }}
+  {{- if (.Values.repair).pod }}
+    {{- fail "repair.pod needs updateStrategy=OnDelete" }}
+  {{- else if lt $ready $all }}
+    {{- fail (printf "only %d of %d pods are ready, so a rolling update could take the quorum: set updateStrategy=OnDelete" $ready $all) }}
+  {{- end -}}
+  {type: RollingUpdate}
+{{- else if dig "spec" "updateStrategy" "rollingUpdate" "partition" 1000 $live | int | ne 1000 -}}
+  {type: RollingUpdate, rollingUpdate: {partition: 1000}}
+{{- else -}}
+  {type: OnDelete, rollingUpdate: null}
+{{- end }}
+{{- end }}

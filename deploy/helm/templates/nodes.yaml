@@ -12,6 +12,8 @@ metadata:
   labels: {{ include "warder.labels" . }}
 spec:
   maxUnavailable: 1
+  # Before the set-up, no pod is ready, and a drain would wait forever.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{ include "warder.labels" . }}
 ---
@@ -23,8 +25,10 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.replicas }}
-  # After all nodes have stopped, the first one cannot become ready without a second one. Updates still replace one pod at a time.
+  # After all nodes have stopped, the first one cannot become ready without a second one.
   podManagementPolicy: Parallel
+  # A rolling update would stop a healthy pod while another is down. Evict the pods instead: see docs/operate/install.md.
+  updateStrategy: {{ include "warder.updateStrategy" . }}
   minReadySeconds: 10
   selector:
     matchLabels: {{ include "warder.labels" . }}
@@ -32,7 +36,7 @@ spec:
     metadata:
       labels: {{ include "warder.labels" . }}
       annotations:
-        # A changed configuration restarts the nodes.
+        # A changed configuration makes the pods out of date.
         checksum/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum | quote }}
         {{- range $name, $value := .Values.podAnnotations }}
         {{ $name }}: {{ quote $value }}
@@ -47,9 +51,11 @@ spec:
       tolerations: {{ toJson .Values.tolerations }}
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
+        {{- /* Values that are reused from the chart of 0.5.0 lack the key. */}}
+        {{- $ids := dig "podSecurityContext" (dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532) .Values.AsMap }}
+        {{- range $name, $id := $ids }}
+        {{ $name }}: {{ toJson $id }}
+        {{- end }}
         # By default, each start opens all files to the group. The node refuses a node.json with such a mode.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
@@ -61,6 +67,16 @@ spec:
             - topologyKey: {{ quote . }}
               labelSelector:
                 matchLabels: {{ include "warder.labels" $ }}
+      {{- end }}
+      {{- if (.Values.repair).pod }}
+      initContainers:
+        - name: repair
+          image: {{ .Values.repair.image | default "busybox:1.37" | quote }}
+          command: [sh, -c, 'trap "exit 1" TERM; while [ "$POD_NAME" = {{ .Values.repair.pod }} ]; do sleep 1; done']
+          env: [{name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+          resources: {{ toJson .Values.resources }}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: data, mountPath: /var/lib/warder}]
       {{- end }}
       containers:
         - name: warder

@@ -18,16 +18,7 @@ import (
 
 // TestHelmChart follows the manual's section on Kubernetes: see testdata/helm.sh.
 func TestHelmChart(t *testing.T) {
-	source, err := filepath.Abs("../../..")
-	must(t, err)
-	dir := t.TempDir()
-	page, err := os.ReadFile(source + "/docs/operate/install.md")
-	must(t, err)
-	_, section, _ := strings.Cut(string(page), "\n## Kubernetes\n")
-	blocks := regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(section, -1)
-	for i, name := range []string{"values.yaml", "install.sh", "create.sh", "drill.sh"} {
-		must(t, os.WriteFile(filepath.Join(dir, name), []byte(blocks[i][1]), 0o600))
-	}
+	source, dir := extractManual(t)
 	kubernetes := programs.StartKubernetes(t)
 	kubernetes.StartControllers(t, "statefulset")
 
@@ -41,4 +32,36 @@ func TestHelmChart(t *testing.T) {
 	out, err := script.CombinedOutput()
 	t.Logf("%s", out)
 	must(t, err)
+}
+
+// TestHelmUpgrade upgrades the chart of 0.5.0 under the real controllers: see testdata/upgrade.sh.
+func TestHelmUpgrade(t *testing.T) {
+	source, dir := extractManual(t)
+	kubernetes := programs.StartKubernetes(t)
+	kubernetes.StartControllers(t, "statefulset", "disruption")
+
+	script := exec.CommandContext(t.Context(), "bash", source+"/internal/e2e/deploying/testdata/upgrade.sh") //nolint:gosec // our own script
+	script.Dir, script.Env = dir, []string{
+		"PATH=" + filepath.Dir(programs.Path(t, "helm")) + ":" + os.Getenv("PATH"),
+		"HOME=" + dir, "SOURCE=" + source, "VERSION=" + version.Release, "KUBECONFIG=" + kubernetes.Config,
+	}
+	out, err := script.CombinedOutput()
+	t.Logf("%s", out)
+	must(t, err)
+}
+
+// extractManual writes the code blocks of the manual's section on Kubernetes to a new directory. It also returns the repository's path.
+func extractManual(t *testing.T) (source, dir string) {
+	source, err := filepath.Abs("../../..")
+	must(t, err)
+	dir = t.TempDir()
+	page, err := os.ReadFile(source + "/docs/operate/install.md")
+	must(t, err)
+	_, section, _ := strings.Cut(string(page), "\n## Kubernetes\n")
+	blocks := regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(section, -1)
+	names := []string{"values.yaml", "install.sh", "create.sh", "drill.sh", "role.sh", "upgrade.sh", "hold.sh", "repair.sh", "release.sh"}
+	for i, name := range names {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(blocks[i][1]), 0o600))
+	}
+	return source, dir
 }
