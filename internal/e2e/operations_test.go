@@ -68,6 +68,7 @@ func scenarios() map[string]func(*reader) {
 		"Replace a node":                        replaceNode,
 		"An HSM is lost":                        loseHSM,
 		"The quorum is lost":                    loseQuorum,
+		"A standby in another region":           loseRegion,
 		"A disk is full":                        fillDisk,
 		"Upgrade a cluster, or go back":         upgradeAndGoBack,
 		"Restart nodes":                         restartNode,
@@ -104,11 +105,12 @@ func setUpCluster(r *reader) {
 }
 
 // addNode follows the section "Add a node" for a machine whose daemon is running.
-func (s *site) addNode(number int) {
-	r := s.open(addNodeTitle)
-	r.node, r.values["node-2"] = number, s.nodes[number].Name
+func (s *site) addNode(number int) { s.open(addNodeTitle).join(number) }
+
+func (r *reader) join(number int) {
+	r.node, r.values["node-2"] = number, r.nodes[number].Name
 	r.run("join-token", expect{})
-	s.workstation.Run(s.t, fmt.Sprintf("cp join-token .config/warder/ca.pem %q", s.nodes[number].Home()))
+	r.workstation.Run(r.t, fmt.Sprintf("cp join-token .config/warder/ca.pem %q", r.nodes[number].Home()))
 	r.finish()
 }
 
