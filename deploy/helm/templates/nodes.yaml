@@ -86,8 +86,11 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
             - {name: CREDENTIALS_DIRECTORY, value: /run/credentials}
-            # The seal must not fall back to the role of the machine, which other pods have too.
+            {{- $sealNeedsRole := and .Values.seal.awsKMS.region (not .Values.seal.awsKMS.credentialsSecret) }}
+            {{- if or $sealNeedsRole (not .Values.backup.s3) .Values.backup.credentialsSecret }}
+            # The seal must not fall back to the role of the machine, which other pods have too. Backups may.
             - {name: AWS_EC2_METADATA_DISABLED, value: "true"}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
