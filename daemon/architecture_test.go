@@ -120,7 +120,10 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 // the state machine.
 func TestApplyIsDeterministic(t *testing.T) {
 	dir := filepath.Join(moduleRoot(t), "keystore", "kv")
-	others := []string{"check.go", "compare.go", "counter.go", "db.go", "deleteif.go", "deprecated.go", "encrypt.go", "follow.go", "propose.go", "reseal.go", "run.go", "scan.go", "tx.go", "watch.go", "watchgroup.go", "watermark.go"}
+	others := []string{
+		"check.go", "compare.go", "counter.go", "db.go", "deleteif.go", "deprecated.go", "encrypt.go", "follow.go", "propose.go",
+		"reseal.go", "run.go", "scan.go", "tx.go", "watch.go", "watchgroup.go", "watermark.go",
+	}
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
 		t.Fatal(err)

@@ -69,6 +69,7 @@ var storedByFeature = map[string][]string{
 	version.Release060: {
 		`signer-dropped true`, `policy context\.destroys`,
 		`secret-recovery "window"`, `entry "was_active".*"owner"`, `entry "by".*"restored_from".*"expires"`, `policy @share`,
+		`secret-consumer "host".*"uses"`, `secret-reader "unreported".*"forgotten"`, `secret-read-log "log"`,
 	},
 }
 

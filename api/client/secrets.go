@@ -169,7 +169,8 @@ func (s *SecretStore) UsableFor(ctx context.Context, name string, version uint32
 }
 
 // Close tells the cluster that the program no longer uses its values, and waits at most two seconds for that. It also tells later stores
-// of this program that they replace this one, as the end of the process does. Its database users stay, unless their identity needs the room.
+// of this program that they replace this one, as the end of the process does. Its database users stay, unless their identity needs
+// the room.
 func (s *SecretStore) Close() {
 	s.usage.end(false)
 	s.origin.close()

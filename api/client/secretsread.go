@@ -114,7 +114,9 @@ func secretOf(response *warderv1.RevealCredentialResponse) Secret {
 	return secret
 }
 
-func (c *Client) reveal(ctx context.Context, fullName string, request *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
+func (c *Client) reveal(
+	ctx context.Context, fullName string, request *warderv1.RevealCredentialRequest,
+) (*warderv1.RevealCredentialResponse, error) {
 	if issue, isShared := ctx.Value(sharedTokenKey{}).(func() (string, error)); isShared {
 		token, err := issue()
 		request.Namespace, request.Name, _ = strings.Cut(fullName, "/")
@@ -134,7 +136,9 @@ func (c *Client) reveal(ctx context.Context, fullName string, request *warderv1.
 }
 
 // withOwnToken splits a resource's full name. If the caller needs a token and has none, the context gets a new one for the action.
-func (c *Client) withOwnToken(ctx context.Context, action, resourceType, fullName string) (_ context.Context, namespace, name string, err error) {
+func (c *Client) withOwnToken(
+	ctx context.Context, action, resourceType, fullName string,
+) (_ context.Context, namespace, name string, err error) {
 	namespace, name, _ = strings.Cut(fullName, "/")
 	if c.config.Token != nil || !c.isWorkloadOrDevice(ctx) {
 		return ctx, namespace, name, nil

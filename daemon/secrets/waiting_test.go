@@ -39,7 +39,9 @@ func (f programFixture) configOf(folder string, nodes ...*testnode.Node) client.
 	return config
 }
 
-func tryGoProgram(t *testing.T, dial client.Config, config client.SecretStoreConfig, refreshed func(*client.SecretStore)) (*goProgram, error) {
+func tryGoProgram(
+	t *testing.T, dial client.Config, config client.SecretStoreConfig, refreshed func(*client.SecretStore),
+) (*goProgram, error) {
 	p := &goProgram{link: memnet.NewLink(t)}
 	dial.Dial = p.link.Dial
 	c, err := client.Dial(dial)

@@ -57,7 +57,9 @@ func startAndRead(t *testing.T, command *exec.Cmd) (expect func(line string)) {
 
 func TestProgramGetsTheSignalsOfExec(t *testing.T) {
 	t.Parallel()
-	signals := []syscall.Signal{unix.SIGABRT, unix.SIGWINCH, unix.SIGALRM, unix.SIGTSTP, unix.SIGTTIN, unix.SIGTTOU, unix.SIGCONT, unix.SIGPWR, 37}
+	signals := []syscall.Signal{
+		unix.SIGABRT, unix.SIGWINCH, unix.SIGALRM, unix.SIGTSTP, unix.SIGTTIN, unix.SIGTTOU, unix.SIGCONT, unix.SIGPWR, 37,
+	}
 	for _, flags := range []string{"", "--restart"} {
 		script := ""
 		for _, signal := range signals {

@@ -161,7 +161,9 @@ A program that is still running reports again, and returns to the list. This nee
 
 --node accepts that the last reads of a lost node are unknown, and --restore does so for the reads after the restored backup.
 Both apply to all secrets, and need the action cluster.remove.`,
-		Example: "  warder rotation forget shop/db workload:shop/web\n  warder rotation forget shop/db unknown\n  warder rotation forget --node two",
+		Example: `  warder rotation forget shop/db workload:shop/web
+  warder rotation forget shop/db unknown
+  warder rotation forget --node two`,
 	}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		switch hasNode := node != ""; {

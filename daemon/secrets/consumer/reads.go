@@ -73,7 +73,7 @@ func RecordedRead(record *verify.Record) (read Read, isRead bool) {
 		notes[input.Name] = input.Text
 	}
 	reader, readerErr := identity.ParsePrincipal(record.Principal)
-	secret, secretErr := parseHandle(record.Resource.Namespace + "/" + record.Resource.Name)
+	secret, secretErr := credential.ParseHandle(record.Resource.Namespace + "/" + record.Resource.Name)
 	number, numberErr := strconv.ParseUint(notes[verify.NoteVersion], 10, 32)
 	stored, storedErr := strconv.ParseInt(notes[verify.NoteStored], 10, 64)
 	read, err := NewRead(reader, secret, notes[verify.NoteConsumer])

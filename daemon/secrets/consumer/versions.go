@@ -8,7 +8,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash"
-	"strings"
 	"sync"
 	"time"
 
@@ -137,17 +136,10 @@ func (t Tags) Issue(h credential.Handle, version Version) []byte {
 
 // Verify returns the secret and the version for which the identity has got a tag. name is namespace/name.
 func (t Tags) Verify(name string, tag []byte) (h credential.Handle, version Version, isValid bool) {
-	h, err := parseHandle(name)
+	h, err := credential.ParseHandle(name)
 	if err != nil || len(tag) != tagSize {
 		return credential.Handle{}, Version{}, false
 	}
 	version = Version{binary.BigEndian.Uint32(tag), int64(binary.BigEndian.Uint64(tag[4:]))} //nolint:gosec // see Issue
 	return h, version, hmac.Equal(tag, t.Issue(h, version))
-}
-
-func parseHandle(fullName string) (credential.Handle, error) {
-	first, second, _ := strings.Cut(fullName, "/")
-	namespace, namespaceErr := identity.ParseName(first)
-	name, err := identity.ParseName(second)
-	return credential.Handle{Namespace: namespace, Name: name}, errors.Join(namespaceErr, err)
 }

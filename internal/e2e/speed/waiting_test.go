@@ -96,7 +96,8 @@ func (f *programFleet) poll() {
 		_, err := c.ReadCredential(ctx, commonSecret) // connects
 		expectNoError(f, err)
 		f.running.Go(func() {
-			for pause := 30 * time.Second * time.Duration(i) / time.Duration(len(f.clients)); wait.Sleep(ctx, pause) == nil; pause = 30 * time.Second {
+			first := 30 * time.Second * time.Duration(i) / time.Duration(len(f.clients))
+			for pause := first; wait.Sleep(ctx, pause) == nil; pause = 30 * time.Second {
 				for _, name := range secretsOf(i) {
 					f.running.Go(func() { c.ReadCredential(ctx, name) })
 				}
