@@ -48,7 +48,7 @@ func readBystanderSections(t *testing.T) (sections []bystanderSection) {
 
 // readsOrAdds matches the RPCs that need no bystander. An RPC with a new verb needs one.
 var readsOrAdds = regexp.MustCompile(`^(Get|List|Search|Tail|Read|Check|Test|Inspect|Plan|Count|Verify|Export|Reveal|Review|Replay|` +
-	`Diagnose|Create|Issue|Sign|Federate|Encrypt|Decrypt|Rewrap|Generate|Challenge|Prove)([A-Z]|$)`)
+	`Wait|Diagnose|Create|Issue|Sign|Federate|Encrypt|Decrypt|Rewrap|Generate|Challenge|Prove)([A-Z]|$)`)
 
 func TestEveryChangingRPCHasBystanders(t *testing.T) {
 	listed := map[string]bool{}
@@ -155,7 +155,13 @@ func (c *bystanderCluster) call(object scriptVariables, line string) testnode.An
 	case "stranger":
 		caller = c.Caller(c.t, nil)
 	}
-	return c.Post(c.t, caller, c.procedures[path.Base(method)], bareKey.ReplaceAllString("{"+body+"}", `$1"$2":`))
+	procedure, body := c.procedures[path.Base(method)], bareKey.ReplaceAllString("{"+body+"}", `$1"$2":`)
+	if procedure != testnode.RevealRPC {
+		return c.Post(c.t, caller, procedure, body)
+	}
+	request := c.Request(c.t.Context(), caller, procedure, []byte(body))
+	request.Header.Set("Warder-Consumer", "none") // so that a read returns $tag
+	return caller.Ask(c.t, request)
 }
 
 // perform makes calls that must succeed, and turns the texts in their responses into variables.
