@@ -89,7 +89,7 @@ func (s *Set) RequirementsAvoidedAs(caller, target Subject) (avoided Requirement
 
 // statementsAbout returns the statements that can decide requests of the subject.
 func (s *Set) statementsAbout(subject Subject) (found []statement) {
-	for _, p := range s.partitionsOf(subject.Principal.Namespace) {
+	for _, p := range s.partitionsAbout(subject) {
 		for _, statement := range p.all {
 			if statement.coversPrincipal(subject) {
 				found = append(found, statement)

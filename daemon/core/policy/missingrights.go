@@ -46,7 +46,7 @@ func (s *Set) RightsBeyondCaller(caller, target Subject) (missing []string, requ
 	// The key of a workload or device also works with the method oauth. An operator's key does not.
 	gainsOAuth := caller.Principal.Kind == identity.Operator && target.Principal.Kind != identity.Operator
 	otherSignIn := target.AnySignIn || gainsOAuth || caller.SignIn.method() != identity.MethodCertificate
-	for _, p := range s.partitionsOf(target.Principal.Namespace) {
+	for _, p := range s.partitionsAbout(target) {
 		if p.broken != nil { // an unreadable policy could name anybody
 			policies[newPolicy] = true
 		}

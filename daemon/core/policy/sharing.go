@@ -7,6 +7,8 @@ import (
 	"github.com/cedar-policy/cedar-go"
 	"github.com/cedar-policy/cedar-go/types"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
+
+	"warder/daemon/core/identity"
 )
 
 // This file has the rule for requests between two namespaces other than [System]. Ordinary permits do not count for them, because each
@@ -31,6 +33,26 @@ func (s *Set) Reaches(r Request) bool { return !r.CrossesNamespaces() || s.Could
 // isStoppedByNamespace reports whether a statement is a permit that does not count, because the request crosses namespaces.
 func (r *Request) isStoppedByNamespace(s statement) bool {
 	return r.CrossesNamespaces() && s.policy.Effect() == cedar.Permit && !s.shares
+}
+
+// partitionsAbout returns the partitions that can decide a subject's requests. Those of the namespaces that share a secret with the
+// subject have only the list of their forbids.
+func (s *Set) partitionsAbout(subject Subject) []*partition {
+	all, seen := s.partitionsOf(subject.Principal.Namespace), map[string]bool{}
+	for _, system := range s.partitionsOf(systemNamespace) {
+		for _, one := range system.all {
+			owner, _, _ := strings.Cut(string(scopeEntity(one.tree().Resource).ID), "/")
+			if !one.shares || seen[owner] || !one.coversPrincipal(subject) || !areSeparate(owner, subject.Principal.Namespace.String()) {
+				continue
+			}
+			seen[owner] = true
+			if p := s.namespaces[identity.MustName(owner)]; p != nil {
+				isPermit := func(other statement) bool { return other.policy.Effect() == cedar.Permit }
+				all = append(all, &partition{all: slices.DeleteFunc(slices.Clone(p.all), isPermit), broken: p.broken})
+			}
+		}
+	}
+	return all
 }
 
 // shares reports whether the statement has @share, and checks that it gives one credential to one identity or group.
