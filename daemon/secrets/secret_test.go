@@ -29,6 +29,7 @@ func TestGeneratedSecrets(t *testing.T) {
 		f.Warder("secret get shop/db", a, `b +[0-9a-f]{64}\n`, "c +key")
 		f.Warder("secret rotate shop/db --generate a --charset symbols --length 8")
 		f.Warder("secret get shop/db a", `^.{8}$`, `[-._~]`)
+		f.Fails("secret put shop/empty", "add --generate")
 		f.Fails("secret rotate shop/db --generate a --length 7", "from 8 to 4096")
 		f.Fails("secret rotate shop/db --generate a --charset emoji", "alphanumeric")
 		f.Fails("secret rotate shop/db --generate a --field a=env:KEY", "set twice")

@@ -5,11 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
+	"connectrpc.com/connect"
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/review"
@@ -90,6 +94,9 @@ func disallow(c *session.Client, namespace, name string) error {
 		return missing
 	}
 	readers, err := listReaders(c, namespace, name, p.Reader)
+	if connect.CodeOf(err) == connect.CodeUnimplemented && !strings.HasPrefix(p.Reader, "group:") {
+		readers, err = reviewReader(c, namespace, name, p.Reader)
+	}
 	others := session.NamesOf(readers.GetReaders(), func(r *warderv1.SecretUser) string {
 		return r.GetIdentity() + " by " + cmp.Or(strings.Join(r.GetPermits(), " and "), "a policy of the namespace system")
 	})
@@ -126,4 +133,21 @@ shows who did.`,
 func listReaders(c *session.Client, namespace, name, only string) (*warderv1.ListSecretReadersResponse, error) {
 	request := &warderv1.ListSecretReadersRequest{Namespace: namespace, Name: name, Only: only}
 	return session.FetchAllPages(client.Linearizable(c.Context()), secretService(c).ListSecretReaders, request)
+}
+
+// reviewReader is listReaders for one identity at a node of release 0.5.0.
+func reviewReader(c *session.Client, namespace, name, only string) (*warderv1.ListSecretReadersResponse, error) {
+	request := &warderv1.ReviewAccessRequest{
+		Resource: &warderv1.Resource{Type: "credential", Namespace: namespace, Name: name}, Since: timestamppb.New(time.Now().Add(-time.Hour)),
+	}
+	found := &warderv1.ListSecretReadersResponse{}
+	stream, err := client.Service(c.Client, warderv1connect.NewReviewServiceClient).ReviewAccess(client.Linearizable(c.Context()), request)
+	return found, session.ReceiveAll(stream, err, func(part *warderv1.ReviewAccessResponse) error {
+		for _, user := range part.GetUsers() {
+			if user.GetIdentity() == only && user.GetMay() != warderv1.SecretAccess_SECRET_ACCESS_NO {
+				found.Readers = append(found.Readers, user)
+			}
+		}
+		return nil
+	})
 }

@@ -172,9 +172,6 @@ func addCredentialRows(t *output.Table, c *warderv1.Credential) {
 	t.RowIfSet("description", c.GetDescription())
 	t.RowIfSet("owner", c.GetOwner())
 	t.RowIfSet("expires", output.Time(c.GetExpiresAt()))
-	if c.GetProfile() == staticProfile {
-		t.Row("revision", c.GetRevision())
-	}
 	t.Row("active version", c.GetActiveVersion())
 	for _, v := range c.GetVersions() {
 		line := fmt.Sprintf("%s, created %s, fields %s", output.Enum(v.GetState()), output.Time(v.GetCreatedAt()), strings.Join(v.GetFieldNames(), " "))
@@ -186,6 +183,9 @@ func addCredentialRows(t *output.Table, c *warderv1.Credential) {
 			line += ", destroyed at " + output.Time(v.GetDestroyAt())
 		}
 		t.Row(fmt.Sprintf("version %d", v.GetNumber()), line)
+	}
+	if c.GetProfile() == staticProfile {
+		t.Row("revision", c.GetRevision())
 	}
 }
 

@@ -50,6 +50,9 @@ func (f *fieldFlags) add(cmd *cobra.Command, of noun) {
 func (f *fieldFlags) isEmpty() bool { return len(f.sources)+len(f.generated) == 0 }
 
 func (f *fieldFlags) read(sess *session.Session) (fields []*warderv1.SecretField, err error) {
+	if f.isEmpty() && f.charset != "" { // the command has --generate
+		return nil, failure.New("add --generate password, or a field such as --field password=-", "no field given")
+	}
 	if len(f.generated) == 0 {
 		return ReadFields(sess, f.sources)
 	}
