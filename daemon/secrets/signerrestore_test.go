@@ -3,7 +3,12 @@ package secrets_test
 import (
 	"testing"
 
+	"warder/daemon/core/identity"
+	"warder/daemon/secrets/signer"
 	"warder/internal/testkit/testnode"
+	"warder/keystore/keystoretest"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 func TestARestoreKeepsSignerKeysDropped(t *testing.T) {
@@ -36,4 +41,32 @@ func TestARestoreKeepsSignerKeysDropped(t *testing.T) {
 		restore(before, " --readmit-devices")
 		f.Warder("signer list -n shop", stolen, deleted)
 	})
+}
+
+// A state without the feature of release 0.6.0 has no records of dropped keys.
+func TestBackupsOfRelease050ShowADroppedKeyOnlyWithinOneHistory(t *testing.T) {
+	id := signer.ID{Namespace: identity.MustName("shop"), Name: identity.MustName("servers")}
+	state := func(keys ...signer.Key) *kv.DB {
+		db, _ := keystoretest.Open(t)
+		testnode.FailOn(t, db.Update(t.Context(), func(tx *kv.Tx) error {
+			return kvjson.Put(tx, kv.K("signer", "shop", "servers"), signer.Signer{ID: id, Keys: keys})
+		}))
+		return db
+	}
+	for _, c := range []struct {
+		isLater, wasRestored bool
+		keys                 int
+	}{{true, false, 1}, {true, true, 2}, {false, false, 2}} {
+		restored, other := state(signer.Key{ID: "a"}, signer.Key{ID: "b"}), state(signer.Key{ID: "a"})
+		if c.wasRestored {
+			testnode.FailOn(t, other.Update(t.Context(), signer.NoteRestore))
+		}
+		testnode.FailOn(t, other.View(t.Context(), func(tx *kv.Tx) error {
+			return signer.KeepRevocations(t.Context(), restored, tx, c.isLater, func(_, _ string) {})
+		}))
+		got, err := signer.Store{DB: restored}.Get(t.Context(), id)
+		if err != nil || len(got.Keys) != c.keys || got.Keys[0].ID != "a" {
+			t.Errorf("%+v: got %+v, %v", c, got, err)
+		}
+	}
 }
