@@ -239,6 +239,9 @@ func TestTheOwnerLearnsThatANameHasAnotherPath(t *testing.T) {
 		f.Fails(put+" --vault-path secret/prod/db", "secret/ci/prod/db", "ALREADY_EXISTS", "!rotate", `prod-db-[0-9a-f]{8}`)
 		f.Fails(put, "secret/ci/prod/db", "!rotate")
 		f.Fails(asWorkload, "rotate")
+		f.WriteFile("prod-db.env", []byte("PASSWORD=new\n"))
+		f.Fails("credential import $DIR/prod-db.env shop/prod-db", "exists with a Vault path")
+		f.Says("credential import $DIR/prod-db.env shop/prod-db --existing update", "secret/ci/prod/db")
 		f.Says("credential rotate shop/prod-db --field password=env:KEY", "secret/ci/prod/db")
 	})
 }

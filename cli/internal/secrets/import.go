@@ -231,6 +231,9 @@ func chooseActions(c *session.Client, plan []*importedCredential, existing strin
 			own.Action = "create"
 		case err != nil:
 			return fmt.Errorf("credential %s: %w", own, err)
+		case existing == "refuse" && slices.Contains(activeFields(reply.GetCredential()), vaultorigin.Field):
+			return failure.Refusal("see who may read it before you add --existing: warder policy review credential:"+own.String(),
+				"credential %s exists with a Vault path, whose readers would get the new value; nothing was stored", own)
 		case existing == "refuse":
 			return failure.Refusal("add --existing skip, replace or update; nothing was stored", "credential %s exists", own)
 		case existing != "skip" && profile != staticProfile:
@@ -292,7 +295,11 @@ func storeAll(c *session.Client, plan []*importedCredential, report output.Repor
 			_, err = c.Credentials.PutCredential(c.Context(), &warderv1.PutCredentialRequest{Namespace: own.Namespace, Name: own.Name, Profile: staticProfile, Fields: own.values})
 		default:
 			if request := own.rotation(); request != nil {
-				_, err = c.Credentials.RotateCredential(c.Context(), request)
+				var reply *warderv1.RotateCredentialResponse
+				reply, err = c.Credentials.RotateCredential(c.Context(), request)
+				for _, warning := range reply.GetWarnings() {
+					c.LogWarnings([]string{own.String() + ": " + warning})
+				}
 			}
 		}
 		if err != nil && i > 0 {
