@@ -29,7 +29,7 @@ else
 	$(E2E) -short -parallel 3 ./internal/e2e
 	$(E2E) -run 'TestHonestBot|TestDerivClient' ./internal/e2e/bots
 	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXAcceptance|TestFIXGarbled|TestHostileBotOverFIX|WithoutQuorum' ./internal/e2e/bots
-	$(E2E) -run 'TestConsoleApprovesAnEntry|TestConsoleReviews' ./internal/e2e/console
+	$(E2E) -run 'TestConsoleApprovesAnEntry|TestConsoleReviews|TestConsoleShowsSecrets' ./internal/e2e/console
 	$(E2E) -short ./internal/e2e/speed
 	deploy/demo/demo
 endif

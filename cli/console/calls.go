@@ -26,6 +26,7 @@ func rpcs(c *client.Client) map[string]call {
 	fleet, authorities := client.Service(c, warderv1connect.NewFleetServiceClient), client.Service(c, warderv1connect.NewDeviceCAServiceClient)
 	alerts, rotation := client.Service(c, warderv1connect.NewAlertServiceClient), client.Service(c, warderv1connect.NewRotationServiceClient)
 	journal, closer := client.Service(c, warderv1connect.NewJournalServiceClient), client.Service(c, warderv1connect.NewCloseServiceClient)
+	secrets := client.Service(c, warderv1connect.NewSecretServiceClient)
 	return map[string]call{
 		"AcknowledgeAlert":  forward(alerts.AcknowledgeAlert),
 		"Approve":           forward(c.Approvals.Approve),
@@ -36,10 +37,12 @@ func rpcs(c *client.Client) map[string]call {
 		"GetLimit":          forward(c.Risk.GetLimit),
 		"GetResults":        forward(journal.GetResults),
 		"GetRotationStatus": forward(rotation.GetRotationStatus),
+		"GetSecretHistory":  forward(secrets.GetSecretHistory),
 		"HaltTrading":       forward(c.Risk.HaltTrading),
 		"ListAlerts":        forward(alerts.ListAlerts),
 		"ListApprovals":     forward(c.Approvals.ListApprovals),
 		"ListBotStatuses":   forward(client.Service(c, warderv1connect.NewBotStatusServiceClient).ListBotStatuses),
+		"ListConsumers":     forward(c.Consumers.ListConsumers),
 		"ListCredentials":   forward(c.Credentials.ListCredentials),
 		"ListDeviceCAs":     forward(authorities.ListDeviceCAs),
 		"ListDevices":       forward(fleet.ListDevices),
@@ -48,6 +51,8 @@ func rpcs(c *client.Client) map[string]call {
 		"ListIdentities":    forward(c.Identities.ListIdentities),
 		"ListKeys":          forward(c.Keys.ListKeys),
 		"ListLimits":        forward(c.Risk.ListLimits),
+		"ListOwnActions":    forward(c.Policies.ListOwnActions),
+		"ListSecretReaders": forward(secrets.ListSecretReaders),
 		"ListSigners":       forward(c.Signers.ListSigners),
 		"ProveFactor":       forward(c.Factors.ProveFactor),
 		"Reject":            forward(c.Approvals.Reject),
@@ -59,13 +64,14 @@ func rpcs(c *client.Client) map[string]call {
 	}
 }
 
-// calls returns all that the page may ask for. Names in lower case combine several RPCs, or need none.
+// calls returns all that the page may ask for. Names in lower case combine RPCs, pass on parts of one, or need none.
 func calls(nodes *cluster) map[string]call {
 	all := map[string]call{
 		"operator": handle(func(ctx context.Context, _ struct{}) (any, error) { return describeOperator(ctx, nodes.client()) }),
 		"factors": handle(func(ctx context.Context, r factorsRequest) (any, error) {
 			return offerFactors(ctx, nodes.client(), r.Changes)
 		}),
+		"secrets":     handle(nodes.listSecrets),
 		"trading":     handle(nodes.tradingUse),
 		"nodes":       handle(nodes.statuses),
 		"orders":      handle(newOrderFeed(nodes).read),

@@ -18,7 +18,7 @@ import (
 // nodeTimeout is how long the page waits for one node, so that a dead node does not hide the others.
 const nodeTimeout = 4 * time.Second
 
-// scanTimeout is how long one node may take for a page of devices. After its start, it first loads the whole inventory.
+// scanTimeout is how long one node may take for a page of devices or secrets. It may first have to read all of them.
 const scanTimeout = 20 * time.Second
 
 // cluster holds a client that knows all members, so that the console keeps working when the context's node fails.

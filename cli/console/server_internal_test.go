@@ -133,6 +133,9 @@ func TestNoRPCReturnsASecret(t *testing.T) {
 			t.Errorf("this test overlooks the secret of %s", method)
 		}
 	}
+	if field := secretIn(response("warder.v1.SecretService/ListSecrets").Fields().ByName("secrets").Message()); field != "" {
+		t.Errorf("listSecrets returns %s", field)
+	}
 	c, err := client.Dial(client.Config{Endpoints: []string{"unix://" + filepath.Join(t.TempDir(), "none")}, Retry: client.Retry{Attempts: 1}})
 	if err != nil {
 		t.Fatal(err)

@@ -1,10 +1,11 @@
 /** @import { Alert } from "./types.js" */
 import { act, done } from "./action.js";
-import { operator, read } from "./api.js";
+import { read, wherePermitted } from "./api.js";
 import { ask } from "./dialog.js";
 import { address, badge, button, code, detail, empty, facts, field, h, input, matches, note, table, when } from "./dom.js";
 import { dateAndClock, enumText, plural, principalText, sentence } from "./format.js";
 import { listPanel } from "./list.js";
+import { may } from "./rights.js";
 
 /** @param {Alert} alert */
 const stateOf = (alert) => enumText(alert.state, "ALERT_STATE");
@@ -17,7 +18,7 @@ const stateBadge = (alert) => badge(stateOf(alert), stateOf(alert) === "open" ? 
 
 /** Returns the newest alerts of all namespaces, and whether there are older ones. @param {string} [state] */
 async function newest(state) {
-  const { alerts, nextPageToken } = await read("ListAlerts", { namespace: (await operator()).namespace, allNamespaces: true, state, pageSize: 500 });
+  const { alerts, nextPageToken } = await wherePermitted((namespace) => read("ListAlerts", { namespace, allNamespaces: true, state, pageSize: 500 }));
   return { alerts, hasMore: nextPageToken !== "" };
 }
 
@@ -52,7 +53,7 @@ export const alertsPage = () => [listPanel("Alerts", "Search alerts", async ({ s
 /** @param {Alert} alert */
 function review(alert) {
   const { namespace, id } = alert;
-  const isAcknowledged = stateOf(alert) === "acknowledged";
+  const mayAcknowledge = stateOf(alert) !== "acknowledged" && may("alert.acknowledge");
   const text = input({ maxlength: 500 });
   const acknowledge = {
     text: "Acknowledge",
@@ -63,7 +64,7 @@ function review(alert) {
   };
   const evidence = alert.evidence.map(({ nodeId, requestId, time }) => {
     const since = new Date(Date.parse(time) - 60_000).toISOString(); // spares the nodes a search of their whole logs
-    return h("div", {}, h("a", { href: address("audit", { request: requestId, since }) }, `${dateAndClock(time)} on node ${nodeId}`));
+    return h("div", {}, h("a", { href: may("audit.read") && address("audit", { request: requestId, since }) }, `${dateAndClock(time)} on node ${nodeId}`));
   });
   return ask(`${alert.kind}: ${subjectOf(alert)}`, [
     h("p", { class: "message warn" }, sentence(alert.summary)),
@@ -78,6 +79,6 @@ function review(alert) {
       ["Note", alert.note],
       ["ID", code(`${namespace}/${id}`)],
     ]),
-    !isAcknowledged && [field("Note", text), note("Acknowledging ends the alert's throttle. It resumes no trading and enables no identity.")],
-  ], ...(isAcknowledged ? [] : [acknowledge]));
+    mayAcknowledge && [field("Note", text), note("Acknowledging ends the alert's throttle. It resumes no trading and enables no identity.")],
+  ], ...(mayAcknowledge ? [acknowledge] : []));
 }

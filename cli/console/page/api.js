@@ -16,6 +16,9 @@ export const reasonOf = (error) => (error instanceof Failure && error.report.rea
 /** @param {unknown} error */
 export const isDenial = (error) => ["PERMISSION_DENIED", "NAMESPACE_FOREIGN"].includes(reasonOf(error));
 
+/** Reports whether the node is too old for a call. @param {unknown} error */
+export const isUnknownCall = (error) => reasonOf(error) === "METHOD_UNKNOWN";
+
 /**
  * For `catch`: returns undefined if the operator may not see something, and throws all other errors.
  * @param {unknown} error
@@ -101,7 +104,8 @@ export function read(name, request = {}, keep = 1000) {
   const entry = { expires: Infinity, result };
   recentReads.set(id, entry);
   // A denial is kept too, so that an open page does not fill the audit log with refusals.
-  result.then(() => (entry.expires = Date.now() + keep), (error) => (entry.expires = isDenial(error) ? Date.now() + 10 * seldom : 0));
+  result.then(() => (entry.expires = Date.now() + keep),
+    (error) => (entry.expires = isDenial(error) || isUnknownCall(error) ? Date.now() + 10 * seldom : 0));
   return result;
 }
 
@@ -132,5 +136,24 @@ export const operator = () => read("operator", {}, seldom);
 export async function namespaces() {
   const { namespace } = await operator();
   const pages = await readPages("ListCredentials", { namespace, withOtherNamespaces: true }, seldom).catch(ignoreDenial);
-  return [namespace, ...(pages?.at(-1)?.otherNamespaces ?? [])];
+  if (pages) return [namespace, ...(pages.at(-1)?.otherNamespaces ?? [])];
+  const visible = await readPages("secrets", {}, seldom).catch((error) => (isUnknownCall(error) ? [] : ignoreDenial(error)));
+  return [...new Set([namespace, ...(visible ?? []).flatMap(({ secrets }) => secrets.map(({ credential }) => credential.namespace))])];
+}
+
+/**
+ * Asks in the context's namespace, or else in the first one that permits it: an operator of system may have permits only elsewhere.
+ * @template Result
+ * @param {(namespace: string) => Promise<Result>} ask
+ */
+export async function wherePermitted(ask) {
+  try {
+    return await ask((await operator()).namespace);
+  } catch (error) {
+    for (const namespace of isDenial(error) ? (await namespaces()).slice(1, 21) : []) {
+      const result = await ask(namespace).catch(ignoreDenial);
+      if (result) return result;
+    }
+    throw error;
+  }
 }

@@ -2,6 +2,7 @@
 /** @import { BotStatus, Credential, Halt } from "./types.js" */
 import { ignoreDenial, namespaces, read, readPages, seldom } from "./api.js";
 import { fullName, principalText } from "./format.js";
+import { may } from "./rights.js";
 
 /**
  * @typedef {object} Bot
@@ -20,7 +21,7 @@ export const botKey = ({ identity, credential }) => ({ identity, credential: ful
 
 /** Returns those that "warder bot add" has created, those with a limit, and those that have sent a request in the last hour. */
 export async function findBots() {
-  const [all, orders] = await Promise.all([namespaces(), read("orders").catch(() => undefined)]); // the panel of orders shows the error
+  const [all, orders] = await Promise.all([namespaces(), may("audit.read") ? read("orders").catch(() => undefined) : undefined]); // the panel of orders shows the error
   const lists = await Promise.all(all.map(async (namespace) => {
     const pages = await readPages("ListCredentials", { namespace }, seldom).catch(ignoreDenial);
     const credentials = (pages ?? []).flatMap((page) => page.credentials).filter(({ profile }) => profile !== "static");

@@ -16,6 +16,7 @@ import { changeLimit, limitView } from "./limits.js";
 import { listPanel } from "./list.js";
 import { panel } from "./panel.js";
 import { resumeBot } from "./resume.js";
+import { may, showsHalt } from "./rights.js";
 
 /** @param {Bot} bot */
 const idOf = (bot) => JSON.stringify(botKey(bot));
@@ -51,9 +52,9 @@ export function botsPage() {
         orders ? failedView(counts) : "–",
         when(counts.flatMap(({ last }) => last ?? []).sort().at(-1)),
         h("div", { class: "buttons" },
-          button("Halt", () => halt(scope), { "aria-label": `Halt ${botName(bot)}` }),
-          button("Close", () => closePositions(bot), { "aria-label": `Close the positions of ${botName(bot)}` }),
-          button("Resume", () => resumeBot(bot, bots), { "aria-label": `Resume ${botName(bot)}`, class: halted && !haltsOf(bot, halted.halts).length && "quiet" })),
+          showsHalt() && button("Halt", () => halt(scope), { "aria-label": `Halt ${botName(bot)}` }),
+          may("trading.close") && button("Close", () => closePositions(bot), { "aria-label": `Close the positions of ${botName(bot)}` }),
+          may("trading.resume") && button("Resume", () => resumeBot(bot, bots), { "aria-label": `Resume ${botName(bot)}`, class: halted && !haltsOf(bot, halted.halts).length && "quiet" })),
       ];
     })));
   }, 8);
@@ -74,11 +75,12 @@ function botDetails(bot) {
   const { namespace, name } = bot.credential;
   const account = () => read("GetAccount", { namespace, name });
   const orders = () => read("orders", botKey(bot));
+  const seesAccount = may("limit.read");
   return [
     h("h2", { class: "subject" }, botName(bot)),
-    h("div", { class: "pair" }, resultsPanel(bot), equityPanel(bot)),
+    h("div", { class: "pair" }, seesAccount && [resultsPanel(bot), equityPanel(bot)]),
     h("div", { class: "pair" },
-      panel("Orders in each minute", async (body) => {
+      may("audit.read") && panel("Orders in each minute", async (body) => {
         const { firstMinute, minutes } = await orders();
         const totals = minutes.map(({ allowed, refused }) => allowed + refused);
         if (!totals.some(Boolean)) return empty("No orders in the last hour.");
@@ -90,15 +92,17 @@ function botDetails(bot) {
           note(h("span", { class: "legend allowed" }, "accepted"), h("span", { class: "legend refused" }, "refused or failed")),
         ];
       }),
-      panel("Change of equity today", async (body) => equity(body, await read("GetAccount", { namespace, name, withLossHistory: true })))),
+      seesAccount && panel("Change of equity today", async (body) => equity(body, await read("GetAccount", { namespace, name, withLossHistory: true })))),
     h("div", { class: "pair" },
       h("div", { class: "stack" },
-        panel("Limits", async () => limits(bot, await account())),
-        panel("Leases in use", async () => leases((await orders()).leases), { tools: button("Revoke by ID", () => revokeLease("")) })),
+        seesAccount && panel("Limits", async () => limits(bot, await account())),
+        may("audit.read", "token.revoke") && panel("Leases in use",
+          async () => (may("audit.read") ? leases((await orders()).leases) : note("The list of leases needs audit.read.")),
+          { tools: may("token.revoke") && button("Revoke by ID", () => revokeLease("")) })),
       h("div", { class: "stack" },
-        panel("Positions of the account", async () => positions(bot, await account())),
-        listPanel("Latest orders", "Search orders", async (view) => latestOrders(await orders(), view)))),
-    h("div", { class: "pair uneven" }, daysPanel(bot), fillsPanel(bot)),
+        seesAccount && panel("Positions of the account", async () => positions(bot, await account())),
+        may("audit.read") && listPanel("Latest orders", "Search orders", async (view) => latestOrders(await orders(), view)))),
+    h("div", { class: "pair uneven" }, seesAccount && [daysPanel(bot), fillsPanel(bot)]),
   ];
 }
 
@@ -125,7 +129,7 @@ async function limits(bot, account) {
     const change = () => changeLimit({ namespace, name, identity: identity ? parsePrincipal(identity) : undefined }, Boolean(limit));
     const verb = limit ? "Change" : "Set";
     return h("div", { class: "limit" },
-      h("header", {}, h("h3", {}, `For ${whose}`, !limit && ": no limit"), button(verb, change, { "aria-label": `${verb} the limit for ${whose}` })),
+      h("header", {}, h("h3", {}, `For ${whose}`, !limit && ": no limit"), may("limit.write") && button(verb, change, { "aria-label": `${verb} the limit for ${whose}` })),
       limit && limitView(limit, account),
       limit?.identity && limit.maxPosition && note("On spot, the position is the bot's own. In other markets, it is the account's."));
   }).concat(all.length ? [h("div", { class: "note" }, "The gauges include what nodes have reserved for the next orders.")] : []);
@@ -161,7 +165,7 @@ function positions(bot, { readAt, positions: held, coins }) {
 /** @param {Record<string, string>} used The last use, by ID. */
 function leases(used) {
   const rows = Object.entries(used).map(([id, time]) => [
-    code(id), when(time), button("Revoke", () => revokeLease(id), { "aria-label": `Revoke lease ${id}` }),
+    code(id), when(time), may("token.revoke") && button("Revoke", () => revokeLease(id), { "aria-label": `Revoke lease ${id}` }),
   ]);
   return rows.length ? table(["ID", "Last use", ""], rows) : empty("No lease was used in the last hour.");
 }

@@ -1,8 +1,9 @@
 // What is due for credentials and keys: the entries of "warder rotation status", and the versions that will be destroyed.
-/** @import { Content, Named, RotationFailure, RotationStatus, Versioned } from "./types.js" */
-import { isDenial, read } from "./api.js";
-import { badge, detail, h, when } from "./dom.js";
+/** @import { Content, Credential, Named, RotationFailure, RotationStatus, Versioned } from "./types.js" */
+import { ignoreDenial, read } from "./api.js";
+import { badge, detail, h, note, warning, when } from "./dom.js";
 import { duration, principalText, secondsUntil, sentence } from "./format.js";
+import { may } from "./rights.js";
 
 const day = 86400;
 const maxReaders = 3;
@@ -21,35 +22,45 @@ const about = (object) => (/** @type {Named} */ entry) => entry.namespace === ob
 /** @param {Versioned} object */
 export const activeVersion = (object) => object.versions.find(({ number }) => number === object.activeVersion);
 
+/** @param {string} time */
+export const expiresSoon = (time) => secondsUntil(time) < 14 * day;
+
+/** @param {string} time */
+export const expiryBadge = (time) => expiresSoon(time) && (secondsUntil(time) < 0 ? badge("expired", "bad") : badge("due", "warn"));
+
 /**
- * Returns the status of one namespace or of all. If a part of it is missing, `warning` says why.
- * @returns {Promise<RotationStatus & {warning: string}>}
+ * Returns the status of one namespace or of all. `missing` says what it lacks.
+ * @returns {Promise<RotationStatus & {missing: Content}>}
  */
 export async function rotationStatus(namespace = "", keep = 1000) {
+  const none = { exchangeKeys: [], schedules: [], oldVersionReaders: [], omitted: 0, doubts: [] };
   try {
-    const status = await read("GetRotationStatus", { namespace }, keep);
-    return { ...status, warning: status.omitted ? `What is due is incomplete: ${status.omitted} entries are left out.` : "" };
+    const status = may("system.status") && await read("GetRotationStatus", { namespace }, keep).catch(ignoreDenial);
+    if (!status) return { ...none, missing: note("This list leaves out the state of rotations, such as old versions in use. That needs system.status.") };
+    return { ...status, missing: status.omitted > 0 && warning(`What is due is incomplete: ${status.omitted} entries are left out.`) };
   } catch (error) {
-    const cause = isDenial(error) ? "your policies do not permit system.status" : error instanceof Error ? error.message : String(error);
-    return { exchangeKeys: [], schedules: [], oldVersionReaders: [], omitted: 0, warning: `The state of rotations is missing: ${cause}` };
+    return { ...none, missing: warning(`The state of rotations is missing: ${error instanceof Error ? error.message : String(error)}`) };
   }
 }
 
 /** @param {Versioned} object */
-function dutiesOfVersions(object) {
+function dutiesOfVersions(object, ending = "is destroyed") {
   const active = activeVersion(object);
   return [
     ...(active && secondsUntil(active.createdAt) < -365 * day ? [duty("older than a year", "warn")] : []),
     ...object.versions.filter(({ state, destroyAt }) => state === "VERSION_STATE_RETIRED" && destroyAt)
-      .map(({ number, destroyAt }) => duty("", "plain", `version ${number} is destroyed `, when(destroyAt))),
+      .map(({ number, destroyAt }) => duty("", "plain", `version ${number} ${ending} `, when(destroyAt))),
   ];
 }
 
-/** @param {Versioned} credential @param {RotationStatus} status */
+/** @param {Credential} credential @param {RotationStatus} status */
 export function dutiesOfCredential(credential, status) {
   const key = status.exchangeKeys.find(about(credential));
   const readers = status.oldVersionReaders.filter(about(credential));
   const duties = [...failed("check", key?.failure), ...failed("rotation", key?.refusedRotation)];
+  const { expiresAt } = credential;
+  if (expiresAt && secondsUntil(expiresAt) < 0) duties.push(duty("expired", "bad", when(expiresAt)));
+  else if (expiresAt) duties.push(duty(expiresSoon(expiresAt) ? "due" : "", "warn", "expires ", when(expiresAt)));
   if (key?.expiresAt) duties.push(duty(key.due ? "due" : "", "warn", `the key ${secondsUntil(key.expiresAt) < 0 ? "ended" : "ends"} `, when(key.expiresAt)));
   if (key?.mayWithdraw) duties.push(duty("unsafe", "bad", "the key may withdraw"));
   if (key && !key.acceptedAt && !key.failure) duties.push(duty("new", "plain", "not checked at the exchange yet"));
@@ -58,7 +69,7 @@ export function dutiesOfCredential(credential, status) {
       readers.slice(0, maxReaders).map(({ reader, version }) => detail(`${principalText(reader)} has version ${version}`)),
       readers.length > maxReaders && detail(`and ${readers.length - maxReaders} more`)));
   }
-  return [...duties, ...dutiesOfVersions(credential)];
+  return [...duties, ...dutiesOfVersions(credential, credential.profile === "static" ? "ends" : undefined)]; // the recovery window may keep it
 }
 
 /** @param {Versioned} key @param {RotationStatus} status */

@@ -1,9 +1,10 @@
 /** @import { Halt, Operator, Scope } from "./types.js" */
 import { act, done } from "./action.js";
-import { read } from "./api.js";
+import { isDenial, read } from "./api.js";
 import { ask } from "./dialog.js";
 import { badge, button, detail, empty, facts, field, h, input, select, table, when } from "./dom.js";
 import { plural, principalText } from "./format.js";
+import { may } from "./rights.js";
 
 /** @param {Scope | undefined} scope */
 export function scopeText({ namespace, credential, broker, symbol, identity } = {}) {
@@ -33,15 +34,26 @@ export const kind = (halt) => (halt.reduceOnly ? badge("reduce-only", "warn") : 
 export function halt(scope) {
   const reason = input({ placeholder: "halted in the console", maxlength: 500 });
   const mode = select([["", "Only cancel orders"], ["reduce", "Cancel orders, and reduce positions"]]);
+  const namespace = input();
+  const narrower = h("div", { hidden: true }, field("You may not halt all trading. Halt only this namespace", namespace));
+  /** @param {unknown} error */
+  const offerNarrower = (error) => {
+    if (isDenial(error) && !Object.keys(scope).length) narrower.hidden = false;
+    throw error;
+  };
   return ask(`Halt ${scopeText(scope)}`, [
     field("Reason, which the bots see", reason),
     field("What bots may still do", mode),
+    narrower,
     h("p", { class: "note" }, "Orders that are already at an exchange stay there. A bot that may only cancel cannot close a position or replace its stop."),
   ], {
     text: "Halt now",
     isDangerous: true,
     async run() {
-      const reply = await act("HaltTrading", { scope, reduceOnly: mode.value === "reduce", reason: reason.value.trim() || reason.placeholder });
+      const reply = await act("HaltTrading", {
+        scope: { namespace: namespace.value.trim() || undefined, ...scope },
+        reduceOnly: mode.value === "reduce", reason: reason.value.trim() || reason.placeholder,
+      }).catch(offerNarrower);
       done(`Halted ${scopeText(reply.halt.scope)}.`, reply.warnings);
     },
   });
@@ -74,7 +86,7 @@ export async function haltList() {
     [kind(one), " ", scopeText(one.scope)],
     [one.reason, detail("by ", author(one))],
     when(one.haltedAt),
-    button("Resume", () => resume(one), { "aria-label": `Resume ${scopeText(one.scope)}` }),
+    may("trading.resume") && button("Resume", () => resume(one), { "aria-label": `Resume ${scopeText(one.scope)}` }),
   ]));
 }
 

@@ -1,14 +1,15 @@
-// The pages of secrets, keys, signers and devices.
-/** @import { Credential, Device, Key, RotationStatus, Signer, Versioned } from "./types.js" */
+// Long lists, and the pages of keys, signers and devices.
+/** @import { Device, Key, Signer, Versioned } from "./types.js" */
 /** @import { Content } from "./dom.js" */
 /** @import { Duty } from "./due.js" */
 import { act, done } from "./action.js";
-import { namespaces, operator, read } from "./api.js";
+import { ignoreDenial, namespaces, read, wherePermitted } from "./api.js";
 import { ask } from "./dialog.js";
 import { badge, button, detail, empty, field, h, input, matches, note, pager, searchBox, select, show, table, warning, when } from "./dom.js";
-import { activeVersion, dueCell, dutiesOfCredential, dutiesOfKey, rotationStatus } from "./due.js";
+import { activeVersion, dueCell, dutiesOfKey, rotationStatus } from "./due.js";
 import { amount, clock, dateAndClock, enumText, fullName, plural, principalText } from "./format.js";
 import { Panel, refreshAll } from "./panel.js";
+import { may } from "./rights.js";
 
 const perPage = 25;
 const searchedAtOnce = 1000;
@@ -18,13 +19,19 @@ let chosenNamespace = "";
 
 /**
  * @template Item
+ * @typedef {{items: Item[], nextPageToken: string, total?: number, missing?: Content, otherNamespaces?: string[]}} Page
+ */
+
+/**
+ * @template Item
  * @typedef {object} Inventory
  * @property {string} title
  * @property {string[]} headings
- * @property {(request: {namespace: string, pageToken: string, pageSize: number}, search: string) => Promise<{items: Item[], nextPageToken: string, warning?: string, otherNamespaces?: string[]}>} list
+ * @property {(request: {namespace: string, pageToken: string, pageSize: number}, search: string) => Promise<Page<Item>>} list
  * @property {(item: Item) => string[]} [texts] What a search looks at. Without it, the nodes search.
  * @property {(item: Item) => Content[]} cells
  * @property {HTMLSelectElement} [filter]
+ * @property {boolean} [spansNamespaces] Without a namespace, it lists all. The page begins with that.
  */
 
 /**
@@ -33,7 +40,7 @@ let chosenNamespace = "";
  * @template Item
  * @param {Inventory<Item>} inventory
  */
-function inventoryPage({ title, headings, list, texts, cells, filter }) {
+export function inventoryPage({ title, headings, list, texts, cells, filter, spansNamespaces }) {
   const start = { pageToken: "", offset: 0 };
   const noun = title.toLowerCase();
   let [search, places, loads] = ["", [start], 0]; // places has the start of each page up to the shown one
@@ -43,10 +50,20 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
     void result.refresh();
   };
   const suggestions = h("datalist", { id: "namespaces" });
-  const namespaceBox = input({ list: "namespaces", value: chosenNamespace });
+  /** @type {Set<string>} */
+  const suggested = new Set();
+  /** @param {string[]} names */
+  const suggest = (names) => {
+    for (const name of names) suggested.add(name);
+    show(suggestions, [...suggested].map((value) => h("option", { value })));
+  };
+  let chosen = spansNamespaces ? "" : chosenNamespace;
+  const namespaceBox = input({ list: "namespaces", value: chosen, placeholder: spansNamespaces && "all" });
+  /** @param {string} namespace */
+  const probe = (namespace) => list({ namespace, pageToken: "", pageSize: 1 }, "");
   /** @param {string} namespace */
   const choose = (namespace) => {
-    namespaceBox.value = chosenNamespace = namespace;
+    namespaceBox.value = chosenNamespace = chosen = namespace;
     go([start]);
   };
   namespaceBox.onchange = () => choose(namespaceBox.value.trim());
@@ -57,6 +74,8 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
   });
   /** @type {Map<string, {texts: string[], nextPageToken: string, readAt: number}>} What searches have read, by request. */
   const searched = new Map();
+  /** @type {Page<Item> | undefined} */
+  let latest;
   const refresh = () => {
     searched.clear();
     refreshAll();
@@ -65,15 +84,18 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
   const result = new Panel(title, async (body) => {
     const load = ++loads;
     const isWanted = () => load === loads && result.element.isConnected;
-    const [all, own] = await Promise.all([namespaces(), operator()]);
-    suggestions.replaceChildren(...all.map((value) => h("option", { value })));
-    if (!chosenNamespace) namespaceBox.value = chosenNamespace = own.namespace;
-    const [namespace, items] = [chosenNamespace, /** @type {Item[]} */ ([])];
+    const all = spansNamespaces ? [] : await namespaces();
+    suggest(all);
+    if (!chosen && !spansNamespaces) {
+      const first = await wherePermitted((namespace) => probe(namespace).then(() => namespace)).catch(ignoreDenial) ?? all[0];
+      if (!chosen) namespaceBox.value = chosen = first;
+    }
+    const [namespace, items] = [chosen, /** @type {Item[]} */ ([])];
     let { pageToken, offset } = places.at(-1) ?? start;
     /** @type {typeof start | undefined} */
     let next;
     const ownSearch = texts ? search : "";
-    let [missing, count, oldest] = ["", 0, Infinity];
+    let [count, oldest] = [0, Infinity];
     /** @type {string[]} */
     let hinted = [];
     do {
@@ -87,6 +109,7 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
       if (count > 0 && ownSearch && !known) show(body, items.length > 0 && table(headings, items.map(cells)), note(`Searching… ${amount(count)} ${noun} so far.`));
       const page = await list(request, search);
       hinted = page.otherNamespaces ?? [];
+      suggest(hinted);
       const pageTexts = page.items.map((item) => texts?.(item).join("\n") ?? "");
       if (request.pageSize === searchedAtOnce) searched.set(id, { texts: pageTexts, nextPageToken: page.nextPageToken, readAt: Date.now() });
       for (; offset < page.items.length && !next; offset++) {
@@ -94,21 +117,24 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
         if (items.length < perPage) items.push(page.items[offset]);
         else next = { pageToken, offset };
       }
-      [pageToken, offset, count, missing] = [page.nextPageToken, 0, count + page.items.length, page.warning ?? ""];
+      [pageToken, offset, count, latest] = [page.nextPageToken, 0, count + page.items.length, page];
     } while (pageToken && !next && isWanted());
     const age = oldest < Infinity && note(`This search can miss what has changed since ${clock(oldest)}. Refresh reads the list again.`);
+    const { missing, total } = latest ?? {};
     if (!items.length && places.length === 1) {
+      if (spansNamespaces) return [missing, empty(search || namespace || filter?.value ? `No ${noun} match.` : `There are no ${noun} that you may see.`), age];
       const candidates = [...new Set([...hinted, ...all])].filter((other) => other !== namespace).slice(0, 20);
-      const counts = await Promise.all(candidates.map((other) => list({ namespace: other, pageToken: "", pageSize: 1 }, "").then(({ items }) => items.length, () => 0)));
+      const counts = await Promise.all(candidates.map((other) => probe(other).then(({ items }) => items.length, () => 0)));
       const others = candidates.filter((_, i) => counts[i] > 0).slice(0, 8);
       return [empty(search || filter?.value ? `No ${noun} match in the namespace ${namespace}.` : `The namespace ${namespace} has no ${noun}.`,
         others.length > 0 && [" Look in ", others.map((other, i) => [i > 0 && ", ", button(other, () => choose(other), { class: "link" })]), "."]), age];
     }
     const [before, after] = [(places.length - 1) * perPage, next];
     return [
-      missing && warning(missing),
+      missing,
       table(headings, items.map(cells)),
-      pager(`${before + 1} to ${before + items.length}`, before > 0 && (() => go(places.slice(0, -1))), after ? () => go([...places, after]) : false),
+      pager(`${before + 1} to ${before + items.length}${total && !search ? ` of ${amount(total)}` : ""}`,
+        before > 0 && (() => go(places.slice(0, -1))), after ? () => go([...places, after]) : false),
       age,
     ];
   }, { once: true, tools: h("div", { class: "tools" }, field("Namespace", namespaceBox), suggestions, filter, box, button("Refresh", refresh)) });
@@ -116,7 +142,7 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
 }
 
 /** @param {Versioned} object */
-function versionCell(object) {
+export function versionCell(object) {
   const active = activeVersion(object);
   const text = plural(object.versions.length, "version");
   return [
@@ -131,33 +157,8 @@ const showVersions = (object) => ask(`Versions of ${fullName(object)}`, table(["
     number, badge(enumText(state, "VERSION_STATE"), number === object.activeVersion ? "good" : "plain"), dateAndClock(createdAt), retiredAt ? dateAndClock(retiredAt) : "–",
   ])));
 
-/**
- * Adds what is due to a page of a list.
- * @template {Versioned} Item
- * @param {string} namespace
- * @param {Item[]} listed
- * @param {string} nextPageToken
- * @param {(item: Item, status: RotationStatus) => Duty[]} dutiesOf
- */
-async function withDuties(namespace, listed, nextPageToken, dutiesOf) {
-  const status = await rotationStatus(namespace);
-  return { items: listed.map((item) => ({ ...item, duties: dutiesOf(item, status) })), nextPageToken, warning: status.warning };
-}
-
 /** @param {{duties: Duty[]}} item */
-const dueStates = ({ duties }) => duties.map(({ state }) => state);
-
-export const secretsPage = () => inventoryPage({
-  title: "Secrets",
-  headings: ["Name", "Kind", "Fields", "Versions", "Due"],
-  list: (request) => read("ListCredentials", request).then(({ credentials, nextPageToken }) => withDuties(request.namespace, credentials, nextPageToken, dutiesOfCredential)),
-  texts: (/** @type {Credential & {duties: Duty[]}} */ secret) =>
-    [secret.name, secret.profile, secret.environment, ...dueStates(secret), ...(activeVersion(secret)?.fieldNames ?? [])],
-  cells: (secret) => [
-    h("strong", {}, secret.name), [secret.profile, detail(secret.environment)], activeVersion(secret)?.fieldNames?.join(", ") ?? "–", versionCell(secret),
-    dueCell(secret.duties),
-  ],
-});
+export const dueStates = ({ duties }) => duties.map(({ state }) => state);
 
 /** @param {Key} key */
 const algorithm = (key) => enumText(key.algorithm, "KEY_ALGORITHM");
@@ -165,7 +166,11 @@ const algorithm = (key) => enumText(key.algorithm, "KEY_ALGORITHM");
 export const keysPage = () => inventoryPage({
   title: "Keys",
   headings: ["Name", "Algorithm", "Purpose", "Versions", "Due", ""],
-  list: (request) => read("ListKeys", request).then(({ keys, nextPageToken }) => withDuties(request.namespace, keys, nextPageToken, dutiesOfKey)),
+  async list(request) {
+    const { keys, nextPageToken } = await read("ListKeys", request);
+    const status = await rotationStatus(request.namespace);
+    return { items: keys.map((key) => ({ ...key, duties: dutiesOfKey(key, status) })), nextPageToken, missing: status.missing };
+  },
   texts: (/** @type {Key & {duties: Duty[]}} */ key) => [key.name, algorithm(key), enumText(key.purpose, "KEY_PURPOSE"), principalText(key.owner), ...dueStates(key)],
   cells: (key) => [
     h("strong", {}, key.name),
@@ -173,7 +178,7 @@ export const keysPage = () => inventoryPage({
     [enumText(key.purpose, "KEY_PURPOSE"), detail(principalText(key.owner))],
     versionCell(key),
     dueCell(key.duties),
-    button("Rotate", () => rotate(key), { "aria-label": `Rotate ${key.name}` }),
+    may("key.rotate") && button("Rotate", () => rotate(key), { "aria-label": `Rotate ${key.name}` }),
   ],
 });
 
@@ -224,7 +229,7 @@ export function devicesPage() {
         [device.model || "–", detail(device.labels.join(", "))],
         when(device.lastContact),
         when(device.certificateNotAfter),
-        state !== "revoked" && button("Revoke", () => revoke(device), { "aria-label": `Revoke ${device.name}` }),
+        state !== "revoked" && may("device.set-state") && button("Revoke", () => revoke(device), { "aria-label": `Revoke ${device.name}` }),
       ];
     },
   });

@@ -6,34 +6,35 @@ import { forgetReads, open, operator } from "./api.js";
 import { approvalsPage } from "./approvals.js";
 import { auditPage } from "./audit.js";
 import { botsPage } from "./bots.js";
-import { button, h, problem } from "./dom.js";
+import { button, h, note, problem } from "./dom.js";
 import { halt, haltBanner, widestScope } from "./halts.js";
-import { devicesPage, keysPage, secretsPage, signersPage } from "./inventory.js";
+import { devicesPage, keysPage, signersPage } from "./inventory.js";
 import { overviewPage } from "./overview.js";
 import { freshness, Panel, startPolling } from "./panel.js";
 import { reviewPage } from "./review.js";
-import { followTrading, showsTrading } from "./trading.js";
+import { followRights, may, showsBots, showsHalt, showsSecrets, showsTrading } from "./rights.js";
+import { secretsPage } from "./secrets.js";
 
-/** @type {{name: string, title: string, build: (parameters: URLSearchParams) => Node[]}[]} */
+/** @type {{name: string, title: string, build: (parameters: URLSearchParams) => Node[], isShown?: () => boolean}[]} */
 const pages = [
   { name: "overview", title: "Overview", build: overviewPage },
-  { name: "bots", title: "Bots", build: botsPage },
-  { name: "alerts", title: "Alerts", build: alertsPage },
+  { name: "bots", title: "Bots", build: botsPage, isShown: showsBots },
+  { name: "alerts", title: "Alerts", build: alertsPage, isShown: () => may("alert.read") },
   { name: "approvals", title: "Approvals", build: approvalsPage },
-  { name: "secrets", title: "Secrets", build: secretsPage },
-  { name: "keys", title: "Keys", build: keysPage },
-  { name: "signers", title: "Signers", build: signersPage },
-  { name: "devices", title: "Devices", build: devicesPage },
-  { name: "review", title: "Review", build: reviewPage },
-  { name: "audit", title: "Audit", build: auditPage },
+  { name: "secrets", title: "Secrets", build: secretsPage, isShown: showsSecrets },
+  { name: "keys", title: "Keys", build: keysPage, isShown: () => may("key.read") },
+  { name: "signers", title: "Signers", build: signersPage, isShown: () => may("signer.read") },
+  { name: "devices", title: "Devices", build: devicesPage, isShown: () => may("device.read") },
+  { name: "review", title: "Review", build: reviewPage, isShown: () => may("audit.read", "policy.review") },
+  { name: "audit", title: "Audit", build: auditPage, isShown: () => may("audit.read") },
 ];
 
 /** @param {Operator} own */
 async function start(own) {
-  const links = pages.map(({ name, title }) => h("a", { href: `#${name}` }, title));
-  const main = h("main", { class: "stack", tabindex: -1 });
+  const links = pages.map(({ name, title }) => h("a", { href: `#${name}`, hidden: true }, title));
+  const main = h("main", { class: "stack", tabindex: -1 }, note("Loading…"));
   const banner = new Panel("", async () => showsTrading() && haltBanner(), { class: "banner" });
-  const haltButton = button("Halt trading", () => halt(widestScope(own)), { class: "danger" });
+  const haltButton = button("Halt trading", () => halt(widestScope(own)), { class: "danger", hidden: true });
   document.body.append(
     h("div", { class: "top" },
       h("header", {},
@@ -60,15 +61,20 @@ async function start(own) {
     main.focus({ preventScroll: true });
     scrollTo(0, 0);
   });
-  const showTradingControls = () => {
-    for (const control of [haltButton, links[pages.findIndex(({ name }) => name === "bots")]]) control.hidden = !showsTrading();
-  };
-  showTradingControls();
-  await followTrading(() => {
-    showTradingControls();
+  const showLinks = () => links.forEach((link, i) => (link.hidden = pages[i].isShown?.() === false));
+  let hasStarted = false;
+  await followRights((changed) => {
+    haltButton.hidden = !showsHalt();
     void banner.refresh();
-    if (links[0].getAttribute("aria-current") === "page") showPage(); // the overview has panels for trading
+    if (!hasStarted) return;
+    showLinks();
+    const isOverview = links[0].getAttribute("aria-current") === "page"; // it has panels for trading
+    const hasOtherRights = changed.includes("actions") || changed.includes("isOldNode");
+    if (hasOtherRights) forgetReads();
+    if (hasOtherRights || (isOverview && changed.includes("hasTrading"))) showPage();
   });
+  hasStarted = true;
+  showLinks();
   showPage();
   startPolling();
 }

@@ -1,33 +1,34 @@
 /** @import { Content, NodeStatus } from "./types.js" */
 import { alertSummary, openAlerts } from "./alerts.js";
-import { ignoreDenial, namespaces, operator, read, seldom } from "./api.js";
+import { read, seldom } from "./api.js";
 import { pendingApprovals } from "./approvals.js";
 import { total } from "./botstate.js";
-import { badge, code, detail, empty, facts, h, note, table, warning, when } from "./dom.js";
-import { rotationStatus } from "./due.js";
-import { duration, enumText, fullName, plural, principalText, secondsUntil } from "./format.js";
+import { badge, code, detail, facts, h, note, table, warning, when } from "./dom.js";
+import { expiring } from "./expiring.js";
+import { amount, duration, enumText, plural } from "./format.js";
 import { haltList } from "./halts.js";
 import { panel } from "./panel.js";
-import { showsTrading } from "./trading.js";
+import { may, showsNodes, showsSecrets, showsTrading } from "./rights.js";
 
-const day = 86400;
+// A permit can have conditions, so the nodes may refuse what `may` reports as possible.
+const optional = true;
 
 export function overviewPage() {
   return [
     h("div", { class: "tiles" },
-      tile("Nodes ready", nodesTile),
-      showsTrading() && [tile("Trading", tradingTile), tile("Orders in an hour", ordersTile, "#bots")],
-      tile("Alerts", alertsTile, "#alerts"),
+      showsNodes() ? tile("Nodes ready", nodesTile) : showsSecrets() && tile("Secrets", secretsTile, "#secrets"),
+      showsTrading() && [tile("Trading", tradingTile), may("audit.read") && tile("Orders in an hour", ordersTile, "#bots")],
+      may("alert.read") && tile("Alerts", alertsTile, "#alerts"),
       tile("Approvals", approvalsTile, "#approvals")),
-    ...(showsTrading() ? [panel("Halts", haltList)] : []),
-    panel("Open alerts", alertSummary),
-    panel("Nodes and HSMs", nodeList),
-    h("div", { class: "pair" }, panel("Backups", backups), panel("Expires soon", expiring)),
-  ];
+    showsTrading() && panel("Halts", haltList, { optional }),
+    may("alert.read") && panel("Open alerts", alertSummary, { optional }),
+    showsNodes() && panel("Nodes and HSMs", nodeList, { optional }),
+    h("div", { class: "pair" }, may("backup.read") && panel("Backups", backups, { optional }), panel("Expires soon", expiring)),
+  ].filter((part) => part !== false);
 }
 
 /** @param {string} title @param {() => Promise<Content>} load @param {string} [href] */
-const tile = (title, load, href) => panel(title, load, { class: "card tile", href });
+const tile = (title, load, href) => panel(title, load, { class: "card tile", href, optional });
 
 /** @param {string} value @param {string} tone @param {string} text */
 const figure = (value, tone, text) => [h("p", { class: `figure ${tone}` }, value), note(text)];
@@ -40,6 +41,11 @@ async function nodesTile() {
   const ready = nodes.filter(isReady).length;
   const leader = nodes.find((node) => node.status?.role === "NODE_ROLE_LEADER");
   return figure(`${ready} of ${nodes.length}`, ready === nodes.length ? "" : "bad", leader ? `${leader.id} leads` : "no node leads");
+}
+
+async function secretsTile() {
+  const { total, needsFurtherSteps } = await read("secrets", { pageSize: 1 }, seldom);
+  return figure(`${amount(total)}${needsFurtherSteps ? "+" : ""}`, "", "that you may see");
 }
 
 async function tradingTile() {
@@ -66,8 +72,8 @@ async function approvalsTile() {
 
 async function nodeList() {
   const { nodes } = await read("nodes");
-  const ofBackups = (await read("GetBackupStatus").catch(() => undefined))?.warnings ?? []; // its own panel shows the error
-  const isShownElsewhere = (/** @type {string} */ text) => ofBackups.includes(text) || text.startsWith("alerts are open");
+  const ofBackups = (may("backup.read") && (await read("GetBackupStatus").catch(() => undefined))?.warnings) || []; // its own panel shows the error
+  const isShownElsewhere = (/** @type {string} */ text) => ofBackups.includes(text) || /^(alerts are open|the secret .* (expires|has expired) at )/.test(text);
   const warnings = new Set(nodes.flatMap((node) => node.status?.warnings ?? []).filter((text) => !isShownElsewhere(text)));
   return [
     table(["Node", "State", "HSM", "Version", "Started"], nodes.map(({ id, address, status, error }) => [
@@ -99,29 +105,5 @@ async function backups() {
       ["Last verified backup", verifiedTime ? when(verifiedTime) : badge("none", "warn")],
     ]),
     warnings.map(warning),
-  ];
-}
-
-async function expiring() {
-  const [own, { nodes }, all, rotation] = await Promise.all([operator(), read("nodes"), namespaces(), rotationStatus("", seldom)]);
-  const status = nodes.find(isReady)?.status;
-  if (!status) throw new Error("no node is ready");
-  const lists = await Promise.all(all.map((namespace) => read("ListDeviceCAs", { namespace }, seldom).catch(ignoreDenial)));
-  const items = [
-    ...status.endingCertificates.map(({ principal, notAfter }) => ({ what: "certificate", name: principalText(principal), notAfter }))
-      .filter(({ name }) => name !== own.identity),
-    ...(secondsUntil(own.notAfter) < 14 * day ? [{ what: "your certificate", name: own.identity, notAfter: own.notAfter }] : []),
-    ...lists.flatMap((list) => list?.cas ?? [])
-      .flatMap((ca) => (ca.notAfter && secondsUntil(ca.notAfter) < 90 * day ? { what: "device CA", name: fullName(ca), notAfter: ca.notAfter } : [])),
-    ...rotation.exchangeKeys.flatMap((key) => (key.due && key.expiresAt ? { what: "API key of an exchange", name: fullName(key), notAfter: key.expiresAt } : [])),
-  ].sort((a, b) => Date.parse(a.notAfter) - Date.parse(b.notAfter));
-  const missing = rotation.warning && warning(rotation.warning);
-  if (!items.length) return missing || empty("No certificate and no API key expires soon.");
-  return [
-    missing,
-    table(["What", "Expires"], items.map(({ what, name, notAfter }) => [
-      [name, detail(what)], [secondsUntil(notAfter) < 0 && badge("expired", "bad"), " ", when(notAfter)],
-    ])),
-    status.moreEndingCertificates > 0 && note(`And ${plural(status.moreEndingCertificates, "more certificate")}.`),
   ];
 }

@@ -27,12 +27,13 @@ export class Panel {
   /**
    * @param {string} title
    * @param {(body: HTMLElement) => Promise<Content>} load
-   * @param {{tools?: Content, class?: string, href?: string, once?: boolean}} options
-   *   With `once`, the panel is not loaded periodically, because that costs too much.
+   * @param {{tools?: Content, class?: string, href?: string, once?: boolean, optional?: boolean}} options
+   *   With `once`, the panel is not loaded periodically, because that costs too much. With `optional`, a denial hides it.
    */
   constructor(title, load, options = {}) {
     this.#load = load;
     this.isPolled = !options.once;
+    this.isOptional = Boolean(options.optional);
     this.element = h("section", { class: `panel ${options.class ?? "card"}`, "aria-label": title || undefined },
       title && h("header", {}, h("h2", {}, options.href ? h("a", { href: options.href }, title) : title), options.tools), this.#notice, this.#body);
     byElement.set(this.element, this);
@@ -48,6 +49,7 @@ export class Panel {
     this.isLoading = false;
     this.element.removeAttribute("aria-busy");
     [this.hasAnswer, this.hasFailed] = [true, false];
+    this.element.hidden = this.isOptional && result.status === "rejected" && isDenial(result.reason);
     if (result.status === "fulfilled") {
       this.loadedAt = Date.now();
       show(this.#notice);

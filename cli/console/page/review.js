@@ -1,5 +1,5 @@
 /** @import { Coverage, ReviewedObject, SecretUser } from "./types.js" */
-import { forgetReads, read } from "./api.js";
+import { forgetReads, read, wherePermitted } from "./api.js";
 import { address, badge, detail, empty, field, h, input, note, problem, show, table, warning, when } from "./dom.js";
 import { dateAndClock, plural, sentence, withLocalTimes } from "./format.js";
 import { Panel } from "./panel.js";
@@ -13,7 +13,8 @@ export function reviewPage(parameters) {
   const controls = { namespace: box("namespace", "that of the console"), resource: box("resource", "credential:shop/db"), since: box("since", "90d") };
   const results = new Panel("Review", async () => {
     const query = Object.fromEntries(Object.entries(controls).map(([name, { value }]) => [name, value.trim()]));
-    const { resource, unused = [], kept = [], users, coverage } = await read("review", query);
+    const ask = (/** @type {string} */ namespace) => read("review", { ...query, namespace });
+    const { resource, unused = [], kept = [], users, coverage } = await (query.namespace || query.resource ? ask(query.namespace) : wherePermitted(ask));
     /** @param {ReviewedObject} object */
     const nameOf = ({ kind, name }) => (["permit", "operator", "workload", "device"].includes(kind)
       ? name : h("a", { href: address("review", { ...query, resource: `${kind}:${name}` }) }, name));

@@ -62,9 +62,16 @@ export interface Alert {
   raisedAt: string; lastSeenAt: string; count: number; response: string; outcome: string;
   evidence: { nodeId: string; requestId: string; time: string }[]; acknowledgedBy?: Principal; note: string;
 }
-export interface Version { number: number; state: string; createdAt: string; retiredAt?: string; destroyAt?: string; fieldNames?: string[] }
+export interface Version { number: number; state: string; createdAt: string; retiredAt?: string; destroyAt?: string; expiresAt?: string; fieldNames?: string[] }
 export interface Versioned extends Named { versions: Version[]; activeVersion: number }
-export interface Credential extends Versioned { profile: string; environment: string }
+export interface Credential extends Versioned { profile: string; environment: string; description: string; owner: string; expiresAt?: string }
+export interface ListedSecret { credential: Credential; mayRead: boolean; restorableUntil?: string }
+export interface SecretVersion { version: Version; storedBy: string; keptId: string; restorableUntil?: string; deleted: boolean; restored: boolean }
+export interface SecretHistory { credential?: Credential; versions: SecretVersion[] }
+export interface Consumer {
+  identity?: Principal; id: string; host: string; program: string; state: string; version: number; since?: string; blocks: boolean; detail: string;
+}
+export interface Consumers { consumers: Consumer[]; total: number; blocking: number; doubts: string[]; activeVersion: number; allClear: boolean }
 export interface Key extends Versioned { algorithm: string; custody: string; purpose: string; owner?: Principal }
 export interface Signer extends Named {
   settings: { issuerUrl: string; ssh: boolean }; warning: string;
@@ -77,7 +84,7 @@ export interface RotationStatus {
   })[];
   schedules: (Named & { every?: string; nextAt?: string; due: boolean; failure?: RotationFailure })[];
   oldVersionReaders: (Named & { reader: Principal; version: number })[];
-  omitted: number;
+  omitted: number; doubts: string[];
 }
 export interface Device extends Named { id: string; model: string; labels: string[]; state: string; lastContact?: string; certificateNotAfter?: string }
 export interface Identity { principal: Principal; groups: string[]; state: string }
@@ -98,6 +105,7 @@ export interface Results {
   operator: Operator;
   factors: Factors;
   nodes: { nodes: NodeStatus[] };
+  secrets: Paged & { secrets: ListedSecret[]; total: number; needsFurtherSteps: boolean };
   trading: { isUnused: boolean };
   orders: Orders;
   searchAudit: { records: AuditRecord[]; older: string; missing: string };
@@ -114,10 +122,12 @@ export interface Results {
   GetLimit: { limit: Limit };
   GetResults: Journal;
   GetRotationStatus: RotationStatus;
+  GetSecretHistory: SecretHistory;
   HaltTrading: { halt: Halt; warnings: string[] };
   ListAlerts: Paged & { alerts: Alert[] };
   ListApprovals: Paged & { approvals: Approval[] };
   ListBotStatuses: { bots: BotStatus[] };
+  ListConsumers: Consumers;
   ListCredentials: Paged & { credentials: Credential[]; otherNamespaces: string[] };
   ListDeviceCAs: { cas: (Named & { notAfter?: string })[] };
   ListDevices: Paged & { devices: Device[]; otherNamespaces: string[] };
@@ -126,6 +136,8 @@ export interface Results {
   ListIdentities: Paged & { identities: Identity[] };
   ListKeys: Paged & { keys: Key[] };
   ListLimits: { limits: Limit[] };
+  ListOwnActions: { actions: string[] };
+  ListSecretReaders: Paged & { readers: Pick<SecretUser, "identity" | "may" | "permits">[] };
   ListSigners: { signers: Signer[] };
   ProveFactor: object;
   Reject: { approval: Approval };

@@ -22,8 +22,11 @@ page.on("pageerror", (error) => faults.push(`${error.stack}`));
 page.on("dialog", (dialog) => faults.push(`a script has opened a dialog: ${dialog.message()}`));
 page.on("console", (message) => /Content Security Policy|Trusted/.test(message.text()) && faults.push(message.text()));
 page.on("request", (request) => /^(http:\/\/localhost:|file:|blob:)/.test(request.url()) || faults.push(`a request to ${request.url()}`));
+/** @type {string[]} The calls that the nodes have denied since the console was opened. */
+let denied = [];
 page.on("response", async (response) => {
   const body = await response.text().catch(() => ""); // the page has been left
+  if (!response.ok() && /PERMISSION_DENIED|NAMESPACE_FOREIGN/.test(body)) denied.push(response.url());
   if ([canary, btoa(canary).slice(0, 20)].some((secret) => body.includes(secret))) faults.push(`${response.url()} has returned a secret`);
 });
 
@@ -56,7 +59,7 @@ async function visit(name) {
   await loaded();
 }
 
-const pageNames = () => page.locator("nav a").evaluateAll((links) => links.map((link) => link.getAttribute("href")?.slice(1) ?? ""));
+const pageNames = () => page.locator("nav a:not([hidden])").evaluateAll((links) => links.map((link) => link.getAttribute("href")?.slice(1) ?? ""));
 
 async function checkMarkup() {
   assert.equal(await page.locator("b, img:not([src='icon.svg']), body script").count(), 0, "a text has become markup");
@@ -114,9 +117,10 @@ const steps = {
   async open(address) {
     await page.goto(address);
     await main.getByRole("region").first().waitFor();
+    denied = [];
     await page.reload();
-    await page.getByRole("link", { name: "Keys" }).click();
-    await see("Namespace");
+    await page.getByRole("link", { name: "Approvals" }).first().click();
+    await see("Requests for approval");
     assert.doesNotMatch(page.url(), /ticket/);
     assert.deepEqual(await page.context().cookies(), []);
   },
@@ -167,6 +171,7 @@ const steps = {
     for (const name of await pageNames()) {
       await visit(name);
       assert.deepEqual(await main.getByRole("alert").allInnerTexts(), []);
+      assert.doesNotMatch(await main.innerText(), /do not permit/);
       if (state === "full") await see("Halted: ", page.locator(".top"));
       await picture(`${name}-${state}-light`, true);
       await page.emulateMedia({ colorScheme: "dark" });
@@ -178,7 +183,7 @@ const steps = {
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 380, `${name} is wider than a narrow window`);
       await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
       const button = page.getByRole("button", { name: "Halt trading", exact: true });
-      if (state === "empty") {
+      if (["empty", "developer", "denied"].includes(state)) {
         for (const part of [button, region("Halts"), page.getByRole("link", { name: "Bots", exact: true })]) await part.waitFor({ state: "hidden" });
       } else {
         const halt = await button.boundingBox();
@@ -187,6 +192,53 @@ const steps = {
       await page.setViewportSize(wide);
     }
   },
+
+  async seeOnlyPages(...names) {
+    assert.deepEqual(await pageNames(), names);
+    assert.deepEqual(denied, []);
+  },
+
+  async miss(...texts) {
+    for (const text of texts) await page.getByText(text).filter({ visible: true }).first().waitFor({ state: "hidden" });
+  },
+
+  async seeIn(title, ...texts) {
+    await texts.reduce((parts, text) => parts.filter({ hasText: text }), region(title).locator("tr, dl, p")).first().waitFor();
+  },
+
+  async follow(name) {
+    await main.getByRole("link", { name, exact: true }).click();
+    await loaded();
+  },
+
+  async searchSecrets(only, search, text) {
+    await visit("secrets");
+    const started = Date.now();
+    await main.getByLabel("Show").selectOption(only);
+    await main.getByLabel("Search secrets").fill(search);
+    await see(text);
+    await loaded();
+    return String(Date.now() - started);
+  },
+
+  async portray(name) {
+    await loaded();
+    await picture(name, true);
+    await page.setViewportSize({ width: 380, height: 700 });
+    await picture(`${name}-narrow`, true);
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 380, `${name} is wider than a narrow window`);
+    await page.setViewportSize(wide);
+  },
+
+  failCall: async (name) => void (await page.route(`**/api/${name}*`, (route) => route.abort())),
+
+  stallCall: async (name) => void (await page.route(`**/api/${name}*`, () => {})),
+
+  mendCalls: () => page.unrouteAll(),
+
+  reload: async () => void (await page.reload()),
+
+  seeHaltButton: () => see("Halt trading", page.locator(".top")),
 
   async seeCharts() {
     await page.getByRole("img", { name: "Orders in each minute" }).waitFor();
@@ -348,12 +400,14 @@ const steps = {
     await see("Halted: all trading", page.locator(".top"));
   },
 
-  async failToHalt() {
+  async haltOnly(namespace) {
     await press("Halt trading", page.locator(".top"));
     await press("Halt now");
     await dialog.getByRole("alert").waitFor();
     await picture("dialog-denied");
-    await page.keyboard.press("Escape");
+    await dialog.getByLabel("Halt only this namespace").fill(namespace);
+    await press("Halt now");
+    await seeDone(`Halted namespace ${namespace}.`);
   },
 
   async haltOwnNamespace() {

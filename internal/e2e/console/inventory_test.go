@@ -33,8 +33,10 @@ func (s scene) useSecrets() {
 		}
 		return nil
 	})
-	s.browser("seeRow", "secrets", "database", "version 1 is destroyed in", "operator:system/admin has version 1")
+	s.browser("seeRow", "secrets", "database", "version 1 ends in", "operator:system/admin has version 1")
 	s.browser("seeRow", "secrets", "hedge", "due the key ends in 3 days", "unsafe the key may withdraw", "failed rotation")
+	s.browser("follow", "trading/database")
+	s.browser("seeIn", "History", "2 active", "by operator:system/admin")
 }
 
 func (s scene) useKeys() {

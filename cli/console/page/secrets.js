@@ -1,0 +1,74 @@
+// The list of secrets and other credentials.
+/** @import { Content, ListedSecret } from "./types.js" */
+/** @import { Duty } from "./due.js" */
+import { read, seldom } from "./api.js";
+import { badge, button, detail, h, note, select, warning, when } from "./dom.js";
+import { activeVersion, dueCell, dutiesOfCredential, rotationStatus } from "./due.js";
+import { proveFactor } from "./factor.js";
+import { fullName } from "./format.js";
+import { dueStates, inventoryPage, versionCell } from "./inventory.js";
+import { refreshAll } from "./panel.js";
+import { isOldNode, may } from "./rights.js";
+import { fieldList, hasPage, secretLink, secretPage } from "./secret.js";
+
+/** @typedef {ListedSecret & {duties: Duty[]}} Row */
+
+export const furtherSteps = () => h("p", { class: "message warn" }, "Secrets that need a second factor or approvals are left out. ",
+  button("Confirm that it is you", () => proveFactor().then(refreshAll)));
+
+/** Does what ListSecrets does, for one namespace at a node before 0.6.0. @param {object} request */
+async function listAtOldNode(request) {
+  const { credentials, nextPageToken } = await read("ListCredentials", request);
+  return { secrets: credentials.map((credential) => ({ credential, mayRead: false })), nextPageToken, total: 0, needsFurtherSteps: false };
+}
+
+/** @param {URLSearchParams} parameters */
+export function secretsPage(parameters) {
+  const [, namespace, name] = /^([a-z0-9-]+)\/([a-z0-9-]+)$/.exec(parameters.get("secret") ?? "") ?? []; // the page puts it into commands
+  if (name && !isOldNode()) return secretPage({ namespace, name });
+  const filter = select([["", "All secrets"], ["expiring", "Expiring"], ["deleted", "Deleted"]], parameters.get("only") ?? "");
+  filter.setAttribute("aria-label", "Show");
+  let whole = { total: 0, needsFurtherSteps: false }; // only the first page has these
+  return inventoryPage({
+    title: "Secrets",
+    headings: ["Name", "Owner", "Kind and fields", "Versions", "Due"],
+    filter: isOldNode() ? undefined : filter,
+    spansNamespaces: !isOldNode(),
+    async list(request) {
+      const only = { expiring: filter.value === "expiring", deleted: filter.value === "deleted" };
+      const [page, status] = await Promise.all([
+        isOldNode() ? listAtOldNode(request) : read("secrets", { ...request, ...only }),
+        rotationStatus(request.namespace, seldom),
+      ]);
+      if (!request.pageToken) whole = page;
+      const ofRotations = may("system.status") ? status.missing : note("Open a secret to see whether a program still uses an old version.");
+      return {
+        items: page.secrets.map((secret) => ({ ...secret, duties: dutiesOfCredential(secret.credential, status) })),
+        nextPageToken: page.nextPageToken,
+        total: whole.total,
+        otherNamespaces: page.secrets.map(({ credential }) => credential.namespace),
+        missing: [whole.needsFurtherSteps && furtherSteps(), ofRotations, status.doubts.map(warning)],
+      };
+    },
+    texts: (/** @type {Row} */ { credential: secret, duties }) => [
+      fullName(secret), secret.owner, secret.description, secret.profile, secret.environment,
+      ...dueStates({ duties }), ...(activeVersion(secret)?.fieldNames ?? []),
+    ],
+    cells,
+  });
+}
+
+/** @param {Row} row @returns {Content[]} */
+function cells(row) {
+  const { credential: secret, restorableUntil, duties } = row;
+  const name = [h("div", { class: "name" }, h("strong", {}, secretLink(row))), h("small", { class: "clamped" }, secret.description)];
+  if (restorableUntil) return [name, "–", secret.profile, badge("deleted"), ["is destroyed ", when(restorableUntil)]];
+  if (!secret.versions.length) {
+    return [[name, detail("You may read only its value.")], detail("not shown"), secret.profile, detail("not shown"), detail("not shown")];
+  }
+  const active = activeVersion(secret);
+  return [
+    name, secret.owner || "–", [secret.profile, secret.environment && `, ${secret.environment}`, detail(fieldList(active))],
+    hasPage(row) && active ? [`version ${active.number}`, detail("stored ", when(active.createdAt))] : versionCell(secret), dueCell(duties),
+  ];
+}
