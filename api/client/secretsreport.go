@@ -76,6 +76,12 @@ func (s *SecretStore) BeginSwitch() (confirm func(except ...string)) {
 // consumerKey is the key of the header Warder-Consumer in the context of a read. Older nodes would refuse a new field, but ignore a header.
 type consumerKey struct{}
 
+// ForProgram returns a context for reads whose values go to a program that does not report. They then block a rotation's all-clear
+// even if the caller is an operator.
+func ForProgram(ctx context.Context) context.Context {
+	return context.WithValue(ctx, consumerKey{}, "none")
+}
+
 // usage tells the cluster which versions a store's program uses.
 type usage struct {
 	ConsumerConfig
@@ -105,8 +111,8 @@ type usedSecret struct {
 
 func newUsage(c *Client, config SecretStoreConfig) *usage {
 	u := &usage{
-		client: c, id: strings.ToLower(rand.Text()[:13]), maxAge: config.MaxAge, secrets: map[string]usedSecret{},
-		changed: make(chan struct{}, 1), sending: make(chan struct{}, 1),
+		client: c, id: fmt.Sprintf("%d-%.12s", os.Getpid(), strings.ToLower(rand.Text())), maxAge: config.MaxAge,
+		secrets: map[string]usedSecret{}, changed: make(chan struct{}, 1), sending: make(chan struct{}, 1),
 	}
 	if config.Consumer != nil {
 		u.ConsumerConfig = *config.Consumer
@@ -129,7 +135,7 @@ func (u *usage) beginRead(ctx context.Context, name string) (_ context.Context, 
 	defer u.mu.Unlock()
 	used, isKnown := u.secrets[name]
 	if IsDatabaseUser(name) || u.hasEnded || !isKnown && len(u.secrets) == maxNames {
-		return ctx, func([]byte) {}
+		return ForProgram(ctx), func([]byte) {}
 	}
 	acquires := used.held == nil
 	if acquires {

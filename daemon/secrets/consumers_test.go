@@ -33,7 +33,7 @@ func TestAllClearWaitsForTheLastReplica(t *testing.T) {
 		f.set("update shop/app", "unused", "1")
 		f.Warder("rotation wait shop/app", `active version: 2, consumers: 6`)
 		f.rotate("bob")
-		f.Fails(waitForApp, `old +2 +sh on \S+ \(workload:shop/web, \w+\)`, "!sleep", "[2-6] of 6 consumers")
+		f.Fails(waitForApp, `old +2 +sh on \S+ \(workload:shop/web, \d+-\w+\)`, "!sleep", "[2-6] of 6 consumers")
 		f.Warder("rotation status --format json", `"reader"`, "CONSUMER_STATE_OLD")
 		f.Warder("rotation wait shop/app")
 		for _, p := range replicas {
@@ -156,7 +156,7 @@ func TestSilentConsumersExpireOnlyIfTheyStop(t *testing.T) {
 		f.Fails(waitForApp, "silent +1 +stops", "silent +1 +keeps", "3 of 3")
 		time.Sleep(2 * time.Minute)
 		out := f.Warder("rotation status shop/app", "!stops", "unknown +1 +keeps", "unknown +1 +confirms")
-		f.Warder("rotation forget shop/app "+regexp.MustCompile(`keeps on .*, (\w+)\)`).FindStringSubmatch(out)[1], "forgotten +1")
+		f.Warder("rotation forget shop/app "+regexp.MustCompile(`keeps on .*, ([\w-]+)\)`).FindStringSubmatch(out)[1], "forgotten +1")
 		f.Fails(waitForApp, "!keeps", "confirms")
 		stops.link.Repair()
 		keeps.link.Repair()
@@ -262,5 +262,50 @@ func TestProcessInTheBackgroundStillCounts(t *testing.T) {
 		f.Fails(waitForApp, `unknown +1 .*has ended`, `old +1 `)
 		f.Warder("policy delete shop/web --yes")
 		p.expectEnd(2, "the program was stopped")
+	})
+}
+
+func TestOperatorsAgentBlocks(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		f.Warder("credential show shop/app --reveal")
+		f.Warder("agent secrets --file $DIR/user=shop/app:DB_USER --once")
+		for _, user := range []string{"bob", "eve", "joe"} {
+			f.rotate(user)
+			f.Fails(waitForApp, `unknown +1 +operator:system/admin`)
+			f.Warder("credential show shop/app --reveal")
+		}
+	})
+}
+
+func TestDeletedFileIsNoSwitch(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		p := f.start("agent secrets --spread 0s --file $DIR/user=app:DB_USER --reload", "test -e "+f.Dir+"/user || echo reloaded")
+		defer func() { p.stop(); p.expectEnd(0, "") }()
+		p.await(&p.stderr, "the certificate expires")
+		f.Warder("rotation wait shop/app")
+		f.Warder("credential delete shop/app --yes")
+		p.await(&p.stderr, "reloaded")
+		time.Sleep(time.Second)
+		f.set("put shop/app --profile static", "DB_USER", "bob")
+		f.Warder("rotation wait shop/app", "consumers: 1")
+		if got := f.ReadFile("user"); got != "bob" {
+			t.Errorf("at the all-clear, the file has %q", got)
+		}
+	})
+}
+
+func TestForgottenProgramThatRunsBlocksAgain(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		f.startGo("web", client.SecretStoreConfig{Names: []string{"shop/app"}, Consumer: &client.ConsumerConfig{KeepsFirstValues: true}})
+		f.rotate("bob")
+		id := regexp.MustCompile(`web, ([\w-]+)\)`).FindStringSubmatch(f.Warder("rotation status shop/app"))[1]
+		for range 2 {
+			f.Says("rotation forget shop/app "+id, "blocks again")
+			time.Sleep(time.Second)
+			f.Fails(waitForApp, `old +1 `)
+		}
 	})
 }

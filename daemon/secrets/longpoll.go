@@ -73,9 +73,10 @@ func (l *longPolls) wakeIfStale(context.Context) error {
 // longPoll is one waiting request.
 type longPoll struct {
 	*longPolls
-	request  *warderv1.WaitForSecretsRequest
-	consumer consumer.Key
-	secrets  []heldSecret
+	request   *warderv1.WaitForSecretsRequest
+	consumer  consumer.Key
+	secrets   []heldSecret
+	hadReport bool // at the last check
 }
 
 type heldSecret struct {
@@ -117,6 +118,9 @@ func (p *longPoll) watch(caller access.Caller) (*kv.Watcher, error) {
 	keys := []kv.Key{policy.Prefix(), registry.RecordKey(caller.Principal)}
 	if caller.Certificate != nil {
 		keys = append(keys, session.RecordKey(caller.Principal, sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo)))
+	}
+	if p.consumer.ID != "" { // so that it reports again at once after it was forgotten
+		keys = append(keys, p.consumer.RecordKey())
 	}
 	p.secrets = make([]heldSecret, len(p.request.GetSecrets()))
 	for i, held := range p.request.GetSecrets() {
@@ -170,6 +174,7 @@ func (p *longPoll) check(ctx context.Context) (response *warderv1.WaitForSecrets
 		return nil, false, err
 	}
 	response = &warderv1.WaitForSecretsResponse{ReportAgain: !hasReport && p.consumer.ID != ""}
+	hasNews, p.hadReport = p.hadReport && !hasReport, hasReport
 	mayRead := !response.GetReportAgain() && mayGetToken(ctx)
 	for i := range p.secrets {
 		held := &p.secrets[i]

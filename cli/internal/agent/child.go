@@ -49,6 +49,7 @@ func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time
 	if err := r.start(program); err != nil {
 		return 0, false, failure.New("check the command after --", "%w", startError{err})
 	}
+	defer process.TieGroup(program)()
 	ended := make(chan error, 1)
 	go func() { ended <- process.Wait(program, r.wait) }()
 	var kill <-chan time.Time

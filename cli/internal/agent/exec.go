@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"warder/api/client"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
 	"warder/cli/internal/process"
 	"warder/cli/internal/session"
 )
@@ -59,7 +61,9 @@ A new token replaces the file, and never restarts the program. The file is delet
 		RunE: func(_ *cobra.Command, args []string) error {
 			lockStderr(sess)
 			o.consumer = client.ConsumerConfig{
-				Program: filepath.Base(args[0]), Confirms: o.restart, StopsAtMaxAge: o.restart, KeepsFirstValues: !o.restart,
+				Program: filepath.Base(args[0]), Confirms: o.restart, KeepsFirstValues: !o.restart,
+				// Elsewhere, the program's children would outlive a command that is killed.
+				StopsAtMaxAge: runtime.GOOS == "linux" && !input.IsTerminal(sess.Stdin),
 			}
 			return o.withClient(sess, func(c *session.Client) error {
 				return withShellExitCode(execWithSecrets(c, o, func(variables []string) *exec.Cmd {

@@ -86,9 +86,7 @@ func (k *fileKeeper) update(ctx context.Context) {
 		} else if err != nil {
 			k.Noticef("%s keeps its old content: %s", file.path, describe(err))
 		}
-		_, statErr := os.Lstat(file.path)
-		isDeleted := isWithdrawn(err) && errors.Is(statErr, fs.ErrNotExist)
-		if err != nil && !isDeleted || mustWait && isOutdated[i] {
+		if err != nil || mustWait && isOutdated[i] { // a program can keep the value of a deleted file
 			notSwitched = append(notSwitched, file.credentials...)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 type starts []string
 
 func (s *starts) mark(program *exec.Cmd) *exec.Cmd {
-	variable := "WARDER_EXEC_START=" + rand.Text()
+	variable := "WARDER_EXEC_" + rand.Text() + "=1" // a nested exec must not replace it
 	*s, program.Env = append(*s, variable), append(program.Env, variable)
 	return program
 }

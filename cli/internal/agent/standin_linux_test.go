@@ -103,3 +103,22 @@ func TestProgramGetsTheSocketsOfSystemd(t *testing.T) {
 		t.Errorf("%v: %s", err, out)
 	}
 }
+
+func TestKilledExecTakesTheProgramsChildrenWithIt(t *testing.T) {
+	t.Parallel()
+	command := shell(t, "FLAGS=--restart; "+execInner, `trap 'echo tied' USR1; (sleep 40; echo left running) & echo ready; wait; wait`)
+	expect := startAndRead(t, command)
+	expect("ready")
+	check(t, command.Process.Signal(unix.SIGUSR1))
+	expect("tied")
+	check(t, command.Process.Kill())
+	expect("")
+}
+
+func TestNestedExecKeepsBothMarks(t *testing.T) {
+	t.Parallel()
+	out, err := shell(t, `"$0" exec --timeout 1h --env-from app -- "$0" exec --timeout 1h --env-from db -- env`, "").Output()
+	if count := strings.Count(string(out), "WARDER_EXEC_"); err != nil || count != 2 {
+		t.Errorf("%d marks, %v", count, err)
+	}
+}

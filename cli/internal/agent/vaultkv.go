@@ -106,6 +106,7 @@ type kvCredentials struct {
 }
 
 func (k kvCredentials) RevealAt(ctx context.Context, fullName, path string) (client.Secret, error) {
+	ctx = client.ForProgram(ctx)
 	secret, err := k.cluster.ReadCredentialAt(client.Linearizable(ctx), fullName, path)
 	isOldNode := client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD // before 0.4.0
 	if isOldNode || errors.Is(err, client.ErrInvalidArgument) {             // the path may be too long
@@ -121,6 +122,7 @@ func (k kvCredentials) Reveal(ctx context.Context, fullName string, version uint
 		return client.Secret{}, err
 	}
 	defer c.Close()
+	ctx = client.ForProgram(ctx)
 	reply, err := c.Credentials.RevealCredential(client.Linearizable(ctx), &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, Version: version})
 	secret := client.Secret{Version: reply.GetVersion(), Fields: map[string]string{}}
 	for _, field := range reply.GetFields() {

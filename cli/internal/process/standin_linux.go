@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // This file lets a command stand in for its program, towards a shell and systemd.
@@ -61,6 +63,27 @@ func StandIn(program *exec.Cmd) {
 	namesThisProcess := func(name string) bool { return os.Getenv(name) == strconv.Itoa(os.Getpid()) }
 	if _, err := exec.LookPath(program.Path); err == nil && slices.ContainsFunc(pidVariables, namesThisProcess) {
 		program.Path, program.Args = "/proc/self/exe", append([]string{launcher, program.Path}, program.Args...)
+	}
+}
+
+// TieGroup extends [StandIn] to the process group of a started program, if it has its own, until untie is called. When this process
+// dies, the kernel closes one end of a pipe, and signals the owner of the other: see F_SETSIG in fcntl(2).
+func TieGroup(program *exec.Cmd) (untie func()) {
+	var ends [2]int
+	if a := program.SysProcAttr; a == nil || !a.Setpgid || a.Pdeathsig == 0 || unix.Pipe2(ends[:], unix.O_CLOEXEC) != nil {
+		return func() {}
+	}
+	set := func(command, value int) {
+		for _, end := range ends {
+			_, _ = unix.FcntlInt(uintptr(end), command, value) //nolint:gosec // it fails only if the group has ended
+		}
+	}
+	set(unix.F_SETOWN, -program.Process.Pid)
+	set(unix.F_SETSIG, int(unix.SIGKILL))
+	set(unix.F_SETFL, unix.O_ASYNC)
+	return func() {
+		set(unix.F_SETFL, 0)
+		_, _ = unix.Close(ends[0]), unix.Close(ends[1]) // nothing was written
 	}
 }
 

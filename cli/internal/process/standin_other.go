@@ -22,3 +22,6 @@ func StandIn(*exec.Cmd) {}
 
 // AnyHas reports false.
 func AnyHas(string) bool { return false }
+
+// TieGroup does nothing on this system.
+func TieGroup(*exec.Cmd) (untie func()) { return func() {} }

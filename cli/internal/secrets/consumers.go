@@ -139,7 +139,7 @@ func describeProgress(reply *warderv1.ListConsumersResponse, err error) string {
 	case reply.GetBlocking() == 0:
 		return reply.GetDoubts()[0]
 	case len(consumers) > 0 && consumers[0].GetBlocks():
-		return summarizeConsumers(reply) + ", such as " + describeConsumer(consumers[0])
+		return summarizeConsumers(reply) + "; the first: " + describeConsumer(consumers[0])
 	}
 	return summarizeConsumers(reply)
 }
@@ -187,7 +187,9 @@ Both apply to all secrets, and need the action cluster.remove.`,
 func forgetConsumers(c *session.Client, request *warderv1.ForgetConsumersRequest) error {
 	reply, err := c.Consumers.ForgetConsumers(c.Context(), request)
 	if reply.GetRunning() > 0 {
-		c.Noticef("consumers heard in the last two minutes: %d; one that is still running returns to the list", reply.GetRunning())
+		c.Noticef("consumers heard in the last two minutes: %d; one that is still running blocks again in a moment", reply.GetRunning())
+	} else if err == nil && reply.GetForgotten() == 0 {
+		c.Notice("no consumer blocks in that state; a killed program becomes silent after two minutes, and until then you can name its ID")
 	}
 	return c.ShowResponse(reply, explainOldNode(err), func(t *output.Table) { t.Row("forgotten", reply.GetForgotten()) })
 }

@@ -28,7 +28,8 @@ type Key struct {
 	ID       string             `json:"id"`
 }
 
-func (k Key) stored() kv.Key { return kv.K(consumerPrefix, k.Identity.String(), k.ID) }
+// RecordKey returns the key of the consumer's record.
+func (k Key) RecordKey() kv.Key { return kv.K(consumerPrefix, k.Identity.String(), k.ID) }
 
 // Report is what a consumer says about itself. warder.v1.ReportUseRequest describes the fields.
 type Report struct {
@@ -65,11 +66,11 @@ type record struct {
 // update changes a consumer's record, which is empty if there is none. change reports whether there is something to store.
 func update(tx *kv.Tx, key Key, change func(c *record, exists bool) bool) error {
 	c := record{Report: Report{Key: key}}
-	exists, err := kvjson.Find(tx, key.stored(), &c)
+	exists, err := kvjson.Find(tx, key.RecordKey(), &c)
 	if err != nil || !change(&c, exists) {
 		return err
 	}
-	return kvjson.Put(tx, key.stored(), c)
+	return kvjson.Put(tx, key.RecordKey(), c)
 }
 
 func (r *Report) useOf(h credential.Handle) *Use {

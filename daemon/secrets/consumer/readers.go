@@ -26,7 +26,7 @@ type Reader struct {
 	Identity   identity.Principal `json:"reader"`
 	Version    uint32             `json:"version"` // of its last read
 	Time       time.Time          `json:"time"`    // when it began to read this version
-	// Unreported has the two newest versions that it was given outside a consumer. Many replicas can share an identity, so a later read
+	// Unreported has the three newest versions that it was given outside a consumer. Many replicas can share an identity, so a later read
 	// does not replace an earlier one. It is nil in the format of release 0.5.0.
 	Unreported []given `json:"unreported,omitzero"`
 	// Forgotten is an operator's statement, at that time, that it uses neither this version nor an earlier one.
@@ -37,6 +37,8 @@ type Reader struct {
 type given struct {
 	Version Version   `json:"version"`
 	Time    time.Time `json:"time"`
+	// IsPersonal means that an operator has read it, but not through exec, an agent or a store.
+	IsPersonal bool `json:"personal,omitempty"`
 }
 
 func readersOf(h credential.Handle) kv.Key {
@@ -90,9 +92,9 @@ func (r *Reader) unreported(secret credential.Credential) []given {
 	}
 	for _, v := range secret.Versions {
 		if v.Number == r.Version {
-			all = append(all, given{NewVersion(v.Number, v.Created), r.Time})
+			all = append(all, given{NewVersion(v.Number, v.Created), r.Time, r.isPerson()})
 		} else if v.Number == r.Version-1 && !r.isPerson() {
-			all = append(all, given{NewVersion(v.Number, v.Created), v.Created})
+			all = append(all, given{NewVersion(v.Number, v.Created), v.Created, false})
 		}
 	}
 	return all
@@ -107,17 +109,19 @@ func (r *Reader) addRead(read Read, hasConsumer bool, secret credential.Credenti
 		r.Version, r.Time = read.Version.Number, read.Time
 	}
 	isForgotten := read.Time.Before(r.Forgotten.Time) && read.Version.compare(r.Forgotten.Version) <= 0
-	if hasConsumer || isForgotten || r.isPerson() && !isLast {
+	isPersonal := r.isPerson() && !read.IsByProgram
+	if hasConsumer || isForgotten || isPersonal && !isLast {
 		return
 	}
-	if r.isPerson() { // a person has no replicas
-		r.Unreported = slices.DeleteFunc(r.Unreported, func(g given) bool { return g.Version != read.Version })
+	if isPersonal { // a person has no replicas
+		r.Unreported = slices.DeleteFunc(r.Unreported, func(g given) bool { return g.IsPersonal && g.Version != read.Version })
 	}
-	r.addUnreported(given{read.Version, read.Time})
+	r.addUnreported(given{read.Version, read.Time, isPersonal})
 }
 
 func (r *Reader) addUnreported(added given) {
-	if slices.ContainsFunc(r.Unreported, func(g given) bool { return g.Version == added.Version }) {
+	if i := slices.IndexFunc(r.Unreported, func(g given) bool { return g.Version == added.Version }); i >= 0 {
+		r.Unreported[i].IsPersonal = r.Unreported[i].IsPersonal && added.IsPersonal
 		return
 	}
 	if r.Version == 0 {
@@ -125,7 +129,7 @@ func (r *Reader) addUnreported(added given) {
 	}
 	r.Unreported = append(r.Unreported, added)
 	slices.SortFunc(r.Unreported, func(a, b given) int { return a.Version.compare(b.Version) })
-	r.Unreported = r.Unreported[max(len(r.Unreported)-2, 0):]
+	r.Unreported = r.Unreported[max(len(r.Unreported)-3, 0):] // beside the active one and a personal one, one that blocks
 }
 
 // isOutdated reports whether a version was both read and replaced before a time. For a deleted secret, it knows only the read.
@@ -176,7 +180,7 @@ func (t *Tracker) SweepReaders(ctx context.Context) error {
 	return kvwrite.Each(ctx, t.cfg.DB, all, recordsPerBatch, func(tx *kv.Tx, listed Reader) error {
 		return updateReader(tx, listed.Credential, listed.Identity, func(r *Reader, secret credential.Credential) {
 			r.Unreported = slices.DeleteFunc(r.Unreported, func(g given) bool { return g.isOutdated(secret, cutoff) })
-			last := given{r.lastRead(secret), r.Time}
+			last := given{Version: r.lastRead(secret), Time: r.Time}
 			if len(r.Unreported) == 0 && (last.Version.Number == 0 || last.isOutdated(secret, cutoff)) {
 				r.Version = 0
 			}

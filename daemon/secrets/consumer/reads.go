@@ -28,11 +28,12 @@ var errHeader = problem.Public(problem.InvalidArgument, "invalid header Warder-C
 
 // Read is a version that a node has returned.
 type Read struct {
-	Key      // without an ID if no consumer will report this use
-	Sequence uint64
-	Secret   credential.Handle
-	Version  Version
-	Time     time.Time
+	Key         // without an ID if no consumer will report this use
+	Sequence    uint64
+	IsByProgram bool // the request has the header, so it is no person's
+	Secret      credential.Handle
+	Version     Version
+	Time        time.Time
 }
 
 // NewRead returns a read whose request has the header Warder-Consumer, in one of these forms:
@@ -41,7 +42,7 @@ type Read struct {
 //	ID/NUMBER          the consumer has held the secret since its read with this number
 //	ID/0               the consumer discards the value
 func NewRead(reader identity.Principal, secret credential.Handle, header string) (Read, error) {
-	read := Read{Key: Key{Identity: reader}, Secret: secret}
+	read := Read{Key: Key{Identity: reader}, Secret: secret, IsByProgram: header != ""}
 	if header == "" || header == "none" {
 		return read, nil
 	}
@@ -63,6 +64,8 @@ func (r Read) Describe(notes map[string]string) {
 	}
 	if r.ID != "" {
 		notes[verify.NoteConsumer] = r.ID + "/" + strconv.FormatUint(r.Sequence, 10)
+	} else if r.IsByProgram {
+		notes[verify.NoteConsumer] = "none"
 	}
 }
 

@@ -38,7 +38,7 @@ func (t *Tracker) Report(ctx context.Context, report Report) error {
 	if err == nil && report.Destination != "" {
 		err = t.withIndex(ctx, func() {
 			for _, c := range t.consumers[report.Identity] {
-				if c.HasEnded && c.Destination == report.Destination && c.ID != report.ID && len(c.Uses) > 0 {
+				if c.isSilent() && c.Destination == report.Destination && c.ID != report.ID && len(c.Uses) > 0 {
 					queued.predecessors = append(queued.predecessors, c.Key)
 				}
 			}
@@ -100,7 +100,7 @@ func (t *Tracker) storeReports(ctx context.Context, batch []queuedReport) error 
 	})
 }
 
-// takesOver reports whether the consumer has replaced what an ended one has left at the same destination.
+// takesOver reports whether the consumer has replaced what an ended or silent one has left at the same destination.
 func (r *Report) takesOver(left Use) bool {
 	own := r.useOf(left.Secret)
 	return own != nil && !own.IsPending

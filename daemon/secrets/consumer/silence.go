@@ -104,17 +104,17 @@ func (t *Tracker) SweepConsumers(ctx context.Context) error {
 	const perBatch = 4 // each can update 256 readers
 	return kvwrite.Each(ctx, t.cfg.DB, gone, perBatch, func(tx *kv.Tx, listed *record) error {
 		var c record
-		exists, err := kvjson.Find(tx, listed.stored(), &c)
+		exists, err := kvjson.Find(tx, listed.RecordKey(), &c)
 		if !exists || !isGone(&c) {
 			return err
 		}
-		tx.Delete(c.stored())
+		tx.Delete(c.RecordKey())
 		if c.hasExpired(now) {
 			return nil
 		}
 		for _, use := range c.Uses {
 			err = errors.Join(err, updateReader(tx, use.Secret, c.Identity, func(r *Reader, _ credential.Credential) {
-				r.addUnreported(given{use.Version, use.Since})
+				r.addUnreported(given{Version: use.Version, Time: use.Since})
 			}))
 		}
 		return err

@@ -133,6 +133,8 @@ func (c *record) entry(use Use, active Version, now time.Time) Entry {
 		e.Detail = "the program has not taken this version yet"
 	case c.Sequence == 0:
 		e.Detail = "it has not reported yet"
+	case e.Blocks && active.Number != 0 && use.Version.Number >= active.Number:
+		ifBlocks, e.Detail = Old, "its version is from before a deletion or a restore"
 	default:
 		ifBlocks = Old
 	}
@@ -144,7 +146,7 @@ func (c *record) entry(use Use, active Version, now time.Time) Entry {
 
 // entries returns one entry if the identity has unreported reads: that of its newest old version, or else that of the active one.
 func (r *Reader) entries(secret credential.Credential, now time.Time) (found []Entry) {
-	if len(secret.Versions) == 0 || r.isPerson() && r.lastRead(secret).Number == 0 {
+	if len(secret.Versions) == 0 {
 		return nil
 	}
 	for _, g := range r.unreported(secret) {
@@ -152,9 +154,11 @@ func (r *Reader) entries(secret credential.Credential, now time.Time) (found []E
 		switch {
 		case g.isOutdated(secret, now.Add(-keepOldReads)), g.Version == e.Active && found != nil:
 			continue
+		case g.IsPersonal && (r.lastRead(secret).Number == 0 || found != nil && found[0].Blocks):
+			continue
 		case g.Version == e.Active:
 			e.State = Current
-		case r.isPerson():
+		case g.IsPersonal:
 			e.State, e.Detail = Old, "a person's read does not block"
 		default:
 			e.State, e.Blocks, e.Detail = Unknown, true, "Warder cannot see whether that value is still used"
@@ -178,7 +182,7 @@ func (t *Tracker) Forget(ctx context.Context, h credential.Handle, matches func(
 			return errors.Join(err, update(tx, e.Key, func(c *record, _ bool) bool { return c.drop(func(u Use) bool { return u.Secret == h }) }))
 		}
 		return errors.Join(err, updateReader(tx, h, e.Identity, func(r *Reader, _ credential.Credential) {
-			r.Forgotten = given{e.Version, now}
+			r.Forgotten = given{Version: e.Version, Time: now}
 			r.Unreported = slices.DeleteFunc(r.Unreported, func(g given) bool { return g.Version.compare(e.Version) <= 0 })
 		}))
 	})
