@@ -69,6 +69,9 @@ func (l secretList) names(ctx context.Context) (names []string, err error) {
 		stored, err = l.credentials.ListAll(ctx)
 	}
 	for _, c := range stored {
+		if ctx.Err() != nil { // the caller may be trying again
+			return nil, ctx.Err()
+		}
 		if l.describe(ctx, c, time.Time{}) != nil {
 			names = append(names, c.Handle.String())
 		}

@@ -26,6 +26,7 @@ func followedElsewhere() map[string]string {
 		"warder notify test": "TestAHeartbeatIsPingedAndItsFailureIsTold", "warder notify remove": "TestAReceiverNeedsTheRightToRevealItsCredential",
 		"warder alert ack":     "TestResponsesToAlertsLeaveExitsAndAdministrators",
 		"warder approval list": "TestAPersonApprovesAnEntryByCommand", "warder approval approve": "TestAPersonApprovesAnEntryByCommand",
+		"warder policy protect": "TestAnOlderProtectionStaysUntilItIsUpdated",
 	}
 }
 
