@@ -55,7 +55,7 @@ func admissions(t *testing.T, n *testnode.Node, csr []byte) map[string][]admissi
 		"CreateIdentity":       {{fmt.Sprintf(principal, "DEVICE", "default", "new") + withCSR + "}", ofDevice("new", "").revocation}},
 		"SetIdentityGroups":    {ofIdentity(web, `,"groups":["a"]`)},
 		"IssueCertificate":     {ofIdentity(web, withCSR)},
-		"EnableIdentity":       {ofIdentity(web, "")},
+		"EnableIdentity":       {ofIdentity(web, ""), {web + "}", "IdentityService/DisableIdentity " + web + "}"}},
 		"CreateACMEKey":        {ofIdentity(web, `,"profile":"servers","ttl":"60s"`)},
 		"CreateInvitation":     {ofIdentity(eve, `,"ttl":"600s"`)},
 		"LinkAccount":          {ofIdentity(eve, `,"namespace":"system","name":"sso","account":"eve"`)},
@@ -158,4 +158,14 @@ func startWithRows(t *testing.T) (*testnode.Node, map[string]*access.Operation) 
 	n.InitCluster(t)
 	n.CallJSON(t, "SystemService/GetStatus", "{}")
 	return n, rows.Load().(map[string]*access.Operation)
+}
+
+func TestASecondSuspensionIsNoRevocation(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		n.WantOutput(t, 0, strings.Fields("identity create device:default/meter"))
+		for _, state := range []string{"SUSPENDED", "SUSPENDED", "ACTIVE"} { // a revoked device cannot be resumed
+			askFor(t, n, n.Operator, `FleetService/SetDeviceState {"namespace":"default","name":"meter","state":"DEVICE_STATE_`+state+`"}`, "")
+		}
+	})
 }

@@ -237,7 +237,7 @@ func (s *Store) suspend(tx *kv.Tx, r record, suspended bool) error {
 	if suspended {
 		state = registry.Disabled
 	}
-	return s.cfg.Identities.ChangeTx(tx, r.Principal, func(i *registry.Identity) { i.SetState(state) })
+	return s.cfg.Identities.SetStateTx(tx, r.Principal, state)
 }
 
 // revoke revokes a device's certificates and tokens, and updates r. With resume, that ends a suspension, so that a replacement can enrol.

@@ -238,10 +238,24 @@ func (r *Registry) SetState(ctx context.Context, p identity.Principal, state Sta
 	if state != Enabled && state != Disabled {
 		return Identity{}, ErrState
 	}
-	return r.change(ctx, p, func(i *Identity) { i.SetState(state) })
+	return r.reloadAfterUpdate(ctx, p, kvwrite.Update(ctx, r.db, func(tx *kv.Tx) error { return r.SetStateTx(tx, p, state) }))
 }
 
-// SetState is [Registry.SetState] for [Registry.ChangeTx].
+// SetStateTx is [Registry.SetState] as part of a transaction. Disabling a disabled identity starts a new epoch too, which ends the
+// approvals to enable it. Observers are not told of that: to them, a new epoch in the same state is a revocation.
+func (r *Registry) SetStateTx(tx *kv.Tx, p identity.Principal, state State) error {
+	found, err := GetTx(tx, p)
+	if err != nil {
+		return err
+	}
+	if state == Disabled && found.State == Disabled {
+		found.Epoch++
+		return put(tx, found)
+	}
+	return r.ChangeTx(tx, p, func(i *Identity) { i.SetState(state) })
+}
+
+// SetState is [Registry.SetState] for [Registry.ChangeTx], except that repeating it changes nothing.
 func (i *Identity) SetState(state State) {
 	if state == Disabled && i.State != Disabled {
 		i.Epoch++

@@ -72,13 +72,13 @@ func TestIdentityLifecycle(t *testing.T) {
 	for range 2 {
 		got, err = r.SetState(ctx, bot, registry.Disabled)
 	}
-	expect("disabled", got, err, 2, registry.Disabled, first, second)
+	expect("disabled twice", got, err, 3, registry.Disabled, first, second)
 	got, err = r.SetState(ctx, bot, registry.Enabled)
-	expect("enabled again", got, err, 2, registry.Enabled, first, second)
+	expect("enabled again", got, err, 3, registry.Enabled, first, second)
 	got, err = r.Revoke(ctx, bot)
-	expect("revoked", got, err, 3, registry.Enabled)
+	expect("revoked", got, err, 4, registry.Enabled)
 	got, err = r.SetGroups(ctx, bot, nil)
-	expect("without groups", got, err, 3, registry.Enabled)
+	expect("without groups", got, err, 4, registry.Enabled)
 	if got.Groups != nil {
 		t.Errorf("groups: got %v, want none", got.Groups)
 	}
