@@ -50,7 +50,7 @@ func Execute(ctx context.Context, root *cobra.Command) (*cobra.Command, error) {
 	if err == nil { // with --help, cobra checks no arguments
 		err = checkSubcommand(cmd, cmd.Flags().Args())
 	}
-	return cmd, err
+	return cmd, explainFlagGroup(err)
 }
 
 // checkSubcommand returns an error if a command that only contains subcommands has arguments left.
