@@ -26,7 +26,7 @@ func (c *cloud) RoundTrip(r *http.Request) (*http.Response, error) {
 	w, key := httptest.NewRecorder(), accessKey.FindString(r.Header.Get("Authorization"))
 	c.requests = append(c.requests, r.URL.Host+key)
 	switch {
-	case r.Method == http.MethodDelete && (key != "" || strings.Contains(r.URL.Path, "public")):
+	case r.Method == http.MethodDelete && (key != "" && !strings.Contains(r.URL.Path, "closed") || strings.Contains(r.URL.Path, "public")):
 		w.WriteHeader(http.StatusNoContent)
 	case r.Method == http.MethodDelete:
 		w.WriteHeader(http.StatusForbidden)
@@ -134,12 +134,26 @@ func TestCredentialsForS3(t *testing.T) {
 		{web + "missing", "; .*no credentials.*missing"},
 		{web + "missing ACCESS_KEY_ID=ENV SECRET_ACCESS_KEY=s", "localhost=ENV"},
 		{"SHARED_CREDENTIALS_FILE=profile PROFILE=mistyped", "; .*no credentials.*mistyped"},
+		{"ACCESS_KEY_ID=ENV", "localhost; .*no credentials.*environment.*AWS_SECRET_ACCESS_KEY"},
 	} {
 		t.Run(c.variables, func(t *testing.T) {
 			newCloud(t, c.variables).want(t, storage.Config{Location: "s3://backups" + localBucket}, c.want)
 		})
 	}
 	newCloud(t, "EC2_METADATA_DISABLED=true").want(t, storage.Config{Location: "s3://public" + localBucket}, "localhost localhost; <nil>")
+}
+
+func TestARefusalNamesTheSourceOfTheCredentials(t *testing.T) {
+	c := newCloud(t, "CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:2/role SHARED_CREDENTIALS_FILE=roles PROFILE=backup")
+	write(t, "roles", "[backup]\nrole_arn = arn:aws:iam::123456789012:role/backup\n")
+	c.want(t, storage.Config{Location: "s3://backups" + localBucket}, "127.0.0.1:2 localhost=ROLE localhost=ROLE; <nil>")
+	store, err := storage.Open(storage.Config{Location: "s3://closed" + localBucket})
+	if err == nil {
+		err = store.Delete(t.Context(), "file")
+	}
+	if !errors.Is(err, fs.ErrPermission) || !regexp.MustCompile("Pod Identity.*AWS_PROFILE.*role_arn").MatchString(err.Error()) {
+		t.Errorf("got %v", err)
+	}
 }
 
 func TestCredentialsFileForS3(t *testing.T) {

@@ -24,6 +24,7 @@ type awsCredentials struct {
 	credentials.Provider // the latest source, which knows when its credentials expire
 	file, region         string
 	whyAnonymous         atomic.Pointer[error]
+	signedBy             atomic.Pointer[string] // the latest source that had credentials
 }
 
 func (c *awsCredentials) IsExpired() bool {
@@ -32,12 +33,20 @@ func (c *awsCredentials) IsExpired() bool {
 
 func (c *awsCredentials) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
 	value, source, err := c.search(cc)
-	if err == nil && value.AccessKeyID != "" {
+	if err == nil && value.AccessKeyID != "" && !value.SignerType.IsAnonymous() {
+		if _, isRole := c.Provider.(*credentials.IAM); isRole && os.Getenv("AWS_PROFILE") != "" {
+			source += ", not from AWS_PROFILE; a profile's role_arn does not apply"
+		}
+		c.signedBy.Store(new(strings.TrimPrefix(source, searchedFirst)))
 		c.whyAnonymous.Store(nil)
 		return value, nil
 	}
+	lack := "it has no access key"
+	if value.AccessKeyID != "" {
+		lack = "AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not"
+	}
 	// The cause is not wrapped, because a missing file would look like a missing backup.
-	missing := fmt.Errorf("no credentials for S3 from %s: %s", source, cmp.Or(err, errors.New("it has no access key")).Error())
+	missing := fmt.Errorf("no credentials for S3 from %s: %s", source, cmp.Or(err, errors.New(lack)).Error())
 	c.whyAnonymous.Store(&missing)
 	if err != nil && source != machineRole {
 		return value, missing
@@ -45,7 +54,10 @@ func (c *awsCredentials) RetrieveWithCredContext(cc *credentials.CredContext) (c
 	return credentials.Value{SignerType: credentials.SignatureAnonymous}, nil
 }
 
-const machineRole = "the environment, ~/.aws or the machine's role"
+const (
+	searchedFirst = "the environment, ~/.aws or "
+	machineRole   = searchedFirst + "the machine's role"
+)
 
 func (c *awsCredentials) search(cc *credentials.CredContext) (value credentials.Value, source string, err error) {
 	try := func(name string, provider credentials.Provider) (isFound bool) {

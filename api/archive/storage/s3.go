@@ -143,7 +143,11 @@ func (b *bucket) wrapError(operation, name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	switch response, anonymous := minio.ToErrorResponse(err), b.source.whyAnonymous.Load(); {
+	response := minio.ToErrorResponse(err)
+	if source := b.source.signedBy.Load(); source != nil && response.StatusCode == http.StatusForbidden {
+		err = fmt.Errorf("%w (the credentials are from %s)", err, *source)
+	}
+	switch anonymous := b.source.whyAnonymous.Load(); {
 	case response.StatusCode == http.StatusForbidden && anonymous != nil:
 		err = fmt.Errorf("%w: %w", fs.ErrPermission, *anonymous)
 	case response.Code == minio.NoSuchKey:
