@@ -59,6 +59,9 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 	if s.shares && !yield("@share", version.Release060) {
 		return
 	}
+	if forbidsAcrossNamespaces(s.document.namespace, s.tree()) && !yield("a forbid that names another namespace", version.Release060) {
+		return
+	}
 	if s.needsWorkloadActions() && !yield("a statement about workloads that write", version.Release040) {
 		return
 	}

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -41,7 +42,7 @@ func (s *Set) partitionsAbout(subject Subject) []*partition {
 	all, seen := s.partitionsOf(subject.Principal.Namespace), map[string]bool{}
 	for _, system := range s.partitionsOf(systemNamespace) {
 		for _, one := range system.all {
-			owner, _, _ := strings.Cut(string(scopeEntity(one.tree().Resource).ID), "/")
+			owner := scopeNamespace(one.tree().Resource)
 			if !one.shares || seen[owner] || !one.coversPrincipal(subject) || !areSeparate(owner, subject.Principal.Namespace.String()) {
 				continue
 			}
@@ -83,10 +84,23 @@ func (v *statementValidator) shares(tree *ast.Policy) bool {
 	return true
 }
 
+// forbidsAcrossNamespaces reports whether a statement is a forbid whose scope names the other side of a shared secret: a foreign reader
+// of its namespace's secrets, or a foreign secret of its namespace's readers.
+func forbidsAcrossNamespaces(namespace identity.Name, tree *ast.Policy) bool {
+	own := namespace.String()
+	from, to := cmp.Or(scopeNamespace(tree.Principal), own), cmp.Or(scopeNamespace(tree.Resource), own)
+	return tree.Effect == ast.EffectForbid && areSeparate(from, to) && (from == own || to == own)
+}
+
+// scopeNamespace returns the namespace of the entity that a scope names, or "".
+func scopeNamespace(scope ast.IsScopeNode) string {
+	namespace, _, _ := strings.Cut(string(scopeEntity(scope).ID), "/")
+	return namespace
+}
+
 // checkReaches warns of a permit whose scope has only requests for which it does not count.
 func (r statementReviewer) checkReaches(tree *ast.Policy) {
-	from, _, _ := strings.Cut(string(scopeEntity(tree.Principal).ID), "/")
-	to, _, _ := strings.Cut(string(scopeEntity(tree.Resource).ID), "/")
+	from, to := scopeNamespace(tree.Principal), scopeNamespace(tree.Resource)
 	if from != "" && to != "" && areSeparate(from, to) && tree.Effect == ast.EffectPermit && !r.statement.shares {
 		r.warn("permit", "this permit has no effect, because it joins the namespaces "+from+" and "+to+" without @share", shareHint)
 	}
