@@ -142,7 +142,7 @@ func (s credentialService) ListCredentials(ctx context.Context, request *warderv
 	if err != nil {
 		return nil, err
 	}
-	response, size := &warderv1.ListCredentialsResponse{}, 0
+	response, size, rules := &warderv1.ListCredentialsResponse{}, 0, s.policies.Latest(ctx)
 	for i, name := range names {
 		stored, err := s.credentials.Get(ctx, credential.Handle{Namespace: namespace, Name: identity.MustName(name)})
 		if errors.Is(err, credential.ErrNotFound) { // deleted since the first page
@@ -150,7 +150,7 @@ func (s credentialService) ListCredentials(ctx context.Context, request *warderv
 		} else if err != nil {
 			return nil, err
 		}
-		message := s.fromCredential(ctx, stored)
+		message := s.fromCredential(ctx, s.asListed(ctx, rules, stored))
 		if size += proto.Size(message); size > maxPageBytes && i > 0 { // the names of one credential's fields can have 1 MiB in all its versions
 			next = s.lister.TokenAfter(names[i-1])
 			break

@@ -110,10 +110,7 @@ func (l secretList) describe(ctx context.Context, c credential.Credential, resto
 	if namespace != "" && namespace != c.Handle.Namespace.String() || c.Profile != credential.Static && !l.request.GetAllProfiles() {
 		return nil
 	}
-	var path map[string]any
-	if l.rules.ReadsVaultPath() && (c.ActiveVersion() == 0 || slices.Contains(c.Active().Fields, vaultorigin.Field)) {
-		path, _ = VaultPathContext(ctx, l.credentials, c.Handle.Resource(), 0) // a damaged value must not hide the other secrets
-	}
+	path := l.pathContext(ctx, l.rules, c)
 	caller := rpc.CallerOf(ctx)
 	asked := caller.PolicyRequest(policy.CredentialRead, policy.Resource{Type: policy.Namespace, Namespace: c.Handle.Namespace}, nil)
 	list, read := l.rules.Decide(asked), l.rules.Decide(caller.PolicyRequest(policy.CredentialRead, c.Handle.Resource(), path))
@@ -124,7 +121,7 @@ func (l secretList) describe(ctx context.Context, c credential.Credential, resto
 	case list.Denied() && len(list.Policies) > 0: // a forbid
 		return nil
 	case list.AllowsWith(asked.SignIn), list.Denied() && read.AllowsWith(asked.SignIn):
-		item.RestorableUntil = rpc.Timestamp(restorableUntil)
+		c, item.RestorableUntil = l.asListed(ctx, l.rules, c), rpc.Timestamp(restorableUntil)
 	case !list.Denied(), !read.Denied():
 		l.response.NeedsFurtherSteps = true
 		return nil
@@ -139,4 +136,30 @@ func (l secretList) describe(ctx context.Context, c credential.Credential, resto
 	}
 	item.Credential = l.fromCredential(ctx, c)
 	return item
+}
+
+// pathContext returns a credential's path in Vault, if policies can decide by it.
+func (s credentialService) pathContext(ctx context.Context, rules *policy.Set, c credential.Credential) (path map[string]any) {
+	if rules.ReadsVaultPath() && (c.ActiveVersion() == 0 || slices.Contains(c.Active().Fields, vaultorigin.Field)) {
+		path, _ = VaultPathContext(ctx, s.credentials, c.Handle.Resource(), 0) // a damaged value must not hide the other secrets
+	}
+	return path
+}
+
+// asListed returns what a list shows of a credential. A forbid of credential.read on it hides its labels and expiry dates.
+func (s credentialService) asListed(ctx context.Context, rules *policy.Set, c credential.Credential) credential.Credential {
+	if c.Labels == (credential.Labels{}) && !slices.ContainsFunc(c.Versions, func(v credential.Version) bool { return !v.Expires.IsZero() }) {
+		return c
+	}
+	caller := rpc.CallerOf(ctx)
+	asked := caller.PolicyRequest(policy.CredentialRead, c.Handle.Resource(), s.pathContext(ctx, rules, c))
+	read := rules.Decide(asked)
+	if lacksOnlyAPermit := read.Denied() && len(read.Policies)+len(read.Errors) == 0; lacksOnlyAPermit || read.AllowsWith(asked.SignIn) {
+		return c
+	}
+	c.Labels, c.Versions = credential.Labels{}, slices.Clone(c.Versions)
+	for i := range c.Versions {
+		c.Versions[i].Expires = time.Time{}
+	}
+	return c
 }

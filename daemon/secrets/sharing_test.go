@@ -48,7 +48,7 @@ func TestAllowAndDisallow(t *testing.T) {
 
 		f.Pipe(`forbid (principal is Workload, action, resource);`, "policy put vendor/closed -")
 		f.Fails("secret allow vendor/db workload:shop/web", "a forbid keeps workload:shop/web from reading")
-		f.Warder("secret allow shop/db workload:shop/wbe", "does not exist")
+		f.Warder("secret allow shop/db workload:shop/wbe", "does not exist", `!\d:\d`, "!(?s)warning.*warning")
 		f.Fails("secret allow shop/db device:shop/web", "invalid reader")
 	})
 }
@@ -222,5 +222,45 @@ func TestPagesOfSecretsAndOwnActions(t *testing.T) {
 				t.Errorf("want %s: %v", want, page)
 			}
 		}
+	})
+}
+
+func TestAForbidNamesTheOtherSideOfASharedSecret(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		web, api := identityIn(f, "workload:shop/web", "--group apps"), identityIn(f, "workload:shop/api", "--group apps")
+		for _, name := range []string{"vendor/db", "shop/db"} {
+			f.PutSecret(name)
+			f.Warder("secret allow " + name + " group:shop/apps")
+		}
+		f.Pipe(`forbid (principal == Workload::"shop/web", action, resource);`, "policy put vendor/not-web -")
+		f.Fails("secret get vendor/db"+web, "PERMISSION_DENIED")
+		f.Warder("secret get shop/db" + web)
+		f.Warder("secret get vendor/db" + api)
+		f.Pipe(`forbid (principal, action, resource == Credential::"vendor/db");`, "policy put shop/not-vendor -")
+		f.Fails("secret get vendor/db"+api, "PERMISSION_DENIED")
+		for _, scope := range []string{
+			`principal in Group::"system/admins", action, resource`, `principal in Group::"shop/apps", action, resource in Namespace::"shop"`,
+		} {
+			f.WriteFile("never.cedar", []byte("forbid ("+scope+");"))
+			f.Fails("policy put vendor/never $DIR/never.cedar", "never applies")
+		}
+	})
+}
+
+func TestListsHideTheMetadataOfAForbiddenSecret(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Warder("secret put shop/db --generate a --owner private --description private --expires 2090-01-01")
+		f.Warder("secret put shop/other --generate a --owner public")
+		ann := identityIn(f, "operator:shop/ann", "")
+		f.Pipe(`permit (principal, action, resource);
+			forbid (principal, action == Action::"credential.read", resource == Credential::"shop/db");`, "policy put shop/p -")
+		for _, list := range []string{"secret list", "credential list", "credential list -A"} {
+			f.Warder(list+" --format json"+ann, `"db"`, "public", "!private", "!2090-")
+		}
+		f.Warder("credential list -A"+ann, "shop/db +static +1 +1")
+		f.Warder("secret list --search private"+ann, "!shop/db")
+		f.Warder("secret list -A", "2090-.*private")
 	})
 }

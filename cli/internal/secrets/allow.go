@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,6 +49,7 @@ func allow(c *session.Client, namespace, name string) error {
 		return failure.WithHint(err, client.ErrPermissionDenied, "ask somebody who may write the policies of the namespace "+p.Namespace)
 	}
 	policy := output.FullName(p.Namespace, p.Name)
+	reply.Warnings = withoutPositions(reply.GetWarnings())
 	readers, err := listReaders(c, namespace, name, p.Reader)
 	if err != nil {
 		reply.Warnings = append(reply.Warnings, "could not check whether a forbid overrides the policy: "+failure.Summary(err))
@@ -64,6 +67,18 @@ func allow(c *session.Client, namespace, name string) error {
 		t.Row("policy", policy)
 		t.Rows("warning", reply.GetWarnings())
 	})
+}
+
+var position = regexp.MustCompile(`^\d+:\d+: `)
+
+// withoutPositions returns each warning about a policy once, for a user who has not seen its text.
+func withoutPositions(warnings []string) (plain []string) {
+	for _, warning := range warnings {
+		if text := position.ReplaceAllString(warning, ""); !slices.Contains(plain, text) {
+			plain = append(plain, text)
+		}
+	}
+	return plain
 }
 
 func newSecretDisallowCmd(sess *session.Session) *cobra.Command {
