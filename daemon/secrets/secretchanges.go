@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
@@ -44,13 +45,14 @@ func judgeDeletion(history *credential.History, change *access.Change) {
 func judgeDestruction(history *credential.History, change *access.Change) {
 	version, _ := history.Find(selectorOf(change.Message)) // the handler returns the error
 	change.Replaces(version.ID)
-	endsAnyway := version.State == keystore.Retired && history.ActiveVersion() != 0 && !version.Until.After(version.Ends)
+	wouldStay := func(v credential.PastVersion) bool { return v.State != keystore.Retired || v.Until.After(v.Ends) }
 	e := destroysSecret
-	e.Destroys = !endsAnyway
+	e.Destroys = history.ActiveVersion() == 0 || wouldStay(version) || slices.ContainsFunc(history.CopiesOf(version.Version), wouldStay)
 	change.AddQuoting("", e)
 }
 
-// judgeReplacement finds the new versions that get around the recovery window. A grace period of a second ends a leaked value without that.
+// judgeReplacement finds the new versions that get around the recovery window. That includes those for which there is no room:
+// otherwise a stolen key could fill the room, and destroy each later value.
 func judgeReplacement(history *credential.History, change *access.Change) {
 	request, _ := change.Message.(*warderv1.RotateCredentialRequest)
 	switch {
@@ -58,8 +60,13 @@ func judgeReplacement(history *credential.History, change *access.Change) {
 	case request.GetGrace() != nil && request.GetGrace().AsDuration() == 0:
 		change.AddQuoting("", effect.Interrupts("destroys the value that it replaces at once").Destroy())
 	case !history.KeepsReplaced():
-		const format = "destroys the value that it replaces after the grace period, because %d versions are kept already"
-		change.AddQuoting("", effect.Interrupts(format, credential.MaxKept).Destroy())
+		const format = "destroys the value that it replaces after the grace period, because %d versions are kept already; " +
+			"warder secret destroy makes room, and %s ends reads without destroying it"
+		remedy := "warder identity revoke"
+		if history.KeepsDeleted() {
+			remedy = "warder secret delete"
+		}
+		change.AddQuoting("", effect.Interrupts(format, credential.MaxKept, remedy).Destroy())
 	}
 }
 

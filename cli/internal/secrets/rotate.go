@@ -89,6 +89,11 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 				request.CheckKey = false
 				reply, err = c.Credentials.RotateCredential(c.Context(), request)
 			}
+			if why := client.Reason(err); why == warderv1.Reason_REASON_APPROVAL_REQUIRED || why == warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED {
+				for _, e := range c.DryRun(request).GetEffects() { // most rotations do not wait, so say why this one does
+					c.Noticef("this change %s", output.Safe(e.GetText()))
+				}
+			}
 			c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, func(t *output.Table) { addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil()) })
 		})

@@ -117,6 +117,7 @@ type Version struct {
 	ID           string
 	By           string    // who stored it; empty before release 0.6.0
 	RestoredFrom string    // the ID of a version, or empty
+	Original     string    // the ID of the version that first had the value, before all restores and rollbacks
 	Expires      time.Time // zero if it does not
 }
 
@@ -170,6 +171,7 @@ type versionInfo struct {
 	ID                 string     `json:"id,omitempty"`
 	By                 string     `json:"by,omitempty"`
 	RestoredFrom       string     `json:"restored_from,omitempty"`
+	Original           string     `json:"original,omitempty"`
 	Expires            *time.Time `json:"expires,omitempty"` // as a caller has set it; the zero time means never
 	CertificateExpires time.Time  `json:"certificate_expires,omitzero"`
 }
@@ -190,6 +192,7 @@ func fromVersion(v keystore.Version) (Version, error) {
 	if info.ID == "" {
 		version.ID = "v" + strconv.FormatInt(v.Created.UnixNano()+int64(v.Number), 36)
 	}
+	version.Original = cmp.Or(info.Original, version.ID)
 	if v.State == keystore.Retired {
 		version.Ends = v.Destroyed
 	}

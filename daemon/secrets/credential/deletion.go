@@ -14,7 +14,7 @@ import (
 )
 
 // Destroy destroys one version immediately, whether it is active, in its grace period or kept. A credential whose active version is
-// destroyed cannot sign until it is rotated. For a deleted secret, the result has no versions.
+// destroyed cannot sign until it is rotated. For a deleted secret, the result has no versions. See also [History.CopiesOf].
 func (s *Store) Destroy(ctx context.Context, h Handle, which Selector, now time.Time) (Credential, error) {
 	if which == (Selector{}) {
 		return Credential{}, fmt.Errorf("%w: name the version to destroy", ErrInvalid)
@@ -25,6 +25,9 @@ func (s *Store) Destroy(ctx context.Context, h Handle, which Selector, now time.
 			return keystore.Entry{}, err
 		}
 		v, err := history.Find(which)
+		if err == nil {
+			err = history.destroyCopies(tx, v.Version)
+		}
 		switch {
 		case err != nil:
 			return keystore.Entry{}, err

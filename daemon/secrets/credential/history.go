@@ -183,7 +183,7 @@ func (v PastVersion) addTo(tx *kv.Tx, h Handle, entry keystore.Entry, change Cha
 		return entry, err
 	}
 	inherited, _ := versionInfoOf(stored) // ReadHistory has decoded it
-	inherited.RestoredFrom = v.ID
+	inherited.RestoredFrom, inherited.Original = v.ID, v.Original
 	info, err := describeVersion(tx, &entry, change, values, inherited)
 	if err != nil {
 		return entry, err

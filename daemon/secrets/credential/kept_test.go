@@ -280,3 +280,29 @@ func FuzzCertificateExpiry(f *testing.F) {
 		}
 	})
 }
+
+func TestDestructionReachesTheCopiesOfAValue(t *testing.T) {
+	for _, destroy := range []func(*secretFixture){
+		func(f *secretFixture) { f.rotate("new", 0) },
+		func(f *secretFixture) {
+			f.rotate("new", time.Hour)
+			f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 3}, f.now))
+		},
+		func(f *secretFixture) { // the active copy stays
+			f.pass(day)
+			f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 1}, f.now))
+		},
+	} {
+		f := openSecret(t)
+		f.put("leaked")
+		for range 2 {
+			f.remove(credential.Deletion{})
+			f.wantRestored(0, "leaked")
+		}
+		f.rotate("bystander", time.Hour)
+		f.check(f.AddVersion(t.Context(), f.name, credential.Change{Keep: true, From: 1, Grace: time.Hour}, f.now))
+		destroy(f)
+		f.wantStored(2)
+		f.wantRestored(2, "bystander")
+	}
+}

@@ -164,7 +164,15 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 			return keystore.Entry{}, err
 		}
 		defer material.Wipe()
-		described, err := describeVersion(tx, &entry, change, all, inheritedExpiry(entry, change, kept))
+		inherited := inheritedExpiry(entry, change, kept)
+		inherited.Original = copiedOriginal(entry, change)
+		if grace == 0 {
+			entry, err = destroyCopiesOfActive(tx, h, now)
+			if err != nil {
+				return keystore.Entry{}, err
+			}
+		}
+		described, err := describeVersion(tx, &entry, change, all, inherited)
 		if err != nil {
 			return keystore.Entry{}, err
 		}
