@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/secrets/credential"
 	"warder/internal/testkit/testnode"
 )
 
@@ -48,7 +49,7 @@ func TestRestoreASecret(t *testing.T) {
 		f.WriteFile("token", []byte(regexp.MustCompile(`"token": +"(.*)"`).FindStringSubmatch(issued)[1]))
 		f.Warder("secret get shop/db a --token @$DIR/token"+web, "first")
 		f.Warder("secret delete shop/db --yes", "undo: until .* warder secret restore shop/db")
-		f.Fails("secret get shop/db", "NOT_FOUND")
+		f.Fails("secret get shop/db", "NOT_FOUND", "warder secret restore shop/db")
 		f.Warder("secret list -A", "!shop/db")
 		f.Warder("secret list -A --deleted", "shop/db +2")
 		f.Fails("secret restore shop/db"+web, "PERMISSION_DENIED")
@@ -171,5 +172,48 @@ func TestRemindersOfExpiry(t *testing.T) {
 		f.Fails("secret annotate shop/api --owner a\x1bb", "control characters")
 		f.Warder("secret rotate shop/api --generate a", "payments", "!expires")
 		f.Says("status", "!shop/api")
+	})
+}
+
+func TestProtectionNamesTheProgramsThatItStops(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		identityIn(f, "operator:system/bob", "--group admins")
+		web, job := identityIn(f, "workload:shop/web", "--group apps"), identityIn(f, "workload:shop/job", "")
+		ann := identityIn(f, "operator:shop/ann", "--group apps")
+		f.PutSecret("shop/db")
+		f.Warder("secret allow shop/db group:shop/apps")
+		f.Warder("secret allow shop/db workload:shop/job")
+		const protect, undo = "policy protect --approvals 1", "policy delete system/confirm-changes --yes --socket $SOCKET"
+		f.Says(protect+" --socket $SOCKET", "warning: .*programs of shop/job, shop/web", "--except")
+		f.Fails("secret get shop/db" + web)
+		f.Warder(undo)
+		f.Fails(protect+" --except operator:shop/ann", "invalid --except")
+		f.Fails(protect+" --except group:shop/apps", "programs of shop/job", "!shop/web", "--yes")
+		for _, except := range []string{" --except group:shop/apps --except workload:shop/job", " --except namespace:shop"} {
+			f.Warder(protect + except)
+			f.Warder("secret get shop/db" + web)
+			f.Warder("secret get shop/db" + job)
+			f.Fails("secret get shop/db"+ann, "APPROVAL_REQUIRED")
+			f.Warder(undo)
+		}
+	})
+}
+
+func TestEndingALeakedValueWhenNoMoreAreKept(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		identityIn(f, "operator:system/bob", "--group admins")
+		f.PutSecret("shop/db")
+		for range credential.MaxKept {
+			f.Warder("secret rotate shop/db --generate a")
+		}
+		f.Warder("secret restore shop/db --version 1")
+		f.Warder("secret rotate shop/db --generate a")
+		f.Warder("policy protect --approvals 1")
+		f.Fails("secret destroy shop/db 102 --yes", "APPROVAL_REQUIRED") // it would not be kept, but its original is
+		f.Fails("secret rotate shop/db --generate a --grace 1s", "APPROVAL_REQUIRED", "100 versions", "warder secret delete")
+		f.Warder("secret delete shop/db --yes", "undo: until")
+		f.Warder("secret put shop/db --generate a")
 	})
 }

@@ -3,6 +3,7 @@ package access
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -34,18 +35,38 @@ const (
 	olderWarning   = "the policy does not cover final destruction; once the cluster uses release 0.6.0, run: warder policy protect --update"
 )
 
-// protection returns the request for the policy. It demands a second factor if approvals is 0.
-func protection(approvals int) *warderv1.PutPolicyRequest {
-	demand := `@second_factor("each")`
-	if approvals > 0 {
-		demand = fmt.Sprintf(`@approvals("%d")`, approvals)
+// protection has the options of the policy. The zero value demands a second factor from everybody.
+type protection struct {
+	approvals  int
+	exceptions string // conditions in Cedar
+	yes        bool
+}
+
+var exceptedName = regexp.MustCompile(`^((workload|group):[a-z0-9-]+/|namespace:)[a-z0-9-]+$`)
+
+// except lets some workloads go on reading secrets. Nodes recognise the condition's text when they look for programs that would stop.
+func (p *protection) except(who string) error {
+	if !exceptedName.MatchString(who) {
+		return failure.New("write it like workload:shop/web, group:shop/apps or namespace:shop", "invalid --except %q", who)
 	}
-	text := demand + "\nforbid (principal, action, resource)\n" + condition + ";\n"
+	kind, name, _ := strings.Cut(who, ":")
+	const format = "\nunless { context.reveals && !context.loosens && principal is Workload in %s::%q }"
+	p.exceptions += fmt.Sprintf(format, strings.ToUpper(kind[:1])+kind[1:], name)
+	return nil
+}
+
+func (p *protection) request() *warderv1.PutPolicyRequest {
+	demand := `@second_factor("each")`
+	if p.approvals > 0 {
+		demand = fmt.Sprintf(`@approvals("%d")`, p.approvals)
+	}
+	text := demand + "\nforbid (principal, action, resource)\n" + condition + p.exceptions + ";\n"
 	return &warderv1.PutPolicyRequest{Namespace: protectionNamespace, Name: protectionName, Text: text, ExpectedRevision: new(uint64)}
 }
 
 func newPolicyProtectCmd(sess *session.Session) *cobra.Command {
-	var approvals int
+	var options protection
+	var excepted []string
 	var useApp, update bool
 	cmd := &cobra.Command{
 		Use:   "protect",
@@ -54,16 +75,23 @@ func newPolicyProtectCmd(sess *session.Session) *cobra.Command {
 a secret, or destroys a key or a secret for good, from everybody. A command then shows its change, and asks for the factor.
 Halts, revocations and exits never wait.
 
-Programs that read secrets need an exception in the policy. See docs/guides/changes.md.
+A program cannot show a factor, so one that reads secrets stops within seconds, unless --except covers it. The command names such
+workloads first, and asks at a terminal. With --except and no terminal, it needs --yes to stop any. See docs/guides/changes.md.
 
 If you have no factor yet, run the command as root on a node, with --socket and your own --context. It then adds your first factor.`,
 		Example: `  warder policy protect
+  warder policy protect --except group:shop/apps
   warder policy protect --approvals 1
   sudo warder policy protect --totp --context ~/.config/warder/context.yaml \
       --socket ` + command.DefaultSocket,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cmd.Flags().Changed("approvals") && approvals < 1 {
-				return failure.New("give a number from 1 to 16", "--approvals is %d", approvals)
+			if cmd.Flags().Changed("approvals") && options.approvals < 1 {
+				return failure.New("give a number from 1 to 16", "--approvals is %d", options.approvals)
+			}
+			for _, who := range excepted {
+				if err := options.except(who); err != nil {
+					return err
+				}
 			}
 			isRoot := cmd.Flags().Changed("socket")
 			dial := sess.Dial
@@ -77,21 +105,25 @@ If you have no factor yet, run the command as root on a node, with --socket and 
 				if update {
 					return show(updateProtection(c))
 				}
-				if isRoot && approvals == 0 {
+				if isRoot && options.approvals == 0 {
 					if err := addFirstFactor(c, func() bool { return useApp }); err != nil {
 						return err
 					}
 				}
-				if !isRoot && approvals == 0 && lacksFactor(c) && isUnprotected(c) {
+				if !isRoot && options.approvals == 0 && lacksFactor(c) && isUnprotected(c) {
 					return failure.Refusal("run on the node's machine: "+commandForRoot(c), "you have no second factor, so the policy would lock you out")
 				}
-				return show(storeProtection(c, approvals))
+				return show(storeProtection(c, options))
 			})(cmd, nil)
 		},
 	}
-	cmd.Flags().IntVar(&approvals, "approvals", 0, "demand this many approvals by other operators instead")
+	cmd.Flags().IntVar(&options.approvals, "approvals", 0, "demand this many approvals by other operators instead")
 	cmd.Flags().BoolVar(&useApp, "totp", false, "with --socket: add an authenticator app instead of a security key")
 	cmd.Flags().BoolVar(&update, "update", false, "extend the stored policy to final destruction, and keep its exceptions")
+	cmd.Flags().StringArrayVar(&excepted, "except", nil,
+		"let these `workloads` go on reading secrets: workload:shop/web, group:shop/apps or namespace:shop; can be repeated")
+	command.AddYesFlag(cmd, &options.yes)
+	cmd.MarkFlagsMutuallyExclusive("except", "update")
 	cmd.MarkFlagsMutuallyExclusive("approvals", "totp", "update")
 	return cmd
 }
@@ -112,7 +144,7 @@ func updateProtection(c *session.Client) (*warderv1.PutPolicyResponse, error) {
 	case strings.Count(stored.GetText(), olderCondition) != 1:
 		return nil, failure.Refusal(`add "|| context.destroys" to it with warder policy show and put`, "the policy has a condition of your own")
 	}
-	request := protection(0)
+	request := new(protection).request()
 	request.Text, request.ExpectedRevision = strings.Replace(stored.GetText(), olderCondition, condition, 1), new(stored.GetRevision())
 	reply, err := c.Policies.PutPolicy(c.Context(), request)
 	c.LogWarnings(reply.GetWarnings())
@@ -120,8 +152,8 @@ func updateProtection(c *session.Client) (*warderv1.PutPolicyResponse, error) {
 }
 
 // storeProtection never replaces a policy of that name, which may have exceptions.
-func storeProtection(c *session.Client, approvals int) (*warderv1.PutPolicyResponse, error) {
-	request := protection(approvals)
+func storeProtection(c *session.Client, options protection) (*warderv1.PutPolicyResponse, error) {
+	request := options.request()
 	older := strings.Replace(request.GetText(), condition, olderCondition, 1)
 	switch stored, err := readProtection(c); {
 	case stored.GetText() == older:
@@ -132,8 +164,8 @@ func storeProtection(c *session.Client, approvals int) (*warderv1.PutPolicyRespo
 	case err == nil:
 		return nil, failure.Refusal("change it with: warder policy put", "the policy %s/%s exists with another text", protectionNamespace, protectionName)
 	}
-	if verdict := c.DryRun(request); input.IsTerminal(c.Stdin) && !c.CanAskForFactor() { // otherwise the question for the factor shows them
-		c.ShowEffects(slices.DeleteFunc(verdict.GetEffects(), func(e *warderv1.Effect) bool { return e.GetKind() == warderv1.EffectKind_EFFECT_KIND_LOOSENS }))
+	if err := confirmInterruptions(c, options, request.GetText(), older); err != nil {
+		return nil, err
 	}
 	reply, err := c.Policies.PutPolicy(c.Context(), request)
 	if client.Reason(err) == warderv1.Reason_REASON_INVALID_ARGUMENT && strings.Contains(err.Error(), "destroys") {
@@ -143,6 +175,28 @@ func storeProtection(c *session.Client, approvals int) (*warderv1.PutPolicyRespo
 	}
 	c.LogWarnings(reply.GetWarnings())
 	return reply, err
+}
+
+// confirmInterruptions warns of the programs that the policy would stop, and asks. It uses the first text that the node accepts.
+func confirmInterruptions(c *session.Client, options protection, texts ...string) error {
+	warnings, request := []string{"the node has not said which programs would lose their secrets"}, options.request()
+	for _, request.Text = range texts {
+		if verdict := c.DryRun(request); verdict != nil {
+			warnings = nil
+			for _, e := range verdict.GetEffects() {
+				if e.GetKind() == warderv1.EffectKind_EFFECT_KIND_INTERRUPTS {
+					warnings = append(warnings, "the policy "+e.GetText())
+				}
+			}
+			break
+		}
+	}
+	if len(warnings) == 0 {
+		return nil
+	}
+	c.LogWarnings(append(warnings, "such programs stop within seconds, unless warder policy protect --except covers them"))
+	isOlderScript := options.exceptions == "" && !input.IsTerminal(c.Stdin) // it has never needed --yes
+	return c.Confirm(options.yes || isOlderScript, "stop the programs that read secrets and have no exception")
 }
 
 // addFirstFactor makes sure that the context's operator has a factor, so that the policy cannot lock that person out. root is a client
@@ -195,7 +249,7 @@ func OfferProtectionAsRoot(root *session.Client) error {
 	if err := addFirstFactor(root, useApp); err != nil {
 		return err
 	}
-	_, err := storeProtection(root, 0)
+	_, err := storeProtection(root, protection{})
 	return err
 }
 
@@ -222,14 +276,15 @@ func OfferProtection(c *session.Client, loosening proto.Message) {
 		return
 	}
 	verdict := c.DryRun(loosening)
-	if verdict == nil || verdict.GetSecondFactorWithin() != nil || len(verdict.GetApprovals()) > 0 || c.DryRun(protection(0)) == nil {
+	isUnguarded := verdict != nil && verdict.GetSecondFactorWithin() == nil && len(verdict.GetApprovals()) == 0
+	if !isUnguarded || c.DryRun(new(protection).request()) == nil {
 		return
 	}
 	if lacksFactor(c) {
 		c.Logf("\nA program of your user can use your key to raise this limit. To demand a second factor for that, run on the node's machine:\n"+
 			"  %s", commandForRoot(c))
 	} else if askYes(c.Session, "\n"+protectionQuestion) {
-		if _, err := storeProtection(c, 0); err != nil {
+		if _, err := storeProtection(c, protection{}); err != nil {
 			c.LogWarnings([]string{"the policy was not stored; to try again, run warder policy protect: " + failure.Summary(err)})
 		}
 	}

@@ -21,6 +21,16 @@ var neededActions = map[Action]bool{
 // protection matches the condition that "warder policy protect" stores.
 var protection = regexp.MustCompile(`\nwhen { context.loosens \|\| context.reveals( \|\| context.destroys)? }`)
 
+// exception matches a condition of "warder policy protect --except", and captures whom it names.
+var exception = regexp.MustCompile(`\nunless { context.reveals && !context.loosens && principal is Workload in (\w+)::"([^"]+)" }`)
+
+// spares reports whether the rule is a forbid with an exception for one of a workload's scopes.
+func (r rule) spares(scopes []scopeKey) bool {
+	return !r.isPermit && r.action.Reveals() && slices.ContainsFunc(exception.FindAllStringSubmatch(r.text, -1), func(m []string) bool {
+		return slices.Contains(scopes, scopeKey{entity: cedar.NewEntityUID(cedar.EntityType(m[1]), cedar.String(m[2]))})
+	})
+}
+
 // Standing is a workload with the policies that decide about it at one moment. The zero value is a workload that cannot send requests.
 type Standing struct {
 	Policies *Set
@@ -107,6 +117,9 @@ func (f *LossFinder) rulesOf(s Standing) map[rule][]documentKey {
 					fmt.Fprint(&memberships, slices.Contains(entities, entity))
 				}
 				for _, r := range f.rulesIn(one) {
+					if r.spares(scopes) {
+						continue
+					}
 					r.text += memberships.String()
 					found[r] = append(found[r], one.document)
 				}
