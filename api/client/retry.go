@@ -63,6 +63,12 @@ func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
 		}
 		previous = failure
 		delay, again := c.shouldRetry(failure)
+		if longest, isPatient := ctx.Value(patienceKey{}).(time.Duration); isPatient {
+			delay = c.patientBackoff(failure, longest)
+			if again && ctx.Err() == nil {
+				c.preferEndpoint((at + 1) % len(c.client.endpoints)) // the deadline may pass before the next attempt
+			}
+		}
 		if !again && !failure.isLocal() {
 			c.preferEndpoint(at) // this node answers, although it refused the request
 		}
@@ -162,6 +168,20 @@ func (c *call) backoff(failure *Error) time.Duration {
 	round := min((c.attempts-endpoints)/endpoints, 16)
 	longest := min(settings.Base<<round, settings.Max)
 	return longest/2 + rand.N(longest/2+1) //nolint:gosec // jitter, not a secret
+}
+
+// patienceKey is the key of the longest delay for a call that thousands of programs make at once. With the usual delays, their
+// handshakes would keep an overloaded node from recovering.
+type patienceKey struct{}
+
+func (c *call) patientBackoff(failure *Error, longest time.Duration) time.Duration {
+	switch {
+	case failure.RetryAfter > 0 && failure.RetryAfter <= longest:
+		return failure.RetryAfter
+	case failure.RetryAfter > 0, errors.Is(failure, context.DeadlineExceeded), failure.Reason == warderv1.Reason_REASON_DEADLINE_EXCEEDED:
+		return jitter(longest)
+	}
+	return jitter(min(500*time.Millisecond<<min(c.attempts, 8), longest))
 }
 
 // WrapStreamingClient implements connect.Interceptor. A stream passes over the endpoints that cannot begin it, once each.

@@ -93,6 +93,9 @@ func NewSecretStore(ctx context.Context, c *Client, config SecretStoreConfig) (*
 	if config.Refresh < 0 || config.MaxAge <= config.Refresh {
 		return nil, fmt.Errorf("a secret's maximum age of %s must be longer than the %s between two reads", config.MaxAge, config.Refresh)
 	}
+	if c.transport != nil && !slices.ContainsFunc(config.Names, IsDatabaseUser) { // a renewal cannot wait long for a broken connection
+		c.transport.hasStore.Store(true)
+	}
 	s := &SecretStore{client: c, config: config, usage: newUsage(c, config), entries: map[string]secretEntry{}}
 	failures := slices.DeleteFunc(s.refresh(ctx, config.Names), func(err error) bool { return config.AllowRefusals && isRevocation(err) })
 	if len(failures) > 0 {

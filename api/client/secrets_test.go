@@ -207,3 +207,23 @@ func TestReadsOfADay(t *testing.T) {
 		})
 	}
 }
+
+func TestOverloadedClusterIsNotPolledAtOnce(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		node, failures := &confirmingNode{failure: &Error{Reason: warderv1.Reason_REASON_OVERLOADED}}, atomic.Int64{}
+		store, err := NewSecretStore(t.Context(), &Client{Credentials: node, Consumers: node},
+			SecretStoreConfig{Names: []string{"shop/db"}, OnError: func(error) { failures.Add(1) }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		go store.Run(t.Context(), nil)
+		time.Sleep(9 * time.Minute)
+		if node.reads.Load() > 2 || failures.Load() < 18 { // the six-hourly read may have come
+			t.Errorf("%d reads and %d reported failures", node.reads.Load(), failures.Load())
+		}
+		time.Sleep(5 * time.Minute)
+		if node.reads.Load() < 8 {
+			t.Errorf("the store has read %d times, although waiting keeps failing", node.reads.Load())
+		}
+	})
+}

@@ -85,10 +85,10 @@ func ForProgram(ctx context.Context) context.Context {
 // usage tells the cluster which versions a store's program uses.
 type usage struct {
 	ConsumerConfig
-	client  *Client
-	id      string
-	maxAge  time.Duration
-	changed chan struct{}
+	client          *Client
+	id              string
+	maxAge, refresh time.Duration
+	changed         chan struct{}
 
 	hasTags      atomic.Bool // the cluster follows consumers
 	mustReport   atomic.Bool
@@ -111,7 +111,7 @@ type usedSecret struct {
 
 func newUsage(c *Client, config SecretStoreConfig) *usage {
 	u := &usage{
-		client: c, id: fmt.Sprintf("%d-%.12s", os.Getpid(), strings.ToLower(rand.Text())), maxAge: config.MaxAge,
+		client: c, id: fmt.Sprintf("%d-%.12s", os.Getpid(), strings.ToLower(rand.Text())), maxAge: config.MaxAge, refresh: config.Refresh,
 		secrets: map[string]usedSecret{}, changed: make(chan struct{}, 1), sending: make(chan struct{}, 1),
 	}
 	if config.Consumer != nil {
@@ -125,6 +125,11 @@ func (u *usage) signal() {
 	case u.changed <- struct{}{}:
 	default:
 	}
+}
+
+// patiently returns a context for calls that are repeated slowly.
+func (u *usage) patiently(ctx context.Context) context.Context {
+	return context.WithValue(ctx, patienceKey{}, min(u.refresh, maxWait)/2+1)
 }
 
 func (u *usage) handsOn(name string) bool { return u.HandsOn != nil && u.HandsOn(name) }
@@ -191,7 +196,7 @@ func (u *usage) report(ctx context.Context) {
 		return
 	}
 	u.reported = report.GetSecrets()
-	if u.send(ctx, report, requestPatience) == nil {
+	if u.send(u.patiently(ctx), report, requestPatience) == nil {
 		u.acknowledged.Store(report.GetSequence())
 	} else {
 		u.mustReport.Store(true)

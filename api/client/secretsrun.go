@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -11,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/wait"
 )
@@ -31,6 +34,7 @@ func (s *SecretStore) Run(ctx context.Context, refreshed func()) {
 	rounds := make(chan []error, 1)
 	running.Go(func() { // a cluster that does not answer makes a round long, which must not delay an expiry
 		r := refresher{SecretStore: s, states: map[string]watchState{}, rereadAt: time.Now().Add(jitter(rereadEvery))}
+		r.answeredAt = time.Now()
 		r.schedulePoll(true)
 		for ctx.Err() == nil {
 			failures := r.round(ctx)
@@ -93,6 +97,8 @@ type refresher struct {
 	states           map[string]watchState
 	pollAt, rereadAt time.Time
 	backoff          time.Duration // not 0 after a waiting request has failed
+	waitErr          error         // of the last waiting request
+	answeredAt       time.Time     // when one has last succeeded
 }
 
 // schedulePoll sets the time at which the store reads what no node confirms. isInStep means that other programs have started or failed
@@ -121,7 +127,8 @@ func (r *refresher) round(ctx context.Context) []error {
 		return nil
 	}
 	polls := !time.Now().Before(r.pollAt) || isConfirmed && time.Until(r.pollAt) <= timeout/20 // a node may respond a little early
-	if rereads := time.Now().After(r.rereadAt); rereads || polls && !isConfirmed {
+	isOutage := !isConfirmed && r.isShortOutage()
+	if rereads := time.Now().After(r.rereadAt); rereads || polls && !isConfirmed && !isOutage {
 		due = r.updatedNames()
 		if rereads {
 			r.rereadAt = time.Now().Add(rereadEvery)
@@ -130,10 +137,19 @@ func (r *refresher) round(ctx context.Context) []error {
 		due = slices.Compact(slices.Sorted(slices.Values(append(due, toPoll...))))
 	}
 	failures := r.readDue(ctx, due)
+	if polls && isOutage && len(watched) > 0 {
+		failures = append(failures, fmt.Errorf("confirm the secrets: %w", r.waitErr))
+	}
 	if polls {
 		r.schedulePoll(len(failures) > 0)
 	}
 	return failures
+}
+
+// isShortOutage reports whether waiting has lately failed as reads would. Polling would then only multiply the load on the cluster.
+func (r *refresher) isShortOutage() bool {
+	failure, isRemote := errors.AsType[*Error](r.waitErr)
+	return isRemote && failure.retryRule() != reason.Never && time.Since(r.answeredAt) < min(r.config.MaxAge/4, 10*time.Minute)
 }
 
 // updatedNames returns the names that the store keeps up to date.
@@ -169,12 +185,13 @@ func (r *refresher) await(ctx context.Context, watched []*warderv1.HeldSecret, t
 		return nil, false
 	}
 	response, confirmedAt, err := r.waitAtNode(ctx, watched, timeout)
+	r.waitErr = err
 	if err != nil && (!isRevocation(err) || len(watched) == 0) {
 		r.backoff = min(max(2*r.backoff, time.Second/2), r.config.Refresh)
 		_ = wait.Sleep(ctx, min(r.backoff+jitter(r.backoff), time.Until(r.pollAt))) // as above
 		return nil, false
 	}
-	r.backoff = 0
+	r.backoff, r.answeredAt = 0, time.Now()
 	if response.GetReportAgain() {
 		r.usage.mustReport.Store(true)
 	}
@@ -202,7 +219,7 @@ func (r *refresher) waitAtNode(
 	ctx context.Context, watched []*warderv1.HeldSecret, timeout time.Duration,
 ) (response *warderv1.WaitForSecretsResponse, confirmedAt time.Time, err error) {
 	end := time.Now().Add(max(timeout, 0))
-	ctx, cancel := context.WithDeadline(context.WithValue(ctx, withoutTokenKey{}, true), end.Add(requestPatience))
+	ctx, cancel := context.WithDeadline(context.WithValue(r.usage.patiently(ctx), withoutTokenKey{}, true), end.Add(requestPatience))
 	defer cancel()
 	r.mu.Lock()
 	r.endWait = cancel
@@ -222,6 +239,9 @@ func (r *refresher) readDue(ctx context.Context, due []string) []error {
 	before := make([][]byte, len(due))
 	for i, name := range due {
 		before[i] = r.tagOf(name)
+	}
+	if r.usage.hasTags.Load() && !slices.ContainsFunc(due, IsDatabaseUser) {
+		ctx = r.usage.patiently(ctx)
 	}
 	failures := r.refresh(ctx, due)
 	for i, name := range due {

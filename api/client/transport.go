@@ -23,8 +23,11 @@ type transport struct {
 	config  Config
 	secret  string // random; a second factor for one change serves only the requests that have it
 	network *http.Transport
-	brokers *http1.Transport              // for requests to brokers, see newBrokerTransport
-	own     map[*endpoint]*http.Transport // for unix sockets, and endpoints that name a node; not changed after newTransport
+	// quiet replaces network once the client has a secret store, which always keeps a connection open.
+	quiet    *http.Transport
+	hasStore atomic.Bool
+	brokers  *http1.Transport              // for requests to brokers, see newBrokerTransport
+	own      map[*endpoint]*http.Transport // for unix sockets, and endpoints that name a node; not changed after newTransport
 }
 
 func newTransport(config Config, endpoints []*endpoint) *transport {
@@ -48,6 +51,7 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 			return dialNode(ctx, dialer, config, address, "h2", "http/1.1")
 		}
 	}
+	t.quiet = withFewPings(t.network, config)
 	for _, e := range endpoints {
 		if e.node != "" {
 			t.own[e] = t.network.Clone()
@@ -63,6 +67,23 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 		}
 	}
 	return t
+}
+
+// withFewPings returns a transport that lets the kernel find broken connections. The pings of thousands of waiting programs would be
+// most of a node's work, and all would reconnect when a busy node answers late.
+func withFewPings(network *http.Transport, config Config) *http.Transport {
+	dialer := config.dialer(net.Dialer{
+		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 7 * time.Second, Interval: time.Second, Count: 3},
+	})
+	quiet := network.Clone()
+	quiet.DialContext = dialer.DialContext
+	quiet.HTTP2 = &http.HTTP2Config{SendPingTimeout: maxWait + 2*time.Second, PingTimeout: 10 * time.Second}
+	if config.CAFile != "" {
+		quiet.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+			return dialNode(ctx, dialer, config, address, "h2", "http/1.1")
+		}
+	}
+	return quiet
 }
 
 // newBrokerTransport returns the HTTP/1.1 transport for requests to brokers. With HTTP/1.1, each request has a connection of its own while it runs.
@@ -83,6 +104,7 @@ const maxSilence = 4 * time.Second
 
 func (t *transport) close() {
 	t.network.CloseIdleConnections()
+	t.quiet.CloseIdleConnections()
 	t.brokers.CloseIdleConnections()
 	for _, own := range t.own {
 		own.CloseIdleConnections()
@@ -123,6 +145,9 @@ func withAttempt(ctx context.Context, e *endpoint) (context.Context, *attempt) {
 func (t *transport) Do(request *http.Request) (*http.Response, error) {
 	if strings.HasPrefix(request.URL.Path, "/warder.v1.") {
 		request.Header.Set("Warder-Client-Secret", t.secret)
+	}
+	if t.hasStore.Load() {
+		return t.send(request, t.quiet)
 	}
 	return t.send(request, t.network)
 }

@@ -3,8 +3,10 @@ package secrets
 import (
 	"context"
 	"crypto/sha256"
+	"math/rand/v2"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -33,8 +35,10 @@ const (
 	maxWait = 25 * time.Second
 	// maxWaiting bounds the memory of a node's waiting requests. Each counts as its names and requestWeight more.
 	maxWaiting, requestWeight = 500_000, 40
-	// Woken programs may cause so many requests, so that other callers are still served.
-	requestsPerSecond, requestsAtOnce = 1000, 1500
+	// A node wakes so many programs at once, and then so many in a second for each processor. That leaves time for other callers.
+	wokenAtOnce, wokenPerSecond = 128, 32
+	// Programs whose turn would come after lastTurn learn of a change when their requests end, which is spread evenly.
+	lastTurn = 2 * time.Second
 )
 
 var (
@@ -49,6 +53,7 @@ type longPolls struct {
 	consumers   *consumer.Tracker
 	changes     *kv.WatchGroup
 	waiting     *semaphore.Weighted
+	count       atomic.Int64        // of the waiting requests
 	checking    *semaphore.Weighted // keeps thousands of woken requests from taking all processors
 
 	mu        sync.Mutex
@@ -95,6 +100,8 @@ func (l *longPolls) WaitForSecrets(ctx context.Context, request *warderv1.WaitFo
 		return nil, errTooManyWaiting
 	}
 	defer l.waiting.Release(weight)
+	others := l.count.Add(1)
+	defer l.count.Add(-1)
 	rpc.Release(ctx)
 	listener.ReleaseMemory(ctx)
 	changes, err := p.watch(rpc.CallerOf(ctx))
@@ -104,9 +111,12 @@ func (l *longPolls) WaitForSecrets(ctx context.Context, request *warderv1.WaitFo
 	defer changes.Close()
 	response, err := p.wait(ctx, changes.C())
 	if ctx.Err() != nil { // or the caller is gone
-		return nil, errStopping
+		err = errStopping
 	}
-	return response, err
+	if err != nil {
+		return nil, sendAway(err, others)
+	}
+	return response, nil
 }
 
 // watch verifies the request's tags, and watches all records on which its reads depend.
@@ -136,7 +146,7 @@ func (p *longPoll) watch(caller access.Caller) (*kv.Watcher, error) {
 func (p *longPoll) wait(ctx context.Context, changes <-chan struct{}) (*warderv1.WaitForSecretsResponse, error) {
 	began, timeout := time.Now(), min(max(p.request.GetTimeout().AsDuration(), 0), maxWait)
 	end := began.Add(timeout)
-	end = end.Add(-end.Sub(end.Truncate(timeout / 25))) // requests that end together share a barrier
+	end = end.Add(-end.Sub(end.Truncate(timeout.Truncate(time.Second) / 24))) // requests that end together share a barrier
 	_, hasNews, err := p.check(ctx)
 	for err == nil {
 		if !hasNews {
@@ -157,7 +167,10 @@ func (p *longPoll) wait(ctx context.Context, changes <-chan struct{}) (*warderv1
 		response, hasNews, err = p.check(ctx)
 		if err == nil && (hasNews || !time.Now().Before(end)) {
 			response.Waited = durationpb.New(waited)
-			return response, p.pace(ctx, len(response.GetReadAgain()), end)
+			if len(response.GetReadAgain()) > 0 {
+				err = wait.Sleep(ctx, min(p.nextTurn(), time.Until(end)))
+			}
+			return response, err
 		}
 	}
 	return nil, err
@@ -217,15 +230,33 @@ func (p *longPoll) readable(ctx context.Context, held *heldSecret, mayRead bool)
 	return active
 }
 
-// pace delays a response that causes reads while the node is waking many programs, but not beyond its end.
-func (l *longPolls) pace(ctx context.Context, reads int, end time.Time) error {
-	if reads == 0 {
-		return nil
-	}
-	const each, others = time.Second / requestsPerSecond, 3 // a token, a report, and the next wait
+// nextTurn returns how long a program should wait with its requests, because the node has woken many others before it.
+func (l *longPolls) nextTurn() time.Duration {
+	each := time.Second / time.Duration(wokenPerSecond*runtime.GOMAXPROCS(0))
 	l.mu.Lock()
-	backlog := min(max(time.Until(l.busyUntil), 0)+time.Duration(reads+others)*each, maxWait)
+	defer l.mu.Unlock()
+	backlog := max(time.Until(l.busyUntil), 0) + each
+	delay := max(backlog-wokenAtOnce*each, 0)
+	if delay > lastTurn {
+		return maxWait
+	}
 	l.busyUntil = time.Now().Add(backlog)
-	l.mu.Unlock()
-	return wait.Sleep(ctx, min(backlog-requestsAtOnce*each, time.Until(end)))
+	return delay
+}
+
+// moveError sends a program to another node, but not at the same moment as all others.
+type moveError struct {
+	error
+	after time.Duration
+}
+
+func (e moveError) Unwrap() error { return e.error }
+
+// AddDetails implements [problem.Detailer].
+func (e moveError) AddDetails(info *warderv1.ErrorInfo) { info.RetryAfter = durationpb.New(e.after) }
+
+// sendAway spreads the waiting programs over the time that their new connections need.
+func sendAway(cause error, waiting int64) error {
+	const perConnection = 10 * time.Millisecond
+	return moveError{cause, rand.N(min(time.Duration(waiting)*perConnection, maxWait)) + 1} //nolint:gosec // it is no secret
 }

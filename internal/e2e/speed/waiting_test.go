@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -148,7 +149,7 @@ func (f *programFleet) delivery(programs int, change func() error) float64 {
 	began := time.Now().UnixNano()
 	expectNoError(f, change())
 	delays := make([]float64, programs)
-	testcluster.Eventually(f, "the programs have the change", 5*time.Minute, func() error {
+	testcluster.Eventually(f, "the programs have the change", 90*time.Second, func() error {
 		for i := range delays {
 			if delays[i] = float64(f.changed[i].Load()-began) / 1e6; delays[i] < 0 {
 				return fmt.Errorf("program %d lacks it", i)
@@ -185,6 +186,8 @@ func (f *programFleet) besideOtherRequests(work func() float64) string {
 			slowest = max(slowest, time.Since(began))
 		}
 	})
+	defer reading.Wait() // also if work ends the test
+	defer stop()
 	took := work()
 	stop()
 	reading.Wait()
@@ -194,6 +197,7 @@ func (f *programFleet) besideOtherRequests(work func() float64) string {
 // TestWaitingPrograms measures what idle programs cost, and how fast a change reaches them.
 func TestWaitingPrograms(t *testing.T) {
 	const day, rereads = 24 * 60 * 60, 4
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the programs share the nodes' processors
 	few := shortOrLong(100, 500)
 	report := &table{title: "Programs with ten secrets each, at three nodes", columns: []string{"programs", "measurement", "result"}}
 	addIdle := func(label string, cpu, bytesPerDay float64) {
@@ -226,8 +230,9 @@ func TestWaitingPrograms(t *testing.T) {
 			report.add(label, "a rotation reaches 100, p99", formatNumber(f.delivery(replicasPerService, f.rotation("s0-0")))+" ms")
 			reachAll := func() float64 { return f.delivery(programs, f.rotation("common")) }
 			report.add(label, "a rotation reaches all, p99", f.besideOtherRequests(reachAll))
-			report.add(label, "the same just after a node's stop", f.besideOtherRequests(func() float64 {
+			report.add(label, "the same after one node's programs have moved", f.besideOtherRequests(func() float64 {
 				f.cluster.Others(f.cluster.Leader(t))[0].Stop()
+				testcluster.Sleep(t, time.Duration(programs)*5*time.Millisecond)
 				return reachAll()
 			}))
 			report.add(label, "a revocation reaches 100, p99", formatNumber(f.delivery(replicasPerService, func() error {
