@@ -54,7 +54,7 @@ func New(namespace, name, reader, readerNamespace string) (Permit, error) {
 	principal := fmt.Sprintf(`principal %s::"%s/%s"`, scopes[kind], home, who)
 	p.Text += fmt.Sprintf(readStatement, principal, p.Secret)
 	if kind != "operator" { // operators read without tokens
-		p.Text += fmt.Sprintf(tokenStatement, strings.Replace(principal, " in ", " is Workload in ", 1))
+		p.Text += fmt.Sprintf(issuePermit, strings.Replace(principal, " in ", " is Workload in ", 1))
 	}
 	return p, nil
 }
@@ -67,7 +67,7 @@ permit (
 );
 `
 
-const tokenStatement = `
+const issuePermit = `
 @id("token")
 permit (%s, action == Action::"token.issue", resource);
 `
