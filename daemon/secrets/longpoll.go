@@ -225,7 +225,7 @@ func (p *longPoll) readable(ctx context.Context, held *heldSecret, mayRead bool)
 		read.Context, err = VaultPathContext(ctx, p.credentials, read.Resource, 0)
 	}
 	if err == nil && rpc.GrantOf(ctx).WouldGrant(ctx, read) {
-		active, _ = p.consumers.Versions.Find(ctx, held.handle, 0)
+		active, _ = p.consumers.Versions.Active(ctx, held.handle)
 	}
 	return active
 }

@@ -24,6 +24,9 @@ type authorizedRead struct {
 	consumer.Read     // as its audit record has it
 	vaultPath     any // the path that the policies have seen, or nil
 	getsTag       bool
+	response      *warderv1.RevealCredentialResponse
+	err           error
+	end           func() // see [consumer.Tracker.BeginRead]
 }
 
 // revealTarget resolves a request for a value. Its audit record gets the version, but only if the policies permit it.
@@ -42,33 +45,30 @@ func (s credentialService) revealTarget(ctx context.Context, caller access.Calle
 	}
 	target.Object, target.Notes, target.MayKnowError = read, notes, func(access.Caller) bool { return true }
 	target.Check = func(access.Caller) error {
-		found, err := s.consumers.Versions.Find(ctx, h, message.(*warderv1.RevealCredentialRequest).GetVersion())
-		read.Version = found.Version
+		end := s.consumers.BeginRead()
+		stop := context.AfterFunc(ctx, end) // the node may still refuse the request
+		read.end = func() { stop(); end() }
+		read.response, read.err = s.prepare(ctx, message.(*warderv1.RevealCredentialRequest), read)
 		read.Describe(notes)
-		return err
+		return nil
 	}
 	return target, err
 }
 
 func (s credentialService) RevealCredential(
-	ctx context.Context, request *warderv1.RevealCredentialRequest,
+	ctx context.Context, _ *warderv1.RevealCredentialRequest,
 ) (*warderv1.RevealCredentialResponse, error) {
 	read := rpc.AuthorizedObject[*authorizedRead](ctx)
-	for {
-		response, err := s.reveal(ctx, request, read)
-		if err != nil || request.GetVersion() != 0 {
-			return response, err
-		}
-		// If the version was replaced before its read was noted, an all-clear may have missed the read.
-		active, err := s.consumers.Versions.Find(ctx, read.Secret, 0)
-		if err != nil || active.Version == read.Version {
-			return response, err
-		}
+	defer read.end()
+	if read.err != nil {
+		return nil, read.err
 	}
+	s.consumers.Note(read.Read)
+	return read.response, ctx.Err() // once the request has ended, an all-clear no longer waits for it
 }
 
-// reveal reads a version, and notes that read.
-func (s credentialService) reveal(
+// prepare reads a version before the audit record is written, so that no rotation can come between the two.
+func (s credentialService) prepare(
 	ctx context.Context, request *warderv1.RevealCredentialRequest, read *authorizedRead,
 ) (*warderv1.RevealCredentialResponse, error) {
 	read.Time = s.clock()
@@ -77,17 +77,10 @@ func (s credentialService) reveal(
 		return nil, err
 	}
 	defer values.Wipe()
-	if err := checkAuthorizedPath(ctx, request, values); err != nil {
+	if err := checkAuthorizedPath(read, request, values); err != nil {
 		return nil, err
 	}
-	if actual := consumer.NewVersion(version.Number, version.Created); actual != read.Version { // rotated since the audit record
-		read.Version = actual
-		step := access.Target{Resource: read.Secret.Resource(), Notes: map[string]string{}}
-		read.Describe(step.Notes)
-		if err := rpc.GrantOf(ctx).RecordStep(ctx, step); err != nil {
-			return nil, err
-		}
-	}
+	read.Version = consumer.NewVersion(version.Number, version.Created)
 	response := &warderv1.RevealCredentialResponse{Version: version.Number, State: versionStates.Wire(version.State)}
 	if read.getsTag {
 		tags, err := s.consumers.Versions.TagsOf(read.Identity)
@@ -96,7 +89,6 @@ func (s credentialService) reveal(
 		}
 		response.Tag = tags.Issue(read.Secret, read.Version)
 	}
-	s.consumers.Note(read.Read)
 	if !version.Destroyed.IsZero() {
 		response.EndsIn = durationpb.New(version.Destroyed.Sub(read.Time))
 	}

@@ -41,14 +41,14 @@ func (s credentialService) targetWithVaultPath(ctx context.Context, caller acces
 }
 
 // checkAuthorizedPath returns an error unless the values have the path that the policies have seen.
-func checkAuthorizedPath(ctx context.Context, request *warderv1.RevealCredentialRequest, values credential.Values) error {
-	switch path, isSeen := rpc.AuthorizedObject[*authorizedRead](ctx).vaultPath.(string); {
+func checkAuthorizedPath(read *authorizedRead, request *warderv1.RevealCredentialRequest, values credential.Values) error {
+	switch path, isSeen := read.vaultPath.(string); {
 	case !isSeen || path == values.Origin().FullPath():
 		return nil
 	case request.GetVaultPath() != "":
-		return fmt.Errorf("%w: %s", credential.ErrNotFound, AuthorizedCredential(ctx))
+		return fmt.Errorf("%w: %s", credential.ErrNotFound, read.Secret)
 	}
-	return fmt.Errorf("%w: %s; try again", credential.ErrBusy, AuthorizedCredential(ctx))
+	return fmt.Errorf("%w: %s; try again", credential.ErrBusy, read.Secret)
 }
 
 func vaultFolderTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {

@@ -3,7 +3,6 @@ package access
 import (
 	"context"
 	"errors"
-	"maps"
 
 	"warder/api/verify"
 )
@@ -12,18 +11,13 @@ import (
 const stepSuffix = "/step"
 
 // RecordStep writes a further audit record for a granted request, for something that the node does on its behalf. The record has the
-// step's resource, its request to a broker, its context and its notes. No policy decides about it.
+// step's resource, its request to a broker, and its context. No policy decides about it.
 func (g *Grant) RecordStep(ctx context.Context, step Target) (err error) {
 	record := g.pipeline.newRecord(&Grant{operation: g.operation, request: g.request, caller: g.caller, target: step})
 	if record.Method += stepSuffix; step.Context["outcome"] != nil {
 		record.Method += outcomeSuffix
 	}
-	facts := map[string]any{}
-	maps.Copy(facts, step.Facts())
-	for name, text := range step.Notes {
-		facts[name] = sanitizeForAudit(text)
-	}
-	if record.Inputs, err = verify.Inputs(facts); err == nil {
+	if record.Inputs, err = verify.Inputs(step.Facts()); err == nil {
 		_, err = g.pipeline.Audit.Append(context.WithoutCancel(ctx), record)
 	}
 	if err != nil {

@@ -90,6 +90,8 @@ func (t *Tracker) flush(ctx context.Context, isPeriodic bool) error {
 	size := log.Size()
 	if isPeriodic {
 		c.settled, c.latest = c.latest, size
+	} else {
+		t.pending.awaitRunning()
 	}
 	own := readLog{Node: t.cfg.Node, Log: log.Origin().String(), Next: max(size-min(size, maxUnstoredRecords), log.Start().Index)}
 	exists, err := kvread.View(ctx, t.cfg.DB, func(tx *kv.Tx) (bool, error) { return kvjson.Find(tx, own.key(), &own) })
@@ -150,7 +152,7 @@ func (t *Tracker) HandleQuery(ctx context.Context, request []byte) ([]byte, erro
 	if len(q.Consumers) > 0 {
 		return json.Marshal(queryResponse{Heard: t.lastHeard(q.Consumers)})
 	}
-	if err := t.cfg.DB.Barrier(ctx); err != nil { // from here on, this node returns no version that was replaced before the query
+	if err := t.cfg.DB.Barrier(ctx); err != nil { // from here on, this node reads no version that was replaced before the query
 		return nil, err
 	}
 	if err := t.awaitFlush(ctx, false); err != nil {

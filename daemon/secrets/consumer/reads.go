@@ -102,7 +102,26 @@ func (all readTimes) add(read Read) {
 type pendingReads struct {
 	mu           sync.Mutex // guards the fields below
 	reads        readTimes
-	isIncomplete bool // only the audit log has all reads
+	isIncomplete bool            // only the audit log has all reads
+	running      *sync.WaitGroup // the reads that have begun since the last query
+}
+
+// BeginRead must be called before a value is read. An all-clear waits until end is called, which may happen more than once.
+func (t *Tracker) BeginRead() (end func()) {
+	p := &t.pending
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.running.Add(1)
+	return sync.OnceFunc(p.running.Done)
+}
+
+// awaitRunning waits until each read that has begun is noted or refused.
+func (p *pendingReads) awaitRunning() {
+	p.mu.Lock()
+	running := p.running
+	p.running = new(sync.WaitGroup)
+	p.mu.Unlock()
+	running.Wait()
 }
 
 // Note remembers a read that is in the audit log. Call it before the value leaves the node.

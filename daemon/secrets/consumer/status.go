@@ -53,14 +53,14 @@ func (s Status) IsClear() bool {
 // Status collects the reads of all nodes, and returns who uses a secret.
 func (t *Tracker) Status(ctx context.Context, h credential.Handle) (status Status, err error) {
 	for {
-		before, err := t.Versions.Find(ctx, h, 0)
+		before, err := t.Versions.Active(ctx, h)
 		if err == nil {
 			status.Doubts, err = t.Collect(ctx)
 		}
 		if err == nil {
 			status.Entries, err = t.List(ctx, h)
 		}
-		after, findErr := t.Versions.Find(ctx, h, 0)
+		after, findErr := t.Versions.Active(ctx, h)
 		switch err := cmp.Or(err, findErr, ctx.Err()); {
 		case err != nil:
 			return Status{}, err
@@ -85,7 +85,7 @@ func (t *Tracker) List(ctx context.Context, only credential.Handle) (entries []E
 			if !listsAll && use.Secret != only || c.hasExpired(now) {
 				continue
 			}
-			active, err := t.Versions.Find(ctx, use.Secret, 0)
+			active, err := t.Versions.Active(ctx, use.Secret)
 			if err != nil {
 				return nil, err
 			}

@@ -70,6 +70,7 @@ func New(cfg Config) *Tracker {
 		reports: make(chan queuedReport, maxQueuedReports), flushes: make(chan flushRequest),
 	}
 	t.pending.isIncomplete = true // the node may have crashed
+	t.pending.running = new(sync.WaitGroup)
 	return t
 }
 

@@ -73,8 +73,8 @@ func newVersions(cfg Config) *Versions {
 	return &Versions{cfg: cfg, changes: cfg.DB.Watch(keystore.Prefix(credential.Kind))}
 }
 
-// Find returns a secret's version with a number, or its active one for 0.
-func (v *Versions) Find(ctx context.Context, h credential.Handle, number uint32) (Found, error) {
+// Active returns a secret's active version.
+func (v *Versions) Active(ctx context.Context, h credential.Handle) (Found, error) {
 	v.mu.Lock()
 	asOf := v.changes.ChangeCount()
 	if asOf != v.asOf {
@@ -82,7 +82,7 @@ func (v *Versions) Find(ctx context.Context, h credential.Handle, number uint32)
 	}
 	found, isCached := v.active.Get(h)
 	v.mu.Unlock()
-	if isCached && number == 0 {
+	if isCached {
 		return found, nil
 	}
 	entry, err := kvread.View(ctx, v.cfg.DB, func(tx *kv.Tx) (keystore.Entry, error) { return keystore.Get(tx, h.Ref()) })
@@ -90,13 +90,10 @@ func (v *Versions) Find(ctx context.Context, h credential.Handle, number uint32)
 		return Found{}, err
 	}
 	version, _ := entry.Active()
-	if number != 0 {
-		version, _ = entry.Version(number) // zero if it does not exist
-	}
 	found = Found{NewVersion(version.Number, version.Created), entry.Revision}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if number == 0 && asOf == v.asOf {
+	if asOf == v.asOf {
 		v.active.Put(h, found, maxCachedVersions)
 	}
 	return found, nil
