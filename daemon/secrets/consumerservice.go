@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -9,11 +10,13 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/source"
 )
 
 type consumerService struct {
@@ -77,12 +80,19 @@ func (s consumerService) ListConsumers(ctx context.Context, _ *warderv1.ListCons
 	secret, caller := AuthorizedCredential(ctx), rpc.CallerOf(ctx)
 	rpc.Release(ctx)
 	status, err := s.consumers.Status(ctx, secret)
-	response := &warderv1.ListConsumersResponse{Doubts: status.Doubts, ActiveVersion: status.Active.Number, AllClear: status.IsClear()}
-	if r, err := s.sources.store.Get(ctx, secret); err == nil {
-		response.Source = s.sources.fromSource(ctx, r)
+	rotation, _, sourceErr := kvread.Find[*source.Record](ctx, s.sources.store.DB, secret.SourceKey())
+	latest, versionErr := s.consumers.Versions.Active(ctx, secret)
+	if err := cmp.Or(err, sourceErr, versionErr); err != nil {
+		return nil, err
 	}
-	if latest, _ := s.consumers.Versions.Active(ctx, secret); err == nil && latest.Version != status.Active {
+	if latest.Version != status.Active {
 		return s.ListConsumers(ctx, nil) // the source's step must belong to the same version as the consumers
+	}
+	response := &warderv1.ListConsumersResponse{
+		Doubts: status.Doubts, ActiveVersion: status.Active.Number, AllClear: status.IsClear(), Source: s.sources.fromSource(ctx, rotation),
+	}
+	if status.Active.Number != 0 {
+		response.ActiveCreatedAt = rpc.Timestamp(time.Unix(0, status.Active.Stored))
 	}
 	for _, e := range status.Entries {
 		response.Total++
@@ -93,7 +103,7 @@ func (s consumerService) ListConsumers(ctx context.Context, _ *warderv1.ListCons
 			response.Consumers = append(response.Consumers, fromConsumer(e))
 		}
 	}
-	return response, err
+	return response, nil
 }
 
 // seesConsumer keeps the namespaces that share a secret from learning each other's programs.

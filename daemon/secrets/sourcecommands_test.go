@@ -2,6 +2,7 @@ package secrets_test
 
 import (
 	"testing"
+	"time"
 
 	"warder/internal/testkit/testnode"
 )
@@ -35,4 +36,37 @@ func TestWaitNeedsTheNewValueOfARotation(t *testing.T) {
 			t.Error("the program has the old password after the all-clear")
 		}
 	})
+}
+
+func TestWaitFailsAfterAnAbandonedRotation(t *testing.T) {
+	for name, abandon := range map[string]func(*sourceFixture){
+		"failed": func(f *sourceFixture) {
+			f.serve().ignore("create")
+			f.Fails("rotation start shop/app --timeout 3m", "refuses the new value")
+		},
+		"cancelled before the new value": func(f *sourceFixture) {
+			f.Warder("rotation start shop/app --no-wait")
+			f.Warder("rotation cancel shop/app")
+		},
+		"cancelled with the new value active": func(f *sourceFixture) {
+			stuck := f.serve().startStuck()
+			f.Fails("rotation start shop/app --timeout 5s", "stuck")
+			f.Warder("rotation cancel shop/app --no-wait")
+			f.Fails(waitForApp, "cancelled, and now", "do not revoke the old value")
+			stuck.halt()
+			stuck.Close()
+		},
+	} {
+		testnode.Subtest(t, name, func(t *testing.T) {
+			f := newSourceFixture(testnode.NewOperatorFixture(t))
+			abandon(f)
+			f.Await(showRotation, "rotation +(failed|cancelled) at")
+			f.Fails(waitForApp, "rotation (failed|cancelled) at")
+			f.WantExit(1, waitForApp+" --format json", `"outcome": +"ROTATION_OUTCOME_(FAILED|CANCELLED)"`)
+
+			time.Sleep(time.Second)
+			f.set("update shop/app", "host", "another")
+			f.Warder(waitForApp)
+		})
+	}
 }

@@ -630,9 +630,11 @@ type ListConsumersResponse struct {
 	// No consumer blocks, and there is no doubt.
 	AllClear bool `protobuf:"varint,6,opt,name=all_clear,json=allClear,proto3" json:"all_clear,omitempty"`
 	// Absent if the secret has no source.
-	Source        *Source `protobuf:"bytes,7,opt,name=source,proto3" json:"source,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Source *Source `protobuf:"bytes,7,opt,name=source,proto3" json:"source,omitempty"`
+	// When the active version was stored.
+	ActiveCreatedAt *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=active_created_at,json=activeCreatedAt,proto3" json:"active_created_at,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListConsumersResponse) Reset() {
@@ -710,6 +712,13 @@ func (x *ListConsumersResponse) GetAllClear() bool {
 func (x *ListConsumersResponse) GetSource() *Source {
 	if x != nil {
 		return x.Source
+	}
+	return nil
+}
+
+func (x *ListConsumersResponse) GetActiveCreatedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ActiveCreatedAt
 	}
 	return nil
 }
@@ -956,7 +965,7 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\"\x8e\x01\n" +
 	"\x14ListConsumersRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
-	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x83\x02\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\xcb\x02\n" +
 	"\x15ListConsumersResponse\x121\n" +
 	"\tconsumers\x18\x01 \x03(\v2\x13.warder.v1.ConsumerR\tconsumers\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\rR\x05total\x12\x1a\n" +
@@ -964,7 +973,8 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\x06doubts\x18\x04 \x03(\tR\x06doubts\x12%\n" +
 	"\x0eactive_version\x18\x05 \x01(\rR\ractiveVersion\x12\x1b\n" +
 	"\tall_clear\x18\x06 \x01(\bR\ballClear\x12)\n" +
-	"\x06source\x18\a \x01(\v2\x11.warder.v1.SourceR\x06source\"\xb8\x01\n" +
+	"\x06source\x18\a \x01(\v2\x11.warder.v1.SourceR\x06source\x12F\n" +
+	"\x11active_created_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x0factiveCreatedAt\"\xb8\x01\n" +
 	"\x16ForgetConsumersRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12&\n" +
@@ -1033,21 +1043,22 @@ var file_warder_v1_consumer_proto_depIdxs = []int32{
 	15, // 7: warder.v1.Consumer.since:type_name -> google.protobuf.Timestamp
 	6,  // 8: warder.v1.ListConsumersResponse.consumers:type_name -> warder.v1.Consumer
 	16, // 9: warder.v1.ListConsumersResponse.source:type_name -> warder.v1.Source
-	2,  // 10: warder.v1.ConsumerService.WaitForSecrets:input_type -> warder.v1.WaitForSecretsRequest
-	4,  // 11: warder.v1.ConsumerService.ReportUse:input_type -> warder.v1.ReportUseRequest
-	7,  // 12: warder.v1.ConsumerService.ListConsumers:input_type -> warder.v1.ListConsumersRequest
-	9,  // 13: warder.v1.ConsumerService.ForgetConsumers:input_type -> warder.v1.ForgetConsumersRequest
-	11, // 14: warder.v1.ConsumerService.ForgetMissingReads:input_type -> warder.v1.ForgetMissingReadsRequest
-	3,  // 15: warder.v1.ConsumerService.WaitForSecrets:output_type -> warder.v1.WaitForSecretsResponse
-	5,  // 16: warder.v1.ConsumerService.ReportUse:output_type -> warder.v1.ReportUseResponse
-	8,  // 17: warder.v1.ConsumerService.ListConsumers:output_type -> warder.v1.ListConsumersResponse
-	10, // 18: warder.v1.ConsumerService.ForgetConsumers:output_type -> warder.v1.ForgetConsumersResponse
-	12, // 19: warder.v1.ConsumerService.ForgetMissingReads:output_type -> warder.v1.ForgetMissingReadsResponse
-	15, // [15:20] is the sub-list for method output_type
-	10, // [10:15] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	15, // 10: warder.v1.ListConsumersResponse.active_created_at:type_name -> google.protobuf.Timestamp
+	2,  // 11: warder.v1.ConsumerService.WaitForSecrets:input_type -> warder.v1.WaitForSecretsRequest
+	4,  // 12: warder.v1.ConsumerService.ReportUse:input_type -> warder.v1.ReportUseRequest
+	7,  // 13: warder.v1.ConsumerService.ListConsumers:input_type -> warder.v1.ListConsumersRequest
+	9,  // 14: warder.v1.ConsumerService.ForgetConsumers:input_type -> warder.v1.ForgetConsumersRequest
+	11, // 15: warder.v1.ConsumerService.ForgetMissingReads:input_type -> warder.v1.ForgetMissingReadsRequest
+	3,  // 16: warder.v1.ConsumerService.WaitForSecrets:output_type -> warder.v1.WaitForSecretsResponse
+	5,  // 17: warder.v1.ConsumerService.ReportUse:output_type -> warder.v1.ReportUseResponse
+	8,  // 18: warder.v1.ConsumerService.ListConsumers:output_type -> warder.v1.ListConsumersResponse
+	10, // 19: warder.v1.ConsumerService.ForgetConsumers:output_type -> warder.v1.ForgetConsumersResponse
+	12, // 20: warder.v1.ConsumerService.ForgetMissingReads:output_type -> warder.v1.ForgetMissingReadsResponse
+	16, // [16:21] is the sub-list for method output_type
+	11, // [11:16] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_consumer_proto_init() }

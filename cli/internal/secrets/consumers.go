@@ -93,7 +93,10 @@ password or key at its source.
 
 The command exits with 0 only if no program may still use an old version. Otherwise, it names those programs after --timeout,
 which is 10m here by default. A node that is down also prevents success, because its last reads are unknown. People who have
-read an old version are listed, and do not block. The command needs the action credential.read.`,
+read an old version are listed, and do not block. The command needs the action credential.read.
+
+If the secret has a source, the command first waits for a running rotation to activate its new value. It fails if that rotation
+fails or is cancelled, and keeps failing until you start another rotation or update the secret.`,
 		Example: "  warder rotation wait shop/db\n  warder rotation wait shop/db --timeout 1h && ./drop-old-login",
 	}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
@@ -121,22 +124,23 @@ func awaitConsumers(c *session.Client, namespace, name string, limit time.Durati
 	for {
 		reply, err := listConsumers(c, namespace, name)
 		source, seeStatus := reply.GetSource(), "see warder rotation status "+output.FullName(namespace, name)
+		report := func(result error) error { return cmp.Or(printConsumers(c, reply, isNotCurrent), result) }
 		switch {
 		case err != nil && (waiting.Err() != nil || !failure.IsTemporary(err)):
 			return err
-		case source.GetOutcome() == warderv1.RotationOutcome_ROTATION_OUTCOME_FAILED:
-			return failure.New(cmp.Or(source.GetRemedy(), seeStatus), "rotation %s", output.Escape(source.GetSummary()))
+		case lastChangeWasAbandoned(reply):
+			hint := cmp.Or(source.GetRemedy(), "do not revoke the old value; "+seeStatus)
+			return report(failure.New(hint, "rotation %s", output.Escape(source.GetSummary())))
 		case reply.GetAllClear() && !willActivate(source):
-			return printConsumers(c, reply, isNotCurrent)
+			return report(nil)
 		case waiting.Err() != nil && willActivate(source):
-			return failure.New(seeStatus, "the rotation has not changed the active version after %s", output.Duration(limit))
+			return report(failure.New(seeStatus, "the rotation has not changed the active version after %s", output.Duration(limit)))
 		case waiting.Err() != nil:
 			hint := fmt.Sprintf("wait again, or check them yourself and run: warder rotation forget %s CONSUMER", output.FullName(namespace, name))
 			if reply.GetBlocking() == 0 {
 				hint = reply.GetDoubts()[0]
 			}
-			return cmp.Or(printConsumers(c, reply, isNotCurrent),
-				failure.New(hint, "an old version may still be in use after %s", output.Duration(limit)))
+			return report(failure.New(hint, "an old version may still be in use after %s", output.Duration(limit)))
 		}
 		if progress := describeProgress(reply, err); progress != shown {
 			c.Notice(progress)
@@ -146,11 +150,20 @@ func awaitConsumers(c *session.Client, namespace, name string, limit time.Durati
 	}
 }
 
+// lastChangeWasAbandoned reports whether a rotation has failed or was cancelled, and no version was stored after its end.
+func lastChangeWasAbandoned(reply *warderv1.ListConsumersResponse) bool {
+	source := reply.GetSource()
+	outcome, hasEnded := source.GetOutcome(), source.GetStep() == warderv1.RotationStep_ROTATION_STEP_UNSPECIFIED
+	if hasEnded && reply.GetActiveCreatedAt().AsTime().After(source.GetEndedAt().AsTime()) {
+		return false
+	}
+	return outcome == warderv1.RotationOutcome_ROTATION_OUTCOME_FAILED || outcome == warderv1.RotationOutcome_ROTATION_OUTCOME_CANCELLED
+}
+
 // willActivate reports whether a running rotation has yet to replace the active version.
 func willActivate(source *warderv1.Source) bool {
 	step := source.GetStep()
-	return step == warderv1.RotationStep_ROTATION_STEP_CREATING || step == warderv1.RotationStep_ROTATION_STEP_TESTING ||
-		step == warderv1.RotationStep_ROTATION_STEP_RETURNING
+	return step == warderv1.RotationStep_ROTATION_STEP_CREATING || step == warderv1.RotationStep_ROTATION_STEP_TESTING
 }
 
 func describeProgress(reply *warderv1.ListConsumersResponse, err error) string {
