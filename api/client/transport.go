@@ -1,12 +1,14 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -146,10 +148,22 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 	if strings.HasPrefix(request.URL.Path, "/warder.v1.") {
 		request.Header.Set("Warder-Client-Secret", t.secret)
 	}
+	network := t.network
 	if t.hasStore.Load() {
-		return t.send(request, t.quiet)
+		network = t.quiet
 	}
-	return t.send(request, t.network)
+	response, err := t.send(request, network)
+	if err != nil || response.StatusCode < http.StatusBadRequest {
+		return response, err
+	}
+	// If the body of an error breaks off, Connect would guess the error from the status, and take NOT_FOUND for an unknown method.
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, int64(t.config.MaxResponse)))
+	if err != nil {
+		return nil, err
+	}
+	response.Body = io.NopCloser(bytes.NewReader(body))
+	return response, nil
 }
 
 // send sends a request over the endpoint's own transport if it has one, and otherwise over the given transport.
