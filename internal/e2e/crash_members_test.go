@@ -34,15 +34,20 @@ func killDuringJoin(t *testing.T, cluster *testcluster.Cluster, load *workload.W
 	victim.Kill()
 	<-finished
 	victim.Start(t)
-	resume := load.PauseRotations()
-	testcluster.Eventually(t, "node "+added.ID+" is a member", time.Minute, func() error { return tryJoin(t, cluster, added) })
-	resume()
+	joinUnderLoad(t, cluster, load, added)
 	load.RecordReadsFrom(t, added)
 	verifyAuditLog(t, cluster, added, cluster.Others(added))
 	testcluster.Eventually(t, "node "+added.ID+" is removed", time.Minute, func() error { return tryRemove(t, cluster, added) })
 	cluster.UntrackNode(added)
 	added.Kill()
 	return nil
+}
+
+func joinUnderLoad(t *testing.T, cluster *testcluster.Cluster, load *workload.Workload, added *testcluster.Node) {
+	t.Helper()
+	resume := load.PauseRotations()
+	defer resume()
+	testcluster.Eventually(t, "node "+added.ID+" is a member", time.Minute, func() error { return tryJoin(t, cluster, added) })
 }
 
 // tryJoin does the next thing that an operator would do to make n a member. It returns nil once n is a member and ready.
@@ -99,10 +104,10 @@ func isMember(t testing.TB, cluster *testcluster.Cluster, n *testcluster.Node) (
 
 // killDuringRemoval adds a node and removes another one, and kills one of the remaining nodes meanwhile. The removed node must not
 // answer clients any more.
-func killDuringRemoval(t *testing.T, cluster *testcluster.Cluster, random *rand.Rand) []*testcluster.Node {
+func killDuringRemoval(t *testing.T, cluster *testcluster.Cluster, load *workload.Workload, random *rand.Rand) []*testcluster.Node {
 	t.Helper()
 	added := cluster.Add(t)
-	testcluster.Eventually(t, "node "+added.ID+" is a member", time.Minute, func() error { return tryJoin(t, cluster, added) })
+	joinUnderLoad(t, cluster, load, added)
 	cluster.WaitReady(t, added)
 	verifyAuditLog(t, cluster, added, cluster.Others(added))
 	removed := cluster.Nodes[random.IntN(3)]

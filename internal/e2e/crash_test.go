@@ -61,7 +61,9 @@ func TestCrash(t *testing.T) {
 		{"while a node joins", shortOrLong(2, 6), func(t *testing.T, cluster *testcluster.Cluster, random *rand.Rand) []*testcluster.Node {
 			return killDuringJoin(t, cluster, load, random)
 		}},
-		{"while a node is removed", shortOrLong(1, 2), killDuringRemoval},
+		{"while a node is removed", shortOrLong(1, 2), func(t *testing.T, cluster *testcluster.Cluster, random *rand.Rand) []*testcluster.Node {
+			return killDuringRemoval(t, cluster, load, random)
+		}},
 	} {
 		passed := t.Run(test.name, func(t *testing.T) {
 			random := seedtest.Rand(t)
