@@ -70,9 +70,10 @@ func serviceScript(t *testing.T) string {
 	const page = "docs/guides/secrets.md"
 	_, recipe, _ := strings.Cut(readFile(t, source+"/"+page), "**In a systemd service**")
 	recipe, _, _ = strings.Cut(recipe, "\n#")
-	settings := regexp.MustCompile(`\w+=[\w-]+`).FindAllString(recipe, -1)
-	if len(settings) == 0 {
-		t.Fatalf("%s has no settings for a systemd service", page)
+	instructions := regexp.MustCompile(`(?m)^- Set .*`).FindAllString(recipe, -1) // other lines name settings that only some programs need
+	settings := regexp.MustCompile(`\w+=[\w-]+`).FindAllString(strings.Join(instructions, "\n"), -1)
+	if len(settings) == 0 || !strings.Contains(recipe, "`--wait`") {
+		t.Fatalf("%s lacks --wait or the settings for a systemd service", page)
 	}
 	return `systemd-run --unit web --uid web --property ` + strings.Join(settings, " --property ") + ` "$@"`
 }

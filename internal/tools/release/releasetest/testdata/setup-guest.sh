@@ -79,8 +79,8 @@ save_backup
 
 # A program's service that starts before the node gets its secret when the node is ready. A stop is not a failure.
 systemctl stop warder
-sh service.sh warder exec --context /home/web/web/context.yaml --env-from shop/app -- sh -c 'printenv DATABASE_URL >~/secret && exec sleep infinity'
-eventually prints '^[1-9]' systemctl show --value --property NRestarts web
+sh service.sh warder exec --wait --context /home/web/web/context.yaml --env-from shop/app -- sh -c 'printenv DATABASE_URL >~/secret && exec sleep infinity'
+eventually prints 'waiting for the cluster' journalctl --no-pager --unit web
 test ! -e /home/web/secret
 systemctl start warder
 eventually grep -sx postgres://db/shop /home/web/secret
