@@ -131,6 +131,9 @@ func isSameField(want, got fixexchange.Field) bool {
 func completeMessage(text string, credentials fixMessage) string {
 	text = relativeTime.ReplaceAllStringFunc(text, func(placeholder string) string {
 		seconds, _ := strconv.Atoi(relativeTime.FindStringSubmatch(placeholder)[1])
+		if seconds > 0 {
+			seconds++ // the format rounds down, which could move the time back within the tolerance
+		}
 		return time.Now().UTC().Add(time.Duration(seconds) * time.Second).Format("20060102-15:04:05")
 	})
 	if strings.Contains(text, "\x0135=A\x01") {
