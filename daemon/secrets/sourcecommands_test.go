@@ -66,7 +66,7 @@ func TestWaitFailsAfterAnAbandonedRotation(t *testing.T) {
 
 			time.Sleep(time.Second)
 			f.set("update shop/app", "host", "another")
-			f.Warder(waitForApp)
+			f.Warder(waitForApp, "rotation +(failed|cancelled) at")
 		})
 	}
 }
