@@ -137,6 +137,26 @@ func TestBudgetsCountRequestsInASlidingWindow(t *testing.T) {
 	})
 }
 
+func TestAClockThatIsSetBackUsesUpNoRateLimit(t *testing.T) {
+	const counted, reported = "a POST api.bybit.com/v5/order/create exit", "a GET api.alpaca.markets/v2/orders exit"
+	b := newBudgetTest(t)
+	b.expectRoom(counted, 570)
+	b.respond(reported, 200, "X-Ratelimit-Remaining=0 X-Ratelimit-Limit=200")
+
+	b.now = b.now.Add(-time.Second) // a request can read the clock, and then be overtaken
+	b.expectRoom(counted, 0)
+	b.expectRoom(reported, 0)
+
+	b.now = b.now.Add(-3 * time.Hour)
+	for range 2 {
+		b.now = b.now.Add(time.Minute)
+		b.expectRoom(counted, 570)
+		if err := b.check(b.demand(reported), b.now); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestReadsBeforeAnExitLeaveRoomForIt(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		b := newBudgetTest(t)
