@@ -150,11 +150,12 @@ func (b *Book) netSizes() map[string]money.Amount {
 // includes reports whether the snapshot shows all that an order for futures or margin can add to a position. A fill that no stop can have
 // closed must appear. Any other one may have come and gone between two readings.
 func (s *Snapshot) includes(o *Order) bool {
+	mayFillLate := !o.isFilled() && o.IsLimited && !o.IsExit // at any time before the lagging list shows it
 	switch age := s.Began.Sub(o.Seen); {
 	case o.Kind == trade.Spot:
 		return false
 	case o.ID == "":
-		return !s.Began.Before(o.shownBy(s.Orders.Times))
+		return !s.Began.Before(o.shownBy(s.Orders.Times)) && (!mayFillLate || s.Began.Sub(o.Sent) >= 2*s.Lag)
 	case o.wasShown():
 		return age >= s.Lag || !o.IsLimited
 	case o.Unshown.IsZero():
@@ -163,7 +164,7 @@ func (s *Snapshot) includes(o *Order) bool {
 		return age >= timing.Listing || !o.IsLimited || o.Value.IsZero() || isListed
 	case o.IsStated && !o.HasStop && !o.IsExit:
 		return age >= timing.Memory
-	case !o.isFilled() && o.IsLimited && !o.IsExit: // it can have been filled at any time before the lagging list showed it
+	case mayFillLate:
 		return age >= 2*s.Lag
 	default:
 		return age >= s.Lag
