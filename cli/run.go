@@ -42,11 +42,10 @@ func Run(ctx context.Context, env Env) int {
 	}
 	sess := session.New(env)
 	root := newRootCmd(sess)
-	root.SetArgs(env.Args)
 	root.SetIn(env.Stdin)
 	root.SetErr(env.Stderr)
 	defer sess.ExitIfStuck(ctx)()
-	cmd, err := command.Execute(ctx, root)
+	cmd, err := command.Execute(ctx, root, env.Args)
 	return sess.End(ctx, cmd, err)
 }
 

@@ -44,8 +44,12 @@ func Root(stdout io.Writer, short string, groups ...Group) *cobra.Command {
 	return root
 }
 
-// Execute runs the command that the root's arguments name, and returns it.
-func Execute(ctx context.Context, root *cobra.Command) (*cobra.Command, error) {
+// Execute runs the command that the arguments name, and returns it.
+func Execute(ctx context.Context, root *cobra.Command, args []string) (*cobra.Command, error) {
+	if slices.Contains(args, cobra.ShellCompRequestCmd) || slices.Contains(args, cobra.ShellCompNoDescRequestCmd) {
+		registerCompletions(root)
+	}
+	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil { // with --help, cobra checks no arguments
 		err = checkSubcommand(cmd, cmd.Flags().Args())

@@ -33,9 +33,24 @@ func (d *durationFlag) String() string {
 	return time.Duration(*d).String()
 }
 
+const completionsKey = "completions"
+
 // CompleteFlagValues adds shell completion to a flag that accepts only the given words.
 func CompleteFlagValues(cmd *cobra.Command, flag string, words ...cobra.Completion) {
-	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
+	_ = cmd.Flags().SetAnnotation(flag, completionsKey, words) // the flag is in one of the two sets
+	_ = cmd.PersistentFlags().SetAnnotation(flag, completionsKey, words)
+}
+
+// registerCompletions passes these words to cobra. Its global map then keeps all commands in memory until the process ends.
+func registerCompletions(cmd *cobra.Command) {
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if words := f.Annotations[completionsKey]; words != nil {
+			_ = cmd.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
+		}
+	})
+	for _, child := range cmd.Commands() {
+		registerCompletions(child)
+	}
 }
 
 // DefaultSocket is the local socket of a node installed as a service.
