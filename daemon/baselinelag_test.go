@@ -62,7 +62,9 @@ func createBaselineLateFills(t *testing.T, n *testnode.Node, exchange *stubexcha
 	exchange.SetPrice("SOLUSDT", "100")
 	order("side=SELL&positionSide=LONG&type=LIMIT&timeInForce=GTC&quantity=1&price=104", gateway.Answered)
 	readBaselineAccount(t, n, name, 6*time.Second)
-	return []recordedCall{readAccount(t, n, name, "positions")}
+	const sameWallet = `"namespace":"default","name":"futures"`
+	awaitAccount(t, n, sameWallet, "loss:198.398 ") // these trades have gained 2 of its 200 back, and paid 0.398 in fees
+	return []recordedCall{readAccount(t, n, name, "positions"), readAccount(t, n, sameWallet, "loss")}
 }
 
 // createBaselineSaleByAnother stores that a bot has sold another bot's coins. The account's next snapshot would remove that.

@@ -175,7 +175,7 @@ func createBaselineFutures(t *testing.T, n *testnode.Node, exchange *stubexchang
 		awaitAccount(t, n, name, fmt.Sprintf("loss:%v lossHistory", loss))
 	}
 	return []recordedCall{
-		readAccount(t, n, name, "loss", "positions"),
+		readAccount(t, n, name, "positions"), // createBaselineLateFills records the loss
 		{"RiskService/GetLimit", `{` + name + `}`, map[string]any{"limit": map[string]any{"rates": []any{map[string]any{"used": "2"}}}}},
 	}
 }
