@@ -8,8 +8,8 @@ BIN   := $(CURDIR)/$(BUILD)/bin
 # All clones share the tools in this folder.
 CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/warder-build
 # With the same flags, all go commands share one build cache. Only a debugger needs DWARF; for one, run `go build` yourself.
-# Warder's own packages compile a quarter faster without inlining. Releases and the targets below keep it, for speed: the last flag wins.
-export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-gcflags=warder/...=-dwarf=false -l'
+# Packages compile a quarter faster without inlining. The standard library, releases and the targets below keep it: the last flag wins.
+export GOFLAGS := $(GOFLAGS) -trimpath '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false
 bench benchmarks simulate race race-short race-long: GOFLAGS += -gcflags=all=-dwarf=false
 # The versions of all tools. actionlint, ruff and mypy are from conda-forge, and the others are built from source.
 BUF            := github.com/bufbuild/buf/cmd/buf@v1.75.0
