@@ -46,7 +46,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: warder-agent
-          image: registry.example.org/warder:0.6.0 # CHANGE
+          image: registry.example.org/warder:0.7.0 # CHANGE
           args:
             - agent
             - kubernetes

@@ -11,8 +11,8 @@ import (
 const (
 	FirstRelease       = "0.1.0"
 	firstReleaseCommit = "12c7dcfbdc470bbbd40d70ff63c3811fe6261433"
-	LastRelease        = "0.5.0"
-	lastReleaseCommit  = "0b3aca35a593b7ce1d8a333d41f4af7dcc57f9b6"
+	LastRelease        = "0.6.0"
+	lastReleaseCommit  = "514bf4cbdc1e9828c656a3b70a83a29f9f8c97af"
 )
 
 // BuildFirstRelease builds the program of [FirstRelease] from the Git history, and returns its path.
