@@ -36,6 +36,8 @@ const (
 	NodeRole_NODE_ROLE_CANDIDATE   NodeRole = 3
 	// A new member that receives data and does not vote yet.
 	NodeRole_NODE_ROLE_LEARNER NodeRole = 4
+	// A node that knows that it is no longer a member.
+	NodeRole_NODE_ROLE_REMOVED NodeRole = 5
 )
 
 // Enum value maps for NodeRole.
@@ -46,6 +48,7 @@ var (
 		2: "NODE_ROLE_FOLLOWER",
 		3: "NODE_ROLE_CANDIDATE",
 		4: "NODE_ROLE_LEARNER",
+		5: "NODE_ROLE_REMOVED",
 	}
 	NodeRole_value = map[string]int32{
 		"NODE_ROLE_UNSPECIFIED": 0,
@@ -53,6 +56,7 @@ var (
 		"NODE_ROLE_FOLLOWER":    2,
 		"NODE_ROLE_CANDIDATE":   3,
 		"NODE_ROLE_LEARNER":     4,
+		"NODE_ROLE_REMOVED":     5,
 	}
 )
 
@@ -734,9 +738,11 @@ type JoinClusterResponse struct {
 	NodeCertificatePem string                 `protobuf:"bytes,5,opt,name=node_certificate_pem,json=nodeCertificatePem,proto3" json:"node_certificate_pem,omitempty"`
 	Members            []*Member              `protobuf:"bytes,6,rep,name=members,proto3" json:"members,omitempty"`
 	// The same value as in InitClusterResponse.
-	Commitment    []byte `protobuf:"bytes,7,opt,name=commitment,proto3" json:"commitment,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Commitment []byte `protobuf:"bytes,7,opt,name=commitment,proto3" json:"commitment,omitempty"`
+	// The node must accept a leader only if that proves its HSM's key.
+	ProofsRequired bool `protobuf:"varint,8,opt,name=proofs_required,json=proofsRequired,proto3" json:"proofs_required,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *JoinClusterResponse) Reset() {
@@ -816,6 +822,13 @@ func (x *JoinClusterResponse) GetCommitment() []byte {
 		return x.Commitment
 	}
 	return nil
+}
+
+func (x *JoinClusterResponse) GetProofsRequired() bool {
+	if x != nil {
+		return x.ProofsRequired
+	}
+	return false
 }
 
 type RemoveMemberRequest struct {
@@ -1619,7 +1632,7 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"apiAddress\x12(\n" +
 	"\tsignature\x18\v \x01(\fB\n" +
 	"\xbaH\az\x05\x10\b\x18\x80\x01R\tsignature\x12+\n" +
-	"\bfeatures\x18\f \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\xf4\x03\"\x04r\x02(@R\bfeatures\"\xa7\x02\n" +
+	"\bfeatures\x18\f \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\xf4\x03\"\x04r\x02(@R\bfeatures\"\xd0\x02\n" +
 	"\x13JoinClusterResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12!\n" +
@@ -1630,7 +1643,8 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\amembers\x18\x06 \x03(\v2\x11.warder.v1.MemberR\amembers\x12\x1e\n" +
 	"\n" +
 	"commitment\x18\a \x01(\fR\n" +
-	"commitment\"Q\n" +
+	"commitment\x12'\n" +
+	"\x0fproofs_required\x18\b \x01(\bR\x0eproofsRequired\"Q\n" +
 	"\x13RemoveMemberRequest\x12:\n" +
 	"\anode_id\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"i\n" +
 	"\x14RemoveMemberResponse\x125\n" +
@@ -1674,13 +1688,14 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\x06detail\x18\t \x01(\tR\x06detail\x12C\n" +
 	"\x12waiting_identities\x18\n" +
 	" \x03(\v2\x14.warder.v1.PrincipalR\x11waitingIdentities\x126\n" +
-	"\x17more_waiting_identities\x18\v \x01(\rR\x15moreWaitingIdentities*\x83\x01\n" +
+	"\x17more_waiting_identities\x18\v \x01(\rR\x15moreWaitingIdentities*\x9a\x01\n" +
 	"\bNodeRole\x12\x19\n" +
 	"\x15NODE_ROLE_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10NODE_ROLE_LEADER\x10\x01\x12\x16\n" +
 	"\x12NODE_ROLE_FOLLOWER\x10\x02\x12\x17\n" +
 	"\x13NODE_ROLE_CANDIDATE\x10\x03\x12\x15\n" +
-	"\x11NODE_ROLE_LEARNER\x10\x04*O\n" +
+	"\x11NODE_ROLE_LEARNER\x10\x04\x12\x15\n" +
+	"\x11NODE_ROLE_REMOVED\x10\x05*O\n" +
 	"\bOaepHash\x12\x19\n" +
 	"\x15OAEP_HASH_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eOAEP_HASH_SHA1\x10\x01\x12\x14\n" +

@@ -201,7 +201,9 @@ type QuorumMember struct {
 	// False for a member without a vote, and for one that has lost its disk and has not caught up yet.
 	Voter bool `protobuf:"varint,3,opt,name=voter,proto3" json:"voter,omitempty"`
 	// The index of the last entry in the member's log, or 0 if it does not respond.
-	LastIndex     uint64 `protobuf:"varint,4,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
+	LastIndex uint64 `protobuf:"varint,4,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
+	// The member responds, but has not proved its HSM's key since it started. So it can neither lead nor continue alone.
+	Unproven      bool `protobuf:"varint,5,opt,name=unproven,proto3" json:"unproven,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -264,6 +266,13 @@ func (x *QuorumMember) GetLastIndex() uint64 {
 	return 0
 }
 
+func (x *QuorumMember) GetUnproven() bool {
+	if x != nil {
+		return x.Unproven
+	}
+	return false
+}
+
 var File_warder_v1_quorum_proto protoreflect.FileDescriptor
 
 const file_warder_v1_quorum_proto_rawDesc = "" +
@@ -275,13 +284,14 @@ const file_warder_v1_quorum_proto_rawDesc = "" +
 	"\aremoved\x18\x02 \x03(\v2\x17.warder.v1.QuorumMemberR\aremoved\x12\x1a\n" +
 	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x16\n" +
 	"\x14RecoverQuorumRequest\"\x17\n" +
-	"\x15RecoverQuorumResponse\"x\n" +
+	"\x15RecoverQuorumResponse\"\x94\x01\n" +
 	"\fQuorumMember\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1a\n" +
 	"\bresponds\x18\x02 \x01(\bR\bresponds\x12\x14\n" +
 	"\x05voter\x18\x03 \x01(\bR\x05voter\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x04 \x01(\x04R\tlastIndex2\xcb\x01\n" +
+	"last_index\x18\x04 \x01(\x04R\tlastIndex\x12\x1a\n" +
+	"\bunproven\x18\x05 \x01(\bR\bunproven2\xcb\x01\n" +
 	"\rQuorumService\x12f\n" +
 	"\x12PlanQuorumRecovery\x12$.warder.v1.PlanQuorumRecoveryRequest\x1a%.warder.v1.PlanQuorumRecoveryResponse\"\x03\x90\x02\x02\x12R\n" +
 	"\rRecoverQuorum\x12\x1f.warder.v1.RecoverQuorumRequest\x1a .warder.v1.RecoverQuorumResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
