@@ -15,6 +15,7 @@ import (
 
 	"warder/api/verify"
 	"warder/cluster"
+	"warder/daemon/core"
 	"warder/daemon/core/attention"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
@@ -37,7 +38,7 @@ type member struct {
 	keeper *seal.Keeper
 
 	metrics  *metrics
-	shared   *feature.Node // what the features get
+	shared   *core.Node // what the features get
 	upgrades *upgrade.Manager
 	parts    []feature.Parts
 	routes   []feature.Route

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/migrate"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
@@ -31,6 +32,7 @@ import (
 	"warder/daemon/trading"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/rules"
+	"warder/hsm"
 	"warder/internal/version"
 )
 
@@ -79,8 +81,9 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	}
 	observer := alerts.NewObserver(db, self.Node, clock)
 	n := &feature.Node{
-		Config: m.cfg, Settings: m.settings, Self: self, Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,
-		Network: m.program.Network, Cluster: m.raft, DB: db, Holder: m.holder, Keeper: m.keeper, Audit: m.audit, Anchors: audit.NewAnchorStore(db),
+		Config: m.cfg, Settings: m.settings, Self: feature.Self{Node: self.Node, TrustDomain: self.TrustDomain},
+		Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,
+		Network: m.program.Network, Cluster: m.raft, DB: db, Derive: m.holder.Derive, Audit: m.audit, Anchors: audit.NewAnchorStore(db),
 		Authority: authority, Identities: identities, Tokens: tokens, Policies: policies, Resources: m.resources,
 		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),
 		Access: access.New(access.Config{
@@ -89,9 +92,11 @@ func (m *member) wire(self seal.NodeIdentity) error {
 			Seal: m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
 		}),
 	}
+	trusted := &core.Node{Node: n, Self: self, Holder: m.holder, Keeper: m.keeper}
 
 	// The products.
-	stores, err := secrets.Open(n)
+	custodyID := func(ctx context.Context) (hsm.KEKID, error) { return kvread.View(ctx, db, seal.CustodyKEKID) }
+	stores, err := secrets.Open(n, seal.NewCustody(m.keeper.Token, custodyID))
 	if err != nil {
 		return err
 	}
@@ -101,7 +106,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	if err != nil {
 		return err
 	}
-	coreParts, err := core.New(n, core.Config{
+	coreParts, err := core.New(trusted, core.Config{
 		Member: m, WarnOfUnreached: trade.Risk.WarnOfUnreached, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
 		PolicyReviewer: rules.StoredReviewer(identities, stores.Credentials), WrapDestination: m.program.WrapDestination,
 		Features: func() []feature.Parts { return m.parts },
@@ -109,7 +114,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	if err != nil {
 		return err
 	}
-	m.shared, m.upgrades = n, upgrades
+	m.shared, m.upgrades = trusted, upgrades
 	m.parts = slices.Concat( // in the order in which the status shows their warnings
 		[]feature.Parts{m.ownParts(n, upgrades.Run, migration.Run)},
 		signin.New(n, certificates, sessions, issuers),

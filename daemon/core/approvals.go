@@ -16,7 +16,7 @@ import (
 const breakGlassWarningPeriod = 24 * time.Hour
 
 // approvalParts lets operators vote on the requests for which policies demand that.
-func approvalParts(n *feature.Node) feature.Parts {
+func approvalParts(n *Node) feature.Parts {
 	return feature.Parts{
 		Name:      "approvals",
 		Services:  []*rpc.Service{NewApprovalService(n.Approvals)},
@@ -34,7 +34,7 @@ func approvalParts(n *feature.Node) feature.Parts {
 }
 
 // breakGlassWarnings warns of a recent use of break-glass. The warning names nobody, because callers of all namespaces read it.
-func breakGlassWarnings(ctx context.Context, n *feature.Node) []attention.Condition {
+func breakGlassWarnings(ctx context.Context, n *Node) []attention.Condition {
 	if n.Keeper.Sealed() {
 		return nil
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // auditParts lets operators read and verify the node's audit log, ships its records, has it witnessed, and applies its retention.
-func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
+func auditParts(n *Node, archive audit.Archive) (feature.Parts, error) {
 	shippers, err := newShippers(n)
 	if err != nil {
 		return feature.Parts{}, err
@@ -41,7 +41,7 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 		}
 		return first
 	}
-	retention := &auditRetention{node: n, retainer: &audit.Retainer{Log: n.Audit, Anchors: n.Anchors, Needed: needed, Logger: n.Logger}}
+	retention := &auditRetention{node: n.Node, retainer: &audit.Retainer{Log: n.Audit, Anchors: n.Anchors, Needed: needed, Logger: n.Logger}}
 	if n.Config.Backup.Destination != "" {
 		retention.retainer.Archive = archive
 	}

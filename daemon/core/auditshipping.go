@@ -17,12 +17,11 @@ import (
 	"warder/daemon/core/attention"
 	"warder/daemon/core/audit/ship"
 	"warder/daemon/core/config"
-	"warder/daemon/core/feature"
 	"warder/internal/usertext"
 )
 
 // newShippers returns a shipper for each receiver in audit.ship.
-func newShippers(n *feature.Node) (shippers []*ship.Shipper, err error) {
+func newShippers(n *Node) (shippers []*ship.Shipper, err error) {
 	cfg := n.Config.Audit.Ship
 	settings := &tls.Config{MinVersion: tls.VersionTLS12}
 	if settings.RootCAs, err = config.ReadAuthorities("audit.ship.ca_file", cfg.CAFile); err != nil {
@@ -83,7 +82,7 @@ func encodeForShipping(entry verify.Entry) (ship.Record, error) {
 	return ship.Record{TailAuditResponse: message, JSON: line.Bytes()}, err
 }
 
-func shippingWarnings(n *feature.Node, shippers []*ship.Shipper) (warnings []attention.Condition) {
+func shippingWarnings(n *Node, shippers []*ship.Shipper) (warnings []attention.Condition) {
 	for _, s := range shippers {
 		err := s.Failure()
 		if err == nil {

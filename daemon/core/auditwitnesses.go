@@ -18,7 +18,7 @@ import (
 // auditWitnesses are those in audit.witnesses.
 type auditWitnesses struct{ witness.Set }
 
-func newAuditWitnesses(n *feature.Node) (auditWitnesses, error) {
+func newAuditWitnesses(n *Node) (auditWitnesses, error) {
 	all := auditWitnesses{witness.Set{DB: n.DB, Node: n.Self.Node}}
 	for _, one := range n.Config.Audit.Witnesses {
 		key, err := verify.ParseWitness(one.Key)

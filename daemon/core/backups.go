@@ -19,7 +19,7 @@ import (
 	"warder/daemon/core/rpc"
 )
 
-func openBackups(n *feature.Node, wrap func(archivestorage.Store) archivestorage.Store) (_ *backup.Service, err error) {
+func openBackups(n *Node, wrap func(archivestorage.Store) archivestorage.Store) (_ *backup.Service, err error) {
 	cfg := backup.Config{
 		Dir: filepath.Join(n.Config.DataDir, "backup-spool"), NodeIdentity: n.Self, Version: n.Version,
 		DB: n.DB, Holder: n.Holder, Keeper: n.Keeper, Cluster: n.Cluster, Requests: n.Audit.Size, Clock: n.Clock, Logger: n.Logger,
@@ -37,7 +37,7 @@ func openBackups(n *feature.Node, wrap func(archivestorage.Store) archivestorage
 }
 
 // backupParts makes, schedules and verifies backups.
-func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
+func backupParts(n *Node, backups *backup.Service) feature.Parts {
 	warnings := func(ctx context.Context) []attention.Condition {
 		if n.Config.Dev && n.Config.Backup.Destination == "" { // nobody expects backups there
 			return nil

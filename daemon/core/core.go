@@ -15,9 +15,11 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
 	"warder/daemon/core/socket"
 	"warder/daemon/core/token"
 	"warder/daemon/core/upgrade"
+	"warder/keystore/keyring"
 )
 
 // Restores is the part of core in a restore.
@@ -30,6 +32,14 @@ var Restores = feature.Restores{
 	"backups":    {backup.FindRevocations},
 	"approvals":  {approval.FindRevocations},
 	"audit log":  {feature.NothingToList}, // a restored node starts a new log
+}
+
+// Node adds what only core may use to the node's shared state.
+type Node struct {
+	*feature.Node
+	Self   seal.NodeIdentity // with the node's TLS and audit keys
+	Holder *keyring.Holder   // holds the open keyring while the node is unsealed
+	Keeper *seal.Keeper
 }
 
 // Config has what core uses besides the node's shared state.
@@ -47,7 +57,7 @@ type Config struct {
 }
 
 // New returns the features of core.
-func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
+func New(n *Node, cfg Config) ([]feature.Parts, error) {
 	backups, err := openBackups(n, cfg.WrapDestination)
 	if err != nil {
 		return nil, err
@@ -56,7 +66,7 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	auditLog.Services = append(auditLog.Services, newReviewService(n, cfg.Features))
+	auditLog.Services = append(auditLog.Services, newReviewService(n.Node, cfg.Features))
 	reviewer := func(ctx context.Context) (*policy.Reviewer, error) {
 		r, err := cfg.PolicyReviewer(ctx)
 		r.Others = n.Resources(ctx)

@@ -17,7 +17,7 @@ import (
 )
 
 // identityParts registers callers, and gives them certificates.
-func identityParts(n *feature.Node, endSession EndSessionFunc, unreached UnreachedFunc) feature.Parts {
+func identityParts(n *Node, endSession EndSessionFunc, unreached UnreachedFunc) feature.Parts {
 	parts := feature.Parts{
 		Name:     "identities",
 		Services: []*rpc.Service{NewIdentityService(n.Identities, n.Authority, endSession, n.Self.TrustDomain, unreached)},

@@ -15,7 +15,7 @@ import (
 )
 
 // recoveryParts sets up the recovery key, and checks its shares in drills.
-func recoveryParts(n *feature.Node) feature.Parts {
+func recoveryParts(n *Node) feature.Parts {
 	// A gauge is 0 without a set-up. It is NaN if the node cannot read the set-up, so that a sealed node causes no false alert.
 	gauge := func(name, help string, value func(seal.Recovery) float64) prometheus.Collector {
 		return feature.Gauge(name, help, func() float64 {
@@ -48,7 +48,7 @@ func recoveryParts(n *feature.Node) feature.Parts {
 }
 
 // recoveryConditions warns if recovery is not set up, or if a drill is overdue.
-func recoveryConditions(ctx context.Context, n *feature.Node) []attention.Condition {
+func recoveryConditions(ctx context.Context, n *Node) []attention.Condition {
 	if n.Config.Dev || n.Keeper.Sealed() {
 		return nil
 	}

@@ -7,10 +7,8 @@ import (
 	"time"
 
 	"warder/daemon/core/feature"
-	"warder/daemon/core/kvread"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
-	"warder/daemon/core/seal"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
 	"warder/daemon/secrets/consumer"
@@ -21,9 +19,7 @@ import (
 	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
 	"warder/daemon/secrets/source"
-	"warder/hsm"
 	"warder/keystore"
-	"warder/keystore/kv"
 )
 
 // Restores is the part of secrets in a restore.
@@ -47,12 +43,12 @@ type Stores struct {
 }
 
 // Open returns the stores of a node.
-func Open(n *feature.Node) (Stores, error) {
+func Open(n *feature.Node, custody signingkey.HSMProvider) (Stores, error) {
 	builtin, err := catalog.Builtin()
 	if err != nil {
 		return Stores{}, fmt.Errorf("the built-in profiles of exchanges: %w", err)
 	}
-	return Stores{credential.New(n.DB, builtin), signingkey.NewKeys(n.DB, custodyKeySource{n.Keeper, n.DB}, n.Clock)}, nil
+	return Stores{credential.New(n.DB, builtin), signingkey.NewKeys(n.DB, custody, n.Clock)}, nil
 }
 
 // New returns the features that serve and rotate the secrets in stores.
@@ -60,7 +56,7 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 	credentials, keys := stores.Credentials, stores.Keys
 	checks := &rotation.Checker{DB: n.DB, Credentials: credentials, Exchanges: exchanges, IsLeader: n.Cluster.IsLeader, Clock: n.Clock}
 	consumers := consumer.New(consumer.Config{
-		Node: n.Self.Node, DB: n.DB, Audit: n.Audit, Holder: n.Holder, Clock: n.Clock, Members: n.Cluster.Members, Query: n.Query,
+		Node: n.Self.Node, DB: n.DB, Audit: n.Audit, Derive: n.Derive, Clock: n.Clock, Members: n.Cluster.Members, Query: n.Query,
 	})
 	encrypting := encryption.New(encryption.Config{DB: n.DB, Keys: keys, AuditRotation: rotationAuditor(n)})
 	databases := newDatabases(n)
@@ -81,14 +77,4 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, sources), encryptionParts(n, keys, encrypting),
 		databaseParts(n, databaseService{databases}), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers, sources),
 		sourceParts(n, sources), secretParts(n, credentials)}
-}
-
-// custodyKeySource provides [signingkey.Keys] with the HSM and the ID of the custody key, which wraps device keys.
-type custodyKeySource struct {
-	*seal.Keeper
-	db *kv.DB
-}
-
-func (c custodyKeySource) CustodyID(ctx context.Context) (hsm.KEKID, error) {
-	return kvread.View(ctx, c.db, seal.CustodyKEKID)
 }

@@ -8,6 +8,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
@@ -15,7 +16,6 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
-	"warder/daemon/core/seal"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/session"
 )
@@ -27,11 +27,11 @@ type issuerService struct {
 	issuers   *issuer.Store
 	sessions  *session.Store
 	authority *pki.Authority
-	self      seal.NodeIdentity
+	self      feature.Self
 }
 
 // NewIssuerService returns warder.v1.IssuerService.
-func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority *pki.Authority, self seal.NodeIdentity) *rpc.Service {
+func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority *pki.Authority, self feature.Self) *rpc.Service {
 	s := issuerService{issuers, sessions, authority, self}
 	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.NewIssuerServiceHandler, s, rpc.Rows{
 		"AddIssuer": {

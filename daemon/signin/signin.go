@@ -36,7 +36,7 @@ var Restores = feature.Restores{
 
 // New returns the features with which callers prove who they are.
 func New(n *feature.Node, certificates *mtls.Authenticator, sessions *session.Store, issuers *issuer.Store) []feature.Parts {
-	factors := factor.New(n.DB, n.Holder, n.Clock)
+	factors := factor.New(n.DB, n.Derive, n.Clock)
 	return []feature.Parts{
 		{
 			Name:           "sessions",

@@ -24,13 +24,7 @@ func newLogins(n *feature.Node, credentials *credential.Store, connections *gate
 			members, _ := n.Cluster.Members(ctx) // a node that cannot list them cannot store a claim either
 			return n.Cluster.IsLeader() && len(members) > 1
 		},
-		DeriveKey: func() (key [32]byte, err error) {
-			ring, err := n.Holder.Keyring()
-			if err != nil {
-				return key, err
-			}
-			return ring.Derive("broker logins"), nil
-		},
+		DeriveKey: func() ([32]byte, error) { return n.Derive("broker logins") },
 		Audit: func(ctx context.Context, of credential.Handle, step string, facts map[string]any) error {
 			return n.AuditOwnStep(ctx, feature.OwnStep{Name: step, Action: policy.CredentialRotate, Resource: of.Resource(), Facts: facts})
 		},

@@ -47,7 +47,9 @@ func newServer(t testing.TB) *testServer {
 	if err := s.Risk.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	leases := lease.New(lease.Config{Holder: p.Log.Keys(), Revocations: p.Tokens, Identities: p.Registry, Clock: time.Now})
+	leases := lease.New(lease.Config{
+		Derive: p.Log.Keys().Derive, Revocations: p.Tokens, Identities: p.Registry, Clock: time.Now,
+	})
 	cancelOpen := func(ctx context.Context, by *access.Request, of credential.Handle, profile *broker.Profile, scope risk.Scope) ([]string, error) {
 		return s.CancelOpen(ctx, by, of, profile, scope)
 	}

@@ -19,3 +19,15 @@ func (h *Holder) Set(k *Keyring) { h.current.Store(k) }
 
 // Clear removes the keyring, which seals the node.
 func (h *Holder) Clear() { h.current.Store(nil) }
+
+// Derive calls [Keyring.Derive] of the node's keyring, or returns [ErrSealed].
+func (h *Holder) Derive(label string) ([32]byte, error) {
+	k, err := h.Keyring()
+	if err != nil {
+		return [32]byte{}, err
+	}
+	return k.Derive(label), nil
+}
+
+// DeriveFunc is [Holder.Derive], for code that must not get the data keys.
+type DeriveFunc func(label string) ([32]byte, error)

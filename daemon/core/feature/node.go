@@ -13,7 +13,6 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
-	"warder/daemon/core/seal"
 	"warder/daemon/core/token"
 	"warder/internal/sockets"
 	"warder/keystore/keyring"
@@ -21,12 +20,12 @@ import (
 )
 
 // Node is the state that all features of a member share: its storage, and what it needs to authorize a request. It has only what belongs to
-// core: a product gets other products as parameters of its constructor.
+// core: a product gets other products as parameters of its constructor. Only core gets the keyring, the seal and the node's own keys.
 type Node struct {
 	Config config.Config
 	// Settings returns Config with the changes that SIGHUP has applied, see [config.Reloadable].
 	Settings func() config.Config
-	Self     seal.NodeIdentity
+	Self     Self
 	Version  string
 	URL      string           // where callers reach this node
 	Clock    func() time.Time // see [cluster.Node.Now]
@@ -37,8 +36,7 @@ type Node struct {
 
 	Cluster *cluster.Node
 	DB      *kv.DB
-	Holder  *keyring.Holder // holds the open keyring while the node is unsealed
-	Keeper  *seal.Keeper
+	Derive  keyring.DeriveFunc // returns the same key on every unsealed node
 	Audit   *audit.Log
 	Anchors *audit.AnchorStore
 
@@ -51,6 +49,9 @@ type Node struct {
 	// Resources returns what finds the [Parts.Resources] of all features.
 	Resources func(context.Context) policy.ResourceLister
 }
+
+// Self names a node.
+type Self struct{ Node, TrustDomain string }
 
 // Current reports whether the node may act on expiry times: it is unsealed and up to date, and a majority has confirmed its clock.
 func (n *Node) Current() bool {

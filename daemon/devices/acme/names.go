@@ -4,13 +4,11 @@ import (
 	"crypto"
 	"fmt"
 	"net/netip"
-	"net/url"
 	"slices"
 	"strings"
 	"unicode"
 
 	"warder/daemon/core/pki"
-	"warder/daemon/core/seal"
 	"warder/internal/pkcs10"
 	"warder/keystore/kv"
 )
@@ -82,17 +80,11 @@ func lowerASCII(text string) string {
 
 // CheckNoNode refuses the names under which nodes are reached. Devices trust their own CA too, so its certificate could pose as a node.
 func CheckNoNode(tx *kv.Tx, names []string) error {
-	members, err := seal.Members(tx)
-	for _, m := range members {
-		addresses := []string{m.Address}
-		if endpoint, err := url.Parse(m.Endpoint); err == nil {
-			addresses = append(addresses, strings.TrimSuffix(endpoint.Host, ":"+endpoint.Port())+":0")
-		}
-		for _, host := range append(pki.NodeHosts(addresses), strings.Fields(m.TLS.Hosts)...) {
-			_, parent, _ := strings.Cut(host, ".")
-			if at := slices.IndexFunc(names, func(name string) bool { return name == host || name == "*."+parent }); at >= 0 {
-				return fmt.Errorf("a certificate for %s %w", names[at], errNodeName)
-			}
+	hosts, err := pki.MemberHosts(tx)
+	for _, host := range hosts {
+		_, parent, _ := strings.Cut(host, ".")
+		if at := slices.IndexFunc(names, func(name string) bool { return name == host || name == "*."+parent }); at >= 0 {
+			return fmt.Errorf("a certificate for %s %w", names[at], errNodeName)
 		}
 	}
 	return err

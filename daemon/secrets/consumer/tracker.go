@@ -37,7 +37,7 @@ type Config struct {
 	Node    string
 	DB      *kv.DB
 	Audit   *audit.Log
-	Holder  *keyring.Holder
+	Derive  keyring.DeriveFunc
 	Clock   func() time.Time
 	Members func(context.Context) ([]cluster.Member, error)
 	// Query calls [Tracker.HandleQuery] at a member.

@@ -111,11 +111,10 @@ type Tags struct{ mac hash.Hash }
 
 // TagsOf returns the tags of an identity. It fails on a sealed node.
 func (v *Versions) TagsOf(reader identity.Principal) (Tags, error) {
-	ring, err := v.cfg.Holder.Keyring()
+	shared, err := v.cfg.Derive("tags of secrets")
 	if err != nil {
 		return Tags{}, err
 	}
-	shared := ring.Derive("tags of secrets")
 	key := hmac.New(sha256.New, shared[:])
 	key.Write([]byte(reader.String()))
 	return Tags{hmac.New(sha256.New, key.Sum(nil))}, nil

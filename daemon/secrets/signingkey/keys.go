@@ -16,10 +16,11 @@ import (
 	"warder/keystore/kv"
 )
 
-// HSMProvider gives access to this node's HSM, and to the key in it that encrypts all private keys of custody "hsm".
+// HSMProvider uses the key in this node's HSM that encrypts all private keys of custody "hsm".
 type HSMProvider interface {
-	Token() (hsm.Token, error)
-	CustodyID(ctx context.Context) (hsm.KEKID, error)
+	// Wrap generates the private key if pkcs8 is empty.
+	Wrap(ctx context.Context, algorithm hsm.SigningAlgorithm, pkcs8 []byte) (hsm.WrappedKey, error)
+	Sign(ctx context.Context, key hsm.WrappedKey, input []byte) ([]byte, error)
 }
 
 // Keys creates, rotates and destroys signing keys, and signs with them.
@@ -176,16 +177,6 @@ func (k *Keys) updateKey(ctx context.Context, change func(*kv.Tx) (keystore.Entr
 	}
 	key, err := fromEntry(entry)
 	return key, kv.WrapPostCommitReadError(err)
-}
-
-// hsmAndWrappingKey returns this node's HSM and the id of the key that encrypts the private keys.
-func (k *Keys) hsmAndWrappingKey(ctx context.Context) (hsm.Token, hsm.KEKID, error) {
-	id, err := k.hardware.CustodyID(ctx)
-	if err != nil {
-		return nil, id, err
-	}
-	token, err := k.hardware.Token()
-	return token, id, err
 }
 
 // IDs returns all keys as policies name them.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/seal"
 	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
@@ -42,7 +43,7 @@ func newKeys(t *testing.T) (*signingkey.Keys, *hardware, *kv.DB) {
 		t.Fatal(err)
 	}
 	db, _ := keystoretest.Open(t)
-	return signingkey.NewKeys(db, h, time.Now), h, db
+	return signingkey.NewKeys(db, seal.NewCustody(h.Token, h.CustodyID), time.Now), h, db
 }
 
 func name(text string) identity.Name { return identity.MustName(text) }
@@ -190,7 +191,7 @@ func TestOnlyTheNewestVersionIsActive(t *testing.T) {
 // another one, and when the node stops.
 func TestChangesRemovePrivateKeysFromMemory(t *testing.T) {
 	keys, h, db := newKeys(t)
-	elsewhere := signingkey.NewKeys(db, h, time.Now)
+	elsewhere := signingkey.NewKeys(db, seal.NewCustody(h.Token, h.CustodyID), time.Now)
 	plant, at := name("plant"), name("a")
 	key, err := keys.Create(t.Context(), plant, at, spec(hsm.Ed25519, signingkey.CustodySealed))
 	if err != nil {
@@ -231,7 +232,7 @@ func TestChangesRemovePrivateKeysFromMemory(t *testing.T) {
 // signature must come from the new key.
 func TestReplacedKeySignsWithItsOwnPrivateKey(t *testing.T) {
 	keys, h, db := newKeys(t)
-	elsewhere := signingkey.NewKeys(db, h, time.Now)
+	elsewhere := signingkey.NewKeys(db, seal.NewCustody(h.Token, h.CustodyID), time.Now)
 	plant, at, message := name("plant"), name("a"), []byte("reading")
 	key, err := keys.Create(t.Context(), plant, at, spec(hsm.Ed25519, signingkey.CustodySealed))
 	if err != nil {
@@ -305,7 +306,7 @@ func TestStoredKeysAreWiped(t *testing.T) {
 // TestGetSeesTheChangesOfOthers changes a key through a second Keys, which is how another node's change arrives.
 func TestGetSeesTheChangesOfOthers(t *testing.T) {
 	reader, hardware, db := newKeys(t)
-	writer := signingkey.NewKeys(db, hardware, time.Now)
+	writer := signingkey.NewKeys(db, seal.NewCustody(hardware.Token, hardware.CustodyID), time.Now)
 	want, err := writer.Create(t.Context(), name("plant"), name("a"), spec(hsm.Ed25519, signingkey.CustodySealed))
 	for round := 0; round < 3 && err == nil; round++ {
 		for range 3 {

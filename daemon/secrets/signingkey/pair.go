@@ -72,19 +72,7 @@ func (p *Pair) encode(private crypto.Signer) (err error) {
 
 // wrap lets the HSM generate or import the private key, and encrypt it.
 func (p *Pair) wrap(ctx context.Context, pkcs8 []byte) error {
-	token, id, err := p.keys.hsmAndWrappingKey(ctx)
-	if err != nil {
-		return err
-	}
-	var wrapped hsm.WrappedKey
-	switch importer, canImport := token.(hsm.KeyImporter); {
-	case !p.imported:
-		wrapped, err = token.GenerateWrapped(ctx, id, p.spec.Algorithm)
-	case canImport:
-		wrapped, err = importer.ImportWrapped(ctx, id, p.spec.Algorithm, pkcs8)
-	default:
-		err = hsm.ErrMechanism
-	}
+	wrapped, err := p.keys.hardware.Wrap(ctx, p.spec.Algorithm, pkcs8)
 	if errors.Is(err, hsm.ErrMechanism) {
 		return fmt.Errorf("%w: %w; choose custody \"sealed\", or another algorithm", ErrCustodyUnsupported, err)
 	}
@@ -134,11 +122,8 @@ func (p Pair) sign(ctx context.Context, input []byte) ([]byte, error) {
 		}
 		return private.Sign(rand.Reader, input, p.spec.Scheme().Options())
 	}
-	token, id, err := p.keys.hsmAndWrappingKey(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return token.SignWrapped(ctx, id, hsm.WrappedKey{Algorithm: p.spec.Algorithm, Public: p.public, Blob: p.material.Reveal(), SaltLength: p.saltLength}, input)
+	wrapped := hsm.WrappedKey{Algorithm: p.spec.Algorithm, Public: p.public, Blob: p.material.Reveal(), SaltLength: p.saltLength}
+	return p.keys.hardware.Sign(ctx, wrapped, input)
 }
 
 // parse returns the private key of custody "sealed".

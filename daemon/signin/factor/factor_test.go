@@ -107,7 +107,7 @@ func TestInvalidResponsesOfKeysAreRefused(t *testing.T) {
 	f.want("create a keyring", err, nil)
 	holder := &keyring.Holder{}
 	holder.Set(ring)
-	otherCluster := factor.New(f.db, holder, func() time.Time { return f.now })
+	otherCluster := factor.New(f.db, holder.Derive, func() time.Time { return f.now })
 	f.want("another cluster", errorOf(otherCluster.Prove(t.Context(), f.sign(key), purpose)), factor.ErrRefused)
 
 	late := f.sign(key)

@@ -27,11 +27,10 @@ func (e noProofError) AddDetails(info *warderv1.ErrorInfo) {
 }
 
 func (s *Store) nonceAt(issued int64) ([]byte, error) {
-	ring, err := s.holder.Keyring()
+	key, err := s.derive("factor nonces")
 	if err != nil {
 		return nil, err
 	}
-	key := ring.Derive("factor nonces")
 	nonce := binary.BigEndian.AppendUint64(nil, uint64(issued))
 	mac := hmac.New(sha256.New, key[:])
 	mac.Write(nonce)

@@ -36,7 +36,7 @@ func newFixture(t testing.TB) *fixture {
 	db, log := keystoretest.Open(t)
 	f := &fixture{t: t, db: db, now: time.Unix(1_000_000_020, 0)}
 	clock := func() time.Time { return f.now }
-	f.Store, f.registry = factor.New(db, log.Keys(), clock), registry.New(db, clock, nil)
+	f.Store, f.registry = factor.New(db, log.Keys().Derive, clock), registry.New(db, clock, nil)
 	for _, operator := range []identity.Principal{alice, bob} {
 		f.want("create an operator", errorOf(f.registry.Create(t.Context(), operator, nil)), nil)
 	}

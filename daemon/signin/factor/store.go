@@ -52,13 +52,13 @@ type Info struct {
 // Store holds the factors of all operators. It is safe for concurrent use.
 type Store struct {
 	db     *kv.DB
-	holder *keyring.Holder
+	derive keyring.DeriveFunc
 	clock  func() time.Time
 }
 
 // New returns the factors that are stored in db.
-func New(db *kv.DB, holder *keyring.Holder, clock func() time.Time) *Store {
-	return &Store{db: db, holder: holder, clock: clock}
+func New(db *kv.DB, derive keyring.DeriveFunc, clock func() time.Time) *Store {
+	return &Store{db: db, derive: derive, clock: clock}
 }
 
 // List returns an operator's factors, the oldest first.

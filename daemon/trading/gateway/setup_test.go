@@ -98,7 +98,9 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 	n.now = time.Now()
 	n.credential = credential.Handle{Namespace: identity.MustName("default"), Name: identity.MustName(profileName)}
 	n.access = accesstest.New(t, func(error) string { return "refused" })
-	n.leases = lease.New(lease.Config{Holder: n.access.Log.Keys(), Revocations: n.access.Tokens, Identities: n.access.Registry, Clock: time.Now})
+	n.leases = lease.New(lease.Config{
+		Derive: n.access.Log.Keys().Derive, Revocations: n.access.Tokens, Identities: n.access.Registry, Clock: time.Now,
+	})
 	if err := n.access.Register(leased.New(accesstest.FakeAuthenticator{}, n.leases)); err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,9 @@ func newCluster(t testing.TB) *cluster {
 	if c.profiles, err = catalog.Builtin(); err != nil {
 		t.Fatal(err)
 	}
-	c.Service = lease.New(lease.Config{DB: db, Holder: log.Keys(), Revocations: c.tokens, Identities: c.identities, Clock: clock})
+	c.Service = lease.New(lease.Config{
+		DB: db, Derive: log.Keys().Derive, Revocations: c.tokens, Identities: c.identities, Clock: clock,
+	})
 	return c
 }
 

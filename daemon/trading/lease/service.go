@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -47,7 +48,7 @@ const (
 // Config configures a Service. Every field is required.
 type Config struct {
 	DB     *kv.DB
-	Holder *keyring.Holder
+	Derive keyring.DeriveFunc
 	// Revocations stores which leases are revoked, together with revoked tokens.
 	Revocations *token.Service
 	Identities  token.Identities
@@ -69,11 +70,13 @@ func New(cfg Config) *Service { return &Service{cfg: cfg} }
 
 // keys derives the keys of all leases from the keyring. It returns [keyring.ErrSealed] on a sealed node.
 func (s *Service) keys() (*keys, error) {
-	ring, err := s.cfg.Holder.Keyring()
-	if err != nil {
+	claims, claimsErr := s.cfg.Derive("lease claims")
+	secrets, secretsErr := s.cfg.Derive("lease secrets")
+	renewals, err := s.cfg.Derive("lease renewals")
+	if err := cmp.Or(claimsErr, secretsErr, err); err != nil {
 		return nil, err
 	}
-	return &keys{claims: ring.Derive("lease claims"), secrets: ring.Derive("lease secrets"), renewals: ring.Derive("lease renewals")}, nil
+	return &keys{claims: claims, secrets: secrets, renewals: renewals}, nil
 }
 
 // Request describes a lease to issue.

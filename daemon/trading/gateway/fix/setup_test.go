@@ -92,7 +92,9 @@ func newNodeFor(t testing.TB, setting, version string) *node {
 	t.Helper()
 	profiles, bot := must(catalog.Builtin()), accesstest.CallerNamed(identity.Workload, "default", "bot")
 	n := &node{t: t, version: version, access: accesstest.New(t, func(error) string { return "refused" }), dialed: make(chan net.Conn, 1), prices: &slowPrices{}}
-	leases := lease.New(lease.Config{Holder: n.access.Log.Keys(), Revocations: n.access.Tokens, Identities: n.access.Registry, Clock: time.Now})
+	leases := lease.New(lease.Config{
+		Derive: n.access.Log.Keys().Derive, Revocations: n.access.Tokens, Identities: n.access.Registry, Clock: time.Now,
+	})
 	if err := n.access.Register(leased.New(accesstest.FakeAuthenticator{}, leases)); err != nil {
 		t.Fatal(err)
 	}

@@ -63,7 +63,9 @@ func New(t *testing.T, profile string, values credential.Values, prices risk.Mar
 	check(t, err)
 	n.profile, err = n.Profiles.Get(profile)
 	check(t, err)
-	n.Leases = lease.New(lease.Config{Holder: n.access.Log.Keys(), Revocations: n.access.Tokens, Identities: n.access.Registry, Clock: time.Now})
+	n.Leases = lease.New(lease.Config{
+		Derive: n.access.Log.Keys().Derive, Revocations: n.access.Tokens, Identities: n.access.Registry, Clock: time.Now,
+	})
 	check(t, n.access.Register(leased.New(accesstest.FakeAuthenticator{}, n.Leases)))
 	n.access.PutPolicy(t, "default", `permit (principal, action, resource);`)
 	n.Bot, err = n.access.Registry.Create(t.Context(), bot().Principal, nil)
