@@ -80,7 +80,7 @@ func NewClusterService(
 		},
 		"RotateData": {
 			Action: policy.ClusterRotateData, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
-			Judge: access.Neutral,
+			Judge: access.Neutral, JudgedFields: 1,
 		},
 		"GetRotation": {
 			Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget,

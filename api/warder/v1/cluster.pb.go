@@ -1109,7 +1109,10 @@ func (x *RotateRootResponse) GetWarnings() []string {
 }
 
 type RotateDataRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Keeps the changes before the rotation's end out of all later backups, and lets nodes erase them without waiting for a backup.
+	// No moment between the last backup and the next one can then be restored.
+	SkipBackup    bool `protobuf:"varint,1,opt,name=skip_backup,json=skipBackup,proto3" json:"skip_backup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1142,6 +1145,13 @@ func (x *RotateDataRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use RotateDataRequest.ProtoReflect.Descriptor instead.
 func (*RotateDataRequest) Descriptor() ([]byte, []int) {
 	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *RotateDataRequest) GetSkipBackup() bool {
+	if x != nil {
+		return x.SkipBackup
+	}
+	return false
 }
 
 type RotateDataResponse struct {
@@ -1467,8 +1477,13 @@ type RotationStatus struct {
 	WaitingIdentities []*Principal `protobuf:"bytes,10,rep,name=waiting_identities,json=waitingIdentities,proto3" json:"waiting_identities,omitempty"`
 	// The number of such identities that are not in the list.
 	MoreWaitingIdentities uint32 `protobuf:"varint,11,opt,name=more_waiting_identities,json=moreWaitingIdentities,proto3" json:"more_waiting_identities,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	// After a data rotation: the nodes whose files may still have earlier keyrings. GetRotation sets this field and the next only if
+	// the request has a rotation_id, because it must ask every node.
+	UnerasedNodes []string `protobuf:"bytes,12,rep,name=unerased_nodes,json=unerasedNodes,proto3" json:"unerased_nodes,omitempty"`
+	// What the erasure of these files still needs, and which moments it makes unrestorable.
+	Warnings      []string `protobuf:"bytes,13,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotationStatus) Reset() {
@@ -1578,6 +1593,20 @@ func (x *RotationStatus) GetMoreWaitingIdentities() uint32 {
 	return 0
 }
 
+func (x *RotationStatus) GetUnerasedNodes() []string {
+	if x != nil {
+		return x.UnerasedNodes
+	}
+	return nil
+}
+
+func (x *RotationStatus) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 var File_warder_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_warder_v1_cluster_proto_rawDesc = "" +
@@ -1657,8 +1686,10 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\x11accept_weaker_key\x18\x02 \x01(\bR\x0facceptWeakerKey\"g\n" +
 	"\x12RotateRootResponse\x125\n" +
 	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x13\n" +
-	"\x11RotateDataRequest\"K\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"4\n" +
+	"\x11RotateDataRequest\x12\x1f\n" +
+	"\vskip_backup\x18\x01 \x01(\bR\n" +
+	"skipBackup\"K\n" +
 	"\x12RotateDataResponse\x125\n" +
 	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x18\n" +
 	"\x16RotateAuthorityRequest\"P\n" +
@@ -1672,7 +1703,7 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"rotationId\x125\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x17.warder.v1.RotationKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\"L\n" +
 	"\x13GetRotationResponse\x125\n" +
-	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\xd3\x03\n" +
+	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x96\x04\n" +
 	"\x0eRotationStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x17.warder.v1.RotationKindR\x04kind\x12.\n" +
@@ -1688,7 +1719,9 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\x06detail\x18\t \x01(\tR\x06detail\x12C\n" +
 	"\x12waiting_identities\x18\n" +
 	" \x03(\v2\x14.warder.v1.PrincipalR\x11waitingIdentities\x126\n" +
-	"\x17more_waiting_identities\x18\v \x01(\rR\x15moreWaitingIdentities*\x9a\x01\n" +
+	"\x17more_waiting_identities\x18\v \x01(\rR\x15moreWaitingIdentities\x12%\n" +
+	"\x0eunerased_nodes\x18\f \x03(\tR\runerasedNodes\x12\x1a\n" +
+	"\bwarnings\x18\r \x03(\tR\bwarnings*\x9a\x01\n" +
 	"\bNodeRole\x12\x19\n" +
 	"\x15NODE_ROLE_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10NODE_ROLE_LEADER\x10\x01\x12\x16\n" +
