@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
+	walfs "github.com/hashicorp/raft-wal/fs"
+	"github.com/hashicorp/raft-wal/segment"
 
 	"warder/internal/format"
 	"warder/internal/wait"
@@ -27,6 +29,7 @@ const (
 type Log struct {
 	dir   string
 	wal   *wal.WAL
+	tail  tailObserver
 	mark  *lastIndexMark
 	cache entryCache
 
@@ -59,7 +62,8 @@ func openLog(dir string, create bool, cfg Config) (*Log, error) {
 	l := &Log{dir: dir, mark: mark, onFailure: cfg.OnFailure,
 		markOutdated: make(chan struct{}, 1), stop: make(chan struct{})}
 	l.last.Store(&position{})
-	if l.wal, err = openWAL(dir, cmp.Or(cfg.SegmentBytes, segmentBytes)); err != nil {
+	l.tail.SegmentFiler = segment.NewFiler(dir, walfs.New())
+	if l.wal, err = openWAL(dir, &l.tail, cmp.Or(cfg.SegmentBytes, segmentBytes)); err != nil {
 		return nil, errors.Join(err, mark.close())
 	}
 	if err := recoverAsDamaged(dir, l.verifyEntries); err != nil {
@@ -69,9 +73,9 @@ func openLog(dir string, create bool, cfg Config) (*Log, error) {
 	return l, nil
 }
 
-func openWAL(dir string, size int) (log *wal.WAL, err error) {
+func openWAL(dir string, files *tailObserver, size int) (log *wal.WAL, err error) {
 	err = recoverAsDamaged(dir, func() error {
-		log, err = wal.Open(dir, wal.WithMetaStore(newMetaStore(dir)),
+		log, err = wal.Open(dir, wal.WithMetaStore(newMetaStore(dir)), wal.WithSegmentFiler(files),
 			wal.WithSegmentSize(size), wal.WithLogger(hclog.NewNullLogger()))
 		return err
 	})

@@ -28,6 +28,8 @@ const (
 	kindStable = 2 // term and vote
 	// KindEligibility is the kind of the file in which package cluster records whether a node may take part in elections.
 	KindEligibility = 3
+	// KindErasure is the kind of the file in which a node records which entries it must erase, and which it has erased.
+	KindErasure = 4
 )
 
 // damagedError returns an error that wraps ErrDamaged.

@@ -35,6 +35,9 @@ func Open(cfg Config) (*Store, error) {
 		cfg.OnFailure = cfg.Failed
 	}
 	dir := filepath.Join(cfg.Dir, "log")
+	if err := finishRewrite(dir); err != nil {
+		return nil, err
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -52,7 +55,7 @@ func Open(cfg Config) (*Store, error) {
 	if create && len(s.Stable.values) > 0 {
 		return nil, damagedError(dir, "the log is missing, but there is %s", s.Stable.path)
 	}
-	if s.Log, err = openLog(dir, create, cfg); err != nil {
+	if s.Log, err = openWritableLog(dir, create, cfg); err != nil {
 		return nil, err
 	}
 	if err := s.checkNoGap(); err != nil {
