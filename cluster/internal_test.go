@@ -152,9 +152,10 @@ func TestFindDivergence(t *testing.T) {
 		"at different indexes":              {map[string]memberState{"a": at(5, 1), "b": at(6, 2), "c": at(7, 3)}, 0, "", false},
 		"one differs":                       {map[string]memberState{"a": at(5, 1), "b": at(5, 1), "c": at(5, 2)}, 5, "c", true},
 		"one differs, one does not respond": {map[string]memberState{"a": at(5, 1), "c": at(5, 2)}, 5, "", false},
+		"a standby breaks no tie":           {map[string]memberState{"a": at(5, 1), "b": at(5, 2), "standby": at(5, 2)}, 5, "", false},
 		"two against two":                   {map[string]memberState{"a": at(5, 1), "b": at(5, 1), "c": at(5, 2), "d": at(5, 2)}, 5, "", false},
 	} {
-		index, minority, decided := findDivergence(row.states, max(3, len(row.states)))
+		index, minority, decided := findDivergence(row.states, []string{"a", "b", "c", "d"}[:max(3, len(row.states))])
 		if index != row.index || decided != row.decided || row.minority != "" && (len(minority) != 1 || minority[0] != row.minority) {
 			t.Errorf("%s: got %d, %v, %v", name, index, minority, decided)
 		}

@@ -201,6 +201,9 @@ func (n *Node) stepDownAsLeader() error {
 	if n.countVoters() < 2 {
 		return fmt.Errorf("step down: %w", ErrLastVoter)
 	}
+	if err := n.awaitLogCommitted(); err != nil {
+		return fmt.Errorf("step down: %w", err)
+	}
 	if !n.beginRaftCall() {
 		return ErrNoLeader
 	}

@@ -161,7 +161,11 @@ func (n *Node) apply(data []byte) (logPosition, [][]byte, error) {
 		return logPosition{}, nil, ErrNoLeader
 	}
 	defer n.raftCalls.Done()
-	return awaitResult(n.raft.Apply(data, enqueueTimeout))
+	at, results, err := awaitResult(n.raft.Apply(data, enqueueTimeout))
+	if errors.Is(err, ErrNoLeader) {
+		n.transport.replication.refused.Store(true)
+	}
+	return at, results, err
 }
 
 // beginRaftCall returns false if the node is stopping. Otherwise the caller must call raftCalls.Done when its Raft future is

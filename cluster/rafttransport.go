@@ -80,7 +80,7 @@ func (a raftAddr) String() string { return string(a) }
 
 func (s *raftStreams) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	if s.isMuted() {
-		return nil, errors.New("this node sends no Raft messages while it stops, or while its disk hangs")
+		return nil, errors.New("this node sends no Raft messages while it stops, hangs, or gives way to another leader")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -157,6 +157,8 @@ type raftTransport struct {
 	retention      *retention
 	members        atomic.Pointer[raft.Raft] // nil until Raft has started
 	snapshotEnd    atomic.Pointer[raft.Log]  // see installSnapshot; usually nil
+	replication    replication
+	heartbeats     chan *raft.AppendEntriesRequest // see handleHeartbeat; capacity 1
 	incoming       chan raft.RPC
 	stop           chan struct{}
 	once           sync.Once
@@ -170,7 +172,7 @@ var (
 
 func (n *Node) newRaftTransport(logger hclog.Logger) *raftTransport {
 	t := &raftTransport{stable: n.store.Stable, eligibility: n.eligibility, duplicateCheck: n.duplicateCheck, retention: n.retention,
-		incoming: make(chan raft.RPC), stop: make(chan struct{}),
+		heartbeats: make(chan *raft.AppendEntriesRequest, 1), incoming: make(chan raft.RPC), stop: make(chan struct{}),
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: n.streams, MaxPool: 3, Timeout: raftTimeout, Logger: logger, MsgpackUseNewTimeFormat: true,
 			// A value of 1 disables pipelining, which can hang forever in raft v1.7.3 (see DESIGN.md).
@@ -181,15 +183,6 @@ func (n *Node) newRaftTransport(logger hclog.Logger) *raftTransport {
 
 func (t *raftTransport) Consumer() <-chan raft.RPC { return t.incoming }
 
-// SetHeartbeatHandler also filters heartbeats, because they do not pass through filterIncoming.
-func (t *raftTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
-	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
-		if !refuseOldGeneration(rpc, t.stable) {
-			handle(rpc)
-		}
-	})
-}
-
 // filterIncoming passes messages from other members to Raft. It refuses those of an earlier generation, and those about elections while
 // this node is ineligible.
 func (t *raftTransport) filterIncoming() {
@@ -197,6 +190,8 @@ func (t *raftTransport) filterIncoming() {
 		select {
 		case <-t.stop:
 			return
+		case heartbeat := <-t.heartbeats:
+			t.injectAppendEntries(heartbeat)
 		case rpc := <-t.NetworkTransport.Consumer():
 			if refuseOldGeneration(rpc, t.stable) {
 				continue
@@ -268,7 +263,14 @@ func (t *raftTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddre
 // AppendEntries drops the response if the member's address has changed meanwhile, so that Raft sends the message again. Otherwise
 // raft v1.7.3 would read the member's record without its lock (updateLastAppended), which is a data race with that change.
 func (t *raftTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse) error {
+	hasEntries := len(request.Entries) > 0
+	if hasEntries {
+		defer t.replication.trackMessage()()
+	}
 	err := t.NetworkTransport.AppendEntries(id, target, request, response)
+	if hasEntries && err == nil && response.Success {
+		t.replication.delivered.Add(1)
+	}
 	hasMoved := func(s raft.Server) bool { return s.ID == id && s.Address != target }
 	if r := t.members.Load(); err == nil && r != nil && slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, hasMoved) {
 		return fmt.Errorf("node %s has a new address", id)
@@ -279,6 +281,7 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, target raft.ServerAddres
 // InstallSnapshot keeps the entries after the snapshot, even if the member has not reported its state yet.
 func (t *raftTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, request *raft.InstallSnapshotRequest, response *raft.InstallSnapshotResponse, data io.Reader) error {
 	t.retention.recordSnapshot(string(id), request.LastLogIndex)
+	defer t.replication.trackMessage()()
 	return t.NetworkTransport.InstallSnapshot(id, target, request, response, data)
 }
 

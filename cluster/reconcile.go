@@ -87,7 +87,7 @@ func (n *Node) confirmDemotion(ctx context.Context, id string, incarnation [16]b
 
 // compareStates checks whether the members' states differ, and stops the members whose state differs from that of the majority.
 func (n *Node) compareStates(ctx context.Context, states map[string]memberState) {
-	index, minority, decided := findDivergence(states, n.countVoters())
+	index, minority, decided := findDivergence(states, n.voters())
 	if index == 0 {
 		return
 	}
@@ -108,8 +108,8 @@ func (n *Node) compareStates(ctx context.Context, states map[string]memberState)
 }
 
 // findDivergence returns the lowest index at which the members' state hashes differ, or 0. minority is all members outside the
-// largest group with the same hash at this index. decided reports whether the largest group is a majority of the voters.
-func findDivergence(states map[string]memberState, voters int) (index uint64, minority []string, decided bool) {
+// group that has the same hash at this index, and the most voters. decided reports whether that group has a majority of the voters.
+func findDivergence(states map[string]memberState, voters []string) (index uint64, minority []string, decided bool) {
 	at := map[uint64]map[[32]byte][]string{} // index -> hash -> members
 	for id, state := range states {
 		for _, one := range state.samples {
@@ -130,10 +130,13 @@ func findDivergence(states map[string]memberState, voters int) (index uint64, mi
 		return 0, nil, false
 	}
 	groups := slices.Collect(maps.Values(at[index]))
-	largest := slices.MaxFunc(groups, func(a, b []string) int { return cmp.Compare(len(a), len(b)) })
+	votes := func(group []string) int {
+		return len(slices.DeleteFunc(slices.Clone(group), func(id string) bool { return !slices.Contains(voters, id) }))
+	}
+	largest := slices.MaxFunc(groups, func(a, b []string) int { return cmp.Compare(votes(a), votes(b)) })
 	minority = slices.DeleteFunc(slices.Concat(groups...), func(id string) bool { return slices.Contains(largest, id) })
 	slices.Sort(minority)
-	return index, minority, 2*len(largest) > voters
+	return index, minority, 2*votes(largest) > len(voters)
 }
 
 // handleDiverged stops this node, if the request comes from the leader.

@@ -27,7 +27,7 @@ func (n *Node) Run(ctx context.Context) error {
 	defer stopTasks()
 	for _, task := range []func(context.Context){
 		n.watchForDuplicateNode, n.storeOwnAddress, n.watchLeader, n.pollState, n.takeSnapshots, n.reconcileMembers, n.runPeriodicBarriers, n.watchClocks,
-		n.storeTimes, n.storeContacts,
+		n.storeTimes, n.storeContacts, n.watchStalls,
 	} {
 		n.tasks.Go(func() { task(tasksCtx) })
 	}
@@ -181,14 +181,13 @@ func (n *Node) disconnectFormerLeader(ctx context.Context, former string) {
 	}
 }
 
-// pollState regularly checks what raft does not report: whether this node may take part in elections again, whether its disk
-// hangs, and which members were removed.
+// pollState regularly checks what raft does not report: whether this node may take part in elections again, and
+// which members were removed.
 func (n *Node) pollState(ctx context.Context) {
 	for sleep(ctx, pollInterval) {
 		if err := n.restoreEligibility(); err != nil {
 			n.fail(err)
 		}
-		n.muteRaftIfStalled()
 		n.disconnectRemoved()
 	}
 }
@@ -228,24 +227,6 @@ func (n *Node) isSnapshotDue(growth uint64) bool {
 	}
 	saved, err := n.store.Snapshots.List()
 	return err != nil || len(saved) == 0 || growth > uint64(saved[0].Size)/4
-}
-
-// muteRaftIfStalled stops Raft's messages to other members while a write or the machine hangs. Otherwise Raft would continue to
-// send heartbeats, and the others would not elect a leader that works.
-func (n *Node) muteRaftIfStalled() {
-	hangingFor := n.store.Log.CurrentWriteDuration()
-	if since := n.fsm.applyingSince.Load(); since != nil {
-		hangingFor = max(hangingFor, time.Since(*since))
-	}
-	stalled, muted := hangingFor > n.cfg.Timing.Stall, n.streams.isMuted()
-	switch {
-	case stalled && !muted:
-		n.logger.Error("the disk or the state machine does not respond: this node sends no Raft messages until it does", "for", hangingFor)
-		n.streams.setMuted(true)
-	case !stalled && muted:
-		n.logger.Info("the disk or the state machine responds again")
-		n.streams.setMuted(false)
-	}
 }
 
 // disconnectRemoved closes the connections to members that were removed.

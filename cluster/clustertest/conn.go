@@ -136,7 +136,7 @@ func (c *conn) Write(b []byte) (int, error) {
 		case <-c.out.ended:
 		}
 	}
-	if c.network.isBlocked(c.from, c.to) {
+	if c.network.isBlocked(c.from, c.to) || c.network.isTooLarge(c.from, len(b)) {
 		c.out.loseData()
 	}
 	if c.out.hasLostData() {

@@ -20,11 +20,13 @@ type Network struct {
 	conns   map[*conn]struct{}
 	delayOf func() time.Duration
 	rates   map[string]int // bytes per second of each stream to a node
+	largest map[string]int // bytes of the largest write that a node can send
 }
 
 // NewNetwork returns a network without nodes.
 func NewNetwork() *Network {
-	return &Network{nodes: map[string]*endpoint{}, blocked: map[[2]string]bool{}, conns: map[*conn]struct{}{}, rates: map[string]int{}}
+	return &Network{nodes: map[string]*endpoint{}, blocked: map[[2]string]bool{}, conns: map[*conn]struct{}{}, rates: map[string]int{},
+		largest: map[string]int{}}
 }
 
 // Delay delays each write to a stream by a random time up to limit. The seed determines the times.
@@ -71,6 +73,20 @@ func (f *Network) Block(from, to string) {
 	f.blocked[[2]string{from, to}] = true
 }
 
+// DropLargeWrites drops a node's writes of more than size bytes, and the rest of their streams, like a link with a wrong MTU.
+func (f *Network) DropLargeWrites(from string, size int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.largest[from] = size
+}
+
+func (f *Network) isTooLarge(from string, size int) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	largest, isLimited := f.largest[from]
+	return isLimited && size > largest
+}
+
 // Partition limits communication to nodes of the same group.
 func (f *Network) Partition(groups ...[]string) {
 	group := map[string]int{}
@@ -88,11 +104,12 @@ func (f *Network) Partition(groups ...[]string) {
 	}
 }
 
-// Heal ends all effects of Block and Partition. It closes streams that have lost data.
+// Heal ends all effects of Block, DropLargeWrites and Partition. It closes streams that have lost data.
 func (f *Network) Heal() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	clear(f.blocked)
+	clear(f.largest)
 	for c := range f.conns {
 		if c.out.hasLostData() || c.in.hasLostData() {
 			c.in.close()
