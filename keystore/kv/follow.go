@@ -13,12 +13,12 @@ const maxFollowedChanges = 1 << 14
 // must close it.
 type Follower struct {
 	*Watcher
-	db     *DB
-	prefix Key
+	db       *DB
+	prefixes []Key
 
-	mu      sync.Mutex          // guards the fields below
-	path    string              // the blinded prefix; set before changed
-	changed map[Target]struct{} // since the last CatchUp; nil if anything may have changed
+	mu      sync.Mutex     // guards the fields below
+	paths   []string       // the blinded prefixes; set before changed
+	changed map[Target]Key // since the last CatchUp, with their prefixes; nil if anything may have changed
 }
 
 // Change is the present state of a record that may have changed.
@@ -28,9 +28,12 @@ type Change struct {
 }
 
 // Follow returns a follower of the records below a prefix. Its first [Follower.CatchUp] reads them all.
-func (db *DB) Follow(prefix Key) *Follower {
-	f := &Follower{db: db, prefix: prefix}
-	f.Watcher = db.watch(db.below(prefix), f.record)
+func (db *DB) Follow(prefix Key) *Follower { return db.FollowAll(prefix) }
+
+// FollowAll is like [DB.Follow] for several prefixes, of which none may be below another.
+func (db *DB) FollowAll(prefixes ...Key) *Follower {
+	f := &Follower{db: db, prefixes: prefixes}
+	f.Watcher = db.watch(db.below(prefixes...), f.record)
 	return f
 }
 
@@ -38,8 +41,10 @@ func (f *Follower) record(touched []Target) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, t := range touched {
-		if f.changed != nil && t.Space == SpaceRecord && len(t.Path) > len(f.path) && strings.HasPrefix(t.Path, f.path) {
-			f.changed[t] = struct{}{}
+		for i, path := range f.paths {
+			if f.changed != nil && t.Space == SpaceRecord && len(t.Path) > len(path) && strings.HasPrefix(t.Path, path) {
+				f.changed[t] = f.prefixes[i]
+			}
 		}
 	}
 	if touched == nil || len(f.changed) > maxFollowedChanges {
@@ -62,20 +67,23 @@ func (f *Follower) CatchUp(ctx context.Context, reset func(), visit func(*Tx, Ch
 	if err != nil {
 		return err
 	}
-	path := blind(ring, f.prefix)
+	paths := make([]string, len(f.prefixes))
+	for i, prefix := range f.prefixes {
+		paths[i] = blind(ring, prefix)
+	}
 	f.mu.Lock()
 	changed := f.changed
-	f.path, f.changed = path, map[Target]struct{}{}
+	f.paths, f.changed = paths, map[Target]Key{}
 	f.mu.Unlock()
 	return f.db.View(context.WithoutCancel(ctx), func(tx *Tx) error { // a caller that gives up must not make the next one read everything
 		if tx.ring == nil {
 			return tx.sealed
 		}
-		visitRow := func(t Target, r row) error {
+		visitRow := func(prefix Key, t Target, r row) error {
 			if r == nil {
 				return visit(tx, Change{Target: t})
 			}
-			item, _, err := tx.item(f.prefix, t, r)
+			item, _, err := tx.item(prefix, t, r)
 			if err != nil {
 				return err
 			}
@@ -83,18 +91,23 @@ func (f *Follower) CatchUp(ctx context.Context, reset func(), visit func(*Tx, Ch
 		}
 		if changed == nil {
 			reset()
-			start := Target{Space: SpaceRecord, Path: path}.rowKey()
-			return tx.view.each(start, start, func(key []byte, r row) error {
-				if len(key) == len(start) {
-					return nil // the record with the prefix itself as its key
+			for i, path := range paths {
+				start := Target{Space: SpaceRecord, Path: path}.rowKey()
+				err := tx.view.each(start, start, func(key []byte, r row) error {
+					if len(key) == len(start) {
+						return nil // the record with the prefix itself as its key
+					}
+					return visitRow(f.prefixes[i], Target{Space: SpaceRecord, Path: string(key[1:])}, r)
+				})
+				if err != nil {
+					return err
 				}
-				return visitRow(Target{Space: SpaceRecord, Path: string(key[1:])}, r)
-			})
+			}
 		}
-		for t := range changed {
+		for t, prefix := range changed {
 			r, err := tx.view.row(t)
 			if err == nil {
-				err = visitRow(t, r)
+				err = visitRow(prefix, t, r)
 			}
 			if err != nil {
 				return err

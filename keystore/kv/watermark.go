@@ -57,3 +57,29 @@ func (tx *Tx) Watermarks(prefix Key) iter.Seq2[[]byte, error] {
 		}
 	}
 }
+
+// ErrForgedWatermark means that a watermark has the data of another key or number.
+var ErrForgedWatermark = errors.New("a faulty member has stored a watermark whose data belongs to another key or number")
+
+// ReadWatermarks is like [Tx.Watermarks], but also checks the data, which the members do not protect. decode returns the key and the number
+// to which the data belongs. If these are not the watermark's, ReadWatermarks returns [ErrForgedWatermark].
+func (tx *Tx) ReadWatermarks(prefix Key, decode func(data []byte) (Key, uint64, error)) error {
+	t, err := tx.target(SpaceWatermark, prefix)
+	if err != nil {
+		return err
+	}
+	return tx.view.each(t.rowKey(), t.rowKey(), func(rowKey []byte, r row) error {
+		key, number, err := decode(bytes.Clone(r[16:]))
+		if err != nil {
+			return err
+		}
+		claimed, err := tx.target(SpaceWatermark, key)
+		if err != nil {
+			return err
+		}
+		if stored := binary.BigEndian.Uint64(r[8:]); stored != number || !bytes.Equal(claimed.rowKey(), rowKey) {
+			return fmt.Errorf("%w: it has the number %d, and the data of %q at %d", ErrForgedWatermark, stored, key.Parts(), number)
+		}
+		return nil
+	})
+}
