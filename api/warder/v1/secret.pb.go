@@ -793,8 +793,10 @@ type RestoreSecretResponse struct {
 	Source *CredentialVersion `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
 	// Until when the version that was active before can be restored. Absent if there was none.
 	RestorableUntil *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=restorable_until,json=restorableUntil,proto3" json:"restorable_until,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// For people: what has become of the deleted secret's source.
+	Warnings      []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreSecretResponse) Reset() {
@@ -844,6 +846,13 @@ func (x *RestoreSecretResponse) GetSource() *CredentialVersion {
 func (x *RestoreSecretResponse) GetRestorableUntil() *timestamppb.Timestamp {
 	if x != nil {
 		return x.RestorableUntil
+	}
+	return nil
+}
+
+func (x *RestoreSecretResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -1088,13 +1097,14 @@ const file_warder_v1_secret_proto_rawDesc = "" +
 	"\akept_id\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06keptId\x12$\n" +
 	"\vif_revision\x18\x05 \x01(\x04H\x00R\n" +
 	"ifRevision\x88\x01\x01B\x0e\n" +
-	"\f_if_revision\"\xcb\x01\n" +
+	"\f_if_revision\"\xe7\x01\n" +
 	"\x15RestoreSecretResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x124\n" +
 	"\x06source\x18\x02 \x01(\v2\x1c.warder.v1.CredentialVersionR\x06source\x12E\n" +
-	"\x10restorable_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\"\x1a\n" +
+	"\x10restorable_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\x12\x1a\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\x1a\n" +
 	"\x18GetRecoveryWindowRequest\"N\n" +
 	"\x19GetRecoveryWindowResponse\x121\n" +
 	"\x06window\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x06window\"a\n" +
