@@ -14,6 +14,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/problem"
 	"warder/keystore/kv"
 )
 
@@ -131,15 +132,15 @@ func currentLogOrigin(tx *kv.Tx, node string) (string, error) {
 
 // latestAnchor returns the latest anchor of a log, or nil if there is none.
 func latestAnchor(tx *kv.Tx, o verify.Origin) (*verify.Anchor, error) {
-	value, err := tx.Watermark(logKey(latestKind, o))
-	if errors.Is(err, kv.ErrNotFound) {
-		return nil, nil
+	_, err := tx.Watermark(logKey(latestKind, o)) // an update runs again if it changes
+	if err != nil && !errors.Is(err, kv.ErrNotFound) {
+		return nil, err
 	}
-	latest := new(verify.Anchor)
-	if err == nil {
-		err = latest.UnmarshalBinary(value)
+	latest, err := addLatestAnchors(tx, logKey(latestKind, o), nil)
+	if len(latest) == 0 {
+		return nil, err
 	}
-	return latest, err
+	return &latest[0], nil
 }
 
 // checkAnchorOrder returns an error if anchor a contradicts the stored anchor: if a is smaller, or has the same size but another root
@@ -224,19 +225,35 @@ func (s *AnchorStore) List(ctx context.Context, node string) (anchors []verify.A
 // addLatestAnchors adds each log's latest anchor to anchors if it is missing. It reads that anchor from a watermark, a record that can only advance.
 // An attacker who controls a node can delete stored anchors, but cannot delete a watermark.
 func addLatestAnchors(tx *kv.Tx, prefix kv.Key, anchors []verify.Anchor) ([]verify.Anchor, error) {
-	for value, err := range tx.Watermarks(prefix) {
+	err := readWatermarks(tx, prefix, func(value []byte) (kv.Key, uint64, error) {
 		var latest verify.Anchor
-		if err == nil {
-			err = latest.UnmarshalBinary(value)
+		if err := latest.UnmarshalBinary(value); err != nil {
+			return kv.Key{}, 0, err
 		}
-		if err != nil {
-			return nil, fmt.Errorf("read the latest audit log anchors: %w", err)
+		isLatest := func(a verify.Anchor) bool {
+			return a.Origin == latest.Origin && a.Size == latest.Size && a.Root == latest.Root
 		}
-		if !slices.ContainsFunc(anchors, func(a verify.Anchor) bool { return a.Origin == latest.Origin && a.Size == latest.Size }) {
+		if !slices.ContainsFunc(anchors, isLatest) {
 			anchors = append(anchors, latest)
 		}
+		return logKey(latestKind, latest.Origin), latest.Size, nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read the latest audit log anchors: %w", err)
 	}
 	return anchors, nil
+}
+
+// ErrForged means that a member has raised a watermark, but stored the data of a shorter or another log in it.
+var ErrForged = problem.Public(problem.IllegalState, "the cluster's record of an audit log is forged",
+	problem.Hint("treat this as a break-in at a node, and restore a backup from before it"))
+
+func readWatermarks(tx *kv.Tx, prefix kv.Key, decode func([]byte) (kv.Key, uint64, error)) error {
+	err := tx.ReadWatermarks(prefix, decode)
+	if errors.Is(err, kv.ErrForgedWatermark) {
+		return fmt.Errorf("%w: %w", ErrForged, err)
+	}
+	return err
 }
 
 // anchorsOf returns the anchors below a key prefix, sorted as in List.

@@ -22,6 +22,8 @@ func (s *AnchorStore) Run(ctx context.Context, log *Log, interval time.Duration,
 		case ctx.Err() != nil: // ignore err: the cancellation may have caused it
 		case errors.Is(err, verify.ErrRewritten), errors.Is(err, verify.ErrTruncated):
 			return log.fail(err)
+		case errors.Is(err, ErrForged):
+			logger.Error("cannot anchor the audit log: run \"warder audit verify\"", "error", err)
 		case err != nil:
 			pause = min(interval, anchorRetry)
 			logger.Debug("cannot anchor the audit log's checkpoint yet; will retry", "error", err)

@@ -45,15 +45,17 @@ func (s *AnchorStore) recordDeletion(ctx context.Context, log verify.Origin, d D
 // Deletions returns the latest deletion in each log of a node, or of all nodes if node is empty.
 func (s *AnchorStore) Deletions(ctx context.Context, node string) ([]Deletion, error) {
 	return kvread.View(ctx, s.db, func(tx *kv.Tx) (all []Deletion, _ error) {
-		for value, err := range tx.Watermarks(nodePrefix(deletedKind, node)) {
+		err := readWatermarks(tx, nodePrefix(deletedKind, node), func(value []byte) (kv.Key, uint64, error) {
 			var d Deletion
-			if err == nil {
-				err = json.Unmarshal(value, &d)
-			}
-			if err != nil {
-				return nil, fmt.Errorf("read the deletions in audit logs: %w", err)
+			if err := json.Unmarshal(value, &d); err != nil {
+				return kv.Key{}, 0, err
 			}
 			all = append(all, d)
+			origin, err := verify.ParseOrigin(d.Origin)
+			return logKey(deletedKind, origin), d.Entries, err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("read the deletions in audit logs: %w", err)
 		}
 		return all, nil
 	})
