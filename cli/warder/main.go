@@ -5,16 +5,21 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
 
 	"warder/cli"
+	"warder/cli/internal/process"
 	"warder/internal/gctuning"
 	"warder/internal/version"
 )
 
 func main() {
+	if err := process.ProtectMemory(); err != nil { // nearly every command holds a private key or a secret
+		fmt.Fprintln(os.Stderr, "warder: a core dump of this process could contain secrets: permit prctl in its sandbox:", err)
+	}
 	gctuning.RespectContainerLimit()
 	if os.Getenv("GOGC") == "" {
 		gctuning.Start(heapBudget())

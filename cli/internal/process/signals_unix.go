@@ -102,16 +102,15 @@ func listProcesses(variable string) (parents map[int]int, marked []int) {
 		return parents, nil
 	}
 	entries, _ := os.ReadDir("/proc") // as above
+	has := startedWith(variable)
 	for _, entry := range entries {
 		pid, err := strconv.Atoi(entry.Name())
 		if err != nil {
 			continue
 		}
 		stat, _ := os.ReadFile("/proc/" + entry.Name() + "/stat") // "PID (NAME) STATE PARENT …", see proc_pid_stat(5)
-		if add(pid, string(stat[bytes.LastIndexByte(stat, ')')+1:])) {
-			if variables, _ := os.ReadFile("/proc/" + entry.Name() + "/environ"); bytes.Contains(variables, []byte(variable)) {
-				marked = append(marked, pid)
-			}
+		if add(pid, string(stat[bytes.LastIndexByte(stat, ')')+1:])) && has(entry.Name()) {
+			marked = append(marked, pid)
 		}
 	}
 	return parents, marked

@@ -106,8 +106,6 @@ func init() {
 // AnyHas reports whether a running process was started with a variable, which is given as NAME=VALUE.
 func AnyHas(variable string) bool {
 	entries, _ := os.ReadDir("/proc") // otherwise no process is known
-	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
-		variables, _ := os.ReadFile("/proc/" + entry.Name() + "/environ")
-		return bytes.Contains(variables, []byte(variable))
-	})
+	has := startedWith(variable)
+	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return has(entry.Name()) })
 }

@@ -25,3 +25,8 @@ func AnyHas(string) bool { return false }
 
 // TieGroup does nothing on this system.
 func TieGroup(*exec.Cmd) (untie func()) { return func() {} }
+
+// ProtectMemory does nothing on this system.
+func ProtectMemory() error { return nil }
+
+func startedWith(string) func(pid string) bool { return func(string) bool { return false } }
