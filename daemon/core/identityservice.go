@@ -56,7 +56,7 @@ func NewIdentityService(identities *registry.Registry, authority *pki.Authority,
 		},
 		"EndSession": {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
 		"DisableIdentity": {
-			Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind,
+			Action: policy.IdentityUpdate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind,
 			Judge: judgeDisable, JudgedFields: 4,
 		},
 		"EnableIdentity": {
@@ -64,7 +64,7 @@ func NewIdentityService(identities *registry.Registry, authority *pki.Authority,
 			Judge: judgeEnable, JudgedFields: 4, ControlsIdentity: true, Asks: access.Asks{access.MayNeedElsewhere: {"device.set-state"}},
 		},
 		"RevokeIdentity": {
-			Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind,
+			Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind,
 			Judge: access.Interrupts("ends the identity's certificates, tokens and leases"), JudgedFields: 4,
 		},
 	}).ForWorkloads("CreateIdentity", "SetIdentityGroups", "DisableIdentity", "EnableIdentity").

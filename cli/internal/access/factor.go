@@ -18,8 +18,7 @@ import (
 
 func newFactorCmd(sess *session.Session) *cobra.Command {
 	administrative := func(cmd *cobra.Command) *cobra.Command {
-		cmd.Flags().String("socket", "", "call the node on this machine through its local socket, <data directory>/warder.sock; as root, this works without a certificate")
-		return sess.CompleteArg(cmd, "identity.read", identityNames)
+		return sess.CompleteArg(withOptionalSocket(cmd), "identity.read", identityNames)
 	}
 	return command.Parent("factor", "Manage the security keys and authenticator apps of operators",
 		command.Uses(session.AnonymousFlags, newFactorAddCmd(sess)),

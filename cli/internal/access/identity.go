@@ -27,11 +27,18 @@ func newIdentityCmd(sess *session.Session) *cobra.Command {
 		sess.CompleteArg(newIdentityShowCmd(sess), "identity.read", identityNames),
 		sess.CompleteArg(newIdentityGroupsCmd(sess), "identity.read", identityNames),
 		sess.CompleteArg(newIdentityIssueCmd(sess), "identity.read", identityNames),
-		sess.CompleteArg(newIdentityDisableCmd(sess), "identity.read", identityNames),
+		sess.CompleteArg(withOptionalSocket(newIdentityDisableCmd(sess)), "identity.read", identityNames),
 		sess.CompleteArg(newIdentityEnableCmd(sess), "identity.read", identityNames),
-		sess.CompleteArg(newIdentityRevokeCmd(sess), "identity.read", identityNames),
+		sess.CompleteArg(withOptionalSocket(newIdentityRevokeCmd(sess)), "identity.read", identityNames),
 		sess.CompleteArg(review.NewExposureCmd(sess), "identity.read", identityNames),
 	)
+}
+
+// withOptionalSocket lets root run a command on a node's socket.
+func withOptionalSocket(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().String("socket", "", "call the node on this machine through its local socket, <data directory>/warder.sock; "+
+		"as root, this works without a certificate")
+	return cmd
 }
 
 func optionalDuration(d time.Duration) *durationpb.Duration {

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
+	"warder/internal/connlimit"
 	"warder/keystore/kv"
 )
 
@@ -314,6 +315,9 @@ func (p *Pipeline) identifyCaller(ctx context.Context, g *Grant, evidence Eviden
 	}
 	method := p.methods[evidence.Method()]
 	caller, err := method.Authenticate(ctx, evidence)
+	if err == nil {
+		connlimit.MarkAuthenticated(ctx)
+	}
 	if caller.Method != "" {
 		caller.kind = method.Proves()
 		if caller.hasSignInFacts() {

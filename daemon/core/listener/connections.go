@@ -5,10 +5,10 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"sync"
 	"time"
 
 	"warder/daemon/core/ratelimit"
+	"warder/internal/connlimit"
 )
 
 // remoteNetwork returns the IP prefix whose limits apply to a remote ip:port. It returns the zero value for the Unix socket.
@@ -17,10 +17,10 @@ func remoteNetwork(address string) netip.Prefix {
 	return ratelimit.ClientSubnet(remote.Addr())
 }
 
-// limitedListener closes new connections while too many are open.
+// limitedListener closes new connections while too many are open, and none gives way.
 type limitedListener struct {
 	net.Listener
-	open   *ratelimit.Pool
+	open   *connlimit.Limiter
 	logger *slog.Logger
 }
 
@@ -31,12 +31,10 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		from := remoteNetwork(conn.RemoteAddr().String())
-		full := l.open.Acquire(from, 1)
-		if full == nil {
-			return &countedConn{Conn: conn, release: sync.OnceFunc(func() { l.open.Release(from, 1) })}, nil
+		if slot := l.open.Admit(conn); slot != nil {
+			return &countedConn{Conn: conn, slot: slot}, nil
 		}
-		l.logger.Debug("connection refused", "from", from, "error", full)
+		l.logger.Debug("connection refused, because too many are open", "from", conn.RemoteAddr())
 		_ = conn.Close() // nothing was written, so the error does not matter
 	}
 }
@@ -44,7 +42,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 // countedConn is a connection that counts against the connection limit until it is closed.
 type countedConn struct {
 	net.Conn
-	release func()
+	slot *connlimit.Slot
 }
 
 // NetConn returns the wrapped connection, so that the server can check its socket for a disconnect.
@@ -52,7 +50,7 @@ func (c *countedConn) NetConn() net.Conn { return c.Conn }
 
 // Close implements net.Conn.
 func (c *countedConn) Close() error {
-	c.release()
+	c.slot.Release()
 	return c.Conn.Close()
 }
 

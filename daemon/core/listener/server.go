@@ -18,6 +18,7 @@ import (
 
 	"warder/daemon/core/config"
 	"warder/daemon/core/ratelimit"
+	"warder/internal/connlimit"
 	"warder/internal/http1"
 	"warder/internal/sockets"
 )
@@ -126,6 +127,7 @@ func (s *Server) open() error {
 		}
 		server := s.newHTTPServer(s.cfg.Handler, memory)
 		server.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+			ctx = connlimit.WithSlot(ctx, conn.(*tls.Conn).NetConn().(*countedConn).slot)
 			return s.cfg.ConnContext(context.WithValue(http1.ConnContext(ctx, conn), connStartContextKey{}, s.cfg.Clock()), conn)
 		}
 		server.TLSConfig = &tls.Config{
@@ -165,8 +167,8 @@ func (s *Server) add(name string, inner net.Listener, server *http.Server) {
 	s.listeners = append(s.listeners, l)
 }
 
-func (s *Server) newConnectionPool() *ratelimit.Pool {
-	return ratelimit.NewPool("connection pool", int64(s.cfg.Limits.Connections), int64(s.cfg.Limits.ConnectionsPerAddress))
+func (s *Server) newConnectionPool() *connlimit.Limiter {
+	return connlimit.New(s.cfg.Limits.Connections, s.cfg.Limits.ConnectionsPerAddress)
 }
 
 func (s *Server) newMemoryPool() *ratelimit.Pool {
