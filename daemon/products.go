@@ -24,6 +24,7 @@ import (
 	"warder/daemon/core/token"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/devices"
+	"warder/daemon/devices/delegation"
 	"warder/daemon/secrets"
 	"warder/daemon/signin"
 	"warder/daemon/signin/authn/mtls"
@@ -62,7 +63,10 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		DB: db, Sessions: sessions, Audience: audience, PrivateNetworks: config.ParseNetworks(m.cfg.Issuers.PrivateNetworks), Leeway: m.cfg.ClockSkew, Clock: clock,
 		Network: m.program.Network,
 	})
-	tokens, err := token.New(token.Config{DB: db, Identities: identities, Issuer: audience, Leeway: m.cfg.ClockSkew, Clock: clock, CheckOrigin: issuers.CheckOrigin})
+	tokens, err := token.New(token.Config{
+		DB: db, Identities: identities, Issuer: audience, Leeway: m.cfg.ClockSkew, Clock: clock,
+		CheckOrigin: issuers.CheckOrigin, Delegators: delegation.Delegators,
+	})
 	if err != nil {
 		return err
 	}

@@ -101,8 +101,7 @@ func (s tokenService) InspectToken(ctx context.Context, _ *warderv1.InspectToken
 }
 
 func (s tokenService) RevokeToken(ctx context.Context, request *warderv1.RevokeTokenRequest) (*warderv1.RevokeTokenResponse, error) {
-	// The ID may be that of a lease, which outlives the revocation of a token.
-	if err := s.tokens.RevokeWithRetention(ctx, rpc.CallerOf(ctx).Principal, request.GetId(), token.MaxRetention); err != nil {
+	if err := s.tokens.Revoke(ctx, rpc.CallerOf(ctx).Principal, request.GetId()); err != nil {
 		return nil, err
 	}
 	owner, onlyWithin, err := RevocationCoverage(ctx, s.identities, request.GetId())

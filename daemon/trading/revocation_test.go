@@ -20,7 +20,7 @@ func TestRevocationOutlastsTheLongestLease(t *testing.T) {
 		s := newServer(t)
 		s.PutPolicy(t, "default", rpctest.PermitAll)
 		bot, lastSecond := accesstest.CallerNamed(identity.Workload, "default", "bot"), time.Now().Add(lease.MaxTTL-time.Second)
-		id := lease.ID(token.NewID(bot.Principal)).String()
+		id := lease.ID(token.NewID(token.Unmarked, bot.Principal)).String()
 		if response := s.Post(bot, method, fmt.Sprintf(`{"id":%q}`, id)); response.Code != http.StatusOK {
 			t.Fatalf("%s: %d %s", method, response.Code, response.Body)
 		}

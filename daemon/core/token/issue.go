@@ -54,7 +54,7 @@ func (s *Service) newClaims(request Request, now time.Time) (Claims, error) {
 	if err != nil {
 		return Claims{}, err
 	}
-	id := NewID(request.Subject.Principal)
+	id := NewID(Access, request.Subject.Principal)
 	claims := Claims{
 		Issuer: s.cfg.Issuer, Subject: request.Subject.Principal, Audience: s.cfg.Issuer,
 		IssuedAt: now.Unix(), NotBefore: now.Unix(), Expires: expires.Unix(), ID: hex.EncodeToString(id[:]),

@@ -88,20 +88,28 @@ func (s *Service) CheckRevoked(subject identity.Principal, id string) error {
 	if len(at.signers) == 0 { // without keys the node is sealed, and cannot read the revocations
 		return keyring.ErrSealed
 	}
-	if len(at.revoked) == 0 { // naming the scopes allocates memory
+	if at.marks == nil { // naming the scopes allocates memory
 		return nil
 	}
 	for _, scope := range revocationScopesFor(subject) {
-		if _, found := at.revoked[revocation{scope, id}]; found {
+		if _, found := at.marks.revoked.Load(revocation{scope, id}); found {
 			return ErrRevoked
 		}
 	}
 	return nil
 }
 
-// RevokedIDs returns the revoked IDs that can belong to tokens of a namespace's identities.
+// RevokedIDs returns the revoked IDs that can belong to delegated tokens of a namespace's identities.
 func (s *Service) RevokedIDs(namespace identity.Name) (ids []string) {
-	for revoked := range s.Current().revoked {
+	at := s.Current()
+	if at.marks == nil {
+		return nil
+	}
+	for key := range at.marks.revoked.Range {
+		revoked := key.(revocation)
+		if kindOf(revoked.id) == Access {
+			continue
+		}
 		owner, err := identity.ParsePrincipal(revoked.scope)
 		if revoked.scope == system || revoked.scope == namespace.String() || err == nil && owner.Namespace == namespace && isIDOf(revoked.id, owner) {
 			ids = append(ids, revoked.id)
@@ -113,26 +121,35 @@ func (s *Service) RevokedIDs(namespace identity.Name) (ids []string) {
 // system is the namespace whose operators can revoke the tokens of every namespace.
 const system = "system"
 
-// Revoke revokes a token on every node, if the principal may revoke it (see revocationScope). On this node the token is invalid
-// when Revoke returns.
-//
-// The revocation is kept until every token that was issued by now has expired, which takes at most MaxTTL. The caller cannot
-// give an expiry time, because the token would become valid again if that time were too early. A second revocation never
-// shortens the first, even if it comes from a node whose clock is slow.
-func (s *Service) Revoke(ctx context.Context, by identity.Principal, id string) error {
-	return s.RevokeWithRetention(ctx, by, id, MaxTTL)
-}
-
-// MaxRetention is how long a revocation must be kept if its ID may be that of a lease.
+// MaxRetention is how long the revocation of a lease and the mark of a deletion are kept. No lease may last longer.
 const MaxRetention = 30 * 24 * time.Hour
 
-// RevokeWithRetention revokes a token or a lease by its ID. The revocation is kept for lifetime, so the token or lease must expire within that time.
-func (s *Service) RevokeWithRetention(ctx context.Context, by identity.Principal, id string, lifetime time.Duration) error {
+// never is the expiry time of a revocation that is kept for good.
+var never = time.Date(9999, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// revocationExpiry returns until when a revocation that is made now is needed.
+func revocationExpiry(id string, now time.Time) time.Time {
+	switch kindOf(id) {
+	case Access:
+		return now.Add(MaxTTL)
+	case Delegated:
+		return never // what the token has signed still verifies after its expiry
+	default:
+		return now.Add(MaxRetention)
+	}
+}
+
+// Revoke revokes a token or lease on every node, if the principal may revoke it (see revocationScope). On this node the token is invalid
+// when Revoke returns.
+//
+// The ID's kind decides how long the revocation is kept. A second revocation never shortens the first, even if it comes from a node
+// whose clock is slow.
+func (s *Service) Revoke(ctx context.Context, by identity.Principal, id string) error {
 	if raw, err := hex.DecodeString(id); err != nil || len(raw) != 16 || hex.EncodeToString(raw) != id {
 		return fmt.Errorf("%w: an id must have 32 lower-case hexadecimal digits", ErrBadRequest)
 	}
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		key, ends := revokedKey(revocationScope(by), id), s.cfg.Clock().Add(lifetime)
+		key, ends := revokedKey(revocationScope(by), id), revocationExpiry(id, s.cfg.Clock())
 		text, _, err := tx.Get(key)
 		if errors.Is(err, kv.ErrNotFound) {
 			return putExpiry(tx, key, ends)
@@ -168,78 +185,10 @@ func parseExpiry(text []byte) (ends time.Time, err error) {
 	return ends, nil
 }
 
-// Sweep deletes expired records, and rotates old keys. It ignores errors, because the next sweep tries again.
-func (s *Service) Sweep(ctx context.Context) {
-	if len(s.Current().signers) == 0 {
-		return
-	}
-	bounded, cancel := context.WithTimeout(ctx, SweepInterval/2)
-	defer cancel()
-	_ = rotate(bounded, s.cfg.DB, s.cfg.Clock(), false)
-	_ = s.deleteAllExpired(bounded)
-}
-
-// keepExpired is how long a token's records are kept after its expiry time, by the clock of the node that deletes them. Each
-// node's clock is within maxLeeway of the majority's, so two clocks differ by at most 2*maxLeeway. Three delays add up:
-//   - The node that stored the expiry time may be behind the node that issued the token: 2*maxLeeway.
-//   - The node that deletes the records may be ahead of a node that verifies the token: 2*maxLeeway.
-//   - A verifying node accepts a token for maxLeeway after its expiry.
-const keepExpired = (2 + 2 + 1) * maxLeeway
-
-// maxDeletesPerTransaction is how many records one transaction of deleteAllExpired deletes.
-const maxDeletesPerTransaction = 512
-
-// deleteAllExpired deletes the revocations and use counters of tokens that no node accepts any more. It searches for them in a
-// read-only view, so that new revocations do not conflict with it, and checks each one again in the transaction that deletes
-// it.
-func (s *Service) deleteAllExpired(ctx context.Context) error {
-	limit := s.cfg.Clock().Add(-keepExpired)
-	var expired []kv.Key
-	err := s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		for _, prefix := range []kv.Key{revokedPrefix(), counterExpiryPrefix()} {
-			for item, err := range tx.Scan(prefix) {
-				if err != nil {
-					return err
-				}
-				if ends, err := parseExpiry(item.Value); err != nil {
-					return err
-				} else if ends.Before(limit) {
-					expired = append(expired, item.Key)
-				}
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return kvwrite.Each(ctx, s.cfg.DB, expired, maxDeletesPerTransaction, func(tx *kv.Tx, key kv.Key) error { return deleteExpired(tx, key, limit) })
-}
-
-// deleteExpired deletes the record at key if its token expired before limit. If the record is a use counter's expiry time, it deletes the counter too.
-func deleteExpired(tx *kv.Tx, key kv.Key, limit time.Time) error {
-	text, _, err := tx.Get(key)
-	if errors.Is(err, kv.ErrNotFound) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if ends, err := parseExpiry(text); err != nil || !ends.Before(limit) {
-		return err
-	}
-	tx.Delete(key)
-	if parts := key.Parts(); key.Under(counterExpiryPrefix()) {
-		tx.DropCounter(useCounterKey(parts[len(parts)-1]))
-	}
-	return nil
-}
-
 // FindRevocations reports the tokens and leases that were revoked between two states. It omits those that had expired by then.
 func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
 	err := later.EachChanged(revokedPrefix(), earlier, func(item kv.Item, _ []byte) error {
-		parts := item.Key.Parts()
-		report("token or lease "+parts[len(parts)-1], "was revoked")
+		report("token or lease "+idIn(item.Key), "was revoked")
 		return nil
 	})
 	return errors.Join(err, later.EachChanged(deletedPrefix(), earlier, func(item kv.Item, _ []byte) error {
@@ -254,8 +203,7 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, report func(object, change string)) error {
 	keys, err := kvwrite.CopyMissing(ctx, restored, other, revokedPrefix())
 	for _, key := range keys {
-		parts := key.Parts()
-		report("token or lease "+parts[len(parts)-1], "was revoked")
+		report("token or lease "+idIn(key), "was revoked")
 	}
 	return err
 }

@@ -185,7 +185,7 @@ func TestOneSweepDeletesEverythingExpired(t *testing.T) {
 	c := newCluster(t)
 	revoke := func(number int) {
 		t.Helper()
-		if err := c.service.Revoke(t.Context(), operator, fmt.Sprintf("%032x", number)); err != nil {
+		if err := c.service.Revoke(t.Context(), operator, fmt.Sprintf("%016x%x00000000", number, token.Access)); err != nil {
 			t.Error(err)
 		}
 	}

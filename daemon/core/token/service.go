@@ -21,7 +21,7 @@ type Identities interface {
 	Lookup(p identity.Principal) (registry.Identity, bool)
 }
 
-// Config configures a Service. All fields except Leeway are required.
+// Config configures a Service. All fields except Leeway and Delegators are required.
 type Config struct {
 	DB         *kv.DB
 	Identities Identities
@@ -33,18 +33,19 @@ type Config struct {
 	Clock  func() time.Time
 	// CheckOrigin returns ErrRevoked if the issuer was removed. It is called only for tokens with an origin.
 	CheckOrigin func(context.Context, Origin) error
+	// Delegators returns the identities that have got a delegated token since their last revocation.
+	Delegators func(*kv.Tx) ([]identity.Principal, error)
 }
 
 // view is an in-memory snapshot of the stored signing keys and revocations. It is empty on a sealed node.
 type view struct {
 	signers []signer // sorted by start time, oldest first
-	revoked map[revocation]struct{}
 	// verified has the claims of tokens that these keys signed, by the SHA-256 of their text. Expiry, revocation, epoch and binding are
 	// still checked for each request.
 	verified *cache.Recent[Claims]
 
-	deleted      map[Resource]uint64 // see RecordDeletion
-	lastDeletion uint64
+	marks        *marks // nil if there are none
+	lastDeletion uint64 // see RecordDeletion
 }
 
 // Service issues, verifies and revokes tokens. It is safe for concurrent use.
@@ -52,7 +53,9 @@ type Service struct {
 	// View has the keys and revocations in memory. While it is empty, the service refuses to issue and verify tokens.
 	*cache.View[view]
 
-	cfg Config
+	cfg     Config
+	records *kv.Follower
+	marks   *marks // only readView uses it
 }
 
 // New returns a service. It has no keys until Run or Reload has loaded them.
@@ -63,8 +66,8 @@ func New(cfg Config) (*Service, error) {
 	if cfg.Issuer == "" || !isJSONSafeText(cfg.Issuer) {
 		return nil, fmt.Errorf("the token issuer must have 1 to %d characters, all visible ASCII except quotes and backslashes", maxText)
 	}
-	s := &Service{cfg: cfg}
-	s.View = cache.NewView(cfg.DB.Watch(keysPrefix(), revokedPrefix(), deletedPrefix()), s.readView, errors.New("the token keys have not been loaded yet"))
+	s := &Service{cfg: cfg, records: cfg.DB.FollowAll(keysPrefix(), revokedPrefix(), deletedPrefix())}
+	s.View = cache.NewView(s.records.Watcher, s.readView, errors.New("the token keys have not been loaded yet"))
 	return s, nil
 }
 
@@ -73,7 +76,13 @@ func (s *Service) Issuer() string { return s.cfg.Issuer }
 
 // readView returns a new view of the stored keys and revocations. It keeps the verified tokens if the keys have not changed.
 func (s *Service) readView(ctx context.Context) (*view, error) {
-	next := &view{revoked: map[revocation]struct{}{}, verified: &cache.Recent[Claims]{}}
+	if err := s.loadMarks(ctx); err != nil {
+		return nil, err
+	}
+	next := &view{verified: &cache.Recent[Claims]{}, lastDeletion: s.marks.lastDeletion}
+	if len(s.marks.keys) > 0 {
+		next.marks = s.marks
+	}
 	err := s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		keys, err := readKeys(tx)
 		if err != nil {
@@ -86,18 +95,7 @@ func (s *Service) readView(ctx context.Context) (*view, error) {
 			}
 			next.signers = append(next.signers, ready)
 		}
-		for item, err := range tx.Scan(revokedPrefix()) {
-			if err != nil {
-				return err
-			}
-			parts := item.Key.Parts()
-			if len(parts) != 3 {
-				return fmt.Errorf("the key of a stored revocation has %d parts, want 3", len(parts))
-			}
-			next.revoked[revocation{parts[1], parts[2]}] = struct{}{}
-		}
-		next.deleted, next.lastDeletion, err = readDeletions(tx)
-		return err
+		return nil
 	})
 	slices.SortFunc(next.signers, func(a, b signer) int { return a.from.Compare(b.from) })
 	if last := s.Current(); slices.EqualFunc(last.signers, next.signers, func(a, b signer) bool { return a.id == b.id }) {

@@ -86,7 +86,7 @@ type Request struct {
 
 // Issue returns a token's text and its claims.
 func (s *Service) Issue(ctx context.Context, r Request) (_ string, _ feed.Token, err error) {
-	id := token.NewID(r.Subject.Principal)
+	id := token.NewID(token.Delegated, r.Subject.Principal)
 	t := feed.Token{
 		ID: hex.EncodeToString(id[:]), Issuer: s.issuer, Subject: r.Subject.Principal.String(), Purpose: string(r.Purpose),
 		Issued: s.clock(), Expires: r.Expires.Truncate(time.Second), Uses: r.Uses,
@@ -150,6 +150,13 @@ func FollowIdentity(tx *kv.Tx, before, after registry.Identity) error {
 	}
 	tx.Delete(seriesKey(after.Principal))
 	return kvjson.Put(tx, kv.K(revokedPrefix, after.Principal.Namespace.String(), series), series)
+}
+
+// Delegators returns the identities that have got a token since their last revocation or suspension.
+func Delegators(tx *kv.Tx) ([]identity.Principal, error) {
+	return kvread.Collect(tx.Scan(kv.K(seriesPrefix)), func(item kv.Item) (identity.Principal, error) {
+		return identity.ParsePrincipal(item.Key.Parts()[1])
+	})
 }
 
 // CountDevices returns how many devices have got a token since their last revocation or suspension.

@@ -104,14 +104,14 @@ func deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time
 	}
 	tx.Delete(endedSessionKey(h))
 	tx.Delete(h.SourceKey())
-	return until, true, endTokensAndLeases(tx, h)
+	return until, true, endTokensAndLeases(tx, h, now)
 }
 
 // endTokensAndLeases records a credential's deletion for its tokens and leases. While a node may still run release 0.1.0, the cluster cannot
 // record it. The deletion must succeed anyway, because the key may be stolen.
-func endTokensAndLeases(tx *kv.Tx, h Handle) error {
+func endTokensAndLeases(tx *kv.Tx, h Handle, now time.Time) error {
 	if isEnabled, err := upgrade.Enabled(tx, version.AccountLimits); !isEnabled {
 		return err
 	}
-	return token.RecordDeletion(tx, token.Resource{Type: Kind, Namespace: h.Namespace.String(), Name: h.Name.String()})
+	return token.RecordDeletion(tx, token.Resource{Type: Kind, Namespace: h.Namespace.String(), Name: h.Name.String()}, now)
 }

@@ -99,7 +99,8 @@ func (s *Service) Issue(r Request, profile *broker.Profile) (*Claims, map[string
 	}
 	claims := &Claims{
 		Subject: r.Subject.Principal, Epoch: r.Subject.Epoch, Namespace: r.Namespace, Name: r.Name, Classes: slices.Clone(r.Classes),
-		ID: token.NewID(r.Subject.Principal), Expires: s.cfg.Clock().Add(r.TTL).Unix(), LastDeletion: s.cfg.Revocations.LastDeletion(), KeyType: r.KeyType,
+		ID: token.NewID(token.Unmarked, r.Subject.Principal), Expires: s.cfg.Clock().Add(r.TTL).Unix(),
+		LastDeletion: s.cfg.Revocations.LastDeletion(), KeyType: r.KeyType,
 	}
 	text, err := k.encode(claims)
 	if err != nil {
@@ -177,7 +178,7 @@ func (s *Service) Verify(subject identity.Principal, presented Presented) (*Clai
 
 // Revoke ends a lease and its renewals on every node. Any caller may revoke its own leases. An operator may revoke all leases of its namespace.
 func (s *Service) Revoke(ctx context.Context, by identity.Principal, id string) error {
-	return s.cfg.Revocations.RevokeWithRetention(ctx, by, id, MaxTTL)
+	return s.cfg.Revocations.Revoke(ctx, by, id)
 }
 
 // Secrets returns the fields of the lease's key pair, with which its holder signs requests.
