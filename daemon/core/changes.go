@@ -83,11 +83,19 @@ func givesAccess(text string) access.Judge {
 	}
 }
 
-// judgeJoinToken notes the node's membership, so that an approval does not undo its later removal.
+// judgeJoinToken notes the node's membership and its last removal, so that an approval does not undo its later removal.
 func judgeJoinToken(ctx context.Context, tx *kv.Tx, change *access.Change) error {
+	node := change.Message.(*warderv1.CreateJoinTokenRequest).GetNodeId()
+	removed, err := seal.LastEviction(tx, node)
+	if err != nil {
+		return err
+	}
+	if !removed.IsZero() {
+		change.Replaces(removed)
+	}
 	members, err := seal.Members(tx)
 	for _, m := range members {
-		if m.Node == change.Message.(*warderv1.CreateJoinTokenRequest).GetNodeId() {
+		if m.Node == node {
 			change.Replaces(m.Admitted)
 		}
 	}

@@ -99,6 +99,26 @@ func (k *Keeper) DeleteExpiredJoinTokens(ctx context.Context) error {
 	return joinTokens.DeleteExpired(ctx, k.cfg.DB, k.cfg.Clock())
 }
 
+// deleteJoinTokens deletes the unused tokens for a member's name or HSM, with which it could undo its eviction.
+func deleteJoinTokens(tx *kv.Tx, member Member) error {
+	for item, err := range tx.Scan(kv.K(joinTokens.Records)) {
+		if err != nil {
+			return err
+		}
+		token, err := kvjson.Decode[JoinToken](item.Value)
+		if err != nil || token.Node == member.Node || token.Fingerprint == member.NodeFingerprint() { // a damaged one admits nobody
+			tx.Delete(item.Key)
+		}
+	}
+	return nil
+}
+
+// LastEviction returns when a node with this name was last evicted, or the zero time.
+func LastEviction(tx *kv.Tx, node string) (time.Time, error) {
+	evictions, err := readEvictions(tx)
+	return evictions[node], err
+}
+
 // checkNameIsFree returns [ErrMemberExists] if a member has this name. A node with the same HSM may join again if it has never
 // opened the keyring: it may have lost the answer to its join request.
 func checkNameIsFree(tx *kv.Tx, node string, fingerprint hsm.Fingerprint) error {

@@ -64,6 +64,9 @@ func (k *Keeper) EvictOthers(ctx context.Context) error {
 func (k *Keeper) evict(tx *kv.Tx, members []Member) error {
 	for _, member := range members {
 		deleteMember(tx, member.Node)
+		if err := deleteJoinTokens(tx, member); err != nil {
+			return err
+		}
 		if err := k.recordEviction(tx, member.Node); err != nil {
 			return err
 		}
