@@ -54,10 +54,13 @@ const (
 	statusGoodbye        = 8 // ends the stream, with ID 0; requests without a response were not processed
 	statusNoMajority     = 9
 	statusQueryFailed    = 10 // the body is the error message
+	statusUnproven       = 11
+	statusNoSuccessor    = 12
 )
 
 var statusErrors = map[byte]error{statusNoLeader: ErrNoLeader, statusOutcomeUnknown: ErrOutcomeUnknown, statusOverloaded: ErrOverloaded,
-	statusTooLarge: ErrTooLarge, statusNotMember: ErrNotMember, statusLastVoter: ErrLastVoter, statusNoMajority: ErrMajority}
+	statusTooLarge: ErrTooLarge, statusNotMember: ErrNotMember, statusLastVoter: ErrLastVoter, statusNoMajority: ErrMajority,
+	statusUnproven: errUnproven, statusNoSuccessor: ErrNoSuccessor}
 
 var errMalformedFrame = errors.New("malformed message from another member")
 
@@ -107,7 +110,10 @@ func encodeResponse(body []byte, err error) (status byte, responseBody []byte) {
 
 // statusOf returns the status of an error that has its own in statusErrors.
 func statusOf(err error) (status byte, ok bool) {
-	for _, status := range []byte{statusOutcomeUnknown, statusNoLeader, statusOverloaded, statusTooLarge, statusNotMember, statusLastVoter, statusNoMajority} {
+	for _, status := range []byte{
+		statusOutcomeUnknown, statusUnproven, statusNoSuccessor, statusNoLeader, statusOverloaded, statusTooLarge, statusNotMember,
+		statusLastVoter, statusNoMajority,
+	} {
 		if errors.Is(err, statusErrors[status]) {
 			return status, true
 		}
@@ -162,6 +168,8 @@ type memberState struct {
 	demotedAt   uint64
 	lastIndex   uint64 // index of the last entry in the member's log
 	nonVoting   bool   // the node shall never become a voter
+	knowsLeader bool
+	unproven    bool // the node lacks a required proof; the receiver sets this, see restrictResponse
 	samples     []stateSample
 }
 
@@ -169,6 +177,8 @@ type memberState struct {
 const (
 	flagIneligible = 1 << iota
 	flagNonVoting
+	flagKnowsLeader
+	flagUnproven
 )
 
 func (s memberState) encode() []byte {
@@ -178,6 +188,12 @@ func (s memberState) encode() []byte {
 	}
 	if s.nonVoting {
 		out[16] |= flagNonVoting
+	}
+	if s.knowsLeader {
+		out[16] |= flagKnowsLeader
+	}
+	if s.unproven {
+		out[16] |= flagUnproven
 	}
 	out = binary.BigEndian.AppendUint64(out, s.demotedAt)
 	out = binary.BigEndian.AppendUint64(out, s.lastIndex)
@@ -194,6 +210,7 @@ func decodeMemberState(body []byte) (memberState, error) {
 		return memberState{}, errMalformedFrame
 	}
 	s := memberState{ineligible: body[16]&flagIneligible != 0, nonVoting: body[16]&flagNonVoting != 0, demotedAt: binary.BigEndian.Uint64(body[17:]), lastIndex: binary.BigEndian.Uint64(body[25:])}
+	s.knowsLeader, s.unproven = body[16]&flagKnowsLeader != 0, body[16]&flagUnproven != 0
 	copy(s.incarnation[:], body)
 	for rest := body[head:]; len(rest) > 0; rest = rest[40:] {
 		s.samples = append(s.samples, stateSample{binary.BigEndian.Uint64(rest), [32]byte(rest[8:40])})

@@ -21,12 +21,20 @@ type MemberReport struct {
 	Responds  bool
 	Voter     bool   // false also for a voter that reports a lost disk
 	LastIndex uint64 // the last entry in the member's log; 0 if it does not respond
+	Unproven  bool   // it responds, but cannot lead, because it lacks a required proof
 }
 
 // ConfirmLostQuorum asks all members for their state. It returns ErrHasQuorum if this node knows a leader, or if a majority of the voters
 // responds. It returns ErrNotMember if this node was removed or has no log. Otherwise, the node may be opened with Config.ContinueAlone.
+//
+// A voter without a proof cannot lead, and votes for no shorter log than its own. So it counts only if it knows a leader after the time
+// that an election takes.
 func (n *Node) ConfirmLostQuorum(ctx context.Context) ([]MemberReport, error) {
 	states := n.memberStates(ctx)
+	if len(n.UnprovenVoters()) > 0 {
+		_ = n.Barrier(ctx) // waits for a leader, which is checked below
+		states = n.memberStates(ctx)
+	}
 	members, err := n.Members(ctx)
 	if err = errors.Join(err, ctx.Err()); err != nil { // a cancelled request says nothing about the members
 		return nil, err
@@ -41,7 +49,8 @@ func (n *Node) ConfirmLostQuorum(ctx context.Context) ([]MemberReport, error) {
 	for i, member := range members {
 		state, responds := states[member.ID]
 		reports[i] = MemberReport{ID: member.ID, Responds: responds, Voter: member.Voter && !state.ineligible, LastIndex: state.lastIndex}
-		if responds && reports[i].Voter {
+		reports[i].Unproven = state.unproven
+		if responds && reports[i].Voter && (!state.unproven || state.knowsLeader) {
 			votes++
 		}
 	}
@@ -90,6 +99,15 @@ func (n *Node) becomeOnlyVoter() error {
 	}
 	n.logger.Warn("this node continues as the only voter", "last_index", last)
 	return n.eligibility.save(false, 0)
+}
+
+// checkResponseTerm refuses a response from a later generation. No member sends one, see refuseOldGeneration. But a response needs no
+// proof, and Raft would store even the highest possible term, after which no election can follow.
+func checkResponseTerm(request, response uint64) error {
+	if response/termsPerGeneration > request/termsPerGeneration {
+		return fmt.Errorf("%w: the response has the term %d, of a later generation", errMalformedFrame, response)
+	}
+	return nil
 }
 
 var errOldGeneration = errors.New("the cluster has continued without the sender")

@@ -201,6 +201,10 @@ func (n *Node) stepDownAsLeader() error {
 	if n.countVoters() < 2 {
 		return fmt.Errorf("step down: %w", ErrLastVoter)
 	}
+	successor, err := n.chooseSuccessor()
+	if err != nil {
+		return fmt.Errorf("step down: %w", err)
+	}
 	if err := n.awaitLogCommitted(); err != nil {
 		return fmt.Errorf("step down: %w", err)
 	}
@@ -208,7 +212,7 @@ func (n *Node) stepDownAsLeader() error {
 		return ErrNoLeader
 	}
 	defer n.raftCalls.Done()
-	if err := n.raft.LeadershipTransfer().Error(); err != nil {
+	if err := n.raft.LeadershipTransferToServer(successor.ID, successor.Address).Error(); err != nil {
 		return fmt.Errorf("step down: cannot transfer leadership to another voter: %w", err)
 	}
 	return nil

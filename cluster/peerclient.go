@@ -24,6 +24,8 @@ type peerClient struct {
 	network   transport.Network
 	addressOf func(id string) (hostPort string, ok bool)
 
+	toldOfRemoval atomic.Pointer[time.Time] // when a member last refused this node as removed; nil means never
+
 	mu      sync.Mutex // guards all below
 	conns   map[string]*peerConn
 	closed  bool
@@ -45,7 +47,18 @@ func (c *peerClient) call(ctx context.Context, id string, operation byte, body [
 	if err != nil {
 		return nil, fmt.Errorf("request to node %s: %w", id, err)
 	}
+	if response.kind == statusDone && conn.isUnproven.Load() {
+		return restrictResponse(operation, response.body)
+	}
 	return response.body, decodeError(response)
+}
+
+// respondsWithoutProof reports whether a stream to the member is open, on which it has responded without a required proof.
+func (c *peerClient) respondsWithoutProof(id string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	conn := c.conns[id]
+	return conn != nil && conn.isUnproven.Load()
 }
 
 // callWithTimeout is call with a timeout of quickCallTimeout. After a timeout it closes the stream, so that the next request does not
@@ -99,7 +112,9 @@ func (c *peerClient) connect(conn *peerConn, id string) {
 		return
 	}
 	close(conn.ready)
-	conn.run(stream)
+	if errors.Is(conn.run(stream), transport.ErrRemoved) {
+		c.toldOfRemoval.Store(new(time.Now()))
+	}
 }
 
 // drop closes a stream. The next request opens a new one.
@@ -139,6 +154,7 @@ type peerConn struct {
 	cancel      context.CancelFunc
 	send        chan []byte
 	saidGoodbye atomic.Bool // the member sent statusGoodbye
+	isUnproven  atomic.Bool // the member has responded without a required proof
 
 	mu      sync.Mutex // guards all below
 	lastID  uint64
@@ -187,28 +203,30 @@ func (c *peerConn) responseAfterClose(response <-chan frame) (frame, error) {
 	return frame{}, errors.New("the connection was lost before the response")
 }
 
-// run sends requests and receives responses until the stream breaks or is closed.
-func (c *peerConn) run(stream net.Conn) {
+// run sends requests and receives responses until the stream breaks or is closed. It returns the error of receive.
+func (c *peerConn) run(stream net.Conn) (err error) {
 	var both sync.WaitGroup
 	both.Go(func() { defer c.cancel(); writeFrames(stream, c.send, c.ctx.Done()) })
-	both.Go(func() { defer c.cancel(); c.receive(stream) })
+	both.Go(func() { defer c.cancel(); err = c.receive(stream) })
 	<-c.ctx.Done()
 	_ = stream.Close()
 	both.Wait()
+	return err
 }
 
 // receive passes each response to the caller that waits for it, until the stream ends.
-func (c *peerConn) receive(stream net.Conn) {
+func (c *peerConn) receive(stream net.Conn) error {
 	in := bufio.NewReaderSize(stream, 64<<10)
 	for {
 		received, err := readFrame(in)
 		if err != nil {
-			return
+			return err
 		}
 		if received.kind == statusGoodbye {
 			c.saidGoodbye.Store(true)
-			return
+			return nil
 		}
+		c.isUnproven.Store(!transport.IsProven(stream))
 		c.mu.Lock()
 		response := c.pending[received.id]
 		delete(c.pending, received.id)

@@ -94,8 +94,11 @@ func (n *Node) readRequests(ctx context.Context, stream transport.Stream, send c
 		}
 		handlers.Go(func() {
 			defer budget.Release(weight)
-			kind, body := encodeResponse(n.handle(ctx, stream.Peer, request))
-			sendResponse(ctx, send, frame{kind, request.id, body})
+			response := frame{kind: statusUnproven, id: request.id}
+			if transport.IsProven(stream.Conn) || !senderNeedsProof(request.kind) {
+				response.kind, response.body = encodeResponse(n.handle(ctx, stream.Peer, request))
+			}
+			sendResponse(ctx, send, response)
 		})
 	}
 }

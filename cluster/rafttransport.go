@@ -250,14 +250,20 @@ func (t *raftTransport) RequestVote(id raft.ServerID, target raft.ServerAddress,
 	if err := t.checkCandidacy(); err != nil {
 		return err
 	}
-	return t.NetworkTransport.RequestVote(id, target, request, response)
+	if err := t.NetworkTransport.RequestVote(id, target, request, response); err != nil {
+		return err
+	}
+	return checkResponseTerm(request.Term, response.Term)
 }
 
 func (t *raftTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, request *raft.RequestPreVoteRequest, response *raft.RequestPreVoteResponse) error {
 	if err := t.checkCandidacy(); err != nil {
 		return err
 	}
-	return t.NetworkTransport.RequestPreVote(id, target, request, response)
+	if err := t.NetworkTransport.RequestPreVote(id, target, request, response); err != nil {
+		return err
+	}
+	return checkResponseTerm(request.Term, response.Term)
 }
 
 // AppendEntries drops the response if the member's address has changed meanwhile, so that Raft sends the message again. Otherwise
@@ -268,6 +274,9 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, target raft.ServerAddres
 		defer t.replication.trackMessage()()
 	}
 	err := t.NetworkTransport.AppendEntries(id, target, request, response)
+	if err == nil {
+		err = checkResponseTerm(request.Term, response.Term)
+	}
 	if hasEntries && err == nil && response.Success {
 		t.replication.delivered.Add(1)
 	}
@@ -282,7 +291,10 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, target raft.ServerAddres
 func (t *raftTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, request *raft.InstallSnapshotRequest, response *raft.InstallSnapshotResponse, data io.Reader) error {
 	t.retention.recordSnapshot(string(id), request.LastLogIndex)
 	defer t.replication.trackMessage()()
-	return t.NetworkTransport.InstallSnapshot(id, target, request, response, data)
+	if err := t.NetworkTransport.InstallSnapshot(id, target, request, response, data); err != nil {
+		return err
+	}
+	return checkResponseTerm(request.Term, response.Term)
 }
 
 func (t *raftTransport) Close() error {

@@ -14,6 +14,9 @@ import (
 func (n *Node) ownState() memberState {
 	s := memberState{lastIndex: n.raft.LastIndex(), samples: n.fsm.samples.list(n.cfg.Machine), nonVoting: n.cfg.NonVoting}
 	s.incarnation, s.ineligible, s.demotedAt = n.eligibility.get()
+	leader, _ := n.Leader()
+	s.unproven = n.cfg.TLS.LacksProof()
+	s.knowsLeader = leader != "" && (leader != n.id || !s.unproven) // a sole voter without a proof leads only itself
 	return s
 }
 
@@ -62,6 +65,7 @@ func (n *Node) advanceTowardVoter(ctx context.Context, server raft.Server, state
 	case state.ineligible && state.demotedAt == 0:
 		err = n.confirmDemotion(ctx, id, state.incarnation)
 	case state.ineligible: // if this member became a voter now, the cluster could lack a majority for an election
+	case state.unproven: // a thief of a standby's disk must not get a vote
 	case state.lastIndex >= upToDate && upToDate > 0 && n.clock.agreesWithMember(id):
 		n.logger.Info("a member is up to date and becomes a voter", "member", id)
 		err = n.changeConfiguration(func() raft.IndexFuture { return n.raft.AddVoter(server.ID, server.Address, 0, enqueueTimeout) })

@@ -145,7 +145,7 @@ func (c *clusterCreation) newIdentity(ctx context.Context) (seal.NodeIdentity, e
 	commitment := c.keyring.Commitment()
 	created := seal.NodeIdentity{
 		ClusterID: hex.EncodeToString(id[:]), ClusterName: c.request.GetClusterName(), TrustDomain: c.request.GetTrustDomain(), Node: c.cfg.Node,
-		Commitment: commitment[:], Roots: c.ca.PEM(), Certificate: certificate.PEM,
+		Commitment: commitment[:], Roots: c.ca.PEM(), Certificate: certificate.PEM, ProofsRequired: true,
 	}
 	return created, c.keys.addToIdentity(ctx, &created)
 }

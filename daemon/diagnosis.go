@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core"
 	"warder/daemon/core/attention"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/identity/registry"
@@ -22,6 +23,9 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 	if full := m.fullDiskProblem(); full.Problem != "" {
 		return m.newDiagnosis(diagnose.FromConditions(warderv1.Check_CHECK_SERVICE, full), diagnose.Disk(m.cfg.DataDir)), nil
 	}
+	if m.WasRemoved() { // the other checks would advise to recover the quorum
+		return m.newDiagnosis(diagnose.FromConditions(warderv1.Check_CHECK_QUORUM, core.Removed)), nil
+	}
 	members, err := m.raft.ProbeMembers(ctx)
 	if err != nil {
 		return nil, err
@@ -34,6 +38,7 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 			Sealed: m.keeper.Sealed(), WhySealed: m.keeper.WhySealed(), Incompatible: m.upgrades.CheckCompatible(), CacheError: m.shared.Access.CacheError(),
 			LostAuditLogs: len(m.shared.Anchors.LostLogs()),
 		}),
+		diagnose.FromConditions(warderv1.Check_CHECK_QUORUM, m.proofFaults()...),
 		diagnose.Quorum(m.cfg.Node, members, m.raft.Staleness() <= m.cfg.Staleness),
 		diagnose.Clock(members, m.raft.CheckClock()),
 		diagnose.Disk(m.cfg.DataDir),

@@ -13,6 +13,7 @@ import (
 
 	"warder/daemon/core/config"
 	"warder/daemon/core/diagnose"
+	"warder/daemon/core/peerproof"
 )
 
 // environment contains the configuration, the logger and the HSM, which a node needs in every state.
@@ -22,6 +23,7 @@ type environment struct {
 	logger  *slog.Logger
 	started time.Time
 	hsm     *localHSM
+	peerKey *peerproof.Key // outlasts sealing, and reopening the member
 	// stopNode makes the running node stop with an error. It is for errors after which only a restart of the process can help.
 	stopNode context.CancelCauseFunc
 
@@ -52,6 +54,7 @@ func newEnvironment(cfg config.Config, program Program) (*environment, error) {
 	}
 	e := &environment{
 		cfg: cfg, program: program, logger: logger, started: time.Now(), hsm: newLocalHSM(cfg, program, logger), logLevel: level, recentLog: recentLog,
+		peerKey: peerproof.NewKey(),
 	}
 	e.reloaded.Store(&cfg)
 	return e, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"warder/cluster"
+	"warder/daemon/core"
 	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/ratelimit"
@@ -23,6 +24,9 @@ func (m *member) checkHealth() (problems []string, unready error) {
 		if unready == nil {
 			unready = errors.New(summary)
 		}
+	}
+	if m.WasRemoved() {
+		report("removed", core.Removed.Warning())
 	}
 	why := m.keeper.WhySealed()
 	if why != nil {
@@ -53,6 +57,9 @@ func (m *member) checkHealth() (problems []string, unready error) {
 		report("not up to date", "the node has had no contact with a leader since it started, so it may be out of date")
 	} else if stale > m.cfg.Staleness {
 		report("not up to date", fmt.Sprintf("the node may be out of date: its last contact with the leader was %s ago", stale.Round(time.Millisecond)))
+	}
+	for _, fault := range m.proofFaults() {
+		report("HSM's key not proved", fault.Warning())
 	}
 	for _, parts := range m.parts {
 		if parts.Ready == nil {

@@ -69,9 +69,10 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 	m := &member{storage: &storage{environment: env, identity: identity}, holder: &keyring.Holder{}, metrics: newMetrics(), quorumRecoveryBegun: make(chan struct{}, 1)}
 	m.stopping, m.stop = context.WithCancelCause(context.Background())
 	m.fullDisk, m.noteFullDisk = context.WithCancelCause(context.Background())
+	prover := peerProver{env.peerKey, identity}
 	raft := cluster.Config{
 		Bootstrap: bootstrap, ContinueAlone: saved.RecoveringQuorum, Observer: m.metrics, HandleQuery: m.answerQuery, Describe: m.describe,
-		TLS: cluster.TLS{Admit: m.authorizePeer},
+		TLS: cluster.TLS{Admit: m.authorizePeer, Prover: prover},
 	}
 	if err := m.openStorage(raft); err != nil {
 		return nil, errors.Join(err, m.close())
@@ -84,6 +85,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 	m.keeper = seal.NewKeeper(seal.Config{
 		NodeIdentity: saved, Store: m.store, DB: m.db, Holder: m.holder, Cluster: voterLister{m.raft}, OpenToken: m.hsm.takeOwnership, Clock: m.program.Clock, Logger: m.logger,
 		AuditRotation: m.auditDataKeyRotation, CheckInterval: m.cfg.HSM.CheckInterval, MaintenanceInterval: m.program.MaintenanceInterval,
+		Endorse: prover.endorse,
 	})
 	if err = m.wire(saved); err == nil {
 		err = m.registerParts()

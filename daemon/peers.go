@@ -2,14 +2,19 @@ package daemon
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
 	"time"
 
+	"warder/cluster/transport"
+	"warder/daemon/core"
 	"warder/daemon/core/backup"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
+	"warder/daemon/core/upgrade"
 	"warder/internal/wait"
 )
 
@@ -22,8 +27,13 @@ var errNotMember = errors.New("the node is not a member of this cluster, or its 
 // removed nodes that node.json lists. A node that recovers from a lost quorum accepts nobody.
 func (m *member) authorizePeer(id string, certificate *x509.Certificate) error {
 	fingerprint, ok := pki.HSMFingerprint(certificate)
-	if !ok || m.identity.saved.Load().RecoveringQuorum {
+	saved := m.identity.saved.Load()
+	if !ok || saved.RecoveringQuorum || saved.ContradictsPin(id, fingerprint, publicKeyHash(certificate)) {
 		return errNotMember
+	}
+	var removal error
+	if saved.EvictedSince(id, pki.IssuedAt(certificate)) {
+		removal = transport.ErrRemoved
 	}
 	if m.opened.Load() && !m.keeper.Sealed() { // other nodes connect as soon as the Raft log is open, before openMember returns
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
@@ -33,22 +43,19 @@ func (m *member) authorizePeer(id string, certificate *x509.Certificate) error {
 			return nil
 		}
 		if err == nil && m.raft.Staleness() <= m.cfg.Staleness {
-			return errNotMember
+			return cmp.Or(removal, errNotMember)
 		}
 	}
-	if m.identity.saved.Load().EvictedSince(id, pki.IssuedAt(certificate)) {
-		return errNotMember
-	}
-	return nil
+	return removal
 }
 
 // savePeersInterval is how often savePeersLoop reads the cluster's members. Membership changes send no notification.
 const savePeersInterval = 5 * time.Second
 
-// savePeersLoop keeps three lists in node.json up to date: the other members, from which this node could be rebuilt, their pinned TLS keys,
-// and the removed nodes, which authorizePeer refuses.
+// savePeersLoop keeps three lists in node.json up to date: the other members, from which this node could be rebuilt, their pinned keys,
+// and the removed nodes, which authorizePeer refuses. It also records there that proofs are required.
 func (m *member) savePeersLoop(ctx context.Context) error {
-	changes := m.db.Watch(seal.EvictionsPrefix(), seal.MemberRecordsPrefix())
+	changes := m.db.Watch(seal.EvictionsPrefix(), seal.MemberRecordsPrefix(), upgrade.StateKey())
 	defer changes.Close()
 	return wait.Repeat(ctx, savePeersInterval, changes.C(), func() error { return m.savePeers(ctx) })
 }
@@ -63,10 +70,8 @@ func (m *member) savePeers(ctx context.Context) error {
 	if sealed != nil {
 		evicted = nil // a sealed node only sees who is missing from the Raft configuration
 	}
-	keys, sealed := m.keeper.TLSKeys(ctx)
-	if sealed != nil {
-		keys = m.identity.saved.Load().PeerKeys
-	}
+	records, sealed := kvread.View(ctx, m.db, seal.Members)
+	requiresProofs, _ := kvread.View(ctx, m.db, core.RequiresProofs) // false on a sealed node
 	return m.identity.update(func(saved *seal.NodeIdentity) {
 		now, removed := m.program.Clock(), map[string]time.Time{}
 		for _, id := range saved.Peers {
@@ -79,7 +84,11 @@ func (m *member) savePeers(ctx context.Context) error {
 				delete(removed, member.ID)
 			}
 		}
-		saved.SetPeerKeys(keys)
+		if sealed == nil {
+			saved.Pin(records)
+			saved.ProofsRequired = saved.ProofsRequired || requiresProofs
+		}
+		saved.UnpinFormerPeers()
 		saved.AddEvictions(removed, now)
 		saved.AddEvictions(evicted, now)
 	})

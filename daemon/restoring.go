@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/audit"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/seal"
@@ -236,6 +237,9 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 		return err
 	}
 	r.identity.Certificate = certificate.PEM
+	if r.identity.ProofsRequired, err = kvread.View(ctx, r.restored.DB, core.RequiresProofs); err != nil {
+		return err
+	}
 	if r.identity.Roots, err = authority.RootsPEM(ctx); err != nil {
 		return err
 	}

@@ -50,6 +50,9 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 			answer.Role = warderv1.NodeRole_NODE_ROLE_LEARNER
 		}
 	}
+	if m.WasRemoved() {
+		answer.Role = warderv1.NodeRole_NODE_ROLE_REMOVED
+	}
 	switch {
 	case m.audit.Healthy() != nil:
 		answer.AuditMode = warderv1.AuditMode_AUDIT_MODE_FAILED
@@ -140,6 +143,9 @@ func fromStaleness(stale time.Duration) *durationpb.Duration {
 	}
 	return durationpb.New(stale.Round(time.Millisecond))
 }
+
+// WasRemoved implements [core.Member].
+func (m *member) WasRemoved() bool { return m.raft.WasRemoved() }
 
 // Members implements [core.Member].
 func (m *member) Members(ctx context.Context) ([]*warderv1.Member, error) {

@@ -14,13 +14,18 @@ const admitInterval = time.Second
 // started does not know the members yet. An intruder who connects in that moment must not keep the connection.
 func (t *tlsNetwork) closeRefusedConnections() {
 	for wait.Sleep(t.ctx, admitInterval) == nil {
-		t.mu.Lock()
-		open := maps.Clone(t.streams) // Admit may wait for the disk
-		t.mu.Unlock()
-		for conn, peer := range open {
-			if t.tls.Admit(peer, conn.ConnectionState().PeerCertificates[0]) != nil {
-				closeNow(conn)
-			}
+		t.closeIf(func(conn *trackedConn) bool { return t.tls.Admit(conn.peer, conn.state.PeerCertificates[0]) != nil })
+	}
+}
+
+// closeIf closes the open connections for which the condition holds.
+func (t *tlsNetwork) closeIf(condition func(*trackedConn) bool) {
+	t.mu.Lock()
+	open := maps.Clone(t.streams) // the condition may wait for the disk
+	t.mu.Unlock()
+	for conn := range open {
+		if condition(conn) {
+			closeNow(conn.Conn)
 		}
 	}
 }

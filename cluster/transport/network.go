@@ -17,10 +17,15 @@ const (
 
 // alpnNames returns the names of the protocol in ALPN, the preferred one first. Version 2 has the same messages as version 1.
 // Only releases from 0.2.0 on know it, so a node can exclude earlier programs: see [TLS.RefuseVersion1].
-func (p Protocol) alpnNames(refuseVersion1 bool) []string {
-	names := []string{strings.TrimSuffix(string(p), "1") + "2", string(p)}
-	if refuseVersion1 {
-		return names[:1]
+// Version 3 begins with the proofs of both sides.
+func (p Protocol) alpnNames(auth *TLS) (names []string) {
+	name := strings.TrimSuffix(string(p), "1")
+	if auth.Prover != nil {
+		names = append(names, name+"3")
+	}
+	names = append(names, name+"2")
+	if !auth.RefuseVersion1 {
+		names = append(names, name+"1")
 	}
 	return names
 }

@@ -6,11 +6,11 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"warder/internal/http1"
@@ -36,6 +36,8 @@ type TLS struct {
 	Pinned func(id string, cert *x509.Certificate) bool
 	// RefuseVersion1 refuses connections to and from programs that know only version 1 of the protocols.
 	RefuseVersion1 bool
+	// Prover makes and checks a proof for each connection. If it is nil, a certificate is enough.
+	Prover Prover
 }
 
 // tlsNetwork is a Network over TCP and TLS 1.3.
@@ -50,8 +52,8 @@ type tlsNetwork struct {
 	ctx      context.Context //nolint:containedctx // Close cancels it while it holds mu
 	cancel   context.CancelFunc
 
-	mu      sync.Mutex           // guards streams
-	streams map[*tls.Conn]string // the open connections, with the ID of the member at the other end
+	mu      sync.Mutex            // guards streams
+	streams map[*trackedConn]bool // the open connections
 }
 
 // Listen returns a network that accepts connections from listener. The network closes listener.
@@ -71,11 +73,15 @@ func New(listener net.Listener, dial DialFunc, auth TLS, logger *slog.Logger) (N
 		auth.Clock = time.Now
 	}
 	t := &tlsNetwork{listener: listener, tls: auth, logger: logger, refusals: refusalLog{logger: logger}, accepted: make(chan Stream),
-		streams: map[*tls.Conn]string{}, dialer: sockets.Network{DialFunc: dial}.Dialer(net.Dialer{Timeout: handshakeTimeout, KeepAlive: keepAlive})}
+		streams: map[*trackedConn]bool{},
+		dialer:  sockets.Network{DialFunc: dial}.Dialer(net.Dialer{Timeout: handshakeTimeout, KeepAlive: keepAlive})}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.running.Go(t.acceptConnections)
 	if auth.Admit != nil {
 		t.running.Go(t.closeRefusedConnections)
+	}
+	if auth.Prover != nil {
+		t.running.Go(t.reconnectWithProof)
 	}
 	return t, nil
 }
@@ -93,11 +99,14 @@ func (t *tlsNetwork) ownCertificate() (*tls.Certificate, error) {
 
 // Dial verifies the other side with verifyPeer. The standard library's verification would require a host name in the certificate.
 func (t *tlsNetwork) Dial(ctx context.Context, id, addr string, protocol Protocol) (net.Conn, error) {
+	if protocol == Raft && t.tls.LacksProof() {
+		return nil, ErrUnproven
+	}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	conf := t.baseConfig()
 	conf.InsecureSkipVerify = true // VerifyConnection verifies the certificate
-	conf.NextProtos = protocol.alpnNames(t.tls.RefuseVersion1)
+	conf.NextProtos = protocol.alpnNames(&t.tls)
 	conf.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return t.ownCertificate() }
 	conf.VerifyConnection = func(state tls.ConnectionState) error {
 		peer, err := t.tls.verifyPeer(state, x509.ExtKeyUsageServerAuth)
@@ -113,7 +122,12 @@ func (t *tlsNetwork) Dial(ctx context.Context, id, addr string, protocol Protoco
 	if err != nil {
 		return nil, fmt.Errorf("connect to node %s at %s: %w", id, addr, err)
 	}
-	return t.track(conn.(*tls.Conn), id, x509.ExtKeyUsageServerAuth)
+	tracked := t.newConn(conn.(*tls.Conn), id, protocol, true)
+	if err := t.greetAndTrack(tracked); err != nil {
+		closeNow(conn)
+		return nil, fmt.Errorf("connect to node %s at %s: %w", id, addr, err)
+	}
+	return tracked, nil
 }
 
 func (t *tlsNetwork) acceptConnections() {
@@ -140,39 +154,60 @@ func (t *tlsNetwork) acceptConnections() {
 }
 
 func (t *tlsNetwork) handshake(raw net.Conn) {
-	var peer string
-	conf := t.baseConfig()
-	conf.ClientAuth = tls.RequireAnyClientCert // VerifyConnection verifies the certificate
-	raftNames, forwardNames := Raft.alpnNames(t.tls.RefuseVersion1), Forward.alpnNames(t.tls.RefuseVersion1)
-	conf.NextProtos = slices.Concat(raftNames, forwardNames)
-	conf.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return t.ownCertificate() }
-	conf.VerifyConnection = func(state tls.ConnectionState) (err error) {
-		peer, err = t.tls.verifyPeer(state, x509.ExtKeyUsageClientAuth)
-		return err
-	}
-	conn := tls.Server(raw, conf)
 	ctx, cancel := context.WithTimeout(t.ctx, handshakeTimeout)
 	defer cancel()
-	if err := conn.HandshakeContext(ctx); err != nil {
-		t.refusals.logRefusal(raw.RemoteAddr(), err)
-		_ = raw.Close()
-		return
-	}
-	protocol := Raft
-	if name := conn.ConnectionState().NegotiatedProtocol; slices.Contains(forwardNames, name) {
-		protocol = Forward
-	} else if !slices.Contains(raftNames, name) {
-		_ = conn.Close()
-		return
-	}
-	tracked, err := t.track(conn, peer, x509.ExtKeyUsageClientAuth)
+	keepOpen := context.AfterFunc(ctx, func() { closeNow(raw) })
+	conn, err := t.authenticate(ctx, raw)
 	if err != nil {
+		t.refusals.logRefusal(raw.RemoteAddr(), err)
 		return
 	}
+	keepOpen()
 	select {
-	case t.accepted <- Stream{Conn: tracked, Peer: peer, Protocol: protocol}:
+	case t.accepted <- Stream{Conn: conn, Peer: conn.peer, Protocol: conn.protocol}:
 	case <-t.ctx.Done():
 	}
+}
+
+// authenticate runs the server's side of the TLS handshake, and of the greetings.
+func (t *tlsNetwork) authenticate(ctx context.Context, raw net.Conn) (*trackedConn, error) {
+	var peer string
+	var refusal error
+	conf := t.baseConfig()
+	conf.ClientAuth = tls.RequireAnyClientCert // VerifyConnection verifies the certificate
+	raftNames, forwardNames := Raft.alpnNames(&t.tls), Forward.alpnNames(&t.tls)
+	conf.NextProtos = slices.Concat(raftNames, forwardNames)
+	conf.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return t.ownCertificate() }
+	conf.VerifyConnection = func(state tls.ConnectionState) error {
+		peer, refusal = t.tls.verifyPeer(state, x509.ExtKeyUsageClientAuth)
+		if errors.Is(refusal, ErrRemoved) && hasGreetings(state) {
+			return nil // the greeting refuses the node, because an alert of TLS cannot say why
+		}
+		return refusal
+	}
+	secure := tls.Server(raw, conf)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		return nil, err
+	}
+	protocol := Raft
+	if name := secure.ConnectionState().NegotiatedProtocol; slices.Contains(forwardNames, name) {
+		protocol = Forward
+	} else if !slices.Contains(raftNames, name) {
+		return nil, fmt.Errorf("node %s names no protocol", peer)
+	}
+	conn := t.newConn(secure, peer, protocol, false)
+	if refusal != nil {
+		err := errors.Join(refusal, conn.sendGreeting(flagRemoved), secure.CloseWrite())
+		_, _ = io.CopyN(io.Discard, raw, 64<<10) // closing with unread data would reset the connection, and could discard the greeting
+		return nil, err
+	}
+	if err := conn.awaitGreeting(); err != nil {
+		return nil, err
+	}
+	if err := conn.checkProof(); err != nil {
+		return nil, err
+	}
+	return conn, t.greetAndTrack(conn)
 }
 
 func (t *tlsNetwork) Accept() (Stream, error) {
@@ -185,13 +220,7 @@ func (t *tlsNetwork) Accept() (Stream, error) {
 }
 
 func (t *tlsNetwork) Disconnect(id string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for conn, peer := range t.streams {
-		if peer == id {
-			closeNow(conn)
-		}
-	}
+	t.closeIf(func(conn *trackedConn) bool { return conn.peer == id })
 }
 
 // Close cancels running handshakes and waits for them.
@@ -204,7 +233,7 @@ func (t *tlsNetwork) Close() error {
 	t.cancel()
 	err := t.listener.Close()
 	for conn := range t.streams {
-		closeNow(conn)
+		closeNow(conn.Conn)
 	}
 	t.mu.Unlock()
 	t.running.Wait()
@@ -212,73 +241,3 @@ func (t *tlsNetwork) Close() error {
 }
 
 func (t *tlsNetwork) isClosed() bool { return t.ctx.Err() != nil }
-
-// track adds conn to t.streams until it is closed.
-func (t *tlsNetwork) track(conn *tls.Conn, peer string, usage x509.ExtKeyUsage) (net.Conn, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.isClosed() {
-		closeNow(conn)
-		return nil, ErrClosed
-	}
-	t.streams[conn] = peer
-	return &trackedConn{Conn: conn, auth: &t.tls, chain: conn.ConnectionState().PeerCertificates, usage: usage, forget: func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		delete(t.streams, conn)
-	}}, nil
-}
-
-// closeNow closes the TCP connection. tls.Conn.Close would first send an alert, which can block if the other side does not
-// respond.
-func closeNow(conn net.Conn) {
-	if secure, ok := conn.(*tls.Conn); ok {
-		conn = secure.NetConn()
-	}
-	_ = conn.Close()
-}
-
-// trackedConn is a connection that removes itself from tlsNetwork.streams when it is closed. It carries no more data once the
-// peer's CA is no longer trusted.
-type trackedConn struct {
-	net.Conn
-	forget func()
-	auth   *TLS
-	chain  []*x509.Certificate // the peer's
-	usage  x509.ExtKeyUsage
-	roots  atomic.Pointer[x509.CertPool] // the roots with which checkTrust last verified the chain
-}
-
-func (c *trackedConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	if untrusted := c.checkTrust(); untrusted != nil { // after the read, because the roots may change while it waits
-		return 0, untrusted
-	}
-	return n, err
-}
-
-func (c *trackedConn) Write(p []byte) (int, error) {
-	if err := c.checkTrust(); err != nil {
-		return 0, err
-	}
-	return c.Conn.Write(p)
-}
-
-// checkTrust verifies the peer's chain again if the roots have changed. If that fails, it closes the connection.
-func (c *trackedConn) checkTrust() error {
-	roots := c.auth.Roots()
-	if roots == c.roots.Load() {
-		return nil
-	}
-	if err := c.auth.verifyChain(c.chain, roots, c.usage); err != nil {
-		closeNow(c.Conn)
-		return err
-	}
-	c.roots.Store(roots)
-	return nil
-}
-
-func (c *trackedConn) Close() error {
-	c.forget()
-	return c.Conn.Close()
-}

@@ -56,7 +56,7 @@ func backupParts(n *Node, backups *backup.Service) feature.Parts {
 	}
 	return feature.Parts{
 		Name:     "backups",
-		Services: []*rpc.Service{NewBackupService(backups), NewRestoreService()},
+		Services: []*rpc.Service{NewBackupService(backups), NewRestoreService(n.Cluster)},
 		Loops:    []func(context.Context) error{backups.Run},
 		Attention: attention.Sources{attention.From(attention.Status, warnings), {For: attention.Messages, Find: func(ctx context.Context) ([]attention.Condition, error) {
 			status, err := backups.Status(ctx)

@@ -26,6 +26,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/daemon/core/upgrade"
 	"warder/hsm"
+	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
@@ -189,12 +190,19 @@ func (s clusterService) JoinCluster(ctx context.Context, request *warderv1.JoinC
 	if err != nil {
 		return nil, err
 	}
+	requiresProofs, err := kvread.View(ctx, s.db, RequiresProofs)
+	if err != nil {
+		return nil, err
+	}
 	return &warderv1.JoinClusterResponse{
 		ClusterId: s.self.ClusterID, ClusterName: s.self.ClusterName, TrustDomain: s.self.TrustDomain,
 		CaCertificatePem: string(roots), NodeCertificatePem: string(certificate.PEM), Members: members,
-		Commitment: s.self.Commitment,
+		Commitment: s.self.Commitment, ProofsRequired: requiresProofs,
 	}, nil
 }
+
+// RequiresProofs reports whether members must prove their HSM's key to each other. Earlier releases cannot.
+func RequiresProofs(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.Release070) }
 
 func toJoinRequest(request *warderv1.JoinClusterRequest) (seal.JoinRequest, error) {
 	hash, err := oaepHashes.Parse(request.GetRootKeyHash())

@@ -47,6 +47,7 @@ func (s quorumService) PlanQuorumRecovery(ctx context.Context, _ *warderv1.PlanQ
 	plan := &warderv1.PlanQuorumRecoveryResponse{}
 	for _, report := range rpc.AuthorizedObject[[]cluster.MemberReport](ctx) {
 		member := &warderv1.QuorumMember{NodeId: report.ID, Responds: report.Responds, Voter: report.Voter, LastIndex: report.LastIndex}
+		member.Unproven = report.Unproven
 		if report.ID == s.self.Node {
 			plan.Survivor = member
 		} else {

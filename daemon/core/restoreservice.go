@@ -39,11 +39,12 @@ func (s bootstrapService) ApplyRestore(ctx context.Context, request *warderv1.Ap
 }
 
 // memberRestoreService implements warder.v1.RestoreService on a member. It refuses everything, so a restore never overwrites a cluster.
-type memberRestoreService struct{}
+type memberRestoreService struct{ node membership }
 
 // NewRestoreService returns warder.v1.RestoreService.
-func NewRestoreService() *rpc.Service {
-	return rpc.NewService[warderv1connect.RestoreServiceHandler](warderv1connect.NewRestoreServiceHandler, memberRestoreService{}, rpc.Rows{
+func NewRestoreService(node membership) *rpc.Service {
+	s := memberRestoreService{node}
+	return rpc.NewService[warderv1connect.RestoreServiceHandler](warderv1connect.NewRestoreServiceHandler, s, rpc.Rows{
 		"UploadManifest": {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 		"UploadFile":     {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 		"PlanRestore":    {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
@@ -51,18 +52,22 @@ func NewRestoreService() *rpc.Service {
 	})
 }
 
-func (memberRestoreService) UploadManifest(context.Context, *warderv1.UploadManifestRequest) (*warderv1.UploadManifestResponse, error) {
-	return nil, ErrMember
+func (s memberRestoreService) UploadManifest(context.Context, *warderv1.UploadManifestRequest) (*warderv1.UploadManifestResponse, error) {
+	return nil, refuseOtherCluster(s.node)
 }
 
-func (memberRestoreService) UploadFile(context.Context, *warderv1.UploadFileRequest) (*warderv1.UploadFileResponse, error) {
-	return nil, ErrMember
+func (s memberRestoreService) UploadFile(context.Context, *warderv1.UploadFileRequest) (*warderv1.UploadFileResponse, error) {
+	return nil, refuseOtherCluster(s.node)
 }
 
-func (memberRestoreService) PlanRestore(context.Context, *warderv1.PlanRestoreRequest, *connect.ServerStream[warderv1.PlanRestoreResponse]) error {
-	return ErrMember
+func (s memberRestoreService) PlanRestore(
+	context.Context, *warderv1.PlanRestoreRequest, *connect.ServerStream[warderv1.PlanRestoreResponse],
+) error {
+	return refuseOtherCluster(s.node)
 }
 
-func (memberRestoreService) ApplyRestore(context.Context, *warderv1.ApplyRestoreRequest, *connect.ServerStream[warderv1.ApplyRestoreResponse]) error {
-	return ErrMember
+func (s memberRestoreService) ApplyRestore(
+	context.Context, *warderv1.ApplyRestoreRequest, *connect.ServerStream[warderv1.ApplyRestoreResponse],
+) error {
+	return refuseOtherCluster(s.node)
 }

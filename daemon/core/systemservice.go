@@ -13,7 +13,6 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
-	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
@@ -24,6 +23,7 @@ import (
 // Member is the node that the services describe and seal.
 type Member interface {
 	Examiner
+	membership
 	Status(ctx context.Context) (*warderv1.GetStatusResponse, error)
 	Members(ctx context.Context) ([]*warderv1.Member, error)
 	// Seal removes the keyring and all cached secrets from memory.
@@ -62,15 +62,12 @@ func NewSystemService(node Member, keeper *seal.Keeper, authority *pki.Authority
 	})
 }
 
-// ErrMember is returned when a node that already belongs to a cluster is asked to create or join one.
-var ErrMember = problem.Public(problem.AlreadyInitialised, "the node belongs to a cluster already")
-
 func (s systemService) InitCluster(context.Context, *warderv1.InitClusterRequest) (*warderv1.InitClusterResponse, error) {
-	return nil, ErrMember
+	return nil, refuseOtherCluster(s.node)
 }
 
 func (s systemService) JoinCluster(context.Context, *warderv1.SystemServiceJoinClusterRequest) (*warderv1.SystemServiceJoinClusterResponse, error) {
-	return nil, ErrMember
+	return nil, refuseOtherCluster(s.node)
 }
 
 func (s systemService) Unseal(ctx context.Context, _ *warderv1.UnsealRequest) (*warderv1.UnsealResponse, error) {

@@ -26,7 +26,8 @@ The node keeps every change in its log, removes all other members, and rotates t
 had received are lost. You cannot undo this.
 
 Run the command on one node only, as root or as the daemon's user. The node must be unsealed. It refuses while it knows a
-leader, or while a majority of the voters responds. Once it has begun, the node completes the recovery even after a crash.`,
+leader, or while a majority of the voters responds. A voter that has restarted without its HSM does not count.
+Once it has begun, the node completes the recovery even after a crash.`,
 		Example: "  sudo warder operator recover-quorum --dry-run\n  sudo warder operator recover-quorum",
 		RunE: session.Run(sess.DialLocalNodeOnly, func(c *session.Client) error {
 			plan, err := c.Quorum.PlanQuorumRecovery(c.Context(), &warderv1.PlanQuorumRecoveryRequest{})
@@ -56,7 +57,12 @@ func showQuorumPlan(c *session.Client, plan *warderv1.PlanQuorumRecoveryResponse
 		c.Logf("warning: this node is not a voter, so it may lack many changes")
 	}
 	for _, other := range plan.GetRemoved() {
-		if other.GetLastIndex() > survivor.GetLastIndex() {
+		switch {
+		case other.GetLastIndex() <= survivor.GetLastIndex():
+		case other.GetUnproven():
+			c.Logf("warning: you lose the log entries %d to %d, which can be acknowledged changes; to keep them, repair the HSM of node %s",
+				survivor.GetLastIndex()+1, other.GetLastIndex(), output.Safe(other.GetNodeId()))
+		default:
 			c.Logf("warning: node %s has a longer log; run the command there to lose fewer changes", output.Safe(other.GetNodeId()))
 		}
 	}

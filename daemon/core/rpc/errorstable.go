@@ -57,6 +57,7 @@ var libraryErrors = []struct {
 	// the keyring that contains the key. If that does not happen, the status shows why. A data key that no keyring contains
 	// is a fault of the server, and therefore has no row here.
 	{keyring.ErrNewerKey, private(problem.Stale)},
+	{cluster.ErrNoSuccessor, public(problem.IllegalState)}, // before ErrNoLeader, which the removal of a leader adds
 	{cluster.ErrNoLeader, private(problem.NoLeader)},
 	{cluster.ErrClock, private(problem.Stale)},
 	{cluster.ErrOutcomeUnknown, private(problem.OutcomeUnknown)},

@@ -50,6 +50,8 @@ type Config struct {
 	EncryptionLimit int64
 	// AuditRotation is called before the keeper rotates a data key that has reached the limit. If it fails, the rotation waits.
 	AuditRotation func(ctx context.Context) error
+	// Endorse is called with the open HSM before each attempt to open the keyring, see package peerproof. It may be nil.
+	Endorse func(ctx context.Context, token hsm.Token)
 }
 
 // Keeper holds the newest version of the cluster's keyring decrypted in memory. It also runs this node's steps of each key rotation.
@@ -275,6 +277,9 @@ func (k *Keeper) login(ctx context.Context, forOperator bool) error {
 func (k *Keeper) openKeyring(ctx context.Context) error {
 	k.openMu.Lock()
 	defer k.openMu.Unlock()
+	if token, err := k.Token(); err == nil && k.cfg.Endorse != nil { // first, because an unsealed node proposes changes at once
+		k.cfg.Endorse(ctx, token)
+	}
 	sealed, revision, err := k.cfg.Store.SealedKeyring()
 	if err != nil {
 		return fmt.Errorf("read the sealed keyring: %w", err)

@@ -58,6 +58,10 @@ type NodeIdentity struct {
 	Peers []string `json:"peers,omitempty"`
 	// PeerKeys are the pinned TLS keys of the other members, by node id, as in [TLSReport].
 	PeerKeys map[string]string `json:"peer_keys,omitempty"`
+	// PeerNodeKeys are the fingerprints of the node keys in the HSMs of the members in PeerKeys.
+	PeerNodeKeys map[string]string `json:"peer_node_keys,omitempty"`
+	// ProofsRequired means that a member can originate changes only if it proves its HSM's key. It is never cleared.
+	ProofsRequired bool `json:"proofs_required,omitempty"`
 	// Evicted contains the time of each eviction, by node id. A sealed node needs it to refuse evicted nodes, because it cannot
 	// read the replicated records.
 	Evicted map[string]time.Time `json:"evicted,omitempty"`

@@ -3,8 +3,8 @@ package seal
 import (
 	"context"
 	"maps"
+	"slices"
 
-	"warder/daemon/core/kvread"
 	"warder/hsm"
 	"warder/keystore/kv"
 )
@@ -38,25 +38,31 @@ func (k *Keeper) ReportAddresses(ctx context.Context, address, endpoint string) 
 	})
 }
 
-// TLSKeys returns the TLS keys that the members have reported, by node id.
-func (k *Keeper) TLSKeys(ctx context.Context) (map[string]string, error) {
-	members, err := kvread.View(ctx, k.cfg.DB, Members)
-	keys := map[string]string{}
+// Pin replaces the pinned keys with those of the members that have reported a TLS key. Call [NodeIdentity.UnpinFormerPeers] next.
+func (i *NodeIdentity) Pin(members []Member) {
+	i.PeerKeys, i.PeerNodeKeys = map[string]string{}, map[string]string{}
 	for _, member := range members {
-		keys[member.Node] = member.TLS.Key
-	}
-	return keys, err
-}
-
-// SetPeerKeys replaces PeerKeys with the given keys. It leaves out the keys of nodes that are not in Peers.
-func (i *NodeIdentity) SetPeerKeys(keys map[string]string) {
-	kept := map[string]string{}
-	for _, peer := range i.Peers {
-		if key := keys[peer]; key != "" {
-			kept[peer] = key
+		if member.TLS.Key != "" {
+			i.PeerKeys[member.Node], i.PeerNodeKeys[member.Node] = member.TLS.Key, member.NodeFingerprint().String()
 		}
 	}
-	if !maps.Equal(kept, i.PeerKeys) { // an empty map must not replace nil: that would count as a change of node.json
-		i.PeerKeys = kept
+}
+
+// UnpinFormerPeers drops the pinned keys of nodes that are not in Peers.
+func (i *NodeIdentity) UnpinFormerPeers() {
+	ofPeers := func(keys map[string]string) map[string]string {
+		kept := maps.Clone(keys)
+		maps.DeleteFunc(kept, func(node, _ string) bool { return !slices.Contains(i.Peers, node) })
+		if len(kept) == 0 {
+			return nil // an empty map would count as a change of node.json
+		}
+		return kept
 	}
+	i.PeerKeys, i.PeerNodeKeys = ofPeers(i.PeerKeys), ofPeers(i.PeerNodeKeys)
+}
+
+// ContradictsPin reports whether a certificate has a member's pinned TLS key, but names another HSM. No CA needs to sign a certificate
+// with that key, so a thief of the member's disk could write any fingerprint into it.
+func (i NodeIdentity) ContradictsPin(node string, nodeKey hsm.Fingerprint, tlsKey string) bool {
+	return i.ProofsRequired && i.PeerKeys[node] == tlsKey && i.PeerNodeKeys[node] != nodeKey.String()
 }

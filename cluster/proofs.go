@@ -1,0 +1,71 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"warder/cluster/transport"
+)
+
+// This file restricts members that lack a required proof, see [transport.Prover] and DESIGN.md, "Members without a proof".
+
+// ErrNoSuccessor means that the leader stays, because no other voter could lead.
+var ErrNoSuccessor = errors.New("no other voter can lead: each is down, is catching up, or has not reached its HSM since it started")
+
+// errUnproven wraps ErrNoLeader, because the request had no effect, and can succeed in a moment.
+var errUnproven = fmt.Errorf("%w: %w", ErrNoLeader, transport.ErrUnproven)
+
+// senderNeedsProof reports whether only a proven member may request an operation. That is so for each one that is not listed here.
+func senderNeedsProof(operation byte) bool {
+	return !slices.Contains([]byte{opReadIndex, opTerm, opState, opClock, opProcessID, opDescribe}, operation)
+}
+
+// responderNeedsProof reports whether only a proven member may confirm an operation. That is so for all that a leader does.
+func responderNeedsProof(operation byte) bool {
+	return !slices.Contains([]byte{opTerm, opState, opDemoted, opDiverged, opClock, opProcessID, opQuery, opDescribe}, operation)
+}
+
+// restrictResponse returns what counts of a successful response of a member without a proof.
+func restrictResponse(operation byte, body []byte) ([]byte, error) {
+	if responderNeedsProof(operation) {
+		return nil, fmt.Errorf("%w: %w", ErrOutcomeUnknown, transport.ErrUnproven)
+	}
+	if operation != opState {
+		return body, nil
+	}
+	state, err := decodeMemberState(body)
+	state.unproven, state.samples = true, nil // with made-up hashes, it could stop other members
+	return state.encode(), err
+}
+
+// UnprovenVoters returns the voters that run, but cannot lead, because they lack a required proof. It sends no requests.
+func (n *Node) UnprovenVoters() []string {
+	return slices.DeleteFunc(n.voters(), func(id string) bool {
+		if id == n.id {
+			return !n.cfg.TLS.LacksProof()
+		}
+		return !n.peers.respondsWithoutProof(id)
+	})
+}
+
+// chooseSuccessor returns the voter with the longest log, among the others that can lead.
+func (n *Node) chooseSuccessor() (raft.Server, error) {
+	states := n.memberStates(context.Background())
+	var successor raft.Server
+	var longest uint64
+	for _, server := range n.servers() {
+		state := states[string(server.ID)]
+		canLead := server.Suffrage == raft.Voter && !state.ineligible && !state.unproven
+		if canLead && string(server.ID) != n.id && state.lastIndex > longest {
+			successor, longest = server, state.lastIndex
+		}
+	}
+	if longest == 0 {
+		return successor, ErrNoSuccessor
+	}
+	return successor, nil
+}
