@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/internal/connlimit"
 	"warder/internal/http1"
 	"warder/internal/sockets"
 	"warder/internal/wait"
@@ -131,7 +132,8 @@ func (t *tlsNetwork) Dial(ctx context.Context, id, addr string, protocol Protoco
 }
 
 func (t *tlsNetwork) acceptConnections() {
-	limiter := newHandshakeLimiter()
+	const maxHandshakes, maxHandshakesPerAddress = 256, 32
+	limiter := connlimit.New(maxHandshakes, maxHandshakesPerAddress)
 	for {
 		conn, err := t.listener.Accept()
 		if err != nil {
@@ -144,12 +146,12 @@ func (t *tlsNetwork) acceptConnections() {
 			}
 			continue
 		}
-		from := conn.RemoteAddr()
-		if !limiter.acquire(from) {
+		slot := limiter.Admit(conn)
+		if slot == nil {
 			_ = conn.Close()
 			continue
 		}
-		t.running.Go(func() { defer limiter.release(from); t.handshake(conn) })
+		t.running.Go(func() { defer slot.Release(); t.handshake(conn) })
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -227,8 +228,8 @@ func TestIdleConnectionsDoNotBlockOtherNodes(t *testing.T) {
 		ca := clustertest.NewCA(t, "example.test")
 		_, addr := listen(t, ca.NodeTLS("n1"))
 		client, _ := listen(t, ca.NodeTLS("n2"))
-		idle := memnet.From(t, "127.0.0.2")
-		for range 300 { // more than the limit of concurrent handshakes
+		for i := range 300 { // more than the limit of concurrent handshakes
+			idle := memnet.From(t, fmt.Sprint("127.0.1.", 1+i%16))
 			conn, err := idle.Dial(contextFor(t), "tcp", addr)
 			if err != nil {
 				t.Fatal(err)

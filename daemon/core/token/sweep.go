@@ -88,7 +88,8 @@ func mayBeDelegated(id string, delegators []identity.Principal) bool {
 	return slices.ContainsFunc(delegators, func(owner identity.Principal) bool { return isIDOf(id, owner) })
 }
 
-// deleteExpired deletes the record at key if its token expired before limit. If the record is a use counter's expiry time, it deletes the counter too.
+// deleteExpired deletes the record at key if its token expired before limit. If the record is a use counter's expiry time,
+// it deletes the counter too.
 func deleteExpired(tx *kv.Tx, key kv.Key, limit time.Time) error {
 	text, _, err := tx.Get(key)
 	if errors.Is(err, kv.ErrNotFound) {
