@@ -201,11 +201,11 @@ func (n *Node) stepDownAsLeader() error {
 	if n.countVoters() < 2 {
 		return fmt.Errorf("step down: %w", ErrLastVoter)
 	}
-	successor, err := n.chooseSuccessor()
-	if err != nil {
+	if err := n.awaitLogCommitted(); err != nil {
 		return fmt.Errorf("step down: %w", err)
 	}
-	if err := n.awaitLogCommitted(); err != nil {
+	successor, err := n.chooseSuccessor()
+	if err != nil {
 		return fmt.Errorf("step down: %w", err)
 	}
 	if !n.beginRaftCall() {
