@@ -24,15 +24,16 @@ func senderNeedsProof(operation byte) bool {
 	return !slices.Contains([]byte{opReadIndex, opTerm, opState, opClock, opProcessID, opDescribe}, operation)
 }
 
-// responderNeedsProof reports whether only a proven member may confirm an operation. That is so for all that a leader does.
+// responderNeedsProof reports whether only a proven member may confirm an operation. That is so for all that a leader does,
+// and for queries, whose callers act on the response.
 func responderNeedsProof(operation byte) bool {
-	return !slices.Contains([]byte{opTerm, opState, opDemoted, opDiverged, opClock, opProcessID, opQuery, opDescribe}, operation)
+	return !slices.Contains([]byte{opTerm, opState, opDemoted, opDiverged, opClock, opProcessID, opDescribe}, operation)
 }
 
 // restrictResponse returns what counts of a successful response of a member without a proof.
 func restrictResponse(operation byte, body []byte) ([]byte, error) {
 	if responderNeedsProof(operation) {
-		return nil, fmt.Errorf("%w: %w", ErrOutcomeUnknown, transport.ErrUnproven)
+		return nil, transport.ErrUnproven
 	}
 	if operation != opState {
 		return body, nil

@@ -60,14 +60,24 @@ func (r tlsNode) propose(ctx context.Context, entry []byte) error {
 
 func startOverTLS(t testing.TB, count int) (nodes []tlsNode, stop func(i int)) {
 	t.Helper()
+	nodes, stop = launchOverTLS(t, count, func(*cluster.Config) {})
+	awaitVoters(t, nodes)
+	return nodes, stop
+}
+
+// launchOverTLS does not wait until the nodes vote.
+func launchOverTLS(t testing.TB, count int, configure func(*cluster.Config)) (nodes []tlsNode, stop func(i int)) {
+	t.Helper()
 	ca, dir := clustertest.NewCA(t, "example.test"), t.TempDir()
 	var stops []func()
 	for i := range count {
 		id := fmt.Sprintf("n%d", i+1)
 		listener := memnet.Listen(t)
 		auth, machine := ca.NodeTLS(id), clustertest.NewMachine()
-		node, err := cluster.Open(cluster.Config{ID: id, Dir: filepath.Join(dir, id), Advertise: listener.Addr().String(),
-			Machine: machine, Listener: listener, Dial: memnet.Of(t).DialFunc, TLS: auth, Bootstrap: i == 0})
+		cfg := cluster.Config{ID: id, Dir: filepath.Join(dir, id), Advertise: listener.Addr().String(),
+			Machine: machine, Listener: listener, Dial: memnet.Of(t).DialFunc, TLS: auth, Bootstrap: i == 0}
+		configure(&cfg)
+		node, err := cluster.Open(cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,7 +103,6 @@ func startOverTLS(t testing.TB, count int) (nodes []tlsNode, stop func(i int)) {
 			one()
 		}
 	})
-	awaitVoters(t, nodes)
 	return nodes, func(i int) { stops[i]() }
 }
 
