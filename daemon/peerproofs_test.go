@@ -376,3 +376,18 @@ func TestASoleVoterNeedsNoProof(t *testing.T) {
 		f.Warder("identity create workload:default/after")
 	})
 }
+
+// Otherwise a copy of the sole voter's disk could write to the standby.
+func TestAStandbyFollowsNoSoleVoterWithoutItsHSM(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f, standby := testnode.NewClusterFixture(t, 1, func([]*testnode.Node) {}), testnode.NewMember(t, "standby")
+		standby.Config.Cluster.NonVoting = true
+		f.Add(standby)
+		f.Check(f.Runs[f.Node].End())
+		loseKeys(t, f.Node)
+		f.Start(f.Node)
+		awaitLeader(t, f.Node, "one")
+		awaitProblem(t, standby, "restarted without its HSM")
+		f.Warder("operator recover-quorum --yes"+socketFlag(standby), "standby is the only member")
+	})
+}
