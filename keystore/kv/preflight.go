@@ -37,7 +37,20 @@ func checkBadgerFiles(dir string, opt badger.Options) error {
 			return err
 		}
 	}
-	return removeInvalidDiscardFile(filepath.Join(dir, "DISCARD"))
+	return errors.Join(removeInvalidDiscardFile(filepath.Join(dir, "DISCARD")), removeEmptyLogs(dir))
+}
+
+// removeEmptyLogs deletes the empty files that a crash leaves while Badger creates or deletes a log. Badger refuses to open them.
+// If such a file should have had rows, the comparison with the stored hash and the mark finds that.
+func removeEmptyLogs(dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		isLog := filepath.Ext(e.Name()) == ".mem" || filepath.Ext(e.Name()) == ".vlog"
+		if info, _ := e.Info(); isLog && info != nil && info.Size() == 0 {
+			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
+		}
+	}
+	return err
 }
 
 // checkNoOrphanedFiles returns [ErrDamaged] if the manifest is missing but other files of Badger exist. Badger would delete them.
