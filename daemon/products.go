@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/approval"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/config"
+	"warder/daemon/core/erasure"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
@@ -39,7 +40,7 @@ import (
 
 // restores returns each feature's part in a restore.
 func restores(program Program) feature.Restores {
-	all := feature.Restores{"node": {feature.NothingToList}}
+	all := feature.Restores{"node": {feature.NothingToList}, erasure.Feature: {feature.NothingToList}}
 	for _, product := range []feature.Restores{
 		core.Restores, signin.Restores, secrets.Restores, trading.Restores, devices.Restores, alerts.Restores,
 	} {
@@ -120,7 +121,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	}
 	m.shared, m.upgrades = trusted, upgrades
 	m.parts = slices.Concat( // in the order in which the status shows their warnings
-		[]feature.Parts{m.ownParts(n, upgrades.Run, migration.Run)},
+		[]feature.Parts{m.ownParts(n, upgrades.Run, migration.Run), m.erasureParts()},
 		signin.New(n, certificates, sessions, issuers),
 		enrolled.Parts,
 		coreParts,

@@ -10,6 +10,7 @@ import (
 	"warder/cluster"
 	"warder/daemon/core/access"
 	"warder/daemon/core/audit"
+	"warder/daemon/core/erasure"
 	"warder/daemon/core/listener"
 	"warder/daemon/core/seal"
 	"warder/internal/durable"
@@ -32,6 +33,7 @@ type storage struct {
 	audit    *audit.Log
 	store    *kv.Store
 	raft     *cluster.Node
+	eraser   *erasure.Eraser
 
 	stateConfig kv.StoreConfig // only what a start on a full disk changes
 }
@@ -56,6 +58,9 @@ func (s *storage) open(config cluster.Config) (err error) {
 		if err = s.quarantineFolder(stateFolder, err); err == nil {
 			s.store, err = s.openState()
 		}
+	}
+	if err == nil {
+		err = s.erase()
 	}
 	if err != nil {
 		return fmt.Errorf("open the state: %w", err)

@@ -21,7 +21,7 @@ import (
 
 func openBackups(n *Node, wrap func(archivestorage.Store) archivestorage.Store) (_ *backup.Service, err error) {
 	cfg := backup.Config{
-		Dir: filepath.Join(n.Config.DataDir, "backup-spool"), NodeIdentity: n.Self, Version: n.Version,
+		Dir: filepath.Join(n.Config.DataDir, backup.SpoolFolder), NodeIdentity: n.Self, Version: n.Version,
 		DB: n.DB, Holder: n.Holder, Keeper: n.Keeper, Cluster: n.Cluster, Requests: n.Audit.Size, Clock: n.Clock, Logger: n.Logger,
 	}
 	if to := n.Config.Backup; to.Destination != "" {

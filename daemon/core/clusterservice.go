@@ -37,6 +37,7 @@ type Cluster interface {
 	Remove(ctx context.Context, id string) error
 	ConfirmLostQuorum(ctx context.Context) ([]cluster.MemberReport, error)
 	StepDown(ctx context.Context) error
+	Query(ctx context.Context, member string, request []byte) ([]byte, error)
 }
 
 type clusterService struct {
@@ -81,7 +82,7 @@ func NewClusterService(
 		},
 		"RotateData": {
 			Action: policy.ClusterRotateData, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
-			Judge: access.Neutral, JudgedFields: 1,
+			Judge: judgeSkippedBackup, JudgedFields: 1,
 		},
 		"GetRotation": {
 			Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget,
@@ -264,7 +265,7 @@ func (s clusterService) RemoveMember(ctx context.Context, request *warderv1.Remo
 	if err != nil && !errors.Is(err, seal.ErrRotating) {
 		return nil, err
 	}
-	status, err := s.rotationStatus(ctx)
+	status, err := s.rotationWithErasure(ctx)
 	return &warderv1.RemoveMemberResponse{Rotation: status, Warnings: s.unreached(ctx, request.GetNodeId())}, err
 }
 
@@ -272,18 +273,12 @@ func (s clusterService) StepDown(ctx context.Context, _ *warderv1.StepDownReques
 	return &warderv1.StepDownResponse{}, s.cluster.StepDown(ctx)
 }
 
-func (s clusterService) RotateData(ctx context.Context, _ *warderv1.RotateDataRequest) (*warderv1.RotateDataResponse, error) {
-	if _, err := s.keeper.StartRotation(ctx, seal.RotateData, ""); err != nil {
-		return nil, err
-	}
-	status, err := s.rotationStatus(ctx)
-	return &warderv1.RotateDataResponse{Rotation: status}, err
-}
-
 func (s clusterService) GetRotation(ctx context.Context, request *warderv1.GetRotationRequest) (*warderv1.GetRotationResponse, error) {
 	read := s.rotationStatus
 	if request.GetKind() == warderv1.RotationKind_ROTATION_KIND_AUTHORITY {
 		read = s.authorityRotationStatus
+	} else if request.GetRotationId() != "" {
+		read = s.rotationWithErasure
 	}
 	status, err := read(ctx)
 	return &warderv1.GetRotationResponse{Rotation: status}, err

@@ -55,13 +55,22 @@ deletes it only after 7 days, and an administrator of the account can cancel tha
 }
 
 func newOperatorRotateDataCmd(sess *session.Session) *cobra.Command {
-	var noWait bool
+	var noWait, skipBackup bool
 	cmd := &cobra.Command{
-		Use:     "data",
-		Short:   "Create a new data key and re-encrypt every record with it",
-		Example: "  warder operator rotate data",
+		Use:   "data",
+		Short: "Create a new data key and re-encrypt every record with it",
+		Long: `Create a new data key and re-encrypt every record with it.
+
+The nodes' files still have the earlier keyrings, which old recovery shares or the HSM of a removed node open. Each node erases them at its
+next start. If backups are scheduled, that waits until a backup has the changes before the rotation. The command names what is left to do,
+and so does "warder diagnose".
+
+--skip-backup does not wait, and keeps these changes out of all later backups, with any value that you have destroyed.
+No moment between the last backup and the next one can then be restored.`,
+		Example: `  warder operator rotate data
+  warder operator rotate data --skip-backup`,
 		RunE: sess.Call(func(c *session.Client) error {
-			reply, err := c.Cluster.RotateData(c.Context(), &warderv1.RotateDataRequest{})
+			reply, err := c.Cluster.RotateData(c.Context(), &warderv1.RotateDataRequest{SkipBackup: skipBackup})
 			if err != nil {
 				return err
 			}
@@ -69,6 +78,7 @@ func newOperatorRotateDataCmd(sess *session.Session) *cobra.Command {
 		}),
 	}
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait until the rotation is complete")
+	cmd.Flags().BoolVar(&skipBackup, "skip-backup", false, "keep the history since the last backup out of all later backups")
 	return sess.WithConfirmation(cmd, "create a new data key and re-encrypt every record")
 }
 
@@ -97,6 +107,7 @@ func awaitRotation(ctx context.Context, c *session.Client, rotation *warderv1.Ro
 	if rotation.GetPhase() == warderv1.RotationPhase_ROTATION_PHASE_FAILED {
 		return failure.Refusal("fix the reported cause, then rotate again; the old key is still in use", "rotation %s failed: %s", rotation.GetId(), rotation.GetDetail())
 	}
+	c.LogWarnings(rotation.GetWarnings())
 	return c.Show(rotation, func(t *output.Table) { addRotationRows(t, rotation) })
 }
 

@@ -80,7 +80,8 @@ The node copies the other fields, so you need no right to read them. The old ver
 		"  warder secret update shop/app --generate SESSION_KEY --remove OLD_API_KEY"}
 	secretDestroyHelp = help{"Permanently destroy one version", `Destroy one version, even if it is active or kept. That cannot be undone.
 
-VERSION is a number, or an ID from "warder secret history". Other versions can have the same value, and so can earlier backups.`,
+VERSION is a number, or an ID from "warder secret history". Other versions can have the same value, and so can earlier backups
+and the next one. To keep the value out of the next one, see --skip-backup of "warder operator rotate data".`,
 		"  warder secret destroy shop/db 1"}
 )
 

@@ -123,14 +123,18 @@ func (s *Service) describeSnapshot(ctx context.Context, d *draft, snapshot *kv.S
 	return err
 }
 
-// writeChanges saves the Raft entries since the previous backup and makes that backup the parent, if the node has all these entries.
-// It also registers the draft as a possible parent of the next backup.
+// writeChanges saves the Raft entries since the previous backup and makes that backup the parent, if the node has all these entries
+// and may save them. It also registers the draft as a possible parent of the next backup.
 func (s *Service) writeChanges(ctx context.Context, d *draft, previous *archive.Manifest) error {
 	status, err := s.Status(ctx)
 	if err != nil {
 		return err
 	}
-	if status.canContinue(previous) && previous.Index <= d.Index && previous.ID < d.ID {
+	isSkipped, err := s.precedesSkipped(ctx, previous)
+	if err != nil {
+		return err
+	}
+	if !isSkipped && status.canContinue(previous) && previous.Index <= d.Index && previous.ID < d.ID {
 		d.job.begin("saving the changes", 0, bytesUnit)
 		part, err := d.writePart(ctx, archive.ChangesPart(d.ID), func(w io.Writer) error {
 			return s.cfg.Cluster.Changes(previous.Index, d.Index, func(change cluster.Change) error { return writeChange(w, change) })

@@ -55,7 +55,7 @@ func (s *Service) create(ctx context.Context, j *job, full bool) (*warderv1.Veri
 	if err != nil {
 		return nil, err
 	}
-	if interrupted := s.uploads.undelivered(ctx); interrupted != nil {
+	if interrupted := s.resumable(ctx, s.uploads); interrupted != nil {
 		_, err := s.deliver(ctx, j, interrupted, keys{key, s.openKeyring})
 		if errors.Is(err, ErrDestination) || ctx.Err() != nil {
 			return nil, errors.Join(err, ctx.Err())

@@ -20,7 +20,7 @@ func (s *Service) Export(ctx context.Context, request *warderv1.ExportBackupRequ
 		return err
 	}
 	defer s.exports.unlock()
-	if m := s.exports.undelivered(ctx); m != nil && m.ID == request.GetResumeId() {
+	if m := s.resumable(ctx, s.exports); m != nil && m.ID == request.GetResumeId() {
 		return s.sendExport(ctx, j, m, int(request.GetResumeAfterFiles()), send)
 	}
 	previous, _ := archive.ParseManifest(request.GetPreviousManifest()) // without a valid manifest, the backup is full

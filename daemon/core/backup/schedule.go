@@ -47,7 +47,7 @@ func (s *Service) Run(ctx context.Context) error {
 
 // followStatus calls act regularly and after each change of the status, until ctx ends.
 func (s *Service) followStatus(ctx context.Context, act func(context.Context, Status)) error {
-	changed := s.cfg.DB.Watch(statusPrefix())
+	changed := s.cfg.DB.Watch(StatusPrefix())
 	defer changed.Close()
 	for {
 		if status, err := s.Status(ctx); err == nil { // a sealed node cannot read it

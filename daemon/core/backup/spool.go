@@ -10,6 +10,9 @@ import (
 	"warder/api/archive/storage"
 )
 
+// SpoolFolder is the name of [Config.Dir] in a node's data directory.
+const SpoolFolder = "backup-spool"
+
 // spool is a folder that holds one backup until it is delivered. If a power failure damages it, the node makes a new backup.
 type spool struct {
 	storage.Folder

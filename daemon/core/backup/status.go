@@ -79,8 +79,10 @@ func (s Status) OverdueWarning(now time.Time) attention.Condition {
 	return attention.New("run warder backup create", "the last verified backup is %s old, but one is scheduled every %s", age.Round(time.Minute), every)
 }
 
-func statusPrefix() kv.Key { return kv.K("backup") }
-func statusKey() kv.Key    { return kv.K("backup", "status") }
+// StatusPrefix returns the key prefix of the [Status].
+func StatusPrefix() kv.Key { return kv.K("backup") }
+
+func statusKey() kv.Key { return kv.K("backup", "status") }
 
 // expiryKey has a [Failure] while expired backups cannot be deleted. It is no part of the status, from which earlier releases would drop it.
 func expiryKey() kv.Key { return kv.K("backup", "expiry") }

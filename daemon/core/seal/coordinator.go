@@ -19,6 +19,9 @@ func (k *Keeper) advanceRotation(ctx context.Context) error {
 	if err != nil || len(waiting) > 0 {
 		return err
 	}
+	if err := k.cfg.DB.Barrier(ctx); err != nil { // for the same reason as in updateKeyring: a new leader may still replay its log
+		return err
+	}
 	if rotation.Phase == PhaseReseal {
 		return k.resealRecords(ctx, rotation)
 	}
@@ -87,6 +90,9 @@ func (k *Keeper) startNextPhase(tx *kv.Tx, rotation *Rotation) error {
 		return kvjson.Put(tx, rotationKey(), *rotation)
 	case PhaseDrop:
 		rotation.Phase, rotation.Finished = PhaseDone, k.cfg.Clock().UTC()
+		if err := k.recordErasure(tx, *rotation); err != nil {
+			return err
+		}
 		return kvjson.Put(tx, rotationKey(), *rotation)
 	case PhaseReseal, PhaseDone:
 		return nil

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -59,6 +61,8 @@ type Rotation struct {
 	Finished time.Time    `json:"finished,omitzero"`
 	// AcceptsWeakerKey lets a member publish a root key that is smaller than every present one.
 	AcceptsWeakerKey bool `json:"accepts_weaker_key,omitempty"`
+	// SkipsBackup keeps the changes before the end of a data rotation out of all later backups, see [Erasure].
+	SkipsBackup bool `json:"skips_backup,omitempty"`
 }
 
 // Running reports whether the rotation is not done yet.
@@ -99,23 +103,33 @@ func (k *Keeper) RotationStatus(ctx context.Context) (RotationStatus, error) {
 // StartRotation starts a rotation, which the leader then carries out. It returns [ErrRotating] if one is running. If node is not
 // empty, a root rotation replaces only that member's key.
 func (k *Keeper) StartRotation(ctx context.Context, kind RotationKind, node string) (Rotation, error) {
-	return k.startRotation(ctx, kind, node, false)
+	return k.startRotation(ctx, Rotation{Kind: kind, Node: node})
+}
+
+// StartDataRotation is [Keeper.StartRotation] for the data keys, with [Rotation.SkipsBackup].
+func (k *Keeper) StartDataRotation(ctx context.Context, skipsBackup bool) (Rotation, error) {
+	return k.startRotation(ctx, Rotation{Kind: RotateData, SkipsBackup: skipsBackup})
 }
 
 // StartRootRotation is [Keeper.StartRotation] for root keys, which may become weaker if that is accepted.
 func (k *Keeper) StartRootRotation(ctx context.Context, node string, acceptsWeakerKey bool) (Rotation, error) {
-	return k.startRotation(ctx, RotateRoot, node, acceptsWeakerKey)
+	return k.startRotation(ctx, Rotation{Kind: RotateRoot, Node: node, AcceptsWeakerKey: acceptsWeakerKey})
 }
 
-func (k *Keeper) startRotation(ctx context.Context, kind RotationKind, node string, acceptsWeakerKey bool) (Rotation, error) {
+func (k *Keeper) startRotation(ctx context.Context, wanted Rotation) (Rotation, error) {
 	var started Rotation
 	err := k.updateKeyring(ctx, func(tx *kv.Tx) error {
-		if err := requireWeakerKeys(tx, acceptsWeakerKey); err != nil {
+		if err := requireWeakerKeys(tx, wanted.AcceptsWeakerKey); err != nil {
 			return err
 		}
+		if wanted.SkipsBackup {
+			if err := upgrade.Require(tx, version.Release070, "--skip-backup"); err != nil {
+				return err
+			}
+		}
 		var member Member
-		if node != "" {
-			if found, err := kvjson.Find(tx, memberKey(node), &member); err != nil || !found {
+		if wanted.Node != "" {
+			if found, err := kvjson.Find(tx, memberKey(wanted.Node), &member); err != nil || !found {
 				return errors.Join(err, ErrNoMember)
 			}
 		}
@@ -126,8 +140,9 @@ func (k *Keeper) startRotation(ctx context.Context, kind RotationKind, node stri
 		if last.Running() {
 			return ErrRotating
 		}
-		started = Rotation{ID: last.ID + 1, Kind: kind, Node: node, Started: k.cfg.Clock().UTC(), AcceptsWeakerKey: acceptsWeakerKey}
-		if kind == RotateRoot {
+		started = wanted
+		started.ID, started.Started = last.ID+1, k.cfg.Clock().UTC()
+		if started.Kind == RotateRoot {
 			started.Phase = PhaseCollect
 			return kvjson.Put(tx, rotationKey(), started)
 		}

@@ -75,6 +75,10 @@ const maxKeyringUpdates = 8
 
 // updateKeyring runs a change that calls resealKeyring. Before each attempt, it opens the newest version of the sealed keyring.
 func (k *Keeper) updateKeyring(ctx context.Context, change func(*kv.Tx) error) error {
+	// From an old state, the node would propose a keyring for former recipients. The members would reject it, but keep it in their logs.
+	if err := k.cfg.DB.Barrier(ctx); err != nil {
+		return err
+	}
 	err := ErrKeyringOutdated
 	for range maxKeyringUpdates {
 		if err := k.openKeyring(ctx); err != nil {
