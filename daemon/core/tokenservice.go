@@ -137,20 +137,20 @@ func issueTokenTarget(ctx context.Context, caller access.Caller, message any) (a
 	}
 	request := message.(*warderv1.IssueTokenRequest)
 	found.Context = map[string]any{"bound": true, "ttl": request.GetTtl().GetSeconds()}
-	found.Wanted = func() []access.Permission { return namedPermissions(request.GetGrants()) }
+	found.Wanted = func() []access.Permission { return permissionsOf(request.GetGrants()) }
 	return found, err
 }
 
-// namedPermissions returns the actions of the valid grants that name one object.
-func namedPermissions(grants []*warderv1.Grant) (named []access.Permission) {
+// permissionsOf returns the actions of the valid grants.
+func permissionsOf(grants []*warderv1.Grant) (all []access.Permission) {
 	for _, grant := range grants {
-		if on, err := rpc.ToResource(grant.GetResource()); err == nil && !on.Name.IsZero() {
+		if on, err := rpc.ToResource(grant.GetResource()); err == nil {
 			for _, action := range grant.GetActions() {
-				named = append(named, access.Permission{Action: policy.Action(action), Resource: on})
+				all = append(all, access.Permission{Action: policy.Action(action), Resource: on})
 			}
 		}
 	}
-	return named
+	return all
 }
 
 // inspectTokenTarget resolves a request to inspect a token. The caller must own the token or be an operator of the token's namespace.

@@ -275,3 +275,14 @@ func TestFederatedTokenEndsWithADPoPTokenAndBuysNoOther(t *testing.T) {
 		n.WantOutput(t, 0, []string{"issuer", "show", "default/own"}, "only for other systems")
 	})
 }
+
+func TestPermitForOneSecretCoversNoOtherScope(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		c, n := startOAuthClient(t)
+		n.Permit(t, "default", "clients", `@only("secret") permit (principal, action == Action::"token.issue", resource);
+			@only("secret") permit (principal, action == Action::"credential.reveal", resource == Credential::"default/two");
+			permit (principal, action == Action::"credential.reveal", resource);`)
+		c.byAssertion().with("scope", scopeTwo).issued()
+		c.byAssertion().with("scope", scopeTwo+" credential.reveal=credential:default/one").wants("unauthorized_client PERMISSION_DENIED")
+	})
+}

@@ -129,6 +129,27 @@ func (p *Pipeline) checkPolicies(g *Grant) error {
 	}
 	slices.Sort(g.policies)
 	g.policies = slices.Compact(g.policies)
+	return g.checkTokenGrants(policies)
+}
+
+// ownTokenTTL is the lifetime, in seconds, of the tokens that clients get for their own requests.
+const ownTokenTTL = 60
+
+// checkTokenGrants refuses a token that grants more than its permits cover. A client's own token may also have grants that no policy
+// permits, so that the request with it gets the refusal that names the cause.
+func (g *Grant) checkTokenGrants(policies *policy.Set) error {
+	if g.target.Wanted == nil || !policies.AreOnlyForSecrets(g.policies) {
+		return nil
+	}
+	ttl, _ := g.target.Context["ttl"].(int64)
+	for _, wanted := range g.target.Wanted() {
+		use := policy.Request{Principal: g.caller.Principal, Groups: g.caller.Groups, Action: wanted.Action, Resource: wanted.Resource}
+		if !policies.CoversGrant(g.policies, wanted.Action, wanted.Resource) && (ttl > ownTokenTTL || policies.CouldPermit(use)) {
+			g.policies = nil
+			return fmt.Errorf("%w: this token for %s needs a permit for token.issue; that of warder secret allow covers only its secret",
+				ErrDenied, DescribeResource(wanted.Resource))
+		}
+	}
 	return nil
 }
 

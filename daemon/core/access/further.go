@@ -3,6 +3,7 @@ package access
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"warder/daemon/core/policy"
 )
@@ -80,6 +81,19 @@ func (g *Grant) describeChecks() string {
 // ResourceText returns a resource as commands write it, such as "credential:shop/db".
 func ResourceText(r policy.Resource) string {
 	return strings.TrimRight(ResourceTypeName(r.Type)+":"+r.Namespace.String()+"/"+r.Name.String(), ":/")
+}
+
+var resourceTypes = sync.OnceValue(policy.ResourceTypes)
+
+// ParseResource returns a resource of a token or an audit record, or zero for an invalid one.
+func ParseResource(kind, namespace, name string) (r policy.Resource) {
+	types := resourceTypes()
+	at := slices.IndexFunc(types, func(t policy.ResourceType) bool { return strings.EqualFold(string(t), kind) })
+	if at < 0 || r.Namespace.UnmarshalText([]byte(namespace)) != nil || r.Name.UnmarshalText([]byte(name)) != nil {
+		return policy.Resource{}
+	}
+	r.Type = types[at]
+	return r
 }
 
 // MayBeAltered reports whether the audit log may have shortened or escaped an attribute's value.

@@ -55,7 +55,9 @@ func (p *Pipeline) tellWatcher(g *Grant, refused error) {
 	}
 	if refused != nil && g.target.Wanted != nil {
 		for _, wanted := range g.target.Wanted() {
-			tell(wanted)
+			if !wanted.Resource.Name.IsZero() {
+				tell(wanted)
+			}
 		}
 	}
 }

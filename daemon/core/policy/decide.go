@@ -12,15 +12,15 @@ import (
 )
 
 // Decide evaluates a request. The decision is allow only if a permit policy matches, no forbid policy matches, and no policy fails to
-// evaluate. [Set.applicablePartitions] says which namespaces' policies are evaluated. The result depends only on the set and the
-// request. Callers must not modify the returned Decision, because it is cached and shared.
+// evaluate. [Set.applicablePartitions] says which namespaces' policies are evaluated. The result depends only on the set, the
+// request and [Set.namesKey]. Callers must not modify the returned Decision, because it is cached and shared.
 func (s *Set) Decide(r Request) Decision {
 	if s.broken != nil {
 		return deny("the stored policies cannot be read: " + s.broken.Error())
 	}
 	var buffer [maxCacheKey]byte
 	key := cacheKey(s.appendSignIn(buffer[:0], &r.SignIn), r)
-	if key == nil {
+	if key == nil || s.namesKey(&r) {
 		return s.evaluate(r)
 	}
 	decision, cached := s.decisions.Find(key)
@@ -62,7 +62,7 @@ func (q *cedarQuery) candidates(form func(statement) *cedar.Policy) statements {
 		for _, p := range q.partitions {
 			for _, scope := range q.scopes {
 				for _, s := range p.index[scope] {
-					if q.source.isStoppedByNamespace(s) {
+					if q.source.ignores(s) {
 						continue
 					}
 					if policy := form(s); policy != nil && !yield(s.id, policy) {
@@ -79,7 +79,7 @@ func (q *cedarQuery) counted(s statement) *cedar.Policy {
 	switch r := &q.source; {
 	case r.mustNameAction() && !decidesBreakGlass(s.policy),
 		r.Action == IdentityIssueCertificate && r.Principal.Kind == identity.Workload && !decidesIssuingByWorkload(s.policy),
-		r.breaksWorkloadRules(s), r.isStoppedByNamespace(s):
+		r.breaksWorkloadRules(s), r.ignores(s):
 		return nil
 	}
 	return s.policy
@@ -131,6 +131,7 @@ func (s *Set) newQuery(r Request) (*cedarQuery, error) {
 	if s.readsChange {
 		context = withChange(context, &r)
 	}
+	r.isKey = s.namesKey(&r)
 	subject := Subject{Principal: r.Principal, Groups: r.Groups}.entities()
 	principal, parents := subject[0], append(subject[1:], namespaceEntity(r.Principal.Namespace))
 	resource := types.NewEntityUID(types.EntityType(r.Resource.Type), types.String(r.Resource.id()))

@@ -21,6 +21,8 @@ type Question struct {
 	Unknown []string
 	// OnlyScope asks what [Set.CouldPermit] asks.
 	OnlyScope bool
+	// MayGrantMore means that a token may have grants that no permit with @only covers.
+	MayGrantMore bool
 }
 
 // Estimate is the answer to a [Question].
@@ -71,6 +73,9 @@ func (s *Set) Estimate(asked Question) (e Estimate) {
 	mayBeForbidden := false
 	for _, one := range q.statementsForAction() {
 		can, must := asked.matches(q, one, false), asked.matches(q, one, true)
+		if asked.MayGrantMore && one.isOnlyForSecret && r.Action == TokenIssue {
+			must = false
+		}
 		mayFail := evaluationMayFail(one.tree().Conditions) && asked.hidesConditionOf(one) // a failure denies the request
 		if can || mayFail {
 			e.matching = append(e.matching, one)

@@ -59,6 +59,9 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 	if s.shares && !yield("@share", version.Release060) {
 		return
 	}
+	if s.policy.Annotations()[onlyAnnotation] != "" && !yield("@only", version.Release070) {
+		return
+	}
 	if forbidsAcrossNamespaces(s.document.namespace, s.tree()) && !yield("a forbid that names another namespace", version.Release060) {
 		return
 	}

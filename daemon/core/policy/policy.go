@@ -101,6 +101,8 @@ type Request struct {
 	Loosens *bool
 	// Destroys is context.destroys. If it is nil, [ActionSpec.MayDestroy] counts.
 	Destroys *bool
+
+	isLookedUp, isKey bool // see [Set.namesKey]
 }
 
 // Decision is the result of evaluating a request.

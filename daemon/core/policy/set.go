@@ -26,6 +26,10 @@ type Set struct {
 	readsVaultPath bool
 	readsChange    bool                            // a policy reads context.loosens or context.reveals
 	requirements   map[types.PolicyID]Requirements // of the statements that have any
+
+	secretPermits map[types.PolicyID]*compiledDocument     // the permits with @only or @share
+	secrets       map[string]bool                          // the credentials that they name
+	isKey         func(namespace, name identity.Name) bool // may be nil
 }
 
 type documentKey struct{ namespace, name identity.Name }
@@ -45,9 +49,10 @@ type statement struct {
 	scope    scopeKey
 	mentions conditionReferences
 
-	requirements   Requirements // zero unless the statement is a forbid with @second_factor or @approvals
-	shares         bool         // it is a permit with @share
-	isForWorkloads bool         // see [Stored.IsForWorkloads]; only set in a partition
+	requirements    Requirements // zero unless the statement is a forbid with @second_factor or @approvals
+	shares          bool         // it is a permit with @share
+	isOnlyForSecret bool         // it is a permit with @only or @share
+	isForWorkloads  bool         // see [Stored.IsForWorkloads]; only set in a partition
 }
 
 // tree returns the statement's syntax tree. Callers must not modify it.
@@ -74,6 +79,10 @@ type partition struct {
 // requests are unaffected. Compile reuses unchanged policies from old, which can be nil.
 func Compile(old *Set, stored []Stored) *Set {
 	set := &Set{stored: stored, namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
+	set.secretPermits, set.secrets = map[types.PolicyID]*compiledDocument{}, map[string]bool{}
+	if old != nil {
+		set.isKey = old.isKey
+	}
 	for _, one := range stored {
 		p := set.namespaces[one.Namespace]
 		if p == nil {
@@ -102,6 +111,9 @@ func Compile(old *Set, stored []Stored) *Set {
 			set.readsVaultPath = set.readsVaultPath || s.mentions.vaultPath
 			p.namesRenewal = p.namesRenewal || s.namesAction(DeviceRenew)
 			p.index[s.scope] = append(p.index[s.scope], s)
+			if s.isOnlyForSecret {
+				set.secretPermits[s.id], set.secrets[string(scopeEntity(s.tree().Resource).ID)] = document, true
+			}
 			if !s.requirements.IsZero() {
 				set.requirements[s.id], p.strictest = s.requirements, p.strictest.And(s.requirements)
 			}

@@ -28,12 +28,12 @@ func (r *Request) CrossesNamespaces() bool {
 func areSeparate(a, b string) bool { return a != b && a != System && b != System }
 
 // Reaches reports whether policies decide about a request at all: it does not cross namespaces, or a statement shares the resource with
-// the principal. It uses only names, so the result does not reveal whether the resource exists.
+// the principal. Without such a statement, the result does not reveal whether the resource exists.
 func (s *Set) Reaches(r Request) bool { return !r.CrossesNamespaces() || s.CouldPermit(r) }
 
-// isStoppedByNamespace reports whether a statement is a permit that does not count, because the request crosses namespaces.
-func (r *Request) isStoppedByNamespace(s statement) bool {
-	return r.CrossesNamespaces() && s.policy.Effect() == cedar.Permit && !s.shares
+// ignores reports whether a statement is a permit that does not count, because the request crosses namespaces or is about a key.
+func (r *Request) ignores(s statement) bool {
+	return r.isKey && s.isOnlyForSecret || r.CrossesNamespaces() && s.policy.Effect() == cedar.Permit && !s.shares
 }
 
 // partitionsAbout returns the partitions that can decide a subject's requests. Those of the namespaces that share a secret with the

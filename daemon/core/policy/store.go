@@ -49,8 +49,9 @@ type Store struct {
 	current atomic.Pointer[Set]
 	watcher *kv.Watcher
 
-	mu   sync.Mutex // held by Reload, so that an older set never replaces a newer one
-	last *Set       // the last set that was compiled; the next one reuses its policies; guarded by mu
+	mu    sync.Mutex                               // held by Reload, so that an older set never replaces a newer one
+	last  *Set                                     // the last set that was compiled; the next one reuses its policies; guarded by mu
+	isKey func(namespace, name identity.Name) bool // see [Store.RecognizeKeys]; guarded by mu
 }
 
 // New returns a store of the policies in db. Call [Store.Run]: until it has loaded the policies, every request is denied. log can be
@@ -111,6 +112,7 @@ func (s *Store) reload(ctx context.Context) error {
 		return err
 	}
 	s.last = Compile(s.last, stored)
+	s.last.isKey = s.isKey
 	for namespace, err := range s.last.InvalidPolicies() {
 		s.log.ErrorContext(ctx, "a stored policy is invalid: every request that this namespace's policies decide is denied until you replace or delete the policy",
 			"namespace", namespace.String(), "error", err)

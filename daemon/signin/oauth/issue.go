@@ -37,7 +37,21 @@ func (s *Server) issueTarget(ctx context.Context, caller access.Caller, message 
 			return access.Target{}, err
 		}
 	}
-	return access.Target{Resource: caller.OwnResource(policy.Token), Object: wanted, Context: map[string]any{"bound": true, "ttl": int64(wanted.TTL / time.Second)}}, nil
+	return access.Target{
+		Resource: caller.OwnResource(policy.Token), Object: wanted,
+		Context: map[string]any{"bound": true, "ttl": int64(wanted.TTL / time.Second)},
+		Wanted:  func() []access.Permission { return permissionsOf(wanted.Grants) },
+	}, nil
+}
+
+func permissionsOf(grants []token.Grant) (all []access.Permission) {
+	for _, grant := range grants {
+		on := access.ParseResource(grant.Resource.Type, grant.Resource.Namespace, grant.Resource.Name)
+		for _, action := range grant.Actions {
+			all = append(all, access.Permission{Action: policy.Action(action), Resource: on})
+		}
+	}
+	return all
 }
 
 // parseTTL parses Warder's own parameter ttl, in seconds. Clients need it if a policy demands shorter tokens than the default.
