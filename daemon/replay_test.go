@@ -144,7 +144,7 @@ func TestReviewAdvisesRemovingOnlyWhatNobodyNeeds(t *testing.T) {
 		f.Fails("policy review credential:shop/none", "no such secret")
 
 		// A program reads once, and runs on.
-		time.Sleep(12 * time.Second)
+		time.Sleep(62 * time.Second) // its token expires
 		wantUnused(" --since 1s", unused)
 		f.Warder("policy review --namespace system --since 1s", "system/tokens#0 +workload:shop/web read credential:shop/db on .*may still run")
 		f.Warder("policy replay --delete shop/web --since 1s", "would have refused a request for credential.reveal .* may still run")

@@ -69,7 +69,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		Routes:         slices.Concat(public.routes(), feature.Routes(server, est.Paths()...), feature.Routes(forServers, acme.Path)),
 		Authenticators: append(server.Authenticators(), forServers.Authenticator()),
 		Resources:      feature.Resources{policy.DeviceCA: ca.IDs, policy.DeviceProfile: ca.ProfileIDs},
-		Review:         review.Source{Routes: server.Operations(), Holdings: holdings, Exposure: certificatesOf(devices, n.Clock)},
+		Review:         review.Source{Routes: server.Operations(), Holdings: holdings, Exposure: exposureOf(devices, n.Clock)},
 		Judges:         identityJudges(),
 		Loops:          []func(context.Context) error{devices.Run},
 		Jobs: []feature.Job{
@@ -83,12 +83,12 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	}}}
 }
 
-// certificatesOf lists a device's valid certificates from device CAs.
-func certificatesOf(devices *fleet.Store, clock func() time.Time) func(context.Context, review.Trail) ([]review.Exposure, error) {
+// exposureOf lists a device's valid certificates from device CAs, and the devices that another identity has enrolled.
+func exposureOf(devices *fleet.Store, clock func() time.Time) func(context.Context, review.Trail) ([]review.Exposure, error) {
 	return func(ctx context.Context, trail review.Trail) (all []review.Exposure, _ error) {
 		who := trail.Identity
 		if who.Kind != identity.Device {
-			return nil, nil
+			return enrolledBy(ctx, devices, trail)
 		}
 		device, err := devices.Get(ctx, who)
 		for _, c := range device.Certificates {

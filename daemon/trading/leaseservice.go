@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core"
@@ -41,10 +42,10 @@ func NewLeaseService(leases *lease.Service, credentials *credential.Store, profi
 	s := leaseService{leases, credentials, profiles, policies, tokens, identities, unreached}
 	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
 		"CreateLease": {
-			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(policies, credentials),
+			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: s.newLeaseTarget,
 			Asks: access.Asks{access.NeedsScope: {policy.CredentialUse}},
 		},
-		"RenewLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
+		"RenewLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: s.renewalTarget},
 		"RevokeLease": {
 			Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token),
 			Judge: access.Interrupts("ends a lease, so its bot can no longer exit or cancel with it"), JudgedFields: 1,
@@ -74,6 +75,22 @@ func usableCredentialTarget(policies *policy.Store, credentials *credential.Stor
 		target.MayKnowError = func(access.Caller) bool { return true } // the policies name the caller and the credential
 		return target, err
 	}
+}
+
+// newLeaseTarget records the lifetime, because only the audit log can tell a review that the lease is still valid.
+func (s leaseService) newLeaseTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := usableCredentialTarget(s.policies, s.credentials)(ctx, caller, message)
+	target.Context = map[string]any{"ttl": message.(*warderv1.CreateLeaseRequest).GetTtl().GetSeconds()}
+	return target, err
+}
+
+// renewalTarget records the new lifetime, and the lease's credential.
+func (s leaseService) renewalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.RenewLeaseRequest)
+	target, err := rpc.TargetByCaller(policy.Identity)(ctx, caller, message)
+	target.Context = map[string]any{"ttl": request.GetTtl().GetSeconds()}
+	target.Notes, _ = verify.EncodeFreeText(access.NoteIssuedFor, s.leases.CredentialOf(caller.Principal, request.GetLease())) // names fit
+	return target, err
 }
 
 func (s leaseService) CreateLease(ctx context.Context, request *warderv1.CreateLeaseRequest) (*warderv1.CreateLeaseResponse, error) {

@@ -133,6 +133,9 @@ func (t Trail) issued(isEnabled bool, now time.Time) (all []Exposure) {
 		case u.Action == policy.IdentityCreate, u.Action == policy.IdentityIssueCertificate:
 			e.Kind, e.Next = "identity", "if it has kept the private key: warder identity revoke"
 			e.State = warderv1.ExposureState_EXPOSURE_STATE_ISSUED
+		case u.Action == policy.IssuerAdd:
+			e.Kind, e.Next = "issuer", "check who can sign in through it: warder issuer show"
+			e.State = warderv1.ExposureState_EXPOSURE_STATE_ISSUED
 		default:
 			continue
 		}

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
+	"warder/api/verify"
+	"warder/daemon/core/access"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
@@ -20,20 +23,27 @@ type Holding struct {
 	Resource policy.Resource
 	Issued   time.Time
 	Expires  time.Time
+	// NeedsToken means that a workload needs a token to renew it.
+	NeedsToken bool
 	// Kind, Part and Next describe it for people, as in warder.v1.Exposure.
 	Kind, Part, Next string
 }
 
-// maxTTL is the longest validity of something that only the audit log remembers: that of a delegated token.
+// maxTTL is the longest validity of something that only the audit log remembers: that of a delegated token or a lease.
 const maxTTL = 30 * 24 * time.Hour
+
+const createLease, renewLease = "warder.v1.LeaseService/CreateLease", "warder.v1.LeaseService/RenewLease"
 
 var errPeriodBegins = errors.New("the reviewed period begins")
 
 func (s *scan) addHolding(h Holding) {
 	holder, _ := s.Identities.Lookup(h.Holder)
-	if h.Issued.Before(s.Coverage.GetSince().AsTime()) && holder.State == registry.Enabled && s.selects(h.Holder, h.Resource) {
+	if holder.State == registry.Enabled && s.selects(h.Holder, h.Resource) {
 		r := s.newRequest(h.Holder, "renewing what it holds", h.Action, h.Resource)
 		r.last = h.Issued
+		if h.NeedsToken && h.Holder.Kind != identity.Operator {
+			r.row = withToken
+		}
 		s.add(r)
 	}
 }
@@ -54,21 +64,44 @@ func (n *Node) eachStoredHolding(ctx context.Context, visit func(Holding)) error
 	return nil
 }
 
-// addRecordedHoldings searches the log before the period for certificates and tokens whose ttl has not passed.
-// It leaves out the tokens for Warder itself, because each of their uses has a record.
+// noteHolding notes what a request has issued, if that is still valid.
+func (s *scan) noteHolding(record *audit.Record) {
+	isLease, expires := record.Method == createLease || record.Method == renewLease, expiryOf(record)
+	if isLease && expires.Equal(record.Time) { // releases before 0.7.0 have recorded no ttl
+		expires = expires.Add(maxTTL)
+	}
+	if record.Reason != "" || !expires.After(s.Coverage.GetUntil().AsTime()) {
+		return
+	}
+	h := Holding{Action: policy.Action(record.Action), Resource: parseResource(record.Resource), NeedsToken: s.rowOf(record.Method).NeedsToken}
+	h.Holder, _ = identity.ParsePrincipal(record.Principal) // an invalid one is not registered
+	if isLease {
+		h.Action = policy.CredentialUse
+	}
+	if record.Method == renewLease { // without the note, the zero resource stands for any
+		credential := verify.DecodeFreeText(access.NoteIssuedFor, func(note string) string { return inputOf(record, note).Text })
+		namespace, name, _ := strings.Cut(credential, "/")
+		h.Resource = policy.Resource{}
+		if name != "" {
+			h.Resource = access.ParseResource(string(policy.Credential), namespace, name)
+		}
+	}
+	s.held[h] = Latest(s.held[h], record.Time)
+}
+
+// addRecordedHoldings follows [scan.run]. It searches the log before the period for certificates, tokens and leases that are still valid.
 func (s *scan) addRecordedHoldings(ctx context.Context) error {
-	now := s.Coverage.GetUntil().AsTime()
-	err := s.Log.Scan(ctx, now.Add(-maxTTL), func(record *audit.Record) error {
+	err := s.Log.Scan(ctx, s.Coverage.GetUntil().AsTime().Add(-maxTTL), func(record *audit.Record) error {
 		if !record.Time.Before(s.Since) {
 			return errPeriodBegins
 		}
-		action := policy.Action(record.Action)
-		if expiryOf(record).After(now) && record.Reason == "" && action != policy.TokenIssue {
-			holder, _ := identity.ParsePrincipal(record.Principal) // an invalid one is not registered
-			s.addHolding(Holding{Holder: holder, Action: action, Resource: parseResource(record.Resource), Issued: record.Time})
-		}
+		s.noteHolding(record)
 		return nil
 	})
+	for h, issued := range s.held {
+		h.Issued = issued
+		s.addHolding(h)
+	}
 	if errors.Is(err, errPeriodBegins) {
 		return nil
 	}

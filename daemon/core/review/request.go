@@ -30,6 +30,8 @@ type request struct {
 var (
 	// plainRow stands for the requests that ask the policies only about their own action.
 	plainRow = &access.Operation{}
+	// withToken stands for a [Holding] whose renewal needs a token.
+	withToken = &access.Operation{Asks: access.Asks{access.MayNeedElsewhere: {policy.TokenIssue}}}
 	// earlierRead stands for a [Read].
 	earlierRead = &access.Operation{HasVaultPath: true, Asks: access.Asks{access.MayNeedElsewhere: {policy.TokenIssue, policy.CredentialRead}}}
 )
@@ -48,6 +50,7 @@ func (r *request) checks() (all []check) {
 	add := func(role access.Role, action policy.Action, on policy.Resource) {
 		asked := policy.Question{Request: r.Request, Unknown: attributesOf(action), OnlyScope: role == access.NeedsScope}
 		asked.Action, asked.Resource, asked.Context, asked.Loosens = action, on, nil, nil
+		asked.MayGrantMore = true
 		if slices.Contains(r.Unknown, policy.SignInAttribute) {
 			asked.Unknown = append(asked.Unknown, policy.SignInAttribute)
 		}
@@ -66,7 +69,7 @@ func (r *request) checks() (all []check) {
 		kind, rest, _ := strings.Cut(rest, ":")
 		namespace, name, _ := strings.Cut(rest, "/")
 		if policy.Action(action).Exists() {
-			add(access.Needs, policy.Action(action), parseResource(verify.Resource{Type: kind, Namespace: namespace, Name: name}))
+			add(access.Needs, policy.Action(action), access.ParseResource(kind, namespace, name))
 		}
 	}
 	for role, action := range r.row.FurtherActions {
@@ -90,14 +93,8 @@ func attributesOf(action policy.Action) (names []string) {
 }
 
 // parseResource returns zero for an invalid resource.
-func parseResource(recorded verify.Resource) (r policy.Resource) {
-	types := resourceTypes()
-	at := slices.IndexFunc(types, func(t policy.ResourceType) bool { return strings.EqualFold(string(t), recorded.Type) })
-	if at < 0 || r.Namespace.UnmarshalText([]byte(recorded.Namespace)) != nil || r.Name.UnmarshalText([]byte(recorded.Name)) != nil {
-		return policy.Resource{}
-	}
-	r.Type = types[at]
-	return r
+func parseResource(recorded verify.Resource) policy.Resource {
+	return access.ParseResource(recorded.Type, recorded.Namespace, recorded.Name)
 }
 
 // rowOf returns the row of a recorded method.
@@ -115,7 +112,7 @@ func (n *Node) newRequest(who identity.Principal, method string, action policy.A
 	known, _ := n.Identities.Lookup(who)
 	return &request{method: method, row: plainRow, Question: policy.Question{
 		Request: policy.Request{Principal: who, Groups: known.Groups, Action: action, Resource: on},
-		Unknown: append(attributesOf(action), policy.LoosensAttribute, policy.SignInAttribute),
+		Unknown: append(attributesOf(action), policy.LoosensAttribute, policy.SignInAttribute), MayGrantMore: true,
 	}}
 }
 

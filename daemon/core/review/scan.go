@@ -12,7 +12,6 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -85,8 +84,6 @@ type Node struct {
 // maxDistinct is how many distinct requests a scan holds before it evaluates and forgets them.
 const maxDistinct = 20_000
 
-var resourceTypes = sync.OnceValue(policy.ResourceTypes)
-
 // scan reduces a log to distinct requests.
 type scan struct {
 	*Node
@@ -98,6 +95,7 @@ type scan struct {
 
 	distinct map[string]*entry
 	key      []byte
+	held     map[Holding]time.Time // when each was last issued, by the log
 }
 
 type entry struct {
@@ -106,7 +104,7 @@ type entry struct {
 }
 
 func (s *scan) run(ctx context.Context) error {
-	s.distinct = map[string]*entry{}
+	s.distinct, s.held = map[string]*entry{}, map[Holding]time.Time{}
 	err := s.Log.Scan(ctx, s.Since, func(record *audit.Record) error { return s.count(ctx, record) })
 	if err = cmp.Or(err, s.flush(ctx)); err != nil {
 		return err
@@ -123,10 +121,17 @@ func (s *scan) run(ctx context.Context) error {
 			return fmt.Errorf("list the readers of secrets: %w", err)
 		}
 	}
-	return s.eachStoredHolding(ctx, s.addHolding)
+	return s.eachStoredHolding(ctx, func(h Holding) {
+		if h.Issued.Before(s.Coverage.GetSince().AsTime()) {
+			s.addHolding(h)
+		}
+	})
 }
 
 func (s *scan) count(ctx context.Context, record *audit.Record) error {
+	if record.Method == renewLease { // it asks no policy, so it counts only as a holding
+		s.noteHolding(record)
+	}
 	on := record.Resource
 	s.key = appendTexts(s.key[:0], record.Principal, record.Method, record.Action, on.Type, on.Namespace, on.Name, record.Reason)
 	s.key = appendTexts(appendTexts(s.key, inputOf(record, access.NoteAlso).Text), record.Policies...)
@@ -186,6 +191,7 @@ func (n *Node) parse(record *audit.Record) *request {
 	r := n.newRequest(who, method, policy.Action(record.Action), on)
 	r.row = n.rowOf(record.Method)
 	r.also, r.reason, r.statements = inputOf(record, access.NoteAlso).Text, record.Reason, record.Policies
+	r.MayGrantMore = !n.Policies.AreOnlyForSecrets(record.Policies)
 	if r.Action != "" && !r.Action.Exists() {
 		n.addGap("this release does not know the recorded action " + record.Action)
 	}

@@ -63,7 +63,7 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 			}
 		}
 	}}
-	err = s.run(ctx)
+	err = cmp.Or(s.run(ctx), s.addRecordedHoldings(ctx))
 	return slices.Collect(maps.Values(users)), err
 }
 

@@ -133,6 +133,19 @@ func (s *Service) Renew(subject identity.Principal, presented Presented, ttl tim
 	return k.encodeRenewal(claims.ID, expires), claims, nil
 }
 
+// CredentialOf returns the full name of the credential of a subject's lease, or "". The lease may have ended.
+func (s *Service) CredentialOf(subject identity.Principal, text string) string {
+	k, err := s.keys()
+	if err != nil {
+		return ""
+	}
+	claims, err := k.decode(text)
+	if err != nil || claims.Subject != subject {
+		return ""
+	}
+	return claims.Namespace.String() + "/" + claims.Name.String()
+}
+
 // Verify returns the claims of a lease that the subject may use now. A presented renewal extends Expires.
 func (s *Service) Verify(subject identity.Principal, presented Presented) (*Claims, error) {
 	k, err := s.keys()
