@@ -50,7 +50,7 @@ func newReviewService(n *feature.Node, features func() []feature.Parts) *rpc.Ser
 		},
 		"ReviewExposure": {
 			Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: s.target,
-			Asks: access.Asks{access.Prepares: {policy.CredentialRotate, policy.CredentialReveal}},
+			Asks: access.Asks{access.Prepares: {policy.CredentialReveal}},
 		},
 	})
 }

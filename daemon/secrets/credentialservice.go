@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -89,7 +90,7 @@ func NewCredentialService(
 		"RotateCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
 			Judge: access.Both(rotatesSecret, withHistory(clock, judgeReplacement)), JudgedFields: 17,
-			Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			Asks: access.Asks{access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}},
 		},
 		"SetCredentialEnvironment": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
@@ -105,7 +106,8 @@ func NewCredentialService(
 		},
 		"DeleteCredential": {
 			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: withHistory(clock, judgeDeletion), JudgedFields: 4,
+			Judge: access.Both(withHistory(clock, judgeDeletion), judgeDeletedSource), JudgedFields: 4,
+			Asks: access.Asks{access.MayNeed: {rotationConfigure}},
 		},
 	}).ForWorkloads("PutCredential", "RotateCredential").WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").
 		WithFastPaths(rpc.NewFastPath("RevealCredential", s.RevealCredential), rpc.NewFastPath("PutCredential", s.PutCredential), rpc.NewFastPath("SignWithCredential", s.SignWithCredential))
@@ -193,6 +195,10 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 		KeepsDestination: rpc.CallerOf(ctx).Principal.Kind == identity.Workload,
 		IfRevision:       request.IfRevision, By: rpc.CallerOf(ctx).Principal, Metadata: toMetadata(request.GetMetadata()),
 	}
+	if change.Keep {
+		mayRead, _ := mayReveal(ctx, s.credentials, AuthorizedCredential(ctx), change.From)
+		change.CannotRead = !mayRead
+	}
 	if asked := request.GetGrace(); asked != nil {
 		change.Grace = asked.AsDuration()
 	}
@@ -243,16 +249,27 @@ func (s credentialService) SignWithCredential(ctx context.Context, _ *warderv1.S
 }
 
 func (s credentialService) DestroyCredentialVersion(ctx context.Context, request *warderv1.DestroyCredentialVersionRequest) (*warderv1.DestroyCredentialVersionResponse, error) {
-	stored, err := s.credentials.Destroy(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), s.clock())
-	return &warderv1.DestroyCredentialVersionResponse{Credential: s.fromCredential(ctx, stored)}, err
+	h, response := AuthorizedCredential(ctx), &warderv1.DestroyCredentialVersionResponse{}
+	before := func(tx *kv.Tx) error {
+		r, _ := source.Load(tx, h) // most credentials have none, and a damaged one must not prevent this
+		response.Warnings = r.Copies()
+		return rpc.GrantOf(ctx).Rejudge(ctx, tx)
+	}
+	stored, err := s.credentials.Destroy(kv.WithCheck(ctx, before), h, selectorOf(request), s.clock())
+	response.Credential = s.fromCredential(ctx, stored)
+	return response, err
 }
 
 func (s credentialService) DeleteCredential(
 	ctx context.Context, request *warderv1.DeleteCredentialRequest,
 ) (*warderv1.DeleteCredentialResponse, error) {
 	how := credential.Deletion{IsFinal: request.GetDestroy(), IfRevision: request.IfRevision}
-	var last source.Record
-	how.Before = func(tx *kv.Tx) { last, _, _ = source.Find(tx, AuthorizedCredential(ctx)) } // a damaged source is deleted too
+	last, kept := &source.Record{}, json.RawMessage(nil)
+	how.Source = func(tx *kv.Tx) json.RawMessage {
+		last, _ = source.Load(tx, AuthorizedCredential(ctx)) // a damaged source is deleted too
+		kept = last.Keep(tx)
+		return kept
+	}
 	until, err := s.credentials.Delete(rpc.Rejudging(ctx), AuthorizedCredential(ctx), how, s.clock())
 	if err != nil && !errors.Is(err, credential.ErrNotFound) {
 		return nil, err
@@ -263,8 +280,10 @@ func (s credentialService) DeleteCredential(
 	}
 	reloaded := s.tokens.ReloadIfChanged(ctx) // ends its leases on this node at once
 	response := &warderv1.DeleteCredentialResponse{RestorableUntil: rpc.Timestamp(until), Warnings: last.StillWorking()}
-	if last.Fields != nil {
-		response.Warnings = append(response.Warnings, "its source and schedule are deleted too; after warder secret restore, set them again")
+	if kept != nil && !until.IsZero() {
+		response.Warnings = append(response.Warnings, "its rotations end; warder secret restore brings its source and schedule back")
+	} else if last.Fields != nil {
+		response.Warnings = append(response.Warnings, "its source and schedule are deleted for good")
 	}
 	return response, kv.WrapPostCommitReadError(errors.Join(forgotten, reloaded))
 }

@@ -20,6 +20,7 @@ import (
 	"warder/daemon/secrets/source"
 	"warder/daemon/secrets/source/machine"
 	"warder/internal/vaultorigin"
+	"warder/keystore"
 	"warder/keystore/kv"
 )
 
@@ -35,6 +36,8 @@ type knowledge struct {
 	last           time.Time // of a read or write
 	oldest, newest time.Time // it knows the versions that were active at these times
 	isAgent        bool      // it has run a rotation's step, so it may also know the next value
+	// hidesChanges means that the caller may not read the values. "Unchanged" would then confirm a guess that somebody has stored.
+	hidesChanges bool
 }
 
 // maxWriteTime is how long after its audit record a request can store a version.
@@ -52,7 +55,7 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 			if err := cmp.Or(err, sourceErr); err != nil {
 				return nil, err
 			}
-			fields := k.fields(history, s.couldGuess(ctx, history.Credential))
+			fields := k.fields(history)
 			if hasSource {
 				fields = k.atSource(fields, &r, history.Credential, trail.Identity)
 			}
@@ -83,10 +86,14 @@ func (s exposedSecrets) knownTo(ctx context.Context, trail review.Trail) (map[cr
 		}
 	}
 	readers, readersErr := s.consumers.Readers(ctx)
+	caller, callerHasRead := rpc.CallerOf(ctx).Principal, map[credential.Handle]bool{}
 	for _, r := range readers {
 		for _, v := range versions[r.Credential] {
 			if r.Identity == trail.Identity && v.Number == r.Version {
 				add(r.Credential, r.Time, v.Created)
+			}
+			if r.Identity == caller && v.Number == r.Version && v.State == keystore.Active && !r.Time.Before(v.Created) {
+				callerHasRead[r.Credential] = true
 			}
 		}
 	}
@@ -106,6 +113,11 @@ func (s exposedSecrets) knownTo(ctx context.Context, trail review.Trail) (map[cr
 			add(h, u.Last, cmp.Or(u.Stored, u.Last))
 		}
 	}
+	for h, k := range known {
+		now, withSteps := mayReveal(ctx, s.credentials, h, 0)
+		mayCompare := now || withSteps && callerHasRead[h]
+		k.hidesChanges = !mayCompare
+	}
 	return known, cmp.Or(err, readersErr)
 }
 
@@ -115,18 +127,11 @@ func (s exposedSecrets) signsWithSecret(ctx context.Context, h credential.Handle
 	return err != nil || slices.ContainsFunc(profile.Schemes, func(s broker.Scheme) bool { return s.ContainsSecret })
 }
 
-// couldGuess reports whether the caller may write a secret but not read it. "Unchanged" would then confirm a guessed value.
-func (s exposedSecrets) couldGuess(ctx context.Context, c credential.Credential) bool {
-	rules, caller := s.node.Policies.Current(), rpc.CallerOf(ctx)
-	return c.Profile == credential.Static && rules.CouldPermit(caller.PolicyRequest(policy.CredentialRotate, c.Handle.Resource(), nil)) &&
-		rules.Decide(caller.PolicyRequest(policy.CredentialReveal, c.Handle.Resource(), nil)).Denied()
-}
-
 // fields returns the state of each field that the identity knows.
-func (k knowledge) fields(history *credential.History, hidesChanges bool) (all []review.Exposure) {
+func (k knowledge) fields(history *credential.History) (all []review.Exposure) {
 	firstStored, names := history.FirstStored(), map[string]bool{}
 	for name, first := range firstStored {
-		if hidesChanges || !first.After(k.newest) {
+		if k.hidesChanges || !first.After(k.newest) {
 			names[name] = true
 		}
 	}
@@ -146,8 +151,8 @@ func (k knowledge) fields(history *credential.History, hidesChanges bool) (all [
 		switch first, exists := firstStored[name]; {
 		case !exists:
 			e.State, e.Next = warderv1.ExposureState_EXPOSURE_STATE_DELETED, endOldValue
-		case hidesChanges && history.Active().Created.After(k.newest):
-			e.Next = "to see whether it has changed, you need credential.reveal"
+		case k.hidesChanges && history.Active().Created.After(k.newest):
+			e.Next = "to see whether it has changed, you need credential.reveal; if that needs further steps, first read it"
 		case first.After(k.newest):
 			e.State, e.Next = warderv1.ExposureState_EXPOSURE_STATE_REPLACED, endOldValue
 		case history.Profile == credential.Static:
@@ -176,7 +181,8 @@ func (k knowledge) atSource(all []review.Exposure, r *source.Record, c credentia
 			e.State, e.Next = warderv1.ExposureState_EXPOSURE_STATE_REVOKED, ""
 		}
 	}
-	if r.Former != "" && (oldest < r.First || !r.Active.IsManaged) {
+	wasRestored := r.First == 1 // the numbers have begun again
+	if r.Former != "" && (oldest < r.First || wasRestored || !r.Active.IsManaged) {
 		all = append(all, review.Exposure{Holding: review.Holding{
 			Kind: "earlier login", Resource: r.Secret.Resource(), Part: r.Former, Issued: k.last,
 			Next: "drop it and end its sessions; then check with warder rotation source " + r.Secret.String(),

@@ -10,6 +10,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
@@ -47,6 +48,9 @@ func (s credentialService) revealTarget(ctx context.Context, caller access.Calle
 	target.Check = func(access.Caller) error {
 		read.end = s.consumers.BeginRead(ctx) // the node may still refuse the request, and then calls no handler
 		read.response, read.err = s.prepare(ctx, message.(*warderv1.RevealCredentialRequest), read)
+		if s.policies.Current().Decide(caller.PolicyRequest(policy.CredentialReveal, target.Resource, target.Context)).Denied() {
+			return access.ErrDenied // a key may have taken the name of a shared secret meanwhile
+		}
 		read.Describe(notes)
 		return nil
 	}
@@ -92,6 +96,18 @@ func (s credentialService) prepare(
 	}
 	response.Fields = fromValues(values)
 	return response, nil
+}
+
+// mayReveal reports whether the caller may read a version now, and whether it may at least after a second factor or approvals.
+func mayReveal(ctx context.Context, credentials *credential.Store, h credential.Handle, number uint32) (now, withSteps bool) {
+	caller := rpc.CallerOf(ctx)
+	path, err := VaultPathContext(ctx, credentials, h.Resource(), number)
+	if err != nil || !caller.InScope(policy.CredentialReveal, h.Resource()) {
+		return false, false
+	}
+	asked := caller.PolicyRequest(policy.CredentialReveal, h.Resource(), path)
+	decision := rpc.PipelineOf(ctx).Policies.Current().Decide(asked)
+	return decision.AllowsWith(asked.SignIn), !decision.Denied()
 }
 
 func fromValues(values credential.Values) (fields []*warderv1.SecretField) {

@@ -106,7 +106,8 @@ func (s databaseService) holdings(ctx context.Context) (all []review.Holding, _ 
 			role := policy.Resource{Type: policy.DatabaseRole, Namespace: u.Database.Namespace, Name: u.Role}
 			all = append(all, review.Holding{
 				Holder: u.Holder, Action: databaseConnect, Resource: role, Issued: u.Created, Kind: "database user", Part: u.Name,
-				Next: fmt.Sprintf("warder database revoke %s/%s --user %s", role.Namespace, role.Name, u.Name),
+				NeedsToken: true,
+				Next:       fmt.Sprintf("warder database revoke %s/%s --user %s", role.Namespace, role.Name, u.Name),
 			})
 		}
 	}
@@ -118,4 +119,15 @@ func (s databaseService) listForReview(ctx context.Context, namespace identity.N
 	return rpc.ConvertAll(roles, func(r database.Role) review.Secret {
 		return review.Secret{Resource: policy.Resource{Type: policy.DatabaseRole, Namespace: namespace, Name: r.Name}}
 	}), err
+}
+
+func (s sourceService) listForReview(ctx context.Context, namespace identity.Name) (all []review.Secret, _ error) {
+	sources, err := s.store.List(ctx)
+	for _, r := range sources {
+		if r.Secret.Namespace == namespace && !r.Settings.Role.IsZero() {
+			role := policy.Resource{Type: policy.DatabaseRole, Namespace: namespace, Name: r.Settings.Role}
+			all = append(all, review.Secret{Resource: role, KeepBecause: "it is the source of " + r.Secret.String()})
+		}
+	}
+	return all, err
 }

@@ -45,7 +45,9 @@ func judgeDeletion(history *credential.History, change *access.Change) {
 func judgeDestruction(history *credential.History, change *access.Change) {
 	version, _ := history.Find(selectorOf(change.Message)) // the handler returns the error
 	change.Replaces(version.ID)
-	wouldStay := func(v credential.PastVersion) bool { return v.State != keystore.Retired || v.Until.After(v.Ends) }
+	wouldStay := func(v credential.PastVersion) bool {
+		return v.State != keystore.Retired || v.IsHeld() || v.Until.After(v.Ends)
+	}
 	e := destroysSecret
 	e.Destroys = history.ActiveVersion() == 0 || wouldStay(version) || slices.ContainsFunc(history.CopiesOf(version.Version), wouldStay)
 	change.AddQuoting("", e)

@@ -58,6 +58,7 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 	consumers := consumer.New(consumer.Config{
 		Node: n.Self.Node, DB: n.DB, Audit: n.Audit, Derive: n.Derive, Clock: n.Clock, Members: n.Cluster.Members, Query: n.Query,
 	})
+	n.Policies.RecognizeKeys(consumers.Versions.IsKey)
 	encrypting := encryption.New(encryption.Config{DB: n.DB, Keys: keys, AuditRotation: rotationAuditor(n)})
 	databases := newDatabases(n)
 	sources := sourceService{newSources(n, databases, consumers), credentials, n.Policies}
@@ -76,5 +77,5 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 		Seal:      func() { credentials.ClearCache(); keys.ClearCache() },
 	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, sources), encryptionParts(n, keys, encrypting),
 		databaseParts(n, databaseService{databases}), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers, sources),
-		sourceParts(n, sources), secretParts(n, credentials)}
+		sourceParts(n, sources), secretParts(n, credentials, sources.store)}
 }

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/source"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -36,11 +37,12 @@ var (
 type secretService struct {
 	credentialService // only for its store, its conversions and its resolver
 	node              *feature.Node
+	sources           *source.Store
 }
 
 // secretParts serves warder.v1.SecretService, and reminds of secrets that expire.
-func secretParts(n *feature.Node, credentials *credential.Store) feature.Parts {
-	s := secretService{credentialService{credentials: credentials, policies: n.Policies, clock: n.Clock, lister: rpc.NewLister()}, n}
+func secretParts(n *feature.Node, credentials *credential.Store, sources *source.Store) feature.Parts {
+	s := secretService{credentialService{credentials: credentials, policies: n.Policies, clock: n.Clock, lister: rpc.NewLister()}, n, sources}
 	byName := rpc.TargetByName(policy.Credential)
 	rows := rpc.Rows{
 		"ListSecrets": {
@@ -58,7 +60,8 @@ func secretParts(n *feature.Node, credentials *credential.Store) feature.Parts {
 		},
 		"RestoreSecret": {
 			Action: credentialRestore, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName,
-			Judge: withHistory(n.Clock, judgeRestore), JudgedFields: 5, Asks: access.Asks{access.MayNeed: {policy.CredentialRotate}},
+			Judge: access.Both(withHistory(n.Clock, judgeRestore), s.judgeRestoredSource), JudgedFields: 5,
+			Asks: access.Asks{access.MayNeed: {policy.CredentialRotate, rotationConfigure}, access.MayNeedElsewhere: {databaseWrite}},
 		},
 		"GetRecoveryWindow": {Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.OperatorTarget},
 		"SetRecoveryWindow": {
@@ -117,9 +120,15 @@ func (s secretService) AnnotateSecret(
 
 func (s secretService) RestoreSecret(ctx context.Context, request *warderv1.RestoreSecretRequest) (*warderv1.RestoreSecretResponse, error) {
 	change := credential.Change{Grace: defaultGrace, By: rpc.CallerOf(ctx).Principal, IfRevision: request.IfRevision}
-	stored, source, err := s.credentials.Restore(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), change, s.clock())
+	var warnings []string
+	change.AfterRestore = func(tx *kv.Tx, v credential.PastVersion) (err error) {
+		warnings, err = s.restoreSource(tx, AuthorizedCredential(ctx), v)
+		return err
+	}
+	stored, earlier, err := s.credentials.Restore(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), change, s.clock())
 	return &warderv1.RestoreSecretResponse{
-		Credential: s.fromCredential(ctx, stored), Source: fromCredentialVersion(source), RestorableUntil: s.replacedUntil(ctx, stored),
+		Credential: s.fromCredential(ctx, stored), Source: fromCredentialVersion(earlier), RestorableUntil: s.replacedUntil(ctx, stored),
+		Warnings: warnings,
 	}, err
 }
 

@@ -195,6 +195,8 @@ func TestListsShowWhatAPersonMayUse(t *testing.T) {
 
 		job := identityIn(f, "workload:mail/job", "")
 		f.Warder("secret allow mail/db workload:mail/job")
+		f.Fails("secret list -A"+job, "needs a permit for token.issue")
+		f.Pipe(`permit (principal, action == Action::"token.issue", resource);`, "policy put mail/tokens -")
 		f.Warder("secret list -A"+job, "mail/db", "!shop")
 		f.Fails("secret list -A --deleted"+job, "PERMISSION_DENIED")
 	})

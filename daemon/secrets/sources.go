@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/review"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
@@ -57,6 +58,7 @@ func sourceParts(n *feature.Node, s sourceService) feature.Parts {
 	return feature.Parts{
 		Name: "sources", Services: []*rpc.Service{newSourceService(s)}, Loops: []func(context.Context) error{s.store.Run},
 		Attention: attention.Sources{{For: attention.Status | attention.Diagnosis | attention.Messages, Most: maxConcerns, Find: s.troubles}},
+		Review:    review.Source{List: s.listForReview},
 		Metrics: []prometheus.Collector{
 			gauge("warder_rotations_waiting", "Rotations that wait before they revoke a value.",
 				func(r *source.Record) bool { return r.Step == machine.Waiting }),

@@ -268,7 +268,7 @@ func TestOnlyRotationsChangeTheSourcesFields(t *testing.T) {
 		f.Warder(showRotation, "every 30d", "revoke after +3h", "overlap +3s")
 		f.Warder("secret delete shop/app --yes --format json", "still works")
 		f.Warder("secret restore shop/app")
-		f.Fails("rotation start shop/app", "has no source")
+		f.Warder(showRotation, "every 30d", "revoke after +3h", "overlap +3s")
 	})
 }
 

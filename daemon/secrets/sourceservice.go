@@ -37,11 +37,11 @@ func newSourceService(s sourceService) *rpc.Service {
 			Judge: access.Replacing(sourceSettings, judge), JudgedFields: fields,
 		}
 	}
-	put := change(rotationConfigure, access.Loosens("sets where and when the secret is rotated; its readers get the source's values"), 8)
+	put := change(rotationConfigure, access.Always(setsSource), 8)
 	put.Resolve, put.Asks = newSourceTarget, access.Asks{access.MayNeedElsewhere: {databaseWrite}}
 	return rpc.NewService[warderv1connect.SourceServiceHandler](warderv1connect.NewSourceServiceHandler, s, rpc.Rows{
 		"PutSource":         put,
-		"DeleteSource":      change(rotationConfigure, access.Loosens("ends the secret's rotations, and leaves its values working"), 2),
+		"DeleteSource":      change(rotationConfigure, access.Always(endsSource), 2),
 		"SetSecretSchedule": change(policy.CredentialRotate, changesSchedule, 3),
 		"StartRotation":     change(policy.CredentialRotate, judgeRotation, 7),
 		"ChangeRotation":    change(policy.CredentialRotate, access.Replacing(credentialSettings, judgeRotation), 3),
@@ -95,11 +95,11 @@ func newSourceTarget(_ context.Context, _ access.Caller, message any) (target ac
 }
 
 func (s sourceService) PutSource(ctx context.Context, _ *warderv1.PutSourceRequest) (*warderv1.PutSourceResponse, error) {
-	r, err := s.store.Put(rpc.Rejudging(ctx), AuthorizedCredential(ctx), rpc.AuthorizedObject[source.Settings](ctx))
+	r, warnings, err := s.store.Put(rpc.Rejudging(ctx), AuthorizedCredential(ctx), rpc.AuthorizedObject[source.Settings](ctx))
 	if err != nil {
 		return nil, err
 	}
-	warnings := s.scheduleWarnings(ctx, r)
+	warnings = append(warnings, s.scheduleWarnings(ctx, r)...)
 	if !r.Active.IsManaged {
 		warnings = append(warnings, "before the first rotation, check that programs read both username and password from the secret, "+
 			"and that the database role's rights cover their tables")

@@ -59,7 +59,13 @@ func New(namespace, name, reader, readerNamespace string) (Permit, error) {
 	return p, nil
 }
 
-const readStatement = `@id("read")
+// only keeps a permit from covering an exchange's key of the same name, or tokens for anything else.
+const only = `@only("secret")` + "\n"
+
+// EarlierText returns the policy as release 0.6.0 wrote it.
+func (p Permit) EarlierText() string { return strings.ReplaceAll(p.Text, only, "") }
+
+const readStatement = only + `@id("read")
 permit (
     %s,
     action in [Action::"credential.read", Action::"credential.reveal"],
@@ -67,8 +73,7 @@ permit (
 );
 `
 
-const issuePermit = `
-@id("token")
+const issuePermit = "\n" + only + `@id("token")
 permit (%s, action == Action::"token.issue", resource);
 `
 
@@ -78,5 +83,5 @@ func IsOne(policyName, text string) bool {
 	_, _ = fmt.Sscanf(text, firstWords+"%s %s", &secret, &reader) // New refuses what is missing
 	namespace, name := input.SplitName(secret, "")
 	p, err := New(namespace, name, reader, "")
-	return err == nil && p.Name == policyName && p.Text == text
+	return err == nil && p.Name == policyName && (p.Text == text || p.EarlierText() == text)
 }

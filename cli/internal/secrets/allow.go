@@ -27,7 +27,7 @@ func newSecretAllowCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "allow NAME READER", Short: "Let an identity or a group read a secret",
 		Long: `Let a workload, an operator or a group read a secret. The command stores an ordinary policy that permits credential.read and
-credential.reveal on this name, and token.issue for workloads. So it needs the action policy.write.
+credential.reveal on this secret, and lets workloads get tokens for it alone. So it needs the action policy.write.
 
 If the reader is in another namespace, the policy is stored in the namespace system. The command fails if a forbid overrides it.`,
 		Example: `  warder secret allow shop/db workload:shop/web
@@ -44,7 +44,7 @@ func allow(c *session.Client, namespace, name string) error {
 	if err != nil {
 		return err
 	}
-	reply, err := c.Policies.PutPolicy(c.Context(), &warderv1.PutPolicyRequest{Namespace: p.Namespace, Name: p.Name, Text: p.Text})
+	reply, err := putPermit(c, p)
 	if err != nil {
 		return failure.WithHint(err, client.ErrPermissionDenied, "ask somebody who may write the policies of the namespace "+p.Namespace)
 	}
@@ -67,6 +67,22 @@ func allow(c *session.Client, namespace, name string) error {
 		t.Row("policy", policy)
 		t.Rows("warning", reply.GetWarnings())
 	})
+}
+
+// putPermit stores the broader policy of release 0.6.0 in a cluster that does not know @only yet.
+func putPermit(c *session.Client, p secretpermit.Permit) (*warderv1.PutPolicyResponse, error) {
+	request := &warderv1.PutPolicyRequest{Namespace: p.Namespace, Name: p.Name, Text: p.Text}
+	reply, err := c.Policies.PutPolicy(c.Context(), request)
+	if connect.CodeOf(err) != connect.CodeInvalidArgument || !strings.Contains(err.Error(), "@only") {
+		return reply, err
+	}
+	request.Text = p.EarlierText()
+	reply, err = c.Policies.PutPolicy(c.Context(), request)
+	if err == nil {
+		reply.Warnings = append(reply.Warnings,
+			"this cluster cannot limit the policy's tokens to one plain secret; repeat the command after its upgrade to 0.7.0")
+	}
+	return reply, err
 }
 
 var position = regexp.MustCompile(`^\d+:\d+: `)

@@ -281,6 +281,7 @@ func newCredentialDestroyCmd(sess *session.Session) *cobra.Command {
 						addCredentialRows(t, reply.GetCredential())
 					}
 					t.Row("undo", "not possible: version "+args[1]+" is destroyed")
+					t.Rows("warning", reply.GetWarnings())
 				})
 			})
 		},

@@ -73,6 +73,7 @@ The command needs the action credential.restore, and also credential.rotate if t
 				source := reply.GetSource()
 				t.Row("restored", fmt.Sprintf("the value that was stored as version %d at %s", source.GetNumber(), output.Time(source.GetCreatedAt())))
 				addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil())
+				t.Rows("warning", reply.GetWarnings())
 			})
 		}),
 	}

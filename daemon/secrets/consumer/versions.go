@@ -55,6 +55,7 @@ func readSecret(tx *kv.Tx, h credential.Handle) (credential.Credential, error) {
 type Found struct {
 	Version
 	Revision uint64
+	isKey    bool
 }
 
 // Versions looks up versions without their values, and issues their tags. It is safe for concurrent use.
@@ -90,13 +91,19 @@ func (v *Versions) Active(ctx context.Context, h credential.Handle) (Found, erro
 		return Found{}, err
 	}
 	version, _ := entry.Active()
-	found = Found{NewVersion(version.Number, version.Created), entry.Revision}
+	found = Found{NewVersion(version.Number, version.Created), entry.Revision, credential.IsKey(entry)}
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if asOf == v.asOf {
 		v.active.Put(h, found, maxCachedVersions)
 	}
 	return found, nil
+}
+
+// IsKey is [credential.IsKey] for a name. It also reports true if the node cannot tell.
+func (v *Versions) IsKey(namespace, name identity.Name) bool {
+	found, err := v.Active(context.Background(), credential.Handle{Namespace: namespace, Name: name})
+	return err != nil || found.isKey
 }
 
 // A tag proves that a recorded read has returned a version to an identity. Clients treat it as opaque.

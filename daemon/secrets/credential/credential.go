@@ -177,7 +177,8 @@ type versionInfo struct {
 	Expires            *time.Time `json:"expires,omitempty"` // as a caller has set it; the zero time means never
 	CertificateExpires time.Time  `json:"certificate_expires,omitzero"`
 	lineage
-	IsUnconfirmed bool `json:"unconfirmed,omitempty"` // see [SetUnconfirmed]
+	IsUnconfirmed bool    `json:"unconfirmed,omitempty"` // see [SetUnconfirmed]
+	Guesses       guesses `json:"guesses,omitzero"`      // needs the feature of release 0.7.0
 }
 
 func versionInfoOf(v keystore.Version) (info versionInfo, err error) {
@@ -209,6 +210,12 @@ func infoOf(entry keystore.Entry) (info entryInfo, err error) {
 		return entryInfo{}, fmt.Errorf("%w: cannot decode the stored record: %w", ErrInvalid, err)
 	}
 	return info, nil
+}
+
+// IsKey reports whether an entry is the key of an exchange or another API, and no plain secret.
+func IsKey(entry keystore.Entry) bool {
+	info, _ := infoOf(entry) // a damaged one counts as a key
+	return len(entry.Versions) > 0 && info.Profile != Static
 }
 
 // fromEntry decodes a credential's stored entry.

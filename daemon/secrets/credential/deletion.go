@@ -2,6 +2,7 @@ package credential
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -49,9 +50,10 @@ func (s *Store) Destroy(ctx context.Context, h Handle, which Selector, now time.
 
 // Deletion has the options of [Store.Delete].
 type Deletion struct {
-	IsFinal    bool         // nothing under the name stays kept
-	IfRevision *uint64      // see [Change]
-	Before     func(*kv.Tx) // optional; reads what is deleted with the credential
+	IsFinal    bool    // nothing under the name stays kept
+	IfRevision *uint64 // see [Change]
+	// Source, if set, reads the source that is deleted with the secret. Its result is kept with the active version, and has no secret.
+	Source func(*kv.Tx) json.RawMessage
 }
 
 // Delete deletes a credential. Its tokens and leases do not work with a later credential of that name. Delete returns until when
@@ -59,9 +61,6 @@ type Deletion struct {
 func (s *Store) Delete(ctx context.Context, h Handle, how Deletion, now time.Time) (until time.Time, err error) {
 	for isDone := false; !isDone && err == nil; { // large retired versions need several transactions
 		err = s.db.Update(ctx, func(tx *kv.Tx) (err error) {
-			if how.Before != nil {
-				how.Before(tx)
-			}
 			until, isDone, err = deleteIn(tx, h, how, now)
 			return err
 		})
@@ -80,6 +79,10 @@ func deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time
 	if err != nil {
 		return until, false, err
 	}
+	var source json.RawMessage
+	if how.Source != nil {
+		source = how.Source(tx)
+	}
 	if stored, _ := Read(tx, h); stored.Profile == Static && !how.IsFinal { // a damaged credential can be deleted too
 		history, err := ReadHistory(tx, h, now)
 		if err != nil {
@@ -91,7 +94,7 @@ func deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time
 		}
 		if active, exists := history.entry.Active(); exists && history.KeepsDeleted() {
 			until = now.Add(history.Window)
-			if _, err := history.keep(tx, active); err != nil {
+			if _, err := history.keep(tx, active, source); err != nil {
 				return until, false, err
 			}
 		}
@@ -103,7 +106,9 @@ func deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time
 		return until, false, err
 	}
 	tx.Delete(endedSessionKey(h))
-	tx.Delete(h.SourceKey())
+	if err := DeleteSource(tx, h); err != nil {
+		return until, false, err
+	}
 	return until, true, endTokensAndLeases(tx, h, now)
 }
 

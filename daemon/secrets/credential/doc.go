@@ -8,7 +8,7 @@
 // then destroyed by [Store.Sweep].
 //
 // A secret is a credential of the profile [Static]. Where a deletion or the end of a grace period destroys one of its versions, a copy is
-// kept for the cluster's recovery window. Only [Store.Restore] reads such a copy.
+// kept for the cluster's recovery window. Only [Store.Restore] and [PastValues] read such a copy.
 //
 // [Store.Sign] signs with the active version. It keeps the decoded fields in memory, but reads the credential's revision for each
 // signature, so that a rotation takes effect immediately. [Store.Run] removes the fields of changed credentials from memory.

@@ -42,6 +42,33 @@ type PastVersion struct {
 	kept keptInfo
 }
 
+// IsHeld reports whether a rotation has replaced the version, and can still return to it: see [ReplaceFields].
+func (v PastVersion) IsHeld() bool { return v.State == keystore.Retired && v.Ends.IsZero() }
+
+// Source returns what [Deletion.Source] has kept with the version, or nil.
+func (v PastVersion) Source() []byte { return v.kept.Source }
+
+func (v PastVersion) material(tx *kv.Tx, h Handle) (keystore.Secret, keystore.Version, error) {
+	if v.IsKept {
+		return keystore.Material(tx, h.keptRef(v.ID), 0)
+	}
+	return keystore.Material(tx, h.ref(), v.Number)
+}
+
+// PastValues returns the fields of a replaced version, or nil if it is destroyed for good. The caller must wipe them.
+func PastValues(tx *kv.Tx, h Handle, number uint32, now time.Time) (Values, error) {
+	history, err := ReadHistory(tx, h, now)
+	v, _ := history.Find(Selector{Number: number}) // a missing one is neither held nor restorable
+	if err != nil || v.IsDeleted || v.Until.IsZero() && !v.IsHeld() {
+		return nil, err
+	}
+	material, _, err := v.material(tx, h)
+	if err != nil {
+		return nil, err
+	}
+	return decode(material)
+}
+
 // ReadHistory returns the history of a name, which may be empty. It leaves out what is past the recovery window.
 func ReadHistory(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) {
 	h = &History{Credential: Credential{Handle: name}, now: now}
@@ -129,7 +156,7 @@ func (h *History) findRestorable(which Selector) (PastVersion, error) {
 		err = fmt.Errorf("%w: the name belongs to a credential of the profile %s", errNotRestore, h.Profile)
 	case v.State == keystore.Active:
 		err = fmt.Errorf("%w: version %d is active; name a version of a deleted secret by its ID", errNotRestore, v.Number)
-	case v.State == keystore.Retired && v.Ends.IsZero(): // see [ReplaceFields]
+	case v.IsHeld():
 		err = errSourceField
 	case v.Until.IsZero():
 		err = fmt.Errorf("%w: version %d", keystore.ErrDestroyed, v.Number)
@@ -144,8 +171,8 @@ func (v PastVersion) emptyEntry(h Handle) keystore.Entry {
 	return keystore.Entry{Ref: h.ref(), Info: entryInfo{Profile: Static, Labels: v.kept.Labels}.encode()}
 }
 
-// Restore stores an earlier value as a new version, and returns the secret and that earlier version. It uses the change's Grace, By and
-// IfRevision. A deleted secret also gets its labels back.
+// Restore stores an earlier value as a new version, and returns the secret and that earlier version. It uses the change's Grace, By,
+// IfRevision and AfterRestore. A deleted secret also gets its labels back.
 func (s *Store) Restore(ctx context.Context, h Handle, which Selector, change Change, now time.Time) (Credential, Version, error) {
 	var source PastVersion
 	restored, err := s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
@@ -164,18 +191,21 @@ func (s *Store) Restore(ctx context.Context, h Handle, which Selector, change Ch
 		if !history.Exists() {
 			entry = source.emptyEntry(h)
 		}
-		return source.addTo(tx, h, entry, change, now)
+		entry, err = source.addTo(tx, h, entry, change, now)
+		if err != nil || change.AfterRestore == nil {
+			return entry, err
+		}
+		if err := change.AfterRestore(tx, source); err != nil {
+			return entry, err
+		}
+		return keystore.Get(tx, h.ref())
 	})
 	return restored, source.Version, err
 }
 
 // addTo copies the version's value and expiry date into a new version of an entry.
 func (v PastVersion) addTo(tx *kv.Tx, h Handle, entry keystore.Entry, change Change, now time.Time) (keystore.Entry, error) {
-	ref, number := h.ref(), v.Number
-	if v.IsKept {
-		ref, number = h.keptRef(v.ID), 0
-	}
-	material, stored, err := keystore.Material(tx, ref, number)
+	material, stored, err := v.material(tx, h)
 	if err != nil {
 		return entry, err
 	}

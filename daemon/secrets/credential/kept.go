@@ -34,6 +34,7 @@ type keptInfo struct {
 	Removed   time.Time `json:"removed"`              // the start of its recovery window
 	WasActive bool      `json:"was_active,omitempty"` // when its secret was deleted
 	Labels
+	Source json.RawMessage `json:"source,omitempty"` // see [Deletion]
 }
 
 func (h Handle) keptRef(id string) keystore.Ref {
@@ -85,7 +86,7 @@ func (h *History) endVersions(tx *kv.Tx, selects func(keystore.Version) bool) (c
 			return count, false, nil
 		}
 		if h.hasRoomFor(v.Number) {
-			size, err := h.keep(tx, v)
+			size, err := h.keep(tx, v, nil)
 			if err != nil && !errors.Is(err, errCannotKeep) {
 				return 0, false, err
 			}
@@ -101,7 +102,7 @@ func (h *History) endVersions(tx *kv.Tx, selects func(keystore.Version) bool) (c
 }
 
 // keep copies a version that is about to be destroyed, and returns the size of the copy.
-func (h *History) keep(tx *kv.Tx, v keystore.Version) (size int, _ error) {
+func (h *History) keep(tx *kv.Tx, v keystore.Version, source json.RawMessage) (size int, _ error) {
 	material, _, err := keystore.Material(tx, h.entry.Ref, v.Number)
 	if errors.Is(err, keystore.ErrDamaged) || errors.Is(err, kv.ErrDamaged) {
 		return 0, errCannotKeep
@@ -109,7 +110,7 @@ func (h *History) keep(tx *kv.Tx, v keystore.Version) (size int, _ error) {
 		return 0, err
 	}
 	defer material.Wipe()
-	info := keptInfo{Number: v.Number, Removed: h.now.UTC(), WasActive: v.State == keystore.Active, Labels: h.Labels}
+	info := keptInfo{Number: v.Number, Removed: h.now.UTC(), WasActive: v.State == keystore.Active, Labels: h.Labels, Source: source}
 	if gracePeriodEnded(v, h.now) {
 		info.Removed = v.Destroyed
 	}

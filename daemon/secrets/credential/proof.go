@@ -32,6 +32,10 @@ type Change struct {
 	IfRevision *uint64
 	By         identity.Principal
 	Metadata   Metadata
+	// CannotRead means that the writer may not read the fields that it keeps: see [Guessed].
+	CannotRead bool
+	// AfterRestore, if set, runs in the transaction of [Store.Restore], with the version whose value is active again.
+	AfterRestore func(*kv.Tx, PastVersion) error
 }
 
 // AddVersion is like [Store.Rotate], but can keep fields of the active version.

@@ -3,6 +3,7 @@ package credential
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -27,6 +28,20 @@ var (
 
 // SourceKey returns the key of the record of the secret's source.
 func (h Handle) SourceKey() kv.Key { return kv.K(SourcePrefix, h.Namespace.String(), h.Name.String()) }
+
+// RotationRef names the keystore's entry with the values that a running rotation needs besides the active one.
+func (h Handle) RotationRef() keystore.Ref {
+	return keystore.Ref{Kind: "rotation-values", Namespace: h.Namespace.String(), Name: h.Name.String()}
+}
+
+// DeleteSource deletes the record of a secret's source, and destroys the values of its rotation. Both may be missing.
+func DeleteSource(tx *kv.Tx, h Handle) error {
+	tx.Delete(h.SourceKey())
+	if err := keystore.Delete(tx, h.RotationRef()); !errors.Is(err, keystore.ErrNotFound) {
+		return err
+	}
+	return nil
+}
 
 // checkSourceFields returns an error unless the next version keeps the fields that a source sets. A caller must not even give their
 // present values, because that would let a writer test guesses.
@@ -63,7 +78,7 @@ func ActiveValues(tx *kv.Tx, h Handle) (Values, keystore.Version, error) {
 // ReplaceFields adds a version in which fields replace those with some names, and returns its number. The previous version is held
 // until [ReleaseHeld].
 func ReplaceFields(tx *kv.Tx, h Handle, names []string, fields map[string]string, now time.Time) (uint32, error) {
-	values, _, readErr := ActiveValues(tx, h)
+	values, before, readErr := ActiveValues(tx, h)
 	defer values.Wipe()
 	entry, err := keystore.Get(tx, h.ref())
 	if err := cmp.Or(readErr, err); err != nil {
@@ -78,7 +93,8 @@ func ReplaceFields(tx *kv.Tx, h Handle, names []string, fields map[string]string
 	}
 	material, encodeErr := encode(values)
 	defer material.Wipe()
-	info, err := describeVersion(tx, &entry, Change{From: lastHeld(entry)}, values, versionInfo{}) // a cancellation returns to it
+	inherited := versionInfo{Guesses: guessesAfterRotation(before, names, values)}
+	info, err := describeVersion(tx, &entry, Change{From: lastHeld(entry)}, values, inherited) // a cancellation returns to it
 	if err := cmp.Or(encodeErr, err); err != nil {
 		return 0, err
 	}

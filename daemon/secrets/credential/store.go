@@ -169,6 +169,10 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		defer material.Wipe()
 		inherited := inheritedExpiry(entry, change, kept)
 		inherited.Original = copiedOriginal(entry, change)
+		inherited.Guesses, err = guessesAfter(tx, entry, change, all, now)
+		if err != nil {
+			return keystore.Entry{}, err
+		}
 		if grace == 0 {
 			entry, err = destroyCopiesOfActive(tx, h, now)
 			if err != nil {

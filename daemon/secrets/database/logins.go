@@ -101,3 +101,18 @@ func (s *Store) HasSessions(ctx context.Context, l Login) (found bool, err error
 	})
 	return found, err
 }
+
+// CanLogIn reports whether a login exists and is enabled. The error is [errors.ErrUnsupported] if the server does not tell.
+func (s *Store) CanLogIn(ctx context.Context, l Login) (can bool, answer error) {
+	err := s.withRole(ctx, l.Role, func(ctx context.Context, conn engine.Conn, _ Role) error {
+		can, answer = conn.CanLogIn(ctx, l.Name)
+		if errors.Is(answer, errors.ErrUnsupported) {
+			return nil
+		}
+		return serverError(ErrUnavailable, answer)
+	})
+	if err != nil {
+		return false, err
+	}
+	return can, answer
+}

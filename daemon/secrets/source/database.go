@@ -2,15 +2,19 @@ package source
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
 
+	"warder/daemon/core/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/source/machine"
+	"warder/keystore/kv"
 )
 
 func (r *Record) login(v machine.Value) database.Login {
@@ -49,19 +53,41 @@ func (s *Store) nextLogin(ctx context.Context, r *Record) (map[string]string, er
 }
 
 // endedFormer returns the name of the login from before the source, if the server refuses it and it has no session.
-func (s *Store) endedFormer(ctx context.Context, h credential.Handle) string {
+// If Warder cannot test the login, a request that changes no setting is the operator's word that it has ended.
+func (s *Store) endedFormer(ctx context.Context, h credential.Handle, next Settings) (name string, warnings []string) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // settings can change while the server is down
 	defer cancel()
 	r, err := s.Get(ctx, h)
-	if err != nil || r.FormerPassword == "" || !r.Active.IsManaged {
-		return ""
+	if err != nil || r.Former == "" || !r.Active.IsManaged {
+		return "", nil
 	}
-	login := database.Login{Role: r.role(), Name: r.Former, Password: r.FormerPassword}
-	isAccepted, testErr := s.Databases.TestLogin(ctx, login)
-	if hasSessions, err := s.Databases.HasSessions(ctx, login); isAccepted || hasSessions || testErr != nil || err != nil {
-		return ""
+	login := database.Login{Role: r.role(), Name: r.Former}
+	works, testErr := s.testFormer(ctx, r, login)
+	switch hasSessions, err := s.Databases.HasSessions(ctx, login); {
+	case works, hasSessions, err != nil:
+	case testErr == nil:
+		return r.Former, nil
+	case errors.Is(testErr, errors.ErrUnsupported) && reflect.DeepEqual(r.Settings, next):
+		const format = "the earlier login %q is no longer listed; Warder has no password to test it with, so check that you have dropped it"
+		return r.Former, []string{fmt.Sprintf(format, r.Former)}
 	}
-	return r.Former
+	return "", nil
+}
+
+// testFormer takes the password from the last version that had it. Once that is destroyed, it asks the server about the name.
+func (s *Store) testFormer(ctx context.Context, r *Record, login database.Login) (works bool, _ error) {
+	values, err := kvread.View(ctx, s.DB, func(tx *kv.Tx) (credential.Values, error) {
+		return credential.PastValues(tx, r.Secret, r.First-1, s.Clock())
+	})
+	if err != nil {
+		return false, err
+	}
+	defer values.Wipe()
+	login.Password = string(values[passwordField].Reveal())
+	if login.Password == "" || string(values[usernameField].Reveal()) != login.Name {
+		return s.Databases.CanLogIn(ctx, login)
+	}
+	return s.Databases.TestLogin(ctx, login)
 }
 
 // runAtDatabase runs a step. A former leader may be late, so it checks the stored step again while it has a lock in the server.

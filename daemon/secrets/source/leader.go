@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/source/machine"
+	"warder/internal/version"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -40,6 +42,7 @@ func (s *Store) Run(ctx context.Context) error {
 			clear(records) // a sealed node keeps no password
 			changes.Restart()
 		}
+		s.moveValuesToKeystore(ctx, records)
 		for id, due := range s.dueByDatabase(ctx, records, round%slowRound == 0) {
 			if _, isBusy := busy.LoadOrStore(id, true); !isBusy {
 				running.Go(func() {
@@ -50,6 +53,20 @@ func (s *Store) Run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// moveValuesToKeystore rewrites the records of release 0.6.0. The next round repeats what fails.
+func (s *Store) moveValuesToKeystore(ctx context.Context, all map[kv.Target]*Record) {
+	for _, r := range all {
+		if r.UsesKeystore {
+			continue
+		}
+		isEnabled, _ := kvread.View(ctx, s.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.Release070) })
+		if !isEnabled || !s.Leads() {
+			return
+		}
+		_, _ = s.update(ctx, r.Secret, func(*kv.Tx, *Record, time.Time) error { return nil })
+	}
 }
 
 func (s *Store) dueByDatabase(ctx context.Context, all map[kv.Target]*Record, isSlowRound bool) map[database.ID][]*Record {
@@ -77,11 +94,13 @@ func (r *Record) isDueAtDatabase(now time.Time) bool { return r.isDatabase() && 
 // advanceAll takes the due steps. One that cannot be stored stays due, and [Record.Remedy] shows that.
 func (s *Store) advanceAll(ctx context.Context, due []*Record) {
 	collect := sync.OnceValues(func() ([]string, error) { return s.Consumers.Collect(ctx) }) // after the activations that due has seen
-	for _, r := range due {
-		var err error
+	for _, seen := range due {
+		r, err := s.Get(ctx, seen.Secret)
 		switch {
 		case !s.Leads():
 			return
+		case err != nil, r.attempt() != seen.attempt():
+			continue
 		case r.Step == machine.Waiting:
 			r, err = s.finishIfClear(ctx, r, collect)
 		case !r.IsRunning():

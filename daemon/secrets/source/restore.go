@@ -21,14 +21,21 @@ func NoteRestore(ctx context.Context, db *kv.DB, now time.Time) error {
 	const perBatch = 4 // a secret's entry can be large
 	all, err := kvread.List[Record](ctx, db, kv.K(credential.SourcePrefix))
 	return errors.Join(err, kvwrite.Each(ctx, db, all, perBatch, func(tx *kv.Tx, r Record) error {
+		if err := r.loadValues(tx); err != nil {
+			return err
+		}
 		var unknown []machine.Value
 		for _, name := range r.spareLogins() {
 			unknown = append(unknown, machine.Value{Fields: map[string]string{usernameField: name, passwordField: rand.Text()}, IsManaged: true})
 		}
-		r.ID, r.Urgency, r.IsQueued, r.WaitsFor = rand.Text(), Urgency{}, false, nil
-		r.Restore(now, unknown...)
-		return errors.Join(credential.SetUnconfirmed(tx, r.Secret, true), kvjson.Put(tx, r.Secret.SourceKey(), r))
+		return r.storeUnconfirmed(tx, now, unknown...)
 	}))
+}
+
+func (r *Record) storeUnconfirmed(tx *kv.Tx, now time.Time, unknown ...machine.Value) error {
+	r.ID, r.Urgency, r.IsQueued, r.WaitsFor = rand.Text(), Urgency{}, false, nil
+	r.Restore(now, unknown...)
+	return errors.Join(credential.SetUnconfirmed(tx, r.Secret, true), r.store(tx, now))
 }
 
 // RestoreWarnings returns what an operator must know about a restored state.

@@ -16,7 +16,6 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/source/machine"
 	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 // revokeExposedAfter is the default of [Urgency.RevokeAfter] after a leak.
@@ -36,7 +35,7 @@ func (r *Record) attempt() string { return r.ID + "." + strconv.FormatUint(r.Att
 // update changes a rotation, and makes the secret's versions follow it.
 func (s *Store) update(ctx context.Context, h credential.Handle, change func(*kv.Tx, *Record, time.Time) error) (r *Record, err error) {
 	err = s.DB.Update(ctx, func(tx *kv.Tx) (err error) {
-		if r, err = require(tx, h); err != nil {
+		if r, err = Load(tx, h); err != nil {
 			return err
 		}
 		before, now := r.State, s.Clock().UTC()
@@ -58,7 +57,7 @@ func (s *Store) update(ctx context.Context, h credential.Handle, change func(*kv
 		if !r.IsRunning() && r.IsQueued {
 			err = s.start(ctx, r, r.Urgency, now)
 		}
-		return cmp.Or(err, kvjson.Put(tx, h.SourceKey(), r))
+		return cmp.Or(err, r.store(tx, now))
 	})
 	return r, err
 }

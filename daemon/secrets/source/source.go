@@ -7,6 +7,7 @@ package source
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -57,7 +58,7 @@ type Record struct {
 	Pair     string            `json:"pair,omitempty"` // the stem of the names of two database logins
 	// Former is the login from before the source, until [Store.Put] finds that it is refused.
 	Former         string `json:"former,omitempty"`
-	FormerPassword string `json:"former_password,omitempty"`
+	FormerPassword string `json:"former_password,omitempty"` // only release 0.6.0 sets and uses it
 	// The values of the versions from First to Revoked are revoked.
 	First   uint32 `json:"first,omitempty"`
 	Revoked uint32 `json:"revoked,omitempty"`
@@ -69,6 +70,8 @@ type Record struct {
 	IsQueued bool     `json:"queued,omitempty"`  // another rotation with this urgency follows
 	Claimed  uint64   `json:"claimed,omitempty"` // the last attempt that an agent has got
 	WaitsFor []string `json:"waits_for,omitempty"`
+	// UsesKeystore means that the stored record lacks the values: see [Load].
+	UsesKeystore bool `json:"keystore,omitempty"`
 }
 
 // Format prints no value.
@@ -96,47 +99,60 @@ type Store struct {
 	Explain func(error) string
 }
 
-// Find returns a secret's source.
+// Find returns a secret's source. It may lack the values.
 func Find(tx *kv.Tx, h credential.Handle) (r Record, found bool, err error) {
 	found, err = kvjson.Find(tx, h.SourceKey(), &r)
 	return r, found, err
 }
 
-func require(tx *kv.Tx, h credential.Handle) (*Record, error) {
+// Load returns a secret's source with its values. After an error, the record has what could be read.
+func Load(tx *kv.Tx, h credential.Handle) (*Record, error) {
 	r, err := kvread.Require[Record](tx, h.SourceKey(), fmt.Errorf("%w: %s", errNoSource, h))
+	if err == nil {
+		err = r.loadValues(tx)
+	}
 	return &r, err
 }
 
-// Get returns a secret's source.
+// Get is [Load] in a transaction of its own.
 func (s *Store) Get(ctx context.Context, h credential.Handle) (*Record, error) {
-	return kvread.View(ctx, s.DB, func(tx *kv.Tx) (*Record, error) { return require(tx, h) })
+	return kvread.View(ctx, s.DB, func(tx *kv.Tx) (*Record, error) { return Load(tx, h) })
 }
 
-// List returns the sources of all namespaces, sorted by their secrets.
+// List returns the sources of all namespaces, sorted by their secrets. They may lack the values.
 func (s *Store) List(ctx context.Context) ([]*Record, error) {
 	all, err := kvread.List[*Record](ctx, s.DB, kv.K(credential.SourcePrefix))
 	slices.SortFunc(all, func(a, b *Record) int { return strings.Compare(a.Secret.String(), b.Secret.String()) })
 	return all, err
 }
 
-// Put sets a secret's source, or changes its times.
-func (s *Store) Put(ctx context.Context, h credential.Handle, settings Settings) (r *Record, err error) {
-	wanted := Record{Secret: h, Settings: settings, Fields: settings.Fields}
-	if wanted.isDatabase() {
-		wanted.Pair, wanted.Fields = s.Databases.NewPair(h.Name.String()), append([]string{usernameField, passwordField}, settings.Fields...)
-		if _, err := s.nextLogin(ctx, &wanted); err != nil {
-			return nil, err
-		}
-	} else if len(wanted.Fields) == 0 {
-		wanted.Fields = []string{passwordField}
+func (s *Store) newRecord(h credential.Handle, settings Settings) Record {
+	r := Record{Secret: h, Settings: settings, Fields: settings.Fields}
+	if r.isDatabase() {
+		r.Pair, r.Fields = s.Databases.NewPair(h.Name.String()), append([]string{usernameField, passwordField}, settings.Fields...)
+	} else if len(r.Fields) == 0 {
+		r.Fields = []string{passwordField}
 	}
-	wanted.Fields = slices.Compact(slices.Sorted(slices.Values(wanted.Fields)))
-	ended := s.endedFormer(ctx, h)
+	r.Fields = slices.Compact(slices.Sorted(slices.Values(r.Fields)))
+	return r
+}
+
+// Put sets a secret's source, or changes its times.
+func (s *Store) Put(ctx context.Context, h credential.Handle, settings Settings) (r *Record, warnings []string, err error) {
+	wanted := s.newRecord(h, settings)
+	if wanted.isDatabase() {
+		if _, err := s.nextLogin(ctx, &wanted); err != nil {
+			return nil, nil, err
+		}
+	}
+	ended, warnings := s.endedFormer(ctx, h, settings)
 	err = kvwrite.Update(ctx, s.DB, func(tx *kv.Tx) error {
 		stored, found, err := Find(tx, h)
 		if !found && err == nil {
 			stored = wanted
 			err = cmp.Or(upgrade.Require(tx, version.Release060, "a source"), stored.adopt(tx))
+		} else if err == nil {
+			err = stored.loadValues(tx)
 		}
 		if err == nil && (stored.Settings.Role != settings.Role || !slices.Equal(stored.Fields, wanted.Fields)) {
 			err = fmt.Errorf("%w: %s has another source or other fields; first remove it with --off", errSettings, h)
@@ -145,9 +161,9 @@ func (s *Store) Put(ctx context.Context, h credential.Handle, settings Settings)
 			stored.Former, stored.FormerPassword = "", ""
 		}
 		r, stored.Settings = &stored, settings
-		return cmp.Or(err, kvjson.Put(tx, h.SourceKey(), r))
+		return cmp.Or(err, r.store(tx, s.Clock()))
 	})
-	return r, err
+	return r, warnings, err
 }
 
 // adopt takes the secret's present value as the active one.
@@ -172,7 +188,7 @@ func (r *Record) adopt(tx *kv.Tx) error {
 	}
 	r.Active, r.First = machine.Value{Fields: fields, IsManaged: !r.isDatabase(), Stored: active.Created}, active.Number
 	if r.isDatabase() {
-		r.Former, r.FormerPassword = fields[usernameField], fields[passwordField]
+		r.Former = fields[usernameField]
 		_, err = database.RoleIn(tx, r.Secret.Namespace, r.Settings.Role)
 	} else if len(fields) < len(r.Fields) {
 		err = fmt.Errorf("%w: %s must have the fields that the program replaces: %s", errSettings, r.Secret, strings.Join(r.Fields, ", "))
@@ -187,12 +203,14 @@ func isText(field string) bool {
 // Delete removes a source, and returns its last state.
 func (s *Store) Delete(ctx context.Context, h credential.Handle) (r *Record, err error) {
 	err = s.DB.Update(ctx, func(tx *kv.Tx) (err error) {
-		r, err = require(tx, h)
-		if err == nil && r.IsUnconfirmed {
-			err = fmt.Errorf("%w: programs would get a value from a backup; first run warder rotation confirm or start", errState)
+		r, err = Load(tx, h)
+		if err != nil && !r.UsesKeystore { // a source with damaged values can be removed
+			return err
 		}
-		tx.Delete(h.SourceKey())
-		return cmp.Or(err, credential.ReleaseHeld(tx, h, false, s.Clock()))
+		if r.IsUnconfirmed {
+			return fmt.Errorf("%w: programs would get a value from a backup; first run warder rotation confirm or start", errState)
+		}
+		return errors.Join(credential.DeleteSource(tx, h), credential.ReleaseHeld(tx, h, false, s.Clock()))
 	})
 	return r, err
 }

@@ -95,14 +95,24 @@ func describe(e consumer.Entry) string {
 }
 
 // copiesOfOther finds the fields, such as a URL, through which even a current consumer would use the value that is to be revoked.
+// A field that must not be compared counts as a copy if it was stored while that value was active.
 func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons []string, _ error) {
 	err := s.DB.View(ctx, func(tx *kv.Tx) error {
-		values, _, err := credential.ActiveValues(tx, r.Secret)
+		values, active, err := credential.ActiveValues(tx, r.Secret)
+		if err != nil {
+			return err
+		}
 		defer values.Wipe()
+		isGuess, guessed, err := credential.Guessed(active)
+		mayBeCopy := guessed.Before(r.Activated) && (r.Other.Version == 0 || !guessed.Before(r.Other.Stored))
 		for replaced, old := range r.Other.Fields {
 			isSecret := replaced != usernameField && old != r.Active.Fields[replaced]
 			for name, value := range values {
-				if isSecret && !slices.Contains(r.Fields, name) && contains(string(value.Reveal()), old) {
+				switch {
+				case !isSecret, slices.Contains(r.Fields, name):
+				case isGuess(name) && mayBeCopy:
+					reasons = append(reasons, fmt.Sprintf("an update of the field %s, which may contain the replaced %s", name, replaced))
+				case !isGuess(name) && contains(string(value.Reveal()), old):
 					reasons = append(reasons, fmt.Sprintf("an update of the field %s, which contains the replaced %s", name, replaced))
 				}
 			}

@@ -69,6 +69,8 @@ type Logins interface {
 	EnableLogin(ctx context.Context, name, password, role string) error
 	// DisableLogin is like Lock, and also voids the password.
 	DisableLogin(ctx context.Context, name string) error
+	// CanLogIn reports whether a user exists and is enabled, or returns [errors.ErrUnsupported].
+	CanLogIn(ctx context.Context, name string) (bool, error)
 	// HasSessions reports whether the user has a session, also at a standby.
 	HasSessions(ctx context.Context, name string) (bool, error)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -117,6 +118,9 @@ func (c *Conn) Connected(ctx context.Context) ([]string, error) {
 	users, err := c.column(ctx, "SELECT DISTINCT user FROM information_schema.processlist")
 	return users, cmp.Or(err, c.execute(ctx, needsProcess))
 }
+
+// CanLogIn implements [engine.Logins]. The administrator has no right to read the accounts that others have created.
+func (c *Conn) CanLogIn(context.Context, string) (bool, error) { return false, errors.ErrUnsupported }
 
 // HasSessions implements [engine.Logins].
 func (c *Conn) HasSessions(ctx context.Context, name string) (bool, error) {

@@ -46,6 +46,12 @@ func (c *Conn) DisableLogin(ctx context.Context, name string) error {
 	return cmp.Or(locking, err)
 }
 
+// CanLogIn implements [engine.Logins].
+func (c *Conn) CanLogIn(ctx context.Context, name string) (bool, error) {
+	found, err := column(ctx, c.pg, "SELECT 1 FROM pg_roles WHERE rolname = $1 AND rolcanlogin", name)
+	return len(found) > 0, err
+}
+
 // HasSessions implements [engine.Logins].
 func (c *Conn) HasSessions(ctx context.Context, name string) (bool, error) {
 	for _, o := range append([]other{{address: c.server.Address, conn: c}}, c.standbys(ctx)...) {

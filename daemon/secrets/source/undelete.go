@@ -1,0 +1,51 @@
+package source
+
+import (
+	"encoding/json"
+	"time"
+
+	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/credential"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// Kept is what remains of a source while its deleted secret can be restored. A running rotation ends with the deletion.
+type Kept struct {
+	Settings      Settings  `json:"settings"`
+	Former        string    `json:"former,omitempty"`
+	Stored        time.Time `json:"stored"` // of the active value, for the schedule
+	IsManaged     bool      `json:"managed,omitempty"`
+	IsUnconfirmed bool      `json:"unconfirmed,omitempty"`
+}
+
+// Keep returns the stored form of [Kept]. It is nil for the zero Record, and while the cluster cannot store it.
+func (r *Record) Keep(tx *kv.Tx) json.RawMessage {
+	if isEnabled, _ := upgrade.Enabled(tx, version.Release070); !isEnabled || r.Fields == nil { // the deletion reads the features too
+		return nil
+	}
+	encoded, _ := json.Marshal(Kept{r.Settings, r.Former, r.Active.Stored, r.Active.IsManaged, r.IsUnconfirmed}) // it was JSON before
+	return encoded
+}
+
+// Returning returns the source that a restore of a version brings back, or nil. A secret's present source stays.
+func Returning(tx *kv.Tx, h credential.Handle, v credential.PastVersion) (*Kept, error) {
+	if _, exists, err := Find(tx, h); err != nil || exists || v.Source() == nil {
+		return nil, err
+	}
+	return kvjson.Decode[*Kept](v.Source())
+}
+
+// Undelete gives a restored secret its source again. A database gets a new pair of logins, because programs may use both old ones.
+func (s *Store) Undelete(tx *kv.Tx, h credential.Handle, kept *Kept) error {
+	r, now := s.newRecord(h, kept.Settings), s.Clock().UTC()
+	if err := r.adopt(tx); err != nil {
+		return err
+	}
+	r.Former, r.Active.Stored, r.Active.IsManaged = kept.Former, kept.Stored, kept.IsManaged
+	if kept.IsUnconfirmed {
+		return r.storeUnconfirmed(tx, now)
+	}
+	return r.store(tx, now)
+}

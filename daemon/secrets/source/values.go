@@ -1,0 +1,94 @@
+package source
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/source/machine"
+	"warder/internal/version"
+	"warder/keystore"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// A stored record has no secret. The active value is in the secret's active version, and the others are in an entry of the keystore
+// that lasts as long as the rotation. Only release 0.6.0 needs them in the record.
+
+// inactiveValues is the material of that entry, in JSON.
+type inactiveValues struct {
+	Generated string          `json:"generated,omitempty"`
+	Other     machine.Value   `json:"other,omitzero"`
+	Leftovers []machine.Value `json:"leftovers,omitempty"`
+}
+
+// loadValues adds the values to a stored record.
+func (r *Record) loadValues(tx *kv.Tx) error {
+	if !r.UsesKeystore {
+		return nil
+	}
+	active, _, err := credential.ActiveValues(tx, r.Secret)
+	defer active.Wipe()
+	r.Active.Fields = map[string]string{}
+	for name, value := range active {
+		if slices.Contains(r.Fields, name) && value.Len() > 0 {
+			r.Active.Fields[name] = string(value.Reveal())
+		}
+	}
+	if err != nil || !r.IsRunning() {
+		return err
+	}
+	material, _, err := keystore.Material(tx, r.Secret.RotationRef(), 0)
+	if err != nil {
+		return err
+	}
+	defer material.Wipe()
+	var inactive inactiveValues
+	if json.Unmarshal(material.Reveal(), &inactive) != nil { // its error could quote a value
+		return fmt.Errorf("%w: %s", keystore.ErrDamaged, r.Secret.RotationRef())
+	}
+	r.Password, r.Other, r.Leftovers = inactive.Generated, inactive.Other, inactive.Leftovers
+	return nil
+}
+
+// store writes a record that has its values.
+func (r *Record) store(tx *kv.Tx, now time.Time) (err error) {
+	stored := *r
+	stored.UsesKeystore, err = upgrade.Enabled(tx, version.Release070)
+	if err != nil {
+		return err
+	}
+	if !stored.UsesKeystore {
+		return kvjson.Put(tx, r.Secret.SourceKey(), stored)
+	}
+	if err := credential.DeleteSource(tx, r.Secret); err != nil {
+		return err
+	}
+	if r.IsRunning() {
+		encoded, _ := json.Marshal(inactiveValues{r.Password, r.Other, r.Leftovers}) // Create refuses an empty result
+		defer clear(encoded)
+		if _, err := keystore.Create(tx, r.Secret.RotationRef(), nil, keystore.NewSecret(encoded), nil, now); err != nil {
+			return err
+		}
+	}
+	stored.Active.Fields, stored.Other, stored.Leftovers = nil, machine.Value{}, nil
+	stored.Password, stored.FormerPassword = "", ""
+	return kvjson.Put(tx, r.Secret.SourceKey(), stored)
+}
+
+// Copies describes the replaced values that outlast the destruction of their versions.
+func (r *Record) Copies() (texts []string) {
+	hasReplaced := r.Step != machine.Creating && r.Step != machine.Testing && len(r.Other.Fields) > 0
+	if hasReplaced || len(r.Leftovers) > 0 {
+		texts = append(texts, fmt.Sprintf("the rotation keeps the replaced %s until it ends; see warder rotation status %s",
+			strings.Join(r.Fields, " and "), r.Secret))
+	}
+	if r.FormerPassword != "" {
+		texts = append(texts, "the source keeps the earlier login's password until the cluster is upgraded; see warder upgrade check")
+	}
+	return texts
+}

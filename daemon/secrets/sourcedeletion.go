@@ -1,0 +1,64 @@
+package secrets
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
+	"warder/daemon/core/policy"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/database"
+	"warder/daemon/secrets/source"
+	"warder/keystore/kv"
+)
+
+// A source is deleted and restored with its secret. Each needs what "warder rotation source" needs for the same change.
+
+var (
+	setsSource = effect.Loosens("sets where and when the secret is rotated; its readers get the source's values")
+	endsSource = effect.Loosens("ends the secret's rotations, and leaves its values working")
+)
+
+func judgeDeletedSource(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	secret := change.Target.Resource
+	r, exists, damage := source.Find(tx, credential.Handle{Namespace: secret.Namespace, Name: secret.Name})
+	if exists || damage != nil {
+		change.Replaces(r.Settings)
+		change.AddQuoting("", endsSource)
+		change.Needs = append(change.Needs, access.Permission{Action: rotationConfigure, Resource: secret})
+	}
+	return nil
+}
+
+func (s secretService) judgeRestoredSource(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	secret := change.Target.Resource
+	history, _ := credential.ReadHistory(tx, credential.Handle{Namespace: secret.Namespace, Name: secret.Name}, s.clock())
+	version, _ := history.Find(selectorOf(change.Message))
+	kept, _ := source.Returning(tx, history.Handle, version) // the handler returns these three errors
+	if kept == nil {
+		return nil
+	}
+	change.AddQuoting("", setsSource)
+	change.Needs = append(change.Needs, access.Permission{Action: rotationConfigure, Resource: secret})
+	if name := kept.Settings.Role; !name.IsZero() {
+		role := policy.Resource{Type: policy.DatabaseRole, Namespace: secret.Namespace, Name: name}
+		change.Needs = append(change.Needs, access.Permission{Action: databaseWrite, Resource: role})
+	}
+	return nil
+}
+
+// restoreSource brings back the source that was deleted with a version, and says so.
+func (s secretService) restoreSource(tx *kv.Tx, h credential.Handle, version credential.PastVersion) (warnings []string, _ error) {
+	kept, err := source.Returning(tx, h, version)
+	if kept == nil || err != nil {
+		return nil, err
+	}
+	err = s.sources.Undelete(tx, h, kept)
+	if errors.Is(err, database.ErrNoRole) {
+		const format = "its source is not restored, because the database role %s is deleted; set one with warder rotation source"
+		return []string{fmt.Sprintf(format, kept.Settings.Role)}, nil
+	}
+	return []string{"its source and schedule are back; see warder rotation status " + h.String()}, err
+}
