@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/audit/witness"
+	"warder/daemon/core/feature"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
@@ -44,11 +45,12 @@ func services(p *accesstest.Pipeline, credentials *credential.Store) []*rpc.Serv
 	var self seal.NodeIdentity
 	return []*rpc.Service{
 		core.NewSystemService(nil, nil, nil, nil, self), core.NewClusterService(nil, nil, nil, nil, nil, self, nil, nil), core.NewQuorumService(nil, nil, self, nil, nil),
-		core.NewDiagnosisService(nil), core.NewUpgradeService(nil), core.NewRecoveryService(nil), core.NewBackupService(nil), core.NewRestoreService(),
+		core.NewDiagnosisService(nil), core.NewUpgradeService(nil), core.NewRecoveryService(nil), core.NewBackupService(nil),
+		core.NewRestoreService(nil),
 		core.NewAuditService(nil, nil, witness.Set{}, self, nil), core.NewIdentityService(nil, nil, nil, "", nil), core.NewTokenService(nil, nil),
 		core.NewPolicyService(nil, nil, nil), core.NewApprovalService(nil),
 		core.NewPlanService(nil, nil, nil), core.NewChangeService(),
-		signin.NewIssuerService(nil, nil, nil, self), signin.NewFactorService(nil, nil, nil, nil, "", nil),
+		signin.NewIssuerService(nil, nil, nil, feature.Self{}), signin.NewFactorService(nil, nil, nil, nil, "", nil),
 		secrets.NewCredentialService(credentials, nil, p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), time.Now),
 		secrets.NewKeyService(nil, nil),
 		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil), trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),
