@@ -12,7 +12,7 @@ import (
 	"warder/keystore/kv"
 )
 
-// ErasableIndex returns up to which Raft entry nodes may erase now. With a schedule, they keep the entries until a verified backup has them.
+// ErasableIndex returns up to which Raft entry nodes may erase now. With a schedule, entries stay until a verified backup has them.
 func ErasableIndex(tx *kv.Tx, erasure seal.Erasure) (uint64, error) {
 	status, err := readStatus(tx)
 	if status.Schedule.Every != 0 && status.Verified.Index < erasure.Index {
