@@ -51,7 +51,7 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "devices imports neither trading nor alerts", from: within("devices"), to: within("trading|alerts")},
 	{rule: "the logic of a product knows no product's services", from: `daemon/[a-z]+/.*`, to: productPackages},
 	{rule: "the logic of a product imports no front end", from: `daemon/[a-z]+/.*`, exceptFrom: `daemon/core/(feature|rpc/rpctest)`, to: frontEnds},
-	{rule: "only core uses the seal", from: within(products), exceptFrom: within("core"), to: `daemon/core(/seal)?`},
+	{rule: "only core uses the seal", from: within(products), exceptFrom: within("core"), to: `daemon/core/seal`},
 	{rule: "rpc is a framework, and has no service", from: `daemon/core/rpc`, to: `api/warder/v1/warderv1connect`},
 	{rule: "nothing imports the tools", from: `.*`, exceptFrom: `internal/tools/.*`, to: `internal/tools/.*`},
 	{rule: "production code imports no test package", from: `.*`, exceptFrom: testPackages, to: testPackages},
@@ -108,7 +108,7 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/rpc"}, {"daemon/core/rpc", "daemon/core"}, {"daemon/signin/oauth", "daemon/trading/gateway/rest"},
 		{"daemon/trading/risk", "daemon/secrets"}, {"daemon/core/rpc", "api/warder/v1/warderv1connect"}, {"daemon/devices/ca", "daemon/trading/risk"},
 		{"daemon/exchange/expr", "daemon/exchange/broker"}, {"daemon/exchange/wire", "daemon/exchange/expr"}, {"daemon/exchange/broker", "daemon/exchange/catalog"},
-		{"cli", "internal/tools/stall"}, {"daemon/secrets", "daemon/core/seal"}, {"daemon/trading", "daemon/core"},
+		{"cli", "internal/tools/stall"}, {"daemon/secrets", "daemon/core/seal"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public
 		{"cli/warder", "internal/testkit/stubexchange"}, {"daemon/core/token", "internal/testkit/virtualtime"},
 	} {

@@ -25,6 +25,7 @@ import (
 	"warder/cluster/logstore"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/problem"
 	"warder/daemon/core/seal"
 	"warder/internal/durable"
 	"warder/internal/wait"
@@ -32,7 +33,7 @@ import (
 )
 
 // ErrNoRoom means that the erasure has not begun, because it could fill the disk.
-var ErrNoRoom = errors.New("the disk lacks room")
+var ErrNoRoom = problem.Internal("the disk lacks room")
 
 // noteInterval is how often a node checks the index although no record has changed.
 const noteInterval = time.Minute
