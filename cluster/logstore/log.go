@@ -25,10 +25,16 @@ const (
 	markDelay    = 50 * time.Millisecond // time between an append and the update of the mark, so that one update covers many appends
 )
 
+// segments hides the type [wal.WAL], whose generics each importer would compile again.
+type segments interface {
+	raft.LogStore
+	Close() error
+}
+
 // Log is Raft's log. One goroutine may write while others read.
 type Log struct {
 	dir   string
-	wal   *wal.WAL
+	wal   segments
 	tail  tailObserver
 	mark  *lastIndexMark
 	cache entryCache

@@ -20,12 +20,15 @@ import (
 type generation struct {
 	number  uint64
 	dir     string
-	db      *badger.DB
+	db      any // a *badger.DB
 	log     *badgerLog
 	refs    atomic.Int64 // number of users; the store is one of them while this is its current generation
 	dropped atomic.Bool  // the directory is removed after closing
 	closed  chan error   // receives the result of closing, once
 }
+
+// badgerOf returns the database of g. No field or method names that type, or each importer would compile Badger's generics again.
+func badgerOf(g *generation) *badger.DB { return g.db.(*badger.DB) }
 
 func generationDir(dir string, number uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("gen-%06d", number))
@@ -63,7 +66,7 @@ func (g *generation) release() {
 			syscall.ENOSPC, free>>20, g.dir)
 		return
 	}
-	err := g.db.Close()
+	err := badgerOf(g).Close()
 	if g.dropped.Load() {
 		err = errors.Join(err, os.RemoveAll(g.dir))
 	}
@@ -74,7 +77,7 @@ func (g *generation) release() {
 func (g *generation) scan(throttle func()) (st storeSummary, err error) {
 	var found storeSummary
 	err = recoverAsDamaged(func() error {
-		txn := g.db.NewTransaction(false)
+		txn := badgerOf(g).NewTransaction(false)
 		defer txn.Discard()
 		if st, err = readState(txn); err != nil {
 			return err

@@ -55,10 +55,10 @@ func TestUnreadableValueIsAnError(t *testing.T) {
 	dir := t.TempDir()
 	s := openTestStore(t, dir)
 	key, value := []byte("key"), strings.Repeat("canary", inlineValue)
-	if err := writeTransaction(s.gen.db, func(yield func(string, row) bool) { yield(string(key), newRow(1, []byte(value))) }, s.state); err != nil {
+	if err := writeTransaction(badgerOf(s.gen), func(yield func(string, row) bool) { yield(string(key), newRow(1, []byte(value))) }, s.state); err != nil {
 		t.Fatal(err)
 	}
-	logs, _ := filepath.Glob(filepath.Join(s.gen.db.Opts().ValueDir, "*.vlog"))
+	logs, _ := filepath.Glob(filepath.Join(badgerOf(s.gen).Opts().ValueDir, "*.vlog"))
 	file, err := os.OpenFile(logs[len(logs)-1], os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +69,7 @@ func TestUnreadableValueIsAnError(t *testing.T) {
 	if err := errors.Join(readErr, writeErr, file.Close()); err != nil {
 		t.Fatal(err)
 	}
-	txn := s.gen.db.NewTransaction(false)
+	txn := badgerOf(s.gen).NewTransaction(false)
 	defer txn.Discard()
 	if r, err := getRow(txn, key); !errors.Is(err, ErrDamaged) {
 		t.Errorf("one row: got %d bytes, %v; want %v", len(r), err, ErrDamaged)
@@ -89,7 +89,7 @@ func TestDamagedRowIsNotWrittenToSnapshot(t *testing.T) {
 	}
 	sealed[sealOverhead]++
 	damaged := func(yield func(string, row) bool) { yield(string(target.rowKey()), newRow(1, sealed)) }
-	if err := writeTransaction(s.gen.db, damaged, s.state); err != nil {
+	if err := writeTransaction(badgerOf(s.gen), damaged, s.state); err != nil {
 		t.Fatal(err)
 	}
 	_, _, entry = encodedPut(t, "b")

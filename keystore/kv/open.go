@@ -65,7 +65,7 @@ func (s *Store) open() error {
 		return err
 	}
 	if err := g.checkMark(m.state, st); err != nil {
-		return errors.Join(err, g.db.Close())
+		return errors.Join(err, badgerOf(g).Close())
 	}
 	s.setGeneration(g, st)
 	s.removeOtherGenerations(g.number)
@@ -110,7 +110,7 @@ func (s *Store) openMarkedGeneration(m markFile) (*generation, storeSummary, err
 	}
 	st, err := g.scan(s.throttle)
 	if err != nil {
-		return nil, storeSummary{}, errors.Join(err, g.db.Close())
+		return nil, storeSummary{}, errors.Join(err, badgerOf(g).Close())
 	}
 	return g, st, nil
 }

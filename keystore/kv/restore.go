@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-
-	"github.com/dgraph-io/badger/v4"
 )
 
 // Restore replaces the store's content with the snapshot in r. The Raft log calls it. Restore writes the snapshot to a new
@@ -88,7 +86,7 @@ func (s *Store) writeAndCheck(in *hashReader, st storeSummary, number uint64) (*
 		err = fmt.Errorf("%w: %s does not contain what was written to it", ErrDamaged, g.dir)
 	}
 	if err != nil {
-		return nil, errors.Join(err, g.db.Close())
+		return nil, errors.Join(err, badgerOf(g).Close())
 	}
 	return g, nil
 }
@@ -103,13 +101,13 @@ func (s *Store) writeRows(in *hashReader, st storeSummary, number uint64) error 
 	if err != nil {
 		return err
 	}
-	err = recoverPanic(func() error { return s.copyRows(g.db, in, st, mode.maxBatch()) })
-	return errors.Join(err, g.db.Close(), g.log.err())
+	err = recoverPanic(func() error { return s.copyRows(g, in, st, mode.maxBatch()) })
+	return errors.Join(err, badgerOf(g).Close(), g.log.err())
 }
 
-// copyRows copies a snapshot's rows and its state to db.
-func (s *Store) copyRows(db *badger.DB, in *hashReader, st storeSummary, maxBatch int) error {
-	w := db.NewWriteBatch()
+// copyRows copies a snapshot's rows and its state to g.
+func (s *Store) copyRows(g *generation, in *hashReader, st storeSummary, maxBatch int) error {
+	w := badgerOf(g).NewWriteBatch()
 	defer func() { w.Cancel() }()
 	rows, batchSize := 0, 0
 	err := in.verify(st, func(key []byte, r row) error {
@@ -123,7 +121,7 @@ func (s *Store) copyRows(db *badger.DB, in *hashReader, st storeSummary, maxBatc
 			if err := w.Flush(); err != nil {
 				return err
 			}
-			w, batchSize = db.NewWriteBatch(), 0
+			w, batchSize = badgerOf(g).NewWriteBatch(), 0
 		}
 		batchSize += len(key) + len(r)
 		return w.Set(key, r)
@@ -143,7 +141,7 @@ func (s *Store) switchTo(g *generation, st storeSummary) error {
 	s.disk.Lock()
 	defer s.disk.Unlock()
 	if err := (markFile{generation: g.number, state: st}).write(s.dir); err != nil {
-		return s.fail(errors.Join(err, g.db.Close()))
+		return s.fail(errors.Join(err, badgerOf(g).Close()))
 	}
 	s.marked = st.applied()
 	previous := s.setGeneration(g, st)

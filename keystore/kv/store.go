@@ -241,7 +241,7 @@ func (s *Store) RunGC() error {
 	for {
 		err := s.checkSpace() // collecting writes the values that are still needed
 		if err == nil {
-			err = g.db.RunValueLogGC(0.5)
+			err = badgerOf(g).RunValueLogGC(0.5)
 		}
 		if errors.Is(err, badger.ErrNoRewrite) || errors.Is(err, badger.ErrRejected) {
 			return nil

@@ -12,14 +12,14 @@ import (
 // transaction is slow: Badger hands it over between goroutines and waits for a running commit.
 type diskView struct {
 	gen  *generation
-	txn  *badger.Txn
-	refs atomic.Int64 // number of users; the last one discards the transaction
+	txn  interface{ Discard() } // a *badger.Txn; badgerOf says why the type is hidden
+	refs atomic.Int64           // number of users; the last one discards the transaction
 }
 
 // openDiskView opens a view of what g contains now. The caller must release it.
 func openDiskView(g *generation) *diskView {
 	g.refs.Add(1)
-	d := &diskView{gen: g, txn: g.db.NewTransaction(false)}
+	d := &diskView{gen: g, txn: badgerOf(g).NewTransaction(false)}
 	d.refs.Store(1)
 	return d
 }
@@ -62,7 +62,7 @@ func (v *view) rowAt(key []byte) (r row, err error) {
 		return r, nil
 	}
 	err = recoverAsDamaged(func() (err error) {
-		r, err = getRow(v.onDisk.txn, key)
+		r, err = getRow(v.onDisk.txn.(*badger.Txn), key)
 		return err
 	})
 	return r, v.store.fail(err)
@@ -114,7 +114,7 @@ func (v *view) each(prefix, start []byte, fn func(key []byte, r row) error) erro
 		return fn(key, r)
 	}
 	var fnErr error // kept apart from errors of the disk, which stop the store
-	err := eachRow(v.onDisk.txn, prefix, start, func(key []byte, r row) error {
+	err := eachRow(v.onDisk.txn.(*badger.Txn), prefix, start, func(key []byte, r row) error {
 		fnErr = visit(key, r)
 		return fnErr
 	})

@@ -43,7 +43,7 @@ func (s *Store) save(rows iter.Seq2[string, row], st storeSummary, cached *write
 	if err := s.checkSpace(); err != nil {
 		return err
 	}
-	if err := recoverPanic(func() error { return writeTransaction(s.gen.db, rows, st) }); err != nil {
+	if err := recoverPanic(func() error { return writeTransaction(badgerOf(s.gen), rows, st) }); err != nil {
 		return err
 	}
 	if err := s.gen.log.err(); err != nil {
