@@ -21,7 +21,7 @@ func IDs(ctx context.Context, store storage.Store) ([]string, error) {
 func idsIn(ctx context.Context, store storage.Store, folder string) (ids []string, err error) {
 	names, err := store.List(ctx, folder)
 	for _, name := range names {
-		if id := strings.TrimSuffix(path.Base(name), ".json"); validID.MatchString(id) && name == manifestName(folder, id) {
+		if id := strings.TrimSuffix(path.Base(name), ".json"); validID().MatchString(id) && name == manifestName(folder, id) {
 			ids = append(ids, id)
 		}
 	}
@@ -45,7 +45,7 @@ func Load(ctx context.Context, store storage.Store, id string) (*Manifest, error
 }
 
 func loadFrom(ctx context.Context, store storage.Store, folder, id string) (*Manifest, error) {
-	if !validID.MatchString(id) {
+	if !validID().MatchString(id) {
 		return nil, fmt.Errorf("%w: %q is not the ID of a backup", ErrNotFound, id)
 	}
 	name := manifestName(folder, id)

@@ -116,7 +116,7 @@ func (e *expiry) deleteUnusedData(ctx context.Context, before time.Time) error {
 		return err
 	}
 	for _, name := range names {
-		if id := path.Base(path.Dir(name)); validID.MatchString(id) && !e.kept[id] && id < before.UTC().Format(idTimeLayout) {
+		if id := path.Base(path.Dir(name)); validID().MatchString(id) && !e.kept[id] && id < before.UTC().Format(idTimeLayout) {
 			if err := e.store.Delete(ctx, name); err != nil && !e.isRefusal(err) {
 				return err
 			}

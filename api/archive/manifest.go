@@ -6,10 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"warder/internal/lazy"
 )
 
 // format is the version of the backup format.
@@ -99,8 +100,8 @@ const (
 )
 
 var (
-	validID       = regexp.MustCompile(`^\d{8}T\d{6}\.\d{3}Z-[A-Z2-7]{4}$`)
-	validPartName = regexp.MustCompile(`^(?:data|audit)/([^/]+)/[a-z0-9-]{1,63}$`)
+	validID       = lazy.Regexp(`^\d{8}T\d{6}\.\d{3}Z-[A-Z2-7]{4}$`)
+	validPartName = lazy.Regexp(`^(?:data|audit)/([^/]+)/[a-z0-9-]{1,63}$`)
 )
 
 // NewID returns the ID of a new backup. IDs sort by time.
@@ -190,9 +191,9 @@ func (m *Manifest) isWellFormed() bool {
 			return false
 		}
 		files += part.Files
-		if name := validPartName.FindStringSubmatch(part.Name); part.Files > 0 && (name == nil || name[1] != m.ID) {
+		if name := validPartName().FindStringSubmatch(part.Name); part.Files > 0 && (name == nil || name[1] != m.ID) {
 			return false
 		}
 	}
-	return validID.MatchString(m.ID) && m.Depth >= 0 && (m.IsFull() && m.Parent == "" || validID.MatchString(m.Parent))
+	return validID().MatchString(m.ID) && m.Depth >= 0 && (m.IsFull() && m.Parent == "" || validID().MatchString(m.Parent))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/lazy"
 )
 
 // Checker checks requests against the rules in the .proto files. It is safe for concurrent use.
@@ -66,7 +66,7 @@ func (c *Checker) validate(request proto.Message) error {
 	case rule == "string.pattern" && patterns[violation.RuleValue.String()] != "":
 		message = "must be " + patterns[violation.RuleValue.String()]
 	case strings.HasPrefix(rule, "duration."):
-		message = seconds.ReplaceAllStringFunc(message, shortenDuration)
+		message = seconds().ReplaceAllStringFunc(message, shortenDuration)
 	}
 	if field == "" {
 		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, "", "request: "+message)
@@ -74,7 +74,7 @@ func (c *Checker) validate(request proto.Message) error {
 	return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, field, field+": "+message)
 }
 
-var seconds = regexp.MustCompile(`[0-9]+s\b`)
+var seconds = lazy.Regexp(`[0-9]+s\b`)
 
 // shortenDuration rewrites a duration in the largest unit that needs no fraction: "3600s" becomes "1h".
 func shortenDuration(text string) string {

@@ -1,12 +1,13 @@
 package codec
 
 import (
-	"regexp"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"warder/internal/lazy"
 )
 
 // A message that could not be decoded is empty except for one unknown field, number errorField. Its value is one of the
@@ -29,16 +30,16 @@ func storeDecodeError(m proto.Message, kind byte, detail string) {
 // storeJSONError stores only the field's name or the position from protojson's error. The error's text quotes the body,
 // which may contain secrets.
 func storeJSONError(m proto.Message, err error) {
-	if found := unknownFieldError.FindStringSubmatch(err.Error()); found != nil {
+	if found := unknownFieldError().FindStringSubmatch(err.Error()); found != nil {
 		storeDecodeError(m, unknownField, found[1])
 		return
 	}
-	storeDecodeError(m, malformed, errorPosition.FindString(err.Error()))
+	storeDecodeError(m, malformed, errorPosition().FindString(err.Error()))
 }
 
 var (
-	unknownFieldError = regexp.MustCompile(`unknown field "([A-Za-z0-9_\[\]./-]{1,64})"`)
-	errorPosition     = regexp.MustCompile(`line [0-9]+:[0-9]+`)
+	unknownFieldError = lazy.Regexp(`unknown field "([A-Za-z0-9_\[\]./-]{1,64})"`)
+	errorPosition     = lazy.Regexp(`line [0-9]+:[0-9]+`)
 )
 
 // storedDecodeError finds the stored error among a message's unknown fields. The kind is 0 if there is none.

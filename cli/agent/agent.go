@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -23,6 +22,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/http1"
+	"warder/internal/lazy"
 	"warder/internal/sockets"
 	"warder/internal/wait"
 )
@@ -264,7 +264,7 @@ func (a *Agent) newHTTPServer() *http.Server {
 func (a *Agent) httpLog() *log.Logger {
 	return log.New(logWriter(func(format string, args ...any) {
 		line := fmt.Sprintf(format, args...)
-		if rejectedHandshake.MatchString(line) {
+		if rejectedHandshake().MatchString(line) {
 			line += "; the bot seems to distrust the agent's CA, and must trust the current " + a.CAFile() +
 				": name it in NODE_EXTRA_CA_CERTS for Node, replace any copy of it, and restart the bot"
 		}
@@ -274,7 +274,7 @@ func (a *Agent) httpLog() *log.Logger {
 
 // rejectedHandshake matches net/http's line about a client that rejects the server's certificate. OpenSSL does not encrypt its alert,
 // which Go reports as a bad MAC. Node closes the connection without an alert.
-var rejectedHandshake = regexp.MustCompile(`TLS handshake error .*(bad certificate|unknown certificate|bad record MAC|EOF|connection reset)`)
+var rejectedHandshake = lazy.Regexp(`TLS handshake error .*(bad certificate|unknown certificate|bad record MAC|EOF|connection reset)`)
 
 type logWriter func(format string, args ...any)
 

@@ -3,13 +3,14 @@ package agent
 import (
 	"encoding/base64"
 	"net/http"
-	"regexp"
 	"strings"
+
+	"warder/internal/lazy"
 )
 
 var (
 	// encodedPattern matches text that may be a lease in standard or URL-safe base64.
-	encodedPattern = regexp.MustCompile(`[A-Za-z0-9+/_-]{68,}`)
+	encodedPattern = lazy.Regexp(`[A-Za-z0-9+/_-]{68,}`)
 	// unescape removes JSON and form escaping from base64 text. It also converts URL-safe base64 to standard base64.
 	unescape = strings.NewReplacer(`\/`, "/", "%2B", "+", "%2b", "+", "%2F", "/", "%2f", "/", "-", "+", "_", "/")
 )
@@ -54,7 +55,7 @@ func findPlainLease(text string) string {
 }
 
 func findEncodedLease(text string) string {
-	for _, encoded := range encodedPattern.FindAllString(unescape.Replace(text), -1) {
+	for _, encoded := range encodedPattern().FindAllString(unescape.Replace(text), -1) {
 		// The matched text may start with characters that precede the base64 data, such as a part of the URL path.
 		for skip := range 4 {
 			part := encoded[skip:]

@@ -9,11 +9,11 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 
 	"warder/internal/durable"
+	"warder/internal/lazy"
 	"warder/internal/usertext"
 )
 
@@ -28,7 +28,7 @@ func isInPrivateDirectory(socket string) bool {
 	return err == nil && filepath.IsAbs(socket) && dir.Mode().Perm()&0o077 == 0
 }
 
-var validToken = regexp.MustCompile(`^[A-Z2-7]{26}$`)
+var validToken = lazy.Regexp(`^[A-Z2-7]{26}$`)
 
 // readOrCreateToken keeps the token across restarts, because it is in the bots' configuration.
 func (s *store) readOrCreateToken() (token string, err error) {
@@ -38,7 +38,7 @@ func (s *store) readOrCreateToken() (token string, err error) {
 			token = rand.Text()
 			return durable.WriteFile(s.path(tokenFile), []byte(token), 0o600)
 		}
-		if token = string(usertext.Trim(text)); err == nil && !validToken.MatchString(token) {
+		if token = string(usertext.Trim(text)); err == nil && !validToken().MatchString(token) {
 			return fmt.Errorf("%s does not contain a token of the agent; delete the file to get a new one", s.path(tokenFile))
 		}
 		return err

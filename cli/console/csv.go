@@ -1,11 +1,11 @@
 package console
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
 	"warder/cli/internal/output"
+	"warder/internal/lazy"
 )
 
 // csvHeading begins with a byte order mark, without which Excel does not read UTF-8.
@@ -23,13 +23,13 @@ func csvLine(r record) string {
 }
 
 // formulaStart matches where a spreadsheet could begin a formula. One that expects semicolons also begins cells inside the quotes.
-var formulaStart = regexp.MustCompile(`(^|[;,])([\pZ\p{Cf}"]*[-=+@＝＋－＠])`)
+var formulaStart = lazy.Regexp(`(^|[;,])([\pZ\p{Cf}"]*[-=+@＝＋－＠])`)
 
 // csvCell quotes a text as RFC 4180 says. It escapes control characters, and puts an apostrophe before each possible formula.
 func csvCell(text string) string {
 	if text == "" {
 		return ""
 	}
-	text = formulaStart.ReplaceAllString(output.Safe(text), "$1'$2")
+	text = formulaStart().ReplaceAllString(output.Safe(text), "$1'$2")
 	return `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
 }

@@ -11,18 +11,18 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"warder/internal/lazy"
 	"warder/internal/sockets"
 )
 
 // awsTokenSeconds is short, because STS refuses a token that would outlast the role's session.
 const awsTokenSeconds = "120"
 
-var awsRegion = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-\d+$`)
+var awsRegion = lazy.Regexp(`^[a-z]+(-[a-z]+)+-\d+$`)
 
 // stsRemedies has the error codes that messages may quote. STS's own text can contain the request, with its session token.
 var stsRemedies = map[string]string{
@@ -42,7 +42,7 @@ func AWS(ctx context.Context, network sockets.Network, audience string, getenv f
 		return "", fmt.Errorf("get the credentials of the role: %w", err)
 	}
 	role.region = cmp.Or(getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION"), role.region)
-	if !awsRegion.MatchString(role.region) { // STS's global endpoint lacks the action
+	if !awsRegion().MatchString(role.region) { // STS's global endpoint lacks the action
 		return "", errors.New("set $AWS_REGION to a region, such as eu-west-1")
 	}
 	regional := "https://sts." + role.region + ".amazonaws.com"

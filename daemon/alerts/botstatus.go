@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -30,6 +29,7 @@ import (
 	"warder/daemon/trading"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
+	"warder/internal/lazy"
 )
 
 const (
@@ -44,7 +44,7 @@ const (
 // "warder bot add" puts a bot into botGroup, and names its credential in the policy bot-NAME.
 var (
 	botGroup           = identity.MustName("warder-bots")
-	credentialInPolicy = regexp.MustCompile(`resource == Credential::"([^"]+)"`)
+	credentialInPolicy = lazy.Regexp(`resource == Credential::"([^"]+)"`)
 )
 
 // botStates answers every question about the states of bots: the RPC, the node's status and the metric.
@@ -233,7 +233,7 @@ func credentialsOf(who *registry.Identity, facts *botstate.Facts, policies []pol
 	if slices.Contains(who.Groups, botGroup) {
 		added := credential.Handle{Namespace: p.Namespace, Name: p.Name}
 		if own >= 0 {
-			if match := credentialInPolicy.FindStringSubmatch(policies[own].Text); match != nil {
+			if match := credentialInPolicy().FindStringSubmatch(policies[own].Text); match != nil {
 				if of, err := credential.ParseHandle(match[1]); err == nil && of.Namespace == p.Namespace {
 					added = of
 				}

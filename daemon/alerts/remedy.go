@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,14 +16,15 @@ import (
 	"warder/daemon/trading/entries"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
+	"warder/internal/lazy"
 	"warder/internal/remedy"
 )
 
 // These match the explanations of refusals whose remedy is more than a look at the limit.
 var (
-	namesAssignment = regexp.MustCompile(`warder limit assign \S+ --identity \S+ [\w./:-]+=`)
-	exceedsLeverage = regexp.MustCompile(`the leverage may be at most \S+, and the request sets ([0-9.]+)`)
-	lacksSymbol     = regexp.MustCompile(`the symbol \S+ is not allowed`)
+	namesAssignment = lazy.Regexp(`warder limit assign \S+ --identity \S+ [\w./:-]+=`)
+	exceedsLeverage = lazy.Regexp(`the leverage may be at most \S+, and the request sets ([0-9.]+)`)
+	lacksSymbol     = lazy.Regexp(`the symbol \S+ is not allowed`)
 )
 
 // maxNamedHalts keeps a remedy within the length of an alert.
@@ -38,7 +38,7 @@ func problemOf(o *gateway.Observed, advice string) string {
 // remedyOf says what helps against a refusal.
 func remedyOf(o *gateway.Observed, halts []risk.Halt) string {
 	of, owner := o.Credential.String(), nameOf(o.LimitOwner)
-	assignment, leverage := namesAssignment.FindString(o.Explanation), exceedsLeverage.FindStringSubmatch(o.Explanation)
+	assignment, leverage := namesAssignment().FindString(o.Explanation), exceedsLeverage().FindStringSubmatch(o.Explanation)
 	switch {
 	case strings.Contains(o.Explanation, risk.ClosedByWarder):
 		return risk.ClosedByWarder
@@ -96,7 +96,7 @@ func wayOut(o *gateway.Observed) string {
 		return ""
 	case o.CannotClose:
 		return ". To close positions without the bot, do so at the exchange"
-	case lacksSymbol.MatchString(o.Explanation) && o.Call != nil && len(o.Call.Orders()) == 1: // only a named symbol is closed outside the limit
+	case lacksSymbol().MatchString(o.Explanation) && o.Call != nil && len(o.Call.Orders()) == 1: // only a named symbol is closed outside the limit
 		scope.Symbol = detect.Shorten(o.Call.Orders()[0].Symbol)
 	}
 	return fmt.Sprintf(`. To close positions without the bot, use "%s"`, remedy.Close(scope))
@@ -153,11 +153,11 @@ func (w *watcher) addAdviceOnSilence(ctx context.Context, f *detect.Finding) {
 }
 
 // resumeAdvice matches what remedyOfHalts says, at the end of a summary.
-var resumeAdvice = regexp.MustCompile(`(End the halt|Let exits pass) with "(warder resume[^"]*(?:" and "[^"]*)*)"\.( To close .*)?$`)
+var resumeAdvice = lazy.Regexp(`(End the halt|Let exits pass) with "(warder resume[^"]*(?:" and "[^"]*)*)"\.( To close .*)?$`)
 
 // withCurrentAdvice leaves the commands out of a stored summary that somebody has already followed.
 func withCurrentAdvice(kind detect.Kind, summary string, halts []risk.Halt) string {
-	match := resumeAdvice.FindStringSubmatch(summary)
+	match := resumeAdvice().FindStringSubmatch(summary)
 	if match == nil || !kind.IsRefusal() {
 		return summary
 	}

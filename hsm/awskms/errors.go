@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/service/kms"
@@ -13,6 +12,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"warder/hsm"
+	"warder/internal/lazy"
 )
 
 // The codes of KMS's errors.
@@ -90,19 +90,19 @@ func codeOf(err error) string {
 // An error may go on to quote a program's output, a file, a response or the signed request, and each of them can contain credentials.
 // These patterns match the part before that: of any error of the SDK, and of the message of a service or a connection.
 var (
-	errorStart   = regexp.MustCompile(`^((KMS|get identity|get credentials|provider error|StatusCode): |[^:="'{\n])*`)
-	messageStart = regexp.MustCompile(`^[^"{\n]*`)
+	errorStart   = lazy.Regexp(`^((KMS|get identity|get credentials|provider error|StatusCode): |[^:="'{\n])*`)
+	messageStart = lazy.Regexp(`^[^"{\n]*`)
 )
 
 // describe leaves out what an error quotes. It also leaves out the request's ID, so that a node logs a lasting failure once.
 func describe(err error) string {
-	cause := errorStart.FindString(err.Error())
+	cause := errorStart().FindString(err.Error())
 	if answer, ok := errors.AsType[smithy.APIError](err); ok && answer.ErrorCode() != "" {
-		cause = answer.ErrorCode() + ": " + messageStart.FindString(answer.ErrorMessage())
+		cause = answer.ErrorCode() + ": " + messageStart().FindString(answer.ErrorMessage())
 	} else if errors.Is(err, context.DeadlineExceeded) {
 		cause = "no answer in time"
 	} else if failed, ok := errors.AsType[*url.Error](err); ok {
-		cause = failed.URL + ": " + messageStart.FindString(failed.Err.Error())
+		cause = failed.URL + ": " + messageStart().FindString(failed.Err.Error())
 	}
 	if operation, ok := errors.AsType[*smithy.OperationError](err); ok {
 		cause = operation.Operation() + ": " + cause

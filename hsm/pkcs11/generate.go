@@ -4,12 +4,12 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
 	p11 "github.com/miekg/pkcs11"
 
+	"warder/internal/lazy"
 	"warder/internal/signing"
 )
 
@@ -33,7 +33,7 @@ const (
 	kmsP256        = 12
 )
 
-var notInKMSName = regexp.MustCompile(`[^a-zA-Z0-9_-]`)
+var notInKMSName = lazy.Regexp(`[^a-zA-Z0-9_-]`)
 
 func (e *engine) isCloudKMS() bool {
 	return e.info.Manufacturer == "Google" && e.info.Model == "Cloud KMS Token"
@@ -130,7 +130,7 @@ func (spec pairSpec) kmsTemplate() []*p11.Attribute {
 	if name != nodeLabel {
 		suffix := make([]byte, 6)
 		rand.Read(suffix)
-		name = notInKMSName.ReplaceAllString(name, "-")
+		name = notInKMSName().ReplaceAllString(name, "-")
 		name = name[:min(len(name), 50)] + "-" + hex.EncodeToString(suffix)
 	}
 	return []*p11.Attribute{attr(p11.CKA_LABEL, name), attr(kmsAlgorithm, spec.kmsAlgorithm)}

@@ -5,10 +5,11 @@ import (
 	"encoding/asn1"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"warder/internal/lazy"
 )
 
 // subjectAttributes has the last number of each attribute's identifier, and its longest value in characters (RFC 5280, appendix A).
@@ -17,14 +18,14 @@ var subjectAttributes = map[string]struct{ id, longest int }{
 }
 
 // subjectPart matches the start of an attribute. So a value can contain commas, as in "O=Acme, Inc.".
-var subjectPart = regexp.MustCompile(`(?:^|[,/])\s*([A-Za-z]+)\s*=`)
+var subjectPart = lazy.Regexp(`(?:^|[,/])\s*([A-Za-z]+)\s*=`)
 
 // notPrintable matches a character that a PrintableString cannot have (ITU-T X.680, section 41.4).
-var notPrintable = regexp.MustCompile(`[^A-Za-z0-9 '()+,\-./:=?]`)
+var notPrintable = lazy.Regexp(`[^A-Za-z0-9 '()+,\-./:=?]`)
 
 // EscapeSerialNumber writes each byte that a subject's serialNumber cannot have as "=" and two hexadecimal digits.
 func EscapeSerialNumber(value string) string {
-	return notPrintable.ReplaceAllStringFunc(value, func(character string) string {
+	return notPrintable().ReplaceAllStringFunc(value, func(character string) string {
 		return "=" + strings.ReplaceAll(fmt.Sprintf("% X", character), " ", "=")
 	})
 }
@@ -32,7 +33,7 @@ func EscapeSerialNumber(value string) string {
 // ParseSubject parses a name such as "CN=meter,O=Acme" or "/CN=meter/O=Acme", and keeps its order. expand, if set, changes each value afterwards,
 // so that its result cannot add attributes. It gets the key in capitals.
 func ParseSubject(text string, expand func(key, value string) string) (name pkix.Name, err error) {
-	parts := subjectPart.FindAllStringSubmatchIndex(text, -1)
+	parts := subjectPart().FindAllStringSubmatchIndex(text, -1)
 	if len(parts) == 0 || parts[0][0] != 0 {
 		return name, errors.New(`write a subject as in "CN=meter,O=Acme"`)
 	}
@@ -53,7 +54,7 @@ func ParseSubject(text string, expand func(key, value string) string) (name pkix
 			return name, fmt.Errorf("the subject's %s must have 1 to %d characters on one line", key, attribute.longest)
 		}
 		// RFC 5280, appendix A, allows only a PrintableString for these two.
-		if bad := notPrintable.FindString(value); bad != "" && strings.EqualFold(key, "serialNumber") {
+		if bad := notPrintable().FindString(value); bad != "" && strings.EqualFold(key, "serialNumber") {
 			return name, fmt.Errorf("the subject's serialNumber %q has %q, but can only have A-Z, a-z, 0-9, spaces and '()+,-./:=?; use CN or OU for it", value, bad)
 		} else if strings.EqualFold(key, "C") && (bad != "" || len(value) != 2) {
 			return name, errors.New("the subject's C must be a country's code of two letters")

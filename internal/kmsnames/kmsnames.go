@@ -4,8 +4,9 @@ package kmsnames
 import (
 	"net/netip"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"warder/internal/lazy"
 )
 
 // The tags of each key. IAM policies refer to them.
@@ -26,15 +27,17 @@ func AliasPrefix(trustDomain, node string) string {
 const MaxTrustDomain = 90
 
 var (
-	words  = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
-	domain = regexp.MustCompile(`^[a-z0-9._-]+$`)
+	words  = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+	domain = lazy.Regexp(`^[a-z0-9._-]+$`)
 )
 
 // IsName reports whether text can be the name of a node or of a region.
-func IsName(text string) bool { return len(text) <= 63 && words.MatchString(text) }
+func IsName(text string) bool { return len(text) <= 63 && words().MatchString(text) }
 
 // IsTrustDomain reports whether text is a trust domain that fits into an alias.
-func IsTrustDomain(text string) bool { return len(text) <= MaxTrustDomain && domain.MatchString(text) }
+func IsTrustDomain(text string) bool {
+	return len(text) <= MaxTrustDomain && domain().MatchString(text)
+}
 
 // EndpointRule describes what IsEndpoint accepts.
 const EndpointRule = "must be https://HOST or https://HOST:PORT; http:// is only for a loopback address such as 127.0.0.1"

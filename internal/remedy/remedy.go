@@ -5,8 +5,9 @@
 package remedy
 
 import (
-	"regexp"
 	"strings"
+
+	"warder/internal/lazy"
 )
 
 // Quantity stands for a number of coins that only the account's owner knows. A guess could hand the owner's coins to a bot.
@@ -49,11 +50,11 @@ func (s Scope) Flags() string {
 }
 
 // botName matches the workloads that the argument BOT can name.
-var botName = regexp.MustCompile(`^workload:([a-z0-9-]+/[a-z0-9-]{1,59})$`)
+var botName = lazy.Regexp(`^workload:([a-z0-9-]+/[a-z0-9-]{1,59})$`)
 
 // arguments is like Flags, but names a bot as BOT. That includes the credential of the same name.
 func (s Scope) arguments() string {
-	bot := botName.FindStringSubmatch(s.Identity)
+	bot := botName().FindStringSubmatch(s.Identity)
 	if bot == nil {
 		return s.Flags()
 	}
@@ -64,11 +65,11 @@ func (s Scope) arguments() string {
 	return " " + bot[1] + s.Flags()
 }
 
-var plainWord = regexp.MustCompile(`^[\w./,:=@+-]+$`)
+var plainWord = lazy.Regexp(`^[\w./,:=@+-]+$`)
 
 // quote protects a word from the shell. A bot or an exchange can choose a symbol.
 func quote(word string) string {
-	if plainWord.MatchString(word) {
+	if plainWord().MatchString(word) {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
@@ -93,7 +94,7 @@ func ResetPeak(credential string) string { return Resume(ScopeOf(credential, "")
 // HaltEntries returns the command that refuses the entries of a scope, and lets its exits pass.
 func HaltEntries(s Scope) string {
 	command := "warder halt" + s.arguments() + " --reduce-only"
-	if !botName.MatchString(s.Identity) {
+	if !botName().MatchString(s.Identity) {
 		command += " --reason 'only exits'"
 	}
 	return command
@@ -101,7 +102,7 @@ func HaltEntries(s Scope) string {
 
 // Close returns the command that closes the positions of a scope. For an identity that is no bot, it selects the whole credential.
 func Close(s Scope) string {
-	if !botName.MatchString(s.Identity) {
+	if !botName().MatchString(s.Identity) {
 		s.Identity = ""
 	}
 	return "warder close" + s.arguments()

@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"warder/internal/lazy"
 )
 
 // Agents find stored credentials by these names, so the rules must never change.
@@ -16,9 +17,9 @@ const (
 )
 
 var (
-	notInName      = regexp.MustCompile(`[^a-z0-9]+`)
-	notInFieldName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
-	validFieldName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+	notInName      = lazy.Regexp(`[^a-z0-9]+`)
+	notInFieldName = lazy.Regexp(`[^A-Za-z0-9._-]`)
+	validFieldName = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 )
 
 // Names returns the names that the credential for a path can have. The first is the usual one, such as prod-db for prod/db. The last ends
@@ -39,14 +40,14 @@ func NamePrefix(folder string) string {
 }
 
 func toName(path string) string {
-	return strings.Trim(notInName.ReplaceAllString(strings.ToLower(path), "-"), "-")
+	return strings.Trim(notInName().ReplaceAllString(strings.ToLower(path), "-"), "-")
 }
 
-func isFieldName(key string) bool { return key != Field && validFieldName.MatchString(key) }
+func isFieldName(key string) bool { return key != Field && validFieldName().MatchString(key) }
 
 // fieldName returns a field's name for a key that cannot be one. Later attempts have a number.
 func fieldName(key string, attempt int) string {
-	name := strings.TrimLeft(notInFieldName.ReplaceAllString(key, "_"), "._-")
+	name := strings.TrimLeft(notInFieldName().ReplaceAllString(key, "_"), "._-")
 	name = cmp.Or(name, "field")
 	if attempt == 0 {
 		return name

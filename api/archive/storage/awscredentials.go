@@ -12,6 +12,7 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"warder/internal/s3location"
 	"warder/internal/usertext"
 )
 
@@ -82,11 +83,11 @@ func (c *awsCredentials) search(cc *credentials.CredContext) (value credentials.
 		try(c.file, &credentials.FileAWSCredentials{Filename: path})
 	case try("the environment", &credentials.EnvAWS{}):
 	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
-		try("the web identity", role(awsEndpoint("sts", c.region)))
+		try("the web identity", role(s3location.AWSEndpoint("sts", c.region)))
 	case try("the profile in ~/.aws", &credentials.FileAWSCredentials{}), err != nil && os.Getenv("AWS_PROFILE") != "":
 	case os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")+os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "":
 		try("the endpoint of Pod Identity or ECS", role(""))
-	case isEnabled("AWS_EC2_METADATA_DISABLED"):
+	case s3location.IsEnabled("AWS_EC2_METADATA_DISABLED"):
 		return value, machineRole, errors.New("AWS_EC2_METADATA_DISABLED is set")
 	default:
 		try(machineRole, role(strings.TrimSuffix(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")))

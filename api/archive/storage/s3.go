@@ -2,16 +2,16 @@ package storage
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
-	"net/url"
 	"strings"
 	"syscall"
 	"time"
+
+	"warder/internal/s3location"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -28,14 +28,8 @@ type bucket struct {
 	prefix string // empty, or ends with a slash
 }
 
-var errS3Location = errors.New("invalid S3 location: write s3://BUCKET/PREFIX, optionally with ?endpoint=https://HOST:PORT&region=REGION, and without credentials")
-
 func openBucket(cfg Config) (Store, error) {
-	location, err := url.Parse(cfg.Location)
-	if err != nil || location.Host == "" || location.User != nil || location.Fragment != "" {
-		return nil, errS3Location // the parser's error would quote the location, which may contain a password
-	}
-	endpoint, region, err := parseS3Options(location.RawQuery)
+	location, endpoint, region, err := s3location.Parse(cfg.Location)
 	if err != nil {
 		return nil, err
 	}
@@ -46,31 +40,8 @@ func openBucket(cfg Config) (Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("S3 endpoint %s: %w", endpoint.Host, err)
 	}
-	client.SetS3EnableDualstack(isEnabled("AWS_USE_DUALSTACK_ENDPOINT") || strings.Contains(endpoint.Host, "dualstack."))
+	client.SetS3EnableDualstack(s3location.IsEnabled("AWS_USE_DUALSTACK_ENDPOINT") || strings.Contains(endpoint.Host, "dualstack."))
 	return &bucket{client, source, location.Host, strings.TrimPrefix(strings.Trim(location.Path, "/")+"/", "/")}, nil
-}
-
-// parseS3Options parses the query of an S3 URL. It rejects malformed options, because ignoring one could send the backups to the default endpoint.
-func parseS3Options(query string) (endpoint *url.URL, region string, err error) {
-	options, err := url.ParseQuery(query)
-	if err != nil {
-		return nil, "", errS3Location
-	}
-	for name, values := range options {
-		if name != "endpoint" && name != "region" || len(values) != 1 || values[0] == "" {
-			return nil, "", errS3Location
-		}
-	}
-	address := cmp.Or(options.Get("endpoint"), awsEndpoint("s3", options.Get("region")))
-	if address == "" && isEnabled("AWS_USE_FIPS_ENDPOINT") {
-		return nil, "", errors.New("AWS_USE_FIPS_ENDPOINT needs a region: add ?region=REGION to the S3 location")
-	}
-	address = strings.TrimSuffix(cmp.Or(address, "https://s3.amazonaws.com"), "/")
-	endpoint, err = url.Parse(address)
-	if err != nil || address != "https://"+endpoint.Host && address != "http://"+endpoint.Host {
-		return nil, "", errors.New("invalid S3 endpoint: write https://HOST:PORT, in the location or in AWS_ENDPOINT_URL")
-	}
-	return endpoint, options.Get("region"), nil
 }
 
 func (b *bucket) Put(ctx context.Context, name string, data []byte) error {

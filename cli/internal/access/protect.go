@@ -3,7 +3,6 @@ package access
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
 )
 
 // This file stores the one policy that protects all changes that loosen.
@@ -42,11 +42,11 @@ type protection struct {
 	yes        bool
 }
 
-var exceptedName = regexp.MustCompile(`^((workload|group):[a-z0-9-]+/|namespace:)[a-z0-9-]+$`)
+var exceptedName = lazy.Regexp(`^((workload|group):[a-z0-9-]+/|namespace:)[a-z0-9-]+$`)
 
 // except lets some workloads go on reading secrets. Nodes recognise the condition's text when they look for programs that would stop.
 func (p *protection) except(who string) error {
-	if !exceptedName.MatchString(who) {
+	if !exceptedName().MatchString(who) {
 		return failure.New("write it like workload:shop/web, group:shop/apps or namespace:shop", "invalid --except %q", who)
 	}
 	kind, name, _ := strings.Cut(who, ":")

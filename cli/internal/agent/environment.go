@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"warder/cli/internal/failure"
+	"warder/internal/lazy"
 )
 
 // environment says which variables a program gets.
@@ -20,9 +20,9 @@ type environment struct {
 }
 
 var (
-	variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	variableName = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 	// choosesCode matches the variables with which the author of a credential could run code in nearly every program.
-	choosesCode = regexp.MustCompile(`^(PATH|BASH_ENV|LD_(PRELOAD|AUDIT|LIBRARY_PATH)|DYLD_.*)$`)
+	choosesCode = lazy.Regexp(`^(PATH|BASH_ENV|LD_(PRELOAD|AUDIT|LIBRARY_PATH)|DYLD_.*)$`)
 )
 
 // maxVariable is Linux's limit for NAME=VALUE with its final NUL, in bytes (execve(2), MAX_ARG_STRLEN).
@@ -36,7 +36,7 @@ func parseEnvironment(o execOptions, namespace string) (e environment, err error
 		e.whole = append(e.whole, fullName(name, namespace))
 	}
 	for _, name := range o.keepEnv {
-		if !variableName.MatchString(name) { // do not quote the text: it may have a value
+		if !variableName().MatchString(name) { // do not quote the text: it may have a value
 			return e, failure.New("write it as in --keep-env DATABASE_URL", "--keep-env must name variables")
 		}
 		if _, isSet := os.LookupEnv(name); isSet {
@@ -49,7 +49,7 @@ func parseEnvironment(o execOptions, namespace string) (e environment, err error
 		if err != nil {
 			return e, err
 		}
-		if _, isTaken := e.single[name]; isTaken || !variableName.MatchString(name) {
+		if _, isTaken := e.single[name]; isTaken || !variableName().MatchString(name) {
 			return e, failure.New("use each name once, with letters, digits and underscores", "--env cannot set the variable %q", name)
 		}
 		e.single[name] = from
@@ -83,7 +83,7 @@ func (e environment) variables(w *watcher) (variables []string, err error) {
 			case e.single[name] != fieldRef{}, other == from, slices.Contains(e.kept, name):
 			case isTaken:
 				return nil, failure.New(hint, "%s:%s and %s:%s would both set the variable %s", other.credential, other.field, credential, field, name)
-			case choosesCode.MatchString(name):
+			case choosesCode().MatchString(name):
 				return nil, failure.New("if you mean it, "+hint, "%s would set the variable %s, which chooses the program's code", credential, name)
 			default:
 				sources[name] = from

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,11 +15,12 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
+	"warder/internal/lazy"
 )
 
 // This file has the flag --env of "warder agent run".
 
-var placeholder = regexp.MustCompile(`\{[a-z0-9_]+\}`)
+var placeholder = lazy.Regexp(`\{[a-z0-9_]+\}`)
 
 const agentPlaceholder = "{agent}"
 
@@ -28,10 +28,10 @@ const agentPlaceholder = "{agent}"
 func checkTemplates(variables []string) (needsLease bool, err error) {
 	for _, variable := range variables {
 		name, text, hasText := strings.Cut(variable, "=")
-		if !hasText || !variableName.MatchString(name) {
+		if !hasText || !variableName().MatchString(name) {
 			return false, failure.New("write NAME=TEXT, for example --env 'KEY={api_key}'", "--env needs the name of a variable, and a text")
 		}
-		needsLease = needsLease || placeholder.MatchString(strings.ReplaceAll(text, agentPlaceholder, ""))
+		needsLease = needsLease || placeholder().MatchString(strings.ReplaceAll(text, agentPlaceholder, ""))
 	}
 	return needsLease, nil
 }
@@ -61,12 +61,12 @@ func fillTemplates(variables []string, agent string, lease map[string]string) (f
 		values["{"+name+"}"] = value
 	}
 	for _, variable := range variables {
-		for _, name := range placeholder.FindAllString(variable, -1) {
+		for _, name := range placeholder().FindAllString(variable, -1) {
 			if _, isKnown := values[name]; !isKnown {
 				return nil, failure.New("use "+strings.Join(slices.Sorted(maps.Keys(values)), ", "), "--env: the lease has no field %s", name)
 			}
 		}
-		filled = append(filled, placeholder.ReplaceAllStringFunc(variable, func(name string) string { return values[name] }))
+		filled = append(filled, placeholder().ReplaceAllStringFunc(variable, func(name string) string { return values[name] }))
 	}
 	return filled, nil
 }

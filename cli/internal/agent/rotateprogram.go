@@ -6,12 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/lazy"
 )
 
 // This file has the protocol between "warder agent rotate" and the user's program.
@@ -20,9 +20,9 @@ const maxOutput, maxShownOutput = 256 << 10, 1000
 
 var (
 	// mayBeKey matches what could be a key that the program has made, or an encoded one.
-	mayBeKey   = regexp.MustCompile(`[\w+/=-]{20,}`)
-	unescaped  = regexp.MustCompile(`[\w-]{3,}`)
-	validField = regexp.MustCompile(`^[A-Za-z0-9][\w.-]{0,62}$`)
+	mayBeKey   = lazy.Regexp(`[\w+/=-]{20,}`)
+	unescaped  = lazy.Regexp(`[\w-]{3,}`)
+	validField = lazy.Regexp(`^[A-Za-z0-9][\w.-]{0,62}$`)
 )
 
 // limitedOutput keeps the beginning of a program's output.
@@ -76,7 +76,7 @@ func parseResult(step string, output []byte, report *warderv1.ReportRotationStep
 	}
 	report.Accepted = result.Accepted != nil && *result.Accepted
 	for name, text := range result.Value {
-		if !validField.MatchString(name) || len(result.Value) > 8 {
+		if !validField().MatchString(name) || len(result.Value) > 8 {
 			return errors.New("its value has more than 8 fields, or one with an invalid name")
 		}
 		report.Value = append(report.Value, &warderv1.SecretField{Name: name, Value: []byte(text)})
@@ -88,10 +88,10 @@ func parseResult(step string, output []byte, report *warderv1.ReportRotationStep
 func redact(text string, known []*warderv1.SecretField) string {
 	var parts []string
 	for _, field := range known {
-		parts = append(append(parts, string(field.GetValue())), unescaped.FindAllString(string(field.GetValue()), 100)...)
+		parts = append(append(parts, string(field.GetValue())), unescaped().FindAllString(string(field.GetValue()), 100)...)
 	}
 	slices.SortFunc(parts, func(a, b string) int { return len(b) - len(a) }) // a long one may contain others
-	text = mayBeKey.ReplaceAllString(text, "***")
+	text = mayBeKey().ReplaceAllString(text, "***")
 	for _, part := range slices.DeleteFunc(parts, func(part string) bool { return part == "" }) {
 		text = strings.ReplaceAll(text, part, "***")
 	}

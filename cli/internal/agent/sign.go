@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -31,6 +30,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
 	"warder/internal/signing"
 )
 
@@ -132,10 +132,10 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 	return err
 }
 
-var plainWord = regexp.MustCompile(`^[\w./:=,+@%-]+$`)
+var plainWord = lazy.Regexp(`^[\w./:=,+@%-]+$`)
 
 func quoteIfNeeded(argument string) string {
-	if plainWord.MatchString(argument) {
+	if plainWord().MatchString(argument) {
 		return argument
 	}
 	return output.ShellQuote(argument)

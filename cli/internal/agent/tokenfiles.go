@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -27,6 +26,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
 )
 
 // tokenOptions are the flags for files with federated tokens.
@@ -90,7 +90,7 @@ func (files tokenFiles) placeForProgram(c *session.Client, e *environment) (dir 
 		if strings.ContainsAny(name, `/\`) {
 			continue
 		}
-		if !variableName.MatchString(name) || e.paths[name] != "" || e.single[name] != (fieldRef{}) {
+		if !variableName().MatchString(name) || e.paths[name] != "" || e.single[name] != (fieldRef{}) {
 			return dir, failure.New("use each variable once, or give a path with a slash", "--federate cannot set the variable %q", name)
 		}
 		if dir == "" {
@@ -113,13 +113,13 @@ func makePrivateDir(c *session.Client) (string, error) {
 }
 
 // rival matches a variable that a vendor's SDK can prefer to a token's file, even if it is empty.
-var rival = regexp.MustCompile(`^(([A-Z]{3,})_(?:API_KEY|AUTH_TOKEN|ACCESS_KEY_ID|CLIENT_SECRET|CLIENT_CERTIFICATE_PATH|PROFILE))=`)
+var rival = lazy.Regexp(`^(([A-Z]{3,})_(?:API_KEY|AUTH_TOKEN|ACCESS_KEY_ID|CLIENT_SECRET|CLIENT_CERTIFICATE_PATH|PROFILE))=`)
 
 // warnOfRivals looks at the command's own environment, and at the variables that it adds. A variable counts if its vendor begins a
 // file's name, or is in an audience.
 func (files tokenFiles) warnOfRivals(c *session.Client, added []string) {
 	for _, variable := range append(os.Environ(), added...) {
-		match := rival.FindStringSubmatch(variable)
+		match := rival().FindStringSubmatch(variable)
 		if match != nil && slices.ContainsFunc(files, func(f *tokenFile) bool { return f.isFor(match[2]) }) {
 			c.LogWarnings([]string{match[1] + " is set, and an SDK can use it instead of the token without saying so: unset it"})
 		}

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"warder/cli/agent/vault"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
+	"warder/internal/lazy"
 	"warder/internal/usertext"
 )
 
@@ -99,9 +99,9 @@ func (o vaultOptions) startVault(w *watcher) (serve func(context.Context) error,
 }
 
 // vaultPath matches a path in Vault without a slash at either end.
-var vaultPath = regexp.MustCompile(`^[^/\p{Cc}]+(/[^/\p{Cc}]+)*$`)
+var vaultPath = lazy.Regexp(`^[^/\p{Cc}]+(/[^/\p{Cc}]+)*$`)
 
-var vaultToken = regexp.MustCompile(`^wva\.[A-Z2-7]{26}$`)
+var vaultToken = lazy.Regexp(`^wva\.[A-Z2-7]{26}$`)
 
 // readOrCreateVaultToken keeps the token across restarts, because programs read it only once. It accepts no token that it has not
 // generated: that one could be weak, or be valid at a real Vault.
@@ -114,7 +114,7 @@ func readOrCreateVaultToken(path string) (string, error) {
 		return token, certfile.WriteNew(path, []byte(token), 0o600)
 	case err != nil:
 		return "", failure.New("check the path", "--vault-token-file: %w", err)
-	case !vaultToken.MatchString(token):
+	case !vaultToken().MatchString(token):
 		return "", failure.New("move the file away, or choose another path", "%s does not contain a token of the agent", path)
 	}
 	return token, certfile.CheckKeyPermissions(path)

@@ -32,7 +32,7 @@ func (o *databaseOptions) parse(namespace string) (secrets []string, _ error) {
 			role = strings.TrimPrefix(role, "database/")
 		}
 		_, name, isStatic := vault.CutDatabasePath(path)
-		if !vaultPath.MatchString(path) || name == "" || role == "" || strings.Count(role, "/") > 1 || o.roles[path] != "" {
+		if !vaultPath().MatchString(path) || name == "" || role == "" || strings.Count(role, "/") > 1 || o.roles[path] != "" {
 			return nil, failure.New("name each path once, as in --vault-database database/creds/app=shop/app", "invalid --vault-database %q", text)
 		}
 		o.roles[path] = fullName(role, namespace)

@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"regexp"
 	"strings"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
 )
 
 // kvOptions are the flags for Vault's key-value engine.
@@ -34,13 +34,13 @@ func (o *kvOptions) addFlags(cmd *cobra.Command) {
 
 func (o *kvOptions) isUsed() bool { return len(o.paths)+len(o.mounts) > 0 }
 
-var namespaceName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+var namespaceName = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 func (o *kvOptions) parse(namespace string) (credentials []string, err error) {
 	o.engines = map[string]*vault.KV{}
 	for _, text := range o.mounts {
 		mount, version := cutAtLastEquals(text)
-		if mount = strings.TrimSuffix(mount, "/"); !vaultPath.MatchString(mount) || version != "kv-v1" && version != "kv-v2" || o.engines[mount] != nil {
+		if mount = strings.TrimSuffix(mount, "/"); !vaultPath().MatchString(mount) || version != "kv-v1" && version != "kv-v2" || o.engines[mount] != nil {
 			return nil, failure.New("name each mount once, as in --vault-mount teams/a/kv=kv-v2", "invalid --vault-mount %q", text)
 		}
 		o.engines[mount] = &vault.KV{IsVersion1: version == "kv-v1", Listed: map[string]string{}, Folders: map[string]string{}}
@@ -49,8 +49,8 @@ func (o *kvOptions) parse(namespace string) (credentials []string, err error) {
 		fullPath, target := cutAtLastEquals(text)
 		engine, path := o.engineFor(fullPath)
 		switch isFolder := strings.HasSuffix(fullPath, "/"); {
-		case !vaultPath.MatchString(strings.TrimSuffix(fullPath, "/")), engine.Listed[path]+engine.Folders[path] != "",
-			isFolder && !namespaceName.MatchString(target), !isFolder && (path == "" || target == ""):
+		case !vaultPath().MatchString(strings.TrimSuffix(fullPath, "/")), engine.Listed[path]+engine.Folders[path] != "",
+			isFolder && !namespaceName().MatchString(target), !isFolder && (path == "" || target == ""):
 			return nil, failure.New("name each path once, as in --vault-path secret/app=shop/app or secret/prod/=shop", "invalid --vault-path %q", text)
 		case isFolder:
 			engine.Folders[path] = target

@@ -50,7 +50,7 @@ func (o *transitOptions) addKeys(flag string, values []string, namespace string,
 			o.engines[mount] = &vault.Transit{Keys: map[string]string{}, SigningKeys: map[string]string{}}
 		}
 		engine := o.engines[mount]
-		if !vaultPath.MatchString(inVault) || mount == "." || key == "" || engine.Keys[name] != "" || engine.SigningKeys[name] != "" {
+		if !vaultPath().MatchString(inVault) || mount == "." || key == "" || engine.Keys[name] != "" || engine.SigningKeys[name] != "" {
 			return failure.New("name each key once, as in "+flag+" transit/app=shop/app", "invalid %s %q", flag, text)
 		}
 		into(engine)[name] = fullName(key, namespace)

@@ -5,7 +5,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/devicecert"
 	"warder/internal/issuerpreset"
+	"warder/internal/lazy"
 	"warder/internal/limitfield"
 )
 
@@ -124,8 +124,8 @@ func normalizeIssuer(s *warderv1.IssuerSettings, audience string) error {
 }
 
 var (
-	amountPattern = regexp.MustCompile(`^0*([0-9]+)(?:(\.[0-9]*[1-9])0*|\.0+)?$`)
-	hoursPattern  = regexp.MustCompile(`^[a-z]{3}(-[a-z]{3})? \d\d:\d\d-\d\d:\d\d [A-Z]\S*$`)
+	amountPattern = lazy.Regexp(`^0*([0-9]+)(?:(\.[0-9]*[1-9])0*|\.0+)?$`)
+	hoursPattern  = lazy.Regexp(`^[a-z]{3}(-[a-z]{3})? \d\d:\d\d-\d\d:\d\d [A-Z]\S*$`)
 )
 
 func normalizeLimit(l *warderv1.TradingLimit) error {
@@ -145,7 +145,7 @@ func normalizeLimit(l *warderv1.TradingLimit) error {
 	}
 	for _, number := range limitfield.Numbers(l) {
 		amount := number.Text
-		parts := amountPattern.FindStringSubmatch(*amount)
+		parts := amountPattern().FindStringSubmatch(*amount)
 		if parts == nil || parts[1]+parts[2] == "0" { // a node would read 0 as no limit
 			return fmt.Errorf("%.40q is not a plain decimal number above 0, such as 1000.5; leave the key out for no limit", *amount)
 		}
@@ -155,7 +155,7 @@ func normalizeLimit(l *warderv1.TradingLimit) error {
 	if !limitfield.Has(l, limitfield.Money) {
 		l.Currency = ""
 	}
-	if hours := l.GetTradingHours(); hours != "" && !hoursPattern.MatchString(hours) {
+	if hours := l.GetTradingHours(); hours != "" && !hoursPattern().MatchString(hours) {
 		return errors.New("write trading_hours like mon-fri 09:00-17:30 Europe/Berlin")
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/internal/lazy"
 )
 
 const systemNamespace = "system"
@@ -110,15 +110,15 @@ func (r ref) principal() *warderv1.Principal {
 func (r ref) issuer() ref { return ref{kind: issuer, namespace: r.namespace, name: r.name} }
 
 var (
-	namePattern = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+	namePattern = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 	// Windows has no files with these names, whatever their extension.
-	reservedName = regexp.MustCompile(`^(con|prn|aux|nul|com[0-9]|lpt[0-9])$`)
+	reservedName = lazy.Regexp(`^(con|prn|aux|nul|com[0-9]|lpt[0-9])$`)
 )
 
-func isName(text string) bool { return len(text) <= 63 && namePattern.MatchString(text) }
+func isName(text string) bool { return len(text) <= 63 && namePattern().MatchString(text) }
 
 func fileName(name string) string {
-	if reservedName.MatchString(name) {
+	if reservedName().MatchString(name) {
 		return "_" + name
 	}
 	return name

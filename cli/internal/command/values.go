@@ -1,7 +1,6 @@
 package command
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -9,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"warder/cli/internal/failure"
+	"warder/internal/lazy"
 )
 
 // An empty value often comes from a shell variable that is not set. Scripts may rely on its result, so by default it only gets a warning.
@@ -95,11 +95,11 @@ func NotList(cmd *cobra.Command, flags ...string) {
 	}
 }
 
-var commaInValue = regexp.MustCompile(`=.*,`)
+var commaInValue = lazy.Regexp(`=.*,`)
 
 func checkValues(cmd *cobra.Command) (err error) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if err == nil && f.Annotations[notList] != nil && slices.ContainsFunc(valuesOf(f), commaInValue.MatchString) {
+		if err == nil && f.Annotations[notList] != nil && slices.ContainsFunc(valuesOf(f), commaInValue().MatchString) {
 			err = failure.New("repeat the flag for each one, as in --"+f.Name+" A=x --"+f.Name+" B=y", "--%s accepts no list with commas", f.Name)
 		}
 	})

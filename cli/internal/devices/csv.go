@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/lazy"
 	"warder/internal/usertext"
 )
 
@@ -34,22 +34,22 @@ const maxLines = 1_000_000
 var (
 	// idHeadings are the headings of the column with the maker's ID, the most specific first.
 	idHeadings = []string{"id", "device-id", "serial", "serial-number", "serialnumber", "serial-no", "sn", "s-n", "mac", "mac-address", "imei"}
-	notInKey   = regexp.MustCompile(`[^\pL\pN]+`)
+	notInKey   = lazy.Regexp(`[^\pL\pN]+`)
 	// failed matches what a spreadsheet writes for a formula that has failed.
-	failed = regexp.MustCompile(`^#(N/A|NV|[A-Z/0]+[!?]|#+)$`)
+	failed = lazy.Regexp(`^#(N/A|NV|[A-Z/0]+[!?]|#+)$`)
 	// rounded matches what a spreadsheet makes of a long number.
-	rounded = regexp.MustCompile(`^\d([.,]\d+[Ee]\+?|[Ee]\+)\d+$`)
+	rounded = lazy.Regexp(`^\d([.,]\d+[Ee]\+?|[Ee]\+)\d+$`)
 	// separatorLine matches the line with which a file tells Excel its separator.
-	separatorLine = regexp.MustCompile(`(?i)^\x{FEFF}?"?sep=([^\pL\pN"[:^ascii:]])"?[,;\s]*$`)
-	quoted        = regexp.MustCompile(`"[^"]*"`)
+	separatorLine = lazy.Regexp(`(?i)^\x{FEFF}?"?sep=([^\pL\pN"[:^ascii:]])"?[,;\s]*$`)
+	quoted        = lazy.Regexp(`"[^"]*"`)
 	// pageNumber matches the footer of a printed page in some languages, as in "Page 1 of 2" or "Seite 1/2".
-	pageNumber = regexp.MustCompile(`(?i)^(page|seite|p[aá]gina) +\d+( *(of|von|sur|de|di|van|/) *\d+)?$`)
+	pageNumber = lazy.Regexp(`(?i)^(page|seite|p[aá]gina) +\d+( *(of|von|sur|de|di|van|/) *\d+)?$`)
 	// total matches the caption of a sum in some languages, as in "Total:", "Berlin Total" or "Summe (120 Geräte)".
-	total = regexp.MustCompile(`(?i)^(.* )?((sub-?|sous-)?total(s|e|es)?|totaal|sum|summe|summa|suma|somme|gesamt(summe|ergebnis)?|ergebnis|итого|合計|合计)([ :(].*)?$`)
+	total = lazy.Regexp(`(?i)^(.* )?((sub-?|sous-)?total(s|e|es)?|totaal|sum|summe|summa|suma|somme|gesamt(summe|ergebnis)?|ergebnis|итого|合計|合计)([ :(].*)?$`)
 )
 
 func toKey(heading string) string {
-	return strings.Trim(notInKey.ReplaceAllString(strings.ToLower(heading), "-"), "-")
+	return strings.Trim(notInKey().ReplaceAllString(strings.ToLower(heading), "-"), "-")
 }
 
 // inventory is a parsed file.
@@ -110,7 +110,7 @@ func parseInventory(file []byte, idColumn string) (v inventory, _ error) {
 		}
 		line, _ := h.reader.FieldPos(0)
 		switch filled := filledCells(cells); {
-		case len(filled) == 0, separatorLine.MatchString(strings.Join(cells, string(h.reader.Comma))):
+		case len(filled) == 0, separatorLine().MatchString(strings.Join(cells, string(h.reader.Comma))):
 		case h.isRepeatedBy(cells):
 			v.noticef("skipped line %d, which repeats the headings", line)
 			if h.keys, err = toKeys(cells, idColumn); err != nil { // their order may differ
@@ -120,7 +120,7 @@ func parseInventory(file []byte, idColumn string) (v inventory, _ error) {
 			v.noticef("skipped line %d, which repeats the title", line)
 		case !strings.ContainsFunc(strings.Join(filled, ""), func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }):
 			v.noticef("skipped line %d, which has no letter or digit", line)
-		case pageNumber.MatchString(strings.Join(filled, " ")), pageNumber.MatchString(idCell(h.keys, cells)):
+		case pageNumber().MatchString(strings.Join(filled, " ")), pageNumber().MatchString(idCell(h.keys, cells)):
 			v.noticef("skipped line %d, which is a page number: %.80q", line, strings.Join(filled, " "))
 		case isTotal(h.keys, cells, len(v.rows)):
 			v.noticef("skipped line %d, which is a total: %.80q", line, strings.Join(filled, " "))
@@ -162,18 +162,18 @@ func isTotal(keys, cells []string, devices int) bool {
 	id := idCell(keys, cells)
 	count, err := strconv.Atoi(strings.NewReplacer(",", "", ".", "").Replace(id))
 	isCount := err == nil && count <= devices && id[0] != '0'
-	return total.MatchString(id) || (id == "" || isCount) && total.MatchString(filledCells(cells)[0])
+	return total().MatchString(id) || (id == "" || isCount) && total().MatchString(filledCells(cells)[0])
 }
 
 // checkRounding refuses a name or ID that has lost digits. In another cell, such a number may be meant.
 func (v *inventory) checkRounding(r *row) {
 	for _, value := range []string{r.entry.GetName(), r.entry.GetId()} {
-		if rounded.MatchString(value) {
+		if rounded().MatchString(value) {
 			r.problem = "the spreadsheet has rounded the ID to " + value + ": format its column as text, and enter it again"
 		}
 	}
 	for _, label := range append([]string{"model=" + r.entry.GetModel()}, r.entry.GetLabels()...) {
-		if key, value, _ := strings.Cut(label, "="); rounded.MatchString(value) {
+		if key, value, _ := strings.Cut(label, "="); rounded().MatchString(value) {
 			v.noticef("line %d: the spreadsheet may have rounded %.40q to %.40s", r.line, key, value)
 		}
 	}
@@ -196,7 +196,7 @@ func toRow(keys, cells []string) row {
 			r.problem = fmt.Sprintf("column %d has a value, but no heading", i+1)
 		case len(keys[i])+len(cell) >= maxCell:
 			r.problem = fmt.Sprintf("column %d is too long", i+1)
-		case failed.MatchString(cell):
+		case failed().MatchString(cell):
 			r.problem = fmt.Sprintf("column %d has the spreadsheet's error %s", i+1, cell)
 		case fields[keys[i]] != nil:
 			*fields[keys[i]] = cell

@@ -29,7 +29,7 @@ func findHeader(text, idColumn string) (header, error) {
 	var firstErr error
 	for number := 0; number <= maxTitleLines && text != ""; number++ {
 		line, rest, _ := strings.Cut(text, "\n")
-		if match := separatorLine.FindStringSubmatch(line); match != nil {
+		if match := separatorLine().FindStringSubmatch(line); match != nil {
 			comma = rune(match[1][0])
 		} else if trim(strings.Trim(line, ",;\"\t")) != "" {
 			h := header{reader: newReader(strings.Repeat("\n", number)+text, cmp.Or(comma, guessComma(line)))}
@@ -54,7 +54,7 @@ func findHeader(text, idColumn string) (header, error) {
 }
 
 func guessComma(line string) rune {
-	unquoted := quoted.ReplaceAllString(line, "")
+	unquoted := quoted().ReplaceAllString(line, "")
 	return slices.MaxFunc([]rune{',', ';', '\t'}, func(a, b rune) int { return strings.Count(unquoted, string(a)) - strings.Count(unquoted, string(b)) })
 }
 

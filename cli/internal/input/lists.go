@@ -1,19 +1,20 @@
 package input
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"warder/internal/lazy"
 )
 
 // spacedJoiner matches white space around a character that joins the parts of one value, as in "BTC / USDT" or "BTCUSDT = 5".
-var spacedJoiner = regexp.MustCompile(`\s*([/:=_-])\s*`)
+var spacedJoiner = lazy.Regexp(`\s*([/:=_-])\s*`)
 
 // SplitLists returns the items in the values of a repeated flag. Commas, semicolons and white space separate items.
 // hasEmpty reports whether a value or an item is empty, which often comes from a shell variable that is not set.
 func SplitLists(values []string) (items []string, hasEmpty bool) {
 	for _, value := range values {
-		value = spacedJoiner.ReplaceAllString(value, "$1")
+		value = spacedJoiner().ReplaceAllString(value, "$1")
 		for part := range strings.SplitSeq(strings.ReplaceAll(value, ";", ","), ",") {
 			words := strings.Fields(part)
 			items, hasEmpty = append(items, words...), hasEmpty || len(words) == 0

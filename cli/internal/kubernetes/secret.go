@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"strings"
 
+	"warder/internal/lazy"
 	"warder/internal/redact"
 )
 
@@ -30,8 +30,8 @@ var ErrNeedsRecreation = errors.New("it would have to be deleted and created aga
 type Name struct{ Namespace, Name string }
 
 var (
-	namespacePattern = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
-	namePattern      = regexp.MustCompile(`^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$`)
+	namespacePattern = lazy.Regexp(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
+	namePattern      = lazy.Regexp(`^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$`)
 )
 
 // ParseName parses NAMESPACE/NAME, or NAME in the given namespace.
@@ -41,7 +41,7 @@ func ParseName(text, namespace string) (Name, error) {
 		name = Name{before, after}
 	}
 	switch {
-	case !namePattern.MatchString(name.Name) || name.Namespace != "" && !namespacePattern.MatchString(name.Namespace):
+	case !namePattern().MatchString(name.Name) || name.Namespace != "" && !namespacePattern().MatchString(name.Namespace):
 		return Name{}, errors.New("the name of a Secret has small letters, digits, hyphens and dots")
 	case name.Namespace == "":
 		return Name{}, fmt.Errorf("the namespace of Secret %s is unknown", name.Name)

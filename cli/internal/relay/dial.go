@@ -9,12 +9,13 @@ import (
 	"io"
 	"net"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"warder/internal/lazy"
 )
 
 const (
@@ -27,7 +28,7 @@ const (
 )
 
 // remoteHint matches the advice of a failed relay, which is for somebody who runs it directly.
-var remoteHint = regexp.MustCompile(`(?m)^  next: .*`)
+var remoteHint = lazy.Regexp(`(?m)^  next: .*`)
 
 var errNoRelay = errors.New("it has not started the relay")
 
@@ -67,7 +68,7 @@ func (d *Dialer) Dial(ctx context.Context, network, _ string) (net.Conn, error) 
 	d.mu.Unlock()
 	var stdout, stderr limitedBuffer
 	describe := func(cause error) error {
-		printed := strings.Join(strings.Fields(remoteHint.ReplaceAllString(stderr.String(), "")+" "+stdout.String()), " ")
+		printed := strings.Join(strings.Fields(remoteHint().ReplaceAllString(stderr.String(), "")+" "+stdout.String()), " ")
 		return fmt.Errorf("%s: %w: %.1000s", command[0], cause, cmp.Or(printed, "no output"))
 	}
 	defer time.AfterFunc(quietTime, func() { d.OnDelay(describe(errNoRelay)) }).Stop()

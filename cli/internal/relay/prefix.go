@@ -1,12 +1,12 @@
 package relay
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"warder/cli/internal/failure"
+	"warder/internal/lazy"
 )
 
 // placeholder stands for the node in a prefix and in a socket's path.
@@ -14,8 +14,8 @@ const placeholder = "{node}"
 
 // ssh passes its arguments to a shell on the node. These characters mean nothing to a shell, and no such word is an option.
 var (
-	safeNode   = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@:/-]*$`)
-	safeSocket = regexp.MustCompile(`^/[A-Za-z0-9._@:/-]+$`)
+	safeNode   = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._@:/-]*$`)
+	safeSocket = lazy.Regexp(`^/[A-Za-z0-9._@:/-]+$`)
 )
 
 // CommandLine returns the command that runs the relay on a node.
@@ -28,9 +28,9 @@ func CommandLine(prefix, node, socket string) ([]string, error) {
 		return nil, failure.New(example, "a quotation mark in --via is not closed")
 	case !slices.ContainsFunc(words, func(word string) bool { return strings.Contains(word, placeholder) }):
 		return nil, failure.New(example, "--via does not contain %s", placeholder)
-	case !safeNode.MatchString(node):
+	case !safeNode().MatchString(node):
 		return nil, failure.New("begin it with a letter or digit, and use only those and . _ @ : / -", "%.64q is not a valid name of a node", node)
-	case !safeSocket.MatchString(socket):
+	case !safeSocket().MatchString(socket):
 		return nil, failure.New("give an absolute path of letters, digits and . _ @ : / -", "--node-socket is not a valid path")
 	}
 	for i, word := range words {

@@ -3,22 +3,23 @@ package secretfile
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"warder/internal/lazy"
 )
 
 // The libraries for .env files replace $NAME in a value, which would silently change a password. So this file has its own parser.
 // It accepts what the shell, Docker Compose and dotenv read alike, and refuses a ${NAME} that some of them replace.
 var (
-	assignment      = regexp.MustCompile(`\A[ \t]*(?:export[ \t]+)?([\pL\pN_.\-/]+)[ \t]*=([ \t]*)`)
-	singleQuoted    = regexp.MustCompile(`\A'([^']*)'`)
-	doubleQuoted    = regexp.MustCompile(`(?s)\A"((?:[^"\\]|\\.)*)"`)
-	base64Line      = regexp.MustCompile(`\A[A-Za-z0-9+/]{16,}\z`)
-	base64End       = regexp.MustCompile(`\A[A-Z0-9/]*[a-z][A-Za-z0-9/]*==?(\n|\z)`)
-	knownEscape     = regexp.MustCompile("\\\\[nrt\"\\\\$`]")
-	variable        = regexp.MustCompile(`(?:\A|[^\\])\$([A-Za-z_]\w*)`)
-	capitalsAtStart = regexp.MustCompile(`\A"?\$[A-Z_][A-Z0-9_]*(["/:\s]|\z)`)
-	comment         = regexp.MustCompile(`[ \t]+#.*`)
+	assignment      = lazy.Regexp(`\A[ \t]*(?:export[ \t]+)?([\pL\pN_.\-/]+)[ \t]*=([ \t]*)`)
+	singleQuoted    = lazy.Regexp(`\A'([^']*)'`)
+	doubleQuoted    = lazy.Regexp(`(?s)\A"((?:[^"\\]|\\.)*)"`)
+	base64Line      = lazy.Regexp(`\A[A-Za-z0-9+/]{16,}\z`)
+	base64End       = lazy.Regexp(`\A[A-Z0-9/]*[a-z][A-Za-z0-9/]*==?(\n|\z)`)
+	knownEscape     = lazy.Regexp("\\\\[nrt\"\\\\$`]")
+	variable        = lazy.Regexp(`(?:\A|[^\\])\$([A-Za-z_]\w*)`)
+	capitalsAtStart = lazy.Regexp(`\A"?\$[A-Z_][A-Z0-9_]*(["/:\s]|\z)`)
+	comment         = lazy.Regexp(`[ \t]+#.*`)
 
 	unescaper = strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t", `\"`, `"`, `\\`, `\`, `\$`, `$`, "\\`", "`")
 	escaper   = strings.NewReplacer("\r", `\r`, `"`, `\"`, `\`, `\\`, `$`, `\$`, "`", "\\`")
@@ -29,8 +30,8 @@ func parseEnv(text string) (entries []Entry, err error) {
 	for line := 1; text != ""; {
 		size, isBlank := blankLine(text)
 		if !isBlank {
-			start := assignment.FindStringSubmatch(text)
-			isWrapped := len(entries) > 0 && base64Line.MatchString(entries[len(entries)-1].Value) && base64End.MatchString(text)
+			start := assignment().FindStringSubmatch(text)
+			isWrapped := len(entries) > 0 && base64Line().MatchString(entries[len(entries)-1].Value) && base64End().MatchString(text)
 			if isWrapped { // it would become a name, and names are printed
 				return nil, lineError(line, "looks like the end of the value before it; put a value with several lines in quotes, and write an empty one as ''")
 			}
@@ -65,8 +66,8 @@ func warnOfVariable(written string, earlier map[string]bool) string {
 	if strings.HasPrefix(written, "'") {
 		return ""
 	}
-	for _, found := range variable.FindAllStringSubmatch(comment.ReplaceAllString(written, ""), 8) {
-		if capitalsAtStart.MatchString(written) || earlier[found[1]] {
+	for _, found := range variable().FindAllStringSubmatch(comment().ReplaceAllString(written, ""), 8) {
+		if capitalsAtStart().MatchString(written) || earlier[found[1]] {
 			return "the value seems to refer to a variable, and Warder replaces none; write the result, or put the text in single quotes"
 		}
 	}
@@ -89,14 +90,14 @@ func parseValue(text string, isAfterSpace bool) (value, rest string, err error) 
 	var quoted []string
 	switch {
 	case strings.HasPrefix(text, "'"):
-		if quoted = singleQuoted.FindStringSubmatch(text); quoted != nil {
+		if quoted = singleQuoted().FindStringSubmatch(text); quoted != nil {
 			value = quoted[1]
 		}
 	case strings.HasPrefix(text, `"`):
-		if quoted = doubleQuoted.FindStringSubmatch(text); quoted == nil {
+		if quoted = doubleQuoted().FindStringSubmatch(text); quoted == nil {
 			break
 		}
-		switch plain := knownEscape.ReplaceAllString(quoted[1], "_"); {
+		switch plain := knownEscape().ReplaceAllString(quoted[1], "_"); {
 		case strings.Contains(plain, "${"):
 			return "", "", errVariable
 		case strings.Contains(plain, `\`):
@@ -110,7 +111,7 @@ func parseValue(text string, isAfterSpace bool) (value, rest string, err error) 
 		if isAfterSpace && strings.HasPrefix(value, "#") {
 			return "", rest, nil
 		}
-		if value = strings.TrimRight(comment.ReplaceAllString(value, ""), " \t"); strings.Contains(value, "${") {
+		if value = strings.TrimRight(comment().ReplaceAllString(value, ""), " \t"); strings.Contains(value, "${") {
 			return "", "", errVariable
 		}
 		return value, rest, nil

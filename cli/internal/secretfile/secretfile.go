@@ -63,7 +63,7 @@ func Parse(fileType string, text []byte) (entries []Entry, err error) {
 		entries, err = parseYAML(text)
 	}
 	isChecksum := func(e Entry) bool { return strings.Join(e.Path, "_") == "sops_mac" }
-	if sopsChecksum.Match(text) && (err != nil || slices.ContainsFunc(entries, isChecksum)) { // otherwise such a file is one of the values
+	if sopsChecksum().Match(text) && (err != nil || slices.ContainsFunc(entries, isChecksum)) { // otherwise such a file is one of the values
 		return nil, errors.New("sops has encrypted this file; import the output of: sops decrypt FILE")
 	}
 	return entries, err

@@ -2,12 +2,13 @@ package secretfile
 
 import (
 	"encoding/base64"
-	"regexp"
 	"slices"
+
+	"warder/internal/lazy"
 )
 
 // sopsChecksum matches the checksum that sops adds to each type of file.
-var sopsChecksum = regexp.MustCompile(`(?m)(^sops_mac=|\bmac"?: *"?)ENC\[AES256_GCM,data:`)
+var sopsChecksum = lazy.Regexp(`(?m)(^sops_mac=|\bmac"?: *"?)ENC\[AES256_GCM,data:`)
 
 // Unwrapped is the secret in a file that another tool has printed.
 type Unwrapped struct {

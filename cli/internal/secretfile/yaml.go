@@ -5,16 +5,16 @@ import (
 	"encoding/base64"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"warder/internal/lazy"
 	"warder/internal/usertext"
 )
 
-var yamlLine = regexp.MustCompile(`line \d+: `)
+var yamlLine = lazy.Regexp(`line \d+: `)
 
 func parseYAML(text []byte) ([]Entry, error) {
 	if err := usertext.CheckYAML(text, maxValues); err != nil {
@@ -26,7 +26,7 @@ func parseYAML(text []byte) ([]Entry, error) {
 	case errors.Is(err, io.EOF):
 		return nil, nil
 	case err != nil: // the parser's message may quote a value
-		return nil, errors.New(yamlLine.FindString(err.Error()) + "invalid YAML: check colons and indentation, and put values with special characters in quotes")
+		return nil, errors.New(yamlLine().FindString(err.Error()) + "invalid YAML: check colons and indentation, and put values with special characters in quotes")
 	case !errors.Is(decoder.Decode(new(yaml.Node)), io.EOF):
 		return nil, errors.New("the file has more than one YAML document")
 	case document.Content[0].Kind != yaml.MappingNode:

@@ -4,11 +4,11 @@ package secretpermit
 import (
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
+	"warder/internal/lazy"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 )
 
 var (
-	validName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+	validName = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 	scopes    = map[string]string{"workload": "== Workload", "operator": "== Operator", "group": "in Group"}
 )
 
@@ -37,7 +37,7 @@ func New(namespace, name, reader, readerNamespace string) (Permit, error) {
 		return Permit{}, failure.New("write it like workload:shop/web, operator:shop/ann or group:shop/developers", "invalid reader %q", reader)
 	}
 	for _, part := range []string{namespace, name, home, who} {
-		if !validName.MatchString(part) {
+		if !validName().MatchString(part) {
 			return Permit{}, failure.New("use a-z, 0-9 and single hyphens between them", "invalid name %q", part)
 		}
 	}

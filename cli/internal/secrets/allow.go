@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"warder/cli/internal/review"
 	"warder/cli/internal/secretpermit"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
 )
 
 func newSecretAllowCmd(sess *session.Session) *cobra.Command {
@@ -85,12 +85,12 @@ func putPermit(c *session.Client, p secretpermit.Permit) (*warderv1.PutPolicyRes
 	return reply, err
 }
 
-var position = regexp.MustCompile(`^\d+:\d+: `)
+var position = lazy.Regexp(`^\d+:\d+: `)
 
 // withoutPositions returns each warning about a policy once, for a user who has not seen its text.
 func withoutPositions(warnings []string) (plain []string) {
 	for _, warning := range warnings {
-		if text := position.ReplaceAllString(warning, ""); !slices.Contains(plain, text) {
+		if text := position().ReplaceAllString(warning, ""); !slices.Contains(plain, text) {
 			plain = append(plain, text)
 		}
 	}

@@ -250,7 +250,7 @@ func (v *vaultImport) addRows(t *output.Table) {
 func shellWords(words []string) string {
 	words = slices.Clone(words)
 	for i, word := range words {
-		if notInFieldName.MatchString(strings.NewReplacer("/", "", "=", "").Replace(word)) {
+		if notInFieldName().MatchString(strings.NewReplacer("/", "", "=", "").Replace(word)) {
 			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
 	}

@@ -1,29 +1,29 @@
 package secrets
 
 import (
-	"regexp"
 	"strings"
 
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/internal/lazy"
 )
 
 // maxName is the longest name of a credential or a field.
 const maxName = 63
 
 var (
-	notInName      = regexp.MustCompile(`[^a-z0-9]+`)
-	notInFieldName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
+	notInName      = lazy.Regexp(`[^a-z0-9]+`)
+	notInFieldName = lazy.Regexp(`[^A-Za-z0-9._-]`)
 )
 
 // toName returns the credential's name that stands for a text such as DATABASE_URL or prod/db. It may be empty or too long.
 func toName(text string) string {
-	return strings.Trim(notInName.ReplaceAllString(strings.ToLower(text), "-"), "-")
+	return strings.Trim(notInName().ReplaceAllString(strings.ToLower(text), "-"), "-")
 }
 
 // toFieldName returns the field's name that stands for nested keys. It may be empty or too long.
 func toFieldName(path []string) string {
-	return strings.TrimLeft(notInFieldName.ReplaceAllString(strings.Join(path, "."), "_"), "._-")
+	return strings.TrimLeft(notInFieldName().ReplaceAllString(strings.Join(path, "."), "_"), "._-")
 }
 
 // suggestName returns a valid name for NAME or NAMESPACE/NAME, or "" if the text is valid or has nothing to make a name from.

@@ -10,12 +10,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
 )
 
 const exportHint = "give the output of both commands: vault read -format=json transit/keys/KEY; vault read -format=json transit/export/encryption-key/KEY"
@@ -61,12 +61,12 @@ func importTransitKey(c *session.Client, namespace, name, path, samplePath strin
 	return nil
 }
 
-var transitCiphertext = regexp.MustCompile(`^\s*vault:v([0-9]{1,10}):(\S+)\s*$`)
+var transitCiphertext = lazy.Regexp(`^\s*vault:v([0-9]{1,10}):(\S+)\s*$`)
 
 // verifyTransitKey checks that an export decrypts a ciphertext. Vault's exports of a key's HMAC keys and of its encryption keys look alike.
 func verifyTransitKey(versions []*warderv1.ImportedKeyVersion, sample string) error {
 	const sampleHint = "make one with: vault write -field=ciphertext transit/encrypt/KEY plaintext=dGVzdA=="
-	parts := transitCiphertext.FindStringSubmatch(sample)
+	parts := transitCiphertext().FindStringSubmatch(sample)
 	if parts == nil {
 		return failure.New(sampleHint, "the input of --verify is not one ciphertext of Vault")
 	}

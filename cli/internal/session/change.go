@@ -2,7 +2,6 @@ package session
 
 import (
 	"context"
-	"regexp"
 	"sync"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/internal/lazy"
 )
 
 // ShowEffects prints what a change does, for a person who is about to be asked.
@@ -57,13 +57,13 @@ func (sess *Session) ConfirmChange(yes bool, format string, args ...any) error {
 
 // beforeCall is for [client.Config].BeforeCall.
 func (sess *Session) beforeCall(ctx context.Context, c *client.Client, request proto.Message) error {
-	if sess.askBeforeChange == nil || onlyReads.MatchString(string(request.ProtoReflect().Descriptor().Name())) {
+	if sess.askBeforeChange == nil || onlyReads().MatchString(string(request.ProtoReflect().Descriptor().Name())) {
 		return nil
 	}
 	return sess.askBeforeChange(ctx, c, request)
 }
 
-var onlyReads = regexp.MustCompile(`^(Get|List|Count|CheckChange|ExchangeProof|IssueToken|EndSession|RenewCertificate)`)
+var onlyReads = lazy.Regexp(`^(Get|List|Count|CheckChange|ExchangeProof|IssueToken|EndSession|RenewCertificate)`)
 
 // ConfirmTogether lets one second factor cover several requests, if a policy demands one for each. It shows their effects first. It does
 // nothing without a terminal. A request that it has not covered asks for itself.

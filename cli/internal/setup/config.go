@@ -18,6 +18,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/internal/durable"
 	"warder/internal/kmsnames"
+	"warder/internal/lazy"
 )
 
 const (
@@ -32,14 +33,14 @@ const (
 	configHeading = "# Written by warder setup."
 )
 
-var nodeName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+var nodeName = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 func (in *installer) checkFlags() error {
 	flags := in.Cmd.Flags()
 	if in.toJoin && (!flags.Changed("node") || in.address == "") {
 		return failure.New("for example: --node node-2 --address 10.0.0.2", "--to-join needs --node and --address")
 	}
-	if !nodeName.MatchString(in.node) || len(in.node) > 63 {
+	if !nodeName().MatchString(in.node) || len(in.node) > 63 {
 		return failure.New("use up to 63 lower-case letters, digits and dashes, as in node-2", "--node is not a valid name")
 	}
 	if !kmsnames.IsTrustDomain(in.trustDomain) {

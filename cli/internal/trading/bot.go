@@ -3,7 +3,6 @@ package trading
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
 )
 
 // A bot has no record of its own. It is the workload NAME in the group botGroup, with the policy bot-NAME, which names its credential.
@@ -25,8 +25,8 @@ const (
 )
 
 var (
-	botNamePattern  = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
-	policyOfBotText = regexp.MustCompile(`principal == Workload::"([^"]+)",\s*action == Action::"credential.use",\s*resource == Credential::"([^"]+)"`)
+	botNamePattern  = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+	policyOfBotText = lazy.Regexp(`principal == Workload::"([^"]+)",\s*action == Action::"credential.use",\s*resource == Credential::"([^"]+)"`)
 )
 
 func newBotCmd(sess *session.Session) *cobra.Command {
@@ -50,7 +50,7 @@ type tradingBot struct {
 // parseBotName parses NAME or NAMESPACE/NAME. The bot's credential has the same name, until the caller changes that.
 func parseBotName(text, namespace string) (tradingBot, error) {
 	namespace, name := input.SplitName(text, namespace)
-	if !botNamePattern.MatchString(namespace) || !botNamePattern.MatchString(name) || len(name) > maxBotName {
+	if !botNamePattern().MatchString(namespace) || !botNamePattern().MatchString(name) || len(name) > maxBotName {
 		return tradingBot{}, failure.New(fmt.Sprintf("write NAME or NAMESPACE/NAME, with at most %d lower-case letters, digits and hyphens: trading/grid-1", maxBotName),
 			"%.80q is not the name of one bot", text)
 	}
@@ -84,7 +84,7 @@ permit (
 
 // withCredentialOf returns the bot with the credential that a policy names. It reports false if the policy is not this bot's.
 func (b tradingBot) withCredentialOf(policy *warderv1.Policy) (tradingBot, bool) {
-	match := policyOfBotText.FindStringSubmatch(policy.GetText())
+	match := policyOfBotText().FindStringSubmatch(policy.GetText())
 	if match == nil || match[1] != b.String() {
 		return b, false
 	}

@@ -2,7 +2,6 @@ package trading
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"warder/cli/internal/command"
 	"warder/cli/internal/input"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
 )
 
 // haltScopeFlags are the flags that say what a halt applies to. Each can be repeated, and takes a list.
@@ -45,14 +45,14 @@ type haltSelection struct {
 }
 
 // spacedPair matches one symbol that is written with a space, such as "BTC USDT" or the share "BRK B".
-var spacedPair = regexp.MustCompile(`(?i)^\s*(\w{1,5})\s+(USD\w?|EUR|\w)\s*$`)
+var spacedPair = lazy.Regexp(`(?i)^\s*(\w{1,5})\s+(USD\w?|EUR|\w)\s*$`)
 
 // parse returns all combinations of the flags' values. With an error about one value, it still returns the combinations of the others.
 // namespace completes names. If isNamespaceStated, it also completes *.
 func (f *haltScopeFlags) parse(namespace string, isNamespaceStated bool) (s haltSelection, err error) {
 	symbols := slices.Clone(f.symbols)
 	for i := range symbols {
-		symbols[i] = spacedPair.ReplaceAllString(symbols[i], "$1/$2")
+		symbols[i] = spacedPair().ReplaceAllString(symbols[i], "$1/$2")
 	}
 	credentials := s.values("credential", f.credentials)
 	brokers, identities := s.values("exchange", f.brokers), s.values("identity", f.identities)

@@ -1,15 +1,15 @@
 package approval
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/lazy"
 )
 
 // policyField matches a field of a request for a policy, also in a plan, as [content.addText] writes it: quoted, or in several lines.
-var policyField = regexp.MustCompile(`(?m)^(?:steps\[\d+\]\.(?:put|delete)_policy\.)?(namespace|name|text):(?: (".*")\n|\n((?:  \| .*\n)+))`)
+var policyField = lazy.Regexp(`(?m)^(?:steps\[\d+\]\.(?:put|delete)_policy\.)?(namespace|name|text):(?: (".*")\n|\n((?:  \| .*\n)+))`)
 
 // PolicyChanges returns the policies that a request stores or deletes. It reads them from the text that approvers see, because the cluster
 // stores no other form of the request.
@@ -20,7 +20,7 @@ func PolicyChanges(method, text string) (changes []*warderv1.PolicyChange) {
 		return nil
 	}
 	change := &warderv1.PolicyChange{}
-	for _, field := range policyField.FindAllStringSubmatch(text, -1) {
+	for _, field := range policyField().FindAllStringSubmatch(text, -1) {
 		quoted := field[2]
 		if lines := field[3]; lines != "" {
 			quoted = `"` + strings.NewReplacer("\n  | ", `\n`, `"`, `\"`).Replace(lines[len("  | "):len(lines)-1]) + `"`

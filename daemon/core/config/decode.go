@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"io"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"warder/internal/lazy"
 )
 
 // decode returns the configuration without defaults, and the line of each key by its path, such as "api.listen".
@@ -46,11 +47,11 @@ func parseDocument(text []byte) (*yaml.Node, error) {
 	return doc.Content[0], nil
 }
 
-var yamlLine = regexp.MustCompile(`line (\d+)`)
+var yamlLine = lazy.Regexp(`line (\d+)`)
 
 // syntaxErrorMessage returns a message with the line of a YAML error. It omits the parser's message, which may quote secrets from the file.
 func syntaxErrorMessage(err error) string {
-	if line := yamlLine.FindStringSubmatch(err.Error()); line != nil {
+	if line := yamlLine().FindStringSubmatch(err.Error()); line != nil {
 		return "line " + line[1] + ": invalid YAML: check quotes, colons and indentation (spaces, no tabs)"
 	}
 	return "invalid YAML: check quotes, colons and indentation (spaces, no tabs)"
@@ -124,7 +125,7 @@ func (d *decoder) decodeDuration(n *yaml.Node, path string, into reflect.Value) 
 	into.SetInt(int64(v))
 }
 
-var byteSize = regexp.MustCompile(`^([0-9]{1,6}) ?([KMGT])iB$`)
+var byteSize = lazy.Regexp(`^([0-9]{1,6}) ?([KMGT])iB$`)
 
 func (d *decoder) decodeScalar(n *yaml.Node, path string, into reflect.Value) {
 	switch into.Kind() {
@@ -142,7 +143,7 @@ func (d *decoder) decodeScalar(n *yaml.Node, path string, into reflect.Value) {
 		into.SetBool(strings.EqualFold(n.Value, "true"))
 	default:
 		v, err := strconv.ParseInt(n.Value, 10, into.Type().Bits())
-		if size := byteSize.FindStringSubmatch(n.Value); size != nil && into.Kind() == reflect.Int64 { // only sizes have this type
+		if size := byteSize().FindStringSubmatch(n.Value); size != nil && into.Kind() == reflect.Int64 { // only sizes have this type
 			v, _ = strconv.ParseInt(size[1], 10, 64)
 			v <<= 10 * (1 + strings.Index("KMGT", size[2]))
 		} else if into.Kind() == reflect.Int64 && (n.Tag != "!!int" || err != nil) {
@@ -206,10 +207,10 @@ func yamlKeys(t reflect.Type) []string {
 // unknownKeyMessage returns the message for a key that the section does not have. It quotes only plain words, because other text may be a secret.
 func unknownKeyMessage(key *yaml.Node, known []string) string {
 	name := ""
-	if key.Kind == yaml.ScalarNode && plainKey.MatchString(key.Value) {
+	if key.Kind == yaml.ScalarNode && plainKey().MatchString(key.Value) {
 		name = fmt.Sprintf(" %q", key.Value)
 	}
 	return "unknown key" + name + ": use one of " + strings.Join(known, ", ")
 }
 
-var plainKey = regexp.MustCompile(`^[A-Za-z][A-Za-z_-]{0,31}$`)
+var plainKey = lazy.Regexp(`^[A-Za-z][A-Za-z_-]{0,31}$`)

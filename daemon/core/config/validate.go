@@ -5,14 +5,14 @@ import (
 	"net"
 	"net/netip"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"warder/api/archive/storage"
 	"warder/internal/kmsnames"
+	"warder/internal/lazy"
+	"warder/internal/s3location"
 )
 
 // validator checks a configuration after its defaults are set, and collects all mistakes.
@@ -29,9 +29,9 @@ func (v *validator) check(ok bool, path, format string, args ...any) {
 }
 
 func (v *validator) checkConfig(c *Config) {
-	v.check(len(c.Node) <= 63 && nodeName.MatchString(c.Node), "node", "must have 1 to 63 of a-z, 0-9 and single dashes between them, such as node-1")
+	v.check(len(c.Node) <= 63 && nodeName().MatchString(c.Node), "node", "must have 1 to 63 of a-z, 0-9 and single dashes between them, such as node-1")
 	v.checkPath("data_dir", c.DataDir)
-	v.check(trustDomain.MatchString(c.TrustDomain), "trust_domain", "must have 1 to 255 of a-z, 0-9, dot, dash and underscore, such as example.org")
+	v.check(trustDomain().MatchString(c.TrustDomain), "trust_domain", "must have 1 to 255 of a-z, 0-9, dot, dash and underscore, such as example.org")
 	v.check(len(c.API.Listen) <= 16, "api.listen", "must have at most 16 addresses")
 	for i, address := range c.API.Listen {
 		v.checkAddress(fmt.Sprintf("api.listen[%d]", i), address)
@@ -70,7 +70,7 @@ func (v *validator) checkMoved(c *Config) {
 	for i, entry := range c.Cluster.Moved {
 		path := fmt.Sprintf("cluster.moved[%d]", i)
 		node, address, _ := strings.Cut(entry, "=")
-		if !nodeName.MatchString(node) || !validAddress(address) || !hasSpecificHost(address) {
+		if !nodeName().MatchString(node) || !validAddress(address) || !hasSpecificHost(address) {
 			v.check(false, path, "must be a node's name with its new cluster.advertise, such as node-2=10.1.0.2:8444")
 			continue
 		}
@@ -99,7 +99,7 @@ func (v *validator) checkHSMOrDev(c *Config) {
 	v.check(h.Label != "" || h.Serial != "", "hsm.label", "is required, unless serial is set")
 	v.check(len(h.Label) <= 32 && isPrintableASCII(h.Label), "hsm.label", "must have at most 32 printable characters")
 	v.check(len(h.Serial) <= 16 && isPrintableASCII(h.Serial), "hsm.serial", "must have at most 16 printable characters")
-	v.check(pinSource.MatchString(h.PIN), "hsm.pin",
+	v.check(pinSource().MatchString(h.PIN), "hsm.pin",
 		"must name the source of the PIN: file:/absolute/path, env:NAME, credential:NAME, fd:N or prompt; if you wrote the PIN itself here, change the PIN")
 	v.checkNumber("hsm.sessions", int64(h.Sessions), 1, 64) // as in hsm/pkcs11
 	v.check(h.RootKeyBits == 3072 || h.RootKeyBits == 2048, "hsm.root_key_bits", "must be 3072 or 2048")
@@ -130,9 +130,9 @@ func (v *validator) checkLimits(l *Limits) {
 }
 
 var (
-	nodeName    = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
-	trustDomain = regexp.MustCompile(`^[a-z0-9._-]{1,255}$`)
-	pinSource   = regexp.MustCompile(`^(file:/[^\x00]+|env:[A-Za-z_][A-Za-z0-9_]*|credential:[A-Za-z0-9_][A-Za-z0-9._-]*|fd:([3-9]|[1-9][0-9]{1,3})|prompt)$`)
+	nodeName    = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+	trustDomain = lazy.Regexp(`^[a-z0-9._-]{1,255}$`)
+	pinSource   = lazy.Regexp(`^(file:/[^\x00]+|env:[A-Za-z_][A-Za-z0-9_]*|credential:[A-Za-z0-9_][A-Za-z0-9._-]*|fd:([3-9]|[1-9][0-9]{1,3})|prompt)$`)
 )
 
 func (v *validator) checkNetworks(path string, networks []string, example string) {
@@ -195,7 +195,7 @@ func (v *validator) checkOneOf(path, value string, allowed ...string) {
 func (v *validator) checkBackup(c *Config) {
 	switch destination := c.Backup.Destination; {
 	case strings.Contains(destination, "://"):
-		_, err := storage.Open(storage.Config{Location: destination})
+		_, _, _, err := s3location.Parse(destination)
 		v.check(err == nil, "backup.destination", "must be a folder, or s3://BUCKET/PREFIX, optionally with ?endpoint=https://HOST:PORT&region=REGION")
 	case destination != "":
 		v.checkPath("backup.destination", destination)

@@ -5,20 +5,20 @@ import (
 	"crypto"
 	"crypto/rand"
 	"crypto/sha256"
-	"regexp"
 
 	"warder/api/signedtime"
 	"warder/daemon/core/problem"
+	"warder/internal/lazy"
 )
 
 var (
-	validNonce = regexp.MustCompile(`^[A-Za-z0-9]{16,64}$`)
+	validNonce = lazy.Regexp(`^[A-Za-z0-9]{16,64}$`)
 	errNonce   = problem.Public(problem.InvalidArgument, "a nonce must have 16 to 64 letters and digits")
 )
 
 // SignTime signs the current time for a nonce. The CA's key signs, because it is the only one that a new device trusts.
 func (a *Authority) SignTime(ctx context.Context, nonce string) (answer signedtime.Answer, err error) {
-	if !validNonce.MatchString(nonce) {
+	if !validNonce().MatchString(nonce) {
 		return answer, errNonce
 	}
 	s, err := a.load(ctx)

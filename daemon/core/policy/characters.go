@@ -2,13 +2,14 @@ package policy
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode"
+
+	"warder/internal/lazy"
 )
 
 // mixedAlphabets finds words such as "аdmin" with a Cyrillic first letter.
-var mixedAlphabets = regexp.MustCompile(`[A-Za-z][\p{Cyrillic}\p{Greek}]|[\p{Cyrillic}\p{Greek}][A-Za-z]`)
+var mixedAlphabets = lazy.Regexp(`[A-Za-z][\p{Cyrillic}\p{Greek}]|[\p{Cyrillic}\p{Greek}][A-Za-z]`)
 
 // reviewCharacters finds the characters with which a person reads another policy than Cedar does.
 func reviewCharacters(text string) (review Review) {
@@ -33,7 +34,7 @@ func reviewCharacters(text string) (review Review) {
 	if isASCII {
 		return review
 	}
-	for _, at := range lexemes.FindAllStringIndex(text, -1) {
+	for _, at := range lexemes().FindAllStringIndex(text, -1) {
 		token := text[at[0]:at[1]]
 		if token[0] != '"' { // in a comment, such characters change nothing; elsewhere, Cedar refuses them
 			continue
@@ -42,7 +43,7 @@ func reviewCharacters(text string) (review Review) {
 			c := []rune(token[i:])[0]
 			add(&review.Errors, at[0]+i, fmt.Sprintf("the string has the invisible character %U, so it does not match what it shows", c),
 				fmt.Sprintf(`remove it, or write it as \u{%x}`, c))
-		} else if mixed := mixedAlphabets.FindStringIndex(token); mixed != nil {
+		} else if mixed := mixedAlphabets().FindStringIndex(token); mixed != nil {
 			add(&review.Warnings, at[0]+mixed[0], "a word in the string mixes Latin letters with Cyrillic or Greek ones", "type it again")
 		}
 	}

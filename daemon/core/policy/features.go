@@ -2,7 +2,6 @@ package policy
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
 	"warder/daemon/core/upgrade"
+	"warder/internal/lazy"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -42,10 +42,10 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 			return
 		}
 	}
-	if name := databaseType.Find(s.policy.MarshalCedar()); name != nil && !yield("the type "+strings.Trim(strings.TrimPrefix(string(name), "is "), ":"), version.Databases) {
+	if name := databaseType().Find(s.policy.MarshalCedar()); name != nil && !yield("the type "+strings.Trim(strings.TrimPrefix(string(name), "is "), ":"), version.Databases) {
 		return
 	}
-	if signerType.Match(s.policy.MarshalCedar()) && !yield("the type Signer", version.Release050) {
+	if signerType().Match(s.policy.MarshalCedar()) && !yield("the type Signer", version.Release050) {
 		return
 	}
 	for spec := range Actions() {
@@ -92,9 +92,9 @@ func newTypesIn(p *cedar.Policy) []string {
 }
 
 // databaseType matches the types [Database] and [DatabaseRole] in a formatted statement.
-var databaseType = regexp.MustCompile(`\bis Database(Role)?\b|\bDatabase(Role)?::`)
+var databaseType = lazy.Regexp(`\bis Database(Role)?\b|\bDatabase(Role)?::`)
 
-var signerType = regexp.MustCompile(`\bis Signer\b|\bSigner::`)
+var signerType = lazy.Regexp(`\bis Signer\b|\bSigner::`)
 
 // mentionedAttribute returns the name of the attribute that a term reads or tests in any value, or "".
 func mentionedAttribute(term ast.IsNode) string {

@@ -3,13 +3,14 @@ package policy
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/cedar-policy/cedar-go"
 	publicast "github.com/cedar-policy/cedar-go/ast"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
+
+	"warder/internal/lazy"
 )
 
 // neededActions are the actions without which a running program stops. The value says whether it is one of bots.
@@ -19,14 +20,14 @@ var neededActions = map[Action]bool{
 }
 
 // protection matches the condition that "warder policy protect" stores.
-var protection = regexp.MustCompile(`\nwhen { context.loosens \|\| context.reveals( \|\| context.destroys)? }`)
+var protection = lazy.Regexp(`\nwhen { context.loosens \|\| context.reveals( \|\| context.destroys)? }`)
 
 // exception matches a condition of "warder policy protect --except", and captures whom it names.
-var exception = regexp.MustCompile(`\nunless { context.reveals && !context.loosens && principal is Workload in (\w+)::"([^"]+)" }`)
+var exception = lazy.Regexp(`\nunless { context.reveals && !context.loosens && principal is Workload in (\w+)::"([^"]+)" }`)
 
 // spares reports whether the rule is a forbid with an exception for one of a workload's scopes.
 func (r rule) spares(scopes []scopeKey) bool {
-	return !r.isPermit && r.action.Reveals() && slices.ContainsFunc(exception.FindAllStringSubmatch(r.text, -1), func(m []string) bool {
+	return !r.isPermit && r.action.Reveals() && slices.ContainsFunc(exception().FindAllStringSubmatch(r.text, -1), func(m []string) bool {
 		return slices.Contains(scopes, scopeKey{entity: cedar.NewEntityUID(cedar.EntityType(m[1]), cedar.String(m[2]))})
 	})
 }
@@ -145,7 +146,7 @@ func (f *LossFinder) rulesIn(s statement) []rule {
 	}
 	for _, action := range append(slices.Collect(maps.Keys(neededActions)), TokenIssue) {
 		isNeutral := neededActions[action] || action == TokenIssue || !action.MayLoosen() && !action.Reveals() // if a workload asks
-		if !r.isPermit && isNeutral && protection.MatchString(r.text) {
+		if !r.isPermit && isNeutral && protection().MatchString(r.text) {
 			continue
 		}
 		if s.coversAction(cedar.NewEntityUID("Action", cedar.String(action))) && (only == "" || slices.Contains(actionSpecs()[action].Resources, only)) {

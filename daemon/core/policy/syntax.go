@@ -2,15 +2,16 @@ package policy
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"warder/internal/lazy"
 )
 
 var (
-	parsePosition = regexp.MustCompile(`(?s)^(?:parse error at )?<input>:(\d+):(\d+):? (?:"(?:[^"\\]|\\.)*": )?(.*)$`)
-	parseWant     = regexp.MustCompile(`(?s)^(exact )?got (.*) want (\S+)$`)
-	lexemes       = regexp.MustCompile(`//[^\n]*|/\*(?s:.*?)\*/|"(?:[^"\\]|\\.)*"|[A-Za-z_][A-Za-z0-9_]*|[0-9]+|::|[=!<>]=|&&|\|\||\S`)
+	parsePosition = lazy.Regexp(`(?s)^(?:parse error at )?<input>:(\d+):(\d+):? (?:"(?:[^"\\]|\\.)*": )?(.*)$`)
+	parseWant     = lazy.Regexp(`(?s)^(exact )?got (.*) want (\S+)$`)
+	lexemes       = lazy.Regexp(`//[^\n]*|/\*(?s:.*?)\*/|"(?:[^"\\]|\\.)*"|[A-Za-z_][A-Za-z0-9_]*|[0-9]+|::|[=!<>]=|&&|\|\||\S`)
 )
 
 const entityHint = `write an entity as Type::"namespace/name", such as Workload::"trading/bot"`
@@ -29,7 +30,7 @@ var missingHints = map[string]string{
 // position of the token after the wrong one.
 func explainParseError(text string, err error) Problem {
 	message := strings.TrimPrefix(err.Error(), "parser error: ")
-	m := parsePosition.FindStringSubmatch(message)
+	m := parsePosition().FindStringSubmatch(message)
 	if m == nil {
 		return Problem{Line: 1, Column: 1, Message: message}
 	}
@@ -42,7 +43,7 @@ func explainParseError(text string, err error) Problem {
 	if message == "literal not terminated" {
 		return Problem{Line: line, Column: column, Message: "the string has no closing double quote"}
 	}
-	want := parseWant.FindStringSubmatch(message)
+	want := parseWant().FindStringSubmatch(message)
 	read := lexemesBefore(text, line, column, want != nil && want[1] == "") // ends with the token that caused the error
 	if want != nil && want[2] == "" {
 		read = append(read, lexeme{start: len(text), end: len(text)}) // the text ended too early
@@ -69,7 +70,7 @@ func explainToken(text string, read []lexeme, message string, want []string) Pro
 	case wrong.text == "=":
 		return problem(wrong.start, `unexpected "="`, `write "==" to compare`)
 	case strings.HasPrefix(message, "unexpected effect"):
-		if rest := lexemes.FindString(text[wrong.end:]); rest == "(" {
+		if rest := lexemes().FindString(text[wrong.end:]); rest == "(" {
 			return problem(wrong.start, "unknown effect "+wrong.quote(), "start the statement with permit or forbid")
 		}
 		return problem(wrong.start, "unexpected "+wrong.quote()+" outside a statement", "start each statement with permit or forbid, and each comment with //")
@@ -116,7 +117,7 @@ func lexemesBefore(text string, line, column int, inclusive bool) []lexeme {
 		limit = len(strings.Join(lines[:line-1], "")) + len(string(r[:min(max(column-1, 0), len(r))]))
 	}
 	var out []lexeme
-	for _, loc := range lexemes.FindAllStringIndex(text, -1) {
+	for _, loc := range lexemes().FindAllStringIndex(text, -1) {
 		if loc[0] > limit || loc[0] == limit && !inclusive {
 			break
 		}

@@ -3,7 +3,6 @@ package policy
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
 	"warder/daemon/core/identity"
+	"warder/internal/lazy"
 )
 
 const (
@@ -98,7 +98,7 @@ func position(text string, offset int) (line, column int) {
 // parts of a statement. If the word is not found, find returns the position of the statement.
 func (s statementSource) find(word string) (line, column int) {
 	text := s.document[s.start:s.end]
-	for _, loc := range tokens.FindAllStringIndex(text, -1) {
+	for _, loc := range tokens().FindAllStringIndex(text, -1) {
 		token := text[loc[0]:loc[1]]
 		if strings.Trim(token, `"`) == word && word != "" {
 			return position(s.document, s.start+loc[0])
@@ -110,7 +110,7 @@ func (s statementSource) find(word string) (line, column int) {
 // fromNthCondition returns the part of the statement that begins with the nth "when" or "unless", counted from 0.
 func (s statementSource) fromNthCondition(n int) statementSource {
 	text := s.document[s.start:s.end]
-	for _, loc := range tokens.FindAllStringIndex(text, -1) {
+	for _, loc := range tokens().FindAllStringIndex(text, -1) {
 		if token := text[loc[0]:loc[1]]; token != "when" && token != "unless" {
 			continue
 		}
@@ -122,7 +122,7 @@ func (s statementSource) fromNthCondition(n int) statementSource {
 	return s
 }
 
-var tokens = regexp.MustCompile(`//[^\n]*|"(?:[^"\\]|\\.)*"|[A-Za-z_][A-Za-z0-9_]*`)
+var tokens = lazy.Regexp(`//[^\n]*|"(?:[^"\\]|\\.)*"|[A-Za-z_][A-Za-z0-9_]*`)
 
 // statementValidator validates one statement and collects its mistakes.
 type statementValidator struct {
@@ -270,7 +270,7 @@ func (v *statementValidator) checkScopeNamespace(scope ast.IsScopeNode, hint str
 	}
 }
 
-var quoted = regexp.MustCompile("`([^`]+)`")
+var quoted = lazy.Regexp("`([^`]+)`")
 
 // reportSchemaErrors reports the errors of Cedar's validator, at the position of the word that they name.
 func (v *statementValidator) reportSchemaErrors(err error, within statementSource) {
@@ -280,7 +280,7 @@ func (v *statementValidator) reportSchemaErrors(err error, within statementSourc
 			continue // already reported, with a better position and hint
 		}
 		word := ""
-		if m := quoted.FindStringSubmatch(message); m != nil {
+		if m := quoted().FindStringSubmatch(message); m != nil {
 			word = m[1][strings.LastIndexByte(m[1], '.')+1:]
 		}
 		v.reportIn(within, word, message, v.hint(message, word))

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/devicecert"
+	"warder/internal/lazy"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -71,12 +71,12 @@ type Holder struct {
 	HasCertificate bool
 }
 
-var placeholder = regexp.MustCompile(`\{[^{}]*\}`)
+var placeholder = lazy.Regexp(`\{[^{}]*\}`)
 
 // template returns a device's certificate without its dates.
 func (p Profile) template(to Holder, trustDomain string) (template *x509.Certificate, err error) {
 	values := map[string]string{"{name}": to.Principal.Name.String(), "{namespace}": p.Namespace.String(), "{id}": to.ID, "{model}": to.Model}
-	for _, used := range placeholder.FindAllString(p.Subject, -1) {
+	for _, used := range placeholder().FindAllString(p.Subject, -1) {
 		if value, known := values[used]; !known {
 			return nil, fmt.Errorf("%w: the subject has %.20q, but can only have {name}, {namespace}, {id} and {model}", signingkey.ErrInput, used)
 		} else if value == "" {
@@ -84,7 +84,7 @@ func (p Profile) template(to Holder, trustDomain string) (template *x509.Certifi
 		}
 	}
 	expand := func(key, text string) string {
-		text = placeholder.ReplaceAllStringFunc(text, func(used string) string { return values[used] })
+		text = placeholder().ReplaceAllStringFunc(text, func(used string) string { return values[used] })
 		if key == "SERIALNUMBER" && to.HasCertificate {
 			return devicecert.EscapeSerialNumber(text)
 		}

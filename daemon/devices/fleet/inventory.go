@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/devices/ca"
 	"warder/daemon/secrets/signingkey"
+	"warder/internal/lazy"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -221,7 +221,7 @@ func setID(tx *kv.Tx, e *Entry, id string) error {
 	return kvjson.Put(tx, key, e.Principal.Name)
 }
 
-var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+var notInName = lazy.Regexp(`[^a-z0-9]+`)
 
 // nameForID returns the name of the device that has or had an ID. For a new ID, it returns a free name that resembles it.
 func nameForID(tx *kv.Tx, namespace identity.Name, id string) (name identity.Name, err error) {
@@ -229,7 +229,7 @@ func nameForID(tx *kv.Tx, namespace identity.Name, id string) (name identity.Nam
 		return name, err
 	}
 	id = strings.ToLower(id)
-	base, sum := strings.Trim(notInName.ReplaceAllString(id, "-"), "-"), sha256.Sum256([]byte(id))
+	base, sum := strings.Trim(notInName().ReplaceAllString(id, "-"), "-"), sha256.Sum256([]byte(id))
 	for _, text := range []string{base, fmt.Sprintf("%s-%x", strings.TrimRight(cmp.Or(base[:min(len(base), 50)], "device"), "-"), sum[:6])} {
 		if name, err = identity.ParseName(text); err != nil {
 			continue

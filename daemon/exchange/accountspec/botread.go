@@ -56,7 +56,7 @@ func (a *Spec) compileOrderReads() {
 }
 
 func (a *Spec) newOrderRead(l *OrderListSpec, q *Query) OrderRead {
-	mark := func(text string) string { return syntax.Placeholder.ReplaceAllString(text, anyValue) }
+	mark := func(text string) string { return syntax.Placeholder().ReplaceAllString(text, anyValue) }
 	path := strings.ReplaceAll(mark(q.path), thisAccount, anyValue)
 	read := OrderRead{list: l, query: q, segments: strings.Split(path[1:], "/"), params: map[string]string{}}
 	_, pairs, _ := strings.Cut(mark(q.URL), "?")

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // Errors of [Query.Parse].
@@ -74,7 +74,7 @@ type Query struct {
 // The values of [Query.Empty] that accept every answer without rows, and none.
 const anyEmpty, neverEmpty = "[] {} null", "never"
 
-var validEmpty = regexp.MustCompile(`^(never|((\[]|\{}|null)( |$))+)$`)
+var validEmpty = lazy.Regexp(`^(never|((\[]|\{}|null)( |$))+)$`)
 
 // answerShape says whether an object at the top of an answer can be a row.
 type answerShape bool
@@ -98,7 +98,7 @@ func (q *Query) compile(sc *accountScope, expects answerShape, placeholders ...s
 	q.OK.Source, q.NoAccess.Source = cmp.Or(q.OK.Source, account.OK.Source), cmp.Or(q.NoAccess.Source, account.NoAccess.Source)
 	q.Empty = cmp.Or(q.Empty, account.Empty, anyEmpty)
 	switch {
-	case !validEmpty.MatchString(q.Empty):
+	case !validEmpty().MatchString(q.Empty):
 		return fmt.Errorf("empty must be %s, or some of: %s", neverEmpty, anyEmpty)
 	case q.Rows != nil && q.Row != nil:
 		return errors.New("set rows or row, not both")
@@ -237,7 +237,7 @@ func (q *Query) rowsOf(whole expr.Row) ([]expr.Row, error) {
 }
 
 // safeCursor matches a cursor that means the same in a query, a form and JSON, once the characters of base64 are escaped.
-var safeCursor = regexp.MustCompile(`^[\w%.:,+/=-]{1,512}$`)
+var safeCursor = lazy.Regexp(`^[\w%.:,+/=-]{1,512}$`)
 
 // nextPage reports whether a page follows the current one, which has some rows, and returns the value that selects it.
 func (q *Query) nextPage(r *expr.RowReader, current string, rows int) (hasMore bool, next string) {
@@ -258,7 +258,7 @@ func (q *Query) nextPage(r *expr.RowReader, current string, rows int) (hasMore b
 	case paging.Offset != "":
 		next = strconv.Itoa(position + rows)
 	}
-	if !hasMore || next == current || !safeCursor.MatchString(next) {
+	if !hasMore || next == current || !safeCursor().MatchString(next) {
 		return hasMore, ""
 	}
 	return true, next

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // Arguments are the values for the placeholders of a request that Warder makes itself.
@@ -34,7 +34,7 @@ type Arguments struct {
 	hasRelativePrices bool // see [ClosingRequest]
 }
 
-var relativePrice = regexp.MustCompile(`^[+-][0-9.]{1,32}%?$`)
+var relativePrice = lazy.Regexp(`^[+-][0-9.]{1,32}%?$`)
 
 // RequestTemplate is a request that Warder makes itself. Its URL has a host of the default environment.
 type RequestTemplate struct {
@@ -92,7 +92,7 @@ func (t *RequestTemplate) check(orders string) error {
 }
 
 func withExampleValues(text string) string {
-	return syntax.Placeholder.ReplaceAllStringFunc(text, func(name string) string {
+	return syntax.Placeholder().ReplaceAllStringFunc(text, func(name string) string {
 		if name == "{orders}" {
 			return name
 		}
@@ -173,13 +173,13 @@ func (t *RequestTemplate) setPage(r *wire.Request, page string) error {
 
 // fill replaces the placeholders in a URL, a form or a JSON text. It fails if a value could change the meaning of the text around it.
 func (a Arguments) fill(text string, isJSON bool) (filled string, err error) {
-	filled = syntax.Placeholder.ReplaceAllStringFunc(text, func(found string) string {
+	filled = syntax.Placeholder().ReplaceAllStringFunc(text, func(found string) string {
 		name, pointer, _ := strings.Cut(found[1:len(found)-1], ":")
 		if name == "orders" {
 			return a.orders
 		}
 		value := a.valueOf(name, pointer)
-		if !wire.IsSafeIdentifier(value) && (!a.hasRelativePrices || !relativePrice.MatchString(value)) {
+		if !wire.IsSafeIdentifier(value) && (!a.hasRelativePrices || !relativePrice().MatchString(value)) {
 			err = fmt.Errorf("the value for %s is empty, too long, or has unusual characters", found)
 		}
 		if isJSON {

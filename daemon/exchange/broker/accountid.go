@@ -3,12 +3,12 @@ package broker
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // ThisAccount stands for the credential's account in a request. It is also the account_id of a lease.
@@ -38,11 +38,11 @@ func (a *accountPlaces) compile(p *Profile) error {
 // NamesAccount reports whether a credential for the broker has the field [secretfield.AccountID], and works only for that account.
 func (p *Profile) NamesAccount() bool { return p.AccountID != nil }
 
-var plainAccountID = regexp.MustCompile(`^[A-Za-z0-9_-]{1,128}$`)
+var plainAccountID = lazy.Regexp(`^[A-Za-z0-9_-]{1,128}$`)
 
 // checkID refuses an ID that could change the meaning of a path, such as a list of IDs.
 func (a *accountPlaces) checkID(f *secretfield.Fields) error {
-	if a != nil && !plainAccountID.Match(f.Get(secretfield.AccountID).Bytes) {
+	if a != nil && !plainAccountID().Match(f.Get(secretfield.AccountID).Bytes) {
 		return fmt.Errorf("%w: %s must be the ID of one account: letters, digits and dashes", secretfield.ErrInvalid, secretfield.AccountID)
 	}
 	return nil

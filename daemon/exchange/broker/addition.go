@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // Addition adds hosts, endpoints and parameters to a profile. It has no other keys, so it cannot change how requests are signed, how
@@ -239,11 +239,11 @@ func (a *addedParams) narrow(p *Profile, row Endpoint) (_ Endpoint, refused []er
 	return row, refused
 }
 
-var addedParam = regexp.MustCompile(`^([A-Za-z0-9][\w.-]{0,47}/){0,4}[A-Za-z][\w-]{0,47}(\[\])?$`)
+var addedParam = lazy.Regexp(`^([A-Za-z0-9][\w.-]{0,47}/){0,4}[A-Za-z][\w-]{0,47}(\[\])?$`)
 
 // allowParam adds a parameter to a row. It changes no set that other rows share.
 func (p *Profile) allowParam(row *Endpoint, text string) error {
-	if !addedParam.MatchString(text) {
+	if !addedParam().MatchString(text) {
 		return fmt.Errorf("write %.64q as name, name[] or object/name; a name has letters, digits, _ and -", text)
 	}
 	text, isList := strings.CutSuffix(text, "[]")
@@ -279,9 +279,9 @@ func (p *Profile) allowParam(row *Endpoint, text string) error {
 
 var (
 	nameSeparators = strings.NewReplacer("_", "", "-", "", ".", "", " ", "", "/", "")
-	wordOfName     = regexp.MustCompile(`[A-Z]+[a-z]*|[a-z]+`)
+	wordOfName     = lazy.Regexp(`[A-Z]+[a-z]*|[a-z]+`)
 	// factParts and factWords are what exchanges call the facts of an order or a transfer.
-	factParts = regexp.MustCompile(`qty|quantit|amount|price|notional|lever|symbol|reduce|borrow|margin|address`)
+	factParts = lazy.Regexp(`qty|quantit|amount|price|notional|lever|symbol|reduce|borrow|margin|address`)
 	factWords = strings.Fields("side size sz px vol volume amt funds cost pair market instrument inst contract stake coin currency ccy asset loan")
 )
 
@@ -306,7 +306,7 @@ func (p *Profile) couldBeFact(row *Endpoint, name string) bool {
 		return false
 	}
 	isFactWord := func(word string) bool { return slices.Contains(factWords, strings.ToLower(word)) }
-	return p.factNames[plain] || p.SupportsTrading() && (factParts.MatchString(plain) || isFactWord(plain) || slices.ContainsFunc(wordOfName.FindAllString(name, -1), isFactWord))
+	return p.factNames[plain] || p.SupportsTrading() && (factParts().MatchString(plain) || isFactWord(plain) || slices.ContainsFunc(wordOfName().FindAllString(name, -1), isFactWord))
 }
 
 // noteFactNames notes the parameters that an expression on orders reads. Each operation has the name or pointer as its first argument.

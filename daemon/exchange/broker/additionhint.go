@@ -3,13 +3,13 @@ package broker
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"warder/daemon/exchange/allowlist"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // This file writes the addition that would allow a refused request. An administrator will paste it, so it repeats only harmless
@@ -18,7 +18,7 @@ import (
 // maxHintParams is the largest number of parameters in a hint.
 const maxHintParams = 16
 
-var harmlessText = regexp.MustCompile(`^[\w./:-]{1,200}$`)
+var harmlessText = lazy.Regexp(`^[\w./:-]{1,200}$`)
 
 // withParamHint adds the lines that would allow a request's unknown parameters to its refusal. It tries them on a copy of the row first.
 func (p *Profile) withParamHint(r *wire.Parsed, listed *Endpoint, refusal error) error {
@@ -35,7 +35,7 @@ func (p *Profile) withParamHint(r *wire.Parsed, listed *Endpoint, refusal error)
 		entry.RPCMethod = r.RPCMethod(p.RPCMethod)
 		where += fmt.Sprintf(", rpc_method: '%s'", entry.RPCMethod)
 	}
-	if !entry.selects(&row) || (entry.RPCMethod != "" || p.socket != nil) && !harmlessText.MatchString(entry.RPCMethod) {
+	if !entry.selects(&row) || (entry.RPCMethod != "" || p.socket != nil) && !harmlessText().MatchString(entry.RPCMethod) {
 		return refusal
 	}
 	for err := refusal; err != nil; err = p.checkParams(r, &row) {
@@ -47,7 +47,7 @@ func (p *Profile) withParamHint(r *wire.Parsed, listed *Endpoint, refusal error)
 		if unknown.IsList {
 			name += "[]"
 		}
-		if !addedParam.MatchString(name) {
+		if !addedParam().MatchString(name) {
 			return refusal
 		}
 		if why := p.allowParam(&row, name); why != nil {
@@ -63,7 +63,7 @@ func (p *Profile) withParamHint(r *wire.Parsed, listed *Endpoint, refusal error)
 func (p *Profile) withEndpointHint(r *wire.Parsed, refusal error) error {
 	row := p.rowOf(r)
 	isSigned := slices.ContainsFunc(p.Schemes, func(s Scheme) bool { return s.Match.Matches(p, r) })
-	if p.socket != nil || r.Method == "WS" || !isSigned || !harmlessText.MatchString(r.Path+strings.Join(row.RPCMethods, "")) || p.checkNoOverlap(row) != nil {
+	if p.socket != nil || r.Method == "WS" || !isSigned || !harmlessText().MatchString(r.Path+strings.Join(row.RPCMethods, "")) || p.checkNoOverlap(row) != nil {
 		return refusal
 	}
 	line := fmt.Sprintf("methods: [%s], paths: ['%s']", r.Method, r.Path)
@@ -87,14 +87,14 @@ func (p *Profile) withEndpointHint(r *wire.Parsed, refusal error) error {
 	return p.withHint(refusal, "check the class in the exchange's documentation, and ", "endpoints:\n- {"+line+"}")
 }
 
-var harmlessName = regexp.MustCompile(`^\w[\w.-]{0,47}$`)
+var harmlessName = lazy.Regexp(`^\w[\w.-]{0,47}$`)
 
 // paramsOf returns a list of parameters that allows those of the request.
 func (p *Profile) paramsOf(r *wire.Parsed) (list string, ok bool) {
 	var words []string
 	ok = true
 	add := func(name, suffix string) {
-		if ok = ok && harmlessName.MatchString(name) && len(words) < 2*maxHintParams; ok && !slices.Contains(words, name+suffix) {
+		if ok = ok && harmlessName().MatchString(name) && len(words) < 2*maxHintParams; ok && !slices.Contains(words, name+suffix) {
 			words = append(words, name+suffix)
 		}
 	}

@@ -2,11 +2,11 @@ package broker
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // PartRefusal is Warder's refusal of one part of a [Batch].
@@ -136,7 +136,7 @@ func (b *Batch) withErrors(answer *wire.Parsed, refused []PartRefusal) []byte {
 	return answer.JSON.Text
 }
 
-var errorPlaceholder = regexp.MustCompile(`\{message\}|\{param:[^"{}]+\}`)
+var errorPlaceholder = lazy.Regexp(`\{message\}|\{param:[^"{}]+\}`)
 
 // errorFor fills in a template. {param:NAME} stands for a parameter of the refused order, or for nothing.
 func (b *Batch) errorFor(template string, r PartRefusal) string {
@@ -145,7 +145,7 @@ func (b *Batch) errorFor(template string, r PartRefusal) string {
 			template = strings.Replace(template, final, passing, 1)
 		}
 	}
-	return errorPlaceholder.ReplaceAllStringFunc(template, func(placeholder string) string {
+	return errorPlaceholder().ReplaceAllStringFunc(template, func(placeholder string) string {
 		text := r.Message
 		if name, isParam := strings.CutPrefix(strings.TrimSuffix(placeholder, "}"), "{param:"); isParam {
 			text, _ = b.objects[r.Place].Get(name)

@@ -84,7 +84,7 @@ func (p *Profile) compileEnvironments() error {
 	}
 	var hosts []string
 	for i, e := range p.Environments {
-		if !syntax.Name.MatchString(e.Name) || slices.Index(p.EnvironmentNames(), e.Name) != i || len(e.Hosts) == 0 {
+		if !syntax.Name().MatchString(e.Name) || slices.Index(p.EnvironmentNames(), e.Name) != i || len(e.Hosts) == 0 {
 			return fmt.Errorf("entry %d needs hosts, and a unique name of a-z, 0-9 and single hyphens", i+1)
 		}
 		if err := (&Match{Hosts: e.Hosts}).check(p); err != nil {

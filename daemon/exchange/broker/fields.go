@@ -12,11 +12,12 @@ import (
 
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/syntax"
+	"warder/internal/lazy"
 	"warder/internal/usertext"
 )
 
 // anyFieldName allows the names of environment variables and files.
-var anyFieldName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+var anyFieldName = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
 // DecodeFields checks the fields of a credential against the profile, and decodes them. Its errors wrap [secretfield.ErrInvalid]. They contain the
 // field's name, but never its value.
@@ -26,7 +27,7 @@ func (p *Profile) DecodeFields(given map[string][]byte) (*secretfield.Fields, er
 		fieldType, known := p.typeOfField(name)
 		if p.AnyFields {
 			fieldType, known = secretfield.Any, true
-			if !anyFieldName.MatchString(name) {
+			if !anyFieldName().MatchString(name) {
 				return nil, fmt.Errorf("%w: name %q must have 1 to 63 letters, digits, dots, dashes or underscores, and begin with a letter or digit", secretfield.ErrInvalid, name)
 			}
 		}

@@ -78,7 +78,7 @@ func (p *Profile) compileFIX() error {
 }
 
 func (g *FIXGateway) compile(parent *Profile) error {
-	if !syntax.Name.MatchString(g.Name) || len(g.Versions) == 0 || len(g.Schemes) == 0 {
+	if !syntax.Name().MatchString(g.Name) || len(g.Versions) == 0 || len(g.Schemes) == 0 {
 		return errors.New("a FIX gateway needs a name of a-z, 0-9 and single hyphens, versions and schemes")
 	}
 	p := g.deriveProfile(parent)

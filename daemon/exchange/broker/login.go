@@ -21,7 +21,7 @@ func (p *Profile) compileLogins() error {
 	for i := range p.Logins {
 		l := &p.Logins[i]
 		l.Name = cmp.Or(l.Name, "default")
-		if !syntax.Name.MatchString(l.Name) || len(l.Name) > 63 || p.LoginNamed(l.Name) != l {
+		if !syntax.Name().MatchString(l.Name) || len(l.Name) > 63 || p.LoginNamed(l.Name) != l {
 			return fmt.Errorf("login %d needs a unique name of a-z, 0-9 and single hyphens", i+1)
 		}
 		if err := l.Compile(&loginspec.Profile{Name: p.Name, Hosts: p.Hosts, SecretFields: p.SecretFields, OneOf: p.OneOf, NamesAccount: p.NamesAccount()}); err != nil {
@@ -31,7 +31,7 @@ func (p *Profile) compileLogins() error {
 			return errors.New("login: a profile with the grant authorization_code can have no other login")
 		}
 		for _, name := range slices.Sorted(maps.Keys(l.Tokens)) {
-			if _, isField := p.SecretFields[name]; isField || !syntax.FieldName.MatchString(name) || name != loginspec.RefreshToken && p.loginWithToken(name) != l {
+			if _, isField := p.SecretFields[name]; isField || !syntax.FieldName().MatchString(name) || name != loginspec.RefreshToken && p.loginWithToken(name) != l {
 				return fmt.Errorf("login %s: the token %q needs a name of a-z, 0-9 and _ that no secret field and no other login has", l.Name, name)
 			}
 			if at := l.Tokens[name]; at.Kind == wire.InJSON && !slices.Contains(p.Redact, loginspec.MemberName(at.Name)) {
@@ -117,7 +117,7 @@ func (p *Profile) ShowLoginFields(fields map[string][]byte) {
 	for i := range p.Logins {
 		l := &p.Logins[i]
 		if l.TokenFile != "" {
-			fields[TokenFileField] = syntax.Placeholder.ReplaceAllFunc([]byte(l.TokenFile), func(name []byte) []byte { return fields[string(name[1:len(name)-1])] })
+			fields[TokenFileField] = syntax.Placeholder().ReplaceAllFunc([]byte(l.TokenFile), func(name []byte) []byte { return fields[string(name[1:len(name)-1])] })
 		}
 		if !l.NeedsPerson() {
 			maps.DeleteFunc(fields, func(name string, _ []byte) bool { return l.Tokens[name] != wire.Place{} })

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 	"warder/internal/publicip"
 )
 
@@ -207,7 +208,7 @@ func (p *Profile) compile() error {
 		return err
 	}
 	for name := range p.SecretFields {
-		if !syntax.FieldName.MatchString(name) {
+		if !syntax.FieldName().MatchString(name) {
 			return fmt.Errorf("invalid name %q of a secret field", name)
 		}
 	}
@@ -364,13 +365,13 @@ func LoadCopy(builtin *Profile, version uint32) (*Profile, error) {
 }
 
 // dnsName matches the names that certificates can have. The last label begins with a letter: proxies read 0xa.1 as an address.
-var dnsName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+var dnsName = lazy.Regexp(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
 func checkStoredHost(host string) error {
 	if ip, err := netip.ParseAddr(host); err == nil && ip.Is4() {
 		return publicip.Check(ip, netip.MustParsePrefix("0.0.0.0/0")) // only each node knows its private networks
 	}
-	if !wire.ValidHost(host) || !dnsName.MatchString(host) {
+	if !wire.ValidHost(host) || !dnsName().MatchString(host) {
 		return fmt.Errorf("%.260q must be a full name in lower case or an IPv4 address, without a port", host)
 	}
 	return nil

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // refusalTemplate describes the response with which a broker refuses a request for good. Warder answers in the same form when it refuses a request,
@@ -109,7 +109,7 @@ type SocketRefusal struct {
 	TimeUnit string `yaml:"time_unit"`
 }
 
-var refusalPlaceholder = regexp.MustCompile(`\{message\}|\{name\}|"\{json:(/[^"{}]*)?\}"`)
+var refusalPlaceholder = lazy.Regexp(`\{message\}|\{name\}|"\{json:(/[^"{}]*)?\}"`)
 
 func (r *SocketRefusal) compile(p *Profile, isLast bool) error {
 	if r.When != "" && (r.When != WhenClock && r.When != WhenRateLimit || isLast) {
@@ -140,7 +140,7 @@ func (r *SocketRefusal) bodyAt(now time.Time) string {
 
 // BodyFor returns the body for a bot's decoded message.
 func (r *SocketRefusal) BodyFor(refused any, name, message string) []byte {
-	return refusalPlaceholder.ReplaceAllFunc([]byte(r.bodyAt(time.Now())), func(placeholder []byte) []byte {
+	return refusalPlaceholder().ReplaceAllFunc([]byte(r.bodyAt(time.Now())), func(placeholder []byte) []byte {
 		pointer, isValue := strings.CutPrefix(strings.TrimSuffix(string(placeholder), `}"`), `"{json:`)
 		if !isValue {
 			quoted := wire.QuoteJSON(message)

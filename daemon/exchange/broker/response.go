@@ -15,6 +15,7 @@ import (
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 	"warder/internal/redact"
 )
 
@@ -107,7 +108,7 @@ func (s *Signed) secretSet() *redact.Set {
 func (s *Signed) RedactSecrets(text []byte) []byte {
 	text = s.secretSet().Replace(s.putStandIns(text))
 	if s.mayContainUnknownToken() { // the token's name and position differ between brokers
-		text = longValue.ReplaceAll(text, []byte(`"`+secretfield.Removed+"${1}"))
+		text = longValue().ReplaceAll(text, []byte(`"`+secretfield.Removed+"${1}"))
 	}
 	return s.profile.RedactFields(text)
 }
@@ -144,7 +145,7 @@ func (s *Signed) RedactBody(body []byte) []byte {
 }
 
 // longValue matches a JSON string that is long enough for a token, and what follows it. Names of members do not match.
-var longValue = regexp.MustCompile(`"(?:[^"\\\s]|\\[^"]){16,}(\\?"\s*(?:[^:\s]|$))`)
+var longValue = lazy.Regexp(`"(?:[^"\\\s]|\\[^"]){16,}(\\?"\s*(?:[^:\s]|$))`)
 
 // Placement returns what the broker's response says about the request's orders.
 func (s *Signed) Placement(status int, body []byte) trade.Placement {

@@ -3,7 +3,6 @@ package broker
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"warder/daemon/exchange/loginspec"
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // Scheme is one way to sign requests. It applies if the request meets Match and the credential has every field in Needs.
@@ -141,7 +141,7 @@ func (p *Profile) SignaturePlaces() []string {
 	places := p.signaturePlaces("")
 	for i := range p.Sockets {
 		var nameAt string
-		if match := nameInJSON.FindStringSubmatch(p.Sockets[i].MessageName.Source); match != nil {
+		if match := nameInJSON().FindStringSubmatch(p.Sockets[i].MessageName.Source); match != nil {
 			nameAt = match[1]
 		}
 		places = append(places, p.Sockets[i].Profile.signaturePlaces(nameAt)...)
@@ -150,7 +150,7 @@ func (p *Profile) SignaturePlaces() []string {
 	return slices.Compact(places)
 }
 
-var nameInJSON = regexp.MustCompile(`^json\('(/[^']*)'\)$`)
+var nameInJSON = lazy.Regexp(`^json\('(/[^']*)'\)$`)
 
 // signaturePlaces names an element of a JSON array only together with the message's name, which is at the pointer nameAt. Public messages have
 // such elements too.

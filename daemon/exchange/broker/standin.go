@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // StandIns converts between a broker's tokens, such as listen keys, and the stand-ins that the holder of one lease gets for them.
@@ -20,9 +20,9 @@ type StandIns interface {
 	Token(standIn string) (string, error)
 }
 
-var StandInPattern = regexp.MustCompile(`WARDERLEASE[A-Z2-7]+0[A-Z2-7]+`)
+var StandInPattern = lazy.Regexp(`WARDERLEASE[A-Z2-7]+0[A-Z2-7]+`)
 
-func isStandIn(text string) bool { return text != "" && StandInPattern.FindString(text) == text }
+func isStandIn(text string) bool { return text != "" && StandInPattern().FindString(text) == text }
 
 // pathSeparator follows a token from a URL, before that URL's path. The path can tell policies the type of account, and the broker may not
 // compare it with the token.

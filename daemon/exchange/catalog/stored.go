@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -13,6 +12,7 @@ import (
 	"warder/daemon/exchange/allowlist"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/syntax"
+	"warder/internal/lazy"
 )
 
 // This file reads the files that administrators store. A file has YAML documents: a profile, additions to a built-in profile, or a
@@ -118,8 +118,8 @@ func readDocuments(text []byte) (documents []*yaml.Node, err error) {
 }
 
 var (
-	unknownKey = regexp.MustCompile(`field (.*) not found in type .*`)
-	wrongType  = regexp.MustCompile(`cannot unmarshal (.*) into (\[\])?.*`)
+	unknownKey = lazy.Regexp(`field (.*) not found in type .*`)
+	wrongType  = lazy.Regexp(`cannot unmarshal (.*) into (\[\])?.*`)
 )
 
 // withoutGoTypes rewrites the errors of the YAML library for people who do not know this package.
@@ -128,11 +128,11 @@ func withoutGoTypes(err error) error {
 	lines := strings.Split(text, "\n")
 	lines = lines[:min(len(lines), 5)]
 	for i, line := range lines {
-		line = unknownKey.ReplaceAllString(strings.TrimSpace(line), "unknown key $1")
-		if found := wrongType.FindStringSubmatch(line); found != nil && found[2] != "" {
-			line = wrongType.ReplaceAllString(line, "write a list in [brackets] instead of $1")
+		line = unknownKey().ReplaceAllString(strings.TrimSpace(line), "unknown key $1")
+		if found := wrongType().FindStringSubmatch(line); found != nil && found[2] != "" {
+			line = wrongType().ReplaceAllString(line, "write a list in [brackets] instead of $1")
 		}
-		lines[i] = fmt.Sprintf("%.600s", wrongType.ReplaceAllString(line, "the key cannot have the value $1"))
+		lines[i] = fmt.Sprintf("%.600s", wrongType().ReplaceAllString(line, "the key cannot have the value $1"))
 	}
 	return errors.New(strings.Join(lines, "\n"))
 }
@@ -168,7 +168,7 @@ func (s *fileSize) addDocument(document *yaml.Node) error {
 		}
 		s.sets = top.Params
 		for name := range s.sets {
-			if !setName.MatchString(name) {
+			if !setName().MatchString(name) {
 				return fmt.Errorf("params: the name %.64q may have only letters, digits, _ and -", name)
 			}
 		}
@@ -212,14 +212,14 @@ func (s *fileSize) add(node *yaml.Node, key string, depth int) error {
 }
 
 var (
-	setName      = regexp.MustCompile(`^[\w-]+$`)
-	setReference = regexp.MustCompile(`[+\[{][\]]*([\w-]+)`)
+	setName      = lazy.Regexp(`^[\w-]+$`)
+	setReference = lazy.Regexp(`[+\[{][\]]*([\w-]+)`)
 )
 
 // addWords counts the words of a list of parameters, and of the sets that it refers to. It reports whether they are within the limit.
 func (s *fileSize) addWords(list string, depth int) bool {
 	s.words += 1 + len(list)/4
-	for _, reference := range setReference.FindAllStringSubmatch(list, -1) {
+	for _, reference := range setReference().FindAllStringSubmatch(list, -1) {
 		if depth <= allowlist.MaxDepth && (s.words > maxExpandedWords || !s.addWords(s.sets[reference[1]], depth+1)) {
 			return false
 		}

@@ -346,7 +346,7 @@ type Variable struct {
 func (s *Scope) Define(v *Variable) error {
 	_, isOperation := s.operations[v.Name]
 	_, isVariable := s.vars[v.Name]
-	if !syntax.FieldName.MatchString(v.Name) || isOperation || isVariable || v.Name == "signature" {
+	if !syntax.FieldName().MatchString(v.Name) || isOperation || isVariable || v.Name == "signature" {
 		return fmt.Errorf("let: the name %q is invalid or already used", v.Name)
 	}
 	if err := s.Compile(&v.Is, typeAny); err != nil {

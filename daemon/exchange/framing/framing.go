@@ -5,9 +5,9 @@ package framing
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // Frame is one message on a WebSocket, as it is sent.
@@ -64,17 +64,17 @@ func (jsonFraming) ReadIncoming(f Frame) []byte { return f.Data }
 // Profiles see that frame as {"signature": "…"}.
 type signatureFraming struct{ jsonFraming }
 
-var bareSignature = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
+var bareSignature = lazy.Regexp(`^[A-Za-z0-9+/]{43}=$`)
 
 func (signatureFraming) ReadOutgoing(f Frame) ([]byte, error) {
-	if bareSignature.Match(f.Data) {
+	if bareSignature().Match(f.Data) {
 		return []byte(`{"signature":"` + string(f.Data) + `"}`), nil
 	}
 	return f.Data, nil
 }
 
 func (signatureFraming) Write(like Frame, json []byte) (Frame, error) {
-	if bareSignature.Match(like.Data) {
+	if bareSignature().Match(like.Data) {
 		if signature := wire.TextAt(wire.DecodeAnswer(json), "/signature"); signature != "" { // a refusal has none
 			json = []byte(signature)
 		}

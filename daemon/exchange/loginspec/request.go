@@ -108,7 +108,7 @@ func MemberName(pointer string) string { return pointer[strings.LastIndexByte(po
 
 // fillFields replaces each {name} in a template by that field.
 func fillFields(template string, f *secretfield.Fields) string {
-	return syntax.Placeholder.ReplaceAllStringFunc(template, func(name string) string { return f.Text(strings.Trim(name, "{}")) })
+	return syntax.Placeholder().ReplaceAllStringFunc(template, func(name string) string { return f.Text(strings.Trim(name, "{}")) })
 }
 
 // TokenExchange is a request with which a node gets tokens. It contains secrets, and must not leave the node except to the broker.

@@ -53,7 +53,7 @@ func (t *TokenRequest) isAt(environments []wire.Environment, host string, r *wir
 
 func (t *TokenRequest) hasConstantHeaders(r *wire.Parsed) bool {
 	for name, value := range t.Headers {
-		if !syntax.Placeholder.MatchString(value) && r.Header.Get(name) != value {
+		if !syntax.Placeholder().MatchString(value) && r.Header.Get(name) != value {
 			return false
 		}
 	}
@@ -102,7 +102,7 @@ func (t *TokenCall) checkOAuth(r *wire.Parsed, lease *secretfield.Fields) error 
 func (t *TokenCall) checkPassword(r *wire.Parsed, lease *secretfield.Fields) (err error) {
 	check := func(templates map[string]string, read func(name string) string) {
 		for name, template := range templates {
-			if err == nil && syntax.Placeholder.MatchString(template) {
+			if err == nil && syntax.Placeholder().MatchString(template) {
 				err = checkValue(name, read(name), fillFields(template, lease))
 			}
 		}

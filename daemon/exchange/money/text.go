@@ -2,18 +2,19 @@ package money
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/shopspring/decimal"
+
+	"warder/internal/lazy"
 )
 
 var (
 	// numberPattern bounds the digits and the exponent, because the exact form of 1e999999999 needs much memory.
-	numberPattern = regexp.MustCompile(`^[+-]?[0-9]{1,64}(\.[0-9]{1,64})?([eE][+-]?[0-9]{1,2})?$`)
+	numberPattern = lazy.Regexp(`^[+-]?[0-9]{1,64}(\.[0-9]{1,64})?([eE][+-]?[0-9]{1,2})?$`)
 	// storedPattern allows more digits, because a product can be longer than its factors.
-	storedPattern = regexp.MustCompile(`^"-?[0-9]+(\.[0-9]+)?"$`)
+	storedPattern = lazy.Regexp(`^"-?[0-9]+(\.[0-9]+)?"$`)
 )
 
 // Parse parses untrusted text such as "0.5" or "-1e-12". It allows 64 digits on each side of the point, and two in the exponent.
@@ -21,7 +22,7 @@ func Parse(text string) (_ Amount, ok bool) {
 	if a, ok := parseShort(text); ok {
 		return a, true
 	}
-	if !numberPattern.MatchString(text) {
+	if !numberPattern().MatchString(text) {
 		return Amount{}, false
 	}
 	return fromDecimal(decimal.RequireFromString(text)), true
@@ -69,7 +70,7 @@ func (a *Amount) UnmarshalJSON(text []byte) error {
 		*a = short
 	} else if units, err := strconv.ParseInt(string(text), 10, 64); err == nil {
 		*a = FromUnits(units)
-	} else if storedPattern.Match(text) {
+	} else if storedPattern().Match(text) {
 		*a = fromDecimal(decimal.RequireFromString(string(text[1 : len(text)-1])))
 	} else {
 		return fmt.Errorf("%.32q is not an amount", text)

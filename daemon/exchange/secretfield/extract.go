@@ -8,12 +8,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"warder/daemon/exchange/framing"
+	"warder/internal/lazy"
 	"warder/internal/usertext"
 )
 
@@ -27,7 +27,7 @@ func ExtractPassphrase(text []byte) ([]byte, error) {
 }
 
 // namedValue matches the start of a line such as BINANCE_SECRET=abc, or "API Key: abc". A value in base64 has "=" only at its end.
-var namedValue = regexp.MustCompile(`(?i)^[\w ]*(key|secret|token)\w*\s*[=:]\s*[^=\s]`)
+var namedValue = lazy.Regexp(`(?i)^[\w ]*(key|secret|token)\w*\s*[=:]\s*[^=\s]`)
 
 // ExtractKey is for a value that the exchange or openssl has generated. misplacedPEM returns the error for a PEM block in a field of another type.
 func ExtractKey(name string, t Type, text []byte, misplacedPEM func() error) ([]byte, error) {
@@ -47,9 +47,9 @@ func ExtractKey(name string, t Type, text []byte, misplacedPEM func() error) ([]
 	switch {
 	case t.IsPEM():
 		return findPrivateKey(value)
-	case pemBlock.Match(value):
+	case pemBlock().Match(value):
 		return nil, misplacedPEM()
-	case namedValue.Match(value):
+	case namedValue().Match(value):
 		return nil, errors.New("the value begins with a name, as in NAME=VALUE; give the value alone")
 	case bytes.ContainsAny(value, `"“”„‘’`) || bytes.HasPrefix(value, []byte("'")) || bytes.HasSuffix(value, []byte("'")):
 		return nil, errors.New("the value has a stray quote; give the value alone")
@@ -74,10 +74,10 @@ func fromKeyFile(name string, text []byte) ([]byte, error) {
 }
 
 // pemBlock matches a block of RFC 7468, also if it is indented or has lost its line ends.
-var pemBlock = regexp.MustCompile(`(?s)-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END [A-Z0-9 ]+-----`)
+var pemBlock = lazy.Regexp(`(?s)-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END [A-Z0-9 ]+-----`)
 
 // pemSpace matches white space, and line ends as JSON and .env files escape them.
-var pemSpace = regexp.MustCompile(`\\+[nr]|[\s\p{Z}]`)
+var pemSpace = lazy.Regexp(`\\+[nr]|[\s\p{Z}]`)
 
 // findPrivateKey returns the only private key in a text as one PEM block. It ignores other blocks, such as the parameters that
 // "openssl ecparam -genkey" writes. It also accepts the base64 of a block without its first and last line.
@@ -85,7 +85,7 @@ func findPrivateKey(text []byte) ([]byte, error) {
 	var body []byte
 	var labels string
 	keys := 0
-	for _, block := range pemBlock.FindAllSubmatch(text, -1) {
+	for _, block := range pemBlock().FindAllSubmatch(text, -1) {
 		if labels += string(block[1]) + "\n"; bytes.HasSuffix(block[1], []byte("PRIVATE KEY")) {
 			body, keys = block[2], keys+1
 		}
@@ -106,7 +106,7 @@ func findPrivateKey(text []byte) ([]byte, error) {
 	case keys == 0:
 		body = text
 	}
-	encoded := pemSpace.ReplaceAll(body, nil)
+	encoded := pemSpace().ReplaceAll(body, nil)
 	defer clear(encoded)
 	der, err := base64.StdEncoding.AppendDecode(nil, encoded)
 	defer clear(der)

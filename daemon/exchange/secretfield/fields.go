@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"strings"
 
 	"warder/daemon/core/problem"
+	"warder/internal/lazy"
 	"warder/internal/redact"
 )
 
@@ -109,11 +109,11 @@ func (f *Fields) WalletAddress() (string, error) {
 	return NormalizeAddress(f.values[APIKey].Bytes)
 }
 
-var addressPattern = regexp.MustCompile(`^0x[0-9a-fA-F]{40}$`)
+var addressPattern = lazy.Regexp(`^0x[0-9a-fA-F]{40}$`)
 
 // NormalizeAddress returns an address in lower case. It refuses any other text, which could be a secret in the wrong field.
 func NormalizeAddress(text []byte) (string, error) {
-	if !addressPattern.Match(text) {
+	if !addressPattern().Match(text) {
 		return "", fmt.Errorf("%w: %s must be the account's address: 0x and 40 hexadecimal digits", ErrInvalid, APIKey)
 	}
 	return strings.ToLower(string(text)), nil

@@ -4,11 +4,12 @@ package syntax
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"warder/internal/lazy"
 )
 
 // OneOrMany is a list that a profile can also write as a single entry.
@@ -31,10 +32,10 @@ func Within(part string, errs ...error) error {
 	return nil
 }
 
-var Placeholder = regexp.MustCompile(`\{([a-z_]+)(?::(/[^{}"]*))?\}`)
+var Placeholder = lazy.Regexp(`\{([a-z_]+)(?::(/[^{}"]*))?\}`)
 
 func CheckPlaceholders(text string, allowed []string) error {
-	for _, found := range Placeholder.FindAllStringSubmatch(text, -1) {
+	for _, found := range Placeholder().FindAllStringSubmatch(text, -1) {
 		if !slices.Contains(allowed, strings.Replace(found[1], "since_time", "since_iso", 1)) {
 			return fmt.Errorf("the placeholder %s cannot be used here", found[0])
 		}
@@ -53,12 +54,12 @@ func CheckJSONPointers(literals []string) error {
 
 // The patterns of names in a profile.
 var (
-	FieldName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
-	Name      = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+	FieldName = lazy.Regexp(`^[a-z][a-z0-9_]{0,62}$`)
+	Name      = lazy.Regexp(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 )
 
 // IsProfileName reports whether a profile can have this name.
-func IsProfileName(name string) bool { return len(name) <= 63 && Name.MatchString(name) }
+func IsProfileName(name string) bool { return len(name) <= 63 && Name().MatchString(name) }
 
 // MessagePlaceholder stands for the reason in the body of a refusal.
 const MessagePlaceholder = "{message}"

@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"mime"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"warder/internal/lazy"
 )
 
 // Dialect says how one broker reads requests. Its fields are keys of a profile.
@@ -67,7 +68,7 @@ func (d *Dialect) ParseRequest(r Request) (*Parsed, error) {
 	if err := cmp.Or(p.SetMethod(r.Method), p.setURL(r.URL, d)); err != nil {
 		return nil, err
 	}
-	if r.Base != "" && !agentURL.MatchString(r.Base) {
+	if r.Base != "" && !agentURL().MatchString(r.Base) {
 		return nil, Malformedf("the base URL must be the agent's address followed by /x/, such as http://127.0.0.1:8450/x/")
 	}
 	if err := p.setHeader(r.Header); err != nil {
@@ -221,7 +222,7 @@ type HostAndPath struct{ Host, Path string }
 
 // agentURL matches the agent's base URL, which clients write before the broker's host. It may contain the agent's token.
 // A broker's own URL never matches.
-var agentURL = regexp.MustCompile(`^http://[a-z0-9.:\[\]-]{1,64}(/[A-Z2-7]{26})?/x/$`)
+var agentURL = lazy.Regexp(`^http://[a-z0-9.:\[\]-]{1,64}(/[A-Z2-7]{26})?/x/$`)
 
 // AgentHostsAndPaths returns the two host and path pairs that a client may have signed if it sent the request through its local agent (a proxy).
 func (p *Parsed) AgentHostsAndPaths() []HostAndPath {

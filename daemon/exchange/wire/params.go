@@ -2,9 +2,10 @@ package wire
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"warder/internal/lazy"
 )
 
 // Params contains the parameters of a URL's query or a form body. It keeps them as the caller wrote them, because the broker must
@@ -149,12 +150,12 @@ func (p *Params) HasEscapedSeparator() bool {
 // PercentEncode escapes every character that is not unreserved (RFC 3986 section 2.3).
 func PercentEncode(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
-var usualName = regexp.MustCompile(`^[A-Za-z0-9_.\[\]/-]{1,48}$`)
+var usualName = lazy.Regexp(`^[A-Za-z0-9_.\[\]/-]{1,48}$`)
 
 // NameForError returns a parameter's name for an error message, or a placeholder if the name looks unusual. If the caller sends other text
 // as a form, ParseParams reads all of it as one long name, and it may contain a secret.
 func NameForError(name string) string {
-	if !usualName.MatchString(name) {
+	if !usualName().MatchString(name) {
 		return "(name not shown)"
 	}
 	return name

@@ -1,13 +1,13 @@
 package wsstream
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/framing"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // Outline has what decides the order of a bot's waiting messages. It is zero for a message that [Stream.Parse] refuses.
@@ -19,7 +19,7 @@ type Outline struct {
 
 // namesOrder matches the JSON pointers, in lower case and without underscores, at which brokers expect the IDs of orders. An id at the top
 // level is never one. A cancellation with any other name only keeps its place.
-var namesOrder = regexp.MustCompile(`(./id|/o|/(cl)?oid|/txid|/label|/orders|(ord|order|orderlink|orderlist|algo|cliento)ids?|userref)(/\d+)?$`)
+var namesOrder = lazy.Regexp(`(./id|/o|/(cl)?oid|/txid|/label|/orders|(ord|order|orderlink|orderlist|algo|cliento)ids?|userref)(/\d+)?$`)
 
 // Outline returns the outline of a bot's message.
 func (s *Stream) Outline(f framing.Frame) Outline {
@@ -33,7 +33,7 @@ func (s *Stream) Outline(f framing.Frame) Outline {
 			continue
 		}
 		o.values = append(o.values, node.Value)
-		if call.Class() == broker.ClassCancel && namesOrder.MatchString(strings.ToLower(strings.ReplaceAll(node.Pointer, "_", ""))) {
+		if call.Class() == broker.ClassCancel && namesOrder().MatchString(strings.ToLower(strings.ReplaceAll(node.Pointer, "_", ""))) {
 			o.cancels = append(o.cancels, node.Value)
 		}
 	}

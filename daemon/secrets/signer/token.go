@@ -5,24 +5,24 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
 
 	"warder/daemon/core/identity"
+	"warder/internal/lazy"
 )
 
 // issuerURL has one spelling for each address, because verifiers compare it as a text (OpenID Connect Discovery, section 4.3).
-var issuerURL = regexp.MustCompile(`^https://[a-z0-9]+([.-]+[a-z0-9]+)*(:[1-9][0-9]{0,4})?(/[\w~-][\w.~-]*)*$`)
+var issuerURL = lazy.Regexp(`^https://[a-z0-9]+([.-]+[a-z0-9]+)*(:[1-9][0-9]{0,4})?(/[\w~-][\w.~-]*)*$`)
 
 // Check returns an error that wraps [ErrInvalid] if no signer can have the settings.
 func (s Settings) Check() error {
 	switch {
 	case s.IsSSH == (s.IssuerURL != ""):
 		return fmt.Errorf("%w: a signer needs either issuer_url or ssh", ErrInvalid)
-	case !s.IsSSH && !issuerURL.MatchString(s.IssuerURL):
+	case !s.IsSSH && !issuerURL().MatchString(s.IssuerURL):
 		return fmt.Errorf("%w: write the issuer's URL as in https://id.example.com/shop, with the host in lower case, "+
 			"and without a query or a final slash", ErrInvalid)
 	}

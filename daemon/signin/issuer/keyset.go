@@ -11,9 +11,10 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"regexp"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"warder/internal/lazy"
 )
 
 // maxKeys is the largest number of keys of one issuer. A token without a key ID is checked against each of them.
@@ -55,12 +56,12 @@ func parseKeys(text []byte, use string) (keys []jose.JSONWebKey, err error) {
 	return keys, nil
 }
 
-var trailingComma = regexp.MustCompile(`,\s*[]}]\z`)
+var trailingComma = lazy.Regexp(`,\s*[]}]\z`)
 
 // describeSyntax says what is wrong with JSON whose last byte the parser has refused.
 func describeSyntax(read []byte) string {
 	lineOf := func(offset int) int { return 1 + bytes.Count(read[:offset], []byte("\n")) }
-	if at := trailingComma.FindIndex(read); at != nil {
+	if at := trailingComma().FindIndex(read); at != nil {
 		return fmt.Sprintf("line %d has a comma before a closing bracket, which JSON does not allow", lineOf(at[0]))
 	}
 	return fmt.Sprintf("line %d is not valid JSON: check quotes, commas and brackets", lineOf(max(0, len(read)-1)))

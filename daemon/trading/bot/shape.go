@@ -4,13 +4,13 @@ import (
 	_ "embed"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // Shape describes an answer without its values, so that a user can publish it.
@@ -38,9 +38,9 @@ var (
 		return usual
 	})
 	// plainName matches names in camel or snake case, of which a word may end with one digit. Coins and IDs in upper case do not match.
-	plainName = regexp.MustCompile(`^([A-Z]?[a-z]+([A-Z]+[a-z]*)*[0-9]?)([_-][a-z]+[0-9]?)*$`)
-	nameWord  = regexp.MustCompile(`[A-Z]+[a-z]*|[a-z]+`)
-	shortCode = regexp.MustCompile(`^-?[0-9]{1,6}$`)
+	plainName = lazy.Regexp(`^([A-Z]?[a-z]+([A-Z]+[a-z]*)*[0-9]?)([_-][a-z]+[0-9]?)*$`)
+	nameWord  = lazy.Regexp(`[A-Z]+[a-z]*|[a-z]+`)
+	shortCode = lazy.Regexp(`^-?[0-9]{1,6}$`)
 )
 
 // NewShape returns the shape of an answer.
@@ -57,7 +57,7 @@ func NewShape(method, host, path string, status int, body []byte) Shape {
 		return s
 	}
 	for _, pointer := range []string{"/code", "/retCode"} {
-		if code := wire.TextAt(root, pointer); shortCode.MatchString(code) {
+		if code := wire.TextAt(root, pointer); shortCode().MatchString(code) {
 			s.Code = code
 		}
 	}
@@ -72,11 +72,11 @@ func NewShape(method, host, path string, status int, body []byte) Shape {
 
 // maskName replaces each unusual word of a name with *, and a whole name that is not plain.
 func maskName(name string) string {
-	if !plainName.MatchString(name) || len(nameWord.FindAllString(name, maxNameWords+1)) > maxNameWords {
+	if !plainName().MatchString(name) || len(nameWord().FindAllString(name, maxNameWords+1)) > maxNameWords {
 		return "*"
 	}
 	hasUsualWord := false
-	masked := nameWord.ReplaceAllStringFunc(name, func(word string) string {
+	masked := nameWord().ReplaceAllStringFunc(name, func(word string) string {
 		if isUsualWord()[strings.ToLower(word)] || len(word) == 1 && len(name) <= 2 {
 			hasUsualWord = true
 			return word

@@ -3,7 +3,6 @@ package gateway
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
+	"warder/internal/lazy"
 	"warder/internal/remedy"
 )
 
@@ -73,7 +73,7 @@ func describeRights(permitted []string, refused string) string {
 	return fmt.Sprintf("this bot may %s, but not %s", verb(list), verb(refused))
 }
 
-var commandOrFlag = regexp.MustCompile(`\bwarder [a-z]|(^|\s)--[a-z]`)
+var commandOrFlag = lazy.Regexp(`\bwarder [a-z]|(^|\s)--[a-z]`)
 
 // withoutCommands cuts each sentence or clause with a command or a flag out of an explanation. A language model takes those for its
 // next step, and may have a shell. The owner still gets them, in alerts and in the bot's state.
@@ -81,7 +81,7 @@ func withoutCommands(explanation string) string {
 	text, _, _ := strings.Cut(explanation, "\n---\n") // the lines of an addition to a profile
 	var kept []string
 	for part := range strings.SplitSeq(text, "; ") {
-		if command := commandOrFlag.FindStringIndex(part); command != nil {
+		if command := commandOrFlag().FindStringIndex(part); command != nil {
 			before := part[:command[1]]
 			end := strings.LastIndex(before, ". ")
 			if end < 0 {

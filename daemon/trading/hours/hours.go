@@ -3,11 +3,12 @@ package hours
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 	_ "time/tzdata" // every node must know the same time zones, whatever is installed on its machine
+
+	"warder/internal/lazy"
 )
 
 // Hours are the hours of a week in which trading is allowed, such as "mon-fri 09:00-17:30 Europe/Berlin". If the end is not after the
@@ -23,9 +24,9 @@ var weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
 // Other ways to write hours.
 var (
-	dash      = regexp.MustCompile(`\s*[-–]\s*`)
-	longDay   = regexp.MustCompile(`(sun|mon|tue|wed|thu|fri|sat)(s|nes|rs|ur)?day`)
-	shortHour = regexp.MustCompile(`\b(\d:)`)
+	dash      = lazy.Regexp(`\s*[-–]\s*`)
+	longDay   = lazy.Regexp(`(sun|mon|tue|wed|thu|fri|sat)(s|nes|rs|ur)?day`)
+	shortHour = lazy.Regexp(`\b(\d:)`)
 )
 
 // Parse parses hours. "" is the zero value, which allows every time.
@@ -36,13 +37,13 @@ func Parse(text string) (Hours, error) {
 	invalid := func(what string) (Hours, error) {
 		return Hours{}, fmt.Errorf("%s; write them like mon-fri 09:00-17:30 Europe/Berlin", what)
 	}
-	fields := strings.Fields(dash.ReplaceAllString(text, "-"))
+	fields := strings.Fields(dash().ReplaceAllString(text, "-"))
 	if len(fields) != 3 || len(text) > 128 {
 		return invalid("days, times and time zone are needed")
 	}
 	// Release 0.1.0 must be able to parse the stored text.
-	fields[0] = longDay.ReplaceAllString(strings.ToLower(strings.TrimSuffix(fields[0], ",")), "$1")
-	fields[1] = shortHour.ReplaceAllString(fields[1], "0$1")
+	fields[0] = longDay().ReplaceAllString(strings.ToLower(strings.TrimSuffix(fields[0], ",")), "$1")
+	fields[1] = shortHour().ReplaceAllString(fields[1], "0$1")
 	if strings.EqualFold(fields[2], "UTC") {
 		fields[2] = "UTC"
 	}

@@ -12,12 +12,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/internal/lazy"
 )
 
 // Claims are the contents of a lease.
@@ -53,7 +53,7 @@ const prefix = "WARDERLEASE"
 // maxText is the largest length of a lease's text.
 const maxText = 611
 
-var pattern = regexp.MustCompile(`^` + prefix + `[A-Z2-7]{40,600}$`)
+var pattern = lazy.Regexp(`^` + prefix + `[A-Z2-7]{40,600}$`)
 
 // encoding is base32 without padding: brokers' clients accept letters and digits everywhere.
 var encoding = base32.StdEncoding.WithPadding(base32.NoPadding)
@@ -96,7 +96,7 @@ func (k *keys) encode(claims *Claims) (string, error) {
 
 // decode returns the claims of a lease, or ErrInvalid if this cluster did not issue it.
 func (k *keys) decode(text string) (*Claims, error) {
-	if !pattern.MatchString(text) {
+	if !pattern().MatchString(text) {
 		return nil, ErrInvalid
 	}
 	sealed, err := encoding.DecodeString(text[len(prefix):])

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/internal/lazy"
 	"warder/internal/limitfield"
 )
 
@@ -241,10 +241,10 @@ func (r *report) compareSymbolBounds() {
 	}
 }
 
-var innerCapital = regexp.MustCompile(`\B[A-Z]`)
+var innerCapital = lazy.Regexp(`\B[A-Z]`)
 
 func (r *report) comparePart(part limitfield.Part, name string, was, is money.Amount, isAllowed bool) {
-	key, words := strings.ToLower(innerCapital.ReplaceAllString(part.Name, "_$0"))+" of "+name, part.Label+" of "+name
+	key, words := strings.ToLower(innerCapital().ReplaceAllString(part.Name, "_$0"))+" of "+name, part.Label+" of "+name
 	switch {
 	case was.IsZero():
 	case !isAllowed:

@@ -12,10 +12,11 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"warder/internal/lazy"
 )
 
 const (
@@ -123,13 +124,13 @@ func parseWait(text string) time.Duration {
 }
 
 var (
-	slackReason = regexp.MustCompile(`^[a-z_]+$`)
-	word        = regexp.MustCompile(`[\pL\pN_-]+`)
+	slackReason = lazy.Regexp(`^[a-z_]+$`)
+	word        = lazy.Regexp(`[\pL\pN_-]+`)
 )
 
 // parseRefusal parses the body of a chat service's refusal.
 func parseRefusal(body []byte) (reason string, wait time.Duration) {
-	if body = bytes.TrimSpace(body); slackReason.Match(body) {
+	if body = bytes.TrimSpace(body); slackReason().Match(body) {
 		return string(body), 0
 	}
 	type pause struct {
@@ -152,13 +153,13 @@ func (f Fields) hideIn(reason string) string {
 	var parts []string
 	for name, value := range f {
 		if name != "ca" {
-			parts = append(parts, word.FindAllString(value, -1)...)
+			parts = append(parts, word().FindAllString(value, -1)...)
 		}
 	}
 	if f["password"] != "" {
-		parts = append(parts, word.FindAllString(basicAuth(f), -1)...)
+		parts = append(parts, word().FindAllString(basicAuth(f), -1)...)
 	}
-	m := Message{Title: word.ReplaceAllStringFunc(reason, func(found string) string {
+	m := Message{Title: word().ReplaceAllStringFunc(reason, func(found string) string {
 		for _, part := range parts {
 			if found == part || len(found) > longestWord || len(part) >= shortestSecret && strings.Contains(found, part) {
 				return "..."

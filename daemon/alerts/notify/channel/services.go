@@ -9,11 +9,12 @@ import (
 	"fmt"
 	"net/http"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf16"
+
+	"warder/internal/lazy"
 )
 
 // minSecret is the length of the shortest key of a webhook, in bytes.
@@ -86,8 +87,8 @@ func newDiscord(fields Fields) (*Channel, error) {
 }
 
 var (
-	ntfyTopic = regexp.MustCompile(`^[-_A-Za-z0-9]{1,64}$`)
-	ntfyToken = regexp.MustCompile(`^[!-~]*$`)
+	ntfyTopic = lazy.Regexp(`^[-_A-Za-z0-9]{1,64}$`)
+	ntfyToken = lazy.Regexp(`^[!-~]*$`)
 )
 
 // newNtfy publishes JSON, which goes to the server's root. ntfy shows plain text of up to 4096 bytes.
@@ -98,7 +99,7 @@ func newNtfy(fields Fields) (*Channel, error) {
 		return nil, err
 	}
 	root, topic := path.Split(strings.TrimSuffix(address.Path, "/"))
-	if !ntfyTopic.MatchString(topic) || address.RawQuery != "" {
+	if !ntfyTopic().MatchString(topic) || address.RawQuery != "" {
 		return nil, errors.New("the field url must end with a topic of 1 to 64 letters, digits, - and _, such as " + example)
 	}
 	address.Path, address.RawPath = root, ""
@@ -108,7 +109,7 @@ func newNtfy(fields Fields) (*Channel, error) {
 	}
 	s, token := service{address: address, secrets: fields}, fields.get("token")
 	switch {
-	case !ntfyToken.MatchString(token) || token != "" && password != "":
+	case !ntfyToken().MatchString(token) || token != "" && password != "":
 		return nil, errors.New("the credential can have the field token, as ntfy shows it, or the fields username and password")
 	case token != "":
 		s.sign = func(header http.Header, _ *Message, _ []byte) { header.Set("Authorization", "Bearer "+token) }
@@ -130,7 +131,7 @@ func basicAuth(fields Fields) string {
 	return base64.StdEncoding.EncodeToString([]byte(username + ":" + password))
 }
 
-var telegramToken = regexp.MustCompile(`^[0-9]+:[A-Za-z0-9_-]+$`)
+var telegramToken = lazy.Regexp(`^[0-9]+:[A-Za-z0-9_-]+$`)
 
 // newTelegram calls sendMessage of the Bot API. The whole text is preformatted, so that Telegram finds no links, mentions or commands in it.
 func newTelegram(fields Fields) (*Channel, error) {
@@ -142,7 +143,7 @@ func newTelegram(fields Fields) (*Channel, error) {
 	if strings.Trim(api.Path, "/") != "" || api.RawQuery != "" { // another path could lead to somebody else on the same server
 		return nil, errors.New("the field api_url must have neither a path nor a query")
 	}
-	if !telegramToken.MatchString(token) || chatID == "" {
+	if !telegramToken().MatchString(token) || chatID == "" {
 		return nil, errors.New("the credential needs the fields token, as BotFather shows it, and chat_id")
 	}
 	api.Path = "/bot" + token + "/sendMessage"

@@ -7,10 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"warder/internal/lazy"
 )
 
 // RELP sends syslog messages with the Reliable Event Logging Protocol, in which the server acknowledges each one (librelp, doc/relp.md).
@@ -90,7 +91,7 @@ func (s *relpSession) call(command string, texts ...string) error {
 }
 
 // relpHeader matches a frame up to its data, or a whole frame without data.
-var relpHeader = regexp.MustCompile(`\A(\d{1,9}) ([a-zA-Z]{1,32}) (\d{1,9})[ \n]\z`)
+var relpHeader = lazy.Regexp(`\A(\d{1,9}) ([a-zA-Z]{1,32}) (\d{1,9})[ \n]\z`)
 
 func readRELPFrame(in *bufio.Reader) (number int, command, data string, err error) {
 	const maxHeader = 9 + 32 + 9 + 3
@@ -105,7 +106,7 @@ func readRELPFrame(in *bufio.Reader) (number int, command, data string, err erro
 			separators++
 		}
 	}
-	parts := relpHeader.FindStringSubmatch(string(header))
+	parts := relpHeader().FindStringSubmatch(string(header))
 	if parts == nil {
 		return 0, "", "", errFrame
 	}

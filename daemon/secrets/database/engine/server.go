@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
+	"warder/internal/lazy"
 	"warder/internal/publicip"
 	"warder/internal/sockets"
 )
@@ -54,7 +54,7 @@ type Server struct {
 	SpareDBName string `json:"-"`
 }
 
-var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]*[a-z0-9.])?$`)
+var hostName = lazy.Regexp(`^[a-z0-9_]([a-z0-9_.-]*[a-z0-9.])?$`)
 
 // ParseAddress parses HOST or HOST:PORT. The default port is the usual one of the kind.
 func (k Kind) ParseAddress(text string) (host string, port uint16, err error) {
@@ -64,7 +64,7 @@ func (k Kind) ParseAddress(text string) (host string, port uint16, err error) {
 	}
 	host = strings.ToLower(host)
 	number, err := strconv.ParseUint(digits, 10, 16)
-	if ip, notIP := netip.ParseAddr(host); err != nil || number == 0 || ip.Zone() != "" || notIP != nil && !hostName.MatchString(host) {
+	if ip, notIP := netip.ParseAddr(host); err != nil || number == 0 || ip.Zone() != "" || notIP != nil && !hostName().MatchString(host) {
 		return "", 0, errors.New("an address must be HOST or HOST:PORT, such as db.example.com:5432") // the text may be a URL with a password
 	}
 	return host, uint16(number), nil

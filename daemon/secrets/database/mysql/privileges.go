@@ -5,10 +5,11 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"warder/internal/lazy"
 )
 
 // needsProcess and needsEvent fail without those privileges, while the lists of sessions and events would silently lack rows.
@@ -20,11 +21,11 @@ func (c *Conn) needsEvent() string {
 
 // The patterns match the output of SHOW GRANTS.
 var (
-	grant     = regexp.MustCompile("^GRANT (.+?) ON [A-Z ]*(?:\\*|`((?:[^`]|``)+)`)\\.") // the privileges, and a pattern of schemas
-	passesOn  = regexp.MustCompile(`^GRANT PROXY|WITH (GRANT|ADMIN) OPTION`)
-	onlyReads = regexp.MustCompile(`^((USAGE|SELECT|PROCESS|SHOW[ _]\w+|REPLICATION (CLIENT|SLAVE)|\w+ MONITOR)(, ?|$))+$`)
-	schedules = regexp.MustCompile(`ALL PRIVILEGES|EVENT`)
-	superuser = regexp.MustCompile(`(ALL PRIVILEGES|SUPER|SET_USER_ID|ALLOW_NONEXISTENT_DEFINER).* ON \*`)
+	grant     = lazy.Regexp("^GRANT (.+?) ON [A-Z ]*(?:\\*|`((?:[^`]|``)+)`)\\.") // the privileges, and a pattern of schemas
+	passesOn  = lazy.Regexp(`^GRANT PROXY|WITH (GRANT|ADMIN) OPTION`)
+	onlyReads = lazy.Regexp(`^((USAGE|SELECT|PROCESS|SHOW[ _]\w+|REPLICATION (CLIENT|SLAVE)|\w+ MONITOR)(, ?|$))+$`)
+	schedules = lazy.Regexp(`ALL PRIVILEGES|EVENT`)
+	superuser = lazy.Regexp(`(ALL PRIVILEGES|SUPER|SET_USER_ID|ALLOW_NONEXISTENT_DEFINER).* ON \*`)
 )
 
 // CheckAdmin implements [engine.Admin].
@@ -36,7 +37,7 @@ func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
 	}
 	warnings, err = c.Reconcile(ctx, nil)
 	grants, failure := c.column(ctx, "SHOW GRANTS")
-	if slices.ContainsFunc(grants, superuser.MatchString) {
+	if slices.ContainsFunc(grants, superuser().MatchString) {
 		warnings = append(warnings, admin+" is a superuser, so dropping a user breaks its views: give Warder an administrator of its own")
 	}
 	return warnings, cmp.Or(err, failure)
@@ -54,14 +55,14 @@ func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string,
 	defer own.Close()
 	grants, err := own.column(ctx, "SHOW GRANTS")
 	for _, line := range grants {
-		excess := passesOn.FindString(line)
-		if found := grant.FindStringSubmatch(line); found != nil && !onlyReads.MatchString(found[1]) {
+		excess := passesOn().FindString(line)
+		if found := grant().FindStringSubmatch(line); found != nil && !onlyReads().MatchString(found[1]) {
 			privileges, schemas := found[1], cmp.Or(strings.ReplaceAll(found[2], "``", "`"), "%")
 			guarded, failure := c.column(ctx, "SELECT 'mysql' LIKE ? OR ? LIKE ?", schemas, c.server.Admin, schemas)
 			err = cmp.Or(err, failure)
 			if slices.Contains(guarded, "1") {
 				excess = fmt.Sprintf("%.100s on the schemas %s", privileges, quote(schemas))
-			} else if schedules.MatchString(privileges) {
+			} else if schedules().MatchString(privileges) {
 				warnings = append(warnings, "a user can create an event that runs after its end: revoke EVENT on "+quote(schemas)+" from the role")
 			}
 		}

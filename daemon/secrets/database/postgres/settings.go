@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"warder/daemon/secrets/database/engine"
+	"warder/internal/lazy"
 )
 
 // setting is what ALTER ROLE sets, for one database or for all.
@@ -73,14 +73,14 @@ func (c *Conn) Reconcile(ctx context.Context, roleOfUser map[string]string) (war
 var (
 	// listSettings are stored as lists of identifiers. Given as one text, such a list would become a single name.
 	listSettings = []string{"search_path", "temp_tablespaces", "local_preload_libraries", "session_preload_libraries"}
-	listElement  = regexp.MustCompile(`"(?:[^"]|"")*"|[^,\s]+`)
+	listElement  = lazy.Regexp(`"(?:[^"]|"")*"|[^,\s]+`)
 )
 
 // literals returns a stored value in the form that SET expects.
 func literals(name, value string) string {
 	elements := []string{value}
 	if slices.Contains(listSettings, name) {
-		elements = listElement.FindAllString(value, -1)
+		elements = listElement().FindAllString(value, -1)
 		for i, element := range elements {
 			if len(element) >= 2 && strings.HasPrefix(element, `"`) {
 				elements[i] = strings.ReplaceAll(element[1:len(element)-1], `""`, `"`)

@@ -10,7 +10,6 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +21,7 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
 	"warder/internal/fixwire"
+	"warder/internal/lazy"
 )
 
 const (
@@ -130,16 +130,16 @@ func (o *opening) readRequest(header http.Header) (err error) {
 }
 
 var (
-	expectedNumber = regexp.MustCompile(`(?i)expect(?:ing|ed)\D{0,20}(\d+)`)
-	aboutNumbers   = regexp.MustCompile(`(?i)seq_?num|sequence`)
+	expectedNumber = lazy.Regexp(`(?i)expect(?:ing|ed)\D{0,20}(\d+)`)
+	aboutNumbers   = lazy.Regexp(`(?i)seq_?num|sequence`)
 )
 
 // nextAttempt returns the number for a second Logon after the exchange has refused one with this text, or 0.
 func nextAttempt(number uint32, text string, hasHungUp bool) uint32 {
-	if !hasHungUp && !aboutNumbers.MatchString(text) {
+	if !hasHungUp && !aboutNumbers().MatchString(text) {
 		return 0
 	}
-	if match := expectedNumber.FindStringSubmatch(text); match != nil && numberOf(match[1]) != 0 {
+	if match := expectedNumber().FindStringSubmatch(text); match != nil && numberOf(match[1]) != 0 {
 		return numberOf(match[1])
 	}
 	return number + numberLeap
