@@ -7,6 +7,8 @@ import (
 	"math"
 	"sync"
 	"time"
+
+	"warder/internal/wait"
 )
 
 // readBatcher gets a read index for several concurrent reads at once. A read that arrives while run is active waits for the next
@@ -227,6 +229,6 @@ func (n *Node) runPeriodicBarriers(ctx context.Context) {
 		limited, cancel := context.WithTimeout(ctx, readTimeout)
 		_ = n.Barrier(limited) // the error needs no handling: Staleness keeps growing until a call succeeds
 		cancel()
-		sleep(ctx, n.cfg.Timing.Fresh)
+		sleep(ctx, wait.UntilTick(n.cfg.Timing.Fresh))
 	}
 }

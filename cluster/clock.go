@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/internal/wait"
+
 	"github.com/hashicorp/raft"
 )
 
@@ -136,7 +138,7 @@ func (n *Node) watchClocks(ctx context.Context) {
 	for ctx.Err() == nil {
 		n.readMemberClocks(ctx)
 		n.logClockChange()
-		next := clockReadInterval
+		next := wait.UntilTick(clockReadInterval)
 		if n.CheckClock() == nil {
 			retry = pollInterval
 		} else {

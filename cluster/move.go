@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/cluster/transport"
+	"warder/internal/wait"
 )
 
 // moveInterval is the time between two requests of a moved node to store its new address.
@@ -23,7 +24,7 @@ func (n *Node) mayMove() bool {
 // storeOwnAddress keeps the node's address in the member list equal to Config.Advertise, if the node may move. It asks all members, because
 // a leader that cannot reach this node has not made itself known.
 func (n *Node) storeOwnAddress(ctx context.Context) {
-	for sleep(ctx, moveInterval) {
+	for sleep(ctx, wait.UntilTick(moveInterval)) {
 		known, ok := n.addressOf(n.id)
 		if !ok || known == n.cfg.Advertise || !n.duplicateCheck.done.Load() || n.stopReason() != nil || !n.mayMove() {
 			continue

@@ -181,15 +181,28 @@ func (n *Node) disconnectFormerLeader(ctx context.Context, former string) {
 	}
 }
 
+// poll calls step after each pollInterval, until ctx ends. An idle node calls it only once a second, or when it has applied an entry.
+func (n *Node) poll(ctx context.Context, step func()) {
+	for sleep(ctx, pollInterval) {
+		applied := n.fsm.lastApplied()
+		step()
+		if !n.eligibility.ineligible.Load() {
+			idle, cancel := context.WithTimeout(ctx, wait.UntilTick(time.Second))
+			_ = n.fsm.awaitApplied(idle, applied+1) // a timeout also ends the pause
+			cancel()
+		}
+	}
+}
+
 // pollState regularly checks what raft does not report: whether this node may take part in elections again, and
 // which members were removed.
 func (n *Node) pollState(ctx context.Context) {
-	for sleep(ctx, pollInterval) {
+	n.poll(ctx, func() {
 		if err := n.restoreEligibility(); err != nil {
 			n.fail(err)
 		}
 		n.disconnectRemoved()
-	}
+	})
 }
 
 // restoreEligibility lets an ineligible node take part in elections again as soon as that is safe, see eligibility.restoreIfCaughtUp.
@@ -209,14 +222,14 @@ func (n *Node) restoreEligibility() error {
 // entry can have 5 MiB.
 func (n *Node) takeSnapshots(ctx context.Context) {
 	sizeAtSnapshot := uint64(0)
-	for sleep(ctx, pollInterval) {
+	n.poll(ctx, func() {
 		if size := n.store.Log.AppendedBytes(); n.isSnapshotDue(size - sizeAtSnapshot) {
 			sizeAtSnapshot = size
 			if err := n.raft.Snapshot().Error(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
 				n.logger.Warn("cannot save a snapshot", "error", err)
 			}
 		}
-	}
+	})
 }
 
 // isSnapshotDue reports whether the log has grown by Timing.SnapshotBytes, and by a quarter of the last snapshot. With only the fixed limit, a

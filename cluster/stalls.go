@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync/atomic"
 	"time"
+
+	"warder/internal/wait"
 )
 
 // Raft keeps a leader for as long as its heartbeats arrive, whether it works or not. So a node that does not work mutes its Raft
@@ -42,11 +44,15 @@ type leaderProgress struct{ term, committed, applied, delivered uint64 }
 func (n *Node) watchStalls(ctx context.Context) {
 	var last leaderProgress
 	var waited time.Duration // a sum of poll intervals, so that the time of a suspended process does not count
-	for sleep(ctx, pollInterval) {
-		n.muteRaftIfStalled()
+	for pause := pollInterval; sleep(ctx, pause); {
+		isWriting := n.muteRaftIfStalled()
 		current := leaderProgress{n.raft.CurrentTerm(), n.raft.CommitIndex(), n.fsm.lastApplied(), n.transport.replication.delivered.Load()}
 		if n.holdsUpEntries() {
-			waited += pollInterval
+			waited += pause
+		}
+		pause = pollInterval
+		if !isWriting && waited == 0 && current == last {
+			pause = wait.UntilTick(n.cfg.Timing.Stall / 6) // a write that begins meanwhile is timed from its beginning
 		}
 		if current != last {
 			last, waited = current, 0
@@ -69,7 +75,7 @@ func (n *Node) holdsUpEntries() bool {
 }
 
 // muteRaftIfStalled stops Raft's messages to other members while a write or the machine hangs, and otherwise resumes them.
-func (n *Node) muteRaftIfStalled() {
+func (n *Node) muteRaftIfStalled() (isWriting bool) {
 	hangingFor := n.store.Log.CurrentWriteDuration()
 	if since := n.fsm.applyingSince.Load(); since != nil {
 		hangingFor = max(hangingFor, time.Since(*since))
@@ -83,6 +89,7 @@ func (n *Node) muteRaftIfStalled() {
 		n.logger.Info("this node sends Raft messages again")
 		n.streams.setMuted(false)
 	}
+	return hangingFor > 0
 }
 
 // awaitLogCommitted waits until a majority has this leader's present log. A transfer of leadership must not begin earlier: after two

@@ -13,7 +13,7 @@ const admitInterval = time.Second
 // closeRefusedConnections closes the connections that TLS.Admit no longer accepts, until the network is closed. A node that has just
 // started does not know the members yet. An intruder who connects in that moment must not keep the connection.
 func (t *tlsNetwork) closeRefusedConnections() {
-	for wait.Sleep(t.ctx, admitInterval) == nil {
+	for wait.Sleep(t.ctx, wait.UntilTick(admitInterval)) == nil {
 		t.closeIf(func(conn *trackedConn) bool { return t.tls.Admit(conn.peer, conn.state.PeerCertificates[0]) != nil })
 	}
 }

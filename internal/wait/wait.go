@@ -11,6 +11,13 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	return For(ctx, time.After(d))
 }
 
+// UntilTick returns the time until the clock shows the next multiple of interval. Loops that pause for it wake the process together.
+// Waking takes more processor time than the work of an idle loop.
+func UntilTick(interval time.Duration) time.Duration {
+	now := time.Now()
+	return interval - now.Sub(now.Truncate(interval))
+}
+
 // Repeat calls step now, after each interval, and after each signal on changes, which may be nil. It returns the first error of step, or
 // nil when ctx ends.
 func Repeat(ctx context.Context, interval time.Duration, changes <-chan struct{}, step func() error) error {

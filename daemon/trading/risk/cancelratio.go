@@ -111,7 +111,7 @@ func (c *cancelCounter) forgetExcept(limits map[limitScope]*Limit) {
 
 // run publishes the counts until ctx ends.
 func (c *cancelCounter) run(ctx context.Context, clock func() time.Time) {
-	for wait.Sleep(ctx, timing.Tick) == nil {
+	for wait.Sleep(ctx, wait.UntilTick(timing.Tick)) == nil {
 		window := ratioWindowAt(clock())
 		c.mu.Lock()
 		maps.DeleteFunc(c.byOwner, func(_ limitScope, own localCounts) bool { return own.window < window })

@@ -107,7 +107,7 @@ func (c *Controls) resumeLocally(ctx context.Context, scope Scope, exitsOnly boo
 
 // replicateLocalHalts makes the local halts apply on all nodes, as soon as this one has a quorum. It returns when ctx ends.
 func (c *Controls) replicateLocalHalts(ctx context.Context) {
-	for wait.Sleep(ctx, timing.Tick) == nil {
+	for wait.Sleep(ctx, wait.UntilTick(timing.Tick)) == nil {
 		_ = c.mergeLocalHalts(ctx) // they stay in force here, and the next tick tries again
 	}
 }

@@ -102,7 +102,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	defer steps.Wait()
 	watches := map[credential.Handle]*watch{}
 	for {
-		if err := wait.Sleep(ctx, timing.SwitchTick); err != nil {
+		if err := wait.Sleep(ctx, wait.UntilTick(timing.SwitchTick)); err != nil {
 			return err
 		}
 		switches, err := k.switches(ctx)
