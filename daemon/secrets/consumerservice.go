@@ -80,7 +80,7 @@ func (s consumerService) ListConsumers(ctx context.Context, _ *warderv1.ListCons
 	secret, caller := AuthorizedCredential(ctx), rpc.CallerOf(ctx)
 	rpc.Release(ctx)
 	status, err := s.consumers.Status(ctx, secret)
-	rotation, _, sourceErr := kvread.Find[*source.Record](ctx, s.sources.store.DB, secret.SourceKey())
+	rotation, _, sourceErr := kvread.Find[*source.Record](ctx, s.sources.store.DB, source.Key(secret))
 	latest, versionErr := s.consumers.Versions.Active(ctx, secret)
 	if err := cmp.Or(err, sourceErr, versionErr); err != nil {
 		return nil, err

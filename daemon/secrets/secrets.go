@@ -48,7 +48,7 @@ func Open(n *feature.Node, custody signingkey.HSMProvider) (Stores, error) {
 	if err != nil {
 		return Stores{}, fmt.Errorf("the built-in profiles of exchanges: %w", err)
 	}
-	return Stores{credential.New(n.DB, builtin), signingkey.NewKeys(n.DB, custody, n.Clock)}, nil
+	return Stores{credential.New(n.DB, builtin, source.Manager{}), signingkey.NewKeys(n.DB, custody, n.Clock)}, nil
 }
 
 // New returns the features that serve and rotate the secrets in stores.

@@ -31,7 +31,7 @@ func TestUpgradeMovesARotationsValuesIntoTheKeystore(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		builtin, err := catalog.Builtin()
 		check(nil, err)
-		ctx, credentials := t.Context(), credential.New(db, builtin)
+		ctx, credentials := t.Context(), credential.New(db, builtin, source.Manager{})
 		store := &source.Store{DB: db, Clock: time.Now, Leads: func() bool { return true }}
 		h, _ := credential.ParseHandle("shop/app")
 		check(credentials.Create(ctx, h, credential.Static, credential.Values{"password": keystore.NewSecret([]byte("pw-active"))}, time.Now()))
@@ -41,14 +41,14 @@ func TestUpgradeMovesARotationsValuesIntoTheKeystore(t *testing.T) {
 		old := source.Record{Secret: h, Fields: []string{"password"}, FormerPassword: "pw-former", Password: "pw-new", State: machine.State{
 			Step: machine.Creating, Active: value("pw-active"), Other: value("pw-new"), Leftovers: []machine.Value{value("pw-left")},
 		}}
-		check(nil, db.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, h.SourceKey(), old) }))
+		check(nil, db.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, source.Key(h), old) }))
 		expectInRecord := func(want int) {
 			t.Helper()
 			leading, cancel := context.WithTimeout(ctx, 2500*time.Millisecond)
 			defer cancel()
 			check(nil, store.Run(leading))
 			check(nil, db.View(ctx, func(tx *kv.Tx) error {
-				stored, _, err := tx.Get(h.SourceKey())
+				stored, _, err := tx.Get(source.Key(h))
 				if strings.Count(string(stored), "pw-") != want {
 					t.Errorf("want %d passwords in %s", want, stored)
 				}
@@ -67,7 +67,7 @@ func TestUpgradeMovesARotationsValuesIntoTheKeystore(t *testing.T) {
 		expectInRecord(0)
 
 		check(credentials.Delete(ctx, h, credential.Deletion{}, time.Now()))
-		_, err = kvread.View(ctx, db, func(tx *kv.Tx) (keystore.Entry, error) { return keystore.Get(tx, h.RotationRef()) })
+		_, err = kvread.View(ctx, db, func(tx *kv.Tx) (keystore.Entry, error) { return keystore.Get(tx, source.ValuesRef(h)) })
 		if !errors.Is(err, keystore.ErrNotFound) {
 			t.Errorf("the values outlast their secret: %v", err)
 		}

@@ -27,7 +27,7 @@ func (s *Store) Destroy(ctx context.Context, h Handle, which Selector, now time.
 		}
 		v, err := history.Find(which)
 		if err == nil && v.State == keystore.Active {
-			err = checkSourceFields(tx, h, nil, nil)
+			err = s.checkSourceFields(tx, h, nil, nil)
 		}
 		if err == nil {
 			err = history.destroyCopies(tx, v.Version)
@@ -61,7 +61,7 @@ type Deletion struct {
 func (s *Store) Delete(ctx context.Context, h Handle, how Deletion, now time.Time) (until time.Time, err error) {
 	for isDone := false; !isDone && err == nil; { // large retired versions need several transactions
 		err = s.db.Update(ctx, func(tx *kv.Tx) (err error) {
-			until, isDone, err = deleteIn(tx, h, how, now)
+			until, isDone, err = s.deleteIn(tx, h, how, now)
 			return err
 		})
 	}
@@ -69,7 +69,7 @@ func (s *Store) Delete(ctx context.Context, h Handle, how Deletion, now time.Tim
 	return until, h.wrapError(err)
 }
 
-func deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time, isDone bool, err error) {
+func (s *Store) deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time, isDone bool, err error) {
 	_, err = getUnchanged(tx, h, how.IfRevision)
 	if isMissing := errors.Is(err, keystore.ErrNotFound); how.IsFinal && (err == nil || isMissing) {
 		if count, err := destroyKept(tx, h); err != nil || isMissing && count > 0 {
@@ -106,8 +106,10 @@ func deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time
 		return until, false, err
 	}
 	tx.Delete(endedSessionKey(h))
-	if err := DeleteSource(tx, h); err != nil {
-		return until, false, err
+	for _, manager := range s.managers {
+		if err := manager.Delete(tx, h); err != nil {
+			return until, false, err
+		}
 	}
 	return until, true, endTokensAndLeases(tx, h, now)
 }

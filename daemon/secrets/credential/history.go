@@ -191,7 +191,7 @@ func (s *Store) Restore(ctx context.Context, h Handle, which Selector, change Ch
 		if !history.Exists() {
 			entry = source.emptyEntry(h)
 		}
-		entry, err = source.addTo(tx, h, entry, change, now)
+		entry, err = s.addCopy(tx, source, h, entry, change, now)
 		if err != nil || change.AfterRestore == nil {
 			return entry, err
 		}
@@ -203,8 +203,8 @@ func (s *Store) Restore(ctx context.Context, h Handle, which Selector, change Ch
 	return restored, source.Version, err
 }
 
-// addTo copies the version's value and expiry date into a new version of an entry.
-func (v PastVersion) addTo(tx *kv.Tx, h Handle, entry keystore.Entry, change Change, now time.Time) (keystore.Entry, error) {
+// addCopy copies a version's value and expiry date into a new version of an entry.
+func (s *Store) addCopy(tx *kv.Tx, v PastVersion, h Handle, entry keystore.Entry, change Change, now time.Time) (keystore.Entry, error) {
 	material, stored, err := v.material(tx, h)
 	if err != nil {
 		return entry, err
@@ -212,7 +212,7 @@ func (v PastVersion) addTo(tx *kv.Tx, h Handle, entry keystore.Entry, change Cha
 	defer material.Wipe()
 	values, err := decode(material)
 	if err == nil {
-		err = checkSourceFields(tx, h, nil, values)
+		err = s.checkSourceFields(tx, h, nil, values)
 	}
 	if err != nil {
 		return entry, err

@@ -3,7 +3,6 @@ package credential
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -11,13 +10,17 @@ import (
 	"warder/daemon/core/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 // This file has the versions of a secret that package source rotates.
 
-// SourcePrefix is the prefix of the records of sources. Each is deleted with its secret.
-const SourcePrefix = "secret-source"
+// Manager is a package that sets some fields of secrets, and keeps its own records about them.
+type Manager interface {
+	// Fields returns the names of a secret's fields that only the manager may change.
+	Fields(*kv.Tx, Handle) ([]string, error)
+	// Delete deletes the manager's records of a secret, which may have none.
+	Delete(*kv.Tx, Handle) error
+}
 
 var (
 	errSourceField = problem.Public(problem.IllegalState, "only a rotation can change a field that the secret's source sets",
@@ -26,40 +29,28 @@ var (
 		problem.Hint("see warder rotation status"))
 )
 
-// SourceKey returns the key of the record of the secret's source.
-func (h Handle) SourceKey() kv.Key { return kv.K(SourcePrefix, h.Namespace.String(), h.Name.String()) }
-
-// RotationRef names the keystore's entry with the values that a running rotation needs besides the active one.
-func (h Handle) RotationRef() keystore.Ref {
-	return keystore.Ref{Kind: "rotation-values", Namespace: h.Namespace.String(), Name: h.Name.String()}
-}
-
-// DeleteSource deletes the record of a secret's source, and destroys the values of its rotation. Both may be missing.
-func DeleteSource(tx *kv.Tx, h Handle) error {
-	tx.Delete(h.SourceKey())
-	if err := keystore.Delete(tx, h.RotationRef()); !errors.Is(err, keystore.ErrNotFound) {
-		return err
-	}
-	return nil
-}
-
 // checkSourceFields returns an error unless the next version keeps the fields that a source sets. A caller must not even give their
 // present values, because that would let a writer test guesses.
-func checkSourceFields(tx *kv.Tx, h Handle, given, next Values) error {
-	var source struct {
-		Fields []string `json:"fields"`
+func (s *Store) checkSourceFields(tx *kv.Tx, h Handle, given, next Values) error {
+	var managed []string
+	for _, manager := range s.managers {
+		fields, err := manager.Fields(tx, h)
+		if err != nil {
+			return err
+		}
+		managed = append(managed, fields...)
 	}
-	if found, err := kvjson.Find(tx, h.SourceKey(), &source); !found {
-		return err
+	if len(managed) == 0 {
+		return nil
 	}
 	active, version, err := ActiveValues(tx, h)
 	defer active.Wipe()
 	if err != nil || isUnconfirmed(version) {
 		return cmp.Or(err, errUnconfirmed)
 	}
-	for _, name := range source.Fields {
+	for _, name := range managed {
 		if _, isGiven := given[name]; isGiven || next == nil || !bytes.Equal(next[name].Reveal(), active[name].Reveal()) {
-			return fmt.Errorf("%w: %s", errSourceField, strings.Join(source.Fields, ", "))
+			return fmt.Errorf("%w: %s", errSourceField, strings.Join(managed, ", "))
 		}
 	}
 	return nil
@@ -151,7 +142,7 @@ func SetUnconfirmed(tx *kv.Tx, h Handle, to bool) error {
 	return noteOwnChange(tx, entry)
 }
 
-// isUnconfirmed runs for each read, so it does not decode the JSON. Within a string, the quotes would be escaped.
 func isUnconfirmed(v keystore.Version) bool {
-	return bytes.Contains(v.Info, []byte(`"unconfirmed":true`))
+	info, _ := versionInfoOf(v) // damaged metadata does not withhold the value
+	return info.IsUnconfirmed
 }

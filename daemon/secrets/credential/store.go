@@ -29,15 +29,16 @@ type Store struct {
 	profiles *profile.Store
 	index    index
 	kept     keptIndex
+	managers []Manager
 
 	mu    sync.RWMutex
 	cache map[Handle]signer // guarded by mu
 }
 
 // New returns a store for the credentials in db. Call [Store.Run] to keep its cache up to date.
-func New(db *kv.DB, builtin *catalog.Registry) *Store {
+func New(db *kv.DB, builtin *catalog.Registry, managers ...Manager) *Store {
 	return &Store{
-		db: db, profiles: profile.New(db, builtin), cache: map[Handle]signer{},
+		db: db, managers: managers, profiles: profile.New(db, builtin), cache: map[Handle]signer{},
 		index: index{records: db.Follow(keystore.Prefix(Kind)), seed: maphash.MakeSeed()},
 		kept:  keptIndex{records: db.Follow(keystore.Prefix(keptKind))},
 	}
@@ -154,7 +155,7 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		if err := checkSameVaultPath(tx, h, change, kept, all); err != nil {
 			return keystore.Entry{}, err
 		}
-		if err := checkSourceFields(tx, h, values, all); err != nil {
+		if err := s.checkSourceFields(tx, h, values, all); err != nil {
 			return keystore.Entry{}, err
 		}
 		if change.KeepsDestination {

@@ -25,7 +25,7 @@ const (
 
 // Run advances the rotations while this node leads, until ctx ends. Each database has a goroutine, so one that is down delays no other.
 func (s *Store) Run(ctx context.Context) error {
-	changes, records := s.DB.Follow(kv.K(credential.SourcePrefix)), map[kv.Target]*Record{}
+	changes, records := s.DB.Follow(kv.K(prefix)), map[kv.Target]*Record{}
 	defer changes.Close()
 	index := func(_ *kv.Tx, change kv.Change) (err error) {
 		delete(records, change.Target)

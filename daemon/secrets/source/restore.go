@@ -19,7 +19,7 @@ import (
 // NoteRestore makes the values of a restored state unconfirmed. Later rotations may have revoked them.
 func NoteRestore(ctx context.Context, db *kv.DB, now time.Time) error {
 	const perBatch = 4 // a secret's entry can be large
-	all, err := kvread.List[Record](ctx, db, kv.K(credential.SourcePrefix))
+	all, err := kvread.List[Record](ctx, db, kv.K(prefix))
 	return errors.Join(err, kvwrite.Each(ctx, db, all, perBatch, func(tx *kv.Tx, r Record) error {
 		if err := r.loadValues(tx); err != nil {
 			return err
@@ -40,7 +40,7 @@ func (r *Record) storeUnconfirmed(tx *kv.Tx, now time.Time, unknown ...machine.V
 
 // RestoreWarnings returns what an operator must know about a restored state.
 func RestoreWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
-	all, err := kvread.List[Record](ctx, db, kv.K(credential.SourcePrefix))
+	all, err := kvread.List[Record](ctx, db, kv.K(prefix))
 	if len(all) == 0 {
 		return nil, err
 	}
@@ -50,8 +50,8 @@ func RestoreWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
 
 // FindRevocations reports the sources and schedules that a restore would bring back, change or lose.
 func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
-	before, beforeErr := kvjson.List[*Record](earlier, kv.K(credential.SourcePrefix))
-	after, err := kvjson.List[*Record](later, kv.K(credential.SourcePrefix))
+	before, beforeErr := kvjson.List[*Record](earlier, kv.K(prefix))
+	after, err := kvjson.List[*Record](later, kv.K(prefix))
 	for _, r := range before {
 		if since, _, _ := Find(later, r.Secret); since.Secret != r.Secret || !reflect.DeepEqual(since.Settings, r.Settings) {
 			report(fmt.Sprint(r), "was changed or removed")

@@ -101,13 +101,13 @@ type Store struct {
 
 // Find returns a secret's source. It may lack the values.
 func Find(tx *kv.Tx, h credential.Handle) (r Record, found bool, err error) {
-	found, err = kvjson.Find(tx, h.SourceKey(), &r)
+	found, err = kvjson.Find(tx, Key(h), &r)
 	return r, found, err
 }
 
 // Load returns a secret's source with its values. After an error, the record has what could be read.
 func Load(tx *kv.Tx, h credential.Handle) (*Record, error) {
-	r, err := kvread.Require[Record](tx, h.SourceKey(), fmt.Errorf("%w: %s", errNoSource, h))
+	r, err := kvread.Require[Record](tx, Key(h), fmt.Errorf("%w: %s", errNoSource, h))
 	if err == nil {
 		err = r.loadValues(tx)
 	}
@@ -121,7 +121,7 @@ func (s *Store) Get(ctx context.Context, h credential.Handle) (*Record, error) {
 
 // List returns the sources of all namespaces, sorted by their secrets. They may lack the values.
 func (s *Store) List(ctx context.Context) ([]*Record, error) {
-	all, err := kvread.List[*Record](ctx, s.DB, kv.K(credential.SourcePrefix))
+	all, err := kvread.List[*Record](ctx, s.DB, kv.K(prefix))
 	slices.SortFunc(all, func(a, b *Record) int { return strings.Compare(a.Secret.String(), b.Secret.String()) })
 	return all, err
 }
@@ -210,14 +210,14 @@ func (s *Store) Delete(ctx context.Context, h credential.Handle) (r *Record, err
 		if r.IsUnconfirmed {
 			return fmt.Errorf("%w: programs would get a value from a backup; first run warder rotation confirm or start", errState)
 		}
-		return errors.Join(credential.DeleteSource(tx, h), credential.ReleaseHeld(tx, h, false, s.Clock()))
+		return errors.Join(deleteRecord(tx, h), credential.ReleaseHeld(tx, h, false, s.Clock()))
 	})
 	return r, err
 }
 
 // CheckUnused returns an error if a database role is a source.
 func CheckUnused(tx *kv.Tx, role database.ID) error {
-	all, err := kvjson.List[*Record](tx, kv.K(credential.SourcePrefix, role.Namespace.String()))
+	all, err := kvjson.List[*Record](tx, kv.K(prefix, role.Namespace.String()))
 	if at := slices.IndexFunc(all, func(r *Record) bool { return r.role() == role }); at >= 0 {
 		return fmt.Errorf("%w: the role is a source; first run warder rotation source %s --off", database.ErrInUse, all[at].Secret)
 	}

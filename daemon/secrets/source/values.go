@@ -2,6 +2,7 @@ package source
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,7 +20,38 @@ import (
 // A stored record has no secret. The active value is in the secret's active version, and the others are in an entry of the keystore
 // that lasts as long as the rotation. Only release 0.6.0 needs them in the record.
 
-// inactiveValues is the material of that entry, in JSON.
+const prefix = "secret-source"
+
+// Key returns the key of a secret's [Record].
+func Key(h credential.Handle) kv.Key { return kv.K(prefix, h.Namespace.String(), h.Name.String()) }
+
+// ValuesRef names the keystore's entry with the values that a running rotation needs besides the active one.
+func ValuesRef(h credential.Handle) keystore.Ref {
+	return keystore.Ref{Kind: "rotation-values", Namespace: h.Namespace.String(), Name: h.Name.String()}
+}
+
+// Manager implements [credential.Manager].
+type Manager struct{}
+
+// Fields returns the fields that a secret's source sets.
+func (Manager) Fields(tx *kv.Tx, h credential.Handle) ([]string, error) {
+	r, _, err := Find(tx, h)
+	return r.Fields, err
+}
+
+// Delete deletes a secret's source.
+func (Manager) Delete(tx *kv.Tx, h credential.Handle) error { return deleteRecord(tx, h) }
+
+// deleteRecord also destroys the values of a rotation. Both may be missing.
+func deleteRecord(tx *kv.Tx, h credential.Handle) error {
+	tx.Delete(Key(h))
+	if err := keystore.Delete(tx, ValuesRef(h)); !errors.Is(err, keystore.ErrNotFound) {
+		return err
+	}
+	return nil
+}
+
+// inactiveValues is the material at [ValuesRef], in JSON.
 type inactiveValues struct {
 	Generated string          `json:"generated,omitempty"`
 	Other     machine.Value   `json:"other,omitzero"`
@@ -42,14 +74,14 @@ func (r *Record) loadValues(tx *kv.Tx) error {
 	if err != nil || !r.IsRunning() {
 		return err
 	}
-	material, _, err := keystore.Material(tx, r.Secret.RotationRef(), 0)
+	material, _, err := keystore.Material(tx, ValuesRef(r.Secret), 0)
 	if err != nil {
 		return err
 	}
 	defer material.Wipe()
 	var inactive inactiveValues
 	if json.Unmarshal(material.Reveal(), &inactive) != nil { // its error could quote a value
-		return fmt.Errorf("%w: %s", keystore.ErrDamaged, r.Secret.RotationRef())
+		return fmt.Errorf("%w: %s", keystore.ErrDamaged, ValuesRef(r.Secret))
 	}
 	r.Password, r.Other, r.Leftovers = inactive.Generated, inactive.Other, inactive.Leftovers
 	return nil
@@ -63,21 +95,21 @@ func (r *Record) store(tx *kv.Tx, now time.Time) (err error) {
 		return err
 	}
 	if !stored.UsesKeystore {
-		return kvjson.Put(tx, r.Secret.SourceKey(), stored)
+		return kvjson.Put(tx, Key(r.Secret), stored)
 	}
-	if err := credential.DeleteSource(tx, r.Secret); err != nil {
+	if err := deleteRecord(tx, r.Secret); err != nil {
 		return err
 	}
 	if r.IsRunning() {
 		encoded, _ := json.Marshal(inactiveValues{r.Password, r.Other, r.Leftovers}) // Create refuses an empty result
 		defer clear(encoded)
-		if _, err := keystore.Create(tx, r.Secret.RotationRef(), nil, keystore.NewSecret(encoded), nil, now); err != nil {
+		if _, err := keystore.Create(tx, ValuesRef(r.Secret), nil, keystore.NewSecret(encoded), nil, now); err != nil {
 			return err
 		}
 	}
 	stored.Active.Fields, stored.Other, stored.Leftovers = nil, machine.Value{}, nil
 	stored.Password, stored.FormerPassword = "", ""
-	return kvjson.Put(tx, r.Secret.SourceKey(), stored)
+	return kvjson.Put(tx, Key(r.Secret), stored)
 }
 
 // Copies describes the replaced values that outlast the destruction of their versions.
