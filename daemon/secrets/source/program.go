@@ -47,7 +47,8 @@ func (s *Store) Claim(ctx context.Context, h credential.Handle, limit time.Durat
 		case r.Claimed == r.Attempt:
 			r.Apply(machine.Result{Failure: "an agent has taken the step, and has reported no result"}, now)
 		default:
-			r.Claimed, r.DueAt = r.Attempt, now.Add(limit+reportTime)
+			r.Claimed = r.Attempt
+			r.Claim(now.Add(limit + reportTime))
 			claim = &Claim{Attempt: r.attempt(), Source: r}
 			claim.Active, _, err = credential.ActiveValues(tx, h)
 		}

@@ -67,7 +67,7 @@ func (r *Record) updateVersions(tx *kv.Tx, before machine.State, now time.Time) 
 	case !maps.Equal(before.Active.Fields, r.Active.Fields):
 		number, err := credential.ReplaceFields(tx, r.Secret, r.Fields, r.Active.Fields, now)
 		if before.Step == machine.Testing {
-			r.Active.Version, r.Active.Stored = number, now
+			r.Publish(number, now)
 		}
 		if !before.Active.IsManaged {
 			r.First = number
@@ -150,11 +150,13 @@ func (s *Store) Finish(ctx context.Context, h credential.Handle) (*Record, error
 func (s *Store) Cancel(ctx context.Context, h credential.Handle) (*Record, error) {
 	return s.update(ctx, h, func(tx *kv.Tx, r *Record, now time.Time) error {
 		isHeld, err := credential.HasHeld(tx, h)
-		r.CanReturn, r.IsQueued, r.Urgency = r.CanReturn && isHeld, false, Urgency{}
+		if !isHeld {
+			r.LoseOther()
+		}
+		r.IsQueued, r.Urgency = false, Urgency{}
 		isPossible := r.IsRunning() && r.Cancel(now)
-		if r.Step == machine.Creating && !r.isDatabase() && r.Claimed == 0 { // nothing was created, and no agent may ever come
-			r.Other = machine.Value{}
-			r.Apply(machine.Result{}, now)
+		if !r.isDatabase() && r.Claimed == 0 { // nothing was created, and no agent may ever come
+			r.SkipCreation(now)
 		}
 		why := "there is no old value to return to; warder rotation start makes a new one"
 		if r.Former != "" {

@@ -186,7 +186,8 @@ func (r *Record) adopt(tx *kv.Tx) error {
 			fields[name] = string(value.Reveal())
 		}
 	}
-	r.Active, r.First = machine.Value{Fields: fields, IsManaged: !r.isDatabase(), Stored: active.Created}, active.Number
+	r.Adopt(machine.Value{Fields: fields, IsManaged: !r.isDatabase(), Stored: active.Created})
+	r.First = active.Number
 	if r.isDatabase() {
 		r.Former = fields[usernameField]
 		_, err = database.RoleIn(tx, r.Secret.Namespace, r.Settings.Role)

@@ -6,6 +6,7 @@ import (
 
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/source/machine"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -43,7 +44,8 @@ func (s *Store) Undelete(tx *kv.Tx, h credential.Handle, kept *Kept) error {
 	if err := r.adopt(tx); err != nil {
 		return err
 	}
-	r.Former, r.Active.Stored, r.Active.IsManaged = kept.Former, kept.Stored, kept.IsManaged
+	r.Former = kept.Former
+	r.Adopt(machine.Value{Fields: r.Active.Fields, IsManaged: kept.IsManaged, Stored: kept.Stored})
 	if kept.IsUnconfirmed {
 		return r.storeUnconfirmed(tx, now)
 	}

@@ -65,12 +65,13 @@ func (r *Record) loadValues(tx *kv.Tx) error {
 	}
 	active, _, err := credential.ActiveValues(tx, r.Secret)
 	defer active.Wipe()
-	r.Active.Fields = map[string]string{}
+	fields := map[string]string{}
 	for name, value := range active {
 		if slices.Contains(r.Fields, name) && value.Len() > 0 {
-			r.Active.Fields[name] = string(value.Reveal())
+			fields[name] = string(value.Reveal())
 		}
 	}
+	r.State = r.WithValues(fields, machine.Value{}, nil)
 	if err != nil || !r.IsRunning() {
 		return err
 	}
@@ -83,7 +84,7 @@ func (r *Record) loadValues(tx *kv.Tx) error {
 	if json.Unmarshal(material.Reveal(), &inactive) != nil { // its error could quote a value
 		return fmt.Errorf("%w: %s", keystore.ErrDamaged, ValuesRef(r.Secret))
 	}
-	r.Password, r.Other, r.Leftovers = inactive.Generated, inactive.Other, inactive.Leftovers
+	r.Password, r.State = inactive.Generated, r.WithValues(fields, inactive.Other, inactive.Leftovers)
 	return nil
 }
 
@@ -107,7 +108,7 @@ func (r *Record) store(tx *kv.Tx, now time.Time) (err error) {
 			return err
 		}
 	}
-	stored.Active.Fields, stored.Other, stored.Leftovers = nil, machine.Value{}, nil
+	stored.State = r.WithValues(nil, machine.Value{}, nil)
 	stored.Password, stored.FormerPassword = "", ""
 	return kvjson.Put(tx, Key(r.Secret), stored)
 }

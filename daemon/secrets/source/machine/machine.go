@@ -63,7 +63,7 @@ type Value struct {
 	Stored  time.Time `json:"stored,omitzero"`
 }
 
-// State is the state of one secret.
+// State is the state of one secret. Its fields are exported for storage and display: only its methods, the events, change them.
 type State struct {
 	Step   Step  `json:"step,omitempty"`
 	Active Value `json:"active"`
@@ -119,6 +119,34 @@ func (s *State) CanStart() bool {
 
 func (s *State) isPastWaiting() bool {
 	return s.Step == Retesting || s.Step == Revoking || s.Step == VerifyingRevoked || s.Step == VerifyingActive
+}
+
+// Adopt takes the value that a secret has when it gets its source.
+func (s *State) Adopt(active Value) { *s = State{Active: active} }
+
+// Publish notes the version that has given a new active value to programs.
+func (s *State) Publish(version uint32, now time.Time) {
+	s.Active.Version, s.Active.Stored = version, now
+}
+
+// Claim leaves the present attempt to an agent until a time.
+func (s *State) Claim(until time.Time) { s.DueAt = until }
+
+// LoseOther notes that the other value's version is destroyed, so that it must not become active again.
+func (s *State) LoseOther() { s.CanReturn = false }
+
+// SkipCreation ends a cancelled rotation for which the source was never asked to create anything.
+func (s *State) SkipCreation(now time.Time) {
+	if s.Step == Creating && s.Outcome == Cancelled {
+		s.end(now)
+	}
+}
+
+// WithValues returns the state with other values, because they are stored apart from it.
+func (s *State) WithValues(active map[string]string, other Value, leftovers []Value) State {
+	with := *s
+	with.Active.Fields, with.Other, with.Leftovers = active, other, leftovers
+	return with
 }
 
 // Start begins a rotation. fields is nil if only the source can tell the new value.
