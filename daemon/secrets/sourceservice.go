@@ -37,7 +37,7 @@ func newSourceService(s sourceService) *rpc.Service {
 			Judge: access.Replacing(sourceSettings, judge), JudgedFields: fields,
 		}
 	}
-	put := change(rotationConfigure, access.Always(setsSource), 8)
+	put := change(rotationConfigure, access.Always(setsSource), 9)
 	put.Resolve, put.Asks = newSourceTarget, access.Asks{access.MayNeedElsewhere: {databaseWrite}}
 	return rpc.NewService[warderv1connect.SourceServiceHandler](warderv1connect.NewSourceServiceHandler, s, rpc.Rows{
 		"PutSource":         put,

@@ -219,13 +219,16 @@ type SourceSettings struct {
 	// A database role in the secret's namespace. If it is empty, "warder agent rotate" runs the steps.
 	DatabaseRole string `protobuf:"bytes,1,opt,name=database_role,json=databaseRole,proto3" json:"database_role,omitempty"`
 	// The fields that a rotation sets. A database always sets username and password. The default for a program is password.
+	// For a database, NAME=PART sets the field NAME to a part of the login, as in DB_USER=username.
 	Fields []string `protobuf:"bytes,2,rep,name=fields,proto3" json:"fields,omitempty"`
 	// The age at which the active value is replaced. Absent means no schedule.
 	Every *durationpb.Duration `protobuf:"bytes,3,opt,name=every,proto3" json:"every,omitempty"`
 	// How long both values work at least, unless revoke_after is shorter. The default is five minutes.
 	Overlap *durationpb.Duration `protobuf:"bytes,4,opt,name=overlap,proto3" json:"overlap,omitempty"`
 	// How long after the new value's activation the old one is revoked, even if it is in use. Absent means never.
-	RevokeAfter   *durationpb.Duration `protobuf:"bytes,5,opt,name=revoke_after,json=revokeAfter,proto3" json:"revoke_after,omitempty"`
+	RevokeAfter *durationpb.Duration `protobuf:"bytes,5,opt,name=revoke_after,json=revokeAfter,proto3" json:"revoke_after,omitempty"`
+	// Parameters that each rotation sets in a database's URLs, such as "sslmode=verify-full". They are not secret.
+	UrlParameters string `protobuf:"bytes,6,opt,name=url_parameters,json=urlParameters,proto3" json:"url_parameters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -295,6 +298,13 @@ func (x *SourceSettings) GetRevokeAfter() *durationpb.Duration {
 	return nil
 }
 
+func (x *SourceSettings) GetUrlParameters() string {
+	if x != nil {
+		return x.UrlParameters
+	}
+	return ""
+}
+
 type Source struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -314,7 +324,9 @@ type Source struct {
 	// What a person should do. It is empty unless the rotation has failed or is stuck.
 	Remedy string `protobuf:"bytes,10,opt,name=remedy,proto3" json:"remedy,omitempty"`
 	// The database login that the secret had before its source. Warder does not end it.
-	FormerLogin   string `protobuf:"bytes,11,opt,name=former_login,json=formerLogin,proto3" json:"former_login,omitempty"`
+	FormerLogin string `protobuf:"bytes,11,opt,name=former_login,json=formerLogin,proto3" json:"former_login,omitempty"`
+	// What the last rotation could not test, and the sessions that former_login had then.
+	Warnings      []string `protobuf:"bytes,12,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -424,6 +436,13 @@ func (x *Source) GetFormerLogin() string {
 		return x.FormerLogin
 	}
 	return ""
+}
+
+func (x *Source) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type PutSourceRequest struct {
@@ -1559,13 +1578,14 @@ var File_warder_v1_source_proto protoreflect.FileDescriptor
 
 const file_warder_v1_source_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/source.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\"\xff\x02\n" +
+	"\x16warder/v1/source.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\"\xc9\x03\n" +
 	"\x0eSourceSettings\x12I\n" +
-	"\rdatabase_role\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\fdatabaseRole\x12D\n" +
-	"\x06fields\x18\x02 \x03(\tB,\xbaH)\x92\x01&\x10\b\"\"r \x18?2\x1c^[A-Za-z0-9][A-Za-z0-9._-]*$R\x06fields\x12C\n" +
+	"\rdatabase_role\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\fdatabaseRole\x12P\n" +
+	"\x06fields\x18\x02 \x03(\tB8\xbaH5\x92\x012\x10\b\".r,\x18Z2(^[A-Za-z0-9][A-Za-z0-9._-]{0,62}(=\\w+)?$R\x06fields\x12C\n" +
 	"\x05every\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x12\xbaH\x0f\xaa\x01\f\"\x06\b\x80\xe4\xe4\x96\x012\x02\b<R\x05every\x12F\n" +
 	"\aoverlap\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\aoverlap\x12O\n" +
-	"\frevoke_after\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\vrevokeAfter\"\xb2\x03\n" +
+	"\frevoke_after\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\vrevokeAfter\x12<\n" +
+	"\x0eurl_parameters\x18\x06 \x01(\tB\x15\xbaH\x12\xd8\x01\x01r\r\x18\x80\b2\b^[!-~]+$R\rurlParameters\"\xce\x03\n" +
 	"\x06Source\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x125\n" +
@@ -1578,7 +1598,8 @@ const file_warder_v1_source_proto_rawDesc = "" +
 	"\twaits_for\x18\t \x03(\tR\bwaitsFor\x12\x16\n" +
 	"\x06remedy\x18\n" +
 	" \x01(\tR\x06remedy\x12!\n" +
-	"\fformer_login\x18\v \x01(\tR\vformerLogin\"\xc9\x01\n" +
+	"\fformer_login\x18\v \x01(\tR\vformerLogin\x12\x1a\n" +
+	"\bwarnings\x18\f \x03(\tR\bwarnings\"\xc9\x01\n" +
 	"\x10PutSourceRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +
