@@ -39,7 +39,7 @@ func checkNoSettingStopsARevocation(t *testing.T, server *programs.Postgres) {
 		Address: server.Address, Standbys: []string{secondName}, DBName: "postgres", SpareDBName: "postgres", Admin: "warder", TLS: engine.NoTLS,
 	}
 	revoke := func() error {
-		conn, err := postgres.Connect(t.Context(), settings, network, testnode.CanarySecret)
+		conn, err := postgres.Engine{}.Connect(t.Context(), settings, network, testnode.CanarySecret)
 		if err != nil {
 			return err
 		}

@@ -147,7 +147,7 @@ func (s databaseService) CreateDatabaseUser(ctx context.Context, request *warder
 	if err != nil {
 		return nil, err
 	}
-	host, port, err := login.Engine.ParseAddress(login.Addresses[0])
+	host, port, err := engine.ParseAddress(login.Addresses[0], "")
 	return &warderv1.CreateDatabaseUserResponse{
 		User: name, Password: login.Password, Host: host, Port: uint32(port), Dbname: login.DBName, Lease: fromDatabaseLease(login.Lease),
 		Engine: databaseEngines.Wire(login.Engine),

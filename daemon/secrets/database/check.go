@@ -10,7 +10,6 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvwrite"
 	"warder/daemon/secrets/database/engine"
-	"warder/daemon/secrets/database/postgres"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -48,15 +47,15 @@ func (s *Store) Follow(ctx context.Context) error {
 }
 
 // adopt stores the address and the history of the server that conn has reached.
-func (s *Store) adopt(ctx context.Context, conn *postgres.Conn, d Database) (Database, error) {
-	if d.History != (postgres.History{}) { // the server may lack the last changes, and so have users again that were ended
+func (s *Store) adopt(ctx context.Context, conn engine.Conn, d Database) (Database, error) {
+	if d.History != (engine.History{}) { // the server may lack the last changes, and so have users again that were ended
 		if _, err := s.compareUsers(ctx, conn, d, 0); err != nil {
 			return d, err
 		}
 	}
 	server := conn.Server()
 	stored, err := s.change(ctx, d, func(d *Database) {
-		d.History = conn.History
+		d.History = conn.History()
 		if d.Address != server.Address {
 			d.Address, d.Standbys, d.FailedOver, d.Failure, d.Rivals = server.Address, server.Standbys, s.cfg.Clock(), "", nil
 		}
@@ -99,11 +98,9 @@ func (s *Store) checkDatabase(ctx context.Context, conn engine.Conn, d Database)
 	if err != nil {
 		return nil, nil, err
 	}
-	if pg, ok := conn.(*postgres.Conn); ok {
-		for _, rival := range pg.Rivals(ctx) {
-			rivals = append(rivals, rival.Server().Address)
-			s.lockEndedUsers(ctx, rival)
-		}
+	for _, rival := range conn.Rivals(ctx) {
+		rivals = append(rivals, rival.Server().Address)
+		s.lockEndedUsers(ctx, rival)
 	}
 	lacking, err = conn.Reconcile(ctx, roleOfUser)
 	return rivals, lacking, serverError(ErrUnavailable, err)

@@ -18,7 +18,6 @@ import (
 	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/database/engine"
-	"warder/daemon/secrets/database/postgres"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -40,8 +39,8 @@ type Database struct {
 
 // Upkeep is what Warder notes about a server. It is stored only with the feature [version.Release040].
 type Upkeep struct {
-	History    postgres.History `json:"history,omitzero"`
-	FailedOver time.Time        `json:"failed_over,omitzero"`
+	History    engine.History `json:"history,omitzero"`
+	FailedOver time.Time      `json:"failed_over,omitzero"`
 	// FormerPasswords are the last ones that a rotation has replaced. A standby may not have got the rotation before its promotion.
 	FormerPasswords []string `json:"former_passwords,omitempty"`
 	// Rivals are the standbys that accept writes too, and Lacking describes the settings that users cannot get. [Store.Check] finds both.
@@ -65,6 +64,8 @@ func putDatabase(tx *kv.Tx, old, d Database) error {
 
 // Format prints no password.
 func (d Database) Format(f fmt.State, _ rune) { _, _ = fmt.Fprintf(f, "database %s", d.ID) }
+
+func (d Database) traits() engine.Traits { return engines[d.Engine].Traits() }
 
 func (d Database) passwords() []string {
 	return slices.DeleteFunc([]string{d.Password, d.NextPassword}, func(password string) bool { return password == "" })
@@ -105,7 +106,7 @@ func (s *Store) Put(ctx context.Context, id ID, server engine.Server, password s
 		return d, nil, fmt.Errorf("%w: the engine of a database cannot change; repeat its --engine, or choose another name", ErrSettings)
 	}
 	d = Database{ID: id, Server: server, Schedule: old.Schedule}
-	wouldDisclose := server.Engine == engine.MySQL && old.Address != server.Address // MySQL's login can send the password itself
+	wouldDisclose := d.traits().SendsPassword && old.Address != server.Address
 	if old.Admin == server.Admin && !wouldDisclose {
 		d.Password, d.NextPassword, d.FormerPasswords, d.Rotated = old.Password, old.NextPassword, old.FormerPasswords, old.Rotated
 	}
@@ -119,9 +120,7 @@ func (s *Store) Put(ctx context.Context, id ID, server engine.Server, password s
 	trial := d
 	trial.NextPassword, trial.isPinned = onlyIf(password == "", d.NextPassword), true
 	err = s.withConn(ctx, &trial, ErrSettings, func(conn engine.Conn) error {
-		if pg, ok := conn.(*postgres.Conn); ok {
-			d.History = pg.History
-		}
+		d.History = conn.History()
 		if warnings, err = conn.CheckAdmin(ctx); err == nil {
 			present, err = conn.Users(ctx, s.namePrefix)
 		}
@@ -169,11 +168,12 @@ func onlyIf(condition bool, text string) string {
 
 // withPorts returns addresses as HOST:PORT.
 func withPorts(kind engine.Kind, addresses []string) (full []string, err error) {
-	if kind != engine.PostgreSQL && len(addresses) > 1 {
+	traits := engines[kind].Traits()
+	if !traits.HasStandbys && len(addresses) > 1 {
 		return nil, fmt.Errorf("%w: standbys and lists of addresses are only for PostgreSQL", ErrSettings)
 	}
 	for _, address := range addresses {
-		host, port, err := kind.ParseAddress(address)
+		host, port, err := engine.ParseAddress(address, traits.DefaultPort)
 		if err != nil {
 			return nil, serverError(ErrSettings, err)
 		}
@@ -187,7 +187,7 @@ func (s *Store) checkReplacement(tx *kv.Tx, old, d Database) error {
 	if isEnabled, err := upgrade.Enabled(tx, version.Databases); !isEnabled {
 		return cmp.Or(err, errFeature)
 	}
-	if err := upgrade.Require(tx, version.Release060, "--engine mysql"); err != nil && d.Engine != engine.PostgreSQL {
+	if err := upgrade.Require(tx, d.traits().Feature, "--engine "+string(d.Engine)); err != nil {
 		return err
 	}
 	all, err := kvjson.List[Database](tx, kv.K(databasePrefix))

@@ -31,8 +31,7 @@ func (s *Store) LoginFields(ctx context.Context, l Login) (map[string]string, er
 	if err != nil {
 		return nil, err
 	}
-	login := dblogin.Login{IsMySQL: d.Engine == engine.MySQL, User: l.Name, Password: l.Password, DBName: r.DBName, Addresses: r.addresses(d)}
-	return login.Fields(), nil
+	return d.traits().Fields(dblogin.Login{User: l.Name, Password: l.Password, DBName: r.DBName, Addresses: r.addresses(d)}), nil
 }
 
 // EnableLogin creates or unlocks a login, and sets its password. It can be repeated. It first takes the pair's lock in the server from

@@ -60,6 +60,8 @@ var (
 		problem.Hint("warder upgrade check says what it waits for"))
 )
 
+var engines = map[engine.Kind]engine.Engine{engine.PostgreSQL: postgres.Engine{}, engine.MySQL: mysql.Engine{}}
+
 // ID names a database or a role.
 type ID struct {
 	Namespace identity.Name `json:"namespace"`
@@ -115,8 +117,8 @@ func (s *Store) withConn(ctx context.Context, d *Database, kind error, use func(
 		return serverError(kind, err)
 	}
 	defer conn.Close()
-	if pg, ok := conn.(*postgres.Conn); ok && !d.isPinned && pg.History != d.History {
-		adopted, err := s.adopt(ctx, pg, *d)
+	if !d.isPinned && conn.History() != d.History {
+		adopted, err := s.adopt(ctx, conn, *d)
 		if err != nil {
 			return err
 		}
@@ -139,21 +141,16 @@ func (s *Store) takeSlot(ctx context.Context, id ID) (release func(), err error)
 
 func (s *Store) connect(ctx context.Context, d Database) (engine.Conn, error) {
 	passwords := append(d.passwords(), d.FormerPasswords...)
-	if d.Engine == engine.MySQL {
-		return mysql.Connect(ctx, d.Server, s.cfg.Network, passwords...)
-	} else if d.isPinned {
-		return postgres.Connect(ctx, d.Server, s.cfg.Network, passwords...)
+	if d.isPinned {
+		return engines[d.Engine].Connect(ctx, d.Server, s.cfg.Network, passwords...)
 	}
-	return postgres.ConnectToWriter(ctx, d.Server, s.cfg.Network, d.History, passwords...)
+	return engines[d.Engine].ConnectToWriter(ctx, d.Server, s.cfg.Network, d.History, passwords...)
 }
 
 // tryLogin logs in at one of a server's databases. See [engine.ErrRefused].
 func (s *Store) tryLogin(ctx context.Context, server engine.Server, dbname, name, password string) error {
 	server.DBName = dbname
-	if server.Engine == engine.MySQL {
-		return mysql.TryLogin(ctx, server, s.cfg.Network, name, password)
-	}
-	return postgres.TryLogin(ctx, server, s.cfg.Network, name, password)
+	return engines[server.Engine].TryLogin(ctx, server, s.cfg.Network, name, password)
 }
 
 // serverError gives a kind to an error of an engine. It returns nil for nil.

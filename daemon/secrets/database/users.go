@@ -98,9 +98,8 @@ func (s *Store) NewUserName(ctx context.Context, role ID, holder identity.Princi
 	return s.userName(d.Engine, holder)
 }
 
-// userName keeps only the start of the holder's name, because PostgreSQL allows 63 bytes, and MySQL 32.
 func (s *Store) userName(kind engine.Kind, holder identity.Principal) string {
-	format := map[engine.Kind]string{engine.PostgreSQL: "%s%.32s_%.16s", engine.MySQL: "%s%.7s_%.10s"}[kind]
+	format := engines[kind].Traits().UserName
 	return fmt.Sprintf(format, s.namePrefix, strings.ReplaceAll(holder.Name.String(), "-", "_"), strings.ToLower(rand.Text()))
 }
 

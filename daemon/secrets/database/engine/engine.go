@@ -1,4 +1,4 @@
-// Package engine says what Warder needs from a kind of database server, as [Conn], and has what all kinds share. The contract suite in
+// Package engine says what Warder needs from a kind of database server, as [Engine], and has what all kinds share. The contract suite in
 // internal/e2e/rotation runs the same tests at a real server of each kind.
 package engine
 
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/daemon/core/problem"
+	"warder/internal/dblogin"
 	"warder/internal/wait"
 )
 
@@ -20,12 +21,45 @@ var (
 	ErrNoDatabase = problem.Internal("the user cannot open the database")
 )
 
+// Engine is a kind of database server.
+type Engine interface {
+	Traits() Traits
+	// Connect logs in at the primary server as the administrator, with the first of the passwords that it accepts.
+	Connect(ctx context.Context, s Server, network Network, passwords ...string) (Conn, error)
+	// ConnectToWriter is like Connect. But if the server is gone or has become a standby, it connects to the standby that was promoted
+	// in its place. last is the server's history. [Conn.Server] then has both addresses exchanged.
+	ConnectToWriter(ctx context.Context, s Server, network Network, last History, passwords ...string) (Conn, error)
+	// TryLogin logs in at s.Address. It needs no administrator.
+	TryLogin(ctx context.Context, s Server, network Network, name, password string) error
+}
+
+// Traits are the constants of an [Engine].
+type Traits struct {
+	DefaultPort   string
+	UserName      string // formats a prefix, a holder's name and a random text, within the server's limit for names
+	Feature       string // that a cluster needs to store such a server
+	HasStandbys   bool   // also whether clients take a list of addresses
+	SendsPassword bool   // a login can disclose the password to the server
+	Fields        func(dblogin.Login) map[string]string
+}
+
+// History identifies the data of a primary server, and changes with each failover. It is zero if the server does not tell.
+type History struct {
+	System   string `json:"system"`
+	Timeline uint32 `json:"timeline"`
+}
+
 // Conn is one session of an administrator. It never reconnects, so its locks cover all its statements. No statement contains a password,
 // because servers log statements. A Conn is not safe for concurrent use.
 type Conn interface {
 	Admin
 	Users
 	Logins
+	// Server and History describe the server that the session has reached.
+	Server() Server
+	History() History
+	// Rivals returns one session at each other server that is listed as a standby, and accepts writes. Close ends them too.
+	Rivals(ctx context.Context) []Conn
 	Close()
 }
 

@@ -28,7 +28,7 @@ const (
 	NoTLS      TLS = "disable"
 )
 
-// Kind is a kind of server.
+// Kind is the stored name of an [Engine].
 type Kind string
 
 // The kinds of server.
@@ -43,7 +43,7 @@ const ConnectTimeout = 3 * time.Second
 // Server says how to reach a primary server and its standbys.
 type Server struct {
 	Engine   Kind     `json:"engine,omitempty"`
-	Address  string   `json:"address"` // see [Kind.ParseAddress]
+	Address  string   `json:"address"` // see [ParseAddress]
 	Standbys []string `json:"standbys,omitempty"`
 	DBName   string   `json:"dbname"`
 	Admin    string   `json:"admin"`
@@ -56,11 +56,11 @@ type Server struct {
 
 var hostName = lazy.Regexp(`^[a-z0-9_]([a-z0-9_.-]*[a-z0-9.])?$`)
 
-// ParseAddress parses HOST or HOST:PORT. The default port is the usual one of the kind.
-func (k Kind) ParseAddress(text string) (host string, port uint16, err error) {
+// ParseAddress parses HOST or HOST:PORT.
+func ParseAddress(text, defaultPort string) (host string, port uint16, err error) {
 	host, digits, err := net.SplitHostPort(text)
 	if err != nil {
-		host, digits = strings.TrimSuffix(strings.TrimPrefix(text, "["), "]"), map[Kind]string{PostgreSQL: "5432", MySQL: "3306"}[k]
+		host, digits = strings.TrimSuffix(strings.TrimPrefix(text, "["), "]"), defaultPort
 	}
 	host = strings.ToLower(host)
 	number, err := strconv.ParseUint(digits, 10, 16)

@@ -15,7 +15,7 @@ func FuzzParseAddress(f *testing.F) {
 		"": "", "/run/postgresql": "", "db:0": "", "db:65536": "",
 		"a,b": "", "postgres://u:secret@db/shop": "", "u:secret@db": "", "fe80::1%eth0": "",
 	} {
-		host, port, err := engine.PostgreSQL.ParseAddress(text)
+		host, port, err := engine.ParseAddress(text, "5432")
 		got := net.JoinHostPort(host, strconv.Itoa(int(port)))
 		if err == nil && got != want || err != nil && (want != "" || strings.Contains(err.Error(), "secret")) {
 			f.Errorf("%q: got %s, %v, want %q", text, got, err, want)
@@ -23,11 +23,11 @@ func FuzzParseAddress(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		host, port, err := engine.PostgreSQL.ParseAddress(text)
+		host, port, err := engine.ParseAddress(text, "5432")
 		if err != nil {
 			return
 		}
-		again, samePort, err := engine.PostgreSQL.ParseAddress(net.JoinHostPort(host, strconv.Itoa(int(port))))
+		again, samePort, err := engine.ParseAddress(net.JoinHostPort(host, strconv.Itoa(int(port))), "5432")
 		if err != nil || again != host || samePort != port || strings.ContainsAny(host, `/\ `) { // pgx takes a path for a Unix socket
 			t.Errorf("%q is %q and %d, and then %q and %d: %v", text, host, port, again, samePort, err)
 		}

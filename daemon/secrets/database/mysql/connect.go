@@ -1,4 +1,4 @@
-// Package mysql implements [engine.Conn] for MySQL and MariaDB. These servers have no expiry for accounts, so each short-lived user has
+// Package mysql implements [engine.Engine] for MySQL and MariaDB. These servers have no expiry for accounts, so each short-lived user has
 // an event that locks it. The events are in the schema with the administrator's name, and also serve as the list of its users.
 package mysql
 
@@ -16,6 +16,8 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	"warder/daemon/secrets/database/engine"
+	"warder/internal/dblogin"
+	"warder/internal/version"
 )
 
 // The error numbers that need their own handling.
@@ -45,8 +47,28 @@ type Conn struct {
 	waiter    engine.Waiter
 }
 
-// Connect logs in as the administrator, with the first of the passwords that the server accepts.
-func Connect(ctx context.Context, server engine.Server, network engine.Network, passwords ...string) (c *Conn, err error) {
+// Engine implements [engine.Engine].
+type Engine struct{}
+
+// Traits implements [engine.Engine]. A name can have 32 characters.
+func (Engine) Traits() engine.Traits {
+	fields := func(l dblogin.Login) map[string]string {
+		l.IsMySQL = true
+		return l.Fields()
+	}
+	return engine.Traits{DefaultPort: "3306", UserName: "%s%.7s_%.10s", Feature: version.Release060, SendsPassword: true, Fields: fields}
+}
+
+// ConnectToWriter implements [engine.Engine]. There is only one address.
+func (e Engine) ConnectToWriter(
+	ctx context.Context, server engine.Server, network engine.Network, _ engine.History, passwords ...string,
+) (engine.Conn, error) {
+	return e.Connect(ctx, server, network, passwords...)
+}
+
+// Connect implements [engine.Engine].
+func (Engine) Connect(ctx context.Context, server engine.Server, network engine.Network, passwords ...string) (_ engine.Conn, err error) {
+	var c *Conn
 	server.DBName = "" // the administrator needs no rights there
 	for _, password := range passwords {
 		if c, err = open(ctx, server, network, server.Admin, password); !errors.Is(err, engine.ErrRefused) {
@@ -68,8 +90,8 @@ func Connect(ctx context.Context, server engine.Server, network engine.Network, 
 	return c, nil
 }
 
-// TryLogin logs in. It needs no administrator.
-func TryLogin(ctx context.Context, server engine.Server, network engine.Network, name, password string) error {
+// TryLogin implements [engine.Engine].
+func (Engine) TryLogin(ctx context.Context, server engine.Server, network engine.Network, name, password string) error {
 	c, err := open(ctx, server, network, name, password)
 	if err == nil {
 		c.Close()
@@ -106,6 +128,15 @@ func open(ctx context.Context, server engine.Server, network engine.Network, nam
 	}
 	return nil, engine.ExplainTLS(err)
 }
+
+// Server implements [engine.Conn].
+func (c *Conn) Server() engine.Server { return c.server }
+
+// History implements [engine.Conn].
+func (c *Conn) History() engine.History { return engine.History{} }
+
+// Rivals implements [engine.Conn].
+func (c *Conn) Rivals(context.Context) []engine.Conn { return nil }
 
 // Close ends the session.
 func (c *Conn) Close() { _, _ = c.session.Close(), c.pool.Close() } // every change is committed

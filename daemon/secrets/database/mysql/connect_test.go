@@ -64,7 +64,7 @@ func TestServerGetsNeitherFilesNorClearPasswords(t *testing.T) {
 			go func() { received <- respond(listener, c.packets) }()
 			server := engine.Server{Address: listener.Addr().String(), Admin: "warder", TLS: c.tls}
 			network := engine.Network{Sockets: memnet.Of(t), Private: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}}
-			_, err := mysql.Connect(t.Context(), server, network, private)
+			_, err := mysql.Engine{}.Connect(t.Context(), server, network, private)
 			if sent := <-received; !strings.Contains(fmt.Sprint(err), refusal) || strings.Contains(sent, private) {
 				t.Errorf("got %v, want %q; the server has received %q", err, refusal, sent)
 			}

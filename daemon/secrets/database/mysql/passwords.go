@@ -21,7 +21,7 @@ func (c *Conn) SetPassword(ctx context.Context, password string) (refused bool, 
 		return false, err
 	}
 	c.password = password
-	return false, TryLogin(ctx, c.server, c.network, c.server.Admin, password)
+	return false, Engine{}.TryLogin(ctx, c.server, c.network, c.server.Admin, password)
 }
 
 // setOnlyPassword also ends a second password, which MySQL would keep.

@@ -51,5 +51,5 @@ func (c *Conn) SetPassword(ctx context.Context, password string) (refused bool, 
 		return isAnswer && !c.pg.IsClosed(), err
 	}
 	c.password = password
-	return false, TryLogin(ctx, c.server, c.network, c.server.Admin, password)
+	return false, Engine{}.TryLogin(ctx, c.server, c.network, c.server.Admin, password)
 }

@@ -1,5 +1,5 @@
 // Package postgres creates and ends users in a PostgreSQL server, as an administrator who need not be a superuser. Start at
-// [Connect]. Names reach the server only as parameters or quoted identifiers, and passwords only as SCRAM verifiers.
+// [Engine]. Names reach the server only as parameters or quoted identifiers, and passwords only as SCRAM verifiers.
 package postgres
 
 import (
@@ -14,6 +14,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"warder/daemon/secrets/database/engine"
+	"warder/internal/dblogin"
+	"warder/internal/version"
 )
 
 // The error codes that need their own handling (PostgreSQL's manual, appendix A).
@@ -50,8 +52,7 @@ var baseConfig = func() *pgconn.Config {
 
 // Conn is an administrator's connection to a server. It is not safe for concurrent use.
 type Conn struct {
-	History History
-
+	history engine.History
 	pg               *pgconn.PgConn
 	server           engine.Server
 	network          engine.Network
@@ -64,9 +65,18 @@ type Conn struct {
 	waiter           engine.Waiter
 }
 
-// Connect logs in at the primary server as the administrator, with the first of the passwords that it accepts. It connects only to public
-// addresses and to those in network.Private.
-func Connect(ctx context.Context, s engine.Server, network engine.Network, passwords ...string) (*Conn, error) {
+// Engine implements [engine.Engine].
+type Engine struct{}
+
+// Traits implements [engine.Engine]. A name can have 63 bytes.
+func (Engine) Traits() engine.Traits {
+	return engine.Traits{
+		DefaultPort: "5432", UserName: "%s%.32s_%.16s", Feature: version.Databases, HasStandbys: true, Fields: dblogin.Login.Fields,
+	}
+}
+
+// Connect implements [engine.Engine].
+func (Engine) Connect(ctx context.Context, s engine.Server, network engine.Network, passwords ...string) (engine.Conn, error) {
 	c, err := logIn(ctx, s, network, passwords)
 	if err == nil && c.isStandby {
 		c.Close()
@@ -127,7 +137,7 @@ func closeConn(conn *pgconn.PgConn) {
 
 func (c *Conn) open(ctx context.Context, address, dbname, user, password string, settings map[string]string) (_ *pgconn.PgConn, err error) {
 	config := baseConfig.Copy()
-	if config.Host, config.Port, err = engine.PostgreSQL.ParseAddress(address); err != nil {
+	if config.Host, config.Port, err = engine.ParseAddress(address, ""); err != nil {
 		return nil, err
 	}
 	if config.TLSConfig, err = c.server.TLSConfig(config.Host); err != nil {

@@ -9,7 +9,7 @@ import (
 
 func TestTransactionTimeoutDoesNotStopTheLogin(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		conn, err := postgres.Connect(t.Context(), stubServer{hasShortTimeout: true}.start(t), loopback(t), "password")
+		conn, err := postgres.Engine{}.Connect(t.Context(), stubServer{hasShortTimeout: true}.start(t), loopback(t), "password")
 		if err != nil {
 			t.Fatal(err)
 		}

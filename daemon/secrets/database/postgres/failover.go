@@ -12,14 +12,9 @@ import (
 	"warder/daemon/secrets/database/engine"
 )
 
-// History identifies the data of a primary server. Its standbys have the same System, and each promotion begins a higher Timeline
-// (PostgreSQL's manual, "Timelines"). It is zero if the server does not tell.
-type History struct {
-	System   string `json:"system"`
-	Timeline uint32 `json:"timeline"`
-}
-
-func (h History) continues(earlier History) bool {
+// continues reports whether h is that of a promoted standby. It has the same System, and each promotion begins a higher Timeline
+// (PostgreSQL's manual, "Timelines").
+func continues(h, earlier engine.History) bool {
 	return h.System != "" && h.System == earlier.System && h.Timeline > earlier.Timeline
 }
 
@@ -43,16 +38,17 @@ func (c *Conn) readState(ctx context.Context) error {
 		return err
 	}
 	timeline, err := strconv.ParseUint(state[1], 16, 32)
-	c.History = History{state[0], uint32(timeline)}
+	c.history = engine.History{System: state[0], Timeline: uint32(timeline)}
 	return err
 }
 
-// ConnectToWriter is like [Connect]. But if the server is gone or has become a standby, it connects to the standby that was promoted
-// in its place. last is the server's history. [Conn.Server] then has both addresses exchanged.
-func ConnectToWriter(ctx context.Context, s engine.Server, network engine.Network, last History, passwords ...string) (*Conn, error) {
-	c, err := Connect(ctx, s, network, passwords...)
+// ConnectToWriter implements [engine.Engine].
+func (e Engine) ConnectToWriter(
+	ctx context.Context, s engine.Server, network engine.Network, last engine.History, passwords ...string,
+) (engine.Conn, error) {
+	primary, err := e.Connect(ctx, s, network, passwords...)
 	if err == nil || isRefusal(err) { // such a server may still accept writes
-		return c, err
+		return primary, err
 	}
 	gone := &Conn{server: s, network: network, passwords: passwords}
 	defer gone.Close()
@@ -62,12 +58,12 @@ func ConnectToWriter(ctx context.Context, s engine.Server, network engine.Networ
 		return nil, err
 	case len(writers) > 1:
 		return nil, fmt.Errorf("%s and %s both accept writes; stop one, or give the right one to warder database put: %w",
-			writers[0].server.Address, writers[1].server.Address, err)
-	case !writers[0].History.continues(last):
+			writers[0].Server().Address, writers[1].Server().Address, err)
+	case !continues(writers[0].History(), last):
 		return nil, fmt.Errorf("%s accepts writes, but is not known to have the data of %s; if it has, give its address to warder database put: %w",
-			writers[0].server.Address, s.Address, err)
+			writers[0].Server().Address, s.Address, err)
 	}
-	c = writers[0]
+	c := writers[0].(*Conn)
 	c.server.Standbys = slices.Clone(s.Standbys)
 	c.server.Standbys[slices.Index(s.Standbys, c.server.Address)] = s.Address
 	gone.others = slices.DeleteFunc(gone.others, func(o other) bool { return o.conn == c })
@@ -76,6 +72,9 @@ func ConnectToWriter(ctx context.Context, s engine.Server, network engine.Networ
 
 // Server returns the settings of the server that c has reached.
 func (c *Conn) Server() engine.Server { return c.server }
+
+// History implements [engine.Conn].
+func (c *Conn) History() engine.History { return c.history }
 
 // other is a connection to a server that is listed as a standby.
 type other struct {
@@ -107,12 +106,13 @@ func (c *Conn) standbys(ctx context.Context) []other {
 
 // isSameServer reports whether two connections have reached one server that accepts writes. The history alone does not show that,
 // because two promoted standbys can choose the same timeline. The time of the start has microseconds.
-func (c *Conn) isSameServer(other *Conn) bool {
-	return c.started != 0 && c.started == other.started && c.History == other.History
+func (c *Conn) isSameServer(conn engine.Conn) bool {
+	other := conn.(*Conn)
+	return c.started != 0 && c.started == other.started && c.history == other.history
 }
 
-// Rivals returns one connection to each other server that is listed as a standby, and accepts writes. They are closed with c.
-func (c *Conn) Rivals(ctx context.Context) (rivals []*Conn) {
+// Rivals implements [engine.Conn].
+func (c *Conn) Rivals(ctx context.Context) (rivals []engine.Conn) {
 	for _, o := range c.standbys(ctx) {
 		if o.err == nil && !o.conn.isStandby && !o.conn.isSameServer(c) && !slices.ContainsFunc(rivals, o.conn.isSameServer) {
 			rivals = append(rivals, o.conn)

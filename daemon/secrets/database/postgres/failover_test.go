@@ -5,16 +5,17 @@ import (
 	"strings"
 	"testing"
 
+	"warder/daemon/secrets/database/engine"
 	"warder/daemon/secrets/database/postgres"
 	"warder/internal/testkit/memnet"
 )
 
 func TestFailoverFollowsOnlyThePromotedStandby(t *testing.T) {
 	const otherData = "is not known to have the data"
-	known := postgres.History{System: "71", Timeline: 9}
+	known := engine.History{System: "71", Timeline: 9}
 	down, standby, promoted := stubServer{isDown: true}, stubServer{isStandby: true}, stubServer{system: "71", timeline: "0000000A"}
 	for name, c := range map[string]struct {
-		last                   postgres.History
+		last                   engine.History
 		primary, first, second stubServer
 		refusal                string // without one, the second standby must become the primary
 	}{
@@ -29,13 +30,13 @@ func TestFailoverFollowsOnlyThePromotedStandby(t *testing.T) {
 		"the same timeline":           {known, down, standby, stubServer{system: "71", timeline: "00000009"}, otherData},
 		"an earlier timeline":         {known, down, standby, stubServer{system: "71", timeline: "00000008"}, otherData},
 		"a hidden history":            {known, down, standby, stubServer{}, otherData},
-		"no earlier history":          {postgres.History{}, down, standby, promoted, otherData},
+		"no earlier history":          {engine.History{}, down, standby, promoted, otherData},
 	} {
 		t.Run(name, func(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {
 				server, first, second := c.primary.start(t), c.first.start(t).Address, c.second.start(t).Address
 				server.Standbys = []string{first, second}
-				conn, err := postgres.ConnectToWriter(t.Context(), server, loopback(t), c.last, "password")
+				conn, err := postgres.Engine{}.ConnectToWriter(t.Context(), server, loopback(t), c.last, "password")
 				if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
 					t.Fatalf("got %v, want %q", err, c.refusal)
 				}
@@ -46,8 +47,8 @@ func TestFailoverFollowsOnlyThePromotedStandby(t *testing.T) {
 				if got := conn.Server(); got.Address != second || !slices.Equal(got.Standbys, []string{first, server.Address}) {
 					t.Errorf("the settings were %+v, and are %+v", server, got)
 				}
-				if conn.History != (postgres.History{System: "71", Timeline: 10}) {
-					t.Errorf("the history is %+v", conn.History)
+				if conn.History() != (engine.History{System: "71", Timeline: 10}) {
+					t.Errorf("the history is %+v", conn.History())
 				}
 			})
 		})
@@ -58,7 +59,7 @@ func TestWorkingPrimaryIsKeptBesideAPromotedStandby(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		server := stubServer{system: "71", timeline: "00000001"}.start(t)
 		server.Standbys = []string{stubServer{system: "71", timeline: "00000002"}.start(t).Address}
-		conn, err := postgres.ConnectToWriter(t.Context(), server, loopback(t), postgres.History{System: "71", Timeline: 1}, "password")
+		conn, err := postgres.Engine{}.ConnectToWriter(t.Context(), server, loopback(t), engine.History{System: "71", Timeline: 1}, "password")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -86,7 +87,7 @@ func TestTwoNamesOfOneServerAreOne(t *testing.T) {
 		} {
 			server := c.primary.start(t)
 			server.Standbys = []string{c.first.start(t).Address, c.second.start(t).Address}
-			conn, err := postgres.ConnectToWriter(t.Context(), server, loopback(t), postgres.History{System: "71", Timeline: 1}, "password")
+			conn, err := postgres.Engine{}.ConnectToWriter(t.Context(), server, loopback(t), engine.History{System: "71", Timeline: 1}, "password")
 			if err != nil {
 				t.Errorf("%s: %v", name, err)
 				continue

@@ -231,8 +231,8 @@ func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string,
 	return append(warnings, lacking...), err
 }
 
-// TryLogin logs in at the primary server. It needs no administrator.
-func TryLogin(ctx context.Context, server engine.Server, network engine.Network, name, password string) error {
+// TryLogin implements [engine.Engine].
+func (Engine) TryLogin(ctx context.Context, server engine.Server, network engine.Network, name, password string) error {
 	c := &Conn{server: server, network: network}
 	conn, err := c.open(ctx, server.Address, server.DBName, name, password, nil)
 	closeConn(conn)

@@ -14,7 +14,7 @@ func TestRefusalOfHashedPasswordsIsExplained(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		// Users of Neon report this error for a hashed password.
 		neon := stubServer{statementError: `Received HTTP code 400 from control plane: {"error":"Neon only supports being given plaintext passwords"}`}
-		conn, err := postgres.Connect(t.Context(), neon.start(t), loopback(t), "password")
+		conn, err := postgres.Engine{}.Connect(t.Context(), neon.start(t), loopback(t), "password")
 		if err != nil {
 			t.Fatal(err)
 		}
