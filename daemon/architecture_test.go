@@ -46,9 +46,9 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "core imports no other product", from: within("core"), to: `daemon/.*`, exceptTo: within("core")},
 	{rule: "signin imports only core", from: within("signin"), to: `daemon/.*`, exceptTo: within("core|signin")},
 	{rule: "exchange imports only core and signin", from: within("exchange"), to: `daemon/.*`, exceptTo: within("core|signin|exchange")},
-	{rule: "secrets imports only core, signin and exchange", from: within("secrets"), to: `daemon/.*`, exceptTo: within("core|signin|exchange|secrets")},
+	{rule: "secrets imports only core and signin", from: within("secrets"), to: `daemon/.*`, exceptTo: within("core|signin|secrets")},
 	{rule: "trading imports neither devices nor alerts", from: within("trading"), to: within("devices|alerts")},
-	{rule: "devices imports neither trading nor alerts", from: within("devices"), to: within("trading|alerts")},
+	{rule: "devices imports neither exchange, trading nor alerts", from: within("devices"), to: within("exchange|trading|alerts")},
 	{rule: "the logic of a product knows no product's services", from: `daemon/[a-z]+/.*`, to: productPackages},
 	{rule: "the logic of a product imports no front end", from: `daemon/[a-z]+/.*`, exceptFrom: `daemon/core/(feature|rpc/rpctest)`, to: frontEnds},
 	{rule: "only core uses the seal", from: within(products), exceptFrom: within("core"), to: `daemon/core/seal`},
@@ -108,7 +108,7 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/rpc"}, {"daemon/core/rpc", "daemon/core"}, {"daemon/signin/oauth", "daemon/trading/gateway/rest"},
 		{"daemon/trading/risk", "daemon/secrets"}, {"daemon/core/rpc", "api/warder/v1/warderv1connect"}, {"daemon/devices/ca", "daemon/trading/risk"},
 		{"daemon/exchange/expr", "daemon/exchange/broker"}, {"daemon/exchange/wire", "daemon/exchange/expr"}, {"daemon/exchange/broker", "daemon/exchange/catalog"},
-		{"cli", "internal/tools/stall"}, {"daemon/secrets", "daemon/core/seal"},
+		{"cli", "internal/tools/stall"}, {"daemon/secrets", "daemon/core/seal"}, {"daemon/secrets/credential", "daemon/exchange/broker"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public
 		{"cli/warder", "internal/testkit/stubexchange"}, {"daemon/core/token", "internal/testkit/virtualtime"},
 	} {

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/signer"
+	"warder/daemon/trading/exchangekey"
 	"warder/internal/testkit/judgetest"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
@@ -29,7 +30,7 @@ import (
 type rightsWorld struct {
 	chainWorld
 	inside      *feature.Node
-	credentials *credential.Store
+	credentials *exchangekey.Store
 }
 
 // probedActions are named by the drawn policies, and tried by each identity on the resource shop/prod-db.
@@ -122,7 +123,7 @@ func (w rightsWorld) observe() judgetest.Behaviour {
 	w.Helper()
 	passing, policies := judgetest.Behaviour{}, w.inside.Policies.Latest(w.Context())
 	on := policy.Resource{Namespace: probedSecret.Namespace, Name: probedSecret.Name}
-	path, err := secrets.VaultPathContext(w.Context(), w.credentials, on, 0)
+	path, err := secrets.VaultPathContext(w.Context(), w.credentials.Store, on, 0)
 	testnode.FailOn(w, err)
 	for who := range w.inside.Identities.All() {
 		if who.State != registry.Enabled || who.Principal.Namespace == policy.SystemNamespace() {
@@ -165,7 +166,7 @@ func openRightsWorld(t *testing.T, random *rand.Rand) rightsWorld {
 	n.StartCluster(t)
 	profiles, err := catalog.Builtin()
 	testnode.FailOn(t, err)
-	w.credentials = credential.New(w.inside.DB, profiles)
+	w.credentials = exchangekey.New(w.inside.DB, profiles)
 	n.Workload(t, "shop", "ci")
 	n.Workload(t, "shop", "web")
 	n.CreateOperator(t, n.Admin(), "shop", "ann")

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -26,12 +27,16 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/devices"
 	"warder/daemon/devices/delegation"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
+	"warder/daemon/secrets/signingkey"
+	"warder/daemon/secrets/source"
 	"warder/daemon/signin"
 	"warder/daemon/signin/authn/mtls"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/session"
 	"warder/daemon/trading"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/rules"
 	"warder/hsm"
@@ -101,19 +106,21 @@ func (m *member) wire(self seal.NodeIdentity) error {
 
 	// The products.
 	custodyID := func(ctx context.Context) (hsm.KEKID, error) { return kvread.View(ctx, db, seal.CustodyKEKID) }
-	stores, err := secrets.Open(n, seal.NewCustody(m.keeper.Token, custodyID))
+	builtin, err := catalog.Builtin()
 	if err != nil {
-		return err
+		return fmt.Errorf("the built-in profiles of exchanges: %w", err)
 	}
+	exchangeKeys := exchangekey.New(db, builtin, source.Manager{})
+	stores := secrets.Stores{Credentials: exchangeKeys.Store, Keys: signingkey.NewKeys(db, seal.NewCustody(m.keeper.Token, custodyID), clock)}
 	enrolled := devices.New(n, stores.Keys)
 	certificates := mtls.New(mtls.Config{TrustDomain: self.TrustDomain, Roots: m.identity.roots.Load, Registry: identities, Sessions: sessions, Devices: enrolled.Fleet, Clock: clock})
-	trade, err := trading.New(n, stores.Credentials, certificates, observer)
+	trade, err := trading.New(n, exchangeKeys, certificates, observer)
 	if err != nil {
 		return err
 	}
 	coreParts, err := core.New(trusted, core.Config{
 		Member: m, WarnOfUnreached: trade.Risk.WarnOfUnreached, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
-		PolicyReviewer: rules.StoredReviewer(identities, stores.Credentials), WrapDestination: m.program.WrapDestination,
+		PolicyReviewer: rules.StoredReviewer(identities, exchangeKeys), WrapDestination: m.program.WrapDestination,
 		Features: func() []feature.Parts { return m.parts },
 	})
 	if err != nil {
@@ -126,8 +133,8 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		enrolled.Parts,
 		coreParts,
 		trade.Parts,
-		secrets.New(n, stores, trade.Risk, trade.Orders),
-		alerts.New(n, observer, stores.Credentials, trade, alerts.Member{Ready: m.ready, Features: func() []feature.Parts { return m.parts }, RPCs: m.rpcsFor}),
+		secrets.New(n, stores, trade.Exchanges),
+		alerts.New(n, observer, exchangeKeys, trade, alerts.Member{Ready: m.ready, Features: func() []feature.Parts { return m.parts }, RPCs: m.rpcsFor}),
 	)
 	for _, added := range m.program.Features {
 		parts := added.New(n)

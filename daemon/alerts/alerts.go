@@ -9,8 +9,8 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
+	"warder/daemon/trading/exchangekey"
 )
 
 // Restores is the part of alerts in a restore.
@@ -27,6 +27,6 @@ type Member struct {
 }
 
 // New returns the features that raise alerts about what observer sees, respond to them, and notify people.
-func New(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading, member Member) []feature.Parts {
+func New(n *feature.Node, observer *Observer, credentials *exchangekey.Store, trade *trading.Trading, member Member) []feature.Parts {
 	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer, credentials, trade, member), botStateParts(n, observer, credentials, trade)}
 }

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 	"warder/internal/version"
 )
@@ -39,13 +40,13 @@ func declare(name policy.Action, doc string, principals ...identity.Kind) policy
 
 type alertService struct {
 	alerts      *watch.Store
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	identities  *registry.Registry
 	halts       func() []risk.Halt
 	observer    *Observer
 }
 
-func newAlertService(observer *Observer, credentials *credential.Store, identities *registry.Registry, halts func() []risk.Halt) *rpc.Service {
+func newAlertService(observer *Observer, credentials *exchangekey.Store, identities *registry.Registry, halts func() []risk.Halt) *rpc.Service {
 	change := func(action policy.Action, judge access.Judge, fields int) access.Operation {
 		return access.Operation{
 			Action: action, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judge, JudgedFields: fields,

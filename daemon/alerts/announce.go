@@ -15,7 +15,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
-	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/internal/wait"
 )
 
@@ -33,11 +33,11 @@ const (
 type changeAnnouncer struct {
 	node        *feature.Node
 	notifier    *notify.Notifier
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	unfinished  chan func(context.Context) error
 }
 
-func newChangeAnnouncer(n *feature.Node, notifier *notify.Notifier, credentials *credential.Store) *changeAnnouncer {
+func newChangeAnnouncer(n *feature.Node, notifier *notify.Notifier, credentials *exchangekey.Store) *changeAnnouncer {
 	return &changeAnnouncer{n, notifier, credentials, make(chan func(context.Context) error, maxUnfinished)}
 }
 

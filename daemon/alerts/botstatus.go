@@ -27,6 +27,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
 	"warder/internal/lazy"
@@ -51,11 +52,11 @@ var (
 type botStates struct {
 	*Observer
 	node        *feature.Node
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	trading     *trading.Trading
 }
 
-func botStateParts(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading) feature.Parts {
+func botStateParts(n *feature.Node, observer *Observer, credentials *exchangekey.Store, trade *trading.Trading) feature.Parts {
 	s, writer := botStates{observer, n, credentials, trade}, botstate.NewWriter(n.DB)
 	return feature.Parts{
 		Name: "bot states",

@@ -19,12 +19,13 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
+	"warder/daemon/trading/exchangekey"
 	"warder/internal/wait"
 	"warder/keystore/keyring"
 )
 
 // notifyParts sends messages about alerts, troubles, halts and pending approvals while the node leads.
-func notifyParts(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading, member Member) feature.Parts {
+func notifyParts(n *feature.Node, observer *Observer, credentials *exchangekey.Store, trade *trading.Trading, member Member) feature.Parts {
 	sender := channel.Sender{Network: n.Network, PrivateNetworks: config.ParseNetworks(n.Config.Notify.PrivateNetworks)}
 	attempts := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_notifications_total", Help: "Attempts of this node to send a notification."}, []string{"result"})
 	for _, result := range []string{"sent", "failed", "abandoned"} {
@@ -64,7 +65,7 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 }
 
 // reveal refuses the keys of exchanges, whose fields could have the names that a receiver needs.
-func reveal(ctx context.Context, credentials *credential.Store, of credential.Handle, now time.Time) (channel.Fields, error) {
+func reveal(ctx context.Context, credentials *exchangekey.Store, of credential.Handle, now time.Time) (channel.Fields, error) {
 	profile, err := credentials.Profile(ctx, of)
 	if err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets"
-	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 )
 
 var (
@@ -26,10 +26,10 @@ var (
 type notificationService struct {
 	notifier    *notify.Notifier
 	sender      channel.Sender
-	credentials *credential.Store
+	credentials *exchangekey.Store
 }
 
-func newNotificationService(notifier *notify.Notifier, sender channel.Sender, credentials *credential.Store) *rpc.Service {
+func newNotificationService(notifier *notify.Notifier, sender channel.Sender, credentials *exchangekey.Store) *rpc.Service {
 	s := notificationService{notifier, sender, credentials}
 	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, s, rpc.Rows{
 		"PutReceiver": {
@@ -73,7 +73,7 @@ func (s notificationService) putReceiverTarget(ctx context.Context, caller acces
 	target.Object = r
 	target.Also = &access.Permission{Action: policy.CredentialReveal, Resource: policy.Resource{Type: policy.Credential, Namespace: r.Namespace, Name: r.Credential}}
 	if err == nil {
-		target.Also.Context, err = secrets.VaultPathContext(ctx, s.credentials, target.Also.Resource, 0)
+		target.Also.Context, err = secrets.VaultPathContext(ctx, s.credentials.Store, target.Also.Resource, 0)
 	}
 	return target, err
 }

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/entries"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
 	"warder/internal/lazy"
@@ -139,7 +140,7 @@ func resumeCommand(h *risk.Halt) string {
 func allowExitsCommand(h *risk.Halt) string { return remedy.AllowExits(scopeOf(h.Scope)) }
 
 // howToClose returns the words that follow "close its positions".
-func howToClose(ctx context.Context, credentials *credential.Store, of credential.Handle, bot string) string {
+func howToClose(ctx context.Context, credentials *exchangekey.Store, of credential.Handle, bot string) string {
 	if p, err := credentials.Profile(ctx, of); err == nil && !p.CanClose() {
 		return "at the exchange"
 	}

@@ -22,6 +22,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk/book"
 	"warder/keystore/keyring"
 )
@@ -38,7 +39,7 @@ const (
 type watcher struct {
 	*Observer
 	node        *feature.Node
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	trading     *trading.Trading
 	raised      *prometheus.CounterVec
 	reviewer    *review.Reviewer
@@ -54,7 +55,7 @@ type watcher struct {
 	undecided      []string // see [watch.Analyst.Undecided]; guarded by mu
 }
 
-func watchParts(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading) feature.Parts {
+func watchParts(n *feature.Node, observer *Observer, credentials *exchangekey.Store, trade *trading.Trading) feature.Parts {
 	w := &watcher{Observer: observer, node: n, credentials: credentials, trading: trade, audited: map[string]policy.Action{}}
 	w.raised = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_alerts_raised_total", Help: "Alerts that this node has raised."}, []string{"kind"})
 	for _, kind := range detect.Kinds() {

@@ -21,14 +21,14 @@ import (
 
 var (
 	movesEnvironment = ofCredential(effect.Loosens("sends the credential to the hosts of another environment, such as the one with real money").Announce())
-	movesProfile     = ofCredential(effect.Loosens("moves the credential to a profile that may send more, or send it elsewhere").Announce())
-	rotatesSecret    = access.Replacing(credentialSettings, judgeVaultPath)
-	setsServer       = access.Replacing(database.ServerIn, access.Loosens("sets the server that gets the passwords"))
-	setsRole         = access.Replacing(database.RoleIn, access.Loosens("sets the rights of the role's users"))
-	setsSchedule     = access.Replacing(rotation.PeriodIn, changesSchedule)
-	changesSchedule  = access.Loosens("can make rotations rarer, or end them")
-	storesProfile    = access.Always(effect.Loosens("stores a profile of an exchange, which says what bots may send and how it counts").GiveAccess())
-	endsUsers        = access.Interrupts("ends users that running programs may have in the database")
+	// MovesProfile judges a request that pins a credential to another version of its profile.
+	MovesProfile    = ofCredential(effect.Loosens("moves the credential to a profile that may send more, or send it elsewhere").Announce())
+	rotatesSecret   = access.Replacing(credentialSettings, judgeVaultPath)
+	setsServer      = access.Replacing(database.ServerIn, access.Loosens("sets the server that gets the passwords"))
+	setsRole        = access.Replacing(database.RoleIn, access.Loosens("sets the rights of the role's users"))
+	setsSchedule    = access.Replacing(rotation.PeriodIn, changesSchedule)
+	changesSchedule = access.Loosens("can make rotations rarer, or end them")
+	endsUsers       = access.Interrupts("ends users that running programs may have in the database")
 )
 
 func ofCredential(e effect.Effect) access.Judge {

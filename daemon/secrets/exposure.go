@@ -13,7 +13,6 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/review"
 	"warder/daemon/core/rpc"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
@@ -29,6 +28,7 @@ type exposedSecrets struct {
 	node        *feature.Node
 	credentials *credential.Store
 	consumers   *consumer.Tracker
+	exchanges   Exchanges
 }
 
 // knowledge is what an identity knows of one credential.
@@ -109,7 +109,7 @@ func (s exposedSecrets) knownTo(ctx context.Context, trail review.Trail) (map[cr
 		case u.Method == "ClaimRotationStep":
 			add(h, u.Last, u.Last)
 			known[h].isAgent = true
-		case u.Action == policy.CredentialReveal && !h.Name.IsZero(), u.Action == policy.CredentialSign && s.signsWithSecret(ctx, h):
+		case u.Action == policy.CredentialReveal && !h.Name.IsZero(), u.Action == policy.CredentialSign && s.exchanges.SignsWithSecret(ctx, h):
 			add(h, u.Last, cmp.Or(u.Stored, u.Last))
 		}
 	}
@@ -119,12 +119,6 @@ func (s exposedSecrets) knownTo(ctx context.Context, trail review.Trail) (map[cr
 		k.hidesChanges = !mayCompare
 	}
 	return known, cmp.Or(err, readersErr)
-}
-
-// signsWithSecret reports whether a signed request may have contained the credential's secret.
-func (s exposedSecrets) signsWithSecret(ctx context.Context, h credential.Handle) bool {
-	profile, err := s.credentials.Profile(ctx, h)
-	return err != nil || slices.ContainsFunc(profile.Schemes, func(s broker.Scheme) bool { return s.ContainsSecret })
 }
 
 // fields returns the state of each field that the identity knows.

@@ -21,7 +21,7 @@ import (
 )
 
 // reviewSource tells "warder policy review" about credentials and keys.
-func (s Stores) reviewSource(n *feature.Node, consumers *consumer.Tracker) review.Source {
+func (s Stores) reviewSource(n *feature.Node, consumers *consumer.Tracker, exchanges Exchanges) review.Source {
 	facts := func(ctx context.Context, of policy.Resource) (review.Facts, error) {
 		return s.factsForReview(ctx, of, n.Clock())
 	}
@@ -31,7 +31,7 @@ func (s Stores) reviewSource(n *feature.Node, consumers *consumer.Tracker) revie
 			return review.Read{Credential: r.Credential.Resource(), Reader: r.Identity, Time: r.Time}
 		}), err
 	}
-	return review.Source{List: s.listForReview, Facts: facts, Reads: readers, Exposure: exposedSecrets{n, s.Credentials, consumers}.list}
+	return review.Source{List: s.listForReview, Facts: facts, Reads: readers, Exposure: exposedSecrets{n, s.Credentials, consumers, exchanges}.list}
 }
 
 func (s Stores) listForReview(ctx context.Context, namespace identity.Name) (all []review.Secret, _ error) {

@@ -3,14 +3,11 @@ package secrets
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"warder/daemon/core/feature"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
-	"warder/daemon/exchange/catalog"
-	"warder/daemon/exchange/profile"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
@@ -24,35 +21,25 @@ import (
 
 // Restores is the part of secrets in a restore.
 var Restores = feature.Restores{
-	"secrets":           {keystore.FindRevocations}, // the keystore holds the versions of credentials and keys
-	"exchange-profiles": {profile.FindRevocations, credential.FindMoves},
-	"encryption":        {signingkey.FindLostVersions},
-	"rotation":          {rotation.FindRevocations},
-	"databases":         {database.FindRevocations},
-	"sources":           {source.FindRevocations},
-	"signers":           {signer.FindRevocations},
-	consumer.Feature:    {feature.NothingToList},
-	"secret-recovery":   {credential.FindWindowChange},
-	"turns":             {feature.NothingToList},
+	"secrets":         {keystore.FindRevocations}, // the keystore holds the versions of credentials and keys
+	"encryption":      {signingkey.FindLostVersions},
+	"rotation":        {rotation.FindRevocations},
+	"databases":       {database.FindRevocations},
+	"sources":         {source.FindRevocations},
+	"signers":         {signer.FindRevocations},
+	consumer.Feature:  {feature.NothingToList},
+	"secret-recovery": {credential.FindWindowChange},
+	"turns":           {feature.NothingToList},
 }
 
-// Stores hold the secrets. They need no other product, so that trading and devices can use them before [New] uses trading.
+// Stores hold the secrets. Trading and devices use them before [New] uses trading.
 type Stores struct {
 	Credentials *credential.Store
 	Keys        *signingkey.Keys
 }
 
-// Open returns the stores of a node.
-func Open(n *feature.Node, custody signingkey.HSMProvider) (Stores, error) {
-	builtin, err := catalog.Builtin()
-	if err != nil {
-		return Stores{}, fmt.Errorf("the built-in profiles of exchanges: %w", err)
-	}
-	return Stores{credential.New(n.DB, builtin, source.Manager{}), signingkey.NewKeys(n.DB, custody, n.Clock)}, nil
-}
-
 // New returns the features that serve and rotate the secrets in stores.
-func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Exchanges) []feature.Parts {
+func New(n *feature.Node, stores Stores, exchanges Exchanges) []feature.Parts {
 	credentials, keys := stores.Credentials, stores.Keys
 	checks := &rotation.Checker{DB: n.DB, Credentials: credentials, Exchanges: exchanges, IsLeader: n.Cluster.IsLeader, Clock: n.Clock}
 	consumers := consumer.New(consumer.Config{
@@ -65,17 +52,17 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 	return []feature.Parts{{
 		Name: "secrets",
 		Services: []*rpc.Service{
-			NewCredentialService(credentials, limits, n.Policies, n.Tokens, checks, consumers, n.Clock), NewKeyService(keys, encrypting),
+			NewCredentialService(credentials, exchanges, n.Policies, n.Tokens, checks, consumers, n.Clock), NewKeyService(keys, encrypting),
 		},
-		Loops: []func(context.Context) error{credentials.Run, keys.Run},
+		Loops: []func(context.Context) error{keys.Run},
 		Jobs: []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: func(ctx context.Context) error {
 			_, err := credentials.Sweep(ctx, n.Clock())
 			return err
 		}}},
 		Resources: feature.Resources{policy.Key: keys.IDs},
-		Review:    stores.reviewSource(n, consumers),
-		Seal:      func() { credentials.ClearCache(); keys.ClearCache() },
-	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, sources), encryptionParts(n, keys, encrypting),
+		Review:    stores.reviewSource(n, consumers, exchanges),
+		Seal:      keys.ClearCache,
+	}, rotationParts(n, keys, checks, sources), encryptionParts(n, keys, encrypting),
 		databaseParts(n, databaseService{databases}), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers, sources),
-		sourceParts(n, sources), secretParts(n, credentials, sources.store)}
+		sourceParts(n, sources), secretParts(n, credentials, sources.store, exchanges)}
 }

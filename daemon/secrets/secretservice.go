@@ -41,8 +41,10 @@ type secretService struct {
 }
 
 // secretParts serves warder.v1.SecretService, and reminds of secrets that expire.
-func secretParts(n *feature.Node, credentials *credential.Store, sources *source.Store) feature.Parts {
-	s := secretService{credentialService{credentials: credentials, policies: n.Policies, clock: n.Clock, lister: rpc.NewLister()}, n, sources}
+func secretParts(n *feature.Node, credentials *credential.Store, sources *source.Store, exchanges Exchanges) feature.Parts {
+	s := secretService{credentialService{
+		Exchanges: exchanges, credentials: credentials, policies: n.Policies, clock: n.Clock, lister: rpc.NewLister(),
+	}, n, sources}
 	byName := rpc.TargetByName(policy.Credential)
 	rows := rpc.Rows{
 		"ListSecrets": {

@@ -17,6 +17,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/source"
 	"warder/daemon/secrets/source/machine"
+	"warder/daemon/trading/exchangekey"
 	"warder/internal/testkit/testnode"
 	"warder/internal/version"
 	"warder/keystore"
@@ -31,7 +32,7 @@ func TestUpgradeMovesARotationsValuesIntoTheKeystore(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		builtin, err := catalog.Builtin()
 		check(nil, err)
-		ctx, credentials := t.Context(), credential.New(db, builtin, source.Manager{})
+		ctx, credentials := t.Context(), exchangekey.New(db, builtin, source.Manager{})
 		store := &source.Store{DB: db, Clock: time.Now, Leads: func() bool { return true }}
 		h, _ := credential.ParseHandle("shop/app")
 		check(credentials.Create(ctx, h, credential.Static, credential.Values{"password": keystore.NewSecret([]byte("pw-active"))}, time.Now()))

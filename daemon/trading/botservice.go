@@ -26,6 +26,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/bot"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
@@ -38,7 +39,7 @@ import (
 type botService struct {
 	orders      *gateway.Path
 	controls    *risk.Controls
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	policies    *policy.Store
 	identities  *registry.Registry
 	isLeader    func() bool
@@ -47,7 +48,7 @@ type botService struct {
 }
 
 // NewBotService returns warder.v1.BotService.
-func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool, watcher Watcher, accounts *sameaccount.Finder) *rpc.Service {
+func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *exchangekey.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool, watcher Watcher, accounts *sameaccount.Finder) *rpc.Service {
 	s := botService{orders, controls, credentials, policies, identities, isLeader, watcher, accounts}
 	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, rpc.Rows{
 		"PlanBot": {
@@ -137,7 +138,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		if response.IsStored, err = s.credentials.Has(ctx, of.Credential, of.Profile, values); err != nil {
 			return nil, err
 		}
-		response.Warnings = append(response.Warnings, secrets.DuplicateKeyWarnings(ctx, s.credentials, credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
+		response.Warnings = append(response.Warnings, Exchanges{Store: s.credentials}.DuplicateKeyWarnings(ctx, credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
 	}
 	if of.Profile.HasNonces() && len(of.Profile.Account.Key) > 0 && !s.isLeader() {
 		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", of.Profile.Title, cluster.ErrNoLeader)
@@ -187,7 +188,7 @@ func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err err
 func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBotRequest, values credential.Values) (of gateway.Account, in *wire.Environment, err error) {
 	of.Credential = secrets.AuthorizedCredential(ctx)
 	if len(values) == 0 && !request.GetWithoutKey() {
-		var d credential.Destination
+		var d exchangekey.Destination
 		d, err = s.credentials.Destination(ctx, of.Credential)
 		of.Profile, in = d.Profile, d.Environment
 	} else if of.Profile, err = s.credentials.Profiles().Choose(ctx, request.GetProfile()); err == nil && request.GetEnvironment() != "" {
@@ -198,8 +199,8 @@ func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBo
 	case !of.Profile.SupportsTrading():
 		err = fmt.Errorf("%w: a bot cannot trade with a credential of the profile %s", rpc.ErrField, of.Profile.Name)
 	case len(values) > 0 && !request.GetWithoutKey():
-		if err = values.Extract(of.Profile); err == nil {
-			of.Key, err = values.Parse(of.Profile)
+		if err = (exchangekey.Format{Profile: of.Profile}).Extract(values); err == nil {
+			of.Key, err = exchangekey.Parse(of.Profile, values)
 		}
 	}
 	return of, in, err

@@ -12,8 +12,8 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/journal"
 	"warder/internal/version"
@@ -23,11 +23,11 @@ const noJournal = "the cluster keeps results and fills only with the feature " +
 
 type journalService struct {
 	controls    *risk.Controls
-	credentials *credential.Store
+	credentials *exchangekey.Store
 }
 
 // NewJournalService returns warder.v1.JournalService. Its RPCs are authorized like GetAccount.
-func NewJournalService(controls *risk.Controls, credentials *credential.Store) *rpc.Service {
+func NewJournalService(controls *risk.Controls, credentials *exchangekey.Store) *rpc.Service {
 	return rpc.NewService[warderv1connect.JournalServiceHandler](warderv1connect.NewJournalServiceHandler, journalService{controls, credentials}, rpc.Rows{
 		"GetResults": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
 		"ListFills":  {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},

@@ -23,13 +23,14 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/selector"
 )
 
 type leaseService struct {
 	leases      *lease.Service
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	profiles    *catalog.Registry
 	policies    *policy.Store
 	tokens      *token.Service
@@ -38,7 +39,7 @@ type leaseService struct {
 }
 
 // NewLeaseService returns warder.v1.LeaseService.
-func NewLeaseService(leases *lease.Service, credentials *credential.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry, unreached core.UnreachedFunc) *rpc.Service {
+func NewLeaseService(leases *lease.Service, credentials *exchangekey.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry, unreached core.UnreachedFunc) *rpc.Service {
 	s := leaseService{leases, credentials, profiles, policies, tokens, identities, unreached}
 	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
 		"CreateLease": {
@@ -59,7 +60,7 @@ func NewLeaseService(leases *lease.Service, credentials *credential.Store, profi
 
 // usableCredentialTarget finds the profile of a credential, if the policies could permit the caller at least one request with it.
 // That is enough for a lease, which permits nothing itself: the policies decide about each request that is signed with it.
-func usableCredentialTarget(policies *policy.Store, credentials *credential.Store) rpc.TargetResolver {
+func usableCredentialTarget(policies *policy.Store, credentials *exchangekey.Store) rpc.TargetResolver {
 	return func(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 		resource, err := rpc.NamedResource(policy.Credential, message)
 		target := access.Target{Resource: resource}

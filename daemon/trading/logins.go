@@ -12,11 +12,12 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 )
 
 // newLogins returns the keeper of the logins at brokers.
-func newLogins(n *feature.Node, credentials *credential.Store, connections *gateway.Connections) *brokerlogin.Keeper {
+func newLogins(n *feature.Node, credentials *exchangekey.Store, connections *gateway.Connections) *brokerlogin.Keeper {
 	return brokerlogin.New(brokerlogin.Config{
 		DB: n.DB, Credentials: credentials, Node: n.Self.Node, Send: connections.SendForTokens, IsCurrent: func() bool { return isCurrent(n) },
 		Clock: n.Clock, Logger: n.Logger,

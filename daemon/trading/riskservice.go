@@ -20,6 +20,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/sameaccount"
 	"warder/daemon/trading/selector"
@@ -27,7 +28,7 @@ import (
 
 type riskService struct {
 	controls    *risk.Controls
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	selectors   selector.Resolver
 	cancelOpen  CancelOpenFunc
 	isLeader    func() bool
@@ -39,7 +40,7 @@ type riskService struct {
 type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.Handle, profile *broker.Profile, scope risk.Scope) (symbols []string, err error)
 
 // NewRiskService returns warder.v1.RiskService.
-func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool, accounts *sameaccount.Finder) *rpc.Service {
+func NewRiskService(controls *risk.Controls, credentials *exchangekey.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool, accounts *sameaccount.Finder) *rpc.Service {
 	selectors := selector.Resolver{Controls: controls, Credentials: credentials, Profiles: profiles, Identities: identities, CallerOf: rpc.CallerOf}
 	s := riskService{controls, credentials, selectors, cancelOpen, isLeader, accounts}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
@@ -86,7 +87,7 @@ func NewRiskService(controls *risk.Controls, credentials *credential.Store, prof
 	}).ForWorkloads("SetLimit", "DeleteLimit").WithSteps(rpc.NewStep(s.SetLimit), rpc.NewStep(s.DeleteLimit))
 }
 
-func profileOf(ctx context.Context, credentials *credential.Store, of credential.Handle) (*broker.Profile, error) {
+func profileOf(ctx context.Context, credentials *exchangekey.Store, of credential.Handle) (*broker.Profile, error) {
 	return selector.Resolver{Credentials: credentials, CallerOf: rpc.CallerOf}.ProfileOf(ctx, of)
 }
 

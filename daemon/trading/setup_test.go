@@ -17,6 +17,7 @@ import (
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
@@ -28,7 +29,7 @@ import (
 type testServer struct {
 	*rpctest.Server
 	Profiles    *catalog.Registry
-	Credentials *credential.Store
+	Credentials *exchangekey.Store
 	Risk        *risk.Controls
 	CancelOpen  CancelOpenFunc
 }
@@ -40,7 +41,7 @@ func newServer(t testing.TB) *testServer {
 		t.Fatal(err)
 	}
 	p := accesstest.New(t, rpc.ReasonText)
-	s := &testServer{Profiles: profiles, Credentials: credential.New(p.DB, profiles), Risk: risk.New(risk.Config{
+	s := &testServer{Profiles: profiles, Credentials: exchangekey.New(p.DB, profiles), Risk: risk.New(risk.Config{
 		DB: p.DB, Current: p.CheckNodeHealthy, ClockOffset: func() time.Duration { return 0 }, Node: "one", Clock: time.Now, Logger: p.Logger,
 		Market: market.New(market.Config{Fetch: fetchTickers, Logger: p.Logger}),
 	})}
@@ -56,7 +57,8 @@ func newServer(t testing.TB) *testServer {
 	s.Server = rpctest.New(t, p,
 		core.NewTokenService(p.Tokens, p.Registry),
 		core.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials)),
-		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), time.Now),
+		secrets.NewCredentialService(s.Credentials.Store, Exchanges{Store: s.Credentials, Risk: s.Risk, Policies: p.Policies, Clock: time.Now},
+			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), time.Now),
 		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
 		NewJournalService(s.Risk, s.Credentials),
 		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &sameaccount.Finder{

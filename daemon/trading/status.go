@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 )
 
@@ -49,9 +50,9 @@ func (t *Trading) brokerStatuses(ctx context.Context, now time.Time) (list []*wa
 	contacted := t.connections.Status(now)
 	if !rpc.SeesAll(ctx) {
 		own, _ := t.credentials.ListWithHosts(ctx) // a node that cannot read its records reports that as a problem of its own
-		own = slices.DeleteFunc(own, func(c credential.Summary) bool { return !rpc.Sees(ctx, c.Handle.Namespace) })
+		own = slices.DeleteFunc(own, func(c exchangekey.Summary) bool { return !rpc.Sees(ctx, c.Handle.Namespace) })
 		contacted = slices.DeleteFunc(contacted, func(known gateway.BrokerStatus) bool {
-			return !slices.ContainsFunc(own, func(c credential.Summary) bool { return slices.Contains(c.Profile.Hosts, known.Host) })
+			return !slices.ContainsFunc(own, func(c exchangekey.Summary) bool { return slices.Contains(c.Profile.Hosts, known.Host) })
 		})
 	}
 	for _, known := range contacted {

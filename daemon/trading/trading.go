@@ -21,12 +21,14 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/profile"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/signin"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/closing"
 	"warder/daemon/trading/entries"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/fix"
 	"warder/daemon/trading/gateway/rest"
@@ -42,7 +44,10 @@ import (
 )
 
 // Restores is the part of trading in a restore.
-var Restores = feature.Restores{"trading": {risk.FindRevocations}, "broker logins": {brokerlogin.FindRevocations}, "rules": {feature.NothingToList}, "closing": {feature.NothingToList}, "journal": {feature.NothingToList}}
+var Restores = feature.Restores{
+	"trading": {risk.FindRevocations}, "broker logins": {brokerlogin.FindRevocations}, "rules": {feature.NothingToList},
+	"closing": {feature.NothingToList}, "journal": {feature.NothingToList}, "exchange-profiles": {profile.FindRevocations, credential.FindMoves},
+}
 
 // Watcher learns what bots do, and can refuse their entries.
 type Watcher interface {
@@ -56,12 +61,13 @@ type Watcher interface {
 
 // Trading is the product, with what later products use of it.
 type Trading struct {
-	Parts  []feature.Parts
-	Risk   *risk.Controls
-	Orders *gateway.Path
-	Leases *lease.Service
+	Parts     []feature.Parts
+	Risk      *risk.Controls
+	Orders    *gateway.Path
+	Leases    *lease.Service
+	Exchanges Exchanges
 
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	connections *gateway.Connections
 	accounts    *sameaccount.Finder
 	deadMan     *deadman.Keeper
@@ -71,7 +77,7 @@ type Trading struct {
 }
 
 // New returns the product that sends the requests of bots to exchanges, within their limits.
-func New(n *feature.Node, credentials *credential.Store, certificates access.Authenticator, watcher Watcher) (*Trading, error) {
+func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Authenticator, watcher Watcher) (*Trading, error) {
 	roots, err := config.ReadAuthorities("brokers.ca_file", n.Config.Brokers.CAFile)
 	if err != nil {
 		return nil, err
@@ -157,7 +163,8 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 			caller := rpc.CallerOf(ctx)
 			return rules.Diagnose(ctx, n.Access, caller, credentials, profiles, t.Risk, visibleHalts(t.Risk, caller), fromLimit, n.Resources(ctx))
 		},
-	}}
+	}, profileParts(credentials, t.Risk, n.Clock)}
+	t.Exchanges = Exchanges{credentials, t.Risk, t.Orders, n.Policies, n.Cluster.IsLeader, n.Clock}
 	return t, nil
 }
 

@@ -23,6 +23,7 @@ import (
 	"warder/daemon/core/token"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/internal/testkit/memnet"
 )
 
@@ -49,7 +50,7 @@ func (p passwords) Authenticate(_ context.Context, evidence access.Evidence) (ac
 // textService receives requests such as "default/one" and returns the credential's password. It uses neither HTTP nor protobuf.
 type textService struct {
 	access      *access.Pipeline
-	credentials *credential.Store
+	credentials *exchangekey.Store
 }
 
 func (s textService) reveal(ctx context.Context, caller access.Evidence, line string) (string, error) {

@@ -1,6 +1,7 @@
 package rpc_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -21,12 +22,13 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/signin"
 	"warder/daemon/trading"
+	"warder/daemon/trading/exchangekey"
 )
 
 // testServer serves the products' services, because the framework has none.
 type testServer struct {
 	*rpctest.Server
-	Credentials *credential.Store
+	Credentials *exchangekey.Store
 }
 
 func newServer(t testing.TB, methods ...func(*registry.Registry, *token.Service) []access.Authenticator) *testServer {
@@ -36,12 +38,12 @@ func newServer(t testing.TB, methods ...func(*registry.Registry, *token.Service)
 		t.Fatal(err)
 	}
 	p := accesstest.New(t, rpc.ReasonText, methods...)
-	credentials := credential.New(p.DB, profiles)
+	credentials := exchangekey.New(p.DB, profiles)
 	return &testServer{rpctest.New(t, p, services(p, credentials)...), credentials}
 }
 
 // services returns most services. The tests call none that needs a nil argument.
-func services(p *accesstest.Pipeline, credentials *credential.Store) []*rpc.Service {
+func services(p *accesstest.Pipeline, credentials *exchangekey.Store) []*rpc.Service {
 	var self seal.NodeIdentity
 	return []*rpc.Service{
 		core.NewSystemService(nil, nil, nil, nil, self), core.NewClusterService(nil, nil, nil, nil, nil, self, nil, nil), core.NewQuorumService(nil, nil, self, nil, nil),
@@ -51,9 +53,18 @@ func services(p *accesstest.Pipeline, credentials *credential.Store) []*rpc.Serv
 		core.NewPolicyService(nil, nil, nil), core.NewApprovalService(nil),
 		core.NewPlanService(nil, nil, nil), core.NewChangeService(),
 		signin.NewIssuerService(nil, nil, nil, feature.Self{}), signin.NewFactorService(nil, nil, nil, nil, "", nil),
-		secrets.NewCredentialService(credentials, nil, p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), time.Now),
+		secrets.NewCredentialService(credentials.Store, noExchanges{}, p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), time.Now),
 		secrets.NewKeyService(nil, nil),
 		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil), trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),
 		devices.NewDeviceService(nil, nil, nil),
 	}
 }
+
+// noExchanges is enough for credentials that are secrets.
+type noExchanges struct{ secrets.Exchanges }
+
+func (noExchanges) SigningTarget(context.Context, access.Caller, any) (access.Target, error) {
+	return access.Target{}, credential.ErrNotFound
+}
+func (noExchanges) ExperimentalNote(context.Context, credential.Credential) string { return "" }
+func (noExchanges) LoginWarnings(context.Context, credential.Credential) []string  { return nil }

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/internal/version"
 	"warder/keystore"
 	"warder/keystore/keystoretest"
@@ -29,7 +30,7 @@ func file(name, host string) string {
 }
 
 type fixture struct {
-	*credential.Store
+	*exchangekey.Store
 	t  *testing.T
 	db *kv.DB
 }
@@ -37,7 +38,7 @@ type fixture struct {
 // open returns a cluster of a release without built-in profiles.
 func open(t *testing.T) fixture {
 	db, _ := keystoretest.Open(t)
-	f := fixture{credential.New(db, &catalog.Registry{}), t, db}
+	f := fixture{exchangekey.New(db, &catalog.Registry{}), t, db}
 	_, _, err := f.Profiles().Put(t.Context(), file("shop", "one"), "alice", time.Now())
 	f.expect(profile.ErrOldCluster, err)
 	f.expect(nil, db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }))
@@ -59,7 +60,7 @@ func (f fixture) put(text, want string) {
 }
 
 func (f fixture) remove(name string, number uint32) error {
-	_, err := f.Profiles().Delete(f.t.Context(), name, number, credential.CountPins)
+	_, err := f.Profiles().Delete(f.t.Context(), name, number, exchangekey.CountPins)
 	return err
 }
 
@@ -95,7 +96,7 @@ func TestOnlySetPinMovesACredential(t *testing.T) {
 	f.expect(nil, err)
 
 	for pin, want := range map[profile.Pin]error{{"shop", 3}: secretfield.ErrInvalid, {"shop", 4}: broker.ErrUnknownProfile, {"other", 1}: credential.ErrInvalid, {"shop", 2}: nil} {
-		_, err = f.SetPin(ctx, handle, pin)
+		_, err = f.SetPin(ctx, handle, credential.Pin(pin))
 		f.expect(want, err)
 	}
 	f.expectHost("two")
@@ -128,7 +129,7 @@ func TestLaterBuiltInProfileWithTheSameName(t *testing.T) {
 	f.expect(nil, err)
 	builtin, err := catalog.Builtin()
 	f.expect(nil, err)
-	f.Store = credential.New(f.db, builtin)
+	f.Store = exchangekey.New(f.db, builtin)
 	f.expectHost("own")
 	for text, want := range map[string]string{"binance": "", "binance@builtin": "binance", "binance@1": "binance@1", "binance@0": "", "bybit": "bybit", "bybit@latest": ""} {
 		if p, err := f.Profiles().Choose(t.Context(), text); (err != nil) != (want == "") || err == nil && p.ID() != want {

@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/crypto/cryptobyte"
 
-	"warder/daemon/exchange/secretfield"
 	"warder/internal/format"
 	"warder/keystore"
 )
@@ -35,7 +34,7 @@ const maxSmallFields = 16
 func (v Values) isSmall() bool {
 	size := 2
 	for name, s := range v {
-		if s.Len() == 0 || s.Len() > secretfield.MaxSize {
+		if s.Len() == 0 || s.Len() > 16<<10 {
 			return false
 		}
 		size += 5 + len(name) + s.Len()

@@ -13,8 +13,6 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
-	"warder/daemon/exchange/profile"
-	"warder/daemon/exchange/wire"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -33,7 +31,7 @@ const (
 	MaxGrace  = 30 * 24 * time.Hour // the longest grace period of [Store.Rotate]
 )
 
-// Errors of this package. It also returns errors of the packages broker, keystore and kv.
+// Errors of this package. It also returns errors of the packages keystore and kv, and of [Profiles].
 var (
 	ErrNotFound = problem.Public(problem.NotFound, "credential not found")
 	ErrExists   = problem.Public(problem.AlreadyExists, "the credential already exists")
@@ -66,6 +64,9 @@ func (h Handle) Ref() keystore.Ref { return h.ref() }
 func (h Handle) ref() keystore.Ref {
 	return keystore.Ref{Kind: Kind, Namespace: h.Namespace.String(), Name: h.Name.String()}
 }
+
+// WrapError adds the credential's name to an error, and replaces those of the keystore.
+func (h Handle) WrapError(err error) error { return h.wrapError(err) }
 
 // wrapError replaces errors of the keystore by those of this package, and adds the credential's name.
 func (h Handle) wrapError(err error) error {
@@ -145,12 +146,6 @@ func (c Credential) DroppedFields() []string {
 	return slices.DeleteFunc(slices.Clone(before.Fields), func(name string) bool { return slices.Contains(newest.Fields, name) })
 }
 
-// Signed holds a signed request and the number of the credential version that signed it.
-type Signed struct {
-	Request wire.Request
-	Version uint32
-}
-
 // entryInfo is a credential's metadata, which is stored as JSON.
 type entryInfo struct {
 	Profile        string `json:"profile"`
@@ -161,10 +156,10 @@ type entryInfo struct {
 	Written uint64 `json:"written,omitempty"`
 }
 
-func (i entryInfo) pin() profile.Pin { return profile.Pin{Name: i.Profile, Version: i.ProfileVersion} }
+func (i entryInfo) pin() Pin { return Pin{Name: i.Profile, Version: i.ProfileVersion} }
 
 // Pin returns the version of the profile that the credential uses.
-func (c Credential) Pin() profile.Pin { return profile.Pin{Name: c.Profile, Version: c.ProfileVersion} }
+func (c Credential) Pin() Pin { return Pin{Name: c.Profile, Version: c.ProfileVersion} }
 
 // versionInfo is the metadata of one credential version, which is stored as JSON.
 type versionInfo struct {

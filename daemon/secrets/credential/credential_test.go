@@ -2,9 +2,7 @@ package credential_test
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -16,13 +14,14 @@ import (
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/keystore"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
 
 type fixture struct {
-	*credential.Store
+	*exchangekey.Store
 	db      *kv.DB
 	log     *keystoretest.FaultyLog
 	profile *broker.Profile
@@ -42,17 +41,17 @@ func open(t testing.TB) *fixture {
 		t.Fatal(err)
 	}
 	db, log := keystoretest.Open(t)
-	return &fixture{Store: credential.New(db, registry), db: db, log: log, profile: profile}
+	return &fixture{Store: exchangekey.New(db, registry), db: db, log: log, profile: profile}
 }
 
 // otherNode returns a store on another node of the cluster.
-func (f *fixture) otherNode(t testing.TB) *credential.Store {
+func (f *fixture) otherNode(t testing.TB) *exchangekey.Store {
 	t.Helper()
 	registry, err := profiles()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return credential.New(f.db, registry)
+	return exchangekey.New(f.db, registry)
 }
 
 const (
@@ -86,7 +85,7 @@ func (f *fixture) create(t testing.TB, h credential.Handle) credential.Credentia
 	return c
 }
 
-func (f *fixture) sign(t testing.TB, h credential.Handle) (credential.Signed, error) {
+func (f *fixture) sign(t testing.TB, h credential.Handle) (exchangekey.Signed, error) {
 	t.Helper()
 	call, err := f.profile.Parse(wire.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order", Body: []byte(order),
 		Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}})
@@ -94,31 +93,6 @@ func (f *fixture) sign(t testing.TB, h credential.Handle) (credential.Signed, er
 		t.Fatal(err)
 	}
 	return f.Sign(t.Context(), h, call, now())
-}
-
-func TestCreateAndSign(t *testing.T) {
-	f := open(t)
-	h := newHandle("trading", "binance")
-	c := f.create(t, h)
-	if c.Handle != h || c.Profile != "binance" || c.ActiveVersion() != 1 || c.Revision == 0 ||
-		len(c.Versions) != 1 || !slices.Equal(c.Versions[0].Fields, []string{"api_key", "secret"}) {
-		t.Errorf("Create returned %+v; want version 1 active", c)
-	}
-	for range 2 { // parsed, then cached
-		s, err := f.sign(t, h)
-		if err != nil || s.Version != 1 || string(s.Request.Body) != order+"&signature="+orderSig {
-			t.Errorf("signed: %s %v", s.Request.Body, err)
-		}
-	}
-	if f.Cached() != 1 {
-		t.Errorf("%d credentials in memory after two signatures, want 1", f.Cached())
-	}
-	if _, err := f.Create(t.Context(), h, "binance", values("api_key", "a", "secret", "b"), now()); !errors.Is(err, credential.ErrExists) {
-		t.Errorf("creating the credential again: got %v, want %v", err, credential.ErrExists)
-	}
-	if text := fmt.Sprintf("%+v", c); strings.Contains(text, secret) || strings.Contains(text, apiKey) {
-		t.Error("the credential contains its secret values")
-	}
 }
 
 // No operation may reach a credential from another namespace, or with another name.
@@ -315,7 +289,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		{"invalid key", "binance", values("api_key", "k", "ed25519_key", canary), secretfield.ErrInvalid},
 		{"missing field", "binance", values("secret", canary), secretfield.ErrInvalid},
 		{"unknown field", "binance", values("api_key", "k", "secret", "s", "pin", canary), secretfield.ErrInvalid},
-		{"no fields", "static", nil, secretfield.ErrInvalid},
+		{"no fields", "static", nil, credential.ErrInvalid},
 		{"too large", "static", values("a", strings.Repeat(long, 64), "b", canary), credential.ErrInvalid},
 		{"64 KiB without the feature", "static", values("a", long, "b", long, "c", long, "d", long), credential.ErrFeatureOff},
 		{"a long field without the feature", "static", values("a", long+canary), credential.ErrFeatureOff},

@@ -65,7 +65,7 @@ func (s *Store) Delete(ctx context.Context, h Handle, how Deletion, now time.Tim
 			return err
 		})
 	}
-	s.removeFromCache(h)
+	s.profiles.Forget(h)
 	return until, h.wrapError(err)
 }
 

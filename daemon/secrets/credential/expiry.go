@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"warder/daemon/core/upgrade"
@@ -27,7 +28,7 @@ func (c Credential) IsExpiring(now time.Time) bool {
 
 // Expiring returns the secrets that expire soon or have expired, the earliest first. They have only their active version.
 func (s *Store) Expiring(ctx context.Context, now time.Time) (found []Credential, err error) {
-	err = s.readIndex(ctx, func(x *index) {
+	err = s.dated.read(ctx, func(x *datedIndex) {
 		for _, c := range x.dated {
 			if c.IsExpiring(now) {
 				found = append(found, c)
@@ -117,4 +118,37 @@ func missingDate(tx *kv.Tx, entry keystore.Entry) time.Time {
 	defer material.Wipe()
 	values, _ := decode(material)
 	return values.CertificateExpiry()
+}
+
+// datedIndex has the secrets whose active version has an expiry date, without their other versions.
+type datedIndex struct {
+	mu      sync.Mutex // guards all fields
+	records *kv.Follower
+	dated   map[kv.Target]Credential
+}
+
+// read calls use when the index includes every change that this node has applied.
+func (x *datedIndex) read(ctx context.Context, use func(*datedIndex)) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	err := x.records.CatchUp(ctx, func() { x.dated = map[kv.Target]Credential{} }, func(_ *kv.Tx, change kv.Change) error {
+		delete(x.dated, change.Target)
+		if change.Item == nil {
+			return nil
+		}
+		entry, err := keystore.EntryOf(*change.Item)
+		if err != nil {
+			return err
+		}
+		c, err := FromEntry(entry)
+		if active := c.Active(); !active.Expires.IsZero() {
+			c.Versions = []Version{active}
+			x.dated[change.Target] = c
+		}
+		return err
+	})
+	if err == nil {
+		use(x)
+	}
+	return err
 }

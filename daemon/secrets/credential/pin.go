@@ -5,14 +5,33 @@ import (
 	"errors"
 	"fmt"
 
-	"warder/daemon/exchange/profile"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
 
+// Pin names a version of a profile.
+type Pin struct {
+	Name    string
+	Version uint32 // 0 for the built-in profile
+}
+
+// String returns "name@version", or the name of a built-in profile.
+func (p Pin) String() string {
+	if p.Version == 0 {
+		return p.Name
+	}
+	return fmt.Sprintf("%s@%d", p.Name, p.Version)
+}
+
+// PinOf returns the profile and the environment of a credential's stored entry.
+func PinOf(entry keystore.Entry) (_ Pin, environment string, _ error) {
+	info, err := infoOf(entry)
+	return info.pin(), info.Environment, err
+}
+
 // SetPin moves a credential to another version of its profile, and returns the pin that it had. The version decides where the secret
 // goes, so the caller must have checked the action credential.reveal. No other method changes a pin.
-func (s *Store) SetPin(ctx context.Context, h Handle, to profile.Pin) (from profile.Pin, err error) {
+func (s *Store) SetPin(ctx context.Context, h Handle, to Pin) (from Pin, err error) {
 	_, err = s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
 		entry, err := keystore.Get(tx, h.ref())
 		if err != nil {
@@ -30,33 +49,21 @@ func (s *Store) SetPin(ctx context.Context, h Handle, to profile.Pin) (from prof
 		if err != nil {
 			return entry, err
 		}
-		moved := entry
-		moved.Info = encoded
-		active, err := s.newSigner(tx, moved)
+		format, err := s.formatOf(tx, info)
+		if err != nil {
+			return entry, err
+		}
+		active, _, err := ValuesOf(tx, entry)
+		defer active.Wipe()
 		if err == nil {
-			active.fields.Wipe()
-		} else if !errors.Is(err, keystore.ErrNoActiveVersion) {
+			err = format.Check(active)
+		}
+		if err != nil && !errors.Is(err, keystore.ErrNoActiveVersion) {
 			return entry, fmt.Errorf("its key does not fit %s: %w", to, err)
 		}
 		return keystore.SetInfo(tx, entry, encoded)
 	})
 	return from, err
-}
-
-// CountPins returns how many credentials of all namespaces have each pin.
-func CountPins(tx *kv.Tx) (map[profile.Pin]int, error) {
-	counts := map[profile.Pin]int{}
-	for entry, err := range keystore.ListAll(tx, Kind) {
-		if err != nil {
-			return nil, err
-		}
-		info, err := infoOf(entry)
-		if err != nil {
-			return nil, err
-		}
-		counts[info.pin()]++
-	}
-	return counts, nil
 }
 
 // FindMoves reports the credentials that a restore would pin to another version of their profile.

@@ -9,8 +9,6 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/secretfield"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -24,7 +22,7 @@ type Change struct {
 	Grace  time.Duration
 	// IsDefaultGrace means that the caller has not chosen Grace.
 	IsDefaultGrace bool
-	// NeedsProof makes [Store.AddProvedVersion] ask for a proof even if the profile has no hosts.
+	// NeedsProof refuses a key that its exchange has not accepted.
 	NeedsProof bool
 	// KeepsDestination refuses a version that is sent to another place than the active one.
 	KeepsDestination bool
@@ -43,55 +41,48 @@ func (s *Store) AddVersion(ctx context.Context, h Handle, change Change, now tim
 	return s.addVersion(ctx, h, change, now, func(tx *kv.Tx) (Values, error) { return keptFields(tx, h, change, now) })
 }
 
-// AddProvedVersion is like [Store.AddVersion], but first passes the new version's key to prove, whose error stops it. If the credential
-// changes meanwhile, the proof is about another key or environment, and the error is [ErrBusy]. Profiles without hosts need no proof.
+// AddProvedVersion is like [Store.AddVersion], but first passes the new version's fields to prove, whose error stops it. If the credential
+// no longer has this revision, the proof is about another key or environment, and the error is [ErrBusy].
 // prove may lengthen the change's grace period.
-func (s *Store) AddProvedVersion(ctx context.Context, h Handle, change *Change, clock func() time.Time, prove func(Destination, *secretfield.Fields) error) (Credential, error) {
-	d, err := s.Destination(ctx, h)
-	if err != nil {
-		return Credential{}, err
-	}
-	if len(d.Profile.Hosts) == 0 && !change.NeedsProof {
-		return s.AddVersion(ctx, h, *change, clock())
-	}
+func (s *Store) AddProvedVersion(
+	ctx context.Context, h Handle, revision uint64, change *Change, clock func() time.Time, prove func(Values) error,
+) (Credential, error) {
+	var format Format
 	readKept := func(tx *kv.Tx) (Values, error) {
-		if entry, err := keystore.Get(tx, h.ref()); err != nil {
+		entry, err := keystore.Get(tx, h.ref())
+		if err != nil {
 			return nil, err
-		} else if entry.Revision != d.Revision {
+		} else if entry.Revision != revision {
 			return nil, fmt.Errorf("%w; try again", ErrBusy)
+		}
+		if format, err = s.formatOfEntry(tx, entry); err != nil {
+			return nil, err
 		}
 		return keptFields(tx, h, *change, clock())
 	}
-	key, err := s.newKey(ctx, d.Profile, change.Values, readKept)
+	kept, err := kvread.View(ctx, s.db, readKept)
 	if err != nil {
 		return Credential{}, h.wrapError(err)
 	}
-	defer key.Wipe()
-	if err := prove(d, key); err != nil {
-		return Credential{}, err
-	}
-	return s.addVersion(ctx, h, *change, clock(), readKept)
-}
-
-// newKey returns the fields that a version with these values would have. It does not change the values.
-func (s *Store) newKey(ctx context.Context, profile *broker.Profile, values Values, readKept func(*kv.Tx) (Values, error)) (*secretfield.Fields, error) {
-	given := Values{}
+	defer kept.Wipe()
+	given := Values{} // a copy, because addVersion extracts the user's values again
 	defer given.Wipe()
-	for name, value := range values {
+	for name, value := range change.Values {
 		given[name] = keystore.NewSecret(bytes.Clone(value.Reveal()))
 	}
-	if err := given.Extract(profile); err != nil {
-		return nil, err
+	if err := format.Extract(given); err != nil {
+		return Credential{}, h.wrapError(err)
 	}
-	kept, err := kvread.View(ctx, s.db, readKept)
-	if err != nil {
-		return nil, err
-	}
-	defer kept.Wipe()
-	if err := checkSameDestination(profile, kept, given); err != nil { // the proof already uses the kept secrets
-		return nil, err
+	if err := checkSameDestination(format, kept, given); err != nil { // the proof already uses the kept secrets
+		return Credential{}, h.wrapError(err)
 	}
 	all := maps.Clone(kept)
 	maps.Copy(all, given)
-	return all.Parse(profile)
+	if err := format.Check(all); err != nil {
+		return Credential{}, h.wrapError(err)
+	}
+	if err := prove(all); err != nil {
+		return Credential{}, err
+	}
+	return s.addVersion(ctx, h, *change, clock(), readKept)
 }

@@ -29,7 +29,7 @@ func (s *Store) NoteLogin(ctx context.Context, h Handle, revision uint64, isRefu
 		_, err := kvjson.Find(tx, endedSessionKey(h), &known)
 		return err == nil && (known.Revision == revision) != isRefused, err
 	}
-	if d, err := s.Destination(ctx, h); err != nil || d.Revision != revision {
+	if d, err := s.Get(ctx, h); err != nil || d.Revision != revision {
 		return err
 	}
 	if mustWrite, err := kvread.View(ctx, s.db, isNews); !mustWrite {
@@ -51,7 +51,7 @@ func (s *Store) NoteLogin(ctx context.Context, h Handle, revision uint64, isRefu
 func (s *Store) EndedSessions(ctx context.Context) (ended []EndedSession, err error) {
 	all, err := kvread.List[EndedSession](ctx, s.db, kv.K(endedSessionPrefix))
 	for _, e := range all {
-		if d, err := s.Destination(ctx, e.Credential); err == nil && d.Revision == e.Revision {
+		if d, err := s.Get(ctx, e.Credential); err == nil && d.Revision == e.Revision {
 			ended = append(ended, e)
 		}
 	}

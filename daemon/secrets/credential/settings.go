@@ -8,13 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/keystore/kv"
 )
 
 // checkSameDestination refuses a version that would send kept secrets to another place. The user may not have the right to reveal them.
-func checkSameDestination(p *broker.Profile, kept, given Values) error {
-	settings := p.SettingNames()
+func checkSameDestination(format Format, kept, given Values) error {
+	settings := format.SettingNames()
 	secrets := slices.DeleteFunc(slices.Sorted(maps.Keys(kept)), func(name string) bool {
 		_, isGiven := given[name]
 		return isGiven || slices.Contains(settings, name)
@@ -28,8 +27,8 @@ func checkSameDestination(p *broker.Profile, kept, given Values) error {
 }
 
 // checkActiveDestination refuses a version whose settings are not those of the active one.
-func checkActiveDestination(tx *kv.Tx, h Handle, p *broker.Profile, next Values, now time.Time) error {
-	if len(p.SettingNames()) == 0 {
+func checkActiveDestination(tx *kv.Tx, h Handle, format Format, next Values, now time.Time) error {
+	if len(format.SettingNames()) == 0 {
 		return nil
 	}
 	active, err := keptFields(tx, h, Change{Keep: true}, now)
@@ -37,7 +36,7 @@ func checkActiveDestination(tx *kv.Tx, h Handle, p *broker.Profile, next Values,
 		return err
 	}
 	defer active.Wipe()
-	for _, name := range p.SettingNames() {
+	for _, name := range format.SettingNames() {
 		if !bytes.Equal(next[name].Reveal(), active[name].Reveal()) {
 			return fmt.Errorf("%w: %s decides where the secrets are sent, so only an operator can change it", ErrInvalid, name)
 		}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"testing"
 
-	"warder/daemon/exchange/secretfield"
 	"warder/daemon/secrets/credential"
 )
 
@@ -24,7 +23,8 @@ func TestKeptSecretsCannotBeSentElsewhere(t *testing.T) {
 		{[]string{"host", "other.example.com", "api_key", "user", "secret", "new"}, nil},
 	} {
 		isTried := false
-		_, err := f.AddProvedVersion(t.Context(), h, &credential.Change{Values: values(c.change...), Keep: true}, now, func(credential.Destination, *secretfield.Fields) error {
+		stored, _ := f.Get(t.Context(), h)
+		_, err := f.AddProvedVersion(t.Context(), h, stored.Revision, &credential.Change{Values: values(c.change...), Keep: true}, now, func(credential.Values) error {
 			isTried = true
 			return nil
 		})

@@ -4,20 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"iter"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/catalog"
-	"warder/daemon/exchange/profile"
-	"warder/daemon/exchange/secretfield"
 	"warder/internal/version"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -26,29 +20,22 @@ import (
 // Store stores the credentials of all namespaces. It is safe for concurrent use.
 type Store struct {
 	db       *kv.DB
-	profiles *profile.Store
-	index    index
+	profiles Profiles
+	dated    datedIndex
 	kept     keptIndex
 	managers []Manager
-
-	mu    sync.RWMutex
-	cache map[Handle]signer // guarded by mu
 }
 
-// New returns a store for the credentials in db. Call [Store.Run] to keep its cache up to date.
-func New(db *kv.DB, builtin *catalog.Registry, managers ...Manager) *Store {
+// New returns a store for the credentials in db.
+func New(db *kv.DB, profiles Profiles, managers ...Manager) *Store {
 	return &Store{
-		db: db, managers: managers, profiles: profile.New(db, builtin), cache: map[Handle]signer{},
-		index: index{records: db.Follow(keystore.Prefix(Kind)), seed: maphash.MakeSeed()},
-		kept:  keptIndex{records: db.Follow(keystore.Prefix(keptKind))},
+		db: db, managers: managers, profiles: profiles, dated: datedIndex{records: db.Follow(keystore.Prefix(Kind))},
+		kept: keptIndex{records: db.Follow(keystore.Prefix(keptKind))},
 	}
 }
 
-// Profiles returns the profiles that credentials can use.
-func (s *Store) Profiles() *profile.Store { return s.profiles }
-
-// Create stores a new credential, whose first version is active. It is pinned to the result of [profile.Store.Choose]. Its errors include [ErrExists], [ErrInvalid],
-// [broker.ErrUnknownProfile] and [secretfield.ErrInvalid].
+// Create stores a new credential, whose first version is active. It is pinned to the result of [Profiles.Choose].
+// Its errors include [ErrExists], [ErrInvalid], and those of the profile.
 func (s *Store) Create(ctx context.Context, h Handle, profileName string, values Values, now time.Time) (Credential, error) {
 	return s.CreateIn(ctx, h, profileName, "", Change{Values: values}, now)
 }
@@ -56,19 +43,22 @@ func (s *Store) Create(ctx context.Context, h Handle, profileName string, values
 // CreateIn is [Store.Create] for a key of one of the broker's environments. Its errors also include those of [Store.SetEnvironment].
 func (s *Store) CreateIn(ctx context.Context, h Handle, profileName, environment string, first Change, now time.Time) (Credential, error) {
 	values := first.Values
-	p, err := s.profiles.Choose(ctx, profileName)
+	pin, format, err := s.profiles.Choose(ctx, profileName)
+	if pin == (Pin{Name: Static}) {
+		format = anyFields{}
+	}
 	if err == nil {
-		err = values.Extract(p)
+		err = format.Extract(values)
 	}
 	if err != nil {
 		return Credential{}, h.wrapError(err)
 	}
 	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
-		info, err := s.encodeInfo(tx, entryInfo{Profile: p.Name, ProfileVersion: p.Version, Environment: environment})
+		info, err := s.encodeInfo(tx, entryInfo{Profile: pin.Name, ProfileVersion: pin.Version, Environment: environment})
 		if err != nil {
 			return keystore.Entry{}, err
 		}
-		material, err := encodeVersion(tx, p, values)
+		material, err := encodeVersion(tx, format, values)
 		if err != nil {
 			return keystore.Entry{}, err
 		}
@@ -130,9 +120,9 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		if err != nil {
 			return keystore.Entry{}, err
 		}
-		d, err := s.destinationOf(tx, entry)
+		format, err := s.formatOfEntry(tx, entry)
 		if err == nil && !isExtracted {
-			err = values.Extract(d.Profile)
+			err = format.Extract(values)
 			isExtracted = err == nil
 		}
 		if err != nil {
@@ -147,7 +137,7 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		if err != nil {
 			return keystore.Entry{}, err
 		}
-		if err := checkSameDestination(d.Profile, kept, values); err != nil {
+		if err := checkSameDestination(format, kept, values); err != nil {
 			return keystore.Entry{}, err
 		}
 		all := maps.Clone(kept)
@@ -159,11 +149,11 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 			return keystore.Entry{}, err
 		}
 		if change.KeepsDestination {
-			if err := checkActiveDestination(tx, h, d.Profile, all, now); err != nil {
+			if err := checkActiveDestination(tx, h, format, all, now); err != nil {
 				return keystore.Entry{}, err
 			}
 		}
-		material, err := encodeVersion(tx, d.Profile, all)
+		material, err := encodeVersion(tx, format, all)
 		if err != nil {
 			return keystore.Entry{}, err
 		}
@@ -189,12 +179,10 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 }
 
 // encodeVersion checks the fields of a version against the profile, and returns them encoded.
-func encodeVersion(tx *kv.Tx, p *broker.Profile, values Values) (material keystore.Secret, err error) {
-	fields, err := values.Parse(p)
-	if err != nil {
+func encodeVersion(tx *kv.Tx, format Format, values Values) (material keystore.Secret, err error) {
+	if err := format.Check(values); err != nil {
 		return keystore.Secret{}, err
 	}
-	fields.Wipe()
 	if material, err = encode(values); err != nil || values.isSmall() {
 		return material, err
 	}
@@ -203,35 +191,6 @@ func encodeVersion(tx *kv.Tx, p *broker.Profile, values Values) (material keysto
 		return keystore.Secret{}, err
 	}
 	return material, nil
-}
-
-// Extract replaces each of a user's values by the result of [broker.Profile.ExtractField]. After an error, the values are unchanged.
-// Create and Rotate call it.
-func (v Values) Extract(p *broker.Profile) error {
-	if p.AnyFields {
-		return nil
-	}
-	extracted := Values{}
-	for _, name := range slices.Sorted(maps.Keys(v)) {
-		value, err := p.ExtractField(name, v[name].Reveal())
-		if err != nil {
-			extracted.Wipe()
-			return err
-		}
-		extracted[name] = keystore.NewSecret(value)
-	}
-	v.Wipe()
-	maps.Copy(v, extracted)
-	return nil
-}
-
-// Parse decodes the values as the broker's profile says.
-func (v Values) Parse(p *broker.Profile) (*secretfield.Fields, error) {
-	revealed := make(map[string][]byte, len(v))
-	for name, value := range v {
-		revealed[name] = value.Reveal()
-	}
-	return p.DecodeFields(revealed)
 }
 
 // change runs a transaction that changes a credential, and returns the changed credential.
@@ -243,7 +202,7 @@ func (s *Store) change(ctx context.Context, h Handle, change func(*kv.Tx) (keyst
 		}
 		return noteCallersChange(tx, entry)
 	})
-	s.removeFromCache(h)
+	s.profiles.Forget(h)
 	if err != nil {
 		return Credential{}, h.wrapError(err)
 	}
@@ -251,8 +210,8 @@ func (s *Store) change(ctx context.Context, h Handle, change func(*kv.Tx) (keyst
 	return changed, kv.WrapPostCommitReadError(err)
 }
 
-// read loads the credential's keystore entry and passes it to the callback, in one read transaction.
-func (s *Store) read(ctx context.Context, h Handle, use func(*kv.Tx, keystore.Entry) error) error {
+// ReadEntry loads the credential's keystore entry and passes it to the callback, in one read transaction.
+func (s *Store) ReadEntry(ctx context.Context, h Handle, use func(*kv.Tx, keystore.Entry) error) error {
 	return h.wrapError(s.db.View(ctx, func(tx *kv.Tx) error {
 		entry, err := keystore.Get(tx, h.ref())
 		if err != nil {
@@ -264,7 +223,7 @@ func (s *Store) read(ctx context.Context, h Handle, use func(*kv.Tx, keystore.En
 
 // Get returns a credential without its secret fields.
 func (s *Store) Get(ctx context.Context, h Handle) (c Credential, err error) {
-	err = s.read(ctx, h, func(_ *kv.Tx, entry keystore.Entry) (err error) {
+	err = s.ReadEntry(ctx, h, func(_ *kv.Tx, entry keystore.Entry) (err error) {
 		c, err = fromEntry(h, entry)
 		return err
 	})
@@ -291,12 +250,13 @@ func (s *Store) ListAll(ctx context.Context) ([]Credential, error) {
 }
 
 func (s *Store) list(ctx context.Context, entries func(*kv.Tx) iter.Seq2[keystore.Entry, error]) ([]Credential, error) {
-	out, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]Credential, error) { return kvread.Collect(entries(tx), fromListedEntry) })
+	out, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]Credential, error) { return kvread.Collect(entries(tx), FromEntry) })
 	slices.SortFunc(out, func(a, b Credential) int { return strings.Compare(a.Handle.String(), b.Handle.String()) })
 	return out, err
 }
 
-func fromListedEntry(entry keystore.Entry) (Credential, error) {
+// FromEntry decodes the stored entry of a credential.
+func FromEntry(entry keystore.Entry) (Credential, error) {
 	namespace, err1 := identity.ParseName(entry.Ref.Namespace)
 	name, err2 := identity.ParseName(entry.Ref.Name)
 	if err := errors.Join(err1, err2); err != nil {
@@ -323,4 +283,33 @@ func (s *Store) Reveal(ctx context.Context, h Handle, number uint32, now time.Ti
 		return err
 	})
 	return values, version, h.wrapError(err)
+}
+
+// Names returns the names of a namespace's credentials, in no particular order.
+func (s *Store) Names(ctx context.Context, namespace identity.Name) ([]string, error) {
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
+		return kvread.Collect(keystore.List(tx, Kind, namespace.String()), func(entry keystore.Entry) (string, error) { return entry.Ref.Name, nil })
+	})
+}
+
+// Namespaces returns the namespaces that have credentials, sorted.
+func (s *Store) Namespaces(ctx context.Context) ([]string, error) {
+	namespaces, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
+		return kvread.Collect(tx.Scan(keystore.Prefix(Kind)), func(item kv.Item) (string, error) { return item.Key.Parts()[2], nil })
+	})
+	slices.Sort(namespaces)
+	return slices.Compact(namespaces), err
+}
+
+// ValuesOf returns the fields of an entry's active version. The caller must wipe them.
+func ValuesOf(tx *kv.Tx, entry keystore.Entry) (Values, keystore.Version, error) {
+	material, version, err := keystore.Material(tx, entry.Ref, 0)
+	if err != nil {
+		return nil, version, err
+	}
+	values, err := decode(material)
+	if err != nil {
+		material.Wipe()
+	}
+	return values, version, err
 }

@@ -86,7 +86,7 @@ func (s *Store) VaultFolder(ctx context.Context, namespace identity.Name, mount,
 			} else if !strings.HasPrefix(entry.Ref.Name, prefix) {
 				continue
 			}
-			stored, err := fromListedEntry(entry)
+			stored, err := FromEntry(entry)
 			var origin vaultorigin.Origin
 			if slices.Contains(stored.Active().Fields, vaultorigin.Field) {
 				origin, err = readOrigin(tx, stored.Handle, 0)

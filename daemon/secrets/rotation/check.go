@@ -7,13 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/cluster"
 	"warder/daemon/core/problem"
-	"warder/daemon/exchange/accountspec"
-	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/secretfield"
-	"warder/daemon/exchange/trade"
-	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )
@@ -21,8 +15,6 @@ import (
 const (
 	checkInterval = 24 * time.Hour
 	retryInterval = time.Hour // after a failed check
-	// checkTimeout leaves time to store a credential before the caller's request ends.
-	checkTimeout = 8 * time.Second
 	// unprovenGrace is the default grace period after a check without a result. It outlasts an outage and a long weekend.
 	unprovenGrace = 7 * 24 * time.Hour
 )
@@ -38,9 +30,19 @@ var (
 
 // Exchanges sends the node's own requests to exchanges.
 type Exchanges interface {
-	// TryKey sends a harmless request with key, or with the active version if key is nil, and returns the environment that has accepted it.
-	// If in is nil, it tries all environments. The error is [errors.ErrUnsupported] if the profile has no such request.
-	TryKey(ctx context.Context, of credential.Handle, p *broker.Profile, key *secretfield.Fields, in *wire.Environment) (*wire.Environment, trade.KeyRights, error)
+	ExchangeOf(context.Context, credential.Handle) (Exchange, error)
+	// Checkable returns the credentials whose profile has a harmless request, sorted by name.
+	Checkable(context.Context) ([]credential.Handle, error)
+}
+
+// Exchange is where the requests with one revision of a credential go.
+type Exchange struct {
+	Revision              uint64
+	Title                 string
+	HasHosts, NeedsPerson bool
+	// Try sends the harmless request with key, or with the active version if key is nil. usual names the environment of the key that it
+	// replaces, if that is known. The exchange's refusal is in the result, not the error.
+	Try func(ctx context.Context, key credential.Values, usual string) (KeyCheck, error)
 }
 
 // Checker tries the keys of credentials at their exchanges, and stores the results. It is safe for concurrent use.
@@ -52,52 +54,17 @@ type Checker struct {
 	Clock       func() time.Time
 }
 
-// try sends the harmless request with key, or with the active version if key is nil. usual names the environment of the key that it
-// replaces, if that is known. The exchange's refusal is in the result, not the error.
-func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Destination, key *secretfield.Fields, usual string) (KeyCheck, error) {
-	if len(d.Profile.Account.Key) == 0 {
-		return KeyCheck{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
-	}
-	if key == nil && d.Profile.HasNonces() && !c.IsLeader() {
-		return KeyCheck{}, fmt.Errorf("only the cluster's leader sends requests to %s: %w", d.Profile.Title, cluster.ErrNoLeader)
-	}
-	timeout := checkTimeout
-	if deadline, ok := ctx.Deadline(); ok {
-		timeout = min(timeout, time.Until(deadline)/2)
-	}
-	limited, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	environment, rights, err := c.Exchanges.TryKey(limited, h, d.Profile, key, d.Environment)
-	// Each environment rejects the keys of the others. So the usual one decides, and if that is unknown, all must reject a new key.
-	for i := 0; i < len(d.Profile.Environments) && err != nil && key != nil && d.Environment == nil; i++ {
-		if other := &d.Profile.Environments[i]; other != environment && (other.Name == usual || usual == "" && errors.Is(err, accountspec.ErrKeyRejected)) {
-			if _, found, failed := c.Exchanges.TryKey(limited, h, d.Profile, key, other); !errors.Is(failed, errors.ErrUnsupported) {
-				environment, rights, err = other, found, failed
-			}
-		}
-	}
-	switch {
-	case errors.Is(err, errors.ErrUnsupported):
-		return KeyCheck{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
-	case err != nil:
-		failure := newFailure(c.Clock(), err.Error())
-		failure.IsUnclear = !errors.Is(err, accountspec.ErrKeyRejected)
-		return KeyCheck{Failure: failure}, ctx.Err()
-	}
-	return KeyCheck{Credential: h, Accepted: c.Clock().UTC(), Environment: cmp.Or(environment, &wire.Environment{}).Name, Rights: rights}, nil
-}
-
 // Check tries a credential's active version, and stores the result. After a failure, the result keeps what the exchange has said before.
 func (c *Checker) Check(ctx context.Context, h credential.Handle) (KeyCheck, error) {
 	stored, err := c.Credentials.Get(ctx, h)
 	if err != nil {
 		return KeyCheck{}, err
 	}
-	d, err := c.Credentials.Destination(ctx, h)
+	exchange, err := c.Exchanges.ExchangeOf(ctx, h)
 	if err != nil {
 		return KeyCheck{}, err
 	}
-	result, err := c.try(ctx, h, d, nil, "")
+	result, err := exchange.Try(ctx, nil, "")
 	if err != nil {
 		return KeyCheck{}, err
 	}
@@ -133,17 +100,28 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 	if err != nil {
 		return r, err
 	}
+	if before.Profile == credential.Static && change.NeedsProof {
+		return r, fmt.Errorf("%w: its profile is %s", ErrNoCheck, before.Profile)
+	}
+	exchange, err := c.Exchanges.ExchangeOf(ctx, h)
+	if err != nil {
+		return r, err
+	}
+	if !exchange.HasHosts && !change.NeedsProof {
+		r.Credential, err = c.Credentials.AddVersion(ctx, h, change, c.Clock())
+		return r, err
+	}
 	old, _ := c.find(ctx, before) // without it, the old key's environment is unknown
 	var result KeyCheck
-	r.Credential, err = c.Credentials.AddProvedVersion(ctx, h, &change, c.Clock, func(d credential.Destination, key *secretfield.Fields) (err error) {
-		result, err = c.try(ctx, h, d, key, old.Environment)
+	r.Credential, err = c.Credentials.AddProvedVersion(ctx, h, exchange.Revision, &change, c.Clock, func(key credential.Values) (err error) {
+		result, err = exchange.Try(ctx, key, old.Environment)
 		switch r.IsUnproven = result.Accepted.IsZero(); {
 		case !r.IsUnproven, err != nil && (change.NeedsProof || !errors.Is(err, ErrNoCheck)):
 			return err
-		case err != nil && d.Profile.NeedsPerson():
+		case err != nil && exchange.NeedsPerson:
 			r.Warnings = []string{"the new key was not tried, because a person must first log in with it: warder credential login " + h.String()}
 		case err != nil:
-			r.Warnings = []string{"the new key was not tried, because Warder knows no harmless request for " + d.Profile.Title}
+			r.Warnings = []string{"the new key was not tried, because Warder knows no harmless request for " + exchange.Title}
 		case !result.Failure.IsUnclear || change.NeedsProof:
 			_, _ = c.record(ctx, before, func(known *KeyCheck) { known.RefusedRotation = result.Failure }) // the caller learns of it anyway
 			if result.Failure.IsUnclear {
@@ -192,12 +170,12 @@ func unprovenWarnings(before credential.Credential, change credential.Change, fa
 
 // CheckDue tries the keys that have no recent result, one after another, and deletes the results of deleted credentials.
 func (c *Checker) CheckDue(ctx context.Context) error {
-	all, err := c.Credentials.ListWithHosts(ctx)
-	for _, one := range all {
+	all, err := c.Exchanges.Checkable(ctx)
+	for _, h := range all {
 		if !c.IsLeader() || ctx.Err() != nil {
 			break
 		}
-		if failed := c.checkIfDue(ctx, one.Handle); !errors.Is(failed, ErrNoCheck) && !errors.Is(failed, credential.ErrNotFound) {
+		if failed := c.checkIfDue(ctx, h); !errors.Is(failed, ErrNoCheck) && !errors.Is(failed, credential.ErrNotFound) {
 			err = cmp.Or(err, failed)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"warder/daemon/core/attention"
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -25,12 +24,21 @@ type KeyCheck struct {
 	Version    uint32            `json:"version"`
 	Created    time.Time         `json:"created"` // of the version; a later credential of the same name has another time
 
-	Accepted    time.Time       `json:"accepted,omitzero"` // the last success, from which the next two fields are
-	Environment string          `json:"environment,omitempty"`
-	Rights      trade.KeyRights `json:"rights,omitzero"`
+	Accepted    time.Time `json:"accepted,omitzero"` // the last success, from which the next two fields are
+	Environment string    `json:"environment,omitempty"`
+	Rights      KeyRights `json:"rights,omitzero"`
 
 	Failure         Failure `json:"failure,omitzero"`          // of the last check
 	RefusedRotation Failure `json:"refused_rotation,omitzero"` // of the last key that should replace this version
+}
+
+// KeyRights is what an exchange says that a key may do. What it does not say is empty.
+type KeyRights struct {
+	MayWithdraw bool      `json:"may_withdraw,omitempty"`
+	IsKnown     bool      `json:"withdrawal_known,omitempty"`
+	Permissions string    `json:"permissions,omitempty"`
+	Addresses   string    `json:"addresses,omitempty"`
+	Expires     time.Time `json:"expires,omitzero"`
 }
 
 func checkKey(h credential.Handle) kv.Key {
@@ -132,14 +140,14 @@ func (k KeyCheck) isCurrent(tx *kv.Tx) (bool, error) {
 
 // Results returns the result for the active version of each credential that has a check. It is empty before the first one.
 func (c *Checker) Results(ctx context.Context) ([]KeyCheck, error) {
-	all, err := c.Credentials.ListWithHosts(ctx)
+	all, err := c.Exchanges.Checkable(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return kvread.View(ctx, c.DB, func(tx *kv.Tx) (results []KeyCheck, _ error) {
-		for _, one := range all {
-			stored, err := credential.Read(tx, one.Handle)
-			if errors.Is(err, credential.ErrNotFound) || err == nil && (stored.ActiveVersion() == 0 || len(one.Profile.Account.Key) == 0) {
+		for _, h := range all {
+			stored, err := credential.Read(tx, h)
+			if errors.Is(err, credential.ErrNotFound) || err == nil && stored.ActiveVersion() == 0 {
 				continue
 			} else if err != nil {
 				return nil, err

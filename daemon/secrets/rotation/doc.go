@@ -20,6 +20,7 @@ type Failure struct {
 // maxMessage bounds the stored message of a failure, in bytes.
 const maxMessage = 500
 
-func newFailure(now time.Time, message string) Failure {
+// NewFailure returns a failure whose message is short enough to store.
+func NewFailure(now time.Time, message string) Failure {
 	return Failure{Time: now.UTC(), Message: strings.ToValidUTF8(message[:min(len(message), maxMessage)], "?")}
 }

@@ -159,7 +159,7 @@ func (s *Schedules) rotate(ctx context.Context, due Schedule) error {
 		if found, err := kvjson.Find(tx, due.key(), &current); !found {
 			return err
 		}
-		current.Failure = newFailure(s.Clock(), s.Explain(err))
+		current.Failure = NewFailure(s.Clock(), s.Explain(err))
 		return kvjson.Put(tx, due.key(), current)
 	}))
 }

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 	"warder/internal/limitfield"
 )
@@ -95,7 +96,7 @@ func ReviewGaps(profile *broker.Profile, accounts int) (gaps []string) {
 }
 
 // CountAccounts returns how many accounts with limits share the rate limit of an exchange.
-func CountAccounts(ctx context.Context, controls *risk.Controls, credentials *credential.Store, at *broker.Profile) int {
+func CountAccounts(ctx context.Context, controls *risk.Controls, credentials *exchangekey.Store, at *broker.Profile) int {
 	if at.Account.Spacing == 0 {
 		return 1
 	}

@@ -20,6 +20,7 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/exchangekey"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/virtualtime"
 	"warder/internal/version"
@@ -48,7 +49,7 @@ type cluster struct {
 	t           *testing.T
 	db          *kv.DB
 	log         *keystoretest.FaultyLog
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	profile     string
 	key         stubexchange.Key
 	broker      *stubexchange.Logins
@@ -75,7 +76,7 @@ func inCluster(t *testing.T, profile string, test func(*testing.T, *cluster)) {
 		c := &cluster{t: t, profile: profile, key: stubexchange.Key{ID: "real-client-id", Secret: "real+secret/1=", Passphrase: "real-user"}}
 		c.db, c.log = keystoretest.Open(t)
 		must(t, c.db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }))
-		c.credentials = credential.New(c.db, builtin)
+		c.credentials = exchangekey.New(c.db, builtin)
 		stub, err := stubexchange.New(c.key)
 		must(t, err)
 		c.broker = stub.Logins(profile)

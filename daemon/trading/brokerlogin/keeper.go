@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/internal/wait"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -40,7 +41,7 @@ type Response struct {
 // Config configures a Keeper. Every field is required.
 type Config struct {
 	DB          *kv.DB
-	Credentials *credential.Store
+	Credentials *exchangekey.Store
 	Node        string
 	// Send sends a request at most once. After an error, isSent is false if the broker has certainly not received it.
 	Send func(context.Context, wire.Request) (response Response, isSent bool, err error)

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/loginspec"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -42,7 +43,7 @@ const (
 type record struct {
 	loginID
 	Environment string `json:"environment"`
-	KeyID       string `json:"key"` // see [credential.Key]
+	KeyID       string `json:"key"` // see [exchangekey.Key]
 	NeedsPerson bool   `json:"needs_person,omitempty"`
 
 	Tokens   map[string]string          `json:"tokens,omitempty"`
@@ -136,7 +137,7 @@ func (r *record) end(why string) {
 type login struct {
 	record
 	isStored    bool
-	key         credential.Key
+	key         exchangekey.Key
 	recipe      *loginspec.Login
 	environment *wire.Environment
 }
@@ -145,7 +146,7 @@ type login struct {
 var errObsolete = errors.New("the login's credential has changed")
 
 // readLogin returns a credential's login by a recipe in an environment. A record of an earlier key counts as absent.
-func readLogin(tx *kv.Tx, h credential.Handle, key credential.Key, recipe *loginspec.Login, in *wire.Environment) (*login, error) {
+func readLogin(tx *kv.Tx, h credential.Handle, key exchangekey.Key, recipe *loginspec.Login, in *wire.Environment) (*login, error) {
 	id := loginID{h, recipe.Name, recipe.HostIn(in)}
 	l := &login{key: key, recipe: recipe, environment: in}
 	found, err := kvjson.Find(tx, id.key(), &l.record)

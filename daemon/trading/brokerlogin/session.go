@@ -14,6 +14,7 @@ import (
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -58,7 +59,7 @@ func environmentOf(call *broker.Call, p *broker.Profile) *wire.Environment {
 }
 
 // readFor returns the credential's key, and the login that a request needs. The login is nil if the request needs none.
-func (k *Keeper) readFor(ctx context.Context, of credential.Handle, call *broker.Call) (key credential.Key, l *login, err error) {
+func (k *Keeper) readFor(ctx context.Context, of credential.Handle, call *broker.Call) (key exchangekey.Key, l *login, err error) {
 	err = k.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
 		if key, err = k.cfg.Credentials.ActiveKey(tx, of); err != nil {
 			return err

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 )
 
@@ -38,11 +39,11 @@ type order struct {
 	certificate [sha256.Size]byte // the hash of the sender's
 	credential  credential.Handle
 	profile     *broker.Profile
-	destination credential.Destination // zero for the node's own requests
-	unstoredKey *secretfield.Fields    // see Account.Key
-	testsFor    identity.Principal     // the bot, if the request is its test order
-	within      *access.Grant          // of the request for a test order
-	unverified  *broker.Call           // as the bot has sent it; only for alerts
+	destination exchangekey.Destination // zero for the node's own requests
+	unstoredKey *secretfield.Fields     // see Account.Key
+	testsFor    identity.Principal      // the bot, if the request is its test order
+	within      *access.Grant           // of the request for a test order
+	unverified  *broker.Call            // as the bot has sent it; only for alerts
 	call        broker.LeasedCall
 	botAhead    time.Duration // how far the clock that has accepted the bot's timestamp is ahead of the node's
 	charge      rateLimitCharge

@@ -20,6 +20,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/entries"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
 	"warder/daemon/trading/risk"
@@ -29,7 +30,7 @@ import (
 type Config struct {
 	Access      *access.Pipeline
 	Profiles    *catalog.Registry
-	Credentials *credential.Store
+	Credentials *exchangekey.Store
 	Logins      *brokerlogin.Keeper
 	Risk        *risk.Controls
 	Entries     *entries.Gate

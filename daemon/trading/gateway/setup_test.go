@@ -31,6 +31,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
 	"warder/daemon/trading/reader"
@@ -108,7 +109,7 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 
 	logger := slog.New(slog.NewTextHandler(&n.logged, nil))
 	n.Path = New(Config{
-		Access: n.access.Pipeline, Profiles: profiles, Credentials: credential.New(n.access.DB, profiles), Brokers: connectionsServedBy(t, n.serveHTTP),
+		Access: n.access.Pipeline, Profiles: profiles, Credentials: exchangekey.New(n.access.DB, profiles), Brokers: connectionsServedBy(t, n.serveHTTP),
 		Risk: risk.New(risk.Config{
 			DB: n.access.DB, Current: n.access.CheckNodeCurrent, CheckClock: n.access.CheckClock, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
 			Market: statedPrices{}, IsLeader: func() bool { return true }, Clock: func() time.Time { return n.now },

@@ -13,14 +13,14 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/catalog"
-	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 	"warder/internal/version"
 	"warder/keystore/keyring"
 )
 
 // credentialProfiles returns the ID of each credential's profile.
-func credentialProfiles(ctx context.Context, store *credential.Store) (map[policy.Resource]string, error) {
+func credentialProfiles(ctx context.Context, store *exchangekey.Store) (map[policy.Resource]string, error) {
 	all, err := store.ListAll(ctx)
 	profiles := make(map[policy.Resource]string, len(all))
 	for _, c := range all {
@@ -38,7 +38,7 @@ func reviewerOf(registered *registry.Registry, profiles *catalog.Registry, crede
 }
 
 // StoredReviewer returns the function with which PolicyService learns of the credentials and exchanges.
-func StoredReviewer(identities *registry.Registry, store *credential.Store) func(context.Context) (*policy.Reviewer, error) {
+func StoredReviewer(identities *registry.Registry, store *exchangekey.Store) func(context.Context) (*policy.Reviewer, error) {
 	return func(ctx context.Context) (*policy.Reviewer, error) {
 		credentials, err := credentialProfiles(ctx, store)
 		return reviewerOf(identities, store.Profiles().Registry(), credentials), err
@@ -47,7 +47,7 @@ func StoredReviewer(identities *registry.Registry, store *credential.Store) func
 
 // Diagnose names the stored policies, limits and halts that do not do what their authors meant. It only counts those that the
 // caller may not read, and leaves out the namespaces that it does not see. halts are those that it sees.
-func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *catalog.Registry,
+func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *exchangekey.Store, profiles *catalog.Registry,
 	controls *risk.Controls, halts []*warderv1.Halt, toMessage func(risk.Limit) *warderv1.TradingLimit, others policy.ResourceLister,
 ) diagnose.Findings {
 	credentials, err := credentialProfiles(ctx, store)

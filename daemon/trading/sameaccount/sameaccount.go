@@ -21,6 +21,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/bot"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 )
 
@@ -41,7 +42,7 @@ const (
 // Finder finds the credentials that share an account. It is safe for concurrent use.
 type Finder struct {
 	Controls    *risk.Controls
-	Credentials *credential.Store
+	Credentials *exchangekey.Store
 	// Identify asks the exchange for a name that exactly the keys of one account share. It returns "" if the exchange does not say.
 	Identify func(context.Context, credential.Handle) (string, error)
 	// Permits reports whether a handler's caller may act on a resource, and Release is called before a handler waits for the exchange.
@@ -63,7 +64,7 @@ type accountName struct {
 // limitedKey is a credential with limits.
 type limitedKey struct {
 	credential.Handle
-	credential.Destination
+	exchangekey.Destination
 	isDedicated bool
 	// coins are those that its bots trade in spot markets, and cash those with which they pay.
 	coins, cash []string
@@ -75,7 +76,7 @@ type sharedAccount struct {
 	coins            []string
 }
 
-func newLimitedKey(of credential.Handle, d credential.Destination, limits []risk.Limit) *limitedKey {
+func newLimitedKey(of credential.Handle, d exchangekey.Destination, limits []risk.Limit) *limitedKey {
 	k := &limitedKey{Handle: of, Destination: d, isDedicated: bot.IsDedicated(limits)}
 	tradesCoins := func(l risk.Limit) bool {
 		return len(l.Markets) == 0 || slices.Contains(l.Markets, trade.Spot) || slices.Contains(l.Markets, trade.Margin)
@@ -213,7 +214,7 @@ func (s *Finder) CheckLimit(ctx context.Context, l risk.Limit, profile *broker.P
 	if err != nil || len(keys) == 0 {
 		return nil, err
 	}
-	stored, d := limits[l.Credential], credential.Destination{Profile: profile}
+	stored, d := limits[l.Credential], exchangekey.Destination{Profile: profile}
 	if len(stored) == 0 && len(l.Symbols) == 0 && !l.Dedicated { // such a first limit only restricts
 		return nil, nil
 	}

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 )
 
@@ -38,7 +39,7 @@ type Credential struct {
 // Resolver compares selectors with what exists.
 type Resolver struct {
 	Controls    *risk.Controls
-	Credentials *credential.Store
+	Credentials *exchangekey.Store
 	Profiles    *catalog.Registry
 	Identities  *registry.Registry
 	// CallerOf returns the caller of a handler. Errors suggest only names that it may see.

@@ -27,6 +27,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/fix"
 	"warder/daemon/trading/lease"
@@ -57,7 +58,7 @@ type node struct {
 	t           testing.TB
 	version     string
 	access      *accesstest.Pipeline
-	credentials *credential.Store
+	credentials *exchangekey.Store
 	risk        *risk.Controls
 	relay       *fix.Relay
 	client      *client.Client
@@ -112,7 +113,7 @@ func newNodeFor(t testing.TB, setting, version string) *node {
 
 	var logged bytes.Buffer
 	logger, brokers := slog.New(slog.NewTextHandler(&logged, nil)), gateway.NewConnections(memnet.Of(t), proxy.Listener.Addr().String(), roots, profiles)
-	n.credentials = credential.New(n.access.DB, profiles)
+	n.credentials = exchangekey.New(n.access.DB, profiles)
 	now := time.Now() // it stands still for the limits, so that no window ends during a test
 	n.risk = risk.New(risk.Config{
 		DB: n.access.DB, Current: n.access.CheckNodeHealthy, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,

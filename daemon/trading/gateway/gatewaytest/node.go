@@ -23,6 +23,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
@@ -71,7 +72,7 @@ func New(t *testing.T, profile string, values credential.Values, prices risk.Mar
 	n.Bot, err = n.access.Registry.Create(t.Context(), bot().Principal, nil)
 	check(t, err)
 
-	credentials, logger, isLeader := credential.New(n.access.DB, n.Profiles), slog.New(slog.DiscardHandler), func() bool { return true }
+	credentials, logger, isLeader := exchangekey.New(n.access.DB, n.Profiles), slog.New(slog.DiscardHandler), func() bool { return true }
 	n.Credential = credential.Handle{Namespace: identity.MustName("default"), Name: identity.MustName(profile)}
 	_, err = credentials.Create(t.Context(), n.Credential, profile, values, time.Now())
 	check(t, err)

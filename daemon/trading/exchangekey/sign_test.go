@@ -1,4 +1,4 @@
-package credential_test
+package exchangekey_test
 
 import (
 	"context"

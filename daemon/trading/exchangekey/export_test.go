@@ -1,4 +1,4 @@
-package credential
+package exchangekey
 
 // Cached returns the number of credentials whose fields are in memory.
 func (s *Store) Cached() int {

@@ -1,10 +1,9 @@
-package secrets
+package trading
 
 import (
 	"errors"
 	"net/http"
 	"testing"
-	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 
@@ -13,29 +12,16 @@ import (
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
-	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
-	"warder/daemon/secrets/credential"
 )
-
-func newServer(t testing.TB) (*rpctest.Server, *catalog.Registry) {
-	t.Helper()
-	profiles, err := catalog.Builtin()
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := accesstest.New(t, rpc.ReasonText)
-	return rpctest.New(t, p, NewCredentialService(credential.New(p.DB, profiles), nil, p.Policies, p.Tokens, nil, nil, time.Now)), profiles
-}
 
 // TestATokenToSignShowsNoSecret checks that a token limited to signing cannot sign a request for the broker Alpaca. The signed request
 // would contain the secret itself, so the token must also permit revealing it.
 func TestATokenToSignShowsNoSecret(t *testing.T) {
-	s, profiles := newServer(t)
+	s := newServer(t)
 	s.PutPolicy(t, "default", rpctest.PermitAll)
-	alpaca, err := profiles.Get("alpaca")
+	alpaca, err := s.Profiles.Get("alpaca")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +35,7 @@ func TestATokenToSignShowsNoSecret(t *testing.T) {
 	}
 	for action, want := range map[policy.Action]error{policy.CredentialSign: errTooBroad, policy.CredentialReveal: nil} {
 		bot.Scope = accesstest.Scope(action)
-		if err := (credentialService{policies: s.Policies}).checkSignatureReuse(bot, on, signed); !errors.Is(err, want) || want == nil && err != nil {
+		if err := (Exchanges{Policies: s.Policies}).checkSignatureReuse(bot, on, signed); !errors.Is(err, want) || want == nil && err != nil {
 			t.Errorf("with a token for %s: %v; want %v", action, err, want)
 		}
 	}
@@ -58,7 +44,7 @@ func TestATokenToSignShowsNoSecret(t *testing.T) {
 // TestAGracePeriodOfZeroIsNotTheDefault rotates a credential without a grace period and with one of 0s. Without one, the default of an
 // hour applies and the old version is kept.
 func TestAGracePeriodOfZeroIsNotTheDefault(t *testing.T) {
-	s, _ := newServer(t)
+	s := newServer(t)
 	s.PutPolicy(t, "default", rpctest.PermitAll)
 	operator := accesstest.CallerNamed(identity.Operator, "default", "op")
 	const object = `"namespace":"default","name":"one","fields":[{"name":"password","value":"eA=="}]`

@@ -1,4 +1,4 @@
-package credential
+package exchangekey
 
 import (
 	"context"
@@ -8,17 +8,16 @@ import (
 	"strings"
 	"sync"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/profile"
+	"warder/daemon/secrets/credential"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
 
 // Summary names a credential and its profile.
 type Summary struct {
-	Handle  Handle
+	Handle  credential.Handle
 	Profile *broker.Profile
 }
 
@@ -30,7 +29,6 @@ type index struct {
 	seed    maphash.Seed
 	all     map[kv.Target]indexed
 	byKey   map[uint64][]Summary
-	dated   map[kv.Target]Credential // the secrets whose active version has an expiry date, without their other versions
 }
 
 type indexed struct {
@@ -47,7 +45,7 @@ func (s *Store) readIndex(ctx context.Context, read func(*index)) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	reset := func() {
-		x.all, x.byKey, x.dated = map[kv.Target]indexed{}, map[uint64][]Summary{}, map[kv.Target]Credential{}
+		x.all, x.byKey = map[kv.Target]indexed{}, map[uint64][]Summary{}
 	}
 	err := x.records.CatchUp(ctx, reset, func(tx *kv.Tx, change kv.Change) error {
 		x.remove(change.Target)
@@ -63,7 +61,6 @@ func (s *Store) readIndex(ctx context.Context, read func(*index)) error {
 }
 
 func (x *index) remove(target kv.Target) {
-	delete(x.dated, target)
 	if old, ok := x.all[target]; ok {
 		delete(x.all, target)
 		if x.byKey[old.keyHash] = slices.DeleteFunc(x.byKey[old.keyHash], func(s Summary) bool { return s == old.Summary }); len(x.byKey[old.keyHash]) == 0 {
@@ -77,15 +74,11 @@ func (s *Store) addToIndex(tx *kv.Tx, change kv.Change) error {
 	if err != nil {
 		return err
 	}
-	c, err := fromListedEntry(entry)
+	c, err := credential.FromEntry(entry)
 	if err != nil {
 		return err
 	}
-	if active := c.Active(); !active.Expires.IsZero() {
-		c.Versions = []Version{active}
-		s.index.dated[change.Target] = c
-	}
-	p, unknown := s.profiles.Get(tx, c.Pin())
+	p, unknown := s.profiles.Get(tx, profile.Pin(c.Pin()))
 	if unknown != nil && !errors.Is(unknown, broker.ErrUnknownProfile) && !errors.Is(unknown, profile.ErrInvalid) {
 		return unknown
 	}
@@ -93,13 +86,10 @@ func (s *Store) addToIndex(tx *kv.Tx, change kv.Change) error {
 		return nil //nolint:nilerr // no request can be sent with it
 	}
 	x, one := &s.index, indexed{Summary: Summary{c.Handle, p}}
-	if material, _, err := keystore.Material(tx, entry.Ref, 0); err == nil { // a credential without a readable key must not prevent a halt
-		if values, err := decode(material); err == nil {
-			one.keyHash = maphash.Bytes(x.seed, values[apiKeyField].Reveal())
-			x.byKey[one.keyHash] = append(x.byKey[one.keyHash], one.Summary)
-			values.Wipe()
-		}
-		material.Wipe()
+	if values, _, err := credential.ValuesOf(tx, entry); err == nil { // a credential without a readable key must not prevent a halt
+		one.keyHash = maphash.Bytes(x.seed, values[apiKeyField].Reveal())
+		x.byKey[one.keyHash] = append(x.byKey[one.keyHash], one.Summary)
+		values.Wipe()
 	}
 	x.all[change.Target] = one
 	return nil
@@ -125,20 +115,4 @@ func (s *Store) withSimilarKey(ctx context.Context, key []byte) (found []Summary
 
 func sortSummaries(all []Summary) {
 	slices.SortFunc(all, func(a, b Summary) int { return strings.Compare(a.Handle.String(), b.Handle.String()) })
-}
-
-// Names returns the names of a namespace's credentials, in no particular order.
-func (s *Store) Names(ctx context.Context, namespace identity.Name) ([]string, error) {
-	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
-		return kvread.Collect(keystore.List(tx, Kind, namespace.String()), func(entry keystore.Entry) (string, error) { return entry.Ref.Name, nil })
-	})
-}
-
-// Namespaces returns the namespaces that have credentials, sorted.
-func (s *Store) Namespaces(ctx context.Context) ([]string, error) {
-	namespaces, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
-		return kvread.Collect(tx.Scan(keystore.Prefix(Kind)), func(item kv.Item) (string, error) { return item.Key.Parts()[2], nil })
-	})
-	slices.Sort(namespaces)
-	return slices.Compact(namespaces), err
 }

@@ -1,4 +1,4 @@
-package credential
+package exchangekey
 
 import (
 	"context"
@@ -8,13 +8,14 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/profile"
+	"warder/daemon/secrets/credential"
 	"warder/keystore"
 )
 
 // WithSameKey returns the other credentials of the same broker whose active version has this API key, in all namespaces. Limits and halts
 // apply to a credential's name, so they do not cover the orders of its duplicates.
-func (s *Store) WithSameKey(ctx context.Context, stored Credential, values Values) ([]Handle, error) {
-	p, err := s.profiles.Find(ctx, stored.Pin())
+func (s *Store) WithSameKey(ctx context.Context, stored credential.Credential, values credential.Values) ([]credential.Handle, error) {
+	p, err := s.profiles.Find(ctx, profile.Pin(stored.Pin()))
 	if err != nil || !p.SupportsTrading() {
 		return nil, err
 	}
@@ -22,13 +23,13 @@ func (s *Store) WithSameKey(ctx context.Context, stored Credential, values Value
 	if err != nil {
 		return nil, err
 	}
-	var same []Handle
+	var same []credential.Handle
 	for _, other := range all {
 		if other.Profile.Name != stored.Profile || other.Handle == stored.Handle {
 			continue
 		}
 		fields, _, err := s.Reveal(ctx, other.Handle, 0, time.Time{}) // an active version has no end
-		if errors.Is(err, ErrNotFound) || errors.Is(err, keystore.ErrNoActiveVersion) {
+		if errors.Is(err, credential.ErrNotFound) || errors.Is(err, keystore.ErrNoActiveVersion) {
 			continue
 		}
 		if err != nil {
@@ -43,7 +44,7 @@ func (s *Store) WithSameKey(ctx context.Context, stored Credential, values Value
 }
 
 // Duplicates is [Store.WithSameKey] for the active version of a stored credential.
-func (s *Store) Duplicates(ctx context.Context, h Handle) ([]Handle, error) {
+func (s *Store) Duplicates(ctx context.Context, h credential.Handle) ([]credential.Handle, error) {
 	stored, values, err := s.activeValues(ctx, h)
 	if errors.Is(err, keystore.ErrNoActiveVersion) {
 		return nil, nil
@@ -55,9 +56,9 @@ func (s *Store) Duplicates(ctx context.Context, h Handle) ([]Handle, error) {
 }
 
 // Has reports whether a credential exists with this profile, and whether its active version has exactly these values.
-func (s *Store) Has(ctx context.Context, h Handle, p *broker.Profile, values Values) (bool, error) {
+func (s *Store) Has(ctx context.Context, h credential.Handle, p *broker.Profile, values credential.Values) (bool, error) {
 	stored, active, err := s.activeValues(ctx, h)
-	if errors.Is(err, ErrNotFound) || errors.Is(err, keystore.ErrNoActiveVersion) {
+	if errors.Is(err, credential.ErrNotFound) || errors.Is(err, keystore.ErrNoActiveVersion) {
 		return false, nil
 	} else if err != nil {
 		return false, err
@@ -67,10 +68,10 @@ func (s *Store) Has(ctx context.Context, h Handle, p *broker.Profile, values Val
 	for name, value := range values {
 		equal &= subtle.ConstantTimeCompare(active[name].Reveal(), value.Reveal())
 	}
-	return equal == 1 && len(active) == len(values) && stored.Pin() == profile.PinOf(p), nil
+	return equal == 1 && len(active) == len(values) && profile.Pin(stored.Pin()) == profile.PinOf(p), nil
 }
 
-func (s *Store) activeValues(ctx context.Context, h Handle) (Credential, Values, error) {
+func (s *Store) activeValues(ctx context.Context, h credential.Handle) (credential.Credential, credential.Values, error) {
 	stored, err := s.Get(ctx, h)
 	if err != nil {
 		return stored, nil, err

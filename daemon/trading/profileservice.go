@@ -1,4 +1,4 @@
-package secrets
+package trading
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/attention"
+	"warder/daemon/core/effect"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
@@ -19,23 +20,28 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
+	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/exchangekey"
+	"warder/daemon/trading/risk"
 	"warder/keystore/kv"
 )
 
 // maxListedCredentials is the largest number of credentials in the description of a version.
 const maxListedCredentials = 100
 
+var storesProfile = access.Always(effect.Loosens("stores a profile of an exchange, which says what bots may send and how it counts").GiveAccess())
+
 type profileService struct {
 	profiles    *profile.Store
 	registry    *catalog.Registry
-	credentials *credential.Store
-	limits      Limits
+	credentials *exchangekey.Store
+	limits      *risk.Controls
 	clock       func() time.Time
 }
 
 // profileParts stores the profiles that operators write, and moves credentials between their versions.
-func profileParts(credentials *credential.Store, limits Limits, clock func() time.Time) feature.Parts {
+func profileParts(credentials *exchangekey.Store, limits *risk.Controls, clock func() time.Time) feature.Parts {
 	s := profileService{credentials.Profiles(), credentials.Profiles().Registry(), credentials, limits, clock}
 	read := access.Operation{Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: readProfileTarget}
 	read.Asks = access.Asks{access.Shows: {policy.CredentialRead}}
@@ -53,9 +59,11 @@ func profileParts(credentials *credential.Store, limits Limits, clock func() tim
 			"ListExchangeProfiles": read, "GetExchangeProfile": read,
 			"SetCredentialProfile": {
 				Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.moveTarget,
-				Judge: movesProfile, JudgedFields: 4, Asks: access.Asks{access.MayNeed: {policy.CredentialRotate}},
+				Judge: secrets.MovesProfile, JudgedFields: 4, Asks: access.Asks{access.MayNeed: {policy.CredentialRotate}},
 			},
 		})},
+		Loops:     []func(context.Context) error{credentials.Run},
+		Seal:      credentials.ClearCache,
 		Attention: attention.Sources{attention.From(attention.Status|attention.Diagnosis, s.warnings)},
 	}
 }
@@ -129,7 +137,7 @@ func (s profileService) addCredentials(ctx context.Context, versions ...*warderv
 	}
 	all, err := s.credentials.ListAll(ctx)
 	for _, c := range all {
-		if v := byPin[c.Pin()]; v != nil && len(v.GetCredentials()) < maxListedCredentials &&
+		if v := byPin[profile.Pin(c.Pin())]; v != nil && len(v.GetCredentials()) < maxListedCredentials &&
 			rpc.Permits(ctx, policy.CredentialRead, c.Handle.Resource()) {
 			v.Credentials = append(v.Credentials, c.Handle.String())
 		}
@@ -138,12 +146,12 @@ func (s profileService) addCredentials(ctx context.Context, versions ...*warderv
 }
 
 func (s profileService) DeleteExchangeProfile(ctx context.Context, request *warderv1.DeleteExchangeProfileRequest) (*warderv1.DeleteExchangeProfileResponse, error) {
-	deleted, err := s.profiles.Delete(ctx, request.GetName(), request.GetVersion(), credential.CountPins)
+	deleted, err := s.profiles.Delete(ctx, request.GetName(), request.GetVersion(), exchangekey.CountPins)
 	return &warderv1.DeleteExchangeProfileResponse{Versions: deleted}, err
 }
 
 func (s profileService) SetCredentialProfile(ctx context.Context, request *warderv1.SetCredentialProfileRequest) (*warderv1.SetCredentialProfileResponse, error) {
-	handle, to := AuthorizedCredential(ctx), wantedPin(request)
+	handle, to := secrets.AuthorizedCredential(ctx), wantedPin(request)
 	p, err := s.profiles.Find(ctx, to)
 	if err != nil {
 		return nil, err
@@ -152,12 +160,12 @@ func (s profileService) SetCredentialProfile(ctx context.Context, request *warde
 	if err != nil {
 		return nil, err
 	}
-	from, err := s.credentials.SetPin(ctx, handle, to)
+	from, err := s.credentials.SetPin(ctx, handle, credential.Pin(to))
 	if err != nil {
 		return nil, err
 	}
 	response := &warderv1.SetCredentialProfileResponse{Profile: to.Name, Version: to.Version, PreviousVersion: from.Version, NewHosts: addressesOf(p)}
-	if before, err := s.profiles.Find(ctx, from); err == nil {
+	if before, err := s.profiles.Find(ctx, profile.Pin(from)); err == nil {
 		known := addressesOf(before)
 		response.NewHosts = slices.DeleteFunc(response.NewHosts, func(host string) bool { return slices.Contains(known, host) })
 	}
@@ -198,7 +206,7 @@ func readProfileTarget(ctx context.Context, caller access.Caller, message any) (
 func (s profileService) moveTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
 	if err == nil {
-		target.Context, err = VaultPathContext(ctx, s.credentials, target.Resource, 0)
+		target.Context, err = secrets.VaultPathContext(ctx, s.credentials.Store, target.Resource, 0)
 	}
 	target.Also = &access.Permission{Action: policy.CredentialRotate, Resource: target.Resource}
 	target.Notes = map[string]string{verify.NoteProfile: wantedPin(message.(*warderv1.SetCredentialProfileRequest)).String()}

@@ -1,9 +1,10 @@
-package credential
+package exchangekey
 
 import (
 	"fmt"
 
 	"warder/daemon/exchange/secretfield"
+	"warder/daemon/secrets/credential"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -16,16 +17,16 @@ type Key struct {
 	Fields *secretfield.Fields // shared; do not wipe them
 }
 
-// ActiveKey returns a credential's active version as a transaction sees it. Its errors include [ErrNotFound] and keystore.ErrNoActiveVersion.
-func (s *Store) ActiveKey(tx *kv.Tx, h Handle) (Key, error) {
-	entry, err := keystore.Get(tx, h.ref())
+// ActiveKey returns a credential's active version as a transaction sees it. Its errors include [credential.ErrNotFound] and keystore.ErrNoActiveVersion.
+func (s *Store) ActiveKey(tx *kv.Tx, h credential.Handle) (Key, error) {
+	entry, err := keystore.Get(tx, h.Ref())
 	if err != nil {
-		return Key{}, h.wrapError(err)
+		return Key{}, h.WrapError(err)
 	}
 	active, isCached := s.cached(h, entry.Revision)
 	if !isCached {
 		active, err = s.newSigner(tx, entry)
 	}
 	version, _ := entry.Active() // newSigner fails without one
-	return Key{active.Destination, fmt.Sprintf("%d@%d", version.Number, version.Created.UnixNano()), active.fields}, h.wrapError(err)
+	return Key{active.Destination, fmt.Sprintf("%d@%d", version.Number, version.Created.UnixNano()), active.fields}, h.WrapError(err)
 }
