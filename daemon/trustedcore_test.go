@@ -1,14 +1,21 @@
 package daemon_test
 
 import (
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"warder/daemon/core"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/seal"
 	"warder/hsm"
+	"warder/internal/testkit/testnode"
 	"warder/keystore/keyring"
 )
 
@@ -54,5 +61,61 @@ func TestLayeringGivesOnlyCoreTheKeyringAndTheSeal(t *testing.T) {
 	}
 	if len(pathsToKeys(reflect.TypeFor[core.Node](), "", map[reflect.Type]bool{})) < 3 {
 		t.Error("the test no longer finds what core can use")
+	}
+}
+
+// trustedCore lists the packages of the daemon whose source uses each kind of key. A new entry needs a review of its security.
+var trustedCore = []struct{ keys, use, packages string }{
+	{
+		"the keyring, the seal, the HSM, or the node's own keys",
+		`keyring\.(Holder|Keyring)\b|seal\.(Keeper|NodeIdentity)\b|hsm\.Token\b`,
+		`core core/admission core/backup core/diagnose core/peerproof core/seal daemon`,
+	},
+	{
+		"stored secrets and keys",
+		`\.Reveal\(|keystore\.Material\(|credential\.(ActiveValues|PastValues|ValuesOf)\(`,
+		`alerts alerts/notify secrets secrets/credential secrets/encryption secrets/signingkey secrets/source trading
+		trading/exchangekey trading/sameaccount`,
+	},
+	{
+		"the decoded key of an exchange",
+		`secretfield\.(Fields|Value)\b`,
+		`exchange/broker exchange/expr exchange/loginspec trading trading/brokerlogin trading/exchangekey trading/gateway
+		trading/lease`,
+	},
+	{
+		"keys derived from the keyring",
+		`\.Derive\b|keyring\.DeriveFunc`,
+		`core/feature core/seal daemon secrets secrets/consumer signin signin/factor signin/oauth trading trading/lease`,
+	},
+	{
+		"private keys",
+		`(ecdsa|ed25519|rsa|ecdh|x509|secp256k1)\.\w*PrivateKey\b|crypto\.Signer\b`,
+		`core/audit core/peerproof core/pki core/token daemon devices/ca exchange/expr exchange/secretfield exchange/wallet
+		secrets/signer secrets/signingkey`,
+	},
+}
+
+func TestLayeringNamesThePackagesThatCanTouchKeys(t *testing.T) {
+	manual, err := os.ReadFile("../docs/develop/architecture.md")
+	testnode.FailOn(t, err)
+	sources, isForTests := map[string]string{}, regexp.MustCompile(`_test\.go$|test/|testdata/`)
+	testnode.FailOn(t, filepath.WalkDir("../daemon", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, ".go") || isForTests.MatchString(path) {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		sources[strings.TrimPrefix(filepath.Dir(path)[len("../"):], "daemon/")] += string(text)
+		return err
+	}))
+	for _, kind := range trustedCore {
+		use, listed := regexp.MustCompile(kind.use), strings.Fields(kind.packages)
+		found := slices.DeleteFunc(slices.Sorted(maps.Keys(sources)), func(name string) bool { return !use.MatchString(sources[name]) })
+		if !slices.Equal(found, listed) {
+			t.Errorf("the packages that use %s are\n%v, but trustedCore lists\n%v", kind.keys, found, listed)
+		}
+		if row := "| " + kind.keys + " | `" + strings.Join(listed, "`, `") + "` |"; !strings.Contains(string(manual), row) {
+			t.Errorf("architecture.md lacks the row\n%s", row)
+		}
 	}
 }
