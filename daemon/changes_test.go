@@ -142,7 +142,7 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 				"DeleteDeviceCA DeleteDeviceProfile DeleteExchangeProfile DeleteDatabase DeleteDatabaseRole RevokeDatabaseUsers Reject DropSignerKey DeleteSigner"), // they stop something
 			strings.Fields("StepDown RotateRoot RotateData RotateAuthority RotateKey RotateDelegationKey RotateDatabasePassword CreateBackup StartDrill "+
 				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
-			strings.Fields("WaitForSecrets ReportUse ForgetConsumers ForgetMissingReads"), // they only say who uses which version
+			strings.Fields("WaitForSecrets ReportUse ReportTrial ForgetConsumers ForgetMissingReads"), // they only say who uses which version
 			// These are like a new version.
 			strings.Fields("StartRotation ChangeRotation WaitForRotationStep ReportRotationStep"),
 			strings.Fields("IssueToken IssueDelegatedToken CreateLease RenewLease RenewCertificate RenewDevice SignWithKey SignImage CreateSigningGrant "+

@@ -25,6 +25,7 @@ type SecretStoreConfig struct {
 	// pause, and each pause after a failure, at random. The default is a minute. If it is negative, no pause is shortened.
 	Spread time.Duration
 	// MaxAge is how long a value is used while the cluster cannot confirm it. It must be longer than Refresh. The default is 24 h.
+	// With [Forever], the store keeps its values through any outage, and never expires as a consumer.
 	MaxAge time.Duration
 	// OnError, if set, is called from [SecretStore.Run] for each read that fails.
 	OnError func(error)
@@ -33,6 +34,9 @@ type SecretStoreConfig struct {
 	// Consumer says how the store reports which versions its program uses. It may be nil.
 	Consumer *ConsumerConfig
 }
+
+// Forever is the [SecretStoreConfig].MaxAge without a limit.
+const Forever = 100 * 365 * 24 * time.Hour
 
 // Secret is one version of a credential.
 type Secret struct {
@@ -80,8 +84,9 @@ func (s *SecretStore) names() []string {
 }
 
 type secretEntry struct {
-	secret      Secret // without fields if the cluster has refused it, or has never returned it
-	tag         []byte // with which a node can confirm the secret, or nil
+	secret      Secret    // without fields if the cluster has refused it, or has never returned it
+	tag         []byte    // with which a node can confirm the secret, or nil
+	storedAt    time.Time // of the version, if the node has said so
 	confirmedAt time.Time
 	err         error      // of the last read
 	users       []heldUser // of a database; the last one is in secret
@@ -134,18 +139,30 @@ func (s *SecretStore) Add(ctx context.Context, name string) error {
 
 // Get returns a credential's active version. The error is the cluster's refusal, or wraps [ErrSecretTooOld].
 func (s *SecretStore) Get(name string) (Secret, error) {
+	tagged, err := s.GetTagged(name)
+	return tagged.Secret, err
+}
+
+// TaggedSecret is a secret with the tag that stands for its version in [SecretStore.ReportTrial]. The tag may be nil.
+type TaggedSecret struct {
+	Secret
+	Tag []byte
+}
+
+// GetTagged is like Get, and also returns the tag.
+func (s *SecretStore) GetTagged(name string) (TaggedSecret, error) {
 	s.mu.RLock()
 	entry, isKnown := s.entries[name]
 	s.mu.RUnlock()
 	switch {
 	case !isKnown:
-		return Secret{}, fmt.Errorf("credential %q is not among the store's names", name)
+		return TaggedSecret{}, fmt.Errorf("credential %q is not among the store's names", name)
 	case entry.secret.Fields == nil:
-		return Secret{}, entry.err
+		return TaggedSecret{}, entry.err
 	case max(time.Since(entry.confirmedAt), time.Since(entry.confirmedAt.Round(0))) > s.config.MaxAge: // the monotonic clock stops during a suspend
-		return Secret{}, fmt.Errorf("credential %s: %w: the limit is %s", name, ErrSecretTooOld, s.config.MaxAge)
+		return TaggedSecret{}, fmt.Errorf("credential %s: %w: the limit is %s", name, ErrSecretTooOld, s.config.MaxAge)
 	}
-	return Secret{entry.secret.Version, maps.Clone(entry.secret.Fields)}, nil
+	return TaggedSecret{Secret{entry.secret.Version, maps.Clone(entry.secret.Fields)}, slices.Clone(entry.tag)}, nil
 }
 
 // UsableFor returns how long a program may go on using an earlier version: until a credential's grace period or a database user ends.

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -47,7 +48,7 @@ func (s *SecretStore) refreshOne(ctx context.Context, name string) error {
 		entry, err = s.read(ctx, name, entry)
 	}
 	entry.err = err
-	if err == nil {
+	if err == nil || errors.Is(err, errRestored) {
 		entry.confirmedAt = began
 	} else if isRevocation(err) {
 		entry = secretEntry{secret: Secret{Version: entry.secret.Version}, err: err}
@@ -74,8 +75,22 @@ func (s *SecretStore) read(ctx context.Context, name string, entry secretEntry) 
 	if err != nil {
 		return entry, fmt.Errorf("read credential %s: %w", name, err)
 	}
-	return secretEntry{secret: secretOf(response), tag: response.GetTag()}, nil
+	next := secretEntry{secret: secretOf(response), tag: response.GetTag(), storedAt: response.GetCreatedAt().AsTime()}
+	if response.GetCreatedAt() == nil || !next.storedAt.Before(entry.storedAt) || maps.Equal(next.secret.Fields, entry.secret.Fields) {
+		return next, nil
+	}
+	asked := []*warderv1.TriedSecret{{Name: name, Tag: next.tag, PreviousTag: entry.tag}}
+	trials, err := s.ReportTrial(ctx, &warderv1.ReportTrialRequest{Secrets: asked})
+	switch {
+	case err != nil && !isRevocation(err):
+		return entry, fmt.Errorf("read credential %s: %w", name, err)
+	case err != nil, slices.ContainsFunc(trials, (*warderv1.Trial).GetRestored): // a restored cluster may not know the tag
+		return entry, fmt.Errorf("credential %s: %w", name, errRestored)
+	}
+	return next, nil // an operator has accepted it, or the clocks of two nodes differ
 }
+
+var errRestored = errors.New("the cluster has an older version from a backup; the program keeps its own until you store one, or restart it")
 
 // isRevocation reports whether the cluster has said that the caller may not have a credential, or that it is gone.
 func isRevocation(err error) bool {

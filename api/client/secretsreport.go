@@ -45,6 +45,29 @@ type ConsumerConfig struct {
 	// Destination identifies where the values stay after [SecretStore.Detach], in at most 64 bytes. A later store with the same identity
 	// and destination takes them over.
 	Destination string
+	// ID names this run, in at most 63 lower-case letters, digits and hyphens. No other run may ever have it. The default is random.
+	ID string
+	// IsGone, if set, reports whether another run of the program has certainly ended. The cluster then stops waiting for it.
+	IsGone func(id string) bool
+}
+
+// ReportTrial sends a request in the name of the store's consumer, and returns the state of each secret's rollout.
+func (s *SecretStore) ReportTrial(ctx context.Context, request *warderv1.ReportTrialRequest) ([]*warderv1.Trial, error) {
+	request.Consumer, request.Host, request.Program = s.usage.names()
+	response, err := s.client.Consumers.ReportTrial(context.WithValue(ctx, withoutTokenKey{}, true), request)
+	return response.GetTrials(), err
+}
+
+// Unconfirm says that a program with [ConsumerConfig].Confirms is trying a new version, and may return to its confirmed one.
+// Both then count as used, until it confirms again.
+func (s *SecretStore) Unconfirm(name string) {
+	s.usage.mu.Lock()
+	defer s.usage.mu.Unlock()
+	if used, isKnown := s.usage.secrets[name]; isKnown {
+		used.isConfirmed = false
+		s.usage.secrets[name] = used
+	}
+	wait.Wake(s.usage.changed)
 }
 
 // BeginSwitch is for a program with [ConsumerConfig].Confirms. Call it before you Get the values, also the first ones. Call confirm when
@@ -94,7 +117,8 @@ type usage struct {
 	hasTags      atomic.Bool // the cluster follows consumers
 	mustReport   atomic.Bool
 	acknowledged atomic.Uint64
-	sending      chan struct{}          // holds one element during a report, and guards reported
+	sending      chan struct{}          // holds one element during a report, and guards the next two
+	neighbours   []string               // from the last response
 	reported     []*warderv1.HeldSecret // in the last report
 
 	mu        sync.Mutex // guards the fields below
@@ -118,6 +142,7 @@ func newUsage(c *Client, config SecretStoreConfig) *usage {
 	if config.Consumer != nil {
 		u.ConsumerConfig = *config.Consumer
 	}
+	u.id = cmp.Or(u.ID, u.id)
 	return u
 }
 
@@ -186,11 +211,17 @@ func (u *usage) report(ctx context.Context) {
 	isComplete := u.acquiring == 0 && !u.hasEnded // otherwise it would replace a read whose value it lacks
 	u.mu.Unlock()
 	isSame := slices.EqualFunc(report.GetSecrets(), u.reported, func(a, b *warderv1.HeldSecret) bool { return proto.Equal(a, b) })
-	if !isComplete || !u.mustReport.Swap(false) && isSame {
+	report.Gone = slices.DeleteFunc(slices.Clone(u.neighbours), func(id string) bool { return u.IsGone == nil || !u.IsGone(id) })
+	if !isComplete || !u.mustReport.Swap(false) && isSame && len(report.Gone) == 0 {
 		return
 	}
 	u.reported = report.GetSecrets()
-	if u.send(u.patiently(ctx), report, requestPatience) == nil {
+	var err error
+	u.neighbours, err = u.send(u.patiently(ctx), report, requestPatience)
+	if len(u.neighbours) > 0 && len(report.Gone) == 0 {
+		wait.Wake(u.changed) // to look at them
+	}
+	if err == nil {
 		u.acknowledged.Store(report.GetSequence())
 	} else {
 		u.mustReport.Store(true)
@@ -206,19 +237,23 @@ func (u *usage) end(leavesValues bool) {
 	report.Ended = true
 	report.Secrets = slices.DeleteFunc(report.Secrets, func(h *warderv1.HeldSecret) bool { return !leavesValues || u.handsOn(h.GetName()) })
 	if !hadEnded && u.hasTags.Load() {
-		_ = u.send(context.Background(), report, 2*time.Second) // otherwise the cluster lists the consumer as silent
+		_, _ = u.send(context.Background(), report, 2*time.Second) // otherwise the cluster lists the consumer as silent
 	}
 }
 
-func (u *usage) send(ctx context.Context, report *warderv1.ReportUseRequest, patience time.Duration) error {
+func (u *usage) send(ctx context.Context, report *warderv1.ReportUseRequest, patience time.Duration) (neighbours []string, _ error) {
 	ctx, cancel := context.WithTimeout(context.WithValue(ctx, withoutTokenKey{}, true), patience)
 	defer cancel()
-	host, _ := os.Hostname() // both are only for display
+	report.Consumer, report.Host, report.Program = u.names()
+	report.Destination, report.MaxAge = u.Destination, durationpb.New(u.maxAge)
+	report.Expires = !u.KeepsFirstValues && (!u.Confirms || u.StopsAtMaxAge) && u.maxAge < Forever
+	response, err := u.client.Consumers.ReportUse(ctx, report)
+	return response.GetNeighbours(), err
+}
+
+func (u *usage) names() (id, host, program string) {
+	host, _ = os.Hostname() // both may be empty
 	executable, _ := os.Executable()
 	shorten := func(text string) string { return strings.ToValidUTF8(text[:min(len(text), 255)], "?") }
-	report.Consumer, report.Host, report.Program = u.id, shorten(host), shorten(cmp.Or(u.Program, filepath.Base(executable)))
-	report.Destination, report.MaxAge = u.Destination, durationpb.New(u.maxAge)
-	report.Expires = !u.KeepsFirstValues && (!u.Confirms || u.StopsAtMaxAge)
-	_, err := u.client.Consumers.ReportUse(ctx, report)
-	return err
+	return u.id, shorten(host), shorten(cmp.Or(u.Program, filepath.Base(executable)))
 }

@@ -10,13 +10,11 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/kvread"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/source"
 )
 
 type consumerService struct {
@@ -32,6 +30,7 @@ func consumerParts(n *feature.Node, credentials *credential.Store, consumers *co
 	service := rpc.NewService[warderv1connect.ConsumerServiceHandler](warderv1connect.NewConsumerServiceHandler, s, rpc.Rows{
 		"WaitForSecrets": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: self, IsLongPoll: true},
 		"ReportUse":      {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: self},
+		"ReportTrial":    {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: self},
 		"ListConsumers":  {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Admin, NeedsToken: true, Resolve: secret},
 		"ForgetConsumers": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: secret,
@@ -51,6 +50,7 @@ func consumerParts(n *feature.Node, credentials *credential.Store, consumers *co
 			{Every: 5 * time.Second, When: n.Leads, Slow: true, Run: consumers.MarkSilent},
 			{Every: time.Minute, When: n.Leads, Slow: true, Run: consumers.SweepConsumers},
 			{Every: 24 * time.Hour, When: n.Leads, Run: consumers.SweepReaders},
+			{Every: time.Hour, When: n.Leads, Run: consumers.SweepTrials},
 		},
 	}
 }
@@ -73,23 +73,29 @@ func (s consumerService) ReportUse(ctx context.Context, request *warderv1.Report
 		report.Uses = append(report.Uses, consumer.Use{Secret: secret, Version: version, IsPending: held.GetPending()})
 	}
 	rpc.Release(ctx) // reports have a queue of their own
-	return &warderv1.ReportUseResponse{}, s.consumers.Report(ctx, report)
+	if err := s.consumers.Report(ctx, report); err != nil {
+		return nil, err
+	}
+	neighbours, err := s.consumers.Neighbours(ctx, report, request.GetGone())
+	return &warderv1.ReportUseResponse{Neighbours: neighbours}, err
 }
 
 func (s consumerService) ListConsumers(ctx context.Context, _ *warderv1.ListConsumersRequest) (*warderv1.ListConsumersResponse, error) {
 	secret, caller := AuthorizedCredential(ctx), rpc.CallerOf(ctx)
 	rpc.Release(ctx)
 	status, err := s.consumers.Status(ctx, secret)
-	rotation, _, sourceErr := kvread.Find[*source.Record](ctx, s.sources.store.DB, source.Key(secret))
+	verdict, rotation := s.sources.store.Verdict(ctx, secret, status)
+	expired, expiredErr := s.consumers.Expired(ctx, secret)
 	latest, versionErr := s.consumers.Versions.Active(ctx, secret)
-	if err := cmp.Or(err, sourceErr, versionErr); err != nil {
+	if err := cmp.Or(err, expiredErr, versionErr); err != nil {
 		return nil, err
 	}
 	if latest.Version != status.Active {
 		return s.ListConsumers(ctx, nil) // the source's step must belong to the same version as the consumers
 	}
 	response := &warderv1.ListConsumersResponse{
-		Doubts: status.Doubts, ActiveVersion: status.Active.Number, AllClear: status.IsClear(), Source: s.sources.fromSource(ctx, rotation),
+		Doubts: status.Doubts, ActiveVersion: status.Active.Number, AllClear: verdict.IsClear(), Source: s.sources.fromSource(ctx, rotation),
+		Failure: verdict.Failure, Remedy: verdict.Remedy,
 	}
 	if status.Active.Number != 0 {
 		response.ActiveCreatedAt = rpc.Timestamp(time.Unix(0, status.Active.Stored))
@@ -101,6 +107,14 @@ func (s consumerService) ListConsumers(ctx context.Context, _ *warderv1.ListCons
 		}
 		if len(response.Consumers) < maxEntries && seesConsumer(&caller, e) {
 			response.Consumers = append(response.Consumers, fromConsumer(e))
+		}
+	}
+	if response.Blocking == 0 && len(status.Doubts) == 0 { // release 0.6.0 expects a consumer or a doubt
+		response.Doubts = rpc.ConvertAll(verdict.AllClear, func(reason string) string { return "waiting for " + reason })
+	}
+	for _, e := range expired {
+		if len(response.Warnings) < maxConcerns && seesConsumer(&caller, e) {
+			response.Warnings = append(response.Warnings, onlyExpired(e).Warning())
 		}
 	}
 	return response, nil
@@ -115,7 +129,7 @@ func (s consumerService) ForgetConsumers(
 	ctx context.Context, request *warderv1.ForgetConsumersRequest,
 ) (*warderv1.ForgetConsumersResponse, error) {
 	secret, which := AuthorizedCredential(ctx), request.GetConsumer()
-	isState := which == string(consumer.Silent) || which == string(consumer.Unknown)
+	isState := which == string(consumer.Silent) || which == string(consumer.Unknown) || which == string(consumer.Failed)
 	entries, err := s.consumers.Forget(ctx, secret, func(e consumer.Entry) bool {
 		if isState {
 			return e.Blocks && string(e.State) == which
@@ -144,6 +158,7 @@ func (s consumerService) ForgetMissingReads(
 var consumerStates = rpc.Enum[warderv1.ConsumerState, consumer.State]{
 	warderv1.ConsumerState_CONSUMER_STATE_CURRENT: consumer.Current, warderv1.ConsumerState_CONSUMER_STATE_OLD: consumer.Old,
 	warderv1.ConsumerState_CONSUMER_STATE_SILENT: consumer.Silent, warderv1.ConsumerState_CONSUMER_STATE_UNKNOWN: consumer.Unknown,
+	warderv1.ConsumerState_CONSUMER_STATE_FAILED: consumer.Failed,
 }
 
 func fromConsumer(e consumer.Entry) *warderv1.Consumer {

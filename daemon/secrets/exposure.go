@@ -48,6 +48,16 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 	if err != nil {
 		return nil, err
 	}
+	entries, err := s.consumers.List(ctx, credential.Handle{})
+	if err != nil {
+		return nil, err
+	}
+	others := map[credential.Handle][]consumer.Entry{}
+	for _, e := range entries {
+		if e.Identity != trail.Identity {
+			others[e.Secret] = append(others[e.Secret], e)
+		}
+	}
 	return kvread.View(ctx, s.node.DB, func(tx *kv.Tx) (all []review.Exposure, _ error) {
 		for h, k := range known {
 			history, err := credential.ReadHistory(tx, h, s.node.Clock())
@@ -58,6 +68,13 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 			fields := k.fields(history)
 			if hasSource {
 				fields = k.atSource(fields, &r, history.Credential, trail.Identity)
+			}
+			verdict := source.Judge(source.Facts{Status: consumer.Status{Entries: others[h]}})
+			for i, e := range fields { // a value that programs still need cannot have been revoked
+				if e.State == warderv1.ExposureState_EXPOSURE_STATE_REPLACED && !verdict.IsClear() {
+					fields[i].State = warderv1.ExposureState_EXPOSURE_STATE_EXPOSED
+					fields[i].Next = "programs may still use the old value; see warder rotation wait " + h.String()
+				}
 			}
 			all = append(all, fields...)
 		}

@@ -215,17 +215,17 @@ func mayGetToken(ctx context.Context) bool {
 }
 
 // readable returns the version that a read would return. It is zero if the read would fail, which then reports the cause.
-func (p *longPoll) readable(ctx context.Context, held *heldSecret, mayRead bool) (active consumer.Found) {
+func (l *longPolls) readable(ctx context.Context, held *heldSecret, mayRead bool) (active consumer.Found) {
 	if !mayRead || !held.isValid {
 		return active
 	}
 	var err error
 	read := access.Permission{Action: policy.CredentialReveal, Resource: held.handle.Resource()}
-	if p.node.Policies.Current().ReadsVaultPath() {
-		read.Context, err = VaultPathContext(ctx, p.credentials, read.Resource, 0)
+	if l.node.Policies.Current().ReadsVaultPath() {
+		read.Context, err = VaultPathContext(ctx, l.credentials, read.Resource, 0)
 	}
 	if err == nil && rpc.GrantOf(ctx).WouldGrant(ctx, read) {
-		active, _ = p.consumers.Versions.Active(ctx, held.handle)
+		active, _ = l.consumers.Versions.Active(ctx, held.handle)
 	}
 	return active
 }

@@ -89,7 +89,7 @@ func (s credentialService) prepare(
 		if err != nil {
 			return nil, err
 		}
-		response.Tag = tags.Issue(read.Secret, read.Version)
+		response.Tag, response.CreatedAt = tags.Issue(read.Secret, read.Version), rpc.Timestamp(version.Created)
 	}
 	if !version.Destroyed.IsZero() {
 		response.EndsIn = durationpb.New(version.Destroyed.Sub(read.Time))

@@ -66,7 +66,7 @@ func TestWaitFailsAfterAnAbandonedRotation(t *testing.T) {
 
 			time.Sleep(time.Second)
 			f.set("update shop/app", "host", "another")
-			f.Warder(waitForApp, "rotation +(failed|cancelled) at")
+			f.Fails(waitForApp, "rotation (failed|cancelled) at") // the password is still the old one
 		})
 	}
 }

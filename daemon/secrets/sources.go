@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -37,7 +38,7 @@ var (
 
 func newSources(n *feature.Node, databases *database.Store, consumers *consumer.Tracker) *source.Store {
 	return &source.Store{
-		DB: n.DB, Databases: databases, Consumers: consumers, Clock: n.Clock, Leads: n.Leads, Explain: publicMessage,
+		DB: n.DB, Databases: databases, Consumers: consumers, Clock: n.Clock, Leads: n.Leads, Logger: n.Logger, Explain: publicMessage,
 		Audit: func(ctx context.Context, step string, secret credential.Handle) error {
 			return n.AuditOwnStep(ctx, feature.OwnStep{Name: step, Action: policy.CredentialRotate, Resource: secret.Resource()})
 		},
@@ -70,23 +71,49 @@ func sourceParts(n *feature.Node, s sourceService) feature.Parts {
 
 func (s sourceService) troubles(ctx context.Context) (troubles []attention.Condition, _ error) {
 	all, err := s.store.List(ctx)
-	now := s.store.Clock()
+	failures, failuresErr := s.store.Consumers.Failures(ctx, credential.Handle{})
+	expired, expiredErr := s.store.Consumers.Expired(ctx, credential.Handle{})
+	now, isListed := s.store.Clock(), map[string]bool{}
+	add := func(h credential.Handle, c attention.Condition) {
+		c.Namespace = h.Namespace
+		c.IsShownTo = func(ctx context.Context) bool {
+			return rpc.Sees(ctx, h.Namespace) && rpc.Permits(ctx, policy.CredentialRead, h.Resource())
+		}
+		if c.Remedy != "" && !isListed[c.Kind+c.Subject] {
+			troubles, isListed[c.Kind+c.Subject] = append(troubles, c), true
+		}
+	}
+	for _, e := range failures {
+		verdict, _ := s.store.Verdict(ctx, e.Secret, consumer.Status{Entries: []consumer.Entry{e}})
+		add(e.Secret, attention.Condition{
+			Problem: fmt.Sprintf("%s (%s: %s)", verdict.Failure, e, e.Detail), Remedy: verdict.Remedy, IsUrgent: true,
+			Kind: "rollout-failed", Subject: fmt.Sprintln(e.Secret, e.Version.Stored), Title: fmt.Sprintf("the rollout of %s has failed", e.Secret),
+		})
+	}
 	for _, r := range all {
-		c := attention.Condition{Remedy: r.Remedy(now), Subject: r.Secret.String(), Namespace: r.Secret.Namespace, IsUrgent: r.IsUnconfirmed}
+		c := attention.Condition{Remedy: r.Remedy(now), Subject: r.Secret.String(), IsUrgent: r.IsUnconfirmed}
 		switch {
 		case c.Remedy == "":
 			continue
-		case r.Step == machine.Waiting:
+		case r.Step == machine.Waiting && r.Error == "":
 			c.Kind, c.Title = "rotation-waiting", fmt.Sprintf("the rotation of %s has waited for more than a day", r.Secret)
 			c.Problem = fmt.Sprintf("%s (for %s)", c.Title, strings.Join(r.WaitsFor, "; "))
 		default:
 			c.Kind, c.Title, c.Patience = "rotation-failing", fmt.Sprintf("the rotation of %s needs attention", r.Secret), 20*time.Second
 			c.Problem = fmt.Sprintf("%s (%s)", c.Title, r.Summary(now))
 		}
-		c.IsShownTo = func(ctx context.Context) bool {
-			return rpc.Sees(ctx, r.Secret.Namespace) && rpc.Permits(ctx, policy.CredentialRead, r.Secret.Resource())
-		}
-		troubles = append(troubles, c)
+		add(r.Secret, c)
 	}
-	return troubles, err
+	for _, e := range expired {
+		add(e.Secret, onlyExpired(e))
+	}
+	return troubles, errors.Join(err, failuresErr, expiredErr)
+}
+
+func onlyExpired(e consumer.Entry) attention.Condition {
+	return attention.Condition{
+		Problem: fmt.Sprintf("a consumer of %s has only expired, so its program may still use an old value (%s)", e.Secret, e),
+		Remedy:  fmt.Sprintf("check that the program is gone, and run warder rotation forget %s %s", e.Secret, e.ID),
+		Kind:    "consumer-expired", Subject: e.Secret.String(), Title: fmt.Sprintf("a consumer of %s has only expired", e.Secret),
+	}
 }

@@ -3,6 +3,7 @@ package secrets
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -121,6 +122,9 @@ func (s sourceService) scheduleWarnings(ctx context.Context, r *source.Record) (
 	if r.IsScheduled(s.store.Clock()) {
 		warnings = append(warnings, "the value is older than the schedule allows, so a rotation starts now")
 	}
+	if r.Settings.Every > 0 {
+		warnings = append(warnings, s.downtimeWarnings(ctx)...)
+	}
 	if r.Settings.Every == 0 || r.Settings.RevokeAfter > 0 {
 		return warnings
 	}
@@ -171,7 +175,22 @@ func (s sourceService) StartRotation(ctx context.Context, request *warderv1.Star
 		return nil, err
 	}
 	r, err := s.store.Start(rpc.Rejudging(ctx), AuthorizedCredential(ctx), exposedTo, request.GetRevokeAfter().AsDuration())
-	return &warderv1.StartRotationResponse{Source: s.fromSource(ctx, r)}, err
+	return &warderv1.StartRotationResponse{Source: s.fromSource(ctx, r), Warnings: s.downtimeWarnings(ctx)}, err
+}
+
+// downtimeWarnings names no program, because the caller may lack the right to list them.
+func (s sourceService) downtimeWarnings(ctx context.Context) []string {
+	entries, _ := s.store.Consumers.List(ctx, AuthorizedCredential(ctx)) // it is only advice
+	replicas := map[string]int{}
+	for _, e := range entries {
+		if e.IsRunning {
+			replicas[e.Identity.String()+" "+e.Program]++
+		}
+	}
+	if !slices.Contains(slices.Collect(maps.Values(replicas)), 1) {
+		return nil
+	}
+	return []string{"a program has only one replica; under exec --restart it is down while it restarts, unlike with agent secrets --reload"}
 }
 
 func (s sourceService) ChangeRotation(
@@ -214,6 +233,12 @@ func (s sourceService) fromSource(ctx context.Context, r *source.Record) *warder
 			DatabaseRole: r.Settings.Role.String(), Fields: r.Settings.Fields, Every: optionalDuration(r.Settings.Every),
 			Overlap: optionalDuration(r.Settings.Overlap), RevokeAfter: optionalDuration(r.Settings.RevokeAfter),
 		},
+	}
+	if failures, _ := s.store.Consumers.Failures(ctx, r.Secret); len(failures) > 0 { // the waiting step reports the error
+		verdict := source.Judge(source.Facts{Status: consumer.Status{Entries: failures}, Rotation: r, Now: now})
+		if verdict.HasFailedProgram {
+			message.Failure, message.Remedy = verdict.Failure, verdict.Remedy
+		}
 	}
 	if rpc.Sees(ctx, r.Secret.Namespace) { // see [seesConsumer]
 		message.WaitsFor = r.WaitsFor

@@ -3,6 +3,7 @@ package secrets_test
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -33,7 +34,7 @@ func TestUpgradeMovesARotationsValuesIntoTheKeystore(t *testing.T) {
 		builtin, err := catalog.Builtin()
 		check(nil, err)
 		ctx, credentials := t.Context(), exchangekey.New(db, builtin, source.Manager{})
-		store := &source.Store{DB: db, Clock: time.Now, Leads: func() bool { return true }}
+		store := &source.Store{DB: db, Logger: slog.Default(), Clock: time.Now, Leads: func() bool { return true }}
 		h, _ := credential.ParseHandle("shop/app")
 		check(credentials.Create(ctx, h, credential.Static, credential.Values{"password": keystore.NewSecret([]byte("pw-active"))}, time.Now()))
 		value := func(password string) machine.Value {

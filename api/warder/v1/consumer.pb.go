@@ -26,6 +26,61 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type TrialEvent int32
+
+const (
+	// The consumer only asks.
+	TrialEvent_TRIAL_EVENT_UNSPECIFIED TrialEvent = 0
+	// It wants to switch now. If no replica has begun, the others wait for its result.
+	TrialEvent_TRIAL_EVENT_BEGIN TrialEvent = 1
+	// Its program works with the versions.
+	TrialEvent_TRIAL_EVENT_PASS TrialEvent = 2
+	TrialEvent_TRIAL_EVENT_FAIL TrialEvent = 3
+)
+
+// Enum value maps for TrialEvent.
+var (
+	TrialEvent_name = map[int32]string{
+		0: "TRIAL_EVENT_UNSPECIFIED",
+		1: "TRIAL_EVENT_BEGIN",
+		2: "TRIAL_EVENT_PASS",
+		3: "TRIAL_EVENT_FAIL",
+	}
+	TrialEvent_value = map[string]int32{
+		"TRIAL_EVENT_UNSPECIFIED": 0,
+		"TRIAL_EVENT_BEGIN":       1,
+		"TRIAL_EVENT_PASS":        2,
+		"TRIAL_EVENT_FAIL":        3,
+	}
+)
+
+func (x TrialEvent) Enum() *TrialEvent {
+	p := new(TrialEvent)
+	*p = x
+	return p
+}
+
+func (x TrialEvent) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TrialEvent) Descriptor() protoreflect.EnumDescriptor {
+	return file_warder_v1_consumer_proto_enumTypes[0].Descriptor()
+}
+
+func (TrialEvent) Type() protoreflect.EnumType {
+	return &file_warder_v1_consumer_proto_enumTypes[0]
+}
+
+func (x TrialEvent) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TrialEvent.Descriptor instead.
+func (TrialEvent) EnumDescriptor() ([]byte, []int) {
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{0}
+}
+
 type ConsumerState int32
 
 const (
@@ -38,6 +93,8 @@ const (
 	ConsumerState_CONSUMER_STATE_SILENT ConsumerState = 3
 	// It may have an earlier version, and the cluster cannot see whether that is still used.
 	ConsumerState_CONSUMER_STATE_UNKNOWN ConsumerState = 4
+	// Its program has not worked with the active version. This outlasts the consumer.
+	ConsumerState_CONSUMER_STATE_FAILED ConsumerState = 5
 )
 
 // Enum value maps for ConsumerState.
@@ -48,6 +105,7 @@ var (
 		2: "CONSUMER_STATE_OLD",
 		3: "CONSUMER_STATE_SILENT",
 		4: "CONSUMER_STATE_UNKNOWN",
+		5: "CONSUMER_STATE_FAILED",
 	}
 	ConsumerState_value = map[string]int32{
 		"CONSUMER_STATE_UNSPECIFIED": 0,
@@ -55,6 +113,7 @@ var (
 		"CONSUMER_STATE_OLD":         2,
 		"CONSUMER_STATE_SILENT":      3,
 		"CONSUMER_STATE_UNKNOWN":     4,
+		"CONSUMER_STATE_FAILED":      5,
 	}
 )
 
@@ -69,11 +128,11 @@ func (x ConsumerState) String() string {
 }
 
 func (ConsumerState) Descriptor() protoreflect.EnumDescriptor {
-	return file_warder_v1_consumer_proto_enumTypes[0].Descriptor()
+	return file_warder_v1_consumer_proto_enumTypes[1].Descriptor()
 }
 
 func (ConsumerState) Type() protoreflect.EnumType {
-	return &file_warder_v1_consumer_proto_enumTypes[0]
+	return &file_warder_v1_consumer_proto_enumTypes[1]
 }
 
 func (x ConsumerState) Number() protoreflect.EnumNumber {
@@ -82,7 +141,7 @@ func (x ConsumerState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ConsumerState.Descriptor instead.
 func (ConsumerState) EnumDescriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{0}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{1}
 }
 
 // HeldSecret is a version that a read has returned to the caller.
@@ -92,7 +151,7 @@ type HeldSecret struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// From RevealCredentialResponse.
 	Tag []byte `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
-	// In a report: the program has not taken any version from this consumer yet.
+	// In a report: the program has not taken any version from this consumer yet, or is trying a later one.
 	Pending       bool `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -300,7 +359,9 @@ type ReportUseRequest struct {
 	// This is the consumer's last report. Its secrets are those that stay in use, for example in files.
 	Ended bool `protobuf:"varint,8,opt,name=ended,proto3" json:"ended,omitempty"`
 	// Optional: identifies the files that the consumer keeps. It takes them over from the ended consumers of its identity.
-	Destination   string `protobuf:"bytes,9,opt,name=destination,proto3" json:"destination,omitempty"`
+	Destination string `protobuf:"bytes,9,opt,name=destination,proto3" json:"destination,omitempty"`
+	// The neighbours whose programs the consumer has seen to be gone. They count as ended.
+	Gone          []string `protobuf:"bytes,10,rep,name=gone,proto3" json:"gone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -398,8 +459,17 @@ func (x *ReportUseRequest) GetDestination() string {
 	return ""
 }
 
+func (x *ReportUseRequest) GetGone() []string {
+	if x != nil {
+		return x.Gone
+	}
+	return nil
+}
+
 type ReportUseResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of at most 100 other consumers with the same identity, host and program.
+	Neighbours    []string `protobuf:"bytes,1,rep,name=neighbours,proto3" json:"neighbours,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -434,6 +504,306 @@ func (*ReportUseResponse) Descriptor() ([]byte, []int) {
 	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{4}
 }
 
+func (x *ReportUseResponse) GetNeighbours() []string {
+	if x != nil {
+		return x.Neighbours
+	}
+	return nil
+}
+
+// TriedSecret is a switch between two versions that reads have returned to the caller. They may be the same.
+type TriedSecret struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As namespace/name.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Tag           []byte `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	PreviousTag   []byte `protobuf:"bytes,3,opt,name=previous_tag,json=previousTag,proto3" json:"previous_tag,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TriedSecret) Reset() {
+	*x = TriedSecret{}
+	mi := &file_warder_v1_consumer_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TriedSecret) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TriedSecret) ProtoMessage() {}
+
+func (x *TriedSecret) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_consumer_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TriedSecret.ProtoReflect.Descriptor instead.
+func (*TriedSecret) Descriptor() ([]byte, []int) {
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *TriedSecret) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TriedSecret) GetTag() []byte {
+	if x != nil {
+		return x.Tag
+	}
+	return nil
+}
+
+func (x *TriedSecret) GetPreviousTag() []byte {
+	if x != nil {
+		return x.PreviousTag
+	}
+	return nil
+}
+
+type ReportTrialRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// These three are as in ReportUseRequest.
+	Consumer string         `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"`
+	Host     string         `protobuf:"bytes,2,opt,name=host,proto3" json:"host,omitempty"`
+	Program  string         `protobuf:"bytes,3,opt,name=program,proto3" json:"program,omitempty"`
+	Secrets  []*TriedSecret `protobuf:"bytes,4,rep,name=secrets,proto3" json:"secrets,omitempty"`
+	Event    TrialEvent     `protobuf:"varint,5,opt,name=event,proto3,enum=warder.v1.TrialEvent" json:"event,omitempty"`
+	// With BEGIN, how long the others wait at most. With PASS, how long ago the program has got the versions.
+	Duration *durationpb.Duration `protobuf:"bytes,6,opt,name=duration,proto3" json:"duration,omitempty"`
+	// With FAIL: for people. It must contain no secret.
+	Cause         string `protobuf:"bytes,7,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportTrialRequest) Reset() {
+	*x = ReportTrialRequest{}
+	mi := &file_warder_v1_consumer_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportTrialRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportTrialRequest) ProtoMessage() {}
+
+func (x *ReportTrialRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_consumer_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportTrialRequest.ProtoReflect.Descriptor instead.
+func (*ReportTrialRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReportTrialRequest) GetConsumer() string {
+	if x != nil {
+		return x.Consumer
+	}
+	return ""
+}
+
+func (x *ReportTrialRequest) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *ReportTrialRequest) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
+}
+
+func (x *ReportTrialRequest) GetSecrets() []*TriedSecret {
+	if x != nil {
+		return x.Secrets
+	}
+	return nil
+}
+
+func (x *ReportTrialRequest) GetEvent() TrialEvent {
+	if x != nil {
+		return x.Event
+	}
+	return TrialEvent_TRIAL_EVENT_UNSPECIFIED
+}
+
+func (x *ReportTrialRequest) GetDuration() *durationpb.Duration {
+	if x != nil {
+		return x.Duration
+	}
+	return nil
+}
+
+func (x *ReportTrialRequest) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+// Trial is the state of one program's rollout of one version.
+type Trial struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A replica has failed, so the others keep the previous version.
+	Failed bool `protobuf:"varint,1,opt,name=failed,proto3" json:"failed,omitempty"`
+	// Another replica is trying the version, or the version is no longer active.
+	Wait bool `protobuf:"varint,2,opt,name=wait,proto3" json:"wait,omitempty"`
+	// Absent unless another replica was the first.
+	SinceBegin *durationpb.Duration `protobuf:"bytes,3,opt,name=since_begin,json=sinceBegin,proto3" json:"since_begin,omitempty"`
+	// Absent until the first replica has passed.
+	SinceProof *durationpb.Duration `protobuf:"bytes,4,opt,name=since_proof,json=sinceProof,proto3" json:"since_proof,omitempty"`
+	// A value of the previous version was revoked or explicitly destroyed. The end of a grace period does not count.
+	PreviousEnded bool `protobuf:"varint,5,opt,name=previous_ended,json=previousEnded,proto3" json:"previous_ended,omitempty"`
+	// The active version is from a backup, and older than the previous one. A running program must not take it.
+	Restored      bool `protobuf:"varint,6,opt,name=restored,proto3" json:"restored,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Trial) Reset() {
+	*x = Trial{}
+	mi := &file_warder_v1_consumer_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Trial) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Trial) ProtoMessage() {}
+
+func (x *Trial) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_consumer_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Trial.ProtoReflect.Descriptor instead.
+func (*Trial) Descriptor() ([]byte, []int) {
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Trial) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
+func (x *Trial) GetWait() bool {
+	if x != nil {
+		return x.Wait
+	}
+	return false
+}
+
+func (x *Trial) GetSinceBegin() *durationpb.Duration {
+	if x != nil {
+		return x.SinceBegin
+	}
+	return nil
+}
+
+func (x *Trial) GetSinceProof() *durationpb.Duration {
+	if x != nil {
+		return x.SinceProof
+	}
+	return nil
+}
+
+func (x *Trial) GetPreviousEnded() bool {
+	if x != nil {
+		return x.PreviousEnded
+	}
+	return false
+}
+
+func (x *Trial) GetRestored() bool {
+	if x != nil {
+		return x.Restored
+	}
+	return false
+}
+
+type ReportTrialResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In the order of the request's secrets.
+	Trials        []*Trial `protobuf:"bytes,1,rep,name=trials,proto3" json:"trials,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportTrialResponse) Reset() {
+	*x = ReportTrialResponse{}
+	mi := &file_warder_v1_consumer_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportTrialResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportTrialResponse) ProtoMessage() {}
+
+func (x *ReportTrialResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_consumer_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportTrialResponse.ProtoReflect.Descriptor instead.
+func (*ReportTrialResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ReportTrialResponse) GetTrials() []*Trial {
+	if x != nil {
+		return x.Trials
+	}
+	return nil
+}
+
 // Consumer is one program's use of one secret.
 type Consumer struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -460,7 +830,7 @@ type Consumer struct {
 
 func (x *Consumer) Reset() {
 	*x = Consumer{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[5]
+	mi := &file_warder_v1_consumer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -472,7 +842,7 @@ func (x *Consumer) String() string {
 func (*Consumer) ProtoMessage() {}
 
 func (x *Consumer) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[5]
+	mi := &file_warder_v1_consumer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -485,7 +855,7 @@ func (x *Consumer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consumer.ProtoReflect.Descriptor instead.
 func (*Consumer) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Consumer) GetNamespace() string {
@@ -575,7 +945,7 @@ type ListConsumersRequest struct {
 
 func (x *ListConsumersRequest) Reset() {
 	*x = ListConsumersRequest{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[6]
+	mi := &file_warder_v1_consumer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -587,7 +957,7 @@ func (x *ListConsumersRequest) String() string {
 func (*ListConsumersRequest) ProtoMessage() {}
 
 func (x *ListConsumersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[6]
+	mi := &file_warder_v1_consumer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -600,7 +970,7 @@ func (x *ListConsumersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConsumersRequest.ProtoReflect.Descriptor instead.
 func (*ListConsumersRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListConsumersRequest) GetNamespace() string {
@@ -624,7 +994,7 @@ type ListConsumersResponse struct {
 	// These two numbers include the consumers that did not fit.
 	Total    uint32 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	Blocking uint32 `protobuf:"varint,3,opt,name=blocking,proto3" json:"blocking,omitempty"`
-	// Why consumers may be missing, each with the next step.
+	// Why consumers may be missing, each with the next step. If no consumer blocks, also what else prevents the all-clear.
 	Doubts        []string `protobuf:"bytes,4,rep,name=doubts,proto3" json:"doubts,omitempty"`
 	ActiveVersion uint32   `protobuf:"varint,5,opt,name=active_version,json=activeVersion,proto3" json:"active_version,omitempty"`
 	// No consumer blocks, and there is no doubt.
@@ -633,13 +1003,18 @@ type ListConsumersResponse struct {
 	Source *Source `protobuf:"bytes,7,opt,name=source,proto3" json:"source,omitempty"`
 	// When the active version was stored.
 	ActiveCreatedAt *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=active_created_at,json=activeCreatedAt,proto3" json:"active_created_at,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Why waiting will not bring the all-clear, and what a person can do. Both are empty unless something has failed.
+	Failure string `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
+	Remedy  string `protobuf:"bytes,10,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	// What does not block, but needs a look: consumers that have only expired.
+	Warnings      []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListConsumersResponse) Reset() {
 	*x = ListConsumersResponse{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[7]
+	mi := &file_warder_v1_consumer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -651,7 +1026,7 @@ func (x *ListConsumersResponse) String() string {
 func (*ListConsumersResponse) ProtoMessage() {}
 
 func (x *ListConsumersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[7]
+	mi := &file_warder_v1_consumer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -664,7 +1039,7 @@ func (x *ListConsumersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConsumersResponse.ProtoReflect.Descriptor instead.
 func (*ListConsumersResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListConsumersResponse) GetConsumers() []*Consumer {
@@ -723,12 +1098,33 @@ func (x *ListConsumersResponse) GetActiveCreatedAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *ListConsumersResponse) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *ListConsumersResponse) GetRemedy() string {
+	if x != nil {
+		return x.Remedy
+	}
+	return ""
+}
+
+func (x *ListConsumersResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 type ForgetConsumersRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// A consumer's ID, or an identity such as workload:shop/web for its unreported reads. Or "silent" or "unknown", for all
-	// that block in this state.
+	// A consumer's ID, or an identity such as workload:shop/web for its unreported reads. Or "silent", "unknown" or "failed",
+	// for all that block in this state.
 	Consumer      string `protobuf:"bytes,3,opt,name=consumer,proto3" json:"consumer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -736,7 +1132,7 @@ type ForgetConsumersRequest struct {
 
 func (x *ForgetConsumersRequest) Reset() {
 	*x = ForgetConsumersRequest{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[8]
+	mi := &file_warder_v1_consumer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -748,7 +1144,7 @@ func (x *ForgetConsumersRequest) String() string {
 func (*ForgetConsumersRequest) ProtoMessage() {}
 
 func (x *ForgetConsumersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[8]
+	mi := &file_warder_v1_consumer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -761,7 +1157,7 @@ func (x *ForgetConsumersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetConsumersRequest.ProtoReflect.Descriptor instead.
 func (*ForgetConsumersRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ForgetConsumersRequest) GetNamespace() string {
@@ -796,7 +1192,7 @@ type ForgetConsumersResponse struct {
 
 func (x *ForgetConsumersResponse) Reset() {
 	*x = ForgetConsumersResponse{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[9]
+	mi := &file_warder_v1_consumer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +1204,7 @@ func (x *ForgetConsumersResponse) String() string {
 func (*ForgetConsumersResponse) ProtoMessage() {}
 
 func (x *ForgetConsumersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[9]
+	mi := &file_warder_v1_consumer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +1217,7 @@ func (x *ForgetConsumersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetConsumersResponse.ProtoReflect.Descriptor instead.
 func (*ForgetConsumersResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ForgetConsumersResponse) GetForgotten() uint32 {
@@ -848,7 +1244,7 @@ type ForgetMissingReadsRequest struct {
 
 func (x *ForgetMissingReadsRequest) Reset() {
 	*x = ForgetMissingReadsRequest{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[10]
+	mi := &file_warder_v1_consumer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -860,7 +1256,7 @@ func (x *ForgetMissingReadsRequest) String() string {
 func (*ForgetMissingReadsRequest) ProtoMessage() {}
 
 func (x *ForgetMissingReadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[10]
+	mi := &file_warder_v1_consumer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -873,7 +1269,7 @@ func (x *ForgetMissingReadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetMissingReadsRequest.ProtoReflect.Descriptor instead.
 func (*ForgetMissingReadsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ForgetMissingReadsRequest) GetNode() string {
@@ -891,7 +1287,7 @@ type ForgetMissingReadsResponse struct {
 
 func (x *ForgetMissingReadsResponse) Reset() {
 	*x = ForgetMissingReadsResponse{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[11]
+	mi := &file_warder_v1_consumer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -903,7 +1299,7 @@ func (x *ForgetMissingReadsResponse) String() string {
 func (*ForgetMissingReadsResponse) ProtoMessage() {}
 
 func (x *ForgetMissingReadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[11]
+	mi := &file_warder_v1_consumer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -916,7 +1312,7 @@ func (x *ForgetMissingReadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetMissingReadsResponse.ProtoReflect.Descriptor instead.
 func (*ForgetMissingReadsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{15}
 }
 
 var File_warder_v1_consumer_proto protoreflect.FileDescriptor
@@ -938,7 +1334,7 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\n" +
 	"read_again\x18\x01 \x03(\tR\treadAgain\x12!\n" +
 	"\freport_again\x18\x02 \x01(\bR\vreportAgain\x121\n" +
-	"\x06waited\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x06waited\"\x8d\x03\n" +
+	"\x06waited\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x06waited\"\xb1\x03\n" +
 	"\x10ReportUseRequest\x12=\n" +
 	"\bconsumer\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\bconsumer\x12#\n" +
 	"\bsequence\x18\x02 \x01(\x04B\a\xbaH\x042\x02 \x00R\bsequence\x12:\n" +
@@ -948,8 +1344,36 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\amax_age\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\b\xbaH\x05\xaa\x01\x022\x00R\x06maxAge\x12\x18\n" +
 	"\aexpires\x18\a \x01(\bR\aexpires\x12\x14\n" +
 	"\x05ended\x18\b \x01(\bR\x05ended\x12)\n" +
-	"\vdestination\x18\t \x01(\tB\a\xbaH\x04r\x02(@R\vdestination\"\x13\n" +
-	"\x11ReportUseResponse\"\xd8\x02\n" +
+	"\vdestination\x18\t \x01(\tB\a\xbaH\x04r\x02(@R\vdestination\x12\"\n" +
+	"\x04gone\x18\n" +
+	" \x03(\tB\x0e\xbaH\v\x92\x01\b\x10d\"\x04r\x02(?R\x04gone\"3\n" +
+	"\x11ReportUseResponse\x12\x1e\n" +
+	"\n" +
+	"neighbours\x18\x01 \x03(\tR\n" +
+	"neighbours\"q\n" +
+	"\vTriedSecret\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xbaH\x04r\x02(\x7fR\x04name\x12\x19\n" +
+	"\x03tag\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x03tag\x12*\n" +
+	"\fprevious_tag\x18\x03 \x01(\fB\a\xbaH\x04z\x02\x18@R\vpreviousTag\"\xf0\x02\n" +
+	"\x12ReportTrialRequest\x12=\n" +
+	"\bconsumer\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\bconsumer\x12\x1c\n" +
+	"\x04host\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x04host\x12\"\n" +
+	"\aprogram\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\aprogram\x12;\n" +
+	"\asecrets\x18\x04 \x03(\v2\x16.warder.v1.TriedSecretB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\asecrets\x125\n" +
+	"\x05event\x18\x05 \x01(\x0e2\x15.warder.v1.TrialEventB\b\xbaH\x05\x82\x01\x02\x10\x01R\x05event\x12E\n" +
+	"\bduration\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\bduration\x12\x1e\n" +
+	"\x05cause\x18\a \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x05cause\"\xee\x01\n" +
+	"\x05Trial\x12\x16\n" +
+	"\x06failed\x18\x01 \x01(\bR\x06failed\x12\x12\n" +
+	"\x04wait\x18\x02 \x01(\bR\x04wait\x12:\n" +
+	"\vsince_begin\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\n" +
+	"sinceBegin\x12:\n" +
+	"\vsince_proof\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\n" +
+	"sinceProof\x12%\n" +
+	"\x0eprevious_ended\x18\x05 \x01(\bR\rpreviousEnded\x12\x1a\n" +
+	"\brestored\x18\x06 \x01(\bR\brestored\"?\n" +
+	"\x13ReportTrialResponse\x12(\n" +
+	"\x06trials\x18\x01 \x03(\v2\x10.warder.v1.TrialR\x06trials\"\xd8\x02\n" +
 	"\bConsumer\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x120\n" +
@@ -965,7 +1389,7 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\"\x8e\x01\n" +
 	"\x14ListConsumersRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
-	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\xcb\x02\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x99\x03\n" +
 	"\x15ListConsumersResponse\x121\n" +
 	"\tconsumers\x18\x01 \x03(\v2\x13.warder.v1.ConsumerR\tconsumers\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\rR\x05total\x12\x1a\n" +
@@ -974,7 +1398,11 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\x0eactive_version\x18\x05 \x01(\rR\ractiveVersion\x12\x1b\n" +
 	"\tall_clear\x18\x06 \x01(\bR\ballClear\x12)\n" +
 	"\x06source\x18\a \x01(\v2\x11.warder.v1.SourceR\x06source\x12F\n" +
-	"\x11active_created_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x0factiveCreatedAt\"\xb8\x01\n" +
+	"\x11active_created_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x0factiveCreatedAt\x12\x18\n" +
+	"\afailure\x18\t \x01(\tR\afailure\x12\x16\n" +
+	"\x06remedy\x18\n" +
+	" \x01(\tR\x06remedy\x12\x1a\n" +
+	"\bwarnings\x18\v \x03(\tR\bwarnings\"\xb8\x01\n" +
 	"\x16ForgetConsumersRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12&\n" +
@@ -985,16 +1413,24 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\arunning\x18\x02 \x01(\rR\arunning\"8\n" +
 	"\x19ForgetMissingReadsRequest\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xbaH\x04r\x02(?R\x04node\"\x1c\n" +
-	"\x1aForgetMissingReadsResponse*\x9a\x01\n" +
+	"\x1aForgetMissingReadsResponse*l\n" +
+	"\n" +
+	"TrialEvent\x12\x1b\n" +
+	"\x17TRIAL_EVENT_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11TRIAL_EVENT_BEGIN\x10\x01\x12\x14\n" +
+	"\x10TRIAL_EVENT_PASS\x10\x02\x12\x14\n" +
+	"\x10TRIAL_EVENT_FAIL\x10\x03*\xb5\x01\n" +
 	"\rConsumerState\x12\x1e\n" +
 	"\x1aCONSUMER_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16CONSUMER_STATE_CURRENT\x10\x01\x12\x16\n" +
 	"\x12CONSUMER_STATE_OLD\x10\x02\x12\x19\n" +
 	"\x15CONSUMER_STATE_SILENT\x10\x03\x12\x1a\n" +
-	"\x16CONSUMER_STATE_UNKNOWN\x10\x042\xd0\x03\n" +
+	"\x16CONSUMER_STATE_UNKNOWN\x10\x04\x12\x19\n" +
+	"\x15CONSUMER_STATE_FAILED\x10\x052\xa3\x04\n" +
 	"\x0fConsumerService\x12Z\n" +
 	"\x0eWaitForSecrets\x12 .warder.v1.WaitForSecretsRequest\x1a!.warder.v1.WaitForSecretsResponse\"\x03\x90\x02\x02\x12K\n" +
-	"\tReportUse\x12\x1b.warder.v1.ReportUseRequest\x1a\x1c.warder.v1.ReportUseResponse\"\x03\x90\x02\x02\x12W\n" +
+	"\tReportUse\x12\x1b.warder.v1.ReportUseRequest\x1a\x1c.warder.v1.ReportUseResponse\"\x03\x90\x02\x02\x12Q\n" +
+	"\vReportTrial\x12\x1d.warder.v1.ReportTrialRequest\x1a\x1e.warder.v1.ReportTrialResponse\"\x03\x90\x02\x02\x12W\n" +
 	"\rListConsumers\x12\x1f.warder.v1.ListConsumersRequest\x1a .warder.v1.ListConsumersResponse\"\x03\x90\x02\x02\x12X\n" +
 	"\x0fForgetConsumers\x12!.warder.v1.ForgetConsumersRequest\x1a\".warder.v1.ForgetConsumersResponse\x12a\n" +
 	"\x12ForgetMissingReads\x12$.warder.v1.ForgetMissingReadsRequest\x1a%.warder.v1.ForgetMissingReadsResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
@@ -1011,54 +1447,67 @@ func file_warder_v1_consumer_proto_rawDescGZIP() []byte {
 	return file_warder_v1_consumer_proto_rawDescData
 }
 
-var file_warder_v1_consumer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_consumer_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_warder_v1_consumer_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_warder_v1_consumer_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_warder_v1_consumer_proto_goTypes = []any{
-	(ConsumerState)(0),                 // 0: warder.v1.ConsumerState
-	(*HeldSecret)(nil),                 // 1: warder.v1.HeldSecret
-	(*WaitForSecretsRequest)(nil),      // 2: warder.v1.WaitForSecretsRequest
-	(*WaitForSecretsResponse)(nil),     // 3: warder.v1.WaitForSecretsResponse
-	(*ReportUseRequest)(nil),           // 4: warder.v1.ReportUseRequest
-	(*ReportUseResponse)(nil),          // 5: warder.v1.ReportUseResponse
-	(*Consumer)(nil),                   // 6: warder.v1.Consumer
-	(*ListConsumersRequest)(nil),       // 7: warder.v1.ListConsumersRequest
-	(*ListConsumersResponse)(nil),      // 8: warder.v1.ListConsumersResponse
-	(*ForgetConsumersRequest)(nil),     // 9: warder.v1.ForgetConsumersRequest
-	(*ForgetConsumersResponse)(nil),    // 10: warder.v1.ForgetConsumersResponse
-	(*ForgetMissingReadsRequest)(nil),  // 11: warder.v1.ForgetMissingReadsRequest
-	(*ForgetMissingReadsResponse)(nil), // 12: warder.v1.ForgetMissingReadsResponse
-	(*durationpb.Duration)(nil),        // 13: google.protobuf.Duration
-	(*Principal)(nil),                  // 14: warder.v1.Principal
-	(*timestamppb.Timestamp)(nil),      // 15: google.protobuf.Timestamp
-	(*Source)(nil),                     // 16: warder.v1.Source
+	(TrialEvent)(0),                    // 0: warder.v1.TrialEvent
+	(ConsumerState)(0),                 // 1: warder.v1.ConsumerState
+	(*HeldSecret)(nil),                 // 2: warder.v1.HeldSecret
+	(*WaitForSecretsRequest)(nil),      // 3: warder.v1.WaitForSecretsRequest
+	(*WaitForSecretsResponse)(nil),     // 4: warder.v1.WaitForSecretsResponse
+	(*ReportUseRequest)(nil),           // 5: warder.v1.ReportUseRequest
+	(*ReportUseResponse)(nil),          // 6: warder.v1.ReportUseResponse
+	(*TriedSecret)(nil),                // 7: warder.v1.TriedSecret
+	(*ReportTrialRequest)(nil),         // 8: warder.v1.ReportTrialRequest
+	(*Trial)(nil),                      // 9: warder.v1.Trial
+	(*ReportTrialResponse)(nil),        // 10: warder.v1.ReportTrialResponse
+	(*Consumer)(nil),                   // 11: warder.v1.Consumer
+	(*ListConsumersRequest)(nil),       // 12: warder.v1.ListConsumersRequest
+	(*ListConsumersResponse)(nil),      // 13: warder.v1.ListConsumersResponse
+	(*ForgetConsumersRequest)(nil),     // 14: warder.v1.ForgetConsumersRequest
+	(*ForgetConsumersResponse)(nil),    // 15: warder.v1.ForgetConsumersResponse
+	(*ForgetMissingReadsRequest)(nil),  // 16: warder.v1.ForgetMissingReadsRequest
+	(*ForgetMissingReadsResponse)(nil), // 17: warder.v1.ForgetMissingReadsResponse
+	(*durationpb.Duration)(nil),        // 18: google.protobuf.Duration
+	(*Principal)(nil),                  // 19: warder.v1.Principal
+	(*timestamppb.Timestamp)(nil),      // 20: google.protobuf.Timestamp
+	(*Source)(nil),                     // 21: warder.v1.Source
 }
 var file_warder_v1_consumer_proto_depIdxs = []int32{
-	1,  // 0: warder.v1.WaitForSecretsRequest.secrets:type_name -> warder.v1.HeldSecret
-	13, // 1: warder.v1.WaitForSecretsRequest.timeout:type_name -> google.protobuf.Duration
-	13, // 2: warder.v1.WaitForSecretsResponse.waited:type_name -> google.protobuf.Duration
-	1,  // 3: warder.v1.ReportUseRequest.secrets:type_name -> warder.v1.HeldSecret
-	13, // 4: warder.v1.ReportUseRequest.max_age:type_name -> google.protobuf.Duration
-	14, // 5: warder.v1.Consumer.identity:type_name -> warder.v1.Principal
-	0,  // 6: warder.v1.Consumer.state:type_name -> warder.v1.ConsumerState
-	15, // 7: warder.v1.Consumer.since:type_name -> google.protobuf.Timestamp
-	6,  // 8: warder.v1.ListConsumersResponse.consumers:type_name -> warder.v1.Consumer
-	16, // 9: warder.v1.ListConsumersResponse.source:type_name -> warder.v1.Source
-	15, // 10: warder.v1.ListConsumersResponse.active_created_at:type_name -> google.protobuf.Timestamp
-	2,  // 11: warder.v1.ConsumerService.WaitForSecrets:input_type -> warder.v1.WaitForSecretsRequest
-	4,  // 12: warder.v1.ConsumerService.ReportUse:input_type -> warder.v1.ReportUseRequest
-	7,  // 13: warder.v1.ConsumerService.ListConsumers:input_type -> warder.v1.ListConsumersRequest
-	9,  // 14: warder.v1.ConsumerService.ForgetConsumers:input_type -> warder.v1.ForgetConsumersRequest
-	11, // 15: warder.v1.ConsumerService.ForgetMissingReads:input_type -> warder.v1.ForgetMissingReadsRequest
-	3,  // 16: warder.v1.ConsumerService.WaitForSecrets:output_type -> warder.v1.WaitForSecretsResponse
-	5,  // 17: warder.v1.ConsumerService.ReportUse:output_type -> warder.v1.ReportUseResponse
-	8,  // 18: warder.v1.ConsumerService.ListConsumers:output_type -> warder.v1.ListConsumersResponse
-	10, // 19: warder.v1.ConsumerService.ForgetConsumers:output_type -> warder.v1.ForgetConsumersResponse
-	12, // 20: warder.v1.ConsumerService.ForgetMissingReads:output_type -> warder.v1.ForgetMissingReadsResponse
-	16, // [16:21] is the sub-list for method output_type
-	11, // [11:16] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	2,  // 0: warder.v1.WaitForSecretsRequest.secrets:type_name -> warder.v1.HeldSecret
+	18, // 1: warder.v1.WaitForSecretsRequest.timeout:type_name -> google.protobuf.Duration
+	18, // 2: warder.v1.WaitForSecretsResponse.waited:type_name -> google.protobuf.Duration
+	2,  // 3: warder.v1.ReportUseRequest.secrets:type_name -> warder.v1.HeldSecret
+	18, // 4: warder.v1.ReportUseRequest.max_age:type_name -> google.protobuf.Duration
+	7,  // 5: warder.v1.ReportTrialRequest.secrets:type_name -> warder.v1.TriedSecret
+	0,  // 6: warder.v1.ReportTrialRequest.event:type_name -> warder.v1.TrialEvent
+	18, // 7: warder.v1.ReportTrialRequest.duration:type_name -> google.protobuf.Duration
+	18, // 8: warder.v1.Trial.since_begin:type_name -> google.protobuf.Duration
+	18, // 9: warder.v1.Trial.since_proof:type_name -> google.protobuf.Duration
+	9,  // 10: warder.v1.ReportTrialResponse.trials:type_name -> warder.v1.Trial
+	19, // 11: warder.v1.Consumer.identity:type_name -> warder.v1.Principal
+	1,  // 12: warder.v1.Consumer.state:type_name -> warder.v1.ConsumerState
+	20, // 13: warder.v1.Consumer.since:type_name -> google.protobuf.Timestamp
+	11, // 14: warder.v1.ListConsumersResponse.consumers:type_name -> warder.v1.Consumer
+	21, // 15: warder.v1.ListConsumersResponse.source:type_name -> warder.v1.Source
+	20, // 16: warder.v1.ListConsumersResponse.active_created_at:type_name -> google.protobuf.Timestamp
+	3,  // 17: warder.v1.ConsumerService.WaitForSecrets:input_type -> warder.v1.WaitForSecretsRequest
+	5,  // 18: warder.v1.ConsumerService.ReportUse:input_type -> warder.v1.ReportUseRequest
+	8,  // 19: warder.v1.ConsumerService.ReportTrial:input_type -> warder.v1.ReportTrialRequest
+	12, // 20: warder.v1.ConsumerService.ListConsumers:input_type -> warder.v1.ListConsumersRequest
+	14, // 21: warder.v1.ConsumerService.ForgetConsumers:input_type -> warder.v1.ForgetConsumersRequest
+	16, // 22: warder.v1.ConsumerService.ForgetMissingReads:input_type -> warder.v1.ForgetMissingReadsRequest
+	4,  // 23: warder.v1.ConsumerService.WaitForSecrets:output_type -> warder.v1.WaitForSecretsResponse
+	6,  // 24: warder.v1.ConsumerService.ReportUse:output_type -> warder.v1.ReportUseResponse
+	10, // 25: warder.v1.ConsumerService.ReportTrial:output_type -> warder.v1.ReportTrialResponse
+	13, // 26: warder.v1.ConsumerService.ListConsumers:output_type -> warder.v1.ListConsumersResponse
+	15, // 27: warder.v1.ConsumerService.ForgetConsumers:output_type -> warder.v1.ForgetConsumersResponse
+	17, // 28: warder.v1.ConsumerService.ForgetMissingReads:output_type -> warder.v1.ForgetMissingReadsResponse
+	23, // [23:29] is the sub-list for method output_type
+	17, // [17:23] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_consumer_proto_init() }
@@ -1073,8 +1522,8 @@ func file_warder_v1_consumer_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_consumer_proto_rawDesc), len(file_warder_v1_consumer_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   12,
+			NumEnums:      2,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

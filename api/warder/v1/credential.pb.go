@@ -1142,7 +1142,9 @@ type RevealCredentialResponse struct {
 	// What is left of a retired version's grace period.
 	EndsIn *durationpb.Duration `protobuf:"bytes,4,opt,name=ends_in,json=endsIn,proto3" json:"ends_in,omitempty"`
 	// Stands for this version in ConsumerService. Only a request with the header Warder-Consumer gets it.
-	Tag           []byte `protobuf:"bytes,5,opt,name=tag,proto3,oneof" json:"tag,omitempty"`
+	Tag []byte `protobuf:"bytes,5,opt,name=tag,proto3,oneof" json:"tag,omitempty"`
+	// When the version was stored. It comes with the tag.
+	CreatedAt     *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1208,6 +1210,13 @@ func (x *RevealCredentialResponse) GetEndsIn() *durationpb.Duration {
 func (x *RevealCredentialResponse) GetTag() []byte {
 	if x != nil {
 		return x.Tag
+	}
+	return nil
+}
+
+func (x *RevealCredentialResponse) GetCreatedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CreatedAt
 	}
 	return nil
 }
@@ -2107,13 +2116,15 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x12'\n" +
 	"\n" +
-	"vault_path\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\"\xe6\x01\n" +
+	"vault_path\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\"\xa1\x02\n" +
 	"\x18RevealCredentialResponse\x12.\n" +
 	"\x06fields\x18\x01 \x03(\v2\x16.warder.v1.SecretFieldR\x06fields\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12-\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\x122\n" +
 	"\aends_in\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x06endsIn\x12\x15\n" +
-	"\x03tag\x18\x05 \x01(\fH\x00R\x03tag\x88\x01\x01B\x06\n" +
+	"\x03tag\x18\x05 \x01(\fH\x00R\x03tag\x88\x01\x01\x129\n" +
+	"\n" +
+	"created_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAtB\x06\n" +
 	"\x04_tag\"\xcb\x04\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
@@ -2277,44 +2288,45 @@ var file_warder_v1_credential_proto_depIdxs = []int32{
 	2,  // 14: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
 	28, // 15: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
 	30, // 16: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
-	2,  // 17: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
-	30, // 18: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
-	5,  // 19: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
-	4,  // 20: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
-	29, // 21: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	4,  // 22: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
-	0,  // 23: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
-	20, // 24: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
-	21, // 25: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
-	21, // 26: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
-	1,  // 27: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
-	4,  // 28: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
-	29, // 29: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	6,  // 30: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
-	8,  // 31: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
-	10, // 32: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
-	12, // 33: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
-	14, // 34: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
-	16, // 35: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
-	18, // 36: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
-	22, // 37: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
-	24, // 38: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
-	26, // 39: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
-	7,  // 40: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
-	9,  // 41: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
-	11, // 42: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
-	13, // 43: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
-	15, // 44: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
-	17, // 45: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
-	19, // 46: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
-	23, // 47: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
-	25, // 48: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
-	27, // 49: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
-	40, // [40:50] is the sub-list for method output_type
-	30, // [30:40] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	29, // 17: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
+	2,  // 18: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
+	30, // 19: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
+	5,  // 20: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
+	4,  // 21: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
+	29, // 22: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	4,  // 23: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
+	0,  // 24: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
+	20, // 25: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
+	21, // 26: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
+	21, // 27: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
+	1,  // 28: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
+	4,  // 29: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
+	29, // 30: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	6,  // 31: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
+	8,  // 32: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
+	10, // 33: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
+	12, // 34: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
+	14, // 35: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
+	16, // 36: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
+	18, // 37: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
+	22, // 38: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
+	24, // 39: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
+	26, // 40: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
+	7,  // 41: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
+	9,  // 42: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
+	11, // 43: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
+	13, // 44: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
+	15, // 45: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
+	17, // 46: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
+	19, // 47: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
+	23, // 48: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
+	25, // 49: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
+	27, // 50: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
+	41, // [41:51] is the sub-list for method output_type
+	31, // [31:41] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_credential_proto_init() }

@@ -325,6 +325,8 @@ type Source struct {
 	Remedy string `protobuf:"bytes,10,opt,name=remedy,proto3" json:"remedy,omitempty"`
 	// The database login that the secret had before its source. Warder does not end it.
 	FormerLogin string `protobuf:"bytes,11,opt,name=former_login,json=formerLogin,proto3" json:"former_login,omitempty"`
+	// Set if a program has failed with the active value. The rotation goes on.
+	Failure string `protobuf:"bytes,20,opt,name=failure,proto3" json:"failure,omitempty"`
 	// What the last rotation could not test, and the sessions that former_login had then.
 	Warnings      []string `protobuf:"bytes,12,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -434,6 +436,13 @@ func (x *Source) GetRemedy() string {
 func (x *Source) GetFormerLogin() string {
 	if x != nil {
 		return x.FormerLogin
+	}
+	return ""
+}
+
+func (x *Source) GetFailure() string {
+	if x != nil {
+		return x.Failure
 	}
 	return ""
 }
@@ -1049,6 +1058,7 @@ func (x *StartRotationRequest) GetRevokeAfter() *durationpb.Duration {
 type StartRotationResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Source        *Source                `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
+	Warnings      []string               `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1086,6 +1096,13 @@ func (*StartRotationResponse) Descriptor() ([]byte, []int) {
 func (x *StartRotationResponse) GetSource() *Source {
 	if x != nil {
 		return x.Source
+	}
+	return nil
+}
+
+func (x *StartRotationResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -1585,7 +1602,7 @@ const file_warder_v1_source_proto_rawDesc = "" +
 	"\x05every\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x12\xbaH\x0f\xaa\x01\f\"\x06\b\x80\xe4\xe4\x96\x012\x02\b<R\x05every\x12F\n" +
 	"\aoverlap\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\aoverlap\x12O\n" +
 	"\frevoke_after\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\vrevokeAfter\x12<\n" +
-	"\x0eurl_parameters\x18\x06 \x01(\tB\x15\xbaH\x12\xd8\x01\x01r\r\x18\x80\b2\b^[!-~]+$R\rurlParameters\"\xce\x03\n" +
+	"\x0eurl_parameters\x18\x06 \x01(\tB\x15\xbaH\x12\xd8\x01\x01r\r\x18\x80\b2\b^[!-~]+$R\rurlParameters\"\xe8\x03\n" +
 	"\x06Source\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x125\n" +
@@ -1598,7 +1615,8 @@ const file_warder_v1_source_proto_rawDesc = "" +
 	"\twaits_for\x18\t \x03(\tR\bwaitsFor\x12\x16\n" +
 	"\x06remedy\x18\n" +
 	" \x01(\tR\x06remedy\x12!\n" +
-	"\fformer_login\x18\v \x01(\tR\vformerLogin\x12\x1a\n" +
+	"\fformer_login\x18\v \x01(\tR\vformerLogin\x12\x18\n" +
+	"\afailure\x18\x14 \x01(\tR\afailure\x12\x1a\n" +
 	"\bwarnings\x18\f \x03(\tR\bwarnings\"\xc9\x01\n" +
 	"\x10PutSourceRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
@@ -1637,9 +1655,10 @@ const file_warder_v1_source_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x123\n" +
 	"\n" +
 	"exposed_to\x18\x03 \x01(\v2\x14.warder.v1.PrincipalR\texposedTo\x12O\n" +
-	"\frevoke_after\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\vrevokeAfter\"B\n" +
+	"\frevoke_after\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\vrevokeAfter\"^\n" +
 	"\x15StartRotationResponse\x12)\n" +
-	"\x06source\x18\x01 \x01(\v2\x11.warder.v1.SourceR\x06source\"\xce\x01\n" +
+	"\x06source\x18\x01 \x01(\v2\x11.warder.v1.SourceR\x06source\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\xce\x01\n" +
 	"\x15ChangeRotationRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +

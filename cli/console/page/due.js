@@ -57,7 +57,7 @@ function dutiesOfVersions(object, ending = "is destroyed") {
 export function dutiesOfSource(source) {
   if (!source) return [];
   const { step, summary, waitsFor, remedy } = source;
-  const state = step === "ROTATION_STEP_WAITING" ? "waiting" : remedy ? "failed" : "";
+  const state = step === "ROTATION_STEP_WAITING" && !source.failure ? "waiting" : remedy ? "failed" : "";
   return [duty(state, remedy ? "bad" : "warn", `rotation: ${withLocalTimes(summary)}`,
     waitsFor.map((reason) => detail(`waits for ${withLocalTimes(reason)}`)), remedy && detail(remedy))];
 }
@@ -74,7 +74,9 @@ export function dutiesOfCredential(credential, status) {
   if (key?.expiresAt) duties.push(duty(key.due ? "due" : "", "warn", `the key ${secondsUntil(key.expiresAt) < 0 ? "ended" : "ends"} `, when(key.expiresAt)));
   if (key?.mayWithdraw) duties.push(duty("unsafe", "bad", "the key may withdraw"));
   if (key && !key.acceptedAt && !key.failure) duties.push(duty("new", "plain", "not checked at the exchange yet"));
-  if (readers.length) {
+  const broken = status.consumers?.filter(about(credential)).find(({ state }) => state === "CONSUMER_STATE_FAILED");
+  if (broken) duties.push(duty("failed", "bad", `${broken.program || "a program"} has failed with version ${broken.version}`));
+  else if (readers.length) {
     duties.push(duty("old", "warn", "a retired version is in use",
       readers.slice(0, maxReaders).map(({ reader, version }) => detail(`${principalText(reader)} has version ${version}`)),
       readers.length > maxReaders && detail(`and ${readers.length - maxReaders} more`)));

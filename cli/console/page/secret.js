@@ -53,10 +53,11 @@ function about(secret, { credential, versions }) {
 }
 
 /** Only the node gives the all-clear: a list without old versions can be incomplete. @param {Consumers} reply */
-function verdict({ allClear, activeVersion, blocking, total }) {
+function verdict({ allClear, activeVersion, blocking, total, failure, remedy }) {
+  if (failure) return warning(`${sentence(withLocalTimes(failure))} Next step: ${remedy}`);
   if (allClear) return h("p", { class: "message good all-clear" }, `No program uses an old version. Version ${activeVersion} is active.`);
   return warning(blocking ? `${amount(blocking)} of ${plural(total, "consumer")} may still use an old version.`
-    : "Some reads are unknown, so a program may still use an old version.");
+    : "No all-clear: a program may still use an old version.");
 }
 
 /** @param {Consumer} consumer */
@@ -71,7 +72,7 @@ async function consumerList(secret, { search, page }) {
   return [
     verdict(reply),
     reply.source && dueCell(dutiesOfSource(reply.source)),
-    doubts.map((doubt) => warning(withLocalTimes(doubt))),
+    [...doubts, ...reply.warnings ?? []].map((doubt) => warning(withLocalTimes(doubt))),
     found.length ? page(found, (shown) => table(["Program", "Identity", "#Version", "State", "Since"], shown.map(consumerCells)))
       : (search || !total) && empty(search ? "No consumer matches." : "No program has reported that it uses this secret."),
     total > consumers.length && note(`Not shown: ${plural(total - consumers.length, "consumer")} of other namespaces, or after the first 1,000.`),
@@ -84,7 +85,8 @@ const consumerCells = (one) => [
     : "a read without a report",
   [h("div", { class: "name" }, principalText(one.identity)), one.id && detail("ID ", code(one.id))],
   one.version || "–",
-  [badge(stateOf(one), one.blocks ? "warn" : stateOf(one) === "current" ? "good" : "plain"), detail(sentence(withLocalTimes(one.detail)))],
+  [badge(stateOf(one), stateOf(one) === "failed" ? "bad" : one.blocks ? "warn" : stateOf(one) === "current" ? "good" : "plain"),
+    detail(sentence(withLocalTimes(one.detail)))],
   when(one.since),
 ];
 

@@ -71,9 +71,10 @@ export interface SecretHistory { credential?: Credential; versions: SecretVersio
 export interface Consumer {
   identity?: Principal; id: string; host: string; program: string; state: string; version: number; since?: string; blocks: boolean; detail: string;
 }
-export interface Source extends Named { step: string; summary: string; waitsFor: string[]; remedy: string }
+export interface Source extends Named { step: string; summary: string; waitsFor: string[]; remedy: string; failure?: string }
 export interface Consumers {
   consumers: Consumer[]; total: number; blocking: number; doubts: string[]; activeVersion: number; allClear: boolean; source?: Source;
+  failure?: string; remedy?: string; warnings?: string[];
 }
 export interface Key extends Versioned { algorithm: string; custody: string; purpose: string; owner?: Principal }
 export interface Signer extends Named {
@@ -87,7 +88,7 @@ export interface RotationStatus {
   })[];
   schedules: (Named & { every?: string; nextAt?: string; due: boolean; failure?: RotationFailure })[];
   oldVersionReaders: (Named & { reader: Principal; version: number })[];
-  omitted: number; doubts: string[]; sources?: Source[];
+  omitted: number; doubts: string[]; sources?: Source[]; consumers?: (Named & Consumer)[];
 }
 export interface Device extends Named { id: string; model: string; labels: string[]; state: string; lastContact?: string; certificateNotAfter?: string }
 export interface Identity { principal: Principal; groups: string[]; state: string }

@@ -53,7 +53,7 @@ func awaitRotation(c *session.Client, source *warderv1.Source) error {
 			c.Noticef("%s: %s", secret, shown)
 		}
 		if source.GetRemedy() != "" {
-			return failure.Refusal(source.GetRemedy(), "%s: %s", secret, shown)
+			return failure.Refusal(source.GetRemedy(), "%s: %s", secret, cmp.Or(source.GetFailure(), shown))
 		} else if source.GetStep() == warderv1.RotationStep_ROTATION_STEP_UNSPECIFIED {
 			return nil
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -50,7 +51,7 @@ func showConsumers(c *session.Client, namespace, name string) error {
 
 // printConsumers prints the consumers that match, and a summary of all.
 func printConsumers(c *session.Client, reply *warderv1.ListConsumersResponse, matches func(*warderv1.Consumer) bool) error {
-	c.LogWarnings(reply.GetDoubts())
+	c.LogWarnings(slices.Concat(reply.GetDoubts(), reply.GetWarnings()))
 	return c.ShowResponse(reply, nil, func(t *output.Table) {
 		if reply.GetSource() != nil {
 			sourceRows(reply.GetSource())(t)
@@ -71,6 +72,9 @@ func printConsumers(c *session.Client, reply *warderv1.ListConsumersResponse, ma
 			t.Row(fmt.Sprintf("%d more are not shown", omitted))
 		}
 		t.Row(summarizeConsumers(reply))
+		if reply.GetRemedy() != "" && reply.GetSource() == nil {
+			t.Row(reply.GetRemedy())
+		}
 	})
 }
 
@@ -79,7 +83,7 @@ func summarizeConsumers(reply *warderv1.ListConsumersResponse) string {
 	case reply.GetAllClear():
 		return fmt.Sprintf("no program uses an old version (active version: %d, consumers: %d)", reply.GetActiveVersion(), reply.GetTotal())
 	case reply.GetBlocking() == 0:
-		return "some reads are unknown, so a program may still use an old version"
+		return fmt.Sprintf("no all-clear: a program may still use an old value (active version: %d)", reply.GetActiveVersion())
 	}
 	return fmt.Sprintf("%d of %d consumers may still use an old version", reply.GetBlocking(), reply.GetTotal())
 }
@@ -96,7 +100,7 @@ which is 10m here by default. A node that is down also prevents success, because
 read an old version are listed, and do not block. The command needs the action credential.read.
 
 If the secret has a source, the command first waits for a running rotation to activate its new value. It fails if that rotation
-fails or is cancelled, and keeps failing until you start another rotation or update the secret.`,
+fails or is cancelled, and keeps failing until you start another rotation. It fails at once if a program has failed with the new value.`,
 		Example: "  warder rotation wait shop/db\n  warder rotation wait shop/db --timeout 1h && ./drop-old-login",
 	}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
@@ -128,9 +132,10 @@ func awaitConsumers(c *session.Client, namespace, name string, limit time.Durati
 		switch {
 		case err != nil && (waiting.Err() != nil || !failure.IsTemporary(err)):
 			return err
-		case lastChangeWasAbandoned(reply):
-			hint := cmp.Or(source.GetRemedy(), "do not revoke the old value; "+seeStatus)
-			return report(failure.New(hint, "rotation %s", output.Escape(source.GetSummary())))
+		case reply.GetFailure() != "":
+			return report(failure.New(reply.GetRemedy(), "%s", output.Escape(reply.GetFailure())))
+		case wasAbandoned(source): // a node of release 0.6.0 judges only the consumers
+			return report(failure.New("do not revoke the old value; "+seeStatus, "rotation %s", output.Escape(source.GetSummary())))
 		case reply.GetAllClear() && !willActivate(source):
 			return report(nil)
 		case waiting.Err() != nil && willActivate(source):
@@ -150,13 +155,8 @@ func awaitConsumers(c *session.Client, namespace, name string, limit time.Durati
 	}
 }
 
-// lastChangeWasAbandoned reports whether a rotation has failed or was cancelled, and no version was stored after its end.
-func lastChangeWasAbandoned(reply *warderv1.ListConsumersResponse) bool {
-	source := reply.GetSource()
-	outcome, hasEnded := source.GetOutcome(), source.GetStep() == warderv1.RotationStep_ROTATION_STEP_UNSPECIFIED
-	if hasEnded && reply.GetActiveCreatedAt().AsTime().After(source.GetEndedAt().AsTime()) {
-		return false
-	}
+func wasAbandoned(source *warderv1.Source) bool {
+	outcome := source.GetOutcome()
 	return outcome == warderv1.RotationOutcome_ROTATION_OUTCOME_FAILED || outcome == warderv1.RotationOutcome_ROTATION_OUTCOME_CANCELLED
 }
 
@@ -192,6 +192,7 @@ func newRotationForgetCmd(sess *session.Session) *cobra.Command {
   an identity  its reads that no program has reported, such as workload:shop/web
   unknown      all consumers of the secret in that state
   silent       all silent consumers with an old version
+  failed       all failures with the active version; the replicas then try it again
 
 A program that is still running reports again, and returns to the list. This needs the action credential.rotate.
 

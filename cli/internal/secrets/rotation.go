@@ -41,6 +41,7 @@ func newRotationStatusCmd(sess *session.Session) *cobra.Command {
   old      it uses an earlier version
   silent   it has not reported for two minutes; its last reported version counts
   unknown  it was given an earlier version, and Warder cannot see whether that is still used
+  failed   it has not worked with the active version, so its replicas keep the old one
 
 Bots with a lease always use the active version. The command covers all namespaces that you may read, unless you give --namespace.
 With SECRET, it shows only that secret's rotation and consumers.`,

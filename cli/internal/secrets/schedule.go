@@ -23,7 +23,9 @@ func newRotationScheduleCmd(sess *session.Session) *cobra.Command {
 		Long: `Rotate a key or a secret on a schedule. NAME is a key or, if there is no such key, a secret with a source.
 
 A key's old versions are not destroyed, and still decrypt. Whoever verifies its signatures must fetch each new public key.
-The command needs the action key.rotate, credential.rotate or database.write.`,
+The command needs the action key.rotate, credential.rotate or database.write.
+
+A single replica under "warder exec --restart" is down while it restarts. Run two, or use "warder agent secrets --reload".`,
 		Example: "  warder rotation schedule shop/db --every 30d\n  warder rotation schedule plant/meter-7 --off",
 	}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {

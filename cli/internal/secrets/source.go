@@ -105,6 +105,7 @@ func sourceRows(s *warderv1.Source) func(*output.Table) {
 		}
 		t.Row("rotation", s.GetSummary())
 		t.Rows("waits for", s.GetWaitsFor())
+		t.RowIfSet("failure", s.GetFailure())
 		t.RowIfSet("next step", s.GetRemedy())
 		if s.GetFormerLogin() != "" {
 			t.Row("earlier login", s.GetFormerLogin()+" works until you drop it; then check with warder rotation source "+name)
@@ -115,7 +116,7 @@ func sourceRows(s *warderv1.Source) func(*output.Table) {
 // describeSource returns the state of a rotation in a word, and on one line.
 func describeSource(s *warderv1.Source) (state, details string) {
 	state, details = "ok", s.GetSummary()
-	if s.GetRemedy() != "" && s.GetStep() != warderv1.RotationStep_ROTATION_STEP_WAITING {
+	if s.GetFailure() != "" || s.GetRemedy() != "" && s.GetStep() != warderv1.RotationStep_ROTATION_STEP_WAITING {
 		state = "failed"
 	} else if s.GetStep() != warderv1.RotationStep_ROTATION_STEP_UNSPECIFIED {
 		state = output.Enum(s.GetStep())

@@ -19,7 +19,10 @@ func newRotationStartCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "start SECRET", Short: "Rotate a secret at its source, with zero downtime",
 		Long: `Create a new value at the secret's source, test it, and give it to programs. When all have switched, and the overlap has passed,
-revoke the old value. The command shows each step, and exits with 0 when the source refuses the old value and accepts the new one.`,
+revoke the old value. The command shows each step, and exits with 0 when the source refuses the old value and accepts the new one.
+It fails at once if a program fails with the new value.
+
+A single replica under "warder exec --restart" is down while it restarts. Run two, or use "warder agent secrets --reload".`,
 		Example: "  warder rotation start shop/db\n  warder rotation start shop/db --revoke-after 10m",
 	}
 	command.DurationVar(cmd.Flags(), &revokeAfter, "revoke-after", 0, "revoke the old value after this time, even if it is in use; from 1s")
@@ -27,6 +30,7 @@ revoke the old value. The command shows each step, and exits with 0 when the sou
 		reply, err := c.Sources.StartRotation(c.Context(), &warderv1.StartRotationRequest{
 			Namespace: namespace, Name: name, RevokeAfter: durationIf(cmd.Flags().Changed("revoke-after"), revokeAfter),
 		})
+		c.LogWarnings(reply.GetWarnings())
 		return reply.GetSource(), err
 	})
 }
@@ -61,7 +65,7 @@ func newRotationCancelCmd(sess *session.Session) *cobra.Command {
 func newRotationConfirmCmd(sess *session.Session) *cobra.Command {
 	return following(sess, &cobra.Command{
 		Use: "confirm SECRET", Short: "Let programs read a value from a restored backup",
-		Long:    "After a cluster's restore, state that the stored value still works, although its source has not accepted it.",
+		Long:    "After a cluster's restore, state that the stored value still works. Running programs with a later value then take it.",
 		Example: "  warder rotation confirm shop/db --no-wait",
 	}, changeRotation(warderv1.RotationChange_ROTATION_CHANGE_CONFIRM))
 }
@@ -106,6 +110,8 @@ func followRotation(c *session.Client, first *warderv1.Source, limit time.Durati
 		switch outcome := cmp.Or(source.GetOutcome(), done); {
 		case outcome != wanted, outcome == warderv1.RotationOutcome_ROTATION_OUTCOME_FAILED:
 			return nil, failure.New(cmp.Or(source.GetRemedy(), hint), "rotation %s", output.Escape(source.GetSummary()))
+		case source.GetFailure() != "" && c.Cmd.Name() != "finish": // which was told not to wait for programs
+			return nil, failure.New(source.GetRemedy(), "%s", output.Escape(source.GetFailure()))
 		case source.GetStep() == warderv1.RotationStep_ROTATION_STEP_UNSPECIFIED && source.GetOutcome() == wanted:
 			return source, nil
 		case details != shown:

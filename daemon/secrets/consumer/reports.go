@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"warder/daemon/core/kvwrite"
@@ -54,6 +55,29 @@ func (t *Tracker) Report(ctx context.Context, report Report) error {
 	default:
 		return ratelimit.ErrOverloaded
 	}
+}
+
+// Neighbours ends the consumers that a report's sender has seen to be gone, and returns the others that it may be able to see.
+func (t *Tracker) Neighbours(ctx context.Context, report Report, gone []string) (others []string, _ error) {
+	const maxNeighbours = 100
+	var ended []Key
+	err := t.withIndex(ctx, func() {
+		for id, c := range t.consumers[report.Identity] {
+			switch isNear := c.Sequence == 0 || c.Host == report.Host && c.Program == report.Program; {
+			case !isNear, id == report.ID, len(c.Uses) == 0:
+			case slices.Contains(gone, id):
+				ended = append(ended, c.Key)
+			case len(others) < maxNeighbours:
+				others = append(others, id)
+			}
+		}
+	})
+	return others, errors.Join(err, kvwrite.Each(ctx, t.cfg.DB, ended, consumersPerBatch, func(tx *kv.Tx, key Key) error {
+		return update(tx, key, func(c *record, _ bool) bool {
+			c.SilentSince = t.cfg.Clock().UTC() // one that runs after all reports again
+			return c.drop(func(Use) bool { return true })
+		})
+	}))
 }
 
 func await(ctx context.Context, done <-chan error) error {

@@ -17,6 +17,8 @@ const (
 	maxSilence = 2 * time.Minute
 	// maxQueried keeps a query below the cluster's limit of size.
 	maxQueried = 5000
+	// An expired consumer is kept for keepExpired, unless its identity has more than roomForExpired records.
+	keepExpired, roomForExpired = 7 * 24 * time.Hour, maxPerIdentity / 100
 )
 
 // Hear notes in memory that a consumer is running.
@@ -69,12 +71,45 @@ func (t *Tracker) MarkSilent(ctx context.Context) error {
 			silent = append(silent, overdue[i])
 		}
 	}
+	successors := map[Key][]*record{} // they may have reported before their predecessors were missed
+	err = t.withIndex(ctx, func() {
+		for _, key := range silent {
+			left := t.consumers[key.Identity][key.ID]
+			for _, c := range t.consumers[key.Identity] {
+				if left != nil && c.Destination != "" && c.Destination == left.Destination && !c.isSilent() && !slices.Contains(silent, c.Key) {
+					successors[key] = append(successors[key], c)
+				}
+			}
+		}
+	})
+	if err != nil {
+		return err
+	}
 	return kvwrite.Each(ctx, t.cfg.DB, silent, consumersPerBatch, func(tx *kv.Tx, key Key) error {
 		return update(tx, key, func(c *record, exists bool) bool {
 			c.SilentSince = t.cfg.Clock().UTC()
+			for _, successor := range successors[key] {
+				c.drop(successor.takesOver)
+			}
 			return exists
 		})
 	})
+}
+
+// Expired returns the old versions of consumers that no longer block, although nobody has seen their programs end.
+func (t *Tracker) Expired(ctx context.Context, only credential.Handle) (entries []Entry, _ error) {
+	now := t.cfg.Clock()
+	err := t.each(ctx, func(c *record) {
+		for _, use := range c.Uses {
+			if c.hasExpired(now) && (only == credential.Handle{} || use.Secret == only) {
+				entries = append(entries, Entry{Key: c.Key, Use: use, Host: c.Host, Program: c.Program, State: Silent})
+			}
+		}
+	})
+	return slices.DeleteFunc(entries, func(e Entry) bool {
+		active, err := t.Versions.Active(ctx, e.Secret)
+		return err == nil && (active.Revision == 0 || active.Version == e.Version)
+	}), err
 }
 
 // SweepConsumers deletes the consumers that are gone. What they may still use counts for their identities from then on.
@@ -86,7 +121,8 @@ func (t *Tracker) SweepConsumers(ctx context.Context) error {
 	}
 	var gone []*record
 	err := t.each(ctx, func(c *record) {
-		if isGone(c) {
+		isKept := c.hasExpired(now) && len(c.Uses) > 0 && !c.hasExpired(now.Add(-keepExpired)) && len(t.consumers[c.Identity]) <= roomForExpired
+		if isGone(c) && !isKept {
 			gone = append(gone, c)
 		}
 	})

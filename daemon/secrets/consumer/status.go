@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/effect"
 	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/credential"
@@ -24,6 +25,7 @@ const (
 	Old     State = "old"
 	Silent  State = "silent"
 	Unknown State = "unknown"
+	Failed  State = "failed"
 )
 
 // Entry is a consumer's use of one secret. Without an ID, it stands for the unreported reads of an identity.
@@ -39,16 +41,20 @@ type Entry struct {
 	Blocks        bool   // a program may still use an old version
 }
 
+// String describes the entry on one line.
+func (e Entry) String() string {
+	who := e.Identity.String()
+	if e.ID != "" {
+		who = fmt.Sprintf("%s on %s (%s, %s)", cmp.Or(e.Program, "a program"), cmp.Or(e.Host, "an unknown host"), who, e.ID)
+	}
+	return effect.OneLine(fmt.Sprintf("%s: %s, version %d", who, e.State, e.Version.Number))
+}
+
 // Status is who uses one secret.
 type Status struct {
 	Active  Version
 	Entries []Entry
 	Doubts  []string // why entries may be missing
-}
-
-// IsClear reports whether no program may still use another version than s.Active.
-func (s Status) IsClear() bool {
-	return len(s.Doubts) == 0 && !slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Blocks })
 }
 
 // Status collects the reads of all nodes, and returns who uses a secret.
@@ -74,7 +80,7 @@ func (t *Tracker) Status(ctx context.Context, h credential.Handle) (status Statu
 	}
 }
 
-// List returns the stored uses of a secret, or of all for the zero Handle. Those that block come first.
+// List returns the stored uses of a secret, or of all for the zero Handle. Failures come first, and then the others that block.
 func (t *Tracker) List(ctx context.Context, only credential.Handle) (entries []Entry, err error) {
 	now, listsAll := t.cfg.Clock(), only == credential.Handle{}
 	var consumers []*record // before the readers, which inherit from them
@@ -115,7 +121,11 @@ func (t *Tracker) List(ctx context.Context, only credential.Handle) (entries []E
 		}
 		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.ID, b.ID))
 	})
-	return entries, err
+	failures, failuresErr := t.Failures(ctx, only) // after the uses: a consumer reports its failure before its end
+	entries = slices.DeleteFunc(entries, func(e Entry) bool {
+		return slices.ContainsFunc(failures, func(f Entry) bool { return f.Key == e.Key && f.Secret == e.Secret })
+	})
+	return append(failures, entries...), errors.Join(err, failuresErr)
 }
 
 func (c *record) entry(use Use, active Version, now time.Time) Entry {
@@ -130,6 +140,8 @@ func (c *record) entry(use Use, active Version, now time.Time) Entry {
 		if !c.isPastMaxAge(now) {
 			ifBlocks = Silent
 		}
+	case use.IsPending && use.Version != active:
+		ifBlocks, e.Detail = Old, "the program has not proven the new version yet"
 	case use.IsPending:
 		e.Detail = "the program has not taken this version yet"
 	case c.Sequence == 0:
@@ -177,9 +189,19 @@ func (t *Tracker) Forget(ctx context.Context, h credential.Handle, matches func(
 	if err != nil {
 		return nil, err
 	}
-	entries := slices.DeleteFunc(status.Entries, func(e Entry) bool { return !matches(e) })
+	expired, err := t.Expired(ctx, h)
+	if err != nil {
+		return nil, err
+	}
+	entries := slices.DeleteFunc(append(status.Entries, expired...), func(e Entry) bool { return !matches(e) })
 	return entries, kvwrite.Each(ctx, t.cfg.DB, entries, consumersPerBatch, func(tx *kv.Tx, e Entry) error {
 		err := upgrade.Require(tx, version.Release060, "forgetting a consumer")
+		if e.State == Failed {
+			_, err := UpdateTrial(tx, e.Identity, e.Program, e.Use, func(t *Trial) bool {
+				return t.clear(func(f Failure) bool { return f.ID == e.ID })
+			})
+			return err
+		}
 		if e.ID != "" {
 			return errors.Join(err, update(tx, e.Key, func(c *record, _ bool) bool { return c.drop(func(u Use) bool { return u.Secret == h }) }))
 		}

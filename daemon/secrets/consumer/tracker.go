@@ -7,6 +7,7 @@
 //   - A consumer's report replaces its earlier reads (consumer.go). Other reads count for their identity (readers.go).
 //   - The leader marks consumers that no node has heard. No node confirms their values, so they expire (silence.go).
 //   - [Tracker.Collect] makes each node store its reads. What it cannot collect is a doubt, and prevents an all-clear (nodes.go).
+//   - One replica proves a new version for the others. Its failure prevents an all-clear too (trials.go).
 package consumer
 
 import (

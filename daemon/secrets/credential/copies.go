@@ -31,6 +31,16 @@ func (h *History) CopiesOf(v Version) []PastVersion {
 }
 
 func (h *History) destroyCopies(tx *kv.Tx, v Version) (err error) {
+	isLapsedCopy := func(stored keystore.Version) bool {
+		other, _ := fromVersion(stored) // ReadHistory has decoded it
+		return other.hasLapsed && other.Original == v.Original
+	}
+	if slices.ContainsFunc(h.entry.Versions, isLapsedCopy) {
+		h.setLapsed(false, isLapsedCopy)
+		if h.entry, err = keystore.SetInfo(tx, h.entry, h.entry.Info); err != nil {
+			return err
+		}
+	}
 	for _, other := range h.CopiesOf(v) {
 		if other.IsKept {
 			err = keystore.Delete(tx, h.Handle.keptRef(other.ID))

@@ -121,7 +121,8 @@ type Version struct {
 	Original     string    // the ID of the version that first had the value, before all restores and rollbacks
 	Expires      time.Time // zero if it does not
 
-	lineage lineage
+	lineage   lineage
+	hasLapsed bool
 }
 
 // Active returns the active version. It is empty if there is none.
@@ -174,6 +175,7 @@ type versionInfo struct {
 	lineage
 	IsUnconfirmed bool    `json:"unconfirmed,omitempty"` // see [SetUnconfirmed]
 	Guesses       guesses `json:"guesses,omitzero"`      // needs the feature of release 0.7.0
+	HasLapsed     bool    `json:"lapsed,omitempty"`      // only the end of its grace period has destroyed it
 }
 
 func versionInfoOf(v keystore.Version) (info versionInfo, err error) {
@@ -187,7 +189,8 @@ func fromVersion(v keystore.Version) (Version, error) {
 	info, err := versionInfoOf(v)
 	version := Version{
 		Number: v.Number, State: v.State, Created: v.Created, Retired: v.Retired, Fields: info.Fields, lineage: info.lineage,
-		ID: info.ID, By: info.By, RestoredFrom: info.RestoredFrom, Expires: *cmp.Or(info.Expires, &info.CertificateExpires),
+		hasLapsed: info.HasLapsed,
+		ID:        info.ID, By: info.By, RestoredFrom: info.RestoredFrom, Expires: *cmp.Or(info.Expires, &info.CertificateExpires),
 	}
 	if info.ID == "" {
 		version.ID = "v" + strconv.FormatInt(v.Created.UnixNano()+int64(v.Number), 36)

@@ -3,6 +3,7 @@ package credential
 import (
 	"cmp"
 	"crypto/subtle"
+	"encoding/json"
 	"math/big"
 	"slices"
 	"time"
@@ -66,4 +67,46 @@ func (h *History) FirstStored() map[string]time.Time {
 func (v Version) introduces(field string) bool {
 	i := slices.Index(v.Fields, field)
 	return v.RestoredFrom == "" && i >= 0 && (v.Number == 1 || new(big.Int).SetBytes(v.lineage.Changed).Bit(i) == 1)
+}
+
+// HasDestroyed reports whether a value of an earlier version was destroyed on purpose, also as a field that later versions have kept.
+func (c Credential) HasDestroyed(number uint32, stored time.Time) bool {
+	var kept []string                                                // the fields that still have that version's values; nil if it is not listed
+	wasDestroyed := len(c.Versions) > 0 && c.Versions[0].Number == 1 // a version before the first was deleted
+	for _, v := range c.Versions {
+		isDestroyed := v.State == keystore.Destroyed && !v.hasLapsed
+		switch {
+		case v.Number == number && v.Created.Equal(stored):
+			if isDestroyed {
+				return true
+			}
+			kept = v.Fields
+		case kept != nil, v.Created.After(stored):
+			left := slices.DeleteFunc(slices.Clone(kept), func(field string) bool { return v.introduces(field) || !slices.Contains(v.Fields, field) })
+			if wasDestroyed && (kept == nil || len(left) < len(kept)) {
+				return true
+			}
+			kept = left
+		}
+		wasDestroyed = isDestroyed
+	}
+	return false
+}
+
+// setLapsed marks versions in memory. A nearly full entry gets no marks, because a sweep must be able to store it.
+func (h *History) setLapsed(to bool, selects func(keystore.Version) bool) {
+	const perVersion = 64 // its head and its mark
+	size := len(h.entry.Info)
+	for _, v := range h.entry.Versions {
+		size += len(v.Info) + perVersion
+	}
+	for i, v := range h.entry.Versions {
+		if !selects(v) || to && (size > kv.MaxValueSize || len(v.Info)+perVersion > keystore.MaxInfo) {
+			continue
+		}
+		if info, err := versionInfoOf(v); err == nil {
+			info.HasLapsed = to
+			h.entry.Versions[i].Info, _ = json.Marshal(info) // it was JSON before
+		}
+	}
 }

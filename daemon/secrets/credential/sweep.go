@@ -48,6 +48,7 @@ func (s *Store) destroyExpiredVersions(ctx context.Context, ref keystore.Ref, no
 		}
 		history, err := ReadHistory(tx, h, now)
 		if err == nil {
+			history.setLapsed(true, isOver)
 			destroyed, _, err = history.endVersions(tx, isOver) // the next sweep continues
 		}
 		return err

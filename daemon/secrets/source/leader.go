@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -91,7 +92,7 @@ func (s *Store) dueByDatabase(ctx context.Context, all map[kv.Target]*Record, is
 
 func (r *Record) isDueAtDatabase(now time.Time) bool { return r.isDatabase() && r.hasDueOperation(now) }
 
-// advanceAll takes the due steps. One that cannot be stored stays due, and [Record.Remedy] shows that.
+// advanceAll takes the due steps.
 func (s *Store) advanceAll(ctx context.Context, due []*Record) {
 	collect := sync.OnceValues(func() ([]string, error) { return s.Consumers.Collect(ctx) }) // after the activations that due has seen
 	for _, seen := range due {
@@ -99,7 +100,8 @@ func (s *Store) advanceAll(ctx context.Context, due []*Record) {
 		switch {
 		case !s.Leads():
 			return
-		case err != nil, r.attempt() != seen.attempt():
+		case err != nil:
+		case r.attempt() != seen.attempt():
 			continue
 		case r.Step == machine.Waiting:
 			r, err = s.finishIfClear(ctx, r, collect)
@@ -107,9 +109,44 @@ func (s *Store) advanceAll(ctx context.Context, due []*Record) {
 			r, err = s.startScheduled(ctx, r.Secret)
 		}
 		for err == nil && r.isDueAtDatabase(s.Clock()) {
+			seen = r
 			r, err = s.takeStep(ctx, r)
 		}
+		if err != nil && !errors.Is(err, errMovedOn) && !errors.Is(err, errNoSource) && ctx.Err() == nil {
+			s.noteError(ctx, seen.Secret, seen.attempt(), err)
+		}
 	}
+}
+
+// noteError logs and stores why a step stays due. It needs no values, because they may be the cause.
+func (s *Store) noteError(ctx context.Context, h credential.Handle, attempt string, cause error) {
+	isKnown, text := false, s.Explain(cause)
+	_ = s.DB.Update(ctx, func(tx *kv.Tx) error { // the next round tries again
+		r, _, err := Find(tx, h)
+		isKnown = r.Error == text
+		if err != nil || isKnown || r.Secret != h || r.attempt() != attempt {
+			return err
+		}
+		r.Error = text
+		return kvjson.Put(tx, Key(h), r)
+	})
+	if !isKnown {
+		s.Logger.Warn("a rotation cannot take its next step", "secret", h.String(), "error", cause)
+	}
+}
+
+// storeResult is [Store.updateAttempt] for a source's response. One that cannot be stored, as in a full history, is a failed attempt.
+func (s *Store) storeResult(ctx context.Context, h credential.Handle, attempt string, apply func(*Record, time.Time)) (*Record, error) {
+	r, err := s.updateAttempt(ctx, h, attempt, apply)
+	if err != nil && !errors.Is(err, errMovedOn) {
+		s.noteError(ctx, h, attempt, err)
+		failed := machine.Result{Failure: "Warder cannot store the result: " + s.Explain(err)}
+		r, err = s.updateAttempt(ctx, h, attempt, func(r *Record, now time.Time) { r.Apply(failed, now) })
+	}
+	if err == nil && r.Failure+r.Cause != "" {
+		s.Logger.Warn("a step of a rotation has failed", "secret", h.String(), "error", cmp.Or(r.Failure, r.Cause))
+	}
+	return r, err
 }
 
 func (s *Store) startScheduled(ctx context.Context, h credential.Handle) (*Record, error) {
@@ -138,5 +175,5 @@ func (s *Store) takeStep(ctx context.Context, r *Record) (*Record, error) {
 	if err != nil {
 		result.Failure = cmp.Or(s.Explain(err), "no response")
 	}
-	return s.updateAttempt(ctx, r.Secret, r.attempt(), func(r *Record, now time.Time) { r.Apply(result, now) })
+	return s.storeResult(ctx, r.Secret, r.attempt(), func(r *Record, now time.Time) { r.Apply(result, now) })
 }

@@ -63,12 +63,12 @@ func (s *Store) MayRemoveOrphans(ctx context.Context, r *Record) bool {
 		return len(r.Leftovers) == 0
 	}
 	status, err := s.Consumers.Status(ctx, r.Secret)
-	return err == nil && status.IsClear()
+	return err == nil && Judge(Facts{Status: status}).IsClear()
 }
 
 // Report stores the result of a claimed step. It ignores a result that is late or repeated.
 func (s *Store) Report(ctx context.Context, h credential.Handle, attempt string, result machine.Result) error {
-	_, err := s.updateAttempt(ctx, h, attempt, func(r *Record, now time.Time) {
+	_, err := s.storeResult(ctx, h, attempt, func(r *Record, now time.Time) {
 		if r.Step == machine.Creating && result.Failure == "" {
 			result.Failure = r.faultOf(result.Created)
 		}

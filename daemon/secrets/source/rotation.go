@@ -46,7 +46,7 @@ func (s *Store) update(ctx context.Context, h credential.Handle, change func(*kv
 			return err
 		}
 		if r.Attempt != before.Attempt {
-			r.WaitsFor = nil
+			r.WaitsFor, r.Error = nil, ""
 		}
 		if r.Step != machine.Creating {
 			r.Password = ""
@@ -68,6 +68,7 @@ func (r *Record) updateVersions(tx *kv.Tx, before machine.State, now time.Time) 
 		number, err := credential.ReplaceFields(tx, r.Secret, r.Fields, r.Active.Fields, now)
 		if before.Step == machine.Testing {
 			r.Publish(number, now)
+			r.IsHeldBack = false
 		}
 		if !before.Active.IsManaged {
 			r.First = number
@@ -123,6 +124,7 @@ func (s *Store) Start(ctx context.Context, h credential.Handle, exposedTo identi
 
 func (s *Store) start(ctx context.Context, r *Record, urgency Urgency, now time.Time) (err error) {
 	r.ID, r.Password, r.Urgency, r.IsQueued, r.Claimed = rand.Text(), newPassword(), urgency, false, 0
+	r.Expired = 0
 	var fields map[string]string
 	if r.isDatabase() {
 		fields, err = s.nextLogin(ctx, r)
@@ -169,7 +171,9 @@ func (s *Store) Cancel(ctx context.Context, h credential.Handle) (*Record, error
 // Confirm lets programs read the value of a restored backup.
 func (s *Store) Confirm(ctx context.Context, h credential.Handle) (*Record, error) {
 	return s.update(ctx, h, func(_ *kv.Tx, r *Record, now time.Time) error {
-		return refuseUnless(r.Confirm(now), "the value waits for no confirmation")
+		wasHeldBack := r.AwaitsOperator()
+		r.IsHeldBack = false
+		return refuseUnless(r.Confirm(now) || wasHeldBack, "the value waits for no confirmation")
 	})
 }
 

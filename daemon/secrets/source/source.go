@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +71,14 @@ type Record struct {
 	IsQueued bool     `json:"queued,omitempty"`  // another rotation with this urgency follows
 	Claimed  uint64   `json:"claimed,omitempty"` // the last attempt that an agent has got
 	WaitsFor []string `json:"waits_for,omitempty"`
+	// Stale has the other fields that contained the replaced value while the last rotation waited.
+	Stale []string `json:"stale,omitempty"`
+	// Expired counts the consumers of earlier values that had only expired then.
+	Expired int `json:"expired,omitempty"`
+	// Error is why the present step could not be taken or stored.
+	Error string `json:"error,omitempty"`
+	// IsHeldBack means that no operator has accepted the value since a restore.
+	IsHeldBack bool `json:"held_back,omitempty"`
 	// UsesKeystore means that the stored record lacks the values: see [Load].
 	UsesKeystore bool `json:"keystore,omitempty"`
 }
@@ -79,6 +88,16 @@ func (r *Record) Format(f fmt.State, _ rune) { _, _ = fmt.Fprintf(f, "source of 
 
 // HasRevoked reports whether the source refuses the value of a version.
 func (r *Record) HasRevoked(version uint32) bool { return r.First <= version && version <= r.Revoked }
+
+// MayHaveRevoked is like HasRevoked, and also counts a revocation that has begun.
+func (r *Record) MayHaveRevoked(version uint32) bool {
+	return r.HasRevoked(version) || r.IsRevoking && r.First <= version && version < r.Active.Version
+}
+
+// AwaitsOperator reports whether running programs keep their later values after a restore. They must not once those may be revoked.
+func (r *Record) AwaitsOperator() bool {
+	return r.IsHeldBack && r.Step == machine.Waiting && r.deadline().IsZero()
+}
 
 func (r *Record) isDatabase() bool { return !r.Settings.Role.IsZero() }
 
@@ -93,6 +112,7 @@ type Store struct {
 	Consumers *consumer.Tracker
 	Clock     func() time.Time
 	Leads     func() bool
+	Logger    *slog.Logger
 	// Audit records a step that the leader is about to take. After an error, it does not.
 	Audit func(ctx context.Context, step string, secret credential.Handle) error
 	// Explain returns the text of an error that callers may see.

@@ -53,6 +53,15 @@ func (r *Record) Summary(now time.Time) string {
 	if r.Failure != "" {
 		text += "; the last attempt: " + r.Failure
 	}
+	if r.Error != "" {
+		text += "; Warder cannot take the next step: " + r.Error
+	}
+	if r.Expired > 0 {
+		text += fmt.Sprintf("; consumers that have only expired, and whose programs may still run: %d", r.Expired)
+	}
+	if r.AwaitsOperator() {
+		text += "; running programs keep any later value until you run warder rotation confirm"
+	}
 	if r.Outcome != "" && r.IsRunning() {
 		text = fmt.Sprintf("%s, and now %s", r.Outcome, text)
 	}
@@ -72,9 +81,11 @@ func (r *Record) Remedy(now time.Time) string {
 		return "warder rotation start " + name + " replaces the value, and warder rotation confirm " + name + " accepts it"
 	case r.Outcome == machine.Failed:
 		return "correct that, and run warder rotation start " + name
+	case r.Error != "":
+		return "correct that; Warder keeps trying"
 	case r.Step == machine.Waiting && now.Sub(r.Activated) > maxWait:
 		return "restart its consumers, or revoke the value anyway with warder rotation finish " + name
-	case r.Failures >= maxFailures && r.Step == machine.Retesting:
+	case r.Failures >= maxFailures && r.Step == machine.Retesting && (!r.IsRevoking || r.Failure == machine.ActiveIsRefused):
 		return "repair the source, or replace the value with warder rotation start " + name + ", or try warder rotation cancel"
 	case r.Failures >= maxFailures, r.hasDueOperation(now.Add(-maxOverdue)), r.IsScheduled(now.Add(-maxOverdue)):
 		return "check the source and its agent, if it has one; Warder tries again at least every five minutes"

@@ -3,43 +3,60 @@ package source
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
-	"warder/daemon/core/effect"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/source/machine"
 	"warder/keystore/kv"
 )
 
 const (
-	maxReasons = 10
+	maxReasons  = 10
+	failedCheck = "a check that has failed: "
 	// minCopied is the length from which a value within another field is no coincidence.
 	minCopied = 8
 )
 
 // finishIfClear ends the wait if nothing may use the other value. Otherwise it stores the reasons.
 func (s *Store) finishIfClear(ctx context.Context, r *Record, collect func() ([]string, error)) (*Record, error) {
-	reasons, err := s.reasonsToWait(ctx, r, collect)
-	if err != nil {
-		reasons = []string{"a check that has failed: " + s.Explain(err)}
+	doubts, collectErr := collect()
+	entries, listErr := s.Consumers.List(ctx, r.Secret)
+	expired, expiredErr := s.Consumers.Expired(ctx, r.Secret)
+	traces, stale, err := s.copiesOfOther(ctx, r)
+	facts := Facts{consumer.Status{Entries: entries, Doubts: doubts}, r, traces, s.Clock()}
+	err = cmp.Or(collectErr, listErr, expiredErr, err)
+	if err == nil && len(Judge(facts).Revocation) == 0 && !r.isPastDeadline(facts.Now) {
+		facts.Traces, err = s.reasonsAtDatabase(ctx, r)
 	}
+	if err != nil {
+		facts.Traces = []string{failedCheck + s.Explain(err)}
+	}
+	reasons := Judge(facts).Revocation
 	if len(reasons) > maxReasons {
 		reasons = append(reasons[:maxReasons], fmt.Sprintf("%d more", len(reasons)-maxReasons))
 	}
-	change := func(r *Record, _ time.Time) { r.WaitsFor = reasons }
 	if len(reasons) == 0 {
-		change = func(r *Record, now time.Time) { r.Finish(now) }
 		if err := s.Audit(ctx, "FinishRotation", r.Secret); err != nil {
 			return nil, err
 		}
-	} else if slices.Equal(reasons, r.WaitsFor) {
+	} else if slices.Equal(reasons, r.WaitsFor) && r.Error == "" {
 		return r, nil
 	}
-	return s.updateAttempt(ctx, r.Secret, r.attempt(), change)
+	if err != nil {
+		s.Logger.Warn("a rotation cannot check who uses the old value", "secret", r.Secret.String(), "error", err)
+	}
+	return s.updateAttempt(ctx, r.Secret, r.attempt(), func(r *Record, now time.Time) {
+		r.WaitsFor, r.Stale, r.Expired, r.Error = reasons, stale, len(expired), ""
+		if len(reasons) == 0 {
+			r.Finish(now)
+		}
+	})
 }
 
 // deadline returns when the wait ends in any case, or zero.
@@ -50,34 +67,35 @@ func (r *Record) deadline() time.Time {
 	return time.Time{}
 }
 
-func (s *Store) reasonsToWait(ctx context.Context, r *Record, collect func() ([]string, error)) (reasons []string, _ error) {
-	now := s.Clock()
-	if deadline := r.deadline(); !deadline.IsZero() && !deadline.After(now) {
+func (r *Record) isPastDeadline(now time.Time) bool {
+	return !r.deadline().IsZero() && !r.deadline().After(now)
+}
+
+// Verdict adds the facts of a secret's source to those of its consumers, and judges them. The record is nil if there is no source.
+func (s *Store) Verdict(ctx context.Context, h credential.Handle, status consumer.Status) (Verdict, *Record) {
+	facts := Facts{Status: status, Now: s.Clock()}
+	r, err := s.Get(ctx, h)
+	if errors.Is(err, errNoSource) {
+		return Judge(facts), nil
+	}
+	facts.Rotation = r
+	if err == nil && !r.willActivate() {
+		facts.Traces, _, err = s.copiesOfOther(ctx, r)
+	}
+	if err == nil && r.Step == machine.Waiting && Judge(facts).IsClear() {
+		ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a client's attempt lasts three
+		defer cancel()
+		facts.Traces, err = s.reasonsAtDatabase(ctx, r)
+	}
+	if err != nil {
+		facts.Traces = []string{failedCheck + s.Explain(err)}
+	}
+	return Judge(facts), r
+}
+
+func (s *Store) reasonsAtDatabase(ctx context.Context, r *Record) (reasons []string, _ error) {
+	if !r.isDatabase() || !r.Other.IsManaged || len(r.Urgency.ExposedTo) > 0 {
 		return nil, nil
-	}
-	doubts, collectErr := collect()
-	entries, listErr := s.Consumers.List(ctx, r.Secret)
-	copies, err := s.copiesOfOther(ctx, r)
-	if err := cmp.Or(collectErr, listErr, err); err != nil {
-		return nil, err
-	}
-	for _, doubt := range doubts {
-		reasons = append(reasons, "missing reads ("+doubt+")")
-	}
-	reasons = append(reasons, copies...)
-	for _, e := range entries {
-		isEarlier := e.Version.Number < r.Other.Version && e.Version.Stored < r.Other.Stored.UnixNano()
-		if e.Blocks && !isEarlier && !slices.Contains(r.Urgency.ExposedTo, e.Identity) {
-			reasons = append(reasons, describe(e))
-		}
-	}
-	overlap := cmp.Or(r.Settings.Overlap, defaultOverlap)
-	end := r.Activated.Add(min(overlap, cmp.Or(r.Urgency.RevokeAfter, r.Settings.RevokeAfter, overlap)))
-	if end.After(now) && len(r.Other.Fields) > 0 {
-		reasons = append(reasons, "the end of the overlap at "+end.Format(time.RFC3339))
-	}
-	if len(reasons) > 0 || !r.isDatabase() || !r.Other.IsManaged || len(r.Urgency.ExposedTo) > 0 {
-		return reasons, nil
 	}
 	hasSessions, err := s.Databases.HasSessions(ctx, r.login(r.Other))
 	if hasSessions {
@@ -86,17 +104,9 @@ func (s *Store) reasonsToWait(ctx context.Context, r *Record, collect func() ([]
 	return reasons, err
 }
 
-func describe(e consumer.Entry) string {
-	who := e.Identity.String()
-	if e.ID != "" {
-		who = fmt.Sprintf("%s on %s (%s, %s)", cmp.Or(e.Program, "a program"), cmp.Or(e.Host, "an unknown host"), who, e.ID)
-	}
-	return effect.OneLine(fmt.Sprintf("%s: %s, version %d", who, e.State, e.Version.Number))
-}
-
 // copiesOfOther finds the fields, such as a URL, through which even a current consumer would use the value that is to be revoked.
 // A field that must not be compared counts as a copy if it was stored while that value was active.
-func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons []string, _ error) {
+func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons, fields []string, _ error) {
 	err := s.DB.View(ctx, func(tx *kv.Tx) error {
 		values, active, err := credential.ActiveValues(tx, r.Secret)
 		if err != nil {
@@ -114,13 +124,23 @@ func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons []string,
 					reasons = append(reasons, fmt.Sprintf("an update of the field %s, which may contain the replaced %s", name, replaced))
 				case !isGuess(name) && contains(string(value.Reveal()), old):
 					reasons = append(reasons, fmt.Sprintf("an update of the field %s, which contains the replaced %s", name, replaced))
+					fields = append(fields, name)
 				}
+			}
+		}
+		if err != nil || r.IsRunning() || len(r.Stale) == 0 {
+			return err
+		}
+		history, err := credential.ReadHistory(tx, r.Secret, s.Clock())
+		for name, first := range history.FirstStored() {
+			if slices.Contains(r.Stale, name) && !isGuess(name) && first.Before(r.Activated) {
+				reasons = append(reasons, fmt.Sprintf("an update of the field %s, which contains the replaced value", name))
 			}
 		}
 		return err
 	})
 	slices.Sort(reasons)
-	return reasons, err
+	return reasons, fields, err
 }
 
 // contains finds a short password only in a URL.

@@ -41,6 +41,9 @@ const (
 	// ConsumerServiceReportUseProcedure is the fully-qualified name of the ConsumerService's ReportUse
 	// RPC.
 	ConsumerServiceReportUseProcedure = "/warder.v1.ConsumerService/ReportUse"
+	// ConsumerServiceReportTrialProcedure is the fully-qualified name of the ConsumerService's
+	// ReportTrial RPC.
+	ConsumerServiceReportTrialProcedure = "/warder.v1.ConsumerService/ReportTrial"
 	// ConsumerServiceListConsumersProcedure is the fully-qualified name of the ConsumerService's
 	// ListConsumers RPC.
 	ConsumerServiceListConsumersProcedure = "/warder.v1.ConsumerService/ListConsumers"
@@ -59,6 +62,9 @@ type ConsumerServiceClient interface {
 	WaitForSecrets(context.Context, *v1.WaitForSecretsRequest) (*v1.WaitForSecretsResponse, error)
 	// ReportUse replaces what the cluster knows about one of the caller's consumers. It needs no token and no policy.
 	ReportUse(context.Context, *v1.ReportUseRequest) (*v1.ReportUseResponse, error)
+	// ReportTrial lets one replica prove a version for the others with its identity and program. The caller must have
+	// the right to read the secrets now, but needs no token.
+	ReportTrial(context.Context, *v1.ReportTrialRequest) (*v1.ReportTrialResponse, error)
 	// ListConsumers returns who uses which version of a secret. It needs the action credential.read.
 	ListConsumers(context.Context, *v1.ListConsumersRequest) (*v1.ListConsumersResponse, error)
 	// ForgetConsumers states that some consumers no longer use an old version. It needs the action credential.rotate.
@@ -93,6 +99,13 @@ func NewConsumerServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
+		reportTrial: connect.NewClient[v1.ReportTrialRequest, v1.ReportTrialResponse](
+			httpClient,
+			baseURL+ConsumerServiceReportTrialProcedure,
+			connect.WithSchema(consumerServiceMethods.ByName("ReportTrial")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
 		listConsumers: connect.NewClient[v1.ListConsumersRequest, v1.ListConsumersResponse](
 			httpClient,
 			baseURL+ConsumerServiceListConsumersProcedure,
@@ -119,6 +132,7 @@ func NewConsumerServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 type consumerServiceClient struct {
 	waitForSecrets     *connect.Client[v1.WaitForSecretsRequest, v1.WaitForSecretsResponse]
 	reportUse          *connect.Client[v1.ReportUseRequest, v1.ReportUseResponse]
+	reportTrial        *connect.Client[v1.ReportTrialRequest, v1.ReportTrialResponse]
 	listConsumers      *connect.Client[v1.ListConsumersRequest, v1.ListConsumersResponse]
 	forgetConsumers    *connect.Client[v1.ForgetConsumersRequest, v1.ForgetConsumersResponse]
 	forgetMissingReads *connect.Client[v1.ForgetMissingReadsRequest, v1.ForgetMissingReadsResponse]
@@ -136,6 +150,15 @@ func (c *consumerServiceClient) WaitForSecrets(ctx context.Context, req *v1.Wait
 // ReportUse calls warder.v1.ConsumerService.ReportUse.
 func (c *consumerServiceClient) ReportUse(ctx context.Context, req *v1.ReportUseRequest) (*v1.ReportUseResponse, error) {
 	response, err := c.reportUse.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// ReportTrial calls warder.v1.ConsumerService.ReportTrial.
+func (c *consumerServiceClient) ReportTrial(ctx context.Context, req *v1.ReportTrialRequest) (*v1.ReportTrialResponse, error) {
+	response, err := c.reportTrial.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -176,6 +199,9 @@ type ConsumerServiceHandler interface {
 	WaitForSecrets(context.Context, *v1.WaitForSecretsRequest) (*v1.WaitForSecretsResponse, error)
 	// ReportUse replaces what the cluster knows about one of the caller's consumers. It needs no token and no policy.
 	ReportUse(context.Context, *v1.ReportUseRequest) (*v1.ReportUseResponse, error)
+	// ReportTrial lets one replica prove a version for the others with its identity and program. The caller must have
+	// the right to read the secrets now, but needs no token.
+	ReportTrial(context.Context, *v1.ReportTrialRequest) (*v1.ReportTrialResponse, error)
 	// ListConsumers returns who uses which version of a secret. It needs the action credential.read.
 	ListConsumers(context.Context, *v1.ListConsumersRequest) (*v1.ListConsumersResponse, error)
 	// ForgetConsumers states that some consumers no longer use an old version. It needs the action credential.rotate.
@@ -206,6 +232,13 @@ func NewConsumerServiceHandler(svc ConsumerServiceHandler, opts ...connect.Handl
 		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
+	consumerServiceReportTrialHandler := connect.NewUnaryHandlerSimple(
+		ConsumerServiceReportTrialProcedure,
+		svc.ReportTrial,
+		connect.WithSchema(consumerServiceMethods.ByName("ReportTrial")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
 	consumerServiceListConsumersHandler := connect.NewUnaryHandlerSimple(
 		ConsumerServiceListConsumersProcedure,
 		svc.ListConsumers,
@@ -231,6 +264,8 @@ func NewConsumerServiceHandler(svc ConsumerServiceHandler, opts ...connect.Handl
 			consumerServiceWaitForSecretsHandler.ServeHTTP(w, r)
 		case ConsumerServiceReportUseProcedure:
 			consumerServiceReportUseHandler.ServeHTTP(w, r)
+		case ConsumerServiceReportTrialProcedure:
+			consumerServiceReportTrialHandler.ServeHTTP(w, r)
 		case ConsumerServiceListConsumersProcedure:
 			consumerServiceListConsumersHandler.ServeHTTP(w, r)
 		case ConsumerServiceForgetConsumersProcedure:
@@ -252,6 +287,10 @@ func (UnimplementedConsumerServiceHandler) WaitForSecrets(context.Context, *v1.W
 
 func (UnimplementedConsumerServiceHandler) ReportUse(context.Context, *v1.ReportUseRequest) (*v1.ReportUseResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ConsumerService.ReportUse is not implemented"))
+}
+
+func (UnimplementedConsumerServiceHandler) ReportTrial(context.Context, *v1.ReportTrialRequest) (*v1.ReportTrialResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ConsumerService.ReportTrial is not implemented"))
 }
 
 func (UnimplementedConsumerServiceHandler) ListConsumers(context.Context, *v1.ListConsumersRequest) (*v1.ListConsumersResponse, error) {

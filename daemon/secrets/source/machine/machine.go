@@ -53,6 +53,9 @@ const (
 // A new key can take a minute to work, and maxTests attempts take two. A revocation is never given up, but its attempts become rare.
 const maxCreations, maxTests, maxReturnTests = 5, 9, 3
 
+// ActiveIsRefused is the [State.Failure] after a clear refusal of the active value.
+const ActiveIsRefused = "the source refuses the active value"
+
 // Value has the fields of a secret that its source sets.
 type Value struct {
 	Fields map[string]string `json:"fields,omitempty"`
@@ -74,6 +77,8 @@ type State struct {
 	IsUnconfirmed bool `json:"unconfirmed,omitempty"`
 	// CanReturn means that Other was active, and has worked then.
 	CanReturn bool `json:"can_return,omitempty"`
+	// IsRevoking means that the revocation of Other has begun.
+	IsRevoking bool `json:"revoking,omitempty"`
 
 	Attempt  uint64    `json:"attempt,omitempty"` // rises whenever the result of a running operation must no longer count
 	DueAt    time.Time `json:"due_at,omitzero"`
@@ -182,9 +187,12 @@ func (s *State) Apply(r Result, now time.Time) {
 		s.Outcome, s.Cause = "", "the source refuses the old value, so the rotation was not cancelled"
 		s.enter(Waiting, now)
 	case !r.IsAccepted:
-		s.fail("the source refuses the active value", now)
+		s.fail(ActiveIsRefused, now)
 	case s.Step == Testing, s.Step == Returning:
 		s.swap(now)
+	case s.Step == Retesting && s.IsRevoking:
+		s.Step, s.DueAt = Revoking, now
+		s.Attempt++
 	case s.Step == Retesting:
 		s.enter(Revoking, now)
 	case s.Step == Confirming:
@@ -248,6 +256,7 @@ func (s *State) swap(now time.Time) {
 func (s *State) enter(step Step, now time.Time) {
 	s.Step, s.DueAt, s.Failures, s.Failure = step, now, 0, ""
 	s.CanReturn = s.CanReturn && (step == Waiting || step == Returning || step == Retesting)
+	s.IsRevoking = step == Revoking || step == VerifyingActive
 	s.Attempt++
 	switch {
 	case step == Testing && s.Outcome == Cancelled, step == Retesting && len(s.Active.Fields) == 0:
@@ -274,6 +283,8 @@ func (s *State) fail(why string, now time.Time) {
 			s.Cause += ", and Warder cannot revoke what the program may have created"
 		}
 		s.enter(Revoking, now)
+	case s.Step == Revoking && s.Outcome != Failed && s.Active.IsManaged && !s.IsUnconfirmed: // a failover may lose the active value
+		s.Step, s.IsRevoking = Retesting, true
 	case s.Step == Returning && s.Failures >= maxReturnTests: // the way back must not depend on a clear response
 		s.swap(now)
 	case s.Step == VerifyingActive && s.Failures >= maxTests: // only another rotation can help
