@@ -24,8 +24,9 @@ type failure struct {
 }
 
 // readEvents prints each package's result and each failed test's output, or all output if verbose is set. It returns the
-// failures, and the number of tests that have started.
-func readEvents(events io.Reader, out io.Writer, verbose bool) (failures []failure, started int) {
+// failures, and how often each action has occurred for a test, without subtests.
+func readEvents(events io.Reader, out io.Writer, verbose bool) (failures []failure, counts map[string]int) {
+	counts = map[string]int{}
 	running := map[string]map[string][]string{} // package -> test that has not ended -> its output
 	fail := func(pkg, test string) {
 		output := running[pkg][test]
@@ -37,7 +38,7 @@ func readEvents(events io.Reader, out io.Writer, verbose bool) (failures []failu
 	for lines := bufio.NewReader(events); ; {
 		line, err := lines.ReadBytes('\n')
 		if err != nil {
-			return failures, started
+			return failures, counts
 		}
 		var e event
 		if json.Unmarshal(line, &e) != nil {
@@ -49,10 +50,12 @@ func readEvents(events io.Reader, out io.Writer, verbose bool) (failures []failu
 			running[pkg] = map[string][]string{}
 		}
 		tests := running[pkg]
+		if e.Test != "" && !strings.Contains(e.Test, "/") {
+			counts[e.Action]++
+		}
 		switch e.Action {
 		case "run":
 			tests[e.Test] = nil
-			started++
 		case "output", "build-output":
 			if verbose || e.Test == "" && strings.HasPrefix(e.Output, "ok  \t") {
 				fmt.Fprint(out, e.Output)

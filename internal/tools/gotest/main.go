@@ -47,14 +47,17 @@ func run(args []string, withCosts bool) error {
 	if err := command.Start(); err != nil {
 		return err
 	}
-	failures, started := readEvents(events, os.Stdout, slices.Contains(args, "-v"))
+	failures, counts := readEvents(events, os.Stdout, slices.Contains(args, "-v"))
 	err = command.Wait()
 	if withCosts {
 		printCosts(os.Stdout, costs, cpuTime(command.ProcessState))
 	}
 	printSummary(os.Stdout, failures, args)
-	if err == nil && started == 0 {
+	if err == nil && counts["run"] == 0 {
 		return errors.New("no test has run; check the names in RUN or -run")
+	}
+	if err == nil {
+		fmt.Printf("tests: %d passed, %d skipped\n", counts["pass"], counts["skip"])
 	}
 	return err
 }

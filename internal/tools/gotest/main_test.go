@@ -90,7 +90,7 @@ func TestSummaryOfManyFailuresFits(t *testing.T) {
 }
 
 func TestSuccessPrintsOnlyPackagesAndCosts(t *testing.T) {
-	want := regexp.MustCompile(`^ok  \twarder/fine.*\n\n  CPU s.*\n[ \d.]+fine\n.*\(1\)\n.*total.*\n$`)
+	want := regexp.MustCompile(`^ok  \twarder/fine.*\n\n  CPU s.*\n[ \d.]+fine\n.*\(1\)\n.*total.*\ntests: 1 passed, 0 skipped\n$`)
 	if tail, passed := sampleModule(t)(os.Args[0], "-costs", "-count=1", "./fine"); !passed || !want.MatchString(tail) {
 		t.Errorf("passed: %v\n%s", passed, tail)
 	}
