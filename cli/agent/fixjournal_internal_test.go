@@ -2,7 +2,11 @@ package agent
 
 import (
 	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"warder/api/gateway"
 )
@@ -34,4 +38,17 @@ func FuzzBotNumbers(f *testing.F) {
 			t.Errorf("at once: %v; byte by byte: %v", whole, split)
 		}
 	})
+}
+
+func TestJournalIsRemovedAfter30DaysWithoutUse(t *testing.T) {
+	for _, margin := range []time.Duration{-time.Hour, time.Hour} {
+		path, used := filepath.Join(t.TempDir(), "one"+newerSuffix), time.Now().Add(-30*24*time.Hour-margin)
+		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chtimes(path, used, used)); err != nil {
+			t.Fatal(err)
+		}
+		pruneJournals(filepath.Dir(path))
+		if _, err := os.Stat(path); (err != nil) != (margin > 0) {
+			t.Errorf("after 30 days and %s: %v", margin, err)
+		}
+	}
 }

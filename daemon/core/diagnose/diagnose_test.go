@@ -13,6 +13,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/core/attention"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/config"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/seal"
 	"warder/hsm"
@@ -36,6 +38,9 @@ func TestChecks(t *testing.T) {
 	sealed := func(why error) diagnose.Findings {
 		return diagnose.Service(diagnose.ServiceState{Sealed: true, WhySealed: fmt.Errorf("open: %w", why)})
 	}
+	fullIn := func(hours uint64) diagnose.Findings {
+		return diagnose.AuditGrowth(audit.Usage{BytesPerDay: 24, Observed: time.Hour}, config.Retention{}, hours)
+	}
 	learner := cluster.Probe{Member: cluster.Member{ID: "far"}, Responds: true}
 	for _, test := range []struct {
 		name string
@@ -55,6 +60,8 @@ func TestChecks(t *testing.T) {
 		{"the own clock drifts", diagnose.Clock(voters(0, -3*time.Second, -3*time.Second), nil), `WARNING the node's clock is 3s ahead.*`},
 		{"nobody confirms the clock", diagnose.Clock(voters(0, down, down), cluster.ErrClock), `FAULT .*start a majority.*`},
 
+		{"room for more than 30 days", fullIn(30*24 + 1), ``},
+		{"room for less than 30 days", fullIn(30*24 - 1), `WARNING .*the disk will be full.*`},
 		{"valid certificates", diagnose.Certificates(day(0), diagnose.Expiries{Node: day(91), Authority: day(901)}), ``},
 		{"expiring certificates", diagnose.Certificates(day(2), diagnose.Expiries{Node: day(91), Authority: day(901), OverdueCallers: 1}),
 			`WARNING the node's.*\nWARNING the authority's.*rotate authority\nWARNING identities.*`},

@@ -90,7 +90,15 @@ func TestKeyIsKeptUntilItsLastTokenExpires(t *testing.T) {
 func TestOldKeyIsRotatedOnce(t *testing.T) {
 	c := newCluster(t)
 	before, _ := c.service.JWKS()
-	c.now = noon.Add(31 * 24 * time.Hour)
+	c.now = noon.Add(30*24*time.Hour - time.Hour)
+	c.service.Sweep(t.Context())
+	if err := c.service.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if early, _ := c.service.JWKS(); string(early) != string(before) {
+		t.Error("the key is replaced before it is 30 days old")
+	}
+	c.now = c.now.Add(2 * time.Hour)
 	for range 3 { // three nodes do so
 		c.service.Sweep(t.Context())
 	}
@@ -99,7 +107,7 @@ func TestOldKeyIsRotatedOnce(t *testing.T) {
 	}
 	after, err := c.service.JWKS()
 	if err != nil || strings.Count(string(after), `"kid"`) != 2 || len(after) <= len(before) {
-		t.Errorf("after 31 days, the keys are %s, %v; want one new key", after, err)
+		t.Errorf("after 30 days, the keys are %s, %v; want one new key", after, err)
 	}
 }
 
