@@ -1,52 +1,44 @@
-package secrets
+package secrets_test
 
 import (
 	"bytes"
-	"encoding/base64"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
-	"time"
 
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/rpc/rpctest"
-	"warder/daemon/core/upgrade"
-	"warder/daemon/secrets/encryption"
-	"warder/daemon/secrets/signingkey"
-	"warder/internal/version"
-	"warder/keystore/kv"
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/testnode"
 )
 
 // Whoever imports a key knows its versions. So an import that extends it chooses the key of all new data.
 func TestOnlyWhoMayRotateAKeyAddsImportedVersions(t *testing.T) {
-	p := accesstest.New(t, rpc.ReasonText)
-	if err := p.DB.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }); err != nil {
-		t.Fatal(err)
-	}
-	keys := signingkey.NewKeys(p.DB, nil, time.Now)
-	s := rpctest.New(t, p, encryptionParts(&feature.Node{}, keys, encryption.New(encryption.Config{DB: p.DB, Keys: keys})).Services...)
-	for _, step := range []struct {
-		actions                string
-		imported, status, want int
-	}{
-		{`Action::"key.create"`, 1, http.StatusOK, 1},
-		{`Action::"key.create"`, 2, http.StatusForbidden, 1},
-		{`Action::"key.create", Action::"key.rotate"`, 2, http.StatusOK, 2},
-	} {
-		s.PutPolicy(t, "shop", `permit (principal, action in [`+step.actions+`], resource);`)
-		var versions []string
-		for i := range step.imported {
-			versions = append(versions, fmt.Sprintf(`{"number":%d,"key":%q}`, i+1, base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{byte(i + 1)}, 32))))
+	testnode.Test(t, func(t *testing.T) {
+		f := programFixture{testnode.NewOperatorFixture(t)}
+		f.Warder("identity create operator:shop/anna --out $DIR/anna")
+		anna := testnode.Dial(t, f.configOf("anna"))
+		for _, step := range []struct {
+			actions  string
+			imported int
+			refusal  string
+			want     int
+		}{
+			{`Action::"key.create"`, 1, "", 1},
+			{`Action::"key.create"`, 2, "key.rotate", 1},
+			{`Action::"key.create", Action::"key.rotate"`, 2, "", 2},
+		} {
+			f.Pipe(`permit (principal, action in [Action::"key.read", `+step.actions+`], resource);`, "policy put shop/anna -")
+			request := &warderv1.CreateEncryptionKeyRequest{Namespace: "shop", Name: "cards"}
+			for i := range byte(step.imported) {
+				version := &warderv1.ImportedKeyVersion{Number: uint32(i + 1), Key: bytes.Repeat([]byte{i + 1}, 32)}
+				request.Versions = append(request.Versions, version)
+			}
+			_, refusal := anna.Encryption.CreateEncryptionKey(t.Context(), request)
+			stored, err := anna.Keys.GetKey(t.Context(), &warderv1.GetKeyRequest{Namespace: "shop", Name: "cards"})
+			f.Check(err)
+			got := len(stored.GetKey().GetVersions())
+			if got != step.want || (refusal == nil) != (step.refusal == "") || !strings.Contains(fmt.Sprint(refusal), step.refusal) {
+				t.Errorf("%+v: the key has %d versions after %v", step, got, refusal)
+			}
 		}
-		response := s.Post(accesstest.CallerNamed(identity.Operator, "shop", "anna"), "EncryptionService/CreateEncryptionKey",
-			`{"namespace":"shop","name":"cards","versions":[`+strings.Join(versions, ",")+`]}`)
-		key, err := keys.Get(t.Context(), identity.MustName("shop"), identity.MustName("cards"))
-		if response.Code != step.status || err != nil || len(key.Versions) != step.want {
-			t.Errorf("%+v: the key has %d versions (%v) after %d %s", step, len(key.Versions), err, response.Code, response.Body)
-		}
-	}
+	})
 }

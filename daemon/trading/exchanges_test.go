@@ -1,19 +1,20 @@
-package trading
+package trading_test
 
 import (
-	"errors"
 	"net/http"
+	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc/rpctest"
-	"warder/daemon/exchange/wire"
+	"warder/daemon/secrets/credential"
+	"warder/keystore"
 )
 
 // TestATokenToSignShowsNoSecret checks that a token limited to signing cannot sign a request for the broker Alpaca. The signed request
@@ -21,22 +22,18 @@ import (
 func TestATokenToSignShowsNoSecret(t *testing.T) {
 	s := newServer(t)
 	s.PutPolicy(t, "default", rpctest.PermitAll)
-	alpaca, err := s.Profiles.Get("alpaca")
-	if err != nil {
+	key := credential.Handle{Namespace: identity.MustName("default"), Name: identity.MustName("one")}
+	values := credential.Values{"api_key": keystore.NewSecret([]byte("key")), "secret": keystore.NewSecret([]byte("canary"))}
+	if _, err := s.Credentials.Create(t.Context(), key, "alpaca", values, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	signed, err := alpaca.Parse(wire.Request{Method: "GET", URL: "https://api.alpaca.markets/v2/account"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	bot := accesstest.CallerNamed(identity.Workload, "default", "bot").Caller
-	on := access.Target{
-		Resource: policy.Resource{Type: policy.Credential, Namespace: bot.Principal.Namespace, Name: identity.MustName("one")}, Context: signed.PolicyContext(),
-	}
-	for action, want := range map[policy.Action]error{policy.CredentialSign: errTooBroad, policy.CredentialReveal: nil} {
-		bot.Scope = accesstest.Scope(action)
-		if err := (Exchanges{Policies: s.Policies}).checkSignatureReuse(bot, on, signed); !errors.Is(err, want) || want == nil && err != nil {
-			t.Errorf("with a token for %s: %v; want %v", action, err, want)
+	bot := accesstest.CallerNamed(identity.Workload, "default", "bot")
+	for action, want := range map[policy.Action]string{policy.CredentialSign: "SIGNATURE_TOO_BROAD", policy.CredentialReveal: "canary"} {
+		bot.Caller.Scope = signingScope{accesstest.Scope(action)}
+		response := s.Post(bot, "CredentialService/SignWithCredential",
+			`{"namespace":"default","name":"one","request":{"method":"HTTP_METHOD_GET","url":"https://api.alpaca.markets/v2/account"}}`)
+		if !strings.Contains(response.Body.String(), want) {
+			t.Errorf("with a token also for %s: %s; want %s", action, response.Body, want)
 		}
 	}
 }
@@ -61,4 +58,11 @@ func TestAGracePeriodOfZeroIsNotTheDefault(t *testing.T) {
 			t.Errorf("rotated with %q: %s, %v", test.grace, response.Body, err)
 		}
 	}
+}
+
+// signingScope covers signing, and one more action.
+type signingScope struct{ accesstest.Scope }
+
+func (s signingScope) Covers(action policy.Action, on policy.Resource) bool {
+	return action == policy.CredentialSign || s.Scope.Covers(action, on)
 }

@@ -1,4 +1,4 @@
-package trading
+package trading_test
 
 import (
 	"encoding/json"
@@ -248,6 +248,5 @@ func TestPoliciesThatAPersonReadsDifferentlyAreRefusedOrNamed(t *testing.T) {
 }
 
 func (s *testServer) diagnoseRules(t *testing.T, caller access.Caller) diagnose.Findings {
-	return rules.Diagnose(t.Context(), s.Pipeline.Pipeline, caller, s.Credentials, s.Profiles, s.Risk,
-		visibleHalts(s.Risk, caller), fromLimit, nil)
+	return rules.Diagnose(t.Context(), s.Pipeline.Pipeline, caller, s.Credentials, s.Profiles, s.Risk, nil, nil, nil) // no halts or limits
 }

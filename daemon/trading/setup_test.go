@@ -1,4 +1,4 @@
-package trading
+package trading_test
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/market"
@@ -31,7 +32,7 @@ type testServer struct {
 	Profiles    *catalog.Registry
 	Credentials *exchangekey.Store
 	Risk        *risk.Controls
-	CancelOpen  CancelOpenFunc
+	CancelOpen  trading.CancelOpenFunc
 }
 
 func newServer(t testing.TB) *testServer {
@@ -57,11 +58,12 @@ func newServer(t testing.TB) *testServer {
 	s.Server = rpctest.New(t, p,
 		core.NewTokenService(p.Tokens, p.Registry),
 		core.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials)),
-		secrets.NewCredentialService(s.Credentials.Store, Exchanges{Store: s.Credentials, Risk: s.Risk, Policies: p.Policies, Clock: time.Now},
+		secrets.NewCredentialService(s.Credentials.Store,
+			trading.Exchanges{Store: s.Credentials, Risk: s.Risk, Policies: p.Policies, Clock: time.Now},
 			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), time.Now),
-		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
-		NewJournalService(s.Risk, s.Credentials),
-		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &sameaccount.Finder{
+		trading.NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
+		trading.NewJournalService(s.Risk, s.Credentials),
+		trading.NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &sameaccount.Finder{
 			Controls: s.Risk, Credentials: s.Credentials, Identify: func(context.Context, credential.Handle) (string, error) { return "", nil },
 			Permits: rpc.Permits, Release: rpc.Release,
 		}),

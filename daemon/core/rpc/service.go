@@ -57,3 +57,15 @@ func (s *Service) WithFastPaths(paths ...FastPath) *Service {
 	s.fastPaths = paths
 	return s
 }
+
+// Rows returns the service's rows themselves, by the names of their methods.
+func (s *Service) Rows() Rows { return s.rows }
+
+// Path returns the prefix of the paths of the service's RPCs.
+func (s *Service) Path() string {
+	path, _ := s.handler()
+	return path
+}
+
+// Operations returns the rows by the paths of their RPCs. The caller must not change them.
+func (s *Server) Operations() map[string]*access.Operation { return s.operations }

@@ -1,4 +1,4 @@
-package rpc_test
+package rpctest_test
 
 import (
 	"maps"
@@ -124,7 +124,8 @@ func TestUrgentRequestsHaveTheirOwnLane(t *testing.T) {
 // millisecond of CPU time. At the rate of other reads, one caller without any rights could keep a node busy.
 func TestReflectionHasALowRate(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		for _, procedure := range []string{rpc.ReflectionV1, rpc.ReflectionV1Alpha} {
+		for _, version := range []string{"v1", "v1alpha"} {
+			procedure := "/grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo"
 			if rate := ratelimit.DefaultRates()[newServer(t).RPC.Operations()[procedure].Limit]; rate.PerSecond <= 0 || rate.PerSecond > 100 {
 				t.Errorf("%s: %v requests per second", procedure, rate.PerSecond)
 			}

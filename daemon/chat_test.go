@@ -1,4 +1,4 @@
-package alerts_test
+package daemon_test
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package rpc_test
+package rpctest_test
 
 import (
 	"context"
@@ -25,7 +25,8 @@ import (
 	"warder/daemon/trading/exchangekey"
 )
 
-// testServer serves the products' services, because the framework has none.
+// testServer serves the products' services, because the framework has none. Beside the internal tests of rpc, these tests would
+// compile all products again.
 type testServer struct {
 	*rpctest.Server
 	Credentials *exchangekey.Store

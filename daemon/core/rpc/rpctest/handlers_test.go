@@ -1,19 +1,17 @@
-package rpc_test
+package rpctest_test
 
 import (
 	"bytes"
-	"context"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
 
-	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
 	"warder/internal/testkit/memnet"
 )
@@ -41,6 +39,8 @@ func TestRequestsAndResponsesAreWiped(t *testing.T) {
 		const request = `{"namespace":"default","name":"one"}`
 		sent := httptest.NewRequest(http.MethodPost, "/warder.v1.CredentialService/RevealCredential", strings.NewReader(request))
 		sent.Header.Set("Content-Type", "application/json")
+		body := &keepingBody{ReadCloser: sent.Body}
+		sent.Body = body
 		response := &keepingRecorder{ResponseRecorder: httptest.NewRecorder()}
 		s.ServeAs(operator).ServeHTTP(response, sent)
 		if response.Code != http.StatusOK || len(response.written) == 0 {
@@ -51,15 +51,24 @@ func TestRequestsAndResponsesAreWiped(t *testing.T) {
 				t.Errorf("the response is still in memory: %q", written)
 			}
 		}
-		body := []byte(request)
-		reveal := rpc.NewFastPath("RevealCredential", func(context.Context, *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
-			return &warderv1.RevealCredentialResponse{}, nil
-		})
-		err := s.RPC.ServeFastPath(t.Context(), reveal, "/warder.v1.CredentialService/RevealCredential", operator, body)
-		if err != nil || len(bytes.Trim(body, "\x00")) > 0 {
-			t.Errorf("the request is still in memory: %q, %v", body, err)
+		if !bytes.Equal(body.buffer, make([]byte, len(request))) {
+			t.Errorf("the request is still in memory: %q", body.buffer)
 		}
 	})
+}
+
+// keepingBody keeps the buffer into which the server has read the request.
+type keepingBody struct {
+	io.ReadCloser
+	buffer []byte
+}
+
+func (b *keepingBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if n > 0 {
+		b.buffer = p[:n]
+	}
+	return n, err
 }
 
 // slotRecorder notes how many requests occupy a concurrency slot while the response is sent.
