@@ -97,7 +97,7 @@ func wayOut(o *gateway.Observed) string {
 		return ""
 	case o.CannotClose:
 		return ". To close positions without the bot, do so at the exchange"
-	case lacksSymbol().MatchString(o.Explanation) && o.Call != nil && len(o.Call.Orders()) == 1: // only a named symbol is closed outside the limit
+	case lacksSymbol().MatchString(o.Explanation) && o.Call != nil && len(o.Call.Orders()) == 1: // only a named symbol exits outside the limit
 		scope.Symbol = detect.Shorten(o.Call.Orders()[0].Symbol)
 	}
 	return fmt.Sprintf(`. To close positions without the bot, use "%s"`, remedy.Close(scope))

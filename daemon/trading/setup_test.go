@@ -61,7 +61,8 @@ func newServer(t testing.TB) *testServer {
 		secrets.NewCredentialService(s.Credentials.Store,
 			trading.Exchanges{Store: s.Credentials, Risk: s.Risk, Policies: p.Policies, Clock: time.Now},
 			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), time.Now),
-		trading.NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
+		trading.NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry,
+			func(context.Context, ...string) []string { return nil }),
 		trading.NewJournalService(s.Risk, s.Credentials),
 		trading.NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &sameaccount.Finder{
 			Controls: s.Risk, Credentials: s.Credentials, Identify: func(context.Context, credential.Handle) (string, error) { return "", nil },

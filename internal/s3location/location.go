@@ -10,9 +10,10 @@ import (
 	"warder/internal/lazy"
 )
 
-var errS3Location = errors.New("invalid S3 location: write s3://BUCKET/PREFIX, optionally with ?endpoint=https://HOST:PORT&region=REGION, and without credentials")
+var errS3Location = errors.New("invalid S3 location: write s3://BUCKET/PREFIX, " +
+	"optionally with ?endpoint=https://HOST:PORT&region=REGION, and without credentials")
 
-var validHost = lazy.Regexp(`^([0-9a-fA-F:.]+|[\pL\pN]([\pL\pN._-]*[\pL\pN.])?)$`)
+var isHost = lazy.Regexp(`^([0-9a-fA-F:.]+|[\pL\pN]([\pL\pN._-]*[\pL\pN.])?)$`)
 
 // Parse parses s3://BUCKET/PREFIX?endpoint=URL&region=REGION.
 func Parse(text string) (location, endpoint *url.URL, region string, err error) {
@@ -24,7 +25,7 @@ func Parse(text string) (location, endpoint *url.URL, region string, err error) 
 	return location, endpoint, region, err
 }
 
-// parseS3Options parses the query of an S3 URL. It rejects malformed options, because ignoring one could send the backups to the default endpoint.
+// parseS3Options rejects malformed options, because ignoring one could send the backups to the default endpoint.
 func parseS3Options(query string) (endpoint *url.URL, region string, err error) {
 	options, err := url.ParseQuery(query)
 	if err != nil {
@@ -41,7 +42,7 @@ func parseS3Options(query string) (endpoint *url.URL, region string, err error) 
 	}
 	address = strings.TrimSuffix(cmp.Or(address, "https://s3.amazonaws.com"), "/")
 	endpoint, err = url.Parse(address)
-	if err != nil || !validHost().MatchString(endpoint.Hostname()) || address != "https://"+endpoint.Host && address != "http://"+endpoint.Host {
+	if err != nil || !isHost().MatchString(endpoint.Hostname()) || address != "https://"+endpoint.Host && address != "http://"+endpoint.Host {
 		return nil, "", errors.New("invalid S3 endpoint: write https://HOST:PORT, in the location or in AWS_ENDPOINT_URL")
 	}
 	return endpoint, options.Get("region"), nil

@@ -55,7 +55,8 @@ func TestUnreadableValueIsAnError(t *testing.T) {
 	dir := t.TempDir()
 	s := openTestStore(t, dir)
 	key, value := []byte("key"), strings.Repeat("canary", inlineValue)
-	if err := writeTransaction(badgerOf(s.gen), func(yield func(string, row) bool) { yield(string(key), newRow(1, []byte(value))) }, s.state); err != nil {
+	if err := writeTransaction(badgerOf(s.gen),
+		func(yield func(string, row) bool) { yield(string(key), newRow(1, []byte(value))) }, s.state); err != nil {
 		t.Fatal(err)
 	}
 	logs, _ := filepath.Glob(filepath.Join(badgerOf(s.gen).Opts().ValueDir, "*.vlog"))

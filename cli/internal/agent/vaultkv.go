@@ -40,7 +40,8 @@ func (o *kvOptions) parse(namespace string) (credentials []string, err error) {
 	o.engines = map[string]*vault.KV{}
 	for _, text := range o.mounts {
 		mount, version := cutAtLastEquals(text)
-		if mount = strings.TrimSuffix(mount, "/"); !vaultPath().MatchString(mount) || version != "kv-v1" && version != "kv-v2" || o.engines[mount] != nil {
+		if mount = strings.TrimSuffix(mount, "/"); !vaultPath().MatchString(mount) ||
+			version != "kv-v1" && version != "kv-v2" || o.engines[mount] != nil {
 			return nil, failure.New("name each mount once, as in --vault-mount teams/a/kv=kv-v2", "invalid --vault-mount %q", text)
 		}
 		o.engines[mount] = &vault.KV{IsVersion1: version == "kv-v1", Listed: map[string]string{}, Folders: map[string]string{}}

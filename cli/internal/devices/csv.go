@@ -45,7 +45,8 @@ var (
 	// pageNumber matches the footer of a printed page in some languages, as in "Page 1 of 2" or "Seite 1/2".
 	pageNumber = lazy.Regexp(`(?i)^(page|seite|p[aá]gina) +\d+( *(of|von|sur|de|di|van|/) *\d+)?$`)
 	// total matches the caption of a sum in some languages, as in "Total:", "Berlin Total" or "Summe (120 Geräte)".
-	total = lazy.Regexp(`(?i)^(.* )?((sub-?|sous-)?total(s|e|es)?|totaal|sum|summe|summa|suma|somme|gesamt(summe|ergebnis)?|ergebnis|итого|合計|合计)([ :(].*)?$`)
+	total = lazy.Regexp(`(?i)^(.* )?((sub-?|sous-)?total(s|e|es)?|totaal|sum|summe|summa|suma|somme|` +
+		`gesamt(summe|ergebnis)?|ergebnis|итого|合計|合计)([ :(].*)?$`)
 )
 
 func toKey(heading string) string {

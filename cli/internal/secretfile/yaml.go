@@ -26,7 +26,8 @@ func parseYAML(text []byte) ([]Entry, error) {
 	case errors.Is(err, io.EOF):
 		return nil, nil
 	case err != nil: // the parser's message may quote a value
-		return nil, errors.New(yamlLine().FindString(err.Error()) + "invalid YAML: check colons and indentation, and put values with special characters in quotes")
+		return nil, errors.New(yamlLine().FindString(err.Error()) +
+			"invalid YAML: check colons and indentation, and put values with special characters in quotes")
 	case !errors.Is(decoder.Decode(new(yaml.Node)), io.EOF):
 		return nil, errors.New("the file has more than one YAML document")
 	case document.Content[0].Kind != yaml.MappingNode:

@@ -25,8 +25,8 @@ const (
 )
 
 var (
-	botNamePattern  = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
-	policyOfBotText = lazy.Regexp(`principal == Workload::"([^"]+)",\s*action == Action::"credential.use",\s*resource == Credential::"([^"]+)"`)
+	botNamePattern = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+	botPolicy      = lazy.Regexp(`principal == Workload::"([^"]+)",\s*action == Action::"credential.use",\s*resource == Credential::"([^"]+)"`)
 )
 
 func newBotCmd(sess *session.Session) *cobra.Command {
@@ -84,7 +84,7 @@ permit (
 
 // withCredentialOf returns the bot with the credential that a policy names. It reports false if the policy is not this bot's.
 func (b tradingBot) withCredentialOf(policy *warderv1.Policy) (tradingBot, bool) {
-	match := policyOfBotText().FindStringSubmatch(policy.GetText())
+	match := botPolicy().FindStringSubmatch(policy.GetText())
 	if match == nil || match[1] != b.String() {
 		return b, false
 	}

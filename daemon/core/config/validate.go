@@ -29,9 +29,11 @@ func (v *validator) check(ok bool, path, format string, args ...any) {
 }
 
 func (v *validator) checkConfig(c *Config) {
-	v.check(len(c.Node) <= 63 && nodeName().MatchString(c.Node), "node", "must have 1 to 63 of a-z, 0-9 and single dashes between them, such as node-1")
+	v.check(len(c.Node) <= 63 && nodeName().MatchString(c.Node), "node",
+		"must have 1 to 63 of a-z, 0-9 and single dashes between them, such as node-1")
 	v.checkPath("data_dir", c.DataDir)
-	v.check(trustDomain().MatchString(c.TrustDomain), "trust_domain", "must have 1 to 255 of a-z, 0-9, dot, dash and underscore, such as example.org")
+	v.check(trustDomain().MatchString(c.TrustDomain), "trust_domain",
+		"must have 1 to 255 of a-z, 0-9, dot, dash and underscore, such as example.org")
 	v.check(len(c.API.Listen) <= 16, "api.listen", "must have at most 16 addresses")
 	for i, address := range c.API.Listen {
 		v.checkAddress(fmt.Sprintf("api.listen[%d]", i), address)
@@ -132,7 +134,7 @@ func (v *validator) checkLimits(l *Limits) {
 var (
 	nodeName    = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 	trustDomain = lazy.Regexp(`^[a-z0-9._-]{1,255}$`)
-	pinSource   = lazy.Regexp(`^(file:/[^\x00]+|env:[A-Za-z_][A-Za-z0-9_]*|credential:[A-Za-z0-9_][A-Za-z0-9._-]*|fd:([3-9]|[1-9][0-9]{1,3})|prompt)$`)
+	pinSource   = lazy.Regexp(`^(file:/[^\x00]+|env:[A-Za-z_]\w*|credential:\w[\w.-]*|fd:([3-9]|[1-9][0-9]{1,3})|prompt)$`)
 )
 
 func (v *validator) checkNetworks(path string, networks []string, example string) {

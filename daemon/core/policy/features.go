@@ -42,7 +42,8 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 			return
 		}
 	}
-	if name := databaseType().Find(s.policy.MarshalCedar()); name != nil && !yield("the type "+strings.Trim(strings.TrimPrefix(string(name), "is "), ":"), version.Databases) {
+	if name := databaseType().Find(s.policy.MarshalCedar()); name != nil &&
+		!yield("the type "+strings.Trim(strings.TrimPrefix(string(name), "is "), ":"), version.Databases) {
 		return
 	}
 	if signerType().Match(s.policy.MarshalCedar()) && !yield("the type Signer", version.Release050) {

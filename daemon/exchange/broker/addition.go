@@ -306,7 +306,8 @@ func (p *Profile) couldBeFact(row *Endpoint, name string) bool {
 		return false
 	}
 	isFactWord := func(word string) bool { return slices.Contains(factWords, strings.ToLower(word)) }
-	return p.factNames[plain] || p.SupportsTrading() && (factParts().MatchString(plain) || isFactWord(plain) || slices.ContainsFunc(wordOfName().FindAllString(name, -1), isFactWord))
+	return p.factNames[plain] || p.SupportsTrading() &&
+		(factParts().MatchString(plain) || isFactWord(plain) || slices.ContainsFunc(wordOfName().FindAllString(name, -1), isFactWord))
 }
 
 // noteFactNames notes the parameters that an expression on orders reads. Each operation has the name or pointer as its first argument.

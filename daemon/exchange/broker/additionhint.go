@@ -63,7 +63,8 @@ func (p *Profile) withParamHint(r *wire.Parsed, listed *Endpoint, refusal error)
 func (p *Profile) withEndpointHint(r *wire.Parsed, refusal error) error {
 	row := p.rowOf(r)
 	isSigned := slices.ContainsFunc(p.Schemes, func(s Scheme) bool { return s.Match.Matches(p, r) })
-	if p.socket != nil || r.Method == "WS" || !isSigned || !harmlessText().MatchString(r.Path+strings.Join(row.RPCMethods, "")) || p.checkNoOverlap(row) != nil {
+	if p.socket != nil || r.Method == "WS" || !isSigned ||
+		!harmlessText().MatchString(r.Path+strings.Join(row.RPCMethods, "")) || p.checkNoOverlap(row) != nil {
 		return refusal
 	}
 	line := fmt.Sprintf("methods: [%s], paths: ['%s']", r.Method, r.Path)

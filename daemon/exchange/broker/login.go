@@ -31,7 +31,8 @@ func (p *Profile) compileLogins() error {
 			return errors.New("login: a profile with the grant authorization_code can have no other login")
 		}
 		for _, name := range slices.Sorted(maps.Keys(l.Tokens)) {
-			if _, isField := p.SecretFields[name]; isField || !syntax.FieldName().MatchString(name) || name != loginspec.RefreshToken && p.loginWithToken(name) != l {
+			if _, isField := p.SecretFields[name]; isField || !syntax.FieldName().MatchString(name) ||
+				name != loginspec.RefreshToken && p.loginWithToken(name) != l {
 				return fmt.Errorf("login %s: the token %q needs a name of a-z, 0-9 and _ that no secret field and no other login has", l.Name, name)
 			}
 			if at := l.Tokens[name]; at.Kind == wire.InJSON && !slices.Contains(p.Redact, loginspec.MemberName(at.Name)) {
@@ -117,7 +118,8 @@ func (p *Profile) ShowLoginFields(fields map[string][]byte) {
 	for i := range p.Logins {
 		l := &p.Logins[i]
 		if l.TokenFile != "" {
-			fields[TokenFileField] = syntax.Placeholder().ReplaceAllFunc([]byte(l.TokenFile), func(name []byte) []byte { return fields[string(name[1:len(name)-1])] })
+			fields[TokenFileField] = syntax.Placeholder().ReplaceAllFunc([]byte(l.TokenFile),
+				func(name []byte) []byte { return fields[string(name[1:len(name)-1])] })
 		}
 		if !l.NeedsPerson() {
 			maps.DeleteFunc(fields, func(name string, _ []byte) bool { return l.Tokens[name] != wire.Place{} })

@@ -44,7 +44,8 @@ func New(url string, profiles iter.Seq[*broker.Profile]) (*Stream, error) {
 	for p := range profiles {
 		if s := p.FindSocket(host, port, path); s != nil {
 			return &Stream{
-				socket: s, broker: p, address: address, api: s.APIs[host], target: target, path: broker.StandInPattern().ReplaceAllString(path, "TOKEN"),
+				socket: s, broker: p, address: address, api: s.APIs[host], target: target,
+				path:  broker.StandInPattern().ReplaceAllString(path, "TOKEN"),
 				codec: s.Framing.NewCodec(),
 			}, nil
 		}

@@ -92,7 +92,8 @@ func TestBotGetsTokensForSocketsWithoutQuorum(t *testing.T) {
 		enterWithStop(t, w, 3, false)
 		w.node.loseQuorum()
 		for i, at := range requests[w.title] {
-			if got := w.send(&call{At: at}, order{Instrument: w.instrument}); got.outcome != gateway.Answered || i == 0 && !broker.StandInPattern().MatchString(got.body) {
+			if got := w.send(&call{At: at}, order{Instrument: w.instrument}); got.outcome != gateway.Answered ||
+				i == 0 && !broker.StandInPattern().MatchString(got.body) {
 				t.Errorf("%s got %+v", at, got)
 			}
 		}
