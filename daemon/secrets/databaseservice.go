@@ -182,12 +182,16 @@ func (s databaseService) RevokeDatabaseUsers(ctx context.Context, request *warde
 	if err != nil {
 		return nil, err
 	}
-	outcome, err := s.store.Revoke(ctx, beginAtDatabase(ctx), func(u database.User) bool {
+	role := beginAtDatabase(ctx)
+	outcome, err := s.store.Revoke(ctx, role, func(u database.User) bool {
 		return cmp.Or(request.GetUser(), u.Name) == u.Name && cmp.Or(holder, u.Holder) == u.Holder
 	})
 	dropped, unfinished := fromOutcome(outcome)
 	if err == nil && request.GetUser() != "" && dropped == 0 && len(unfinished) == 0 {
 		err = database.ErrNotOfRole
+		if request.GetHolder() == nil {
+			dropped, err = 1, s.store.RevokeLogin(ctx, role, request.GetUser())
+		}
 	} else if err == nil && request.GetHolder() != nil && dropped == 0 && len(unfinished) == 0 && rpc.Sees(ctx, holder.Namespace) {
 		err = s.store.CheckHolder(ctx, holder)
 	}

@@ -59,7 +59,12 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 		}
 	}
 	return kvread.View(ctx, s.node.DB, func(tx *kv.Tx) (all []review.Exposure, _ error) {
+		logins, err := database.Logins(tx, identity.Name{})
+		if err != nil {
+			return nil, err
+		}
 		for h, k := range known {
+			all = append(all, k.leftBehind(tx, h, logins)...)
 			history, err := credential.ReadHistory(tx, h, s.node.Clock())
 			r, hasSource, sourceErr := source.Find(tx, h)
 			if err := cmp.Or(err, sourceErr); err != nil {
@@ -198,6 +203,21 @@ func (k knowledge) atSource(all []review.Exposure, r *source.Record, c credentia
 			Kind: "earlier login", Resource: r.Secret.Resource(), Part: r.Former, Issued: k.last,
 			Next: "drop it and end its sessions; then check with warder rotation source " + r.Secret.String(),
 		}})
+	}
+	return all
+}
+
+// leftBehind returns the logins that may still work, although a secret no longer has them.
+func (k knowledge) leftBehind(tx *kv.Tx, h credential.Handle, logins []database.KnownLogin) (all []review.Exposure) {
+	for _, l := range logins {
+		if l.Database.Namespace != h.Namespace || !l.MayBeOf(h.Name) || !l.Ended.IsZero() || l.Enabled.After(k.last) {
+			continue
+		}
+		held, _ := source.HeldLogins(tx, h.Namespace, h.Name) // in doubt, the login is listed
+		if _, isHeld := held[l.Name]; !isHeld {
+			holding := review.Holding{Kind: "earlier login", Resource: h.Resource(), Part: l.Name, Issued: k.last, Next: l.Remedy()}
+			all = append(all, review.Exposure{Holding: holding})
+		}
 	}
 	return all
 }

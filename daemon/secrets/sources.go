@@ -58,8 +58,11 @@ func sourceParts(n *feature.Node, s sourceService) feature.Parts {
 	}
 	return feature.Parts{
 		Name: "sources", Services: []*rpc.Service{newSourceService(s)}, Loops: []func(context.Context) error{s.store.Run},
-		Attention: attention.Sources{{For: attention.Status | attention.Diagnosis | attention.Messages, Most: maxConcerns, Find: s.troubles}},
-		Review:    review.Source{List: s.listForReview},
+		Attention: attention.Sources{
+			{For: attention.Status | attention.Diagnosis | attention.Messages, Most: maxConcerns, Find: s.troubles},
+			{For: attention.Diagnosis, Most: maxConcerns, Find: s.faultyURLs},
+		},
+		Review: review.Source{List: s.listForReview},
 		Metrics: []prometheus.Collector{
 			gauge("warder_rotations_waiting", "Rotations that wait before they revoke a value.",
 				func(r *source.Record) bool { return r.Step == machine.Waiting }),
@@ -76,9 +79,7 @@ func (s sourceService) troubles(ctx context.Context) (troubles []attention.Condi
 	now, isListed := s.store.Clock(), map[string]bool{}
 	add := func(h credential.Handle, c attention.Condition) {
 		c.Namespace = h.Namespace
-		c.IsShownTo = func(ctx context.Context) bool {
-			return rpc.Sees(ctx, h.Namespace) && rpc.Permits(ctx, policy.CredentialRead, h.Resource())
-		}
+		c.IsShownTo = readsSecret(h)
 		if c.Remedy != "" && !isListed[c.Kind+c.Subject] {
 			troubles, isListed[c.Kind+c.Subject] = append(troubles, c), true
 		}
@@ -115,5 +116,26 @@ func onlyExpired(e consumer.Entry) attention.Condition {
 		Problem: fmt.Sprintf("a consumer of %s has only expired, so its program may still use an old value (%s)", e.Secret, e),
 		Remedy:  fmt.Sprintf("check that the program is gone, and run warder rotation forget %s %s", e.Secret, e.ID),
 		Kind:    "consumer-expired", Subject: e.Secret.String(), Title: fmt.Sprintf("a consumer of %s has only expired", e.Secret),
+	}
+}
+
+func (s sourceService) faultyURLs(ctx context.Context) (found []attention.Condition, _ error) {
+	all, err := s.store.List(ctx)
+	for _, listed := range all {
+		r, err := s.store.Get(ctx, listed.Secret)
+		if err != nil { // it is just deleted, or its rotation reports the damage
+			continue
+		}
+		for _, text := range s.store.CheckURLs(ctx, r) {
+			problem, remedy, _ := strings.Cut(text, "; ")
+			found = append(found, attention.Condition{Problem: problem, Remedy: remedy, IsShownTo: readsSecret(r.Secret)})
+		}
+	}
+	return found, err
+}
+
+func readsSecret(h credential.Handle) func(context.Context) bool {
+	return func(ctx context.Context) bool {
+		return rpc.Sees(ctx, h.Namespace) && rpc.Permits(ctx, policy.CredentialRead, h.Resource())
 	}
 }

@@ -57,7 +57,7 @@ func newSourceService(s sourceService) *rpc.Service {
 			Action: rotationRun, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.claimTarget,
 			Asks: access.Asks{access.MayNeed: {policy.CredentialReveal}},
 		},
-	}).WithSteps(rpc.NewStep(s.PutSource)).ForWorkloads("SetSecretSchedule", "StartRotation", "ChangeRotation")
+	}).WithSteps(rpc.NewStep(s.putInPlan)).ForWorkloads("SetSecretSchedule", "StartRotation", "ChangeRotation")
 }
 
 func sourceSettings(tx *kv.Tx, namespace, name identity.Name) (source.Settings, error) {
@@ -83,7 +83,7 @@ func newSourceTarget(_ context.Context, _ access.Caller, message any) (target ac
 	given := message.(*warderv1.PutSourceRequest).GetSettings()
 	settings := source.Settings{
 		Fields: given.GetFields(), Every: given.GetEvery().AsDuration(), Overlap: given.GetOverlap().AsDuration(),
-		RevokeAfter: given.GetRevokeAfter().AsDuration(),
+		RevokeAfter: given.GetRevokeAfter().AsDuration(), URLParameters: given.GetUrlParameters(),
 	}
 	target.Resource, err = rpc.NamedResource(policy.Credential, message)
 	if err == nil && given.GetDatabaseRole() != "" {
@@ -96,15 +96,28 @@ func newSourceTarget(_ context.Context, _ access.Caller, message any) (target ac
 }
 
 func (s sourceService) PutSource(ctx context.Context, _ *warderv1.PutSourceRequest) (*warderv1.PutSourceResponse, error) {
+	return s.put(ctx, func(r *source.Record) []string {
+		rpc.Release(ctx) // a server can be slow
+		return s.store.Preview(ctx, r)
+	})
+}
+
+// putInPlan makes no trial, because all steps of a plan share one deadline.
+func (s sourceService) putInPlan(ctx context.Context, _ *warderv1.PutSourceRequest) (*warderv1.PutSourceResponse, error) {
+	return s.put(ctx, func(r *source.Record) []string {
+		if r.Active.IsManaged {
+			return nil
+		}
+		return []string{"before the first rotation, see what programs would lose with warder rotation source " + r.Secret.String()}
+	})
+}
+
+func (s sourceService) put(ctx context.Context, preview func(*source.Record) []string) (*warderv1.PutSourceResponse, error) {
 	r, warnings, err := s.store.Put(rpc.Rejudging(ctx), AuthorizedCredential(ctx), rpc.AuthorizedObject[source.Settings](ctx))
 	if err != nil {
 		return nil, err
 	}
-	warnings = append(warnings, s.scheduleWarnings(ctx, r)...)
-	if !r.Active.IsManaged {
-		warnings = append(warnings, "before the first rotation, check that programs read both username and password from the secret, "+
-			"and that the database role's rights cover their tables")
-	}
+	warnings = slices.Concat(warnings, s.scheduleWarnings(ctx, r), preview(r))
 	return &warderv1.PutSourceResponse{Source: s.fromSource(ctx, r), Warnings: warnings}, nil
 }
 
@@ -232,6 +245,7 @@ func (s sourceService) fromSource(ctx context.Context, r *source.Record) *warder
 		Settings: &warderv1.SourceSettings{
 			DatabaseRole: r.Settings.Role.String(), Fields: r.Settings.Fields, Every: optionalDuration(r.Settings.Every),
 			Overlap: optionalDuration(r.Settings.Overlap), RevokeAfter: optionalDuration(r.Settings.RevokeAfter),
+			UrlParameters: r.Settings.URLParameters,
 		},
 	}
 	if failures, _ := s.store.Consumers.Failures(ctx, r.Secret); len(failures) > 0 { // the waiting step reports the error
@@ -241,6 +255,7 @@ func (s sourceService) fromSource(ctx context.Context, r *source.Record) *warder
 		}
 	}
 	if rpc.Sees(ctx, r.Secret.Namespace) { // see [seesConsumer]
+		message.Warnings = r.Warnings()
 		message.WaitsFor = r.WaitsFor
 	}
 	return message

@@ -6,9 +6,13 @@
 
 The program's own AWS credentials need iam:ListAccessKeys, iam:CreateAccessKey and iam:DeleteAccessKey for USER. A user can have only
 two keys, so the program deletes one that Warder does not know: USER must belong to this secret alone.
+
+AWS's services learn of a new key at different times, and no call tells when all have. So a key passes its test only at the age of
+IAM_KEY_DELAY seconds: by default 60, and at most 100, because Warder gives up after two minutes.
 """
 
 import json
+import os
 import sys
 import time
 from typing import Any
@@ -19,6 +23,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 
 # A repeated CreateAccessKey would leave an orphan. Warder repeats the whole step instead.
 CONFIG = Config(retries={"total_max_attempts": 1}, connect_timeout=5, read_timeout=10)
+KEY_DELAY = int(os.environ.get("IAM_KEY_DELAY", "60"))
 
 
 def delete_key(user: str, key_id: str) -> None:
@@ -41,11 +46,13 @@ def create(request: dict[str, Any], user: str) -> dict[str, Any]:
             sys.exit("the user lacks the active key, and has others: check the user's name, or delete them")
         for orphan in keys - {active}:
             delete_key(user, orphan)
+    elif len(keys) > 1:
+        sys.exit("IAM allows no third key, and programs may use both: delete the one that they do not use")
     key = iam.create_access_key(UserName=user)["AccessKey"]
     return {"value": {"access_key_id": key["AccessKeyId"], "secret_access_key": key["SecretAccessKey"]}}
 
 
-def test(request: dict[str, Any], _user: str) -> dict[str, Any]:
+def test(request: dict[str, Any], user: str) -> dict[str, Any]:
     value = request["value"]
     sts = boto3.client("sts", config=CONFIG, aws_access_key_id=value["access_key_id"], aws_secret_access_key=value["secret_access_key"])
     try:
@@ -54,6 +61,11 @@ def test(request: dict[str, Any], _user: str) -> dict[str, Any]:
         if error.response["Error"]["Code"] == "InvalidClientTokenId":
             return {"accepted": False}
         raise
+    if value["access_key_id"] != request["active"]["access_key_id"]:
+        keys = boto3.client("iam", config=CONFIG).list_access_keys(UserName=user)["AccessKeyMetadata"]
+        settled = {key["AccessKeyId"] for key in keys if time.time() - key["CreateDate"].timestamp() >= KEY_DELAY}
+        if value["access_key_id"] not in settled:
+            sys.exit("other services may not have the last change of this key yet")
     return {"accepted": True}
 
 

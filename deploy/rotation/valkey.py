@@ -5,7 +5,7 @@
     warder agent rotate shop/cache -- ./valkey.py HOST:PORT [HOST:PORT ...]
 
 Name the replicas too, because Valkey does not replicate users. VALKEY_ADMIN (default: default) and VALKEY_ADMIN_PASSWORD log in as a
-user who may run ACL and CONFIG REWRITE. VALKEY_CA_FILE switches TLS on.
+user who may run ACL and CONFIG REWRITE. VALKEY_CA_FILE switches TLS on. Each server needs a writable ACL file or configuration file.
 
 Each value is a user of its own, with the rules of the active one. A session outlives its password, but not its user.
 """
@@ -65,7 +65,8 @@ class Connection:
                 return
             except ServerError as error:
                 if no_file not in str(error):
-                    raise
+                    raise ServerError(f"the server cannot save its users, so a restart would undo a rotation: {error}") from error
+        raise ServerError("the server cannot save its users, so a restart would undo a rotation: give it an ACL file")
 
 
 def administer(address: str) -> Connection:
@@ -78,7 +79,10 @@ def create(request: dict[str, Any], addresses: list[str]) -> dict[str, Any]:
         sys.exit("give the programs a user of their own: the default user and the administrator must stay")
     prefix = active.partition(MARK)[0] + MARK
     name = prefix + request["rotation"][:10].lower()  # the same if the step is repeated
-    for server in map(administer, addresses):
+    servers = [administer(address) for address in addresses]
+    for server in servers:
+        server.save_users()  # fails before anything has changed
+    for server in servers:
         users = {line.split()[1]: line.split()[2:] for line in server.call("ACL", "LIST")}
         # A list from before the deadline has no user of a later step, so even a late deletion is safe.
         if time.time() >= request["deadline"]:

@@ -93,7 +93,8 @@ func newDatabaseRevokeCmd(sess *session.Session) *cobra.Command {
 		Short: "Revoke the dynamic users of a role",
 		Long: `Lock a role's users, terminate their sessions, and drop them. The command fails if one of them may still have access.
 
-A program that may still connect gets a new user at its next renewal. To lock it out, use "warder identity revoke" or change the policy.`,
+A program that may still connect gets a new user at its next renewal. To lock it out, use "warder identity revoke" or change the policy.
+--user also locks the login of a rotated secret, if no secret has it any more.`,
 		Example: "  warder database revoke shop/app\n  warder database revoke shop/app --identity workload:shop/web",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
 			request := &warderv1.RevokeDatabaseUsersRequest{Namespace: namespace, Name: name, User: user}

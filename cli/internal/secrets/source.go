@@ -19,7 +19,7 @@ import (
 )
 
 func newRotationSourceCmd(sess *session.Session) *cobra.Command {
-	var role string
+	var role, parameters string
 	var fields []string
 	var program, off bool
 	var overlap, revokeAfter time.Duration
@@ -29,8 +29,10 @@ func newRotationSourceCmd(sess *session.Session) *cobra.Command {
 
 With --database, Warder alternates between two logins of its own, and sets the fields username and password. Vault calls this a
 static role. With --program, "warder agent rotate" runs your program for each step. Settings that you leave out keep their values.
-The command needs the actions rotation.configure and credential.read, and database.write for the database role.`,
+For a database, the command tries a temporary user, and warns of what programs would lose with a new login.
+It needs the actions rotation.configure and credential.read, and database.write for the database role.`,
 		Example: `  warder rotation source shop/db --database shop/app
+  warder rotation source shop/db --database shop/app --field DB_USER=username,DB_PASSWORD=password
   warder rotation source shop/aws --program --field access_key_id,secret_access_key`,
 	}
 	f := cmd.Flags()
@@ -55,13 +57,23 @@ The command needs the actions rotation.configure and credential.read, and databa
 		if f.Changed("field") {
 			settings.Fields = fields
 		}
+		if f.Changed("url-parameters") {
+			settings.UrlParameters = parameters
+		}
 		if f.Changed("overlap") {
 			settings.Overlap = durationpb.New(overlap)
 		}
 		if f.Changed("revoke-after") {
 			settings.RevokeAfter = durationIf(revokeAfter != 0, revokeAfter)
 		}
-		reply, err := c.Sources.PutSource(c.Context(), &warderv1.PutSourceRequest{Namespace: namespace, Name: name, Settings: settings})
+		config := c.Config
+		config.AttemptTimeout = config.Timeout // the trial waits for addresses that do not respond
+		patient, err := c.NewClient(c.Settings, config)
+		if err != nil {
+			return err
+		}
+		defer patient.Close()
+		reply, err := patient.Sources.PutSource(c.Context(), &warderv1.PutSourceRequest{Namespace: namespace, Name: name, Settings: settings})
 		c.LogWarnings(reply.GetWarnings())
 		return c.ShowResponse(reply, err, sourceRows(reply.GetSource()))
 	})
@@ -69,6 +81,7 @@ The command needs the actions rotation.configure and credential.read, and databa
 	f.BoolVar(&program, "program", false, `let "warder agent rotate" run the steps`)
 	f.BoolVar(&off, "off", false, "remove the source; this ends a running rotation, and revokes nothing")
 	f.StringSliceVar(&fields, "field", nil, "`fields` that the program replaces (default password), or further ones of a database user")
+	f.StringVar(&parameters, "url-parameters", "", "`query` that each rotation sets in the URL, such as sslmode=verify-full")
 	command.DurationVar(f, &overlap, "overlap", 5*time.Minute, "minimum time that both values work, from 1s")
 	command.DurationVar(f, &revokeAfter, "revoke-after", 0, "revoke the old value after this time, even if it is in use; 0 means never")
 	cmd.MarkFlagsMutuallyExclusive("database", "program", "off")
@@ -103,9 +116,11 @@ func sourceRows(s *warderv1.Source) func(*output.Table) {
 		if settings.GetEvery() != nil {
 			t.Row("schedule", "every "+output.Duration(settings.GetEvery().AsDuration()))
 		}
+		t.RowIfSet("URL parameters", settings.GetUrlParameters())
 		t.Row("rotation", s.GetSummary())
 		t.Rows("waits for", s.GetWaitsFor())
 		t.RowIfSet("failure", s.GetFailure())
+		t.Rows("warning", s.GetWarnings())
 		t.RowIfSet("next step", s.GetRemedy())
 		if s.GetFormerLogin() != "" {
 			t.Row("earlier login", s.GetFormerLogin()+" works until you drop it; then check with warder rotation source "+name)

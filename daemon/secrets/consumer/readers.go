@@ -158,6 +158,11 @@ func eachReader(tx *kv.Tx, prefix kv.Key, visit func(*Reader, credential.Credent
 	return err
 }
 
+// ReadersOf returns the last reads of one secret.
+func ReadersOf(tx *kv.Tx, h credential.Handle) ([]Reader, error) {
+	return kvjson.List[Reader](tx, readersOf(h))
+}
+
 // Readers returns the last reads of the secrets that still exist.
 func (t *Tracker) Readers(ctx context.Context) ([]Reader, error) {
 	return kvread.View(ctx, t.cfg.DB, func(tx *kv.Tx) (all []Reader, err error) {

@@ -52,6 +52,7 @@ func (s *Store) adopt(ctx context.Context, conn engine.Conn, d Database) (Databa
 		if _, err := s.compareUsers(ctx, conn, d, 0); err != nil {
 			return d, err
 		}
+		_, _ = s.checkLogins(ctx, conn, d, map[string]string{}) // one login must not hold up a failover; the next check tries again
 	}
 	server := conn.Server()
 	stored, err := s.change(ctx, d, func(d *Database) {
@@ -102,8 +103,12 @@ func (s *Store) checkDatabase(ctx context.Context, conn engine.Conn, d Database)
 		rivals = append(rivals, rival.Server().Address)
 		s.lockEndedUsers(ctx, rival)
 	}
+	ofLogins, err := s.checkLogins(ctx, conn, d, roleOfUser)
+	if err != nil {
+		return nil, nil, err
+	}
 	lacking, err = conn.Reconcile(ctx, roleOfUser)
-	return rivals, lacking, serverError(ErrUnavailable, err)
+	return rivals, append(lacking, ofLogins...), serverError(ErrUnavailable, err)
 }
 
 // lockEndedUsers locks the users that were ended while a former primary was stopped. It no longer replays such changes. After a failure,

@@ -43,7 +43,7 @@ type Upkeep struct {
 	FailedOver time.Time      `json:"failed_over,omitzero"`
 	// FormerPasswords are the last ones that a rotation has replaced. A standby may not have got the rotation before its promotion.
 	FormerPasswords []string `json:"former_passwords,omitempty"`
-	// Rivals are the standbys that accept writes too, and Lacking describes the settings that users cannot get. [Store.Check] finds both.
+	// Rivals are the standbys that accept writes too, and Lacking has warnings about users and logins. [Store.Check] finds both.
 	Rivals  []string `json:"rivals,omitempty"`
 	Lacking []string `json:"lacking,omitempty"`
 }
@@ -291,7 +291,7 @@ func (s *Store) change(ctx context.Context, known Database, modify func(*Databas
 }
 
 // Delete deletes a database without roles. It refuses one that has users, unless abandon is set: then it forgets them, and returns
-// their names.
+// their names. It always returns those of its logins that may still work.
 func (s *Store) Delete(ctx context.Context, id ID, abandon bool) (abandoned []string, err error) {
 	remaining := func(tx *kv.Tx) ([]User, error) {
 		if _, err := databaseTx(tx, id); err != nil {
@@ -317,7 +317,7 @@ func (s *Store) Delete(ctx context.Context, id ID, abandon bool) (abandoned []st
 			abandoned = append(abandoned, u.Name)
 		}
 	}
-	return abandoned, s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	err = s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		users, err := remaining(tx)
 		if len(users) > 0 {
 			return fmt.Errorf("%w: %d of its users are not dropped yet; wait, or forget them with --abandon-users", ErrInUse, len(users))
@@ -325,4 +325,14 @@ func (s *Store) Delete(ctx context.Context, id ID, abandon bool) (abandoned []st
 		tx.Delete(id.key(databasePrefix))
 		return err
 	})
+	if err != nil {
+		return nil, err
+	}
+	logins, err := kvread.List[KnownLogin](ctx, s.cfg.DB, id.key(loginPrefix))
+	for _, k := range logins {
+		if k.Ended.IsZero() {
+			abandoned = append(abandoned, k.Name)
+		}
+	}
+	return abandoned, errors.Join(err, s.cfg.DB.DeleteIf(ctx, id.key(loginPrefix), func([]byte) bool { return true }))
 }

@@ -5,24 +5,35 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"warder/daemon/secrets/database/engine"
 	"warder/internal/dblogin"
 )
 
-// Login is one of the two lasting users that alternate in a rotated secret. The store keeps no record of it.
+// Login is one of the two lasting users that alternate in a rotated secret. The store keeps a [KnownLogin] for it.
 type Login struct {
-	Role                 ID
-	Pair, Name, Password string // Name is Pair+"a" or Pair+"b"
+	Role           ID
+	Name, Password string // Name is the pair's stem with "a" or "b"
 }
 
 // Format prints no password.
 func (l Login) Format(f fmt.State, _ rune) { _, _ = fmt.Fprintf(f, "login %s", l.Name) }
 
-// NewPair returns a random [Login.Pair] of at most 31 characters. No cluster's short-lived users have its prefix.
+func (l Login) accountIn(r Role) engine.Account {
+	return engine.Account{Name: l.Name, Password: l.Password, Role: r.MemberOf, DBName: r.DBName}
+}
+
+func loginPrefixOf(secretName string) string {
+	return fmt.Sprintf("%s%.16s_", engine.LoginPrefix, strings.NewReplacer("-", "_", "/", "_").Replace(secretName))
+}
+
+// NewPair returns a random stem of at most 31 characters for the names of two logins.
 func (s *Store) NewPair(secretName string) string {
-	return fmt.Sprintf("wr_%.16s_%.10s_", strings.NewReplacer("-", "_", "/", "_").Replace(secretName), strings.ToLower(rand.Text()))
+	return fmt.Sprintf("%s%.10s_", loginPrefixOf(secretName), strings.ToLower(rand.Text()))
 }
 
 // LoginFields returns the fields that programs get. It asks no server.
@@ -34,34 +45,23 @@ func (s *Store) LoginFields(ctx context.Context, l Login) (map[string]string, er
 	return d.traits().Fields(dblogin.Login{User: l.Name, Password: l.Password, DBName: r.DBName, Addresses: r.addresses(d)}), nil
 }
 
-// EnableLogin creates or unlocks a login, and sets its password. It can be repeated. It first takes the pair's lock in the server from
-// whoever holds it, and then stops if isDue returns an error. So a former leader cannot undo its successor's work.
-func (s *Store) EnableLogin(ctx context.Context, l Login, isDue func() error) error {
-	return s.changeLogin(ctx, l, isDue, func(ctx context.Context, conn engine.Conn, r Role) error {
-		return conn.EnableLogin(ctx, l.Name, l.Password, r.MemberOf)
-	})
+// MissingTLS returns the parameter that a URL's query needs to protect connections as the role's database does, or "".
+func (s *Store) MissingTLS(ctx context.Context, role ID, query string) string {
+	_, d, err := s.role(ctx, role)
+	if err != nil || d.TLS == engine.NoTLS {
+		return ""
+	}
+	return engines[d.Engine].MissingTLS(d.TLS, query)
 }
 
-// DisableLogin locks a login if it exists, voids its password, and ends its sessions. Otherwise it is like [Store.EnableLogin].
-func (s *Store) DisableLogin(ctx context.Context, l Login, isDue func() error) error {
-	return s.changeLogin(ctx, l, isDue, func(ctx context.Context, conn engine.Conn, _ Role) error { return conn.DisableLogin(ctx, l.Name) })
+// roleConn is the administrator's session at a role's database.
+type roleConn struct {
+	engine.Conn
+	role     Role
+	database Database
 }
 
-type roleWork func(context.Context, engine.Conn, Role) error
-
-func (s *Store) changeLogin(ctx context.Context, l Login, isDue func() error, change roleWork) error {
-	return s.withRole(ctx, l.Role, func(ctx context.Context, conn engine.Conn, r Role) error {
-		if err := conn.TakeOver(ctx, l.Pair); err != nil {
-			return serverError(ErrUnavailable, err)
-		}
-		if err := isDue(); err != nil {
-			return err
-		}
-		return serverError(ErrUnavailable, change(ctx, conn, r))
-	})
-}
-
-func (s *Store) withRole(ctx context.Context, id ID, work roleWork) error {
+func (s *Store) withRole(ctx context.Context, id ID, work func(context.Context, roleConn) error) error {
 	r, d, err := s.role(ctx, id)
 	if err != nil {
 		return err
@@ -70,11 +70,92 @@ func (s *Store) withRole(ctx context.Context, id ID, work roleWork) error {
 	return s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
 		atServer, cancel := context.WithTimeout(ctx, 5*roundTime)
 		defer cancel()
-		return work(atServer, conn, r)
+		return work(atServer, roleConn{conn, r, d})
 	})
 }
 
-// TestLogin logs in, without the administrator. It returns an error unless the server clearly accepts or refuses the user and password.
+// takeOver takes the lock of a login's pair from whoever holds it in the server, and then calls isDue. So a former leader cannot undo
+// its successor's work.
+func takeOver(ctx context.Context, conn engine.Conn, login string, isDue func() error) error {
+	if err := conn.TakeOver(ctx, login[:len(login)-1]); err != nil {
+		return serverError(ErrUnavailable, err)
+	}
+	return isDue()
+}
+
+// EnableLogin creates or unlocks a login, and sets its password, unless isDue returns an error. It can be repeated.
+func (s *Store) EnableLogin(ctx context.Context, l Login, isDue func() error) error {
+	return s.withRole(ctx, l.Role, func(ctx context.Context, c roleConn) error {
+		if err := takeOver(ctx, c, l.Name, isDue); err != nil {
+			return err
+		}
+		if err := c.EnableLogin(ctx, l.Name, l.Password, c.role.MemberOf); err != nil {
+			return serverError(ErrUnavailable, err)
+		}
+		return s.noteLogin(ctx, c.database.ID, l.Name, func(k *KnownLogin) {
+			k.Mark, k.SeenAt, k.Enabled, k.Ended, k.IsRevoked = engine.Mark(l.Password), c.History(), s.cfg.Clock(), time.Time{}, false
+		})
+	})
+}
+
+// DisableLogin locks a login if it exists, voids its password, and ends its sessions. It first checks that this same server accepts
+// the logins that must remain. Otherwise it is like [Store.EnableLogin].
+func (s *Store) DisableLogin(ctx context.Context, l Login, isDue func() error, remaining ...Login) error {
+	return s.withRole(ctx, l.Role, func(ctx context.Context, c roleConn) error {
+		if err := takeOver(ctx, c, l.Name, isDue); err != nil {
+			return err
+		}
+		for _, active := range remaining {
+			err := s.tryLogin(ctx, c.Server(), c.role.DBName, active.Name, active.Password)
+			if err == nil || errors.Is(err, engine.ErrNotAdmitted) { // a host's name can lead to another server by now
+				err = checkCatalog(ctx, c, active)
+			}
+			if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+				return serverError(ErrUnavailable, fmt.Errorf("the active %v fails at %s, so %s stays: %w", active, c.Server().Address, l.Name, err))
+			}
+		}
+		if err := c.DisableLogin(ctx, l.Name); err != nil {
+			return serverError(ErrUnavailable, err)
+		}
+		if len(remaining) > 0 { // they need its last tables, but those must not hold up the revocation
+			_, _ = c.Reconcile(ctx, map[string]string{l.Name: c.role.MemberOf})
+		}
+		return s.noteLogin(ctx, c.database.ID, l.Name, func(k *KnownLogin) { k.Ended, k.IsRevoked = s.cfg.Clock(), true })
+	})
+}
+
+// checkCatalog returns [engine.ErrRefused] if a login is missing or locked, or Warder has given it another password.
+func checkCatalog(ctx context.Context, conn engine.Conn, l Login) error {
+	all, isComplete, err := conn.Logins(ctx)
+	switch state, exists := all[l.Name]; {
+	case err != nil:
+		return err
+	case !exists && !isComplete:
+		return errors.ErrUnsupported
+	case !state.CanLogIn, l.Password != "" && state.Mark != "" && state.Mark != engine.Mark(l.Password):
+		return engine.ErrRefused
+	}
+	return nil
+}
+
+// CanLogIn asks the server's catalog about a login, whose password may be empty. The error is [errors.ErrUnsupported] if the server
+// does not tell.
+func (s *Store) CanLogIn(ctx context.Context, l Login) (can bool, err error) {
+	err = s.withRole(ctx, l.Role, func(ctx context.Context, c roleConn) error {
+		err := checkCatalog(ctx, c, l)
+		can = err == nil
+		if errors.Is(err, engine.ErrRefused) {
+			return nil
+		} else if errors.Is(err, errors.ErrUnsupported) {
+			return err
+		}
+		return serverError(ErrUnavailable, err)
+	})
+	return can, err
+}
+
+// TestLogin logs in at the primary server. It returns an error unless the server clearly accepts or refuses the user and password.
+// It needs the administrator only if the server admits no such login from this node.
 func (s *Store) TestLogin(ctx context.Context, l Login) (isAccepted bool, err error) {
 	r, d, err := s.role(ctx, l.Role)
 	if err != nil {
@@ -84,34 +165,78 @@ func (s *Store) TestLogin(ctx context.Context, l Login) (isAccepted bool, err er
 	if err != nil {
 		return false, err
 	}
-	defer release()
 	err = s.tryLogin(ctx, d.Server, r.DBName, l.Name, l.Password)
+	release()
 	if errors.Is(err, engine.ErrRefused) {
 		return false, nil
+	} else if errors.Is(err, engine.ErrNotAdmitted) {
+		return s.CanLogIn(ctx, l)
 	}
 	return err == nil, serverError(ErrUnavailable, err)
 }
 
-// HasSessions reports whether a login has a session at the server or a standby.
-func (s *Store) HasSessions(ctx context.Context, l Login) (found bool, err error) {
-	err = s.withRole(ctx, l.Role, func(ctx context.Context, conn engine.Conn, _ Role) error {
-		found, err = conn.HasSessions(ctx, l.Name)
-		return serverError(ErrUnavailable, err)
-	})
-	return found, err
+// TestAddresses logs in wherever programs may connect. A clear refusal is an error, and each other failure is a warning.
+func (s *Store) TestAddresses(ctx context.Context, l Login) (warnings []string, refusal error) {
+	r, d, err := s.role(ctx, l.Role)
+	if err != nil {
+		return nil, err
+	}
+	addresses := slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.addresses(d), d.Standbys))))
+	failures := make([]error, len(addresses))
+	var tests sync.WaitGroup
+	for i, address := range addresses {
+		server := d.Server
+		server.Address = address
+		tests.Go(func() { failures[i] = s.tryLogin(ctx, server, r.DBName, l.Name, l.Password) })
+	}
+	tests.Wait()
+	for i, err := range failures {
+		if errors.Is(err, engine.ErrRefused) || errors.Is(err, engine.ErrNoDatabase) {
+			const format = "%s refuses the %v; a standby must first catch up, and a pooler must look users up in the server (%w)"
+			refusal = serverError(ErrUnavailable, fmt.Errorf(format, addresses[i], l, err))
+		} else if err != nil {
+			const format = "Warder cannot test logins at %s, so the first program that switches is the test (%s)"
+			warnings = append(warnings, fmt.Sprintf(format, addresses[i], engine.OneLine(err)))
+		}
+	}
+	return warnings, refusal
 }
 
-// CanLogIn reports whether a login exists and is enabled. The error is [errors.ErrUnsupported] if the server does not tell.
-func (s *Store) CanLogIn(ctx context.Context, l Login) (can bool, answer error) {
-	err := s.withRole(ctx, l.Role, func(ctx context.Context, conn engine.Conn, _ Role) error {
-		can, answer = conn.CanLogIn(ctx, l.Name)
-		if errors.Is(answer, errors.ErrUnsupported) {
-			return nil
-		}
-		return serverError(ErrUnavailable, answer)
+// HandOver lets a login use what another has created, or returns why it cannot.
+func (s *Store) HandOver(ctx context.Context, from, to Login) error {
+	return s.withRole(ctx, to.Role, func(ctx context.Context, c roleConn) error {
+		return serverError(ErrUnavailable, c.HandOver(ctx, from.Name, to.accountIn(c.role)))
 	})
-	if err != nil {
-		return false, err
-	}
-	return can, answer
+}
+
+// Sessions describes the sessions that a login has at the server and its standbys, or returns "".
+func (s *Store) Sessions(ctx context.Context, l Login) (text string, err error) {
+	err = s.withRole(ctx, l.Role, func(ctx context.Context, c roleConn) error {
+		sessions, err := c.Sessions(ctx, l.Name)
+		text = engine.Some(sessions)
+		return serverError(ErrUnavailable, err)
+	})
+	return text, err
+}
+
+// TrySwitch tests a temporary user of a role as a rotation would, and compares it with the logins that programs have now.
+func (s *Store) TrySwitch(ctx context.Context, role ID, present []Login) (warnings []string, err error) {
+	err = s.withRole(ctx, role, func(ctx context.Context, c roleConn) error {
+		trial := Login{role, fmt.Sprintf(c.database.traits().UserName, s.namePrefix, "trial", strings.ToLower(rand.Text())), rand.Text()}
+		defer s.finish(ctx, c, []User{{Name: trial.Name, Database: c.database.ID}}) //nolint:errcheck // Check ends a user that remains
+		if _, err := c.CreateUser(ctx, trial.Name, trial.Password, c.role.MemberOf, s.cfg.Clock().Add(c.role.TTL)); err != nil {
+			return serverError(ErrUnavailable, err)
+		}
+		for _, l := range present {
+			losses, err := c.Compare(ctx, l.accountIn(c.role), trial.accountIn(c.role))
+			if err != nil {
+				return serverError(ErrUnavailable, err)
+			}
+			warnings = append(warnings, losses...)
+		}
+		untested, err := s.TestAddresses(ctx, trial)
+		warnings = append(warnings, untested...)
+		return err
+	})
+	return warnings, err
 }

@@ -33,6 +33,7 @@ const (
 	databasePrefix = "database"
 	rolePrefix     = "database-role"
 	userPrefix     = "database-user"
+	loginPrefix    = "database-login"
 	countPrefix    = "database-user-count"
 )
 
@@ -72,7 +73,7 @@ func (id ID) String() string { return id.Namespace.String() + "/" + id.Name.Stri
 
 func (id ID) key(prefix string) kv.Key { return kv.K(prefix, id.Namespace.String(), id.Name.String()) }
 
-// Config configures a [Store]. Only Network and CheckUnused are optional.
+// Config configures a [Store]. Network is optional, and the last three fields are needed only if secrets have logins.
 type Config struct {
 	DB *kv.DB
 	// TrustDomain marks the names of this cluster's users.
@@ -85,6 +86,10 @@ type Config struct {
 	AuditFailover func(context.Context, Database) error
 	// CheckUnused returns an error if a [Login] needs the role. The role then stays, and keeps its MemberOf and its administrator.
 	CheckUnused func(tx *kv.Tx, role ID) error
+	// HeldLogins returns the names of a secret's logins. Those that must work have their passwords.
+	HeldLogins func(tx *kv.Tx, namespace, secret identity.Name) (map[string]string, error)
+	// AuditLogin records that a node repeats a step that a failover has lost.
+	AuditLogin func(ctx context.Context, step string, k KnownLogin) error
 }
 
 // Store keeps databases, roles and users. It is safe for concurrent use.

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,17 +11,23 @@ import (
 	"strings"
 	"time"
 
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
+	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
+	"warder/daemon/secrets/database/engine"
 	"warder/daemon/secrets/source/machine"
 	"warder/keystore/kv"
 )
 
+// login returns the first login of a value. It has no name if the value has none.
 func (r *Record) login(v machine.Value) database.Login {
-	name := v.Fields[usernameField]
-	return database.Login{Role: r.role(), Pair: name[:max(len(name), 1)-1], Name: name, Password: v.Fields[passwordField]}
+	return append(r.logins(v.Fields), database.Login{Role: r.role()})[0]
 }
+
+func (r *Record) isExposed() bool { return len(r.Urgency.ExposedTo) > 0 }
 
 // spareLogins returns the names of the pair's logins that the active value does not have.
 func (r *Record) spareLogins() []string {
@@ -29,12 +36,26 @@ func (r *Record) spareLogins() []string {
 	})
 }
 
+// hasLeaver reports whether an identity that has read one of the pair's logins is now disabled or gone.
+func (r *Record) hasLeaver(tx *kv.Tx) (bool, error) {
+	readers, err := consumer.ReadersOf(tx, r.Secret)
+	return slices.ContainsFunc(readers, func(reader consumer.Reader) bool {
+		who, err := registry.GetTx(tx, reader.Identity)
+		return reader.Time.After(r.Paired) && (errors.Is(err, registry.ErrNotFound) || who.State == registry.Disabled)
+	}), err
+}
+
 // nextLogin returns the fields of the next value.
 func (s *Store) nextLogin(ctx context.Context, r *Record) (map[string]string, error) {
-	if r.IsRunning() { // programs may use either login
-		r.Pair = s.Databases.NewPair(r.Secret.Name.String())
+	hasLeaver, err := kvread.View(ctx, s.DB, r.hasLeaver)
+	if err != nil {
+		return nil, err
 	}
-	login := database.Login{Role: r.role(), Pair: r.Pair, Name: r.spareLogins()[0], Password: r.Password}
+	// During a rotation, programs may use either login. And a pooler keeps the clients of a revoked one, until its name works again.
+	if r.IsRunning() || r.isExposed() || hasLeaver {
+		r.Pair, r.Paired = s.Databases.NewPair(r.Secret.Name.String()), s.Clock().UTC()
+	}
+	login := database.Login{Role: r.role(), Name: r.spareLogins()[0], Password: r.Password}
 	all, err := s.Databases.LoginFields(ctx, login)
 	if err != nil {
 		return nil, err
@@ -42,10 +63,13 @@ func (s *Store) nextLogin(ctx context.Context, r *Record) (map[string]string, er
 	all[usernameField], all[passwordField] = login.Name, login.Password
 	fields := map[string]string{}
 	for _, name := range r.Fields {
-		value, exists := all[name]
+		value, exists := all[r.part(name)]
 		if !exists {
 			known := strings.Join(slices.Sorted(maps.Keys(all)), ", ")
-			return nil, fmt.Errorf("%w: a database sets no field %s, but only %s", errSettings, name, known)
+			return nil, fmt.Errorf("%w: a database sets no field %s, but only %s; map other names, as in --field DB_USER=username",
+				errSettings, r.part(name), known)
+		} else if r.part(name) == urlField {
+			value = r.nextURL(value, r.Active.Fields[name])
 		}
 		fields[name] = value
 	}
@@ -63,8 +87,10 @@ func (s *Store) endedFormer(ctx context.Context, h credential.Handle, next Setti
 	}
 	login := database.Login{Role: r.role(), Name: r.Former}
 	works, testErr := s.testFormer(ctx, r, login)
-	switch hasSessions, err := s.Databases.HasSessions(ctx, login); {
-	case works, hasSessions, err != nil:
+	switch sessions, err := s.Databases.Sessions(ctx, login); {
+	case works, err != nil:
+	case sessions != "":
+		return "", []string{fmt.Sprintf("the earlier login %q still has sessions: %s", r.Former, sessions)}
 	case testErr == nil:
 		return r.Former, nil
 	case errors.Is(testErr, errors.ErrUnsupported) && reflect.DeepEqual(r.Settings, next):
@@ -82,15 +108,29 @@ func (s *Store) testFormer(ctx context.Context, r *Record, login database.Login)
 	if err != nil {
 		return false, err
 	}
-	defer values.Wipe()
-	login.Password = string(values[passwordField].Reveal())
-	if login.Password == "" || string(values[usernameField].Reveal()) != login.Name {
-		return s.Databases.CanLogIn(ctx, login)
+	if past := r.login(machine.Value{Fields: r.fieldsOf(values)}); past.Name == login.Name && past.Password != "" {
+		return s.Databases.TestLogin(ctx, past)
 	}
-	return s.Databases.TestLogin(ctx, login)
+	return s.Databases.CanLogIn(ctx, login)
 }
 
-// runAtDatabase runs a step. A former leader may be late, so it checks the stored step again while it has a lock in the server.
+// Findings are what a step at a database has noticed. They block nothing.
+type Findings struct {
+	Untested       []string `json:"untested,omitempty"`        // a warning for each address without a clear response
+	FormerSessions string   `json:"former_sessions,omitempty"` // after the last wait for consumers
+}
+
+// Warnings describes the findings.
+func (r *Record) Warnings() []string {
+	if r.Former == "" || r.FormerSessions == "" {
+		return r.Untested
+	}
+	const format = "at the last rotation, the earlier login %q still had sessions: %s"
+	return append(slices.Clip(r.Untested), fmt.Sprintf(format, r.Former, r.FormerSessions))
+}
+
+// runAtDatabase runs a step, and updates r's findings. A former leader may be late, so it checks the stored step again while it has a
+// lock in the server.
 func (s *Store) runAtDatabase(ctx context.Context, r *Record) (isAccepted bool, _ error) {
 	isDue := func() error {
 		if err := s.DB.Barrier(ctx); err != nil {
@@ -102,12 +142,146 @@ func (s *Store) runAtDatabase(ctx context.Context, r *Record) (isAccepted bool, 
 		}
 		return err
 	}
-	switch operation, value := r.Operation(); operation {
-	case machine.Create:
+	operation, value := r.Operation()
+	switch {
+	case operation == machine.Create:
 		return false, s.Databases.EnableLogin(ctx, r.login(value), isDue)
-	case machine.Revoke:
-		return false, s.Databases.DisableLogin(ctx, r.login(value), isDue)
-	default:
-		return s.Databases.TestLogin(ctx, r.login(value))
+	case operation == machine.Revoke:
+		return false, s.revokeLogin(ctx, r, isDue)
+	case r.Step == machine.Retesting && r.Former != "" && r.Active.IsManaged:
+		r.FormerSessions, _ = s.Databases.Sessions(ctx, database.Login{Role: r.role(), Name: r.Former}) // the test reports an outage
 	}
+	isAccepted, err := s.Databases.TestLogin(ctx, r.login(value))
+	if !isAccepted || r.Step != machine.Testing {
+		return isAccepted, err
+	}
+	r.Untested, err = s.Databases.TestAddresses(ctx, r.login(value))
+	if r.Active.IsManaged {
+		err = cmp.Or(err, s.Databases.HandOver(ctx, r.login(r.Active), r.login(value)))
+	}
+	if err != nil && r.isExposed() { // only the primary counts
+		r.Untested = append(r.Untested, s.Explain(err))
+		return true, nil
+	}
+	return err == nil, err
+}
+
+// revokeLogin revokes the other login if the active one works, or if no program has got the other.
+func (s *Store) revokeLogin(ctx context.Context, r *Record, isDue func() error) error {
+	other, active := r.login(r.Other), r.login(r.Active)
+	wasNeverActive := r.Other.Stored.IsZero() && (r.Outcome == machine.Failed || r.Outcome == machine.Cancelled)
+	if wasNeverActive || active.Name == "" {
+		return s.Databases.DisableLogin(ctx, other, isDue)
+	}
+	if !r.isExposed() {
+		if _, err := s.Databases.TestAddresses(ctx, active); err != nil {
+			return err
+		}
+	}
+	return s.Databases.DisableLogin(ctx, other, isDue, active)
+}
+
+// reasonsAtDatabase returns what still needs the login that is to be revoked.
+func (s *Store) reasonsAtDatabase(ctx context.Context, r *Record) ([]string, error) {
+	if !r.isDatabase() || !r.Other.IsManaged || r.isExposed() {
+		return nil, nil
+	}
+	other := r.login(r.Other)
+	sessions, err := s.Databases.Sessions(ctx, other)
+	if sessions != "" {
+		const format = "open sessions of the login %s (%s); if only a pooler keeps them, run warder rotation finish %s, or set --revoke-after"
+		return []string{fmt.Sprintf(format, other.Name, sessions, r.Secret)}, nil
+	} else if err != nil || !r.Active.IsManaged {
+		return nil, err
+	}
+	return nil, s.Databases.HandOver(ctx, other, r.login(r.Active))
+}
+
+// Preview returns what would go wrong for programs at the next rotation of a database's login. It tries a temporary user.
+func (s *Store) Preview(ctx context.Context, r *Record) (warnings []string) {
+	if !r.isDatabase() {
+		return nil
+	}
+	var present []database.Login
+	if !r.Active.IsManaged {
+		present = r.logins(r.Active.Fields)
+		const advice = "; name the fields that programs read, as in --field DATABASE_URL or --field DB_USER=username,DB_PASSWORD=password"
+		if len(r.Active.Fields) == 0 {
+			warnings = []string{"a rotation would replace no existing field, and only add " + strings.Join(r.Fields, ", ") + advice}
+		} else if len(present) == 0 {
+			warnings = []string{"a rotation changes the user too, but no replaced field has one" + advice}
+		}
+	}
+	limit := stepTimeout
+	if deadline, ok := ctx.Deadline(); ok { // the source is stored, so the caller must get its response
+		limit = time.Until(deadline) * 3 / 4
+	}
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	losses, err := s.Databases.TrySwitch(limited, r.role(), present)
+	if err != nil {
+		losses = append(losses, "a trial of the rotation has failed: "+s.Explain(err))
+	}
+	return slices.Concat(warnings, losses, s.CheckURLs(ctx, r))
+}
+
+// changeLogin modifies the database's record of one of the secret's logins, or creates it.
+func (r *Record) changeLogin(tx *kv.Tx, name string, isManaged bool, modify func(*database.KnownLogin)) error {
+	role, err := database.RoleIn(tx, r.Secret.Namespace, r.Settings.Role)
+	if err != nil || name == "" {
+		return err
+	}
+	return database.ChangeLogin(tx, database.ID{Namespace: role.Namespace, Name: role.Database}, name, func(k *database.KnownLogin) {
+		if len(k.Secrets) == 0 || isManaged && k.IsAdopted {
+			k.Role, k.MemberOf, k.IsAdopted = role.Name, role.MemberOf, !isManaged
+		}
+		if !slices.Contains(k.Secrets, r.Secret.Name) {
+			k.Secrets = append(k.Secrets, r.Secret.Name)
+		}
+		modify(k)
+	})
+}
+
+// eachLogin visits the logins that a source has, and last those of the active value.
+func (r *Record) eachLogin(visit func(l database.Login, isManaged bool)) {
+	former := machine.Value{Fields: map[string]string{usernameField: r.Former}}
+	managed := slices.DeleteFunc(append([]machine.Value{r.Other}, r.Leftovers...), func(v machine.Value) bool { return !v.IsManaged })
+	for _, v := range append(managed, former, r.Active) {
+		for _, l := range r.logins(v.Fields) {
+			visit(l, v.IsManaged)
+		}
+	}
+}
+
+// keepLogins makes the database know the source's logins, so that they outlive it.
+func (r *Record) keepLogins(tx *kv.Tx) (err error) {
+	if r.isDatabase() {
+		r.eachLogin(func(l database.Login, isManaged bool) {
+			err = errors.Join(err, r.changeLogin(tx, l.Name, isManaged, func(k *database.KnownLogin) {
+				if r.IsUnconfirmed { // a later rotation may have revoked it, which would look like a failover's loss
+					k.SeenAt = engine.History{}
+				}
+			}))
+		})
+	}
+	return err
+}
+
+// HeldLogins implements [database.Config.HeldLogins]. A secret without a source has the login in its field username.
+func HeldLogins(tx *kv.Tx, namespace, secret identity.Name) (map[string]string, error) {
+	h, held := credential.Handle{Namespace: namespace, Name: secret}, map[string]string{}
+	r, err := Load(tx, h)
+	if errors.Is(err, errNoSource) {
+		values, _, _ := credential.ActiveValues(tx, h) // the secret may be gone
+		defer values.Wipe()
+		return map[string]string{string(values[usernameField].Reveal()): ""}, nil
+	}
+	r.eachLogin(func(l database.Login, _ bool) { held[l.Name] = "" })
+	if active := r.login(r.Active); !r.IsUnconfirmed {
+		held[active.Name] = active.Password
+	}
+	if other := r.login(r.Other); r.Step == machine.Testing || r.CanReturn && !r.isExposed() {
+		held[other.Name] = other.Password
+	}
+	return held, err
 }

@@ -175,5 +175,8 @@ func (s *Store) takeStep(ctx context.Context, r *Record) (*Record, error) {
 	if err != nil {
 		result.Failure = cmp.Or(s.Explain(err), "no response")
 	}
-	return s.storeResult(ctx, r.Secret, r.attempt(), func(r *Record, now time.Time) { r.Apply(result, now) })
+	return s.storeResult(ctx, r.Secret, r.attempt(), func(stored *Record, now time.Time) {
+		stored.Findings = r.Findings
+		stored.Apply(result, now)
+	})
 }

@@ -49,14 +49,17 @@ type Settings struct {
 	Every       time.Duration `json:"every,omitempty"`
 	Overlap     time.Duration `json:"overlap,omitempty"`
 	RevokeAfter time.Duration `json:"revoke_after,omitempty"`
+	// URLParameters, and fields of the form NAME=PART, need the feature [version.Release070].
+	URLParameters string `json:"url_parameters,omitempty"`
 }
 
 // Record is a secret's source, with the state of its rotation.
 type Record struct {
 	Secret   credential.Handle `json:"secret"`
 	Settings Settings          `json:"settings"`
-	Fields   []string          `json:"fields"`         // all that the source sets; package credential guards them
-	Pair     string            `json:"pair,omitempty"` // the stem of the names of two database logins
+	Fields   []string          `json:"fields"`          // all that the source sets; package credential guards them
+	Pair     string            `json:"pair,omitempty"`  // the stem of the names of two database logins
+	Paired   time.Time         `json:"paired,omitzero"` // when Pair was last replaced
 	// Former is the login from before the source, until [Store.Put] finds that it is refused.
 	Former         string `json:"former,omitempty"`
 	FormerPassword string `json:"former_password,omitempty"` // only release 0.6.0 sets and uses it
@@ -65,6 +68,7 @@ type Record struct {
 	Revoked uint32 `json:"revoked,omitempty"`
 
 	machine.State
+	Findings
 	ID       string   `json:"id,omitempty"`       // of the last rotation
 	Password string   `json:"password,omitempty"` // for the step machine.Creating
 	Urgency  Urgency  `json:"urgency,omitzero"`
@@ -147,9 +151,13 @@ func (s *Store) List(ctx context.Context) ([]*Record, error) {
 }
 
 func (s *Store) newRecord(h credential.Handle, settings Settings) Record {
-	r := Record{Secret: h, Settings: settings, Fields: settings.Fields}
+	r := Record{Secret: h, Settings: settings}
+	for _, mapping := range settings.Fields {
+		name, _, _ := strings.Cut(mapping, "=")
+		r.Fields = append(r.Fields, name)
+	}
 	if r.isDatabase() {
-		r.Pair, r.Fields = s.Databases.NewPair(h.Name.String()), append([]string{usernameField, passwordField}, settings.Fields...)
+		r.Pair, r.Fields = s.Databases.NewPair(h.Name.String()), append(r.Fields, usernameField, passwordField)
 	} else if len(r.Fields) == 0 {
 		r.Fields = []string{passwordField}
 	}
@@ -160,6 +168,9 @@ func (s *Store) newRecord(h credential.Handle, settings Settings) Record {
 // Put sets a secret's source, or changes its times.
 func (s *Store) Put(ctx context.Context, h credential.Handle, settings Settings) (r *Record, warnings []string, err error) {
 	wanted := s.newRecord(h, settings)
+	if err := wanted.checkFields(); err != nil {
+		return nil, nil, err
+	}
 	if wanted.isDatabase() {
 		if _, err := s.nextLogin(ctx, &wanted); err != nil {
 			return nil, nil, err
@@ -167,21 +178,32 @@ func (s *Store) Put(ctx context.Context, h credential.Handle, settings Settings)
 	}
 	ended, warnings := s.endedFormer(ctx, h, settings)
 	err = kvwrite.Update(ctx, s.DB, func(tx *kv.Tx) error {
+		if err := upgrade.Require(tx, version.Release070, "NAME=PART or --url-parameters"); err != nil && settings.isExtended() {
+			return err
+		}
 		stored, found, err := Find(tx, h)
-		if !found && err == nil {
+		isRemapped := func(field string) bool { return stored.part(field) != wanted.part(field) }
+		hasOtherFields := !slices.Equal(stored.Fields, wanted.Fields) || slices.ContainsFunc(wanted.Fields, isRemapped)
+		isUnused := stored.isDatabase() && stored.ID == "" && !stored.Active.IsManaged
+		switch {
+		case err != nil:
+		case !found, hasOtherFields && isUnused && stored.Settings.Role == settings.Role:
 			stored = wanted
 			err = cmp.Or(upgrade.Require(tx, version.Release060, "a source"), stored.adopt(tx))
-		} else if err == nil {
+		case hasOtherFields, stored.Settings.Role != settings.Role:
+			err = fmt.Errorf("%w: %s has another source or other fields; first remove it with --off", errSettings, h)
+		default:
 			err = stored.loadValues(tx)
 		}
-		if err == nil && (stored.Settings.Role != settings.Role || !slices.Equal(stored.Fields, wanted.Fields)) {
-			err = fmt.Errorf("%w: %s has another source or other fields; first remove it with --off", errSettings, h)
-		}
-		if stored.Former == ended {
+		if err == nil && ended != "" && stored.Former == ended {
 			stored.Former, stored.FormerPassword = "", ""
+			err = stored.changeLogin(tx, ended, false, func(k *database.KnownLogin) { k.Ended = s.Clock() })
+		}
+		if err != nil {
+			return err
 		}
 		r, stored.Settings = &stored, settings
-		return cmp.Or(err, r.store(tx, s.Clock()))
+		return r.store(tx, s.Clock())
 	})
 	return r, warnings, err
 }
@@ -209,8 +231,14 @@ func (r *Record) adopt(tx *kv.Tx) error {
 	r.Adopt(machine.Value{Fields: fields, IsManaged: !r.isDatabase(), Stored: active.Created})
 	r.First = active.Number
 	if r.isDatabase() {
-		r.Former = fields[usernameField]
-		_, err = database.RoleIn(tx, r.Secret.Namespace, r.Settings.Role)
+		r.Former = r.login(r.Active).Name
+		err = r.changeLogin(tx, r.Former, false, func(k *database.KnownLogin) {
+			isOwn := !k.IsAdopted && k.Secrets[0] == r.Secret.Name && k.Role == r.Settings.Role // an earlier source of this secret made it
+			if isOwn && len(r.logins(fields)) == 1 {
+				r.Former = ""
+				r.Adopt(machine.Value{Fields: fields, IsManaged: true, Stored: active.Created})
+			}
+		})
 	} else if len(fields) < len(r.Fields) {
 		err = fmt.Errorf("%w: %s must have the fields that the program replaces: %s", errSettings, r.Secret, strings.Join(r.Fields, ", "))
 	}

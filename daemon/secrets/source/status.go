@@ -99,7 +99,7 @@ func (r *Record) StillWorking() (texts []string) {
 		switch {
 		case len(v.Fields) == 0:
 		case r.isDatabase():
-			texts = append(texts, fmt.Sprintf("the login %q may still work; Warder will not end it", r.login(v).Name))
+			texts = append(texts, fmt.Sprintf("the login %q may still work; Warder will not end it by itself", r.login(v).Name))
 		case i == 0:
 			texts = append(texts, "the last active value still works; Warder will not revoke it")
 		default:

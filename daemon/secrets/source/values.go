@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -64,13 +63,7 @@ func (r *Record) loadValues(tx *kv.Tx) error {
 		return nil
 	}
 	active, _, err := credential.ActiveValues(tx, r.Secret)
-	defer active.Wipe()
-	fields := map[string]string{}
-	for name, value := range active {
-		if slices.Contains(r.Fields, name) && value.Len() > 0 {
-			fields[name] = string(value.Reveal())
-		}
-	}
+	fields := r.fieldsOf(active)
 	r.State = r.WithValues(fields, machine.Value{}, nil)
 	if err != nil || !r.IsRunning() {
 		return err
@@ -98,7 +91,7 @@ func (r *Record) store(tx *kv.Tx, now time.Time) (err error) {
 	if !stored.UsesKeystore {
 		return kvjson.Put(tx, Key(r.Secret), stored)
 	}
-	if err := deleteRecord(tx, r.Secret); err != nil {
+	if err := errors.Join(deleteRecord(tx, r.Secret), r.keepLogins(tx)); err != nil {
 		return err
 	}
 	if r.IsRunning() {

@@ -93,17 +93,6 @@ func (s *Store) Verdict(ctx context.Context, h credential.Handle, status consume
 	return Judge(facts), r
 }
 
-func (s *Store) reasonsAtDatabase(ctx context.Context, r *Record) (reasons []string, _ error) {
-	if !r.isDatabase() || !r.Other.IsManaged || len(r.Urgency.ExposedTo) > 0 {
-		return nil, nil
-	}
-	hasSessions, err := s.Databases.HasSessions(ctx, r.login(r.Other))
-	if hasSessions {
-		reasons = []string{"open sessions of the login " + r.login(r.Other).Name}
-	}
-	return reasons, err
-}
-
 // copiesOfOther finds the fields, such as a URL, through which even a current consumer would use the value that is to be revoked.
 // A field that must not be compared counts as a copy if it was stored while that value was active.
 func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons, fields []string, _ error) {
@@ -116,7 +105,7 @@ func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons, fields [
 		isGuess, guessed, err := credential.Guessed(active)
 		mayBeCopy := guessed.Before(r.Activated) && (r.Other.Version == 0 || !guessed.Before(r.Other.Stored))
 		for replaced, old := range r.Other.Fields {
-			isSecret := replaced != usernameField && old != r.Active.Fields[replaced]
+			isSecret := !slices.Contains(userParts, r.part(replaced)) && old != r.Active.Fields[replaced]
 			for name, value := range values {
 				switch {
 				case !isSecret, slices.Contains(r.Fields, name):

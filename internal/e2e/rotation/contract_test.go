@@ -26,6 +26,7 @@ func TestContract(t *testing.T) {
 			{"connection guards", checkConnectionGuards},
 			{"role guards", checkRoleGuards},
 			{"logins alternate", checkLoginsAlternate},
+			{"the active login is tested first", checkActiveFirst},
 			{"former leader", checkFormerLeader},
 			{"unclear responses", checkUnclearResponses},
 			{"role in use", checkRoleInUse},

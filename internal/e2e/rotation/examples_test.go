@@ -56,7 +56,7 @@ func withValkey(t *testing.T, nodes int) *example {
 func withIAM(t *testing.T, nodes int) *example {
 	server := programs.StartMoto(t, "INITIAL_NO_AUTH_ACTION_COUNT=5")
 	e := newExample(t, nodes)
-	e.env = append(e.env, server.AWSVariables()...)
+	e.env = append(append(e.env, server.AWSVariables()...), "IAM_KEY_DELAY=0")
 	e.write("setup.py", `import boto3, json
 iam = boto3.client("iam", aws_access_key_id="none", aws_secret_access_key="none")
 allowed = {"Effect": "Allow", "Action": ["iam:ListAccessKeys", "iam:CreateAccessKey", "iam:DeleteAccessKey"], "Resource": "*"}
@@ -171,4 +171,22 @@ func TestHangingProgramIsKilled(t *testing.T) {
 	if id, _ := e.expectActiveWorks(); id != "app" {
 		t.Errorf("the active user is %s", id)
 	}
+}
+
+func TestValkeyThatCannotSaveIsRefused(t *testing.T) {
+	server, e := programs.StartValkey(t, ""), newExample(t, 1)
+	cli := "valkey-cli -p " + strings.TrimPrefix(server.Address, "127.0.0.1:")
+	e.run(cli + " acl setuser app on '>first-password' +ping")
+	e.write("request", `{"step": "create", "rotation": "ONE", "password": "next", "deadline": 1e11, "active": {"username": "app"}}`)
+	e.run("! valkey.py " + server.Address + " <request 2>refusal")
+	e.run("grep 'cannot save its users' refusal && ! " + cli + " acl users | grep warder")
+}
+
+func TestIAMKeyMustSettle(t *testing.T) {
+	e := withIAM(t, 1)
+	e.run(`jq -n --rawfile id id '{step: "create", deadline: 1e11, remove_orphans: false, active: {access_key_id: $id}}' >create
+		aws_iam.py app <create >created; jq -s 'add + {step: "test"}' create created >test`)
+	e.run("! env -u IAM_KEY_DELAY aws_iam.py app <test 2>refusal && grep 'other services' refusal")
+	e.await("IAM_KEY_DELAY=2 aws_iam.py app <test | jq -e .accepted")
+	e.run("! aws_iam.py app <create 2>refusal && grep 'no third key' refusal")
 }

@@ -20,7 +20,7 @@ import (
 func due() error { return nil }
 
 func (f *storeFixture) newLogin(pair, side string) database.Login {
-	login := database.Login{Role: f.id, Pair: pair, Name: pair + side, Password: rand.Text()}
+	login := database.Login{Role: f.id, Name: pair + side, Password: rand.Text()}
 	f.passwords = append(f.passwords, login.Password)
 	return login
 }
@@ -43,8 +43,8 @@ func (f *storeFixture) wantAccepted(l database.Login, want bool) {
 
 func (f *storeFixture) wantSessions(l database.Login, want bool) {
 	f.Helper()
-	if got, err := f.HasSessions(f.Context(), l); got != want || err != nil {
-		f.Errorf("%v has sessions: %t, %v; want %t", l, got, err, want)
+	if got, err := f.Sessions(f.Context(), l); (got != "") != want || err != nil {
+		f.Errorf("%v has sessions: %q, %v; want %t", l, got, err, want)
 	}
 }
 
@@ -102,6 +102,19 @@ func checkFormerLeader(f *storeFixture) {
 	}
 	f.wantAccepted(login, false)
 	f.check(f.EnableLogin(ctx, login, func() error { return f.EnableLogin(ctx, f.newLogin(f.NewPair("bystander"), "a"), due) }))
+}
+
+func checkActiveFirst(f *storeFixture) {
+	pair := f.NewPair("web")
+	old := f.enable(pair, "a")
+	f.wantError(f.DisableLogin(f.Context(), old, due, f.newLogin(pair, "b")), old.Name+" stays")
+	active := f.enable(pair, "b")
+	f.sql("ALTER USER " + active.Name + f.server.pick(" NOLOGIN", " ACCOUNT LOCK"))
+	f.wantError(f.DisableLogin(f.Context(), old, due, active), old.Name+" stays")
+	f.wantAccepted(old, true)
+	f.wantAccepted(active, false)
+	f.check(f.DisableLogin(f.Context(), old, due, f.enable(pair, "b")))
+	f.wantAccepted(old, false)
 }
 
 func checkUnclearResponses(f *storeFixture) {

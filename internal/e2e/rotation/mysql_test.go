@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/engine"
+	"warder/internal/testkit/programs"
 	"warder/internal/testkit/testcluster"
 	"warder/internal/version"
 	"warder/keystore/keystoretest"
@@ -35,6 +36,7 @@ func TestMySQL(t *testing.T) {
 				{"role privileges", checkRolePrivileges},
 				{"administrator privileges", checkAdministratorPrivileges},
 				{"settings", checkMySQLSettings},
+				{"obstacles", checkObstacles},
 				{"expiry during a restart", checkExpiryDuringARestart}, // last, because the server ends with it
 			} {
 				t.Run(c.name, func(t *testing.T) { c.test(newStoreFixture(t, server)) })
@@ -58,6 +60,8 @@ func checkViews(f *storeFixture) {
 	f.check(f.DisableLogin(f.Context(), login, due))
 	f.wantLockedOut(user, opened)
 	f.run(reader, "SELECT * FROM by_user", "SELECT * FROM by_login")
+	f.check(f.EnableLogin(f.Context(), login, due)) // the definer's turn returns
+	f.wantAccepted(login, true)
 	f.checked()
 	if records := f.records(); len(records) != 1 {
 		f.Errorf("the definer still counts as a user: %+v", records)
@@ -69,7 +73,9 @@ func checkScheduler(f *storeFixture) {
 	f.wantError(f.put(func(*engine.Server) {}), "warning: short-lived users do not expire")
 	f.wantError(asError(f.checked().Lacking), "event_scheduler=ON")
 	f.sql("SET GLOBAL event_scheduler = ON")
-	f.check(asError(f.checked().Lacking))
+	if lacking := fmt.Sprint(f.checked().Lacking); strings.Contains(lacking, "event_scheduler") {
+		f.Error(lacking)
+	}
 
 	user := f.createUser()
 	f.sql("ALTER DEFINER=warder EVENT warder." + user.name + " ON SCHEDULE AT NOW() + INTERVAL 1 SECOND") // as after a jump of the clock
@@ -122,7 +128,7 @@ func checkPasswords(f *storeFixture) {
 	sessions := []session{f.open(own), f.open(second)}
 	f.sql("ALTER USER " + login.Name + " PASSWORD EXPIRE")
 	f.check(f.DisableLogin(f.Context(), login, due))
-	f.open(accountOf(f.enable(login.Pair, "a")), "SELECT * FROM orders")
+	f.open(accountOf(f.enable(strings.TrimSuffix(login.Name, "a"), "a")), "SELECT * FROM orders")
 	f.wantLockedOut(own, sessions...)
 	f.wantLockedOut(second)
 }
@@ -152,7 +158,7 @@ func checkAdministratorPrivileges(f *storeFixture) {
 		f.wantError(f.put(func(*engine.Server) {}), "GRANT CREATE USER, PROCESS")
 		f.checked()
 		if strings.HasPrefix(privilege, "PROCESS") {
-			_, err := f.HasSessions(f.Context(), login)
+			_, err := f.Sessions(f.Context(), login)
 			f.wantError(err, "PROCESS")
 			f.wantError(f.DisableLogin(f.Context(), login, due), "PROCESS")
 		}
@@ -168,6 +174,12 @@ func checkAdministratorPrivileges(f *storeFixture) {
 	f.wantError(f.putRole(database.Role{MemberOf: "app"}), "CONNECTION_ADMIN")
 	// Amazon's manual, "Ending a session or query", describes this procedure.
 	f.sql("CREATE PROCEDURE mysql.rds_kill(id BIGINT) KILL CONNECTION id", "GRANT EXECUTE ON PROCEDURE mysql.rds_kill TO warder")
+	f.revoke(user)
+	f.wantLockedOut(user, opened)
+	f.sql("DROP PROCEDURE mysql.rds_kill", "CREATE PROCEDURE mysql.az_kill(id BIGINT) KILL CONNECTION id",
+		"GRANT EXECUTE ON PROCEDURE mysql.az_kill TO warder")
+	user = f.createUser()
+	opened = f.open(user)
 	f.revoke(user)
 	f.wantLockedOut(user, opened)
 }
@@ -193,4 +205,31 @@ func checkMySQLSettings(f *storeFixture) {
 	f.check(f.config.DB.Update(f.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, earlier) }))
 	f.Store = database.New(f.config)
 	f.wantError(f.put(func(*engine.Server) {}), version.Release060)
+}
+
+// The first command names what would make later ones fail.
+func checkObstacles(f *storeFixture) {
+	type obstacle struct{ add, remove, want string }
+	obstacles := []obstacle{{"CREATE USER ''@localhost", "DROP USER ''@localhost", "run DROP USER ''@`localhost`"}}
+	if f.server.kind == "mariadb" {
+		obstacles = append(obstacles,
+			obstacle{"INSTALL SONAME 'simple_password_check'", "UNINSTALL SONAME 'simple_password_check'", "strict_password_validation=OFF"},
+			obstacle{"GRANT EVENT ON test.* TO PUBLIC", "REVOKE EVENT ON test.* FROM PUBLIC", "revoke EVENT on `test` from PUBLIC"},
+			obstacle{"GRANT INSERT ON *.* TO PUBLIC", "REVOKE INSERT ON *.* FROM PUBLIC", "revoke that from PUBLIC"})
+	}
+	for _, o := range obstacles {
+		f.sql(o.add)
+		f.wantError(f.put(func(*engine.Server) {}), o.want)
+		f.sql(o.remove)
+	}
+	f.check(f.put(func(*engine.Server) {}))
+}
+
+func TestCaseOldMySQL(t *testing.T) {
+	start := func(t *testing.T) sqlServer {
+		server := programs.StartOldMySQL(t)
+		server.SQL(t, "", "CREATE USER warder IDENTIFIED BY '"+adminPassword+"'", "GRANT ALL ON *.* TO warder", "CREATE DATABASE warder")
+		return sqlServer{kind: "mysql", address: server.Address, mysql: server}
+	}
+	withProgramsAt(t, start, func(f *caseFixture) { f.Fails(f.putDatabase(f.server.address), "version 5.7.*; Warder needs MySQL 8") })
 }

@@ -3,6 +3,7 @@
 package rotation_test
 
 import (
+	"path/filepath"
 	"testing"
 
 	"warder/internal/testkit/programs"
@@ -28,18 +29,30 @@ func withEachServer(t *testing.T, test func(*testing.T, sqlServer)) {
 }
 
 func startServer(t *testing.T, kind string) sqlServer {
-	start := map[string]func(testing.TB) *programs.MySQL{"mysql": programs.StartMySQL, "mariadb": programs.StartMariaDB}[kind]
-	if start != nil {
-		server := start(t)
-		server.CreateAdmin(t, adminPassword)
-		server.SQL(t, "shop", "CREATE TABLE orders (id int)")
-		return sqlServer{kind: kind, address: server.Address, caFile: server.CAFile, mysql: server}
+	switch kind {
+	case "mysql":
+		return prepareMySQL(t, kind, programs.StartMySQL(t))
+	case "mariadb":
+		plugins := filepath.Dir(programs.Tool(t, "simple_password_check.so", "deps-rotation"))
+		return prepareMySQL(t, kind, programs.StartMariaDBWith(t, "--plugin-dir="+plugins))
+	case "postgresql-16.4":
+		return startPostgres(t, filepath.Dir(programs.Tool(t, "postgres16/bin/postgres", "deps-rotation")))
 	}
-	pg := programs.StartPostgres(t, programs.DebianPostgres(t))
+	return startPostgres(t, programs.DebianPostgres(t))
+}
+
+func prepareMySQL(t *testing.T, kind string, server *programs.MySQL) sqlServer {
+	server.CreateAdmin(t, adminPassword)
+	server.SQL(t, "shop", "CREATE TABLE orders (id int)")
+	return sqlServer{kind: kind, address: server.Address, caFile: server.CAFile, mysql: server}
+}
+
+func startPostgres(t *testing.T, bin string) sqlServer {
+	pg := programs.StartPostgres(t, bin)
 	pg.SQL(t, "postgres", "SET log_statement = none", "CREATE ROLE app", "CREATE DATABASE shop OWNER app",
 		"CREATE ROLE warder LOGIN CREATEROLE PASSWORD '"+adminPassword+"'", "GRANT app TO warder WITH ADMIN OPTION")
 	pg.SQL(t, "shop", "SET ROLE app", "CREATE TABLE orders (id int)")
-	return sqlServer{kind: kind, address: pg.Address, caFile: pg.CAFile, postgres: pg}
+	return sqlServer{kind: "postgresql", address: pg.Address, caFile: pg.CAFile, postgres: pg}
 }
 
 type session interface {

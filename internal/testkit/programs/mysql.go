@@ -7,8 +7,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"warder/internal/testkit/virtualtime"
 )
 
 // MySQL is a real MySQL or MariaDB server. It offers TLS with a certificate for 127.0.0.1, logs every statement as it was sent, runs
@@ -30,13 +33,26 @@ func StartMySQL(t testing.TB) *MySQL {
 	return m
 }
 
+// StartOldMySQL starts MySQL 5.7, with none of the settings that [MySQL] describes.
+func StartOldMySQL(t testing.TB) *MySQL {
+	t.Helper()
+	m, program := &MySQL{Server: newServer(t)}, Tool(t, "mysql57/bin/mysqld", "deps-rotation")
+	m.create(t, program, "--initialize-insecure")
+	m.args = m.commandLine(program, []string{"--user=root", "--bind-address=127.0.0.1", "--port=" + m.port(), "--socket=socket"})
+	m.Start(t)
+	return m
+}
+
 // StartMariaDB starts Debian's MariaDB, which "make deps-mariadb" installs, and stops it when the test ends.
-func StartMariaDB(t testing.TB) *MySQL {
+func StartMariaDB(t testing.TB) *MySQL { return StartMariaDBWith(t) }
+
+// StartMariaDBWith is like [StartMariaDB], with more flags.
+func StartMariaDBWith(t testing.TB, flags ...string) *MySQL {
 	t.Helper()
 	m := &MySQL{Server: newServer(t), Client: "/usr/bin/mariadb", isMariaDB: true}
 	const smallLog = "--innodb-log-file-size=8M"
 	m.create(t, "/usr/bin/mariadb-install-db", "--auth-root-authentication-method=normal", "--skip-test-db", "--skip-name-resolve", smallLog)
-	m.run(t, "/usr/sbin/mariadbd", smallLog)
+	m.run(t, "/usr/sbin/mariadbd", append(flags, smallLog)...)
 	return m
 }
 
@@ -72,6 +88,30 @@ func (m *MySQL) CreateAdmin(t testing.TB, password string) {
 	m.SQL(t, "", "SET sql_log_off = 1, sql_log_bin = 0", "CREATE DATABASE shop", "CREATE ROLE app", "GRANT ALL ON shop.* TO app",
 		"REVOKE EVENT ON shop.* FROM app", "CREATE USER warder IDENTIFIED BY '"+password+"'", "GRANT app TO warder WITH ADMIN OPTION",
 		"GRANT CREATE USER, PROCESS, "+kill+" ON *.* TO warder", "CREATE DATABASE warder", "GRANT EVENT ON warder.* TO warder")
+}
+
+// Follow makes a server with the same data a replica of primary, from now on. It returns a function that waits until it has caught up.
+func (m *MySQL) Follow(t testing.TB, primary *MySQL) (catchUp func()) {
+	t.Helper()
+	reset, change := "RESET BINARY LOGS AND GTIDS", "CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_USER='root', SOURCE_PORT="
+	if m.isMariaDB {
+		reset, change = "RESET MASTER", "CHANGE MASTER TO MASTER_USE_GTID=no, MASTER_HOST='127.0.0.1', MASTER_USER='root', MASTER_PORT="
+	}
+	for _, server := range []*MySQL{primary, m} {
+		server.SQL(t, "", "CREATE DATABASE replication", "CREATE TABLE replication.beats (id int)", reset)
+	}
+	m.SQL(t, "", "SET GLOBAL server_id = 2", change+primary.port(), "START REPLICA")
+	return func() {
+		t.Helper()
+		const count = "SELECT COUNT(*) FROM beats"
+		want := primary.SQL(t, "replication", "INSERT INTO beats VALUES (1)", count)
+		for attempt := 0; m.SQL(t, "replication", count) != want; attempt++ {
+			if attempt == 1200 {
+				t.Fatal("the replica does not catch up")
+			}
+			virtualtime.SleepRealTime(50 * time.Millisecond)
+		}
+	}
 }
 
 // SQL runs each statement as the superuser, and returns the result of the last.

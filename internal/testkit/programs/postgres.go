@@ -257,3 +257,26 @@ func (s Session) Query(statements string) (string, error) {
 
 // Close ends the session.
 func (s Session) Close() { _ = s.conn.Close(context.Background()) } // the server may have ended it
+
+// StartPgBouncer starts a pooler with TLS and transaction pooling for p's database shop. It knows only the user postgres, unless the
+// settings have "auth_user = postgres".
+func (p *Postgres) StartPgBouncer(t testing.TB, settings ...string) *Server {
+	t.Helper()
+	s, data := newServer(t), filepath.Join(p.dir, "data")
+	if p.owner != nil {
+		settings = append(settings, "user = nobody")
+	}
+	users := filepath.Join(p.dir, "users") // where the server's owner can read it
+	if err := errors.Join(os.WriteFile(users, []byte(`"postgres" ""`+"\n"), 0o600), p.handOver(users)); err != nil {
+		t.Fatal(err)
+	}
+	lines := append([]string{
+		"[databases]", "shop = host=" + strings.Replace(p.Address, ":", " port=", 1),
+		"[pgbouncer]", "listen_addr = 127.0.0.1", "listen_port = " + s.port(), "unix_socket_dir =", "pool_mode = transaction",
+		"auth_type = scram-sha-256", "auth_file = " + users, "server_login_retry = 0", "client_tls_sslmode = allow",
+		"client_tls_cert_file = " + p.CAFile, "client_tls_key_file = " + filepath.Join(data, "server.key"),
+	}, settings...)
+	s.args = []string{Tool(t, "pgbouncer", "deps-rotation"), s.write(t, "pgbouncer.ini", []byte(strings.Join(lines, "\n")+"\n"))}
+	s.Start(t)
+	return s
+}

@@ -4,8 +4,10 @@ package engine
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,9 +18,10 @@ import (
 
 // The errors that callers tell apart.
 var (
-	ErrNoUser     = problem.Internal("the server has no such user")
-	ErrRefused    = problem.Internal("login refused") // because of the user or its password, and for no other reason
-	ErrNoDatabase = problem.Internal("the user cannot open the database")
+	ErrNoUser      = problem.Internal("the server has no such user")
+	ErrRefused     = problem.Internal("login refused") // because of the user or its password, and for no other reason
+	ErrNoDatabase  = problem.Internal("the user cannot open the database")
+	ErrNotAdmitted = problem.Internal("the server admits no such login from this node") // whatever the password is
 )
 
 // Engine is a kind of database server.
@@ -31,6 +34,8 @@ type Engine interface {
 	ConnectToWriter(ctx context.Context, s Server, network Network, last History, passwords ...string) (Conn, error)
 	// TryLogin logs in at s.Address. It needs no administrator.
 	TryLogin(ctx context.Context, s Server, network Network, name, password string) error
+	// MissingTLS returns the parameter that a URL's query needs for a kind of TLS, or "".
+	MissingTLS(mode TLS, query string) string
 }
 
 // Traits are the constants of an [Engine].
@@ -99,14 +104,47 @@ type Users interface {
 type Logins interface {
 	// TakeOver takes a lock until the session ends. It ends the session that holds the lock, and waits until that is gone.
 	TakeOver(ctx context.Context, lock string) error
-	// EnableLogin creates or unlocks a user that acts as role, and does not expire.
+	// EnableLogin creates or unlocks a user that acts as role, and does not expire. It stores the password's [Mark].
 	EnableLogin(ctx context.Context, name, password, role string) error
-	// DisableLogin is like Lock, and also voids the password.
+	// DisableLogin is like Lock, and also voids the password and its mark.
 	DisableLogin(ctx context.Context, name string) error
-	// CanLogIn reports whether a user exists and is enabled, or returns [errors.ErrUnsupported].
-	CanLogIn(ctx context.Context, name string) (bool, error)
-	// HasSessions reports whether the user has a session, also at a standby.
-	HasSessions(ctx context.Context, name string) (bool, error)
+	// Logins returns the server's users by name. Unless isComplete is true, it has only those with a mark.
+	Logins(ctx context.Context) (all map[string]LoginState, isComplete bool, err error)
+	// Sessions describes each session of a user, also at a standby.
+	Sessions(ctx context.Context, name string) ([]string, error)
+	// HandOver lets a login use what another has created, or returns why it cannot.
+	HandOver(ctx context.Context, from string, to Account) error
+	// Compare says what a program would lose with another login.
+	Compare(ctx context.Context, present, next Account) (warnings []string, err error)
+}
+
+// LoginPrefix begins the names of the logins that Warder makes. No short-lived user has it.
+const LoginPrefix = "wr_"
+
+// Account is a user as programs use it.
+type Account struct{ Name, Password, Role, DBName string }
+
+// LoginState is what a server tells the administrator about a user.
+type LoginState struct {
+	CanLogIn bool
+	IsOwn    bool // this administrator has made it as a login
+	Mark     string
+}
+
+// Mark identifies a random password. The server keeps it where the user cannot change it, and replicates it with the login. That tells
+// a login that a failover has lost from one that somebody has locked.
+func Mark(password string) string {
+	return fmt.Sprintf("warder %.8x", sha256.Sum256([]byte("mark "+password)))
+}
+
+// Some lists the first of a server's names on one line.
+func Some(names []string) string {
+	const most = 5
+	slices.Sort(names)
+	if len(names) > most {
+		names = append(names[:most:most], fmt.Sprintf("and %d more", len(names)-most))
+	}
+	return OneLine(errors.New(strings.Join(names, ", ")))
 }
 
 // Patience is how long to wait for sessions to end, or for a standby to replay a change.

@@ -16,6 +16,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	"warder/daemon/secrets/database/engine"
+"warder/internal/lazy"
 	"warder/internal/dblogin"
 	"warder/internal/version"
 )
@@ -43,6 +44,7 @@ type Conn struct {
 	network   engine.Network
 	password  string
 	adminHost string // of its account; in ALTER USER, MariaDB does not resolve CURRENT_USER()
+	serverID string // replication needs a different one on each server
 	isMariaDB bool
 	waiter    engine.Waiter
 }
@@ -76,13 +78,14 @@ func (Engine) Connect(ctx context.Context, server engine.Server, network engine.
 		}
 	}
 	if errors.Is(err, engine.ErrRefused) {
-		return nil, fmt.Errorf("%w; set a password for the administrator in the server, and give it to warder database put", err)
+		const advice = "set a password for the administrator in the server, and give it to warder database put"
+		return nil, cmp.Or(checkAnonymous(ctx, server, network), fmt.Errorf("%w; %s", err, advice))
 	} else if err != nil {
 		return nil, err
 	}
 	var isWritable bool
-	const facts = "SELECT @@version LIKE '%MariaDB%', CONCAT(@@read_only) IN ('0', 'OFF'), SUBSTRING_INDEX(CURRENT_USER(), '@', -1)"
-	err = c.session.QueryRowContext(ctx, facts).Scan(&c.isMariaDB, &isWritable, &c.adminHost)
+	const facts = "SELECT @@version LIKE '%MariaDB%', CONCAT(@@read_only) IN ('0', 'OFF'), SUBSTRING_INDEX(CURRENT_USER(), '@', -1), @@server_id"
+	err = c.session.QueryRowContext(ctx, facts).Scan(&c.isMariaDB, &isWritable, &c.adminHost, &c.serverID)
 	if err != nil || !isWritable { // MySQL would let this administrator change a replica
 		c.Close()
 		return nil, cmp.Or(err, fmt.Errorf("%s is read-only; give the address of the primary server to warder database put", server.Address))
@@ -97,6 +100,28 @@ func (Engine) TryLogin(ctx context.Context, server engine.Server, network engine
 		c.Close()
 	}
 	return err
+}
+
+// checkAnonymous returns an error if the server takes a user for an anonymous account. It prefers the account with the more specific
+// host, so it would refuse each password of a user with the host '%'.
+func checkAnonymous(ctx context.Context, server engine.Server, network engine.Network) error {
+	c := Conn{server: server, network: network}
+	found, _ := c.columnAs(ctx, engine.Account{Name: "warder_no_such_user"}, "SELECT CURRENT_USER()") // most servers refuse that login
+	if host, isAnonymous := strings.CutPrefix(strings.Join(found, ""), "@"); isAnonymous && host != "%" {
+		return fmt.Errorf("an anonymous account hides the users that log in from this node; run DROP USER ''@%s", quote(host))
+	}
+	return nil
+}
+
+// verifiesTLS matches the parameters with which common clients verify a server. Each has its own.
+var verifiesTLS = lazy.Regexp(`(?i)(^|&)(ssl|tls)([\w-]*=(verify|true|strict|\{|%7B)|[_-]?ca=)`)
+
+// MissingTLS implements [engine.Engine].
+func (Engine) MissingTLS(mode engine.TLS, query string) string {
+	if verifiesTLS().MatchString(query) {
+		return ""
+	}
+	return map[engine.TLS]string{engine.VerifyFull: "ssl-mode=VERIFY_IDENTITY", engine.VerifyCA: "ssl-mode=VERIFY_CA"}[mode]
 }
 
 func open(ctx context.Context, server engine.Server, network engine.Network, name, password string) (_ *Conn, err error) {
@@ -133,7 +158,7 @@ func open(ctx context.Context, server engine.Server, network engine.Network, nam
 func (c *Conn) Server() engine.Server { return c.server }
 
 // History implements [engine.Conn].
-func (c *Conn) History() engine.History { return engine.History{} }
+func (c *Conn) History() engine.History { return engine.History{System: c.serverID} }
 
 // Rivals implements [engine.Conn].
 func (c *Conn) Rivals(context.Context) []engine.Conn { return nil }

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"warder/daemon/secrets/database/engine"
 	"warder/internal/lazy"
 )
 
@@ -25,11 +27,24 @@ var (
 	passesOn  = lazy.Regexp(`^GRANT PROXY|WITH (GRANT|ADMIN) OPTION`)
 	onlyReads = lazy.Regexp(`^((USAGE|SELECT|PROCESS|SHOW[ _]\w+|REPLICATION (CLIENT|SLAVE)|\w+ MONITOR)(, ?|$))+$`)
 	schedules = lazy.Regexp(`ALL PRIVILEGES|EVENT`)
+	toPublic  = lazy.Regexp(` TO PUBLIC( WITH \w+ OPTION)?$`)
 	superuser = lazy.Regexp(`(ALL PRIVILEGES|SUPER|SET_USER_ID|ALLOW_NONEXISTENT_DEFINER).* ON \*`)
 )
 
+// obstacles returns why a server cannot have Warder's users. Only MariaDB runs the comment.
+const obstacles = `SELECT CONCAT('the server has version ', @@version, '; Warder needs MySQL 8.0.14 or MariaDB 10.4, or later')
+	FROM DUAL WHERE @@version RLIKE '^(5[.]|8[.]0[.]([0-9]|1[0-3])(-|$)|10[.][0-3][.])' /*M!100400
+	UNION SELECT CONCAT('the plugin ', plugin_name, ' refuses hashed passwords, and Warder sends no others; set strict_password_validation=OFF')
+	FROM information_schema.plugins WHERE plugin_type = 'PASSWORD VALIDATION' AND plugin_status = 'ACTIVE' AND @@strict_password_validation */`
+
 // CheckAdmin implements [engine.Admin].
 func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
+	if found, err := c.column(ctx, obstacles); err != nil || len(found) > 0 {
+		return nil, cmp.Or(err, errors.New(engine.Some(found)))
+	}
+	if err := checkAnonymous(ctx, c.server, c.network); err != nil {
+		return nil, err
+	}
 	admin := quote(c.server.Admin)
 	if err := c.execute(ctx, needsProcess, c.needsEvent(), "DROP USER IF EXISTS "+quote(rand.Text())); err != nil {
 		return nil, fmt.Errorf("%w; run CREATE DATABASE %s; GRANT EVENT ON %[2]s.* TO %[2]s; GRANT CREATE USER, PROCESS ON *.* TO %[2]s",
@@ -40,7 +55,11 @@ func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
 	if slices.ContainsFunc(grants, superuser().MatchString) {
 		warnings = append(warnings, admin+" is a superuser, so dropping a user breaks its views: give Warder an administrator of its own")
 	}
-	return warnings, cmp.Or(err, failure)
+	public, excess := c.checkGrants(ctx, slices.DeleteFunc(grants, func(line string) bool { return !toPublic().MatchString(line) }))
+	if excess != nil {
+		public = []string{"no role will be accepted, because " + engine.OneLine(excess)}
+	}
+	return append(warnings, public...), cmp.Or(err, failure)
 }
 
 // CreateTrialUser implements [engine.Users]. It logs in as the user, because the administrator may not see a role's privileges.
@@ -54,7 +73,19 @@ func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string,
 	}
 	defer own.Close()
 	grants, err := own.column(ctx, "SHOW GRANTS")
+	if err == nil {
+		warnings, err = c.checkGrants(ctx, grants)
+	}
+	return warnings, cmp.Or(err, c.endSessions(ctx, name, "TRUE"))
+}
+
+// checkGrants returns an error if lines of SHOW GRANTS would let a user outlast its end.
+func (c *Conn) checkGrants(ctx context.Context, grants []string) (warnings []string, err error) {
 	for _, line := range grants {
+		grantee, remedy := "the role", "choose a role with privileges only on your own schemas"
+		if toPublic().MatchString(line) {
+			grantee, remedy = "PUBLIC", "revoke that from PUBLIC"
+		}
 		excess := passesOn().FindString(line)
 		if found := grant().FindStringSubmatch(line); found != nil && !onlyReads().MatchString(found[1]) {
 			privileges, schemas := found[1], cmp.Or(strings.ReplaceAll(found[2], "``", "`"), "%")
@@ -63,12 +94,12 @@ func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string,
 			if slices.Contains(guarded, "1") {
 				excess = fmt.Sprintf("%.100s on the schemas %s", privileges, quote(schemas))
 			} else if schedules().MatchString(privileges) {
-				warnings = append(warnings, "a user can create an event that runs after its end: revoke EVENT on "+quote(schemas)+" from the role")
+				warnings = append(warnings, "a user can create an event that runs after its end: revoke EVENT on "+quote(schemas)+" from "+grantee)
 			}
 		}
 		if excess != "" {
-			return nil, fmt.Errorf("its users could keep their access (%s); choose a role with privileges only on your own schemas", excess)
+			return nil, fmt.Errorf("its users could keep their access (%s); %s", excess, remedy)
 		}
 	}
-	return warnings, cmp.Or(err, c.endSessions(ctx, name, "TRUE"))
+	return warnings, err
 }

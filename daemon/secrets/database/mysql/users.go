@@ -3,8 +3,6 @@ package mysql
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,7 +28,7 @@ func (c *Conn) CreateUser(ctx context.Context, name, password, role string, unti
 	if err := c.execute(ctx, "CREATE EVENT "+c.event(name)+schedule(until)+" DO "+body); err != nil {
 		return nil, err
 	}
-	return nil, cmp.Or(c.EnableLogin(ctx, name, password, role), c.checkUnexpired(ctx, name))
+	return nil, cmp.Or(c.putUser(ctx, name, password, role), c.checkUnexpired(ctx, name))
 }
 
 // Extend implements [engine.Users]. It never unlocks the user, who may just have been revoked.
@@ -39,7 +37,19 @@ func (c *Conn) Extend(ctx context.Context, name string, until time.Time) error {
 	if hasCode(err, codeNoUser, codeNoEvent) { // the first statement only shows whether the user exists
 		return engine.ErrNoUser
 	}
-	return cmp.Or(err, c.checkUnexpired(ctx, name))
+	return cmp.Or(err, c.enableEvents(ctx), c.checkUnexpired(ctx, name))
+}
+
+// enableEvents enables the users' events at a promoted replica, which has received them as disabled.
+func (c *Conn) enableEvents(ctx context.Context) error {
+	names, err := c.column(ctx, `SELECT event_name FROM information_schema.events
+		WHERE event_schema = ? AND status LIKE '%SIDE_DISABLED' AND INSTR(event_name, 'warder_') = 1`, c.server.Admin)
+	for _, name := range names {
+		if failure := c.execute(ctx, "ALTER EVENT "+c.event(name)+" ENABLE"); !hasCode(failure, codeNoEvent) {
+			err = cmp.Or(err, failure)
+		}
+	}
+	return err
 }
 
 func (c *Conn) checkUnexpired(ctx context.Context, name string) error {
@@ -63,8 +73,11 @@ func (c *Conn) Users(ctx context.Context, prefix string) (map[string]time.Time, 
 	return users, cmp.Or(err, c.execute(ctx, c.needsEvent()))
 }
 
-// Reconcile implements [engine.Users]. Roles have no settings here, so it only checks that users expire.
+// Reconcile implements [engine.Users]. Roles have no settings here, so it only makes sure that users expire.
 func (c *Conn) Reconcile(ctx context.Context, _ map[string]string) (warnings []string, err error) {
+	if err := c.enableEvents(ctx); err != nil {
+		return nil, err
+	}
 	scheduler, err := c.column(ctx, "SELECT @@event_scheduler")
 	if err != nil || slices.Contains(scheduler, "ON") {
 		return nil, err
@@ -72,10 +85,14 @@ func (c *Conn) Reconcile(ctx context.Context, _ map[string]string) (warnings []s
 	return []string{"short-lived users do not expire while Warder is down; set event_scheduler=ON in the server"}, nil
 }
 
-// EnableLogin implements [engine.Logins].
-func (c *Conn) EnableLogin(ctx context.Context, name, password, role string) error {
+// putUser creates or unlocks a user.
+func (c *Conn) putUser(ctx context.Context, name, password, role string) error {
 	user, hash := quote(name), c.identifiedBy(password)
-	if err := c.execute(ctx, "CREATE USER IF NOT EXISTS "+user+hash+" ACCOUNT LOCK", "GRANT "+quote(role)+" TO "+user); err != nil {
+	err := c.execute(ctx, "CREATE USER IF NOT EXISTS "+user+hash+" ACCOUNT LOCK")
+	if err != nil && !hasCode(err, codeIsDefiner) { // MySQL also says that of an account that exists
+		return err
+	}
+	if err := c.execute(ctx, "GRANT "+quote(role)+" TO "+user); err != nil {
 		return fmt.Errorf("%w; Warder needs CREATE ROLE %s, and GRANT %[2]s TO %s WITH ADMIN OPTION", err, quote(role), quote(c.server.Admin))
 	}
 	if err := c.execute(ctx, "ALTER USER "+user+hash+" PASSWORD EXPIRE NEVER ACCOUNT UNLOCK"); err != nil {
@@ -96,11 +113,6 @@ func (c *Conn) Lock(ctx context.Context, name string) error {
 	return cmp.Or(c.execute(ctx, "ALTER USER IF EXISTS "+quote(name)+" ACCOUNT LOCK"), c.endSessions(ctx, name, "TRUE"))
 }
 
-// DisableLogin implements [engine.Logins]. Its last step finds a login that was under way during the first.
-func (c *Conn) DisableLogin(ctx context.Context, name string) error {
-	return cmp.Or(c.Lock(ctx, name), c.setOnlyPassword(ctx, quote(name), rand.Text()), c.endSessions(ctx, name, "TRUE"))
-}
-
 // Drop implements [engine.Users]. MySQL needs the definer of a view, routine or trigger, so that account stays, disabled.
 func (c *Conn) Drop(ctx context.Context, name, _ string) error {
 	err := c.execute(ctx, "DROP USER IF EXISTS "+quote(name))
@@ -119,15 +131,6 @@ func (c *Conn) Connected(ctx context.Context) ([]string, error) {
 	return users, cmp.Or(err, c.execute(ctx, needsProcess))
 }
 
-// CanLogIn implements [engine.Logins]. The administrator has no right to read the accounts that others have created.
-func (c *Conn) CanLogIn(context.Context, string) (bool, error) { return false, errors.ErrUnsupported }
-
-// HasSessions implements [engine.Logins].
-func (c *Conn) HasSessions(ctx context.Context, name string) (bool, error) {
-	users, err := c.Connected(ctx)
-	return slices.Contains(users, name), err
-}
-
 // TakeOver marks the session with a lock of its own, and then ends the administrator's other sessions with such a mark. If all shared
 // one lock, any user could hold it to block its own revocation.
 func (c *Conn) TakeOver(ctx context.Context, lock string) error {
@@ -144,11 +147,14 @@ func (c *Conn) endSessions(ctx context.Context, user, condition string, argument
 		ids, err := c.column(ctx, query, append(arguments, user)...)
 		for _, id := range ids {
 			err := c.execute(ctx, "KILL CONNECTION "+id)
-			if hasCode(err, codeKillDenied) { // Amazon RDS has a procedure instead
+			if hasCode(err, codeKillDenied) { // Amazon RDS and Azure have procedures instead
 				err = c.execute(ctx, "CALL mysql.rds_kill("+id+")")
+				if err != nil && !hasCode(err, codeNoSession) {
+					err = c.execute(ctx, "CALL mysql.az_kill("+id+")")
+				}
 			}
 			if err != nil && !hasCode(err, codeNoSession) {
-				return false, fmt.Errorf("cannot end a session, which needs CONNECTION_ADMIN, or at RDS mysql.rds_kill: %w", err)
+				return false, fmt.Errorf("cannot end a session, which needs CONNECTION_ADMIN, or EXECUTE on mysql.rds_kill or az_kill: %w", err)
 			}
 		}
 		return len(ids) == 0, cmp.Or(err, c.execute(ctx, needsProcess))

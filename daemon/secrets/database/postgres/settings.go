@@ -24,9 +24,15 @@ func (s setting) alter(user string) string {
 	return "ALTER ROLE " + quote(user) + " IN DATABASE " + quote(s.dbname)
 }
 
-// Reconcile gives users the settings of their roles, because a server applies only those of the user who logs in. It returns a warning
+// Reconcile implements [engine.Users].
+func (c *Conn) Reconcile(ctx context.Context, roleOfUser map[string]string) ([]string, error) {
+	_ = c.reassign(ctx, roleOfUser) // a table may be busy; a rotation reports a lasting failure
+	return c.copySettings(ctx, roleOfUser)
+}
+
+// copySettings gives users the settings of their roles, because a server applies only those of the user who logs in. It returns a warning
 // for each setting that the server refuses.
-func (c *Conn) Reconcile(ctx context.Context, roleOfUser map[string]string) (warnings []string, err error) {
+func (c *Conn) copySettings(ctx context.Context, roleOfUser map[string]string) (warnings []string, err error) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(roleOfUser)), maps.Values(roleOfUser))
 	found, err := rows(ctx, c.pg, 3, `SELECT r.rolname, coalesce(d.datname, ''), unnest(s.setconfig) FROM pg_db_role_setting s
 		JOIN pg_roles r ON r.oid = s.setrole LEFT JOIN pg_database d ON d.oid = s.setdatabase
@@ -39,11 +45,14 @@ func (c *Conn) Reconcile(ctx context.Context, roleOfUser map[string]string) (war
 		settings[name] = map[setting]string{}
 	}
 	for _, row := range found {
-		if name, value, _ := strings.Cut(row[2], "="); settings[row[0]] != nil && name != "role" && name != "session_authorization" {
+		name, value, _ := strings.Cut(row[2], "=")
+		isUser := roleOfUser[row[0]] != ""
+		if isUser || settings[row[0]] != nil && name != "role" && name != "session_authorization" {
 			settings[row[0]][setting{row[1], name}] = literals(name, value)
 		}
 	}
 	for user, role := range roleOfUser {
+		settings[role][setting{name: "role"}] = literals("role", role) // a user can change its own, also for one database
 		for s := range settings[user] {
 			if settings[role][s] == "" {
 				_ = execute(ctx, c.pg, s.alter(user)+" RESET "+quote(s.name)) // what a superuser has set stays

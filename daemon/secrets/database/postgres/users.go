@@ -9,13 +9,16 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"warder/daemon/secrets/database/engine"
+	"warder/internal/lazy"
 )
 
 // CreateUser creates a user with the rights of role, which also owns what the user creates. The administrator becomes a member of the
@@ -25,7 +28,7 @@ func (c *Conn) CreateUser(ctx context.Context, name, password, role string, unti
 	return c.putUser(ctx, true, name, password, role, timestamp(until))
 }
 
-func (c *Conn) putUser(ctx context.Context, isNew bool, name, password, role, until string) (warnings []string, err error) {
+func (c *Conn) putUser(ctx context.Context, isNew bool, name, password, role, until string, more ...string) (warnings []string, err error) {
 	secret, err := verifier(password)
 	if err != nil {
 		return nil, err
@@ -39,14 +42,14 @@ func (c *Conn) putUser(ctx context.Context, isNew bool, name, password, role, un
 	if isNew {
 		statement = fmt.Sprintf("CREATE %s IN ROLE %s %s %s", user, quote(role), membership, quote(c.server.Admin))
 	}
-	err = execute(ctx, c.pg, statement, fmt.Sprintf("ALTER ROLE %s SET role = %s", quote(name), quote(role)))
+	err = execute(ctx, c.pg, append([]string{statement, fmt.Sprintf("ALTER ROLE %s SET role = %s", quote(name), quote(role))}, more...)...)
 	if hasCode(err, codeNoPrivilege) {
 		return nil, fmt.Errorf("%w; %s", err, c.grantAdvice(role))
 	} else if err != nil {
 		return nil, err
 	}
 	defer c.awaitStandbys(ctx, name)
-	return c.Reconcile(ctx, map[string]string{name: role})
+	return c.copySettings(ctx, map[string]string{name: role})
 }
 
 func (c *Conn) grantAdvice(role string) string {
@@ -236,13 +239,29 @@ func (Engine) TryLogin(ctx context.Context, server engine.Server, network engine
 	c := &Conn{server: server, network: network}
 	conn, err := c.open(ctx, server.Address, server.DBName, name, password, nil)
 	closeConn(conn)
-	switch refusal, _ := errors.AsType[*pgconn.PgError](err); {
-	case hasCode(err, codeNotAuthorized) && refusal.Routine == "InitializeSessionUserId": // NOLOGIN; pg_hba.conf has the same code
+	switch refusal, isAnswer := errors.AsType[*pgconn.PgError](err); {
+	case !isAnswer:
+	case refusal.Code == codeNotAuthorized && refusal.Routine == "ClientAuthentication": // by pg_hba.conf
+		return fmt.Errorf("%w: %w", engine.ErrNotAdmitted, err)
+	case refusal.Code == codeNotAuthorized && refusal.Routine == "InitializeSessionUserId", // NOLOGIN
+		refusal.Routine == "" && poolerRefusal().MatchString(refusal.Message):
 		return fmt.Errorf("%w: %w", engine.ErrRefused, err)
 	case isWrongPassword(err):
 		return fmt.Errorf("%w: %w; check the server's clock, and that pg_hba.conf asks for scram-sha-256", engine.ErrRefused, err)
-	case hasCode(err, codeNoDatabase):
+	case refusal.Code == codeNoDatabase, strings.HasPrefix(refusal.Message, "no such database"):
 		return fmt.Errorf("%w: %w", engine.ErrNoDatabase, err)
 	}
 	return err
+}
+
+// poolerRefusal matches the refusals of PgBouncer and RDS Proxy. Their codes also have other meanings.
+var poolerRefusal = lazy.Regexp(`(SASL|password|"trust") authentication failed|no such user|has no credentials for the role`)
+
+// MissingTLS implements [engine.Engine].
+func (Engine) MissingTLS(mode engine.TLS, query string) string {
+	parameters, _ := url.ParseQuery(query) // it has the valid ones
+	if given := engine.TLS(parameters.Get("sslmode")); given == mode || given == engine.VerifyFull {
+		return ""
+	}
+	return "sslmode=" + string(mode)
 }

@@ -1,0 +1,67 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+
+	"warder/daemon/secrets/database/engine"
+)
+
+// losses are what a login can have, and a member of a role lacks. In each query, l is the login, and r the role. Each warning formats
+// the login, the role and the findings.
+var losses = []struct{ warning, query string }{
+	{
+		"row-level security treats the new logins differently from %s; make these policies apply to %s: %s",
+		`SELECT polname || ' on ' || polrelid::regclass FROM l, r, pg_policy
+		WHERE (SELECT bool_or(pg_has_role(l.oid, o, 'USAGE')) <> bool_or(pg_has_role(r.oid, o, 'USAGE')) FROM unnest(polroles) o WHERE o <> 0)
+		OR concat(pg_get_expr(polqual, polrelid), ' ', pg_get_expr(polwithcheck, polrelid))
+			~ CASE l.oid WHEN r.oid THEN 'SESSION_USER' ELSE 'USER\M|CURRENT_ROLE' END`,
+	},
+	{
+		`only %s finds its schema through "$user"; run ALTER ROLE %s SET search_path = %s, public`,
+		"SELECT quote_ident(nspname) FROM l, r, pg_namespace WHERE nspname = l.rolname AND l.oid <> r.oid",
+	},
+	{
+		"the new logins lack settings of %s; copy them with ALTER ROLE %s SET: %s",
+		`SELECT split_part(c, '=', 1) FROM l, r, pg_db_role_setting s, unnest(s.setconfig) c WHERE s.setrole = l.oid AND c !~ '^role='
+		AND NOT EXISTS (SELECT FROM pg_db_role_setting WHERE setrole = r.oid AND setdatabase IN (0, s.setdatabase) AND c = ANY (setconfig))`,
+	},
+	{
+		"default privileges name %s; repeat ALTER DEFAULT PRIVILEGES for %s: %s",
+		`SELECT pg_describe_object(a.tableoid, a.oid, 0) FROM l, r, pg_default_acl a WHERE l.oid <> r.oid AND (defaclrole = l.oid
+		OR (SELECT bool_or(grantee = l.oid) AND NOT bool_or(grantee = r.oid) FROM aclexplode(defaclacl)))`,
+	},
+	{
+		"%s is an owner or definer; run REASSIGN OWNED BY %[1]s TO %s for: %s",
+		`SELECT pg_describe_object(classid, objid, 0) FROM l, r, pg_shdepend s, pg_database d WHERE refobjid = l.oid AND deptype = 'o'
+		AND datname = current_database() AND dbid IN (0, d.oid) AND classid <> 'pg_default_acl'::regclass AND l.oid <> r.oid`,
+	},
+	{
+		"%s has privileges that %s lacks: %s",
+		`SELECT p || ' on ' || c.oid::regclass FROM l, r, pg_class c, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) p
+		WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND has_table_privilege(l.oid, c.oid, p) > has_table_privilege(r.oid, c.oid, p)
+		UNION SELECT pg_describe_object(classid, objid, objsubid) FROM l, r, pg_shdepend s, pg_database d
+		WHERE datname = current_database() AND dbid = d.oid AND deptype = 'a' AND classid <> 'pg_default_acl'::regclass AND refobjid = l.oid
+		AND NOT EXISTS (SELECT FROM pg_shdepend WHERE (dbid, objid) = (s.dbid, s.objid) AND pg_has_role(r.oid, refobjid, 'USAGE'))
+		UNION SELECT 'BYPASSRLS' FROM l, r WHERE l.rolbypassrls > r.rolbypassrls`,
+	},
+}
+
+// Compare implements [engine.Logins].
+func (c *Conn) Compare(ctx context.Context, present, next engine.Account) (warnings []string, _ error) {
+	conn, err := c.openAsAdmin(ctx, c.server.Address, next.DBName)
+	if err != nil {
+		return nil, err
+	}
+	defer closeConn(conn)
+	const roles = "WITH l AS (SELECT * FROM pg_roles WHERE rolname = $1), r AS (SELECT * FROM pg_roles WHERE rolname = $2) "
+	for _, loss := range losses {
+		found, err := column(ctx, conn, roles+loss.query, present.Name, next.Role)
+		if err != nil {
+			return nil, err
+		} else if len(found) > 0 {
+			warnings = append(warnings, fmt.Sprintf(loss.warning, quote(present.Name), quote(next.Role), engine.Some(found)))
+		}
+	}
+	return warnings, nil
+}
