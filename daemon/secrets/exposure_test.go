@@ -206,7 +206,7 @@ func TestExposureAfterRotationsThatDoNotEnd(t *testing.T) {
 		f.WantExit(2, exposureOfBob+" --rotate", isExposed, "the source refuses the new value")
 		f.Await(showRotation, "failed at")
 		f.ignore("none")
-		f.startStuck()
+		stuck := f.startStuck()
 		f.Warder("rotation start shop/app --no-wait")
 		f.Await(showRotation, "waiting until")
 		f.Warder("rotation cancel shop/app --no-wait")
@@ -219,6 +219,8 @@ func TestExposureAfterRotationsThatDoNotEnd(t *testing.T) {
 		f.Warder("rotation start shop/app --no-wait")
 		f.Await(showRotation, "waiting until")
 		f.Warder("rotation source shop/app --off")
+		stuck.halt()
+		stuck.Close()
 		f.WantExit(2, exposureOfBob, "replaced +secret +shop/app:password", "!revoked")
 	})
 }

@@ -396,6 +396,7 @@ func TestTwoLoginsTakeTurns(t *testing.T) {
 		defer session.Close()
 		f.Warder("rotation start shop/app --no-wait")
 		f.Await(showRotation, "open sessions of the login wr_app_.*_a")
+		f.Fails(waitForApp, "open sessions of the login")
 		expectLogins("3")
 		f.Warder("rotation finish shop/app --yes", "rotation +done")
 		expectLogins("2")

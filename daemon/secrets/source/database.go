@@ -181,8 +181,8 @@ func (s *Store) revokeLogin(ctx context.Context, r *Record, isDue func() error) 
 	return s.Databases.DisableLogin(ctx, other, isDue, active)
 }
 
-// reasonsAtDatabase returns what still needs the login that is to be revoked.
-func (s *Store) reasonsAtDatabase(ctx context.Context, r *Record) ([]string, error) {
+// sessionsOfOther describes the sessions of the login that is to be revoked. It changes nothing, so a status may call it.
+func (s *Store) sessionsOfOther(ctx context.Context, r *Record) ([]string, error) {
 	if !r.isDatabase() || !r.Other.IsManaged || r.isExposed() {
 		return nil, nil
 	}
@@ -191,10 +191,18 @@ func (s *Store) reasonsAtDatabase(ctx context.Context, r *Record) ([]string, err
 	if sessions != "" {
 		const format = "open sessions of the login %s (%s); if only a pooler keeps them, run warder rotation finish %s, or set --revoke-after"
 		return []string{fmt.Sprintf(format, other.Name, sessions, r.Secret)}, nil
-	} else if err != nil || !r.Active.IsManaged {
-		return nil, err
 	}
-	return nil, s.Databases.HandOver(ctx, other, r.login(r.Active))
+	return nil, err
+}
+
+// reasonsAtDatabase returns what still needs that login. If it has no session, the active one takes over its objects.
+func (s *Store) reasonsAtDatabase(ctx context.Context, r *Record) ([]string, error) {
+	reasons, err := s.sessionsOfOther(ctx, r)
+	handsOver := r.isDatabase() && r.Other.IsManaged && r.Active.IsManaged && !r.isExposed()
+	if len(reasons) > 0 || err != nil || !handsOver {
+		return reasons, err
+	}
+	return nil, s.Databases.HandOver(ctx, r.login(r.Other), r.login(r.Active))
 }
 
 // Preview returns what would go wrong for programs at the next rotation of a database's login. It tries a temporary user.

@@ -85,7 +85,7 @@ func (s *Store) Verdict(ctx context.Context, h credential.Handle, status consume
 	if err == nil && r.Step == machine.Waiting && Judge(facts).IsClear() {
 		ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a client's attempt lasts three
 		defer cancel()
-		facts.Traces, err = s.reasonsAtDatabase(ctx, r)
+		facts.Traces, err = s.sessionsOfOther(ctx, r)
 	}
 	if err != nil {
 		facts.Traces = []string{failedCheck + s.Explain(err)}
