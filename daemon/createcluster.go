@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/token"
@@ -48,6 +49,9 @@ type clusterCreation struct {
 // If the node fails in step 1, the operator can repeat the request. If it fails in step 3 or 4, it stops, and the operator can
 // repeat the request after its next start.
 func (s *noCluster) initCluster(ctx context.Context, request *warderv1.InitClusterRequest) (*warderv1.InitClusterResponse, error) {
+	if err := product.Validate(request.GetProductsOff()...); err != nil {
+		return nil, err
+	}
 	hardware, err := s.beginChangeWithHSM(ctx)
 	if err != nil {
 		return nil, err
@@ -179,6 +183,11 @@ func (c *clusterCreation) writeFirstRecords(tx *kv.Tx, m *member) error {
 	}
 	if err := policy.StoreBootstrapPolicy(tx, c.program.Clock()); err != nil {
 		return err
+	}
+	for _, name := range c.request.GetProductsOff() {
+		if err := product.Set(tx, name, false); err != nil {
+			return err
+		}
 	}
 	if err := credential.InitCluster(tx); err != nil {
 		return err

@@ -20,6 +20,7 @@ import (
 	"warder/daemon/core/migrate"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
@@ -29,6 +30,7 @@ import (
 	"warder/daemon/devices/delegation"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/signingkey"
 	"warder/daemon/secrets/source"
 	"warder/daemon/signin"
@@ -99,7 +101,8 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		Access: access.New(access.Config{
 			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, DB: db, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,
 			Limiter: ratelimit.New(ratelimit.DefaultRates(), m.program.LimiterClock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
-			Seal: m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
+			Products: product.Follow(db),
+			Seal:     m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
 		}),
 	}
 	trusted := &core.Node{Node: n, Self: self, Holder: m.holder, Keeper: m.keeper}
@@ -121,7 +124,8 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	coreParts, err := core.New(trusted, core.Config{
 		Member: m, WarnOfUnreached: trade.Risk.WarnOfUnreached, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
 		PolicyReviewer: rules.StoredReviewer(identities, exchangeKeys), WrapDestination: m.program.WrapDestination,
-		Features: func() []feature.Parts { return m.parts },
+		ProductUses: core.ProductUses{product.Trading: credential.ExchangeKeys, product.Devices: devices.Uses(clock)},
+		Features:    func() []feature.Parts { return m.parts },
 	})
 	if err != nil {
 		return err

@@ -32,6 +32,7 @@ const (
 	ErrAlreadyExists    = ReasonError(warderv1.Reason_REASON_ALREADY_EXISTS)
 	ErrConflict         = ReasonError(warderv1.Reason_REASON_CONFLICT)
 	ErrInvalidArgument  = ReasonError(warderv1.Reason_REASON_INVALID_ARGUMENT)
+	ErrProductOff       = ReasonError(warderv1.Reason_REASON_PRODUCT_OFF)
 	ErrSealed           = ReasonError(warderv1.Reason_REASON_SEALED)
 	ErrNoLeader         = ReasonError(warderv1.Reason_REASON_NO_LEADER)
 	ErrRateLimited      = ReasonError(warderv1.Reason_REASON_RATE_LIMITED)

@@ -9,6 +9,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/product"
 	"warder/daemon/trading"
 	"warder/daemon/trading/exchangekey"
 )
@@ -28,5 +29,8 @@ type Member struct {
 
 // New returns the features that raise alerts about what observer sees, respond to them, and notify people.
 func New(n *feature.Node, observer *Observer, credentials *exchangekey.Store, trade *trading.Trading, member Member) []feature.Parts {
-	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer, credentials, trade, member), botStateParts(n, observer, credentials, trade)}
+	return []feature.Parts{
+		watchParts(n, observer, credentials, trade), notifyParts(n, observer, credentials, trade, member),
+		n.OfProduct(product.Trading, botStateParts(n, observer, credentials, trade)),
+	}
 }

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/product"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
@@ -51,7 +52,10 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *exchangekey.S
 		Announce:       changes.prepare,
 		Authenticators: []access.Authenticator{newChatAuthenticator(n.Identities)},
 		Jobs: []feature.Job{
-			{Every: time.Second, Slow: true, Run: (&outageReporter{node: n, trading: trade, notifier: notifier}).step},
+			{
+				Every: time.Second, When: n.WhileOn(product.Trading, nil), Slow: true,
+				Run: (&outageReporter{node: n, trading: trade, notifier: notifier}).step,
+			},
 			{Every: troubleInterval, Slow: true, Run: troubles.step},
 			{Every: troubleInterval, When: n.Leads, Run: notifier.PinBots},
 			{Every: notify.PingInterval, When: func() bool { return n.Leads() && member.Ready() == nil }, Slow: true, Run: notifier.Ping},

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
@@ -70,9 +71,9 @@ func watchParts(n *feature.Node, observer *Observer, credentials *exchangekey.St
 		Loops:    []func(context.Context) error{w.raiseAndRespond, w.analyse},
 		Jobs: []feature.Job{
 			{Every: time.Hour, When: n.Leads, Run: w.alerts.DeleteOld},
-			{Every: review.Interval, When: n.Leads, Slow: true, Run: w.reviewAccounts},
-			{Every: followInterval, When: n.Leads, Slow: true, Run: w.followReadings},
-			{Every: watch.ReportInterval, Slow: true, Run: w.checkSuspectKeys},
+			{Every: review.Interval, When: n.WhileOn(product.Trading, n.Leads), Slow: true, Run: w.reviewAccounts},
+			{Every: followInterval, When: n.WhileOn(product.Trading, n.Leads), Slow: true, Run: w.followReadings},
+			{Every: watch.ReportInterval, When: n.WhileOn(product.Trading, nil), Slow: true, Run: w.checkSuspectKeys},
 		},
 		Metrics: []prometheus.Collector{
 			w.raised,

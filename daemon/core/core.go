@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/socket"
@@ -28,6 +29,7 @@ var Restores = feature.Restores{
 	"identities": {registry.FindRevocations},
 	"tokens":     {token.FindRevocations},
 	"policies":   {policy.FindRevocations},
+	"products":   {product.FindRevocations},
 	"recovery":   {feature.NothingToList},
 	"backups":    {backup.FindRevocations},
 	"approvals":  {approval.FindRevocations},
@@ -50,6 +52,7 @@ type Config struct {
 	WarnOfUnreached  UnreachedFunc
 	InspectEnrolment admission.InspectFunc
 	PolicyReviewer   ReviewerFunc
+	ProductUses      ProductUses
 	// Features returns the features of all products, once the node runs.
 	Features func() []feature.Parts
 	// WrapDestination wraps the destination of backups. It may be nil.
@@ -100,7 +103,7 @@ func New(n *Node, cfg Config) ([]feature.Parts, error) {
 			Judges:    policyService{n.Policies, n.Identities, reviewer}.lossJudges(),
 			Loops:     []func(context.Context) error{n.Policies.Run},
 		},
-		recoveryParts(n), backupParts(n, backups), approvalParts(n), auditLog,
+		recoveryParts(n), backupParts(n, backups), approvalParts(n), auditLog, productParts(n, cfg.ProductUses),
 	}, nil
 }
 

@@ -238,7 +238,9 @@ func (s policyService) GetPolicySchema(context.Context, *warderv1.GetPolicySchem
 func (s policyService) ListOwnActions(ctx context.Context, _ *warderv1.ListOwnActionsRequest) (*warderv1.ListOwnActionsResponse, error) {
 	caller := rpc.CallerOf(ctx)
 	subject := policy.Subject{Principal: caller.Principal, Groups: caller.Groups}
-	return &warderv1.ListOwnActionsResponse{Actions: s.policies.Latest(ctx).PossibleActions(subject)}, nil
+	return &warderv1.ListOwnActionsResponse{
+		Actions: s.policies.Latest(ctx).PossibleActions(subject), ProductsOff: rpc.PipelineOf(ctx).Products.Off(),
+	}, nil
 }
 
 func fromAttribute(attribute *warderv1.ContextAttribute) any {

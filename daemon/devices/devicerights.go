@@ -7,6 +7,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/enrolment"
 	"warder/daemon/devices/fleet"
@@ -31,6 +32,9 @@ func identityJudges() map[string]access.Judge {
 		p := change.Target.Object.(identity.Principal)
 		if p.Kind != identity.Device {
 			return nil
+		}
+		if err := product.Require(tx, product.Devices); err != nil {
+			return err
 		}
 		standing, _ := fleet.StandingIn(tx, p.Namespace, p.Name) // a device can be revoked before it has an identity
 		change.Replaces(standing)

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/review"
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/acme"
@@ -60,7 +61,11 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		Access: n.Access, AdmitPublic: public.admit, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
 	})
 	holdings := acmeService{store: servers, clock: n.Clock}.holdings
-	return Devices{Fleet: devices, Tokens: tokens, Parts: []feature.Parts{{
+	// Programs that are no devices read these too, so they stay when the product is off.
+	published := feature.Parts{Name: "public keys", Routes: []feature.Route{
+		public.route("/keys/", public.publicKeys), public.route("/authority/", public.clusterCA),
+	}}
+	return Devices{Fleet: devices, Tokens: tokens, Parts: []feature.Parts{published, n.OfProduct(product.Devices, feature.Parts{
 		Name: "devices",
 		Services: []*rpc.Service{
 			NewDeviceService(devices, n.Identities, n.Authority), newCAService(n.DB, cas, devices, delegated), newFleetService(devices),
@@ -80,7 +85,24 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 			}},
 		},
 		Attention: attention.Sources{attention.From(attention.Status, ends.warnings), {For: attention.Messages, Find: ends.troubles}},
-	}}}
+	})}}
+}
+
+// Uses returns the function that names the devices, CAs, ACME accounts and firmware grants which need the product.
+func Uses(clock func() time.Time) func(*kv.Tx) ([]string, error) {
+	return func(tx *kv.Tx) (uses []string, _ error) {
+		for kind, list := range map[string]func(*kv.Tx) ([]string, error){
+			"the device ": fleet.Unrevoked, "the CA ": ca.IDs, "an ACME account of ": acme.AccountHolders,
+			"a firmware grant of ": func(tx *kv.Tx) ([]string, error) { return firmware.GrantedKeys(tx, clock()) },
+		} {
+			names, err := list(tx)
+			if err != nil {
+				return nil, err
+			}
+			uses = append(uses, rpc.ConvertAll(names, func(name string) string { return kind + name })...)
+		}
+		return uses, nil
+	}
 }
 
 // exposureOf lists a device's valid certificates from device CAs, and the devices that another identity has enrolled.

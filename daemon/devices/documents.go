@@ -47,8 +47,7 @@ type document func(ctx context.Context, rest string) (contentType string, body [
 
 func (d documents) routes() []feature.Route {
 	return []feature.Route{
-		d.route("/device-ca/", d.authority), d.route("/keys/", d.publicKeys), d.route(feed.TrustPath(""), d.trust), d.route(signedtime.Path, d.time),
-		d.route("/authority/", d.clusterCA),
+		d.route("/device-ca/", d.authority), d.route(feed.TrustPath(""), d.trust), d.route(signedtime.Path, d.time),
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 )
 
 // Restores is the part of devices in a restore.
-var Restores = feature.Restores{"devices": {
+var Restores = feature.Restores{"public keys": {feature.NothingToList}, "devices": {
 	enrolment.FindRevocations, ca.FindRevocations, fleet.FindRevocations, delegation.FindRevocations, firmware.FindRevocations, acme.FindRevocations,
 }}
 

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/token"
@@ -89,11 +90,11 @@ func NewCredentialService(
 		},
 		"SetCredentialEnvironment": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: movesEnvironment, JudgedFields: 3,
+			Judge: movesEnvironment, JudgedFields: 3, Product: product.Trading,
 		},
 		"SignWithCredential": {
 			Action: policy.CredentialSign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.SigningTarget,
-			Asks: access.Asks{access.MayNeed: {policy.CredentialSign, policy.CredentialReveal}},
+			Asks: access.Asks{access.MayNeed: {policy.CredentialSign, policy.CredentialReveal}}, Product: product.Trading,
 		},
 		"DestroyCredentialVersion": {
 			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),

@@ -2,7 +2,6 @@ package secrets
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signingkey"
@@ -25,7 +25,8 @@ func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Chec
 		Name:     "rotation",
 		Services: []*rpc.Service{newRotationService(s)},
 		Jobs: []feature.Job{
-			{Every: 5 * time.Minute, When: n.Leads, Slow: true, Run: func(ctx context.Context) error { return errors.Join(schedules.RotateDue(ctx), checks.CheckDue(ctx)) }},
+			{Every: 5 * time.Minute, When: n.Leads, Slow: true, Run: schedules.RotateDue},
+			{Every: 5 * time.Minute, When: n.WhileOn(product.Trading, n.Leads), Slow: true, Run: checks.CheckDue},
 		},
 		Attention: attention.Sources{{For: attention.Status, Find: s.urgentConcerns}, {For: attention.Messages, Find: s.endingKeys}},
 		Diagnose:  s.diagnose,

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/consumer"
@@ -42,7 +43,7 @@ func newRotationService(s rotationService) *rpc.Service {
 		},
 		"CheckCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: access.Neutral, JudgedFields: 2,
+			Judge: access.Neutral, JudgedFields: 2, Product: product.Trading,
 		},
 		"SetKeySchedule": {
 			Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: keyTarget, Judge: setsSchedule,

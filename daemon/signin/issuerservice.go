@@ -36,7 +36,7 @@ func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority 
 	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.NewIssuerServiceHandler, s, rpc.Rows{
 		"AddIssuer": {
 			Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget,
-			Judge: judgeAddIssuer, JudgedFields: 20, ControlsIdentity: true,
+			Judge: judgeAddIssuer, JudgedFields: 21, ControlsIdentity: true,
 			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}},
 		},
 		"ListIssuers": {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
@@ -84,7 +85,7 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 	}
 	profiles := credentials.Profiles().Registry()
 	connections := gateway.NewConnections(n.Network, n.Config.Brokers.Proxy, roots, profiles, config.ParseNetworks(n.Config.Brokers.PrivateNetworks)...)
-	connections.Clock = n.Clock
+	connections.Clock, connections.Products = n.Clock, n.Access.Products
 	prices, logins := market.New(market.Config{Fetch: connections.Fetch, Logger: n.Logger}), newLogins(n, credentials, connections)
 	t := &Trading{credentials: credentials, connections: connections}
 	t.Leases = lease.New(lease.Config{DB: n.DB, Derive: n.Derive, Revocations: n.Tokens, Identities: n.Identities, Clock: n.Clock})
@@ -164,6 +165,9 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 			return rules.Diagnose(ctx, n.Access, caller, credentials, profiles, t.Risk, visibleHalts(t.Risk, caller), fromLimit, n.Resources(ctx))
 		},
 	}, profileParts(credentials, t.Risk, n.Clock)}
+	for i, parts := range t.Parts {
+		t.Parts[i] = n.OfProduct(product.Trading, parts)
+	}
 	t.Exchanges = Exchanges{credentials, t.Risk, t.Orders, n.Policies, n.Cluster.IsLeader, n.Clock}
 	return t, nil
 }

@@ -113,6 +113,8 @@ const (
 	Reason_REASON_BACKUP_UNUSABLE Reason = 43
 	// The node cannot use its destination for backups.
 	Reason_REASON_BACKUP_STORAGE Reason = 44
+	// The request is for a product that the cluster has turned off.
+	Reason_REASON_PRODUCT_OFF Reason = 45
 	// The node is sealed.
 	Reason_REASON_SEALED Reason = 50
 	// The node does not belong to a cluster yet.
@@ -134,6 +136,8 @@ const (
 	Reason_REASON_HSM_UNAVAILABLE Reason = 58
 	// The node cannot reach a database, or the database refuses a step.
 	Reason_REASON_DATABASE_UNAVAILABLE Reason = 64
+	// The node cannot fetch an issuer's keys, so it cannot check the proof.
+	Reason_REASON_ISSUER_UNAVAILABLE Reason = 65
 	// A disk is full.
 	Reason_REASON_STORAGE_FULL Reason = 59
 	// The node cannot write its audit log, so it serves no requests.
@@ -193,6 +197,7 @@ var (
 		42: "REASON_LAST_ADMINISTRATOR",
 		43: "REASON_BACKUP_UNUSABLE",
 		44: "REASON_BACKUP_STORAGE",
+		45: "REASON_PRODUCT_OFF",
 		50: "REASON_SEALED",
 		51: "REASON_UNINITIALISED",
 		52: "REASON_ALREADY_INITIALISED",
@@ -203,6 +208,7 @@ var (
 		57: "REASON_RATE_LIMITED",
 		58: "REASON_HSM_UNAVAILABLE",
 		64: "REASON_DATABASE_UNAVAILABLE",
+		65: "REASON_ISSUER_UNAVAILABLE",
 		59: "REASON_STORAGE_FULL",
 		60: "REASON_AUDIT_UNAVAILABLE",
 		61: "REASON_SHUTTING_DOWN",
@@ -253,6 +259,7 @@ var (
 		"REASON_LAST_ADMINISTRATOR":        42,
 		"REASON_BACKUP_UNUSABLE":           43,
 		"REASON_BACKUP_STORAGE":            44,
+		"REASON_PRODUCT_OFF":               45,
 		"REASON_SEALED":                    50,
 		"REASON_UNINITIALISED":             51,
 		"REASON_ALREADY_INITIALISED":       52,
@@ -263,6 +270,7 @@ var (
 		"REASON_RATE_LIMITED":              57,
 		"REASON_HSM_UNAVAILABLE":           58,
 		"REASON_DATABASE_UNAVAILABLE":      64,
+		"REASON_ISSUER_UNAVAILABLE":        65,
 		"REASON_STORAGE_FULL":              59,
 		"REASON_AUDIT_UNAVAILABLE":         60,
 		"REASON_SHUTTING_DOWN":             61,
@@ -443,7 +451,7 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x05nonce\x18\b \x01(\fR\x05nonce\x12+\n" +
 	"\aeffects\x18\t \x03(\v2\x11.warder.v1.EffectR\aeffects\x12\x16\n" +
 	"\x06change\x18\n" +
-	" \x01(\tR\x06change*\xb0\f\n" +
+	" \x01(\tR\x06change*\xe7\f\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REASON_UNAUTHENTICATED\x10\x01\x12\x1e\n" +
@@ -487,7 +495,8 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x15REASON_METHOD_UNKNOWN\x10)\x12\x1d\n" +
 	"\x19REASON_LAST_ADMINISTRATOR\x10*\x12\x1a\n" +
 	"\x16REASON_BACKUP_UNUSABLE\x10+\x12\x19\n" +
-	"\x15REASON_BACKUP_STORAGE\x10,\x12\x11\n" +
+	"\x15REASON_BACKUP_STORAGE\x10,\x12\x16\n" +
+	"\x12REASON_PRODUCT_OFF\x10-\x12\x11\n" +
 	"\rREASON_SEALED\x102\x12\x18\n" +
 	"\x14REASON_UNINITIALISED\x103\x12\x1e\n" +
 	"\x1aREASON_ALREADY_INITIALISED\x104\x12\x10\n" +
@@ -497,7 +506,8 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x11REASON_OVERLOADED\x108\x12\x17\n" +
 	"\x13REASON_RATE_LIMITED\x109\x12\x1a\n" +
 	"\x16REASON_HSM_UNAVAILABLE\x10:\x12\x1f\n" +
-	"\x1bREASON_DATABASE_UNAVAILABLE\x10@\x12\x17\n" +
+	"\x1bREASON_DATABASE_UNAVAILABLE\x10@\x12\x1d\n" +
+	"\x19REASON_ISSUER_UNAVAILABLE\x10A\x12\x17\n" +
 	"\x13REASON_STORAGE_FULL\x10;\x12\x1c\n" +
 	"\x18REASON_AUDIT_UNAVAILABLE\x10<\x12\x18\n" +
 	"\x14REASON_SHUTTING_DOWN\x10=\x12\x1c\n" +

@@ -314,10 +314,13 @@ func (x *Issuer) GetRemoving() bool {
 }
 
 type AddIssuerRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Settings      *IssuerSettings        `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Settings  *IssuerSettings        `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	// If the issuer exists, replace its settings in one transaction. That also needs the action issuer.remove, and ends the sessions
+	// that the new settings may not admit.
+	Replace       bool `protobuf:"varint,4,opt,name=replace,proto3" json:"replace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -371,6 +374,13 @@ func (x *AddIssuerRequest) GetSettings() *IssuerSettings {
 		return x.Settings
 	}
 	return nil
+}
+
+func (x *AddIssuerRequest) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
 }
 
 type AddIssuerResponse struct {
@@ -1339,11 +1349,12 @@ const file_warder_v1_issuer_proto_rawDesc = "" +
 	"\bsettings\x18\x03 \x01(\v2\x19.warder.v1.IssuerSettingsR\bsettings\x12/\n" +
 	"\badded_by\x18\x04 \x01(\v2\x14.warder.v1.PrincipalR\aaddedBy\x125\n" +
 	"\badded_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aaddedAt\x12\x1a\n" +
-	"\bremoving\x18\x06 \x01(\bR\bremoving\"\xc9\x01\n" +
+	"\bremoving\x18\x06 \x01(\bR\bremoving\"\xe3\x01\n" +
 	"\x10AddIssuerRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +
-	"\bsettings\x18\x03 \x01(\v2\x19.warder.v1.IssuerSettingsB\x06\xbaH\x03\xc8\x01\x01R\bsettings\">\n" +
+	"\bsettings\x18\x03 \x01(\v2\x19.warder.v1.IssuerSettingsB\x06\xbaH\x03\xc8\x01\x01R\bsettings\x12\x18\n" +
+	"\areplace\x18\x04 \x01(\bR\areplace\">\n" +
 	"\x11AddIssuerResponse\x12)\n" +
 	"\x06issuer\x18\x01 \x01(\v2\x11.warder.v1.IssuerR\x06issuer\"U\n" +
 	"\x12ListIssuersRequest\x12?\n" +

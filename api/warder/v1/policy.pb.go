@@ -1165,7 +1165,9 @@ func (*ListOwnActionsRequest) Descriptor() ([]byte, []int) {
 type ListOwnActionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The actions that the caller may have on at least one resource, perhaps under conditions or after further steps.
-	Actions       []string `protobuf:"bytes,1,rep,name=actions,proto3" json:"actions,omitempty"`
+	Actions []string `protobuf:"bytes,1,rep,name=actions,proto3" json:"actions,omitempty"`
+	// The products that are turned off, so that nobody can use their actions.
+	ProductsOff   []string `protobuf:"bytes,2,rep,name=products_off,json=productsOff,proto3" json:"products_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1203,6 +1205,13 @@ func (*ListOwnActionsResponse) Descriptor() ([]byte, []int) {
 func (x *ListOwnActionsResponse) GetActions() []string {
 	if x != nil {
 		return x.Actions
+	}
+	return nil
+}
+
+func (x *ListOwnActionsResponse) GetProductsOff() []string {
+	if x != nil {
+		return x.ProductsOff
 	}
 	return nil
 }
@@ -1285,9 +1294,10 @@ const file_warder_v1_policy_proto_rawDesc = "" +
 	"\x16GetPolicySchemaRequest\"/\n" +
 	"\x17GetPolicySchemaResponse\x12\x14\n" +
 	"\x05cedar\x18\x01 \x01(\tR\x05cedar\"\x17\n" +
-	"\x15ListOwnActionsRequest\"2\n" +
+	"\x15ListOwnActionsRequest\"U\n" +
 	"\x16ListOwnActionsResponse\x12\x18\n" +
-	"\aactions\x18\x01 \x03(\tR\aactions*K\n" +
+	"\aactions\x18\x01 \x03(\tR\aactions\x12!\n" +
+	"\fproducts_off\x18\x02 \x03(\tR\vproductsOff*K\n" +
 	"\bDecision\x12\x18\n" +
 	"\x14DECISION_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eDECISION_ALLOW\x10\x01\x12\x11\n" +

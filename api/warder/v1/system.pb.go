@@ -92,7 +92,9 @@ type InitClusterRequest struct {
 	OperatorNamespace string `protobuf:"bytes,3,opt,name=operator_namespace,json=operatorNamespace,proto3" json:"operator_namespace,omitempty"`
 	OperatorName      string `protobuf:"bytes,4,opt,name=operator_name,json=operatorName,proto3" json:"operator_name,omitempty"`
 	// The operator's certificate request (PKCS#10, DER). Only its key is used.
-	OperatorCsr   []byte `protobuf:"bytes,5,opt,name=operator_csr,json=operatorCsr,proto3" json:"operator_csr,omitempty"`
+	OperatorCsr []byte `protobuf:"bytes,5,opt,name=operator_csr,json=operatorCsr,proto3" json:"operator_csr,omitempty"`
+	// The products that the cluster starts without: "trading" and "devices".
+	ProductsOff   []string `protobuf:"bytes,6,rep,name=products_off,json=productsOff,proto3" json:"products_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -158,6 +160,13 @@ func (x *InitClusterRequest) GetOperatorName() string {
 func (x *InitClusterRequest) GetOperatorCsr() []byte {
 	if x != nil {
 		return x.OperatorCsr
+	}
+	return nil
+}
+
+func (x *InitClusterRequest) GetProductsOff() []string {
+	if x != nil {
+		return x.ProductsOff
 	}
 	return nil
 }
@@ -725,6 +734,8 @@ type GetStatusResponse struct {
 	Local *LocalStatus `protobuf:"bytes,35,opt,name=local,proto3" json:"local,omitempty"`
 	// True if the node is up to date, and the cluster has neither a halt nor a credential that bots can use.
 	TradingUnused bool `protobuf:"varint,40,opt,name=trading_unused,json=tradingUnused,proto3" json:"trading_unused,omitempty"`
+	// The products that are turned off: "trading" and "devices".
+	ProductsOff   []string `protobuf:"bytes,45,rep,name=products_off,json=productsOff,proto3" json:"products_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -988,6 +999,13 @@ func (x *GetStatusResponse) GetTradingUnused() bool {
 		return x.TradingUnused
 	}
 	return false
+}
+
+func (x *GetStatusResponse) GetProductsOff() []string {
+	if x != nil {
+		return x.ProductsOff
+	}
+	return nil
 }
 
 // LocalStatus is what a program needs to set the node up.
@@ -1488,14 +1506,15 @@ var File_warder_v1_system_proto protoreflect.FileDescriptor
 
 const file_warder_v1_system_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/system.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19warder/v1/botstatus.proto\x1a\x17warder/v1/cluster.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\x1a\x18warder/v1/recovery.proto\x1a\x14warder/v1/risk.proto\"\xf3\x02\n" +
+	"\x16warder/v1/system.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19warder/v1/botstatus.proto\x1a\x17warder/v1/cluster.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\x1a\x18warder/v1/recovery.proto\x1a\x14warder/v1/risk.proto\"\xa6\x03\n" +
 	"\x12InitClusterRequest\x12D\n" +
 	"\fcluster_name\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\vclusterName\x12N\n" +
 	"\ftrust_domain\x18\x02 \x01(\tB+\xbaH(r&\x18\xff\x012!^[a-z0-9]([a-z0-9._-]*[a-z0-9])?$R\vtrustDomain\x12P\n" +
 	"\x12operator_namespace\x18\x03 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x11operatorNamespace\x12F\n" +
 	"\roperator_name\x18\x04 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\foperatorName\x12-\n" +
 	"\foperator_csr\x18\x05 \x01(\fB\n" +
-	"\xbaH\az\x05\x10@\x18\x80@R\voperatorCsr\"\xd8\x01\n" +
+	"\xbaH\az\x05\x10@\x18\x80@R\voperatorCsr\x121\n" +
+	"\fproducts_off\x18\x06 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\b\"\x04r\x02\x18?R\vproductsOff\"\xd8\x01\n" +
 	"\x13InitClusterResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12,\n" +
@@ -1529,7 +1548,7 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x128\n" +
 	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x12\x1c\n" +
 	"\tendpoints\x18\x03 \x03(\tR\tendpoints\"\x12\n" +
-	"\x10GetStatusRequest\"\xcf\n" +
+	"\x10GetStatusRequest\"\xf2\n" +
 	"\n" +
 	"\x11GetStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
@@ -1572,7 +1591,8 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\x04bots\x18\x1e \x03(\v2\x14.warder.v1.BotStatusR\x04bots\x12\x1b\n" +
 	"\tmore_bots\x18\x1f \x01(\rR\bmoreBots\x12,\n" +
 	"\x05local\x18# \x01(\v2\x16.warder.v1.LocalStatusR\x05local\x12%\n" +
-	"\x0etrading_unused\x18( \x01(\bR\rtradingUnused\"t\n" +
+	"\x0etrading_unused\x18( \x01(\bR\rtradingUnused\x12!\n" +
+	"\fproducts_off\x18- \x03(\tR\vproductsOff\"t\n" +
 	"\vLocalStatus\x12\x1d\n" +
 	"\n" +
 	"api_listen\x18\x01 \x01(\tR\tapiListen\x12\x1d\n" +

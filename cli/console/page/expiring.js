@@ -4,7 +4,7 @@ import { ignoreDenial, namespaces, operator, read, reasonOf, seldom } from "./ap
 import { address, badge, detail, empty, h, note, problem, table, when } from "./dom.js";
 import { expiresSoon, rotationStatus } from "./due.js";
 import { amount, fullName, plural, principalText, secondsUntil } from "./format.js";
-import { isOldNode, may, showsNodes, showsSecrets, showsTrading } from "./rights.js";
+import { isOldNode, may, showsDevices, showsNodes, showsSecrets, showsTrading } from "./rights.js";
 import { secretLink } from "./secret.js";
 import { furtherSteps } from "./secrets.js";
 
@@ -18,7 +18,7 @@ const maxSecrets = 10;
 const byDate = (a, b) => Date.parse(a.notAfter) - Date.parse(b.notAfter);
 
 export async function expiring() {
-  const asked = [ownCertificate(), showsNodes() && certificates(), may("device.read") && deviceCAs(), exchangeKeys(), showsSecrets() && secrets()];
+  const asked = [ownCertificate(), showsNodes() && certificates(), showsDevices() && deviceCAs(), exchangeKeys(), showsSecrets() && secrets()];
   const parts = await Promise.all(asked.filter((part) => part !== false).map((part) => part.catch(failedPart)));
   const [items, missing] = [parts.flatMap((part) => part.items).sort(byDate), parts.map((part) => part.missing).filter(Boolean)];
   if (!items.length) return missing.length ? missing : empty("None of the expiry dates that you may see is near.");

@@ -12,19 +12,19 @@ import { devicesPage, keysPage, signersPage } from "./inventory.js";
 import { overviewPage } from "./overview.js";
 import { freshness, Panel, startPolling } from "./panel.js";
 import { reviewPage } from "./review.js";
-import { followRights, may, showsBots, showsHalt, showsSecrets, showsTrading } from "./rights.js";
+import { followRights, isOff, may, showsBots, showsDevices, showsHalt, showsSecrets, showsTrading } from "./rights.js";
 import { secretsPage } from "./secrets.js";
 
-/** @type {{name: string, title: string, build: (parameters: URLSearchParams) => Node[], isShown?: () => boolean}[]} */
+/** @type {{name: string, title: string, build: (parameters: URLSearchParams) => Node[], isShown?: () => boolean, product?: string}[]} */
 const pages = [
   { name: "overview", title: "Overview", build: overviewPage },
-  { name: "bots", title: "Bots", build: botsPage, isShown: showsBots },
+  { name: "bots", title: "Bots", build: botsPage, isShown: showsBots, product: "trading" },
   { name: "alerts", title: "Alerts", build: alertsPage, isShown: () => may("alert.read") },
   { name: "approvals", title: "Approvals", build: approvalsPage },
   { name: "secrets", title: "Secrets", build: secretsPage, isShown: showsSecrets },
   { name: "keys", title: "Keys", build: keysPage, isShown: () => may("key.read") },
   { name: "signers", title: "Signers", build: signersPage, isShown: () => may("signer.read") },
-  { name: "devices", title: "Devices", build: devicesPage, isShown: () => may("device.read") },
+  { name: "devices", title: "Devices", build: devicesPage, isShown: showsDevices, product: "devices" },
   { name: "review", title: "Review", build: reviewPage, isShown: () => may("audit.read", "policy.review") },
   { name: "audit", title: "Audit", build: auditPage, isShown: () => may("audit.read") },
 ];
@@ -48,7 +48,7 @@ async function start(own) {
     toasts);
   const showPage = () => {
     const [name, query] = location.hash.slice(1).split("?");
-    const page = pages.find((one) => one.name === name) ?? pages[0];
+    const page = pages.find((one) => one.name === name && !isOff(one.product ?? "")) ?? pages[0];
     links.forEach((link, i) => link.setAttribute("aria-current", pages[i] === page ? "page" : "false"));
     document.title = `${page.title} – Warder`;
     main.replaceChildren(h("h1", { class: "unseen" }, page.title), ...page.build(new URLSearchParams(query)));
@@ -69,7 +69,7 @@ async function start(own) {
     if (!hasStarted) return;
     showLinks();
     const isOverview = links[0].getAttribute("aria-current") === "page"; // it has panels for trading
-    const hasOtherRights = changed.includes("actions") || changed.includes("isOldNode");
+    const hasOtherRights = changed.includes("actions") || changed.includes("isOldNode") || changed.includes("productsOff");
     if (hasOtherRights) forgetReads();
     if (hasOtherRights || (isOverview && changed.includes("hasTrading"))) showPage();
   });

@@ -11,6 +11,8 @@ const known = {
   isOldNode: false,
   isInDoubt: false,
   hasTrading: false,
+  /** @type {string[]} */
+  productsOff: [],
 };
 
 /** Reports whether a permit may give the operator one of the actions on something. @param {string[]} actions */
@@ -18,6 +20,11 @@ export const may = (...actions) => actions.some((action) => known.actions?.inclu
 
 /** Reports whether the node is from before 0.6.0. */
 export const isOldNode = () => known.isOldNode;
+
+/** @param {string} product */
+export const isOff = (product) => known.productsOff.includes(product);
+
+export const showsDevices = () => !isOff("devices") && may("device.read");
 
 export const showsSecrets = () => may("credential.read", "credential.reveal");
 
@@ -33,7 +40,8 @@ export const showsHalt = () => known.isInDoubt || (known.hasTrading && may("trad
 
 async function readActions() {
   try {
-    return { actions: (await read("ListOwnActions")).actions, isOldNode: false, isInDoubt: false };
+    const { actions, productsOff = [] } = await read("ListOwnActions");
+    return { actions, productsOff, isOldNode: false, isInDoubt: false };
   } catch (error) {
     return isUnknownCall(error) ? { actions: undefined, isOldNode: true, isInDoubt: false } : { isInDoubt: true };
   }
@@ -56,7 +64,7 @@ export async function followRights(onChange) {
     const mayAsk = (rights.actions ?? known.actions)?.includes("system.status") ?? true;
     const answer = mayAsk && !surelyTrades ? await read("trading").catch(() => undefined) : undefined;
     surelyTrades ||= answer?.isUnused === false;
-    learn({ ...rights, hasTrading: !answer?.isUnused });
+    learn({ ...rights, hasTrading: !answer?.isUnused && !(rights.productsOff ?? known.productsOff).includes("trading") });
   };
   const timer = setTimeout(() => learn({ isInDoubt: true }), longestWait);
   await ask();

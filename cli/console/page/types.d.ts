@@ -140,7 +140,7 @@ export interface Results {
   ListIdentities: Paged & { identities: Identity[] };
   ListKeys: Paged & { keys: Key[] };
   ListLimits: { limits: Limit[] };
-  ListOwnActions: { actions: string[] };
+  ListOwnActions: { actions: string[]; productsOff?: string[] };
   ListSecretReaders: Paged & { readers: Pick<SecretUser, "identity" | "may" | "permits">[] };
   ListSigners: { signers: Signer[] };
   ProveFactor: object;

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -137,7 +138,9 @@ func (c *cluster) readNamespace(ctx context.Context, all objects, namespace stri
 	}
 	fleet := client.Service(c.Client.Client, warderv1connect.NewFleetServiceClient)
 	inventory, err := session.FetchAllPages(ctx, fleet.ListDevices, &warderv1.ListDevicesRequest{Namespace: namespace})
-	if err != nil {
+	if errors.Is(err, client.ErrProductOff) { // all devices are revoked
+		maps.DeleteFunc(all, func(r ref, _ *object) bool { return r.kind == device && existing[r] == nil })
+	} else if err != nil {
 		return fmt.Errorf("read the inventory of %s: %w", namespace, err)
 	}
 	for _, d := range inventory.GetDevices() {

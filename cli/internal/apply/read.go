@@ -2,6 +2,7 @@ package apply
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -90,6 +91,9 @@ func (c *cluster) listForFolder(
 ) (omissions []string, err error) {
 	err = each(some, nil, func(k kind) error {
 		err := c.list(ctx, all, namespace, k)
+		if errors.Is(err, client.ErrProductOff) && !files.hasKind(namespace, k) {
+			return nil
+		}
 		action := map[kind]string{signer: "signer.read", source: "credential.read"}[k]
 		if action == "" || files.hasKind(namespace, k) {
 			return err

@@ -33,6 +33,7 @@ func newOperatorCmd(sess *session.Session) *cobra.Command {
 		command.Uses(session.LocalFlags, newOperatorUnsealCmd(sess)),
 		newOperatorRotateCmd(sess),
 		newOperatorStepDownCmd(sess),
+		newOperatorProductCmd(sess),
 		command.Uses(session.LocalFlags+" namespace", newOperatorCertificateCmd(sess)),
 		command.Uses(session.LocalFlags, newOperatorRecoverQuorumCmd(sess)),
 		command.Uses("timeout", relay.NewCmd(sess)),
@@ -64,6 +65,7 @@ At a terminal, the command then offers to set up recovery: see "warder recovery 
 	cmd.Flags().StringVar(&csrFile, "csr", "", "file with a certificate request (PEM or DER) for your key, or - for stdin")
 	cmd.Flags().StringVar(&request.ClusterName, "cluster-name", "warder", "name of the cluster")
 	cmd.Flags().StringVar(&request.TrustDomain, "cluster-trust-domain", "", "SPIFFE trust domain of the cluster's identities (default: the one in the node's configuration)")
+	cmd.Flags().StringSliceVar(&request.ProductsOff, "without", nil, "`products` that the new cluster turns off: trading, devices")
 	cmd.Flags().StringVar(&request.OperatorName, "operator", "admin", "your name as an operator")
 	cmd.Flags().StringVar(&request.OperatorNamespace, "operator-namespace", "system", "namespace of your operator identity")
 	return command.WithSocket(cmd)

@@ -325,6 +325,7 @@ func addBotRows(t *output.Table, s *warderv1.GetStatusResponse, needAttention bo
 
 // addCalmRows lists the recovery set-up, and the bots that need nothing.
 func addCalmRows(t *output.Table, s *warderv1.GetStatusResponse) {
+	t.RowIfSet("turned off", strings.Join(s.GetProductsOff(), ", "))
 	if r := s.GetRecovery(); r != nil {
 		t.Row("recovery", fmt.Sprintf("key %s, %d of %d shares needed, last drill %s", r.GetKeyId(), r.GetThreshold(), len(r.GetHolders()), backup.LastDrillText(r)))
 	}

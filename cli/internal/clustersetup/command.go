@@ -113,7 +113,7 @@ func checkMode(cmd *cobra.Command, clusterFlags *pflag.FlagSet, isCluster bool) 
 	}
 	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
 		switch isClusterFlag := clusterFlags.Lookup(flag.Name) != nil; {
-		case !flag.Changed, flag.Name == "cluster", flag.Name == "shares", flag.Name == "trust-domain", isClusterFlag == isCluster:
+		case !flag.Changed, slices.Contains([]string{"cluster", "shares", "trust-domain", "without"}, flag.Name), isClusterFlag == isCluster:
 		case isCluster:
 			err = failure.New("leave it out; each node has its own configuration", "--%s does not apply to --cluster", flag.Name)
 		default:

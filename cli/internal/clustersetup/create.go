@@ -30,7 +30,7 @@ func (s *setup) createCluster() error {
 			return failure.New("also name a member of that cluster; "+restoreInstead+"; for a separate cluster, give a new --context",
 				"%s belongs to a cluster, but none of these nodes does", s.contextFile)
 		}
-		s.WarnIfGiven("the cluster and your context exist", "cluster-name", "operator", "endpoint")
+		s.WarnIfGiven("the cluster and your context exist", "cluster-name", "operator", "endpoint", "without")
 		return os.RemoveAll(s.markFile())
 	}
 	first, err := s.markedNode()
@@ -38,7 +38,7 @@ func (s *setup) createCluster() error {
 	case err != nil:
 		return err
 	case first != nil && first.hasCluster():
-		s.WarnIfGiven("the cluster exists", "cluster-name")
+		s.WarnIfGiven("the cluster exists", "cluster-name", "without")
 		return s.writeContext(first, s.issueAgain)
 	case member != nil:
 		return failure.New("give --context with the context of one of its operators; if there is none, see warder operator certificate --help",
@@ -79,10 +79,11 @@ func (s *setup) initCluster(first *node, csr []byte) (*warderv1.Certificate, []s
 	if err := durable.WriteFile(s.markFile(), []byte(first.fingerprint()+" "+first.name), 0o600); err != nil {
 		return nil, nil, failure.New(runAgain, "%w", err)
 	}
+	without, _ := s.Cmd.Flags().GetStringSlice("without") // the flag exists
 	s.Notice("creating the cluster on " + first.name)
 	reply, err := withKeygenProgress(s, first.local.System.InitCluster, &warderv1.InitClusterRequest{
 		ClusterName: s.clusterName, TrustDomain: first.status.GetTrustDomain(),
-		OperatorNamespace: "system", OperatorName: s.operator, OperatorCsr: csr,
+		OperatorNamespace: "system", OperatorName: s.operator, OperatorCsr: csr, ProductsOff: without,
 	})
 	if answer, ok := errors.AsType[*client.Error](err); ok && (answer.Incident != "" || errors.Is(err, client.ErrInvalidArgument)) {
 		err = errors.Join(err, os.Remove(s.markFile())) // the node has refused, so a later cluster there is somebody else's

@@ -1,6 +1,8 @@
 package session
 
 import (
+	"errors"
+
 	"connectrpc.com/connect"
 
 	"warder/api/client"
@@ -15,7 +17,7 @@ import (
 func (c *Client) CountDevices(namespace string) *warderv1.CountDependentDevicesResponse {
 	service := client.Service(c.Client, warderv1connect.NewDeviceCAServiceClient)
 	counts, err := service.CountDependentDevices(c.Context(), &warderv1.CountDependentDevicesRequest{Namespace: namespace})
-	if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented { // nodes before 0.3.0 cannot count
+	if err != nil && !errors.Is(err, client.ErrProductOff) && connect.CodeOf(err) != connect.CodeUnimplemented { // nodes before 0.3.0 cannot count
 		c.Notice("cannot count the devices that depend on this: " + failure.Summary(err))
 	}
 	return counts

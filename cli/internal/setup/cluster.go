@@ -66,10 +66,10 @@ func (in *installer) createCluster(c *session.Client, status *warderv1.GetStatus
 		return failure.New("run the command with sudo, as a local user", "find the user who becomes the operator: %w", err)
 	}
 	r.Context = filepath.Join(owner.HomeDir, ".config", "warder", "context.yaml")
-	if !status.GetInitialised() {
-		if err := in.initCluster(owner, r.Context); err != nil {
-			return err
-		}
+	if status.GetInitialised() {
+		in.WarnIfGiven("the cluster exists", "without")
+	} else if err := in.initCluster(owner, r.Context); err != nil {
+		return err
 	}
 	if _, err := in.await(c, func(s *warderv1.GetStatusResponse) bool { return s.GetInitialised() && len(s.GetProblems()) == 0 }); err != nil {
 		return err
@@ -102,7 +102,11 @@ func (in *installer) initCluster(owner *user.User, context string) error {
 	if _, err := in.execute("", "runuser", "-u", owner.Username, "--", "mkdir", "-p", "-m", "0700", filepath.Dir(context)); err != nil {
 		return err
 	}
-	return in.warder("operator", "init", "--context", context, "--timeout", startTimeout.String())
+	args := []string{"operator", "init", "--context", context, "--timeout", startTimeout.String()}
+	for _, name := range in.without {
+		args = append(args, "--without", name)
+	}
+	return in.warder(args...)
 }
 
 func (in *installer) setUpRecovery(c *session.Client, owner *user.User, r *result) error {

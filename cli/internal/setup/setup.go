@@ -26,6 +26,7 @@ type installer struct {
 	hsm, node, address, shares string
 	trustDomain                string
 	backups                    storage.Config
+	without                    []string
 	toJoin                     bool
 	kms                        session.KMSToken
 }
@@ -72,6 +73,8 @@ If the command is interrupted, run it again. It never replaces a configuration, 
 	f.StringVar(&in.address, "address", "", "IP address of this machine at which others reach the node (default: only this machine can)")
 	f.StringVar(&in.shares, "shares", "", "directory to create for the recovery shares (default ~/warder-recovery)")
 	f.BoolVar(&in.toJoin, "to-join", false, "only start the node, so that it can join a cluster; needs --node and --address")
+	f.StringSliceVar(&in.without, "without", nil, "`products` that the new cluster turns off: trading, devices")
+	cmd.MarkFlagsMutuallyExclusive("without", "to-join")
 	f.String("socket", command.DefaultSocket, "")
 	_ = f.MarkHidden("socket") // the flag exists
 	command.CompleteFlagValues(cmd, "hsm", hsmChoices...)

@@ -27,6 +27,8 @@ const (
 type Operation struct {
 	Name    string // for the audit log, such as "warder.v1.KeyService/GetKey"
 	Callers CallerKind
+	// Product, if set, names the product with which the operation is turned off.
+	Product string
 	// Action is the action that policies permit or forbid. It is empty if no policy decides about the operation.
 	Action policy.Action
 	// Open operations are available to every registered identity, without a policy. They refuse tokens, because no grant can cover them.

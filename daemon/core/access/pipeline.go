@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/ratelimit"
 	"warder/internal/connlimit"
 	"warder/keystore/kv"
@@ -23,9 +24,10 @@ type Config struct {
 	Registry *registry.Registry
 	Policies *policy.Store
 	// Tokens holds the keys and revocations of tokens in memory.
-	Tokens Cache
-	Audit  *audit.Log
-	DB     *kv.DB // for each [Judge]
+	Tokens   Cache
+	Audit    *audit.Log
+	DB       *kv.DB           // for each [Judge]
+	Products *product.Setting // may be nil
 
 	Limiter *ratelimit.Limiter
 	Lanes   *ratelimit.Lanes
@@ -235,6 +237,9 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 
 // resolveAndAuthorize finds a request's target, judges its change, and asks the policies.
 func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
+	if err := p.Products.Check(g.operation.Product); err != nil {
+		return err
+	}
 	g.caller.operation = nil // that of a plan or a dry run
 	target, err := g.operation.Resolve(ctx, g.Caller(), g.request.Message)
 	if err == nil {
@@ -273,6 +278,9 @@ func (p *Pipeline) authenticate(ctx context.Context, g *Grant) error {
 		return p.identifyCaller(ctx, g, request.Evidence)
 	case operation.Callers == Admitted: // limited first, so that parallel guesses do not get past the limit
 		if err := p.Limiter.AllowAddress(request.Remote.Addr(), ratelimit.Unauthenticated); err != nil {
+			return err
+		}
+		if err := p.Products.Check(operation.Product); err != nil { // the product itself would read the proof
 			return err
 		}
 		err := p.identifyCaller(ctx, g, operation.EvidenceInMessage(request.Message))

@@ -43,6 +43,8 @@ const (
 	MethodUnknown          = warderv1.Reason_REASON_METHOD_UNKNOWN
 	LastAdministrator      = warderv1.Reason_REASON_LAST_ADMINISTRATOR
 	BackupUnusable         = warderv1.Reason_REASON_BACKUP_UNUSABLE
+	ProductOff             = warderv1.Reason_REASON_PRODUCT_OFF
+	IssuerUnavailable      = warderv1.Reason_REASON_ISSUER_UNAVAILABLE
 	BackupStorage          = warderv1.Reason_REASON_BACKUP_STORAGE
 	Sealed                 = warderv1.Reason_REASON_SEALED
 	Uninitialised          = warderv1.Reason_REASON_UNINITIALISED

@@ -69,3 +69,11 @@ func (s *Service) Path() string {
 
 // Operations returns the rows by the paths of their RPCs. The caller must not change them.
 func (s *Server) Operations() map[string]*access.Operation { return s.operations }
+
+// SetProduct sets [access.Operation.Product] in all rows.
+func (s *Service) SetProduct(name string) {
+	for method, row := range s.rows {
+		row.Product = name
+		s.rows[method] = row
+	}
+}

@@ -143,3 +143,14 @@ func (s *Store) DeleteExpired(ctx context.Context) (err error) {
 	}
 	return err
 }
+
+// AccountHolders names the workload of each valid account.
+func AccountHolders(tx *kv.Tx) (names []string, _ error) {
+	accounts, err := kvjson.List[Account](tx, kv.K(accountPrefix))
+	for _, a := range accounts {
+		if a.Status == statusValid {
+			names = append(names, a.Workload.String())
+		}
+	}
+	return names, err
+}

@@ -17,6 +17,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/product"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/devicecert"
 	"warder/keystore/kv"
@@ -135,6 +136,9 @@ func (s *Store) Create(ctx context.Context, ca CA, lifetime time.Duration) (CA, 
 			if other.Name == ca.Name {
 				return fmt.Errorf("%w: %s/%s", ErrExists, ca.Namespace, ca.Name)
 			}
+		}
+		if err := product.Require(tx, product.Devices); err != nil {
+			return err
 		}
 		if len(others) >= maxCAs {
 			return ErrTooMany

@@ -4,12 +4,14 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"strings"
 	"time"
 
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/product"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -38,6 +40,9 @@ func (s *Signer) CreateGrant(ctx context.Context, key signingkey.Key, grant *Gra
 	id, grant.Level, grant.Version = rand.Text(), signingkey.LevelGrant, version.Number
 	return id, s.db.Update(ctx, func(tx *kv.Tx) error {
 		if err := signingkey.RequireFeature(tx); err != nil {
+			return err
+		}
+		if err := product.Require(tx, product.Devices); err != nil {
 			return err
 		}
 		return kvjson.Put(tx, grantKey(key, id), grant)
@@ -103,4 +108,17 @@ func (s *Signer) SignWithGrant(ctx context.Context, use Use) (signingkey.Signatu
 // DeleteExpired deletes the grants that have expired.
 func (s *Signer) DeleteExpired(ctx context.Context) error {
 	return kvwrite.DeleteIf(ctx, s.db, kv.K(grantPrefix), func(grant Grant) bool { return s.clock().After(grant.Expires) })
+}
+
+// GrantedKeys names the key of each grant that can still sign.
+func GrantedKeys(tx *kv.Tx, now time.Time) (names []string, _ error) {
+	for item, err := range tx.Scan(kv.K(grantPrefix)) {
+		if err != nil {
+			return nil, err
+		}
+		if grant, err := kvjson.Decode[Grant](item.Value); err == nil && grant.Left > 0 && now.Before(grant.Expires) {
+			names = append(names, strings.Join(item.Key.Parts()[1:3], "/"))
+		}
+	}
+	return names, nil
 }

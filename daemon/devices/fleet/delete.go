@@ -2,9 +2,11 @@ package fleet
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
 	"warder/internal/version"
@@ -63,4 +65,23 @@ func (s *Store) Delete(ctx context.Context, p identity.Principal, mayResume bool
 func StandingIn(tx *kv.Tx, namespace, name identity.Name) ([]any, error) {
 	r, err := read(tx, Principal(namespace, name))
 	return []any{r.Suspended, r.Revoked, r.Generation, r.known.Epoch}, err
+}
+
+// Unrevoked names the devices of all namespaces that are not revoked, in no particular order.
+func Unrevoked(tx *kv.Tx) (names []string, _ error) {
+	entries, err1 := kvjson.List[Entry](tx, kv.K(entryPrefix))
+	identities, err2 := registry.ListKindTx(tx, identity.Device)
+	isRevoked := map[identity.Principal]bool{}
+	for _, e := range entries {
+		isRevoked[e.Principal] = e.Revoked
+	}
+	for _, known := range identities {
+		isRevoked[known.Principal] = isRevoked[known.Principal] && len(known.Keys) == 0
+	}
+	for p := range isRevoked {
+		if !isRevoked[p] {
+			names = append(names, p.Namespace.String()+"/"+p.Name.String())
+		}
+	}
+	return names, errors.Join(err1, err2)
 }

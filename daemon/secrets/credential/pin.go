@@ -86,3 +86,15 @@ func FindMoves(earlier, later *kv.Tx, report func(object, change string)) error 
 	}
 	return nil
 }
+
+// ExchangeKeys names the credentials that are no plain secrets.
+func ExchangeKeys(tx *kv.Tx) (names []string, _ error) {
+	for entry, err := range keystore.ListAll(tx, Kind) {
+		if err != nil {
+			return nil, err
+		} else if IsKey(entry) {
+			names = append(names, "the key "+entry.Ref.Namespace+"/"+entry.Ref.Name)
+		}
+	}
+	return names, nil
+}

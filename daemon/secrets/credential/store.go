@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/product"
 	"warder/internal/version"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -54,6 +55,11 @@ func (s *Store) CreateIn(ctx context.Context, h Handle, profileName, environment
 		return Credential{}, h.wrapError(err)
 	}
 	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
+		if pin.Name != Static {
+			if err := product.Require(tx, product.Trading); err != nil {
+				return keystore.Entry{}, err
+			}
+		}
 		info, err := s.encodeInfo(tx, entryInfo{Profile: pin.Name, ProfileVersion: pin.Version, Environment: environment})
 		if err != nil {
 			return keystore.Entry{}, err

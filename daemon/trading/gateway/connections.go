@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/daemon/core/product"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
@@ -30,6 +31,8 @@ import (
 
 // Connections are a node's connections to brokers, with what is left of the brokers' rate limits. They are safe for concurrent use.
 type Connections struct {
+	// Products, if set, stops all requests and connections while trading is off.
+	Products *product.Setting
 	// Clock is the node's clock, time.Now by default. It must be that of the [Path], because both count requests in the same windows.
 	Clock func() time.Time
 
@@ -47,11 +50,19 @@ type Connections struct {
 // NewConnections returns a connection pool for brokers. proxy is the host:port of an HTTP proxy, or empty.
 // roots verify the brokers' certificates; nil selects the system's roots. private are the networks that hosts may be in, besides the internet.
 func NewConnections(network sockets.Network, proxy string, roots *x509.CertPool, profiles *catalog.Registry, private ...netip.Prefix) *Connections {
-	return &Connections{
+	c := &Connections{
 		Clock: time.Now, transport: newTransport(network, proxy, roots, private...), budgets: newBudgets(), profiles: profiles, lastUsed: map[string]time.Time{},
 		clocks:    &brokerClocks{hosts: map[string]hostClock{}, asked: map[string]*timeRequest{}},
 		responses: ratelimit.NewPool("room for responses of exchanges", maxResponses, maxResponsesToOneNetwork),
 	}
+	dial := c.transport.Dial
+	c.transport.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		if err := c.Products.Check(product.Trading); err != nil {
+			return nil, err
+		}
+		return dial(ctx, address)
+	}
+	return c
 }
 
 func newTransport(network sockets.Network, proxy string, roots *x509.CertPool, private ...netip.Prefix) *http1.Transport {
@@ -72,6 +83,9 @@ func newTransport(network sockets.Network, proxy string, roots *x509.CertPool, p
 
 // roundTrip sends a request once. It allows the broker to compress the response with gzip, and decompresses it.
 func (c *Connections) roundTrip(request *http.Request) (*http.Response, error) {
+	if err := c.Products.Check(product.Trading); err != nil { // a connection may still be open
+		return nil, &http1.NotSentError{Err: err}
+	}
 	if request.Method != http.MethodHead { // some versions of nginx would send a body (nginx ticket 358)
 		request.Header.Set("Accept-Encoding", "gzip")
 	}
