@@ -32,6 +32,9 @@ type Config struct {
 	TrustDomain string
 	// Certificate returns the caller's certificate. It is called for each new connection. Nil means no certificate.
 	Certificate func(context.Context) (*tls.Certificate, error)
+	// SignInAgain, if set, is called when a node says that the certificate's session has ended. If it succeeds, the client repeats the unary
+	// call on a new connection. Otherwise, the call returns its error.
+	SignInAgain func(context.Context) error
 	// Token returns the token for a call. Nil means no token. See [TokenSource].
 	// Nodes refuse tokens for leases and for renewing a certificate: use a client without Token for those.
 	Token func(context.Context) (string, error)

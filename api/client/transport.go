@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -28,6 +29,7 @@ type transport struct {
 	// quiet replaces network once the client has a secret store, which always keeps a connection open.
 	quiet    *http.Transport
 	hasStore atomic.Bool
+	renewed  atomic.Pointer[transport]     // has the connections for RPCs after [transport.reconnect]
 	brokers  *http1.Transport              // for requests to brokers, see newBrokerTransport
 	own      map[*endpoint]*http.Transport // for unix sockets, and endpoints that name a node; not changed after newTransport
 }
@@ -105,6 +107,9 @@ func newBrokerTransport(config Config) *http1.Transport {
 const maxSilence = 4 * time.Second
 
 func (t *transport) close() {
+	if renewed := t.renewed.Load(); renewed != nil {
+		renewed.close()
+	}
 	t.network.CloseIdleConnections()
 	t.quiet.CloseIdleConnections()
 	t.brokers.CloseIdleConnections()
@@ -148,11 +153,12 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 	if strings.HasPrefix(request.URL.Path, "/warder.v1.") {
 		request.Header.Set("Warder-Client-Secret", t.secret)
 	}
-	network := t.network
+	current := cmp.Or(t.renewed.Load(), t)
+	network := current.network
 	if t.hasStore.Load() {
-		network = t.quiet
+		network = current.quiet
 	}
-	response, err := t.send(request, network)
+	response, err := current.send(request, network)
 	if err != nil || response.StatusCode < http.StatusBadRequest {
 		return response, err
 	}

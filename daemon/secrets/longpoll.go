@@ -188,6 +188,7 @@ func (p *longPoll) check(ctx context.Context) (response *warderv1.WaitForSecrets
 	}
 	response = &warderv1.WaitForSecretsResponse{ReportAgain: !hasReport && p.consumer.ID != ""}
 	hasNews, p.hadReport = p.hadReport && !hasReport, hasReport
+	hasNews = hasNews || len(p.secrets) == 0 && rpc.GrantOf(ctx).Reauthenticate(ctx) != nil // an agent watches its session
 	mayRead := !response.GetReportAgain() && mayGetToken(ctx)
 	for i := range p.secrets {
 		held := &p.secrets[i]

@@ -32,6 +32,17 @@ func judgeAddIssuer(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	return addWayToSignIn(tx, change, "whoever has a proof of this issuer", added.Identity)
 }
 
+func (s issuerService) judgeReplacement(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	next := change.Target.Object.(issuer.Issuer)
+	if stored, err := issuer.GetTx(tx, next.ID); err == nil && change.Message.(*warderv1.AddIssuerRequest).GetReplace() {
+		change.Replaces(stored.Preset, stored.Audience, stored.TTL, stored.SingleUse)
+		if s.issuers.MayEndSessions(*stored, next) {
+			change.Add(effect.Interrupts("ends the issuer's sessions that the new settings may not admit").ToAccept())
+		}
+	}
+	return nil
+}
+
 func judgeRemoveIssuer(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	change.Add(effect.Interrupts("ends the issuer's sessions"))
 	noteStoredIssuer(tx, change)

@@ -36,8 +36,8 @@ func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority 
 	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.NewIssuerServiceHandler, s, rpc.Rows{
 		"AddIssuer": {
 			Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget,
-			Judge: judgeAddIssuer, JudgedFields: 21, ControlsIdentity: true,
-			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}},
+			Judge: access.Both(judgeAddIssuer, s.judgeReplacement), JudgedFields: 21, ControlsIdentity: true,
+			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}, access.MayNeed: {policy.IssuerRemove}},
 		},
 		"ListIssuers": {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"GetIssuer":   {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Issuer)},
@@ -79,6 +79,9 @@ func addIssuerTarget(_ context.Context, caller access.Caller, message any) (acce
 	}
 	added.ID, added.AddedBy = issuer.ID{Namespace: resource.Namespace, Name: resource.Name}, caller.Principal
 	target := access.Target{Resource: resource, Object: added}
+	if request.GetReplace() {
+		target.Also = &access.Permission{Action: policy.IssuerRemove, Resource: resource}
+	}
 	if added.Preset == issuer.OIDC {
 		unregistered, admins := registry.LocalSocketPrincipal(), []identity.Name{identity.MustName(policy.AdminGroup)}
 		target.Control = &access.IdentityControl{Identity: unregistered, Groups: admins, SetsGroups: true, AddsSignIn: true}
@@ -119,8 +122,15 @@ func authorizedIssuer(ctx context.Context) issuer.ID {
 	return issuer.ID{Namespace: resource.Namespace, Name: resource.Name}
 }
 
-func (s issuerService) AddIssuer(ctx context.Context, _ *warderv1.AddIssuerRequest) (*warderv1.AddIssuerResponse, error) {
-	added, err := s.issuers.Add(rpc.Rejudging(ctx), rpc.AuthorizedObject[issuer.Issuer](ctx))
+func (s issuerService) AddIssuer(ctx context.Context, request *warderv1.AddIssuerRequest) (*warderv1.AddIssuerResponse, error) {
+	put := s.issuers.Add
+	if request.GetReplace() {
+		if rpc.CallerOf(ctx).SignIn.Issuer == authorizedIssuer(ctx).String() {
+			return nil, errOwnIssuer
+		}
+		put = s.issuers.Replace
+	}
+	added, err := put(rpc.Rejudging(ctx), rpc.AuthorizedObject[issuer.Issuer](ctx))
 	if err != nil {
 		return nil, err
 	}

@@ -49,7 +49,9 @@ func New(n *feature.Node, certificates *mtls.Authenticator, sessions *session.St
 			Services:       []*rpc.Service{NewIssuerService(issuers, sessions, n.Authority, n.Self)},
 			Authenticators: []access.Authenticator{federated.New(issuers)},
 			Resources:      feature.Resources{policy.Issuer: issuer.IDs},
-			Jobs:           []feature.Job{{Every: time.Hour, When: n.Leads, Run: issuers.DeleteExpired}},
+			Jobs: []feature.Job{
+				{Every: time.Hour, When: n.Leads, Run: issuers.DeleteExpired}, {Every: time.Minute, When: n.Leads, Run: issuers.FinishChanges},
+			},
 		},
 		{
 			Name:           "factors", // security keys and authenticator apps

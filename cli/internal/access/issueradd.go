@@ -38,7 +38,8 @@ http://127.0.0.1/callback. Give its --client-id here. Then run "warder issuer li
 Without --keys-file and --keys-url, the node finds the keys by OIDC discovery. Nodes connect to private addresses only if their
 setting issuers.private_networks permits it.
 
-When the keys change, repeat the command with the new ones and the same other flags. The issuer's sessions go on.`
+When the keys change, repeat the command with the new ones and the same other flags. The issuer's sessions go on.
+To change other settings, add --replace. That ends only the sessions that the new settings may not admit.`
 
 // issuerAddOptions are the flags of "warder issuer add". Most flags set a field of settings directly.
 type issuerAddOptions struct {
@@ -46,7 +47,7 @@ type issuerAddOptions struct {
 	identity, keysFile, caFile string
 	conditions                 []string
 	ttl                        time.Duration
-	singleUse                  bool
+	singleUse, replace         bool
 }
 
 func newIssuerAddCmd(sess *session.Session) *cobra.Command {
@@ -75,6 +76,7 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 	f.StringVar(&o.settings.Audience, "client-id", "", "Warder's client ID at the provider")
 	f.StringVar(&o.settings.AccountClaim, "account-claim", "", "claim that names an account: email, sub or oid (default email)")
 	f.StringVar(&o.settings.PublicClientSecret, "public-client-secret", "", "client secret of a native app, if the provider demands one; everybody can read it")
+	f.BoolVar(&o.replace, "replace", false, "if the issuer exists, replace all its settings")
 	command.GroupFlags(cmd, "people", "client-id account-claim public-client-secret")
 	command.GroupFlags(cmd, "the issuer's keys", "keys-file keys-url issuer-ca")
 	command.GroupFlags(cmd, "workloads", "identity require audience")
@@ -107,7 +109,7 @@ func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err err
 		if o.settings.GetPreset() != "aws" && strings.Contains(o.settings.GetUrl(), ".tokens.sts.global.api.aws") {
 			c.LogWarnings([]string{"all roles of the account share this issuer: use --preset aws, which demands an exact role"})
 		}
-		request := &warderv1.AddIssuerRequest{Settings: &o.settings}
+		request := &warderv1.AddIssuerRequest{Settings: &o.settings, Replace: o.replace}
 		request.Namespace, request.Name = input.SplitName(name, cmp.Or(o.settings.GetIdentity().GetNamespace(), providerNamespace))
 		var reply *warderv1.AddIssuerResponse
 		err := c.WithProgress(func(report output.ReportFunc) (err error) {

@@ -257,7 +257,10 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 // keepCertificate keeps the caller's certificate valid until ctx ends. After a sign-in, it also keeps the context in dir up to date.
 func keepCertificate(ctx context.Context, sess *session.Session, s settings.Context, dir string) error {
 	if sess.Workload != nil {
-		return keepSigningIn(ctx, sess, s, dir)
+		group, ctx := errgroup.WithContext(ctx)
+		group.Go(func() error { return keepSigningIn(ctx, sess, s, dir) })
+		group.Go(func() error { return watchSession(ctx, sess, s, dir) })
+		return group.Wait()
 	}
 	return sess.KeepRenewing(ctx, s, "")
 }

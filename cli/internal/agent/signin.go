@@ -5,7 +5,11 @@ import (
 	"crypto/x509"
 	"os"
 	"path/filepath"
+	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
@@ -75,12 +79,44 @@ func keepSigningIn(ctx context.Context, sess *session.Session, s settings.Contex
 	})
 }
 
+// watchSession keeps a request waiting at a node, so that the agent signs in again as soon as its session ends. Bots, and the programs
+// that use the context in dir, cannot do that themselves.
+func watchSession(ctx context.Context, sess *session.Session, s settings.Context, dir string) error {
+	const period = 25 * time.Second
+	config, err := sess.ConfigWithoutToken(s)
+	if err != nil {
+		return err
+	}
+	signIn := config.SignInAgain
+	config.CAFile, config.Timeout, config.AttemptTimeout, config.BeforeCall = s.CA, 2*period, 2*period, nil
+	config.SignInAgain = func(ctx context.Context) error {
+		if err := signIn(ctx); err != nil {
+			return err
+		}
+		return writeWorkloadContext(sess, s, dir)
+	}
+	c, err := sess.NewClient(s, config)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for pause := time.Duration(0); session.Sleep(ctx, pause) == nil; {
+		pause = min(max(2*pause, time.Second), period)
+		if _, err := c.Consumers.WaitForSecrets(ctx, &warderv1.WaitForSecretsRequest{Timeout: durationpb.New(period)}); err == nil {
+			pause = time.Second / 10
+		}
+	}
+	return nil
+}
+
 // writeWorkloadContext writes a context with the current certificate, unless dir is empty. It writes the context file last, so that other
 // programs can wait for it.
 func writeWorkloadContext(sess *session.Session, s settings.Context, dir string) error {
 	if dir == "" {
 		return nil
 	}
+	sess.Workload.Writing.Lock()
+	defer sess.Workload.Writing.Unlock()
 	const hint = "give --out a directory that the agent can write"
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return failure.New(hint, "write the context: %w", err)

@@ -166,7 +166,18 @@ func (c *cluster) countWithoutFile(ctx context.Context, p *plan) (n int) {
 }
 
 func (p *plan) replaces(r ref) bool {
-	return slices.ContainsFunc(p.Changes, func(ch *change) bool { return ch.ref == r && ch.Action == replace })
+	return slices.ContainsFunc(p.Changes, func(ch *change) bool { return ch.ref == r && ch.needsRemoval() })
+}
+
+// needsRemoval reports whether an object must be removed and added again. A node changes an issuer in place, unless its links would then
+// name other people's accounts.
+func (ch *change) needsRemoval() bool {
+	was, is := settingsOf[*warderv1.IssuerSettings](ch.stored), settingsOf[*warderv1.IssuerSettings](ch.file)
+	provider := func(s *warderv1.IssuerSettings) [4]string {
+		return [4]string{s.GetPreset(), s.GetUrl(), s.GetAudience(), s.GetAccountClaim()}
+	}
+	isForPeople := was.GetPreset() == "oidc" || is.GetPreset() == "oidc"
+	return ch.Action == replace && (ch.ref.kind == link || ch.stored.isHalfRemoved || isForPeople && provider(was) != provider(is))
 }
 
 // planFile adds the change that makes an object match its file.

@@ -53,7 +53,7 @@ func stepsOf(changes []*change) (steps []step) {
 			steps = append(steps, ch.removal())
 		case ch.ref.kind == policy:
 			steps = append(steps, step{ch, policyStages[ch], ch.putPolicy(ch.file.policyText(), ch.revision())})
-		case ch.Action == replace: // a node replaces only an issuer's keys
+		case ch.needsRemoval():
 			removal := ch.removal()
 			removal.stage = min(removal.stage, putIssuers)
 			steps = append(steps, removal, ch.put())
@@ -168,7 +168,9 @@ func (ch *change) put() step {
 		put.stage, put.request.Request = putProfiles, &warderv1.PlanStep_PutSource{PutSource: request}
 	case *warderv1.IssuerSettings:
 		put.stage = putIssuers
-		put.request.Request = &warderv1.PlanStep_AddIssuer{AddIssuer: &warderv1.AddIssuerRequest{Namespace: r.namespace, Name: r.name, Settings: s}}
+		put.request.Request = &warderv1.PlanStep_AddIssuer{AddIssuer: &warderv1.AddIssuerRequest{
+			Namespace: r.namespace, Name: r.name, Settings: s, Replace: ch.Action == replace && !ch.needsRemoval(),
+		}}
 	case *warderv1.AccountLink:
 		request := &warderv1.LinkAccountRequest{Namespace: r.namespace, Name: r.name, Principal: r.principal(), Account: s.GetAccount()}
 		put.stage, put.request.Request = putLinks, &warderv1.PlanStep_LinkAccount{LinkAccount: request}

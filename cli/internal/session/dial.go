@@ -141,6 +141,7 @@ func (sess *Session) ConfigWithoutToken(s settings.Context) (client.Config, erro
 	config.Endpoints, config.CA, config.TrustDomain = s.Endpoints, pool, s.TrustDomain
 	if sess.Workload.isSignedIn() {
 		config.Certificate = sess.Workload.certificate
+		config.SignInAgain = func(ctx context.Context) error { return sess.signInAgain(ctx, s) }
 	}
 	if s.Certificate == "" {
 		return config, nil

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -36,9 +37,15 @@ type workloadSession struct {
 	issuer string // NAME or NAMESPACE/NAME
 	proof  string // the value of --proof
 	// key stays the same for all sign-ins with tokens, so that they continue one session.
-	key     crypto.Signer
-	Current atomic.Pointer[workloadCertificate] // nil before the first sign-in
-	Shared  bool                                // other processes may use the session, so it must outlast the command
+	key       crypto.Signer
+	Current   atomic.Pointer[workloadCertificate] // nil before the first sign-in
+	Shared    bool                                // other processes may use the session, so it must outlast the command
+	Writing   sync.Mutex                          // held while the agent writes the context for them
+	isLeaving atomic.Bool
+
+	again   chan struct{} // has an element during [Session.signInAgain], which guards the fields below
+	triedAt time.Time
+	failure error
 }
 
 // workloadCertificate is the result of one sign-in.
@@ -66,7 +73,9 @@ func (sess *Session) prepareWorkloadSession() error {
 	if err != nil {
 		return err
 	}
-	sess.Workload = &workloadSession{issuer: issuer, proof: proof, key: key, Shared: strings.HasPrefix(proof, svidPrefix)}
+	sess.Workload = &workloadSession{
+		issuer: issuer, proof: proof, key: key, Shared: strings.HasPrefix(proof, svidPrefix), again: make(chan struct{}, 1),
+	}
 	return nil
 }
 
@@ -103,7 +112,7 @@ func (sess *Session) SignInWorkload(ctx context.Context, s settings.Context) err
 	if err != nil {
 		return err
 	}
-	config.Certificate = nil // the previous certificate may have expired
+	config.Certificate, config.SignInAgain = nil, nil // the previous certificate may have expired
 	c, err := sess.NewClient(s, config)
 	if err != nil {
 		return err
@@ -135,6 +144,26 @@ func (sess *Session) SignInWorkload(ctx context.Context, s settings.Context) err
 	}
 	sess.Workload.Current.Store(&workloadCertificate{Certificate: pair, PairPEM: pairPEM, RootsPEM: []byte(issued.GetCaCertificatePem())})
 	return nil
+}
+
+// signInAgain replaces a session that has ended. Concurrent calls share one attempt, and its failure stands for some seconds.
+func (sess *Session) signInAgain(ctx context.Context, s settings.Context) error {
+	w, began := sess.Workload, time.Now()
+	select {
+	case w.again <- struct{}{}:
+		defer func() { <-w.again }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if w.isLeaving.Load() || w.triedAt.After(began) || w.failure != nil && began.Sub(w.triedAt) < 5*time.Second {
+		return w.failure
+	}
+	w.failure = sess.SignInWorkload(ctx, s)
+	w.triedAt = time.Now()
+	if w.failure == nil {
+		sess.Notice("the session has ended; signed in again")
+	}
+	return w.failure
 }
 
 // readProof returns the workload's proof of identity, and the key for the certificate. It caches nothing, because platforms replace
@@ -213,6 +242,7 @@ func (sess *Session) endWorkloadSession(ctx context.Context) {
 	if !sess.Workload.isSignedIn() || sess.Workload.Shared {
 		return
 	}
+	sess.Workload.isLeaving.Store(true)
 	c, err := sess.DialWithCertificate()
 	if err != nil {
 		return

@@ -18,6 +18,7 @@ var (
 	// ErrRefused is the only error for a wrong proof, so that a stranger learns nothing about issuers and identities.
 	ErrRefused = problem.Public(problem.Unauthenticated, "the token or SVID was refused",
 		problem.Hint("check the issuer's name; an operator can see the cause with: warder issuer show NAME"), problem.OAuthCode("invalid_request"))
+	ErrNoKeys   = problem.Public(problem.IssuerUnavailable, "this node cannot fetch the issuer's keys")
 	ErrBusy     = problem.Public(problem.Overloaded, "too many requests are waiting for this node to fetch an issuer's keys")
 	ErrInvalid  = problem.Public(problem.InvalidArgument, "invalid issuer request")
 	ErrNotFound = problem.Public(problem.NotFound, "no such issuer")
@@ -63,7 +64,7 @@ type Issuer struct {
 
 	Endpoints Endpoints `json:"endpoints,omitzero"`
 	AddedAt   time.Time `json:"added_at"`
-	// Registration is random. It distinguishes the issuer from an earlier one with the same ID.
+	// Registration is random. It distinguishes the issuer from an earlier one with the same ID, or with settings that admitted more.
 	Registration string `json:"registration"`
 	// Removing means that [Store.Remove] has begun and not finished.
 	Removing bool `json:"removing,omitempty"`

@@ -2,6 +2,7 @@ package issuer
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"sync"
 	"time"
@@ -73,7 +74,7 @@ func (c *keyCache) verifyWith(ctx context.Context, issuer *Issuer, verify func([
 	known = c.lookup(source)
 	err := verify(known.keys)
 	if err != nil && known.err != nil {
-		return refusef("this node cannot fetch the issuer's keys: %v", known.err)
+		return &refusedError{ErrNoKeys, "fetch", fmt.Sprintf("%v: %.470v", ErrNoKeys, known.err)}
 	}
 	return err
 }

@@ -11,9 +11,10 @@ import (
 
 // The first parts of this package's record keys. All values are JSON.
 const (
-	issuerPrefix = "issuer"      // namespace, name → Issuer
-	linkPrefix   = "issuer-link" // namespace, name, account → Link
-	usedPrefix   = "issuer-used" // hash of a token → usedToken
+	issuerPrefix = "issuer"        // namespace, name → Issuer
+	linkPrefix   = "issuer-link"   // namespace, name, account → Link
+	changePrefix = "issuer-change" // registration → change
+	usedPrefix   = "issuer-used"   // hash of a token → usedToken
 )
 
 func issuerKey(id ID) kv.Key { return kv.K(issuerPrefix, id.Namespace.String(), id.Name.String()) }

@@ -8,16 +8,18 @@ import (
 	"time"
 )
 
-// refusedError is ErrRefused with a cause. Its text does not contain the cause, which only operators may read.
-type refusedError struct{ check, cause string }
+// refusedError is ErrRefused or ErrNoKeys with a cause. Its text does not contain the cause, which only operators may read.
+type refusedError struct {
+	error
+	check, cause string
+}
 
-func (*refusedError) Error() string { return ErrRefused.Error() }
-func (*refusedError) Unwrap() error { return ErrRefused }
+func (e *refusedError) Unwrap() error { return e.error }
 
 // refusef returns a refusedError. format also identifies the failed check. args may quote a proof only after its signature was verified.
 func refusef(format string, args ...any) error {
 	const maxCause = 512 // characters
-	return &refusedError{check: format, cause: fmt.Sprintf("%.*s", maxCause, fmt.Sprintf(format, args...))}
+	return &refusedError{error: ErrRefused, check: format, cause: fmt.Sprintf("%.*s", maxCause, fmt.Sprintf(format, args...))}
 }
 
 // Refusal says why a proof was refused.

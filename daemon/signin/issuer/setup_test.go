@@ -46,7 +46,8 @@ type fixture struct {
 	key         crypto.Signer
 	csr         []byte
 	nanoseconds atomic.Int64
-	endError    error // the result of ending sessions
+	keeps       func(subject string) bool // of the last call that has ended sessions
+	endError    error                     // the result of ending sessions
 }
 
 func newFixture(t testing.TB) *fixture {
@@ -70,7 +71,11 @@ func (f *fixture) restart(privateNetwork string) {
 	})
 }
 
-func (f *fixture) EndAllByIssuer(context.Context, string) error                  { return f.endError }
+func (f *fixture) EndUnless(_ context.Context, _ string, keeps func(string) bool) error {
+	f.keeps = keeps
+	return f.endError
+}
+
 func (f *fixture) EndByIssuer(context.Context, identity.Principal, string) error { return f.endError }
 func (f *fixture) now() time.Time                                                { return time.Unix(0, f.nanoseconds.Load()) }
 func (f *fixture) advance(d time.Duration)                                       { f.nanoseconds.Add(int64(d)) }
@@ -127,7 +132,11 @@ func (f *fixture) refuses(id issuer.ID, proof, cause string) {
 	f.t.Helper()
 	f.advance(time.Nanosecond) // sorts this refusal first
 	verified, err := f.Verify(f.t.Context(), id, proof, f.csr)
-	if verified != nil || err == nil || err.Error() != issuer.ErrRefused.Error() {
+	want := issuer.ErrRefused
+	if f.refusals(id) != nil && strings.Contains(f.refusals(id)[0].Cause, "cannot fetch") {
+		want = issuer.ErrNoKeys
+	}
+	if verified != nil || err == nil || err.Error() != want.Error() {
 		f.t.Errorf("got %v; want a refusal because of %q", err, cause)
 	} else if got := f.refusals(id)[0].Cause; !strings.Contains(got, cause) {
 		f.t.Errorf("got the cause %q; want %q", got, cause)

@@ -24,7 +24,7 @@ const maxIssuers = 256
 
 // Sessions ends the sessions that an issuer's proofs have started.
 type Sessions interface {
-	EndAllByIssuer(ctx context.Context, issuer string) error
+	EndUnless(ctx context.Context, issuer string, keeps func(subject string) bool) error
 	EndByIssuer(ctx context.Context, principal identity.Principal, issuer string) error
 }
 
@@ -57,6 +57,11 @@ func New(cfg Config) *Store {
 // Add registers an issuer, and returns it with its defaults and discovered addresses. It reads the issuer's keys once, so that a mistake
 // appears now and not at the first sign-in. If the issuer exists and only its keys or their source differ, Add replaces those, and the sessions go on.
 func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
+	return s.put(ctx, issuer, func(_ *kv.Tx, stored *Issuer, next Issuer) error { return stored.takeKeysOf(next) })
+}
+
+// put stores an issuer. If it exists, update changes the stored one instead.
+func (s *Store) put(ctx context.Context, issuer Issuer, update func(tx *kv.Tx, stored *Issuer, next Issuer) error) (*Issuer, error) {
 	issuer.setDefaults(s.cfg.Audience)
 	if err := issuer.validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -78,7 +83,7 @@ func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
 			return err
 		case at >= 0:
 			stored = others[at]
-			if err := stored.takeKeysOf(issuer); err != nil {
+			if err := update(tx, stored, issuer); err != nil {
 				return err
 			}
 		case len(others) >= maxIssuers:
@@ -103,7 +108,7 @@ func (i *Issuer) takeKeysOf(next Issuer) error {
 	if i.Removing || i.Preset != next.Preset || i.URL != next.URL || i.Audience != next.Audience || i.Identity != next.Identity || i.TTL != next.TTL ||
 		i.SingleUse != next.SingleUse || i.AccountClaim != next.AccountClaim || i.PublicClientSecret != next.PublicClientSecret ||
 		!slices.EqualFunc(i.Conditions, next.Conditions, isSame) {
-		return fmt.Errorf("%w: %s; only its keys can be replaced, so repeat its other settings, or remove it first", ErrExists, i.ID)
+		return fmt.Errorf("%w: %s; only its keys can be replaced, so repeat its other settings, or add --replace", ErrExists, i.ID)
 	}
 	if i.Keys == next.Keys && i.KeysURL == next.KeysURL && i.CA == next.CA {
 		return fmt.Errorf("%w: %s, and it has these keys", ErrExists, i.ID)
@@ -156,7 +161,7 @@ func (s *Store) Remove(ctx context.Context, id ID) error {
 // finishRemoval ends the sessions of an issuer that accepts no more proofs, and deletes it with its links.
 func (s *Store) finishRemoval(ctx context.Context, removed *Issuer) error {
 	id := removed.ID
-	if err := s.cfg.Sessions.EndAllByIssuer(ctx, id.String()); err != nil {
+	if err := s.cfg.Sessions.EndUnless(ctx, id.String(), nil); err != nil {
 		return fmt.Errorf("end the issuer's sessions: %w", err)
 	}
 	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {

@@ -156,8 +156,10 @@ type usedToken struct {
 // Redeem returns [ErrRefused] if another key has already used the token, or if the issuer or the link is gone.
 func (v *Verified) Redeem(tx *kv.Tx) error {
 	current, err := GetTx(tx, v.issuer.ID)
-	if errors.Is(err, ErrNotFound) || err == nil && (current.Removing || current.Registration != v.issuer.Registration) {
+	if errors.Is(err, ErrNotFound) || err == nil && current.Removing {
 		return refusef("the issuer was removed")
+	} else if err == nil && current.Registration != v.issuer.Registration {
+		return errChanged // no refusal: the new settings may admit the proof too
 	}
 	if err == nil && v.issuer.Preset == OIDC {
 		err = v.redeemLink(tx)

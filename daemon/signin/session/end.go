@@ -24,12 +24,13 @@ func (s *Store) End(ctx context.Context, p identity.Principal, key registry.KeyH
 	return s.deleteBatch(ctx, []kv.Key{recordKey(sessionPrefix, p, key)}, func(record) bool { return true })
 }
 
-// EndAllByIssuer ends the sessions that began with a proof from the issuer. After an error, some of them may remain: call it again.
-func (s *Store) EndAllByIssuer(ctx context.Context, issuer string) error {
+// EndUnless ends the sessions that began with a proof from the issuer, except those whose subject keeps accepts. keeps may be nil.
+// After an error, some of them may remain: call it again.
+func (s *Store) EndUnless(ctx context.Context, issuer string, keeps func(subject string) bool) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err
 	}
-	return s.deleteAll(ctx, func(r record) bool { return r.SignIn.Issuer == issuer })
+	return s.deleteAll(ctx, func(r record) bool { return r.SignIn.Issuer == issuer && (keeps == nil || !keeps(r.SignIn.Subject)) })
 }
 
 // EndByIssuer ends the sessions that one identity started through an issuer.

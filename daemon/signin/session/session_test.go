@@ -171,7 +171,7 @@ func TestEndedSessionStaysEnded(t *testing.T) {
 		other := n.connect(n.start(n.request("other")))
 		for name, end := range map[string]func(identity.Principal, registry.KeyHash) error{
 			"signed-out": func(p identity.Principal, key registry.KeyHash) error { return n.End(ctx, p, key) },
-			"removed":    func(identity.Principal, registry.KeyHash) error { return n.EndAllByIssuer(ctx, "issuer-of-removed") },
+			"removed":    func(identity.Principal, registry.KeyHash) error { return n.EndUnless(ctx, "issuer-of-removed", nil) },
 			"revoked": func(p identity.Principal, _ registry.KeyHash) error {
 				_, err := n.Registry.Revoke(ctx, p)
 				return err

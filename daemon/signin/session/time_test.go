@@ -21,7 +21,7 @@ func TestSweepsNeitherEndNorRestoreAccess(t *testing.T) {
 		_, kept := connect("kept")
 		_, removed := connect("removed")
 		r, revoked := connect("revoked")
-		n.check(n.EndAllByIssuer(ctx, "issuer-of-removed"))
+		n.check(n.EndUnless(ctx, "issuer-of-removed", nil))
 		_, err := n.Registry.Revoke(ctx, r.Principal)
 		n.check(err)
 

@@ -54,6 +54,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	} else if parts := result.RefusedParts; parts != nil {
 		response.Body = parts.Answer(response.Body, parts.Refusals)
 	}
+	if result.Reason == "session_ended" {
+		w.Header().Set("Connection", "close") // the agent then tries once more, with the certificate of its new session
+	}
 	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
 	w.Header().Set(protocol.RequestHeader, request.ID)
 	writeResponse(w, response)

@@ -1,0 +1,103 @@
+package issuer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+var errChanged = problem.Public(problem.Overloaded, "the issuer has changed while the node checked the proof")
+
+// change is a replacement of an issuer's settings. It is stored until the sessions that it excludes have ended, because they may be too
+// many for one transaction.
+type change struct {
+	Before Issuer `json:"before"`
+	After  Issuer `json:"after"`
+}
+
+func (c change) key() kv.Key { return kv.K(changePrefix, c.After.Registration) }
+
+// keeps reports whether the new settings admit every proof with this subject that the old ones have admitted. A session has no other claim
+// of its proof. The empty subject stands for all.
+func (c change) keeps(subject string) bool {
+	before, after := c.Before, c.After
+	if before.Preset != after.Preset || before.URL != after.URL || before.Audience != after.Audience || before.Identity != after.Identity {
+		return false
+	}
+	known := map[string]string{"sub": subject}
+	if account, ok := strings.CutPrefix(subject, "system:serviceaccount:"); ok && after.Preset == Kubernetes {
+		known["/kubernetes.io/namespace"], known["/kubernetes.io/serviceaccount/name"], _ = strings.Cut(account, ":")
+	}
+	return !slices.ContainsFunc(after.Conditions, func(wanted Condition) bool {
+		return !wanted.accepts(known[wanted.Claim]) && !slices.ContainsFunc(before.Conditions, wanted.followsFrom)
+	})
+}
+
+// followsFrom reports whether c accepts all that other accepts. Only a pattern with the same or a shorter prefix accepts a pattern's text.
+func (c Condition) followsFrom(other Condition) bool {
+	return c.Claim == other.Claim && !slices.ContainsFunc(other.Values, func(value string) bool { return !c.accepts(value) })
+}
+
+// MayEndSessions reports whether [Store.Replace] could end a session of a stored issuer.
+func (s *Store) MayEndSessions(stored, next Issuer) bool {
+	next.setDefaults(s.cfg.Audience)
+	return !change{stored, next}.keeps("")
+}
+
+// Replace is like [Store.Add], but replaces all settings of an issuer that exists. It then ends the sessions that they may not admit.
+func (s *Store) Replace(ctx context.Context, next Issuer) (*Issuer, error) {
+	var c change
+	stored, err := s.put(ctx, next, func(tx *kv.Tx, stored *Issuer, next Issuer) error {
+		c = change{*stored, next}
+		isSameProvider := stored.URL == next.URL && stored.Audience == next.Audience && stored.AccountClaim == next.AccountClaim
+		switch {
+		case stored.Removing:
+			return fmt.Errorf("%w: %s is half removed; remove it again", ErrExists, next.ID)
+		case (stored.Preset == OIDC || next.Preset == OIDC) && !isSameProvider:
+			return fmt.Errorf("%w: %s; links depend on the URL, client ID and account claim, so remove it to change those", ErrExists, next.ID)
+		case next.Preset != OIDC:
+			if err := checkEnabled(tx, next.Identity); err != nil {
+				return err
+			}
+		}
+		*stored = next
+		if c.keeps("") {
+			stored.Registration = c.Before.Registration
+			return nil
+		}
+		if isEnabled, err := upgrade.Enabled(tx, version.Release070); !isEnabled {
+			return err
+		}
+		return kvjson.Put(tx, c.key(), c)
+	})
+	if err != nil || c.keeps("") {
+		return stored, err
+	}
+	ctx = kv.WithCheck(ctx, func(*kv.Tx) error { return nil }) // the caller's check was about the former settings
+	return stored, kv.WrapPostCommitReadError(s.finish(ctx, c))
+}
+
+func (s *Store) finish(ctx context.Context, c change) error {
+	if err := s.cfg.Sessions.EndUnless(ctx, c.After.ID.String(), c.keeps); err != nil {
+		return fmt.Errorf("end the sessions that the issuer no longer admits: %w", err)
+	}
+	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error { tx.Delete(c.key()); return nil })
+}
+
+// FinishChanges ends the sessions that an interrupted [Store.Replace] has left.
+func (s *Store) FinishChanges(ctx context.Context) error {
+	changes, err := kvread.List[change](ctx, s.cfg.DB, kv.K(changePrefix))
+	for _, c := range changes {
+		err = errors.Join(err, s.finish(ctx, c))
+	}
+	return err
+}
