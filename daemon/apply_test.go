@@ -122,13 +122,16 @@ func TestExportAppliesToANewCluster(t *testing.T) {
 		expectExit(old, 1, "export $DIR/config shop --yes", "escapes")
 		editConfig(old, "shop/policies", "")
 
-		// An issuer's keys change in place. Other settings replace it, unless they are wrong.
+		// An issuer changes in place, unless the settings are wrong, or its links depend on them.
 		editConfig(old, "shop/issuers/ci.yaml", strings.Replace(files["shop/issuers/ci.yaml"], "keys_url: "+stub.KeysURL, "keys: '"+stub.JWKS()+"'", 1))
 		old.Warder(applyConfig+" --accept-risks", "RISK: .*exits.* of shop/con", "!sessions", "done: update issuer shop/ci")
 		editConfig(old, "system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"account_claim: name\n")
 		expectExit(old, 2, applyConfig+" --accept-risks", "issuer system/sso: .*account claim", noneDone)
 		old.Warder("issuer show system/sso", "alice@example.com")
 		editConfig(old, "system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"ttl: 1h\n", "system/links", "")
+		old.Warder(applyConfig, "!sessions")
+		old.Warder("issuer show system/sso", "alice@example.com", "ttl +1h")
+		editConfig(old, "system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"ttl: 1h\naccount_claim: sub\n")
 		expectExit(old, 2, applyConfig+" --accept-risks", "replacing its issuer deletes it")
 		editConfig(old, "system/links/sso.operator.system.alice.yaml", "account: alice@example.com")
 		expectExit(old, 1, applyConfig, "RISK: ends the issuer's sessions", "--accept-risks")

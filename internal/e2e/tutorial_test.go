@@ -33,9 +33,24 @@ func TestReadmeSession(t *testing.T) {
 	followPages(t, tutorialPage{"../README.md", ""})
 }
 
+// onlySecrets turns trading and devices off.
+func onlySecrets(t *testing.T, enter func(string) (string, bool)) func(string) (string, bool) {
+	for _, product := range []string{"trading", "devices"} {
+		if output, ok := enter("warder operator product " + product + " off"); !ok {
+			t.Fatal(output)
+		}
+	}
+	return enter
+}
+
+func TestSecretsPageWithoutOtherProducts(t *testing.T) {
+	t.Parallel()
+	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/secrets.md", "web.cedar"})
+}
+
 func TestEverydaySecretsPage(t *testing.T) {
 	t.Parallel()
-	followPages(t, tutorialPage{"guides/everyday-secrets.md", ""})
+	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/everyday-secrets.md", ""})
 }
 
 func TestTutorialForSecrets(t *testing.T) {
@@ -49,6 +64,7 @@ func TestTutorialForSecrets(t *testing.T) {
 	if output, ok := enter("until grep -qs Ctrl-C node.log || ! kill -0 $node; do sleep 0.1; done; cat node.log; kill -0 $node"); !ok {
 		t.Fatal(output)
 	}
+	onlySecrets(t, func(command string) (string, bool) { return enter("WARDER_CONTEXT=dev/client/context.yaml " + command) })
 	followPagesIn(t, enter, tutorialPage{"first-secret.md", ""})
 }
 
@@ -87,7 +103,7 @@ func TestMutualTLSPage(t *testing.T) {
 
 func TestEncryptionPage(t *testing.T) {
 	t.Parallel()
-	followPages(t, tutorialPage{"guides/encryption.md", "checkout.cedar"})
+	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/encryption.md", "checkout.cedar"})
 }
 
 func TestApplyPage(t *testing.T) {

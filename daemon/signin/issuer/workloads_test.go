@@ -203,7 +203,9 @@ func TestRemovalStopsSignInsThatHaveBegun(t *testing.T) {
 		f.endError = nil
 		wantError(t, f.Remove(t.Context(), id), nil)
 		f.add(settings)
-		wantError(t, f.redeem(begun), issuer.ErrRefused)
+		if err := f.redeem(begun); err == nil || errors.Is(err, issuer.ErrRefused) {
+			t.Errorf("got %v; want that the caller tries again at the new issuer", err)
+		}
 	})
 }
 

@@ -84,7 +84,7 @@ func newTransport(network sockets.Network, proxy string, roots *x509.CertPool, p
 // roundTrip sends a request once. It allows the broker to compress the response with gzip, and decompresses it.
 func (c *Connections) roundTrip(request *http.Request) (*http.Response, error) {
 	if err := c.Products.Check(product.Trading); err != nil { // a connection may still be open
-		return nil, &http1.NotSentError{Err: err}
+		return nil, &http1.NotSentError{Cause: err}
 	}
 	if request.Method != http.MethodHead { // some versions of nginx would send a body (nginx ticket 358)
 		request.Header.Set("Accept-Encoding", "gzip")

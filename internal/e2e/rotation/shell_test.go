@@ -45,6 +45,7 @@ func newPreparedShell(t *testing.T, nodes int, prepare func(testing.TB, int, *te
 	s := &shell{T: t, cluster: cluster, dir: t.TempDir()}
 	s.env = []string{"HOME=" + s.dir, "PATH=" + s.dir + ":" + os.Getenv("PATH"), "WARDER_CONTEXT=" + cluster.ContextFile()}
 	s.run("ln -s " + os.Getenv(testcluster.BinaryEnv) + " warder")
+	s.run("warder operator product trading off; warder operator product devices off") // secrets need neither
 	return s
 }
 

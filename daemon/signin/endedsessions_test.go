@@ -1,0 +1,146 @@
+package signin_test
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"warder/api/client"
+	"warder/daemon"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testnode"
+)
+
+const signInAsPod = " $CA --sign-in trading/kubernetes --proof @$DIR/token"
+
+// startAgent runs a command until the test ends, and returns its output.
+func (f *workloadFixture) startAgent(command string) *testnode.LockedBuffer {
+	var log testnode.LockedBuffer
+	ctx, stop := context.WithCancel(f.t.Context())
+	ended := make(chan int)
+	go func() { ended <- f.run(ctx, command, &log) }()
+	f.t.Cleanup(func() { stop(); <-ended })
+	time.Sleep(2 * time.Second)
+	return &log
+}
+
+// TestAgentsOutlastChangesOfTheirIssuer has an agent that signs in itself, and one that uses a sidecar's context.
+func TestAgentsOutlastChangesOfTheirIssuer(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newWorkloadFixture(t, testnode.Start(t))
+		f.warder(0, "operator product trading off $ADMIN")
+		f.addIssuer("kubernetes", "/kubernetes.io/namespace", "trading")
+		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
+		f.write("keys", f.issuer.JWKS())
+		sidecar := f.startAgent("agent --listen 127.0.0.1:0 --out $DIR/pod" + signInAsPod)
+		own := f.startAgent("agent secrets --file $DIR/own=trading/db:password" + signInAsPod)
+		shared := f.startAgent("agent secrets --file $DIR/shared=trading/db:password --context $DIR/pod/context.yaml")
+		expect := func(hasFiles, hasSignedInAgain bool) {
+			t.Helper()
+			for range 200 {
+				time.Sleep(50 * time.Millisecond)
+				for _, name := range []string{"own", "shared"} {
+					if _, err := os.Stat(filepath.Join(f.env["DIR"], name)); (err == nil) != hasFiles {
+						t.Fatalf("the file %s: %v\n%s\n%s\n%s", name, err, sidecar, own, shared)
+					}
+				}
+			}
+			for _, log := range []*testnode.LockedBuffer{own, sidecar} {
+				if strings.Contains(log.String(), "signed in again") != hasSignedInAgain {
+					t.Fatalf("want a new sign-in: %t; got\n%s", hasSignedInAgain, log)
+				}
+			}
+		}
+		replace := "issuer add kubernetes --replace $ADMIN --preset kubernetes --identity workload:trading/bot --keys-file $DIR/keys --url " + f.issuer.URL
+
+		// These changes end no session, so agents of earlier releases keep their files too.
+		f.warder(0, "export $DIR/files --namespace trading $ADMIN")
+		file, err := os.ReadFile(f.env["DIR"] + "/files/trading/issuers/kubernetes.yaml")
+		testnode.FailOn(t, err)
+		f.write("files/trading/issuers/kubernetes.yaml", string(file)+"ttl: 2h\n")
+		f.warder(0, "apply $DIR/files --yes $ADMIN")
+		f.warder(0, "issuer show trading/kubernetes $ADMIN", "2h")
+		f.warder(0, replace+" --require /kubernetes.io/namespace=trading --require /kubernetes.io/serviceaccount/name=bot")
+		expect(true, false)
+
+		f.warder(0, replace+" --require /kubernetes.io/namespace=trading --require iss="+f.issuer.URL)
+		expect(true, true)
+		f.warder(0, replace+" --require /kubernetes.io/namespace=other")
+		time.Sleep(10 * time.Second)
+		expect(false, true)
+		f.warder(0, replace+" --require /kubernetes.io/namespace=trading")
+		time.Sleep(90 * time.Second)
+		expect(true, true)
+	})
+}
+
+func TestAgentsKeepTheirFilesWhileAnIssuerIsDown(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.New(t, "one")
+		n.Config.Issuers.PrivateNetworks = []string{"127.0.0.0/8"}
+		var isDown atomic.Bool
+		n.ChangeProgram = func(p *daemon.Program) {
+			dial := p.Network.DialFunc
+			p.Network.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+				if isDown.Load() {
+					return nil, net.ErrClosed
+				}
+				return dial(ctx, network, address)
+			}
+		}
+		f := newWorkloadFixture(t, n.StartCluster(t))
+		f.addIssuer("kubernetes", "/kubernetes.io/namespace", "trading")
+		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
+		f.write("issuer.pem", f.issuer.CA)
+		log := f.startAgent("agent secrets --file $DIR/own=trading/db:password" + signInAsPod)
+		f.warder(0, "issuer add kubernetes $ADMIN --preset kubernetes --identity workload:trading/bot --issuer-ca $DIR/issuer.pem "+
+			"--require /kubernetes.io/namespace=trading --url "+f.issuer.URL)
+		isDown.Store(true)
+		f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN")
+		for _, want := range []string{"cannot fetch the issuer's keys", "signed in again"} {
+			time.Sleep(90 * time.Second)
+			if _, err := os.Stat(f.env["DIR"] + "/own"); err != nil || !strings.Contains(log.String(), want) {
+				t.Fatalf("got %v; want the file, and %q in\n%s", err, want, log)
+			}
+			isDown.Store(false)
+		}
+	})
+}
+
+func TestAgentsOfBotsSignInAgain(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		n, _ := testnode.StartTrading(t)
+		n.Permit(t, "default", "all", "permit (principal, action, resource);")
+		f, bot := newWorkloadFixture(t, n), n.Bot(t, "bot")
+		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
+		f.write("keys", f.issuer.JWKS())
+		put := "issuer add pods --replace $ADMIN --preset kubernetes --identity workload:default/bot --keys-file $DIR/keys " +
+			"--require /kubernetes.io/namespace=trading --url " + f.issuer.URL
+		f.warder(0, put)
+		log := f.startAgent("agent --listen 127.0.0.1:0 --out $DIR/pod $CA --sign-in default/pods --proof @$DIR/token")
+		pair := f.env["DIR"] + "/pod/session.pem"
+		c := testnode.Dial(t, client.Config{
+			Endpoints: []string{f.env["WARDER_ENDPOINT"]}, CA: n.Roots, TrustDomain: testnode.TrustDomain, Certificate: client.CertificateFiles(pair, pair),
+		})
+		for range 2 { // the second request first takes a connection of the ended session
+			response, err := c.SendToBroker(t.Context(), bot.Sign("GET", "/api/v3/account", ""))
+			testnode.FailOn(t, err)
+			body, _ := io.ReadAll(response.Body)
+			if response.Body.Close(); response.StatusCode != http.StatusOK {
+				t.Fatalf("got %s\n%s", body, log)
+			}
+			f.warder(0, put+" --require iss="+f.issuer.URL)
+			time.Sleep(time.Second)
+		}
+		if !strings.Contains(log.String(), "signed in again") {
+			t.Errorf("want a new sign-in; got\n%s", log)
+		}
+	})
+}
