@@ -148,6 +148,7 @@ func TestACMEIssuesWhatPoliciesPermit(t *testing.T) {
 			t.Errorf("a certificate without a DNS name has the subject %s", subject)
 		}
 		f.refuses(issued, renewPath, "", newDeviceKey(t).csr, "^401 ")
+		f.Fails("operator product devices off", "an ACME account of workload:plant/broker")
 		f.Warder("device acme list -n plant --workload broker", `plant/broker +servers +\w+ +valid +mqtt.plant.example,\*.edge.plant.example,192.0.2.40 +devices`)
 		serial := leaf.SerialNumber.Text(16)
 		f.Warder("audit search --action acme.order --format json",

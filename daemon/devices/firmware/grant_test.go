@@ -2,6 +2,7 @@ package firmware_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 type granted struct {
 	*firmware.Signer
 	t    *testing.T
+	db   *kv.DB
 	keys *signingkey.Keys
 	use  firmware.Use
 	now  time.Time
@@ -29,7 +31,7 @@ func newGrant(t *testing.T) *granted {
 	clock := func() time.Time { return g.now }
 	db, _ := keystoretest.Open(t)
 	g.check(db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }))
-	g.keys = signingkey.NewKeys(db, nil, clock)
+	g.db, g.keys = db, signingkey.NewKeys(db, nil, clock)
 	g.Signer = firmware.New(db, g.keys, clock)
 	holder := identity.Principal{Kind: identity.Workload, Namespace: identity.MustName("plant"), Name: identity.MustName("build")}
 	g.use = firmware.Use{Signer: identity.Creator{Principal: holder, Epoch: 3}, Digest: make([]byte, 32)}
@@ -104,5 +106,18 @@ func TestCleanUpDeletesOnlyExpiredGrants(t *testing.T) {
 	g.now = start // the grant would be valid again if it still existed
 	if err := g.sign(); !errors.Is(err, firmware.ErrGrant) {
 		t.Errorf("got %v, want %v", err, firmware.ErrGrant)
+	}
+}
+
+func TestOnlyValidGrantsNeedTheProduct(t *testing.T) {
+	g := newGrant(t)
+	for later, want := range map[time.Duration]string{0: "plant/boot", time.Hour: ""} {
+		g.check(g.db.View(t.Context(), func(tx *kv.Tx) error {
+			keys, err := firmware.GrantedKeys(tx, g.now.Add(later))
+			if strings.Join(keys, " ") != want {
+				t.Errorf("after %s: got %q, want %q", later, keys, want)
+			}
+			return err
+		}))
 	}
 }
