@@ -23,17 +23,12 @@ func (f programFixture) rotate(user string) { f.set("update shop/app", "DB_USER"
 
 func TestAllClearWaitsForTheLastReplica(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
-		f := newProgramFixture(t)
-		var replicas []*program
-		for range 6 {
-			p := f.start("exec --env USER=app:DB_USER --restart --spread 1500ms -- sh -c", printUser)
-			p.await(&p.stdout, "ann\n")
-			replicas = append(replicas, p)
-		}
+		f := newRolloutFixture(testnode.NewOperatorFixture(t))
+		replicas := f.startServers(6, "exec --env host=app:host --restart --spread 1500ms")
 		f.set("update shop/app", "unused", "1")
 		f.Warder("rotation wait shop/app", `active version: 2, consumers: 6`)
-		f.rotate("bob")
-		f.Fails(waitForApp, `old +2 +sh on \S+ \(workload:shop/web, \d+-\w+\)`, "!sleep", "[2-6] of 6 consumers")
+		f.set("update shop/app", "host", "two")
+		f.Fails(waitForApp, `old +2 +sleep on \S+ \(workload:shop/web, \d+-\w+\)`, "!sleep 600", "[2-6] of 6 consumers")
 		f.Warder("rotation status --format json", `"reader"`, "CONSUMER_STATE_OLD")
 		f.Warder("rotation wait shop/app")
 		for _, p := range replicas {
@@ -43,9 +38,7 @@ func TestAllClearWaitsForTheLastReplica(t *testing.T) {
 		}
 		f.Warder("rotation status --format json", `!"reader"`)
 		f.Warder("policy delete shop/web --yes")
-		for _, p := range replicas {
-			p.expectEnd(2, "the program was stopped")
-		}
+		time.Sleep(time.Second)
 		f.Warder(waitForApp, "consumers: 0")
 	})
 }
@@ -78,8 +71,9 @@ func TestFilesCountUntilTheirReloadSucceeds(t *testing.T) {
 		f.Warder("rotation wait shop/app")
 		f.WriteFile("broken", nil)
 		f.rotate("bob")
-		f.Fails(waitForApp, `old +1 +agent secrets on`)
+		f.Fails(waitLong, `failed +2 +agent secrets on`)
 		repair()
+		f.Await(showRotation, "current +2")
 		f.Warder("rotation wait shop/app")
 		f.Warder("credential update shop/app --remove DB_USER")
 		f.Fails(waitForApp, `old +2 +agent secrets on`)

@@ -176,7 +176,7 @@ func TestExecRestartsAfterARotationAndStopsAfterARevocation(t *testing.T) {
 		p.await(&p.stdout, "ann\n")
 		f.set("update shop/app", "unused", "1")
 		f.Warder("credential update shop/app --remove DB_USER")
-		p.await(&p.stderr, "keeps its old values: credential shop/app has no field DB_USER")
+		p.await(&p.stderr, "keeps its old values: the new version has no fields for USER")
 		f.set("update shop/app", "DB_USER", "bob")
 		p.await(&p.stdout, "bob\n")
 		f.Warder("identity disable workload:shop/web --yes")
@@ -200,7 +200,7 @@ func TestReplicasTakeTurnsButNoRevocationWaits(t *testing.T) {
 		awaitWaiting := func() (waiting *program) {
 			testnode.Eventually(t, "a replica waits for its turn", func() error {
 				for _, waiting = range replicas {
-					if regexp.MustCompile(`comes in \d\dm\w+ at the latest\n\z`).MatchString(waiting.stderr.String()) {
+					if regexp.MustCompile(`comes in \d\dm\w+\n\z`).MatchString(waiting.stderr.String()) {
 						return nil
 					}
 				}

@@ -13,7 +13,6 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/testkit/stubreceiver"
 	"warder/internal/testkit/testnode"
 	"warder/internal/wait"
 )
@@ -212,10 +211,7 @@ func TestValueFromBeforeTheSourceIsNoOrphanWhileItIsUsed(t *testing.T) {
 
 func TestFailedAndWaitingRotationsAreReported(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
-		notified := testnode.NotifiedFixture{Fixture: testnode.NewBackupFixture(t), Receivers: stubreceiver.New(t)}
-		notified.Node.Config.Notify.PrivateNetworks = []string{"127.0.0.1/32"}
-		notified.Restart(0)
-		notified.AddReceiver("shop/team", "slack")
+		notified := newNotifiedFixture(t)
 		f := newSourceFixture(notified.Fixture).serve()
 		f.ignore("create")
 		f.Fails("rotation start shop/app --timeout 3m", "refuses the new value; the old value stays active")

@@ -24,6 +24,9 @@ type childRunner struct {
 	// wasTerminated means that the caller has sent SIGTERM, or SIGINT while the program was being stopped. Many programs survive a SIGINT.
 	wasTerminated  bool
 	ignoresHangups bool // as under nohup
+	wasSignalled   bool // the caller has asked the last program to end
+	// startsAgain, if set, reports whether a program that fails now is started again. Its children must then end too.
+	startsAgain func() bool
 }
 
 // newChildRunner takes over the signals until close is called. So no signal is lost between two programs.
@@ -53,7 +56,7 @@ func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time
 	ended := make(chan error, 1)
 	go func() { ended <- process.Wait(program, r.wait) }()
 	var kill <-chan time.Time
-	var wasSignalled bool
+	r.wasSignalled = false
 	var job process.JobControl
 	for { // an error from a signal means that the program has exited
 		select {
@@ -62,7 +65,7 @@ func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time
 				continue
 			}
 			r.wasTerminated = r.wasTerminated || received == syscall.SIGTERM || received == syscall.SIGINT && wasStopped
-			wasSignalled = wasSignalled || slices.Contains(process.EndingSignals, received)
+			r.wasSignalled = r.wasSignalled || slices.Contains(process.EndingSignals, received)
 			// After Ctrl-C, the terminal has sent the signal to the program too. Many skip their clean shutdown on a second signal.
 			if fromTerminal := terminal && (received == syscall.SIGINT || received == syscall.SIGQUIT); !fromTerminal {
 				_ = program.Process.Signal(received)
@@ -73,7 +76,8 @@ func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time
 		case <-kill:
 			kill, _ = nil, signalAll(syscall.SIGKILL)
 		case err := <-ended:
-			if wasSignalled && !wasStopped && signalAll(0) == nil { // as "npm start" and a shell do
+			endsChildren := r.startsAgain != nil && r.startsAgain() && err != nil || r.wasSignalled
+			if endsChildren && !wasStopped && signalAll(0) == nil { // as "npm start" and a shell do
 				kill, _ = time.After(patience), signalAll(syscall.SIGTERM)
 			}
 			for kill != nil && signalAll(0) == nil { // its children are still running

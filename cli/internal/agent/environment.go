@@ -13,10 +13,11 @@ import (
 
 // environment says which variables a program gets.
 type environment struct {
-	whole  []string // credentials
-	single map[string]fieldRef
-	paths  map[string]string // of the files with tokens
-	kept   []string          // the variables whose inherited values win over whole
+	whole   []string // credentials
+	single  map[string]fieldRef
+	paths   map[string]string // of the files with tokens
+	kept    []string          // the variables whose inherited values win over whole
+	mayLack bool              // a missing field sets no variable, and is no error
 }
 
 var (
@@ -92,7 +93,9 @@ func (e environment) variables(w *watcher) (variables []string, err error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		value, err := w.value(sources[name])
-		if err != nil {
+		if err != nil && e.mayLack && !isWithdrawn(err) {
+			continue
+		} else if err != nil {
 			return nil, err
 		}
 		if strings.Contains(value, "\x00") || len(name)+len(value)+2 > maxVariable {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"os/exec"
@@ -26,6 +27,7 @@ import (
 type execOptions struct {
 	watchOptions
 	tokens       tokenOptions
+	proof        proofOptions
 	envFrom, env []string
 	keepEnv      []string
 	restart      bool
@@ -49,6 +51,9 @@ Without --restart, the program keeps its values until it ends. With --restart, t
 after a rotation or a failover. Replicas do a rolling restart within --spread. The command stops the program at once, and for good, if the
 cluster refuses a secret, or has not answered for --max-age. If a new version lacks one of its fields, the program keeps its old values.
 
+The first replica proves a new value for the others: it must run for ten seconds, or pass --ready. If it fails, it starts again with its
+old values, and the others keep theirs. A destroyed or revoked value never comes back.
+
 The name database/NAMESPACE/ROLE stands for a new user in a database, with the fields PGUSER, PGPASSWORD, PGHOST, PGPORT, PGDATABASE and
 DATABASE_URL (MySQL: MYSQL_USER, MYSQL_PWD and so on). The command renews the user, and revokes it when the program exits.
 
@@ -62,7 +67,7 @@ A new token replaces the file, and never restarts the program. The file is delet
 		RunE: func(_ *cobra.Command, args []string) error {
 			lockStderr(sess)
 			o.consumer = client.ConsumerConfig{
-				Program: filepath.Base(args[0]), Confirms: o.restart, KeepsFirstValues: !o.restart,
+				Program: cmp.Or(o.proof.program, filepath.Base(args[0])), Confirms: o.restart, KeepsFirstValues: !o.restart,
 				// Elsewhere, the program's children would outlive a command that is killed.
 				StopsAtMaxAge: runtime.GOOS == "linux" && !input.IsTerminal(sess.Stdin),
 			}
@@ -86,6 +91,7 @@ A new token replaces the file, and never restarts the program. The file is delet
 	f.BoolVar(&o.restart, "restart", false, "start the program again when its values change")
 	command.DurationVar(f, &o.stopTimeout, "stop-timeout", 10*time.Second, "with --restart: time between SIGTERM and SIGKILL")
 	o.addFlags(cmd)
+	o.proof.addFlags(cmd)
 	o.tokens.addFlags(cmd, "NAME=SIGNER:AUDIENCE")
 	f.SetInterspersed(false) // flags after COMMAND are the program's
 	return cmd
@@ -97,10 +103,13 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 	if err != nil {
 		return err
 	}
-	for _, flag := range []string{"refresh", "max-age", "spread", "stop-timeout"} {
+	for _, flag := range []string{"refresh", "max-age", "spread", "stop-timeout", "ready"} {
 		if c.Cmd.Flags().Changed(flag) && !o.restart {
 			return failure.New("add --restart, or leave it out", "--%s requires --restart", flag)
 		}
+	}
+	if err := o.proof.check(c.Cmd); err != nil {
+		return err
 	}
 	tokens, err := o.tokens.parse(c, 0o600, nil)
 	if err != nil {
@@ -111,6 +120,7 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 	if err != nil {
 		return err
 	}
+	o.consumer.ID, o.consumer.IsGone = process.NewRunID(), process.IsGone
 	w, err := newWatcher(c, o.watchOptions, wanted.credentials())
 	if err != nil {
 		return err
@@ -139,12 +149,17 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 	}
 	var started starts
 	defer func() { w.leavesValues = started.haveSurvivors(0) }()
-	newMarkedProgram := func(variables []string) *exec.Cmd { return started.mark(newProgram(variables)) }
+	newMarkedProgram := func(variables []string) *exec.Cmd {
+		return started.mark(newProgram(append(slices.Clip(variables), process.RunVariable(o.consumer.ID))))
+	}
 	if !o.restart {
 		c.ExitCode, _, err = runner.run(newMarkedProgram(variables), nil, 0)
 		return err
 	}
-	r := &restarter{watcher: w, wanted: wanted, started: &started, variables: variables, stop: make(chan struct{}, 1)}
+	wanted.mayLack = true
+	w.beginRollouts(max(o.stopTimeout, 0) + o.proof.limit())
+	r := &restarter{watcher: w, proof: o.proof, wanted: wanted, started: &started, variables: variables}
+	r.mu, r.stop = make(slowLock, 1), make(chan struct{}, 1)
 	return r.runAndRestart(runner, o.stopTimeout, newMarkedProgram)
 }
 

@@ -5,14 +5,15 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
-	"slices"
-	"sync"
 	"syscall"
+	"time"
 
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
+	"warder/internal/wait"
 )
 
 // fileKeeper keeps files up to date, and tells their readers.
@@ -23,12 +24,15 @@ type fileKeeper struct {
 	owner      *certfile.Owner            // from --owner, or nil
 	lastOwners map[string]*certfile.Owner // of the files that the keeper has deleted
 	reload     string
+	proof      proofOptions
 	takesTurns bool // the files' readers restart after a change
 
-	mu          sync.Mutex    // held while files change, so that no reload starts in between
-	needsReload bool          // guarded by mu while reloadAfterUpdates runs
-	confirm     func()        // reports the versions in the files; guarded like needsReload
-	updated     chan struct{} // has room for one element
+	mu          slowLock           // guards the rollout; held while files change, so that no reload starts in between
+	needsReload bool               // guarded by mu while reloadAfterUpdates runs
+	confirm     func()             // reports the versions in the files; guarded like needsReload
+	written     versions           // those versions
+	stopProbe   context.CancelFunc // ends the wait for --ready; may be nil
+	updated     chan struct{}      // has room for one element
 }
 
 // writeAll writes the files for the first time. It writes none if a value is missing.
@@ -37,7 +41,7 @@ func (k *fileKeeper) writeAll() (err error) {
 		k.needsReload = true
 	}
 	confirm := k.store.BeginSwitch()
-	k.confirm = func() { confirm() }
+	k.confirm, k.written = func() { confirm() }, maps.Clone(k.given)
 	contents := make([][]byte, len(k.files))
 	for i, file := range k.files {
 		if contents[i], err = file.content(k.watcher); err != nil {
@@ -54,31 +58,34 @@ func (k *fileKeeper) writeAll() (err error) {
 
 // update writes or deletes each file as its secrets demand. What fails is tried again at the next call.
 func (k *fileKeeper) update(ctx context.Context) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	for i, file := range k.files {
 		file, err := file.withEdits(ctx, k.watcher)
-		k.mu.Lock()
-		k.files[i] = file // the end of a reload reads the first file's path
-		k.mu.Unlock()
+		k.files[i] = file
 		if err != nil {
 			k.Noticef("%s keeps its old template: %s", file.path, describe(err))
 		}
 	}
+	k.writeChosen(ctx)
+}
+
+// writeChosen is the part of update that changes files. The caller holds k.mu.
+func (k *fileKeeper) writeChosen(ctx context.Context) {
 	confirm := k.store.BeginSwitch()
-	contents, failures, isOutdated := make([][]byte, len(k.files)), make([]error, len(k.files)), make([]bool, len(k.files))
-	mustWait := k.mustWait(ctx, func() bool {
+	contents, failures := make([][]byte, len(k.files)), make([]error, len(k.files))
+	notSwitched := k.choose(ctx, func() (isOutdated bool, _ error) {
 		for i, file := range k.files {
 			contents[i], failures[i] = file.content(k.watcher)
 			_, missing := os.Lstat(file.path)
-			isOutdated[i] = failures[i] == nil && missing == nil && !file.has(contents[i], k.mode, k.owner)
+			isOutdated = isOutdated || failures[i] == nil && missing == nil && !file.has(contents[i], k.mode, k.owner)
 		}
-		return k.takesTurns && slices.Contains(isOutdated, true)
+		return k.takesTurns && isOutdated, nil
 	})
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	var notSwitched []string
+	var notWritten []string
 	for i, file := range k.files {
 		err := failures[i]
-		if err == nil && !(mustWait && isOutdated[i]) {
+		if err == nil {
 			err = k.write(file, contents[i])
 		}
 		if isWithdrawn(err) {
@@ -86,14 +93,15 @@ func (k *fileKeeper) update(ctx context.Context) {
 		} else if err != nil {
 			k.Noticef("%s keeps its old content: %s", file.path, describe(err))
 		}
-		if err != nil || mustWait && isOutdated[i] { // a program can keep the value of a deleted file
-			notSwitched = append(notSwitched, file.credentials...)
+		if err != nil { // a program can keep the value of a deleted file
+			notWritten = append(notWritten, file.credentials...)
 		}
 	}
-	k.confirm = func() { confirm(notSwitched...) }
-	if len(k.updated) == 0 {
-		k.updated <- struct{}{}
+	k.confirm, k.written = func() { confirm(append(notSwitched, notWritten...)...) }, k.given.without(notWritten...)
+	if k.needsReload && k.stopProbe != nil {
+		k.stopProbe()
 	}
+	wait.Wake(k.updated)
 }
 
 // reloadAfterUpdates runs one reload at a time, until ctx ends. Meanwhile, update can delete a file.
@@ -161,26 +169,47 @@ func (k *fileKeeper) remove(file secretFile, why error) {
 }
 
 func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
-	k.mu.Lock()
-	isNeeded, confirm := k.needsReload, k.confirm
-	k.needsReload = false
-	k.mu.Unlock()
-	if !isNeeded {
-		confirm()
-		return nil
-	}
-	err := k.RunShell(ctx, k.reload)
+	probing, stopProbe := context.WithCancel(ctx)
+	defer stopProbe()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if err != nil {
-		k.needsReload = true
-		return failure.New("the files are up to date; correct the --reload command", "--reload command %q failed: %w", k.reload, err)
+	confirm, written, began := k.confirm, k.written, time.Now()
+	if k.needsReload && k.reload != "" {
+		k.needsReload, k.stopProbe = false, stopProbe
+		k.mu.Unlock()
+		cause, err := k.reloadAndProbe(ctx, probing)
+		k.mu.Lock()
+		if err != nil {
+			isOutdated := k.needsReload || ctx.Err() != nil
+			k.needsReload = true
+			if !isOutdated && k.fail(ctx, cause, k.proof.ready != "") {
+				k.writeChosen(ctx)
+			}
+			return err
+		}
+		k.pass(ctx, written, began)
 	}
+	maps.Copy(k.good, written)
 	confirm()
 	if !k.needsReload {
 		_ = os.Remove(k.markPath()) // a mark that stays only causes another reload
 	}
 	return nil
+}
+
+// reloadAndProbe returns an error for the log, and its cause for the cluster.
+func (k *fileKeeper) reloadAndProbe(ctx, probing context.Context) (cause string, err error) {
+	if err := k.RunShell(ctx, k.reload); err != nil {
+		const hint = "the files are up to date; correct the --reload command"
+		return "the reload command has failed", failure.New(hint, "--reload command %q failed: %w", k.reload, err)
+	}
+	if k.proof.ready == "" {
+		return "", nil
+	}
+	if err := k.proof.awaitReady(probing, k.Session); err != nil {
+		return k.proof.notReady(), failure.New("check the program", "--ready has not succeeded: %w", err)
+	}
+	return "", nil
 }
 
 func (k *fileKeeper) reloadOrLog(ctx context.Context) {

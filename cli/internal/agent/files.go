@@ -142,6 +142,9 @@ func (f secretFile) withEdits(ctx context.Context, w *watcher) (secretFile, erro
 		if err := w.store.Add(ctx, name); err != nil {
 			return f, err
 		}
+		if !slices.Contains(w.turn.names, name) {
+			w.turn.names = append(w.turn.names, name)
+		}
 	}
 	if _, err := edited.content(w); err != nil {
 		return f, err

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"fmt"
+	"maps"
 	"os/exec"
 	"slices"
 	"sync"
 	"time"
 
 	"warder/cli/internal/process"
+	"warder/cli/internal/session"
 )
 
 // starts has a variable for each start of a program. It finds the processes that have gone into the background with their secrets.
@@ -33,48 +36,114 @@ func (s *starts) haveSurvivors(except int) bool {
 type restarter struct {
 	*watcher
 	wanted environment
+	proof  proofOptions
 
-	mu         sync.Mutex // guards the fields below, and is held to fill or empty stop
+	mu         slowLock // guards the rollout and the fields below, and is held to fill or empty stop
 	stop       chan struct{}
 	started    *starts
 	variables  []string        // for the next start
-	confirm    func(...string) // reports the versions in variables
+	confirm    func(...string) // reports the latest versions
 	isOutdated bool            // the running program has other variables
+	isProven   bool            // it works, or has nothing to prove
+	began      time.Time
+	before     versions // the good ones at its start; nil unless it has started with new ones
 	whyEnded   error
 }
 
 // runAndRestart runs the program until it ends by itself, or may no longer run.
 func (r *restarter) runAndRestart(runner *childRunner, patience time.Duration, newProgram func([]string) *exec.Cmd) error {
 	r.confirm = r.store.BeginSwitch()
-	r.confirm()
+	program, err := r.next(newProgram)
 	ctx, stopWatching := context.WithCancel(context.WithoutCancel(r.Context())) // a signal is for the program, which may go on
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer stopWatching()
 	watching.Go(func() {
 		if err := r.run(ctx, func() { r.compare(ctx) }); err != nil {
-			r.update(nil, nil, err)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.update(nil, err)
 		}
 	})
-	for isFirst := true; ; isFirst = false {
-		program, err := r.next(newProgram)
-		switch {
-		case err != nil:
-			r.Notice("the program was stopped, because it may no longer use its secrets")
+	for err == nil {
+		if startsAgain, err := r.runOnce(ctx, runner, program, patience); !startsAgain {
 			return err
-		case runner.wasTerminated:
+		}
+		program, err = r.next(newProgram)
+		if err == nil && runner.wasTerminated {
 			return nil
-		case !isFirst:
+		} else if err == nil {
 			r.Notice("a secret has changed, so the program starts again")
 		}
-		var wasStopped bool
-		if r.ExitCode, wasStopped, err = runner.run(program, r.stop, patience); err != nil || !wasStopped {
-			return err
+	}
+	r.Notice("the program was stopped, because it may no longer use its secrets")
+	return err
+}
+
+func (r *restarter) runOnce(ctx context.Context, runner *childRunner, program *exec.Cmd, patience time.Duration) (again bool, err error) {
+	running, end := context.WithCancel(ctx)
+	var proving sync.WaitGroup
+	proving.Go(func() { r.prove(running) })
+	wasOnTrial := sync.OnceValue(func() bool { // at the program's end, and not at that of its children
+		end()
+		proving.Wait()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		return r.before != nil && (!r.isProven || time.Since(r.began) < proofTime)
+	})
+	runner.startsAgain = wasOnTrial
+	var wasStopped bool
+	r.ExitCode, wasStopped, err = runner.run(program, r.stop, patience)
+	if !wasOnTrial() || wasStopped || runner.wasSignalled || r.ExitCode == 0 && err == nil {
+		return wasStopped && err == nil, err
+	}
+	cause := fmt.Sprintf("the program has ended with exit code %d", r.ExitCode)
+	if err != nil {
+		cause = "the program could not be started"
+	}
+	return r.fallBack(ctx, cause), err
+}
+
+// prove waits until the program works. One that is not ready, and has no values to return to, may still become ready.
+func (r *restarter) prove(running context.Context) {
+	if r.proof.ready == "" {
+		_ = session.Sleep(running, proofTime) // checked below
+	}
+	for r.proof.ready != "" {
+		err := r.proof.awaitReady(running, r.Session)
+		if err == nil || running.Err() != nil {
+			break
 		}
+		r.Noticef("%s: %s", r.proof.notReady(), err)
+		isEnding := r.Context().Err() != nil
+		if !isEnding && r.fallBack(context.WithoutCancel(running), r.proof.notReady()) {
+			return
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if running.Err() == nil && !r.isOutdated {
+		r.isProven = true
+		r.pass(running, maps.Clone(r.given), r.began)
+		r.confirmIfSwitched()
 	}
 }
 
-// next returns the program with the newest values.
+// fallBack reports that the running program has failed, and whether there are other variables to start it with.
+func (r *restarter) fallBack(ctx context.Context, cause string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.isOutdated || r.before == nil {
+		return r.isOutdated
+	}
+	r.good, r.isProven = maps.Clone(r.before), false // it may have passed --ready just before its end
+	if r.fail(ctx, cause, true) {
+		r.update(r.wanted.variables(r.watcher))
+	}
+	return r.isOutdated
+}
+
+// next returns the program with the chosen values.
 func (r *restarter) next(newProgram func([]string) *exec.Cmd) (*exec.Cmd, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,43 +151,53 @@ func (r *restarter) next(newProgram func([]string) *exec.Cmd) (*exec.Cmd, error)
 		<-r.stop
 	}
 	program := newProgram(r.variables)
-	r.isOutdated = false
+	r.isOutdated, r.began, r.before = false, time.Now(), nil
+	if len(r.onTrial()) > 0 {
+		r.before = maps.Clone(r.good)
+	}
+	r.isProven = r.before == nil && r.proof.ready == ""
 	r.confirmIfSwitched()
 	return program, r.whyEnded
 }
 
 // compare stops the program if its secrets are withdrawn, or if they have changed and its turn has come.
 func (r *restarter) compare(ctx context.Context) {
-	var next []string
-	var err error
-	confirm := r.store.BeginSwitch()
-	mustWait := r.mustWait(ctx, func() bool {
-		next, err = r.wanted.variables(r.watcher)
-		err = cmp.Or(err, checkNoneLost(r.variables, next)) // only this goroutine writes r.variables
-		return err == nil && !slices.Equal(next, r.variables)
-	})
-	switch {
-	case mustWait:
-	case err == nil || isWithdrawn(err):
-		r.update(next, confirm, err)
-	default:
-		r.Noticef("the program keeps its old values: %s", describe(err))
-	}
-}
-
-func (r *restarter) update(next []string, confirm func(...string), err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	var next []string
+	var err error
+	previous := r.given
+	r.confirm = r.store.BeginSwitch()
+	r.choose(ctx, func() (bool, error) {
+		if next, err = r.wanted.variables(r.watcher); err != nil {
+			return false, nil //nolint:nilerr // handled below
+		}
+		return !slices.Equal(next, r.variables), checkNoneLost(r.variables, next)
+	})
+	if err != nil && !isWithdrawn(err) {
+		r.given = previous
+		r.Noticef("the program keeps its old values: %s", describe(err))
+		return
+	}
+	r.update(next, err)
+}
+
+// update sets the variables for the next start. The caller holds r.mu.
+func (r *restarter) update(next []string, err error) {
 	mustStop := err != nil || !slices.Equal(next, r.variables)
 	if mustStop && len(r.stop) == 0 {
 		r.stop <- struct{}{}
 	}
-	r.variables, r.confirm, r.isOutdated, r.whyEnded = next, confirm, r.isOutdated || mustStop, cmp.Or(r.whyEnded, err)
+	r.variables, r.isOutdated, r.whyEnded = next, r.isOutdated || mustStop, cmp.Or(r.whyEnded, err)
 	r.confirmIfSwitched()
 }
 
 func (r *restarter) confirmIfSwitched() {
-	if !r.isOutdated && r.whyEnded == nil && !r.started.haveSurvivors(1) {
-		r.confirm()
+	if r.isOutdated || !r.isProven || r.whyEnded != nil {
+		return
+	}
+	r.good = maps.Clone(r.given)
+	if !r.started.haveSurvivors(1) {
+		r.confirm(r.given.changes(r.latest)...)
 	}
 }

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"io/fs"
 	"slices"
 	"strconv"
@@ -21,6 +22,7 @@ type secretsOptions struct {
 	watchOptions
 	vaultOptions
 	tokens           tokenOptions
+	proof            proofOptions
 	files, templates []string
 	mode, owner      string
 	reload           string
@@ -33,7 +35,8 @@ func newAgentSecretsCmd(sess *session.Session) *cobra.Command {
 		Use:   "secrets",
 		Short: "Keep secrets in files, or serve them as Vault does",
 		Long: `Write secrets to files, and keep them up to date. Files are replaced atomically. After a change, the command runs --reload.
-With --reload or --spread, agents with the same secrets replace their files one after another.
+With --reload or --spread, agents with the same secrets replace their files one after another. If a reload fails, the others keep
+their files. With --ready, the agent also checks its program after the reload, and puts the previous files back if either fails.
 
 Templates use Go's text/template. {{ secret "shop/db" "password" }} is a field's value. The functions json, shell, base64 and
 urlquery quote it, as in {{ secret "shop/db" "password" | json }}. An edited template applies at the next --refresh.
@@ -66,8 +69,9 @@ The keys in --vault-signing-key sign as with "warder key sign", and verify. Sign
 	f.BoolVar(&o.once, "once", false, "write the files and exit, for example in an init container")
 	o.tokens.addFlags(cmd, "PATH=SIGNER:AUDIENCE")
 	o.watchOptions.addFlags(cmd)
+	o.proof.addFlags(cmd)
 	o.vaultOptions.addFlags(cmd, &o.maxAge)
-	command.GroupFlags(cmd, "files", "file template federate federate-ttl mode owner reload once")
+	command.GroupFlags(cmd, "files", "file template federate federate-ttl mode owner reload ready ready-timeout program once")
 	command.GroupFlags(cmd, "Vault's clients", "vault-listen vault-token-file vault-path vault-mount vault-key vault-signing-key vault-database")
 	return cmd
 }
@@ -80,6 +84,9 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	owner, err := certfile.ParseOwner(o.owner)
 	if err != nil {
 		return failure.New("give a user and a group of this machine, as in root:www-data", "--owner: %w", err)
+	}
+	if err := o.proof.check(c.Cmd); err != nil {
+		return err
 	}
 	tokens, err := o.tokens.parse(c, fs.FileMode(mode), owner)
 	if err != nil {
@@ -95,6 +102,8 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 		return err
 	case len(files)+len(tokens) == 0 && !o.servesVault():
 		return failure.New("add --file, --template or --vault-path", "no secret given")
+	case o.proof.ready != "" && o.reload == "":
+		return failure.New("for a program that rereads its files by itself, add --reload true", "--ready requires --reload")
 	case o.once && o.servesVault():
 		return failure.New("leave one of them out", "--once and --vault-listen exclude each other")
 	}
@@ -104,7 +113,7 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	}
 	names = append(names, served...)
 	o.consumer = client.ConsumerConfig{
-		Program: "agent secrets", Confirms: true,
+		Program: cmp.Or(o.proof.program, "agent secrets"), Confirms: true,
 		HandsOn: func(name string) bool { return o.reload == "" || slices.Contains(served, name) },
 	}
 	if o.reload != "" {
@@ -117,6 +126,11 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	defer w.Close()
 	keeper := &fileKeeper{watcher: w, files: files, mode: fs.FileMode(mode), owner: owner, lastOwners: map[string]*certfile.Owner{}, reload: o.reload}
 	keeper.takesTurns = o.reload != "" || c.Cmd.Flags().Changed("spread")
+	keeper.proof, keeper.mu = o.proof, make(slowLock, 1)
+	w.beginRollouts(0)
+	if o.reload != "" {
+		w.trialLimit = time.Minute + o.proof.limit() // the others do not wait for a slower reload
+	}
 	serve, err := o.startVault(w)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/cli/internal/output"
 )
 
 const (
@@ -21,6 +22,8 @@ const (
 	urgentSpread = 5 * time.Second
 	// turnTimeout bounds the requests about a turn, because no revocation takes effect meanwhile.
 	turnTimeout = 2 * time.Second
+	// firstGaps is the number of gaps into which the cluster divides the spread at first.
+	firstGaps = 5
 )
 
 // turn is the moment at which a program takes new values. Programs with the same secrets get different moments from the cluster.
@@ -28,61 +31,96 @@ type turn struct {
 	names          []string
 	group, program string
 	spread         time.Duration
-	inUse          map[string]uint32 // the versions that the program has
-	at             time.Time         // zero if no change waits
-	comes          <-chan time.Time  // delivers once at that time
+	at             time.Time     // zero if no change waits
+	gap            time.Duration // between the first turns
+	awaitsProof    bool          // the moment has come, and another replica was the first
+	afterProof     time.Duration // by which the program then follows that one's proof
+	alarm          *time.Timer   // or nil
 }
+
+func (t *turn) reset() { t.at, t.awaitsProof, t.afterProof = time.Time{}, false, 0 }
 
 func newTurn(names []string, spread time.Duration) turn {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	return turn{names: names, group: fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, names))), program: rand.Text(), spread: spread}
 }
 
-func (w *watcher) versions() map[string]uint32 {
-	versions := map[string]uint32{}
-	for _, name := range w.turn.names {
-		if secret, err := w.store.Get(name); err == nil {
-			versions[name] = secret.Version
-		}
+// mustWait returns the changed secrets that the program must not take yet.
+func (w *watcher) mustWait(ctx context.Context, inUse versions) []string {
+	t, changed := &w.turn, inUse.changes(w.given)
+	if len(changed) == 0 {
+		return nil
 	}
-	return versions
+	if t.at.IsZero() && t.spread > 0 { // asking about a credential reveals its old version, so only a program that must wait does it
+		users := slices.DeleteFunc(slices.Clone(changed), func(name string) bool { return !client.IsDatabaseUser(name) })
+		w.takeTurn(ctx, w.longestWait(ctx, inUse, users))
+	}
+	if time.Until(t.at) > 0 {
+		if longest := w.longestWait(ctx, inUse, changed); time.Until(t.at) > longest {
+			w.takeTurn(ctx, longest)
+		}
+		return changed
+	}
+	changed = slices.DeleteFunc(changed, client.IsDatabaseUser) // a user may expire meanwhile
+	if pause := w.untilProven(ctx, changed); pause > 0 {
+		w.wakeAfter(pause)
+		return changed
+	}
+	return nil
 }
 
-// mustWait reports whether the program keeps its values for now. Otherwise, the caller must give it the current ones. wouldRestart reads
-// these, and reports whether they differ.
-func (w *watcher) mustWait(ctx context.Context, wouldRestart func() bool) bool {
-	t, current := &w.turn, w.versions()
-	var changed []string
-	for name, version := range t.inUse {
-		if now, isKnown := current[name]; isKnown && now != version {
-			changed = append(changed, name)
+// untilProven returns how long a program whose turn has come waits before it asks again, or 0 if it may switch.
+func (w *watcher) untilProven(ctx context.Context, names []string) (pause time.Duration) {
+	const atOnce = time.Nanosecond
+	t, request := &w.turn, &warderv1.ReportTrialRequest{}
+	if w.trialLimit > 0 {
+		request.Event, request.Duration = warderv1.TrialEvent_TRIAL_EVENT_BEGIN, durationpb.New(min(w.trialLimit, output.Day))
+	}
+	trials, err := w.ask(ctx, request, w.latest, names)
+	for _, name := range names {
+		if w.failed.agrees(w.latest, name) && !w.hasEnded(name) {
+			w.Noticef("the program keeps its old values: a replica has failed with version %d of %s", w.latest[name].Version, name)
+			return atOnce // for its other secrets
 		}
 	}
-	if wouldRestart() && len(changed) > 0 && t.spread > 0 {
-		ctx, cancel := context.WithTimeout(ctx, turnTimeout)
-		defer cancel()
-		if t.at.IsZero() { // asking about a credential reveals its old version, so only a program that must wait does it
-			users := slices.DeleteFunc(slices.Clone(changed), func(name string) bool { return !client.IsDatabaseUser(name) })
-			w.takeTurn(ctx, w.longestWait(ctx, users))
-		}
-		if time.Until(t.at) > 0 {
-			if longest := w.longestWait(ctx, changed); time.Until(t.at) > longest {
-				w.takeTurn(ctx, longest)
+	switch hasEnded := slices.ContainsFunc(names, w.hasEnded); {
+	case hasEnded && t.awaitsProof: // the waiting replicas must not restart together
+		t.reset()
+		return atOnce
+	case hasEnded, t.spread == 0:
+		return 0
+	case isOutage(err) && time.Since(t.at) < w.trialLimit:
+		return time.Second
+	}
+	for _, trial := range trials {
+		if !t.awaitsProof && trial.GetSinceBegin() != nil {
+			// The proof replaces the first gap. So a quick one delays nobody, and a slow one shifts all later turns alike.
+			t.awaitsProof, t.afterProof = true, min(trial.GetSinceBegin().AsDuration(), t.spread)
+			if isAfterGap := t.afterProof > t.gap*4/5; isAfterGap { // the first one has begun a little after its turn
+				t.afterProof -= t.gap
 			}
 		}
-		if time.Until(t.at) > 0 {
-			return true
+		if trial.GetWait() {
+			pause = max(pause, t.afterProof, time.Second)
+		} else if trial.GetSinceProof() != nil {
+			pause = max(pause, t.afterProof-trial.GetSinceProof().AsDuration())
 		}
 	}
-	t.inUse, t.at, t.comes = current, time.Time{}, nil
-	return false
+	return pause
+}
+
+func (w *watcher) wakeAfter(pause time.Duration) {
+	if w.turn.alarm != nil {
+		w.turn.alarm.Stop()
+	}
+	w.turn.alarm = time.AfterFunc(pause, w.wake)
 }
 
 // longestWait returns how long the program can keep its versions of some secrets. It uses at most half of the time that each has left.
-func (w *watcher) longestWait(ctx context.Context, names []string) time.Duration {
+func (w *watcher) longestWait(ctx context.Context, inUse versions, names []string) time.Duration {
 	longest := w.turn.spread
 	for _, name := range names {
-		if left := w.store.UsableFor(ctx, name, w.turn.inUse[name]); left > 0 {
+		if left := w.store.UsableFor(ctx, name, inUse[name].Version); left > 0 {
 			longest = min(longest, left/2+1)
 		} else {
 			longest = min(longest, urgentSpread)
@@ -99,8 +137,9 @@ func (w *watcher) takeTurn(ctx context.Context, within time.Duration) {
 	if err != nil { // an older node, or none
 		wait = mathrand.N(within)
 	}
-	t.at, t.comes = time.Now().Add(wait), time.After(wait)
+	t.at, t.gap = time.Now().Add(wait), within/firstGaps
+	w.wakeAfter(wait)
 	if wait >= time.Second {
-		w.Noticef("a secret has changed; the program's turn to take it comes in %s at the latest", wait.Round(time.Second))
+		w.Noticef("a secret has changed; the program's turn to take it comes in %s", wait.Round(time.Second))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"golang.org/x/sync/errgroup"
 
 	"warder/api/client"
@@ -32,9 +33,21 @@ type watchOptions struct {
 
 func (o *watchOptions) addFlags(cmd *cobra.Command) {
 	command.DurationVar(cmd.Flags(), &o.refresh, "refresh", 30*time.Second, "maximum interval between checks for changes, at least 1s")
-	command.DurationVar(cmd.Flags(), &o.maxAge, "max-age", output.Day, "how long to use a cached secret while the cluster is down")
+	command.DurationVar(cmd.Flags(), &o.maxAge, "max-age", output.Day, "how long to use a cached secret while the cluster is down, or never for no limit")
+	maxAge := cmd.Flags().Lookup("max-age")
+	maxAge.Value = orNever{maxAge.Value}
 	command.DurationVar(cmd.Flags(), &o.spread, "spread", time.Minute, "time over which replicas spread their reads and restarts, from 0s to 1d")
 	cmd.Flags().BoolVar(&o.waits, "wait", false, "if the cluster is unavailable at the start, wait for it instead of failing")
+}
+
+// orNever is a duration's flag that also accepts "never".
+type orNever struct{ pflag.Value }
+
+func (f orNever) Set(text string) error {
+	if text == "never" {
+		text = client.Forever.String()
+	}
+	return f.Value.Set(text)
 }
 
 // withClient is [session.Session.WithClient]. With --wait, it repeats run while that cannot reach the cluster.
@@ -63,6 +76,8 @@ type watcher struct {
 	// leavesValues means that something may use the values after the command, so that they still count in a rotation.
 	leavesValues bool
 	turn         turn
+	rounds       chan struct{} // has room for one element
+	rollout
 }
 
 // newWatcher reads the credentials. The caller must close the watcher.
@@ -86,9 +101,7 @@ func newWatcher(c *session.Client, o watchOptions, names []string) (*watcher, er
 		return nil, err
 	}
 	c.HandleSignals()
-	w := &watcher{Client: own, store: store, turn: newTurn(names, o.spread)}
-	w.turn.inUse = w.versions()
-	return w, nil
+	return &watcher{Client: own, store: store, turn: newTurn(names, o.spread), rounds: make(chan struct{}, 1)}, nil
 }
 
 // newLastingClient returns a second client, which follows a change of the CA.
@@ -110,7 +123,7 @@ func (w *watcher) Close() {
 			w.Noticef("%s; the cluster ends the user when it expires, or at once if your identity is revoked", describe(err))
 		}
 	}
-	if w.leavesValues {
+	if hasFailed := len(w.unsent) > len(w.unsent.changes(w.latest)); w.leavesValues || hasFailed { // a failure must block, even unreported
 		w.store.Detach()
 	} else {
 		w.store.Close()
@@ -137,21 +150,15 @@ func describe(err error) string {
 // then stay until they are too old. It calls refreshed after each round of reads, and when the program's turn comes.
 func (w *watcher) run(ctx context.Context, refreshed func()) error {
 	group, ctx := errgroup.WithContext(ctx)
-	rounds := make(chan struct{}, 1)
 	group.Go(func() error {
-		w.store.Run(ctx, func() {
-			if len(rounds) == 0 {
-				rounds <- struct{}{}
-			}
-		})
+		w.store.Run(ctx, w.wake)
 		return nil
 	})
 	group.Go(func() error {
 		for {
 			select {
 			case <-ctx.Done():
-			case <-rounds:
-			case <-w.turn.comes:
+			case <-w.rounds:
 			}
 			if ctx.Err() != nil {
 				return nil //nolint:nilerr // the normal end
@@ -217,6 +224,9 @@ func (w *watcher) fields(credential string) (map[string]string, error) {
 	}
 	if err != nil {
 		return nil, withdrawnError{err}
+	}
+	if given, isChosen := w.given[credential]; isChosen {
+		secret = given.Secret
 	}
 	return vaultorigin.Values(secret.Fields), nil
 }

@@ -2,7 +2,11 @@
 package process
 
 import (
+	"crypto/rand"
+	"fmt"
+	"os"
 	"os/exec"
+	"strings"
 	"sync"
 )
 
@@ -36,4 +40,14 @@ func Wait(program *exec.Cmd, wait func(*exec.Cmd) error) error {
 	started.Unlock()
 	collectOrphans()
 	return err
+}
+
+// NewRunID returns a new name for a run of this command, by which a later one can tell whether it [IsGone].
+func NewRunID() string {
+	return fmt.Sprintf("%d-%.8s%s", os.Getpid(), strings.ToLower(rand.Text()), scope())
+}
+
+// RunVariable returns the variable that marks the programs of a run, as NAME=VALUE.
+func RunVariable(runID string) string {
+	return "WARDER_EXEC_" + strings.ReplaceAll(runID, "-", "_") + "=1"
 }

@@ -2,12 +2,15 @@ package process
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -108,4 +111,25 @@ func AnyHas(variable string) bool {
 	entries, _ := os.ReadDir("/proc") // otherwise no process is known
 	has := startedWith(variable)
 	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return has(entry.Name()) })
+}
+
+// scope identifies the processes that this one can see: those of its user, in its namespace, since the machine's start. It may be "".
+var scope = sync.OnceValue(func() string {
+	boot, bootErr := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	namespace, err := os.Readlink("/proc/self/ns/pid")
+	if bootErr != nil || err != nil {
+		return ""
+	}
+	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Appendf(boot, "%s %d", namespace, os.Geteuid())))
+})
+
+// IsGone reports whether a run has ended, with all processes that have its [RunVariable]. It reports false if it cannot see that run.
+func IsGone(runID string) bool {
+	number, _, _ := strings.Cut(runID, "-")
+	pid, err := strconv.Atoi(number)
+	if err != nil || scope() == "" || !strings.HasSuffix(runID, scope()) {
+		return false
+	}
+	isZombie := slices.Index(readStat(pid), "Z") == 0
+	return (isZombie || errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)) && !AnyHas(RunVariable(runID))
 }

@@ -30,3 +30,8 @@ func TieGroup(*exec.Cmd) (untie func()) { return func() {} }
 func ProtectMemory() error { return nil }
 
 func startedWith(string) func(pid string) bool { return func(string) bool { return false } }
+
+func scope() string { return "" }
+
+// IsGone reports false.
+func IsGone(string) bool { return false }
