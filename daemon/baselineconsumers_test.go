@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/testnode"
 )
 
@@ -12,6 +13,11 @@ func createBaselineConsumers(t *testing.T, n *testnode.Node) recordedCall {
 	const secret = `{"namespace":"default","name":"consumed"`
 	n.PutSecret(t, "default", "consumed")
 	store, err := client.NewSecretStore(t.Context(), n.Client, client.SecretStoreConfig{Names: []string{"default/consumed"}})
+	testnode.FailOn(t, err)
+	held, err := store.GetTagged("default/consumed")
+	testnode.FailOn(t, err)
+	tried := []*warderv1.TriedSecret{{Name: "default/consumed", Tag: held.Tag, PreviousTag: held.Tag}}
+	_, err = store.ReportTrial(t.Context(), &warderv1.ReportTrialRequest{Event: warderv1.TrialEvent_TRIAL_EVENT_BEGIN, Secrets: tried})
 	testnode.FailOn(t, err)
 	store.Detach()
 	n.CallJSON(t, "CredentialService/RevealCredential", secret+"}")

@@ -403,6 +403,9 @@ func TestKilledAgentsReplacementTakesOver(t *testing.T) {
 }
 
 func TestFullHistoryIsNamedAtOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("filling a history takes ten seconds")
+	}
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
 		command := "credential update shop/app"

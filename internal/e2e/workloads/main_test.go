@@ -14,5 +14,8 @@ func TestMain(m *testing.M) {
 		runReplica(name)
 		return
 	}
+	if address := os.Getenv(webEnv); address != "" {
+		runWeb(address)
+	}
 	os.Exit(testcluster.Main(m))
 }

@@ -51,13 +51,14 @@ func (f waitingFixture) store(command, password string) {
 }
 
 // start runs a shell's command as the workload, until the test ends.
-func (f waitingFixture) start(format string, args ...any) {
+func (f waitingFixture) start(format string, args ...any) *os.Process {
 	command := exec.Command("sh", "-c", "exec "+fmt.Sprintf(format, args...))
 	command.Dir, command.Stderr, command.Env = f.Dir, f.Output(), append(os.Environ(), "WARDER_CONTEXT="+f.path("web/context.yaml"))
 	if err := command.Start(); err != nil {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { command.Process.Signal(syscall.SIGTERM); command.Wait() })
+	return command.Process
 }
 
 func (f waitingFixture) awaitFiles(want string, names ...string) {
@@ -88,27 +89,17 @@ func TestAgentsOfBothReleasesThroughAnUpgrade(t *testing.T) {
 	f.start(keepFile+"--refresh 1s", old, "old")
 	f.start(keepFile+"--refresh 1s", current, "new")
 	f.awaitFiles("one", "old", "new")
-	f.expectNoAllClear("upgrade the nodes")
 	for _, n := range f.Nodes {
 		f.store("rotate", "before "+n.ID)
 		f.awaitFiles("before "+n.ID, "old", "new")
-		f.expectNoAllClear("upgrade")
+		f.warder("rotation wait shop/db --timeout 1m")
 		n.Stop()
 		n.Program = current
 		n.Start(t)
 		f.WaitReady(t, n)
 	}
-	testcluster.Eventually(t, "the new agent reports", 2*time.Minute, func() error {
-		testcluster.Sleep(t, time.Second)
-		if status, _ := f.TryRun("rotation", "status", "shop/db"); !strings.Contains(status, "agent secrets on") {
-			return fmt.Errorf("the status is %s", status)
-		}
-		return nil
-	})
 	f.store("rotate", "after")
 	f.awaitFiles("after", "old", "new")
-	f.expectNoAllClear("workload:shop/web read it")
-	f.warder("rotation forget shop/db unknown")
 	f.warder("rotation wait shop/db --timeout 1m")
 }
 
