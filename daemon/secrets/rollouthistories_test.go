@@ -111,7 +111,8 @@ func (w *rolloutWorld) supervise() {
 	}
 }
 
-var rolloutEvents = strings.Fields("rotate rotate rotate good good crash sick lag catch-up failover cancel finish cut delete back-up restore")
+var rolloutEvents = strings.Fields(
+	"rotate rotate rotate good good crash sick lag catch-up failover cancel finish cut delete back-up restore")
 
 func (w *rolloutWorld) step(event string) {
 	w.T.Log(time.Since(memnet.Start), event)

@@ -133,7 +133,8 @@ func (s *server) hosts() (hosts []string) {
 
 func (s *server) works() bool {
 	last := s.last()
-	isBad := strings.HasPrefix(last.host, "crash") || strings.HasPrefix(last.host, "sick") || s.isPicky.Load() && last.password != firstPassword
+	isBad := strings.HasPrefix(last.host, "crash") || strings.HasPrefix(last.host, "sick") ||
+		s.isPicky.Load() && last.password != firstPassword
 	return !s.hasEnded.Load() && (!isBad || s.isHardy.Load())
 }
 

@@ -33,7 +33,8 @@ type watchOptions struct {
 
 func (o *watchOptions) addFlags(cmd *cobra.Command) {
 	command.DurationVar(cmd.Flags(), &o.refresh, "refresh", 30*time.Second, "maximum interval between checks for changes, at least 1s")
-	command.DurationVar(cmd.Flags(), &o.maxAge, "max-age", output.Day, "how long to use a cached secret while the cluster is down, or never for no limit")
+	command.DurationVar(cmd.Flags(), &o.maxAge, "max-age", output.Day,
+		"how long to use a cached secret while the cluster is down, or never for no limit")
 	maxAge := cmd.Flags().Lookup("max-age")
 	maxAge.Value = orNever{maxAge.Value}
 	command.DurationVar(cmd.Flags(), &o.spread, "spread", time.Minute, "time over which replicas spread their reads and restarts, from 0s to 1d")

@@ -71,7 +71,8 @@ func (v Version) introduces(field string) bool {
 
 // HasDestroyed reports whether a value of an earlier version was destroyed on purpose, also as a field that later versions have kept.
 func (c Credential) HasDestroyed(number uint32, stored time.Time) bool {
-	var kept []string                                                // the fields that still have that version's values; nil if it is not listed
+	// kept has the fields that still have that version's values. It is nil if the version is not listed.
+	var kept []string
 	wasDestroyed := len(c.Versions) > 0 && c.Versions[0].Number == 1 // a version before the first was deleted
 	for _, v := range c.Versions {
 		isDestroyed := v.State == keystore.Destroyed && !v.hasLapsed
@@ -82,7 +83,8 @@ func (c Credential) HasDestroyed(number uint32, stored time.Time) bool {
 			}
 			kept = v.Fields
 		case kept != nil, v.Created.After(stored):
-			left := slices.DeleteFunc(slices.Clone(kept), func(field string) bool { return v.introduces(field) || !slices.Contains(v.Fields, field) })
+			isReplaced := func(field string) bool { return v.introduces(field) || !slices.Contains(v.Fields, field) }
+			left := slices.DeleteFunc(slices.Clone(kept), isReplaced)
 			if wasDestroyed && (kept == nil || len(left) < len(kept)) {
 				return true
 			}

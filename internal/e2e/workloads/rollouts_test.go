@@ -51,7 +51,8 @@ func (f waitingFixture) startWeb(flags string, programs ...string) (addresses []
 	self, _ := os.Executable()
 	for _, program := range programs {
 		address := testcluster.FreeAddress(f.T)
-		f.start("%s exec --restart --env-from shop/db %s -- env %s=%s %s", program, strings.ReplaceAll(flags, "$OWN", address), webEnv, address, self)
+		f.start("%s exec --restart --env-from shop/db %s -- env %s=%s %s",
+			program, strings.ReplaceAll(flags, "$OWN", address), webEnv, address, self)
 		addresses = append(addresses, address)
 	}
 	f.awaitServing("one", addresses...)
