@@ -118,7 +118,7 @@ func TestKilledExecTakesTheProgramsChildrenWithIt(t *testing.T) {
 func TestNestedExecKeepsBothMarks(t *testing.T) {
 	t.Parallel()
 	out, err := shell(t, `"$0" exec --timeout 1h --env-from app -- "$0" exec --timeout 1h --env-from db -- env`, "").Output()
-	if count := strings.Count(string(out), "WARDER_EXEC_"); err != nil || count != 2 {
+	if count := strings.Count(string(out), "WARDER_EXEC_"); err != nil || count != 4 { // each marks its run, and the start
 		t.Errorf("%d marks, %v", count, err)
 	}
 }
