@@ -117,7 +117,7 @@ func (s *Store) checkLogins(ctx context.Context, conn engine.Conn, d Database, r
 	if err != nil {
 		return nil, err
 	}
-	states, isComplete, err := conn.Logins(ctx)
+	states, isComplete, err := conn.Logins(ctx, "")
 	connected, sessionsErr := conn.Connected(ctx)
 	if err := errors.Join(err, sessionsErr); err != nil {
 		return nil, serverError(ErrUnavailable, err)

@@ -126,7 +126,7 @@ func (s *Store) DisableLogin(ctx context.Context, l Login, isDue func() error, r
 
 // checkCatalog returns [engine.ErrRefused] if a login is missing or locked, or Warder has given it another password.
 func checkCatalog(ctx context.Context, conn engine.Conn, l Login) error {
-	all, isComplete, err := conn.Logins(ctx)
+	all, isComplete, err := conn.Logins(ctx, l.Name)
 	switch state, exists := all[l.Name]; {
 	case err != nil:
 		return err

@@ -220,6 +220,15 @@ func TestCaseLossesAreNamed(t *testing.T) {
 		f.sql("CREATE DATABASE more", "CREATE TABLE more.extra (id int)", "GRANT SELECT ON more.* TO legacy")
 		f.as(legacy, "CREATE VIEW recent AS SELECT * FROM orders")
 		f.Warder(setSource, "lacks: more.extra", "definer.*view recent")
+		f.readAsBob()
+		f.Warder("identity disable operator:shop/bob --yes")
+		f.Warder("secret delete shop/db --yes")
+		f.sql("GRANT SELECT (User) ON mysql.user TO warder")
+		time.Sleep(twoChecks)
+		f.WantExit(2, exposure, "earlier login +shop/db:legacy")
+		f.sql("DROP USER legacy")
+		time.Sleep(twoChecks)
+		f.Warder(exposure)
 	})
 }
 

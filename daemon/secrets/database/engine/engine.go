@@ -108,8 +108,8 @@ type Logins interface {
 	EnableLogin(ctx context.Context, name, password, role string) error
 	// DisableLogin is like Lock, and also voids the password and its mark.
 	DisableLogin(ctx context.Context, name string) error
-	// Logins returns the server's users by name. Unless isComplete is true, it has only those with a mark.
-	Logins(ctx context.Context) (all map[string]LoginState, isComplete bool, err error)
+	// Logins returns the users whose names begin with prefix. Unless isComplete is true, it has only those with a mark.
+	Logins(ctx context.Context, prefix string) (all map[string]LoginState, isComplete bool, err error)
 	// Sessions describes each session of a user, also at a standby.
 	Sessions(ctx context.Context, name string) ([]string, error)
 	// HandOver lets a login use what another has created, or returns why it cannot.

@@ -30,14 +30,14 @@ func (c *Conn) DisableLogin(ctx context.Context, name string) error {
 }
 
 // Logins implements [engine.Logins]. It cannot see locks, and sees others' accounts only with an optional privilege.
-func (c *Conn) Logins(ctx context.Context) (all map[string]engine.LoginState, isComplete bool, _ error) {
-	names, err := c.column(ctx, "SELECT user FROM mysql.user")
+func (c *Conn) Logins(ctx context.Context, prefix string) (all map[string]engine.LoginState, isComplete bool, _ error) {
+	names, err := c.column(ctx, "SELECT user FROM mysql.user WHERE INSTR(user, ?) = 1", prefix)
 	all, isComplete = map[string]engine.LoginState{}, err == nil
 	for _, name := range names {
 		all[name] = engine.LoginState{CanLogIn: true}
 	}
 	events, err := c.column(ctx, `SELECT CONCAT_WS(' ', event_name, event_comment) FROM information_schema.events
-		WHERE event_schema = ? AND INSTR(event_name, ?) = 1`, c.server.Admin, engine.LoginPrefix)
+		WHERE event_schema = ? AND INSTR(event_name, ?) = 1 AND INSTR(event_name, ?) = 1`, c.server.Admin, engine.LoginPrefix, prefix)
 	for _, event := range events {
 		name, mark, _ := strings.Cut(event, " ")
 		all[name] = engine.LoginState{CanLogIn: all[name].CanLogIn || !isComplete, IsOwn: true, Mark: mark}

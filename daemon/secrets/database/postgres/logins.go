@@ -49,10 +49,11 @@ func (c *Conn) DisableLogin(ctx context.Context, name string) error {
 }
 
 // Logins implements [engine.Logins].
-func (c *Conn) Logins(ctx context.Context) (map[string]engine.LoginState, bool, error) {
+func (c *Conn) Logins(ctx context.Context, prefix string) (map[string]engine.LoginState, bool, error) {
 	found, err := rows(ctx, c.pg, 4, `SELECT rolname, rolcanlogin AND coalesce(rolvaliduntil > now(), true), starts_with(rolname, $1)
 		AND oid IN (SELECT roleid FROM pg_auth_members WHERE member = (SELECT oid FROM pg_roles WHERE rolname = session_user)),
-		substring(shobj_description(oid, 'pg_authid') FROM '^warder [0-9a-f]{16}$') FROM pg_roles`, engine.LoginPrefix)
+		substring(shobj_description(oid, 'pg_authid') FROM '^warder [0-9a-f]{16}$')
+		FROM pg_roles WHERE starts_with(rolname, $2)`, engine.LoginPrefix, prefix)
 	all := map[string]engine.LoginState{}
 	for _, row := range found {
 		all[row[0]] = engine.LoginState{CanLogIn: row[1] == "t", IsOwn: row[2] == "t", Mark: row[3]}
