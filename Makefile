@@ -60,7 +60,7 @@ deps-test: deps
 
 # Install what the fault tests need.
 deps-faults: deps
-	@internal/tools/install-packages strace iproute2 iptables e2fsprogs xfsprogs nbdkit libnbd-bin fuse3
+	@internal/tools/install-packages opensc strace iproute2 iptables e2fsprogs xfsprogs nbdkit libnbd-bin fuse3
 
 .PHONY: deps-browser
 # Install the browser that the end-to-end tests run.

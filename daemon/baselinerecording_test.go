@@ -19,6 +19,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/testnode"
@@ -130,10 +131,13 @@ func writeBaseline(t *testing.T) {
 	n.Config.Cluster.SnapshotEntries, n.Config.Databases.PrivateNetworks, n.Config.Notify.PrivateNetworks = 64, loopback, loopback
 	n.Config.Backup.Destination = filepath.Join(f.Dir, "backups")
 	n.WrapLog = func(inner kv.Log) kv.Log { return failingLog{inner, &hasCrashed} }
-	n.Features = []daemon.Feature{{Name: "baseline", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
-		db.Store(node.DB)
-		return feature.Parts{}
-	}}}
+	n.Features = []daemon.Feature{{
+		Name: "baseline", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
+		New: func(node *feature.Node) feature.Parts {
+			db.Store(node.DB)
+			return feature.Parts{}
+		},
+	}}
 	run := n.Launch(t)
 	n.InitCluster(t)
 	testnode.Eventually(t, "all features are on, and the node has saved a snapshot", func() error {

@@ -23,6 +23,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/socket"
 	"warder/daemon/secrets"
@@ -130,7 +131,7 @@ func TestAFeatureServesRoutesAndReportsItsHealth(t *testing.T) {
 }
 
 func featureWith(parts feature.Parts) daemon.Feature {
-	return daemon.Feature{Name: "test", New: func(*feature.Node) feature.Parts { return parts }, Restore: []backup.RevocationFinder{feature.NothingToList}}
+	return daemon.Feature{Name: "test", New: func(*feature.Node) feature.Parts { return parts }, Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList}}
 }
 
 func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
@@ -141,8 +142,9 @@ func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
 		testnode.FailOn(t, run.End())
 		for want, invalid := range map[string]daemon.Feature{
 			`"absent" has no part in a restore`: {Name: "absent", New: noteParts},
-			`"nil" has no part in a restore`:    {Name: "nil", New: noteParts, Restore: []backup.RevocationFinder{nil}},
-			`"trading" is registered twice`:     {Name: "trading", New: noteParts, Restore: notesFeature().Restore},
+			`"nil" has no part in a restore`:    {Name: "nil", New: noteParts, Keys: inventory.None, Restore: []backup.RevocationFinder{nil}},
+			`"silent" is not in the inventory`:  {Name: "silent", New: noteParts, Restore: notesFeature().Restore},
+			`"trading" is registered twice`:     {Name: "trading", New: noteParts, Keys: inventory.None, Restore: notesFeature().Restore},
 			"NoteService/WriteNote has no row":  featureWith(feature.Parts{Services: []*rpc.Service{rpc.NewService(newNoteServiceHandler, nil, nil)}}),
 			"is registered twice":               featureWith(feature.Parts{Services: []*rpc.Service{secrets.NewKeyService(nil, nil)}}),
 			"route /oauth/ is registered twice": featureWith(feature.Parts{Routes: []feature.Route{{Path: "/oauth/"}}}),

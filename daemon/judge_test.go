@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
@@ -159,10 +160,13 @@ func (w rightsWorld) observe() judgetest.Behaviour {
 func openRightsWorld(t *testing.T, random *rand.Rand) rightsWorld {
 	n := testnode.New(t, "one")
 	w := rightsWorld{chainWorld: chainWorld{T: t, Rand: random, node: n}}
-	n.Features = []daemon.Feature{{Name: "judged", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
-		w.inside = node
-		return feature.Parts{}
-	}}}
+	n.Features = []daemon.Feature{{
+		Name: "judged", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
+		New: func(node *feature.Node) feature.Parts {
+			w.inside = node
+			return feature.Parts{}
+		},
+	}}
 	n.StartCluster(t)
 	profiles, err := catalog.Builtin()
 	testnode.FailOn(t, err)

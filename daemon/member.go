@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/attention"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/listener"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
@@ -41,6 +42,7 @@ type member struct {
 	shared   *core.Node // what the features get
 	upgrades *upgrade.Manager
 	parts    []feature.Parts
+	keyKinds inventory.Kinds
 	routes   []feature.Route
 	rpcs     *rpc.Server
 	local    http.Handler // serves RPCs on the local socket

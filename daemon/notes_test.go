@@ -21,6 +21,7 @@ import (
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
@@ -48,7 +49,7 @@ type note struct {
 }
 
 func notesFeature() daemon.Feature {
-	return daemon.Feature{Name: "notes", New: noteParts, Restore: []backup.RevocationFinder{findDeletedNotes}}
+	return daemon.Feature{Name: "notes", New: noteParts, Keys: inventory.None, Restore: []backup.RevocationFinder{findDeletedNotes}}
 }
 
 func noteParts(n *feature.Node) feature.Parts {

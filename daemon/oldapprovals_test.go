@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/rpc"
 	"warder/internal/testkit/stubissuer"
 	"warder/internal/testkit/testnode"
@@ -152,7 +153,7 @@ func startWithRows(t *testing.T) (*testnode.Node, map[string]*access.Operation) 
 	probe := func(*feature.Node) feature.Parts {
 		return feature.Parts{Status: func(ctx context.Context, _ *warderv1.GetStatusResponse) { rows.Store(rpc.RowsOf(ctx)) }}
 	}
-	n.Features = []daemon.Feature{{Name: "rows", New: probe, Restore: []backup.RevocationFinder{feature.NothingToList}}}
+	n.Features = []daemon.Feature{{Name: "rows", New: probe, Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList}}}
 	n.Config.Issuers.PrivateNetworks = []string{"127.0.0.0/8"}
 	n.Launch(t)
 	n.InitCluster(t)

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
@@ -33,6 +34,9 @@ func (m *member) registerParts() error {
 		}
 		if finders := inRestore[parts.Name]; len(finders) == 0 || slices.ContainsFunc(finders, func(find backup.RevocationFinder) bool { return find == nil }) {
 			return fmt.Errorf("the feature %q has no part in a restore: give it one, or feature.NothingToList", parts.Name)
+		}
+		if m.keyKinds[parts.Name] == nil {
+			return fmt.Errorf("the feature %q is not in the inventory of keys: list its kinds, or inventory.None", parts.Name)
 		}
 		if err := m.register(parts); err != nil {
 			return fmt.Errorf("feature %q: %w", parts.Name, err)
@@ -164,4 +168,12 @@ func (m *member) resources(ctx context.Context) policy.ResourceLister {
 		}
 		return nil, false
 	}
+}
+
+// inventory returns the kinds of keys in the order of their features.
+func (m *member) inventory() (all []inventory.Kind) {
+	for _, parts := range m.parts {
+		all = append(all, m.keyKinds[parts.Name]...)
+	}
+	return all
 }

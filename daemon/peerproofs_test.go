@@ -23,6 +23,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/peerproof"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
@@ -207,7 +208,7 @@ func TestTheUpgradeRequiresProofsAlsoOnOpenConnections(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, opened := testnode.NewMember(t, "one"), testnode.NewMember(t, "two"), make(chan *kv.DB, 1)
 		one.Features = []daemon.Feature{{
-			Name: "database", Restore: []backup.RevocationFinder{feature.NothingToList},
+			Name: "database", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
 			New: func(n *feature.Node) feature.Parts { opened <- n.DB; return feature.Parts{} },
 		}}
 		one.StartCluster(t)

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/erasure"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/migrate"
 	"warder/daemon/core/pki"
@@ -125,10 +126,15 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		Member: m, WarnOfUnreached: trade.Risk.WarnOfUnreached, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
 		PolicyReviewer: rules.StoredReviewer(identities, exchangeKeys), WrapDestination: m.program.WrapDestination,
 		ProductUses: core.ProductUses{product.Trading: credential.ExchangeKeys, product.Devices: devices.Uses(clock)},
-		Features:    func() []feature.Parts { return m.parts },
+		Features:    func() []feature.Parts { return m.parts }, Inventory: m.inventory,
 	})
 	if err != nil {
 		return err
+	}
+	secretParts, secretKeys := secrets.New(n, stores, trade.Exchanges)
+	m.keyKinds = core.Inventory(n)
+	for _, kinds := range []inventory.Kinds{signin.Inventory, enrolled.Inventory, trading.Inventory, secretKeys, alerts.Inventory} {
+		maps.Copy(m.keyKinds, kinds)
 	}
 	m.shared, m.upgrades = trusted, upgrades
 	m.parts = slices.Concat( // in the order in which the status shows their warnings
@@ -137,12 +143,12 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		enrolled.Parts,
 		coreParts,
 		trade.Parts,
-		secrets.New(n, stores, trade.Exchanges),
+		secretParts,
 		alerts.New(n, observer, exchangeKeys, trade, alerts.Member{Ready: m.ready, Features: func() []feature.Parts { return m.parts }, RPCs: m.rpcsFor}),
 	)
 	for _, added := range m.program.Features {
 		parts := added.New(n)
-		parts.Name = added.Name
+		parts.Name, m.keyKinds[added.Name] = added.Name, added.Keys
 		m.parts = append(m.parts, parts)
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/devices/acme"
 	"warder/daemon/devices/est"
 	"warder/internal/testkit/memnet"
@@ -109,10 +110,13 @@ func TestProductOffReachesNoExchangeAndRunsNoJob(t *testing.T) {
 		f := &testnode.Fixture{T: t, Dir: t.TempDir(), Node: testnode.New(t, "one")}
 		proxy := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { connections.Add(1); http.NotFound(w, r) }))
 		f.Node.Config.Brokers.Proxy = proxy.Listener.Addr().String()
-		f.Node.Features = []daemon.Feature{{Name: "job", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(n *feature.Node) feature.Parts {
-			count := feature.Job{Every: time.Second, Run: func(context.Context) error { runs.Add(1); return nil }}
-			return n.OfProduct("trading", feature.Parts{Jobs: []feature.Job{count}})
-		}}}
+		f.Node.Features = []daemon.Feature{{
+			Name: "job", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
+			New: func(n *feature.Node) feature.Parts {
+				count := feature.Job{Every: time.Second, Run: func(context.Context) error { runs.Add(1); return nil }}
+				return n.OfProduct("trading", feature.Parts{Jobs: []feature.Job{count}})
+			},
+		}}
 		f.Node.Launch(t)
 		f.Node.SocketClient(t)
 		f.Warder("operator init --socket $SOCKET")

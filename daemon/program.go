@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/backup"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/hsm"
 	"warder/internal/sockets"
 	"warder/keystore/kv"
@@ -64,4 +65,5 @@ type Feature struct {
 	Name    string
 	New     func(*feature.Node) feature.Parts
 	Restore []backup.RevocationFinder
+	Keys    []inventory.Kind
 }

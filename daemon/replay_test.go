@@ -11,6 +11,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/review"
 	"warder/internal/testkit/testnode"
 )
@@ -102,7 +103,7 @@ func TestASlowReplayIsLeftOutOfPolicyPut(t *testing.T) {
 			return nil, ctx.Err()
 		}}
 		f := &testnode.Fixture{T: t, Dir: t.TempDir(), Features: []daemon.Feature{{
-			Name: "slow", New: func(*feature.Node) feature.Parts { return feature.Parts{Review: slow} }, Restore: []backup.RevocationFinder{feature.NothingToList},
+			Name: "slow", New: func(*feature.Node) feature.Parts { return feature.Parts{Review: slow} }, Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
 		}}}
 		f.StartEmptyNode("one")
 		f.Warder("operator init --socket $SOCKET")

@@ -23,6 +23,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/seal"
+	"warder/daemon/core/token"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/devices"
 	"warder/daemon/devices/ca"
@@ -54,18 +55,18 @@ func newRestorer(env *environment) *backup.Restorer {
 
 // restoreWarnings says what a restore of db changes in it.
 func (e *environment) restoreWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
-	authority, authorityErr := e.expiredAuthorityWarnings(ctx, db)
+	authority, authorityErr := e.authorityWarnings(ctx, db)
 	logins, err := brokerlogin.RestoreWarnings(ctx, db)
 	signers, signersErr := signer.RestoreWarnings(ctx, db)
 	sources, sourcesErr := source.RestoreWarnings(ctx, db)
 	return slices.Concat(authority, logins, signers, sources), errors.Join(authorityErr, err, signersErr, sourcesErr)
 }
 
-// expiredAuthorityWarnings warns if a restore of db would replace the CA. It shows the node's time, because the clock may be wrong.
-func (e *environment) expiredAuthorityWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
+// authorityWarnings says which CA a restore of db leaves. It shows the node's time, because the clock may be wrong.
+func (e *environment) authorityWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
 	notAfter, expired, err := pki.NewAuthority(db, e.cfg.TrustDomain, e.program.Clock).Expiry(ctx)
 	if err != nil || !expired {
-		return nil, err
+		return []string{"the backup's certificate authority and recovery key return: if you have replaced them since, replace them again"}, err
 	}
 	return []string{
 		fmt.Sprintf("the certificate authority expired on %s, and this node's clock shows %s: stop if that clock is wrong",
@@ -215,7 +216,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	err := r.restored.DB.Update(ctx, func(tx *kv.Tx) (err error) {
 		now := r.program.Clock()
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
-		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now), signingkey.NoteRestore(tx, now),
+		return errors.Join(err, token.ReplaceKeys(tx, now), brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now), signingkey.NoteRestore(tx, now),
 			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now), signer.NoteRestore(tx), closing.NoteRestore(tx), consumer.NoteRestore(tx))
 	})
 	if err == nil {

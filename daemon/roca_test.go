@@ -10,6 +10,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/seal"
 	"warder/hsm/hsmtest"
 	"warder/internal/testkit/rocatest"
@@ -31,7 +32,7 @@ func TestNoClusterIsSealedWithROCA(t *testing.T) {
 func TestExistingROCAKeyIsAFault(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var db atomic.Pointer[kv.DB]
-		probe := daemon.Feature{Name: "probe", Restore: []backup.RevocationFinder{feature.NothingToList}}
+		probe := daemon.Feature{Name: "probe", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList}}
 		probe.New = func(n *feature.Node) feature.Parts {
 			db.Store(n.DB)
 			return feature.Parts{}

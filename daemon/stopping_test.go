@@ -17,6 +17,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
@@ -27,17 +28,20 @@ import (
 func TestALoopCanStoreRecordsWhileItsNodeStops(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, result := testnode.New(t, "one"), make(chan error, 1)
-		n.Features = append(n.Features, daemon.Feature{Name: "last words", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
-			return feature.Parts{Loops: []func(context.Context) error{func(ctx context.Context) error {
-				<-ctx.Done()
-				var err error
-				for i := 0; i < 20 && err == nil; i++ { // more than the other loops store
-					err = node.DB.Update(context.WithoutCancel(ctx), func(tx *kv.Tx) error { return kvjson.Put(tx, kv.K("last-words"), i) })
-				}
-				result <- err
-				return nil
-			}}}
-		}})
+		n.Features = append(n.Features, daemon.Feature{
+			Name: "last words", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
+			New: func(node *feature.Node) feature.Parts {
+				return feature.Parts{Loops: []func(context.Context) error{func(ctx context.Context) error {
+					<-ctx.Done()
+					var err error
+					for i := 0; i < 20 && err == nil; i++ { // more than the other loops store
+						err = node.DB.Update(context.WithoutCancel(ctx), func(tx *kv.Tx) error { return kvjson.Put(tx, kv.K("last-words"), i) })
+					}
+					result <- err
+					return nil
+				}}}
+			},
+		})
 		run := n.Launch(t)
 		n.InitCluster(t)
 		if err := errors.Join(run.End(), <-result); err != nil {

@@ -47,6 +47,8 @@ type call struct {
 	next      connect.UnaryFunc
 	attempts  int
 	refused   int // number of nodes that could not answer but said that another node may
+
+	hasReconnected bool
 }
 
 func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
@@ -100,12 +102,24 @@ func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	ctx, a := withAttempt(ctx, c.client.endpoints[at])
-	response, err := c.next(ctx, c.request)
+	routed, a := withAttempt(ctx, c.client.endpoints[at])
+	response, err := c.next(routed, c.request)
 	if err == nil {
 		return response, nil
 	}
 	failure := newError(err, c.request.Spec().Procedure, a)
+	if failure.Reason == warderv1.Reason_REASON_TOKEN_NOT_BOUND {
+		c.client.transport.close() // new connections all present the renewed certificate
+	}
+	if renewed, ok := a.replaceOutdatedToken(ctx, failure); ok {
+		return c.attempt(renewed, at)
+	}
+	// A node closes the connections of a dropped authority. A new connection presents the renewed certificate.
+	if failure.Reason == warderv1.Reason_REASON_CERTIFICATE_UNKNOWN && a.isReused.Load() && !c.hasReconnected {
+		c.hasReconnected = true
+		c.client.transport.close()
+		return c.attempt(ctx, at)
+	}
 	failure.Attempts = c.attempts
 	return nil, failure
 }
@@ -190,15 +204,21 @@ func (r *retrier) WrapStreamingClient(next connect.StreamingClientFunc) connect.
 	return func(ctx context.Context, spec connect.Spec) connect.StreamingClientConn {
 		requested, err := r.client.requestedEndpoint(ctx)
 		c, at := &call{client: r.client, requested: requested}, r.client.firstEndpoint(requested)
+		var last *attempt
 		open := func() connect.StreamingClientConn {
 			c.attempts++
 			ctx, a := withAttempt(ctx, r.client.endpoints[at])
+			last = a
 			return &streamConn{StreamingClientConn: next(ctx, spec), attempt: a, invalid: err}
 		}
 		if spec.StreamType != connect.StreamTypeServer {
 			return open()
 		}
 		return &waitingStream{StreamingClientConn: open(), open: open, wait: func(err error) error {
+			if renewed, ok := last.replaceOutdatedToken(ctx, err); ok {
+				ctx, c.attempts = renewed, c.attempts-1
+				return nil
+			}
 			failure, isOurs := errors.AsType[*Error](err)
 			mayMove := isOurs && (failure.retryRule() == reason.Elsewhere || failure.retryRule() == reason.Later && !failure.sent)
 			if !mayMove || ctx.Err() != nil || c.attempts == c.countUsableEndpoints() || c.attempts == r.client.config.Retry.Attempts {

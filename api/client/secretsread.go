@@ -132,7 +132,7 @@ func secretOf(response *warderv1.RevealCredentialResponse) Secret {
 func (c *Client) reveal(
 	ctx context.Context, fullName string, request *warderv1.RevealCredentialRequest,
 ) (*warderv1.RevealCredentialResponse, error) {
-	if issue, isShared := ctx.Value(sharedTokenKey{}).(func() (string, error)); isShared {
+	if issue, isShared := ctx.Value(sharedTokenKey{}).(func() (requestToken, error)); isShared {
 		token, err := issue()
 		request.Namespace, request.Name, _ = strings.Cut(fullName, "/")
 		if err == nil {
@@ -169,12 +169,12 @@ func (c *Client) sharingToken(ctx context.Context, fullNames []string) context.C
 	if len(fullNames) < 2 || c.config.Token != nil || !c.isWorkloadOrDevice(ctx) {
 		return ctx
 	}
-	return context.WithValue(ctx, sharedTokenKey{}, sync.OnceValues(func() (string, error) {
+	return context.WithValue(ctx, sharedTokenKey{}, sync.OnceValues(func() (requestToken, error) {
 		return c.issueToken(Linearizable(ctx), "credential.reveal", "credential", fullNames...)
 	}))
 }
 
-func (c *Client) issueToken(ctx context.Context, action, resourceType string, fullNames ...string) (string, error) {
+func (c *Client) issueToken(ctx context.Context, action, resourceType string, fullNames ...string) (requestToken, error) {
 	request := &warderv1.IssueTokenRequest{Ttl: durationpb.New(time.Minute)}
 	for _, fullName := range fullNames {
 		namespace, name, _ := strings.Cut(fullName, "/")
@@ -182,8 +182,12 @@ func (c *Client) issueToken(ctx context.Context, action, resourceType string, fu
 			Actions: []string{action}, Resource: &warderv1.Resource{Type: resourceType, Namespace: namespace, Name: name},
 		})
 	}
-	issued, err := c.Tokens.IssueToken(ctx, request)
-	return issued.GetToken(), err
+	issue := func(ctx context.Context) (string, error) {
+		issued, err := c.Tokens.IssueToken(context.WithValue(ctx, withoutTokenKey{}, true), request)
+		return issued.GetToken(), err
+	}
+	text, err := issue(ctx)
+	return requestToken{text, issue}, err
 }
 
 // isWorkloadOrDevice reports whether the SPIFFE ID of the client's certificate, /ns/<namespace>/<kind>/<name>, has one of these kinds.

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -39,7 +40,7 @@ func NewTokenSource(issuer *Client, grants []*warderv1.Grant, ttl time.Duration)
 // Token returns a valid token. After 7/12 to 2/3 of a token's lifetime, it requests a new one, so that programs do not all ask together.
 // If that fails, it returns the old token until that expires.
 func (s *TokenSource) Token(ctx context.Context) (string, error) {
-	token, fresh := s.current()
+	token, fresh := s.current(ctx)
 	if fresh {
 		return token, nil
 	}
@@ -56,18 +57,18 @@ func (s *TokenSource) Token(ctx context.Context) (string, error) {
 		}
 	}
 	defer func() { <-s.replacing }()
-	if token, fresh = s.current(); fresh {
+	if token, fresh = s.current(ctx); fresh {
 		return token, nil
 	}
 	return s.issue(ctx, token)
 }
 
 // current returns the token, or "" if it has expired. fresh is false if the token should be replaced.
-func (s *TokenSource) current() (token string, fresh bool) {
+func (s *TokenSource) current(ctx context.Context) (token string, fresh bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if !now.Before(s.expiresAt) {
+	if !now.Before(s.expiresAt) || ctx.Value(refusedTokenKey{}) == s.token {
 		return "", false
 	}
 	return s.token, now.Before(s.replaceAt)
@@ -75,6 +76,9 @@ func (s *TokenSource) current() (token string, fresh bool) {
 
 // issue requests a new token. If that fails, it returns the old token, if there is one.
 func (s *TokenSource) issue(ctx context.Context, old string) (string, error) {
+	if ctx.Value(refusedTokenKey{}) != nil {
+		s.issuer.transport.close() // its connections may present an earlier certificate
+	}
 	began := time.Now()
 	response, err := s.issuer.Tokens.IssueToken(context.WithValue(ctx, withoutTokenKey{}, true), &warderv1.IssueTokenRequest{
 		Grants: s.grants, Ttl: durationpb.New(s.ttl),
@@ -91,4 +95,22 @@ func (s *TokenSource) issue(ctx context.Context, old string) (string, error) {
 	lifetime := s.expiresAt.Sub(began)
 	s.replaceAt = began.Add(lifetime*2/3 - rand.N(max(lifetime/12, 1)))
 	return s.token, nil
+}
+
+// refusedTokenKey is the key of a token that a [TokenSource] must not return again.
+type refusedTokenKey struct{}
+
+// replaceOutdatedToken returns a context with a new token, if the attempt's token has expired, or belongs to an earlier certificate.
+// The node has then done nothing, so the call can be repeated. That new token is not replaced again.
+func (a *attempt) replaceOutdatedToken(ctx context.Context, failure error) (_ context.Context, isReplaced bool) {
+	sent := a.token.Load()
+	isOutdated := errors.Is(failure, ErrTokenExpired) || Reason(failure) == warderv1.Reason_REASON_TOKEN_NOT_BOUND
+	if sent == nil || sent.reissue == nil || !isOutdated {
+		return ctx, false
+	}
+	text, err := sent.reissue(Linearizable(context.WithValue(ctx, refusedTokenKey{}, sent.text)))
+	if err != nil || text == "" || text == sent.text {
+		return ctx, false
+	}
+	return context.WithValue(ctx, tokenKey{}, requestToken{text: text}), true
 }

@@ -124,6 +124,8 @@ type attempt struct {
 	sent     atomic.Bool // the request's headers were sent, so the server may have processed it
 	// otherNode is the node that last answered instead of the one that the endpoint names. It is nil once the named node has answered.
 	otherNode atomic.Pointer[string]
+	token     atomic.Pointer[requestToken]
+	isReused  atomic.Bool // its connection had served earlier requests
 }
 
 // recordFailure records whether a failed request of an [http1.Transport] may have reached the server.
@@ -143,6 +145,7 @@ func withAttempt(ctx context.Context, e *endpoint) (context.Context, *attempt) {
 		// net/http asks for another connection only if the server has not processed the request: nothing was written, or the server
 		// refused the request because it is stopping (RFC 9113, section 8.7).
 		GetConn:      func(string) { a.sent.Store(false) },
+		GotConn:      func(conn httptrace.GotConnInfo) { a.isReused.Store(conn.Reused) },
 		WroteHeaders: func() { a.sent.Store(true) },
 	})
 	return context.WithValue(ctx, attemptKey{}, a), a
@@ -187,7 +190,7 @@ func (t *transport) send(request *http.Request, network http.RoundTripper) (*htt
 	if consumer, ok := request.Context().Value(consumerKey{}).(string); ok {
 		request.Header.Set("Warder-Consumer", consumer)
 	}
-	if err := t.addToken(request); err != nil {
+	if err := t.addToken(request, a); err != nil {
 		return nil, err
 	}
 	// RoundTrip does not follow redirects. Nodes send none.
@@ -200,22 +203,29 @@ func (t *transport) send(request *http.Request, network http.RoundTripper) (*htt
 // withoutTokenKey marks the context of the request that issues a token. That request must not wait for a token itself.
 type withoutTokenKey struct{}
 
-// tokenKey is the key of a token in the context of a request. It is for clients without [Config].Token.
+// tokenKey is the key of a [requestToken] in the context of a request. It takes the place of [Config].Token.
 type tokenKey struct{}
 
-func (t *transport) addToken(request *http.Request) error {
-	if token, ok := request.Context().Value(tokenKey{}).(string); ok {
-		request.Header.Set("Authorization", "Bearer "+token)
-	}
-	if t.config.Token == nil || request.Context().Value(withoutTokenKey{}) != nil {
+type requestToken struct {
+	text    string
+	reissue func(context.Context) (string, error) // may be nil
+}
+
+func (t *transport) addToken(request *http.Request, a *attempt) (err error) {
+	if request.Context().Value(withoutTokenKey{}) != nil {
 		return nil
 	}
-	token, err := t.config.Token(request.Context())
+	token, isOwn := request.Context().Value(tokenKey{}).(requestToken)
+	if !isOwn && t.config.Token != nil {
+		token.reissue = t.config.Token
+		token.text, err = t.config.Token(request.Context())
+	}
 	if err != nil {
 		return fmt.Errorf("get a token: %w", err)
 	}
-	if token != "" {
-		request.Header.Set("Authorization", "Bearer "+token)
+	if token.text != "" {
+		request.Header.Set("Authorization", "Bearer "+token.text)
+		a.token.Store(&token)
 	}
 	return nil
 }

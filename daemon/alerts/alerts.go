@@ -9,6 +9,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/product"
 	"warder/daemon/trading"
 	"warder/daemon/trading/exchangekey"
@@ -16,6 +17,9 @@ import (
 
 // Restores is the part of alerts in a restore.
 var Restores = feature.Restores{"watching": {watch.FindRevocations}, "notifications": {notify.FindRevocations}, "bot states": {feature.NothingToList}}
+
+// Inventory is empty, because the secrets of receivers are credentials.
+var Inventory = inventory.Kinds{"watching": inventory.None, "notifications": inventory.None, "bot states": inventory.None}
 
 // Member is what only the whole node knows.
 type Member struct {

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/product"
@@ -55,6 +56,8 @@ type Config struct {
 	ProductUses      ProductUses
 	// Features returns the features of all products, once the node runs.
 	Features func() []feature.Parts
+	// Inventory returns their kinds of keys, in a new slice.
+	Inventory func() []inventory.Kind
 	// WrapDestination wraps the destination of backups. It may be nil.
 	WrapDestination func(archivestorage.Store) archivestorage.Store
 }
@@ -84,6 +87,7 @@ func New(n *Node, cfg Config) ([]feature.Parts, error) {
 				NewQuorumService(n.Cluster, n.Keeper, n.Self, cfg.Member.BeginQuorumRecovery, cfg.WarnOfUnreached),
 				NewDiagnosisService(cfg.Member),
 				NewUpgradeService(cfg.Upgrades),
+				newInventoryService(n.Node, cfg.Inventory),
 			},
 			Authenticators: []access.Authenticator{socket.NewAuthenticator(), admission.New(cfg.InspectEnrolment, n.Keeper, n.DB)},
 		},

@@ -156,7 +156,7 @@ func permissionsOf(grants []*warderv1.Grant) (all []access.Permission) {
 // inspectTokenTarget resolves a request to inspect a token. The caller must own the token or be an operator of the token's namespace.
 func (s tokenService) inspectTokenTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	found, err := rpc.TargetByCaller(policy.Token)(ctx, caller, message)
-	claims, invalid := s.tokens.Parse(message.(*warderv1.InspectTokenRequest).GetToken())
+	claims, invalid := s.tokens.Parse(ctx, message.(*warderv1.InspectTokenRequest).GetToken())
 	if invalid == nil && !claims.ManagedBy(caller.Principal) {
 		err = access.ErrDenied
 	}

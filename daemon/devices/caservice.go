@@ -47,7 +47,7 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, s, rpc.Rows{
 		"CreateDeviceCA":  configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts"), 8),
 		"InstallDeviceCA": configure(byName, access.Loosens("sets the chain with which the CA issues certificates"), 3),
-		"DeleteDeviceCA":  configure(byName, access.Destroys("destroys the CA's key, so it signs no further revocation list"), 2),
+		"DeleteDeviceCA":  configure(byName, access.Destroys("destroys the CA's key, so it signs no further revocation list"), 3),
 		"ListDeviceCAs":   {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"PutDeviceProfile": {
 			Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: profileTarget,
@@ -81,9 +81,9 @@ func (s caService) InstallDeviceCA(ctx context.Context, request *warderv1.Instal
 	return &warderv1.InstallDeviceCAResponse{Ca: fromCA(installed), Warnings: s.cas.Review(ctx, at.Namespace, at.Name, identity.Name{})}, nil
 }
 
-func (s caService) DeleteDeviceCA(ctx context.Context, _ *warderv1.DeleteDeviceCARequest) (*warderv1.DeleteDeviceCAResponse, error) {
+func (s caService) DeleteDeviceCA(ctx context.Context, request *warderv1.DeleteDeviceCARequest) (*warderv1.DeleteDeviceCAResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
-	return &warderv1.DeleteDeviceCAResponse{}, s.devices.DeleteCA(ctx, at.Namespace, at.Name)
+	return &warderv1.DeleteDeviceCAResponse{}, s.devices.DeleteCA(ctx, at.Namespace, at.Name, request.GetStolen())
 }
 
 func (s caService) ListDeviceCAs(ctx context.Context, _ *warderv1.ListDeviceCAsRequest) (*warderv1.ListDeviceCAsResponse, error) {

@@ -16,6 +16,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -234,7 +235,7 @@ func TestGroupsOfADeviceFromAnEarlierRelease(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var db *kv.DB
 		base := &testnode.Fixture{T: t, Dir: t.TempDir(), Features: []daemon.Feature{{
-			Name: "records", Restore: []backup.RevocationFinder{feature.NothingToList},
+			Name: "records", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
 			New: func(n *feature.Node) feature.Parts { db = n.DB; return feature.Parts{} },
 		}}}
 		base.StartEmptyNode("one")

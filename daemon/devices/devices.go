@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/product"
 	"warder/daemon/core/review"
@@ -40,9 +41,10 @@ func FollowIdentities(clock func() time.Time) registry.Observer {
 
 // Devices is the product, with what a node needs to authenticate devices.
 type Devices struct {
-	Parts  []feature.Parts
-	Fleet  *fleet.Store
-	Tokens *enrolment.Tokens
+	Parts     []feature.Parts
+	Fleet     *fleet.Store
+	Tokens    *enrolment.Tokens
+	Inventory inventory.Kinds
 }
 
 // New returns the product that enrols devices, and signs their certificates, tokens and firmware with keys.
@@ -65,7 +67,8 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	published := feature.Parts{Name: "public keys", Routes: []feature.Route{
 		public.route("/keys/", public.publicKeys), public.route("/authority/", public.clusterCA),
 	}}
-	return Devices{Fleet: devices, Tokens: tokens, Parts: []feature.Parts{published, n.OfProduct(product.Devices, feature.Parts{
+	kinds := inventoryOf(keys, devices)
+	return Devices{Fleet: devices, Tokens: tokens, Inventory: kinds, Parts: []feature.Parts{published, n.OfProduct(product.Devices, feature.Parts{
 		Name: "devices",
 		Services: []*rpc.Service{
 			NewDeviceService(devices, n.Identities, n.Authority), newCAService(n.DB, cas, devices, delegated), newFleetService(devices),

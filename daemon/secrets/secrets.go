@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/consumer"
@@ -38,8 +39,8 @@ type Stores struct {
 	Keys        *signingkey.Keys
 }
 
-// New returns the features that serve and rotate the secrets in stores.
-func New(n *feature.Node, stores Stores, exchanges Exchanges) []feature.Parts {
+// New returns the features that serve and rotate the secrets in stores, and their kinds of keys.
+func New(n *feature.Node, stores Stores, exchanges Exchanges) ([]feature.Parts, inventory.Kinds) {
 	credentials, keys := stores.Credentials, stores.Keys
 	checks := &rotation.Checker{DB: n.DB, Credentials: credentials, Exchanges: exchanges, IsLeader: n.Cluster.IsLeader, Clock: n.Clock}
 	consumers := consumer.New(consumer.Config{
@@ -49,6 +50,7 @@ func New(n *feature.Node, stores Stores, exchanges Exchanges) []feature.Parts {
 	encrypting := encryption.New(encryption.Config{DB: n.DB, Keys: keys, AuditRotation: rotationAuditor(n)})
 	databases := newDatabases(n)
 	sources := sourceService{newSources(n, databases, consumers), credentials, n.Policies}
+	kinds := inventoryOf(exposedSecrets{n, credentials, consumers, exchanges}, keys, databaseService{databases})
 	return []feature.Parts{{
 		Name: "secrets",
 		Services: []*rpc.Service{
@@ -64,5 +66,5 @@ func New(n *feature.Node, stores Stores, exchanges Exchanges) []feature.Parts {
 		Seal:      keys.ClearCache,
 	}, rotationParts(n, keys, checks, sources), encryptionParts(n, keys, encrypting),
 		databaseParts(n, databaseService{databases}), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers, sources),
-		sourceParts(n, sources), secretParts(n, credentials, sources.store, exchanges)}
+		sourceParts(n, sources), secretParts(n, credentials, sources.store, exchanges)}, kinds
 }

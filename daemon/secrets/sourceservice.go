@@ -184,6 +184,9 @@ func (s sourceService) visible(ctx context.Context, namespace string) (sources [
 
 func (s sourceService) StartRotation(ctx context.Context, request *warderv1.StartRotationRequest) (*warderv1.StartRotationResponse, error) {
 	exposedTo, err := rpc.ToOptionalPrincipal(request.GetExposedTo())
+	if request.GetExposedTo().GetKind() == warderv1.PrincipalKind_PRINCIPAL_KIND_NODE {
+		exposedTo, err = removedNode(request.GetExposedTo().GetName())
+	}
 	if err != nil {
 		return nil, err
 	}

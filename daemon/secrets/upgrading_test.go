@@ -12,6 +12,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/catalog"
@@ -80,7 +81,7 @@ func TestAllowWorksBeforeTheUpgradeEnds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var db *kv.DB
 		f := &testnode.Fixture{T: t, Dir: t.TempDir(), Features: []daemon.Feature{{
-			Name: "store", Restore: []backup.RevocationFinder{feature.NothingToList},
+			Name: "store", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
 			New: func(n *feature.Node) feature.Parts { db = n.DB; return feature.Parts{} },
 		}}}
 		f.StartEmptyNode("one")

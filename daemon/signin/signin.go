@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/token"
@@ -32,6 +33,15 @@ var Restores = feature.Restores{
 	"issuers":  {issuer.FindRevocations},
 	"factors":  {factor.FindRevocations},
 	"oauth":    {feature.NothingToList}, // its tokens are those of core
+}
+
+// Inventory has the kinds of keys of signin.
+var Inventory = inventory.Kinds{
+	"factors": {{
+		Name: "authenticator app", Permits: "compute an operator's one-time codes",
+		Replacement: "add a new factor; then warder factor remove", Find: factor.FindExposed,
+	}},
+	"sessions": inventory.None, "issuers": inventory.None, "oauth": inventory.None,
 }
 
 // New returns the features with which callers prove who they are.

@@ -8,6 +8,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/exchange/profile"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
@@ -17,10 +18,13 @@ import (
 func TestStoredProfileWithMistakeIsNamed(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var db atomic.Pointer[kv.DB]
-		f := testnode.NewBackupFixture(t, daemon.Feature{Name: "database", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(n *feature.Node) feature.Parts {
-			db.Store(n.DB)
-			return feature.Parts{}
-		}})
+		f := testnode.NewBackupFixture(t, daemon.Feature{
+			Name: "database", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
+			New: func(n *feature.Node) feature.Parts {
+				db.Store(n.DB)
+				return feature.Parts{}
+			},
+		})
 		const correct = `{name: shop, title: Shop, hosts: [shop.example.com], secret_fields: {api_key: utf8}, clock: {unit: s, window: 30s},
  schemes: [{name: key, signature_covers: [], place: [{at: "header:Key", value: "cred('api_key')"}]}],
  attributes: {order: {refuse: [{if: "on('margin')", because: no margin}]}}, refusals: [{status: 403, body: '"{message}"'}],

@@ -17,6 +17,7 @@ import (
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/product"
 	"warder/daemon/core/rpc"
@@ -48,6 +49,16 @@ import (
 var Restores = feature.Restores{
 	"trading": {risk.FindRevocations}, "broker logins": {brokerlogin.FindRevocations}, "rules": {feature.NothingToList},
 	"closing": {feature.NothingToList}, "journal": {feature.NothingToList}, "exchange-profiles": {profile.FindRevocations, credential.FindMoves},
+}
+
+// Inventory has the kinds of keys of trading. The keys of leases come from core's lineage secret.
+var Inventory = inventory.Kinds{
+	"broker logins": {{
+		Name: "broker login", Permits: "trade with the login's tokens",
+		Replacement: "revoke it at the broker; then warder credential logout, and login", Find: brokerlogin.FindExposed,
+	}},
+	"trading": inventory.None, "rules": inventory.None, "closing": inventory.None, "journal": inventory.None,
+	"exchange-profiles": inventory.None,
 }
 
 // Watcher learns what bots do, and can refuse their entries.

@@ -496,9 +496,11 @@ func (x *ListDeviceCAsResponse) GetProfiles() []*DeviceProfile {
 }
 
 type DeleteDeviceCARequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Do not wait for the expiry of certificates whose holders have renewed at another CA.
+	Stolen        bool `protobuf:"varint,3,opt,name=stolen,proto3" json:"stolen,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -545,6 +547,13 @@ func (x *DeleteDeviceCARequest) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *DeleteDeviceCARequest) GetStolen() bool {
+	if x != nil {
+		return x.Stolen
+	}
+	return false
 }
 
 type DeleteDeviceCAResponse struct {
@@ -1166,10 +1175,11 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"t\n" +
 	"\x15ListDeviceCAsResponse\x12%\n" +
 	"\x03cas\x18\x01 \x03(\v2\x13.warder.v1.DeviceCAR\x03cas\x124\n" +
-	"\bprofiles\x18\x02 \x03(\v2\x18.warder.v1.DeviceProfileR\bprofiles\"\x8f\x01\n" +
+	"\bprofiles\x18\x02 \x03(\v2\x18.warder.v1.DeviceProfileR\bprofiles\"\xa7\x01\n" +
 	"\x15DeleteDeviceCARequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
-	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x18\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x16\n" +
+	"\x06stolen\x18\x03 \x01(\bR\x06stolen\"\x18\n" +
 	"\x16DeleteDeviceCAResponse\"\x85\x06\n" +
 	"\rDeviceProfile\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +

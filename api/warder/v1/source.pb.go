@@ -989,7 +989,7 @@ type StartRotationRequest struct {
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// A disabled identity that knows the value. Neither its consumers nor open sessions delay the rotation, and revoke_after defaults
-	// to ten minutes. A running rotation is finished first.
+	// to ten minutes. A running rotation is finished first. It can also be a removed node; revoke_after then has no such default.
 	ExposedTo *Principal `protobuf:"bytes,3,opt,name=exposed_to,json=exposedTo,proto3" json:"exposed_to,omitempty"`
 	// Replaces that of the settings for this rotation.
 	RevokeAfter   *durationpb.Duration `protobuf:"bytes,4,opt,name=revoke_after,json=revokeAfter,proto3" json:"revoke_after,omitempty"`

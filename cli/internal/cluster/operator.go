@@ -29,6 +29,7 @@ func newOperatorCmd(sess *session.Session) *cobra.Command {
 		newOperatorJoinCmd(sess),
 		newOperatorJoinTokenCmd(sess),
 		sess.CompleteArg(newOperatorRemoveCmd(sess), "cluster.read", nodeNames),
+		newOperatorExposureCmd(sess),
 		newOperatorSealCmd(sess),
 		command.Uses(session.LocalFlags, newOperatorUnsealCmd(sess)),
 		newOperatorRotateCmd(sess),
@@ -305,6 +306,7 @@ func newOperatorRemoveCmd(sess *session.Session) *cobra.Command {
 				return err
 			}
 			c.PrintText("node %s is removed", c.Args[0])
+			c.Noticef("if somebody else may have its disk or has controlled it, continue with: warder operator exposure %s", c.Args[0])
 			c.LogWarnings(reply.GetWarnings())
 			return awaitRotation(c.Context(), c, reply.GetRotation(), noWait)
 		}),

@@ -18,9 +18,10 @@ import (
 )
 
 func newOperatorRotateCmd(sess *session.Session) *cobra.Command {
-	return command.Parent("rotate", "Replace the keys that encrypt the cluster's data, or its certificate authority",
+	return command.Parent("rotate", "Replace the keys that encrypt the cluster's data, its token keys, or its certificate authority",
 		newOperatorRotateRootCmd(sess),
 		newOperatorRotateDataCmd(sess),
+		newOperatorRotateTokensCmd(sess),
 		newOperatorRotateAuthorityCmd(sess),
 	)
 }
@@ -80,6 +81,29 @@ No moment between the last backup and the next one can then be restored.`,
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait until the rotation is complete")
 	cmd.Flags().BoolVar(&skipBackup, "skip-backup", false, "keep the history since the last backup out of all later backups")
 	return sess.WithConfirmation(cmd, "create a new data key and re-encrypt every record")
+}
+
+func newOperatorRotateTokensCmd(sess *session.Session) *cobra.Command {
+	var request warderv1.RotateTokenKeysRequest
+	cmd := &cobra.Command{
+		Use:   "tokens",
+		Short: "Replace the key that signs access tokens",
+		Long: `Replace the key that signs access tokens. The new key signs after two minutes, and the old one is accepted for about an hour more.
+
+If the key was stolen, add --drop-old. All access tokens then expire at once. Agents and the Go client get new ones, and repeat the
+request. Leases keep working, and so do delegated tokens: see "warder feed rotate-key".`,
+		Example: "  warder operator rotate tokens --drop-old",
+		RunE: sess.Call(func(c *session.Client) error {
+			reply, err := inventoryService(c).RotateTokenKeys(c.Context(), &request)
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				t.Row("new key", reply.GetKeyId())
+				t.Row("signs from", output.Time(reply.GetSignsFrom()))
+				t.Row("still accepted", cmp.Or(strings.Join(reply.GetOldKeyIds(), " "), "no other key"))
+			})
+		}),
+	}
+	cmd.Flags().BoolVar(&request.DropOld, "drop-old", false, "refuse the tokens of all earlier keys at once")
+	return cmd
 }
 
 // awaitRotation waits until a rotation ends, unless noWait is set. It prints the progress on stderr. It does not wait for callers

@@ -43,9 +43,7 @@ certificates at once. Callers that have not renewed theirs need a new one from a
 			if err != nil {
 				return err
 			}
-			if _, err := c.Renew(ctx, c.Settings); err != nil {
-				c.Notice("your own certificate and CA file were not updated: " + failure.Summary(err) + "; try again with: warder identity renew")
-			}
+			renewOwnCertificate(ctx, c)
 			return awaitRotation(ctx, c, rotation, noWait)
 		}),
 	}
@@ -53,6 +51,12 @@ certificates at once. Callers that have not renewed theirs need a new one from a
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait for the nodes")
 	command.AddYesFlag(cmd, &yes)
 	return cmd
+}
+
+func renewOwnCertificate(ctx context.Context, c *session.Client) {
+	if _, err := c.Renew(ctx, c.Settings); err != nil {
+		c.Notice("your own certificate and CA file were not updated: " + failure.Summary(err) + "; try again with: warder identity renew")
+	}
 }
 
 func startAuthorityRotation(ctx context.Context, c *session.Client, yes bool) (*warderv1.RotationStatus, error) {

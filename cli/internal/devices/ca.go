@@ -161,7 +161,7 @@ func newCAShowCmd(sess *session.Session) *cobra.Command {
 }
 
 func newCADeleteCmd(sess *session.Session) *cobra.Command {
-	var yes bool
+	var yes, isStolen bool
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Destroy a device CA that no profile and no valid certificate needs",
 		Example: "  warder device ca delete plant/old",
@@ -170,10 +170,11 @@ func newCADeleteCmd(sess *session.Session) *cobra.Command {
 			if err := c.ConfirmChange(yes, "permanently destroy the key of device CA %s", c.Args[0]); err != nil {
 				return err
 			}
-			reply, err := caService(c).DeleteDeviceCA(c.Context(), &warderv1.DeleteDeviceCARequest{Namespace: namespace, Name: name})
+			reply, err := caService(c).DeleteDeviceCA(c.Context(), &warderv1.DeleteDeviceCARequest{Namespace: namespace, Name: name, Stolen: isStolen})
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("deleted", output.FullName(namespace, name)) })
 		}),
 	}
+	cmd.Flags().BoolVar(&isStolen, "stolen", false, "do not wait for certificates whose holders have renewed at another CA")
 	command.AddYesFlag(cmd, &yes)
 	return cmd
 }

@@ -18,6 +18,7 @@ import (
 	"warder/api/archive/storage"
 	"warder/daemon"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/seal"
 	"warder/hsm"
@@ -35,6 +36,7 @@ func (p *probe) feature() daemon.Feature {
 		p.db = n.DB
 		return feature.Parts{}
 	}}
+	added.Keys = inventory.None
 	added.Restore = append(added.Restore, feature.NothingToList)
 	return added
 }

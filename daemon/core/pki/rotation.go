@@ -3,6 +3,7 @@ package pki
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"iter"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"warder/api/sessioncert"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/seal"
@@ -102,10 +104,17 @@ func (s state) startRotation(tx *kv.Tx, callers Callers, now time.Time) error {
 
 func (s state) startPhase(tx *kv.Tx, phase Phase, now time.Time) error {
 	s.rotation.Phase, s.rotation.Updated = phase, now.UTC()
-	if phase == PhaseDrop {
+	var err error
+	switch phase {
+	case PhaseNodes:
+		err = seal.AdvanceRemovals(tx, inventory.AuthorityRotated, now)
+	case PhaseDrop:
 		s.old = nil
+	case PhaseDone:
+		err = seal.AdvanceRemovals(tx, inventory.Secured, now)
+	case PhaseCallers:
 	}
-	return s.put(tx)
+	return errors.Join(err, s.put(tx))
 }
 
 // DropOld ends the trust in the old CA without waiting for anybody. requester is the certificate of the operator who asks. The new CA

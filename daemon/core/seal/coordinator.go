@@ -90,7 +90,7 @@ func (k *Keeper) startNextPhase(tx *kv.Tx, rotation *Rotation) error {
 		return kvjson.Put(tx, rotationKey(), *rotation)
 	case PhaseDrop:
 		rotation.Phase, rotation.Finished = PhaseDone, k.cfg.Clock().UTC()
-		if err := k.recordErasure(tx, *rotation); err != nil {
+		if err := errors.Join(k.recordErasure(tx, *rotation), advanceRemovalsAfter(tx, *rotation)); err != nil {
 			return err
 		}
 		return kvjson.Put(tx, rotationKey(), *rotation)

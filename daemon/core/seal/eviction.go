@@ -112,6 +112,7 @@ func (k *Keeper) recordEviction(tx *kv.Tx, node string) error {
 	for other, at := range evictions {
 		if now.Sub(at) > evictionRetention {
 			tx.Delete(evictedKey(other))
+			tx.Delete(removalKey(other))
 		}
 	}
 	return kvjson.Put(tx, evictedKey(node), now)

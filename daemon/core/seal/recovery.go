@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/api/recovery"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
 	"warder/hsm"
@@ -105,6 +106,9 @@ func (k *Keeper) SetUpRecovery(ctx context.Context, setup RecoverySetup) (Recove
 			}
 		}
 		if err := kvjson.Put(tx, recoveryRecordKey(), record); err != nil {
+			return err
+		}
+		if err := AdvanceRemovals(tx, inventory.RecoveryReplaced, record.SetUp); err != nil {
 			return err
 		}
 		_, err = k.resealKeyring(tx, sameDataKeys, currentAndNextRoots)

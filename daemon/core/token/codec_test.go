@@ -1,6 +1,7 @@
 package token_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -30,7 +31,7 @@ func FuzzVerify(f *testing.F) {
 	f.Add(good)
 	f.Add("..")
 	f.Fuzz(func(t *testing.T, raw string) {
-		if _, err := c.service.Verify(raw, certificate); err == nil && raw != good {
+		if _, err := c.service.Verify(t.Context(), raw, certificate); err == nil && raw != good {
 			t.Errorf("%q is accepted, but was never issued", raw)
 		}
 	})
@@ -63,7 +64,7 @@ func BenchmarkVerifyAgain(b *testing.B) {
 	raw, _ := c.issue(b, newRequest())
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := c.service.Verify(raw, certificate); err != nil {
+		if _, err := c.service.Verify(context.Background(), raw, certificate); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -14,7 +14,7 @@ const maxAncestors = 4
 //
 // The request must have the parent's subject and binding, so that a thief cannot exchange a token.
 func (s *Service) Derive(ctx context.Context, parentToken string, request Request) (Request, error) {
-	parent, err := s.Parse(parentToken)
+	parent, err := s.Parse(ctx, parentToken)
 	if err != nil {
 		return Request{}, err
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/ed25519"
 	"encoding/base64"
+
+	"warder/keystore/kv"
 )
 
 // VerifySignature verifies a token's signature like Parse, but never takes the claims from the cache.
@@ -38,7 +40,7 @@ func Verifies(public ed25519.PublicKey, text, signature string) bool {
 
 // Rotate creates a new signing key now, although the newest one is not old yet.
 func (s *Service) Rotate(ctx context.Context) error {
-	if err := rotate(ctx, s.cfg.DB, s.cfg.Clock(), true); err != nil {
+	if err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error { return AddKey(tx, s.cfg.Clock()) }); err != nil {
 		return err
 	}
 	return s.Reload(ctx)

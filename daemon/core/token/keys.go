@@ -1,7 +1,6 @@
 package token
 
 import (
-	"context"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
@@ -38,7 +38,7 @@ type signingKey struct {
 }
 
 // ErrTooManyKeys means that the keys were rotated too often: the old keys are still needed to verify tokens.
-var ErrTooManyKeys = problem.Public(problem.LimitReached, "there are already 16 token keys, and old keys are kept until their tokens expire: rotate again in two hours")
+var ErrTooManyKeys = problem.Public(problem.LimitReached, "there are already 16 token keys, and old keys are kept until their tokens expire: rotate again in two hours, or add --drop-old")
 
 func keysPrefix() kv.Key          { return kv.K("token") }
 func signingKeysStoreKey() kv.Key { return kv.K("token", "keys") }
@@ -46,7 +46,7 @@ func signingKeysStoreKey() kv.Key { return kv.K("token", "keys") }
 // CreateKeys stores the first signing key of a new cluster.
 func CreateKeys(tx *kv.Tx, now time.Time) error {
 	tx.MustNotExist(signingKeysStoreKey())
-	return kvjson.Put(tx, signingKeysStoreKey(), []signingKey{newSigningKey(now)})
+	return ReplaceKeys(tx, now)
 }
 
 func newSigningKey(from time.Time) signingKey {
@@ -71,27 +71,44 @@ func readKeys(tx *kv.Tx) ([]signingKey, error) {
 
 // rotate adds a new key if the newest one is older than keyLifetime, or if force is set. It also deletes keys whose tokens have
 // all expired. If several nodes call it at the same time, only one of them adds a key.
-func rotate(ctx context.Context, db *kv.DB, now time.Time, force bool) error {
-	return db.Update(ctx, func(tx *kv.Tx) error {
-		keys, err := readKeys(tx)
-		if err != nil {
-			return err
-		}
-		slices.SortFunc(keys, func(a, b signingKey) int { return a.From.Compare(b.From) })
-		kept := slices.DeleteFunc(slices.Clone(keys), func(k signingKey) bool {
-			at := slices.IndexFunc(keys, func(other signingKey) bool { return other.ID == k.ID })
-			return at+1 < len(keys) && now.Sub(keys[at+1].From) > keepRetiredKeys
-		})
-		if newest := keys[len(keys)-1]; force || now.Sub(newest.From) > keyLifetime {
-			if len(kept) >= maxKeys {
-				return ErrTooManyKeys
-			}
-			kept = append(kept, newSigningKey(now.Add(publishAhead)))
-		} else if len(kept) == len(keys) {
-			return nil
-		}
-		return kvjson.Put(tx, signingKeysStoreKey(), kept)
+func rotate(tx *kv.Tx, now time.Time, force bool) error {
+	keys, err := readKeys(tx)
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(keys, func(a, b signingKey) int { return a.From.Compare(b.From) })
+	kept := slices.DeleteFunc(slices.Clone(keys), func(k signingKey) bool {
+		at := slices.IndexFunc(keys, func(other signingKey) bool { return other.ID == k.ID })
+		return at+1 < len(keys) && now.Sub(keys[at+1].From) > keepRetiredKeys
 	})
+	if newest := keys[len(keys)-1]; force || now.Sub(newest.From) > keyLifetime {
+		if len(kept) >= maxKeys {
+			return ErrTooManyKeys
+		}
+		kept = append(kept, newSigningKey(now.Add(publishAhead)))
+	} else if len(kept) == len(keys) {
+		return nil
+	}
+	return kvjson.Put(tx, signingKeysStoreKey(), kept)
+}
+
+// AddKey stores a key that begins to sign when all nodes have loaded it. It returns [ErrTooManyKeys] at the limit.
+func AddKey(tx *kv.Tx, now time.Time) error { return rotate(tx, now, true) }
+
+// ReplaceKeys deletes all keys, and stores one that signs at once.
+func ReplaceKeys(tx *kv.Tx, now time.Time) error {
+	return kvjson.Put(tx, signingKeysStoreKey(), []signingKey{newSigningKey(now)})
+}
+
+// KeyInfo is what is not secret about a signing key.
+type KeyInfo struct {
+	ID   string    `json:"kid"`
+	From time.Time `json:"from"`
+}
+
+// Keys returns the keys whose tokens are accepted. The last one was added last.
+func Keys(tx *kv.Tx) ([]KeyInfo, error) {
+	return kvread.Require[[]KeyInfo](tx, signingKeysStoreKey(), kv.ErrNotFound)
 }
 
 // signer is a signing key with its JWT header. Verification never parses a token's header: it must be equal to the header of a
@@ -104,14 +121,19 @@ type signer struct {
 	from    time.Time
 }
 
+const headerFormat = `{"alg":"EdDSA","kid":%q,"typ":"wt+jwt"}`
+
+func headerOf(id string) string {
+	return base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, headerFormat, id))
+}
+
 func newSigner(key signingKey) (signer, error) {
 	if len(key.Seed) != ed25519.SeedSize {
 		return signer{}, errors.New("a stored token key has the wrong size")
 	}
 	private := ed25519.NewKeyFromSeed(key.Seed)
-	header := fmt.Sprintf(`{"alg":"EdDSA","kid":%q,"typ":"wt+jwt"}`, key.ID)
 	return signer{
-		id: key.ID, header: base64.RawURLEncoding.EncodeToString([]byte(header)), private: private,
+		id: key.ID, header: headerOf(key.ID), private: private,
 		public: private.Public().(ed25519.PublicKey), from: key.From,
 	}, nil
 }

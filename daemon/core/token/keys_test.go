@@ -41,7 +41,7 @@ func TestKeyRotation(t *testing.T) {
 		t.Error("the old key still signs after the rotation")
 	}
 	for name, raw := range map[string]string{"old": old, "new": fresh} {
-		if _, err := c.service.Verify(raw, certificate); err != nil {
+		if _, err := c.service.Verify(t.Context(), raw, certificate); err != nil {
 			t.Errorf("a token of the %s key is refused: %v", name, err)
 		}
 	}
@@ -53,8 +53,8 @@ func TestKeyRotation(t *testing.T) {
 	if n := keys(); n != 1 {
 		t.Errorf("got %d published keys after the old key's tokens have expired, want 1", n)
 	}
-	if _, err := c.service.Parse(old); !errors.Is(err, token.ErrInvalid) {
-		t.Errorf("token of a deleted key: got %v, want %v", err, token.ErrInvalid)
+	if _, err := c.service.Parse(t.Context(), old); !errors.Is(err, token.ErrExpired) {
+		t.Errorf("token of a deleted key: got %v, want %v", err, token.ErrExpired)
 	}
 	for range token.MaxKeys - 1 {
 		if err := c.service.Rotate(t.Context()); err != nil {
@@ -82,7 +82,7 @@ func TestKeyIsKeptUntilItsLastTokenExpires(t *testing.T) {
 	if err := c.service.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.service.Verify(raw, certificate); err != nil {
+	if _, err := c.service.Verify(t.Context(), raw, certificate); err != nil {
 		t.Errorf("the token is refused in its last second: %v", err)
 	}
 }
@@ -114,7 +114,7 @@ func TestOldKeyIsRotatedOnce(t *testing.T) {
 func TestSealedNodeRefusesTokens(t *testing.T) {
 	c := newCluster(t)
 	raw, claims := c.issue(t, newRequest())
-	if _, err := c.service.Verify(raw, certificate); err != nil {
+	if _, err := c.service.Verify(t.Context(), raw, certificate); err != nil {
 		t.Fatal(err)
 	}
 	c.holder.Clear()
@@ -122,7 +122,7 @@ func TestSealedNodeRefusesTokens(t *testing.T) {
 		t.Errorf("load: %v, problem: %v; want %v", err, c.service.Problem(), keyring.ErrSealed)
 	}
 	_, _, issueErr := c.service.Issue(newRequest())
-	_, verifyErr := c.service.Verify(raw, certificate)
+	_, verifyErr := c.service.Verify(t.Context(), raw, certificate)
 	_, keysErr := c.service.JWKS()
 	for _, err := range []error{issueErr, verifyErr, keysErr, c.service.CheckValid(claims)} {
 		if !errors.Is(err, keyring.ErrSealed) {
@@ -143,14 +143,14 @@ func TestOtherNodesSeeRevocationsAndNewKeys(t *testing.T) {
 		running.Go(func() { _ = other.Run(ctx) })
 		synctest.Wait()
 		raw, claims := c.issue(t, newRequest())
-		if _, err := other.Verify(raw, certificate); err != nil {
+		if _, err := other.Verify(t.Context(), raw, certificate); err != nil {
 			t.Fatal(err)
 		}
 		if err := c.service.Revoke(t.Context(), operator, claims.ID); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		if _, err := other.Verify(raw, certificate); !errors.Is(err, token.ErrRevoked) {
+		if _, err := other.Verify(t.Context(), raw, certificate); !errors.Is(err, token.ErrRevoked) {
 			t.Errorf("token that another node revoked: got %v, want %v", err, token.ErrRevoked)
 		}
 		if err := c.service.Rotate(t.Context()); err != nil {
@@ -159,7 +159,7 @@ func TestOtherNodesSeeRevocationsAndNewKeys(t *testing.T) {
 		c.now = noon.Add(4 * time.Minute)
 		fresh, _ := c.issue(t, newRequest())
 		synctest.Wait()
-		if _, err := other.Verify(fresh, certificate); err != nil {
+		if _, err := other.Verify(t.Context(), fresh, certificate); err != nil {
 			t.Errorf("a token is refused because another node created its key: %v", err)
 		}
 	})

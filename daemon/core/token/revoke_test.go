@@ -81,7 +81,7 @@ func TestExpiredRecordsAreDeleted(t *testing.T) {
 	if n := count(); n != 3 {
 		t.Errorf("got %d records before the expiry; want the revocation, the use counter and the counter's expiry time", n)
 	}
-	if _, err := c.service.Verify(raw, certificate); !errors.Is(err, token.ErrRevoked) {
+	if _, err := c.service.Verify(t.Context(), raw, certificate); !errors.Is(err, token.ErrRevoked) {
 		t.Errorf("after a sweep before the expiry: got %v, want %v", err, token.ErrRevoked)
 	}
 	c.now = noon.Add(2 * time.Hour)
@@ -109,7 +109,7 @@ func TestWhoMayRevokeAToken(t *testing.T) {
 		if err := c.service.Revoke(t.Context(), by, claims.ID); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.service.Verify(raw, certificate); !errors.Is(err, want) {
+		if _, err := c.service.Verify(t.Context(), raw, certificate); !errors.Is(err, want) {
 			t.Errorf("a token that was revoked by %s: got %v, want %v", by, err, want)
 		}
 	}
@@ -145,7 +145,7 @@ func TestRevocationIsKeptUntilTheTokenExpires(t *testing.T) {
 				if err := verifier.Reload(t.Context()); err != nil {
 					t.Fatal(err)
 				}
-				_, err := verifier.Verify(raw, certificate)
+				_, err := verifier.Verify(t.Context(), raw, certificate)
 				if !errors.Is(err, token.ErrRevoked) && !errors.Is(err, token.ErrExpired) {
 					t.Fatalf("the revoked token, %s after its expiry: got %v", c.now.Sub(claims.ExpiresAt()), err)
 				}
@@ -168,7 +168,7 @@ func TestUsedUpTokenStaysUsedUp(t *testing.T) {
 	}
 	for c.now = claims.ExpiresAt().Add(-time.Minute); ; c.now = c.now.Add(time.Second) {
 		sweeper.Sweep(t.Context())
-		if _, err := behind.Verify(raw, certificate); errors.Is(err, token.ErrExpired) {
+		if _, err := behind.Verify(t.Context(), raw, certificate); errors.Is(err, token.ErrExpired) {
 			break
 		} else if err != nil {
 			t.Fatal(err)
@@ -250,7 +250,7 @@ func TestCanceledReloadKeepsTheKeys(t *testing.T) {
 	if err := c.service.Reload(canceled); err == nil {
 		t.Fatal("a canceled reload succeeded")
 	}
-	if _, err := c.service.Verify(raw, certificate); err != nil || c.service.Problem() != nil {
+	if _, err := c.service.Verify(t.Context(), raw, certificate); err != nil || c.service.Problem() != nil {
 		t.Errorf("the token is refused after a canceled reload: %v; problem: %v", err, c.service.Problem())
 	}
 }

@@ -19,7 +19,7 @@ func (s *Service) Sweep(ctx context.Context) {
 	}
 	bounded, cancel := context.WithTimeout(ctx, SweepInterval/2)
 	defer cancel()
-	_ = rotate(bounded, s.cfg.DB, s.cfg.Clock(), false)
+	_ = s.cfg.DB.Update(bounded, func(tx *kv.Tx) error { return rotate(tx, s.cfg.Clock(), false) })
 	_ = s.deleteAllExpired(bounded)
 	_ = s.forgetOldDeletions(bounded)
 }

@@ -24,13 +24,13 @@ func TestEndedTokenNeverWorksAgain(t *testing.T) {
 		c.service.Sweep(t.Context())
 		restarted := c.serve(t, "cluster-a", 0)
 		for _, service := range []*token.Service{c.service, restarted} {
-			if _, err := service.Verify(revoked, certificate); err == nil {
+			if _, err := service.Verify(t.Context(), revoked, certificate); err == nil {
 				t.Errorf("the revoked token works after %s", age)
 			}
-			if claims, err := service.Verify(used, certificate); err == nil && !errors.Is(service.CountUse(t.Context(), claims), token.ErrUsedUp) {
+			if claims, err := service.Verify(t.Context(), used, certificate); err == nil && !errors.Is(service.CountUse(t.Context(), claims), token.ErrUsedUp) {
 				t.Errorf("the used token works after %s", age)
 			}
-			if _, err := service.Verify(kept, certificate); (err == nil) != (age < token.MaxTTL) {
+			if _, err := service.Verify(t.Context(), kept, certificate); (err == nil) != (age < token.MaxTTL) {
 				t.Errorf("another token after %s: %v", age, err)
 			}
 		}

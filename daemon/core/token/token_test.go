@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +24,7 @@ func TestIssueAndVerify(t *testing.T) {
 	c := newCluster(t)
 	raw, issued := c.issue(t, newRequest())
 	for range 2 { // the second time, the claims come from the cache
-		claims, err := c.service.Verify(raw, certificate)
+		claims, err := c.service.Verify(t.Context(), raw, certificate)
 		if err != nil || !reflect.DeepEqual(claims, issued) {
 			t.Fatalf("Verify = %+v, %v; want %+v", claims, err, issued)
 		}
@@ -92,27 +93,32 @@ func decodeJSON(t *testing.T, part string, into any) {
 }
 
 func TestEveryChangedByteIsRefused(t *testing.T) {
+	ofAnyKey := regexp.MustCompile(`^\{"alg":"EdDSA","kid":"[0-9a-f]{16}","typ":"wt\+jwt"\}$`)
 	c := newCluster(t)
 	raw, _ := c.issue(t, newRequest())
 	for i := len(raw) - 1; i >= 0; i -= seedtest.Size(7, 1) {
 		for _, flip := range []byte{1, 2, 0x20, 0x80} {
 			changed := []byte(raw)
 			changed[i] ^= flip
-			if _, err := c.service.Verify(string(changed), certificate); !errors.Is(err, token.ErrInvalid) {
-				t.Fatalf("a token whose byte %d was changed by %#x: got %v, want %v", i, flip, err, token.ErrInvalid)
+			want, end := token.ErrInvalid, strings.Index(raw, ".")
+			if header, err := base64.RawURLEncoding.Strict().DecodeString(string(changed[:end])); err == nil && i < end && ofAnyKey.Match(header) {
+				want = token.ErrExpired // it looks like a token of a dropped key
+			}
+			if _, err := c.service.Verify(t.Context(), string(changed), certificate); !errors.Is(err, want) {
+				t.Fatalf("a token whose byte %d was changed by %#x: got %v, want %v", i, flip, err, want)
 			}
 		}
 		for _, extra := range []string{"\n", "\r", "=", ".", "A", " "} {
-			if _, err := c.service.Verify(raw[:i]+extra+raw[i:], certificate); !errors.Is(err, token.ErrInvalid) {
+			if _, err := c.service.Verify(t.Context(), raw[:i]+extra+raw[i:], certificate); !errors.Is(err, token.ErrInvalid) {
 				t.Fatalf("a token with %q inserted at %d: got %v, want %v", extra, i, err, token.ErrInvalid)
 			}
 		}
-		if _, err := c.service.Verify(raw[:i], certificate); !errors.Is(err, token.ErrInvalid) {
+		if _, err := c.service.Verify(t.Context(), raw[:i], certificate); !errors.Is(err, token.ErrInvalid) {
 			t.Fatalf("a token that was cut to %d bytes: got %v, want %v", i, err, token.ErrInvalid)
 		}
 	}
 	for _, text := range []string{"\n", "=", ".", "A", strings.Repeat("A", 1<<20)} {
-		if _, err := c.service.Verify(raw+text, certificate); !errors.Is(err, token.ErrInvalid) {
+		if _, err := c.service.Verify(t.Context(), raw+text, certificate); !errors.Is(err, token.ErrInvalid) {
 			t.Errorf("a token with %d more bytes: got %v, want %v", len(text), err, token.ErrInvalid)
 		}
 	}
@@ -128,7 +134,7 @@ func TestChangedHeadersAreRefused(t *testing.T) {
 	} {
 		changed := base64.RawURLEncoding.EncodeToString([]byte(strings.Replace(string(header), from, to, 1)))
 		for _, signature := range []string{parts[2], ""} {
-			if _, err := c.service.Verify(changed+"."+parts[1]+"."+signature, certificate); !errors.Is(err, token.ErrInvalid) {
+			if _, err := c.service.Verify(t.Context(), changed+"."+parts[1]+"."+signature, certificate); !errors.Is(err, token.ErrInvalid) {
 				t.Errorf("a header with %s instead of %s: got %v, want %v", to, from, err, token.ErrInvalid)
 			}
 		}
@@ -138,14 +144,14 @@ func TestChangedHeadersAreRefused(t *testing.T) {
 func TestInvalidTokensAreRefused(t *testing.T) {
 	c := newCluster(t)
 	raw, claims := c.issue(t, newRequest())
-	if _, err := c.service.Verify(raw, [32]byte{9}); !errors.Is(err, token.ErrNotBound) {
+	if _, err := c.service.Verify(t.Context(), raw, [32]byte{9}); !errors.Is(err, token.ErrNotBound) {
 		t.Errorf("a token that is used with another certificate: got %v, want %v", err, token.ErrNotBound)
 	}
-	if _, err := c.serve(t, "cluster-b", 0).Verify(raw, certificate); !errors.Is(err, token.ErrInvalid) {
+	if _, err := c.serve(t, "cluster-b", 0).Verify(t.Context(), raw, certificate); !errors.Is(err, token.ErrInvalid) {
 		t.Errorf("a token of another issuer: got %v, want %v", err, token.ErrInvalid)
 	}
-	if _, err := newCluster(t).service.Verify(raw, certificate); !errors.Is(err, token.ErrInvalid) {
-		t.Errorf("a token of another cluster with the same issuer: got %v, want %v", err, token.ErrInvalid)
+	if _, err := newCluster(t).service.Verify(t.Context(), raw, certificate); !errors.Is(err, token.ErrExpired) {
+		t.Errorf("a token of another cluster with the same issuer: got %v, want %v", err, token.ErrExpired)
 	}
 	for name, change := range map[string]func(*registry.Identity){
 		"a newer epoch": func(i *registry.Identity) { i.Epoch++ }, "an older epoch": func(i *registry.Identity) { i.Epoch-- },
@@ -154,7 +160,7 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 		changed := bot
 		change(&changed)
 		c.registry.put(changed)
-		if _, err := c.service.Verify(raw, certificate); !errors.Is(err, token.ErrRevoked) {
+		if _, err := c.service.Verify(t.Context(), raw, certificate); !errors.Is(err, token.ErrRevoked) {
 			t.Errorf("a token of an identity with %s: got %v, want %v", name, err, token.ErrRevoked)
 		}
 	}
@@ -162,10 +168,10 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 	if err := c.service.Revoke(t.Context(), operator, claims.ID); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.service.Verify(raw, certificate); !errors.Is(err, token.ErrRevoked) {
+	if _, err := c.service.Verify(t.Context(), raw, certificate); !errors.Is(err, token.ErrRevoked) {
 		t.Errorf("a revoked token: got %v, want %v", err, token.ErrRevoked)
 	}
-	if _, err := c.service.Verify(raw, certificate); err != nil && strings.Contains(err.Error(), raw[:20]) {
+	if _, err := c.service.Verify(t.Context(), raw, certificate); err != nil && strings.Contains(err.Error(), raw[:20]) {
 		t.Error("an error contains the token")
 	}
 }
@@ -185,7 +191,7 @@ func TestValidityPeriod(t *testing.T) {
 		offset := edge + time.Duration(rapid.Int64Range(-2e9, 2e9).Draw(t, "ns"))
 		c.now = noon.Add(offset)
 		valid := offset >= -leeway && offset < 5*time.Minute+leeway
-		_, err := services[leeway].Verify(raw, certificate)
+		_, err := services[leeway].Verify(t.Context(), raw, certificate)
 		if valid != (err == nil) || !valid && !errors.Is(err, token.ErrExpired) {
 			t.Fatalf("at %s with a leeway of %s: got %v; want it valid: %v", offset, leeway, err, valid)
 		}
@@ -195,7 +201,7 @@ func TestValidityPeriod(t *testing.T) {
 			-leeway: true, -leeway - 1: false, 5*time.Minute + leeway - 1: true, 5*time.Minute + leeway: false,
 		} {
 			c.now = noon.Add(offset)
-			if _, err := service.Verify(raw, certificate); valid != (err == nil) {
+			if _, err := service.Verify(t.Context(), raw, certificate); valid != (err == nil) {
 				t.Errorf("at %s with a leeway of %s: got %v; want it valid: %v", offset, leeway, err, valid)
 			}
 		}
@@ -261,7 +267,7 @@ func TestOtherEncodingsOfAPayloadAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	good := string(payload)
-	if _, err := c.service.Verify(c.service.SignPayload(good), certificate); err != nil {
+	if _, err := c.service.Verify(t.Context(), c.service.SignPayload(good), certificate); err != nil {
 		t.Fatalf("the original payload is refused: %v", err)
 	}
 	cases := map[string]string{"empty": "", "null": "null", "trailing": good + " ", "twice": good + good, "array": "[" + good + "]"}
@@ -280,7 +286,7 @@ func TestOtherEncodingsOfAPayloadAreRefused(t *testing.T) {
 		if payload == good {
 			continue // this payload does not contain the text
 		}
-		if found, err := c.service.Verify(c.service.SignPayload(payload), certificate); !errors.Is(err, token.ErrInvalid) {
+		if found, err := c.service.Verify(t.Context(), c.service.SignPayload(payload), certificate); !errors.Is(err, token.ErrInvalid) {
 			t.Errorf("%s: got %+v, %v; want %v", name, found, err, token.ErrInvalid)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -19,8 +21,8 @@ const signatureLength = (ed25519.SignatureSize*8 + 5) / 6
 
 // Verify checks everything about a token except its number of uses, and returns its claims. Call CountUse when the token is used.
 // certificate is the SHA-256 of the caller's certificate in DER. The error is one of this package's, or [keyring.ErrSealed].
-func (s *Service) Verify(raw string, certificate [32]byte) (Claims, error) {
-	claims, err := s.Parse(raw)
+func (s *Service) Verify(ctx context.Context, raw string, certificate [32]byte) (Claims, error) {
+	claims, err := s.Parse(ctx, raw)
 	if err != nil {
 		return Claims{}, err
 	}
@@ -36,7 +38,37 @@ func (s *Service) Verify(raw string, certificate [32]byte) (Claims, error) {
 
 // Parse verifies a token's signature and returns its claims (RFC 7515, section 5.2). It does not check whether the token is
 // expired, revoked or bound to another certificate.
-func (s *Service) Parse(raw string) (Claims, error) {
+//
+// The tokens of a dropped key get [ErrExpired], because clients take [ErrInvalid] for a revocation. An unknown key may also be new, so
+// the node first catches up.
+func (s *Service) Parse(ctx context.Context, raw string) (Claims, error) {
+	claims, err := s.parse(raw)
+	if !errors.Is(err, ErrExpired) {
+		return claims, err
+	}
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return Claims{}, err
+	}
+	if err := s.ReloadIfChanged(ctx); err != nil {
+		return Claims{}, err
+	}
+	return s.parse(raw)
+}
+
+// lacksKeyOf reports whether a token has the form of this issuer's tokens, but names an unknown key.
+func (v *view) lacksKeyOf(raw, issuer string) bool {
+	header, payload, _ := strings.Cut(raw, ".")
+	text, _ := base64.RawURLEncoding.DecodeString(header)
+	var id string
+	_, _ = fmt.Sscanf(string(text), headerFormat, &id) // the comparison below finds each difference
+	if len(id) != 16 || strings.Trim(id, "0123456789abcdef") != "" || header != headerOf(id) {
+		return false
+	}
+	text, _ = base64.RawURLEncoding.DecodeString(payload) // it decodes what is before the signature
+	return strings.HasPrefix(string(text), `{"iss":"`+issuer+`"`) && !slices.ContainsFunc(v.signers, func(k signer) bool { return k.id == id })
+}
+
+func (s *Service) parse(raw string) (Claims, error) {
 	at := s.Current()
 	if len(at.signers) == 0 {
 		return Claims{}, keyring.ErrSealed
@@ -47,6 +79,9 @@ func (s *Service) Parse(raw string) (Claims, error) {
 	digest := hashToken(raw)
 	return at.verified.FindOrCompute(digest[:], func() (Claims, error) {
 		claims, ok := at.verify(raw)
+		if !ok && at.lacksKeyOf(raw, s.cfg.Issuer) {
+			return Claims{}, ErrExpired
+		}
 		if !ok || claims.Issuer != s.cfg.Issuer || claims.Audience != s.cfg.Issuer || !claims.hasValidTimesAndBinding() {
 			return Claims{}, ErrInvalid
 		}

@@ -35,10 +35,10 @@ func TestWycheproofEd25519(t *testing.T) {
 // checkRefused checks that Verify and Parse refuse the text with ErrInvalid.
 func (c *testCluster) checkRefused(t *testing.T, name, raw string) {
 	t.Helper()
-	if _, err := c.service.Verify(raw, certificate); !errors.Is(err, token.ErrInvalid) {
+	if _, err := c.service.Verify(t.Context(), raw, certificate); !errors.Is(err, token.ErrInvalid) {
 		t.Errorf("%s: Verify returned %v, want %v: %s", name, err, token.ErrInvalid, raw)
 	}
-	if _, err := c.service.Parse(raw); !errors.Is(err, token.ErrInvalid) {
+	if _, err := c.service.Parse(t.Context(), raw); !errors.Is(err, token.ErrInvalid) {
 		t.Errorf("%s: Parse returned %v, want %v", name, err, token.ErrInvalid)
 	}
 }
@@ -71,7 +71,7 @@ func TestWycheproofJWS(t *testing.T) {
 	if ran != 401 {
 		t.Errorf("ran %d vectors, want 401", ran)
 	}
-	if _, err := c.service.Verify(raw, certificate); err != nil {
+	if _, err := c.service.Verify(t.Context(), raw, certificate); err != nil {
 		t.Errorf("the unchanged token is refused: %v", err)
 	}
 }
@@ -145,7 +145,7 @@ func TestWycheproofAttacks(t *testing.T) {
 	if len(attacks) != 64 {
 		t.Errorf("got %d attacks, want 64: two may have the same name", len(attacks))
 	}
-	if _, err := c.service.Verify(raw, certificate); err != nil {
+	if _, err := c.service.Verify(t.Context(), raw, certificate); err != nil {
 		t.Errorf("the unchanged token is refused: %v", err)
 	}
 }

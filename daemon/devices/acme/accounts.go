@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"
@@ -185,4 +186,18 @@ func (s *Store) changeAccount(ctx context.Context, a Account, change func(*kv.Tx
 		return changed.put(tx)
 	})
 	return changed, err
+}
+
+// FindExposedBindings returns the unused bindings that a removed node may have had. A binding lasts at most 30 days.
+func FindExposedBindings(ctx context.Context, db *kv.DB, r inventory.Removal) (all []inventory.Key, _ error) {
+	err := db.View(ctx, func(tx *kv.Tx) error {
+		bindings, err := kvjson.List[Binding](tx, kv.K(bindingPrefix))
+		for _, b := range bindings {
+			if r.Exposes(b.Expires.AddDate(0, 0, -30)) && registry.CheckCreatorTx(tx, b.Workload) == nil {
+				all = append(all, inventory.Key{Name: b.Workload.Principal.String(), Part: b.ID})
+			}
+		}
+		return err
+	})
+	return all, err
 }

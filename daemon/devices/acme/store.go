@@ -107,10 +107,16 @@ func FollowIdentity(tx *kv.Tx, before, after registry.Identity, now time.Time) e
 	return err
 }
 
-// CheckCAUnused returns [ca.ErrUnexpired] while a server has a valid certificate from a CA.
-func CheckCAUnused(tx *kv.Tx, namespace, name identity.Name, now time.Time) error {
+// CheckCAUnused returns [ca.ErrUnexpired] while a server has a valid certificate from a CA. With onlyLatest, a certificate does not
+// count if its workload has a later one for the same names.
+func CheckCAUnused(tx *kv.Tx, namespace, name identity.Name, now time.Time, onlyLatest bool) error {
 	_, orders, err := list(tx, identity.Principal{Namespace: namespace})
-	orders = slices.DeleteFunc(orders, func(o Order) bool { return !o.IsValid(now) || o.Issued.CA != name })
+	valid := slices.DeleteFunc(orders, func(o Order) bool { return !o.IsValid(now) })
+	orders = slices.DeleteFunc(slices.Clone(valid), func(o Order) bool {
+		return o.Issued.CA != name || onlyLatest && slices.ContainsFunc(valid, func(next Order) bool {
+			return next.Workload == o.Workload && next.Created.After(o.Created) && slices.Equal(next.Names, o.Names)
+		})
+	})
 	if err != nil || len(orders) == 0 {
 		return err
 	}

@@ -281,13 +281,15 @@ func FollowIdentity(tx *kv.Tx, before, after registry.Identity, now time.Time) e
 }
 
 // DeleteCA deletes a CA, unless a device has an unexpired certificate from it, or may have one that a restore has lost.
-func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name) error {
+// If it is stolen, only the latest certificate of each holder counts.
+func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name, isStolen bool) error {
 	return s.cfg.CAs.Delete(ctx, namespace, name, func(tx *kv.Tx) error {
 		var holder identity.Principal
 		var end time.Time
 		err := eachEntry(tx, namespace, func(e Entry) error {
-			for _, c := range e.Certificates {
-				if c.CA == name && c.NotAfter.After(end) {
+			for i, c := range e.Certificates {
+				counts := !isStolen || i == len(e.Certificates)-1
+				if counts && c.CA == name && c.NotAfter.After(end) {
 					holder, end = e.Principal, c.NotAfter
 				}
 			}
@@ -299,7 +301,7 @@ func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name) err
 		if end.After(s.cfg.Clock()) {
 			return fmt.Errorf("%w: its last certificate, that of %s, is valid until %s", ca.ErrUnexpired, holder, end.UTC().Format(time.RFC3339))
 		}
-		if err := acme.CheckCAUnused(tx, namespace, name, s.cfg.Clock()); err != nil {
+		if err := acme.CheckCAUnused(tx, namespace, name, s.cfg.Clock(), isStolen); err != nil {
 			return err
 		}
 		return checkNoneLost(tx, namespace, name, s.cfg.Clock())

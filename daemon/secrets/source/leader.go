@@ -131,7 +131,7 @@ func (s *Store) noteError(ctx context.Context, h credential.Handle, attempt stri
 		return kvjson.Put(tx, Key(h), r)
 	})
 	if !isKnown {
-		s.Logger.Warn("a rotation cannot take its next step", "secret", h.String(), "error", cause)
+		s.Logger.Warn("a rotation cannot take its next step", "attempt", attempt, "error", cause)
 	}
 }
 
@@ -144,7 +144,7 @@ func (s *Store) storeResult(ctx context.Context, h credential.Handle, attempt st
 		r, err = s.updateAttempt(ctx, h, attempt, func(r *Record, now time.Time) { r.Apply(failed, now) })
 	}
 	if err == nil && r.Failure+r.Cause != "" {
-		s.Logger.Warn("a step of a rotation has failed", "secret", h.String(), "error", cmp.Or(r.Failure, r.Cause))
+		s.Logger.Warn("a step of a rotation has failed", "rotation", r.ID, "error", cmp.Or(r.Failure, r.Cause))
 	}
 	return r, err
 }

@@ -102,7 +102,9 @@ func (s *Store) SetSchedule(ctx context.Context, h credential.Handle, every time
 func (s *Store) Start(ctx context.Context, h credential.Handle, exposedTo identity.Principal, revokeAfter time.Duration) (*Record, error) {
 	return s.update(ctx, h, func(tx *kv.Tx, r *Record, now time.Time) error {
 		urgency := Urgency{RevokeAfter: revokeAfter}
-		if exposedTo != (identity.Principal{}) {
+		if exposedTo.Kind == identity.Node {
+			urgency.ExposedTo = []identity.Principal{exposedTo}
+		} else if exposedTo != (identity.Principal{}) {
 			if who, err := registry.GetTx(tx, exposedTo); err != nil || who.State != registry.Disabled {
 				return fmt.Errorf("%w: first disable %s, or it would get the new value", errState, exposedTo)
 			}
@@ -111,7 +113,7 @@ func (s *Store) Start(ctx context.Context, h credential.Handle, exposedTo identi
 		switch {
 		case r.CanStart():
 			return s.start(ctx, r, urgency, now)
-		case urgency.ExposedTo == nil:
+		case urgency.ExposedTo == nil, exposedTo.Kind == identity.Node:
 			return fmt.Errorf("%w: a rotation of %s is running; wait for it, or use warder rotation finish or cancel", errState, h)
 		case !slices.Contains(r.Urgency.ExposedTo, exposedTo) || r.Outcome != "": // the identity may know both values
 			r.Urgency.ExposedTo, r.IsQueued = append(r.Urgency.ExposedTo, exposedTo), true

@@ -49,7 +49,7 @@ func (s *Store) finishIfClear(ctx context.Context, r *Record, collect func() ([]
 		return r, nil
 	}
 	if err != nil {
-		s.Logger.Warn("a rotation cannot check who uses the old value", "secret", r.Secret.String(), "error", err)
+		s.Logger.Warn("a rotation cannot check who uses the old value", "rotation", r.ID, "error", err)
 	}
 	return s.updateAttempt(ctx, r.Secret, r.attempt(), func(r *Record, now time.Time) {
 		r.WaitsFor, r.Stale, r.Expired, r.Error = reasons, stale, len(expired), ""

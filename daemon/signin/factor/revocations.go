@@ -1,8 +1,13 @@
 package factor
 
 import (
+	"context"
+	"fmt"
 	"slices"
 
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/inventory"
+	"warder/daemon/core/kvread"
 	"warder/keystore/kv"
 )
 
@@ -27,4 +32,30 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		}
 		return nil
 	})
+}
+
+// FindExposed returns the authenticator apps whose seeds a removed node had.
+func FindExposed(ctx context.Context, db *kv.DB, r inventory.Removal) (all []inventory.Key, _ error) {
+	accounts, err := kvread.View(ctx, db, func(tx *kv.Tx) ([]*account, error) {
+		return kvread.Collect(tx.Scan(kv.K(accountPrefix)), func(item kv.Item) (*account, error) {
+			stored, err := decodeAccount(item.Value)
+			if err != nil {
+				return nil, err
+			}
+			known, err := registry.GetTx(tx, stored.Operator)
+			if known.Epoch != stored.Epoch { // a revocation has ended its factors
+				stored.Factors = nil
+			}
+			return stored, err
+		})
+	})
+	for _, a := range accounts {
+		for _, f := range a.Factors {
+			if f.Kind == TOTP && r.Exposes(f.Created) {
+				next := fmt.Sprintf("add a new factor; then warder factor remove %s %s", a.Operator, f.Name)
+				all = append(all, inventory.Key{Name: a.Operator.String(), Part: f.Name.String(), Created: f.Created, Next: next})
+			}
+		}
+	}
+	return all, err
 }

@@ -9,13 +9,13 @@ import (
 	"warder/daemon/core/token"
 )
 
-// namedToken returns the claims of the token that a request is about, or nil if this cluster did not sign it.
-func (s *Server) namedToken(r *request) (*token.Claims, error) {
+// namedToken returns the claims of the token that a request is about, or nil if no key of this cluster has signed it.
+func (s *Server) namedToken(ctx context.Context, r *request) (*token.Claims, error) {
 	if r.form.Get("token") == "" {
 		return nil, refuse(invalidRequest, "token is missing")
 	}
-	claims, err := s.cfg.Tokens.Parse(r.form.Get("token"))
-	if errors.Is(err, token.ErrInvalid) {
+	claims, err := s.cfg.Tokens.Parse(ctx, r.form.Get("token"))
+	if errors.Is(err, token.ErrInvalid) || errors.Is(err, token.ErrExpired) {
 		return nil, nil
 	}
 	if err != nil {
@@ -25,8 +25,8 @@ func (s *Server) namedToken(r *request) (*token.Claims, error) {
 }
 
 // introspectionTarget resolves a request for a token's state. Another client's token counts as unknown (RFC 7662, section 2.2).
-func (s *Server) introspectionTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
-	claims, err := s.namedToken(message.(*request))
+func (s *Server) introspectionTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	claims, err := s.namedToken(ctx, message.(*request))
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -61,8 +61,8 @@ func (s *Server) introspect(ctx context.Context, grant *access.Grant) (any, erro
 }
 
 // revocationTarget resolves a request to revoke a token. It refuses another client's token (RFC 7009, section 2.1).
-func (s *Server) revocationTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
-	claims, err := s.namedToken(message.(*request))
+func (s *Server) revocationTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	claims, err := s.namedToken(ctx, message.(*request))
 	if err != nil {
 		return access.Target{}, err
 	}

@@ -8,9 +8,12 @@ import (
 	"time"
 
 	"warder/daemon/core/attention"
+	"warder/daemon/core/inventory"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/loginspec"
 	"warder/daemon/secrets/credential"
+	"warder/keystore/kv"
 )
 
 // State says whether a login needs attention.
@@ -148,4 +151,15 @@ func Troubles(all []Status, permits func(context.Context, policy.Action, policy.
 		troubles = append(troubles, t)
 	}
 	return troubles
+}
+
+// FindExposed returns the logins whose tokens a removed node had.
+func FindExposed(ctx context.Context, db *kv.DB, removal inventory.Removal) (all []inventory.Key, _ error) {
+	records, err := kvread.List[record](ctx, db, kv.K(prefix))
+	for _, r := range records {
+		if len(r.Tokens) > 0 && removal.Exposes(r.Began) {
+			all = append(all, inventory.Key{Name: r.Credential.String(), Part: r.Host, Created: r.Began, Affected: []string{"its bots"}})
+		}
+	}
+	return all, err
 }

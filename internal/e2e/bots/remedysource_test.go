@@ -27,6 +27,8 @@ func followedElsewhere() map[string]string {
 		"warder alert ack":     "TestResponsesToAlertsLeaveExitsAndAdministrators",
 		"warder approval list": "TestAPersonApprovesAnEntryByCommand", "warder approval approve": "TestAPersonApprovesAnEntryByCommand",
 		"warder policy protect": "TestAnOlderProtectionStaysUntilItIsUpdated",
+
+		"warder exchange show": "TestStoredProfileWithMistakeIsNamed", "warder credential set-profile": "TestStoredProfileWithMistakeIsNamed",
 	}
 }
 

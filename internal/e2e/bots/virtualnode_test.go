@@ -27,6 +27,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/daemon/exchange/wire"
 	"warder/internal/sockets"
 	"warder/internal/testkit/memnet"
@@ -115,7 +116,7 @@ func (v *virtualNode) addMember(name string) *member {
 	m.Config.Audit.AnchorInterval = time.Minute
 	m.Config.Notify.PrivateNetworks = []string{"127.0.0.0/8"}
 	m.Features = []daemon.Feature{{
-		Name: "test", Restore: []backup.RevocationFinder{feature.NothingToList},
+		Name: "test", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
 		New: func(n *feature.Node) feature.Parts { m.core.Store(n); return feature.Parts{} },
 	}}
 	m.WrapLog = func(log kv.Log) kv.Log { return memberLog{log, m} }

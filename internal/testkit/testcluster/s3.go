@@ -21,6 +21,9 @@ type S3 struct {
 	Location        string // as in backup.destination
 	CredentialsFile string
 	Dir             string // the folder in which the server keeps the location's files
+
+	arguments []string
+	server    *exec.Cmd
 }
 
 // StartS3 starts a server, which runs until the test ends.
@@ -31,25 +34,39 @@ func StartS3(t testing.TB) *S3 {
 		Address: address, Location: "s3://backups/prod?endpoint=http://" + address,
 		CredentialsFile: filepath.Join(t.TempDir(), "credentials"), Dir: filepath.Join(root, "backups", "prod"),
 	}
-	replaceFile(t, s.CredentialsFile, fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", access, secret))
 	if err := os.Mkdir(filepath.Dir(s.Dir), 0o700); err != nil {
 		t.Fatal(err)
 	}
+	s.arguments = []string{"--port", address, "--quiet", "posix", "--sidecar", t.TempDir(), "--versioning-dir", t.TempDir(), root}
+	s.start(t, secret)
+	return s
+}
+
+// ReplaceKey restarts the server with another key, and writes that to the credentials file.
+func (s *S3) ReplaceKey(t testing.TB) {
+	t.Helper()
+	must(t, s.server.Process.Kill())
+	_ = s.server.Wait() // it was killed
+	s.start(t, "another-"+secret)
+}
+
+func (s *S3) start(t testing.TB, key string) {
+	t.Helper()
+	replaceFile(t, s.CredentialsFile, fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", access, key))
 	program := filepath.Join(moduleDir(t, "warder"), ".build", "bin", "versitygw")
-	server := exec.CommandContext(t.Context(), program, "--access", access, "--secret", secret, "--port", address, "--quiet", "posix",
-		"--sidecar", t.TempDir(), "--versioning-dir", t.TempDir(), root)
+	server := exec.CommandContext(t.Context(), program, append([]string{"--access", access, "--secret", key}, s.arguments...)...)
+	s.server = server
 	if err := server.Start(); err != nil {
 		t.Fatalf("start the S3 server: %v; run: make deps-s3", err)
 	}
 	t.Cleanup(func() { _ = server.Wait() }) // the end of the test kills it
 	Eventually(t, "the S3 server listens", time.Minute, func() error {
-		conn, err := net.Dial("tcp", address)
+		conn, err := net.Dial("tcp", s.Address)
 		if err != nil {
 			return err
 		}
 		return conn.Close()
 	})
-	return s
 }
 
 // Config returns the configuration lines with which a node writes its backups to the server.

@@ -165,3 +165,10 @@ func (h *SoftHSM) KillModuleProcess(t testing.TB, n *Node) {
 	t.Helper()
 	mustRunCommand(t, nil, "pkill", "-KILL", "-P", fmt.Sprint(n.PID()), "-f", "hsm-module")
 }
+
+// ChangePIN gives the token of a stopped node a new PIN, and tells the node.
+func (h *SoftHSM) ChangePIN(t testing.TB, n *Node, next string) {
+	t.Helper()
+	mustRunCommand(t, n.Env, "pkcs11-tool", "--module", h.module, "--token-label", h.Label(n), "--change-pin", "--pin", pin, "--new-pin", next)
+	h.SetPIN(t, n, next)
+}

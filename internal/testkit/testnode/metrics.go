@@ -11,6 +11,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
 	"warder/internal/testkit/memnet"
 )
 
@@ -42,10 +43,13 @@ func (n *Node) AuditCounts(testing.TB) (records, refusals int) {
 
 // auditProbe is a feature that only finds the node's audit log.
 func (n *Node) auditProbe() daemon.Feature {
-	return daemon.Feature{Name: "testnode", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
-		n.audit.Store(node.Audit)
-		return feature.Parts{}
-	}}
+	return daemon.Feature{
+		Name: "testnode", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
+		New: func(node *feature.Node) feature.Parts {
+			n.audit.Store(node.Audit)
+			return feature.Parts{}
+		},
+	}
 }
 
 // Metric returns the value of a metric without labels.

@@ -48,7 +48,7 @@ func New(certificates access.Authenticator, tokens *token.Service) access.Authen
 		if len(presented.authorization) > 1 || !strings.EqualFold(scheme, "Bearer") {
 			return caller, fmt.Errorf("%w: send one Authorization header with the scheme Bearer", token.ErrInvalid)
 		}
-		claims, err := tokens.Verify(text, caller.CertificateHash)
+		claims, err := tokens.Verify(ctx, text, caller.CertificateHash)
 		if err != nil {
 			return caller, err
 		}

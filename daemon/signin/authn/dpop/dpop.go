@@ -70,7 +70,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	if !ok {
 		return access.Caller{}, access.ErrUnauthenticated
 	}
-	claims, err := a.Tokens.Parse(presented.token)
+	claims, err := a.Tokens.Parse(ctx, presented.token)
 	if err != nil {
 		return access.Caller{}, err
 	}

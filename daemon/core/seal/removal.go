@@ -1,0 +1,69 @@
+package seal
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/inventory"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+var errNotRemoved = problem.Public(problem.NotFound, "no node of this name was removed in the last 400 days",
+	problem.Hint("see the members with warder operator status, and remove one with warder operator remove NODE"))
+
+func removalKey(node string) kv.Key { return kv.K("seal-removal", node) }
+
+// ReadRemoval returns what has happened since a node's last eviction.
+func ReadRemoval(tx *kv.Tx, node string) (removal inventory.Removal, _ error) {
+	evicted, err := LastEviction(tx, node)
+	if err != nil {
+		return removal, err
+	}
+	if evicted.IsZero() {
+		return removal, fmt.Errorf("%w: %q", errNotRemoved, node)
+	}
+	_, err = kvjson.Find(tx, removalKey(node), &removal)
+	if !removal.Time.Equal(evicted) {
+		removal = inventory.Removal{Node: node, Time: evicted, Stage: inventory.Removed, Reached: evicted}
+	}
+	if _, err := ReadRecovery(tx); errors.Is(err, ErrNoRecovery) { // there is no key to replace
+		removal.Stage = max(removal.Stage, inventory.RecoveryReplaced)
+	}
+	return removal, err
+}
+
+// AdvanceRemovals moves the removals that are just before a stage to that stage. Call it in the transaction that replaces the key.
+func AdvanceRemovals(tx *kv.Tx, to inventory.Stage, now time.Time) error {
+	if isOn, err := upgrade.Enabled(tx, version.Release070); err != nil || !isOn {
+		return err
+	}
+	evictions, err := readEvictions(tx)
+	if err != nil {
+		return err
+	}
+	for node := range evictions {
+		removal, err := ReadRemoval(tx, node)
+		if err == nil && removal.Stage == to-1 {
+			removal.Stage, removal.Reached = to, now.UTC()
+			err = kvjson.Put(tx, removalKey(node), removal)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// advanceRemovalsAfter runs when a rotation ends. It does not count if an eviction or a new recovery key has requested another one.
+func advanceRemovalsAfter(tx *kv.Tx, rotation Rotation) error {
+	isRequested, err := kvjson.Find(tx, pendingRotationKey(), &PendingRotation{})
+	if err != nil || isRequested || rotation.Kind != RotateData {
+		return err
+	}
+	return AdvanceRemovals(tx, inventory.DataRotated, rotation.Finished)
+}
