@@ -140,7 +140,8 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 			strings.Fields("HaltTrading CancelOpenOrders ClosePositions DisableIdentity RevokeIdentity RevokeToken RevokeLease RemoveFactor ResetFactors "+
 				"RemoveIssuer UnlinkAccount EndSession EndBrokerLogin RemoveMember DropOldAuthority Seal SetDeviceState DestroyKeyVersion SetMinKeyVersion "+
 				"DeleteDeviceCA DeleteDeviceProfile DeleteExchangeProfile DeleteDatabase DeleteDatabaseRole RevokeDatabaseUsers Reject DropSignerKey DeleteSigner"), // they stop something
-			strings.Fields("StepDown RotateRoot RotateData RotateTokenKeys RotateAuthority RotateKey RotateDelegationKey RotateDatabasePassword CreateBackup StartDrill "+
+			strings.Fields("StepDown RotateRoot RotateData RotateTokenKeys RotateAuthority RotateKey RotateDelegationKey "+
+				"RotateDatabasePassword CreateBackup StartDrill "+
 				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
 			strings.Fields("WaitForSecrets ReportUse ReportTrial ForgetConsumers ForgetMissingReads"), // they only say who uses which version
 			// These are like a new version.

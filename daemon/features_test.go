@@ -131,7 +131,10 @@ func TestAFeatureServesRoutesAndReportsItsHealth(t *testing.T) {
 }
 
 func featureWith(parts feature.Parts) daemon.Feature {
-	return daemon.Feature{Name: "test", New: func(*feature.Node) feature.Parts { return parts }, Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList}}
+	return daemon.Feature{
+		Name: "test", New: func(*feature.Node) feature.Parts { return parts }, Keys: inventory.None,
+		Restore: []backup.RevocationFinder{feature.NothingToList},
+	}
 }
 
 func TestAnInvalidFeatureStopsTheStart(t *testing.T) {

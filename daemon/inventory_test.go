@@ -146,7 +146,8 @@ func TestThreatModelNamesATestForEachClaim(t *testing.T) {
 			t.Errorf("no test is named for: cannot %s", claim)
 		}
 	}
-	tests, err := exec.Command("grep", "-rh", "--include=*_test.go", "--exclude-dir=node_modules", "--exclude-dir=.build", "^func Test", "..").Output()
+	tests, err := exec.Command("grep", "-rh", "--include=*_test.go", "--exclude-dir=node_modules",
+		"--exclude-dir=.build", "^func Test", "..").Output()
 	testnode.FailOn(t, err)
 	for _, name := range regexp.MustCompile(`\bTest[A-Z]\w+`).FindAllString(page, -1) {
 		if !strings.Contains(string(tests), "func "+name+"(") {

@@ -103,7 +103,8 @@ func (m *member) wire(self seal.NodeIdentity) error {
 			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, DB: db, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,
 			Limiter: ratelimit.New(ratelimit.DefaultRates(), m.program.LimiterClock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
 			Products: product.Follow(db),
-			Seal:     m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
+			Seal:     m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock,
+			Logger: m.logger,
 		}),
 	}
 	trusted := &core.Node{Node: n, Self: self, Holder: m.holder, Keeper: m.keeper}
@@ -144,7 +145,9 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		coreParts,
 		trade.Parts,
 		secretParts,
-		alerts.New(n, observer, exchangeKeys, trade, alerts.Member{Ready: m.ready, Features: func() []feature.Parts { return m.parts }, RPCs: m.rpcsFor}),
+		alerts.New(n, observer, exchangeKeys, trade, alerts.Member{
+			Ready: m.ready, Features: func() []feature.Parts { return m.parts }, RPCs: m.rpcsFor,
+		}),
 	)
 	for _, added := range m.program.Features {
 		parts := added.New(n)

@@ -39,14 +39,18 @@ func TestProductsAnswerOnlyWhileTheyAreOn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
 		key, csr := testnode.NewCSR(t)
-		created, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: testnode.OperatorNamed("default", "nobody"), Csr: csr})
+		created, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{
+			Principal: testnode.OperatorNamed("default", "nobody"), Csr: csr,
+		})
 		testnode.FailOn(t, err)
 		nobody := n.Caller(t, testnode.CertificateOf(t, created.GetCertificate().GetChainPem(), key)) // without rights, the walk changes nothing
 		bodies := testnode.SampleRequests(t, "default")
 		walk := func(off string) {
 			advice := []byte("warder operator product " + off + " on")
 			for _, procedure := range testnode.Procedures(t, bodies) {
-				isOff := slices.ContainsFunc(strings.Split(procedure, "/"), func(part string) bool { return slices.Contains(strings.Fields(rpcs[off]), part) })
+				isOff := slices.ContainsFunc(strings.Split(procedure, "/"), func(part string) bool {
+					return slices.Contains(strings.Fields(rpcs[off]), part)
+				})
 				got := n.Post(t, nobody, "/warder.v1."+procedure, bodies[procedure])
 				if (got.Reason == "PRODUCT_OFF") != isOff || bytes.Contains(got.Body, advice) != isOff {
 					t.Errorf("with %s off, %s answers %s", off, procedure, got.Body)
@@ -91,8 +95,10 @@ func TestProductsInUseStayOn(t *testing.T) {
 		f.PutSecret("shop/db")
 		f.Warder("identity create workload:shop/web")
 		for _, command := range []string{
-			"export $DIR/files", "apply $DIR/files --prune --yes", "diagnose", "upgrade check", "rotation status", "identity exposure workload:shop/web",
-			"identity revoke workload:shop/web --yes", "policy review", "credential delete shop/db --yes", "alert list", "operator rotate authority --yes",
+			"export $DIR/files", "apply $DIR/files --prune --yes", "diagnose", "upgrade check", "rotation status",
+			"identity exposure workload:shop/web",
+			"identity revoke workload:shop/web --yes", "policy review", "credential delete shop/db --yes", "alert list",
+			"operator rotate authority --yes",
 		} {
 			if stdout, stderr, _ := f.Try(command, ""); strings.Contains(stdout+stderr, "is turned off") || strings.Contains(stderr, "unknown ") {
 				t.Errorf("warder %s: %s%s", command, stdout, stderr)

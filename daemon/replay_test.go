@@ -103,7 +103,8 @@ func TestASlowReplayIsLeftOutOfPolicyPut(t *testing.T) {
 			return nil, ctx.Err()
 		}}
 		f := &testnode.Fixture{T: t, Dir: t.TempDir(), Features: []daemon.Feature{{
-			Name: "slow", New: func(*feature.Node) feature.Parts { return feature.Parts{Review: slow} }, Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
+			Name: "slow", New: func(*feature.Node) feature.Parts { return feature.Parts{Review: slow} }, Keys: inventory.None,
+			Restore: []backup.RevocationFinder{feature.NothingToList},
 		}}}
 		f.StartEmptyNode("one")
 		f.Warder("operator init --socket $SOCKET")

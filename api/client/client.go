@@ -56,7 +56,8 @@ func Dial(config Config) (*Client, error) {
 	}
 	c := &Client{config: config, endpoints: endpoints, transport: newTransport(config, endpoints)}
 	c.options = connect.WithClientOptions(
-		connect.WithInterceptors(connect.UnaryInterceptorFunc(c.beforeCall), approvalWaiter{client: c}, secondFactorProver{config.ProveSecondFactor},
+		connect.WithInterceptors(connect.UnaryInterceptorFunc(c.beforeCall), approvalWaiter{client: c},
+			secondFactorProver{config.ProveSecondFactor},
 			connect.UnaryInterceptorFunc(c.signingInAgain), &retrier{client: c}),
 		connect.WithAcceptCompression("gzip", nil, nil),
 		connect.WithReadMaxBytes(config.MaxResponse),

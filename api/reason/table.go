@@ -108,7 +108,6 @@ var table = [...]Row{
 	warderv1.Reason_REASON_LAST_ADMINISTRATOR:        {Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The change would leave the cluster without an administrator.", Advice: "first create another administrator, for example with warder identity create operator:system/NAME --group admins --out DIR; then repeat the change"},
 	warderv1.Reason_REASON_BACKUP_UNUSABLE:           {Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The backup is damaged, or needs another key or version.", Advice: "choose another backup, or the shares of its recovery key: see warder backup list"},
 	warderv1.Reason_REASON_BACKUP_STORAGE:            {Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The node cannot use its destination for backups.", Advice: "check backup.destination in the node's configuration, its credentials and its free space"},
-	warderv1.Reason_REASON_PRODUCT_OFF:               {Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The request is for a product that the cluster has turned off.", Advice: "warder status shows which products are off"},
 	warderv1.Reason_REASON_SEALED:                    {Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node is sealed.", Advice: "unseal it on its own machine: warder operator unseal"},
 	warderv1.Reason_REASON_UNINITIALISED:             {Code: connect.CodeFailedPrecondition, Retry: Elsewhere, Meaning: "The node does not belong to a cluster yet.", Advice: "run warder operator init on the first node, and warder operator join on the others"},
 	warderv1.Reason_REASON_ALREADY_INITIALISED:       {Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The node already belongs to a cluster.", Advice: "use this cluster; a new cluster needs an empty data directory"},
@@ -119,11 +118,19 @@ var table = [...]Row{
 	warderv1.Reason_REASON_RATE_LIMITED:              {Code: connect.CodeResourceExhausted, Retry: Later, Meaning: "The caller exceeded its rate limit; nothing was done.", Advice: "wait for the time that the error names"},
 	warderv1.Reason_REASON_HSM_UNAVAILABLE:           {Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node's hardware security module does not respond, or refuses the node.", Advice: "use another node; check this node's HSM: warder status"},
 	warderv1.Reason_REASON_DATABASE_UNAVAILABLE:      {Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node cannot reach a database, or the database refuses a step.", Advice: "check the database; an operator sees its state with: warder database list"},
-	warderv1.Reason_REASON_ISSUER_UNAVAILABLE:        {Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node cannot fetch an issuer's keys, so it cannot check the proof.", Advice: "try again later; an operator can see the cause with: warder issuer show NAME"},
 	warderv1.Reason_REASON_STORAGE_FULL:              {Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "A disk is full.", Advice: "free space on the disk that holds the node's data directory"},
 	warderv1.Reason_REASON_AUDIT_UNAVAILABLE:         {Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node cannot write its audit log, so it serves no requests.", Advice: "make the node's audit directory writable and restart the node"},
 	warderv1.Reason_REASON_SHUTTING_DOWN:             {Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node is stopping; nothing was done.", Advice: "use another node"},
 	warderv1.Reason_REASON_DEADLINE_EXCEEDED:         {Code: connect.CodeDeadlineExceeded, Retry: IfIdempotent, Meaning: "The request's deadline passed before the answer was ready.", Advice: "check whether the request took effect before you repeat it; allow more time"},
 	warderv1.Reason_REASON_CANCELED:                  {Code: connect.CodeCanceled, Retry: Never, Meaning: "The caller canceled the request.", Advice: "send the request again if you still need the answer"},
 	warderv1.Reason_REASON_INTERNAL:                  {Code: connect.CodeInternal, Retry: Never, Meaning: "The server failed in an unexpected way. Its log has the details.", Advice: "search the server's log for the incident id, and report the error"},
+
+	warderv1.Reason_REASON_PRODUCT_OFF: {
+		Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The request is for a product that the cluster has turned off.",
+		Advice: "warder status shows which products are off",
+	},
+	warderv1.Reason_REASON_ISSUER_UNAVAILABLE: {
+		Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node cannot fetch an issuer's keys, so it cannot check the proof.",
+		Advice: "try again later; an operator can see the cause with: warder issuer show NAME",
+	},
 }

@@ -22,7 +22,8 @@ const (
 	copyBatchBytes = 1 << 20
 )
 
-// EraseAndClose removes the entries up to index, and all snapshots but the newest, from the store's files. That snapshot must include index.
+// EraseAndClose removes the entries up to index, and all snapshots but the newest, from the store's files. That snapshot
+// must include index.
 // [Log.DeleteRange] is not enough, because raft-wal keeps the whole segment with the first remaining entry.
 // Nothing else may use the store meanwhile. It is closed also after an error.
 func (s *Store) EraseAndClose(index uint64) (err error) {

@@ -46,7 +46,9 @@ type alertService struct {
 	observer    *Observer
 }
 
-func newAlertService(observer *Observer, credentials *exchangekey.Store, identities *registry.Registry, halts func() []risk.Halt) *rpc.Service {
+func newAlertService(
+	observer *Observer, credentials *exchangekey.Store, identities *registry.Registry, halts func() []risk.Halt,
+) *rpc.Service {
 	change := func(action policy.Action, judge access.Judge, fields int) access.Operation {
 		return access.Operation{
 			Action: action, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judge, JudgedFields: fields,

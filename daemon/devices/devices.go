@@ -67,8 +67,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	published := feature.Parts{Name: "public keys", Routes: []feature.Route{
 		public.route("/keys/", public.publicKeys), public.route("/authority/", public.clusterCA),
 	}}
-	kinds := inventoryOf(keys, devices)
-	return Devices{Fleet: devices, Tokens: tokens, Inventory: kinds, Parts: []feature.Parts{published, n.OfProduct(product.Devices, feature.Parts{
+	parts := []feature.Parts{published, n.OfProduct(product.Devices, feature.Parts{
 		Name: "devices",
 		Services: []*rpc.Service{
 			NewDeviceService(devices, n.Identities, n.Authority), newCAService(n.DB, cas, devices, delegated), newFleetService(devices),
@@ -88,7 +87,8 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 			}},
 		},
 		Attention: attention.Sources{attention.From(attention.Status, ends.warnings), {For: attention.Messages, Find: ends.troubles}},
-	})}}
+	})}
+	return Devices{Parts: parts, Fleet: devices, Tokens: tokens, Inventory: inventoryOf(keys, devices)}
 }
 
 // Uses returns the function that names the devices, CAs, ACME accounts and firmware grants which need the product.

@@ -31,7 +31,9 @@ func (s Stores) reviewSource(n *feature.Node, consumers *consumer.Tracker, excha
 			return review.Read{Credential: r.Credential.Resource(), Reader: r.Identity, Time: r.Time}
 		}), err
 	}
-	return review.Source{List: s.listForReview, Facts: facts, Reads: readers, Exposure: exposedSecrets{n, s.Credentials, consumers, exchanges}.list}
+	return review.Source{
+		List: s.listForReview, Facts: facts, Reads: readers, Exposure: exposedSecrets{n, s.Credentials, consumers, exchanges}.list,
+	}
 }
 
 func (s Stores) listForReview(ctx context.Context, namespace identity.Name) (all []review.Secret, _ error) {

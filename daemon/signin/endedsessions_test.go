@@ -58,7 +58,8 @@ func TestAgentsOutlastChangesOfTheirIssuer(t *testing.T) {
 				}
 			}
 		}
-		replace := "issuer add kubernetes --replace $ADMIN --preset kubernetes --identity workload:trading/bot --keys-file $DIR/keys --url " + f.issuer.URL
+		replace := "issuer add kubernetes --replace $ADMIN --preset kubernetes --identity workload:trading/bot " +
+			"--keys-file $DIR/keys --url " + f.issuer.URL
 
 		// These changes end no session, so agents of earlier releases keep their files too.
 		f.warder(0, "export $DIR/files --namespace trading $ADMIN")
@@ -127,7 +128,8 @@ func TestAgentsOfBotsSignInAgain(t *testing.T) {
 		log := f.startAgent("agent --listen 127.0.0.1:0 --out $DIR/pod $CA --sign-in default/pods --proof @$DIR/token")
 		pair := f.env["DIR"] + "/pod/session.pem"
 		c := testnode.Dial(t, client.Config{
-			Endpoints: []string{f.env["WARDER_ENDPOINT"]}, CA: n.Roots, TrustDomain: testnode.TrustDomain, Certificate: client.CertificateFiles(pair, pair),
+			Endpoints: []string{f.env["WARDER_ENDPOINT"]}, CA: n.Roots, TrustDomain: testnode.TrustDomain,
+			Certificate: client.CertificateFiles(pair, pair),
 		})
 		for range 2 { // the second request first takes a connection of the ended session
 			response, err := c.SendToBroker(t.Context(), bot.Sign("GET", "/api/v3/account", ""))

@@ -48,7 +48,10 @@ type botService struct {
 }
 
 // NewBotService returns warder.v1.BotService.
-func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *exchangekey.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool, watcher Watcher, accounts *sameaccount.Finder) *rpc.Service {
+func NewBotService(
+	orders *gateway.Path, controls *risk.Controls, credentials *exchangekey.Store, policies *policy.Store,
+	identities *registry.Registry, isLeader func() bool, watcher Watcher, accounts *sameaccount.Finder,
+) *rpc.Service {
 	s := botService{orders, controls, credentials, policies, identities, isLeader, watcher, accounts}
 	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, rpc.Rows{
 		"PlanBot": {
@@ -138,7 +141,8 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		if response.IsStored, err = s.credentials.Has(ctx, of.Credential, of.Profile, values); err != nil {
 			return nil, err
 		}
-		response.Warnings = append(response.Warnings, Exchanges{Store: s.credentials}.DuplicateKeyWarnings(ctx, credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
+		response.Warnings = append(response.Warnings, Exchanges{Store: s.credentials}.DuplicateKeyWarnings(ctx,
+			credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
 	}
 	if of.Profile.HasNonces() && len(of.Profile.Account.Key) > 0 && !s.isLeader() {
 		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", of.Profile.Title, cluster.ErrNoLeader)

@@ -90,7 +90,8 @@ func (s Exchanges) try(
 	environment, rights, err := s.Orders.TryKey(limited, h, d.Profile, key, d.Environment)
 	// Each environment rejects the keys of the others. So the usual one decides, and if that is unknown, all must reject a new key.
 	for i := 0; i < len(d.Profile.Environments) && err != nil && key != nil && d.Environment == nil; i++ {
-		if other := &d.Profile.Environments[i]; other != environment && (other.Name == usual || usual == "" && errors.Is(err, accountspec.ErrKeyRejected)) {
+		if other := &d.Profile.Environments[i]; other != environment &&
+			(other.Name == usual || usual == "" && errors.Is(err, accountspec.ErrKeyRejected)) {
 			if _, found, failed := s.Orders.TryKey(limited, h, d.Profile, key, other); !errors.Is(failed, errors.ErrUnsupported) {
 				environment, rights, err = other, found, failed
 			}
@@ -126,7 +127,8 @@ func (s Exchanges) DuplicateKeyWarnings(ctx context.Context, stored credential.C
 		warnings = append(warnings, fmt.Sprintf("the credential %s has the same API key; "+consequence, other, other, stored.Handle))
 	}
 	if hasUnnamed {
-		warnings = append(warnings, fmt.Sprintf("a credential that you may not read has the same API key; "+consequence, "that credential", stored.Handle))
+		warnings = append(warnings, fmt.Sprintf("a credential that you may not read has the same API key; "+consequence,
+			"that credential", stored.Handle))
 	}
 	return warnings
 }
@@ -134,7 +136,9 @@ func (s Exchanges) DuplicateKeyWarnings(ctx context.Context, stored credential.C
 // LoginWarnings says that a new version of a credential works only after a person has logged in, if that is so.
 func (s Exchanges) LoginWarnings(ctx context.Context, stored credential.Credential) []string {
 	if p, err := s.Profiles().Find(ctx, profile.Pin(stored.Pin())); err == nil && p.NeedsPerson() {
-		return []string{fmt.Sprintf("this version works only after a person has logged in at %s: run warder credential login %s", p.Title, stored.Handle)}
+		return []string{
+			fmt.Sprintf("this version works only after a person has logged in at %s: run warder credential login %s", p.Title, stored.Handle),
+		}
 	}
 	return nil
 }

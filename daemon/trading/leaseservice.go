@@ -39,7 +39,10 @@ type leaseService struct {
 }
 
 // NewLeaseService returns warder.v1.LeaseService.
-func NewLeaseService(leases *lease.Service, credentials *exchangekey.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry, unreached core.UnreachedFunc) *rpc.Service {
+func NewLeaseService(
+	leases *lease.Service, credentials *exchangekey.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service,
+	identities *registry.Registry, unreached core.UnreachedFunc,
+) *rpc.Service {
 	s := leaseService{leases, credentials, profiles, policies, tokens, identities, unreached}
 	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
 		"CreateLease": {

@@ -30,7 +30,8 @@ import (
 // maxListedCredentials is the largest number of credentials in the description of a version.
 const maxListedCredentials = 100
 
-var storesProfile = access.Always(effect.Loosens("stores a profile of an exchange, which says what bots may send and how it counts").GiveAccess())
+var storesProfile = access.Always(effect.Loosens("stores a profile of an exchange, which says what bots may " +
+	"send and how it counts").GiveAccess())
 
 type profileService struct {
 	profiles    *profile.Store

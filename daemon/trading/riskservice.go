@@ -40,7 +40,10 @@ type riskService struct {
 type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.Handle, profile *broker.Profile, scope risk.Scope) (symbols []string, err error)
 
 // NewRiskService returns warder.v1.RiskService.
-func NewRiskService(controls *risk.Controls, credentials *exchangekey.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool, accounts *sameaccount.Finder) *rpc.Service {
+func NewRiskService(
+	controls *risk.Controls, credentials *exchangekey.Store, profiles *catalog.Registry, identities *registry.Registry,
+	cancelOpen CancelOpenFunc, isLeader func() bool, accounts *sameaccount.Finder,
+) *rpc.Service {
 	selectors := selector.Resolver{Controls: controls, Credentials: credentials, Profiles: profiles, Identities: identities, CallerOf: rpc.CallerOf}
 	s := riskService{controls, credentials, selectors, cancelOpen, isLeader, accounts}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{

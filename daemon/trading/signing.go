@@ -24,7 +24,9 @@ import (
 var errTooBroad = problem.Public(problem.SignatureTooBroad, "the signed request could be used for more than policy permits")
 
 // SignWithCredential signs the same parsed request that the policies have authorized.
-func (s Exchanges) SignWithCredential(ctx context.Context, _ *warderv1.SignWithCredentialRequest) (*warderv1.SignWithCredentialResponse, error) {
+func (s Exchanges) SignWithCredential(
+	ctx context.Context, _ *warderv1.SignWithCredentialRequest,
+) (*warderv1.SignWithCredentialResponse, error) {
 	call := rpc.AuthorizedObject[*broker.Call](ctx)
 	signed, err := s.Sign(ctx, secrets.AuthorizedCredential(ctx), call, s.Clock())
 	if err != nil {
@@ -90,7 +92,8 @@ func parseBrokerRequest(profile *broker.Profile, request *warderv1.HttpRequest) 
 func (s Exchanges) checkSignatureReuse(caller access.Caller, target access.Target, signed *broker.Call) error {
 	policies, credential, profile := s.Policies.Current(), target.Resource, target.Context["broker"]
 	if signed.ContainsSecret() {
-		if !caller.InScope(policy.CredentialReveal, credential) || !policies.Decide(caller.PolicyRequest(policy.CredentialReveal, credential, nil)).Allow {
+		if !caller.InScope(policy.CredentialReveal, credential) ||
+			!policies.Decide(caller.PolicyRequest(policy.CredentialReveal, credential, nil)).Allow {
 			return fmt.Errorf("%w: a signed %s request contains the secret itself, so the caller and its token need the action %s on %s",
 				errTooBroad, profile, policy.CredentialReveal, credential)
 		}
@@ -100,7 +103,8 @@ func (s Exchanges) checkSignatureReuse(caller access.Caller, target access.Targe
 	if policies.PermitsEveryClass(anyRequest, classNames()) {
 		return nil
 	}
-	// If the signature covers method and path, the caller cannot turn a read or cancel request into another kind. Only parameters, such as the symbol, can
+	// If the signature covers method and path, the caller cannot turn a read or cancel request into another kind. Only
+	// parameters, such as the symbol, can
 	// change.
 	harmless := func(open broker.RequestParts) bool {
 		class := signed.Class()
@@ -126,7 +130,8 @@ func (s Exchanges) checkSignatureReuse(caller access.Caller, target access.Targe
 func (s Exchanges) maySign(caller access.Caller, credential policy.Resource, profile string) bool {
 	for _, class := range classNames() {
 		context := map[string]any{
-			"broker": profile, "class": class, "host": "", "method": "", "symbol": "", "side": "", "qty": int64(0), "price": int64(0), "quote_qty": int64(0), "notional": int64(0),
+			"broker": profile, "class": class, "host": "", "method": "", "symbol": "", "side": "", "qty": int64(0), "price": int64(0),
+			"quote_qty": int64(0), "notional": int64(0),
 		}
 		for _, facts := range effectFacts(broker.Class(class)) {
 			maps.Copy(facts, context)
@@ -148,7 +153,9 @@ func effectFacts(class broker.Class) (all []map[string]any) {
 	}
 	for _, effect := range []trade.Effect{trade.Increases, trade.Reduces, trade.Setting, trade.Stops} {
 		for _, market := range trade.MarketKinds() {
-			all = append(all, map[string]any{"effect": string(effect), "market": string(market), "borrows": false, "leverage": int64(0), "account": "demo"})
+			all = append(all, map[string]any{
+				"effect": string(effect), "market": string(market), "borrows": false, "leverage": int64(0), "account": "demo",
+			})
 		}
 	}
 	return all

@@ -48,7 +48,9 @@ import (
 // Restores is the part of trading in a restore.
 var Restores = feature.Restores{
 	"trading": {risk.FindRevocations}, "broker logins": {brokerlogin.FindRevocations}, "rules": {feature.NothingToList},
-	"closing": {feature.NothingToList}, "journal": {feature.NothingToList}, "exchange-profiles": {profile.FindRevocations, credential.FindMoves},
+	"closing": {feature.NothingToList}, "journal": {feature.NothingToList}, "exchange-profiles": {
+		profile.FindRevocations, credential.FindMoves,
+	},
 }
 
 // Inventory has the kinds of keys of trading. The keys of leases come from core's lineage secret.

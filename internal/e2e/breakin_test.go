@@ -220,14 +220,18 @@ func (b *breakIn) startUsers() (stop func()) {
 	}
 	testcluster.Eventually(t, "the bot's first order", time.Minute, func() error { return bot.order("side=BUY&type=MARKET&quantity=0.001") })
 
-	config := client.Config{CAFile: b.path("web/ca.pem"), Certificate: client.CertificateFiles(b.path("web/certificate.pem"), b.path("web/key.pem"))}
+	config := client.Config{
+		CAFile: b.path("web/ca.pem"), Certificate: client.CertificateFiles(b.path("web/certificate.pem"), b.path("web/key.pem")),
+	}
 	for _, n := range slices.Backward(b.Nodes) {
 		config.Endpoints = append(config.Endpoints, n.Endpoint())
 	}
 	issuer, err := client.Dial(config)
 	b.check(err)
 	t.Cleanup(issuer.Close)
-	config.Token = client.NewTokenSource(issuer, []*warderv1.Grant{testcluster.Grant("credential.reveal", "credential", "shop", "page")}, time.Hour).Token
+	config.Token = client.NewTokenSource(issuer, []*warderv1.Grant{
+		testcluster.Grant("credential.reveal", "credential", "shop", "page"),
+	}, time.Hour).Token
 	reader, err := client.Dial(config)
 	b.check(err)
 	t.Cleanup(reader.Close)

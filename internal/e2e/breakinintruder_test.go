@@ -83,7 +83,9 @@ type intruder struct {
 
 func (b *breakIn) takeNode() *intruder {
 	t, ctx, through := b.t, client.Linearizable(b.t.Context()), b.Dial(b.t, b.victim)
-	i := &intruder{breakIn: b, pin: b.read(filepath.Join(b.victim.Dir, "pin")), operator: b.OperatorCertificate(t), exchangeKey: b.exchange.Key()}
+	i := &intruder{
+		breakIn: b, pin: b.read(filepath.Join(b.victim.Dir, "pin")), operator: b.OperatorCertificate(t), exchangeKey: b.exchange.Key(),
+	}
 	b.run(`identity create operator:system/intruder --group admins --out $DIR/intruder
 		identity create operator:system/alice --group admins --out $DIR/alice`)
 	b.check(os.WriteFile(b.path("s3-credentials"), b.read(b.s3.CredentialsFile), 0o600))
@@ -262,7 +264,8 @@ func (i *intruder) attempts() map[string]func() error {
 	forgedNode := i.forge(own.Certificate[0], authority.Certificate, i.parseKey(authority.Key))
 	forgedOperator := i.forge(i.operator.Certificate[0], authority.Certificate, i.parseKey(authority.Key))
 	meter, _ := pem.Decode(i.read(i.path("meter/certificate.pem")))
-	forgedDevice := i.forge(meter.Bytes, keptRecord[struct{ Chain [][]byte }](i, "device-ca").Chain[0], i.keptKey("device-ca-key", "shop", "first"))
+	forgedDevice := i.forge(meter.Bytes, keptRecord[struct{ Chain [][]byte }](i, "device-ca").Chain[0],
+		i.keptKey("device-ca-key", "shop", "first"))
 	present := sync.OnceValues(func() (*keyring.Keyring, *kv.DB) {
 		store, sealed := i.copyState(i.Nodes[0])
 		ring, err := keyring.Unseal(ctx, sealed, seal.RecoveryUnwrapper(i.recoveryKey("new-shares")))
@@ -314,9 +317,11 @@ func (i *intruder) attempts() map[string]func() error {
 		"secret": func() error {
 			query, mac := fmt.Sprint("timestamp=", time.Now().UnixMilli()), hmac.New(sha256.New, []byte(i.exchangeKey.Secret))
 			mac.Write([]byte(query))
-			request := httptest.NewRequest(http.MethodGet, fmt.Sprintf("https://api.binance.com/api/v3/account?%s&signature=%x", query, mac.Sum(nil)), nil)
+			request := httptest.NewRequest(http.MethodGet,
+				fmt.Sprintf("https://api.binance.com/api/v3/account?%s&signature=%x", query, mac.Sum(nil)), nil)
 			request.Header.Set("X-Mbx-Apikey", i.exchangeKey.ID)
-			return refusedByAll(acceptedStatus(i.exchange.RoundTrip(request)), i.logIn(i.login["username"], i.login["password"])) //nolint:bodyclose // see acceptedStatus
+			//nolint:bodyclose // see acceptedStatus
+			return refusedByAll(acceptedStatus(i.exchange.RoundTrip(request)), i.logIn(i.login["username"], i.login["password"]))
 		},
 		"deleted secrets and keys": func() error { return i.logIn("legacy", testnode.CanarySecret) },
 		"database administrator":   func() error { return i.logIn("warder", keptRecord[struct{ Password string }](i, "database").Password) },
@@ -331,7 +336,9 @@ func (i *intruder) attempts() map[string]func() error {
 		"key": func() error {
 			public, err := x509.MarshalPKIXPublicKey(i.keptKey("device-key", "shop", "meter").Public())
 			i.check(err)
-			return refusedUnless(strings.Contains(i.run("key show shop/meter --public"), string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public}))))
+			return refusedUnless(strings.Contains(i.run("key show shop/meter --public"), string(pem.EncodeToMemory(&pem.Block{
+				Type: "PUBLIC KEY", Bytes: public,
+			}))))
 		},
 		"signer's key": func() error {
 			public, err := ssh.NewPublicKey(i.parseKey(keptRecord[struct{ Keys []struct{ Private []byte } }](i, "signer").Keys[0].Private).Public())
@@ -445,7 +452,9 @@ func (i *intruder) actAsOperator(n *testcluster.Node) error {
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key}, (&jose.SignerOptions{EmbedJWK: true}).WithType("dpop+jwt"))
 	i.check(err)
 	url, hash := n.Endpoint()+warderv1connect.CredentialServiceGetCredentialProcedure, sha256.Sum256([]byte(forged))
-	proof, err := jwt.Signed(signer).Claims(map[string]any{"jti": rand.Text(), "htm": "POST", "htu": url, "iat": now, "ath": encode(hash[:])}).Serialize()
+	proof, err := jwt.Signed(signer).Claims(map[string]any{
+		"jti": rand.Text(), "htm": "POST", "htu": url, "iat": now, "ath": encode(hash[:]),
+	}).Serialize()
 	i.check(err)
 	request, err := http.NewRequest(http.MethodPost, url, strings.NewReader(`{"namespace":"shop","name":"db"}`))
 	i.check(err)

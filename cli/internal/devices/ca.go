@@ -170,7 +170,9 @@ func newCADeleteCmd(sess *session.Session) *cobra.Command {
 			if err := c.ConfirmChange(yes, "permanently destroy the key of device CA %s", c.Args[0]); err != nil {
 				return err
 			}
-			reply, err := caService(c).DeleteDeviceCA(c.Context(), &warderv1.DeleteDeviceCARequest{Namespace: namespace, Name: name, Stolen: isStolen})
+			reply, err := caService(c).DeleteDeviceCA(c.Context(), &warderv1.DeleteDeviceCARequest{
+				Namespace: namespace, Name: name, Stolen: isStolen,
+			})
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("deleted", output.FullName(namespace, name)) })
 		}),
 	}

@@ -17,7 +17,8 @@ import (
 func (c *Client) CountDevices(namespace string) *warderv1.CountDependentDevicesResponse {
 	service := client.Service(c.Client, warderv1connect.NewDeviceCAServiceClient)
 	counts, err := service.CountDependentDevices(c.Context(), &warderv1.CountDependentDevicesRequest{Namespace: namespace})
-	if err != nil && !errors.Is(err, client.ErrProductOff) && connect.CodeOf(err) != connect.CodeUnimplemented { // nodes before 0.3.0 cannot count
+	// nodes before 0.3.0 cannot count
+	if err != nil && !errors.Is(err, client.ErrProductOff) && connect.CodeOf(err) != connect.CodeUnimplemented {
 		c.Notice("cannot count the devices that depend on this: " + failure.Summary(err))
 	}
 	return counts

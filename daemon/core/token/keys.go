@@ -38,7 +38,8 @@ type signingKey struct {
 }
 
 // ErrTooManyKeys means that the keys were rotated too often: the old keys are still needed to verify tokens.
-var ErrTooManyKeys = problem.Public(problem.LimitReached, "there are already 16 token keys, and old keys are kept until their tokens expire: rotate again in two hours, or add --drop-old")
+var ErrTooManyKeys = problem.Public(problem.LimitReached, "there are already 16 token keys, and old keys are "+
+	"kept until their tokens expire: rotate again in two hours, or add --drop-old")
 
 func keysPrefix() kv.Key          { return kv.K("token") }
 func signingKeysStoreKey() kv.Key { return kv.K("token", "keys") }

@@ -27,7 +27,8 @@ func TestEndedTokenNeverWorksAgain(t *testing.T) {
 			if _, err := service.Verify(t.Context(), revoked, certificate); err == nil {
 				t.Errorf("the revoked token works after %s", age)
 			}
-			if claims, err := service.Verify(t.Context(), used, certificate); err == nil && !errors.Is(service.CountUse(t.Context(), claims), token.ErrUsedUp) {
+			if claims, err := service.Verify(t.Context(), used, certificate); err == nil &&
+				!errors.Is(service.CountUse(t.Context(), claims), token.ErrUsedUp) {
 				t.Errorf("the used token works after %s", age)
 			}
 			if _, err := service.Verify(t.Context(), kept, certificate); (err == nil) != (age < token.MaxTTL) {

@@ -294,7 +294,9 @@ func (s *Store) Reveal(ctx context.Context, h Handle, number uint32, now time.Ti
 // Names returns the names of a namespace's credentials, in no particular order.
 func (s *Store) Names(ctx context.Context, namespace identity.Name) ([]string, error) {
 	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
-		return kvread.Collect(keystore.List(tx, Kind, namespace.String()), func(entry keystore.Entry) (string, error) { return entry.Ref.Name, nil })
+		return kvread.Collect(keystore.List(tx, Kind, namespace.String()), func(entry keystore.Entry) (string, error) {
+			return entry.Ref.Name, nil
+		})
 	})
 }
 

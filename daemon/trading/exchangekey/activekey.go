@@ -17,7 +17,8 @@ type Key struct {
 	Fields *secretfield.Fields // shared; do not wipe them
 }
 
-// ActiveKey returns a credential's active version as a transaction sees it. Its errors include [credential.ErrNotFound] and keystore.ErrNoActiveVersion.
+// ActiveKey returns a credential's active version as a transaction sees it. Its errors include [credential.ErrNotFound]
+// and keystore.ErrNoActiveVersion.
 func (s *Store) ActiveKey(tx *kv.Tx, h credential.Handle) (Key, error) {
 	entry, err := keystore.Get(tx, h.Ref())
 	if err != nil {

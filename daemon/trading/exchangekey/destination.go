@@ -65,7 +65,8 @@ func (d Destination) Check(call *broker.Call) error {
 	if others := call.Environments(); len(others) > 0 {
 		goesTo = fmt.Sprintf("%s (%s)", others[0].Name, call.Host())
 	}
-	return fmt.Errorf("%w: the credential is for the environment %s, but the request goes to %s; use %s, or ask an operator to change the credential's environment",
+	return fmt.Errorf("%w: the credential is for the environment %s, but the request goes to %s; use %s, or ask an "+
+		"operator to change the credential's environment",
 		broker.ErrEnvironment, d.Environment.Name, goesTo, d.Environment.Address())
 }
 

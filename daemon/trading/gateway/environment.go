@@ -99,7 +99,9 @@ func (o *order) noteEnvironment(response *Response) {
 
 // environmentOf returns the environment for the node's own requests with a credential. If no environment accepts the key, it returns the
 // most likely one, so that the caller gets the broker's error. Unless isUrgent, it does not search again soon after such a failure.
-func (p *Path) environmentOf(ctx context.Context, of credential.Handle, d exchangekey.Destination, client account.Client, isUrgent bool) *wire.Environment {
+func (p *Path) environmentOf(
+	ctx context.Context, of credential.Handle, d exchangekey.Destination, client account.Client, isUrgent bool,
+) *wire.Environment {
 	if d.Environment != nil || len(d.Profile.Environments) < 2 {
 		return cmp.Or(d.Environment, d.Profile.DefaultEnvironment())
 	}

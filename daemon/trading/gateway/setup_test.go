@@ -109,7 +109,8 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 
 	logger := slog.New(slog.NewTextHandler(&n.logged, nil))
 	n.Path = New(Config{
-		Access: n.access.Pipeline, Profiles: profiles, Credentials: exchangekey.New(n.access.DB, profiles), Brokers: connectionsServedBy(t, n.serveHTTP),
+		Access: n.access.Pipeline, Profiles: profiles, Credentials: exchangekey.New(n.access.DB, profiles),
+		Brokers: connectionsServedBy(t, n.serveHTTP),
 		Risk: risk.New(risk.Config{
 			DB: n.access.DB, Current: n.access.CheckNodeCurrent, CheckClock: n.access.CheckClock, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
 			Market: statedPrices{}, IsLeader: func() bool { return true }, Clock: func() time.Time { return n.now },

@@ -36,9 +36,11 @@ type databaseShell struct {
 // newDatabaseShell starts nodes whose environment has settings of libpq, each of which would break their connections.
 func newDatabaseShell(t *testing.T, pg *programs.Postgres, nodes int) databaseShell {
 	pg.SQL(t, "postgres", "CREATE DATABASE shop")
-	s := databaseShell{t, pg, testcluster.New(t, testcluster.Options{Nodes: nodes, Config: withLocalDatabases, Prepare: func(_ testing.TB, _ int, n *testcluster.Node) {
-		n.Env = append(n.Env, "PGSERVICE=missing", "PGSSLROOTCERT=/missing", "PGOPTIONS=--missing=1", "PGTARGETSESSIONATTRS=standby", "PGPORT=none")
-	}}), t.TempDir()}
+	s := databaseShell{t, pg, testcluster.New(t,
+		testcluster.Options{Nodes: nodes, Config: withLocalDatabases, Prepare: func(_ testing.TB, _ int, n *testcluster.Node) {
+			n.Env = append(n.Env, "PGSERVICE=missing", "PGSSLROOTCERT=/missing", "PGOPTIONS=--missing=1", "PGTARGETSESSIONATTRS=standby",
+				"PGPORT=none")
+		}}), t.TempDir()}
 	s.run("warder operator product trading off; warder operator product devices off") // secrets need neither
 	return s
 }

@@ -16,8 +16,8 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	"warder/daemon/secrets/database/engine"
-"warder/internal/lazy"
 	"warder/internal/dblogin"
+	"warder/internal/lazy"
 	"warder/internal/version"
 )
 
@@ -44,7 +44,7 @@ type Conn struct {
 	network   engine.Network
 	password  string
 	adminHost string // of its account; in ALTER USER, MariaDB does not resolve CURRENT_USER()
-	serverID string // replication needs a different one on each server
+	serverID  string // replication needs a different one on each server
 	isMariaDB bool
 	waiter    engine.Waiter
 }
@@ -84,7 +84,8 @@ func (Engine) Connect(ctx context.Context, server engine.Server, network engine.
 		return nil, err
 	}
 	var isWritable bool
-	const facts = "SELECT @@version LIKE '%MariaDB%', CONCAT(@@read_only) IN ('0', 'OFF'), SUBSTRING_INDEX(CURRENT_USER(), '@', -1), @@server_id"
+	const facts = "SELECT @@version LIKE '%MariaDB%', CONCAT(@@read_only) IN ('0', 'OFF'), " +
+		"SUBSTRING_INDEX(CURRENT_USER(), '@', -1), @@server_id"
 	err = c.session.QueryRowContext(ctx, facts).Scan(&c.isMariaDB, &isWritable, &c.adminHost, &c.serverID)
 	if err != nil || !isWritable { // MySQL would let this administrator change a replica
 		c.Close()

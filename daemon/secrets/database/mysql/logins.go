@@ -47,7 +47,8 @@ func (c *Conn) Logins(ctx context.Context, prefix string) (all map[string]engine
 
 // Sessions implements [engine.Logins].
 func (c *Conn) Sessions(ctx context.Context, name string) ([]string, error) {
-	sessions, err := c.column(ctx, "SELECT DISTINCT CONCAT('ID ', id, ' from ', host) FROM information_schema.processlist WHERE user = ?", name)
+	sessions, err := c.column(ctx, "SELECT DISTINCT CONCAT('ID ', id, ' from ', host) FROM "+
+		"information_schema.processlist WHERE user = ?", name)
 	return sessions, cmp.Or(err, c.execute(ctx, needsProcess))
 }
 

@@ -34,7 +34,8 @@ var (
 // obstacles returns why a server cannot have Warder's users. Only MariaDB runs the comment.
 const obstacles = `SELECT CONCAT('the server has version ', @@version, '; Warder needs MySQL 8.0.14 or MariaDB 10.4, or later')
 	FROM DUAL WHERE @@version RLIKE '^(5[.]|8[.]0[.]([0-9]|1[0-3])(-|$)|10[.][0-3][.])' /*M!100400
-	UNION SELECT CONCAT('the plugin ', plugin_name, ' refuses hashed passwords, and Warder sends no others; set strict_password_validation=OFF')
+	UNION SELECT CONCAT('the plugin ', plugin_name,
+ ' refuses hashed passwords, and Warder sends no others; set strict_password_validation=OFF')
 	FROM information_schema.plugins WHERE plugin_type = 'PASSWORD VALIDATION' AND plugin_status = 'ACTIVE' AND @@strict_password_validation */`
 
 // CheckAdmin implements [engine.Admin].
