@@ -72,7 +72,7 @@ func Inventory(n *feature.Node) inventory.Kinds {
 		}},
 		"backups":   {{Name: "earlier copies", Permits: "decrypt earlier backups, disks and ciphertexts"}},
 		"audit log": {{Name: "audit key", Permits: "forge that node's audit log after its last anchor"}},
-		"policies":  inventory.None, "approvals": inventory.None,
+		"policies":  inventory.None, "approvals": inventory.None, "products": inventory.None,
 	}
 }
 
