@@ -35,6 +35,7 @@ const (
 	TrialEvent_TRIAL_EVENT_BEGIN TrialEvent = 1
 	// Its program works with the versions.
 	TrialEvent_TRIAL_EVENT_PASS TrialEvent = 2
+	// If both tags stand for one version, it counts only while a trial has begun and has no result.
 	TrialEvent_TRIAL_EVENT_FAIL TrialEvent = 3
 )
 
@@ -515,9 +516,11 @@ func (x *ReportUseResponse) GetNeighbours() []string {
 type TriedSecret struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As namespace/name.
-	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Tag           []byte `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
-	PreviousTag   []byte `protobuf:"bytes,3,opt,name=previous_tag,json=previousTag,proto3" json:"previous_tag,omitempty"`
+	Name        string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Tag         []byte `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	PreviousTag []byte `protobuf:"bytes,3,opt,name=previous_tag,json=previousTag,proto3" json:"previous_tag,omitempty"`
+	// The fields that the program uses. None means all.
+	Fields        []string `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -569,6 +572,13 @@ func (x *TriedSecret) GetTag() []byte {
 func (x *TriedSecret) GetPreviousTag() []byte {
 	if x != nil {
 		return x.PreviousTag
+	}
+	return nil
+}
+
+func (x *TriedSecret) GetFields() []string {
+	if x != nil {
+		return x.Fields
 	}
 	return nil
 }
@@ -1350,11 +1360,12 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\x11ReportUseResponse\x12\x1e\n" +
 	"\n" +
 	"neighbours\x18\x01 \x03(\tR\n" +
-	"neighbours\"q\n" +
+	"neighbours\"\x9a\x01\n" +
 	"\vTriedSecret\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xbaH\x04r\x02(\x7fR\x04name\x12\x19\n" +
 	"\x03tag\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x03tag\x12*\n" +
-	"\fprevious_tag\x18\x03 \x01(\fB\a\xbaH\x04z\x02\x18@R\vpreviousTag\"\xf0\x02\n" +
+	"\fprevious_tag\x18\x03 \x01(\fB\a\xbaH\x04z\x02\x18@R\vpreviousTag\x12'\n" +
+	"\x06fields\x18\x04 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\xf4\x03\"\x04r\x02\x18?R\x06fields\"\xf0\x02\n" +
 	"\x12ReportTrialRequest\x12=\n" +
 	"\bconsumer\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\bconsumer\x12\x1c\n" +
 	"\x04host\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x04host\x12\"\n" +
