@@ -235,9 +235,7 @@ func (s alertService) GetAlertSettings(ctx context.Context, _ *warderv1.GetAlert
 	}
 	response.Mutes = rpc.ConvertAll(settings.Mutes, fromMute)
 	if rpc.Permits(ctx, alertConfigure, rpc.AuthorizedResource(ctx)) {
-		for _, name := range settings.Decoys {
-			response.Decoys = append(response.Decoys, name.String())
-		}
+		response.Decoys = rpc.ConvertAll(settings.Decoys, identity.Name.String)
 	}
 	return response, err
 }

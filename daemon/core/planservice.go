@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -18,6 +17,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )
 
@@ -66,9 +66,7 @@ func planTarget(_ context.Context, caller access.Caller, message any) (access.Ta
 			return access.Target{}, stepError{err, i}
 		}
 		p.requests = append(p.requests, request)
-		if !slices.Contains(p.namespaces, namespace) {
-			p.namespaces = append(p.namespaces, namespace)
-		}
+		p.namespaces = slicesx.AppendNew(p.namespaces, namespace)
 	}
 	target := access.Target{Resource: policy.Resource{Type: policy.Namespace, Namespace: caller.Principal.Namespace}, Object: p}
 	if len(p.namespaces) == 1 {

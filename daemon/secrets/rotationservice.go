@@ -86,12 +86,8 @@ func (s rotationService) GetRotationStatus(ctx context.Context, request *warderv
 	slices.SortFunc(checks, func(a, b rotation.KeyCheck) int { return cmp.Compare(a.Credential.String(), b.Credential.String()) })
 	slices.SortFunc(schedules, func(a, b rotation.Schedule) int { return a.Next().Compare(b.Next()) })
 	urgentFirst(checks, func(k rotation.KeyCheck) bool { return len(k.Concerns(now)) > 0 || !k.RefusedRotation.Time.IsZero() })
-	for _, check := range checks[:min(len(checks), maxEntries)] {
-		response.ExchangeKeys = append(response.ExchangeKeys, s.fromCheck(check))
-	}
-	for _, schedule := range schedules[:min(len(schedules), maxEntries)] {
-		response.Schedules = append(response.Schedules, s.fromSchedule(schedule))
-	}
+	response.ExchangeKeys = rpc.ConvertAll(checks[:min(len(checks), maxEntries)], s.fromCheck)
+	response.Schedules = rpc.ConvertAll(schedules[:min(len(schedules), maxEntries)], s.fromSchedule)
 	for _, count := range []int{len(checks), len(schedules)} {
 		response.Omitted += uint32(max(count-maxEntries, 0)) //nolint:gosec // a count of records in memory
 	}

@@ -14,6 +14,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/internal/slicesx"
 )
 
 var errOldNode = failure.Refusal("upgrade the nodes first, or use the release of warder that they run", "the node is too old to check a plan")
@@ -53,11 +54,8 @@ func (c *cluster) timeFor(steps []step) time.Duration {
 	return c.Flags.Timeout * time.Duration(len(steps)+1)
 }
 
-func requestsOf(steps []step) (requests []*warderv1.PlanStep) {
-	for _, s := range steps {
-		requests = append(requests, s.request)
-	}
-	return requests
+func requestsOf(steps []step) []*warderv1.PlanStep {
+	return slicesx.Map(steps, func(s step) *warderv1.PlanStep { return s.request })
 }
 
 // nameStep puts the change that a node's error is about in front of it.
@@ -117,7 +115,5 @@ func (ch *change) remedyFor(reason warderv1.Reason) string {
 }
 
 func addOnce(texts *[]string, text string) {
-	if !slices.Contains(*texts, text) {
-		*texts = append(*texts, text)
-	}
+	*texts = slicesx.AppendNew(*texts, text)
 }

@@ -20,6 +20,7 @@ import (
 	"warder/cli/internal/halts"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/slicesx"
 )
 
 func newStatusCmd(sess *session.Session) *cobra.Command {
@@ -161,9 +162,7 @@ func addWarnings(t *output.Table, all []nodeStatus) {
 			if reporters[warning] == nil {
 				warnings = append(warnings, warning)
 			}
-			if id := one.status.GetNodeId(); !slices.Contains(reporters[warning], id) {
-				reporters[warning] = append(reporters[warning], id)
-			}
+			reporters[warning] = slicesx.AppendNew(reporters[warning], one.status.GetNodeId())
 		}
 	}
 	for _, warning := range warnings {

@@ -15,6 +15,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/internal/slicesx"
 )
 
 const (
@@ -57,10 +58,7 @@ func (s *setup) members() ([]*warderv1.Member, error) {
 
 // memberIn returns the member that has the node's name, or nil.
 func (n *node) memberIn(members []*warderv1.Member) *warderv1.Member {
-	if i := slices.IndexFunc(members, func(m *warderv1.Member) bool { return m.GetId() == n.id() }); i >= 0 {
-		return members[i]
-	}
-	return nil
+	return slicesx.First(members, func(m *warderv1.Member) bool { return m.GetId() == n.id() })
 }
 
 // checkNewNodes refuses a node without a cluster that has the name of a running member, or another cluster's backups.

@@ -11,6 +11,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/relay"
 	"warder/cli/internal/session"
+	"warder/internal/slicesx"
 )
 
 // node is a node that the operator has named.
@@ -100,10 +101,7 @@ func (s *setup) closeConnections() {
 
 // find returns the first node that matches, or nil.
 func (s *setup) find(matches func(*node) bool) *node {
-	if i := slices.IndexFunc(s.nodes, matches); i >= 0 {
-		return s.nodes[i]
-	}
-	return nil
+	return slicesx.First(s.nodes, matches)
 }
 
 // askNodes reads the status of all nodes, and checks that they fit into one cluster. It asks one at a time, because ssh may prompt.

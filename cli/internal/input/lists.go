@@ -1,10 +1,10 @@
 package input
 
 import (
-	"slices"
 	"strings"
 
 	"warder/internal/lazy"
+	"warder/internal/slicesx"
 )
 
 // spacedJoiner matches white space around a character that joins the parts of one value, as in "BTC / USDT" or "BTCUSDT = 5".
@@ -27,11 +27,6 @@ func SplitLists(values []string) (items []string, hasEmpty bool) {
 func NormalizeName(text string) string { return strings.ToLower(strings.TrimSpace(text)) }
 
 // Unique returns the items without repetitions, in the order of their first occurrence.
-func Unique(items []string) (unique []string) {
-	for _, item := range items {
-		if !slices.Contains(unique, item) {
-			unique = append(unique, item)
-		}
-	}
-	return unique
+func Unique(items []string) []string {
+	return slicesx.AppendNew(nil, items...)
 }

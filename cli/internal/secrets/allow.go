@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"warder/cli/internal/secretpermit"
 	"warder/cli/internal/session"
 	"warder/internal/lazy"
+	"warder/internal/slicesx"
 )
 
 func newSecretAllowCmd(sess *session.Session) *cobra.Command {
@@ -90,9 +90,7 @@ var position = lazy.Regexp(`^\d+:\d+: `)
 // withoutPositions returns each warning about a policy once, for a user who has not seen its text.
 func withoutPositions(warnings []string) (plain []string) {
 	for _, warning := range warnings {
-		if text := position().ReplaceAllString(warning, ""); !slices.Contains(plain, text) {
-			plain = append(plain, text)
-		}
+		plain = slicesx.AppendNew(plain, position().ReplaceAllString(warning, ""))
 	}
 	return plain
 }

@@ -1,9 +1,8 @@
 package secrets
 
 import (
-	"slices"
-
 	"warder/cli/internal/session"
+	"warder/internal/slicesx"
 )
 
 // ExperimentalNotes collects the notes of the experimental exchanges in a table. They are too long for a column.
@@ -14,9 +13,7 @@ func (n *ExperimentalNotes) Mark(name, note string) string {
 	if note == "" {
 		return name
 	}
-	if !slices.Contains(*n, note) {
-		*n = append(*n, note)
-	}
+	*n = slicesx.AppendNew(*n, note)
 	return name + " (experimental)"
 }
 

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"warder/internal/slicesx"
 )
 
 // completionTimeout limits how long a shell waits for completions.
@@ -50,9 +52,6 @@ func (sess *Session) CompleteArg(cmd *cobra.Command, action string, list listNam
 // CompletionPage is the maximum number of names that shell completion fetches.
 const CompletionPage = 1000
 
-func NamesOf[T any](objects []T, name func(T) string) (names []string) {
-	for _, one := range objects {
-		names = append(names, name(one))
-	}
-	return names
+func NamesOf[T any](objects []T, name func(T) string) []string {
+	return slicesx.Map(objects, name)
 }

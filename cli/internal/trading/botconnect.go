@@ -28,6 +28,7 @@ import (
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
 	"warder/internal/remedy"
+	"warder/internal/slicesx"
 )
 
 const (
@@ -384,10 +385,7 @@ func moneyText(amount string, l *warderv1.TradingLimit) string {
 
 // dailyTurnover returns a limit's value per day, or nil.
 func dailyTurnover(l *warderv1.TradingLimit) *warderv1.TradingRate {
-	for _, rate := range l.GetRates() {
-		if rate.GetKind() == warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_DAY {
-			return rate
-		}
-	}
-	return nil
+	return slicesx.First(l.GetRates(), func(rate *warderv1.TradingRate) bool {
+		return rate.GetKind() == warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_DAY
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"warder/daemon/core/problem"
+	"warder/internal/slicesx"
 	"warder/internal/usertext"
 )
 
@@ -325,11 +326,8 @@ func (l *Limits) SetDefaults() {
 func setDefault[T comparable](field *T, value T) { *field = cmp.Or(*field, value) }
 
 // ParseNetworks returns the address ranges of a key private_networks. The configuration must be validated.
-func ParseNetworks(texts []string) (networks []netip.Prefix) {
-	for _, text := range texts {
-		networks = append(networks, netip.MustParsePrefix(text))
-	}
-	return networks
+func ParseNetworks(texts []string) []netip.Prefix {
+	return slicesx.Map(texts, netip.MustParsePrefix)
 }
 
 // ErrFile means that a file which the configuration names is missing or wrong.

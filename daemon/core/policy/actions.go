@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"warder/daemon/core/identity"
+	"warder/internal/slicesx"
 	"warder/internal/version"
 )
 
@@ -158,11 +159,7 @@ func Actions() iter.Seq[ActionSpec] {
 // ResourceTypes returns the types that actions apply to.
 func ResourceTypes() (types []ResourceType) {
 	for spec := range Actions() {
-		for _, t := range spec.Resources {
-			if !slices.Contains(types, t) {
-				types = append(types, t)
-			}
-		}
+		types = slicesx.AppendNew(types, spec.Resources...)
 	}
 	return types
 }

@@ -6,6 +6,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
+	"warder/internal/slicesx"
 )
 
 // System is the namespace whose policies apply to every namespace.
@@ -154,10 +155,7 @@ type InvalidError struct {
 }
 
 func (e *InvalidError) Error() string {
-	lines := make([]string, len(e.Problems))
-	for i, p := range e.Problems {
-		lines[i] = p.String()
-	}
+	lines := slicesx.Map(e.Problems, Problem.String)
 	return fmt.Sprintf("policy %s is invalid: %s", e.Policy, strings.Join(lines, "; "))
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/spelling"
+	"warder/internal/slicesx"
 )
 
 // Inventory says what exists in a cluster. A [Reviewer] compares policies with it.
@@ -96,10 +97,7 @@ func (r *Reviewer) Check(doc Document) (warnings []Problem, coverage []string, e
 	if len(review.Errors) > 0 {
 		return nil, nil, &InvalidError{Policy: doc.fullName(), Problems: review.Errors}
 	}
-	for _, s := range compiled.statements {
-		coverage = append(coverage, r.describe(s))
-	}
-	return review.Warnings, coverage, nil
+	return review.Warnings, slicesx.Map(compiled.statements, r.describe), nil
 }
 
 // Reviews yields each valid policy of a set with its review, sorted by name.
@@ -147,9 +145,7 @@ func (r statementReviewer) add(list *[]Problem, word, message, hint string) {
 		return
 	}
 	line, column := r.text.find(word)
-	if p := (Problem{Line: line, Column: column, Message: message, Hint: hint}); !slices.Contains(*list, p) {
-		*list = append(*list, p)
-	}
+	*list = slicesx.AppendNew(*list, Problem{Line: line, Column: column, Message: message, Hint: hint})
 }
 
 func (r statementReviewer) warn(word, message, hint string) {

@@ -9,6 +9,7 @@ import (
 	"github.com/cedar-policy/cedar-go/x/exp/schema/validate"
 
 	"warder/daemon/core/identity"
+	"warder/internal/slicesx"
 )
 
 // entityTypes has the Cedar entity type of each kind of principals.
@@ -48,10 +49,7 @@ func (s ActionSpec) writeSchema(b *strings.Builder) {
 	for i, k := range s.Principals {
 		principals[i] = entityTypes[k]
 	}
-	resources := make([]string, len(s.Resources))
-	for i, r := range s.Resources {
-		resources[i] = string(r)
-	}
+	resources := slicesx.Strings(s.Resources)
 	fmt.Fprintf(b, "\n// %s\naction %q appliesTo {\n    principal: [%s],\n    resource: [%s],\n    context: {",
 		s.Doc, s.Name, strings.Join(principals, ", "), strings.Join(resources, ", "))
 	for _, a := range s.Context {

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
+	"warder/internal/slicesx"
 )
 
 // ErrField means that a field of the request has an invalid or unknown value.
@@ -64,11 +65,8 @@ func ToResource(message *warderv1.Resource) (policy.Resource, error) {
 }
 
 // ConvertAll returns the result of convert for each item.
-func ConvertAll[From, To any](items []From, convert func(From) To) (converted []To) {
-	for _, item := range items {
-		converted = append(converted, convert(item))
-	}
-	return converted
+func ConvertAll[From, To any](items []From, convert func(From) To) []To {
+	return slicesx.Map(items, convert)
 }
 
 // Enum maps the values of an enum in the API to those of one of the daemon's own types.

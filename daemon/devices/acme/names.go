@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/pki"
 	"warder/internal/pkcs10"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )
 
@@ -62,9 +63,7 @@ func parseNames(identifiers []identifier) (names []string, _ error) {
 		default:
 			return nil, errNameType
 		}
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+		names = slicesx.AppendNew(names, name)
 	}
 	return names, nil
 }

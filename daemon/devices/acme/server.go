@@ -21,6 +21,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/devices/ca"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )
 
@@ -234,9 +235,7 @@ func (s *Server) resolve(ctx context.Context, _ access.Caller, message any) (_ a
 	if q.names, err = findNames(ctx, q); err != nil {
 		return access.Target{}, err
 	}
-	for _, name := range q.names {
-		target.Parts = append(target.Parts, factsOf(name))
-	}
+	target.Parts = slicesx.Map(q.names, factsOf)
 	target.Context = target.Parts[0]
 	target.Check = func(access.Caller) error {
 		return s.store.db.View(ctx, func(tx *kv.Tx) error { return CheckNoNode(tx, q.names) })

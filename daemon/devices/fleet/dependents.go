@@ -9,6 +9,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/devices/ca"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -53,9 +54,7 @@ func (c Counts) add(e Entry, nextIssuer identity.Name, now time.Time) {
 	c.ByProfile[e.Profile]++
 	issuers := []identity.Name{nextIssuer}
 	for _, valid := range e.validCertificates(now) {
-		if !slices.Contains(issuers, valid.CA) {
-			issuers = append(issuers, valid.CA)
-		}
+		issuers = slicesx.AppendNew(issuers, valid.CA)
 	}
 	for _, issuer := range issuers {
 		c.ByCA[issuer]++

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/slicesx"
 )
 
 // compileAccount compiles the lists of symbols and the account's requests. It needs the compiled endpoints.
@@ -103,9 +104,7 @@ func (p *Profile) Timers(kinds []trade.MarketKind, symbols []string) (timers []a
 			if pair := symbol.Parse(name); pair.Quote != "" && pair.Rest == "" {
 				name = market.Spell(pair.Base, pair.Quote)
 			}
-			if timer := (accountspec.Timer{Name: s.Name, Symbol: name}); !slices.Contains(timers, timer) {
-				timers = append(timers, timer)
-			}
+			timers = slicesx.AppendNew(timers, accountspec.Timer{Name: s.Name, Symbol: name})
 		}
 	}
 	return timers

@@ -9,6 +9,7 @@ import (
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/slicesx"
 )
 
 // Match selects the requests that a scheme or an endpoint applies to. An empty list matches every request.
@@ -256,9 +257,7 @@ func (p *Profile) placesChangedBySigning(r *wire.Parsed) []wire.Place {
 		} else if at.Kind == wire.InParam {
 			at.Kind = wire.InQuery
 		}
-		if !slices.Contains(places, at) {
-			places = append(places, at)
-		}
+		places = slicesx.AppendNew(places, at)
 	}
 	for i := range p.Schemes {
 		s := &p.Schemes[i]

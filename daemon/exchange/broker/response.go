@@ -17,6 +17,7 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/internal/lazy"
 	"warder/internal/redact"
+	"warder/internal/slicesx"
 )
 
 // Signed is a signed request that must stay hidden from the caller. [Signed.RedactSecrets] removes from the broker's response what would
@@ -155,10 +156,7 @@ func (s *Signed) Placement(status int, body []byte) trade.Placement {
 // compileRedact returns a regular expression that matches each field in Redact and its string value. It also matches in JSON nested within a string.
 // The first group captures the text before the value.
 func (p *Profile) compileRedact() *regexp.Regexp {
-	names := make([]string, len(p.Redact))
-	for i, name := range p.Redact {
-		names[i] = regexp.QuoteMeta(name)
-	}
+	names := slicesx.Map(p.Redact, regexp.QuoteMeta)
 	return regexp.MustCompile(`((?i:"(?:` + strings.Join(names, "|") + `)"\s*:\s*"|\\"(?:` + strings.Join(names, "|") + `)\\"\s*:\s*\\"))(?:[^"\\]|\\[^"])*`)
 }
 

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/slicesx"
 )
 
 // Mistakes returns the rules of the profile that do less than they seem to: guards that an absent value turns off, and names that refer to
@@ -92,8 +93,9 @@ func walk(v reflect.Value, at string, visit func(part any, at string)) {
 func (r *review) check(part any, at string) {
 	switch part := part.(type) {
 	case *broker.Profile:
-		r.checkNames("no_exits", "kind of market", asTexts(part.NoExits), asTexts(trade.MarketKinds()))
-		r.checkNames("entry_forms", "kind of market", asTexts(slices.Sorted(maps.Keys(part.EntryForms))), asTexts(trade.MarketKinds()))
+		kinds := slicesx.Strings(trade.MarketKinds())
+		r.checkNames("no_exits", "kind of market", slicesx.Strings(part.NoExits), kinds)
+		r.checkNames("entry_forms", "kind of market", slicesx.Strings(slices.Sorted(maps.Keys(part.EntryForms))), kinds)
 		if err := syntax.CheckJSONPointers(part.OrderID); err != nil {
 			r.addf("order_id", "%v; begin it with a slash", err)
 		}
@@ -110,13 +112,6 @@ func (r *review) check(part any, at string) {
 	case *broker.Scheme:
 		r.checkScheme(part, at)
 	}
-}
-
-func asTexts[T ~string](values []T) (texts []string) {
-	for _, v := range values {
-		texts = append(texts, string(v))
-	}
-	return texts
 }
 
 // checkNames reports each name that is neither empty nor known.
@@ -232,7 +227,7 @@ func (r *review) checkScheme(s *broker.Scheme, at string) {
 func (r *review) checkAttributes(x *broker.Attributes, at string) {
 	texts := func(x *expr.Expression) []string { texts, _ := x.PossibleTexts(); return texts }
 	r.checkNames(at+": market", "market", texts(&x.Market), slices.Collect(maps.Keys(r.profile.Markets)))
-	r.checkNames(at+": kind", "kind of market", texts(&x.Kind), asTexts(trade.MarketKinds()))
+	r.checkNames(at+": kind", "kind of market", texts(&x.Kind), slicesx.Strings(trade.MarketKinds()))
 	r.checkNames(at+": margin_mode", "margin mode", strings.Fields(strings.ToLower(strings.Join(texts(&x.MarginMode), " "))), []string{"cross", "isolated", "unknown"})
 	r.checkModes(at+": reduces_in_mode", texts(&x.ReducesInMode)...)
 	r.checkModes(at+": exits_in_mode", texts(&x.ExitsInMode)...)

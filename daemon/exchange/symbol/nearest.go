@@ -4,14 +4,12 @@ import (
 	"slices"
 
 	"warder/daemon/core/spelling"
+	"warder/internal/slicesx"
 )
 
 // Nearest returns the known symbol that is most like a symbol, or "" if none is similar. For a single coin, it returns a pair of that coin.
 func Nearest(name string, known []string) string {
-	keys := make([]string, len(known))
-	for i, other := range known {
-		keys[i] = Key(other)
-	}
+	keys := slicesx.Map(known, Key)
 	key := Key(name)
 	for _, nearest := range []string{key, CorrectQuote(name), key + "USD", spelling.Nearest(key, keys)} {
 		if at := slices.Index(keys, nearest); at >= 0 && nearest != "" && !isOtherCoin(Parse(name), Parse(known[at])) {

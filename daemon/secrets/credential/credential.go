@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
+	"warder/internal/slicesx"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -127,12 +128,7 @@ type Version struct {
 
 // Active returns the active version. It is empty if there is none.
 func (c Credential) Active() Version {
-	for _, v := range c.Versions {
-		if v.State == keystore.Active {
-			return v
-		}
-	}
-	return Version{}
+	return slicesx.First(c.Versions, func(v Version) bool { return v.State == keystore.Active })
 }
 
 // ActiveVersion returns the number of the active version, or 0 if there is none.

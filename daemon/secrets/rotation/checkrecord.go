@@ -9,6 +9,7 @@ import (
 	"warder/daemon/core/attention"
 	"warder/daemon/core/kvread"
 	"warder/daemon/secrets/credential"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -63,11 +64,8 @@ func (k KeyCheck) IsDue(now time.Time) bool {
 	return !k.Rights.Expires.IsZero() && k.Rights.Expires.Sub(now) < expiryNotice
 }
 
-func sentences(concerns []attention.Condition) (lines []string) {
-	for _, c := range concerns {
-		lines = append(lines, c.Warning())
-	}
-	return lines
+func sentences(concerns []attention.Condition) []string {
+	return slicesx.Map(concerns, attention.Condition.Warning)
 }
 
 // Concerns returns what is wrong with the key. If it is due, that comes first.

@@ -23,6 +23,7 @@ import (
 	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
+	"warder/internal/slicesx"
 )
 
 const (
@@ -124,10 +125,7 @@ func (s *Signer) findKey(id string) (int, error) {
 
 // Active returns the key that signs, or zero.
 func (s *Signer) Active() Key {
-	if at := slices.IndexFunc(s.Keys, func(k Key) bool { return k.State == active }); at >= 0 {
-		return s.Keys[at]
-	}
-	return Key{}
+	return slicesx.First(s.Keys, func(k Key) bool { return k.State == active })
 }
 
 // Prepare adds the next key, unless there is a usable one.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"warder/internal/devicecert"
+	"warder/internal/slicesx"
 )
 
 // ParseSubject is [devicecert.ParseSubject] with an error that a caller is told.
@@ -67,9 +68,6 @@ func whyNoIssuer(last *x509.Certificate, others []*x509.Certificate) error {
 }
 
 // DER returns the encodings of certificates.
-func DER(certificates []*x509.Certificate) (all [][]byte) {
-	for _, certificate := range certificates {
-		all = append(all, certificate.Raw)
-	}
-	return all
+func DER(certificates []*x509.Certificate) [][]byte {
+	return slicesx.Map(certificates, func(c *x509.Certificate) []byte { return c.Raw })
 }

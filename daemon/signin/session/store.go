@@ -17,6 +17,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -186,9 +187,7 @@ func (s *Store) AddFactor(ctx context.Context, p identity.Principal, key registr
 		case err != nil:
 			return err
 		case session.isValid(known.Epoch, now):
-			if !slices.Contains(session.SignIn.Factors, factor) {
-				session.SignIn.Factors = append(session.SignIn.Factors, factor)
-			}
+			session.SignIn.Factors = slicesx.AppendNew(session.SignIn.Factors, factor)
 			session.SignIn.SecondFactorTime = now
 			return kvjson.Put(tx, sessionKey, session)
 		case known.HasKey(key):

@@ -28,6 +28,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/slicesx"
 )
 
 // Errors of a [Client].
@@ -246,12 +247,7 @@ func gather[Item, Result any](items []Item, read func(Item) ([]Result, error)) (
 
 // firstFailure returns the first error that is not ErrNoAccess.
 func firstFailure(errs []error) error {
-	for _, err := range errs {
-		if err != nil && !errors.Is(err, ErrNoAccess) {
-			return err
-		}
-	}
-	return nil
+	return slicesx.First(errs, func(err error) bool { return err != nil && !errors.Is(err, ErrNoAccess) })
 }
 
 // noAccessAtAll returns the first error if all are ErrNoAccess. Some brokers answer an invalid key in the same way as a key without a right.

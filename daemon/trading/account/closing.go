@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/slicesx"
 	"warder/internal/wait"
 )
 
@@ -166,9 +167,7 @@ func (c ClosingClient) openOf(ctx context.Context, l *accountspec.OrderListSpec,
 func (c ClosingClient) Cancel(ctx context.Context, orders []Open) (left []Open, err error) {
 	var lists []*accountspec.OrderListSpec
 	for _, o := range orders {
-		if !slices.Contains(lists, o.list) {
-			lists = append(lists, o.list)
-		}
+		lists = slicesx.AppendNew(lists, o.list)
 	}
 	left, errs := inParallel(lists, len(lists), func(l *accountspec.OrderListSpec) ([]Open, error) {
 		return c.cancelIn(ctx, l, slices.DeleteFunc(slices.Clone(orders), func(o Open) bool { return o.list != l }))

@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/internal/slicesx"
 )
 
 // CheckSharedLimit returns an error that wraps [risk.ErrInvalid] if a credential's stored limit lacks a symbol or a market of a bot's own
@@ -20,10 +21,7 @@ func CheckSharedLimit(site Site, shared, own risk.Limit) error {
 		}
 	}
 	if len(missing) > 0 {
-		var kinds []string
-		for _, kind := range widened.Markets {
-			kinds = append(kinds, string(kind))
-		}
+		kinds := slicesx.Strings(widened.Markets)
 		flags = append(flags, "--markets "+strings.Join(kinds, ","))
 	}
 	symbols := slices.DeleteFunc(slices.Clone(own.Symbols), func(name string) bool { return site.isAllowed(&widened, name, own.Markets) })

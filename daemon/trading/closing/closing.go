@@ -29,6 +29,7 @@ import (
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/internal/slicesx"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 )
@@ -103,9 +104,7 @@ type Item struct {
 }
 
 func (i *Item) notef(format string, args ...any) {
-	if note := fmt.Sprintf(format, args...); !slices.Contains(i.Notes, note) {
-		i.Notes = append(i.Notes, note)
-	}
+	i.Notes = slicesx.AppendNew(i.Notes, fmt.Sprintf(format, args...))
 }
 
 func (i *Item) failf(format string, args ...any) {
@@ -141,9 +140,7 @@ func (r *Result) awaitsOrder() bool {
 }
 
 func (r *Result) problemf(format string, args ...any) {
-	if problem := fmt.Sprintf(format, args...); !slices.Contains(r.Problems, problem) {
-		r.Problems = append(r.Problems, problem)
-	}
+	r.Problems = slicesx.AppendNew(r.Problems, fmt.Sprintf(format, args...))
 }
 
 // run is the work on one request.

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // fills are orders with what they have filled.
@@ -143,9 +144,7 @@ func (w *positionsRun) exitsOfUnshown(ctx context.Context, orders []account.Open
 		}
 		var closed []*position
 		for _, o := range orders {
-			if p := w.at(o.Symbol, o.Kind, trade.OppositeSide(o.Side)); !slices.Contains(closed, p) {
-				closed = append(closed, p)
-			}
+			closed = slicesx.AppendNew(closed, w.at(o.Symbol, o.Kind, trade.OppositeSide(o.Side)))
 		}
 		reading, cancel := context.WithTimeout(ctx, read.wait)
 		if history, err := w.readHistory(reading, read.age); err == nil {

@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/risk"
+	"warder/internal/slicesx"
 )
 
 // RefusedParts are the orders of a batch that Warder has refused. The protocol tells the bot of each, in the exchange's form.
@@ -30,11 +31,7 @@ func (o *order) refusalOf(p *part) broker.PartRefusal {
 }
 
 func (o *order) refusedParts() *RefusedParts {
-	refused := &RefusedParts{Batch: o.batch.Batch}
-	for _, p := range o.batch.where((*part).isRefused) {
-		refused.Refusals = append(refused.Refusals, o.refusalOf(p))
-	}
-	return refused
+	return &RefusedParts{Batch: o.batch.Batch, Refusals: slicesx.Map(o.batch.where((*part).isRefused), o.refusalOf)}
 }
 
 // refusedByLimits is [order.refused] for a request of which the limits have admitted nothing. A batch that another attempt or node could
@@ -57,10 +54,7 @@ type group struct {
 func (o *order) groups(ctx context.Context, are func(*part) bool) (groups []group) {
 	for _, isExit := range []bool{true, false} {
 		parts := o.batch.where(are, func(p *part) bool { return p.isExit() == isExit })
-		var calls []broker.LeasedCall
-		for _, p := range parts {
-			calls = append(calls, p.call)
-		}
+		calls := slicesx.Map(parts, func(p *part) broker.LeasedCall { return p.call })
 		if len(calls) == 0 {
 			continue
 		}

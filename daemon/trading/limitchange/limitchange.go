@@ -19,6 +19,7 @@ import (
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/limitfield"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )
 
@@ -177,11 +178,8 @@ func widens[Item comparable](was, is []Item) bool {
 	return len(was) > 0 && (len(is) == 0 || slices.ContainsFunc(is, func(item Item) bool { return !slices.Contains(was, item) }))
 }
 
-func pairsOf(l *risk.Limit) (pairs []symbol.Pair) {
-	for _, name := range l.Symbols {
-		pairs = append(pairs, symbol.ParseEntry(name))
-	}
-	return pairs
+func pairsOf(l *risk.Limit) []symbol.Pair {
+	return slicesx.Map(l.Symbols, symbol.ParseEntry)
 }
 
 // boundsOf returns the bounds of the entry that names a symbol in some spelling.

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/deadman"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // DeadManSwitches returns the dead-man switches that are in force. A node that may have missed a change returns only those of the credentials
@@ -47,9 +48,7 @@ func (l *Limit) checkDeadMan(p *broker.Profile) error {
 	}
 	var covered []trade.MarketKind
 	for _, name := range p.MarketsWithTimers() {
-		if kind := p.Markets[name].Kind; !slices.Contains(covered, kind) {
-			covered = append(covered, kind)
-		}
+		covered = slicesx.AppendNew(covered, p.Markets[name].Kind)
 	}
 	if len(covered) == 0 {
 		return invalid("%s has no cancel-all timer that Warder can use for a dead-man switch; docs/reference/exchanges.md says what works where", p.Title)

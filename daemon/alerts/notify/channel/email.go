@@ -17,6 +17,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"warder/internal/slicesx"
 )
 
 const maxRecipients = 20
@@ -169,10 +171,7 @@ func (e *email) send(_ context.Context, conn net.Conn, settings *tls.Config, m *
 // write writes the message as plain text (RFC 5322, RFC 2045).
 func (e *email) write(w io.Writer, m *Message) error {
 	title, text := m.plain()
-	var to []string
-	for _, address := range e.to {
-		to = append(to, address.String())
-	}
+	to := slicesx.Map(e.to, (*mail.Address).String)
 	subject := mime.QEncoding.Encode("utf-8", notEncoded(title))
 	_, err := fmt.Fprintf(w, "From: %s\nTo: %s\nSubject: %s\nDate: %s\nMessage-ID: <%s@warder.invalid>\nAuto-Submitted: auto-generated\n"+
 		"MIME-Version: 1.0\nContent-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: quoted-printable\n\n",

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"warder/internal/lazy"
+	"warder/internal/slicesx"
 )
 
 // RELP sends syslog messages with the Reliable Event Logging Protocol, in which the server acknowledges each one (librelp, doc/relp.md).
@@ -41,10 +42,7 @@ func (r RELP) Send(ctx context.Context, records []Record) error {
 		return fmt.Errorf("open a RELP session: %w; does the port take RELP, and not plain syslog?", cmp.Or(ctx.Err(), err))
 	}
 	for window := range slices.Chunk(records, relpWindow) {
-		messages := make([]string, len(window))
-		for i, record := range window {
-			messages[i] = syslogMessage(record)
-		}
+		messages := slicesx.Map(window, syslogMessage)
 		if err := s.call("syslog", messages...); err != nil {
 			return fmt.Errorf("the RELP server has not acknowledged the records: %w", cmp.Or(ctx.Err(), err))
 		}

@@ -5,6 +5,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/loss"
+	"warder/internal/slicesx"
 )
 
 // hasJumped reports whether a price differs from that of the coins' value as it does after a split, or in a crash.
@@ -29,9 +30,7 @@ func (h *comparing) applySplits(applied []string) {
 		if split.Asset != h.asset || isUnshown {
 			continue
 		}
-		if !slices.Contains(h.Balances.Splits, split.ID) {
-			h.Balances.Splits = append(h.Balances.Splits, split.ID)
-		}
+		h.Balances.Splits = slicesx.AppendNew(h.Balances.Splits, split.ID)
 		if !isKnown {
 			h.convert(split.Old, split.New)
 			h.notify(h.s.Began, "a split has turned the account's %s shares of %s into %s; the bots' shares have changed by the same factor", split.Old, h.asset, split.New)
