@@ -36,11 +36,7 @@ func addEncryptionRows(t *output.Table, k *warderv1.Key) {
 	t.Row("active version", k.GetActiveVersion())
 	t.Row("lowest version", max(k.GetMinVersion(), 1))
 	for _, v := range k.GetVersions() {
-		origin := "created"
-		if v.GetImported() {
-			origin = "imported"
-		}
-		text := fmt.Sprintf("%s, %s %s", output.Enum(v.GetState()), origin, output.Time(v.GetCreatedAt()))
+		text := describeKeyVersion(v)
 		if v.GetEncryptions() > 0 {
 			text += fmt.Sprint(", encryptions: ", v.GetEncryptions())
 		}

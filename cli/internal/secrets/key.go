@@ -52,13 +52,17 @@ func addKeyRows(t *output.Table, k *warderv1.Key) {
 	t.Row("owner enforced", enforced)
 	t.Row("active version", k.GetActiveVersion())
 	for _, v := range k.GetVersions() {
-		origin := "created"
-		if v.GetImported() {
-			origin = "imported"
-		}
-		t.Row(fmt.Sprintf("version %d", v.GetNumber()), fmt.Sprintf("%s, %s %s, public key sha256:%x",
-			output.Enum(v.GetState()), origin, output.Time(v.GetCreatedAt()), sha256.Sum256(v.GetPublicKey())))
+		t.Row(fmt.Sprintf("version %d", v.GetNumber()), fmt.Sprintf("%s, public key sha256:%x",
+			describeKeyVersion(v), sha256.Sum256(v.GetPublicKey())))
 	}
+}
+
+func describeKeyVersion(v *warderv1.KeyVersion) string {
+	origin := "created"
+	if v.GetImported() {
+		origin = "imported"
+	}
+	return fmt.Sprintf("%s, %s %s", output.Enum(v.GetState()), origin, output.Time(v.GetCreatedAt()))
 }
 
 func newKeyListCmd(sess *session.Session) *cobra.Command {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"warder/api/verify"
+	"warder/internal/wait"
 )
 
 // MaxEntries is the maximum number of entries that [Log.Entries] returns.
@@ -123,10 +124,8 @@ func (l *Log) Tail(ctx context.Context, from uint64) iter.Seq2[verify.Entry, err
 				yield(verify.Entry{}, ended)
 				return
 			}
-			select {
-			case <-changed:
-			case <-ctx.Done():
-				yield(verify.Entry{}, ctx.Err())
+			if err := wait.For(ctx, changed); err != nil {
+				yield(verify.Entry{}, err)
 				return
 			}
 		}

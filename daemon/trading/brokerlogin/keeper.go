@@ -96,13 +96,6 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-func (k *Keeper) wakeUp() {
-	select {
-	case k.wake <- struct{}{}:
-	default:
-	}
-}
-
 // scheduler is the state of [Keeper.Run].
 type scheduler struct {
 	*Keeper
@@ -167,7 +160,7 @@ func (s *scheduler) start(id loginID, job func() error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		delete(s.running, id)
-		s.wakeUp()
+		wait.Wake(s.wake)
 	})
 }
 

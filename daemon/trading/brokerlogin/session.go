@@ -16,6 +16,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/exchangekey"
 	"warder/internal/version"
+	"warder/internal/wait"
 	"warder/keystore/kv"
 )
 
@@ -135,7 +136,7 @@ func (k *Keeper) want(l *login) {
 	if !l.NeedsPerson {
 		k.wanted[l.loginID] = record{loginID: l.loginID, Environment: l.Environment, KeyID: l.KeyID}
 	}
-	k.wakeUp()
+	wait.Wake(k.wake)
 }
 
 // whyNot returns why a login has no tokens that work.

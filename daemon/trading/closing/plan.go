@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
@@ -157,7 +158,7 @@ func (c *Closer) forget(ctx context.Context, selects func(plan) bool) {
 // plans returns the stored plans, if this node leads.
 func (c *Closer) plans(ctx context.Context) (all []plan) {
 	if c.cfg.IsLeader() { // after an error, the next call tries again
-		_ = c.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) { all, err = kvjson.List[plan](tx, kv.K(planPrefix)); return err })
+		all, _ = kvread.List[plan](ctx, c.cfg.DB, kv.K(planPrefix))
 	}
 	return all
 }

@@ -11,6 +11,7 @@ import (
 
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/trade"
+	"warder/internal/wait"
 )
 
 // page caches one response of a broker's public API. The node refreshes it while orders need its data.
@@ -121,9 +122,7 @@ func (p *page) awaitSymbolRow(ctx context.Context, symbol string) (*symbolRow, e
 			return nil, fmt.Errorf("%s %s", p.host, problem)
 		}
 		p.askForFetch(next)
-		select {
-		case <-next:
-		case <-ctx.Done():
+		if wait.For(ctx, next) != nil {
 			return nil, fmt.Errorf("%s has not answered yet", p.host)
 		}
 	}

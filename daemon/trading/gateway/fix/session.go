@@ -21,6 +21,7 @@ import (
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/turns"
 	"warder/internal/fixwire"
+	"warder/internal/wait"
 	"warder/internal/wsconn"
 )
 
@@ -226,10 +227,7 @@ func (s *session) Checked(now time.Time, err error) {
 
 func (s *session) finish() {
 	if s.unfinished.Add(-1) == 0 {
-		select {
-		case s.idle <- struct{}{}:
-		default:
-		}
+		wait.Wake(s.idle)
 	}
 }
 

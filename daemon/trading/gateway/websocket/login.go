@@ -7,6 +7,7 @@ import (
 	"github.com/coder/websocket"
 
 	"warder/daemon/exchange/wsstream"
+	"warder/internal/wait"
 )
 
 const (
@@ -62,8 +63,5 @@ func (c *connection) waitUntilReady() {
 }
 
 func (c *connection) noteReady() {
-	select {
-	case c.ready <- struct{}{}:
-	default:
-	}
+	wait.Wake(c.ready)
 }
