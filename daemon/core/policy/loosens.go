@@ -76,9 +76,6 @@ func (a Action) Reader() Action {
 	return actionSpecs()[Action(subject+".read")].Name
 }
 
-// Doc says what the action does.
-func (a Action) Doc() string { return actionSpecs()[a].Doc }
-
 // loosens returns the value of context.loosens.
 func (r *Request) loosens() bool {
 	if r.Loosens != nil {

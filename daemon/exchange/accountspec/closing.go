@@ -167,11 +167,6 @@ func (sc *accountScope) checkListName(name string) error {
 	return nil
 }
 
-// Closes reports whether Warder can close the positions, or sell the coins, of a market.
-func (a *Spec) Closes(market string) bool {
-	return syntax.Find(a.Closing.Orders, func(r *ClosingRequest) bool { return slices.Contains(r.Markets, market) }) != nil
-}
-
 // NameOfCoins returns the name of a spot position, which no list has.
 func NameOfCoins(market *trade.Market, symbol string, symbols trade.SymbolLookup) OrderName {
 	return OrderName{Symbol: symbol, Kind: trade.Spot, market: market, row: (&expr.Answer{Symbols: symbols}).Whole()}

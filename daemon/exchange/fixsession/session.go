@@ -77,9 +77,6 @@ func (s *Session) Profile() *broker.Profile { return s.broker }
 // Rules returns how the broker numbers messages.
 func (s *Session) Rules() broker.FIXRules { return s.gateway.Rules }
 
-// URL names the session in the audit log.
-func (s *Session) URL() string { return "fix://" + s.host + "/" + s.gateway.Name }
-
 // ParseLogon is [broker.Profile.Parse] for the bot's Logon, which has the class read. [broker.Call.Verify] checks its signature and its time.
 func (s *Session) ParseLogon() (*broker.Call, error) {
 	fields := slices.DeleteFunc(slices.Clone(s.logon), func(f fixmsg.Field) bool {

@@ -238,7 +238,7 @@ func TestFloodOfOrdersCausesOneListing(t *testing.T) {
 		n.account = book
 		for range 200 {
 			sending.Go(func() {
-				if _, err := n.Reserve(t.Context(), r); errors.Is(err, risk.ErrBusy) {
+				if _, err := n.Reserve(t.Context(), r); errors.Is(err, reader.ErrBusy) {
 					busy.Add(1)
 				}
 			})

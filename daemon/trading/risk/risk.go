@@ -37,7 +37,6 @@ var (
 	ErrNotFound = problem.Public(problem.NotFound, "no such halt or limit")
 	ErrExists   = problem.Public(problem.AlreadyExists, "the halt exists already")
 	ErrTooMany  = problem.Public(problem.LimitReached, "too many halts or limits")
-	ErrBusy     = reader.ErrBusy
 	ErrClock    = problem.Public(problem.Stale, "this node's clock is not exact enough for a trading limit")
 )
 
