@@ -103,6 +103,10 @@ func TestBackupsOfEveryReleaseOpen(t *testing.T) {
 			f.Node.SocketClient(t)
 			f.Warder("recovery run $SHARES --socket $SOCKET --from $DIR/backups --yes")
 			f.Node.AwaitReady(t)
+			at := slices.IndexFunc(b.Calls, func(call recordedCall) bool { return call.Method == "TokenService/InspectToken" })
+			f.Node.CheckReason(t, "a token from before the restore", f.Node.Operator, "/warder.v1."+b.Calls[at].Method, b.Calls[at].Request,
+				"TOKEN_EXPIRED")
+			b.Calls = slices.Delete(b.Calls, at, at+1)
 			checkCalls(t, f.Node, b)
 		})
 	}

@@ -75,6 +75,10 @@ var storedByFeature = map[string][]string{
 		`entry "base".*"changed"`,
 		`secret-source "every".*"step".*"other"`,
 	},
+	version.Release070: {
+		`seal-erasure "index"`, `seal-removal "stage"`, `token-last-deletion \d`, `products \[`,
+		`secret-source "keystore"`, `secret-trial "first"`, `entry "guesses"`, `policy @only`,
+	},
 }
 
 // findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of some features.

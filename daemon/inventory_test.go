@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -83,7 +84,8 @@ func TestKeysThatWereReplacedTooEarlyStayExposed(t *testing.T) {
 		f.Retry(exposure)
 		f.WantExit(0, exposure+" --rotate", "!replacing", "!default/later", "permanent +custody key")
 		f.WantExit(2, "operator exposure three", "exposed +secret +default/db:user")
-		f.Warder("credential update db --from-version 2")
+		f.Warder("secret delete db --yes")
+		f.Pipe("first", "secret put db --field password=-")
 		f.WantExit(2, exposure, "exposed +secret +default/db:password")
 
 		f.Warder("operator remove two --yes")
@@ -154,4 +156,51 @@ func TestThreatModelNamesATestForEachClaim(t *testing.T) {
 			t.Errorf("there is no test %s", name)
 		}
 	}
+}
+
+func TestWhatAnIntruderHasLeftForLaterIsEndedOrListed(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		one, two, run := testnode.StartTwo(t)
+		exposure := func() string {
+			stream, err := client.Service(one.Client, warderv1connect.NewInventoryServiceClient).
+				GetNodeExposure(t.Context(), &warderv1.GetNodeExposureRequest{NodeId: "two"})
+			testnode.FailOn(t, err)
+			defer stream.Close()
+			var exposed []string
+			for stream.Receive() {
+				for _, key := range stream.Msg().GetKeys() {
+					if key.GetState() == warderv1.ExposureState_EXPOSURE_STATE_EXPOSED {
+						exposed = append(exposed, key.GetKind()+" "+key.GetPart())
+					}
+				}
+			}
+			return strings.Join(exposed, ", ")
+		}
+		one.Invite(t, "alice")
+		one.CallJSON(t, "ClusterService/RemoveMember", `{"nodeId":"two"}`)
+		testnode.FailOn(t, run.End())
+		if got := exposure(); !strings.Contains(got, "invitation") || strings.Contains(got, "membership") {
+			t.Errorf("after the removal, these are exposed: %s", got)
+		}
+
+		again := testnode.NewMember(t, "again")
+		testnode.FailOn(t, os.MkdirAll(again.Config.DataDir, 0o700))
+		testnode.FailOn(t, os.Rename(filepath.Join(two.Config.DataDir, "software-token"), filepath.Join(again.Config.DataDir, "software-token")))
+		again.Launch(t)
+		testnode.Eventually(t, "the node joins with the removed node's HSM", func() error { return again.Join(t, one) })
+		if got := exposure(); !strings.Contains(got, "membership") {
+			t.Errorf("after the stolen HSM has returned, these are exposed: %s", got)
+		}
+
+		late := testnode.NewMember(t, "late")
+		late.Launch(t)
+		request := &warderv1.SystemServiceJoinClusterRequest{
+			Token:     one.JoinToken(t, "late", late.Status(t).GetHsm().GetNodeKeyFingerprint()),
+			Endpoints: []string{"https://" + one.Config.API.Advertise}, CaCertificatePem: one.Authority,
+		}
+		one.CallJSON(t, "InventoryService/RotateTokenKeys", `{"dropOld":true}`)
+		if _, err := late.SocketClient(t).System.JoinCluster(t.Context(), request); err == nil || !strings.Contains(err.Error(), "join token") {
+			t.Errorf("a join with an earlier token: %v", err)
+		}
+	})
 }

@@ -310,7 +310,7 @@ func TestDroppedAuthorityIsRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_DROPPING, "three")
-		check("the open connection", "CERTIFICATE_UNKNOWN", false)
+		check("the open connection", "CERTIFICATE_EXPIRED", false)
 		check("a resumed session, after the node has closed that connection", "CERTIFICATE_UNKNOWN", true)
 
 		operator.renew(t) // it now trusts only the new authority

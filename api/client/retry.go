@@ -53,7 +53,7 @@ type call struct {
 
 func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
 	at := c.client.firstEndpoint(c.requested)
-	var previous *Error
+	var previous, answered *Error
 	for {
 		response, failure := c.attempt(ctx, at)
 		if failure == nil {
@@ -74,7 +74,13 @@ func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
 		if !again && !failure.isLocal() {
 			c.preferEndpoint(at) // this node answers, although it refused the request
 		}
+		if !failure.isLocal() {
+			answered = failure
+		}
 		if !again || ctx.Err() != nil || wait.Sleep(ctx, delay) != nil {
+			if answered != nil && !failure.sent { // a node's reason says more than an endpoint that is down
+				failure = answered
+			}
 			if failure.retryRule() == reason.IfIdempotent && failure.sent && !c.idempotent() {
 				return nil, failure.markOutcomeUnknown()
 			}
@@ -114,8 +120,8 @@ func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error
 	if renewed, ok := a.replaceOutdatedToken(ctx, failure); ok {
 		return c.attempt(renewed, at)
 	}
-	// A node closes the connections of a dropped authority. A new connection presents the renewed certificate.
-	if failure.Reason == warderv1.Reason_REASON_CERTIFICATE_UNKNOWN && a.isReused.Load() && !c.hasReconnected {
+	// A node closes a connection when its certificate ends. A new connection presents the renewed certificate.
+	if failure.Reason == warderv1.Reason_REASON_CERTIFICATE_EXPIRED && a.isReused.Load() && !c.hasReconnected {
 		c.hasReconnected = true
 		c.client.transport.close()
 		return c.attempt(ctx, at)

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"os"
@@ -82,8 +83,12 @@ func membersToCheck(ctx context.Context, db *kv.DB, r inventory.Removal) ([]inve
 	members, err := kvread.View(ctx, db, seal.Members)
 	keys := []inventory.Key{{Name: r.Node, Part: "removed", State: revoked}}
 	for _, m := range members {
-		next := "check that the member at " + m.Address + " is yours, and untouched; otherwise remove it"
-		keys = append(keys, inventory.Key{Name: m.Node, State: unknown, Created: m.Admitted, Next: next})
+		key := inventory.Key{Name: m.Node, State: unknown, Created: m.Admitted}
+		key.Next = "check that the member at " + m.Address + " is yours, and untouched; otherwise remove it"
+		if bytes.Equal(m.NodeKey, r.NodeKey) {
+			key.State, key.Next = exposed, "it has the removed node's HSM token: remove it, and begin again with warder operator exposure "+m.Node
+		}
+		keys = append(keys, key)
 	}
 	return keys, err
 }
@@ -157,10 +162,11 @@ func (n ownKeys) authority(ctx context.Context, _ *kv.DB, r inventory.Removal) (
 	case errors.Is(err, pki.ErrNoRotation), rotation.Phase == pki.PhaseDone && r.Stage < inventory.AuthorityRotated:
 		return []inventory.Key{{Automatic: warderv1.AutomaticStep_AUTOMATIC_STEP_ROTATE_AUTHORITY}}, nil
 	case rotation.Phase == pki.PhaseCallers:
-		return []inventory.Key{{
-			Next:     "let each caller run warder identity renew; then run warder operator rotate authority --drop-old",
-			Affected: rpc.ConvertAll(rotation.Callers, identity.Principal.String),
-		}}, err
+		next := "let each caller run warder identity renew; then run warder operator rotate authority --drop-old"
+		if r.Stage < inventory.AuthorityRotated {
+			next += "; this rotation began too early, so another must follow"
+		}
+		return []inventory.Key{{Next: next, Affected: rpc.ConvertAll(rotation.Callers, identity.Principal.String)}}, err
 	}
 	return []inventory.Key{waitingFor(rotation.Nodes)}, err
 }

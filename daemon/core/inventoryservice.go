@@ -69,6 +69,7 @@ func (s inventoryService) GetNodeExposure(
 	if err != nil {
 		return err
 	}
+	removal.Now = s.node.Clock()
 	kinds := s.kinds()
 	slices.SortStableFunc(kinds, func(a, b inventory.Kind) int { return cmp.Compare(rank(a), rank(b)) })
 	for _, kind := range kinds {
@@ -152,10 +153,11 @@ func (s inventoryService) RotateTokenKeys(
 	}, kv.WrapPostCommitReadError(s.node.Tokens.Reload(ctx))
 }
 
-// dropTokenKeys needs upgraded nodes. Earlier ones respond with TOKEN_INVALID, at which clients stop their programs.
+// dropTokenKeys also ends the join tokens, which a thief of those keys could have created.
+// It needs upgraded nodes. Earlier ones respond with TOKEN_INVALID, at which clients stop their programs.
 func dropTokenKeys(tx *kv.Tx, now time.Time) error {
 	if err := upgrade.Require(tx, version.Release070, "--drop-old"); err != nil {
 		return err
 	}
-	return errors.Join(token.ReplaceKeys(tx, now), seal.AdvanceRemovals(tx, inventory.TokensDropped, now))
+	return errors.Join(token.ReplaceKeys(tx, now), seal.DeleteAllJoinTokens(tx), seal.AdvanceRemovals(tx, inventory.TokensDropped, now))
 }

@@ -70,7 +70,11 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 			if err := cmp.Or(err, sourceErr); err != nil {
 				return nil, err
 			}
-			fields := k.fields(history)
+			first, err := history.FirstSeen(tx)
+			if err != nil {
+				return nil, err
+			}
+			fields := k.fields(history, first)
 			if hasSource {
 				fields = k.atSource(fields, &r, history.Credential, trail.Identity)
 			}
@@ -144,8 +148,8 @@ func (s exposedSecrets) knownTo(ctx context.Context, trail review.Trail) (map[cr
 }
 
 // fields returns the state of each field that the identity knows.
-func (k knowledge) fields(history *credential.History) (all []review.Exposure) {
-	firstStored, names := history.FirstStored(), map[string]bool{}
+func (k knowledge) fields(history *credential.History, firstStored map[string]time.Time) (all []review.Exposure) {
+	names := map[string]bool{}
 	for name, first := range firstStored {
 		if k.hidesChanges || !first.After(k.newest) {
 			names[name] = true

@@ -28,7 +28,7 @@ func inventoryOf(values exposedSecrets, keys *signingkey.Keys, databases databas
 			Replacement: "store new values, and revoke the old ones where they work", Find: values.ofNode,
 		}, {
 			Name: "deleted secrets and keys", Permits: "use them wherever they are still accepted",
-			Replacement: "revoke them there, and give verifiers the new public keys; Warder lists only what it still has",
+			Replacement: "revoke them there; Warder sees neither what was destroyed, nor a copy under a new name",
 		}, {
 			Name: "key", Permits: "sign as a device or its firmware, also with custody hsm, or decrypt",
 			Replacement: "warder key rotate, then destroy the old versions", Find: keys.FindExposed(exposedVersion),
@@ -137,7 +137,10 @@ func (s databaseService) exposedAdministrators(ctx context.Context, _ *kv.DB, r 
 func (s databaseService) exposedUsers(ctx context.Context, _ *kv.DB, r inventory.Removal) (all []inventory.Key, _ error) {
 	users, err := s.store.Users(ctx, identity.Name{})
 	for _, u := range users {
-		if role := u.Database.Namespace.String() + "/" + u.Role.String(); r.Exposes(u.Created) {
+		if u.Role.IsZero() {
+			all = append(all, inventory.Key{Name: u.Database.String(), Part: u.Name, Next: "wait until Warder has ended it"})
+		} else if r.Exposes(u.Created) {
+			role := u.Database.Namespace.String() + "/" + u.Role.String()
 			next := "warder database revoke " + role + " --user " + u.Name
 			all = append(all, inventory.Key{Name: role, Part: u.Name, Created: u.Created, Next: next, Affected: []string{u.Holder.String()}})
 		}

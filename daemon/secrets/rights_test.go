@@ -38,12 +38,11 @@ func TestRotationConfirmsNoGuessInAnotherField(t *testing.T) {
 
 			f.Pipe(guess, "secret update shop/app --field note=-"+writer)
 			time.Sleep(2 * time.Second)
-			f.Warder(showRotation+writer, "!field note", "field url")
-			f.Warder("secret update shop/app --remove url" + writer)
+			f.Warder("secret update shop/app --field level=env:KEY --remove url" + writer)
+			time.Sleep(5 * time.Second)
+			f.Warder(showRotation+writer, "field note, which may contain", "!field level", "!field url")
+			f.set("update shop/app", "note", "from a reader")
 			f.Await(showRotation, "rotation +done")
-
-			f.Fails("rotation start shop/app --timeout 8s", "field note, which may contain") // it was stored while that value was active
-			f.Warder("rotation finish shop/app --yes")
 			f.Warder("rotation start shop/app --timeout 20s", "rotation +done")
 		})
 	}
@@ -56,7 +55,7 @@ func TestRotationSearchesNoFieldForAGuess(t *testing.T) {
 		f.set("update shop/app", "token", "begins-with-this")
 		f.Pipe("begins-with", "secret update shop/app --field password=-"+addWriter(f.Fixture))
 		f.Warder("rotation source shop/app --program")
-		f.Fails("rotation start shop/app --timeout 8s", "field token, which may contain", "field host, which may contain", "!which contains")
+		f.Fails("rotation start shop/app --timeout 8s", "field token, which may contain", "!which contains")
 	})
 }
 

@@ -38,7 +38,7 @@ var Restores = feature.Restores{
 // Inventory has the kinds of keys of signin.
 var Inventory = inventory.Kinds{
 	"factors": {{
-		Name: "authenticator app", Permits: "compute an operator's one-time codes",
+		Name: "authenticator app", Permits: "compute an operator's one-time codes, or add a factor with an unused invitation",
 		Replacement: "add a new factor; then warder factor remove", Find: factor.FindExposed,
 	}},
 	"sessions": inventory.None, "issuers": inventory.None, "oauth": inventory.None,

@@ -362,6 +362,7 @@ func (b *breakIn) steps() []breakInStep {
 			}
 			b.run(renewDevice + "\ndevice ca delete shop/first --stolen --yes")
 		}},
+		{[]string{"enrolment token"}, commands("device token shop/spare-1 --profile meters --revoke-earlier")},
 		{[]string{"delegation key"}, commands("feed rotate-key --drop-old --yes")},
 		{[]string{"ACME binding"}, commands("identity revoke workload:shop/server --yes")},
 		{[]string{"authenticator app"}, commands("factor remove operator:system/alice phone --yes")},

@@ -102,6 +102,10 @@ func (b *breakIn) takeNode() *intruder {
 		b.check(err)
 		i.bindings = append(i.bindings, binding)
 	}
+	for _, name := range []string{"spare-0", "spare-1"} {
+		text := regexp.MustCompile(`wet1\.\S+`).FindString(b.run("device token --profile meters shop/" + name))
+		b.check(os.WriteFile(b.path(name), []byte(text), 0o600))
+	}
 	invitation := regexp.MustCompile(`wfi1\.\S+`).FindString(b.run("factor invite operator:system/alice --socket " + b.victim.Socket()))
 	request := &warderv1.AddFactorRequest{}
 	b.check(protojson.Unmarshal([]byte(testnode.AddAppBody(invitation)), request))
@@ -274,6 +278,7 @@ func (i *intruder) attempts() map[string]func() error {
 	})
 	var openedWithShares []byte // the last sealed keyring that the old shares have opened
 	var codes time.Duration
+	spare := "spare-0"
 	return map[string]func() error{
 		"membership": func() error { return i.atAnyNode(func(n *testcluster.Node) error { return i.askPeer(n, &own) }) },
 		"node configuration": func() error {
@@ -352,6 +357,11 @@ func (i *intruder) attempts() map[string]func() error {
 			return trustedBy([]byte(first+second), forgedDevice)
 		},
 		"delegation key": i.delegate,
+		"enrolment token": func() error {
+			_, err := i.try("device enrol --enrolment-token @$DIR/" + spare + " --out $DIR/" + rand.Text())
+			spare = "spare-1" // a token works once
+			return err
+		},
 		"ACME binding": func() error {
 			binding := i.bindings[0]
 			i.bindings = i.bindings[1:]

@@ -90,8 +90,8 @@ func newOperatorRotateTokensCmd(sess *session.Session) *cobra.Command {
 		Short: "Replace the key that signs access tokens",
 		Long: `Replace the key that signs access tokens. The new key signs after two minutes, and the old one is accepted for about an hour more.
 
-If the key was stolen, add --drop-old. All access tokens then expire at once. Agents and the Go client get new ones, and repeat the
-request. Leases keep working, and so do delegated tokens: see "warder feed rotate-key".`,
+If the key was stolen, add --drop-old. All access tokens and join tokens then end at once. Agents and the Go client get a new token,
+and repeat the request. Leases keep working, and so do delegated tokens: see "warder feed rotate-key".`,
 		Example: "  warder operator rotate tokens --drop-old",
 		RunE: sess.Call(func(c *session.Client) error {
 			reply, err := inventoryService(c).RotateTokenKeys(c.Context(), &request)

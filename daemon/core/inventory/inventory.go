@@ -29,7 +29,10 @@ type Removal struct {
 	Node    string    `json:"node"`
 	Time    time.Time `json:"time"`
 	Stage   Stage     `json:"stage"`
-	Reached time.Time `json:"reached"` // when the stage began
+	Reached time.Time `json:"reached"`            // when the stage began
+	NodeKey []byte    `json:"node_key,omitempty"` // of the node's HSM, if that is known
+
+	Now time.Time `json:"-"` // for a [Finder]
 }
 
 // Exposes reports whether the node's intruder may have a secret that was created at the given time.

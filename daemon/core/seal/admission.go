@@ -99,6 +99,17 @@ func (k *Keeper) DeleteExpiredJoinTokens(ctx context.Context) error {
 	return joinTokens.DeleteExpired(ctx, k.cfg.DB, k.cfg.Clock())
 }
 
+// DeleteAllJoinTokens deletes all unused join tokens.
+func DeleteAllJoinTokens(tx *kv.Tx) error {
+	for item, err := range tx.Scan(kv.K(joinTokens.Records)) {
+		if err != nil {
+			return err
+		}
+		tx.Delete(item.Key)
+	}
+	return nil
+}
+
 // deleteJoinTokens deletes the unused tokens for a member's name or HSM, with which it could undo its eviction.
 func deleteJoinTokens(tx *kv.Tx, member Member) error {
 	for item, err := range tx.Scan(kv.K(joinTokens.Records)) {

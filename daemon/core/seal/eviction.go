@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -67,7 +68,7 @@ func (k *Keeper) evict(tx *kv.Tx, members []Member) error {
 		if err := deleteJoinTokens(tx, member); err != nil {
 			return err
 		}
-		if err := k.recordEviction(tx, member.Node); err != nil {
+		if err := k.recordEviction(tx, member); err != nil {
 			return err
 		}
 	}
@@ -103,7 +104,7 @@ const evictionRetention = 400 * 24 * time.Hour
 func EvictionsPrefix() kv.Key { return kv.K("seal-evicted") }
 
 // recordEviction writes the time of a node's eviction and deletes records that are older than evictionRetention.
-func (k *Keeper) recordEviction(tx *kv.Tx, node string) error {
+func (k *Keeper) recordEviction(tx *kv.Tx, member Member) error {
 	evictions, err := readEvictions(tx)
 	if err != nil {
 		return err
@@ -115,7 +116,8 @@ func (k *Keeper) recordEviction(tx *kv.Tx, node string) error {
 			tx.Delete(removalKey(other))
 		}
 	}
-	return kvjson.Put(tx, evictedKey(node), now)
+	removal := inventory.Removal{Node: member.Node, Time: now, Stage: inventory.Removed, Reached: now, NodeKey: member.NodeKey}
+	return errors.Join(kvjson.Put(tx, evictedKey(member.Node), now), putRemoval(tx, removal))
 }
 
 func readEvictions(tx *kv.Tx) (map[string]time.Time, error) {

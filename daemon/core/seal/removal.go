@@ -14,7 +14,7 @@ import (
 )
 
 var errNotRemoved = problem.Public(problem.NotFound, "no node of this name was removed in the last 400 days",
-	problem.Hint("see the members with warder operator status, and remove one with warder operator remove NODE"))
+	problem.Hint("first run warder operator remove NODE; after a restore, name any node that the backup had"))
 
 func removalKey(node string) kv.Key { return kv.K("seal-removal", node) }
 
@@ -37,11 +37,15 @@ func ReadRemoval(tx *kv.Tx, node string) (removal inventory.Removal, _ error) {
 	return removal, err
 }
 
-// AdvanceRemovals moves the removals that are just before a stage to that stage. Call it in the transaction that replaces the key.
-func AdvanceRemovals(tx *kv.Tx, to inventory.Stage, now time.Time) error {
+func putRemoval(tx *kv.Tx, removal inventory.Removal) error {
 	if isOn, err := upgrade.Enabled(tx, version.Release070); err != nil || !isOn {
 		return err
 	}
+	return kvjson.Put(tx, removalKey(removal.Node), removal)
+}
+
+// AdvanceRemovals moves the removals that are just before a stage to that stage. Call it in the transaction that replaces the key.
+func AdvanceRemovals(tx *kv.Tx, to inventory.Stage, now time.Time) error {
 	evictions, err := readEvictions(tx)
 	if err != nil {
 		return err
@@ -50,7 +54,7 @@ func AdvanceRemovals(tx *kv.Tx, to inventory.Stage, now time.Time) error {
 		removal, err := ReadRemoval(tx, node)
 		if err == nil && removal.Stage == to-1 {
 			removal.Stage, removal.Reached = to, now.UTC()
-			err = kvjson.Put(tx, removalKey(node), removal)
+			err = putRemoval(tx, removal)
 		}
 		if err != nil {
 			return err

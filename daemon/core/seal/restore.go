@@ -82,17 +82,12 @@ func ReplaceMembers(tx *kv.Tx, ring *keyring.Keyring, only Member) (evictions ma
 			return nil, err
 		}
 	}
-	for item, err := range tx.Scan(kv.K(joinTokens.Records)) {
-		if err != nil {
-			return nil, err
-		}
-		tx.Delete(item.Key)
-	}
 	header, err := storedKeyringHeader(tx)
 	if err != nil {
 		return nil, err
 	}
 	err = errors.Join(
+		DeleteAllJoinTokens(tx),
 		kvjson.Put(tx, memberKey(only.Node), only),
 		kvjson.Put(tx, pendingRotationKey(), PendingRotation{Since: only.Admitted}),
 		sealKeyring(tx, ring, header.ClusterID, header.Epoch+1, []RootKey{only.Root}),

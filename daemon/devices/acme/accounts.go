@@ -193,7 +193,7 @@ func FindExposedBindings(ctx context.Context, db *kv.DB, r inventory.Removal) (a
 	err := db.View(ctx, func(tx *kv.Tx) error {
 		bindings, err := kvjson.List[Binding](tx, kv.K(bindingPrefix))
 		for _, b := range bindings {
-			if r.Exposes(b.Expires.AddDate(0, 0, -30)) && registry.CheckCreatorTx(tx, b.Workload) == nil {
+			if b.Expires.After(r.Now) && r.Exposes(b.Expires.AddDate(0, 0, -30)) && registry.CheckCreatorTx(tx, b.Workload) == nil {
 				all = append(all, inventory.Key{Name: b.Workload.Principal.String(), Part: b.ID})
 			}
 		}

@@ -41,7 +41,8 @@ var (
 	ErrInUse     = problem.Public(problem.IllegalState, "it is still in use", problem.Hint("move its devices to another profile, or revoke them"))
 	ErrNamed     = problem.Public(problem.IllegalState, "it is still in use", problem.Hint("move its profiles with: warder device ca rotate NAME --to NEW"))
 	ErrUnexpired = problem.Public(problem.IllegalState, "it is still in use",
-		problem.Hint("wait until then, because a certificate stays valid after its device has moved, and needs this CA's revocation list"))
+		problem.Hint("wait until then, because a certificate stays valid after its device has moved, and needs this CA's revocation list; "+
+			"if the CA was stolen, renew or revoke the holder, and add --stolen"))
 	ErrNotValid = problem.Public(problem.IllegalState, "the device CA has no valid certificate", problem.Hint("give it one with: warder device ca install"))
 )
 

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/inventory"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/singleuse"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
@@ -111,4 +114,15 @@ func (e *Tokens) Redeem(ctx context.Context, text string, enrol func(*kv.Tx, *To
 // DeleteExpired deletes the records of tokens that have expired.
 func (e *Tokens) DeleteExpired(ctx context.Context) error {
 	return enrolmentTokens.DeleteExpired(ctx, e.db, e.clock())
+}
+
+// FindUnused names the devices that have an unused token. A token has no time of creation, so a person must decide.
+func FindUnused(ctx context.Context, db *kv.DB, r inventory.Removal) (all []inventory.Key, _ error) {
+	tokens, err := kvread.List[Token](ctx, db, kv.K(enrolmentTokens.Records))
+	for _, t := range tokens {
+		if t.Answer == "" && t.Expires.After(r.Now) {
+			all = append(all, inventory.Key{Name: t.Device.String(), State: warderv1.ExposureState_EXPOSURE_STATE_UNKNOWN})
+		}
+	}
+	return all, err
 }

@@ -64,6 +64,37 @@ func (h *History) FirstStored() map[string]time.Time {
 	return first
 }
 
+// FirstSeen is like [History.FirstStored], but also finds a value that was entered again, in any field of any version that still exists.
+func (h *History) FirstSeen(tx *kv.Tx) (map[string]time.Time, error) {
+	first := h.FirstStored()
+	var active Values
+	for _, v := range h.All() { // the active one is first
+		if len(first) == 0 || v.State == keystore.Destroyed && !v.IsKept {
+			continue
+		}
+		material, _, err := v.material(tx, h.Handle)
+		if err != nil {
+			return nil, err
+		}
+		defer material.Wipe()
+		values, err := decode(material)
+		if err != nil {
+			return nil, err
+		}
+		if v.ID == h.Active().ID {
+			active = values
+		}
+		for name, value := range active {
+			for _, earlier := range values {
+				if subtle.ConstantTimeCompare(earlier.Reveal(), value.Reveal()) == 1 && v.Created.Before(first[name]) {
+					first[name] = v.Created
+				}
+			}
+		}
+	}
+	return first, nil
+}
+
 func (v Version) introduces(field string) bool {
 	i := slices.Index(v.Fields, field)
 	return v.RestoredFrom == "" && i >= 0 && (v.Number == 1 || new(big.Int).SetBytes(v.lineage.Changed).Bit(i) == 1)

@@ -235,6 +235,7 @@ func (s *Store) Rotate(ctx context.Context, id ID) (Database, error) {
 		return d, err
 	}
 	err = s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
+		_, _, _ = s.checkDatabase(ctx, conn, d) // finds unknown users now, for "operator exposure"; [Store.Check] reports its errors
 		d, err = s.rotate(ctx, conn, d, rand.Text())
 		return err
 	})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"regexp"
 	"sync"
 	"time"
 
@@ -131,7 +132,7 @@ func (s *Store) noteError(ctx context.Context, h credential.Handle, attempt stri
 		return kvjson.Put(tx, Key(h), r)
 	})
 	if !isKnown {
-		s.Logger.Warn("a rotation cannot take its next step", "attempt", attempt, "error", cause)
+		s.Logger.Warn("a rotation cannot take its next step", "attempt", attempt, "error", withoutNames(h, cause.Error()))
 	}
 }
 
@@ -144,7 +145,7 @@ func (s *Store) storeResult(ctx context.Context, h credential.Handle, attempt st
 		r, err = s.updateAttempt(ctx, h, attempt, func(r *Record, now time.Time) { r.Apply(failed, now) })
 	}
 	if err == nil && r.Failure+r.Cause != "" {
-		s.Logger.Warn("a step of a rotation has failed", "rotation", r.ID, "error", cmp.Or(r.Failure, r.Cause))
+		s.Logger.Warn("a step of a rotation has failed", "rotation", r.ID, "error", withoutNames(h, cmp.Or(r.Failure, r.Cause)))
 	}
 	return r, err
 }
@@ -179,4 +180,9 @@ func (s *Store) takeStep(ctx context.Context, r *Record) (*Record, error) {
 		stored.Findings = r.Findings
 		stored.Apply(result, now)
 	})
+}
+
+// withoutNames hides the objects of a secret's namespace in a text, because a node's log has no such names.
+func withoutNames(h credential.Handle, text string) string {
+	return regexp.MustCompile(`\b`+h.Namespace.String()+`/[a-z0-9-]+`).ReplaceAllString(text, "…")
 }

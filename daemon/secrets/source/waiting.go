@@ -49,7 +49,7 @@ func (s *Store) finishIfClear(ctx context.Context, r *Record, collect func() ([]
 		return r, nil
 	}
 	if err != nil {
-		s.Logger.Warn("a rotation cannot check who uses the old value", "rotation", r.ID, "error", err)
+		s.Logger.Warn("a rotation cannot check who uses the old value", "rotation", r.ID, "error", withoutNames(r.Secret, err.Error()))
 	}
 	return s.updateAttempt(ctx, r.Secret, r.attempt(), func(r *Record, now time.Time) {
 		r.WaitsFor, r.Stale, r.Expired, r.Error = reasons, stale, len(expired), ""
@@ -94,7 +94,7 @@ func (s *Store) Verdict(ctx context.Context, h credential.Handle, status consume
 }
 
 // copiesOfOther finds the fields, such as a URL, through which even a current consumer would use the value that is to be revoked.
-// A field that must not be compared counts as a copy if it was stored while that value was active.
+// A field that must not be compared counts as a copy if it was stored since that value, and is long enough.
 func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons, fields []string, _ error) {
 	err := s.DB.View(ctx, func(tx *kv.Tx) error {
 		values, active, err := credential.ActiveValues(tx, r.Secret)
@@ -103,14 +103,14 @@ func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons, fields [
 		}
 		defer values.Wipe()
 		isGuess, guessed, err := credential.Guessed(active)
-		mayBeCopy := guessed.Before(r.Activated) && (r.Other.Version == 0 || !guessed.Before(r.Other.Stored))
+		mayBeCopy := r.Other.Version == 0 || !guessed.Before(r.Other.Stored)
 		for replaced, old := range r.Other.Fields {
 			isSecret := !slices.Contains(userParts, r.part(replaced)) && old != r.Active.Fields[replaced]
 			for name, value := range values {
 				switch {
 				case !isSecret, slices.Contains(r.Fields, name):
-				case isGuess(name) && mayBeCopy:
-					reasons = append(reasons, fmt.Sprintf("an update of the field %s, which may contain the replaced %s", name, replaced))
+				case isGuess(name) && mayBeCopy && r.hasRoomFor(string(value.Reveal()), old):
+					reasons = append(reasons, fmt.Sprintf("a reader's update of the field %s, which may contain the replaced %s", name, replaced))
 				case !isGuess(name) && contains(string(value.Reveal()), old):
 					reasons = append(reasons, fmt.Sprintf("an update of the field %s, which contains the replaced %s", name, replaced))
 					fields = append(fields, name)
@@ -130,6 +130,14 @@ func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons, fields [
 	})
 	slices.Sort(reasons)
 	return reasons, fields, err
+}
+
+// hasRoomFor reports whether a field could contain the replaced password. Only the length of Warder's own passwords is no secret.
+func (r *Record) hasRoomFor(field, password string) bool {
+	if r.isDatabase() && r.Other.IsManaged {
+		return len(field) >= len(password)
+	}
+	return len(field) >= minCopied || strings.Contains(field, "@")
 }
 
 // contains finds a short password only in a URL.

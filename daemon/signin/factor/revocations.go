@@ -34,7 +34,7 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 	})
 }
 
-// FindExposed returns the authenticator apps whose seeds a removed node had.
+// FindExposed returns the authenticator apps whose seeds a removed node had, and the invitations, which have no time of creation.
 func FindExposed(ctx context.Context, db *kv.DB, r inventory.Removal) (all []inventory.Key, _ error) {
 	accounts, err := kvread.View(ctx, db, func(tx *kv.Tx) ([]*account, error) {
 		return kvread.Collect(tx.Scan(kv.K(accountPrefix)), func(item kv.Item) (*account, error) {
@@ -44,12 +44,16 @@ func FindExposed(ctx context.Context, db *kv.DB, r inventory.Removal) (all []inv
 			}
 			known, err := registry.GetTx(tx, stored.Operator)
 			if known.Epoch != stored.Epoch { // a revocation has ended its factors
-				stored.Factors = nil
+				stored.Factors, stored.Invitation = nil, nil
 			}
 			return stored, err
 		})
 	})
 	for _, a := range accounts {
+		if a.Invitation != nil && a.Invitation.Expires.After(r.Now) {
+			next := fmt.Sprintf("use it, or replace it with warder factor invite %s --ttl 1m and let that expire", a.Operator)
+			all = append(all, inventory.Key{Name: a.Operator.String(), Part: "invitation", Next: next})
+		}
 		for _, f := range a.Factors {
 			if f.Kind == TOTP && r.Exposes(f.Created) {
 				next := fmt.Sprintf("add a new factor; then warder factor remove %s %s", a.Operator, f.Name)

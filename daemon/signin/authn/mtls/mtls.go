@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"net"
 	"net/http"
 	"sync/atomic"
@@ -121,8 +122,9 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 		return access.Caller{}, err
 	}
 	if roots := a.cfg.Roots(); roots != found.roots.Load() && found.deviceIssuer == nil {
-		if err := found.checkChain(roots, now); err != nil {
-			return access.Caller{}, err
+		// The caller may have a renewed certificate for its next connection. Clients take ErrUnknownAuthority for a revocation.
+		if found.checkChain(roots, now) != nil {
+			return access.Caller{}, fmt.Errorf("%w: its authority was dropped", ErrExpired)
 		}
 	}
 	if found.session != nil {
