@@ -22,7 +22,8 @@ func inventoryOf(keys *signingkey.Keys, devices *fleet.Store) inventory.Kinds {
 		Replacement: "warder device ca rotate, and then delete --stolen",
 		Find: keys.OfKind(signingkey.KindCA).FindExposed(func(key signingkey.Key, _ signingkey.KeyVersion, e *inventory.Key) {
 			e.Part, e.Affected = "", []string{"its devices and servers in " + key.Namespace.String()}
-			e.Next = fmt.Sprintf("create a CA; warder device ca rotate %s --to NEW; after all renewals, warder device ca delete %[1]s --stolen", e.Name)
+			e.Next = fmt.Sprintf("create a CA; warder device ca rotate %s --to NEW; after all renewals, warder device ca "+
+				"delete %[1]s --stolen", e.Name)
 		}),
 	}, {
 		Name: "delegation key", Permits: "forge any device's readings", Replacement: "warder feed rotate-key --drop-old",

@@ -526,7 +526,7 @@ const file_warder_v1_inventory_proto_rawDesc = "" +
 	"\x1eAUTOMATIC_STEP_ROTATE_DATABASE\x10\x06\x12\x1d\n" +
 	"\x19AUTOMATIC_STEP_ROTATE_KEY\x10\a2\xcd\x01\n" +
 	"\x10InventoryService\x12_\n" +
-	"\x0fGetNodeExposure\x12!.warder.v1.GetNodeExposureRequest\x1a\".warder.v1.GetNodeExposureResponse\"\x03\x90\x02\x010\x01\x12X\n" +
+	"\x0fGetNodeExposure\x12!.warder.v1.GetNodeExposureRequest\x1a\".warder.v1.GetNodeExposureResponse\"\x03\x90\x02\x020\x01\x12X\n" +
 	"\x0fRotateTokenKeys\x12!.warder.v1.RotateTokenKeysRequest\x1a\".warder.v1.RotateTokenKeysResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (

@@ -65,7 +65,7 @@ func NewInventoryServiceClient(httpClient connect.HTTPClient, baseURL string, op
 			httpClient,
 			baseURL+InventoryServiceGetNodeExposureProcedure,
 			connect.WithSchema(inventoryServiceMethods.ByName("GetNodeExposure")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
 		rotateTokenKeys: connect.NewClient[v1.RotateTokenKeysRequest, v1.RotateTokenKeysResponse](
@@ -117,7 +117,7 @@ func NewInventoryServiceHandler(svc InventoryServiceHandler, opts ...connect.Han
 		InventoryServiceGetNodeExposureProcedure,
 		svc.GetNodeExposure,
 		connect.WithSchema(inventoryServiceMethods.ByName("GetNodeExposure")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
 	inventoryServiceRotateTokenKeysHandler := connect.NewUnaryHandlerSimple(
