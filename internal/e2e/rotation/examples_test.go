@@ -138,8 +138,11 @@ func TestExamplesSurviveAFaultAtEachStep(t *testing.T) {
 			t.Parallel()
 			e := start(t, 3)
 			// Each step runs at the source three times. First its agent is killed, and then its response is lost.
-			e.write("faulty", `response=$(tee -a requests | "$@") || exit; echo >>runs
-				case $(($(wc -l <runs) % 3)) in 1) kill -9 $PPID; touch killed;; 2) exit 1;; 0) echo "$response";; esac`)
+			// A failed revocation repeats the test before it, so each step has its own count.
+			e.write("faulty", `response=$(tee -a requests | tee request | "$@") || exit
+				runs=runs-$(jq -S '[.step, .value, .active]' request | cat - revoked 2>/dev/null | cksum | tr -d ' '); echo >>$runs
+				case $(wc -l <$runs) in 1) kill -9 $PPID; touch killed; exit;; 2) exit 1;; esac
+				if grep -q '"revoke"' request; then echo yes >revoked; fi; echo "$response"`)
 			id, key := e.expectActiveWorks()
 			e.run(e.orphan + "; warder rotation start shop/app --no-wait")
 			agent, log := rotatingAgent+"--step-timeout 15s -- bash faulty "+e.program, ""
