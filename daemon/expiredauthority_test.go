@@ -47,7 +47,7 @@ func TestRestoreReplacesAnExpiredAuthority(t *testing.T) {
 			f.BackUp("--socket $SOCKET --to $DIR/export", "full")
 			f.LoseDisk()
 			restore += " --socket $SOCKET --from $DIR/export --yes"
-			f.Warder(restore+" --dry-run", "!authority expired", "authority and recovery key return")
+			f.Warder(restore+" --dry-run", "!authority")
 			f.ClockOffset.Store(0)
 			f.Warder(restore, "authority expired", "warder operator certificate")
 			regainAccess(f)

@@ -55,18 +55,18 @@ func newRestorer(env *environment) *backup.Restorer {
 
 // restoreWarnings says what a restore of db changes in it.
 func (e *environment) restoreWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
-	authority, authorityErr := e.authorityWarnings(ctx, db)
+	authority, authorityErr := e.expiredAuthorityWarnings(ctx, db)
 	logins, err := brokerlogin.RestoreWarnings(ctx, db)
 	signers, signersErr := signer.RestoreWarnings(ctx, db)
 	sources, sourcesErr := source.RestoreWarnings(ctx, db)
 	return slices.Concat(authority, logins, signers, sources), errors.Join(authorityErr, err, signersErr, sourcesErr)
 }
 
-// authorityWarnings says which CA a restore of db leaves. It shows the node's time, because the clock may be wrong.
-func (e *environment) authorityWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
+// expiredAuthorityWarnings warns if a restore of db would replace the CA. It shows the node's time, because the clock may be wrong.
+func (e *environment) expiredAuthorityWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
 	notAfter, expired, err := pki.NewAuthority(db, e.cfg.TrustDomain, e.program.Clock).Expiry(ctx)
 	if err != nil || !expired {
-		return []string{"the backup's certificate authority and recovery key return: if you have replaced them since, replace them again"}, err
+		return nil, err
 	}
 	return []string{
 		fmt.Sprintf("the certificate authority expired on %s, and this node's clock shows %s: stop if that clock is wrong",

@@ -279,6 +279,7 @@ func (r *restore) showPlan(plan *warderv1.RestorePlan) error {
 			}
 			t.Row("undoes", object+" "+undone.GetChange())
 		}
+		t.Row("keys", "the backup's CA and recovery key return, also if you have replaced them since; all access tokens expire")
 		t.Row("not checked", "revocations after "+output.Time(plan.GetComparedUntil())+": if there were any, repeat them after the restore")
 		t.Rows("warning", plan.GetWarnings())
 	})

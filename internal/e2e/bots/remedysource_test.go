@@ -28,6 +28,8 @@ func followedElsewhere() map[string]string {
 		"warder approval list": "TestAPersonApprovesAnEntryByCommand", "warder approval approve": "TestAPersonApprovesAnEntryByCommand",
 		"warder policy protect": "TestAnOlderProtectionStaysUntilItIsUpdated",
 
+		"warder credential logout": "TestBreakIn",
+
 		"warder exchange show": "TestStoredProfileWithMistakeIsNamed", "warder credential set-profile": "TestStoredProfileWithMistakeIsNamed",
 	}
 }
