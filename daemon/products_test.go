@@ -3,6 +3,7 @@ package daemon_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -16,11 +17,19 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/inventory"
+	"warder/daemon/core/product"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/devices/acme"
+	"warder/daemon/devices/enrolment"
 	"warder/daemon/devices/est"
+	"warder/daemon/devices/fleet"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
+	"warder/internal/version"
+	"warder/keystore/keystoretest"
+	"warder/keystore/kv"
 )
 
 const putExchangeKey = "credential put shop/key --profile binance --field api_key=env:KEY --field secret=env:KEY"
@@ -33,8 +42,8 @@ func TestProductsAnswerOnlyWhileTheyAreOn(t *testing.T) {
 	}
 	routes := map[string][]string{
 		"trading": {gateway.Path, gateway.SocketPath, gateway.FIXPath},
-		"devices": append(est.Paths(), acme.Path, "/device-ca/a/b.pem", feed.TrustPath("a"), "/time/a"),
-		"others":  {"/authority/ca.pem", "/keys/a/b", "/readyz", "/.well-known/warder-login"},
+		"devices": append(est.Paths(), acme.Path, "/device-ca/a/b.pem", "/time/a"),
+		"others":  {"/authority/ca.pem", "/keys/a/b", feed.TrustPath("a"), "/readyz", "/.well-known/warder-login"},
 	}
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -51,23 +60,24 @@ func TestProductsAnswerOnlyWhileTheyAreOn(t *testing.T) {
 				isOff := slices.ContainsFunc(strings.Split(procedure, "/"), func(part string) bool {
 					return slices.Contains(strings.Fields(rpcs[off]), part)
 				})
+				isOff = isOff && procedure != "LeaseService/ListBrokers" && procedure != "DelegationService/RotateDelegationKey"
 				got := n.Post(t, nobody, "/warder.v1."+procedure, bodies[procedure])
 				if (got.Reason == "PRODUCT_OFF") != isOff || bytes.Contains(got.Body, advice) != isOff {
 					t.Errorf("with %s off, %s answers %s", off, procedure, got.Body)
 				}
 			}
-			for product, paths := range routes {
+			for name, paths := range routes {
 				for _, path := range paths {
-					if got := n.Post(t, nobody, path, ""); bytes.Contains(got.Body, []byte("is turned off")) != (product == off) {
+					if got := n.Post(t, nobody, path, ""); bytes.Contains(got.Body, []byte("is turned off")) != (name == off) {
 						t.Errorf("with %s off, %s answers %s", off, path, got.Body)
 					}
 				}
 			}
 		}
-		for product := range rpcs {
-			n.CallJSON(t, "ProductService/SetProduct", `{"product":"`+product+`"}`)
-			walk(product)
-			n.CallJSON(t, "ProductService/SetProduct", `{"product":"`+product+`","on":true}`)
+		for name := range rpcs {
+			n.CallJSON(t, "ProductService/SetProduct", `{"product":"`+name+`"}`)
+			walk(name)
+			n.CallJSON(t, "ProductService/SetProduct", `{"product":"`+name+`","on":true}`)
 			walk("nothing")
 		}
 	})
@@ -83,18 +93,29 @@ func TestProductsInUseStayOn(t *testing.T) {
 		f.Warder("identity create device:shop/till")
 		f.Fails("operator product trading off", "the key shop/key")
 		f.Fails("operator product devices off", "the CA shop/ca, the device shop/till")
+		f.Warder("limit set shop/key --symbols BTC/USDT")
+		f.Warder("export $DIR/stale shop")
 		f.Warder("credential delete shop/key --yes")
 		f.Warder("device ca delete shop/ca --yes")
+		f.Warder("device token shop/till --re-enrol") // it ends with the revocation
 		f.Warder("device revoke shop/till --yes")
+		f.Warder("device token shop/new --ttl 1m")
+		f.Fails("operator product devices off", "has an enrolment token for shop/new", "!till")
+		time.Sleep(time.Minute)
+		f.Warder("identity create workload:shop/build")
+		f.Warder("key create shop/boot --purpose firmware --custody sealed --owner workload:shop/build")
 		f.Warder("operator product trading off")
 		f.Warder("operator product devices off")
 		f.Warder("status", "turned off +devices, trading")
 		f.Fails(putExchangeKey, "product trading on")
 		f.Fails("identity create device:shop/scale", "product devices on")
+		f.Fails("export $DIR/stale shop", "delete shop/limits/")
+		f.Fails("apply $DIR/stale --check", "delete shop/limits/")
 
 		f.PutSecret("shop/db")
 		f.Warder("identity create workload:shop/web")
 		for _, command := range []string{
+			"key rotate shop/boot --yes",
 			"export $DIR/files", "apply $DIR/files --prune --yes", "diagnose", "upgrade check", "rotation status",
 			"identity exposure workload:shop/web",
 			"identity revoke workload:shop/web --yes", "policy review", "credential delete shop/db --yes", "alert list",
@@ -176,5 +197,62 @@ func TestProductsStayOffWithANewLeader(t *testing.T) {
 			f.Retry("identity create workload:shop/" + f.Node.Config.Node)
 			f.Fails("limit list", "PRODUCT_OFF")
 		}
+	})
+}
+
+func TestProductOffStillInformsVerifiers(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		const fetch = "feed trust -n system --out $DIR/trust"
+		f.Warder("operator product devices off")
+		f.Fails(fetch) // it creates no key
+		f.Warder("operator product devices on")
+		id := strings.Fields(f.Warder("feed token --out $DIR/token"))[1]
+		f.Warder("operator product devices off")
+		f.Warder("token revoke " + id)
+		f.Warder("feed rotate-key --drop-old --yes")
+		f.Warder(fetch)
+		f.Match(fetch, f.ReadFile("trust"), []string{id})
+	})
+}
+
+// A request can pass the pipeline just before the product is turned off.
+func TestProductOffStopsTransactionsOfDevices(t *testing.T) {
+	db, _ := keystoretest.Open(t)
+	ctx, device := t.Context(), fleet.Principal(identity.MustName("shop"), identity.MustName("till"))
+	testnode.FailOn(t, db.Update(ctx, func(tx *kv.Tx) error {
+		return errors.Join(upgrade.InitCluster(tx, version.Current()), product.Set(tx, product.Devices, false))
+	}))
+	devices := fleet.New(fleet.Config{DB: db, Tokens: enrolment.NewTokens(db, time.Now), Clock: time.Now})
+	_, importErr := devices.Import(ctx, device.Namespace, []fleet.Row{{Name: "till"}}, false)
+	_, _, inviteErr := devices.Invite(ctx, identity.Creator{}, enrolment.Token{Device: device}, time.Hour, false)
+	for i, err := range []error{importErr, inviteErr, devices.SetState(ctx, device, fleet.Pending, "id", false)} {
+		if err == nil || !strings.Contains(err.Error(), "turned off") {
+			t.Errorf("call %d: got %v; want that devices is off", i, err)
+		}
+	}
+}
+
+func TestProductsInARepeatedSetup(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		w := newWorkstation(t)
+		w.run(false, "unknown product", "setup a --without device")
+		w.start("a")
+		for range 2 {
+			if out := w.run(true, "", "setup a --without trading"); strings.Contains(out, "--without") {
+				t.Error(out)
+			}
+		}
+		w.run(false, "warder operator product devices off", "setup a --without trading,devices")
+	})
+}
+
+func TestProductOffIsNoNewsInAChat(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newChatFixture(t, "trading")
+		f.Warder("credential delete trading/key --yes")
+		f.Warder("credential delete other/key --yes")
+		f.Warder("operator product trading off")
+		say(f, "/status", "Open alerts: 0", "!unknown")
 	})
 }

@@ -118,7 +118,9 @@ func (c chat) author() string { return fmt.Sprintf("Telegram user %d", c.command
 func (c chat) status(ctx context.Context) string {
 	var lines []string
 	add := func(title string, items []string, err error) {
-		if err != nil {
+		if reason.Of(err) == problem.ProductOff {
+			return
+		} else if err != nil {
 			lines = append(lines, title+" are unknown: "+c.explain(err))
 			return
 		}
@@ -143,7 +145,7 @@ func (c chat) status(ctx context.Context) string {
 	status, err := warderv1connect.NewSystemServiceClient(c.rpcs, ownURL).GetStatus(ctx, &warderv1.GetStatusRequest{})
 	add("Warnings", slices.Concat(status.GetProblems(), c.absentNodes(ctx), status.GetWarnings()), err)
 	text := strings.Join(lines, "\n")
-	return c.describeBots(ctx, maxChatReply-len(text)) + "\n" + text
+	return strings.TrimSpace(c.describeBots(ctx, maxChatReply-len(text)) + "\n" + text)
 }
 
 // describeBots returns a line for each bot, as far as room bytes allow. Those that need attention come first.
@@ -151,7 +153,9 @@ func (c chat) describeBots(ctx context.Context, room int) string {
 	listed, err := warderv1connect.NewBotStatusServiceClient(c.rpcs, ownURL).ListBotStatuses(ctx, &warderv1.ListBotStatusesRequest{
 		Namespace: c.receiver.Namespace.String(), AllNamespaces: true,
 	})
-	if err != nil {
+	if reason.Of(err) == problem.ProductOff {
+		return ""
+	} else if err != nil {
 		return "Bots are unknown: " + c.explain(err)
 	}
 	text := fmt.Sprintf("Bots: %d", len(listed.GetBots()))

@@ -27,7 +27,7 @@ var (
 		Feature: version.Release070, Doc: "turn trading or devices off or on",
 	})
 	errProductInUse = problem.Public(problem.IllegalState, "a product that is in use cannot be turned off",
-		problem.Hint("delete its keys and CAs, revoke its devices and the workloads of ACME accounts, and let its grants expire"))
+		problem.Hint("delete its keys and CAs, revoke its devices and the workloads of ACME accounts, and let its grants and tokens expire"))
 )
 
 // ProductUses has, for each product, the function that names the objects which need it.

@@ -25,7 +25,7 @@ func newDelegationService(tokens *delegation.Service, clock func() time.Time) *r
 		"IssueDelegatedToken": {Action: tokenDelegate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: delegationTarget},
 		"RotateDelegationKey": {
 			Action: rotateDelegation, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
-			Judge: access.Interrupts("verifiers refuse new tokens until they have the new key"), JudgedFields: 1,
+			Judge: access.Interrupts("verifiers refuse new tokens until they have the new key"), JudgedFields: 1, StaysOn: true,
 		},
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/api/feed"
 	"warder/daemon/core/access"
 	"warder/daemon/core/admission"
 	"warder/daemon/core/attention"
@@ -65,7 +66,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	holdings := acmeService{store: servers, clock: n.Clock}.holdings
 	// Programs that are no devices read these too, so they stay when the product is off.
 	published := feature.Parts{Name: "public keys", Routes: []feature.Route{
-		public.route("/keys/", public.publicKeys), public.route("/authority/", public.clusterCA),
+		public.route("/keys/", public.publicKeys), public.route("/authority/", public.clusterCA), public.route(feed.TrustPath(""), public.trust),
 	}}
 	parts := []feature.Parts{published, n.OfProduct(product.Devices, feature.Parts{
 		Name: "devices",
@@ -91,12 +92,13 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	return Devices{Parts: parts, Fleet: devices, Tokens: tokens, Inventory: inventoryOf(keys, devices)}
 }
 
-// Uses returns the function that names the devices, CAs, ACME accounts and firmware grants which need the product.
+// Uses returns the function that names the devices, enrolment tokens, CAs, ACME accounts and firmware grants which need the product.
 func Uses(clock func() time.Time) func(*kv.Tx) ([]string, error) {
 	return func(tx *kv.Tx) (uses []string, _ error) {
 		for kind, list := range map[string]func(*kv.Tx) ([]string, error){
 			"the device ": fleet.Unrevoked, "the CA ": ca.IDs, "an ACME account of ": acme.AccountHolders,
-			"a firmware grant of ": func(tx *kv.Tx) ([]string, error) { return firmware.GrantedKeys(tx, clock()) },
+			"an enrolment token for ": func(tx *kv.Tx) ([]string, error) { return fleet.Invited(tx, clock()) },
+			"a firmware grant of ":    func(tx *kv.Tx) ([]string, error) { return firmware.GrantedKeys(tx, clock()) },
 		} {
 			names, err := list(tx)
 			if err != nil {

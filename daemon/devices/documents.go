@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"warder/api/feed"
 	"warder/api/signedtime"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
@@ -46,9 +45,7 @@ type documents struct {
 type document func(ctx context.Context, rest string) (contentType string, body []byte, err error)
 
 func (d documents) routes() []feature.Route {
-	return []feature.Route{
-		d.route("/device-ca/", d.authority), d.route(feed.TrustPath(""), d.trust), d.route(signedtime.Path, d.time),
-	}
+	return []feature.Route{d.route("/device-ca/", d.authority), d.route(signedtime.Path, d.time)}
 }
 
 // admit refuses a request if the node may be out of date. It could then miss a revocation.

@@ -2,20 +2,32 @@ package signin_test
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"io"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/inventory"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/upgrade"
 	"warder/internal/testkit/stubissuer"
 	"warder/internal/testkit/testnode"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 const signInAsPod = " $CA --sign-in trading/kubernetes --proof @$DIR/token"
@@ -70,6 +82,9 @@ func TestAgentsOutlastChangesOfTheirIssuer(t *testing.T) {
 		f.warder(0, "issuer show trading/kubernetes $ADMIN", "2h")
 		f.warder(0, replace+" --require /kubernetes.io/namespace=trading --require /kubernetes.io/serviceaccount/name=bot")
 		expect(true, false)
+		if log := sidecar.String(); !strings.Contains(log, "listens on") || strings.Contains(log, "turned off") {
+			t.Errorf("want an agent that is ready for bots; got\n%s", log)
+		}
 
 		f.warder(0, replace+" --require /kubernetes.io/namespace=trading --require iss="+f.issuer.URL)
 		expect(true, true)
@@ -101,6 +116,16 @@ func TestAgentsKeepTheirFilesWhileAnIssuerIsDown(t *testing.T) {
 		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
 		f.write("issuer.pem", f.issuer.CA)
 		log := f.startAgent("agent secrets --file $DIR/own=trading/db:password" + signInAsPod)
+		sidecar := f.startAgent("agent --listen 127.0.0.1:0 --out $DIR/pod" + signInAsPod)
+		for _, dir := range []string{"once", "dead"} {
+			f.warder(0, "agent --once --out $DIR/"+dir+signInAsPod)
+		}
+		f.write("dead/session.alive", "")
+		testnode.FailOn(t, os.Chtimes(f.env["DIR"]+"/dead/session.alive", time.Time{}, time.Now().Add(-270*time.Second)))
+		users := map[string]*testnode.LockedBuffer{}
+		for _, dir := range []string{"pod", "once", "dead"} {
+			users[dir] = f.startAgent("agent secrets --file $DIR/" + dir + ".txt=trading/db:password --context $DIR/" + dir + "/context.yaml")
+		}
 		f.warder(0, "issuer add kubernetes $ADMIN --preset kubernetes --identity workload:trading/bot --issuer-ca $DIR/issuer.pem "+
 			"--require /kubernetes.io/namespace=trading --url "+f.issuer.URL)
 		isDown.Store(true)
@@ -110,7 +135,17 @@ func TestAgentsKeepTheirFilesWhileAnIssuerIsDown(t *testing.T) {
 			if _, err := os.Stat(f.env["DIR"] + "/own"); err != nil || !strings.Contains(log.String(), want) {
 				t.Fatalf("got %v; want the file, and %q in\n%s", err, want, log)
 			}
+			for dir, user := range users {
+				if _, err := os.Stat(f.env["DIR"] + "/" + dir + ".txt"); (err == nil) != (dir == "pod") || !strings.Contains(sidecar.String(), want) {
+					t.Fatalf("%s: got %v; want a file only with a live sidecar, and %q in\n%s\n%s", dir, err, want, sidecar, user)
+				}
+			}
 			isDown.Store(false)
+		}
+		f.warder(0, "credential delete trading/db --yes $ADMIN")
+		time.Sleep(2 * time.Minute)
+		if _, err := os.Stat(f.env["DIR"] + "/pod.txt"); err == nil || !strings.Contains(users["pod"].String(), "no new one yet") {
+			t.Errorf("want that the agent reports the outage, and then follows the cluster again; got\n%s", users["pod"])
 		}
 	})
 }
@@ -144,5 +179,61 @@ func TestAgentsOfBotsSignInAgain(t *testing.T) {
 		if !strings.Contains(log.String(), "signed in again") {
 			t.Errorf("want a new sign-in; got\n%s", log)
 		}
+	})
+}
+
+func TestProductOffAdmitsNoDevice(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newWorkloadFixture(t, testnode.Start(t))
+		f.warder(0, "identity create device:trading/bot $ADMIN")
+		f.addIssuer("kubernetes", "/kubernetes.io/namespace", "trading", func(s *warderv1.IssuerSettings) {
+			s.Identity.Kind = warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE
+		})
+		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
+		f.warder(0, "device revoke trading/bot --yes $ADMIN")
+		f.warder(0, "operator product devices off $ADMIN")
+		f.warder(2, "agent --once --out $DIR/pod"+signInAsPod, "PRODUCT_OFF")
+		f.warder(0, "identity issue device:trading/bot --out $DIR/device $ADMIN")
+		f.warder(2, "credential show trading/db --reveal --context $DIR/device/context.yaml", "PRODUCT_OFF")
+	})
+}
+
+func TestApplyFinishesAnInterruptedChange(t *testing.T)     { testApplyEndsExcludedSessions(t, true) }
+func TestApplyChangesAnIssuerBeforeTheUpgrade(t *testing.T) { testApplyEndsExcludedSessions(t, false) }
+
+func testApplyEndsExcludedSessions(t *testing.T, isUpgraded bool) {
+	testnode.Test(t, func(t *testing.T) {
+		var db *kv.DB
+		n := testnode.New(t, "one")
+		n.Features = []daemon.Feature{{
+			Name: "store", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
+			New: func(n *feature.Node) feature.Parts { db = n.DB; return feature.Parts{} },
+		}}
+		f := newWorkloadFixture(t, n.StartCluster(t))
+		f.addIssuer("kubernetes", "/kubernetes.io/namespace", "trading")
+		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
+		f.warder(0, "agent --once --out $DIR/pod"+signInAsPod)
+		f.warder(0, "export $DIR/files --namespace trading $ADMIN")
+		if isUpgraded { // as after an interrupted change
+			stored, _, err := kvread.Find[json.RawMessage](t.Context(), db, kv.K("issuer", "trading", "kubernetes"))
+			var after struct{ Registration string }
+			testnode.FailOn(t, errors.Join(err, json.Unmarshal(stored, &after)))
+			testnode.FailOn(t, db.Update(t.Context(), func(tx *kv.Tx) error {
+				return kvjson.Put(tx, kv.K("issuer-change", after.Registration), map[string]any{"after": stored})
+			}))
+		} else {
+			state, _, err := kvread.Find[upgrade.State](t.Context(), db, upgrade.StateKey())
+			testnode.FailOn(t, err)
+			state.Hold, state.Features = "0.6.0", state.Features[:slices.Index(version.Current().FeatureNames(), version.Release070)]
+			testnode.FailOn(t, db.Update(t.Context(), func(tx *kv.Tx) error { return kvjson.Put(tx, upgrade.StateKey(), state) }))
+			f.write("keys", f.issuer.JWKS())
+			f.warder(2, "issuer add kubernetes --replace $ADMIN --preset kubernetes --identity workload:trading/bot --keys-file $DIR/keys "+
+				"--require /kubernetes.io/namespace=other --url "+f.issuer.URL, version.Release070)
+			file, err := os.ReadFile(f.env["DIR"] + "/files/trading/issuers/kubernetes.yaml")
+			testnode.FailOn(t, err)
+			f.write("files/trading/issuers/kubernetes.yaml", string(file)+"audience: https://other.example\n")
+		}
+		f.warder(0, "apply $DIR/files --yes --accept-risks $ADMIN")
+		f.warder(2, "credential show trading/db --reveal --context $DIR/pod/context.yaml", "SESSION_ENDED")
 	})
 }

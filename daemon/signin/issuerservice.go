@@ -152,6 +152,9 @@ func (s issuerService) ListIssuers(ctx context.Context, _ *warderv1.ListIssuersR
 
 func (s issuerService) GetIssuer(ctx context.Context, _ *warderv1.GetIssuerRequest) (*warderv1.GetIssuerResponse, error) {
 	found, err := s.issuers.Get(ctx, authorizedIssuer(ctx))
+	if err == nil { // "warder apply" takes these settings to be in force
+		err = s.issuers.FinishChangesOf(ctx, found.ID)
+	}
 	if err != nil {
 		return nil, err
 	}

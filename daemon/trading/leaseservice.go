@@ -56,7 +56,7 @@ func NewLeaseService(
 		},
 		"ListBrokers": {
 			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget,
-			Asks: access.Asks{access.Prepares: {policy.CredentialUse}},
+			Asks: access.Asks{access.Prepares: {policy.CredentialUse}}, StaysOn: true, // no agent starts without it
 		},
 	})
 }

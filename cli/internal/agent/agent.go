@@ -21,7 +21,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"warder/api/client"
 	"warder/cli/agent"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
@@ -117,12 +116,6 @@ expires. The key stays in memory, unless --out asks for a context that other pro
 			}
 			defer ignoreHangups(sess)()
 			running, err := startAgent(cmd.Context(), sess, o)
-			if errors.Is(err, client.ErrProductOff) && o.out != "" {
-				s, _ := sess.ReadSettings() // startAgent has read them
-				sess.Notice("trading is off, so the agent serves no bots, and only keeps the context in " + o.out)
-				sess.HandleSignals()
-				return keepCertificate(cmd.Context(), sess, s, o.out)
-			}
 			if err != nil {
 				return err
 			}

@@ -2,13 +2,17 @@ package agent
 
 import (
 	"context"
+	"crypto/sha256"
 	"crypto/x509"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
+	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
@@ -23,6 +27,8 @@ const (
 	agentPairFile    = "session.pem"
 	agentRootsFile   = "cluster-ca.pem"
 	agentContextFile = "context.yaml"
+	// agentAliveFile says that an agent will replace a session that ends. The agent touches it regularly, and deletes it when it is refused.
+	agentAliveFile = "session.alive"
 )
 
 // checkSignInFlags checks --out and --once.
@@ -54,6 +60,7 @@ func signInOnce(sess *session.Session, dir string) error {
 	if err := writeWorkloadContext(sess, s, dir); err != nil {
 		return err
 	}
+	_ = os.Remove(filepath.Join(dir, agentAliveFile)) // otherwise, it soon becomes too old
 	return sess.ShowIdentity(filepath.Join(dir, agentContextFile), s, own)
 }
 
@@ -90,10 +97,14 @@ func watchSession(ctx context.Context, sess *session.Session, s settings.Context
 	signIn := config.SignInAgain
 	config.CAFile, config.Timeout, config.AttemptTimeout, config.BeforeCall = s.CA, 2*period, 2*period, nil
 	config.SignInAgain = func(ctx context.Context) error {
-		if err := signIn(ctx); err != nil {
-			return err
+		err := signIn(ctx)
+		if err == nil {
+			err = writeWorkloadContext(sess, s, dir)
 		}
-		return writeWorkloadContext(sess, s, dir)
+		if err != nil {
+			sess.Notice("the session has ended, and the agent cannot replace it: " + describe(err))
+		}
+		return err
 	}
 	c, err := sess.NewClient(s, config)
 	if err != nil {
@@ -102,11 +113,38 @@ func watchSession(ctx context.Context, sess *session.Session, s settings.Context
 	defer c.Close()
 	for pause := time.Duration(0); session.Sleep(ctx, pause) == nil; {
 		pause = min(max(2*pause, time.Second), period)
-		if _, err := c.Consumers.WaitForSecrets(ctx, &warderv1.WaitForSecretsRequest{Timeout: durationpb.New(period)}); err == nil {
+		_, err := c.Consumers.WaitForSecrets(ctx, &warderv1.WaitForSecretsRequest{Timeout: durationpb.New(period)})
+		if err == nil {
 			pause = time.Second / 10
+		}
+		alive, code := filepath.Join(dir, agentAliveFile), connect.CodeOf(err)
+		if dir != "" && (code == connect.CodeUnauthenticated || code == connect.CodePermissionDenied) {
+			_ = os.Remove(alive) // it may be gone already
+		} else if dir != "" {
+			_ = os.Chtimes(alive, time.Time{}, time.Now()) // after a refusal, only a sign-in creates it again
 		}
 	}
 	return nil
+}
+
+// awaitSidecar is [client.Config].SignInAgain for a certificate that another agent may replace. While that agent tries, the end of the
+// session is an outage. Without such an agent it stays a refusal, or a revocation would leave the values in place.
+func awaitSidecar(certificate string) func(context.Context) error {
+	const maxSilence = 5 * time.Minute
+	var tried atomic.Value // the hash of the file at the latest call
+	return func(ctx context.Context) error {
+		before := tried.Load()
+		if err := session.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
+		pair, _ := os.ReadFile(filepath.Clean(certificate)) // the next connection reports an error
+		tried.Store(sha256.Sum256(pair))
+		alive, err := os.Stat(filepath.Join(filepath.Dir(certificate), agentAliveFile))
+		if err == nil && time.Since(alive.ModTime()) < maxSilence && before == tried.Load() {
+			return &client.Error{Message: "the session has ended, and the sidecar has no new one yet"}
+		}
+		return nil
+	}
 }
 
 // writeWorkloadContext writes a context with the current certificate, unless dir is empty. It writes the context file last, so that other
@@ -126,7 +164,7 @@ func writeWorkloadContext(sess *session.Session, s settings.Context, dir string)
 	for _, file := range []struct {
 		name    string
 		content []byte
-	}{{agentPairFile, current.PairPEM}, {agentRootsFile, current.RootsPEM}, {agentContextFile, s.YAML()}} {
+	}{{agentPairFile, current.PairPEM}, {agentRootsFile, current.RootsPEM}, {agentAliveFile, nil}, {agentContextFile, s.YAML()}} {
 		if err := durable.WriteFile(filepath.Join(dir, file.name), file.content, 0o600); err != nil {
 			return failure.New(hint, "write the context: %w", err)
 		}

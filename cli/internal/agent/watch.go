@@ -110,7 +110,7 @@ func newLastingClient(c *session.Client) (*session.Client, error) {
 	config := c.Config
 	config.CAFile = c.Settings.CA // renewals update the file
 	if c.Workload == nil {        // the agent that has written the context signs in again
-		config.SignInAgain = func(ctx context.Context) error { return session.Sleep(ctx, time.Second) }
+		config.SignInAgain = awaitSidecar(c.Settings.Certificate)
 	}
 	return c.NewClient(c.Settings, config)
 }

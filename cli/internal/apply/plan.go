@@ -47,6 +47,7 @@ type change struct {
 	ref          ref
 	stored, file *object // nil for a new object, and for a deleted one
 	isPruned     bool
+	isForOldNode bool
 	statements   statementChanges
 	lastRequest  *warderv1.PlanStep
 }
@@ -177,7 +178,8 @@ func (ch *change) needsRemoval() bool {
 		return [4]string{s.GetPreset(), s.GetUrl(), s.GetAudience(), s.GetAccountClaim()}
 	}
 	isForPeople := was.GetPreset() == "oidc" || is.GetPreset() == "oidc"
-	return ch.Action == replace && (ch.ref.kind == link || ch.stored.isHalfRemoved || isForPeople && provider(was) != provider(is))
+	return ch.Action == replace &&
+		(ch.isForOldNode || ch.ref.kind == link || ch.stored.isHalfRemoved || isForPeople && provider(was) != provider(is))
 }
 
 // planFile adds the change that makes an object match its file.
@@ -200,6 +202,7 @@ func (c *cluster) planFile(ctx context.Context, p *plan, r ref, prune bool) erro
 		action = replace
 	}
 	ch := newChange(action, r, stored, file)
+	ch.isForOldNode = c.isOld
 	if who, ok := ch.subject(); ok {
 		identity, err := c.storedIdentity(ctx, p, who)
 		isPruned := prune && p.files[who] == nil && p.stored[who] != nil && who.kind != device && c.reasonToKeep(p, who) == ""

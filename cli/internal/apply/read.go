@@ -28,6 +28,7 @@ type cluster struct {
 	user     ref               // the zero value if the caller is unknown
 	signIn   *sessioncert.Info // nil for an ordinary certificate
 	audience string            // the default for issuers
+	isOld    bool              // it cannot change an issuer in place
 }
 
 func newCluster(c *session.Client) *cluster {
@@ -93,6 +94,8 @@ func (c *cluster) listForFolder(
 		err := c.list(ctx, all, namespace, k)
 		if errors.Is(err, client.ErrProductOff) && !files.hasKind(namespace, k) {
 			return nil
+		} else if errors.Is(err, client.ErrProductOff) {
+			return failure.Refusal("to leave it off, delete "+namespace+"/"+k.folder()+"/ from the folder", "%s", failure.Summary(err))
 		}
 		action := map[kind]string{signer: "signer.read", source: "credential.read"}[k]
 		if action == "" || files.hasKind(namespace, k) {

@@ -96,6 +96,10 @@ func AddTo(sess *session.Session, cmd *cobra.Command) *cobra.Command {
 		if err := checkMode(cmd, f, *isCluster); err != nil {
 			return err
 		}
+		without, _ := cmd.Flags().GetStringSlice("without") // the flag exists
+		if at := slices.IndexFunc(without, func(name string) bool { return name != "trading" && name != "devices" }); at >= 0 {
+			return failure.New("name trading or devices", "--without: unknown product %q", without[at])
+		}
 		if !*isCluster {
 			s.WarnIfGiven("it needs --cluster", strings.Fields(globalFlags)...)
 			return oneMachine(cmd, args)

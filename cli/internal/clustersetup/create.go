@@ -30,7 +30,7 @@ func (s *setup) createCluster() error {
 			return failure.New("also name a member of that cluster; "+restoreInstead+"; for a separate cluster, give a new --context",
 				"%s belongs to a cluster, but none of these nodes does", s.contextFile)
 		}
-		s.WarnIfGiven("the cluster and your context exist", "cluster-name", "operator", "endpoint", "without")
+		s.WarnIfGiven("the cluster and your context exist", "cluster-name", "operator", "endpoint")
 		return os.RemoveAll(s.markFile())
 	}
 	first, err := s.markedNode()
@@ -38,7 +38,7 @@ func (s *setup) createCluster() error {
 	case err != nil:
 		return err
 	case first != nil && first.hasCluster():
-		s.WarnIfGiven("the cluster exists", "cluster-name", "without")
+		s.WarnIfGiven("the cluster exists", "cluster-name")
 		return s.writeContext(first, s.issueAgain)
 	case member != nil:
 		return failure.New("give --context with the context of one of its operators; if there is none, see warder operator certificate --help",

@@ -32,6 +32,9 @@ func (s *setup) connect() (err error) {
 	if err := s.await(s.Flags.Timeout, s.gateway.problems); err != nil {
 		return err
 	}
+	if err := s.CheckWithout(s.gateway.status); err != nil {
+		return err
+	}
 	// The session's other clients, which present a second factor or renew the certificate, take the same way.
 	s.Relay = s.gateway.dialer.Dial
 	s.Flags.Endpoints, s.Flags.TrustDomain = []string{"https://" + s.gateway.id()}, s.gateway.status.GetTrustDomain()

@@ -2,6 +2,7 @@ package session
 
 import (
 	"errors"
+	"slices"
 
 	"connectrpc.com/connect"
 
@@ -27,4 +28,15 @@ func (c *Client) CountDevices(namespace string) *warderv1.CountDependentDevicesR
 // Devices returns a text such as "1 device".
 func Devices(count uint64) string {
 	return output.Count(count, "device")
+}
+
+// CheckWithout fails if the flag --without names a product that is on.
+func (sess *Session) CheckWithout(status *warderv1.GetStatusResponse) error {
+	without, err := sess.Cmd.Flags().GetStringSlice("without")
+	for _, name := range without {
+		if !slices.Contains(status.GetProductsOff(), name) {
+			return failure.New("run warder operator product "+name+" off, and repeat this command", "the cluster exists, and %s is on", name)
+		}
+	}
+	return err
 }

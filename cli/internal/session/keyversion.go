@@ -1,6 +1,7 @@
 package session
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -61,7 +62,9 @@ func (c *Client) NoticeSignatures(key *warderv1.Key, versions ...uint32) {
 		history, err = FetchAllPages(client.Linearizable(c.Context()), list, &warderv1.ListSignaturesRequest{Namespace: key.GetNamespace(), Name: key.GetName()})
 		return err
 	})
-	if err != nil {
+	if errors.Is(err, client.ErrProductOff) {
+		return
+	} else if err != nil {
 		c.Notice("cannot list what the key has signed: " + failure.Summary(err))
 		return
 	}

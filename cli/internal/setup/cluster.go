@@ -66,12 +66,13 @@ func (in *installer) createCluster(c *session.Client, status *warderv1.GetStatus
 		return failure.New("run the command with sudo, as a local user", "find the user who becomes the operator: %w", err)
 	}
 	r.Context = filepath.Join(owner.HomeDir, ".config", "warder", "context.yaml")
-	if status.GetInitialised() {
-		in.WarnIfGiven("the cluster exists", "without")
-	} else if err := in.initCluster(owner, r.Context); err != nil {
-		return err
+	if !status.GetInitialised() {
+		if err := in.initCluster(owner, r.Context); err != nil {
+			return err
+		}
 	}
-	if _, err := in.await(c, func(s *warderv1.GetStatusResponse) bool { return s.GetInitialised() && len(s.GetProblems()) == 0 }); err != nil {
+	status, err = in.await(c, func(s *warderv1.GetStatusResponse) bool { return s.GetInitialised() && len(s.GetProblems()) == 0 })
+	if err := cmp.Or(err, in.CheckWithout(status)); err != nil {
 		return err
 	}
 	if !certfile.MayExist(r.Context) {

@@ -29,6 +29,7 @@ type Operation struct {
 	Callers CallerKind
 	// Product, if set, names the product with which the operation is turned off.
 	Product string
+	StaysOn bool // although its service belongs to a product that is off
 	// Action is the action that policies permit or forbid. It is empty if no policy decides about the operation.
 	Action policy.Action
 	// Open operations are available to every registered identity, without a policy. They refuse tokens, because no grant can cover them.

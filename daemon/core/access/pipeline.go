@@ -237,7 +237,7 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 
 // resolveAndAuthorize finds a request's target, judges its change, and asks the policies.
 func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
-	if err := p.Products.Check(g.operation.Product); err != nil {
+	if err := p.Products.Check(g.operation.Product); err != nil && !g.operation.StaysOn {
 		return err
 	}
 	g.caller.operation = nil // that of a plan or a dry run
@@ -341,6 +341,9 @@ func (p *Pipeline) identifyCaller(ctx context.Context, g *Grant, evidence Eviden
 	}
 	if err == nil && g.operation.NeedsToken && caller.Scope == nil && caller.Principal.Kind != identity.Operator {
 		return ErrTokenNeeded
+	}
+	if err == nil && caller.Principal.Kind == identity.Device {
+		return p.Products.Check(product.Devices)
 	}
 	return err
 }

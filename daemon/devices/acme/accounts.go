@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/product"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -94,7 +95,7 @@ func (s *Store) Bind(ctx context.Context, creator identity.Creator, workload ide
 		}
 		known, err := enabledWorkload(tx, workload)
 		b.Workload = identity.Creator{Principal: workload, Epoch: known.Epoch}
-		return cmp.Or(err, kvjson.Put(tx, kv.K(bindingPrefix, b.ID), b))
+		return cmp.Or(err, product.Require(tx, product.Devices), kvjson.Put(tx, kv.K(bindingPrefix, b.ID), b))
 	})
 	if err != nil {
 		return Binding{}, err
@@ -166,7 +167,7 @@ func (s *Store) register(ctx context.Context, profile ca.Profile, id string, pub
 		a = Account{ID: id, Workload: b.Workload.Principal, Profile: b.Profile, Key: public, Contact: contact, Status: statusValid, Created: s.clock().UTC()}
 		tx.MustNotExist(publicKeyKey(profile.Namespace, profile.Name, public))
 		tx.Delete(kv.K(bindingPrefix, id))
-		return a.put(tx)
+		return cmp.Or(product.Require(tx, product.Devices), a.put(tx))
 	})
 	return a, err
 }

@@ -25,6 +25,7 @@ import (
 	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/token"
 	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
@@ -61,6 +62,9 @@ func New(db *kv.DB, keys *signingkey.Keys, tokens *token.Service, trustDomain st
 func (s *Service) key(ctx context.Context) (signingkey.Key, error) {
 	key, err := s.keys.Get(ctx, keyNamespace, keyName)
 	if errors.Is(err, keystore.ErrNotFound) {
+		if err := s.db.View(ctx, func(tx *kv.Tx) error { return product.Require(tx, product.Devices) }); err != nil {
+			return key, err
+		}
 		key, err = s.keys.Create(ctx, keyNamespace, keyName, signingkey.Spec{Algorithm: hsm.ECDSAP256SHA256, Custody: signingkey.CustodySealed})
 	}
 	if errors.Is(err, keystore.ErrExists) { // another request was faster

@@ -2,6 +2,7 @@
 package enrolment
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/product"
 	"warder/daemon/core/singleuse"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
@@ -64,7 +66,7 @@ func (e *Tokens) Create(
 	return text, token.Expires, e.db.Update(ctx, func(tx *kv.Tx) error {
 		tx.MustNotExist(key)
 		record.Token = token
-		if err := prepare(tx, &record); err != nil {
+		if err := cmp.Or(product.Require(tx, product.Devices), prepare(tx, &record)); err != nil {
 			return err
 		}
 		return kvjson.Put(tx, key, record)
@@ -126,3 +128,6 @@ func FindUnused(ctx context.Context, db *kv.DB, r inventory.Removal) (all []inve
 	}
 	return all, err
 }
+
+// List returns the records of all tokens.
+func List(tx *kv.Tx) ([]Token, error) { return kvjson.List[Token](tx, kv.K(enrolmentTokens.Records)) }

@@ -1,14 +1,17 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
+	"warder/daemon/devices/enrolment"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -84,4 +87,17 @@ func Unrevoked(tx *kv.Tx) (names []string, _ error) {
 		}
 	}
 	return names, errors.Join(err1, err2)
+}
+
+// Invited names the device of each token that can still enrol it.
+func Invited(tx *kv.Tx, now time.Time) (names []string, _ error) {
+	tokens, err := enrolment.List(tx)
+	for _, t := range tokens {
+		r, readErr := read(tx, t.Device)
+		err = cmp.Or(err, readErr)
+		if now.Before(t.Expires) && t.Generation == r.Generation && t.Round == r.TokenRound && registry.CheckCreatorTx(tx, t.Creator) == nil {
+			names = append(names, t.Device.Namespace.String()+"/"+t.Device.Name.String())
+		}
+	}
+	return names, err
 }

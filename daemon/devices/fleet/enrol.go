@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/product"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/devices/attestation"
 	"warder/daemon/devices/ca"
@@ -257,7 +258,7 @@ func (s *Store) Enrol(ctx context.Context, a Application) (issued pki.Certificat
 			return ErrChanged
 		}
 		chain = issued.Chain
-		return s.register(tx, p, issued, token)
+		return cmp.Or(product.Require(tx, product.Devices), s.register(tx, p, issued, token))
 	}
 	if a.Token != "" {
 		err = s.cfg.Tokens.Redeem(ctx, a.Token, commit)

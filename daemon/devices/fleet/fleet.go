@@ -8,6 +8,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -21,6 +22,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/product"
 	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/enrolment"
@@ -195,7 +197,7 @@ func (s *Store) SetState(ctx context.Context, p identity.Principal, state State,
 	}
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		r, err := readExisting(tx, p)
-		switch {
+		switch err := cmp.Or(product.Require(tx, product.Devices), err); {
 		case err != nil:
 			return err
 		case state == Active && r.state(s.cfg.Clock()) == Revoked:

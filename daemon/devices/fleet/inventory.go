@@ -17,6 +17,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/product"
 	"warder/daemon/devices/ca"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/lazy"
@@ -99,7 +100,7 @@ func (s *Store) Import(ctx context.Context, namespace identity.Name, rows []Row,
 			}
 			outcomes[i].Refusal = err
 		}
-		return nil
+		return product.Require(tx, product.Devices)
 	})
 	return outcomes, err
 }

@@ -55,9 +55,8 @@ func (s *Store) MayEndSessions(stored, next Issuer) bool {
 
 // Replace is like [Store.Add], but replaces all settings of an issuer that exists. It then ends the sessions that they may not admit.
 func (s *Store) Replace(ctx context.Context, next Issuer) (*Issuer, error) {
-	var c change
 	stored, err := s.put(ctx, next, func(tx *kv.Tx, stored *Issuer, next Issuer) error {
-		c = change{*stored, next}
+		c := change{*stored, next}
 		isSameProvider := stored.URL == next.URL && stored.Audience == next.Audience && stored.AccountClaim == next.AccountClaim
 		switch {
 		case stored.Removing:
@@ -74,16 +73,16 @@ func (s *Store) Replace(ctx context.Context, next Issuer) (*Issuer, error) {
 			stored.Registration = c.Before.Registration
 			return nil
 		}
-		if isEnabled, err := upgrade.Enabled(tx, version.Release070); !isEnabled {
+		if err := upgrade.Require(tx, version.Release070, "narrowing an issuer without removing it first"); err != nil {
 			return err
 		}
 		return kvjson.Put(tx, c.key(), c)
 	})
-	if err != nil || c.keeps("") {
-		return stored, err
+	if err != nil {
+		return nil, err
 	}
 	ctx = kv.WithCheck(ctx, func(*kv.Tx) error { return nil }) // the caller's check was about the former settings
-	return stored, kv.WrapPostCommitReadError(s.finish(ctx, c))
+	return stored, kv.WrapPostCommitReadError(s.FinishChangesOf(ctx, next.ID))
 }
 
 func (s *Store) finish(ctx context.Context, c change) error {
@@ -94,10 +93,15 @@ func (s *Store) finish(ctx context.Context, c change) error {
 }
 
 // FinishChanges ends the sessions that an interrupted [Store.Replace] has left.
-func (s *Store) FinishChanges(ctx context.Context) error {
+func (s *Store) FinishChanges(ctx context.Context) error { return s.FinishChangesOf(ctx, ID{}) }
+
+// FinishChangesOf is [Store.FinishChanges] for one issuer. The zero ID stands for all.
+func (s *Store) FinishChangesOf(ctx context.Context, id ID) error {
 	changes, err := kvread.List[change](ctx, s.cfg.DB, kv.K(changePrefix))
 	for _, c := range changes {
-		err = errors.Join(err, s.finish(ctx, c))
+		if id == c.After.ID || id == (ID{}) {
+			err = errors.Join(err, s.finish(ctx, c))
+		}
 	}
 	return err
 }

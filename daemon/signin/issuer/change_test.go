@@ -16,6 +16,7 @@ import (
 func TestReplaceEndsOnlySessionsThatItMayNotAdmit(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		f := newFixture(t)
+		wantError(t, f.db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }), nil)
 		for _, c := range []struct {
 			before, after string
 			isKept        bool
@@ -49,6 +50,8 @@ func TestReplaceIsFinishedAfterAnInterruption(t *testing.T) {
 		if _, err := f.Replace(t.Context(), next); err == nil || f.redeem(verified) == nil {
 			t.Errorf("got %v; want an error, and no session for a proof that the old settings have accepted", err)
 		}
+		_, err := f.Replace(t.Context(), next) // a repetition must not succeed while the sessions remain
+		wantError(t, err, io.EOF)
 		wantError(t, f.CheckOrigin(t.Context(), verified.Origin()), token.ErrRevoked)
 		for _, isLeft := range []bool{true, false} {
 			f.keeps, f.endError = nil, nil
