@@ -103,6 +103,13 @@ func (s *server) simulate(ctx context.Context, process *exec.Cmd, dir string) er
 		}
 		time.Sleep(250 * time.Millisecond)
 	}
+	if s.last().host == "crash-quietly" {
+		process.Process.Kill()
+		process.Wait()
+		success := exec.Command("true")
+		defer func() { process.ProcessState = success.ProcessState }()
+		return success.Run()
+	}
 	process.Process.Kill()
 	return process.Wait()
 }
@@ -176,6 +183,7 @@ func TestBadValueReachesOnlyOneReplica(t *testing.T) {
 		"exit":         {underExec, "crash"},
 		"short spread": {underExec + "--spread 2s", "crash"},
 		"not ready":    {underExec + withReady, "sick"},
+		"exit with 0":  {underExec + withReady, "crash-quietly"},
 		"files":        {underAgent + withReady, "sick"},
 	} {
 		testnode.Subtest(t, name, func(t *testing.T) {
@@ -195,7 +203,9 @@ func TestBadValueReachesOnlyOneReplica(t *testing.T) {
 }
 
 func TestProofShiftsTheLaterTurns(t *testing.T) {
-	for spread, want := range map[string][]float64{"1m": {0, 12, 24, 36}, "20s": {0, 10, 14, 18}, "0s": {0, 0, 0, 0}} {
+	for spread, want := range map[string][]float64{
+		"1m": {0, 12, 24, 36, 46}, "20s": {0, 10, 14, 18, 25}, "5s": {0, 10, 11, 12, 16}, "0s": {0, 0, 0, 0, 10},
+	} {
 		testnode.Subtest(t, spread, func(t *testing.T) {
 			f := newRolloutFixture(testnode.NewOperatorFixture(t))
 			servers := f.startServers(4, underExec+"--spread "+spread)
@@ -207,8 +217,8 @@ func TestProofShiftsTheLaterTurns(t *testing.T) {
 				got = append(got, s.last().at.Sub(began).Seconds())
 			}
 			slices.Sort(got)
-			if !slices.EqualFunc(got, append(want, want[3]+10), func(got, want float64) bool { return want <= got && got < want+2 }) {
-				t.Errorf("the restarts and the all-clear came after %v seconds, want %v and ten more", got, want)
+			if !slices.EqualFunc(got, want, func(got, want float64) bool { return want <= got && got < want+2 }) {
+				t.Errorf("the restarts and the all-clear came after %v seconds, want %v", got, want)
 			}
 		})
 	}
@@ -289,6 +299,11 @@ func TestTrialsNeedThePresentRightToRead(t *testing.T) {
 		f.Warder(waitForApp)
 		f.permit()
 		f.Check(fail(held.Tag))
+		f.Warder(waitForApp) // no trial has begun
+		f.set("update shop/app", "host", "two")
+		next, err := f.startStuck().GetTagged("shop/app")
+		f.Check(err)
+		f.Check(fail(next.Tag))
 		f.Fails(waitLong, "has failed")
 	})
 }

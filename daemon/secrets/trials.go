@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,24 +40,29 @@ func (s consumerService) ReportTrial(ctx context.Context, request *warderv1.Repo
 		}
 		var state *warderv1.Trial
 		err := s.node.DB.Update(ctx, func(tx *kv.Tx) error {
-			now := s.node.Clock().UTC()
-			trial, err := consumer.UpdateTrial(tx, who, request.GetProgram(), consumer.Use{Secret: h, Version: next}, func(t *consumer.Trial) bool {
-				return applyTrialEvent(t, request, mustWait, now)
+			now, use := s.node.Clock().UTC(), consumer.Use{Secret: h, Version: next}
+			trial, err := consumer.UpdateTrial(tx, who, request.GetProgram(), use, asked.GetFields(), func(t *consumer.Trial) bool {
+				t.NoteGood(previous)
+				return applyTrialEvent(t, request, mustWait, previous == next, now)
 			})
 			state = fromTrial(trial, request.GetConsumer(), now)
-			return errors.Join(err, describePrevious(tx, h, previous, state))
+			kept := previous
+			if previous == next && state.GetFailed() { // an agent that starts does not know the version in its files
+				kept = cmp.Or(trial.Good, previous)
+			}
+			return errors.Join(err, describePrevious(tx, h, kept, asked.GetFields(), state))
 		})
 		if err != nil {
 			return nil, err
 		}
-		mustWait = mustWait || state.GetWait() || state.GetFailed()
+		mustWait = mustWait || (state.GetWait() || state.GetFailed()) && !state.GetPreviousEnded()
 		response.Trials = append(response.Trials, state)
 	}
 	return response, nil
 }
 
 // applyTrialEvent lets no consumer begin that must wait for another secret. Otherwise, two could wait for each other.
-func applyTrialEvent(t *consumer.Trial, request *warderv1.ReportTrialRequest, mustWait bool, now time.Time) bool {
+func applyTrialEvent(t *consumer.Trial, request *warderv1.ReportTrialRequest, mustWait, isFresh bool, now time.Time) bool {
 	id, duration := request.GetConsumer(), request.GetDuration().AsDuration()
 	switch request.GetEvent() {
 	case warderv1.TrialEvent_TRIAL_EVENT_BEGIN:
@@ -64,6 +70,9 @@ func applyTrialEvent(t *consumer.Trial, request *warderv1.ReportTrialRequest, mu
 	case warderv1.TrialEvent_TRIAL_EVENT_PASS:
 		return t.Pass(id, now.Add(-duration), now)
 	case warderv1.TrialEvent_TRIAL_EVENT_FAIL:
+		if isFresh && (t.First == "" || !t.Proven.IsZero()) { // outside of a trial, the version is an unlikely cause
+			return false
+		}
 		return t.Fail(consumer.Failure{ID: id, Host: request.GetHost(), Cause: effect.OneLine(request.GetCause()), Time: now})
 	default:
 		return false
@@ -74,7 +83,7 @@ func fromTrial(t *consumer.Trial, id string, now time.Time) *warderv1.Trial {
 	if t == nil {
 		return &warderv1.Trial{Wait: true}
 	}
-	state := &warderv1.Trial{Failed: len(t.Failures) > 0}
+	state := &warderv1.Trial{Failed: len(t.Failures) > 0, Wait: t.AwaitsEarlier(id, now)}
 	if t.First != "" && t.First != id {
 		state.Wait, state.SinceBegin = t.IsRunning(now), durationpb.New(now.Sub(t.Began))
 	}
@@ -85,14 +94,16 @@ func fromTrial(t *consumer.Trial, id string, now time.Time) *warderv1.Trial {
 }
 
 // describePrevious says whether a program may keep a version.
-func describePrevious(tx *kv.Tx, h credential.Handle, previous consumer.Version, state *warderv1.Trial) error {
+func describePrevious(tx *kv.Tx, h credential.Handle, previous consumer.Version, fields []string, state *warderv1.Trial) error {
 	secret, readErr := credential.Read(tx, h)
 	r, hasSource, err := source.Find(tx, h)
 	stored := time.Unix(0, previous.Stored)
 	isKnown := slices.ContainsFunc(secret.Versions, func(v credential.Version) bool {
 		return consumer.NewVersion(v.Number, v.Created) == previous
 	})
-	state.PreviousEnded = secret.HasDestroyed(previous.Number, stored) || isKnown && r.MayHaveRevoked(previous.Number)
+	isUsed := func(field string) bool { return len(fields) == 0 || slices.Contains(fields, field) }
+	state.PreviousEnded = secret.HasDestroyed(previous.Number, stored, isUsed) ||
+		isKnown && r.MayHaveRevoked(previous.Number) && slices.ContainsFunc(slices.Concat(r.Fields, r.Stale), isUsed)
 	state.Restored = !isKnown && stored.After(secret.Active().Created) && (!hasSource || r.AwaitsOperator())
 	return errors.Join(readErr, err)
 }

@@ -25,8 +25,8 @@ type childRunner struct {
 	wasTerminated  bool
 	ignoresHangups bool // as under nohup
 	wasSignalled   bool // the caller has asked the last program to end
-	// startsAgain, if set, reports whether a program that fails now is started again. Its children must then end too.
-	startsAgain func() bool
+	// startsAgain, if set, reports whether a program that ends now is started again. Its children must then end too.
+	startsAgain func(hasError bool) bool
 }
 
 // newChildRunner takes over the signals until close is called. So no signal is lost between two programs.
@@ -76,7 +76,7 @@ func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time
 		case <-kill:
 			kill, _ = nil, signalAll(syscall.SIGKILL)
 		case err := <-ended:
-			endsChildren := r.startsAgain != nil && r.startsAgain() && err != nil || r.wasSignalled
+			endsChildren := r.startsAgain != nil && r.startsAgain(err != nil) || r.wasSignalled
 			if endsChildren && !wasStopped && signalAll(0) == nil { // as "npm start" and a shell do
 				kill, _ = time.After(patience), signalAll(syscall.SIGTERM)
 			}

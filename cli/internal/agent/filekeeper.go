@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -8,9 +9,11 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/internal/wait"
@@ -23,6 +26,7 @@ type fileKeeper struct {
 	mode       fs.FileMode
 	owner      *certfile.Owner            // from --owner, or nil
 	lastOwners map[string]*certfile.Owner // of the files that the keeper has deleted
+	found      map[string][]byte          // the contents at the start, by path
 	reload     string
 	proof      proofOptions
 	takesTurns bool // the files' readers restart after a change
@@ -41,19 +45,58 @@ func (k *fileKeeper) writeAll() (err error) {
 		k.needsReload = true
 	}
 	confirm := k.store.BeginSwitch()
-	k.confirm, k.written = func() { confirm() }, maps.Clone(k.given)
 	contents := make([][]byte, len(k.files))
 	for i, file := range k.files {
 		if contents[i], err = file.content(k.watcher); err != nil {
 			return err
 		}
 	}
+	k.keepFound(contents)
+	kept := k.useFound(contents)
+	k.confirm, k.written = func() { confirm(kept...) }, k.given.without(kept...)
 	for i, file := range k.files {
 		if err := k.write(file, contents[i]); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// keepFound chooses the existing files of each secret whose active version has failed, unless one is missing or their values have ended.
+func (k *fileKeeper) keepFound(contents [][]byte) {
+	k.found = map[string][]byte{}
+	var missing []string
+	outdated := map[string]bool{}
+	for i, file := range k.files {
+		content, err := os.ReadFile(file.path)
+		if err != nil {
+			missing = append(missing, file.credentials...)
+			continue
+		}
+		k.found[file.path] = content
+		for _, name := range file.credentials {
+			outdated[name] = outdated[name] || !bytes.Equal(content, contents[i])
+		}
+	}
+	names := slices.DeleteFunc(slices.Clone(k.turn.names), func(name string) bool { return !outdated[name] || slices.Contains(missing, name) })
+	trials, _ := k.ask(k.Context(), &warderv1.ReportTrialRequest{}, k.latest, names) // an older cluster knows no failures
+	for name, trial := range trials {
+		if secret := k.latest[name]; trial.GetFailed() && !trial.GetPreviousEnded() {
+			k.Noticef("the files keep their old values: a replica has failed with version %d of %s", secret.Version, name)
+			secret.Version = 0
+			k.given[name], k.good[name] = secret, secret
+		}
+	}
+}
+
+// useFound replaces the contents of the files that stay as they were found, and returns their secrets.
+func (k *fileKeeper) useFound(contents [][]byte) (kept []string) {
+	for i, file := range k.files {
+		if content, exists := k.found[file.path]; exists && slices.ContainsFunc(file.credentials, k.given.isFound) {
+			contents[i], kept = content, append(kept, file.credentials...)
+		}
+	}
+	return kept
 }
 
 // update writes or deletes each file as its secrets demand. What fails is tried again at the next call.
@@ -74,15 +117,18 @@ func (k *fileKeeper) update(ctx context.Context) {
 func (k *fileKeeper) writeChosen(ctx context.Context) {
 	confirm := k.store.BeginSwitch()
 	contents, failures := make([][]byte, len(k.files)), make([]error, len(k.files))
+	var notWritten []string
 	notSwitched := k.choose(ctx, func() (isOutdated bool, _ error) {
 		for i, file := range k.files {
 			contents[i], failures[i] = file.content(k.watcher)
+		}
+		notWritten = k.useFound(contents)
+		for i, file := range k.files {
 			_, missing := os.Lstat(file.path)
 			isOutdated = isOutdated || failures[i] == nil && missing == nil && !file.has(contents[i], k.mode, k.owner)
 		}
-		return k.takesTurns && isOutdated, nil
+		return k.takesTurns && isOutdated, cmp.Or(slices.DeleteFunc(slices.Clone(failures), isWithdrawn)...)
 	})
-	var notWritten []string
 	for i, file := range k.files {
 		err := failures[i]
 		if err == nil {
@@ -158,6 +204,7 @@ func (k *fileKeeper) markPath() string {
 }
 
 func (k *fileKeeper) remove(file secretFile, why error) {
+	delete(k.found, file.path)
 	k.lastOwners[file.path] = cmp.Or(certfile.OwnerToKeep(file.path), k.lastOwners[file.path])
 	switch err := os.Remove(file.path); {
 	case err == nil:

@@ -157,7 +157,13 @@ func (f secretFile) content(w *watcher) ([]byte, error) {
 	if err := w.checkNotWithdrawn(f.credentials); err != nil {
 		return nil, err
 	}
-	return f.render(w.value)
+	return f.render(func(of fieldRef) (string, error) {
+		value, err := w.value(of)
+		if err == nil {
+			w.noteUse(of)
+		}
+		return value, err
+	})
 }
 
 // has reports whether the file exists with this content, mode and owner.

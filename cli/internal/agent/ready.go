@@ -18,6 +18,8 @@ import (
 const (
 	// proofTime is how long a program without --ready must run.
 	proofTime = 10 * time.Second
+	// maxDelay bounds the wait for the first replica's prompt proof plus a replica's own.
+	maxDelay = 13 * time.Second
 	// probeTimeout bounds one attempt of --ready.
 	probeTimeout = 10 * time.Second
 )

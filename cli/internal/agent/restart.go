@@ -41,6 +41,8 @@ type restarter struct {
 	mu         slowLock // guards the rollout and the fields below, and is held to fill or empty stop
 	stop       chan struct{}
 	started    *starts
+	first      []string        // the variables of the first start, which the program must not lose
+	mustRun    time.Duration   // for a proof without --ready
 	variables  []string        // for the next start
 	confirm    func(...string) // reports the latest versions
 	isOutdated bool            // the running program has other variables
@@ -52,7 +54,12 @@ type restarter struct {
 
 // runAndRestart runs the program until it ends by itself, or may no longer run.
 func (r *restarter) runAndRestart(runner *childRunner, patience time.Duration, newProgram func([]string) *exec.Cmd) error {
-	r.confirm = r.store.BeginSwitch()
+	r.confirm, r.first = r.store.BeginSwitch(), r.variables
+	for _, from := range r.wanted.single {
+		if !slices.Contains(r.wanted.whole, from.credential) {
+			r.noteUse(from)
+		}
+	}
 	program, err := r.next(newProgram)
 	ctx, stopWatching := context.WithCancel(context.WithoutCancel(r.Context())) // a signal is for the program, which may go on
 	var watching sync.WaitGroup
@@ -84,30 +91,35 @@ func (r *restarter) runOnce(ctx context.Context, runner *childRunner, program *e
 	running, end := context.WithCancel(ctx)
 	var proving sync.WaitGroup
 	proving.Go(func() { r.prove(running) })
-	wasOnTrial := sync.OnceValue(func() bool { // at the program's end, and not at that of its children
+	var isFresh, isUnproven, isEarly bool
+	noteEnd := sync.OnceFunc(func() { // at the program's end, and not at that of its children
 		end()
 		proving.Wait()
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		return r.before != nil && (!r.isProven || time.Since(r.began) < proofTime)
+		isFresh, isUnproven, isEarly = r.before == nil, !r.isProven, time.Since(r.began) < proofTime
 	})
-	runner.startsAgain = wasOnTrial
+	hasFailed := func(hasError bool) bool { noteEnd(); return isUnproven || isEarly && hasError }
+	runner.startsAgain = func(hasError bool) bool { return hasFailed(hasError) && !isFresh && (hasError || r.proof.ready != "") }
 	var wasStopped bool
 	r.ExitCode, wasStopped, err = runner.run(program, r.stop, patience)
-	if !wasOnTrial() || wasStopped || runner.wasSignalled || r.ExitCode == 0 && err == nil {
+	hasError := r.ExitCode != 0 || err != nil
+	// A supervisor may stop every start of an unready program before --ready-timeout.
+	if !hasFailed(hasError) || wasStopped || runner.wasSignalled && (!isFresh || !isUnproven) {
 		return wasStopped && err == nil, err
 	}
 	cause := fmt.Sprintf("the program has ended with exit code %d", r.ExitCode)
 	if err != nil {
 		cause = "the program could not be started"
 	}
-	return r.fallBack(ctx, cause), err
+	again = runner.startsAgain(hasError)
+	return r.fallBack(ctx, cause, again) && again, err
 }
 
 // prove waits until the program works. One that is not ready, and has no values to return to, may still become ready.
 func (r *restarter) prove(running context.Context) {
 	if r.proof.ready == "" {
-		_ = session.Sleep(running, proofTime) // checked below
+		_ = session.Sleep(running, r.mustRun) // checked below
 	}
 	for r.proof.ready != "" {
 		err := r.proof.awaitReady(running, r.Session)
@@ -116,7 +128,7 @@ func (r *restarter) prove(running context.Context) {
 		}
 		r.Noticef("%s: %s", r.proof.notReady(), err)
 		isEnding := r.Context().Err() != nil
-		if !isEnding && r.fallBack(context.WithoutCancel(running), r.proof.notReady()) {
+		if !isEnding && r.fallBack(context.WithoutCancel(running), r.proof.notReady(), true) {
 			return
 		}
 	}
@@ -130,14 +142,18 @@ func (r *restarter) prove(running context.Context) {
 }
 
 // fallBack reports that the running program has failed, and whether there are other variables to start it with.
-func (r *restarter) fallBack(ctx context.Context, cause string) bool {
+func (r *restarter) fallBack(ctx context.Context, cause string, mayReturn bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.isOutdated || r.before == nil {
-		return r.isOutdated
+	if r.isOutdated {
+		return true
 	}
-	r.good, r.isProven = maps.Clone(r.before), false // it may have passed --ready just before its end
-	if r.fail(ctx, cause, true) {
+	if r.before != nil {
+		r.good, r.isProven = maps.Clone(r.before), false // it may have passed --ready just before its end
+	} else {
+		r.good = maps.Clone(r.given) // versions since its start have the same values
+	}
+	if r.fail(ctx, cause, mayReturn) {
 		r.update(r.wanted.variables(r.watcher))
 	}
 	return r.isOutdated
@@ -155,6 +171,10 @@ func (r *restarter) next(newProgram func([]string) *exec.Cmd) (*exec.Cmd, error)
 	if len(r.onTrial()) > 0 {
 		r.before = maps.Clone(r.good)
 	}
+	if r.mustRun = proofTime; r.turn.delay < maxDelay-time.Second {
+		r.mustRun = min(proofTime, maxDelay-r.turn.delay)
+	}
+	r.turn.delay = 0
 	r.isProven = r.before == nil && r.proof.ready == ""
 	r.confirmIfSwitched()
 	return program, r.whyEnded
@@ -172,7 +192,7 @@ func (r *restarter) compare(ctx context.Context) {
 		if next, err = r.wanted.variables(r.watcher); err != nil {
 			return false, nil //nolint:nilerr // handled below
 		}
-		return !slices.Equal(next, r.variables), checkNoneLost(r.variables, next)
+		return !slices.Equal(next, r.variables), checkNoneLost(r.first, next)
 	})
 	if err != nil && !isWithdrawn(err) {
 		r.given = previous

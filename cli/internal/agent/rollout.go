@@ -37,6 +37,9 @@ func (v versions) without(names ...string) versions {
 	return rest
 }
 
+// isFound reports whether a secret stands for the unknown version in files that an agent has found at its start.
+func (v versions) isFound(name string) bool { return v[name].Tag != nil && v[name].Version == 0 }
+
 // rollout decides which versions a program gets. Its user must call one method at a time.
 //
 //	a new version ─► the program's turn ─► the first replica's proof ─► its own trial ─► pass
@@ -50,6 +53,8 @@ type rollout struct {
 	failed versions // here, or at another replica
 	unsent versions // own failures that the cluster lacks
 	cause  string   // of those
+	// used has the fields that the program gets. It has none of a secret that it gets as a whole.
+	used map[string][]string
 	// unsentPass is a proof that an outage has kept from the cluster.
 	unsentPass func(context.Context)
 	// trialLimit is how long other replicas wait for this one's result. It is 0 if the program gives none.
@@ -58,7 +63,14 @@ type rollout struct {
 
 func (w *watcher) beginRollouts(trialLimit time.Duration) {
 	w.rollout = rollout{good: versions{}, ended: versions{}, failed: versions{}, unsent: versions{}, trialLimit: trialLimit}
+	w.used = map[string][]string{}
 	w.giveLatest()
+}
+
+func (w *watcher) noteUse(of fieldRef) {
+	if !slices.Contains(w.used[of.credential], of.field) {
+		w.used[of.credential] = append(w.used[of.credential], of.field)
+	}
 }
 
 func (w *watcher) giveLatest() {
@@ -96,7 +108,7 @@ func (w *watcher) choose(ctx context.Context, render func() (differs bool, lacks
 	if w.unsentPass != nil {
 		w.unsentPass(ctx)
 	}
-	w.sendFailures(ctx)
+	_ = w.sendFailures(ctx) // the next round tries again
 	keep(w.unfit(ctx, previous, lacks))
 	var waiting []string
 	if differs {
@@ -143,29 +155,34 @@ func (w *watcher) onTrial() []string {
 // ask sends a request about some of the versions, and notes which have failed or ended.
 func (w *watcher) ask(
 	ctx context.Context, request *warderv1.ReportTrialRequest, about versions, names []string,
-) (trials []*warderv1.Trial, err error) {
+) (map[string]*warderv1.Trial, error) {
 	for _, name := range names {
 		if tag, previous := about[name].Tag, w.good[name].Tag; tag != nil && previous != nil {
-			request.Secrets = append(request.Secrets, &warderv1.TriedSecret{Name: name, Tag: tag, PreviousTag: previous})
+			if w.good.isFound(name) && request.GetEvent() != warderv1.TrialEvent_TRIAL_EVENT_FAIL {
+				previous = tag
+			}
+			request.Secrets = append(request.Secrets, &warderv1.TriedSecret{Name: name, Tag: tag, PreviousTag: previous, Fields: w.used[name]})
 		}
 	}
+	byName := map[string]*warderv1.Trial{}
 	if len(request.Secrets) == 0 {
-		return nil, nil
+		return byName, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()
-	trials, err = w.store.ReportTrial(ctx, request)
+	trials, err := w.store.ReportTrial(ctx, request)
 	for i, trial := range trials[:min(len(trials), len(request.Secrets))] {
 		name := request.Secrets[i].GetName()
+		byName[name] = trial
 		delete(w.failed, name)
 		if trial.GetFailed() {
 			w.failed[name] = about[name]
 		}
-		if trial.GetPreviousEnded() {
+		if trial.GetPreviousEnded() && !w.good.agrees(about, name) {
 			w.ended[name] = w.good[name]
 		}
 	}
-	return trials, err
+	return byName, err
 }
 
 // isOutage tells a cluster that does not respond from one that is too old for trials.
@@ -189,32 +206,38 @@ func (w *watcher) pass(ctx context.Context, proven versions, began time.Time) {
 // ended, and reports whether there are any.
 func (w *watcher) fail(ctx context.Context, cause string, mayReturn bool) (returns bool) {
 	names := w.onTrial()
+	if len(names) == 0 { // it may have started during a trial, which only the cluster knows
+		_, _ = w.ask(ctx, &warderv1.ReportTrialRequest{Event: warderv1.TrialEvent_TRIAL_EVENT_FAIL, Cause: cause}, w.given, w.turn.names)
+		return false
+	}
 	for _, name := range names {
 		w.unsent[name], w.cause, w.unsentPass = w.given[name], cause, nil
 		w.Noticef("version %d of %s has failed: %s", w.given[name].Version, name, cause)
 		w.store.Unconfirm(name)
 	}
-	w.sendFailures(ctx)
+	err := w.sendFailures(ctx) // after an outage, the cluster will say what has ended
 	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()
 	for _, name := range names {
 		switch _, isUnsent := w.unsent[name]; {
 		case !mayReturn:
-		case w.hasEnded(name), isUnsent && w.store.UsableFor(ctx, name, w.good[name].Version) == 0:
-			w.Noticef("version %d of %s cannot come back, because it is destroyed or revoked", w.good[name].Version, name)
+		case w.hasEnded(name), isUnsent && !isOutage(err) && w.store.UsableFor(ctx, name, w.good[name].Version) == 0:
+			w.Noticef("the previous version of %s cannot come back, because it is destroyed or revoked", name)
 		default:
 			w.given[name], returns = w.good[name], true
-			w.Noticef("the program returns to version %d of %s", w.good[name].Version, name)
+			w.Noticef("the program returns to its previous version of %s", name)
 		}
 	}
 	return returns
 }
 
-func (w *watcher) sendFailures(ctx context.Context) {
+func (w *watcher) sendFailures(ctx context.Context) error {
 	request := &warderv1.ReportTrialRequest{Event: warderv1.TrialEvent_TRIAL_EVENT_FAIL, Cause: w.cause}
-	if trials, _ := w.ask(ctx, request, w.unsent, slices.Sorted(maps.Keys(w.unsent))); len(trials) > 0 { // or the next round tries again
-		clear(w.unsent)
-	}
+	trials, err := w.ask(ctx, request, w.unsent, slices.Sorted(maps.Keys(w.unsent)))
+	maps.DeleteFunc(w.unsent, func(name string, _ client.TaggedSecret) bool {
+		return trials[name].GetFailed() || trials[name].GetWait()
+	})
+	return err
 }
 
 // wake makes [watcher.run] begin a round.

@@ -37,6 +37,7 @@ func newAgentSecretsCmd(sess *session.Session) *cobra.Command {
 		Long: `Write secrets to files, and keep them up to date. Files are replaced atomically. After a change, the command runs --reload.
 With --reload or --spread, agents with the same secrets replace their files one after another. If a reload fails, the others keep
 their files. With --ready, the agent also checks its program after the reload, and puts the previous files back if either fails.
+The reload command must fail if the program rejects a file. A signal alone cannot show that.
 
 Templates use Go's text/template. {{ secret "shop/db" "password" }} is a field's value. The functions json, shell, base64 and
 urlquery quote it, as in {{ secret "shop/db" "password" | json }}. An edited template applies at the next --refresh.
@@ -50,7 +51,8 @@ With --vault-listen, the command also serves Vault's API: the clients' startup c
 --vault-path. A client must run as your user, and send the token from --vault-token-file. Lists of imported folders, and metadata of
 older versions, need the action credential.read. For the keys in --vault-key, the command passes transit's encrypt and decrypt to the cluster.
 The keys in --vault-signing-key sign as with "warder key sign", and verify. Signing, verifying and reading keys/NAME also need key.read.`,
-		Example: `  warder agent secrets --file /run/web/tls.key=shop/tls:tls.key --reload 'nginx -s reload'
+		Example: `  warder agent secrets --file /run/web/tls.key=shop/tls:tls.key \
+      --reload 'nginx -t && nginx -s reload'
   warder agent secrets --template /run/web/app.conf=app.conf.tmpl --once
   warder agent secrets --vault-listen 127.0.0.1:8200 --vault-path secret/app=shop/app \
       --vault-token-file ~/.vault-token`,

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	mathrand "math/rand/v2"
 	"slices"
 	"time"
@@ -35,6 +36,7 @@ type turn struct {
 	gap            time.Duration // between the first turns
 	awaitsProof    bool          // the moment has come, and another replica was the first
 	afterProof     time.Duration // by which the program then follows that one's proof
+	delay          time.Duration // by which that wait has delayed the last switch
 	alarm          *time.Timer   // or nil
 }
 
@@ -64,7 +66,10 @@ func (w *watcher) mustWait(ctx context.Context, inUse versions) []string {
 	changed = slices.DeleteFunc(changed, client.IsDatabaseUser) // a user may expire meanwhile
 	if pause := w.untilProven(ctx, changed); pause > 0 {
 		w.wakeAfter(pause)
-		return changed
+		return slices.DeleteFunc(changed, func(name string) bool { return w.hasEnded(name) && !t.at.IsZero() }) // or it needs a new turn
+	}
+	if t.awaitsProof {
+		t.delay = time.Since(t.at)
 	}
 	return nil
 }
@@ -83,19 +88,23 @@ func (w *watcher) untilProven(ctx context.Context, names []string) (pause time.D
 			return atOnce // for its other secrets
 		}
 	}
+	maps.DeleteFunc(trials, func(name string, _ *warderv1.Trial) bool { return w.hasEnded(name) })
 	switch hasEnded := slices.ContainsFunc(names, w.hasEnded); {
 	case hasEnded && t.awaitsProof: // the waiting replicas must not restart together
 		t.reset()
 		return atOnce
-	case hasEnded, t.spread == 0:
+	case t.spread == 0, !slices.ContainsFunc(names, func(name string) bool { return !w.hasEnded(name) }):
 		return 0
-	case isOutage(err) && time.Since(t.at) < w.trialLimit:
+	case isOutage(err):
+		if !hasEnded && time.Since(t.at) > max(t.gap, proofTime) { // nor when the cluster is back
+			t.reset()
+		}
 		return time.Second
 	}
 	for _, trial := range trials {
 		if !t.awaitsProof && trial.GetSinceBegin() != nil {
 			// The proof replaces the first gap. So a quick one delays nobody, and a slow one shifts all later turns alike.
-			t.awaitsProof, t.afterProof = true, min(trial.GetSinceBegin().AsDuration(), t.spread)
+			t.awaitsProof, t.afterProof = true, trial.GetSinceBegin().AsDuration()%(t.spread+t.gap)
 			if isAfterGap := t.afterProof > t.gap*4/5; isAfterGap { // the first one has begun a little after its turn
 				t.afterProof -= t.gap
 			}

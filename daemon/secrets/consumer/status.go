@@ -33,6 +33,7 @@ type Entry struct {
 	Key
 	Use
 	Active        Version
+	Good          Version // with which a failed program has last worked; may be zero
 	Host, Program string
 	State         State
 	Detail        string // explains State; may be empty
@@ -197,7 +198,7 @@ func (t *Tracker) Forget(ctx context.Context, h credential.Handle, matches func(
 	return entries, kvwrite.Each(ctx, t.cfg.DB, entries, consumersPerBatch, func(tx *kv.Tx, e Entry) error {
 		err := upgrade.Require(tx, version.Release060, "forgetting a consumer")
 		if e.State == Failed {
-			_, err := UpdateTrial(tx, e.Identity, e.Program, e.Use, func(t *Trial) bool {
+			_, err := UpdateTrial(tx, e.Identity, e.Program, e.Use, nil, func(t *Trial) bool {
 				return t.clear(func(f Failure) bool { return f.ID == e.ID })
 			})
 			return err

@@ -101,7 +101,8 @@ func (v Version) introduces(field string) bool {
 }
 
 // HasDestroyed reports whether a value of an earlier version was destroyed on purpose, also as a field that later versions have kept.
-func (c Credential) HasDestroyed(number uint32, stored time.Time) bool {
+// Of such fields, only the used ones count.
+func (c Credential) HasDestroyed(number uint32, stored time.Time, isUsed func(field string) bool) bool {
 	// kept has the fields that still have that version's values. It is nil if the version is not listed.
 	var kept []string
 	wasDestroyed := len(c.Versions) > 0 && c.Versions[0].Number == 1 // a version before the first was deleted
@@ -112,7 +113,7 @@ func (c Credential) HasDestroyed(number uint32, stored time.Time) bool {
 			if isDestroyed {
 				return true
 			}
-			kept = v.Fields
+			kept = slices.DeleteFunc(slices.Clone(v.Fields), func(field string) bool { return !isUsed(field) })
 		case kept != nil, v.Created.After(stored):
 			isReplaced := func(field string) bool { return v.introduces(field) || !slices.Contains(v.Fields, field) }
 			left := slices.DeleteFunc(slices.Clone(kept), isReplaced)
@@ -124,6 +125,21 @@ func (c Credential) HasDestroyed(number uint32, stored time.Time) bool {
 		wasDestroyed = isDestroyed
 	}
 	return false
+}
+
+// HasKept reports whether a version is active, or whether all later ones are known to have kept some fields. There must then be some.
+func (c Credential) HasKept(number uint32, stored time.Time, fields []string) bool {
+	var last Version
+	for _, v := range c.Versions {
+		differs := func(f string) bool {
+			return v.introduces(f) || slices.Contains(v.Fields, f) != slices.Contains(last.Fields, f)
+		}
+		keeps := last.ID != "" && v.lineage.Base == last.ID && len(fields) > 0 && !slices.ContainsFunc(fields, differs)
+		if last = (Version{}); keeps || v.Number == number && v.Created.Equal(stored) {
+			last = v
+		}
+	}
+	return last.State == keystore.Active
 }
 
 // setLapsed marks versions in memory. A nearly full entry gets no marks, because a sweep must be able to store it.

@@ -86,11 +86,13 @@ func (r *Record) describeFailure(e consumer.Entry) (failure, remedy string) {
 	if r.Step == machine.Waiting && !r.deadline().IsZero() {
 		failure += "; the old value will still be revoked at " + r.deadline().Format(time.RFC3339)
 	}
-	back := fmt.Sprintf("store a correct value, or go back with warder secret restore %s --version %d", e.Secret, max(e.Version.Number, 2)-1)
+	back := "store a correct value"
 	if isRotated := r.Active.Version == e.Version.Number; isRotated && r.CanReturn {
 		back = "go back with warder rotation cancel " + e.Secret.String()
 	} else if isRotated {
 		back = "repair the program, or replace the value with warder rotation start " + e.Secret.String()
+	} else if e.Good.Number > 0 {
+		back += fmt.Sprintf(", or go back with warder secret restore %s --version %d", e.Secret, e.Good.Number)
 	}
 	return failure, fmt.Sprintf("%s; to try this version again, run warder rotation forget %s failed", back, e.Secret)
 }

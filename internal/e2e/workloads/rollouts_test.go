@@ -179,3 +179,21 @@ func TestRolloutAfterAReplicaIsKilled(t *testing.T) {
 	suspended.Kill()
 	f.warder("rotation wait shop/db --timeout 1m")
 }
+
+func TestRolloutUnderAnImpatientSupervisor(t *testing.T) {
+	t.Parallel()
+	program := os.Getenv(testcluster.BinaryEnv)
+	f := newWaitingFixture(t, 1, program)
+	const command = `%s exec --restart --ready 'grep -q one %s' --env-from shop/db -- sh -c 'echo $password >%[2]s; exec sleep 600'`
+	first := f.start(command, program, "first")
+	f.awaitFiles("one", "first")
+	f.warder("rotation wait shop/db --timeout 1m")
+	f.store("update", "sick")
+	f.awaitFiles("sick", "first")
+	first.Signal(syscall.SIGTERM)
+	second := f.start(command, program, "second")
+	f.awaitFiles("sick", "second")
+	second.Signal(syscall.SIGTERM)
+	testcluster.Sleep(t, 3*time.Second)
+	f.expectNoAllClear("has failed with version 2")
+}
