@@ -31,7 +31,7 @@ func newDatabases(n *feature.Node) *database.Store {
 			}
 			return n.AuditOwnStep(ctx, feature.OwnStep{Name: "EndDatabaseUser", Action: databaseRevoke, Resource: resource, Facts: map[string]any{verify.NoteDatabaseUser: u.Name}})
 		},
-		AuditFailover: databaseAuditor(n, "FollowDatabaseFailover"), CheckUnused: source.CheckUnused, HeldLogins: source.HeldLogins,
+		AuditFailover: databaseAuditor(n, "FollowDatabaseFailover"), CheckUnused: source.CheckUnused, HeldLogins: source.NamedLogins,
 		AuditLogin: func(ctx context.Context, step string, k database.KnownLogin) error {
 			resource := policy.Resource{Type: policy.Database, Namespace: k.Database.Namespace, Name: k.Database.Name}
 			facts := map[string]any{verify.NoteDatabaseUser: k.Name}

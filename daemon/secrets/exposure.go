@@ -219,7 +219,7 @@ func (k knowledge) leftBehind(tx *kv.Tx, h credential.Handle, logins []database.
 		}
 		held, _ := source.HeldLogins(tx, h.Namespace, h.Name) // in doubt, the login is listed
 		if _, isHeld := held[l.Name]; !isHeld {
-			holding := review.Holding{Kind: "earlier login", Resource: h.Resource(), Part: l.Name, Issued: k.last, Next: l.Remedy()}
+			holding := review.Holding{Kind: "earlier login", Resource: h.Resource(), Part: l.Name, Issued: k.last, Next: l.Remedy(tx)}
 			all = append(all, review.Exposure{Holding: holding})
 		}
 	}

@@ -31,7 +31,7 @@ type KnownLogin struct {
 	Secrets   []identity.Name `json:"secrets,omitempty"`
 	IsAdopted bool            `json:"adopted,omitempty"` // somebody else has made it, so Warder never changes it
 	Enabled   time.Time       `json:"enabled,omitzero"`  // when it got its password, if that is known
-	Mark      string          `json:"mark,omitempty"`    // of that password: see [engine.Mark]
+	Mark      string          `json:"mark,omitempty"`    // of that password: see [Store.mark]
 	SeenAt    engine.History  `json:"seen_at,omitzero"`  // of the server where it was enabled at the last check
 	Ended     time.Time       `json:"ended,omitzero"`    // zero while it may work
 	IsRevoked bool            `json:"revoked,omitempty"` // by Warder
@@ -47,15 +47,14 @@ func (k KnownLogin) MayBeOf(secret identity.Name) bool {
 }
 
 // Remedy says how to end a login that no secret has.
-func (k KnownLogin) Remedy() string {
-	if k.IsAdopted {
+func (k KnownLogin) Remedy(tx *kv.Tx) string {
+	roles, _ := kvjson.List[Role](tx, below(rolePrefix, k.Database.Namespace)) // the first advice needs none
+	roles = slices.DeleteFunc(roles, func(r Role) bool { return r.Database != k.Database.Name })
+	if k.IsAdopted || len(roles) == 0 {
 		return "drop it and end its sessions; to notice that in MySQL or MariaDB, the administrator needs SELECT (User) ON mysql.user"
 	}
-	role := k.Role.String()
-	if k.Role.IsZero() {
-		role = "ROLE"
-	}
-	return fmt.Sprintf("when no program uses it, run warder database revoke %s/%s --user %s", k.Database.Namespace, role, k.Name)
+	role := roles[max(0, slices.IndexFunc(roles, func(r Role) bool { return r.Name == k.Role }))]
+	return fmt.Sprintf("when no program or other cluster uses it, run warder database revoke %s --user %s", role.ID, k.Name)
 }
 
 // Logins returns the known logins of a namespace, or for the zero name those of all.
@@ -135,13 +134,15 @@ func (s *Store) checkLogins(ctx context.Context, conn engine.Conn, d Database, r
 			warnings = append(warnings, fmt.Sprintf("a failover has lost the last change of the login %s; Warder tries again (%s)", k.Name, err))
 		case err != nil, k.IsAdopted, !k.Ended.IsZero(): // the next check repeats what has failed
 		case !isHeld:
-			warnings = append(warnings, fmt.Sprintf("the login %s may still work, but no secret has it; %s", k.Name, k.Remedy()))
+			remedy, _ := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (string, error) { return k.Remedy(tx), nil })
+			warnings = append(warnings, fmt.Sprintf("the login %s may still work, but no secret has it; %s", k.Name, remedy))
 		case k.MemberOf != "":
 			roleOfUser[k.Name] = k.MemberOf
 		}
 	}
 	for name, state := range states {
-		if state.IsOwn && state.CanLogIn && !isKnown[name] { // the next check names it
+		isOfOtherCluster := state.Mark != "" && !strings.HasPrefix(state.Mark, s.namePrefix)
+		if state.IsOwn && state.CanLogIn && !isOfOtherCluster && !isKnown[name] { // the next check names it
 			err = errors.Join(err, s.noteLogin(ctx, d.ID, name, func(*KnownLogin) {}))
 		}
 	}
@@ -162,8 +163,9 @@ func (s *Store) checkLogin(ctx context.Context, conn engine.Conn, k *KnownLogin,
 	switch {
 	case k.IsRevoked && hasPassword:
 		err = s.repeat(ctx, conn, old, "RevokeLogin", password, func() error { return conn.DisableLogin(ctx, k.Name) })
-	case !k.IsRevoked && !hasPassword && hasFailedOver && !isLockedByOthers && engine.Mark(password) == k.Mark:
-		err = s.repeat(ctx, conn, old, "CreateLogin", password, func() error { return conn.EnableLogin(ctx, k.Name, password, k.MemberOf) })
+	case !k.IsRevoked && !hasPassword && hasFailedOver && !isLockedByOthers && s.mark(password) == k.Mark:
+		enable := func() error { return conn.EnableLogin(ctx, k.Name, password, k.MemberOf, k.Mark) }
+		err = s.repeat(ctx, conn, old, "CreateLogin", password, enable)
 		k.SeenAt = conn.History()
 	case hasPassword && state.CanLogIn:
 		k.SeenAt, k.Ended = conn.History(), time.Time{}

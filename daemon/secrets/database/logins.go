@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,6 +35,12 @@ func loginPrefixOf(secretName string) string {
 // NewPair returns a random stem of at most 31 characters for the names of two logins.
 func (s *Store) NewPair(secretName string) string {
 	return fmt.Sprintf("%s%.10s_", loginPrefixOf(secretName), strings.ToLower(rand.Text()))
+}
+
+// mark identifies this cluster and a random password. The server keeps it where the user cannot change it, and replicates it with the
+// login. That tells a login that a failover has lost from one that somebody has locked.
+func (s *Store) mark(password string) string {
+	return fmt.Sprintf("%s%.8x", s.namePrefix, sha256.Sum256([]byte("mark "+password)))
 }
 
 // LoginFields returns the fields that programs get. It asks no server.
@@ -89,11 +96,11 @@ func (s *Store) EnableLogin(ctx context.Context, l Login, isDue func() error) er
 		if err := takeOver(ctx, c, l.Name, isDue); err != nil {
 			return err
 		}
-		if err := c.EnableLogin(ctx, l.Name, l.Password, c.role.MemberOf); err != nil {
+		if err := c.EnableLogin(ctx, l.Name, l.Password, c.role.MemberOf, s.mark(l.Password)); err != nil {
 			return serverError(ErrUnavailable, err)
 		}
 		return s.noteLogin(ctx, c.database.ID, l.Name, func(k *KnownLogin) {
-			k.Mark, k.SeenAt, k.Enabled, k.Ended, k.IsRevoked = engine.Mark(l.Password), c.History(), s.cfg.Clock(), time.Time{}, false
+			k.Mark, k.SeenAt, k.Enabled, k.Ended, k.IsRevoked = s.mark(l.Password), c.History(), s.cfg.Clock(), time.Time{}, false
 		})
 	})
 }
@@ -106,9 +113,9 @@ func (s *Store) DisableLogin(ctx context.Context, l Login, isDue func() error, r
 			return err
 		}
 		for _, active := range remaining {
-			err := s.tryLogin(ctx, c.Server(), c.role.DBName, active.Name, active.Password)
+			err := s.trySuccessor(ctx, c.Server(), c.role.DBName, active, l)
 			if err == nil || errors.Is(err, engine.ErrNotAdmitted) { // a host's name can lead to another server by now
-				err = checkCatalog(ctx, c, active)
+				err = s.checkCatalog(ctx, c, active)
 			}
 			if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 				return serverError(ErrUnavailable, fmt.Errorf("the active %v fails at %s, so %s stays: %w", active, c.Server().Address, l.Name, err))
@@ -125,14 +132,14 @@ func (s *Store) DisableLogin(ctx context.Context, l Login, isDue func() error, r
 }
 
 // checkCatalog returns [engine.ErrRefused] if a login is missing or locked, or Warder has given it another password.
-func checkCatalog(ctx context.Context, conn engine.Conn, l Login) error {
+func (s *Store) checkCatalog(ctx context.Context, conn engine.Conn, l Login) error {
 	all, isComplete, err := conn.Logins(ctx, l.Name)
 	switch state, exists := all[l.Name]; {
 	case err != nil:
 		return err
 	case !exists && !isComplete:
 		return errors.ErrUnsupported
-	case !state.CanLogIn, l.Password != "" && state.Mark != "" && state.Mark != engine.Mark(l.Password):
+	case !state.CanLogIn, l.Password != "" && state.Mark != "" && state.Mark != s.mark(l.Password):
 		return engine.ErrRefused
 	}
 	return nil
@@ -142,7 +149,7 @@ func checkCatalog(ctx context.Context, conn engine.Conn, l Login) error {
 // does not tell.
 func (s *Store) CanLogIn(ctx context.Context, l Login) (can bool, err error) {
 	err = s.withRole(ctx, l.Role, func(ctx context.Context, c roleConn) error {
-		err := checkCatalog(ctx, c, l)
+		err := s.checkCatalog(ctx, c, l)
 		can = err == nil
 		if errors.Is(err, engine.ErrRefused) {
 			return nil
@@ -154,9 +161,23 @@ func (s *Store) CanLogIn(ctx context.Context, l Login) (can bool, err error) {
 	return can, err
 }
 
+var errAdmitsByName = errors.New("pg_hba.conf must admit all members of the role, and not single names")
+
+// trySuccessor logs in as l. A server that admits a replaced login from this node, but not l, would reject the programs too.
+func (s *Store) trySuccessor(ctx context.Context, server engine.Server, dbname string, l Login, replaced ...Login) error {
+	err := s.tryLogin(ctx, server, dbname, l.Name, l.Password)
+	if errors.Is(err, engine.ErrNotAdmitted) && slices.ContainsFunc(replaced, func(old Login) bool {
+		err := s.tryLogin(ctx, server, dbname, old.Name, old.Password)
+		return err == nil || errors.Is(err, engine.ErrRefused)
+	}) {
+		return fmt.Errorf("the server admits the old login, but rejects %s: %w", l.Name, errAdmitsByName)
+	}
+	return err
+}
+
 // TestLogin logs in at the primary server. It returns an error unless the server clearly accepts or refuses the user and password.
 // It needs the administrator only if the server admits no such login from this node.
-func (s *Store) TestLogin(ctx context.Context, l Login) (isAccepted bool, err error) {
+func (s *Store) TestLogin(ctx context.Context, l Login, replaced ...Login) (isAccepted bool, err error) {
 	r, d, err := s.role(ctx, l.Role)
 	if err != nil {
 		return false, err
@@ -165,7 +186,7 @@ func (s *Store) TestLogin(ctx context.Context, l Login) (isAccepted bool, err er
 	if err != nil {
 		return false, err
 	}
-	err = s.tryLogin(ctx, d.Server, r.DBName, l.Name, l.Password)
+	err = s.trySuccessor(ctx, d.Server, r.DBName, l, replaced...)
 	release()
 	if errors.Is(err, engine.ErrRefused) {
 		return false, nil
@@ -176,7 +197,7 @@ func (s *Store) TestLogin(ctx context.Context, l Login) (isAccepted bool, err er
 }
 
 // TestAddresses logs in wherever programs may connect. A clear refusal is an error, and each other failure is a warning.
-func (s *Store) TestAddresses(ctx context.Context, l Login) (warnings []string, refusal error) {
+func (s *Store) TestAddresses(ctx context.Context, l Login, replaced ...Login) (warnings []string, refusal error) {
 	r, d, err := s.role(ctx, l.Role)
 	if err != nil {
 		return nil, err
@@ -187,11 +208,11 @@ func (s *Store) TestAddresses(ctx context.Context, l Login) (warnings []string, 
 	for i, address := range addresses {
 		server := d.Server
 		server.Address = address
-		tests.Go(func() { failures[i] = s.tryLogin(ctx, server, r.DBName, l.Name, l.Password) })
+		tests.Go(func() { failures[i] = s.trySuccessor(ctx, server, r.DBName, l, replaced...) })
 	}
 	tests.Wait()
 	for i, err := range failures {
-		if errors.Is(err, engine.ErrRefused) || errors.Is(err, engine.ErrNoDatabase) {
+		if errors.Is(err, engine.ErrRefused) || errors.Is(err, engine.ErrNoDatabase) || errors.Is(err, errAdmitsByName) {
 			const format = "%s refuses the %v; a standby must first catch up, and a pooler must look users up in the server (%w)"
 			refusal = serverError(ErrUnavailable, fmt.Errorf(format, addresses[i], l, err))
 		} else if err != nil {
@@ -234,7 +255,7 @@ func (s *Store) TrySwitch(ctx context.Context, role ID, present []Login) (warnin
 			}
 			warnings = append(warnings, losses...)
 		}
-		untested, err := s.TestAddresses(ctx, trial)
+		untested, err := s.TestAddresses(ctx, trial, present...)
 		warnings = append(warnings, untested...)
 		return err
 	})

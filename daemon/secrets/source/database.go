@@ -151,11 +151,12 @@ func (s *Store) runAtDatabase(ctx context.Context, r *Record) (isAccepted bool, 
 	case r.Step == machine.Retesting && r.Former != "" && r.Active.IsManaged:
 		r.FormerSessions, _ = s.Databases.Sessions(ctx, database.Login{Role: r.role(), Name: r.Former}) // the test reports an outage
 	}
-	isAccepted, err := s.Databases.TestLogin(ctx, r.login(value))
+	replaced := r.logins(map[machine.Step]machine.Value{machine.Testing: r.Active, machine.Retesting: r.Other}[r.Step].Fields)
+	isAccepted, err := s.Databases.TestLogin(ctx, r.login(value), replaced...)
 	if !isAccepted || r.Step != machine.Testing {
 		return isAccepted, err
 	}
-	r.Untested, err = s.Databases.TestAddresses(ctx, r.login(value))
+	r.Untested, err = s.Databases.TestAddresses(ctx, r.login(value), replaced...)
 	if r.Active.IsManaged {
 		err = cmp.Or(err, s.Databases.HandOver(ctx, r.login(r.Active), r.login(value)))
 	}
@@ -174,7 +175,7 @@ func (s *Store) revokeLogin(ctx context.Context, r *Record, isDue func() error) 
 		return s.Databases.DisableLogin(ctx, other, isDue)
 	}
 	if !r.isExposed() {
-		if _, err := s.Databases.TestAddresses(ctx, active); err != nil {
+		if _, err := s.Databases.TestAddresses(ctx, active, other); err != nil {
 			return err
 		}
 	}
@@ -275,7 +276,20 @@ func (r *Record) keepLogins(tx *kv.Tx) (err error) {
 	return err
 }
 
-// HeldLogins implements [database.Config.HeldLogins]. A secret without a source has the login in its field username.
+// NamedLogins implements [database.Config.HeldLogins]. It adds to [HeldLogins] each of Warder's logins that any field names.
+func NamedLogins(tx *kv.Tx, namespace, secret identity.Name) (map[string]string, error) {
+	held, err := HeldLogins(tx, namespace, secret)
+	values, _, _ := credential.ActiveValues(tx, credential.Handle{Namespace: namespace, Name: secret}) // the secret may be gone
+	defer values.Wipe()
+	for _, value := range values {
+		for _, name := range ownLogin().FindAll(value.Reveal(), -1) {
+			held[string(name)] += "" // it keeps a known password
+		}
+	}
+	return held, err
+}
+
+// HeldLogins returns the logins of a secret's source. A secret without a source has the login in its field username.
 func HeldLogins(tx *kv.Tx, namespace, secret identity.Name) (map[string]string, error) {
 	h, held := credential.Handle{Namespace: namespace, Name: secret}, map[string]string{}
 	r, err := Load(tx, h)

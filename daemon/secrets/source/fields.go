@@ -11,6 +11,7 @@ import (
 
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
+	"warder/daemon/secrets/database/engine"
 	"warder/internal/lazy"
 )
 
@@ -24,6 +25,9 @@ var (
 	passwordLike = lazy.Regexp(`(?i)pass|pw|secret$`)
 	// urlParts accepts what clients do and package url does not, such as several hosts.
 	urlParts = lazy.Regexp(`^([\w+:.-]+)://(?:([^/:]*)(?::([^/]*))?@)?([^/?]*)([^?]*)\??(.*)$`)
+	// keyword matches a setting in libpq's other form, "host=db user='app'".
+	keyword  = lazy.Regexp(`(\w+)\s*=\s*(?:'((?:\\.|[^'])*)'|((?:\\.|\S)*))`)
+	ownLogin = lazy.Regexp(engine.LoginPrefix + `\w+`)
 	// overriding matches the parameters that a client would take in place of a URL's user, password or address.
 	overriding = lazy.Regexp(`(?i)^(user(name)?|passw(or)?d|host(addr)?|port|db(name)?|database|(unix_)?socket(path)?)$`)
 )
@@ -83,16 +87,18 @@ func unescape(text string) string {
 	return cmp.Or(decoded, text)
 }
 
-// nextURL returns a generated URL with the scheme and the parameters of the present one.
+// nextURL returns a generated URL with the scheme and the parameters of the present one. The setting NAME= removes one.
 func (r *Record) nextURL(generated, present string) string {
 	next, old := parseLink(generated), parseLink(present)
 	var kept, taken []string
-	for _, query := range []string{r.Settings.URLParameters, old.query, next.query} { // by precedence
+	for i, query := range []string{r.Settings.URLParameters, old.query, next.query} { // by precedence
 		earlier := taken
 		for parameter := range strings.SplitSeq(strings.TrimPrefix(query, "?"), "&") {
 			name, _, _ := strings.Cut(unescape(parameter), "=")
-			if name != "" && !overriding().MatchString(name) && !slices.Contains(earlier, name) {
-				kept, taken = append(kept, parameter), append(taken, name)
+			taken = append(taken, name)
+			isRemoval := i == 0 && unescape(parameter) == name+"="
+			if name != "" && !isRemoval && !overriding().MatchString(name) && !slices.Contains(earlier, name) {
+				kept = append(kept, parameter)
 			}
 		}
 	}
@@ -124,6 +130,11 @@ func (r *Record) logins(fields map[string]string) (all []database.Login) {
 		} else if part == urlField {
 			l := parseLink(fields[name])
 			query, _ := url.ParseQuery(l.query) // it has the valid parameters
+			if l.scheme == "" {
+				for _, k := range keyword().FindAllStringSubmatch(fields[name], -1) {
+					query.Set(k[1], strings.NewReplacer(`\\`, `\`, `\`, "").Replace(k[2]+k[3]))
+				}
+			}
 			add(cmp.Or(query.Get("user"), unescape(l.user)), cmp.Or(query.Get("password"), unescape(l.password), password))
 		}
 	}

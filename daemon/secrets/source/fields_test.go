@@ -10,7 +10,9 @@ func TestURLKeepsWhatOverridesNoLogin(t *testing.T) {
 	const one, two = "postgresql://new:pw@db:5432/shop", "postgresql://new:pw@a:1,b:2/shop?target_session_attrs="
 	for _, c := range []struct{ present, generated, parameters, want, user, password string }{
 		{"", one, "", one, "", ""},
-		{"host=db user=old", one, "a=1", one + "?a=1", "", ""},
+		{"host=db user=old", one, "a=1", one + "?a=1", "old", ""},
+		{`user = 'old' password='a user=b\'\\' host=db`, one, "", one, "old", `a user=b'\`},
+		{"postgresql://x/y?sslmod=require&a=", one, "sslmod=&b=YQ==", one + "?b=YQ==&a=", "", ""},
 		{"postgresql://old:p%40@x/y?options=-c%20a%3Db&a=1&a=2\n", one, "", one + "?options=-c%20a%3Db&a=1&a=2", "old", "p@"},
 		{"postgresql://old:a@b?c%@x/y?a=m@n", one, "", one + "?a=m@n", "old", "a@b?c%"},
 		{"postgresql:///y?user=old&pass%77ord=p&HOST=x&hostaddr=x&port=1&dbname=z&a", one, "", one + "?a", "old", "p"},

@@ -75,9 +75,9 @@ type Record struct {
 	IsQueued bool     `json:"queued,omitempty"`  // another rotation with this urgency follows
 	Claimed  uint64   `json:"claimed,omitempty"` // the last attempt that an agent has got
 	WaitsFor []string `json:"waits_for,omitempty"`
-	// Stale has the other fields that contained the replaced value while the last rotation waited.
-	Stale []string `json:"stale,omitempty"`
-	// Expired counts the consumers of earlier values that had only expired then.
+	// Stale has the other fields that contained a replaced value while a rotation waited, and when each got that content.
+	Stale map[string]time.Time `json:"stale_fields,omitempty"`
+	// Expired counts the consumers of earlier values that had only expired at the last wait.
 	Expired int `json:"expired,omitempty"`
 	// Error is why the present step could not be taken or stored.
 	Error string `json:"error,omitempty"`

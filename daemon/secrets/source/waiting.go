@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -45,7 +46,7 @@ func (s *Store) finishIfClear(ctx context.Context, r *Record, collect func() ([]
 		if err := s.Audit(ctx, "FinishRotation", r.Secret); err != nil {
 			return nil, err
 		}
-	} else if slices.Equal(reasons, r.WaitsFor) && r.Error == "" {
+	} else if slices.Equal(reasons, r.WaitsFor) && maps.EqualFunc(stale, r.Stale, time.Time.Equal) && r.Error == "" {
 		return r, nil
 	}
 	if err != nil {
@@ -80,7 +81,10 @@ func (s *Store) Verdict(ctx context.Context, h credential.Handle, status consume
 	}
 	facts.Rotation = r
 	if err == nil && !r.willActivate() {
-		facts.Traces, _, err = s.copiesOfOther(ctx, r)
+		facts.Traces, r.Stale, err = s.copiesOfOther(ctx, r)
+		if names := slices.Sorted(maps.Keys(r.Stale)); len(facts.Traces) == 0 && len(names) > 0 {
+			facts.Traces = []string{"an update of the field " + strings.Join(names, " and ") + ", which contains the replaced value"}
+		}
 	}
 	if err == nil && r.Step == machine.Waiting && Judge(facts).IsClear() {
 		ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a client's attempt lasts three
@@ -95,7 +99,9 @@ func (s *Store) Verdict(ctx context.Context, h credential.Handle, status consume
 
 // copiesOfOther finds the fields, such as a URL, through which even a current consumer would use the value that is to be revoked.
 // A field that must not be compared counts as a copy if it was stored since that value, and is long enough.
-func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons, fields []string, _ error) {
+// stale is the next value of [Record.Stale].
+func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons []string, stale map[string]time.Time, _ error) {
+	stale = maps.Collect(maps.All(r.Stale))
 	err := s.DB.View(ctx, func(tx *kv.Tx) error {
 		values, active, err := credential.ActiveValues(tx, r.Secret)
 		if err != nil {
@@ -103,6 +109,14 @@ func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons, fields [
 		}
 		defer values.Wipe()
 		isGuess, guessed, err := credential.Guessed(active)
+		history, historyErr := credential.ReadHistory(tx, r.Secret, s.Clock())
+		if err := cmp.Or(err, historyErr); err != nil {
+			return err
+		}
+		first := history.FirstStored()
+		maps.DeleteFunc(stale, func(name string, at time.Time) bool {
+			return values[name].Len() == 0 || isGuess(name) || first[name].After(at)
+		})
 		mayBeCopy := r.Other.Version == 0 || !guessed.Before(r.Other.Stored)
 		for replaced, old := range r.Other.Fields {
 			isSecret := !slices.Contains(userParts, r.part(replaced)) && old != r.Active.Fields[replaced]
@@ -113,23 +127,16 @@ func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons, fields [
 					reasons = append(reasons, fmt.Sprintf("a reader's update of the field %s, which may contain the replaced %s", name, replaced))
 				case !isGuess(name) && contains(string(value.Reveal()), old):
 					reasons = append(reasons, fmt.Sprintf("an update of the field %s, which contains the replaced %s", name, replaced))
-					fields = append(fields, name)
+					stale[name] = first[name]
+				case r.Outcome == machine.Cancelled && contains(string(value.Reveal()), r.Active.Fields[replaced]):
+					delete(stale, name)
 				}
 			}
 		}
-		if err != nil || r.IsRunning() || len(r.Stale) == 0 {
-			return err
-		}
-		history, err := credential.ReadHistory(tx, r.Secret, s.Clock())
-		for name, first := range history.FirstStored() {
-			if slices.Contains(r.Stale, name) && !isGuess(name) && first.Before(r.Activated) {
-				reasons = append(reasons, fmt.Sprintf("an update of the field %s, which contains the replaced value", name))
-			}
-		}
-		return err
+		return nil
 	})
 	slices.Sort(reasons)
-	return reasons, fields, err
+	return reasons, stale, err
 }
 
 // hasRoomFor reports whether a field could contain the replaced password. Only the length of Warder's own passwords is no secret.

@@ -300,21 +300,89 @@ func TestCaseLeaverAtAPooler(t *testing.T) {
 	}
 }
 
+func (f *caseFixture) admit(users string) {
+	rules := "host all postgres 127.0.0.1/32 trust\nhostnossl all all 127.0.0.1/32 scram-sha-256\n" // only the node uses TLS
+	f.Check(os.WriteFile(f.sql("SHOW hba_file"), []byte(rules+"host all "+users+" 127.0.0.1/32 scram-sha-256\n"), 0o600))
+	f.server.stop()
+	f.server.postgres.Start(f.T)
+}
+
+func TestCaseAdmittedByName(t *testing.T) {
+	withRole(t, "postgresql", func(f *caseFixture) {
+		const advice = "must admit all members"
+		f.putLegacy()
+		f.admit("warder,legacy")
+		f.Warder(setSource, advice)
+		f.Fails("rotation start shop/db --timeout 3m", advice, "the old value stays active")
+		f.Await(status, "rotation +failed at")
+		f.admit("all")
+		first, second := f.rotate(), f.rotate()
+		f.admit("warder," + first.name + "," + second.name)
+		working := f.rotate()
+		f.readAsBob()
+		f.Warder("identity disable operator:shop/bob --yes")
+		_, _, _ = f.Try(exposure+" --rotate", "") // it takes new names
+		f.Await(status, "rotation +failed at.*"+advice)
+		f.want(f.active().name, working.name)
+		f.Check(f.server.serves(working))
+	})
+}
+
+func TestCaseStaleFieldOutlastsRotations(t *testing.T) {
+	withRole(t, "postgresql", func(f *caseFixture) {
+		const wait = "rotation wait shop/db --timeout 5s"
+		f.putSecret("username", legacy.name, "password", legacy.password, "url", "password="+legacy.password)
+		f.Warder(setSource + "--revoke-after 2s")
+		for range 3 {
+			f.rotate()
+			f.Fails(wait, "the field url")
+		}
+		f.Warder("secret update shop/db --field url=" + f.file("url", "none"))
+		f.Warder(wait)
+		f.rotate()
+		f.Warder(wait)
+	})
+}
+
+func TestCaseLoginsInOtherForms(t *testing.T) {
+	withRole(t, "postgresql", func(f *caseFixture) {
+		f.putSecret("DATABASE_URL", "host=127.0.0.1 user=legacy password="+legacy.password)
+		f.sql("CREATE ROLE team ROLE legacy", "CREATE SCHEMA more", "CREATE SEQUENCE ids", "CREATE FUNCTION f() RETURNS int RETURN 1",
+			"REVOKE ALL ON FUNCTION f FROM PUBLIC", "GRANT ALL ON FUNCTION f TO team", "GRANT USAGE ON ids TO team",
+			"GRANT USAGE ON SCHEMA more TO team")
+		f.readAsBob()
+		f.Warder(setSource+"--field DATABASE_URL", "EXECUTE on public.f", "USAGE on public.ids", "USAGE on schema more")
+		f.Warder("identity disable operator:shop/bob --yes")
+		f.WantExit(2, exposure+" --rotate", "exposed +earlier login +shop/db:legacy")
+		active, url := f.active(), f.file("url", f.field("DATABASE_URL"))
+		f.Warder("secret delete shop/db --yes")
+		f.Warder("secret put shop/db --field DATABASE_URL=" + url)
+		time.Sleep(twoChecks)
+		f.Warder(databases, "!wr_db")
+		f.Fails("database revoke shop/app --yes --user "+active.name, "a secret still has this login")
+	})
+}
+
+func TestCaseClustersShareAnAdministrator(t *testing.T) {
+	f := newStoreFixture(t, startServer(t, "postgresql"))
+	f.enable(f.NewPair("web"), "a")
+	t.Run("other", func(t *testing.T) {
+		other := newStoreFixture(t, f.server)
+		for range 2 {
+			other.check(asError(other.checked().Lacking))
+		}
+	})
+}
+
 func TestCaseOnlyProgramsAreAdmitted(t *testing.T) {
 	withRole(t, "postgresql", func(f *caseFixture) {
-		admit := func(users string) {
-			rules := "host all postgres 127.0.0.1/32 trust\nhostnossl all all 127.0.0.1/32 scram-sha-256\n" // only the node uses TLS
-			f.Check(os.WriteFile(f.sql("SHOW hba_file"), []byte(rules+"host all "+users+" 127.0.0.1/32 scram-sha-256\n"), 0o600))
-			f.server.stop()
-			f.server.postgres.Start(f.T)
-		}
-		admit("warder")
+		f.admit("warder")
 		f.putLegacy()
 		f.Warder(setSource, "the first program that switches is the test.*pg_hba.conf")
 		first, second := f.rotate("cannot test"), f.rotate()
 		f.Check(f.server.refuses(first))
 		f.Check(f.server.serves(second))
-		admit("all")
+		f.admit("all")
 		f.rotate("!cannot test")
 	})
 }
@@ -469,7 +537,7 @@ func TestCaseLoginsOutliveSecrets(t *testing.T) {
 		unknown := f.rotateFirst()
 		f.Restore(backup)
 		time.Sleep(twoChecks)
-		f.Warder("status --format json", "the login "+unknown.name+" may still work", "!"+first.name)
+		f.Warder("status --format json", "the login "+unknown.name+" may still work", revoke+unknown.name, "!"+first.name)
 		f.Check(f.server.serves(unknown))
 		f.Warder("database role delete shop/app --yes")
 		f.Warder("database delete shop/main --yes", "abandoned +"+unknown.name)

@@ -213,7 +213,7 @@ func checkObstacles(f *storeFixture) {
 	obstacles := []obstacle{{"CREATE USER ''@localhost", "DROP USER ''@localhost", "run DROP USER ''@`localhost`"}}
 	if f.server.kind == "mariadb" {
 		obstacles = append(obstacles,
-			obstacle{"INSTALL SONAME 'simple_password_check'", "UNINSTALL SONAME 'simple_password_check'", "strict_password_validation=OFF"},
+			obstacle{"INSTALL SONAME 'simple_password_check'", "UNINSTALL SONAME 'simple_password_check'", "warning: the plugin"},
 			obstacle{"GRANT EVENT ON test.* TO PUBLIC", "REVOKE EVENT ON test.* FROM PUBLIC", "revoke EVENT on `test` from PUBLIC"},
 			obstacle{"GRANT INSERT ON *.* TO PUBLIC", "REVOKE INSERT ON *.* FROM PUBLIC", "revoke that from PUBLIC"})
 	}
@@ -231,5 +231,14 @@ func TestCaseOldMySQL(t *testing.T) {
 		server.SQL(t, "", "CREATE USER warder IDENTIFIED BY '"+adminPassword+"'", "GRANT ALL ON *.* TO warder", "CREATE DATABASE warder")
 		return sqlServer{kind: "mysql", address: server.Address, mysql: server}
 	}
-	withProgramsAt(t, start, func(f *caseFixture) { f.Fails(f.putDatabase(f.server.address), "version 5.7.*; Warder needs MySQL 8") })
+	withProgramsAt(t, start, func(f *caseFixture) {
+		f.Warder(f.putDatabase(f.server.address)+"--format json", "version 5.7.*; Warder needs MySQL 8")
+	})
+}
+
+func TestCaseAnonymousAccountIsAWarning(t *testing.T) {
+	withRole(t, "mariadb", func(f *caseFixture) {
+		f.sql("CREATE USER ''@localhost", "RENAME USER warder TO warder@localhost", "FLUSH PRIVILEGES")
+		f.Warder(f.putDatabase(f.server.address)+"--format json", "an anonymous account")
+	})
 }

@@ -4,7 +4,6 @@ package engine
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -104,8 +103,8 @@ type Users interface {
 type Logins interface {
 	// TakeOver takes a lock until the session ends. It ends the session that holds the lock, and waits until that is gone.
 	TakeOver(ctx context.Context, lock string) error
-	// EnableLogin creates or unlocks a user that acts as role, and does not expire. It stores the password's [Mark].
-	EnableLogin(ctx context.Context, name, password, role string) error
+	// EnableLogin creates or unlocks a user that acts as role, and does not expire. It stores the mark, which needs no escapes.
+	EnableLogin(ctx context.Context, name, password, role, mark string) error
 	// DisableLogin is like Lock, and also voids the password and its mark.
 	DisableLogin(ctx context.Context, name string) error
 	// Logins returns the users whose names begin with prefix. Unless isComplete is true, it has only those with a mark.
@@ -129,12 +128,6 @@ type LoginState struct {
 	CanLogIn bool
 	IsOwn    bool // this administrator has made it as a login
 	Mark     string
-}
-
-// Mark identifies a random password. The server keeps it where the user cannot change it, and replicates it with the login. That tells
-// a login that a failover has lost from one that somebody has locked.
-func Mark(password string) string {
-	return fmt.Sprintf("warder %.8x", sha256.Sum256([]byte("mark "+password)))
 }
 
 // Some lists the first of a server's names on one line.

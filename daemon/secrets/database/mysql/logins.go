@@ -13,12 +13,12 @@ import (
 
 // EnableLogin implements [engine.Logins]. The mark is the comment of an event that never runs. It comes last, so that a replica with
 // the mark has the login too.
-func (c *Conn) EnableLogin(ctx context.Context, name, password, role string) error {
+func (c *Conn) EnableLogin(ctx context.Context, name, password, role, mark string) error {
 	if err := c.putUser(ctx, name, password, role); err != nil {
 		return err
 	}
 	return c.execute(ctx, "DROP EVENT IF EXISTS "+c.event(name),
-		"CREATE EVENT "+c.event(name)+" ON SCHEDULE EVERY 1 YEAR DISABLE COMMENT '"+engine.Mark(password)+"' DO DO 0")
+		"CREATE EVENT "+c.event(name)+" ON SCHEDULE EVERY 1 YEAR DISABLE COMMENT '"+mark+"' DO DO 0")
 }
 
 // DisableLogin implements [engine.Logins]. It ends sessions again for a login that was under way during Lock.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,20 +37,19 @@ const obstacles = `SELECT CONCAT('the server has version ', @@version, '; Warder
  ' refuses hashed passwords, and Warder sends no others; set strict_password_validation=OFF')
 	FROM information_schema.plugins WHERE plugin_type = 'PASSWORD VALIDATION' AND plugin_status = 'ACTIVE' AND @@strict_password_validation */`
 
-// CheckAdmin implements [engine.Admin].
+// CheckAdmin implements [engine.Admin]. Obstacles are only warnings, because release 0.6.0 has stored such servers.
 func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
-	if found, err := c.column(ctx, obstacles); err != nil || len(found) > 0 {
-		return nil, cmp.Or(err, errors.New(engine.Some(found)))
-	}
-	if err := checkAnonymous(ctx, c.server, c.network); err != nil {
+	if warnings, err = c.column(ctx, obstacles); err != nil {
 		return nil, err
+	} else if err := checkAnonymous(ctx, c.server, c.network); err != nil {
+		warnings = append(warnings, err.Error())
 	}
 	admin := quote(c.server.Admin)
 	if err := c.execute(ctx, needsProcess, c.needsEvent(), "DROP USER IF EXISTS "+quote(rand.Text())); err != nil {
 		return nil, fmt.Errorf("%w; run CREATE DATABASE %s; GRANT EVENT ON %[2]s.* TO %[2]s; GRANT CREATE USER, PROCESS ON *.* TO %[2]s",
 			err, admin)
 	}
-	warnings, err = c.Reconcile(ctx, nil)
+	lacking, err := c.Reconcile(ctx, nil)
 	grants, failure := c.column(ctx, "SHOW GRANTS")
 	if slices.ContainsFunc(grants, superuser().MatchString) {
 		warnings = append(warnings, admin+" is a superuser, so dropping a user breaks its views: give Warder an administrator of its own")
@@ -60,7 +58,7 @@ func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
 	if excess != nil {
 		public = []string{"no role will be accepted, because " + engine.OneLine(excess)}
 	}
-	return append(warnings, public...), cmp.Or(err, failure)
+	return slices.Concat(warnings, lacking, public), cmp.Or(err, failure)
 }
 
 // CreateTrialUser implements [engine.Users]. It logs in as the user, because the administrator may not see a role's privileges.

@@ -40,6 +40,12 @@ var losses = []struct{ warning, query string }{
 		"%s has privileges that %s lacks: %s",
 		`SELECT p || ' on ' || c.oid::regclass FROM l, r, pg_class c, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) p
 		WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND has_table_privilege(l.oid, c.oid, p) > has_table_privilege(r.oid, c.oid, p)
+		UNION SELECT p || ' on ' || seqrelid::regclass FROM l, r, pg_sequence, unnest('{USAGE,SELECT,UPDATE}'::text[]) p
+		WHERE has_sequence_privilege(l.oid, seqrelid, p) > has_sequence_privilege(r.oid, seqrelid, p)
+		UNION SELECT p || ' on schema ' || nspname FROM l, r, pg_namespace n, unnest('{USAGE,CREATE}'::text[]) p
+		WHERE has_schema_privilege(l.oid, n.oid, p) > has_schema_privilege(r.oid, n.oid, p)
+		UNION SELECT 'EXECUTE on ' || f.oid::regprocedure FROM l, r, pg_proc f
+		WHERE has_function_privilege(l.oid, f.oid, 'EXECUTE') > has_function_privilege(r.oid, f.oid, 'EXECUTE')
 		UNION SELECT pg_describe_object(classid, objid, objsubid) FROM l, r, pg_shdepend s, pg_database d
 		WHERE datname = current_database() AND dbid = d.oid AND deptype = 'a' AND classid <> 'pg_default_acl'::regclass AND refobjid = l.oid
 		AND NOT EXISTS (SELECT FROM pg_shdepend WHERE (dbid, objid) = (s.dbid, s.objid) AND pg_has_role(r.oid, refobjid, 'USAGE'))

@@ -29,11 +29,10 @@ func (c *Conn) TakeOver(ctx context.Context, lock string) error {
 }
 
 // EnableLogin implements [engine.Logins].
-func (c *Conn) EnableLogin(ctx context.Context, name, password, role string) error {
+func (c *Conn) EnableLogin(ctx context.Context, name, password, role, mark string) error {
 	found, err := column(ctx, c.pg, "SELECT 1 FROM pg_roles WHERE rolname = $1", name)
 	if err == nil {
-		_, err = c.putUser(ctx, len(found) == 0, name, password, role, "'infinity'",
-			"COMMENT ON ROLE "+quote(name)+" IS '"+engine.Mark(password)+"'")
+		_, err = c.putUser(ctx, len(found) == 0, name, password, role, "'infinity'", "COMMENT ON ROLE "+quote(name)+" IS '"+mark+"'")
 	}
 	return err
 }
@@ -52,7 +51,7 @@ func (c *Conn) DisableLogin(ctx context.Context, name string) error {
 func (c *Conn) Logins(ctx context.Context, prefix string) (map[string]engine.LoginState, bool, error) {
 	found, err := rows(ctx, c.pg, 4, `SELECT rolname, rolcanlogin AND coalesce(rolvaliduntil > now(), true), starts_with(rolname, $1)
 		AND oid IN (SELECT roleid FROM pg_auth_members WHERE member = (SELECT oid FROM pg_roles WHERE rolname = session_user)),
-		substring(shobj_description(oid, 'pg_authid') FROM '^warder [0-9a-f]{16}$')
+		substring(shobj_description(oid, 'pg_authid') FROM '^warder_[0-9a-f_]{23}$')
 		FROM pg_roles WHERE starts_with(rolname, $2)`, engine.LoginPrefix, prefix)
 	all := map[string]engine.LoginState{}
 	for _, row := range found {
