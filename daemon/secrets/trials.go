@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -103,7 +104,7 @@ func describePrevious(tx *kv.Tx, h credential.Handle, previous consumer.Version,
 	})
 	isUsed := func(field string) bool { return len(fields) == 0 || slices.Contains(fields, field) }
 	state.PreviousEnded = secret.HasDestroyed(previous.Number, stored, isUsed) ||
-		isKnown && r.MayHaveRevoked(previous.Number) && slices.ContainsFunc(slices.Concat(r.Fields, r.Stale), isUsed)
+		isKnown && r.MayHaveRevoked(previous.Number) && slices.ContainsFunc(slices.Concat(r.Fields, slices.Collect(maps.Keys(r.Stale))), isUsed)
 	state.Restored = !isKnown && stored.After(secret.Active().Created) && (!hasSource || r.AwaitsOperator())
 	return errors.Join(readErr, err)
 }
