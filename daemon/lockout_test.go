@@ -121,62 +121,67 @@ func TestAdministratorsCannotBothRemoveEachOther(t *testing.T) {
 	})
 }
 
-// TestNamespacePolicyCannotLockOutSystemOperators lets an operator with all rights in one namespace store a policy there that forbids
+func TestOperatorsOfSystemKeepControl(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		checkReservedOperatorNameIsRefused(t, n)
+		checkPoliciesCanBeRepairedOverLocalSocket(t, n)
+		checkNamespacePolicyCannotLockOutSystemOperators(t, n)
+	})
+}
+
+// checkNamespacePolicyCannotLockOutSystemOperators lets an operator with all rights in one namespace store a policy there that forbids
 // everything. The operators of system must still be able to work in that namespace.
-func TestNamespacePolicyCannotLockOutSystemOperators(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		n := testnode.Start(t)
-		admin, ctx := n.Admin(), t.Context()
-		if err := admin.Put(ctx, "trading", "all", `permit (principal in Group::"trading/admins", action, resource);`); err != nil {
-			t.Fatal(err)
-		}
-		eve := n.CreateOperator(t, admin, "trading", "eve", "admins")
-		if err := eve.Put(ctx, "trading", "mine", `forbid (principal, action, resource) unless { principal == Operator::"trading/eve" };`); err != nil {
-			t.Fatal(err)
-		}
-		if err := admin.Revoke(ctx, eve.Principal); err != nil {
-			t.Errorf("revoke its author: %v", err)
-		}
-		if err := admin.Remove(ctx, "trading", "mine"); err != nil {
-			t.Errorf("delete the policy: %v", err)
-		}
-	})
+func checkNamespacePolicyCannotLockOutSystemOperators(t *testing.T, n *testnode.Node) {
+	admin, ctx := n.Admin(), t.Context()
+	if err := admin.Put(ctx, "trading", "all", `permit (principal in Group::"trading/admins", action, resource);`); err != nil {
+		t.Fatal(err)
+	}
+	eve := n.CreateOperator(t, admin, "trading", "eve", "admins")
+	const onlyEve = `forbid (principal, action, resource) unless { principal == Operator::"trading/eve" };`
+	if err := eve.Put(ctx, "trading", "mine", onlyEve); err != nil {
+		t.Fatal(err)
+	}
+	if err := admin.Revoke(ctx, eve.Principal); err != nil {
+		t.Errorf("revoke its author: %v", err)
+	}
+	if err := admin.Remove(ctx, "trading", "mine"); err != nil {
+		t.Errorf("delete the policy: %v", err)
+	}
 }
 
-// TestReservedOperatorNameIsRefused tries to register the operator name that the audit log uses for root on a node's machine.
-func TestReservedOperatorNameIsRefused(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		n := testnode.Start(t)
-		_, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{Principal: testnode.OperatorNamed("system", "local-socket")})
-		if testnode.ReasonOf(err) != warderv1.Reason_REASON_INVALID_ARGUMENT {
-			t.Errorf("create: %v", err)
-		}
-		_, request := testnode.NewCSR(t)
-		_, err = n.SocketClient(t).System.IssueOperatorCertificate(t.Context(), &warderv1.IssueOperatorCertificateRequest{Name: "local-socket", Csr: request})
-		if testnode.ReasonOf(err) != warderv1.Reason_REASON_INVALID_ARGUMENT {
-			t.Errorf("certificate over the socket: %v", err)
-		}
+// checkReservedOperatorNameIsRefused tries to register the operator name that the audit log uses for root on a node's machine.
+func checkReservedOperatorNameIsRefused(t *testing.T, n *testnode.Node) {
+	_, err := n.Client.Identities.CreateIdentity(t.Context(), &warderv1.CreateIdentityRequest{
+		Principal: testnode.OperatorNamed("system", "local-socket"),
 	})
+	if testnode.ReasonOf(err) != warderv1.Reason_REASON_INVALID_ARGUMENT {
+		t.Errorf("create: %v", err)
+	}
+	_, request := testnode.NewCSR(t)
+	_, err = n.SocketClient(t).System.IssueOperatorCertificate(t.Context(), &warderv1.IssueOperatorCertificateRequest{
+		Name: "local-socket", Csr: request,
+	})
+	if testnode.ReasonOf(err) != warderv1.Reason_REASON_INVALID_ARGUMENT {
+		t.Errorf("certificate over the socket: %v", err)
+	}
 }
 
-// TestPoliciesCanBeRepairedOverLocalSocket changes policies over the local socket, where policies do not apply. The last
+// checkPoliciesCanBeRepairedOverLocalSocket changes policies over the local socket, where policies do not apply. The last
 // administrator's rights are protected there too.
-func TestPoliciesCanBeRepairedOverLocalSocket(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		n := testnode.Start(t)
-		root, ctx := testnode.Operator{Client: n.SocketClient(t)}, t.Context()
-		if err := root.Put(ctx, "system", "repair", `permit (principal == Operator::"system/second", action, resource);`); err != nil {
-			t.Error(err)
-		}
-		list, err := root.Policies.ListPolicies(ctx, &warderv1.ListPoliciesRequest{Namespace: "system"})
-		if err != nil || len(list.GetPolicies()) != 2 {
-			t.Errorf("list: %v, %v", list, err)
-		}
-		if err := root.Remove(ctx, "system", "repair"); err != nil {
-			t.Error(err)
-		}
-		if err := root.Remove(ctx, "system", "bootstrap"); testnode.ReasonOf(err) != warderv1.Reason_REASON_LAST_ADMINISTRATOR {
-			t.Errorf("delete the only policy: %v", err)
-		}
-	})
+func checkPoliciesCanBeRepairedOverLocalSocket(t *testing.T, n *testnode.Node) {
+	root, ctx := testnode.Operator{Client: n.SocketClient(t)}, t.Context()
+	if err := root.Put(ctx, "system", "repair", `permit (principal == Operator::"system/second", action, resource);`); err != nil {
+		t.Error(err)
+	}
+	list, err := root.Policies.ListPolicies(ctx, &warderv1.ListPoliciesRequest{Namespace: "system"})
+	if err != nil || len(list.GetPolicies()) != 2 {
+		t.Errorf("list: %v, %v", list, err)
+	}
+	if err := root.Remove(ctx, "system", "repair"); err != nil {
+		t.Error(err)
+	}
+	if err := root.Remove(ctx, "system", "bootstrap"); testnode.ReasonOf(err) != warderv1.Reason_REASON_LAST_ADMINISTRATOR {
+		t.Errorf("delete the only policy: %v", err)
+	}
 }

@@ -67,7 +67,6 @@ func TestStoppingNodeReturnsNoPermanentErrors(t *testing.T) {
 		n.MustPost(t, n.Operator, "/warder.v1.CredentialService/PutCredential", `{"namespace":"default","name":"one","profile":"binance","fields":[{"name":"api_key","value":"eA=="},{"name":"secret","value":"eA=="}]}`)
 		order := `{"namespace":"default","name":"one","request":{"method":"HTTP_METHOD_POST","url":"https://api.binance.com/api/v3/order?symbol=LTCBTC&side=BUY&type=MARKET&quantity=1"}}`
 		bot := n.Workload(t, "default", "bot")
-		bot.HTTP.Transport.(*http.Transport).MaxIdleConnsPerHost = 64
 		_, err := n.Client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "default", Name: "some", Text: `permit (principal, action in [Action::"credential.sign", Action::"token.issue"], resource);`})
 		if err != nil {
 			t.Fatal(err)

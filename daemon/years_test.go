@@ -103,8 +103,9 @@ func (c *agingCluster) awaitHealthy(t *testing.T, operator *renewingOperator) {
 			if _, err := warderv1connect.NewClusterServiceClient(operator.at(n)).ListMembers(t.Context(), &warderv1.ListMembersRequest{}); err != nil {
 				return err
 			}
+			page := n.Metrics(t)
 			for name, lifetime := range map[string]time.Duration{"node_certificate": pki.NodeTTL, "authority": pki.RootTTL} {
-				expiry := time.Unix(int64(n.Metric(t, "warder_"+name+"_expiry_timestamp_seconds")), 0)
+				expiry := time.Unix(int64(testnode.MetricValue(t, page, "warder_"+name+"_expiry_timestamp_seconds")), 0)
 				if left := expiry.Sub(c.now()); left < lifetime/3 {
 					return fmt.Errorf("%s expires in %s", name, left)
 				}
@@ -144,7 +145,10 @@ func (o *renewingOperator) use(t *testing.T, issued *warderv1.Certificate) {
 }
 
 func (o *renewingOperator) tlsConfig() *tls.Config {
-	return &tls.Config{RootCAs: o.roots, Certificates: []tls.Certificate{*o.certificate}, Time: o.cluster.now}
+	return &tls.Config{
+		RootCAs: o.roots, Certificates: []tls.Certificate{*o.certificate}, Time: o.cluster.now,
+		CurvePreferences: []tls.CurveID{tls.CurveP256}, // cheaper handshakes
+	}
 }
 
 // at returns a client that opens a new connection for each request, and the node's URL.

@@ -56,20 +56,25 @@ func permitDNS(root *x509.Certificate) { root.PermittedDNSDomains = []string{".a
 
 func permitURI(root *x509.Certificate) { root.PermittedURIDomains = []string{".acme.example"} }
 
-func TestRotationChecksTheNewChain(t *testing.T) {
+func TestNewChainsAreChecked(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
-		const rotate = "device ca rotate plant/devices --to "
-		f.Warder("device profile put plant/servers --issuer devices --dns {name}.other.example")
-		f.installUnder("uri", permitURI)
-		f.installUnder("dns", permitDNS)
-		f.Fails(rotate+"uri", "profile plant/meters.*spiffe:.* not permitted")
-		f.Fails(rotate+"dns", "profile plant/servers.*other.example.* not permitted")
-		f.Warder("device profile list -n plant", "meters +devices", "servers +devices")
-		f.installUnder("short", func(root *x509.Certificate) { root.NotAfter = time.Now().AddDate(0, 0, 20) })
-		noticesOf(f.Fixture, rotate+"short", `warning: .*"CN=root" ends on .*shortened`)
-		noticesOf(f.Fixture, "device ca rotate plant/short --to devices", "!warning")
+		checkRotationChecksTheNewChain(f)
+		checkNewChainMustAllowTheProfiles(t, f)
 	})
+}
+
+func checkRotationChecksTheNewChain(f fleetFixture) {
+	const rotate = "device ca rotate plant/devices --to "
+	f.Warder("device profile put plant/servers --issuer devices --dns {name}.other.example")
+	f.installUnder("uri", permitURI)
+	f.installUnder("dns", permitDNS)
+	f.Fails(rotate+"uri", "profile plant/meters.*spiffe:.* not permitted")
+	f.Fails(rotate+"dns", "profile plant/servers.*other.example.* not permitted")
+	f.Warder("device profile list -n plant", "meters +devices", "servers +devices")
+	f.installUnder("short", func(root *x509.Certificate) { root.NotAfter = time.Now().AddDate(0, 0, 20) })
+	noticesOf(f.Fixture, rotate+"short", `warning: .*"CN=root" ends on .*shortened`)
+	noticesOf(f.Fixture, "device ca rotate plant/short --to devices", "!warning")
 }
 
 func TestDeletingACASaysUntilWhenToWait(t *testing.T) {
@@ -87,23 +92,20 @@ func TestDeletingACASaysUntilWhenToWait(t *testing.T) {
 	})
 }
 
-func TestNewChainMustAllowTheProfiles(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		f := newFleetFixture(t, "")
-		const install, show = "device ca install plant/second $DIR/chain", "device ca show plant/second --pem"
-		f.installUnder("second", permitDNS)
-		before := f.Warder(show)
-		f.writeChain("second", permitURI)
-		for _, subject := range []string{"CN={name}", "CN={name}.other.example"} { // with the second, devices can only renew
-			f.Warder("device profile put plant/meters --issuer second --subject " + subject)
-			f.Fails(install, "profile plant/meters.*spiffe:.* not permitted")
-		}
-		if f.Warder(show) != before {
-			t.Error("the chain has changed")
-		}
-		f.writeChain("second", permitDNS)
-		noticesOf(f.Fixture, install, "warning: .*no certificate.*common name")
-	})
+func checkNewChainMustAllowTheProfiles(t *testing.T, f fleetFixture) {
+	const install, show = "device ca install plant/second $DIR/chain", "device ca show plant/second --pem"
+	f.installUnder("second", permitDNS)
+	before := f.Warder(show)
+	f.writeChain("second", permitURI)
+	for _, subject := range []string{"CN={name}", "CN={name}.other.example"} { // with the second, devices can only renew
+		f.Warder("device profile put plant/meters --issuer second --subject " + subject)
+		f.Fails(install, "profile plant/meters.*spiffe:.* not permitted")
+	}
+	if f.Warder(show) != before {
+		t.Error("the chain has changed")
+	}
+	f.writeChain("second", permitDNS)
+	noticesOf(f.Fixture, install, "warning: .*no certificate.*common name")
 }
 
 func TestCommonNameOutsideTheDNSConstraint(t *testing.T) {

@@ -36,15 +36,20 @@ func (f fleetFixture) rawEST(request string) string {
 	return string(response)
 }
 
-func TestBytesThatESTClientsNeed(t *testing.T) {
+func TestWhatClientsDownload(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
-		csr := newDeviceKey(t).csr
-		refusal := f.rawEST("POST " + enrolPath + " HTTP/1.0\r\nContent-Length: " + strconv.Itoa(len(csr)) + "\r\n\r\n" + string(csr))
-		f.Match("without a token", refusal, []string{"^HTTP/1.0 401 ", "\r\nWWW-Authenticate: Basic realm="})
-		f.Match("curl", f.rawEST("GET "+cacertsPath+" HTTP/1.0\r\nUser-Agent: curl/7.88.1\r\n\r\n"), []string{`\r\n\r\n(\S{64}\n)+\S{1,64}\n$`})
-		f.Match("strongSwan", f.rawEST("GET "+cacertsPath+" HTTP/1.0\r\n\r\n"), []string{`\r\n\r\n\S+$`})
+		checkBytesThatESTClientsNeed(t, f)
+		checkEachRevocationListUpdatesAlone(t, f)
 	})
+}
+
+func checkBytesThatESTClientsNeed(t *testing.T, f fleetFixture) {
+	csr := newDeviceKey(t).csr
+	refusal := f.rawEST("POST " + enrolPath + " HTTP/1.0\r\nContent-Length: " + strconv.Itoa(len(csr)) + "\r\n\r\n" + string(csr))
+	f.Match("without a token", refusal, []string{"^HTTP/1.0 401 ", "\r\nWWW-Authenticate: Basic realm="})
+	f.Match("curl", f.rawEST("GET "+cacertsPath+" HTTP/1.0\r\nUser-Agent: curl/7.88.1\r\n\r\n"), []string{`\r\n\r\n(\S{64}\n)+\S{1,64}\n$`})
+	f.Match("strongSwan", f.rawEST("GET "+cacertsPath+" HTTP/1.0\r\n\r\n"), []string{`\r\n\r\n\S+$`})
 }
 
 // wantCA checks that cacerts has the device CA of one namespace, and that of no other.
@@ -140,27 +145,24 @@ func TestOwnCertificateIsNoManufacturers(t *testing.T) {
 	})
 }
 
-func TestEachRevocationListUpdatesAlone(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		f := newFleetFixture(t, "")
-		f.Warder("device ca create plant/one")
-		f.enrol("a")
-		const agent = "agent crl plant/one plant/devices --out $DIR/lists --once"
-		f.Warder(agent)
-		one := regexp.MustCompile(`(?s)^.*?END X509 CRL`).FindString(f.ReadFile("lists"))
-		f.Warder("device ca delete plant/one --yes")
-		f.Warder("device revoke plant/a --yes")
-		f.Fails(agent, "the list of plant/one is not up to date")
-		first, rest := pem.Decode([]byte(f.ReadFile("lists")))
-		list, err := x509.ParseRevocationList(first.Bytes)
-		f.Check(err)
-		if len(list.RevokedCertificateEntries) != 1 || string(rest) != one+"-----\n" {
-			t.Errorf("the first list has %d entries, and is followed by %s", len(list.RevokedCertificateEntries), rest)
-		}
-		f.Fails("agent crl plant/one plant/devices --out $DIR/new", "plant/one") // a wrong name ends a first run
-		f.Warder("agent crl plant/devices --out $DIR/lists --once")
-		if count := strings.Count(f.ReadFile("lists"), "BEGIN"); count != 1 {
-			t.Errorf("the file has %d lists", count)
-		}
-	})
+func checkEachRevocationListUpdatesAlone(t *testing.T, f fleetFixture) {
+	f.Warder("device ca create plant/one")
+	f.enrol("a")
+	const agent = "agent crl plant/one plant/devices --out $DIR/lists --once"
+	f.Warder(agent)
+	one := regexp.MustCompile(`(?s)^.*?END X509 CRL`).FindString(f.ReadFile("lists"))
+	f.Warder("device ca delete plant/one --yes")
+	f.Warder("device revoke plant/a --yes")
+	f.Fails(agent, "the list of plant/one is not up to date")
+	first, rest := pem.Decode([]byte(f.ReadFile("lists")))
+	list, err := x509.ParseRevocationList(first.Bytes)
+	f.Check(err)
+	if len(list.RevokedCertificateEntries) != 1 || string(rest) != one+"-----\n" {
+		t.Errorf("the first list has %d entries, and is followed by %s", len(list.RevokedCertificateEntries), rest)
+	}
+	f.Fails("agent crl plant/one plant/devices --out $DIR/new", "plant/one") // a wrong name ends a first run
+	f.Warder("agent crl plant/devices --out $DIR/lists --once")
+	if count := strings.Count(f.ReadFile("lists"), "BEGIN"); count != 1 {
+		t.Errorf("the file has %d lists", count)
+	}
 }

@@ -7,37 +7,39 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-func TestDisallowSparesReadersOfTheSameName(t *testing.T) {
+func TestEqualNamesStayApart(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
-		f.PutSecret("vendor/db")
-		readers := []struct{ name, as string }{
-			{"workload:shop/web", identityIn(f, "workload:shop/web", "")},
-			{"operator:shop/web", identityIn(f, "operator:shop/web", "")},
-			{"group:shop/web", identityIn(f, "workload:shop/job", "--group web")},
-			{"group:mail/web", identityIn(f, "workload:mail/job", "--group web")},
-		}
-		for _, r := range readers {
-			f.Warder("secret allow vendor/db " + r.name)
-		}
-		for _, r := range readers {
-			f.Warder("secret get vendor/db"+r.as, testnode.CanarySecret)
-			f.Warder("secret disallow vendor/db " + r.name)
-			f.Fails("secret get vendor/db" + r.as)
-		}
+		checkFilteredListsStayInTheirNamespace(f)
+		checkDisallowSparesReadersOfTheSameName(f)
 	})
 }
 
-func TestFilteredListsStayInTheirNamespace(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		f := testnode.NewOperatorFixture(t)
-		f.Warder("secret put shop/db --generate a --expires 1d")
-		f.Warder("secret put mail/db --generate a --expires 1d")
-		f.Warder("secret list -n shop --expiring", "shop/db", "!mail")
-		f.Warder("secret delete shop/db --yes")
-		f.Warder("secret delete mail/db --yes")
-		f.Warder("secret list -n shop --deleted", "shop/db", "!mail")
-	})
+func checkDisallowSparesReadersOfTheSameName(f *testnode.Fixture) {
+	f.PutSecret("vendor/db")
+	readers := []struct{ name, as string }{
+		{"workload:shop/web", identityIn(f, "workload:shop/web", "")},
+		{"operator:shop/web", identityIn(f, "operator:shop/web", "")},
+		{"group:shop/web", identityIn(f, "workload:shop/job", "--group web")},
+		{"group:mail/web", identityIn(f, "workload:mail/job", "--group web")},
+	}
+	for _, r := range readers {
+		f.Warder("secret allow vendor/db " + r.name)
+	}
+	for _, r := range readers {
+		f.Warder("secret get vendor/db"+r.as, testnode.CanarySecret)
+		f.Warder("secret disallow vendor/db " + r.name)
+		f.Fails("secret get vendor/db" + r.as)
+	}
+}
+
+func checkFilteredListsStayInTheirNamespace(f *testnode.Fixture) {
+	f.Warder("secret put shop/db --generate a --expires 1d")
+	f.Warder("secret put mail/db --generate a --expires 1d")
+	f.Warder("secret list -n shop --expiring", "shop/db", "!mail")
+	f.Warder("secret delete shop/db --yes")
+	f.Warder("secret delete mail/db --yes")
+	f.Warder("secret list -n shop --deleted", "shop/db", "!mail")
 }
 
 func TestSecretsWithTheSameExpiryDateEachGetAReminder(t *testing.T) {

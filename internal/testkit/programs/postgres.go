@@ -60,7 +60,7 @@ func CurrentPostgres(t testing.TB) string {
 func StartPostgres(t testing.TB, bin string) *Postgres {
 	t.Helper()
 	p := newPostgres(t, bin)
-	p.run(t, "initdb", append(initFlags(), "--pgdata=data", "--auth=reject")...)
+	p.createData(t)
 	certificate, key := loopbackCertificate(t)
 	var err error
 	for name, content := range map[string][]byte{

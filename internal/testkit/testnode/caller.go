@@ -63,7 +63,8 @@ func CertificateOf(t testing.TB, chain string, key *ecdsa.PrivateKey) *tls.Certi
 func (n *Node) Caller(t testing.TB, certificate *tls.Certificate) Caller {
 	t.Helper()
 	transport := &http.Transport{
-		DialContext: memnet.Of(t).Dial,
+		DialContext:         memnet.Of(t).Dial,
+		MaxIdleConnsPerHost: 64, // with the default of 2, most parallel requests need a handshake
 		TLSClientConfig: &tls.Config{
 			InsecureSkipVerify: true, //nolint:gosec // these tests do not check the server
 			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
