@@ -167,7 +167,10 @@ func (s *Store) register(ctx context.Context, profile ca.Profile, id string, pub
 		a = Account{ID: id, Workload: b.Workload.Principal, Profile: b.Profile, Key: public, Contact: contact, Status: statusValid, Created: s.clock().UTC()}
 		tx.MustNotExist(publicKeyKey(profile.Namespace, profile.Name, public))
 		tx.Delete(kv.K(bindingPrefix, id))
-		return cmp.Or(product.Require(tx, product.Devices), a.put(tx))
+		if err := product.Require(tx, product.Devices); err != nil {
+			return err
+		}
+		return a.put(tx)
 	})
 	return a, err
 }

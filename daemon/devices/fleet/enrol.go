@@ -258,7 +258,10 @@ func (s *Store) Enrol(ctx context.Context, a Application) (issued pki.Certificat
 			return ErrChanged
 		}
 		chain = issued.Chain
-		return cmp.Or(product.Require(tx, product.Devices), s.register(tx, p, issued, token))
+		if err := product.Require(tx, product.Devices); err != nil {
+			return err
+		}
+		return s.register(tx, p, issued, token)
 	}
 	if a.Token != "" {
 		err = s.cfg.Tokens.Redeem(ctx, a.Token, commit)
