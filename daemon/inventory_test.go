@@ -202,5 +202,10 @@ func TestWhatAnIntruderHasLeftForLaterIsEndedOrListed(t *testing.T) {
 		if _, err := late.SocketClient(t).System.JoinCluster(t.Context(), request); err == nil || !strings.Contains(err.Error(), "join token") {
 			t.Errorf("a join with an earlier token: %v", err)
 		}
+		before := exposure()
+		one.CallJSON(t, "ClusterService/RemoveMember", `{"nodeId":"again"}`)
+		if after := exposure(); strings.Contains(before, "token keys") || !strings.Contains(after, "token keys") {
+			t.Errorf("want the token keys exposed only after the HSM's second removal:\n%s\n%s", before, after)
+		}
 	})
 }

@@ -115,7 +115,7 @@ func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error
 	}
 	failure := newError(err, c.request.Spec().Procedure, a)
 	if failure.Reason == warderv1.Reason_REASON_TOKEN_NOT_BOUND {
-		c.client.transport.close() // new connections all present the renewed certificate
+		c.client.transport.reconnect() // new connections all present the renewed certificate
 	}
 	if renewed, ok := a.replaceOutdatedToken(ctx, failure); ok {
 		return c.attempt(renewed, at)
@@ -123,7 +123,7 @@ func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error
 	// A node closes a connection when its certificate ends. A new connection presents the renewed certificate.
 	if failure.Reason == warderv1.Reason_REASON_CERTIFICATE_EXPIRED && a.isReused.Load() && !c.hasReconnected {
 		c.hasReconnected = true
-		c.client.transport.close()
+		c.client.transport.reconnect()
 		return c.attempt(ctx, at)
 	}
 	failure.Attempts = c.attempts

@@ -77,7 +77,7 @@ func (s *TokenSource) current(ctx context.Context) (token string, fresh bool) {
 // issue requests a new token. If that fails, it returns the old token, if there is one.
 func (s *TokenSource) issue(ctx context.Context, old string) (string, error) {
 	if ctx.Value(refusedTokenKey{}) != nil {
-		s.issuer.transport.close() // its connections may present an earlier certificate
+		s.issuer.transport.reconnect() // its connections may present an earlier certificate
 	}
 	began := time.Now()
 	response, err := s.issuer.Tokens.IssueToken(context.WithValue(ctx, withoutTokenKey{}, true), &warderv1.IssueTokenRequest{

@@ -86,7 +86,7 @@ func membersToCheck(ctx context.Context, db *kv.DB, r inventory.Removal) ([]inve
 		key := inventory.Key{Name: m.Node, State: unknown, Created: m.Admitted}
 		key.Next = "check that the member at " + m.Address + " is yours, and untouched; otherwise remove it"
 		if bytes.Equal(m.NodeKey, r.NodeKey) {
-			key.State, key.Next = exposed, "it has the removed node's HSM token: remove it, and begin again with warder operator exposure "+m.Node
+			key.State, key.Next = exposed, "it has the removed node's HSM token: remove it, and begin again"
 		}
 		keys = append(keys, key)
 	}

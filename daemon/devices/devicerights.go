@@ -44,7 +44,15 @@ func identityJudges() map[string]access.Judge {
 		}
 		return err
 	}
-	return map[string]access.Judge{warderv1connect.IdentityServiceCreateIdentityProcedure: judge, warderv1connect.IdentityServiceEnableIdentityProcedure: judge}
+	return map[string]access.Judge{
+		warderv1connect.IdentityServiceCreateIdentityProcedure: judge, warderv1connect.IdentityServiceEnableIdentityProcedure: judge,
+		warderv1connect.IdentityServiceIssueCertificateProcedure: func(_ context.Context, tx *kv.Tx, change *access.Change) error {
+			if p, _ := change.Target.Object.(identity.Principal); p.Kind != identity.Device {
+				return nil
+			}
+			return product.Require(tx, product.Devices)
+		},
+	}
 }
 
 func permissionToResume(device policy.Resource) access.Permission {

@@ -188,6 +188,8 @@ func (k knowledge) fields(history *credential.History, firstStored map[string]ti
 // atSource corrects the state of the fields that a source sets. A replaced value works there until it is revoked.
 func (k knowledge) atSource(all []review.Exposure, r *source.Record, c credential.Credential, who identity.Principal) []review.Exposure {
 	oldest, newest := numberAt(c.Versions, k.oldest), numberAt(c.Versions, k.newest)
+	isRenumbered := slices.ContainsFunc(c.Versions, func(v credential.Version) bool { return v.Number == 1 && v.Created.After(k.newest) })
+	isRevoked := r.HasRevoked(newest) && !isRenumbered
 	wasLockedOut := slices.Contains(r.Urgency.ExposedTo, who) && r.Outcome == machine.Done
 	if k.isAgent && !wasLockedOut {
 		newest++
@@ -197,7 +199,7 @@ func (k knowledge) atSource(all []review.Exposure, r *source.Record, c credentia
 		case !slices.Contains(r.Fields, e.Part):
 		case newest > r.Revoked:
 			e.State, e.Next, e.IsRotatable = warderv1.ExposureState_EXPOSURE_STATE_EXPOSED, "add --rotate", true
-		case r.HasRevoked(newest):
+		case isRevoked:
 			e.State, e.Next = warderv1.ExposureState_EXPOSURE_STATE_REVOKED, ""
 		}
 	}

@@ -141,7 +141,7 @@ func (s databaseService) exposedUsers(ctx context.Context, _ *kv.DB, r inventory
 			all = append(all, inventory.Key{Name: u.Database.String(), Part: u.Name, Next: "wait until Warder has ended it"})
 		} else if r.Exposes(u.Created) {
 			role := u.Database.Namespace.String() + "/" + u.Role.String()
-			next := "warder database revoke " + role + " --user " + u.Name
+			next := "restart its program; or warder database revoke " + role + " --user " + u.Name
 			all = append(all, inventory.Key{Name: role, Part: u.Name, Created: u.Created, Next: next, Affected: []string{u.Holder.String()}})
 		}
 	}

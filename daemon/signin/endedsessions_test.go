@@ -193,8 +193,7 @@ func TestProductOffAdmitsNoDevice(t *testing.T) {
 		f.warder(0, "device revoke trading/bot --yes $ADMIN")
 		f.warder(0, "operator product devices off $ADMIN")
 		f.warder(2, "agent --once --out $DIR/pod"+signInAsPod, "PRODUCT_OFF")
-		f.warder(0, "identity issue device:trading/bot --out $DIR/device $ADMIN")
-		f.warder(2, "credential show trading/db --reveal --context $DIR/device/context.yaml", "PRODUCT_OFF")
+		f.warder(2, "identity issue device:trading/bot --out $DIR/device $ADMIN", "PRODUCT_OFF")
 	})
 }
 

@@ -79,7 +79,11 @@ func TestAttacksOnTokens(t *testing.T) {
 			{"foreign key/assertion by another client", assertion, func(r call) { r.assertion.key = assertion(thief(r)).assertion.key }, refusedAssertion},
 			{"foreign key/issuer's token brings its key", issuerToken, func(r call) { r.subject.signWithEmbedded(newJWK(t)) }, refusedSubject},
 			{"foreign key/token with the cluster's key ID", bearer, func(r call) { r.signToken("EdDSA", ed25519.NewKeyFromSeed(make([]byte, 32))) }, "TOKEN_INVALID"},
-			{"foreign key/token of a cluster with the same name", bearer, func(r call) { r.token = certificate(foreign.newClient(t)).issued().Text }, "TOKEN_EXPIRED"},
+			{
+				"foreign key/token of a cluster with the same name", bearer, func(r call) {
+					r.token = certificate(foreign.newClient(t)).issued().Text
+				}, "TOKEN_EXPIRED",
+			},
 			{"foreign key/another client's ID", certificate, func(r call) { r.with("client_id", thief(r).id()) }, "invalid_client UNAUTHENTICATED"},
 
 			{"replay/proof on the same node", dpop, func(r call) { r.wants("ok") }, "TOKEN_NOT_BOUND"},

@@ -250,6 +250,9 @@ func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
 		f.warder(0, reveal, "^"+testnode.CanarySecret+"$") // the command does not try to renew the certificate
 		f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN", "can sign in again.*warder identity disable workload:trading/bot")
 		f.warder(2, reveal, "SESSION_ENDED")
+		f.warder(0, "identity disable workload:trading/bot --yes $ADMIN")
+		f.warder(2, reveal, "IDENTITY_DISABLED")
+		f.warder(0, "identity enable workload:trading/bot $ADMIN")
 
 		writeToken("trading")
 		awaitLog("(?s)could not be renewed.*renewed the certificate")

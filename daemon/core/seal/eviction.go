@@ -1,6 +1,7 @@
 package seal
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -114,10 +115,13 @@ func (k *Keeper) recordEviction(tx *kv.Tx, member Member) error {
 		if now.Sub(at) > evictionRetention {
 			tx.Delete(evictedKey(other))
 			tx.Delete(removalKey(other))
+		} else if earlier, _ := ReadRemoval(tx, other); bytes.Equal(earlier.NodeKey, member.NodeKey) { // that HSM has got the new keys too
+			earlier.Stage = inventory.Removed
+			err = errors.Join(err, putRemoval(tx, earlier))
 		}
 	}
 	removal := inventory.Removal{Node: member.Node, Time: now, Stage: inventory.Removed, Reached: now, NodeKey: member.NodeKey}
-	return errors.Join(kvjson.Put(tx, evictedKey(member.Node), now), putRemoval(tx, removal))
+	return errors.Join(err, kvjson.Put(tx, evictedKey(member.Node), now), putRemoval(tx, removal))
 }
 
 func readEvictions(tx *kv.Tx) (map[string]time.Time, error) {

@@ -19,6 +19,8 @@ type Kept struct {
 	Stored        time.Time `json:"stored"` // of the active value, for the schedule
 	IsManaged     bool      `json:"managed,omitempty"`
 	IsUnconfirmed bool      `json:"unconfirmed,omitempty"`
+
+	Stale map[string]time.Time `json:"stale_fields,omitempty"`
 }
 
 // Keep returns the stored form of [Kept]. It is nil for the zero Record, and while the cluster cannot store it.
@@ -26,7 +28,7 @@ func (r *Record) Keep(tx *kv.Tx) json.RawMessage {
 	if isEnabled, _ := upgrade.Enabled(tx, version.Release070); !isEnabled || r.Fields == nil { // the deletion reads the features too
 		return nil
 	}
-	encoded, _ := json.Marshal(Kept{r.Settings, r.Former, r.Active.Stored, r.Active.IsManaged, r.IsUnconfirmed}) // it was JSON before
+	encoded, _ := json.Marshal(Kept{r.Settings, r.Former, r.Active.Stored, r.Active.IsManaged, r.IsUnconfirmed, r.Stale}) // it was JSON before
 	return encoded
 }
 
@@ -44,7 +46,7 @@ func (s *Store) Undelete(tx *kv.Tx, h credential.Handle, kept *Kept) error {
 	if err := r.adopt(tx); err != nil {
 		return err
 	}
-	r.Former = kept.Former
+	r.Former, r.Stale = kept.Former, kept.Stale
 	r.Adopt(machine.Value{Fields: r.Active.Fields, IsManaged: kept.IsManaged, Stored: kept.Stored})
 	if kept.IsUnconfirmed {
 		return r.storeUnconfirmed(tx, now)

@@ -51,7 +51,7 @@ func FindExposed(ctx context.Context, db *kv.DB, r inventory.Removal) (all []inv
 	})
 	for _, a := range accounts {
 		if a.Invitation != nil && a.Invitation.Expires.After(r.Now) {
-			next := fmt.Sprintf("use it, or replace it with warder factor invite %s --ttl 1m and let that expire", a.Operator)
+			next := fmt.Sprintf("use it, or replace it with warder factor invite %s --ttl 1m --socket SOCKET, and let that expire", a.Operator)
 			all = append(all, inventory.Key{Name: a.Operator.String(), Part: "invitation", Next: next})
 		}
 		for _, f := range a.Factors {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/signin/session"
 )
@@ -14,6 +15,10 @@ import (
 func (a *Authenticator) authenticateSession(ctx context.Context, found *verifiedCertificate) (access.Caller, error) {
 	if a.cfg.Sessions == nil {
 		return access.Caller{}, session.ErrEnded
+	}
+	// An agent takes an ended session for an outage while it cannot sign in, so it would keep its values.
+	if known, _ := a.cfg.Registry.Lookup(found.principal); known.State == registry.Disabled && found.principal.Kind != identity.Operator {
+		return access.Caller{}, ErrDisabled
 	}
 	caughtUp := found.caughtUp.Load() // read first, because a parallel request may catch up during the lookup
 	caller, err := a.findSession(ctx, found)
