@@ -49,11 +49,15 @@ const (
 func (f programFixture) startServers(count int, command string) (servers []*server) {
 	for range count {
 		s, own := &server{stderr: newOutputFile(f.T), link: memnet.NewLink(f.T)}, f.T.TempDir()
+		prefix := own + "/"
+		if strings.Contains(command, "/own-") {
+			prefix = f.Dir + "/own-"
+		}
 		ctx, cancel := context.WithCancel(f.T.Context())
 		variables := map[string]string{"OWN": own, "WARDER_CONTEXT": filepath.Join(f.Dir, "web", "context.yaml")}
 		env := cli.Env{
 			Network: memnet.Of(f.T), Stdout: s.stderr.file, Stderr: s.stderr.file, Getenv: func(name string) string { return variables[name] },
-			WaitForProgram: func(process *exec.Cmd) error { return s.simulate(ctx, process, own) },
+			WaitForProgram: func(process *exec.Cmd) error { return s.simulate(ctx, process, prefix) },
 		}
 		env.Args, env.Network.DialFunc = strings.Fields(os.Expand(command, env.Getenv)), s.link.Dial
 		if env.Args[0] == "exec" {
@@ -76,7 +80,7 @@ func (f programFixture) startServers(count int, command string) (servers []*serv
 }
 
 // simulate gives a real process the behaviour of the server, its reload command or its probe, in virtual time.
-func (s *server) simulate(ctx context.Context, process *exec.Cmd, dir string) error {
+func (s *server) simulate(ctx context.Context, process *exec.Cmd, prefix string) error {
 	switch process.Args[len(process.Args)-1] {
 	case "true":
 		if err := process.Wait(); err != nil || s.works() {
@@ -84,7 +88,7 @@ func (s *server) simulate(ctx context.Context, process *exec.Cmd, dir string) er
 		}
 		return errors.New("not ready")
 	case ":>/dev/null":
-		s.begin(func(name string) string { text, _ := os.ReadFile(filepath.Join(dir, name)); return string(text) })
+		s.begin(func(name string) string { text, _ := os.ReadFile(prefix + name); return string(text) })
 		return process.Wait()
 	}
 	s.begin(func(name string) (value string) {

@@ -1,7 +1,6 @@
 package secrets
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,11 +46,7 @@ func (s consumerService) ReportTrial(ctx context.Context, request *warderv1.Repo
 				return applyTrialEvent(t, request, mustWait, previous == next, now)
 			})
 			state = fromTrial(trial, request.GetConsumer(), now)
-			kept := previous
-			if previous == next && state.GetFailed() { // an agent that starts does not know the version in its files
-				kept = cmp.Or(trial.Good, previous)
-			}
-			return errors.Join(err, describePrevious(tx, h, kept, asked.GetFields(), state))
+			return errors.Join(err, describePrevious(tx, h, previous, asked.GetFields(), state))
 		})
 		if err != nil {
 			return nil, err
@@ -74,7 +69,7 @@ func applyTrialEvent(t *consumer.Trial, request *warderv1.ReportTrialRequest, mu
 		if isFresh && (t.First == "" || !t.Proven.IsZero()) { // outside of a trial, the version is an unlikely cause
 			return false
 		}
-		return t.Fail(consumer.Failure{ID: id, Host: request.GetHost(), Cause: effect.OneLine(request.GetCause()), Time: now})
+		return t.Fail(consumer.Failure{ID: id, Host: request.GetHost(), Cause: effect.OneLine(request.GetCause()), Time: now}, isFresh)
 	default:
 		return false
 	}

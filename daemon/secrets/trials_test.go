@@ -27,6 +27,7 @@ func (f programFixture) tryHost(servers []*server, host string) *server {
 func TestTrialEndsWithAQuietExit(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(2, underExec)
+		time.Sleep(10 * time.Second)
 		f.tryHost(servers, "crash-quietly")
 		time.Sleep(40 * time.Second)
 		f.Fails(waitLong, "exit code 0")
@@ -135,25 +136,97 @@ func TestTrialOfASecondTypoWaits(t *testing.T) {
 
 func TestTrialOutlastsAnAgent(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
-		failed := f.tryHost(f.startServers(1, underAgent+withReady), "sick")
+		command := strings.ReplaceAll(underAgent, "$OWN/", f.Dir+"/own-") + withReady
+		failed := f.tryHost(f.startServers(1, command), "sick")
 		f.Fails(waitLong, "has failed")
+		time.Sleep(2 * time.Second)
 		failed.stop()
-		f.WriteFile("host", []byte("one"))
-		f.WriteFile("password", []byte(firstPassword))
-		restarted := f.startServers(1, strings.ReplaceAll(underAgent, "$OWN", f.Dir)+withReady)[0]
+		restarted := f.startServers(1, command)[0]
 		expectFile := func(want string) {
 			t.Helper()
 			time.Sleep(40 * time.Second)
-			if got, _ := os.ReadFile(filepath.Join(f.Dir, "host")); string(got) != want {
+			if got, _ := os.ReadFile(filepath.Join(f.Dir, "own-host")); string(got) != want {
 				t.Fatalf("the file has %q, want %q", got, want)
 			}
 		}
 		expectFile("one")
 		restarted.isPicky.Store(true)
-		f.set("update shop/app", "host", "two")
+		f.set("update shop/app", "host", "two", "password", "second")
 		expectFile("one")
 		f.Fails(waitLong, "failed with version 3", "restore shop/app --version 1")
 		f.Warder("secret destroy shop/app 1 --yes")
 		expectFile("two")
 	})
+}
+
+func TestTrialOfACorrectionKeepsTheTurns(t *testing.T) {
+	for _, c := range []struct{ flags, typo string }{{"--spread 1m", "sick"}, {"--spread 20s", "sick"}, {"--spread 10s", "crash"}} {
+		testnode.Subtest(t, c.flags, func(t *testing.T) {
+			f := newRolloutFixture(testnode.NewOperatorFixture(t))
+			servers := f.startServers(4, underExec+c.flags)
+			f.set("update shop/app", "host", c.typo)
+			time.Sleep(5 * time.Second)
+			first := servers[slices.IndexFunc(servers, func(s *server) bool { return len(s.hosts()) > 1 })]
+			corrected := time.Now()
+			f.set("update shop/app", "host", "two")
+			f.Warder(waitLong)
+			if c.typo == "sick" && first.last().at.Sub(corrected) > 2*time.Second {
+				t.Errorf("%v: the broken server has waited", c)
+			}
+			slices.SortFunc(servers, func(a, b *server) int { return a.last().at.Compare(b.last().at) })
+			for i, s := range servers[1:] {
+				if gap := s.last().at.Sub(servers[i].last().at); gap < 750*time.Millisecond {
+					t.Errorf("%v: restart %d follows after %s", c, i+2, gap)
+				}
+			}
+		})
+	}
+}
+
+func TestTrialPassesWithAShortJob(t *testing.T) {
+	rolloutTest(t, func(t *testing.T, f programFixture) {
+		f.tryHost(f.startServers(1, underExec), "crash-quietly")
+		f.Warder(waitLong)
+	})
+}
+
+func TestTrialClearsTheFailureOfAFreshStart(t *testing.T) {
+	rolloutTest(t, func(t *testing.T, f programFixture) {
+		first := f.tryHost(f.startServers(1, underExec+withReady), "sick")
+		fresh := f.startServers(1, underExec+"--ready true --ready-timeout 3s")[0]
+		f.Fails(waitLong, "has failed")
+		fresh.stop()
+		first.isHardy.Store(true)
+		time.Sleep(2 * time.Second)
+		f.Warder(waitLong)
+	})
+}
+
+func TestTrialKeepsOnlyProvenFiles(t *testing.T) {
+	for event, want := range map[string]string{"failure": "one", "once": "one", "proof": "one", "empty": "sick", "destroyed": "sick"} {
+		testnode.Subtest(t, event, func(t *testing.T) {
+			f := newRolloutFixture(testnode.NewOperatorFixture(t))
+			command := strings.ReplaceAll(underAgent, "$OWN/", f.Dir+"/own-") + withReady
+			f.startServers(1, command)[0].stop()
+			if event == "destroyed" {
+				f.set("update shop/app --grace 0s", "host", "two")
+			}
+			first := f.tryHost(f.startServers(1, underAgent+withReady), "sick")
+			switch event {
+			case "empty":
+				f.WriteFile("own-host", nil)
+			case "once":
+				f.start(command+"--once").expectEnd(1, "no file was written")
+			}
+			restarted := f.startServers(1, command)
+			first.isHardy.Store(event == "proof")
+			time.Sleep(70 * time.Second)
+			if got, _ := os.ReadFile(filepath.Join(f.Dir, "own-host")); string(got) != want {
+				t.Errorf("the file has %q, want %q", got, want)
+			}
+			if event == "proof" {
+				expectHosts(t, restarted, "sick one")
+			}
+		})
+	}
 }

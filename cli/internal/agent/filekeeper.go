@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"maps"
@@ -13,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
@@ -40,8 +43,8 @@ type fileKeeper struct {
 }
 
 // writeAll writes the files for the first time. It writes none if a value is missing.
-func (k *fileKeeper) writeAll() (err error) {
-	if _, err := os.Lstat(k.markPath()); err == nil {
+func (k *fileKeeper) writeAll(once bool) (err error) {
+	if _, err := os.Lstat(k.markPath("reload")); err == nil {
 		k.needsReload = true
 	}
 	confirm := k.store.BeginSwitch()
@@ -51,8 +54,11 @@ func (k *fileKeeper) writeAll() (err error) {
 			return err
 		}
 	}
-	k.keepFound(contents)
+	k.keepFound()
 	kept := k.useFound(contents)
+	if once && len(kept) > 0 {
+		return failure.New("run warder rotation wait "+kept[0]+", and try again", "no file was written")
+	}
 	k.confirm, k.written = func() { confirm(kept...) }, k.given.without(kept...)
 	for i, file := range k.files {
 		if err := k.write(file, contents[i]); err != nil {
@@ -62,31 +68,64 @@ func (k *fileKeeper) writeAll() (err error) {
 	return nil
 }
 
-// keepFound chooses the existing files of each secret whose active version has failed, unless one is missing or their values have ended.
-func (k *fileKeeper) keepFound(contents [][]byte) {
-	k.found = map[string][]byte{}
-	var missing []string
-	outdated := map[string]bool{}
-	for i, file := range k.files {
+// provenFiles tells an agent's next run which versions its files have.
+type provenFiles struct {
+	Sum  []byte            `json:"sum"`
+	Tags map[string][]byte `json:"tags"`
+}
+
+// readAll returns the files and their checksum, or nil if one is missing or empty, or has a database user, which may have expired.
+func (k *fileKeeper) readAll() (contents map[string][]byte, sum []byte) {
+	contents = map[string][]byte{}
+	for _, file := range k.files {
 		content, err := os.ReadFile(file.path)
-		if err != nil {
-			missing = append(missing, file.credentials...)
-			continue
+		if err != nil || len(content) == 0 || slices.ContainsFunc(file.credentials, client.IsDatabaseUser) {
+			return nil, nil
 		}
-		k.found[file.path] = content
-		for _, name := range file.credentials {
-			outdated[name] = outdated[name] || !bytes.Equal(content, contents[i])
+		next := sha256.Sum256(slices.Concat(sum, content))
+		contents[file.path], sum = content, next[:]
+	}
+	return contents, sum
+}
+
+func (k *fileKeeper) noteProven() {
+	proven, note := provenFiles{Tags: map[string][]byte{}}, secretFile{path: k.markPath("proven")}
+	_, proven.Sum = k.readAll()
+	for name := range k.good {
+		proven.Tags[name] = k.good[name].Tag
+	}
+	if text, err := json.Marshal(proven); err == nil && proven.Sum != nil && !note.has(text, 0o600, nil) {
+		_ = certfile.WriteShared(note.path, text, 0o600) // without it, the next run writes the active versions
+	}
+}
+
+// keepFound chooses the files that an earlier run has proven, if an active version is on trial or has failed, and no value has ended.
+func (k *fileKeeper) keepFound() {
+	var proven provenFiles
+	found, sum := k.readAll()
+	text, _ := os.ReadFile(k.markPath("proven")) // no text is no JSON
+	if json.Unmarshal(text, &proven) != nil || !bytes.Equal(sum, proven.Sum) {
+		return
+	}
+	for name, tag := range proven.Tags {
+		if secret, isUsed := k.latest[name]; isUsed && !bytes.Equal(tag, secret.Tag) {
+			secret.Version, secret.Tag = 0, tag
+			k.good[name] = secret
 		}
 	}
-	names := slices.DeleteFunc(slices.Clone(k.turn.names), func(name string) bool { return !outdated[name] || slices.Contains(missing, name) })
-	trials, _ := k.ask(k.Context(), &warderv1.ReportTrialRequest{}, k.latest, names) // an older cluster knows no failures
-	for name, trial := range trials {
-		if secret := k.latest[name]; trial.GetFailed() && !trial.GetPreviousEnded() {
-			k.Noticef("the files keep their old values: a replica has failed with version %d of %s", secret.Version, name)
-			secret.Version = 0
-			k.given[name], k.good[name] = secret, secret
-		}
+	isHeld := func(t *warderv1.Trial) bool { return t.GetFailed() || t.GetWait() }
+	if trials, hasEnded := k.askAboutFound(k.Context(), k.onTrial()); !hasEnded && slices.ContainsFunc(trials, isHeld) {
+		k.Notice("the files keep their old values: a new version is on trial, or has failed")
+		k.found, k.given = found, k.good
+		k.wake()
 	}
+	k.good = maps.Clone(k.given)
+}
+
+func (k *fileKeeper) askAboutFound(ctx context.Context, names []string) (trials []*warderv1.Trial, hasEnded bool) {
+	byName, _ := k.ask(ctx, &warderv1.ReportTrialRequest{}, k.latest, names) // an older cluster knows no trials
+	trials = slices.Collect(maps.Values(byName))
+	return trials, slices.ContainsFunc(trials, (*warderv1.Trial).GetPreviousEnded)
 }
 
 // useFound replaces the contents of the files that stay as they were found, and returns their secrets.
@@ -117,7 +156,12 @@ func (k *fileKeeper) update(ctx context.Context) {
 func (k *fileKeeper) writeChosen(ctx context.Context) {
 	confirm := k.store.BeginSwitch()
 	contents, failures := make([][]byte, len(k.files)), make([]error, len(k.files))
-	var notWritten []string
+	notWritten := slices.Compact(slices.Sorted(slices.Values(k.useFound(contents))))
+	if _, hasEnded := k.askAboutFound(ctx, notWritten); hasEnded { // a found file can only be replaced as a whole
+		for _, name := range notWritten {
+			k.ended[name] = k.good[name]
+		}
+	}
 	notSwitched := k.choose(ctx, func() (isOutdated bool, _ error) {
 		for i, file := range k.files {
 			contents[i], failures[i] = file.content(k.watcher)
@@ -168,7 +212,7 @@ func (k *fileKeeper) write(file secretFile, content []byte) error {
 	}
 	var err error
 	if k.reload != "" {
-		err = certfile.WriteShared(k.markPath(), nil, 0o600)
+		err = certfile.WriteShared(k.markPath("reload"), nil, 0o600)
 	}
 	if err == nil {
 		err = k.writeForOwner(file.path, content)
@@ -194,17 +238,18 @@ func (k *fileKeeper) writeForOwner(path string, content []byte) error {
 	return err
 }
 
-// markPath names the file that exists until a replacement has been followed by a reload. So the next run knows of a reload that has failed.
-func (k *fileKeeper) markPath() string {
+// markPath names a note for the next run. The kind "reload" exists until a replacement has been followed by a successful reload.
+func (k *fileKeeper) markPath(kind string) string {
 	if len(k.files) == 0 {
 		return ""
 	}
 	dir, name := filepath.Split(k.files[0].path)
-	return filepath.Join(dir, "."+name+".reload")
+	return filepath.Join(dir, "."+name+"."+kind)
 }
 
 func (k *fileKeeper) remove(file secretFile, why error) {
 	delete(k.found, file.path)
+	_ = os.Remove(k.markPath("proven")) // there may be none
 	k.lastOwners[file.path] = cmp.Or(certfile.OwnerToKeep(file.path), k.lastOwners[file.path])
 	switch err := os.Remove(file.path); {
 	case err == nil:
@@ -239,7 +284,10 @@ func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
 	maps.Copy(k.good, written)
 	confirm()
 	if !k.needsReload {
-		_ = os.Remove(k.markPath()) // a mark that stays only causes another reload
+		_ = os.Remove(k.markPath("reload")) // a mark that stays only causes another reload
+		if k.reload != "" {
+			k.noteProven()
+		}
 	}
 	return nil
 }

@@ -47,6 +47,7 @@ type restarter struct {
 	confirm    func(...string) // reports the latest versions
 	isOutdated bool            // the running program has other variables
 	isProven   bool            // it works, or has nothing to prove
+	mayBeJob   bool            // it has no probe, and its previous start was short
 	began      time.Time
 	before     versions // the good ones at its start; nil unless it has started with new ones
 	whyEnded   error
@@ -108,6 +109,10 @@ func (r *restarter) runOnce(ctx context.Context, runner *childRunner, program *e
 	if !hasFailed(hasError) || wasStopped || runner.wasSignalled && (!isFresh || !isUnproven) {
 		return wasStopped && err == nil, err
 	}
+	if r.mayBeJob && !hasError {
+		r.noteProof(ctx)
+		return false, nil
+	}
 	cause := fmt.Sprintf("the program has ended with exit code %d", r.ExitCode)
 	if err != nil {
 		cause = "the program could not be started"
@@ -132,6 +137,10 @@ func (r *restarter) prove(running context.Context) {
 			return
 		}
 	}
+	r.noteProof(running)
+}
+
+func (r *restarter) noteProof(running context.Context) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if running.Err() == nil && !r.isOutdated {
@@ -167,6 +176,7 @@ func (r *restarter) next(newProgram func([]string) *exec.Cmd) (*exec.Cmd, error)
 		<-r.stop
 	}
 	program := newProgram(r.variables)
+	r.mayBeJob = r.proof.ready == "" && time.Since(r.began) < proofTime
 	r.isOutdated, r.began, r.before = false, time.Now(), nil
 	if len(r.onTrial()) > 0 {
 		r.before = maps.Clone(r.good)

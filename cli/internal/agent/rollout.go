@@ -37,7 +37,7 @@ func (v versions) without(names ...string) versions {
 	return rest
 }
 
-// isFound reports whether a secret stands for the unknown version in files that an agent has found at its start.
+// isFound reports whether a secret stands for the files that an agent has found at its start. Only its tag is theirs.
 func (v versions) isFound(name string) bool { return v[name].Tag != nil && v[name].Version == 0 }
 
 // rollout decides which versions a program gets. Its user must call one method at a time.
@@ -158,9 +158,6 @@ func (w *watcher) ask(
 ) (map[string]*warderv1.Trial, error) {
 	for _, name := range names {
 		if tag, previous := about[name].Tag, w.good[name].Tag; tag != nil && previous != nil {
-			if w.good.isFound(name) && request.GetEvent() != warderv1.TrialEvent_TRIAL_EVENT_FAIL {
-				previous = tag
-			}
 			request.Secrets = append(request.Secrets, &warderv1.TriedSecret{Name: name, Tag: tag, PreviousTag: previous, Fields: w.used[name]})
 		}
 	}

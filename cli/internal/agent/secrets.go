@@ -137,7 +137,7 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := keeper.writeAll(); err != nil {
+	if err := keeper.writeAll(o.once); err != nil {
 		return err
 	}
 	tokens.warnOfRivals(c, nil)

@@ -34,6 +34,8 @@ type turn struct {
 	spread         time.Duration
 	at             time.Time     // zero if no change waits
 	gap            time.Duration // between the first turns
+	offset         time.Duration // from the change to the moment
+	isFirst        bool          // the program has begun the last trial
 	awaitsProof    bool          // the moment has come, and another replica was the first
 	afterProof     time.Duration // by which the program then follows that one's proof
 	delay          time.Duration // by which that wait has delayed the last switch
@@ -53,7 +55,10 @@ func (w *watcher) mustWait(ctx context.Context, inUse versions) []string {
 	if len(changed) == 0 {
 		return nil
 	}
-	if t.at.IsZero() && t.spread > 0 { // asking about a credential reveals its old version, so only a program that must wait does it
+	isUnproven := func(name string) bool { return !w.good.agrees(inUse, name) && !w.failed.agrees(inUse, name) }
+	if t.at.IsZero() && t.isFirst && slices.ContainsFunc(changed, isUnproven) { // it may be down, and the others wait for it
+		t.at = time.Now()
+	} else if t.at.IsZero() && t.spread > 0 { // asking about a credential reveals its old version, so only a program that must wait does it
 		users := slices.DeleteFunc(slices.Clone(changed), func(name string) bool { return !client.IsDatabaseUser(name) })
 		w.takeTurn(ctx, w.longestWait(ctx, inUse, users))
 	}
@@ -82,6 +87,7 @@ func (w *watcher) untilProven(ctx context.Context, names []string) (pause time.D
 		request.Event, request.Duration = warderv1.TrialEvent_TRIAL_EVENT_BEGIN, durationpb.New(min(w.trialLimit, output.Day))
 	}
 	trials, err := w.ask(ctx, request, w.latest, names)
+	t.isFirst = false
 	for _, name := range names {
 		if w.failed.agrees(w.latest, name) && !w.hasEnded(name) {
 			w.Noticef("the program keeps its old values: a replica has failed with version %d of %s", w.latest[name].Version, name)
@@ -102,10 +108,13 @@ func (w *watcher) untilProven(ctx context.Context, names []string) (pause time.D
 		return time.Second
 	}
 	for _, trial := range trials {
-		if !t.awaitsProof && trial.GetSinceBegin() != nil {
+		t.isFirst = trial.GetSinceBegin() == nil
+		if !t.awaitsProof && !t.isFirst {
 			// The proof replaces the first gap. So a quick one delays nobody, and a slow one shifts all later turns alike.
 			t.awaitsProof, t.afterProof = true, trial.GetSinceBegin().AsDuration()%(t.spread+t.gap)
-			if isAfterGap := t.afterProof > t.gap*4/5; isAfterGap { // the first one has begun a little after its turn
+			if trial.GetSinceBegin().AsDuration() < time.Since(t.at)+t.offset-t.gap/5 {
+				t.afterProof = t.offset // the trial has not begun in the first turn
+			} else if isAfterGap := t.afterProof > t.gap*4/5; isAfterGap { // the first one has begun a little after its turn
 				t.afterProof -= t.gap
 			}
 		}
@@ -146,7 +155,7 @@ func (w *watcher) takeTurn(ctx context.Context, within time.Duration) {
 	if err != nil { // an older node, or none
 		wait = mathrand.N(within)
 	}
-	t.at, t.gap = time.Now().Add(wait), within/firstGaps
+	t.at, t.offset, t.gap = time.Now().Add(wait), wait, within/firstGaps
 	w.wakeAfter(wait)
 	if wait >= time.Second {
 		w.Noticef("a secret has changed; the program's turn to take it comes in %s", wait.Round(time.Second))

@@ -84,22 +84,24 @@ func (t *Trial) Begin(id string, limit time.Duration, now time.Time) bool {
 	return true
 }
 
-// Pass notes a success. It clears the consumer's own failure, and those from before its program has got the version.
+// Pass notes a success. It clears the consumer's own failure, those of fresh starts, and those from before its program has got the version.
 func (t *Trial) Pass(id string, began, now time.Time) bool {
-	hasCleared := t.clear(func(f Failure) bool { return f.ID == id || f.Time.Before(began) })
-	isAwaited := t.First != "" && t.Proven.IsZero()
+	isAwaited := t.First != "" && t.Proven.IsZero() // so only fresh starts have failed
+	hasCleared := t.clear(func(f Failure) bool { return isAwaited || f.ID == id || f.Time.Before(began) })
 	if isAwaited {
 		t.Proven = now
 	}
 	return hasCleared || isAwaited
 }
 
-// Fail notes a failure. Once it is cleared, the rollout begins again with one replica.
-func (t *Trial) Fail(f Failure) bool {
+// Fail notes a failure. Unless it is that of a fresh start, it ends the trial, so the rollout must begin again with one replica.
+func (t *Trial) Fail(f Failure, isFresh bool) bool {
 	if slices.ContainsFunc(t.Failures, func(known Failure) bool { return known.ID == f.ID }) {
 		return false
 	}
-	*t = Trial{Version: t.Version, Good: t.Good, Failures: append(t.Failures[:min(len(t.Failures), maxFailures-1)], f)}
+	if t.Failures = append(t.Failures[:min(len(t.Failures), maxFailures-1)], f); !isFresh {
+		*t = Trial{Version: t.Version, Good: t.Good, Failures: t.Failures}
+	}
 	return true
 }
 

@@ -26,8 +26,9 @@ var (
 	// urlParts accepts what clients do and package url does not, such as several hosts.
 	urlParts = lazy.Regexp(`^([\w+:.-]+)://(?:([^/:]*)(?::([^/]*))?@)?([^/?]*)([^?]*)\??(.*)$`)
 	// keyword matches a setting in libpq's other form, "host=db user='app'".
-	keyword  = lazy.Regexp(`(\w+)\s*=\s*(?:'((?:\\.|[^'])*)'|((?:\\.|\S)*))`)
-	ownLogin = lazy.Regexp(engine.LoginPrefix + `\w+`)
+	keyword      = lazy.Regexp(`(\w+)\s*=\s*(?:'((?:\\.|[^'])*)'|((?:\\.|\S)*))`)
+	onlyKeywords = lazy.Regexp(`^(\s*([a-z_]+\s*=\s*('(\\.|[^'])*'|(\\.|[^\s;])*)|password=\S*))+\s*$`)
+	ownLogin     = lazy.Regexp(engine.LoginPrefix + `\w+`)
 	// overriding matches the parameters that a client would take in place of a URL's user, password or address.
 	overriding = lazy.Regexp(`(?i)^(user(name)?|passw(or)?d|host(addr)?|port|db(name)?|database|(unix_)?socket(path)?)$`)
 )
@@ -72,14 +73,18 @@ func (r *Record) checkFields() error {
 	return nil
 }
 
-// link is a database's URL. Its parts keep their escapes. It is zero for any other text.
+// link is a database's URL. Its parts keep their escapes. Any other text has only a query, made of its keywords.
 type link struct{ scheme, user, password, hosts, path, query string }
 
 func parseLink(text string) link {
 	if p := urlParts().FindStringSubmatch(strings.TrimSpace(text)); p != nil {
 		return link{p[1], p[2], p[3], p[4], p[5], p[6]}
 	}
-	return link{}
+	query := url.Values{}
+	for _, k := range keyword().FindAllStringSubmatch(text, -1) {
+		query.Set(k[1], strings.NewReplacer(`\\`, `\`, `\`, "").Replace(k[2]+k[3]))
+	}
+	return link{query: strings.ReplaceAll(query.Encode(), "+", "%20")} // libpq takes + literally
 }
 
 func unescape(text string) string {
@@ -90,6 +95,9 @@ func unescape(text string) string {
 // nextURL returns a generated URL with the scheme and the parameters of the present one. The setting NAME= removes one.
 func (r *Record) nextURL(generated, present string) string {
 	next, old := parseLink(generated), parseLink(present)
+	if old.scheme == "" && !onlyKeywords().MatchString(present) { // in another syntax, a value may include the password
+		old.query = ""
+	}
 	var kept, taken []string
 	for i, query := range []string{r.Settings.URLParameters, old.query, next.query} { // by precedence
 		earlier := taken
@@ -130,11 +138,6 @@ func (r *Record) logins(fields map[string]string) (all []database.Login) {
 		} else if part == urlField {
 			l := parseLink(fields[name])
 			query, _ := url.ParseQuery(l.query) // it has the valid parameters
-			if l.scheme == "" {
-				for _, k := range keyword().FindAllStringSubmatch(fields[name], -1) {
-					query.Set(k[1], strings.NewReplacer(`\\`, `\`, `\`, "").Replace(k[2]+k[3]))
-				}
-			}
 			add(cmp.Or(query.Get("user"), unescape(l.user)), cmp.Or(query.Get("password"), unescape(l.password), password))
 		}
 	}
@@ -173,7 +176,7 @@ func (s *Store) CheckURLs(ctx context.Context, r *Record) (problems []string) {
 		}
 		hasAddress := present.path == next.path && strings.HasPrefix(next.hosts+":", present.hosts+":") // it may leave out the port
 		if text != "" && present.scheme == "" {
-			add("is no URL, so a rotation keeps none of its settings; give them to --url-parameters")
+			add("is no URL, so a rotation makes it one, and keeps only settings in libpq's form; give others to --url-parameters")
 		} else if text != "" && !hasAddress {
 			add(fmt.Sprintf("lacks the role's address %s, which a rotation sets; if that address is right, run %s", next.hosts+next.path, rotate))
 		}

@@ -10,6 +10,8 @@ func TestURLKeepsWhatOverridesNoLogin(t *testing.T) {
 	const one, two = "postgresql://new:pw@db:5432/shop", "postgresql://new:pw@a:1,b:2/shop?target_session_attrs="
 	for _, c := range []struct{ present, generated, parameters, want, user, password string }{
 		{"", one, "", one, "", ""},
+		{"host=x password=a;b sslmode=verify-full options='-c a=b'", one, "", one + "?options=-c%20a%3Db&sslmode=verify-full", "", ""},
+		{"server=x;pwd=p", one, "", one, "", ""},
 		{"host=db user=old", one, "a=1", one + "?a=1", "old", ""},
 		{`user = 'old' password='a user=b\'\\' host=db`, one, "", one, "old", `a user=b'\`},
 		{"postgresql://x/y?sslmod=require&a=", one, "sslmod=&b=YQ==", one + "?b=YQ==&a=", "", ""},
