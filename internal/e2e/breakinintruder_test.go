@@ -325,7 +325,6 @@ func (i *intruder) attempts() map[string]func() error {
 			request := httptest.NewRequest(http.MethodGet,
 				fmt.Sprintf("https://api.binance.com/api/v3/account?%s&signature=%x", query, mac.Sum(nil)), nil)
 			request.Header.Set("X-Mbx-Apikey", i.exchangeKey.ID)
-			//nolint:bodyclose // see acceptedStatus
 			return refusedByAll(acceptedStatus(i.exchange.RoundTrip(request)), i.logIn(i.login["username"], i.login["password"]))
 		},
 		"deleted secrets and keys": func() error { return i.logIn("legacy", testnode.CanarySecret) },
@@ -469,7 +468,7 @@ func (i *intruder) actAsOperator(n *testcluster.Node) error {
 	request, err := http.NewRequest(http.MethodPost, url, strings.NewReader(`{"namespace":"shop","name":"db"}`))
 	i.check(err)
 	request.Header = http.Header{"Authorization": {"DPoP " + forged}, "Dpop": {proof}, "Content-Type": {"application/json"}}
-	return acceptedStatus(i.https().Do(request)) //nolint:bodyclose // see acceptedStatus
+	return acceptedStatus(i.https().Do(request))
 }
 
 // delegate forges a device's delegated token, and verifies it with a new trust file.

@@ -44,16 +44,6 @@ func open(t testing.TB) *fixture {
 	return &fixture{Store: exchangekey.New(db, registry), db: db, log: log, profile: profile}
 }
 
-// otherNode returns a store on another node of the cluster.
-func (f *fixture) otherNode(t testing.TB) *exchangekey.Store {
-	t.Helper()
-	registry, err := profiles()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return exchangekey.New(f.db, registry)
-}
-
 const (
 	apiKey     = "vmPUZE6mv9SD5VNHk4HlWFsOr6aKE2zvsw0MuIgwCIPy6utIco14y7Ju91duEh8A"
 	secret     = "NhqPtmdSJYdKjVHjA7PZj4Mge3R5YNiP1e3UZjInClVN65XAbvqqM6A7H5fATj0j"

@@ -31,7 +31,7 @@ func TestProductOffStopsRequestsAndDials(t *testing.T) {
 	c.Products = product.Follow(db)
 	defer c.Products.Close()
 	_, dialErr := c.transport.Dial(t.Context(), "exchange.test:443")
-	_, requestErr := c.roundTrip(&http.Request{}) //nolint:bodyclose // it fails
+	_, requestErr := c.roundTrip(&http.Request{})
 	for _, err := range []error{dialErr, requestErr} {
 		if err == nil || !strings.Contains(err.Error(), "turned off") {
 			t.Errorf("got %v; want that trading is off", err)

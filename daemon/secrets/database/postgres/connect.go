@@ -52,7 +52,7 @@ var baseConfig = func() *pgconn.Config {
 
 // Conn is an administrator's connection to a server. It is not safe for concurrent use.
 type Conn struct {
-	history engine.History
+	history          engine.History
 	pg               *pgconn.PgConn
 	server           engine.Server
 	network          engine.Network
