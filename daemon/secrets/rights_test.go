@@ -329,11 +329,13 @@ func TestDeletionDuringARotationGivesNoFalseSuccess(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
 		f.set("update shop/app", "url", "redis://:"+firstPassword+"@one")
-		f.Warder("secret get shop/app password" + addBob(f.Fixture))
-		f.Warder(disableBob)
+		bob := addBob(f.Fixture)
+		f.Warder("secret get shop/app password" + bob)
 		f.Fails("rotation start shop/app --timeout 8s", "field url, which contains")
 		f.Warder("secret delete shop/app --yes")
 		f.Warder("secret restore shop/app")
+		f.Warder("secret get shop/app password" + bob)
+		f.Warder(disableBob)
 		f.Fails("rotation wait shop/app --timeout 8s", "url")
 		f.Warder("secret update shop/app --remove url")
 		f.Says(exposureOfBob+" --rotate", "replaced +secret +shop/app:password") // nothing has revoked the first password

@@ -230,3 +230,14 @@ func TestTrialKeepsOnlyProvenFiles(t *testing.T) {
 		})
 	}
 }
+
+func TestTrialTakesNoRestartedServerForAJob(t *testing.T) {
+	rolloutTest(t, func(t *testing.T, f programFixture) {
+		f.startServers(1, underExec)
+		time.Sleep(11 * time.Second)
+		f.set("update shop/app", "host", "two")
+		time.Sleep(4 * time.Second)
+		f.set("update shop/app", "host", "crash-quietly")
+		f.Fails(waitLong, "has failed")
+	})
+}

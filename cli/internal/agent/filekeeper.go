@@ -94,7 +94,9 @@ func (k *fileKeeper) noteProven() {
 	for name := range k.good {
 		proven.Tags[name] = k.good[name].Tag
 	}
-	if text, err := json.Marshal(proven); err == nil && proven.Sum != nil && !note.has(text, 0o600, nil) {
+	text, err := json.Marshal(proven)
+	text = append([]byte("#"), text...) // a comment, for programs that include the whole directory
+	if err == nil && proven.Sum != nil && !note.has(text, 0o600, nil) {
 		_ = certfile.WriteShared(note.path, text, 0o600) // without it, the next run writes the active versions
 	}
 }
@@ -104,7 +106,7 @@ func (k *fileKeeper) keepFound() {
 	var proven provenFiles
 	found, sum := k.readAll()
 	text, _ := os.ReadFile(k.markPath("proven")) // no text is no JSON
-	if json.Unmarshal(text, &proven) != nil || !bytes.Equal(sum, proven.Sum) {
+	if json.Unmarshal(bytes.TrimPrefix(text, []byte("#")), &proven) != nil || !bytes.Equal(sum, proven.Sum) {
 		return
 	}
 	for name, tag := range proven.Tags {
@@ -285,7 +287,7 @@ func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
 	confirm()
 	if !k.needsReload {
 		_ = os.Remove(k.markPath("reload")) // a mark that stays only causes another reload
-		if k.reload != "" {
+		if k.proof.ready != "" {
 			k.noteProven()
 		}
 	}

@@ -176,7 +176,7 @@ func (r *restarter) next(newProgram func([]string) *exec.Cmd) (*exec.Cmd, error)
 		<-r.stop
 	}
 	program := newProgram(r.variables)
-	r.mayBeJob = r.proof.ready == "" && time.Since(r.began) < proofTime
+	r.mayBeJob = r.proof.ready == "" && r.before == nil && time.Since(r.began) < proofTime
 	r.isOutdated, r.began, r.before = false, time.Now(), nil
 	if len(r.onTrial()) > 0 {
 		r.before = maps.Clone(r.good)

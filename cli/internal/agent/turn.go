@@ -34,7 +34,6 @@ type turn struct {
 	spread         time.Duration
 	at             time.Time     // zero if no change waits
 	gap            time.Duration // between the first turns
-	offset         time.Duration // from the change to the moment
 	isFirst        bool          // the program has begun the last trial
 	awaitsProof    bool          // the moment has come, and another replica was the first
 	afterProof     time.Duration // by which the program then follows that one's proof
@@ -109,12 +108,15 @@ func (w *watcher) untilProven(ctx context.Context, names []string) (pause time.D
 	}
 	for _, trial := range trials {
 		t.isFirst = trial.GetSinceBegin() == nil
+		if !t.awaitsProof && t.isFirst && trial.GetWait() { // no trial can begin yet; a whole round later, the turns are still apart
+			t.at, t.isFirst = t.at.Add(firstGaps*t.gap), false
+			return max(time.Until(t.at), time.Second)
+		}
 		if !t.awaitsProof && !t.isFirst {
 			// The proof replaces the first gap. So a quick one delays nobody, and a slow one shifts all later turns alike.
 			t.awaitsProof, t.afterProof = true, trial.GetSinceBegin().AsDuration()%(t.spread+t.gap)
-			if trial.GetSinceBegin().AsDuration() < time.Since(t.at)+t.offset-t.gap/5 {
-				t.afterProof = t.offset // the trial has not begun in the first turn
-			} else if isAfterGap := t.afterProof > t.gap*4/5; isAfterGap { // the first one has begun a little after its turn
+			// A trial can also begin between two turns. Without that gap, two replicas could then get the same moment.
+			if gaps := t.afterProof.Round(t.gap); gaps > 0 && (t.afterProof-gaps).Abs() < t.gap/5 {
 				t.afterProof -= t.gap
 			}
 		}
@@ -155,7 +157,7 @@ func (w *watcher) takeTurn(ctx context.Context, within time.Duration) {
 	if err != nil { // an older node, or none
 		wait = mathrand.N(within)
 	}
-	t.at, t.offset, t.gap = time.Now().Add(wait), wait, within/firstGaps
+	t.at, t.gap = time.Now().Add(wait), within/firstGaps
 	w.wakeAfter(wait)
 	if wait >= time.Second {
 		w.Noticef("a secret has changed; the program's turn to take it comes in %s", wait.Round(time.Second))

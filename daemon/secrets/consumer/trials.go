@@ -65,7 +65,7 @@ func (t *Trial) IsRunning(now time.Time) bool { return t.Proven.IsZero() && t.Un
 func (t *Trial) AwaitsEarlier(id string, now time.Time) bool {
 	isRecent := func(f Failure) bool { return f.ID != id && now.Sub(f.Time) < recoveryTime }
 	e := t.earlier
-	return e != nil && (e.IsRunning(now) && e.First != id || slices.ContainsFunc(e.Failures, isRecent))
+	return e != nil && (e.IsRunning(now) && e.First != id && len(e.Failures) == 0 || slices.ContainsFunc(e.Failures, isRecent))
 }
 
 // NoteGood notes the version from which the trial's first consumer comes, unless that has failed too.

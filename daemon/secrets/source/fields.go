@@ -27,7 +27,7 @@ var (
 	urlParts = lazy.Regexp(`^([\w+:.-]+)://(?:([^/:]*)(?::([^/]*))?@)?([^/?]*)([^?]*)\??(.*)$`)
 	// keyword matches a setting in libpq's other form, "host=db user='app'".
 	keyword      = lazy.Regexp(`(\w+)\s*=\s*(?:'((?:\\.|[^'])*)'|((?:\\.|\S)*))`)
-	onlyKeywords = lazy.Regexp(`^(\s*([a-z_]+\s*=\s*('(\\.|[^'])*'|(\\.|[^\s;])*)|password=\S*))+\s*$`)
+	onlyKeywords = lazy.Regexp(`^(\s*(([a-z_]+|TimeZone)\s*=\s*('(\\.|[^'])*'|(\\.|[^\s;])*)|password=\S*))+\s*$`)
 	ownLogin     = lazy.Regexp(engine.LoginPrefix + `\w+`)
 	// overriding matches the parameters that a client would take in place of a URL's user, password or address.
 	overriding = lazy.Regexp(`(?i)^(user(name)?|passw(or)?d|host(addr)?|port|db(name)?|database|(unix_)?socket(path)?)$`)

@@ -16,20 +16,22 @@ func (a *Authenticator) authenticateSession(ctx context.Context, found *verified
 	if a.cfg.Sessions == nil {
 		return access.Caller{}, session.ErrEnded
 	}
-	// An agent takes an ended session for an outage while it cannot sign in, so it would keep its values.
-	if known, _ := a.cfg.Registry.Lookup(found.principal); known.State == registry.Disabled && found.principal.Kind != identity.Operator {
-		return access.Caller{}, ErrDisabled
-	}
 	caughtUp := found.caughtUp.Load() // read first, because a parallel request may catch up during the lookup
 	caller, err := a.findSession(ctx, found)
-	if caughtUp || !errors.Is(err, session.ErrEnded) {
-		return caller, err
+	if !caughtUp && errors.Is(err, session.ErrEnded) {
+		if a.cfg.Sessions.CatchUp(ctx) != nil {
+			return access.Caller{}, access.ErrStale // without details, because the caller is not authenticated
+		}
+		found.caughtUp.Store(true)
+		caller, err = a.findSession(ctx, found)
 	}
-	if a.cfg.Sessions.CatchUp(ctx) != nil {
-		return access.Caller{}, access.ErrStale // without details, because the caller is not authenticated
+	// An agent takes an ended session for an outage while it cannot sign in, so it would keep its values.
+	if errors.Is(err, session.ErrEnded) && found.principal.Kind != identity.Operator {
+		if known, _ := a.cfg.Registry.Lookup(found.principal); known.State == registry.Disabled {
+			return access.Caller{}, ErrDisabled
+		}
 	}
-	found.caughtUp.Store(true)
-	return a.findSession(ctx, found)
+	return caller, err
 }
 
 func (a *Authenticator) findSession(ctx context.Context, found *verifiedCertificate) (access.Caller, error) {
