@@ -11,7 +11,6 @@ import (
 
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
-	"warder/daemon/secrets/database/engine"
 	"warder/internal/lazy"
 )
 
@@ -28,7 +27,7 @@ var (
 	// keyword matches a setting in libpq's other form, "host=db user='app'".
 	keyword      = lazy.Regexp(`(\w+)\s*=\s*(?:'((?:\\.|[^'])*)'|((?:\\.|\S)*))`)
 	onlyKeywords = lazy.Regexp(`^(\s*(([a-z_]+|TimeZone)\s*=\s*('(\\.|[^'])*'|(\\.|[^\s;])*)|password=\S*))+\s*$`)
-	ownLogin     = lazy.Regexp(engine.LoginPrefix + `\w+`)
+	ownLogin     = lazy.Regexp(`wr_\w+`) // see [engine.LoginPrefix]
 	// overriding matches the parameters that a client would take in place of a URL's user, password or address.
 	overriding = lazy.Regexp(`(?i)^(user(name)?|passw(or)?d|host(addr)?|port|db(name)?|database|(unix_)?socket(path)?)$`)
 )

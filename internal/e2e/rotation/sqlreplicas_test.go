@@ -101,7 +101,7 @@ func TestSQLReplicasQueryThroughRotations(t *testing.T) {
 		r.begin()
 		r.await("(warder rotation status shop/db || true) | grep 'stuck on'")
 		r.awaitUsers(replicas)
-		testcluster.Sleep(r, 15*time.Second) // many times the overlap
+		testcluster.Sleep(r, 25*time.Second) // the spread, the proofs, and many times the overlap
 		reasons := r.source().GetWaitsFor()
 		if err := r.server.serves(old); err != nil || len(reasons) != 1 || !strings.HasPrefix(reasons[0], "stuck on") {
 			r.Errorf("the rotation waits for %q; the old value: %v", reasons, err)
