@@ -49,6 +49,8 @@ type ConsumerConfig struct {
 	ID string
 	// IsGone, if set, reports whether another run of the program has certainly ended. The cluster then stops waiting for it.
 	IsGone func(id string) bool
+	// OnError, if set, is called for each report that fails, one call at a time. The store repeats the report.
+	OnError func(error)
 }
 
 // ReportTrial sends a request in the name of the store's consumer, and returns the state of each secret's rollout.
@@ -97,6 +99,18 @@ func (s *SecretStore) BeginSwitch() (confirm func(except ...string)) {
 	}
 }
 
+// ConfirmCopies replaces [SecretStore.BeginSwitch] for a program that copies a secret for others, and sees what they use.
+// The tag is from [SecretStore.GetTagged]. The caller must not change held afterwards.
+func (s *SecretStore) ConfirmCopies(held *warderv1.HeldSecret) {
+	s.usage.mu.Lock()
+	defer s.usage.mu.Unlock()
+	if used, isKnown := s.usage.secrets[held.GetName()]; isKnown && held.GetTag() != nil {
+		used.inUse, used.isConfirmed, used.copied = held.GetTag(), true, held
+		s.usage.secrets[held.GetName()] = used
+	}
+	wait.Wake(s.usage.changed)
+}
+
 // consumerKey is the key of the header Warder-Consumer in the context of a read. Older nodes would refuse a new field, but ignore a header.
 type consumerKey struct{}
 
@@ -132,6 +146,7 @@ type usedSecret struct {
 	acquired    uint64 // the number of the read since which the store holds the secret
 	held, inUse []byte // the tags of the store's version, and of the oldest one that the program may use
 	isConfirmed bool
+	copied      *warderv1.HeldSecret // from ConfirmCopies, or nil
 }
 
 func newUsage(c *Client, config SecretStoreConfig) *usage {
@@ -196,7 +211,10 @@ func (u *usage) newReport() *warderv1.ReportUseRequest {
 	report := &warderv1.ReportUseRequest{Sequence: u.sequence}
 	for _, name := range slices.Sorted(maps.Keys(u.secrets)) {
 		if used := u.secrets[name]; used.inUse != nil {
-			report.Secrets = append(report.Secrets, &warderv1.HeldSecret{Name: name, Tag: used.inUse, Pending: u.Confirms && !used.isConfirmed})
+			report.Secrets = append(report.Secrets, &warderv1.HeldSecret{
+				Name: name, Tag: used.inUse, Pending: u.Confirms && !used.isConfirmed,
+				Copies: used.copied.GetCopies(), Dependents: used.copied.GetDependents(),
+			})
 		}
 	}
 	return report
@@ -223,8 +241,11 @@ func (u *usage) report(ctx context.Context) {
 	}
 	if err == nil {
 		u.acknowledged.Store(report.GetSequence())
-	} else {
-		u.mustReport.Store(true)
+		return
+	}
+	u.mustReport.Store(true)
+	if u.OnError != nil && ctx.Err() == nil {
+		u.OnError(err)
 	}
 }
 

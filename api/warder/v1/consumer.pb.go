@@ -153,7 +153,12 @@ type HeldSecret struct {
 	// From RevealCredentialResponse.
 	Tag []byte `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
 	// In a report: the program has not taken any version from this consumer yet, or is trying a later one.
-	Pending       bool `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`
+	Pending bool `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`
+	// In a report: identifies the places where the consumer keeps this version for other programs. Only a consumer with
+	// all of them takes the secret over. This field and the next need the feature release-0.7.0.
+	Copies []string `protobuf:"bytes,4,rep,name=copies,proto3" json:"copies,omitempty"`
+	// In a report: the programs that read those copies.
+	Dependents    []*Dependent `protobuf:"bytes,5,rep,name=dependents,proto3" json:"dependents,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -209,6 +214,100 @@ func (x *HeldSecret) GetPending() bool {
 	return false
 }
 
+func (x *HeldSecret) GetCopies() []string {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+func (x *HeldSecret) GetDependents() []*Dependent {
+	if x != nil {
+		return x.Dependents
+	}
+	return nil
+}
+
+// Dependent is a program for which a consumer reports, such as a Deployment. It is listed with that consumer's ID.
+type Dependent struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Program string                 `protobuf:"bytes,1,opt,name=program,proto3" json:"program,omitempty"`
+	Host    string                 `protobuf:"bytes,2,opt,name=host,proto3" json:"host,omitempty"`
+	// With regard to the consumer's version. Each state but CURRENT blocks.
+	State ConsumerState `protobuf:"varint,3,opt,name=state,proto3,enum=warder.v1.ConsumerState" json:"state,omitempty"`
+	// For people: the oldest version that it may use, or 0 if that is unknown.
+	Version uint32 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
+	// For people. It must contain no secret.
+	Detail        string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Dependent) Reset() {
+	*x = Dependent{}
+	mi := &file_warder_v1_consumer_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Dependent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Dependent) ProtoMessage() {}
+
+func (x *Dependent) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_consumer_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Dependent.ProtoReflect.Descriptor instead.
+func (*Dependent) Descriptor() ([]byte, []int) {
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Dependent) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
+}
+
+func (x *Dependent) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *Dependent) GetState() ConsumerState {
+	if x != nil {
+		return x.State
+	}
+	return ConsumerState_CONSUMER_STATE_UNSPECIFIED
+}
+
+func (x *Dependent) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *Dependent) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
 type WaitForSecretsRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Secrets []*HeldSecret          `protobuf:"bytes,1,rep,name=secrets,proto3" json:"secrets,omitempty"`
@@ -224,7 +323,7 @@ type WaitForSecretsRequest struct {
 
 func (x *WaitForSecretsRequest) Reset() {
 	*x = WaitForSecretsRequest{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[1]
+	mi := &file_warder_v1_consumer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -236,7 +335,7 @@ func (x *WaitForSecretsRequest) String() string {
 func (*WaitForSecretsRequest) ProtoMessage() {}
 
 func (x *WaitForSecretsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[1]
+	mi := &file_warder_v1_consumer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -249,7 +348,7 @@ func (x *WaitForSecretsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitForSecretsRequest.ProtoReflect.Descriptor instead.
 func (*WaitForSecretsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{1}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *WaitForSecretsRequest) GetSecrets() []*HeldSecret {
@@ -294,7 +393,7 @@ type WaitForSecretsResponse struct {
 
 func (x *WaitForSecretsResponse) Reset() {
 	*x = WaitForSecretsResponse{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[2]
+	mi := &file_warder_v1_consumer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -306,7 +405,7 @@ func (x *WaitForSecretsResponse) String() string {
 func (*WaitForSecretsResponse) ProtoMessage() {}
 
 func (x *WaitForSecretsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[2]
+	mi := &file_warder_v1_consumer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -319,7 +418,7 @@ func (x *WaitForSecretsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitForSecretsResponse.ProtoReflect.Descriptor instead.
 func (*WaitForSecretsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WaitForSecretsResponse) GetReadAgain() []string {
@@ -369,7 +468,7 @@ type ReportUseRequest struct {
 
 func (x *ReportUseRequest) Reset() {
 	*x = ReportUseRequest{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[3]
+	mi := &file_warder_v1_consumer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -381,7 +480,7 @@ func (x *ReportUseRequest) String() string {
 func (*ReportUseRequest) ProtoMessage() {}
 
 func (x *ReportUseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[3]
+	mi := &file_warder_v1_consumer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -394,7 +493,7 @@ func (x *ReportUseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUseRequest.ProtoReflect.Descriptor instead.
 func (*ReportUseRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReportUseRequest) GetConsumer() string {
@@ -477,7 +576,7 @@ type ReportUseResponse struct {
 
 func (x *ReportUseResponse) Reset() {
 	*x = ReportUseResponse{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[4]
+	mi := &file_warder_v1_consumer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -489,7 +588,7 @@ func (x *ReportUseResponse) String() string {
 func (*ReportUseResponse) ProtoMessage() {}
 
 func (x *ReportUseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[4]
+	mi := &file_warder_v1_consumer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -502,7 +601,7 @@ func (x *ReportUseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUseResponse.ProtoReflect.Descriptor instead.
 func (*ReportUseResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReportUseResponse) GetNeighbours() []string {
@@ -527,7 +626,7 @@ type TriedSecret struct {
 
 func (x *TriedSecret) Reset() {
 	*x = TriedSecret{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[5]
+	mi := &file_warder_v1_consumer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -539,7 +638,7 @@ func (x *TriedSecret) String() string {
 func (*TriedSecret) ProtoMessage() {}
 
 func (x *TriedSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[5]
+	mi := &file_warder_v1_consumer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -552,7 +651,7 @@ func (x *TriedSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TriedSecret.ProtoReflect.Descriptor instead.
 func (*TriedSecret) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TriedSecret) GetName() string {
@@ -601,7 +700,7 @@ type ReportTrialRequest struct {
 
 func (x *ReportTrialRequest) Reset() {
 	*x = ReportTrialRequest{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[6]
+	mi := &file_warder_v1_consumer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -613,7 +712,7 @@ func (x *ReportTrialRequest) String() string {
 func (*ReportTrialRequest) ProtoMessage() {}
 
 func (x *ReportTrialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[6]
+	mi := &file_warder_v1_consumer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -626,7 +725,7 @@ func (x *ReportTrialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportTrialRequest.ProtoReflect.Descriptor instead.
 func (*ReportTrialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReportTrialRequest) GetConsumer() string {
@@ -699,7 +798,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[7]
+	mi := &file_warder_v1_consumer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +810,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[7]
+	mi := &file_warder_v1_consumer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +823,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Trial) GetFailed() bool {
@@ -779,7 +878,7 @@ type ReportTrialResponse struct {
 
 func (x *ReportTrialResponse) Reset() {
 	*x = ReportTrialResponse{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[8]
+	mi := &file_warder_v1_consumer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +890,7 @@ func (x *ReportTrialResponse) String() string {
 func (*ReportTrialResponse) ProtoMessage() {}
 
 func (x *ReportTrialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[8]
+	mi := &file_warder_v1_consumer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +903,7 @@ func (x *ReportTrialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportTrialResponse.ProtoReflect.Descriptor instead.
 func (*ReportTrialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReportTrialResponse) GetTrials() []*Trial {
@@ -840,7 +939,7 @@ type Consumer struct {
 
 func (x *Consumer) Reset() {
 	*x = Consumer{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[9]
+	mi := &file_warder_v1_consumer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -852,7 +951,7 @@ func (x *Consumer) String() string {
 func (*Consumer) ProtoMessage() {}
 
 func (x *Consumer) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[9]
+	mi := &file_warder_v1_consumer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -865,7 +964,7 @@ func (x *Consumer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consumer.ProtoReflect.Descriptor instead.
 func (*Consumer) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Consumer) GetNamespace() string {
@@ -955,7 +1054,7 @@ type ListConsumersRequest struct {
 
 func (x *ListConsumersRequest) Reset() {
 	*x = ListConsumersRequest{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[10]
+	mi := &file_warder_v1_consumer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +1066,7 @@ func (x *ListConsumersRequest) String() string {
 func (*ListConsumersRequest) ProtoMessage() {}
 
 func (x *ListConsumersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[10]
+	mi := &file_warder_v1_consumer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +1079,7 @@ func (x *ListConsumersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConsumersRequest.ProtoReflect.Descriptor instead.
 func (*ListConsumersRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListConsumersRequest) GetNamespace() string {
@@ -1024,7 +1123,7 @@ type ListConsumersResponse struct {
 
 func (x *ListConsumersResponse) Reset() {
 	*x = ListConsumersResponse{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[11]
+	mi := &file_warder_v1_consumer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1036,7 +1135,7 @@ func (x *ListConsumersResponse) String() string {
 func (*ListConsumersResponse) ProtoMessage() {}
 
 func (x *ListConsumersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[11]
+	mi := &file_warder_v1_consumer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1049,7 +1148,7 @@ func (x *ListConsumersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConsumersResponse.ProtoReflect.Descriptor instead.
 func (*ListConsumersResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListConsumersResponse) GetConsumers() []*Consumer {
@@ -1142,7 +1241,7 @@ type ForgetConsumersRequest struct {
 
 func (x *ForgetConsumersRequest) Reset() {
 	*x = ForgetConsumersRequest{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[12]
+	mi := &file_warder_v1_consumer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1253,7 @@ func (x *ForgetConsumersRequest) String() string {
 func (*ForgetConsumersRequest) ProtoMessage() {}
 
 func (x *ForgetConsumersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[12]
+	mi := &file_warder_v1_consumer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1266,7 @@ func (x *ForgetConsumersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetConsumersRequest.ProtoReflect.Descriptor instead.
 func (*ForgetConsumersRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ForgetConsumersRequest) GetNamespace() string {
@@ -1202,7 +1301,7 @@ type ForgetConsumersResponse struct {
 
 func (x *ForgetConsumersResponse) Reset() {
 	*x = ForgetConsumersResponse{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[13]
+	mi := &file_warder_v1_consumer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1313,7 @@ func (x *ForgetConsumersResponse) String() string {
 func (*ForgetConsumersResponse) ProtoMessage() {}
 
 func (x *ForgetConsumersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[13]
+	mi := &file_warder_v1_consumer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1326,7 @@ func (x *ForgetConsumersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetConsumersResponse.ProtoReflect.Descriptor instead.
 func (*ForgetConsumersResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ForgetConsumersResponse) GetForgotten() uint32 {
@@ -1254,7 +1353,7 @@ type ForgetMissingReadsRequest struct {
 
 func (x *ForgetMissingReadsRequest) Reset() {
 	*x = ForgetMissingReadsRequest{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[14]
+	mi := &file_warder_v1_consumer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1266,7 +1365,7 @@ func (x *ForgetMissingReadsRequest) String() string {
 func (*ForgetMissingReadsRequest) ProtoMessage() {}
 
 func (x *ForgetMissingReadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[14]
+	mi := &file_warder_v1_consumer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1279,7 +1378,7 @@ func (x *ForgetMissingReadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetMissingReadsRequest.ProtoReflect.Descriptor instead.
 func (*ForgetMissingReadsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ForgetMissingReadsRequest) GetNode() string {
@@ -1297,7 +1396,7 @@ type ForgetMissingReadsResponse struct {
 
 func (x *ForgetMissingReadsResponse) Reset() {
 	*x = ForgetMissingReadsResponse{}
-	mi := &file_warder_v1_consumer_proto_msgTypes[15]
+	mi := &file_warder_v1_consumer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1309,7 +1408,7 @@ func (x *ForgetMissingReadsResponse) String() string {
 func (*ForgetMissingReadsResponse) ProtoMessage() {}
 
 func (x *ForgetMissingReadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_consumer_proto_msgTypes[15]
+	mi := &file_warder_v1_consumer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1322,19 +1421,29 @@ func (x *ForgetMissingReadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetMissingReadsResponse.ProtoReflect.Descriptor instead.
 func (*ForgetMissingReadsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_consumer_proto_rawDescGZIP(), []int{16}
 }
 
 var File_warder_v1_consumer_proto protoreflect.FileDescriptor
 
 const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/consumer.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x16warder/v1/source.proto\"^\n" +
+	"\x18warder/v1/consumer.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x16warder/v1/source.proto\"\xc8\x01\n" +
 	"\n" +
 	"HeldSecret\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xbaH\x04r\x02(\x7fR\x04name\x12\x19\n" +
 	"\x03tag\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x03tag\x12\x18\n" +
-	"\apending\x18\x03 \x01(\bR\apending\"\xc9\x01\n" +
+	"\apending\x18\x03 \x01(\bR\apending\x12'\n" +
+	"\x06copies\x18\x04 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04r\x02(@R\x06copies\x12?\n" +
+	"\n" +
+	"dependents\x18\x05 \x03(\v2\x14.warder.v1.DependentB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\n" +
+	"dependents\"\xc3\x01\n" +
+	"\tDependent\x12\"\n" +
+	"\aprogram\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\aprogram\x12\x1c\n" +
+	"\x04host\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x04host\x128\n" +
+	"\x05state\x18\x03 \x01(\x0e2\x18.warder.v1.ConsumerStateB\b\xbaH\x05\x82\x01\x02\x10\x01R\x05state\x12\x18\n" +
+	"\aversion\x18\x04 \x01(\rR\aversion\x12 \n" +
+	"\x06detail\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06detail\"\xc9\x01\n" +
 	"\x15WaitForSecretsRequest\x12:\n" +
 	"\asecrets\x18\x01 \x03(\v2\x15.warder.v1.HeldSecretB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\asecrets\x123\n" +
 	"\atimeout\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12#\n" +
@@ -1459,66 +1568,69 @@ func file_warder_v1_consumer_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_consumer_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_consumer_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_warder_v1_consumer_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_warder_v1_consumer_proto_goTypes = []any{
 	(TrialEvent)(0),                    // 0: warder.v1.TrialEvent
 	(ConsumerState)(0),                 // 1: warder.v1.ConsumerState
 	(*HeldSecret)(nil),                 // 2: warder.v1.HeldSecret
-	(*WaitForSecretsRequest)(nil),      // 3: warder.v1.WaitForSecretsRequest
-	(*WaitForSecretsResponse)(nil),     // 4: warder.v1.WaitForSecretsResponse
-	(*ReportUseRequest)(nil),           // 5: warder.v1.ReportUseRequest
-	(*ReportUseResponse)(nil),          // 6: warder.v1.ReportUseResponse
-	(*TriedSecret)(nil),                // 7: warder.v1.TriedSecret
-	(*ReportTrialRequest)(nil),         // 8: warder.v1.ReportTrialRequest
-	(*Trial)(nil),                      // 9: warder.v1.Trial
-	(*ReportTrialResponse)(nil),        // 10: warder.v1.ReportTrialResponse
-	(*Consumer)(nil),                   // 11: warder.v1.Consumer
-	(*ListConsumersRequest)(nil),       // 12: warder.v1.ListConsumersRequest
-	(*ListConsumersResponse)(nil),      // 13: warder.v1.ListConsumersResponse
-	(*ForgetConsumersRequest)(nil),     // 14: warder.v1.ForgetConsumersRequest
-	(*ForgetConsumersResponse)(nil),    // 15: warder.v1.ForgetConsumersResponse
-	(*ForgetMissingReadsRequest)(nil),  // 16: warder.v1.ForgetMissingReadsRequest
-	(*ForgetMissingReadsResponse)(nil), // 17: warder.v1.ForgetMissingReadsResponse
-	(*durationpb.Duration)(nil),        // 18: google.protobuf.Duration
-	(*Principal)(nil),                  // 19: warder.v1.Principal
-	(*timestamppb.Timestamp)(nil),      // 20: google.protobuf.Timestamp
-	(*Source)(nil),                     // 21: warder.v1.Source
+	(*Dependent)(nil),                  // 3: warder.v1.Dependent
+	(*WaitForSecretsRequest)(nil),      // 4: warder.v1.WaitForSecretsRequest
+	(*WaitForSecretsResponse)(nil),     // 5: warder.v1.WaitForSecretsResponse
+	(*ReportUseRequest)(nil),           // 6: warder.v1.ReportUseRequest
+	(*ReportUseResponse)(nil),          // 7: warder.v1.ReportUseResponse
+	(*TriedSecret)(nil),                // 8: warder.v1.TriedSecret
+	(*ReportTrialRequest)(nil),         // 9: warder.v1.ReportTrialRequest
+	(*Trial)(nil),                      // 10: warder.v1.Trial
+	(*ReportTrialResponse)(nil),        // 11: warder.v1.ReportTrialResponse
+	(*Consumer)(nil),                   // 12: warder.v1.Consumer
+	(*ListConsumersRequest)(nil),       // 13: warder.v1.ListConsumersRequest
+	(*ListConsumersResponse)(nil),      // 14: warder.v1.ListConsumersResponse
+	(*ForgetConsumersRequest)(nil),     // 15: warder.v1.ForgetConsumersRequest
+	(*ForgetConsumersResponse)(nil),    // 16: warder.v1.ForgetConsumersResponse
+	(*ForgetMissingReadsRequest)(nil),  // 17: warder.v1.ForgetMissingReadsRequest
+	(*ForgetMissingReadsResponse)(nil), // 18: warder.v1.ForgetMissingReadsResponse
+	(*durationpb.Duration)(nil),        // 19: google.protobuf.Duration
+	(*Principal)(nil),                  // 20: warder.v1.Principal
+	(*timestamppb.Timestamp)(nil),      // 21: google.protobuf.Timestamp
+	(*Source)(nil),                     // 22: warder.v1.Source
 }
 var file_warder_v1_consumer_proto_depIdxs = []int32{
-	2,  // 0: warder.v1.WaitForSecretsRequest.secrets:type_name -> warder.v1.HeldSecret
-	18, // 1: warder.v1.WaitForSecretsRequest.timeout:type_name -> google.protobuf.Duration
-	18, // 2: warder.v1.WaitForSecretsResponse.waited:type_name -> google.protobuf.Duration
-	2,  // 3: warder.v1.ReportUseRequest.secrets:type_name -> warder.v1.HeldSecret
-	18, // 4: warder.v1.ReportUseRequest.max_age:type_name -> google.protobuf.Duration
-	7,  // 5: warder.v1.ReportTrialRequest.secrets:type_name -> warder.v1.TriedSecret
-	0,  // 6: warder.v1.ReportTrialRequest.event:type_name -> warder.v1.TrialEvent
-	18, // 7: warder.v1.ReportTrialRequest.duration:type_name -> google.protobuf.Duration
-	18, // 8: warder.v1.Trial.since_begin:type_name -> google.protobuf.Duration
-	18, // 9: warder.v1.Trial.since_proof:type_name -> google.protobuf.Duration
-	9,  // 10: warder.v1.ReportTrialResponse.trials:type_name -> warder.v1.Trial
-	19, // 11: warder.v1.Consumer.identity:type_name -> warder.v1.Principal
-	1,  // 12: warder.v1.Consumer.state:type_name -> warder.v1.ConsumerState
-	20, // 13: warder.v1.Consumer.since:type_name -> google.protobuf.Timestamp
-	11, // 14: warder.v1.ListConsumersResponse.consumers:type_name -> warder.v1.Consumer
-	21, // 15: warder.v1.ListConsumersResponse.source:type_name -> warder.v1.Source
-	20, // 16: warder.v1.ListConsumersResponse.active_created_at:type_name -> google.protobuf.Timestamp
-	3,  // 17: warder.v1.ConsumerService.WaitForSecrets:input_type -> warder.v1.WaitForSecretsRequest
-	5,  // 18: warder.v1.ConsumerService.ReportUse:input_type -> warder.v1.ReportUseRequest
-	8,  // 19: warder.v1.ConsumerService.ReportTrial:input_type -> warder.v1.ReportTrialRequest
-	12, // 20: warder.v1.ConsumerService.ListConsumers:input_type -> warder.v1.ListConsumersRequest
-	14, // 21: warder.v1.ConsumerService.ForgetConsumers:input_type -> warder.v1.ForgetConsumersRequest
-	16, // 22: warder.v1.ConsumerService.ForgetMissingReads:input_type -> warder.v1.ForgetMissingReadsRequest
-	4,  // 23: warder.v1.ConsumerService.WaitForSecrets:output_type -> warder.v1.WaitForSecretsResponse
-	6,  // 24: warder.v1.ConsumerService.ReportUse:output_type -> warder.v1.ReportUseResponse
-	10, // 25: warder.v1.ConsumerService.ReportTrial:output_type -> warder.v1.ReportTrialResponse
-	13, // 26: warder.v1.ConsumerService.ListConsumers:output_type -> warder.v1.ListConsumersResponse
-	15, // 27: warder.v1.ConsumerService.ForgetConsumers:output_type -> warder.v1.ForgetConsumersResponse
-	17, // 28: warder.v1.ConsumerService.ForgetMissingReads:output_type -> warder.v1.ForgetMissingReadsResponse
-	23, // [23:29] is the sub-list for method output_type
-	17, // [17:23] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	3,  // 0: warder.v1.HeldSecret.dependents:type_name -> warder.v1.Dependent
+	1,  // 1: warder.v1.Dependent.state:type_name -> warder.v1.ConsumerState
+	2,  // 2: warder.v1.WaitForSecretsRequest.secrets:type_name -> warder.v1.HeldSecret
+	19, // 3: warder.v1.WaitForSecretsRequest.timeout:type_name -> google.protobuf.Duration
+	19, // 4: warder.v1.WaitForSecretsResponse.waited:type_name -> google.protobuf.Duration
+	2,  // 5: warder.v1.ReportUseRequest.secrets:type_name -> warder.v1.HeldSecret
+	19, // 6: warder.v1.ReportUseRequest.max_age:type_name -> google.protobuf.Duration
+	8,  // 7: warder.v1.ReportTrialRequest.secrets:type_name -> warder.v1.TriedSecret
+	0,  // 8: warder.v1.ReportTrialRequest.event:type_name -> warder.v1.TrialEvent
+	19, // 9: warder.v1.ReportTrialRequest.duration:type_name -> google.protobuf.Duration
+	19, // 10: warder.v1.Trial.since_begin:type_name -> google.protobuf.Duration
+	19, // 11: warder.v1.Trial.since_proof:type_name -> google.protobuf.Duration
+	10, // 12: warder.v1.ReportTrialResponse.trials:type_name -> warder.v1.Trial
+	20, // 13: warder.v1.Consumer.identity:type_name -> warder.v1.Principal
+	1,  // 14: warder.v1.Consumer.state:type_name -> warder.v1.ConsumerState
+	21, // 15: warder.v1.Consumer.since:type_name -> google.protobuf.Timestamp
+	12, // 16: warder.v1.ListConsumersResponse.consumers:type_name -> warder.v1.Consumer
+	22, // 17: warder.v1.ListConsumersResponse.source:type_name -> warder.v1.Source
+	21, // 18: warder.v1.ListConsumersResponse.active_created_at:type_name -> google.protobuf.Timestamp
+	4,  // 19: warder.v1.ConsumerService.WaitForSecrets:input_type -> warder.v1.WaitForSecretsRequest
+	6,  // 20: warder.v1.ConsumerService.ReportUse:input_type -> warder.v1.ReportUseRequest
+	9,  // 21: warder.v1.ConsumerService.ReportTrial:input_type -> warder.v1.ReportTrialRequest
+	13, // 22: warder.v1.ConsumerService.ListConsumers:input_type -> warder.v1.ListConsumersRequest
+	15, // 23: warder.v1.ConsumerService.ForgetConsumers:input_type -> warder.v1.ForgetConsumersRequest
+	17, // 24: warder.v1.ConsumerService.ForgetMissingReads:input_type -> warder.v1.ForgetMissingReadsRequest
+	5,  // 25: warder.v1.ConsumerService.WaitForSecrets:output_type -> warder.v1.WaitForSecretsResponse
+	7,  // 26: warder.v1.ConsumerService.ReportUse:output_type -> warder.v1.ReportUseResponse
+	11, // 27: warder.v1.ConsumerService.ReportTrial:output_type -> warder.v1.ReportTrialResponse
+	14, // 28: warder.v1.ConsumerService.ListConsumers:output_type -> warder.v1.ListConsumersResponse
+	16, // 29: warder.v1.ConsumerService.ForgetConsumers:output_type -> warder.v1.ForgetConsumersResponse
+	18, // 30: warder.v1.ConsumerService.ForgetMissingReads:output_type -> warder.v1.ForgetMissingReadsResponse
+	25, // [25:31] is the sub-list for method output_type
+	19, // [19:25] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_consumer_proto_init() }
@@ -1534,7 +1646,7 @@ func file_warder_v1_consumer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_consumer_proto_rawDesc), len(file_warder_v1_consumer_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
