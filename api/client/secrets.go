@@ -147,6 +147,8 @@ func (s *SecretStore) Get(name string) (Secret, error) {
 type TaggedSecret struct {
 	Secret
 	Tag []byte
+	// StoredAt is when the version was stored. It is known only if there is a tag.
+	StoredAt time.Time
 }
 
 // GetTagged is like Get, and also returns the tag.
@@ -162,7 +164,7 @@ func (s *SecretStore) GetTagged(name string) (TaggedSecret, error) {
 	case max(time.Since(entry.confirmedAt), time.Since(entry.confirmedAt.Round(0))) > s.config.MaxAge: // the monotonic clock stops during a suspend
 		return TaggedSecret{}, fmt.Errorf("credential %s: %w: the limit is %s", name, ErrSecretTooOld, s.config.MaxAge)
 	}
-	return TaggedSecret{Secret{entry.secret.Version, maps.Clone(entry.secret.Fields)}, slices.Clone(entry.tag)}, nil
+	return TaggedSecret{Secret{entry.secret.Version, maps.Clone(entry.secret.Fields)}, slices.Clone(entry.tag), entry.storedAt}, nil
 }
 
 // UsableFor returns how long a program may go on using an earlier version: until a credential's grace period or a database user ends.

@@ -211,6 +211,7 @@ const (
 	NoteSignIn        = NotePrefix + "sign_in" // method, ages and factors, as name=value pairs with spaces between them
 	NoteSignInIssuer  = NotePrefix + "sign_in_issuer"
 	NoteSignInSubject = NotePrefix + "sign_in_subject"
+	NoteSignInRun     = NotePrefix + "sign_in_run" // the ID of a CI job's run
 )
 
 // The notes about approval by others. The reasons are free text: see [DecodeFreeText].

@@ -108,10 +108,18 @@ func (w *lossWatch) writePolicies(changes []*access.Change) {
 
 // changeIdentity follows a change that may disable a workload, set its groups, or end its way to sign in.
 func (w *lossWatch) changeIdentity(change *access.Change) {
-	who := change.CutsOff
+	var found losers
 	if change.Target.Resource.Type == policy.Identity {
-		who = change.Target.Object.(identity.Principal)
+		w.findLosses(&found, change, change.Target.Object.(identity.Principal))
 	}
+	for _, who := range change.CutsOff {
+		w.findLosses(&found, change, who)
+	}
+	found.addTo(change)
+}
+
+// findLosses adds what one identity loses by such a change to found.
+func (w *lossWatch) findLosses(found *losers, change *access.Change, who identity.Principal) {
 	original, exists := w.identities.Lookup(who)
 	if !exists || who.Kind != identity.Workload {
 		return
@@ -128,11 +136,9 @@ func (w *lossWatch) changeIdentity(change *access.Change) {
 	default: // it may be unable to sign in
 		after.State = registry.Disabled
 	}
-	var found losers
 	for _, loss := range w.finder.Find(standing(w.original, original), standing(w.now, before), standing(w.now, after)) {
-		w.note(&found, who, loss)
+		w.note(found, who, loss)
 	}
-	found.addTo(change)
 }
 
 // current returns a stored identity as the earlier steps have left it.

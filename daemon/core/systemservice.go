@@ -42,7 +42,7 @@ type systemService struct {
 
 // statusReads are the actions that decide which conditions of the products a caller sees in the status and the diagnosis.
 var statusReads = []policy.Action{
-	policy.CredentialRead, policy.KeyRead, policy.LimitRead, policy.IdentityRead, policy.ClusterRead,
+	policy.CredentialRead, policy.KeyRead, policy.LimitRead, policy.IdentityRead, policy.ClusterRead, policy.IssuerRead,
 	"database.read", "alert.read", "notify.read", "signer.read",
 }
 

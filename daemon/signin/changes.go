@@ -52,7 +52,9 @@ func judgeRemoveIssuer(_ context.Context, tx *kv.Tx, change *access.Change) erro
 // noteStoredIssuer notes the issuer that a request changes, if there is one, and its identity.
 func noteStoredIssuer(tx *kv.Tx, change *access.Change) {
 	if stored, err := issuer.GetTx(tx, issuer.ID{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}); err == nil {
-		change.CutsOff = stored.Identity
+		if stored.Preset != issuer.OIDC {
+			change.CutsOff = []identity.Principal{stored.Identity}
+		}
 		change.Replaces(stored.URL, stored.Identity, stored.Conditions, stored.Keys, stored.KeysURL, stored.CA)
 	}
 }

@@ -39,7 +39,8 @@ type IssuerSettings struct {
 	Audience string `protobuf:"bytes,3,opt,name=audience,proto3" json:"audience,omitempty"`
 	// A proof must meet all conditions.
 	Conditions []*ClaimCondition `protobuf:"bytes,4,rep,name=conditions,proto3" json:"conditions,omitempty"`
-	// The workload or device that accepted proofs sign in as. It is in the issuer's namespace. Absent for people.
+	// The workload or device that accepted proofs sign in as. It is in the issuer's namespace. Absent for people,
+	// and for an issuer that the workloads of its namespace share by links.
 	Identity *Principal `protobuf:"bytes,5,opt,name=identity,proto3" json:"identity,omitempty"`
 	// A JWK set, a SPIFFE bundle, or CA certificates in PEM. Without keys and keys_url, the node uses OIDC discovery once.
 	Keys string `protobuf:"bytes,6,opt,name=keys,proto3" json:"keys,omitempty"`
@@ -833,7 +834,7 @@ type LinkAccountRequest struct {
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Principal *Principal             `protobuf:"bytes,3,opt,name=principal,proto3" json:"principal,omitempty"`
-	// The exact value of the issuer's account claim.
+	// The exact value of the issuer's account claim; for a workload, that of the claim "sub".
 	Account       string `protobuf:"bytes,4,opt,name=account,proto3" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

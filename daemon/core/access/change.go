@@ -39,8 +39,8 @@ type Change struct {
 	Silences []identity.Name
 	// IsDryRun means that the request itself asks to change nothing. So it needs no approvals, and no factor of its own.
 	IsDryRun bool
-	// CutsOff is the identity that may be unable to sign in afterwards, or zero.
-	CutsOff identity.Principal
+	// CutsOff has the identities that may be unable to sign in afterwards.
+	CutsOff []identity.Principal
 	// IsPlan means that the request has steps, which must not loosen more than Effects say. They need not meet Waives.
 	IsPlan bool
 	Waives policy.Requirements

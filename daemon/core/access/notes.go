@@ -55,6 +55,9 @@ func (g *Grant) auditAttributes() map[string]any {
 	if len(g.further) > 0 && len(all) < maxAttributes-1 { // a batch's size needs room too
 		note(NoteAlso, g.describeChecks())
 	}
+	if len(all) < maxAttributes-1 {
+		note(verify.NoteSignInRun, g.caller.SignIn.Run)
+	}
 	if orders := g.target.Orders; len(orders) > 0 { // last, because the orders fill the remaining room
 		all[verify.NoteBatchSize] = int64(len(orders))
 		room := max(0, maxAttributes-len(all))

@@ -19,6 +19,7 @@ type SignIn struct {
 	Method  string `json:"method"`
 	Issuer  string `json:"issuer,omitempty"`  // the name of the registered issuer that signed the proof
 	Subject string `json:"subject,omitempty"` // the caller's name at that issuer
+	Run     string `json:"run,omitempty"`     // the ID of a CI job's run; only for the audit log
 	// Time is when the caller signed in, or zero if that is unknown.
 	// It is zero for MethodCertificate: a holder can renew a certificate at any time, so its date proves nothing.
 	Time    time.Time `json:"time,omitzero"`

@@ -59,17 +59,17 @@ const (
 // IssuerServiceClient is a client for the warder.v1.IssuerService service.
 type IssuerServiceClient interface {
 	// AddIssuer registers an issuer. The caller must hold all rights of the issuer's identity. Only administrators can
-	// register an issuer for people.
+	// register an issuer without an identity.
 	AddIssuer(context.Context, *v1.AddIssuerRequest) (*v1.AddIssuerResponse, error)
 	// ListIssuers returns the issuers of a namespace, without their keys and CA certificates.
 	ListIssuers(context.Context, *v1.ListIssuersRequest) (*v1.ListIssuersResponse, error)
-	// GetIssuer returns an issuer, its people, and the reasons for which this node has refused its proofs.
+	// GetIssuer returns an issuer, its links, and the reasons for which this node has refused its proofs.
 	GetIssuer(context.Context, *v1.GetIssuerRequest) (*v1.GetIssuerResponse, error)
 	// RemoveIssuer removes an issuer and ends its sessions.
 	RemoveIssuer(context.Context, *v1.RemoveIssuerRequest) (*v1.RemoveIssuerResponse, error)
-	// LinkAccount lets one account of an issuer sign in as an operator. The caller must hold all rights of that operator.
+	// LinkAccount lets one account of an issuer sign in as an operator or a workload. The caller must hold all its rights.
 	LinkAccount(context.Context, *v1.LinkAccountRequest) (*v1.LinkAccountResponse, error)
-	// UnlinkAccount removes an operator's link, and ends the sessions that began with it.
+	// UnlinkAccount removes an identity's link, and ends the sessions that began with it.
 	UnlinkAccount(context.Context, *v1.UnlinkAccountRequest) (*v1.UnlinkAccountResponse, error)
 	// ExchangeProof issues a short-lived certificate. The caller needs no client certificate. Every refused proof gets
 	// the same error, with the reason UNAUTHENTICATED. A request can be repeated with the same key.
@@ -212,17 +212,17 @@ func (c *issuerServiceClient) ExchangeProof(ctx context.Context, req *v1.Exchang
 // IssuerServiceHandler is an implementation of the warder.v1.IssuerService service.
 type IssuerServiceHandler interface {
 	// AddIssuer registers an issuer. The caller must hold all rights of the issuer's identity. Only administrators can
-	// register an issuer for people.
+	// register an issuer without an identity.
 	AddIssuer(context.Context, *v1.AddIssuerRequest) (*v1.AddIssuerResponse, error)
 	// ListIssuers returns the issuers of a namespace, without their keys and CA certificates.
 	ListIssuers(context.Context, *v1.ListIssuersRequest) (*v1.ListIssuersResponse, error)
-	// GetIssuer returns an issuer, its people, and the reasons for which this node has refused its proofs.
+	// GetIssuer returns an issuer, its links, and the reasons for which this node has refused its proofs.
 	GetIssuer(context.Context, *v1.GetIssuerRequest) (*v1.GetIssuerResponse, error)
 	// RemoveIssuer removes an issuer and ends its sessions.
 	RemoveIssuer(context.Context, *v1.RemoveIssuerRequest) (*v1.RemoveIssuerResponse, error)
-	// LinkAccount lets one account of an issuer sign in as an operator. The caller must hold all rights of that operator.
+	// LinkAccount lets one account of an issuer sign in as an operator or a workload. The caller must hold all its rights.
 	LinkAccount(context.Context, *v1.LinkAccountRequest) (*v1.LinkAccountResponse, error)
-	// UnlinkAccount removes an operator's link, and ends the sessions that began with it.
+	// UnlinkAccount removes an identity's link, and ends the sessions that began with it.
 	UnlinkAccount(context.Context, *v1.UnlinkAccountRequest) (*v1.UnlinkAccountResponse, error)
 	// ExchangeProof issues a short-lived certificate. The caller needs no client certificate. Every refused proof gets
 	// the same error, with the reason UNAUTHENTICATED. A request can be repeated with the same key.
