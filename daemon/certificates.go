@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -84,7 +85,11 @@ func (m *member) updateOwnCertificate(ctx context.Context, trust pki.Trust) erro
 
 // certificateHosts returns the sorted names and addresses of the configuration that the node's certificate must contain.
 func (e *environment) certificateHosts() []string {
-	return pki.NodeHosts(append([]string{e.cfg.Cluster.Advertise, e.cfg.API.Advertise}, e.cfg.API.Listen...))
+	addresses := []string{e.cfg.Cluster.Advertise, e.cfg.API.Advertise}
+	for _, name := range e.cfg.API.Names {
+		addresses = append(addresses, net.JoinHostPort(name, "0"))
+	}
+	return pki.NodeHosts(append(addresses, e.cfg.API.Listen...))
 }
 
 // hostsOf returns a certificate's names and addresses, sorted.

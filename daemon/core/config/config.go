@@ -52,6 +52,7 @@ type Config struct {
 type API struct {
 	Listen    []string `yaml:"listen"`    // 1 to 16 addresses, host:port; default 127.0.0.1:8443
 	Advertise string   `yaml:"advertise"` // host:port to which callers connect; default: the first address of listen, if it names a host
+	Names     []string `yaml:"names"`     // up to 8 further DNS names or IP addresses for the certificate, as of a load balancer; default: none
 }
 
 // Cluster says where the other nodes reach this node.
@@ -279,6 +280,7 @@ func (c *Config) setDefaults() {
 	c.Databases.PrivateNetworks = append([]string(nil), c.Databases.PrivateNetworks...)
 	c.Notify.PrivateNetworks = append([]string(nil), c.Notify.PrivateNetworks...)
 	c.Audit.Witnesses = append([]Witness(nil), c.Audit.Witnesses...)
+	c.API.Names = append([]string(nil), c.API.Names...)
 	c.Cluster.Moved = append([]string(nil), c.Cluster.Moved...)
 	setDefault(&c.DataDir, "/var/lib/warder")
 	setDefault(&c.Cluster.Listen, "127.0.0.1:8444")

@@ -14,6 +14,8 @@ api:
     - 127.0.0.1:8443
   # The address to which callers connect. Required if the first address of listen is 0.0.0.0 or [::].
   advertise: 127.0.0.1:8443
+  # Further DNS names or IP addresses for the node's certificate, such as those of a load balancer.
+  names: []
 
 cluster:
   # The address at which the node accepts other nodes, with mutual TLS.

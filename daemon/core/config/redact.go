@@ -38,7 +38,8 @@ func redact(value *yaml.Node, key string) {
 func isPublic(key string) bool {
 	switch key {
 	case "node", "data_dir", "trust_domain", "staleness_bound", "clock_skew_bound",
-		"api.listen", "api.advertise", "cluster.listen", "cluster.advertise", "cluster.round_trip", "cluster.moved", "metrics.listen",
+		"api.listen", "api.advertise", "api.names",
+		"cluster.listen", "cluster.advertise", "cluster.round_trip", "cluster.moved", "metrics.listen",
 		"hsm.module", "hsm.label", "hsm.serial", "hsm.timeout", "hsm.check_interval", "hsm.aws_kms.region",
 		"tls.min_version", "brokers.ca_file", "brokers.private_networks", "issuers.private_networks",
 		"notify.private_networks", "databases.private_networks",

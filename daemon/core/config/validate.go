@@ -15,6 +15,8 @@ import (
 	"warder/internal/s3location"
 )
 
+var hostName = lazy.Regexp(`^(?i)([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\.)*[a-z]([-a-z0-9]{0,61}[a-z0-9])?$`)
+
 // validator checks a configuration after its defaults are set, and collects all mistakes.
 type validator struct {
 	lines    map[string]int
@@ -40,6 +42,11 @@ func (v *validator) checkConfig(c *Config) {
 	}
 	v.check(validAddress(c.API.Advertise) && hasSpecificHost(c.API.Advertise), "api.advertise",
 		"must be the host:port to which callers connect, such as 10.0.0.1:8443; nobody can connect to 0.0.0.0 or [::]")
+	v.check(len(c.API.Names) <= 8, "api.names", "must have at most 8 names")
+	for i, name := range c.API.Names {
+		isHost := hostName().MatchString(name) || net.ParseIP(name) != nil && !net.ParseIP(name).IsUnspecified()
+		v.check(isHost, fmt.Sprintf("api.names[%d]", i), "must be a DNS name or an IP address, without a port or a wildcard")
+	}
 	v.checkAddress("cluster.listen", c.Cluster.Listen)
 	v.check(validAddress(c.Cluster.Advertise) && hasSpecificHost(c.Cluster.Advertise), "cluster.advertise",
 		"must be the host:port to which the other nodes connect, such as 10.0.0.1:8444; nobody can connect to 0.0.0.0 or [::]")
