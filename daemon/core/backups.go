@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"path/filepath"
 	"time"
@@ -25,7 +26,10 @@ func openBackups(n *Node, wrap func(archivestorage.Store) archivestorage.Store) 
 		DB: n.DB, Holder: n.Holder, Keeper: n.Keeper, Cluster: n.Cluster, Requests: n.Audit.Size, Clock: n.Clock, Logger: n.Logger,
 	}
 	if to := n.Config.Backup; to.Destination != "" {
-		cfg.Destination, err = archivestorage.Open(archivestorage.Config{Location: to.Destination, CredentialsFile: to.CredentialsFile, Reserve: backup.DiskReserve})
+		cfg.Destination, err = archivestorage.Open(archivestorage.Config{
+			Location: to.Destination, CredentialsFile: to.CredentialsFile, Reserve: backup.DiskReserve,
+			Warnings: slog.NewLogLogger(n.Logger.Handler(), slog.LevelWarn),
+		})
 		if err != nil {
 			return nil, fmt.Errorf("backup.destination: %w", err)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log"
 	"net/http"
 	"os"
 	"strings"
@@ -19,11 +20,15 @@ import (
 // roleTimeout limits the request for the credentials of an IAM role. Outside a cloud, nobody answers it.
 const roleTimeout = 3 * time.Second
 
-// awsCredentials searches in the order of AWS's SDK, which the client program does not contain. If a configured source fails, no other
-// takes its place. Without any, requests are anonymous, as a public bucket allows.
+var errNoCredentials = errors.New("no credentials for S3")
+
+// awsCredentials searches in the order of AWS's SDK, which the client program does not contain. Only if no source is configured are
+// requests anonymous, as a public bucket allows.
 type awsCredentials struct {
 	credentials.Provider // the latest source, which knows when its credentials expire
 	file, region         string
+	onlyProfile          bool
+	warnings             *log.Logger
 	whyAnonymous         atomic.Pointer[error]
 	signedBy             atomic.Pointer[string] // the latest source that had credentials
 }
@@ -47,15 +52,16 @@ func (c *awsCredentials) RetrieveWithCredContext(cc *credentials.CredContext) (c
 		lack = "AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not"
 	}
 	// The cause is not wrapped, because a missing file would look like a missing backup.
-	missing := fmt.Errorf("no credentials for S3 from %s: %s", source, cmp.Or(err, errors.New(lack)).Error())
+	missing := fmt.Errorf("%w from %s: %s", errNoCredentials, source, cmp.Or(err, errors.New(lack)).Error())
 	c.whyAnonymous.Store(&missing)
-	if err != nil && source != machineRole {
+	if err != nil && source != machineRole || c.onlyProfile {
 		return value, missing
 	}
 	return credentials.Value{SignerType: credentials.SignatureAnonymous}, nil
 }
 
 const (
+	homeProfile   = "the profile in ~/.aws"
 	searchedFirst = "the environment, ~/.aws or "
 	machineRole   = searchedFirst + "the machine's role"
 )
@@ -73,6 +79,16 @@ func (c *awsCredentials) search(cc *credentials.CredContext) (value credentials.
 	role := func(endpoint string) credentials.Provider {
 		return &credentials.IAM{Client: &http.Client{Timeout: roleTimeout}, Endpoint: endpoint, Region: c.region}
 	}
+	tryRole := func() (isFound bool) {
+		switch {
+		case os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")+os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "":
+			return try("the endpoint of Pod Identity or ECS", role(""))
+		case s3location.IsEnabled("AWS_EC2_METADATA_DISABLED"):
+			source, err = machineRole, errors.New("AWS_EC2_METADATA_DISABLED is set")
+			return false
+		}
+		return try(machineRole, role(strings.TrimSuffix(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")))
+	}
 	switch {
 	case c.file != "":
 		path, release, err := usertext.NormalizedPath(c.file, usertext.MaxAWSCredentials)
@@ -81,16 +97,23 @@ func (c *awsCredentials) search(cc *credentials.CredContext) (value credentials.
 		}
 		defer release()
 		try(c.file, &credentials.FileAWSCredentials{Filename: path})
+	case c.onlyProfile:
+		try(homeProfile, &credentials.FileAWSCredentials{})
 	case try("the environment", &credentials.EnvAWS{}):
 	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
 		try("the web identity", role(s3location.AWSEndpoint("sts", c.region)))
-	case try("the profile in ~/.aws", &credentials.FileAWSCredentials{}), err != nil && os.Getenv("AWS_PROFILE") != "":
-	case os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")+os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "":
-		try("the endpoint of Pod Identity or ECS", role(""))
-	case s3location.IsEnabled("AWS_EC2_METADATA_DISABLED"):
-		return value, machineRole, errors.New("AWS_EC2_METADATA_DISABLED is set")
+		if variable := s3location.EndpointVariable("sts"); variable != "" {
+			source += " at " + variable
+		}
+	case try(homeProfile, &credentials.FileAWSCredentials{}):
+	case err != nil && os.Getenv("AWS_PROFILE") != "":
+		profileErr := err
+		if !tryRole() {
+			return value, homeProfile, errors.Join(profileErr, err)
+		}
+		c.warnings.Printf("S3 is called with %s, because AWS_PROFILE fails: %v", strings.TrimPrefix(source, searchedFirst), profileErr)
 	default:
-		try(machineRole, role(strings.TrimSuffix(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")))
+		tryRole()
 	}
 	return value, source, err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"slices"
 	"strings"
 	"time"
@@ -89,7 +90,7 @@ func exportToStdout(ctx context.Context, c *session.Client) error {
 
 // exportToStore writes a backup to a folder or a bucket, and reads back everything that a restore needs.
 func exportToStore(ctx context.Context, c *session.Client, to string, full bool) error {
-	store, err := storage.Open(storage.Config{Location: to})
+	store, err := storage.Open(storage.Config{Location: to, Warnings: log.New(c.Stderr, "warning: ", 0)})
 	if err != nil {
 		return err
 	}

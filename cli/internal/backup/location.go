@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log"
 	"os"
 	"sync/atomic"
 
@@ -35,7 +36,7 @@ func withBackups(ctx context.Context, sess *session.Session, from string, fn fun
 	if from == "-" {
 		return withUnpacked(ctx, sess, sess.Stdin, fn)
 	}
-	store, err := storage.Open(storage.Config{Location: from})
+	store, err := storage.Open(storage.Config{Location: from, Warnings: log.New(sess.Stderr, "warning: ", 0)})
 	if err != nil {
 		return err
 	}
