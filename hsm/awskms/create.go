@@ -42,8 +42,8 @@ func (t *token) create(ctx context.Context, name string, k kind, label string) (
 	in := &kms.CreateKeyInput{KeySpec: k.spec, KeyUsage: k.usage, Tags: t.tags(), Description: &n.Description}
 	out, err := call(context.WithoutCancel(ctx), t, t.client.CreateKey, in, retryOnlyIfThrottled)
 	if hasCode(err, codeDenied) {
-		err = fmt.Errorf("%w; if they have it, and kms:TagResource is refused, AWS does not accept the conditions of its statement TagNewKeys: "+
-			"use an account without other keys, and move those on aws:ResourceTag to StringEqualsIfExists", err)
+		err = fmt.Errorf("%w; if kms:TagResource is refused, compare the statement TagNewKeys with the one that this release prints, "+
+			"and look for a service control policy or a permissions boundary", err)
 	}
 	switch {
 	case isDefinite(err):
