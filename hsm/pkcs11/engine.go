@@ -116,6 +116,7 @@ func (e *engine) findToken() error {
 			e.info = hsm.Info{Module: e.config.Module, Label: label, Serial: serial, Manufacturer: trimPadding(t.ManufacturerID), Model: trimPadding(t.Model)}
 		}
 	}
+	const hidden = "check that the HSM is connected, and that this user has the permissions for its device or token files"
 	list := strings.Join(seen, ", ")
 	switch {
 	case matches == 1:
@@ -125,11 +126,12 @@ func (e *engine) findToken() error {
 	case list == "" && e.isOpenSC():
 		return e.errorf(hsm.ErrTokenMissing, "not found; the module shows no token at all: %s", polkitAdvice())
 	case len(e.expected) > 0:
-		return e.errorf(hsm.ErrTokenMissing, "the token with this node's keys is missing: connect it or put it back, or correct its label and serial number (another token cannot replace it); the module shows %s", cmp.Or(list, "none"))
+		return e.errorf(hsm.ErrTokenMissing, "the token with this node's keys is missing: connect it or put it back, "+
+			"or correct its label and serial number (another token cannot replace it); the module shows %s; %s", cmp.Or(list, "none"), hidden)
 	case list == "":
-		return e.errorf(hsm.ErrTokenMissing, "not found; the module shows no token at all: initialise one, or check that the HSM is connected")
+		return e.errorf(hsm.ErrTokenMissing, "not found; the module shows no token at all: %s; otherwise initialise one", hidden)
 	}
-	return e.errorf(hsm.ErrTokenMissing, "not found: initialise it, or correct the label; the module shows %s", list)
+	return e.errorf(hsm.ErrTokenMissing, "not found: initialise it, or correct the label; the module shows %s; %s", list, hidden)
 }
 
 // trimPadding removes padding: spaces according to the standard, and NUL bytes from some modules.

@@ -113,6 +113,9 @@ func checkArguments(cmd *cobra.Command, args []string) error {
 	}
 	repeats := len(names) > 0 && strings.HasSuffix(names[len(names)-1], "…]")
 	if len(args) > len(names) && !repeats {
+		if field := cmd.Flags().Lookup("field"); field != nil && field.Value.Type() == "stringArray" {
+			usage = "other users can see arguments, so give each value as --field NAME=- (stdin), NAME=@FILE or NAME=env:VARIABLE; " + usage
+		}
 		return failure.New(usage, "%d arguments given, %d expected", len(args), len(names)) // do not quote them: one may be a secret
 	}
 	return checkValues(cmd)
@@ -140,6 +143,8 @@ func commandSynonyms(verb string) []string {
 		return []string{"put", "create", "add", "new", "set", "write", "store", "register", "generate"}
 	case "delete", "remove":
 		return []string{"delete", "remove", "rm"}
+	case "restore":
+		return []string{"undelete", "undo", "recover", "rollback"}
 	case "list":
 		return []string{"ls"}
 	}

@@ -37,6 +37,12 @@ func (c *Client) DryRun(request proto.Message) *warderv1.CheckChangeResponse {
 	return dryRun(c.Context(), c.Client, request)
 }
 
+// IsInteractive reports whether a person reads the output and can answer. A question that an earlier release did not ask needs that,
+// because a script that captures the output would wait forever.
+func (sess *Session) IsInteractive() bool {
+	return input.IsTerminal(sess.Stdin) && input.IsTerminal(sess.Stdout) && input.IsTerminal(sess.Stderr) && !sess.JSON()
+}
+
 // ConfirmChange is [input.Reader.Confirm] for a command whose next request that does not only read makes the change. At a terminal, the
 // question waits for that request, so that it can follow the node's list of effects.
 func (sess *Session) ConfirmChange(yes bool, format string, args ...any) error {

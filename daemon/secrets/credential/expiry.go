@@ -3,14 +3,13 @@ package credential
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"warder/daemon/core/upgrade"
+	"warder/internal/certexpiry"
 	"warder/internal/vaultorigin"
 	"warder/internal/version"
 	"warder/keystore"
@@ -44,12 +43,9 @@ func (s *Store) Expiring(ctx context.Context, now time.Time) (found []Credential
 // CertificateExpiry returns the earliest expiry date of the PEM certificates in the values, or zero.
 func (v Values) CertificateExpiry() (earliest time.Time) {
 	for _, value := range v {
-		for block, rest := pem.Decode(value.Reveal()); block != nil; block, rest = pem.Decode(rest) {
-			certificate, err := x509.ParseCertificate(block.Bytes)
-			if err == nil && (earliest.IsZero() || certificate.NotAfter.Before(earliest)) {
-				earliest = certificate.NotAfter
-			}
-			clear(block.Bytes) // it may be a private key
+		date, _ := certexpiry.Earliest(value.Reveal()) // the command line warns of an unreadable one
+		if earliest.IsZero() || !date.IsZero() && date.Before(earliest) {
+			earliest = date
 		}
 	}
 	return earliest

@@ -27,6 +27,18 @@ const (
 var errCannotKeep = problem.Public(problem.IllegalState, "its value is damaged, so the deletion could not be undone",
 	problem.Hint("delete it with --destroy"))
 
+// ErrOnlyKept means that a version can be read only after it is restored.
+var ErrOnlyKept = problem.Public(problem.KeyDestroyed, "the version's grace period has ended, but it is kept",
+	problem.Hint("to make its value active again, run warder secret restore NAME --version NUMBER"))
+
+func isRestorable(tx *kv.Tx, h Handle, number uint32, now time.Time) bool {
+	history, err := ReadHistory(tx, h, now)
+	if err == nil {
+		_, err = history.findRestorable(Selector{Number: number})
+	}
+	return err == nil
+}
+
 // keptInfo is the metadata of a kept version, which is stored as JSON.
 type keptInfo struct {
 	Order     int       `json:"order"` // rises under one name, whatever the clocks say

@@ -272,12 +272,14 @@ func FromEntry(entry keystore.Entry) (Credential, error) {
 }
 
 // Reveal returns the secret fields of a version, or of the active version if number is 0. The caller must have checked the action
-// credential.reveal, and must wipe the values after use. After a version's grace period, Reveal returns keystore.ErrDestroyed even if
-// Sweep has not destroyed the version yet.
+// credential.reveal, and must wipe the values after use. After a version's grace period, Reveal returns [ErrOnlyKept] or
+// keystore.ErrDestroyed, even if Sweep has not destroyed the version yet.
 func (s *Store) Reveal(ctx context.Context, h Handle, number uint32, now time.Time) (values Values, version keystore.Version, err error) {
 	err = s.db.View(ctx, func(tx *kv.Tx) error {
 		material, found, err := usableMaterial(tx, h, number, now)
-		if err != nil {
+		if errors.Is(err, keystore.ErrDestroyed) && isRestorable(tx, h, number, now) {
+			return fmt.Errorf("%w: version %d", ErrOnlyKept, number)
+		} else if err != nil {
 			return err
 		}
 		if isUnconfirmed(found) {
