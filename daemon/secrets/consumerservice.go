@@ -9,6 +9,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/effect"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
@@ -70,7 +71,8 @@ func (s consumerService) ReportUse(ctx context.Context, request *warderv1.Report
 		if !isValid {
 			return nil, fmt.Errorf("%w: no read of %q has returned this tag to the caller", rpc.ErrField, held.GetName())
 		}
-		report.Uses = append(report.Uses, consumer.Use{Secret: secret, Version: version, IsPending: held.GetPending()})
+		handover := consumer.Handover{Copies: held.GetCopies(), Dependents: rpc.ConvertAll(held.GetDependents(), toDependent)}
+		report.Uses = append(report.Uses, consumer.Use{Secret: secret, Version: version, IsPending: held.GetPending(), Handover: handover})
 	}
 	rpc.Release(ctx) // reports have a queue of their own
 	if err := s.consumers.Report(ctx, report); err != nil {
@@ -159,6 +161,13 @@ var consumerStates = rpc.Enum[warderv1.ConsumerState, consumer.State]{
 	warderv1.ConsumerState_CONSUMER_STATE_CURRENT: consumer.Current, warderv1.ConsumerState_CONSUMER_STATE_OLD: consumer.Old,
 	warderv1.ConsumerState_CONSUMER_STATE_SILENT: consumer.Silent, warderv1.ConsumerState_CONSUMER_STATE_UNKNOWN: consumer.Unknown,
 	warderv1.ConsumerState_CONSUMER_STATE_FAILED: consumer.Failed,
+}
+
+func toDependent(d *warderv1.Dependent) consumer.Dependent {
+	return consumer.Dependent{
+		Program: d.GetProgram(), Host: d.GetHost(), State: cmp.Or(consumerStates[d.GetState()], consumer.Unknown),
+		Version: d.GetVersion(), Detail: effect.OneLine(d.GetDetail()),
+	}
 }
 
 func fromConsumer(e consumer.Entry) *warderv1.Consumer {

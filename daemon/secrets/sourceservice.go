@@ -145,7 +145,8 @@ func (s sourceService) scheduleWarnings(ctx context.Context, r *source.Record) (
 	cannotReport := func(e consumer.Entry) bool { return e.ID == "" && !e.IsPersonal && !r.HasRevoked(e.Version.Number) }
 	if at := slices.IndexFunc(status.Entries, cannotReport); at >= 0 {
 		warnings = append(warnings, fmt.Sprintf("readers such as %s cannot report their switch, so each rotation waits for "+
-			"warder rotation finish; to avoid that, run warder rotation source %s --revoke-after 1h", status.Entries[at].Identity, r.Secret))
+			"warder rotation finish; for pods, run warder agent kubernetes with --restart; for programs that reread the secret, run "+
+			"warder rotation source %s --revoke-after 1h, which breaks a program that reads it only once", status.Entries[at].Identity, r.Secret))
 	}
 	return warnings
 }
@@ -199,7 +200,7 @@ func (s sourceService) downtimeWarnings(ctx context.Context) []string {
 	entries, _ := s.store.Consumers.List(ctx, AuthorizedCredential(ctx)) // it is only advice
 	replicas := map[string]int{}
 	for _, e := range entries {
-		if e.IsRunning {
+		if e.IsRunning && len(e.Copies) == 0 {
 			replicas[e.Identity.String()+" "+e.Program]++
 		}
 	}

@@ -31,6 +31,7 @@ type fileKeeper struct {
 	lastOwners map[string]*certfile.Owner // of the files that the keeper has deleted
 	found      map[string][]byte          // the contents at the start, by path
 	reload     string
+	runReload  func(context.Context) error
 	proof      proofOptions
 	takesTurns bool // the files' readers restart after a change
 
@@ -296,7 +297,7 @@ func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
 
 // reloadAndProbe returns an error for the log, and its cause for the cluster.
 func (k *fileKeeper) reloadAndProbe(ctx, probing context.Context) (cause string, err error) {
-	if err := k.RunShell(ctx, k.reload); err != nil {
+	if err := k.runReload(ctx); err != nil {
 		const hint = "the files are up to date; correct the --reload command"
 		return "the reload command has failed", failure.New(hint, "--reload command %q failed: %w", k.reload, err)
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -23,6 +24,7 @@ import (
 // kubernetesOptions are the flags of "warder agent kubernetes".
 type kubernetesOptions struct {
 	watchOptions
+	pods                 podOptions
 	secrets, keys, types []string
 	server, accountDir   string
 	recreate, once       bool
@@ -40,12 +42,21 @@ The command marks each Secret that it creates with your identity. It never chang
 If the cluster refuses a secret, or has not answered for --max-age, the command deletes the Secrets that contain it. It writes them again
 when it gets the secret back. The Secrets stay when the command ends, or no longer names them.
 
+With --watch-pods, each workload whose pods refer to a Secret is a consumer, and a rotation waits until its old pods have ended.
+A pod has switched when it is ready, and its containers have started at least --margin after the change. With --restart, the command
+waits for that margin, and then begins a rolling restart. Programs that read a Secret through the Kubernetes API, such as ingress
+controllers, stay unseen: no rotation waits for them. Without these flags, all readers count as unknown. See docs/guides/kubernetes.md.
+
 In a pod, the command uses the pod's service account. Elsewhere, run "kubectl proxy", and give its address to --server.`,
-		Example: `  warder agent kubernetes --secret db=shop/db
+		Example: `  warder agent kubernetes --secret db=shop/db --restart
   warder agent kubernetes --key pull:.dockerconfigjson=shop/registry:config \
       --type pull=kubernetes.io/dockerconfigjson
   warder agent kubernetes --server http://127.0.0.1:8001 --secret shop/db=shop/db --once`,
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			o.pods.watches = o.pods.watches || o.pods.restarts
+			if err := o.checkPodFlags(cmd); err != nil {
+				return err
+			}
 			lockStderr(sess)
 			defer ignoreHangups(sess)()
 			return o.withClient(sess, func(c *session.Client) error { return keepKubernetesSecrets(c, o) })
@@ -61,6 +72,7 @@ In a pod, the command uses the pod's service account. Elsewhere, run "kubectl pr
 	f.StringVar(&o.accountDir, "service-account", kubernetes.AccountDir, "`directory` with the files token, ca.crt and namespace")
 	f.BoolVar(&o.once, "once", false, "write the Secrets and exit")
 	o.addFlags(cmd)
+	o.pods.addFlags(cmd)
 	return cmd
 }
 
@@ -85,6 +97,10 @@ func (s *listedSecret) credentials() (names []string) {
 // content returns what the Secret must contain now.
 func (s *listedSecret) content(w *watcher) (kubernetes.Secret, error) {
 	secret := kubernetes.Secret{Name: s.name, Type: cmp.Or(s.kind, "Opaque"), Sources: strings.Join(s.credentials(), " "), Data: map[string][]byte{}}
+	secret.Origins, secret.Versions = map[string]string{}, map[string]uint32{}
+	for _, name := range s.credentials() {
+		secret.Versions[name] = w.given[name].Version
+	}
 	if err := w.checkNotWithdrawn(s.credentials()); err != nil {
 		return secret, err
 	}
@@ -94,7 +110,7 @@ func (s *listedSecret) content(w *watcher) (kubernetes.Secret, error) {
 			return secret, err
 		}
 		for name, value := range fields {
-			secret.Data[name] = []byte(value)
+			secret.Data[name], secret.Origins[name] = []byte(value), s.whole
 		}
 	}
 	for key, from := range s.keys {
@@ -102,7 +118,7 @@ func (s *listedSecret) content(w *watcher) (kubernetes.Secret, error) {
 		if err != nil {
 			return secret, err
 		}
-		secret.Data[key] = []byte(value)
+		secret.Data[key], secret.Origins[key] = []byte(value), from.credential
 	}
 	return secret, nil
 }
@@ -205,13 +221,23 @@ func keepKubernetesSecrets(c *session.Client, o kubernetesOptions) error {
 		names = append(names, secret.credentials()...)
 	}
 	o.allowsRefusals = true // a credential may have been deleted while no agent ran
-	o.consumer = client.ConsumerConfig{Program: "agent kubernetes", HandsOn: func(string) bool { return true }}
+	o.consumer = client.ConsumerConfig{Program: "agent kubernetes", HandsOn: func(string) bool { return !o.pods.watches }}
+	if o.pods.watches {
+		o.consumer.Confirms, o.consumer.Destination = true, "kubernetes" // the copies tell agents apart
+		o.consumer.OnError = func(err error) {
+			if !isOutage(err) {
+				c.Notice("rotations wait, because the cluster refuses the report of pods, which needs release 0.7.0: " + describe(err))
+			}
+		}
+	}
 	w, err := newWatcher(c, o.watchOptions, names)
 	if err != nil {
 		return err
 	}
 	defer w.Close()
-	keeper, ctx := kubernetesKeeper{w, api, secrets, o.recreate}, c.Context()
+	keeper, ctx := kubernetesKeeper{w, api, secrets, o.recreate, o.pods, time.AfterFunc(o.refresh, w.wake)}, c.Context()
+	defer keeper.nextLook.Stop()
+	w.leavesValues = o.pods.watches
 	if failed := keeper.update(ctx); failed > 0 && (o.once || failed == len(secrets)) {
 		return failure.New("see the messages above", "%d of %d Secrets were not written", failed, len(secrets))
 	} else if o.once {
@@ -232,11 +258,15 @@ type kubernetesKeeper struct {
 	api         *kubernetes.Client
 	secrets     []*listedSecret
 	mayRecreate bool
+	pods        podOptions
+	nextLook    *time.Timer // begins a round
 }
 
 // update writes or deletes each Secret as its credentials demand, and returns how many do not have their values. What fails is tried
 // again at the next call.
 func (k kubernetesKeeper) update(ctx context.Context) (failed int) {
+	k.beginRollouts(0) // all Secrets and the report get the same versions
+	var written []*listedSecret
 	for _, secret := range k.secrets {
 		content, err := secret.content(k.watcher)
 		changed := false
@@ -251,11 +281,14 @@ func (k kubernetesKeeper) update(ctx context.Context) (failed int) {
 		case err != nil:
 			k.Noticef("Secret %s is not written: %s%s", secret.name, describe(err), kubernetesAdvice(err))
 		}
-		if err != nil {
-			failed++
+		if err == nil {
+			written = append(written, secret)
 		}
 	}
-	return failed
+	if k.pods.watches {
+		k.nextLook.Reset(k.followPods(ctx, written))
+	}
+	return len(k.secrets) - len(written)
 }
 
 func kubernetesAdvice(err error) string {

@@ -71,6 +71,7 @@ func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		sent.Metadata.ResourceVersion += "1"
 		s.secrets[sent.Metadata.Name] = &sent.kubernetesSecret
+		json.NewEncoder(w).Encode(sent)
 	}
 }
 

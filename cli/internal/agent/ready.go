@@ -12,6 +12,7 @@ import (
 
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/process"
 	"warder/cli/internal/session"
 )
 
@@ -37,14 +38,14 @@ func (o *proofOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.program, "program", "", "`name` that the program's replicas share, if its identity also runs other programs")
 }
 
-func (o *proofOptions) isURL() bool {
-	return strings.HasPrefix(o.ready, "http://") || strings.HasPrefix(o.ready, "https://")
+func isURL(text string) bool {
+	return strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://")
 }
 
 func (o *proofOptions) check(cmd *cobra.Command) error {
 	switch parsed, err := url.Parse(o.ready); {
 	case o.ready == "" && (cmd.Flags().Changed("ready") || cmd.Flags().Changed("ready-timeout")),
-		o.isURL() && (err != nil || parsed.Host == ""):
+		isURL(o.ready) && (err != nil || parsed.Host == ""):
 		return failure.New("write it as in --ready http://127.0.0.1:8080/health", "--ready needs a command or a URL")
 	case o.readyTimeout < 2*time.Second || o.readyTimeout > time.Hour:
 		return failure.New("choose a time from 2s to 1h", "--ready-timeout %s is out of range", o.readyTimeout)
@@ -79,10 +80,26 @@ func (o *proofOptions) awaitReady(ctx context.Context, sess *session.Session) er
 func (o *proofOptions) probe(ctx context.Context, sess *session.Session) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if !o.isURL() {
-		return sess.RunShell(ctx, o.ready)
+	return runOrRequest(ctx, sess, http.MethodGet, o.ready)
+}
+
+// parseReload returns the function that does what --reload says.
+func parseReload(sess *session.Session, text string) (func(context.Context) error, error) {
+	if target, isSignal := strings.CutPrefix(text, "signal:"); isSignal {
+		send, err := process.Signaller(target)
+		return func(context.Context) error { return send() }, err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, o.ready, nil)
+	return func(ctx context.Context) error { return runOrRequest(ctx, sess, http.MethodPost, text) }, nil
+}
+
+// runOrRequest runs a shell's command, or sends a request to a URL.
+func runOrRequest(ctx context.Context, sess *session.Session, method, target string) error {
+	if !isURL(target) {
+		return sess.RunShell(ctx, target)
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, method, target, nil)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ type secretsOptions struct {
 	files, templates []string
 	mode, owner      string
 	reload           string
-	once             bool
+	once, ephemeral  bool
 }
 
 func newAgentSecretsCmd(sess *session.Session) *cobra.Command {
@@ -38,6 +38,10 @@ func newAgentSecretsCmd(sess *session.Session) *cobra.Command {
 With --reload or --spread, agents with the same secrets replace their files one after another. If a reload fails, the others keep
 their files. With --ready, the agent also checks its program after the reload, and puts the previous files back if either fails.
 The reload command must fail if the program rejects a file. A signal alone cannot show that.
+Without a shell, --reload can be a URL, which gets a POST, or signal:HUP:NAME, which signals the processes with that name on Linux.
+
+--ephemeral is for a sidecar that is stopped after its program, and whose files end with the pod. No rotation then waits for that pod.
+With --once, it is for the init container that writes the same files before the program starts.
 
 Templates use Go's text/template. {{ secret "shop/db" "password" }} is a field's value. The functions json, shell, base64 and
 urlquery quote it, as in {{ secret "shop/db" "password" | json }}. An edited template applies at the next --refresh.
@@ -69,11 +73,12 @@ The keys in --vault-signing-key sign as with "warder key sign", and verify. Sign
 	f.StringVar(&o.owner, "owner", "", "owner of the files, as `USER:GROUP`, USER or :GROUP (default: unchanged)")
 	f.StringVar(&o.reload, "reload", "", "shell `command` to run after a file was written or deleted; killed after 5m, and repeated until it succeeds")
 	f.BoolVar(&o.once, "once", false, "write the files and exit, for example in an init container")
+	f.BoolVar(&o.ephemeral, "ephemeral", false, "the files and their readers end when the agent is stopped, as in a pod")
 	o.tokens.addFlags(cmd, "PATH=SIGNER:AUDIENCE")
 	o.watchOptions.addFlags(cmd)
 	o.proof.addFlags(cmd)
 	o.vaultOptions.addFlags(cmd, &o.maxAge)
-	command.GroupFlags(cmd, "files", "file template federate federate-ttl mode owner reload ready ready-timeout program once")
+	command.GroupFlags(cmd, "files", "file template federate federate-ttl mode owner reload ready ready-timeout program once ephemeral")
 	command.GroupFlags(cmd, "Vault's clients", "vault-listen vault-token-file vault-path vault-mount vault-key vault-signing-key vault-database")
 	return cmd
 }
@@ -89,6 +94,10 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	}
 	if err := o.proof.check(c.Cmd); err != nil {
 		return err
+	}
+	runReload, err := parseReload(c.Session, o.reload)
+	if err != nil {
+		return failure.New("write it as in --reload signal:HUP:nginx", "--reload: %w", err)
 	}
 	tokens, err := o.tokens.parse(c, fs.FileMode(mode), owner)
 	if err != nil {
@@ -106,6 +115,8 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 		return failure.New("add --file, --template or --vault-path", "no secret given")
 	case o.proof.ready != "" && o.reload == "":
 		return failure.New("for a program that rereads its files by itself, add --reload true", "--ready requires --reload")
+	case o.ephemeral && !o.once && o.reload == "":
+		return failure.New("add one, as in --reload signal:HUP:nginx", "--ephemeral requires --reload, to see the program switch")
 	case o.once && o.servesVault():
 		return failure.New("leave one of them out", "--once and --vault-listen exclude each other")
 	}
@@ -114,11 +125,12 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 		names = append(names, file.credentials...)
 	}
 	names = append(names, served...)
+	seesSwitch := o.reload != "" || o.ephemeral
 	o.consumer = client.ConsumerConfig{
 		Program: cmp.Or(o.proof.program, "agent secrets"), Confirms: true,
-		HandsOn: func(name string) bool { return o.reload == "" || slices.Contains(served, name) },
+		HandsOn: func(name string) bool { return !seesSwitch || slices.Contains(served, name) },
 	}
-	if o.reload != "" {
+	if seesSwitch {
 		o.consumer.Destination = destinationOf(files)
 	}
 	w, err := newWatcher(c, o.watchOptions, names)
@@ -128,7 +140,7 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	defer w.Close()
 	keeper := &fileKeeper{watcher: w, files: files, mode: fs.FileMode(mode), owner: owner, lastOwners: map[string]*certfile.Owner{}, reload: o.reload}
 	keeper.takesTurns = o.reload != "" || c.Cmd.Flags().Changed("spread")
-	keeper.proof, keeper.mu = o.proof, make(slowLock, 1)
+	keeper.runReload, keeper.proof, keeper.mu = runReload, o.proof, make(slowLock, 1)
 	w.beginRollouts(0)
 	if o.reload != "" {
 		w.trialLimit = time.Minute + o.proof.limit() // the others do not wait for a slower reload
@@ -162,6 +174,8 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 			keeper.remove(file, err)
 		}
 		keeper.reloadOrLog(c.Context())
+	} else if o.ephemeral { // after an error, the pod goes on
+		w.keepsUsers, w.leavesValues = false, false
 	}
 	return err
 }

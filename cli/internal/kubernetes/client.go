@@ -27,12 +27,13 @@ import (
 // AccountDir is where a pod finds its service account.
 const AccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-// Client sends requests to one API server.
+// Client sends requests to one API server. It is not safe for concurrent use.
 type Client struct {
 	network sockets.Network
 	server  *url.URL
 	dir     string // with the files token and ca.crt
 	owner   string
+	kept    map[Name]keptSecret
 }
 
 // NewClient returns a client that manages the Secrets of owner. With HTTPS, it uses the files token and ca.crt in accountDir.
@@ -43,7 +44,7 @@ func NewClient(network sockets.Network, server, accountDir, owner string) (*Clie
 		parsed.Scheme != "https" && (parsed.Scheme != "http" || !net.ParseIP(parsed.Hostname()).IsLoopback()) {
 		return nil, errors.New("the API server needs an https URL, or an http URL with a loopback address")
 	}
-	return &Client{network, parsed, accountDir, owner}, nil
+	return &Client{network, parsed, accountDir, owner, map[Name]keptSecret{}}, nil
 }
 
 // statusError is a refusal by the API server.
@@ -63,7 +64,7 @@ func hasStatus(err error, code int) bool {
 
 // do sends body as JSON, unless it is nil, and returns the answer.
 func (c *Client) do(ctx context.Context, method, path, query string, body any) ([]byte, error) {
-	const timeout, maxAnswer = 15 * time.Second, 4 << 20
+	const timeout, maxAnswer = 15 * time.Second, 16 << 20
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var content bytes.Buffer
@@ -79,6 +80,9 @@ func (c *Client) do(ctx context.Context, method, path, query string, body any) (
 		return nil, err
 	}
 	request.Header.Set("Content-Type", "application/json")
+	if method == http.MethodPatch {
+		request.Header.Set("Content-Type", "application/merge-patch+json")
+	}
 	transport := &http.Transport{DialContext: c.network.DialFunc, DisableKeepAlives: true} // it follows no redirect, and uses no proxy
 	if c.server.Scheme == "https" {
 		if err := c.useAccount(request, transport); err != nil {

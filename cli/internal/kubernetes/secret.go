@@ -60,6 +60,16 @@ type Secret struct {
 	Data map[string][]byte
 	// Sources names the credentials that the data comes from.
 	Sources string
+	// Origins has the credential of each key, and Versions the version of each credential.
+	Origins  map[string]string
+	Versions map[string]uint32
+}
+
+// keptSecret is a Secret that the client has written, or has found to be right.
+type keptSecret struct {
+	Secret
+	uid       string
+	histories map[string]history
 }
 
 // stored is a Secret at the API server.
@@ -100,25 +110,12 @@ func (e *ForeignError) HandOver() string {
 // one of another type. No error contains a value.
 func (c *Client) Keep(ctx context.Context, want Secret, mayRecreate bool) (changed bool, err error) {
 	err = c.withOwn(ctx, want.Name, func(have *stored) error {
-		if changed = true; have == nil {
-			return c.create(ctx, want, "")
+		next := keptSecret{Secret: want, histories: nextHistories(have, c.kept[want.Name].Secret, want)}
+		changed, err = c.put(ctx, &next, have, mayRecreate)
+		if err == nil {
+			c.kept[want.Name] = next
 		}
-		switch hasData := maps.EqualFunc(have.Data, want.Data, bytes.Equal); {
-		case have.Type == want.Type && hasData && have.Metadata.Annotations[sourcesAnnotation] == want.Sources:
-			changed = false
-			return nil
-		case have.Type == want.Type && (hasData || !have.Immutable):
-			have.Metadata.Annotations[sourcesAnnotation] = want.Sources
-			metadata, _ := have.whole["metadata"].(map[string]any) // get has found a version in it
-			have.whole["data"], metadata["annotations"] = want.Data, have.Metadata.Annotations
-			_, err := c.do(ctx, http.MethodPut, want.Name.path(), "", have.whole)
-			return err
-		case mayRecreate:
-			return c.recreate(ctx, want, have)
-		case have.Immutable:
-			return fmt.Errorf("it is immutable, so %w", ErrNeedsRecreation)
-		}
-		return fmt.Errorf("it has the type %s, so %w", have.Type, ErrNeedsRecreation)
+		return err
 	})
 	if status, ok := errors.AsType[*statusError](err); ok { // an admission webhook may quote what it refuses
 		var values redact.Set
@@ -130,8 +127,38 @@ func (c *Client) Keep(ctx context.Context, want Secret, mayRecreate bool) (chang
 	return changed && err == nil, err
 }
 
+// put writes the values and their history in one request, so that no crash can come between them. It sets want.uid.
+func (c *Client) put(ctx context.Context, want *keptSecret, have *stored, mayRecreate bool) (changed bool, err error) {
+	if have == nil {
+		return true, c.create(ctx, want, "")
+	}
+	want.uid = have.Metadata.UID
+	annotations := maps.Clone(have.Metadata.Annotations)
+	maps.Copy(annotations, c.annotations(want))
+	switch hasData := maps.EqualFunc(have.Data, want.Data, bytes.Equal); {
+	case have.Type == want.Type && hasData && maps.Equal(annotations, have.Metadata.Annotations):
+		return false, nil
+	case have.Type == want.Type && (hasData || !have.Immutable):
+		metadata, _ := have.whole["metadata"].(map[string]any) // get has found a version in it
+		have.whole["data"], metadata["annotations"] = want.Data, annotations
+		_, err := c.do(ctx, http.MethodPut, want.Name.path(), "", have.whole)
+		return true, err
+	case mayRecreate:
+		return true, c.recreate(ctx, want, have)
+	case have.Immutable:
+		return false, fmt.Errorf("it is immutable, so %w", ErrNeedsRecreation)
+	}
+	return false, fmt.Errorf("it has the type %s, so %w", have.Type, ErrNeedsRecreation)
+}
+
+func (c *Client) annotations(want *keptSecret) map[string]string {
+	histories, _ := json.Marshal(want.histories) // its times come from the clock or from JSON
+	return map[string]string{ownerAnnotation: c.owner, sourcesAnnotation: want.Sources, historyAnnotation: string(histories)}
+}
+
 // Remove deletes a Secret whose data comes from these sources, and reports whether there was one. So a misspelt source deletes nothing.
 func (c *Client) Remove(ctx context.Context, name Name, sources string) (existed bool, err error) {
+	delete(c.kept, name)
 	err = c.withOwn(ctx, name, func(have *stored) error {
 		if existed = have != nil && have.Metadata.Annotations[sourcesAnnotation] == sources; !existed {
 			return nil
@@ -175,19 +202,25 @@ func (c *Client) get(ctx context.Context, name Name) (*stored, error) {
 	return &have, nil
 }
 
-func (c *Client) create(ctx context.Context, want Secret, query string) error {
-	_, err := c.do(ctx, http.MethodPost, want.Name.folder(), query, map[string]any{
+func (c *Client) create(ctx context.Context, want *keptSecret, query string) error {
+	answer, err := c.do(ctx, http.MethodPost, want.Name.folder(), query, map[string]any{
 		"apiVersion": "v1", "kind": "Secret", "type": want.Type, "data": want.Data,
 		"metadata": map[string]any{
 			"name": want.Name.Name, "labels": map[string]string{managerLabel: manager},
-			"annotations": map[string]string{ownerAnnotation: c.owner, sourcesAnnotation: want.Sources},
+			"annotations": c.annotations(want),
 		},
 	})
+	if err != nil {
+		return err
+	}
+	var created stored
+	err = json.Unmarshal(answer, &created)
+	want.uid = created.Metadata.UID
 	return err
 }
 
 // recreate deletes the old Secret only if the server would accept the new one. A dry run of a valid Secret fails last, on its name.
-func (c *Client) recreate(ctx context.Context, want Secret, have *stored) error {
+func (c *Client) recreate(ctx context.Context, want *keptSecret, have *stored) error {
 	if err := c.create(ctx, want, "dryRun=All"); err != nil && !hasStatus(err, http.StatusConflict) {
 		return err
 	}

@@ -3,6 +3,7 @@
 package process
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 )
@@ -35,3 +36,6 @@ func scope() string { return "" }
 
 // IsGone reports false.
 func IsGone(string) bool { return false }
+
+// Signaller needs Linux's list of processes.
+func Signaller(string) (send func() error, _ error) { return nil, errors.New("only Linux supports it") }

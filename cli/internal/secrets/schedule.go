@@ -25,7 +25,9 @@ func newRotationScheduleCmd(sess *session.Session) *cobra.Command {
 A key's old versions are not destroyed, and still decrypt. Whoever verifies its signatures must fetch each new public key.
 The command needs the action key.rotate, credential.rotate or database.write.
 
-A single replica under "warder exec --restart" is down while it restarts. Run two, or use "warder agent secrets --reload".`,
+A single replica under "warder exec --restart" is down while it restarts. Run two, or use "warder agent secrets --reload".
+For pods that read a Kubernetes Secret, run "warder agent kubernetes --restart". A source's --revoke-after is no substitute:
+a program that reads its secret only once, as from envFrom, then keeps a password that no longer works.`,
 		Example: "  warder rotation schedule shop/db --every 30d\n  warder rotation schedule plant/meter-7 --off",
 	}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {

@@ -52,6 +52,7 @@ type Use struct {
 	IsPending bool              `json:"pending,omitempty"`
 	// Read is the number of a read that no report covers yet, or 0.
 	Read uint64 `json:"read,omitempty"`
+	Handover
 }
 
 // record is a consumer's last report, with its later reads. It outlasts the consumer's end, because a node may store a read late.

@@ -31,6 +31,9 @@ type queuedReport struct {
 
 // Report stores a consumer's report. It may be repeated.
 func (t *Tracker) Report(ctx context.Context, report Report) error {
+	if err := t.checkHandovers(ctx, report); err != nil {
+		return err
+	}
 	hasRoom, err := t.hasRoomFor(ctx, report.Key)
 	if err == nil && !hasRoom {
 		err = fmt.Errorf("%w: an identity can have %d, and a cluster %d", errTooMany, maxPerIdentity, maxConsumers)
@@ -127,7 +130,7 @@ func (t *Tracker) storeReports(ctx context.Context, batch []queuedReport) error 
 // takesOver reports whether the consumer has replaced what an ended or silent one has left at the same destination.
 func (r *Report) takesOver(left Use) bool {
 	own := r.useOf(left.Secret)
-	return own != nil && !own.IsPending
+	return own != nil && !own.IsPending && !slices.ContainsFunc(left.Copies, func(id string) bool { return !slices.Contains(own.Copies, id) })
 }
 
 // HasReport reports whether a consumer's record is its report with this number, or a later one. Otherwise, the node must not confirm

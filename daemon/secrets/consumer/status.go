@@ -38,6 +38,7 @@ type Entry struct {
 	State         State
 	Detail        string // explains State; may be empty
 	IsRunning     bool   // it was heard lately
+	IsDependent   bool   // the consumer reports for this program
 	IsPersonal    bool   // a person has read it
 	Blocks        bool   // a program may still use an old version
 }
@@ -88,19 +89,8 @@ func (t *Tracker) List(ctx context.Context, only credential.Handle) (entries []E
 	if err := t.each(ctx, func(c *record) { consumers = append(consumers, c) }); err != nil {
 		return nil, err
 	}
-	for _, c := range consumers {
-		for _, use := range c.Uses {
-			if !listsAll && use.Secret != only || c.hasExpired(now) {
-				continue
-			}
-			active, err := t.Versions.Active(ctx, use.Secret)
-			if err != nil {
-				return nil, err
-			}
-			if active.Revision != 0 {
-				entries = append(entries, c.entry(use, active.Version, now))
-			}
-		}
+	if entries, err = t.entriesOf(ctx, consumers, only); err != nil {
+		return nil, err
 	}
 	prefix := kv.K(readerPrefix)
 	if !listsAll {
@@ -120,13 +110,34 @@ func (t *Tracker) List(ctx context.Context, only credential.Handle) (entries []E
 		case a.Identity != b.Identity:
 			return cmp.Compare(a.Identity.String(), b.Identity.String())
 		}
-		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Program, b.Program))
 	})
 	failures, failuresErr := t.Failures(ctx, only) // after the uses: a consumer reports its failure before its end
 	entries = slices.DeleteFunc(entries, func(e Entry) bool {
-		return slices.ContainsFunc(failures, func(f Entry) bool { return f.Key == e.Key && f.Secret == e.Secret })
+		return slices.ContainsFunc(failures, func(f Entry) bool {
+			return f.Key == e.Key && f.Secret == e.Secret && (!f.IsDependent || f.Program == e.Program)
+		})
 	})
 	return append(failures, entries...), errors.Join(err, failuresErr)
+}
+
+func (t *Tracker) entriesOf(ctx context.Context, consumers []*record, only credential.Handle) (entries []Entry, _ error) {
+	now, listsAll := t.cfg.Clock(), only == credential.Handle{}
+	for _, c := range consumers {
+		for _, use := range c.Uses {
+			if !listsAll && use.Secret != only || c.hasExpired(now) {
+				continue
+			}
+			active, err := t.Versions.Active(ctx, use.Secret)
+			if err != nil {
+				return nil, err
+			}
+			if active.Revision != 0 {
+				entries = append(entries, c.entries(use, active.Version, now)...)
+			}
+		}
+	}
+	return entries, nil
 }
 
 func (c *record) entry(use Use, active Version, now time.Time) Entry {
@@ -197,14 +208,14 @@ func (t *Tracker) Forget(ctx context.Context, h credential.Handle, matches func(
 	entries := slices.DeleteFunc(append(status.Entries, expired...), func(e Entry) bool { return !matches(e) })
 	return entries, kvwrite.Each(ctx, t.cfg.DB, entries, consumersPerBatch, func(tx *kv.Tx, e Entry) error {
 		err := upgrade.Require(tx, version.Release060, "forgetting a consumer")
-		if e.State == Failed {
+		if e.State == Failed && !e.IsDependent {
 			_, err := UpdateTrial(tx, e.Identity, e.Program, e.Use, nil, func(t *Trial) bool {
 				return t.clear(func(f Failure) bool { return f.ID == e.ID })
 			})
 			return err
 		}
 		if e.ID != "" {
-			return errors.Join(err, update(tx, e.Key, func(c *record, _ bool) bool { return c.drop(func(u Use) bool { return u.Secret == h }) }))
+			return errors.Join(err, update(tx, e.Key, func(c *record, _ bool) bool { return c.forget(e) }))
 		}
 		return errors.Join(err, updateReader(tx, h, e.Identity, func(r *Reader, _ credential.Credential) {
 			r.Forgotten = given{Version: e.Version, Time: now}

@@ -8,10 +8,12 @@
 //   - The leader marks consumers that no node has heard. No node confirms their values, so they expire (silence.go).
 //   - [Tracker.Collect] makes each node store its reads. What it cannot collect is a doubt, and prevents an all-clear (nodes.go).
 //   - One replica proves a new version for the others. Its failure prevents an all-clear too (trials.go).
+//   - A consumer can report for the programs that read its copies, such as pods (dependents.go).
 package consumer
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -61,6 +63,7 @@ type Tracker struct {
 	changes   *kv.Follower
 	consumers map[identity.Principal]map[string]*record // by their IDs; the records never change
 	keys      map[kv.Target]Key
+	failing   map[kv.Target]*record // those with a failed dependent
 	heard     cache.Generations[Key, time.Time]
 }
 
@@ -93,7 +96,9 @@ func (t *Tracker) withIndex(ctx context.Context, read func()) error {
 	defer t.mu.Unlock()
 	if t.keys == nil || t.changes.HasUnseen() {
 		seen := t.changes.ChangeCount()
-		reset := func() { t.consumers, t.keys = map[identity.Principal]map[string]*record{}, map[kv.Target]Key{} }
+		reset := func() {
+			t.consumers, t.keys, t.failing = map[identity.Principal]map[string]*record{}, map[kv.Target]Key{}, map[kv.Target]*record{}
+		}
 		if err := t.changes.CatchUp(ctx, reset, t.index); err != nil {
 			t.keys = nil
 			return err
@@ -105,6 +110,7 @@ func (t *Tracker) withIndex(ctx context.Context, read func()) error {
 }
 
 func (t *Tracker) index(_ *kv.Tx, change kv.Change) error {
+	delete(t.failing, change.Target)
 	if change.Item == nil {
 		deleted := t.keys[change.Target]
 		delete(t.consumers[deleted.Identity], deleted.ID)
@@ -119,6 +125,9 @@ func (t *Tracker) index(_ *kv.Tx, change kv.Change) error {
 		t.consumers[c.Identity] = map[string]*record{}
 	}
 	t.consumers[c.Identity][c.ID], t.keys[change.Target] = &c, c.Key
+	if slices.ContainsFunc(c.Uses, Use.hasFailedDependent) {
+		t.failing[change.Target] = &c
+	}
 	return nil
 }
 

@@ -156,6 +156,10 @@ func (t *Tracker) Failures(ctx context.Context, only credential.Handle) (entries
 	if only != (credential.Handle{}) {
 		prefix = kv.K(trialPrefix, only.Namespace.String(), only.Name.String())
 	}
+	entries, err := t.failedDependents(ctx, only)
+	if err != nil {
+		return nil, err
+	}
 	records, err := kvread.List[trials](ctx, t.cfg.DB, prefix)
 	for _, r := range records {
 		active, err := t.Versions.Active(ctx, r.Secret)

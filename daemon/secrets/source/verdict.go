@@ -94,5 +94,8 @@ func (r *Record) describeFailure(e consumer.Entry) (failure, remedy string) {
 	} else if e.Good.Number > 0 {
 		back += fmt.Sprintf(", or go back with warder secret restore %s --version %d", e.Secret, e.Good.Number)
 	}
+	if e.IsDependent {
+		return failure, back + "; the failure also ends when that rollout completes"
+	}
 	return failure, fmt.Sprintf("%s; to try this version again, run warder rotation forget %s failed", back, e.Secret)
 }

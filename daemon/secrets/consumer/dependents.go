@@ -1,0 +1,100 @@
+package consumer
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/credential"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// maxHandoverSize bounds the bytes of all handovers in a report. See consumersPerBatch.
+const maxHandoverSize = 80 << 10
+
+// Handover says where a consumer keeps a version for other programs, and what they use. warder.v1.HeldSecret describes the fields.
+// It is a part of the consumer's use, so its states say nothing about a later version, however late the next report is.
+type Handover struct {
+	Copies     []string    `json:"copies,omitempty"`
+	Dependents []Dependent `json:"dependents,omitempty"`
+}
+
+// Dependent is a program for which a consumer reports.
+type Dependent struct {
+	Program string `json:"program"`
+	Host    string `json:"host,omitempty"`
+	State   State  `json:"state"`
+	Version uint32 `json:"version,omitempty"`
+	Detail  string `json:"detail,omitempty"`
+}
+
+// checkHandovers refuses a report that would fail the others in its batch.
+func (t *Tracker) checkHandovers(ctx context.Context, report Report) error {
+	var all []Handover
+	for _, use := range report.Uses {
+		if len(use.Copies)+len(use.Dependents) > 0 {
+			all = append(all, use.Handover)
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	if encoded, err := json.Marshal(all); err != nil || len(encoded) > maxHandoverSize {
+		return fmt.Errorf("%w: a report can have %d bytes of copies and dependents", errTooMany, maxHandoverSize)
+	}
+	return t.cfg.DB.View(ctx, func(tx *kv.Tx) error { // the feature is not reversible
+		return upgrade.Require(tx, version.Release070, "a report for other programs")
+	})
+}
+
+// entries returns the consumer's own entry, and those of its dependents. None of these is further than the consumer.
+func (c *record) entries(use Use, active Version, now time.Time) []Entry {
+	own := c.entry(use, active, now)
+	own.IsPending = own.IsPending || len(use.Copies) > 0 // a copy may have a later version that no report has named yet
+	all := []Entry{own}
+	for _, d := range use.Dependents {
+		e := own
+		e.Program, e.Host, e.IsDependent, e.Version.Number = d.Program, d.Host, true, d.Version
+		if own.Detail != "" {
+			e.Detail = "its agent: " + own.Detail
+		}
+		if !own.Blocks && d.State != Current {
+			e.State, e.Detail, e.Blocks = d.State, d.Detail, true
+		}
+		if e.State == Failed {
+			e.Version = active
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+func (u Use) hasFailedDependent() bool {
+	return slices.ContainsFunc(u.Dependents, func(d Dependent) bool { return d.State == Failed })
+}
+
+// failedDependents is the part of [Tracker.Failures] that comes from reports.
+func (t *Tracker) failedDependents(ctx context.Context, only credential.Handle) ([]Entry, error) {
+	var failing []*record
+	err := t.withIndex(ctx, func() { failing = slices.Collect(maps.Values(t.failing)) })
+	if err != nil {
+		return nil, err
+	}
+	entries, err := t.entriesOf(ctx, failing, only)
+	return slices.DeleteFunc(entries, func(e Entry) bool { return e.State != Failed }), err
+}
+
+// forget removes one entry, and reports whether the record has changed. A dependent's siblings stay.
+func (c *record) forget(e Entry) bool {
+	if use := c.useOf(e.Secret); use != nil && e.IsDependent {
+		use.Dependents = slices.DeleteFunc(use.Dependents, func(d Dependent) bool { return d.Program == e.Program })
+		c.IsOutdated = true
+		return true
+	}
+	return c.drop(func(u Use) bool { return u.Secret == e.Secret })
+}
