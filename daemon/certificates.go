@@ -25,14 +25,19 @@ import (
 func (m *member) maintainCertificates(ctx context.Context) error {
 	changes := m.db.Watch(pki.Prefix(), seal.MemberRecordsPrefix())
 	defer changes.Close()
+	var rest wait.Rest
 	logged := ""
 	return wait.Repeat(ctx, max(clockPollInterval, m.program.MaintenanceInterval), changes.C(), func() error {
-		if err := m.updateCertificates(ctx); err == nil {
-			logged = ""
-		} else if err.Error() != logged && ctx.Err() == nil {
-			logged = err.Error()
-			m.logger.Warn("cannot update the certificates; will retry", "error", err)
-		}
+		rest.Do(m.maintenanceInputs(), func() bool {
+			err := m.updateCertificates(ctx)
+			if err == nil {
+				logged = ""
+			} else if err.Error() != logged && ctx.Err() == nil {
+				logged = err.Error()
+				m.logger.Warn("cannot update the certificates; will retry", "error", err)
+			}
+			return err == nil
+		})
 		return nil
 	})
 }

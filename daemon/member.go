@@ -87,7 +87,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 	m.keeper = seal.NewKeeper(seal.Config{
 		NodeIdentity: saved, Store: m.store, DB: m.db, Holder: m.holder, Cluster: voterLister{m.raft}, OpenToken: m.hsm.takeOwnership, Clock: m.program.Clock, Logger: m.logger,
 		AuditRotation: m.auditDataKeyRotation, CheckInterval: m.cfg.HSM.CheckInterval, MaintenanceInterval: m.program.MaintenanceInterval,
-		Endorse: prover.endorse,
+		Endorse: prover.endorse, Inputs: m.maintenanceInputs,
 	})
 	if err = m.wire(saved); err == nil {
 		err = m.registerParts()

@@ -99,6 +99,12 @@ func isStream(r *http.Request) bool { return rpc.IsStream(r.URL.Path) }
 // the machine was suspended.
 const clockPollInterval = time.Second
 
+// maintenanceInputs returns a value that changes whenever the keyring or the certificates may need maintenance. Some of that falls due
+// by the clock, or by the state of the HSM, so the value also changes every 15 seconds.
+func (m *member) maintenanceInputs() any {
+	return [...]any{m.store.Applied(), m.keeper.Epoch(), m.raft.IsLeader(), m.shared.Current(), m.program.Clock().Unix() / 15}
+}
+
 // runJobs runs each job when the node's wall clock says that it is due. Only slow jobs run beside others.
 func (m *member) runJobs(ctx context.Context) error {
 	poll := func(steps ...func()) {

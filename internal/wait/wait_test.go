@@ -63,3 +63,19 @@ func TestOnEachStepsOnceForEachSignalUntilItsContextEnds(t *testing.T) {
 		}
 	})
 }
+
+func TestRestRepeatsAStepUntilItIsDoneAndThenOnlyForNewInputs(t *testing.T) {
+	var rest wait.Rest
+	for i, call := range []struct {
+		inputs          any
+		isDone, wantRun bool
+	}{
+		{0, false, true}, {0, true, true}, {0, true, false}, {1, false, true}, {0, true, true}, {nil, true, true}, {nil, true, true},
+	} {
+		hasRun := false
+		rest.Do(call.inputs, func() bool { hasRun = true; return call.isDone })
+		if hasRun != call.wantRun {
+			t.Errorf("call %d with the inputs %v ran its step: %t", i, call.inputs, hasRun)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
 	"warder/hsm"
+	"warder/internal/wait"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -46,6 +47,8 @@ type Config struct {
 	// MaintenanceInterval is the longest time between two rounds of maintenance. A change of the watched records starts one at once.
 	// The default is a second.
 	MaintenanceInterval time.Duration
+	// Inputs lets the keeper skip rounds while no rotation runs, and its result stays the same; see [wait.Rest]. It may be nil.
+	Inputs func() any
 	// EncryptionLimit replaces DefaultEncryptionLimit. It must be much larger than the number of records.
 	EncryptionLimit int64
 	// AuditRotation is called before the keeper rotates a data key that has reached the limit. If it fails, the rotation waits.
@@ -82,6 +85,9 @@ type Keeper struct {
 func NewKeeper(cfg Config) *Keeper {
 	if cfg.Clock == nil {
 		cfg.Clock = time.Now
+	}
+	if cfg.Inputs == nil {
+		cfg.Inputs = func() any { return nil }
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	cfg.CheckInterval = cmp.Or(cfg.CheckInterval, time.Minute)
@@ -177,18 +183,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 	tick := time.NewTicker(k.cfg.MaintenanceInterval)
 	defer tick.Stop()
 	var lastCheck time.Time
-	var lastText string // text of the last error that was logged
+	var rest wait.Rest
 	for {
-		err := k.maintain(ctx)
-		k.mu.Lock()
-		k.lastErr = err
-		k.mu.Unlock()
-		if text := errorText(err); text != lastText && ctx.Err() == nil {
-			lastText = text
-			if err != nil {
-				k.cfg.Logger.Warn("seal maintenance failed; will retry", "error", text)
-			}
-		}
+		rest.Do(k.cfg.Inputs(), func() bool { return k.runRound(ctx) })
 		if now := k.cfg.Clock(); now.Sub(lastCheck).Abs() >= k.checkInterval() {
 			lastCheck = now
 			k.CheckHSM(ctx)
@@ -201,6 +198,23 @@ func (k *Keeper) Run(ctx context.Context) error {
 		case <-tick.C:
 		}
 	}
+}
+
+// runRound runs one round of maintenance, and logs a new error. It reports whether nothing is left to do.
+func (k *Keeper) runRound(ctx context.Context) bool {
+	err := k.maintain(ctx)
+	k.mu.Lock()
+	isNew := errorText(err) != errorText(k.lastErr)
+	k.lastErr = err
+	k.mu.Unlock()
+	if err != nil {
+		if isNew && ctx.Err() == nil {
+			k.cfg.Logger.Warn("seal maintenance failed; will retry", "error", err.Error())
+		}
+		return false
+	}
+	rotation, _, _, err := k.rotationProgress(ctx)
+	return err == nil && !rotation.Running()
 }
 
 func errorText(err error) string {

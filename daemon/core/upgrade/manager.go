@@ -111,9 +111,14 @@ func (m *Manager) Warnings() []attention.Condition {
 // Run switches features on and off until ctx ends. It returns an error if this program is too old for the cluster's data.
 func (m *Manager) Run(ctx context.Context) error {
 	defer m.watcher.Close()
+	var rest wait.Rest
 	logged := ""
 	return wait.Repeat(ctx, cmp.Or(m.cfg.CheckInterval, time.Second), m.watcher.C(), func() error {
-		err := m.advance(ctx)
+		var err error
+		rest.Do(m.watcher.ChangeCount(), func() (isSettled bool) {
+			isSettled, err = m.advance(ctx)
+			return isSettled
+		})
 		// Catch up with the leader before stopping: the feature may have been switched off while this node was down.
 		if isTooOld(err) && m.cfg.DB.Barrier(ctx) == nil {
 			if err = m.CheckCompatible(); isTooOld(err) {
@@ -131,24 +136,24 @@ func (m *Manager) Run(ctx context.Context) error {
 func isTooOld(err error) bool { return errors.Is(err, ErrTooOld) || errors.Is(err, format.ErrUnknown) }
 
 // advance switches one feature off or on, if one is due. Features switch on in the order of the build's list, and off in the
-// reverse order, so that a format can build on an earlier one.
-func (m *Manager) advance(ctx context.Context) error {
+// reverse order, so that a format can build on an earlier one. isSettled reports that none is due.
+func (m *Manager) advance(ctx context.Context) (isSettled bool, err error) {
 	state, err := m.State(ctx)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if err := state.checkSupported(m.cfg.Build.FeatureNames()); err != nil {
-		return err
+		return false, err
 	}
 	for _, used := range slices.Backward(state.Features) {
 		if used.SwitchingOff {
-			return m.switchOff(ctx, state, used.Name)
+			return false, m.switchOff(ctx, state, used.Name)
 		}
 	}
 	if unused := state.unused(m.cfg.Build); len(unused) > 0 && !unused[0].HeldBackBy(state.Hold) {
-		return m.switchOnIfSupported(ctx, state, unused[0])
+		return false, m.switchOnIfSupported(ctx, state, unused[0])
 	}
-	return nil
+	return true, nil
 }
 
 func (m *Manager) switchOnIfSupported(ctx context.Context, state State, feature version.Feature) error {

@@ -65,6 +65,8 @@ type Keeper struct {
 	cfg  Config
 	mu   sync.Mutex
 	seen map[credential.Handle]time.Time // the signs of life since the last tick; guarded by mu
+
+	noRecords wait.Rest // only Run uses it
 }
 
 // New returns a keeper. Call [Keeper.Run].
@@ -101,11 +103,13 @@ func (k *Keeper) Run(ctx context.Context) error {
 	var steps sync.WaitGroup
 	defer steps.Wait()
 	watches := map[credential.Handle]*watch{}
+	changes := k.cfg.DB.Watch(kv.K(prefix))
+	defer changes.Close()
 	for {
 		if err := wait.Sleep(ctx, wait.UntilTick(timing.SwitchTick)); err != nil {
 			return err
 		}
-		switches, err := k.switches(ctx)
+		switches, err := k.switches(ctx, changes)
 		if err != nil {
 			continue // the node is sealed or behind, which it reports elsewhere
 		}
@@ -138,12 +142,16 @@ func (k *Keeper) Run(ctx context.Context) error {
 }
 
 // switches returns the switches in force. On the leader, it adds a zero value for each removed switch that still has a record.
-func (k *Keeper) switches(ctx context.Context) (map[credential.Handle]Switch, error) {
+func (k *Keeper) switches(ctx context.Context, changes *kv.Watcher) (map[credential.Handle]Switch, error) {
 	switches, err := k.cfg.Switches(ctx)
 	if err != nil || !k.cfg.IsLeader() {
 		return switches, err
 	}
-	records, err := k.records(ctx)
+	var records []record
+	k.noRecords.Do(changes.ChangeCount(), func() bool {
+		records, err = k.records(ctx)
+		return err == nil && len(records) == 0
+	})
 	all := make(map[credential.Handle]Switch, len(records))
 	for _, r := range records {
 		all[r.Credential] = Switch{}
