@@ -95,7 +95,13 @@ func (s *Store) Bind(ctx context.Context, creator identity.Creator, workload ide
 		}
 		known, err := enabledWorkload(tx, workload)
 		b.Workload = identity.Creator{Principal: workload, Epoch: known.Epoch}
-		return cmp.Or(err, product.Require(tx, product.Devices), kvjson.Put(tx, kv.K(bindingPrefix, b.ID), b))
+		if err != nil {
+			return err
+		}
+		if err := product.Require(tx, product.Devices); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, kv.K(bindingPrefix, b.ID), b)
 	})
 	if err != nil {
 		return Binding{}, err

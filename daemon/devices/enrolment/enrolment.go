@@ -2,7 +2,6 @@
 package enrolment
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -66,7 +65,10 @@ func (e *Tokens) Create(
 	return text, token.Expires, e.db.Update(ctx, func(tx *kv.Tx) error {
 		tx.MustNotExist(key)
 		record.Token = token
-		if err := cmp.Or(product.Require(tx, product.Devices), prepare(tx, &record)); err != nil {
+		if err := product.Require(tx, product.Devices); err != nil {
+			return err
+		}
+		if err := prepare(tx, &record); err != nil {
 			return err
 		}
 		return kvjson.Put(tx, key, record)

@@ -8,7 +8,6 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -196,8 +195,11 @@ func (s *Store) SetState(ctx context.Context, p identity.Principal, state State,
 		return fmt.Errorf("%w: a device can be resumed, suspended, revoked, or replaced by one with a given ID", signingkey.ErrInput)
 	}
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		if err := product.Require(tx, product.Devices); err != nil {
+			return err
+		}
 		r, err := readExisting(tx, p)
-		switch err := cmp.Or(product.Require(tx, product.Devices), err); {
+		switch {
 		case err != nil:
 			return err
 		case state == Active && r.state(s.cfg.Clock()) == Revoked:
