@@ -1,6 +1,8 @@
 package secrets_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,6 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/internal/testkit/testnode"
 )
 
@@ -239,5 +246,27 @@ func TestTrialTakesNoRestartedServerForAJob(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		f.set("update shop/app", "host", "crash-quietly")
 		f.Fails(waitLong, "has failed")
+	})
+}
+
+// An agent of 0.6.0 takes a turn, but begins no trial.
+func TestTrialInALaterTurnDelaysNobody(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newRolloutFixture(testnode.NewOperatorFixture(t))
+		servers := f.startServers(2, underExec+"--spread 1m")
+		turns := client.Service(testnode.Dial(t, f.configOf("web", f.Node)), warderv1connect.NewTurnServiceClient)
+		group, began := fmt.Sprintf("%.8x", sha256.Sum256([]byte("[shop/app]"))), time.Now()
+		for _, old := range []string{"first", "second"} {
+			_, err := turns.TakeTurn(t.Context(), &warderv1.TakeTurnRequest{Group: group, Program: old, Within: durationpb.New(time.Minute)})
+			f.Check(err)
+		}
+		f.set("update shop/app", "host", "two")
+		f.Warder(waitLong)
+		got := []float64{servers[0].last().at.Sub(began).Seconds(), servers[1].last().at.Sub(began).Seconds(), time.Since(began).Seconds()}
+		slices.Sort(got)
+		want := []float64{24, 36, 46}
+		if !slices.EqualFunc(got, want, func(got, want float64) bool { return want <= got && got < want+2 }) {
+			t.Errorf("the restarts and the all-clear came after %v seconds, want %v", got, want)
+		}
 	})
 }
