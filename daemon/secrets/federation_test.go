@@ -72,47 +72,52 @@ func (f programFixture) verify(token string) (v federated) {
 	return v
 }
 
-// TestFederatedTokensMeetEachVerifiersDemands checks what the verifiers' documents demand. programFixture.verify checks RS256, integer
-// times, the single audience, and that there is no jti. The test of rotation checks Google's limit of 8 keys.
-func TestFederatedTokensMeetEachVerifiersDemands(t *testing.T) {
+func TestFederatedTokensSuitTheirVerifiers(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFederationFixture(t)
-		var discovery map[string]any
-		f.Check(json.Unmarshal([]byte(f.ReadFile(".well-known/openid-configuration")), &discovery))
-		google := "https://iam.googleapis.com/projects/123456789012/locations/global/workloadIdentityPools/" +
-			strings.Repeat("p", 32) + "/providers/" + strings.Repeat("q", 32)
-		forModels := func(v federated) bool { return v.Iat > 0 && v.header["kid"] == v.key.KeyID && v.Exp-v.Iat == 3600 }
-		for audience, accepts := range map[string]func(federated) bool{
-			"sts.amazonaws.com": func(v federated) bool {
-				return discovery["issuer"] == v.Iss && discovery["jwks_uri"] == v.Iss+"/jwks.json" && discovery["claims_supported"] != nil &&
-					fmt.Sprint(discovery["response_types_supported"], discovery["subject_types_supported"],
-						discovery["id_token_signing_alg_values_supported"]) == "[id_token] [public] [RS256]"
-			},
-			google: func(v federated) bool {
-				return v.Iat < time.Now().Unix()-30 && v.Exp-v.Iat <= 24*3600 && len(v.Sub) <= 127 && len(v.Aud) > 128
-			},
-			"api://AzureADTokenExchange": func(v federated) bool { return v.key.Algorithm == "RS256" && v.key.Use == "sig" && v.key.IsPublic() },
-			"https://api.anthropic.com":  forModels,
-			"https://api.openai.com/v1":  forModels,
-			"spiffe://example.com/peer": func(v federated) bool {
-				return v.Sub == "spiffe://"+testnode.TrustDomain+"/ns/shop/workload/web" && v.header["typ"] == "JWT" &&
-					slices.Equal(slices.Sorted(maps.Keys(v.header)), []string{"alg", "kid", "typ"})
-			},
-		} {
-			if v := f.verify(f.Warder(federate + audience + " --ttl 1h")); v.Iss != issuerURL || v.Aud != audience || !accepts(v) {
-				t.Errorf("%s would refuse %+v", audience, v)
-			}
-		}
-		f.Warder("audit search --action token.federate --format json", google[:128], google[128:])
-		f.Fails(federate+google+"other", "PERMISSION_DENIED") // policies read all of a long audience
-		f.Says("signer put shop/cloud --issuer-url https://id.example.com:8443", "AWS refuses.*port 443", "verifiers that trust "+issuerURL)
-
-		long := strings.Repeat("n", 63)
-		f.Warder("identity create workload:" + long + "/" + long + " --out $DIR/long")
-		f.Says("signer put system/cloud --issuer-url https://id.example.com:8443", "another signer in shop")
-		f.Pipe(`permit (principal, action == Action::"token.federate", resource);`, "policy put system/cloud -")
-		f.Says("token federate system/cloud --context $DIR/long/context.yaml --audience "+google, "more than 127 bytes")
+		testnode.Case(t, "Azure", func() { checkShortTokenFilesForAzureHaveAWarning(f) })
+		testnode.Case(t, "demands", func() { checkFederatedTokensMeetEachVerifiersDemands(t, f) })
 	})
+}
+
+// TestFederatedTokensMeetEachVerifiersDemands checks what the verifiers' documents demand. programFixture.verify checks RS256, integer
+// times, the single audience, and that there is no jti. The test of rotation checks Google's limit of 8 keys.
+func checkFederatedTokensMeetEachVerifiersDemands(t *testing.T, f programFixture) {
+	var discovery map[string]any
+	f.Check(json.Unmarshal([]byte(f.ReadFile(".well-known/openid-configuration")), &discovery))
+	google := "https://iam.googleapis.com/projects/123456789012/locations/global/workloadIdentityPools/" +
+		strings.Repeat("p", 32) + "/providers/" + strings.Repeat("q", 32)
+	forModels := func(v federated) bool { return v.Iat > 0 && v.header["kid"] == v.key.KeyID && v.Exp-v.Iat == 3600 }
+	for audience, accepts := range map[string]func(federated) bool{
+		"sts.amazonaws.com": func(v federated) bool {
+			return discovery["issuer"] == v.Iss && discovery["jwks_uri"] == v.Iss+"/jwks.json" && discovery["claims_supported"] != nil &&
+				fmt.Sprint(discovery["response_types_supported"], discovery["subject_types_supported"],
+					discovery["id_token_signing_alg_values_supported"]) == "[id_token] [public] [RS256]"
+		},
+		google: func(v federated) bool {
+			return v.Iat < time.Now().Unix()-30 && v.Exp-v.Iat <= 24*3600 && len(v.Sub) <= 127 && len(v.Aud) > 128
+		},
+		"api://AzureADTokenExchange": func(v federated) bool { return v.key.Algorithm == "RS256" && v.key.Use == "sig" && v.key.IsPublic() },
+		"https://api.anthropic.com":  forModels,
+		"https://api.openai.com/v1":  forModels,
+		"spiffe://example.com/peer": func(v federated) bool {
+			return v.Sub == "spiffe://"+testnode.TrustDomain+"/ns/shop/workload/web" && v.header["typ"] == "JWT" &&
+				slices.Equal(slices.Sorted(maps.Keys(v.header)), []string{"alg", "kid", "typ"})
+		},
+	} {
+		if v := f.verify(f.Warder(federate + audience + " --ttl 1h")); v.Iss != issuerURL || v.Aud != audience || !accepts(v) {
+			t.Errorf("%s would refuse %+v", audience, v)
+		}
+	}
+	f.Warder("audit search --action token.federate --format json", google[:128], google[128:])
+	f.Fails(federate+google+"other", "PERMISSION_DENIED") // policies read all of a long audience
+	f.Says("signer put shop/cloud --issuer-url https://id.example.com:8443", "AWS refuses.*port 443", "verifiers that trust "+issuerURL)
+
+	long := strings.Repeat("n", 63)
+	f.Warder("identity create workload:" + long + "/" + long + " --out $DIR/long")
+	f.Says("signer put system/cloud --issuer-url https://id.example.com:8443", "another signer in shop")
+	f.Pipe(`permit (principal, action == Action::"token.federate", resource);`, "policy put system/cloud -")
+	f.Says("token federate system/cloud --context $DIR/long/context.yaml --audience "+google, "more than 127 bytes")
 }
 
 func TestFederatedTokensNeedAPermitAndOpenNothingInWarder(t *testing.T) {
@@ -156,20 +161,17 @@ func TestFederatedTokensNeedAPermitAndOpenNothingInWarder(t *testing.T) {
 	})
 }
 
-func TestShortTokenFilesForAzureHaveAWarning(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		f := newFederationFixture(t)
-		f.Warder("identity issue workload:shop/web --ttl 10m --out $DIR/brief")
-		for flags, pattern := range map[string]string{
-			"api://AzureADTokenExchange --federate-ttl 5m":                 "Azure's SDKs.*--federate-ttl",
-			"api://AzureADTokenExchangeUSGov --federate-ttl 13m":           "Azure's SDKs",
-			"api://AzureADTokenExchange --context $DIR/brief/context.yaml": "Azure's SDKs",
-			"api://AzureADTokenExchange":                                   "!Azure's SDKs",
-			"sts.amazonaws.com --federate-ttl 5m":                          "!Azure's SDKs",
-		} {
-			f.WantExit(0, "agent secrets --once --context $DIR/web/context.yaml --federate $DIR/token=shop/cloud:"+flags, pattern)
-		}
-	})
+func checkShortTokenFilesForAzureHaveAWarning(f programFixture) {
+	f.Warder("identity issue workload:shop/web --ttl 10m --out $DIR/brief")
+	for flags, pattern := range map[string]string{
+		"api://AzureADTokenExchange --federate-ttl 5m":                 "Azure's SDKs.*--federate-ttl",
+		"api://AzureADTokenExchangeUSGov --federate-ttl 13m":           "Azure's SDKs",
+		"api://AzureADTokenExchange --context $DIR/brief/context.yaml": "Azure's SDKs",
+		"api://AzureADTokenExchange":                                   "!Azure's SDKs",
+		"sts.amazonaws.com --federate-ttl 5m":                          "!Azure's SDKs",
+	} {
+		f.WantExit(0, "agent secrets --once --context $DIR/web/context.yaml --federate $DIR/token=shop/cloud:"+flags, pattern)
+	}
 }
 
 func TestTokenFilesAreRenewedAndWithdrawn(t *testing.T) {

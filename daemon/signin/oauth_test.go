@@ -39,68 +39,69 @@ func (c *oauthClient) wantsActive(issued oauthToken, want bool) {
 	}
 }
 
-func TestExchangedTokenIsLimitedByItsSubjectToken(t *testing.T) {
+func TestOAuthTokens(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		c, n := startOAuthClient(t)
-		exchange := func(subject oauthToken) *oauthCall { return c.byCertificate().exchanging(subject.Text) }
-
-		first := c.byCertificate().with("scope", scopeOne+" "+scopeTwo).with("ttl", "60").issued()
-		second, sibling := exchange(first).with("ttl", "3600").issued(), exchange(first).issued()
-		third := exchange(second).with("scope").issued()
-		if second.ExpiresIn != 60 {
-			t.Errorf("the token lives for %d s, want the 60 s of its subject token", second.ExpiresIn)
-		}
-		c.reveal(third).calling(testnode.RevealRPC, credentialTwo).wants("TOKEN_SCOPE")
-		exchange(exchange(exchange(third).issued()).issued()).wants("invalid_request INVALID_ARGUMENT")
-		c.manage(revocationEndpoint, sibling).wants("ok")
-		c.reveal(third).wants("ok")
-		c.manage(revocationEndpoint, first).wants("ok")
-		c.reveal(third).wants("TOKEN_REVOKED")
-		c.wantsActive(third, false)
-		exchange(second).wants("invalid_request TOKEN_REVOKED")
-
-		counted := oauthToken{Text: n.WithToken(t, c.mutual, fmt.Sprintf(testnode.IssueRevealToken, `,"maxUses":2`)).Token, Type: "Bearer"}
-		one, two := exchange(counted).issued(), exchange(counted).issued()
-		c.reveal(counted).wants("ok")
-		c.reveal(one).wants("ok")
-		c.reveal(two).wants("TOKEN_USED_UP")
-		c.wantsActive(two, false)
+		testnode.Case(t, "defaults", func() { checkAPIPortHasSafeDefaults(t, c, n) })
+		testnode.Case(t, "exchange", func() { checkExchangedTokenIsLimitedByItsSubjectToken(t, c, n) })
+		testnode.Case(t, "owners", func() { checkOnlyOwnersAndOperatorsManageTokens(t, c, n) })
+		testnode.Case(t, "removed issuer", func() { checkExchangedTokenEndsWithItsIssuer(t, c, n) })
 	})
 }
 
-func TestExchangedTokenEndsWithItsIssuer(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		c, n := startOAuthClient(t)
-		issued := c.byIssuerToken().issued()
-		derived := c.byAssertion().exchanging(issued.Text).issued()
-		if issued.ExpiresIn != 100 {
-			t.Errorf("the token lives for %d s, want the 100 s of its subject token", issued.ExpiresIn)
-		}
-		n.Permit(t, "default", "only-pods", `forbid (principal is Workload, action == Action::"credential.reveal", resource) unless { principal.sign_in.subject == "system:serviceaccount:shop:web" };`)
-		c.reveal(issued).wants("ok")
-		c.reveal(c.byAssertion().issued()).wants("PERMISSION_DENIED")
-		n.MustPost(t, n.Operator, "/warder.v1.IssuerService/RemoveIssuer", fmt.Sprintf(`{"namespace":"default","name":%q}`, c.name))
-		c.reveal(derived).wants("TOKEN_REVOKED")
-		c.byIssuerToken().wants("ok") // a new issuer with the same name
-		c.reveal(issued).wants("TOKEN_REVOKED")
-		c.wantsActive(issued, false)
-	})
+func checkExchangedTokenIsLimitedByItsSubjectToken(t *testing.T, c *oauthClient, n *testnode.Node) {
+	exchange := func(subject oauthToken) *oauthCall { return c.byCertificate().exchanging(subject.Text) }
+
+	first := c.byCertificate().with("scope", scopeOne+" "+scopeTwo).with("ttl", "60").issued()
+	second, sibling := exchange(first).with("ttl", "3600").issued(), exchange(first).issued()
+	third := exchange(second).with("scope").issued()
+	if second.ExpiresIn != 60 {
+		t.Errorf("the token lives for %d s, want the 60 s of its subject token", second.ExpiresIn)
+	}
+	c.reveal(third).calling(testnode.RevealRPC, credentialTwo).wants("TOKEN_SCOPE")
+	exchange(exchange(exchange(third).issued()).issued()).wants("invalid_request INVALID_ARGUMENT")
+	c.manage(revocationEndpoint, sibling).wants("ok")
+	c.reveal(third).wants("ok")
+	c.manage(revocationEndpoint, first).wants("ok")
+	c.reveal(third).wants("TOKEN_REVOKED")
+	c.wantsActive(third, false)
+	exchange(second).wants("invalid_request TOKEN_REVOKED")
+
+	counted := oauthToken{Text: n.WithToken(t, c.mutual, fmt.Sprintf(testnode.IssueRevealToken, `,"maxUses":2`)).Token, Type: "Bearer"}
+	one, two := exchange(counted).issued(), exchange(counted).issued()
+	c.reveal(counted).wants("ok")
+	c.reveal(one).wants("ok")
+	c.reveal(two).wants("TOKEN_USED_UP")
+	c.wantsActive(two, false)
 }
 
-func TestOnlyOwnersAndOperatorsManageTokens(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		c, n := startOAuthClient(t)
-		issued, other := c.byAssertion().issued(), c.newClient(t)
-		other.wantsActive(issued, false)
-		other.manage(revocationEndpoint, issued).wants("unauthorized_client PERMISSION_DENIED")
-		other.manage(revocationEndpoint, oauthToken{Text: "unknown"}).wants("ok")
-		c.wantsActive(issued, true)
-		n.MustPost(t, n.Operator, "/warder.v1.TokenService/InspectToken", fmt.Sprintf(`{"token":%q}`, issued.Text))
-		other.mutual = n.Operator
-		other.wantsActive(issued, true)
-		other.manage(revocationEndpoint, issued).wants("ok")
-		c.reveal(issued).wants("TOKEN_REVOKED")
-	})
+func checkExchangedTokenEndsWithItsIssuer(t *testing.T, c *oauthClient, n *testnode.Node) {
+	issued := c.byIssuerToken().issued()
+	derived := c.byAssertion().exchanging(issued.Text).issued()
+	if issued.ExpiresIn != 100 {
+		t.Errorf("the token lives for %d s, want the 100 s of its subject token", issued.ExpiresIn)
+	}
+	n.Permit(t, "default", "only-pods", `forbid (principal is Workload, action == Action::"credential.reveal", resource) unless { principal.sign_in.subject == "system:serviceaccount:shop:web" };`)
+	c.reveal(issued).wants("ok")
+	c.reveal(c.byAssertion().issued()).wants("PERMISSION_DENIED")
+	n.MustPost(t, n.Operator, "/warder.v1.IssuerService/RemoveIssuer", fmt.Sprintf(`{"namespace":"default","name":%q}`, c.name))
+	c.reveal(derived).wants("TOKEN_REVOKED")
+	c.byIssuerToken().wants("ok") // a new issuer with the same name
+	c.reveal(issued).wants("TOKEN_REVOKED")
+	c.wantsActive(issued, false)
+}
+
+func checkOnlyOwnersAndOperatorsManageTokens(t *testing.T, c *oauthClient, n *testnode.Node) {
+	issued, other := c.byAssertion().issued(), c.newClient(t)
+	other.wantsActive(issued, false)
+	other.manage(revocationEndpoint, issued).wants("unauthorized_client PERMISSION_DENIED")
+	other.manage(revocationEndpoint, oauthToken{Text: "unknown"}).wants("ok")
+	c.wantsActive(issued, true)
+	n.MustPost(t, n.Operator, "/warder.v1.TokenService/InspectToken", fmt.Sprintf(`{"token":%q}`, issued.Text))
+	other.mutual = n.Operator
+	other.wantsActive(issued, true)
+	other.manage(revocationEndpoint, issued).wants("ok")
+	c.reveal(issued).wants("TOKEN_REVOKED")
 }
 
 // TestAssertionNeedsTheKeyOfAValidCertificate also checks that the refusals do not show which identities exist.
@@ -223,28 +224,25 @@ func TestOAuthRequestsAreRecordedOnceAndRateLimited(t *testing.T) {
 }
 
 // TestAPIPortHasSafeDefaults checks what a stranger gets from a node with the default configuration.
-func TestAPIPortHasSafeDefaults(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		c, n := startOAuthClient(t)
-		for path, want := range map[string]int{
-			"/healthz": 200, "/.well-known/oauth-authorization-server": 200, tokenEndpoint + "?grant_type=client_credentials": 400,
-			"/": 404, "/metrics": 404, "/debug/pprof/": 404, "/debug/vars": 404, "/oauth/authorize": 404, "/warder.v0.TokenService/IssueToken": 404,
-		} {
-			got := c.get(path)
-			if got.Status != want || strings.Contains(string(got.Body), "other.example") {
-				t.Errorf("%s: got %d %s, want %d without the caller's Host header", path, got.Status, got.Body, want)
-			}
-			for name, want := range map[string]string{"Cache-Control": "no-store", "X-Content-Type-Options": "nosniff", "Access-Control-Allow-Origin": "", "Server": ""} {
-				if got.Header.Get(name) != want {
-					t.Errorf("%s: %s is %q, want %q", path, name, got.Header.Get(name), want)
-				}
+func checkAPIPortHasSafeDefaults(t *testing.T, c *oauthClient, n *testnode.Node) {
+	for path, want := range map[string]int{
+		"/healthz": 200, "/.well-known/oauth-authorization-server": 200, tokenEndpoint + "?grant_type=client_credentials": 400,
+		"/": 404, "/metrics": 404, "/debug/pprof/": 404, "/debug/vars": 404, "/oauth/authorize": 404, "/warder.v0.TokenService/IssueToken": 404,
+	} {
+		got := c.get(path)
+		if got.Status != want || strings.Contains(string(got.Body), "other.example") {
+			t.Errorf("%s: got %d %s, want %d without the caller's Host header", path, got.Status, got.Body, want)
+		}
+		for name, want := range map[string]string{"Cache-Control": "no-store", "X-Content-Type-Options": "nosniff", "Access-Control-Allow-Origin": "", "Server": ""} {
+			if got.Header.Get(name) != want {
+				t.Errorf("%s: %s is %q, want %q", path, name, got.Header.Get(name), want)
 			}
 		}
-		if conn, err := memnet.DialTLS(t, n.Config.API.Advertise, &tls.Config{RootCAs: n.Roots, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}); err == nil {
-			conn.Close()
-			t.Error("the node accepts TLS 1.1")
-		}
-	})
+	}
+	if conn, err := memnet.DialTLS(t, n.Config.API.Advertise, &tls.Config{RootCAs: n.Roots, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}); err == nil {
+		conn.Close()
+		t.Error("the node accepts TLS 1.1")
+	}
 }
 
 func TestFederatedTokenEndsWithADPoPTokenAndBuysNoOther(t *testing.T) {
