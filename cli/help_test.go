@@ -63,6 +63,9 @@ func TestTheProgramsHelpFitsOneScreen(t *testing.T) {
 	if lines := strings.Count(help, "\n"); lines > 40 {
 		t.Errorf("the help has %d lines, want at most 40:\n%s", lines, help)
 	}
+	if tasks, _, _ := strings.Cut(help, "\nCommands:"); len(warderCalls(tasks)) != 10 {
+		t.Errorf("the help does not begin with ten tasks:\n%s", tasks)
+	}
 	for _, cmd := range root.Commands() {
 		if listed := regexp.MustCompile(`(?m)^    (.*, )?` + cmd.Name() + `(,|$)`).MatchString(help); listed != cmd.IsAvailableCommand() {
 			t.Errorf("%s: listed is %t, want %t", cmd.Name(), listed, !listed)
@@ -97,6 +100,9 @@ func TestHelpTexts(t *testing.T) {
 func TestExamples(t *testing.T) {
 	for _, cmd := range commandTree() {
 		_, examples, _ := strings.Cut(helpOf(t, cmd), "\nExamples:\n")
+		if !cmd.HasParent() {
+			examples = cmd.Example
+		}
 		examples, _, _ = strings.Cut(examples, "\nFlags")
 		examples, _, _ = strings.Cut(examples, "\nGlobal flags")
 		shown := cmd.HasSubCommands() || !cmd.Runnable()

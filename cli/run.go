@@ -65,10 +65,17 @@ func newRootCmd(sess *session.Session) *cobra.Command {
 		backup.Group(sess),
 		program.Group(sess),
 	)
-	root.Long = `Warder is a zero-trust secrets and key management daemon for services, trading bots and devices.
-
-New here? Run "warder server --dev". Then follow a ten-minute tutorial: "warder help first-secret" stores and rotates a secret, and
-"warder help tutorial" places a bot's first order.`
+	root.Long = "Warder is a zero-trust secrets and key management daemon for services, trading bots and devices."
+	root.Example = `  warder server --dev                                 # try Warder on this machine
+  sudo warder setup                                   # set up a real node
+  warder secret put shop/db --generate password       # store a secret
+  warder secret allow shop/db workload:shop/web       # let a program read it
+  warder exec --env-from shop/db -- ./server          # run a program with it
+  warder rotation start shop/db                       # replace it at its source, without downtime
+  warder bot add trading/grid                         # let a bot trade without the exchange's key
+  warder halt --reason "a fault in the bot"           # stop all trading
+  warder device token plant/meter-7                   # let a device enrol
+  warder status                                       # see what needs your attention`
 	root.Version, root.PersistentPreRunE = sess.Env.Version, sess.Begin
 	sess.AddGlobalFlags(root)
 	return root

@@ -56,8 +56,10 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	}
 	switch {
 	case !cmd.HasParent():
+		add("Common tasks:\n", cmd.Example)
 		add("Commands:\n", listGroups(cmd))
-		add("", wrap("", `"warder COMMAND --help" explains a command. "warder help flags" explains the global flags. "warder help topics" lists the pages of the manual.`))
+		add("", wrap("", `New here? "warder help first-secret" and, for bots, "warder help tutorial" take ten minutes each.
+"warder COMMAND --help" explains a command, and "warder help flags" the global flags. "warder help topics" lists the manual's pages.`))
 	case cmd.IsAdditionalHelpTopicCommand():
 		add("Global flags:\n", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
 	case cmd.DisableFlagsInUseLine || !cmd.Runnable(): // it only contains other commands
@@ -114,7 +116,7 @@ func listGroups(root *cobra.Command) (text string) {
 				names = append(names, cmd.Name())
 			}
 		}
-		text += "\n  " + group.ID + ": " + group.Title + "\n" + wrap("    ", strings.Join(names, ", ")) + "\n"
+		text += "  " + group.ID + ": " + group.Title + "\n" + wrap("    ", strings.Join(names, ", ")) + "\n"
 	}
 	return text
 }

@@ -22,7 +22,7 @@ import (
 )
 
 func newCredentialCmd(sess *session.Session) *cobra.Command {
-	return command.Parent("credential", "Store API keys, passwords and private keys, and sign exchange requests with them",
+	return command.Parent("credential", `Store exchanges' API keys, and sign requests with them; for passwords, use "secret"`,
 		newCredentialPutCmd(sess, anyCredential),
 		newCredentialImportCmd(sess),
 		newCredentialExportCmd(sess),

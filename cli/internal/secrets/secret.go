@@ -26,7 +26,7 @@ func newSecretCmd(sess *session.Session) *cobra.Command {
 	named := func(cmd *cobra.Command) *cobra.Command {
 		return sess.CompleteArg(cmd, "credential.read", CredentialNames)
 	}
-	return command.Parent("secret", "Store passwords and other secrets, give access to them, and undo mistakes",
+	return command.Parent("secret", `Store passwords and other values that programs read; for exchanges' keys, use "credential"`,
 		withHelp(newCredentialPutCmd(sess, secret), secretPutHelp),
 		named(newSecretGetCmd(sess)),
 		newSecretListCmd(sess),
@@ -68,7 +68,9 @@ data byte for byte. A secret with a PEM certificate expires with that certificat
   warder secret put shop/cards --field key=- --owner payments --expires 90d
   warder secret put shop/tls --field tls.key=@tls.key --field tls.crt=@tls.crt`}
 	secretShowHelp   = help{"Show a secret's owner, expiry date, revision and versions", "", "  warder secret show shop/db"}
-	secretRotateHelp = help{"Replace all fields of a secret", `Store a new version that has only the fields that you give.
+	secretRotateHelp = help{`Replace the value in Warder only; "rotation start" also changes it at its source`,
+		`Store a new version that has only the fields that you give. The database or service that accepts the secret learns nothing of it.
+To create a value there and revoke the old one, use "warder rotation start".
 
 The old version stays readable for its grace period, by default an hour. The cluster then keeps it for the recovery window, and
 "warder secret restore" brings it back. With --grace 0s, it is destroyed at once, and that cannot be undone.`,

@@ -20,7 +20,7 @@ import (
 )
 
 func newSignerCmd(sess *session.Session) *cobra.Command {
-	return command.Parent("signer", "Keep the keys that sign federated tokens and SSH certificates",
+	return command.Parent("signer", `Sign tokens and SSH certificates for other systems; "issuer" is for signing in to Warder`,
 		newSignerPutCmd(sess),
 		newSignerListCmd(sess),
 		newSignerExportCmd(sess),

@@ -17,7 +17,7 @@ import (
 func newRotationStartCmd(sess *session.Session) *cobra.Command {
 	var revokeAfter time.Duration
 	cmd := &cobra.Command{
-		Use: "start SECRET", Short: "Rotate a secret at its source, with zero downtime",
+		Use: "start SECRET", Short: `Replace a value at its source, and revoke the old one; "secret rotate" only stores one`,
 		Long: `Create a new value at the secret's source, test it, and give it to programs. When all have switched, and the overlap has passed,
 revoke the old value. The command shows each step, and exits with 0 when the source refuses the old value and accepts the new one.
 It fails at once if a program fails with the new value.
