@@ -10,6 +10,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"net/http"
@@ -21,27 +22,32 @@ import (
 	"warder/internal/testkit/stubexchange/fixexchange"
 )
 
+var (
+	listen     = flag.String("listen", "127.0.0.1:8090", "`address` of the HTTP proxy that leads to the exchanges")
+	caFile     = flag.String("ca-file", "exchanges.pem", "`file` to write the exchanges' certificate authority to")
+	keyFile    = flag.String("key-file", "exchange-key.json", "`file` with the API key for all exchanges; it is created if it is missing")
+	walletFile = flag.String("wallet-file", "", "`file` to write Hyperliquid's account (api_key) and API wallet (private_key) to")
+	isMoving   = flag.Bool("moving-price", false, "move Bitcoin between 48500 and 50000, and Ether between 2425 and 2500")
+	isNew      = flag.Bool("new-account", false, "give the account at Binance no Bitcoin, and its key no right to withdraw")
+	webhook    = flag.String("webhook", "", "`address` of a receiver of notifications, which prints them to stderr")
+)
+
 func main() {
-	listen := flag.String("listen", "127.0.0.1:8090", "`address` of the HTTP proxy that leads to the exchanges")
-	caFile := flag.String("ca-file", "exchanges.pem", "`file` to write the exchanges' certificate authority to")
-	keyFile := flag.String("key-file", "exchange-key.json", "`file` with the API key for all exchanges; a missing file is created with a new key")
-	walletFile := flag.String("wallet-file", "", "`file` to write the account's address (api_key) and the API wallet (private_key) for Hyperliquid to")
-	isMoving := flag.Bool("moving-price", false, "move Bitcoin between 48500 and 50000 and Ether between 2425 and 2500, instead of keeping them at 50000 and 2500")
 	flag.Parse()
-	if err := run(*listen, *caFile, *keyFile, *walletFile, *isMoving); err != nil {
+	if err := run(); err != nil {
 		fmt.Fprintln(os.Stderr, "stubexchange:", err)
 		os.Exit(1)
 	}
 }
 
-func run(listen, caFile, keyFile, walletFile string, isMoving bool) error {
-	key, err := readOrCreateKey(keyFile)
+func run() error {
+	key, err := readOrCreateKey(*keyFile)
 	if err != nil {
 		return err
 	}
-	if walletFile != "" {
+	if *walletFile != "" {
 		address, privateKey := key.Wallet()
-		if err := os.WriteFile(walletFile, fmt.Appendf(nil, `{"api_key":%q,"private_key":%q}`, address, privateKey), 0o600); err != nil {
+		if err := os.WriteFile(*walletFile, fmt.Appendf(nil, `{"api_key":%q,"private_key":%q}`, address, privateKey), 0o600); err != nil {
 			return err
 		}
 	}
@@ -50,21 +56,37 @@ func run(listen, caFile, keyFile, walletFile string, isMoving bool) error {
 		return err
 	}
 	setPrice(exchanges, 50000)
+	if *isNew {
+		exchanges.Account("binance").Set("may_withdraw", "false")
+		exchanges.Account("binance").SetBalance("spot", "BTC", 0)
+	}
 	output := json.NewEncoder(os.Stdout)
 	exchanges.Executed = func(o stubexchange.Order) { _ = output.Encode(o) } // the order is executed, even if nobody reads the line
-	if isMoving {
+	if *isMoving {
 		go exchanges.MovePrices(context.Background(), func(bitcoin float64) { setPrice(exchanges, bitcoin) })
 	}
-	listener, err := net.Listen("tcp", listen)
+	listener, err := net.Listen("tcp", *listen)
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(caFile, exchanges.CA(), 0o644); err != nil {
+	if err := os.WriteFile(*caFile, exchanges.CA(), 0o644); err != nil {
 		return err
 	}
 	fmt.Fprintln(os.Stderr, "stubexchange: listening on", listener.Addr())
 	server := &http.Server{Handler: fixexchange.New(exchanges), ReadHeaderTimeout: 10 * time.Second}
-	return server.Serve(listener)
+	ended := make(chan error, 2)
+	go func() { ended <- server.Serve(listener) }()
+	if *webhook != "" {
+		receiver := &http.Server{Addr: *webhook, Handler: http.HandlerFunc(printNotification), ReadHeaderTimeout: 10 * time.Second}
+		go func() { ended <- receiver.ListenAndServe() }()
+	}
+	return <-ended
+}
+
+func printNotification(_ http.ResponseWriter, r *http.Request) {
+	if body, err := io.ReadAll(r.Body); err == nil {
+		fmt.Fprintf(os.Stderr, "notification: %s\n", body)
+	}
 }
 
 func setPrice(exchanges *stubexchange.Server, price float64) {
