@@ -173,7 +173,7 @@ func TestStaticCredentialsFollowARotation(t *testing.T) {
 		f.set("update shop/app", "username", "ann")
 		f.Warder("secret put shop/nameless --generate password")
 		call := f.serveVaultTools("--refresh 1s --vault-database " + path + "web=app --vault-database " + path + "nameless=nameless")
-		const login = `^200 .*"data":{"password":"([^"]+)","rotation_period":60,"ttl":60,"username":"ann"}`
+		const login = `^200 .*"data":{"last_vault_rotation":"2[^"]+Z","password":"([^"]+)","rotation_period":60,"ttl":60,"username":"ann"}`
 		f.expectWorking(call("GET "+path+"web", login))
 		call("GET "+path+"app", "^400 .*unknown role")
 		call("GET "+path+"nameless", "^400 .*no field username")

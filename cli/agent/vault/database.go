@@ -29,7 +29,7 @@ type DatabaseUsers interface {
 // and a lease outlasts its restart.
 type databases struct {
 	users  DatabaseUsers
-	secret func(name string) (client.Secret, error)
+	secret func(name string) (client.TaggedSecret, error)
 	roles  map[string]string
 }
 
@@ -49,7 +49,7 @@ func CutDatabasePath(path string) (mount, name string, isStatic bool) {
 }
 
 // MountDatabases serves users of databases. roles maps the paths of [CutDatabasePath] to the full names of roles or of secrets.
-func (s *Server) MountDatabases(users DatabaseUsers, secret func(string) (client.Secret, error), roles map[string]string) error {
+func (s *Server) MountDatabases(users DatabaseUsers, secret func(string) (client.TaggedSecret, error), roles map[string]string) error {
 	d, mounts := databases{users, secret, roles}, map[string][]string{}
 	for path := range roles {
 		mount, _, _ := CutDatabasePath(path)
@@ -102,6 +102,7 @@ func (d databases) staticCredentials(name string) (*Response, error) {
 	}
 	return &Response{Data: map[string]any{
 		"username": secret.Fields["username"], "password": secret.Fields["password"], "ttl": 60, "rotation_period": 60,
+		"last_vault_rotation": secret.StoredAt,
 	}}, nil
 }
 

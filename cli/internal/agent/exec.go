@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,6 +32,7 @@ type execOptions struct {
 	envFrom, env []string
 	keepEnv      []string
 	restart      bool
+	mask         bool
 	stopTimeout  time.Duration
 }
 
@@ -57,10 +59,14 @@ old values, and the others keep theirs. A destroyed or revoked value never comes
 The name database/NAMESPACE/ROLE stands for a new user in a database, with the fields PGUSER, PGPASSWORD, PGHOST, PGPORT, PGDATABASE and
 DATABASE_URL (MySQL: MYSQL_USER, MYSQL_PWD and so on). The command renews the user, and revokes it when the program exits.
 
+With --mask, the program writes to pipes, and the command replaces the variables' values with *** in each line. That guards against
+mistakes, and not against a program that wants to leak. The command then also waits for children that keep the pipes open.
+
 With --federate, the command keeps a token in a private file, and the variable NAME has its path. A NAME with a slash is used as the path.
 A new token replaces the file, and never restarts the program. The file is deleted if the cluster refuses you, and when the program ends.`,
 		Example: `  warder exec --env-from shop/app -- ./server --port 8080
   warder exec --env PGPASSWORD=shop/db:password -- psql
+  warder exec --env-from shop/deploy --mask -- ./migrate
   warder exec --env-from database/shop/app -- psql
   warder exec --federate AWS_WEB_IDENTITY_TOKEN_FILE=shop/cloud:sts.amazonaws.com -- aws s3 ls
   warder exec --env-from shop/app --restart -- ./server`,
@@ -88,6 +94,7 @@ A new token replaces the file, and never restarts the program. The file is delet
 	f.StringArrayVar(&o.envFrom, "env-from", nil, "`credential` whose fields become variables; may be repeated")
 	f.StringArrayVar(&o.env, "env", nil, "one variable, as `NAME=CREDENTIAL:FIELD`; may be repeated")
 	f.StringSliceVar(&o.keepEnv, "keep-env", nil, "`variables` that --env-from leaves as they are, if they are set")
+	f.BoolVar(&o.mask, "mask", false, "hide the variables' values in the program's output")
 	f.BoolVar(&o.restart, "restart", false, "start the program again when its values change")
 	command.DurationVar(f, &o.stopTimeout, "stop-timeout", 10*time.Second, "with --restart: time between SIGTERM and SIGKILL")
 	o.addFlags(cmd)
@@ -97,7 +104,7 @@ A new token replaces the file, and never restarts the program. The file is delet
 	return cmd
 }
 
-func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables []string) *exec.Cmd) error {
+func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables []string) *exec.Cmd) (err error) {
 	c.SharesStderr = true
 	wanted, err := parseEnvironment(o, c.Settings.Namespace)
 	if err != nil {
@@ -149,8 +156,19 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 	}
 	var started starts
 	defer func() { w.leavesValues = started.haveSurvivors(0) }()
+	output := maskedOutput{c: c}
+	if o.mask {
+		defer func() { err = errors.Join(err, output.close()) }()
+		if err := output.open(); err != nil {
+			return err
+		}
+	}
 	newMarkedProgram := func(variables []string) *exec.Cmd {
-		return started.mark(newProgram(append(slices.Clip(variables), process.RunVariable(o.consumer.ID))))
+		program := newProgram(append(slices.Clip(variables), process.RunVariable(o.consumer.ID)))
+		if o.mask {
+			output.attach(program, variables)
+		}
+		return started.mark(program)
 	}
 	if !o.restart {
 		c.ExitCode, _, err = runner.run(newMarkedProgram(variables), nil, 0)

@@ -107,3 +107,20 @@ func TestCommandsCanWaitForTheCluster(t *testing.T) {
 		}
 	})
 }
+
+func TestMaskHidesValuesInBothStreams(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.writeContext(t, 24*time.Hour)
+	for _, flags := range []string{"", "--restart"} {
+		got := n.run(t.Context(), "exec --env-from app --mask "+flags+" -- sh -c",
+			"printenv PASSWORD >&2; printf 'a secret o'; printf 'f app, and the end'; exit 7")
+		if got.code != 7 || got.stdout != "a ***, and the end" || !strings.Contains(got.stderr, "***\n") ||
+			!strings.Contains(got.stderr, "api_key is too short") {
+			t.Errorf("%s: %+v", flags, got)
+		}
+	}
+	if got := n.run(t.Context(), "exec --env-from app --mask -- no-such-program"); got.code != 127 {
+		t.Errorf("a missing program: %+v", got)
+	}
+}

@@ -44,5 +44,5 @@ func (o *databaseOptions) parse(namespace string) (secrets []string, _ error) {
 }
 
 func (o *databaseOptions) mount(w *watcher, server *vault.Server) error {
-	return server.MountDatabases(w.Client.Client, w.store.Get, o.roles)
+	return server.MountDatabases(w.Client.Client, w.store.GetTagged, o.roles)
 }
