@@ -48,6 +48,20 @@ func TestRotationConfirmsNoGuessInAnotherField(t *testing.T) {
 	}
 }
 
+func TestRotationSearchesAWritersFieldsForARandomPassword(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
+		update := "secret update shop/app --field note=-" + addWriter(f.Fixture)
+		f.Warder("rotation start shop/app", "rotation +done")
+		f.Pipe("a note that is longer than each password of Warder", update)
+		f.Warder("rotation start shop/app --timeout 20s", "rotation +done")
+		f.Pipe("redis://:"+f.Warder("secret get shop/app password")+"@one", update)
+		f.Fails("rotation start shop/app --timeout 8s", "field note, which contains")
+		f.Pipe("a note without the password", update)
+		f.Await(showRotation, "rotation +done")
+	})
+}
+
 func TestRotationSearchesNoFieldForAGuess(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()

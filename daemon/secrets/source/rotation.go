@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/source/machine"
+	"warder/internal/lazy"
 	"warder/keystore/kv"
 )
 
@@ -139,6 +140,9 @@ func (s *Store) start(ctx context.Context, r *Record, urgency Urgency, now time.
 
 // newPassword returns 130 random bits. Its end has the classes of characters that servers demand, and needs no quoting.
 func newPassword() string { return rand.Text() + "-w1" }
+
+// randomPassword finds a result of [newPassword].
+var randomPassword = lazy.Regexp(`[A-Z2-7]{26}-w1`)
 
 // Finish revokes the old value without waiting for its consumers.
 func (s *Store) Finish(ctx context.Context, h credential.Handle) (*Record, error) {

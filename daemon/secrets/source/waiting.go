@@ -120,12 +120,13 @@ func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons []string,
 		mayBeCopy := r.Other.Version == 0 || !guessed.Before(r.Other.Stored)
 		for replaced, old := range r.Other.Fields {
 			isSecret := !slices.Contains(userParts, r.part(replaced)) && old != r.Active.Fields[replaced]
+			random := randomPassword().FindString(old) // nobody can guess it, so any field may be searched for it
 			for name, value := range values {
 				switch {
 				case !isSecret, slices.Contains(r.Fields, name):
-				case isGuess(name) && mayBeCopy && r.hasRoomFor(string(value.Reveal()), old):
+				case isGuess(name) && random == "" && mayBeCopy && hasRoomForPassword(string(value.Reveal())):
 					reasons = append(reasons, fmt.Sprintf("a reader's update of the field %s, which may contain the replaced %s", name, replaced))
-				case !isGuess(name) && contains(string(value.Reveal()), old):
+				case !isGuess(name) && contains(string(value.Reveal()), old), random != "" && contains(string(value.Reveal()), random):
 					reasons = append(reasons, fmt.Sprintf("an update of the field %s, which contains the replaced %s", name, replaced))
 					stale[name] = first[name]
 				case r.Outcome == machine.Cancelled && contains(string(value.Reveal()), r.Active.Fields[replaced]):
@@ -139,11 +140,8 @@ func (s *Store) copiesOfOther(ctx context.Context, r *Record) (reasons []string,
 	return reasons, stale, err
 }
 
-// hasRoomFor reports whether a field could contain the replaced password. Only the length of Warder's own passwords is no secret.
-func (r *Record) hasRoomFor(field, password string) bool {
-	if r.isDatabase() && r.Other.IsManaged {
-		return len(field) >= len(password)
-	}
+// hasRoomForPassword reports whether a field could contain a password. It ignores the password's length, which is a secret too.
+func hasRoomForPassword(field string) bool {
 	return len(field) >= minCopied || strings.Contains(field, "@")
 }
 
