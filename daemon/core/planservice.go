@@ -37,7 +37,7 @@ func NewPlanService(policies *policy.Store, identities *registry.Registry, revie
 	check := row // its steps leave no records of their own
 	check.Asks = access.Asks{access.MayNeedElsewhere: append([]policy.Action{
 		policy.PolicyWrite, policy.IdentityCreate, policy.IdentityUpdate, policy.IdentitySetGroups, policy.IssuerAdd, policy.IssuerRemove,
-		policy.LimitWrite, "device.configure", "signer.write", "rotation.configure", "database.write",
+		policy.LimitWrite, "device.configure", "signer.write", "rotation.configure", "database.write", policy.CredentialRotate,
 	}, reads...)}
 	return rpc.NewService[warderv1connect.PlanServiceHandler](warderv1connect.NewPlanServiceHandler, s, rpc.Rows{
 		"CheckPlan": check, "ApplyPlan": row,

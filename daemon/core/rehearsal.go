@@ -182,7 +182,8 @@ func (r *rehearsal) checkOwnSignIn(change *access.Change) error {
 func (r *rehearsal) concernsCaller(change *access.Change) bool {
 	on, own := change.Target.Resource, r.caller.Principal
 	who, _ := change.Target.Object.(identity.Principal)
-	isRelevant := on.Type == policy.Policy || on.Type == policy.Issuer && len(change.CutsOff) == 0 || who == own || who.Kind == identity.Operator
+	isRelevant := on.Type == policy.Policy || on.Type == policy.Issuer && len(change.CutsOff) == 0 ||
+		who == own || who.Kind == identity.Operator
 	return isRelevant && (on.Namespace == own.Namespace || on.Namespace == policy.SystemNamespace())
 }
 

@@ -38,8 +38,8 @@ func newSourceService(s sourceService) *rpc.Service {
 			Judge: access.Replacing(sourceSettings, judge), JudgedFields: fields,
 		}
 	}
-	put := change(rotationConfigure, access.Always(setsSource), 9)
-	put.Resolve, put.Asks = newSourceTarget, access.Asks{access.MayNeedElsewhere: {databaseWrite}}
+	put := change(rotationConfigure, judgeSource, 9)
+	put.Resolve, put.Asks = newSourceTarget, access.Asks{access.MayNeedElsewhere: {databaseWrite}, access.MayNeed: {policy.CredentialRotate}}
 	return rpc.NewService[warderv1connect.SourceServiceHandler](warderv1connect.NewSourceServiceHandler, s, rpc.Rows{
 		"PutSource":         put,
 		"DeleteSource":      change(rotationConfigure, access.Always(endsSource), 2),
@@ -78,7 +78,23 @@ func judgeRotation(_ context.Context, _ *kv.Tx, change *access.Change) error {
 	return nil
 }
 
-// newSourceTarget also asks for the right to the database role, because the secret's readers get the role's rights.
+// judgeSource also asks for the right to the database role, because the secret's readers get the role's rights. No workload has that
+// right. It may change a source that keeps its role with the right to set a schedule, which includes an operator's approval.
+func judgeSource(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	change.AddQuoting("", setsSource)
+	secret, name := change.Target.Resource, change.Target.Object.(source.Settings).Role
+	stored, _ := sourceSettings(tx, secret.Namespace, secret.Name) // the handler reports a damaged record
+	switch {
+	case name.IsZero():
+	case name == stored.Role && change.Caller.Principal.Kind == identity.Workload:
+		change.Needs = append(change.Needs, access.Permission{Action: policy.CredentialRotate, Resource: secret})
+	default:
+		role := policy.Resource{Type: policy.DatabaseRole, Namespace: secret.Namespace, Name: name}
+		change.Needs = append(change.Needs, access.Permission{Action: databaseWrite, Resource: role})
+	}
+	return nil
+}
+
 func newSourceTarget(_ context.Context, _ access.Caller, message any) (target access.Target, err error) {
 	given := message.(*warderv1.PutSourceRequest).GetSettings()
 	settings := source.Settings{
@@ -88,8 +104,6 @@ func newSourceTarget(_ context.Context, _ access.Caller, message any) (target ac
 	target.Resource, err = rpc.NamedResource(policy.Credential, message)
 	if err == nil && given.GetDatabaseRole() != "" {
 		settings.Role, err = identity.ParseName(given.GetDatabaseRole())
-		role := policy.Resource{Type: policy.DatabaseRole, Namespace: target.Resource.Namespace, Name: settings.Role}
-		target.Also = &access.Permission{Action: databaseWrite, Resource: role}
 	}
 	target.Object = settings
 	return target, err

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/signin/issuer"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )
 
@@ -27,6 +28,9 @@ func judgeAddIssuer(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	noteStoredIssuer(tx, change) // other keys may refuse the identity's proofs
 	if added.Preset == issuer.OIDC {
 		change.Add(effect.Loosens("lets %s sign in each operator who is linked to it", added.URL).GiveAccess())
+		return nil
+	} else if added.HasLinks() {
+		change.Add(effect.Loosens("lets whoever has the issuer's keys sign in as each workload that is ever linked to it").GiveAccess())
 		return nil
 	}
 	return addWayToSignIn(tx, change, "whoever has a proof of this issuer", added.Identity)
@@ -49,11 +53,14 @@ func judgeRemoveIssuer(_ context.Context, tx *kv.Tx, change *access.Change) erro
 	return nil
 }
 
-// noteStoredIssuer notes the issuer that a request changes, if there is one, and its identity.
+// noteStoredIssuer notes the issuer that a request changes, if there is one, and its workloads or its device.
 func noteStoredIssuer(tx *kv.Tx, change *access.Change) {
 	if stored, err := issuer.GetTx(tx, issuer.ID{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}); err == nil {
-		if stored.Preset != issuer.OIDC {
+		if !stored.HasLinks() {
 			change.CutsOff = []identity.Principal{stored.Identity}
+		} else if stored.Preset != issuer.OIDC {
+			links, _ := issuer.LinksTx(tx, stored.ID) // a damaged link must not prevent new keys
+			change.CutsOff = slicesx.Map(links, func(link *issuer.Link) identity.Principal { return link.Identity })
 		}
 		change.Replaces(stored.URL, stored.Identity, stored.Conditions, stored.Keys, stored.KeysURL, stored.CA)
 	}
@@ -62,6 +69,13 @@ func noteStoredIssuer(tx *kv.Tx, change *access.Change) {
 func judgeLink(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	account := change.Message.(*warderv1.LinkAccountRequest).GetAccount()
 	return addWayToSignIn(tx, change, fmt.Sprintf("the account %q", account), change.Target.Object.(identity.Principal))
+}
+
+func judgeUnlink(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	who := change.Target.Object.(identity.Principal)
+	change.AddQuoting("", effect.Interrupts("ends the %s's sessions from this issuer", who.Kind))
+	change.CutsOff = []identity.Principal{who}
+	return nil
 }
 
 func addWayToSignIn(tx *kv.Tx, change *access.Change, holder string, as identity.Principal) error {

@@ -23,6 +23,9 @@ import (
 var errOwnIssuer = problem.Public(problem.IllegalState, "you have signed in at this issuer, so you would lock yourself out",
 	problem.Hint("ask another operator, or use a certificate from: warder identity issue"))
 
+var errSharedIssuer = problem.Public(problem.RightsNotHeld, "only administrators may add or change an issuer without an identity",
+	problem.Hint("ask one, or give the issuer an --identity; whoever chooses its keys can sign in as every workload that is linked later"))
+
 type issuerService struct {
 	issuers   *issuer.Store
 	sessions  *session.Store
@@ -51,10 +54,11 @@ func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority 
 		},
 		"UnlinkAccount": {
 			Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: linkTarget,
-			Judge: access.Interrupts("ends the operator's sessions from this issuer"), JudgedFields: 6,
+			Judge: judgeUnlink, JudgedFields: 6,
 		},
 		"ExchangeProof": {Callers: access.Admitted, EvidenceInMessage: issuerEvidence, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByName(policy.Issuer)},
-	}).WithRoute("GET /.well-known/warder-login", s.serveLoginProviders).ForWorkloads("AddIssuer", "ListIssuers", "GetIssuer", "RemoveIssuer").
+	}).WithRoute("GET /.well-known/warder-login", s.serveLoginProviders).
+		ForWorkloads("AddIssuer", "ListIssuers", "GetIssuer", "RemoveIssuer", "LinkAccount", "UnlinkAccount").
 		WithSteps(rpc.NewStep(s.AddIssuer), rpc.NewStep(s.RemoveIssuer), rpc.NewStep(s.LinkAccount), rpc.NewStep(s.UnlinkAccount))
 }
 
@@ -62,7 +66,7 @@ func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority 
 // The caller chooses the issuer's keys, and could therefore sign in as the issuer's identity.
 // So the caller must hold all rights of that identity.
 //
-// An issuer for people can sign in as every operator who is ever linked to it.
+// An issuer with links can sign in as everybody who is ever linked to it.
 // So the caller needs the same rights as for creating an administrator.
 func addIssuerTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.AddIssuerRequest)
@@ -74,7 +78,10 @@ func addIssuerTarget(_ context.Context, caller access.Caller, message any) (acce
 	if err != nil {
 		return access.Target{}, err
 	}
-	if added.Preset != issuer.OIDC && !caller.Sees(added.Identity.Namespace) {
+	if added.Preset != issuer.OIDC && added.HasLinks() && caller.Principal.Namespace != policy.SystemNamespace() {
+		return access.Target{}, errSharedIssuer
+	}
+	if !added.HasLinks() && !caller.Sees(added.Identity.Namespace) {
 		return access.Target{}, access.ErrForeign
 	}
 	added.ID, added.AddedBy = issuer.ID{Namespace: resource.Namespace, Name: resource.Name}, caller.Principal
@@ -82,7 +89,7 @@ func addIssuerTarget(_ context.Context, caller access.Caller, message any) (acce
 	if request.GetReplace() {
 		target.Also = &access.Permission{Action: policy.IssuerRemove, Resource: resource}
 	}
-	if added.Preset == issuer.OIDC {
+	if added.HasLinks() {
 		unregistered, admins := registry.LocalSocketPrincipal(), []identity.Name{identity.MustName(policy.AdminGroup)}
 		target.Control = &access.IdentityControl{Identity: unregistered, Groups: admins, SetsGroups: true, AddsSignIn: true}
 	} else {
@@ -92,22 +99,22 @@ func addIssuerTarget(_ context.Context, caller access.Caller, message any) (acce
 	return target, nil
 }
 
-// linkTarget resolves a request about an operator's link. All links are stored in the namespace system.
-// A caller of another namespace may manage only the links of that namespace's operators.
+// linkTarget resolves a request about an identity's link. The links of all operators are stored in the namespace system.
+// A caller of another namespace may manage only the links of that namespace's identities.
 func linkTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
-	operator, err := rpc.ToPrincipal(message.(interface{ GetPrincipal() *warderv1.Principal }).GetPrincipal())
+	who, err := rpc.ToPrincipal(message.(interface{ GetPrincipal() *warderv1.Principal }).GetPrincipal())
 	if err != nil {
 		return access.Target{}, err
 	}
-	if own := caller.Principal.Namespace; own != operator.Namespace && own != policy.SystemNamespace() {
+	if own := caller.Principal.Namespace; own != who.Namespace && own != policy.SystemNamespace() {
 		return access.Target{}, access.ErrForeign
 	}
 	resource, err := rpc.NamedResource(policy.Issuer, message)
-	return access.Target{Resource: resource, Object: operator, Context: map[string]any{"identity": operator.String()}}, err
+	return access.Target{Resource: resource, Object: who, Context: map[string]any{"identity": who.String()}}, err
 }
 
-// newLinkTarget resolves a request to link an account. The caller chooses the account, and could therefore sign in as the operator.
-// So the caller must hold all rights of that operator.
+// newLinkTarget resolves a request to link an account. The caller chooses the account, and could therefore sign in as the identity.
+// So the caller must hold all rights of that identity.
 func newLinkTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := linkTarget(ctx, caller, message)
 	if err != nil {
@@ -164,8 +171,8 @@ func (s issuerService) GetIssuer(ctx context.Context, _ *warderv1.GetIssuerReque
 	}
 	response := &warderv1.GetIssuerResponse{Issuer: fromIssuer(found)}
 	for _, link := range links {
-		if rpc.Sees(ctx, link.Operator.Namespace) {
-			response.Links = append(response.Links, &warderv1.AccountLink{Account: link.Account, Principal: rpc.FromPrincipal(link.Operator)})
+		if rpc.Sees(ctx, link.Identity.Namespace) {
+			response.Links = append(response.Links, &warderv1.AccountLink{Account: link.Account, Principal: rpc.FromPrincipal(link.Identity)})
 		}
 	}
 	if !rpc.Sees(ctx, found.ID.Namespace) { // the refusals of an issuer for people name the accounts of all namespaces
@@ -186,16 +193,16 @@ func (s issuerService) RemoveIssuer(ctx context.Context, _ *warderv1.RemoveIssue
 }
 
 func (s issuerService) LinkAccount(ctx context.Context, request *warderv1.LinkAccountRequest) (*warderv1.LinkAccountResponse, error) {
-	operator := rpc.AuthorizedObject[identity.Principal](ctx)
-	return &warderv1.LinkAccountResponse{}, s.issuers.Link(rpc.Rejudging(ctx), authorizedIssuer(ctx), request.GetAccount(), operator)
+	who := rpc.AuthorizedObject[identity.Principal](ctx)
+	return &warderv1.LinkAccountResponse{}, s.issuers.Link(rpc.Rejudging(ctx), authorizedIssuer(ctx), request.GetAccount(), who)
 }
 
 func (s issuerService) UnlinkAccount(ctx context.Context, _ *warderv1.UnlinkAccountRequest) (*warderv1.UnlinkAccountResponse, error) {
-	id, operator := authorizedIssuer(ctx), rpc.AuthorizedObject[identity.Principal](ctx)
-	if caller := rpc.CallerOf(ctx); caller.SignIn.Issuer == id.String() && caller.Principal == operator {
+	id, who := authorizedIssuer(ctx), rpc.AuthorizedObject[identity.Principal](ctx)
+	if caller := rpc.CallerOf(ctx); caller.SignIn.Issuer == id.String() && caller.Principal == who {
 		return nil, errOwnIssuer
 	}
-	return &warderv1.UnlinkAccountResponse{}, s.issuers.Unlink(ctx, id, operator)
+	return &warderv1.UnlinkAccountResponse{}, s.issuers.Unlink(ctx, id, who)
 }
 
 func toIssuer(m *warderv1.IssuerSettings) (i issuer.Issuer, err error) {
@@ -209,7 +216,7 @@ func toIssuer(m *warderv1.IssuerSettings) (i issuer.Issuer, err error) {
 	for _, condition := range m.GetConditions() {
 		i.Conditions = append(i.Conditions, issuer.Condition{Claim: condition.GetClaim(), Values: condition.GetValues()})
 	}
-	if i.Preset != issuer.OIDC || m.GetIdentity() != nil {
+	if m.GetIdentity() != nil {
 		i.Identity, err = rpc.ToPrincipal(m.GetIdentity())
 	}
 	return i, err
@@ -223,7 +230,7 @@ func fromIssuer(i *issuer.Issuer) *warderv1.Issuer {
 	for _, condition := range i.Conditions {
 		settings.Conditions = append(settings.Conditions, &warderv1.ClaimCondition{Claim: condition.Claim, Values: condition.Values})
 	}
-	if i.Preset != issuer.OIDC {
+	if !i.HasLinks() {
 		settings.Identity = rpc.FromPrincipal(i.Identity)
 	}
 	return &warderv1.Issuer{

@@ -8,7 +8,10 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/inventory"
 	"warder/daemon/core/policy"
@@ -59,6 +62,8 @@ func New(n *feature.Node, certificates *mtls.Authenticator, sessions *session.St
 			Services:       []*rpc.Service{NewIssuerService(issuers, sessions, n.Authority, n.Self)},
 			Authenticators: []access.Authenticator{federated.New(issuers)},
 			Resources:      feature.Resources{policy.Issuer: issuer.IDs},
+			Attention:      attention.Sources{unknownKeyWarnings(issuers)},
+			Metrics:        []prometheus.Collector{unknownKeyMetric(issuers)},
 			Jobs: []feature.Job{
 				{Every: time.Hour, When: n.Leads, Run: issuers.DeleteExpired}, {Every: time.Minute, When: n.Leads, Run: issuers.FinishChanges},
 			},

@@ -3,6 +3,7 @@ package access
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -61,6 +62,12 @@ The command asks all nodes of the context.`,
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			request := &warderv1.GetIssuerRequest{Namespace: namespace, Name: name}
 			reply, err := c.Issuers.GetIssuer(c.Context(), request)
+			if errors.Is(err, client.ErrNotFound) && !strings.Contains(c.Args[0], "/") && c.Flags.Namespace == "" {
+				request.Namespace = providerNamespace // as for "add" and "link"; if that fails, the first error stands
+				if provider, _ := c.Issuers.GetIssuer(c.Context(), request); provider.GetIssuer().GetSettings().GetPreset() == "oidc" {
+					reply, err = provider, nil
+				}
+			}
 			if err == nil {
 				err = addRefusalsOfAllNodes(c.Context(), c, request, reply)
 			}
@@ -105,6 +112,7 @@ func newIssuerRemoveCmd(sess *session.Session) *cobra.Command {
 		Use: "remove NAME", Short: "Remove an issuer and its links, and end its sessions", Example: "  warder issuer remove shop/deploy",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			reply, err := c.Issuers.RemoveIssuer(c.Context(), &warderv1.RemoveIssuerRequest{Namespace: namespace, Name: name})
+			err = failure.WithHint(err, client.ErrNotFound, "see warder issuer list; name an issuer for people as system/"+name)
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("removed " + output.FullName(namespace, name)) })
 		}),
 	}
@@ -112,37 +120,53 @@ func newIssuerRemoveCmd(sess *session.Session) *cobra.Command {
 
 func newIssuerLinkCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
-		Use: "link NAME OPERATOR ACCOUNT", Short: "Let a person's account sign in as an operator",
-		Long: `Let a person's account at an identity provider sign in as a registered operator. You must hold all rights of that operator.
+		Use: "link NAME IDENTITY ACCOUNT", Short: "Let an issuer's account sign in as an operator or a workload",
+		Long: `Let an issuer's account sign in as a registered operator or workload. You must hold all rights of that identity.
 
-ACCOUNT is the e-mail address, unless the issuer has another --account-claim. Write it exactly as the provider does, with the same
+For a workload, ACCOUNT is the exact claim "sub" of its tokens. The issuer must be in its namespace, and have no --identity.
+
+For a person, it is the e-mail address, unless the issuer has another --account-claim. Write it exactly as the provider does, with the same
 capital letters. After the person's first attempt, "warder issuer show" prints that spelling.`,
-		Example: "  warder identity create operator:system/alice --group admins\n  warder issuer link sso operator:system/alice alice@example.com",
-		RunE: sess.CallWithIdentity(1, func(c *session.Client, operator *warderv1.Principal) error {
-			namespace, name := input.SplitName(c.Args[0], providerNamespace)
-			reply, err := c.Issuers.LinkAccount(c.Context(), &warderv1.LinkAccountRequest{Namespace: namespace, Name: name, Principal: operator, Account: c.Args[2]})
-			err = failure.WithHint(err, client.ErrAlreadyExists, "remove that link first: warder issuer unlink NAME OPERATOR")
-			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(c.Args[2] + " signs in as " + output.Principal(operator)) })
+		Example: `  warder issuer link shop/k8s workload:shop/web system:serviceaccount:shop:web
+  warder identity create operator:system/alice --group admins
+  warder issuer link sso operator:system/alice alice@example.com`,
+		RunE: sess.CallWithIdentity(1, func(c *session.Client, who *warderv1.Principal) error {
+			namespace, name := issuerOfLink(c.Args[0], who)
+			request := &warderv1.LinkAccountRequest{Namespace: namespace, Name: name, Principal: who, Account: c.Args[2]}
+			reply, err := c.Issuers.LinkAccount(c.Context(), request)
+			err = failure.WithHint(err, client.ErrAlreadyExists, "remove that link first: warder issuer unlink NAME IDENTITY")
+			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(c.Args[2] + " signs in as " + output.Principal(who)) })
 		}),
 	}
 }
 
 func newIssuerUnlinkCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
-		Use: "unlink NAME OPERATOR", Short: "Remove an operator's link, and end the sessions that began with it", Example: "  warder issuer unlink sso operator:system/alice",
-		RunE: sess.CallWithIdentity(1, func(c *session.Client, operator *warderv1.Principal) error {
-			namespace, name := input.SplitName(c.Args[0], providerNamespace)
-			reply, err := c.Issuers.UnlinkAccount(c.Context(), &warderv1.UnlinkAccountRequest{Namespace: namespace, Name: name, Principal: operator})
-			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("unlinked " + output.Principal(operator)) })
+		Use: "unlink NAME IDENTITY", Short: "Remove an identity's link, and end the sessions that began with it",
+		Example: "  warder issuer unlink sso operator:system/alice",
+		RunE: sess.CallWithIdentity(1, func(c *session.Client, who *warderv1.Principal) error {
+			namespace, name := issuerOfLink(c.Args[0], who)
+			reply, err := c.Issuers.UnlinkAccount(c.Context(), &warderv1.UnlinkAccountRequest{Namespace: namespace, Name: name, Principal: who})
+			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("unlinked " + output.Principal(who)) })
 		}),
 	}
+}
+
+// issuerOfLink splits an issuer's name. The default namespace is the one that can have a link for the identity.
+func issuerOfLink(text string, who *warderv1.Principal) (namespace, name string) {
+	if who.GetKind() == warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR {
+		return input.SplitName(text, providerNamespace)
+	}
+	return input.SplitName(text, who.GetNamespace())
 }
 
 func signsInAs(i *warderv1.Issuer) string {
 	if i.GetRemoving() {
 		return "nobody; repeat warder issuer remove"
+	} else if i.GetSettings().GetPreset() == "oidc" {
+		return "operators, linked by " + i.GetSettings().GetAccountClaim()
 	}
-	return cmp.Or(output.Principal(i.GetSettings().GetIdentity()), "operators, linked by "+i.GetSettings().GetAccountClaim())
+	return cmp.Or(output.Principal(i.GetSettings().GetIdentity()), "workloads, after warder issuer link")
 }
 
 func addIssuerRows(t *output.Table, i *warderv1.Issuer) {

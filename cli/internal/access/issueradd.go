@@ -20,6 +20,9 @@ import (
 const issuerAddHelp = `Trust the tokens of another system. A workload whose token meets all conditions gets a short-lived certificate for --identity.
 You must hold all rights of that identity. The issuer is created in the identity's namespace.
 
+Without --identity, the workloads of the issuer's namespace share it. Only administrators can add or change such an issuer.
+Run "warder issuer link" for each workload. A link counts as a condition on sub.
+
   PRESET          --url                              NEEDS --require ON ONE OF
   kubernetes      the service account issuer         sub, /kubernetes.io/namespace
   github-actions  default: github.com                repository_id, repository_owner_id
@@ -59,6 +62,7 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
   kubectl get --raw /openid/v1/jwks | warder issuer add bots --preset kubernetes \
       --identity workload:trading/bot --url https://kubernetes.default.svc.cluster.local \
       --keys-file - --require sub=system:serviceaccount:trading:bot
+  warder issuer add shop/k8s --preset kubernetes --url https://oidc.example.com/cluster
   warder issuer add sso --preset oidc --url https://login.example.com --client-id warder`,
 		RunE: func(cmd *cobra.Command, args []string) error { return addIssuer(sess, args[0], o) },
 	}
@@ -82,7 +86,6 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 	command.GroupFlags(cmd, "workloads", "identity require audience")
 	command.CompleteFlagValues(cmd, "preset", "kubernetes", "github-actions", "gitlab", "aws", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt", "oidc")
 	cmd.MarkFlagsMutuallyExclusive("audience", "client-id")
-	cmd.MarkFlagsOneRequired("identity", "client-id")
 	return command.Require(cmd, "preset")
 }
 
@@ -110,7 +113,11 @@ func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err err
 			c.LogWarnings([]string{"all roles of the account share this issuer: use --preset aws, which demands an exact role"})
 		}
 		request := &warderv1.AddIssuerRequest{Settings: &o.settings, Replace: o.replace}
-		request.Namespace, request.Name = input.SplitName(name, cmp.Or(o.settings.GetIdentity().GetNamespace(), providerNamespace))
+		home := cmp.Or(o.settings.GetIdentity().GetNamespace(), c.Settings.Namespace)
+		if o.settings.GetPreset() == "oidc" {
+			home = providerNamespace
+		}
+		request.Namespace, request.Name = input.SplitName(name, home)
 		var reply *warderv1.AddIssuerResponse
 		err := c.WithProgress(func(report output.ReportFunc) (err error) {
 			report(&warderv1.Progress{Step: "the node is reading the issuer's keys"})

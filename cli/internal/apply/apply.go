@@ -45,6 +45,7 @@ subfolder for each namespace, with one file for each object:
   signers/NAME.yaml
   sources/SECRET.yaml
 
+A workload's links are a line of its file, such as: links: {k8s: "system:serviceaccount:shop:web"}
 FOLDER can also be the subfolder of your own namespace.
 
 A node checks the whole plan before the first change, and says what each change risks. It refuses changes that would lock you out. One
@@ -69,6 +70,9 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 	files, err := readFolder(dir, c.user.namespace, c.audience)
 	if err != nil {
 		return err
+	}
+	if c.exported, err = readExportedLists(dir); err != nil {
+		return failure.New("name a folder that you can read", "%w", err)
 	}
 	p, err := c.makePlan(ctx, files, o.prune)
 	if err != nil {

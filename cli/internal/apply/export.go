@@ -44,7 +44,8 @@ A cluster has no list of its namespaces, so name each one. The default is those 
 context's namespace and that of your identity. If neither the cluster nor the folder has a namespace that you name, the command fails and writes nothing.
 
 A file that already matches the cluster stays as it is, with its comments. The command asks before it replaces other files, and before it
-deletes those whose objects are gone. It touches nothing else in the folder. Devices that enrol get no file.`,
+deletes those whose objects are gone. Devices that enrol get no file. NAMESPACE/.exported lists the policies of "warder secret allow",
+so that "warder apply --prune" can tell when their files are deleted. The command touches nothing else in the folder.`,
 		Example: "  warder export config system trading",
 		RunE: sess.Call(func(c *session.Client) error {
 			return newCluster(c).export(client.Linearizable(c.Context()), c.Args[0], c.Args[1:], yes)
@@ -90,7 +91,11 @@ func (c *cluster) export(ctx context.Context, dir string, namespaces []string, y
 			c.Noticef("the namespace %s has nothing to export", namespace)
 		}
 	}
+	stored.joinLinks()
 	texts := map[string]string{}
+	for _, namespace := range result.Namespaces {
+		addExportedList(texts, dir, namespace, stored)
+	}
 	for _, r := range stored.sorted() {
 		switch file := files[r]; {
 		case file == "":

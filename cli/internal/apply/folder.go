@@ -86,6 +86,7 @@ func readFolder(dir, ownNamespace, audience string) (objects, error) {
 	if len(problems) > 0 {
 		return nil, failure.New("correct the files; nothing was changed", "%w", errors.Join(problems...))
 	}
+	all.separateLinks()
 	return all, nil
 }
 
@@ -101,15 +102,15 @@ func readObject(dir, file string, r ref, audience string) (*object, error) {
 	if err := usertext.Check(text); err != nil {
 		return nil, err
 	}
-	settings, err := parse(r, text)
+	o, err := parse(r, text)
 	if err != nil {
 		return nil, err
 	}
-	o := &object{settings: settings, file: file}
+	o.file = file
 	if secret := settingsOf[*warderv1.IssuerSettings](o).GetPublicClientSecret(); secret != "" && !strings.HasPrefix(secret, "env:") {
 		return nil, errors.New("files hold no secrets: write public_client_secret as env:VARIABLE")
 	}
-	return o, normalize(settings, audience)
+	return o, normalize(o.settings, audience)
 }
 
 // resolveClientSecret replaces the variable in an issuer's file with its value. If the variable is not set, the stored secret stays.

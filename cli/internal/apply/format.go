@@ -41,14 +41,14 @@ func keysOf(m protoreflect.Message) (keys []protoreflect.FieldDescriptor) {
 	return keys
 }
 
-// parse returns the settings in a file's text.
-func parse(r ref, text []byte) (proto.Message, error) {
+// parse returns the object in a file's text.
+func parse(r ref, text []byte) (o *object, err error) {
 	if r.kind == policy {
 		statements, err := cedar.NewPolicyListFromBytes("", text)
 		if err == nil && len(statements) == 0 {
 			err = errors.New("the policy has no statement")
 		}
-		return &warderv1.Policy{Text: string(text)}, err
+		return &object{settings: &warderv1.Policy{Text: string(text)}}, err
 	}
 	if err := usertext.CheckYAML(text, usertext.MaxSettings); err != nil {
 		return nil, err
@@ -63,8 +63,13 @@ func parse(r ref, text []byte) (proto.Message, error) {
 	case !errors.Is(decoder.Decode(&second), io.EOF):
 		return nil, errors.New("the file has several YAML documents; each object needs a file of its own")
 	}
-	settings := r.kind.newSettings()
-	return settings, parseMessage(document.Content[0], settings.ProtoReflect(), r.namespace)
+	o = &object{settings: r.kind.newSettings()}
+	if r.kind == workload {
+		if o.links, err = cutLinks(document.Content[0]); err != nil {
+			return nil, err
+		}
+	}
+	return o, parseMessage(document.Content[0], o.settings.ProtoReflect(), r.namespace)
 }
 
 func parseMessage(node *yaml.Node, m protoreflect.Message, namespace string) error {
@@ -73,8 +78,12 @@ func parseMessage(node *yaml.Node, m protoreflect.Message, namespace string) err
 	for i, key := range keys {
 		names[i] = string(key.Name())
 	}
+	known := strings.Join(names, ", ")
+	if m.Descriptor().Name() == "Identity" {
+		known += ", and for a workload " + linksKey
+	}
 	if node.Kind != yaml.MappingNode {
-		return fmt.Errorf("line %d: want KEY: VALUE, with the keys %s", node.Line, strings.Join(names, ", "))
+		return fmt.Errorf("line %d: want KEY: VALUE, with the keys %s", node.Line, known)
 	}
 	seen := map[string]bool{}
 	for pair := range slices.Chunk(node.Content, 2) {
@@ -82,7 +91,7 @@ func parseMessage(node *yaml.Node, m protoreflect.Message, namespace string) err
 		at := slices.Index(names, name)
 		switch {
 		case at < 0:
-			return fmt.Errorf("line %d: unknown key %.40q; the keys are %s", pair[0].Line, name, strings.Join(names, ", "))
+			return fmt.Errorf("line %d: unknown key %.40q; the keys are %s", pair[0].Line, name, known)
 		case seen[name]:
 			return fmt.Errorf("line %d: the key %s appears twice", pair[0].Line, name)
 		}
@@ -173,7 +182,9 @@ func render(r ref, o *object) string {
 	var text bytes.Buffer
 	encoder := yaml.NewEncoder(&text)
 	encoder.SetIndent(2)
-	_ = encoder.Encode(renderMessage(settings.ProtoReflect())) // the API's texts are valid UTF-8, and writing to a buffer cannot fail
+	node := renderMessage(settings.ProtoReflect())
+	renderLinks(node, o.links)
+	_ = encoder.Encode(node) // the API's texts are valid UTF-8, and writing to a buffer cannot fail
 	return text.String()
 }
 

@@ -17,6 +17,7 @@ func FuzzFile(f *testing.F) {
 	f.Add("a/issuers/b.yaml", "preset: jwt\nidentity: workload:c\nsingle_use: false\nkeys: \"\\n\\t{\\r\\n}\"\nconditions: [{claim: '~', values: ['', ' a: #', \"a\\n \\n\"]}]")
 	f.Add("a/device-profiles/b.yaml", "{ca: c, subject: 'CN={name}', lifetime: 1d12h, server: true}")
 	f.Add("a/links/b.operator.a.c.yaml", "account: &a [*a]")
+	f.Add("a/workloads/b.yaml", "groups: [a]\nlinks: {k8s: system:serviceaccount:a:b, 'null': '~', 007: 1e3}")
 	f.Fuzz(func(t *testing.T, file, text string) {
 		r, ok := parsePath(file)
 		if !ok {
@@ -25,16 +26,16 @@ func FuzzFile(f *testing.F) {
 		if again, ok := parsePath(r.path()); !ok || again != r {
 			t.Fatalf("%s has the path %s, which names %s", r, r.path(), again)
 		}
-		settings, err := parse(r, []byte(text))
-		if err != nil || r.kind == policy || normalize(settings, "") != nil {
+		o, err := parse(r, []byte(text))
+		if err != nil || r.kind == policy || normalize(o.settings, "") != nil {
 			return
 		}
-		if _, err := proto.Marshal(settings); err != nil || settingsOf[*warderv1.IssuerSettings](&object{settings: settings}).GetPublicClientSecret() != "" {
+		if _, err := proto.Marshal(o.settings); err != nil || settingsOf[*warderv1.IssuerSettings](o).GetPublicClientSecret() != "" {
 			return
 		}
-		written := render(r, &object{settings: settings})
-		if again, err := parse(r, []byte(written)); err != nil || !proto.Equal(again, settings) {
-			t.Errorf("%v is written as\n%s\nand read as %v: %v", settings, written, again, err)
+		written := render(r, o)
+		if again, err := parse(r, []byte(written)); err != nil || !matches(again, o) {
+			t.Errorf("%v is written as\n%s\nand read as %v: %v", o, written, again, err)
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -117,8 +118,8 @@ func normalizeIssuer(s *warderv1.IssuerSettings, audience string) error {
 	if !isForPeople && s.GetAudience() == audience {
 		s.Audience = ""
 	}
-	if s.GetPreset() == "" || isForPeople != (s.GetIdentity() == nil) {
-		return errors.New("an issuer needs a preset, and an identity unless the preset is oidc")
+	if s.GetPreset() == "" || isForPeople && s.GetIdentity() != nil {
+		return errors.New("an issuer needs a preset, and has no identity if that is oidc")
 	}
 	return nil
 }
@@ -164,7 +165,8 @@ func normalizeLimit(l *warderv1.TradingLimit) error {
 // matches reports whether the cluster has what a file says. A file may leave out what the node finds out itself: a limit's currency, and the
 // address of an issuer's keys.
 func matches(file, stored *object) bool {
-	return stored != nil && !stored.isHalfRemoved && proto.Equal(file.settings, withoutDerived(stored, file).settings)
+	return stored != nil && !stored.isHalfRemoved && maps.Equal(file.links, stored.links) &&
+		proto.Equal(file.settings, withoutDerived(stored, file).settings)
 }
 
 // withoutDerived returns stored without the settings that the node has found out and that file leaves out. Both can be nil.

@@ -157,6 +157,8 @@ func parsePath(file string) (r ref, ok bool) {
 type object struct {
 	settings proto.Message // in the form of [normalize]
 
+	links map[string]string // in a workload's file: its subjects, by the names of their issuers
+
 	file string // only from a folder
 
 	// Only from the cluster:

@@ -108,8 +108,10 @@ func (c *cluster) makePlan(ctx context.Context, files objects, prune bool) (*pla
 		}
 	}
 	for _, r := range stored.sorted() {
-		switch {
+		switch who, isOfWorkload := r.workloadOfLink(); {
 		case files[r] != nil:
+		case isOfWorkload && files[who] != nil: // like a group that the file lacks
+			p.Changes = append(p.Changes, newChange(remove, r, stored[r], nil))
 		case r.kind == link && p.replaces(r.issuer()):
 			if !prune {
 				p.refuse(r, "it has no file, and replacing its issuer deletes it; export it, or add --prune")
@@ -159,7 +161,7 @@ func (c *cluster) countWithoutFile(ctx context.Context, p *plan) (n int) {
 		}
 	}
 	for r, o := range all {
-		if p.files[r] == nil && !o.isDisabled() {
+		if _, isOfWorkload := r.workloadOfLink(); p.files[r] == nil && !o.isDisabled() && !isOfWorkload {
 			n++
 		}
 	}
@@ -171,15 +173,16 @@ func (p *plan) replaces(r ref) bool {
 }
 
 // needsRemoval reports whether an object must be removed and added again. A node changes an issuer in place, unless its links would then
-// name other people's accounts.
+// name other people's accounts, or it would have none.
 func (ch *change) needsRemoval() bool {
 	was, is := settingsOf[*warderv1.IssuerSettings](ch.stored), settingsOf[*warderv1.IssuerSettings](ch.file)
 	provider := func(s *warderv1.IssuerSettings) [4]string {
 		return [4]string{s.GetPreset(), s.GetUrl(), s.GetAudience(), s.GetAccountClaim()}
 	}
 	isForPeople := was.GetPreset() == "oidc" || is.GetPreset() == "oidc"
+	losesLinks := was.GetIdentity() == nil && is.GetIdentity() != nil
 	return ch.Action == replace &&
-		(ch.isForOldNode || ch.ref.kind == link || ch.stored.isHalfRemoved || isForPeople && provider(was) != provider(is))
+		(ch.isForOldNode || losesLinks || ch.ref.kind == link || ch.stored.isHalfRemoved || isForPeople && provider(was) != provider(is))
 }
 
 // planFile adds the change that makes an object match its file.
@@ -262,15 +265,19 @@ func (c *cluster) planPruning(p *plan, r ref) {
 
 // reasonToKeep returns why pruning leaves an object alone, or "".
 func (c *cluster) reasonToKeep(p *plan, r ref) string {
-	switch {
+	switch who, isOfWorkload := r.workloadOfLink(); {
+	case isOfWorkload:
+		return c.reasonToKeep(p, who)
 	case r == c.user:
 		return "it is your identity"
 	case c.isOwnSignIn(r):
 		return "you have signed in with it"
 	case r == ref{kind: policy, namespace: systemNamespace, name: "bootstrap"}:
 		return "the cluster has made it; use warder policy delete"
-	case r.kind == policy && secretpermit.IsOne(r.name, p.stored[r].policyText()):
-		return "warder secret allow has made it; use warder secret disallow"
+	case r.kind == policy && secretpermit.IsOne(r.name, p.stored[r].policyText()) && !slices.Contains(c.exported, r):
+		return "warder secret allow has made it, and no export has listed it; use warder secret disallow"
+	case r.kind == issuer && p.files.linksTo(r):
+		return "the files of workloads link to it"
 	case r.kind == signer:
 		return "no file can bring its keys back; use warder signer delete " + r.fullName()
 	case r.kind == source:

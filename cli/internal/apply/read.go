@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"warder/api/client"
@@ -29,6 +30,7 @@ type cluster struct {
 	signIn   *sessioncert.Info // nil for an ordinary certificate
 	audience string            // the default for issuers
 	isOld    bool              // it cannot change an issuer in place
+	exported []ref             // see [readExportedLists]
 }
 
 func newCluster(c *session.Client) *cluster {
@@ -57,7 +59,11 @@ func (c *cluster) isOwnSignIn(r ref) bool {
 // add adds a record of the cluster to all. It refuses a record that a file cannot describe.
 func (c *cluster) add(all objects, r ref, o *object) error {
 	_ = normalize(o.settings, c.audience) // a node has accepted these settings
-	if parsed, ok := parsePath(r.path()); !ok || parsed != r {
+	owner := r                            // of the file
+	if who, ok := r.workloadOfLink(); ok {
+		owner = who
+	}
+	if parsed, ok := parsePath(owner.path()); !ok || parsed != owner {
 		return failure.New("run warder diagnose", "the node has returned the invalid name %.200q", r)
 	}
 	if len(o.settings.ProtoReflect().GetUnknown()) > 0 {
@@ -208,11 +214,19 @@ func (c *cluster) readFor(ctx context.Context, files objects, prune bool) (objec
 		if _, err := c.listForFolder(ctx, stored, namespace, files, some); err != nil { // a plan never deletes what is omitted
 			return nil, err
 		}
-	}
-	for r := range files {
-		if r.kind != device {
-			continue
+		if slices.Contains(some, workload) && !slices.Contains(some, issuer) { // their files say which links they have
+			err := c.list(ctx, stored, namespace, issuer)
+			isHidden := connect.CodeOf(err) == connect.CodePermissionDenied
+			if err != nil && (!isHidden || files.hasKind(namespace, link)) {
+				return nil, err
+			}
 		}
+	}
+	single := slices.DeleteFunc(files.sorted(), func(r ref) bool { return r.kind != device })
+	if prune { // such a policy may have had its namespace's last file
+		single = append(single, slices.DeleteFunc(slices.Clone(c.exported), func(r ref) bool { return stored[r] != nil })...)
+	}
+	for _, r := range single {
 		if err := c.fetch(ctx, stored, r); err != nil {
 			return nil, fmt.Errorf("read %s: %w", r, err)
 		}

@@ -127,6 +127,9 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 		}
 		parts = append(parts, "by "+cmp.Or(output.Principal(r.GetPrincipal()), "unknown"))
 		parts = append(parts, RecordedSubject(r)...)
+		if run := Attribute(r, verify.NoteSignInRun); run != "" {
+			parts = append(parts, "run="+run)
+		}
 		if r.GetReason() != 0 {
 			parts = append(parts, output.Enum(r.GetReason()))
 		}

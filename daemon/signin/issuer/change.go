@@ -63,7 +63,9 @@ func (s *Store) Replace(ctx context.Context, next Issuer) (*Issuer, error) {
 			return fmt.Errorf("%w: %s is half removed; remove it again", ErrExists, next.ID)
 		case (stored.Preset == OIDC || next.Preset == OIDC) && !isSameProvider:
 			return fmt.Errorf("%w: %s; links depend on the URL, client ID and account claim, so remove it to change those", ErrExists, next.ID)
-		case next.Preset != OIDC:
+		case stored.isShared() && !next.isShared():
+			return fmt.Errorf("%w: %s is shared by links, so remove it before you give it one identity", ErrExists, next.ID)
+		case !next.HasLinks():
 			if err := checkEnabled(tx, next.Identity); err != nil {
 				return err
 			}

@@ -113,7 +113,10 @@ func (f fetcher) get(ctx context.Context, address, ca string) ([]byte, error) {
 		return nil, err
 	}
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
+	if response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden {
+		return nil, fmt.Errorf("the server answered with status %d, and nodes send no credentials; "+
+			"in Kubernetes, bind the role system:service-account-issuer-discovery to system:unauthenticated", response.StatusCode)
+	} else if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the server answered with status %d", response.StatusCode)
 	}
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxDocument+1))

@@ -55,10 +55,6 @@ func TestKeysAreCachedAndFollowRotations(t *testing.T) {
 		id := f.add(f.settings(issuer.JWT, "sub=job"))
 		f.accepts(id, f.token())
 		f.stub.RotateKey(jose.ES256)
-		for range 10 {
-			f.refuses(id, f.token(), "no key")
-		}
-		f.advance(10 * time.Second)
 		withdrawn := f.token()
 		f.accepts(id, withdrawn)
 		f.stub.RotateKey(jose.ES256)
@@ -68,6 +64,34 @@ func TestKeysAreCachedAndFollowRotations(t *testing.T) {
 		f.refuses(id, withdrawn, "no key")
 		if got := f.stub.Fetches(); got != 4 {
 			t.Errorf("%d fetches; want 4: registration, first use, new key, old age", got)
+		}
+	})
+}
+
+func TestForgedTokensCauseOneFetchASecond(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		id, forged := f.add(f.settings(issuer.JWT, "sub=job")), f.token()+"AAAA"
+		f.accepts(id, f.token())
+		began, before := time.Now(), f.stub.Fetches()
+		var strangers sync.WaitGroup
+		for range 10 {
+			strangers.Go(func() {
+				for range 3 {
+					f.refuses(id, forged, "no key")
+				}
+			})
+		}
+		strangers.Wait()
+		if fetches, took := f.stub.Fetches()-before, time.Since(began).Round(time.Second); fetches != 3 || took != 3*time.Second {
+			t.Errorf("%d fetches in %s of virtual time; want 3 in 3s", fetches, took)
+		}
+		if f.CountUnknownKeys() != 30 || len(f.WithUnknownKeys(t.Context())) != 1 {
+			t.Errorf("%d refusals at %v; want 30 at one issuer", f.CountUnknownKeys(), f.WithUnknownKeys(t.Context()))
+		}
+		f.advance(15 * time.Minute)
+		if got := f.WithUnknownKeys(t.Context()); got != nil {
+			t.Errorf("the warning outlasts its cause: %v", got)
 		}
 	})
 }

@@ -25,7 +25,7 @@ var (
 	ErrExists   = problem.Public(problem.AlreadyExists, "an issuer with this name already exists")
 	ErrTooMany  = problem.Public(problem.LimitReached, "too many issuers or links")
 	ErrLinked   = problem.Public(problem.AlreadyExists, "the link conflicts with an existing one")
-	ErrNoLink   = problem.Public(problem.NotFound, "the operator has no link at this issuer")
+	ErrNoLink   = problem.Public(problem.NotFound, "the identity has no link at this issuer")
 )
 
 // ID names an issuer.
@@ -76,6 +76,12 @@ type Endpoints struct {
 	Token               string `json:"token_endpoint"`
 	DeviceAuthorization string `json:"device_authorization_endpoint,omitempty"`
 }
+
+// HasLinks reports whether links say who signs in, because the issuer has no identity of its own.
+func (i *Issuer) HasLinks() bool { return i.Identity == identity.Principal{} }
+
+// isShared reports whether the issuer's links are for workloads.
+func (i *Issuer) isShared() bool { return i.HasLinks() && i.Preset != OIDC }
 
 // Scopes returns the OAuth scopes that a client must request, so that the ID token contains the account claim.
 func (i *Issuer) Scopes() []string {
@@ -142,20 +148,31 @@ func (i *Issuer) validateForWorkloads() error {
 	switch {
 	case i.URL == "":
 		return errors.New("the issuer's URL is missing")
+	case i.AccountClaim != "" || i.PublicClientSecret != "":
+		return errors.New("only the preset oidc has an account claim and a client secret")
+	case i.HasLinks():
+		return i.checkTenant(Condition{Claim: "sub"}) // each link is an exact condition
 	case i.Identity.Kind != identity.Workload && i.Identity.Kind != identity.Device:
 		return errors.New("the identity must be a workload or a device; operators use the preset oidc")
 	case i.Identity.Namespace != i.ID.Namespace:
 		return fmt.Errorf("the issuer must be in its identity's namespace: name it %s/%s", i.Identity.Namespace, i.ID.Name)
-	case i.AccountClaim != "" || i.PublicClientSecret != "":
-		return errors.New("only the preset oidc has an account claim and a client secret")
 	}
-	if err := cmp.Or(i.Preset.checkTenant(i.Conditions), presetOfSharedURL(i.URL).checkTenant(i.Conditions)); err != nil {
+	if err := i.checkTenant(); err != nil {
 		return err
 	}
 	if len(i.Conditions) == 0 {
 		return errors.New("every workload of the issuer could sign in: add a condition, for example on the claim sub")
 	}
 	return nil
+}
+
+// checkTenant returns an error if the issuer's conditions, and further ones, would admit other users of its platform.
+func (i *Issuer) checkTenant(further ...Condition) error {
+	conditions := slices.Concat(i.Conditions, further)
+	if err := i.Preset.checkTenant(conditions); err != nil {
+		return err
+	}
+	return presetOfSharedURL(i.URL).checkTenant(conditions)
 }
 
 func (i *Issuer) validateSPIFFE() error {

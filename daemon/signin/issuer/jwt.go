@@ -47,7 +47,7 @@ func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, token string) (fo
 				return err
 			}
 		}
-		return refusef("no key of the issuer has signed the token")
+		return refusef(unknownKey)
 	})
 	if err != nil {
 		return nil, "", err

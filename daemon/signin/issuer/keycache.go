@@ -19,7 +19,9 @@ const (
 	// maxKeyAge is how long a node uses its keys while the issuer is unreachable.
 	maxKeyAge = time.Hour
 	// fetchPause is the shortest time between two fetches from one source. Strangers can cause fetches with forged tokens.
-	fetchPause = 10 * time.Second
+	fetchPause = time.Second
+	// failurePause is how long requests get the error of a failed fetch, without another attempt.
+	failurePause = 10 * time.Second
 	// maxWaiting is how many requests may wait for another request's fetch. Each of them occupies one of the node's concurrency slots.
 	maxWaiting = 32
 )
@@ -93,7 +95,8 @@ func (c *keyCache) lookup(source keySource) cachedKeys {
 	return known
 }
 
-// refresh fetches a source's keys, or waits for the running fetch. It does nothing within fetchPause of the last fetch.
+// refresh fetches a source's keys, or waits for the running fetch. It waits out fetchPause, because earlier keys must not refuse a
+// token: its key may be new, and a refused agent deletes its values.
 func (c *keyCache) refresh(ctx context.Context, namespace identity.Name, source keySource) error {
 	known, mustFetch, err := c.beginFetch(namespace, source)
 	if err != nil {
@@ -104,6 +107,7 @@ func (c *keyCache) refresh(ctx context.Context, namespace identity.Name, source 
 	}
 	defer c.limit.release(namespace)
 	defer c.endFetch(source, &known)
+	time.Sleep(fetchPause - c.age(known.attempted))
 	// Without WithoutCancel, a stranger could make every fetch fail by disconnecting.
 	text, err := c.fetcher.get(context.WithoutCancel(ctx), source.url, source.ca)
 	var keys []jose.JSONWebKey
@@ -120,7 +124,7 @@ func (c *keyCache) beginFetch(namespace identity.Name, source keySource) (known 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known = c.sources[source]
-	if known.running != nil || c.age(known.attempted) < fetchPause {
+	if known.running != nil || known.err != nil && c.age(known.attempted) < failurePause {
 		return known, false, nil
 	}
 	if err := c.limit.acquire(namespace); err != nil {

@@ -3,6 +3,7 @@ package issuer
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
+	"warder/internal/lazy"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -18,23 +20,25 @@ import (
 // maxLinks is the largest number of links of one issuer. One transaction must be able to delete them all.
 const maxLinks = 1000
 
-// Link lets one account of an issuer sign in as one operator.
+// Link lets one account of an issuer sign in as one operator or workload.
 type Link struct {
-	// Account is the value of the issuer's account claim. It is compared byte by byte.
+	// Account is the value of the issuer's account claim, or a workload's subject. It is compared byte by byte.
 	Account  string             `json:"account"`
-	Operator identity.Principal `json:"operator"`
+	Identity identity.Principal `json:"operator"`
 	// Subject is the claim "sub" of the first sign-in.
 	// Somebody who later gets the same e-mail address has a different subject, and is refused.
 	Subject string `json:"subject,omitempty"`
+	// Registration is random, and only a workload has it. With it, exchanged tokens end with their link.
+	Registration string `json:"registration,omitempty"`
 }
 
 func linksKey(id ID) kv.Key { return kv.K(linkPrefix, id.Namespace.String(), id.Name.String()) }
 
 func linkKey(id ID, account string) kv.Key { return kv.K(append(linksKey(id).Parts(), account)...) }
 
-// Link links an account to a registered operator. It returns [ErrLinked] if the account or the operator already has a link at this issuer.
+// Link links an account to a registered identity. It returns [ErrLinked] if either already has a link at this issuer.
 // This check ignores the letter case of accounts.
-func (s *Store) Link(ctx context.Context, id ID, account string, operator identity.Principal) error {
+func (s *Store) Link(ctx context.Context, id ID, account string, who identity.Principal) error {
 	if !isSubject(account) || strings.TrimSpace(account) != account {
 		return fmt.Errorf("%w: an account has 1 to %d printable ASCII characters, without spaces around them", ErrInvalid, maxSubject)
 	}
@@ -43,13 +47,13 @@ func (s *Store) Link(ctx context.Context, id ID, account string, operator identi
 		if err != nil {
 			return err
 		}
-		if issuer.Preset != OIDC || operator.Kind != identity.Operator {
-			return fmt.Errorf("%w: a link needs an operator, and an issuer with the preset oidc", ErrInvalid)
+		if err := issuer.checkLink(account, who); err != nil {
+			return fmt.Errorf("%w: %w", ErrInvalid, err)
 		}
-		if err := checkEnabled(tx, operator); err != nil {
+		if err := checkEnabled(tx, who); err != nil {
 			return err
 		}
-		links, err := kvjson.List[*Link](tx, linksKey(id))
+		links, err := LinksTx(tx, id)
 		if err != nil {
 			return err
 		}
@@ -57,26 +61,51 @@ func (s *Store) Link(ctx context.Context, id ID, account string, operator identi
 			return fmt.Errorf("%w: an issuer can have %d links", ErrTooMany, maxLinks)
 		}
 		for _, link := range links {
-			if link.Operator == operator || strings.EqualFold(link.Account, account) {
-				return fmt.Errorf("%w: %s signs in as %s", ErrLinked, link.Account, link.Operator)
+			if link.Identity == who || strings.EqualFold(link.Account, account) {
+				return fmt.Errorf("%w: %s signs in as %s", ErrLinked, link.Account, link.Identity)
 			}
 		}
-		return kvjson.Put(tx, linkKey(id, account), Link{Account: account, Operator: operator})
+		link := Link{Account: account, Identity: who}
+		if issuer.isShared() {
+			link.Registration = rand.Text()
+		}
+		return kvjson.Put(tx, linkKey(id, account), link)
 	})
 }
 
-// Unlink removes an operator's link, and ends the operator's sessions from this issuer.
+var serviceAccount = lazy.Regexp(`^system:serviceaccount:[a-z0-9-]+:[a-z0-9.-]+$`)
+
+// checkLink returns the first mistake in a new link.
+func (i *Issuer) checkLink(account string, who identity.Principal) error {
+	switch {
+	case !i.HasLinks():
+		return fmt.Errorf("%s is for one identity; links need an issuer without --identity", i.ID)
+	case i.Preset == OIDC && who.Kind != identity.Operator:
+		return fmt.Errorf("%s is for people, so a link needs an operator", i.ID)
+	case i.Preset == OIDC:
+		return nil
+	case who.Kind != identity.Workload || who.Namespace != i.ID.Namespace:
+		return fmt.Errorf("%s links only workloads of the namespace %s", i.ID, i.ID.Namespace)
+	case strings.Contains(account, "*"):
+		return errors.New("a link names one subject, without *")
+	case i.Preset == Kubernetes && !serviceAccount().MatchString(account):
+		return errors.New("write the subject as system:serviceaccount:NAMESPACE:NAME")
+	}
+	return i.checkTenant(Condition{Claim: "sub", Values: []string{account}})
+}
+
+// Unlink removes an identity's link, and ends its sessions from this issuer.
 // If the link is already gone, Unlink still ends the sessions, and returns [ErrNoLink]. So an interrupted call can be repeated.
-func (s *Store) Unlink(ctx context.Context, id ID, operator identity.Principal) error {
+func (s *Store) Unlink(ctx context.Context, id ID, who identity.Principal) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err
 	}
 	err := kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
-		links, err := kvjson.List[*Link](tx, linksKey(id))
+		links, err := LinksTx(tx, id)
 		if err != nil {
 			return err
 		}
-		at := slices.IndexFunc(links, func(link *Link) bool { return link.Operator == operator })
+		at := slices.IndexFunc(links, func(link *Link) bool { return link.Identity == who })
 		if at < 0 {
 			return ErrNoLink
 		}
@@ -86,7 +115,7 @@ func (s *Store) Unlink(ctx context.Context, id ID, operator identity.Principal) 
 	if err != nil && !errors.Is(err, ErrNoLink) {
 		return err
 	}
-	return cmp.Or(kv.WrapPostCommitReadError(s.cfg.Sessions.EndByIssuer(ctx, operator, id.String())), err)
+	return cmp.Or(kv.WrapPostCommitReadError(s.cfg.Sessions.EndByIssuer(ctx, who, id.String())), err)
 }
 
 // Links returns an issuer's links, sorted by account.
@@ -96,8 +125,15 @@ func (s *Store) Links(ctx context.Context, id ID) ([]*Link, error) {
 	return links, err
 }
 
-// findLink returns the link of the account in an ID token.
+// LinksTx returns an issuer's links in any order, as part of a transaction.
+func LinksTx(tx *kv.Tx, id ID) ([]*Link, error) { return kvjson.List[*Link](tx, linksKey(id)) }
+
+// findLink returns the link of a workload's subject, or of the account in an ID token.
 func (v *Verified) findLink(tx *kv.Tx) (*Link, error) {
+	if v.issuer.isShared() {
+		subject := v.SignIn.Subject
+		return kvread.Require[*Link](tx, linkKey(v.issuer.ID, subject), refusef("the subject %q is not linked to a workload", subject))
+	}
 	account := v.claims.text(v.issuer.AccountClaim)
 	if !isSubject(account) {
 		return nil, refusef("the ID token of %q has no usable claim %s", v.SignIn.Subject, v.issuer.AccountClaim)
@@ -114,8 +150,9 @@ func (v *Verified) redeemLink(tx *kv.Tx) error {
 	switch {
 	case err != nil:
 		return err
-	case link.Operator != v.Identity.Principal:
+	case link.Identity != v.Identity.Principal:
 		return refusef("the link of %q has changed", link.Account)
+	case v.issuer.isShared(): // the account is the subject
 	case link.Subject == "":
 		link.Subject = v.SignIn.Subject
 		return kvjson.Put(tx, linkKey(v.issuer.ID, link.Account), link)

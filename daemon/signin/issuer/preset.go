@@ -34,17 +34,23 @@ type presetRules struct {
 	// Names of repositories do not count, because a stranger can register a name that its owner has given up.
 	tenantClaims []string
 	sharedHosts  []string // where the public service runs
+	runClaim     string   // identifies the run of a CI job
 }
 
 func presets() map[Preset]presetRules {
 	return map[Preset]presetRules{
-		Kubernetes:    {tenantClaims: []string{"sub", "/kubernetes.io/namespace"}},
-		GitHubActions: {tenantClaims: []string{"repository_id", "repository_owner_id"}, sharedHosts: []string{"token.actions.githubusercontent.com"}},
-		GitLab:        {tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}},
-		AWS:           {tenantClaims: []string{"sub"}}, // all roles of an account share its issuer, and choose their own request_tags
-		Google:        {tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"}},
-		Azure:         {tenantClaims: []string{"oid", "sub"}, sharedHosts: []string{"sts.windows.net", "login.microsoftonline.com"}},
-		SPIFFEJWT:     {}, SPIFFEX509: {}, JWT: {}, OIDC: {},
+		Kubernetes: {tenantClaims: []string{"sub", "/kubernetes.io/namespace"}},
+		GitHubActions: {
+			tenantClaims: []string{"repository_id", "repository_owner_id"}, sharedHosts: []string{"token.actions.githubusercontent.com"},
+			runClaim: "run_id",
+		},
+		GitLab: {
+			tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}, runClaim: "job_id",
+		},
+		AWS:       {tenantClaims: []string{"sub"}}, // all roles of an account share its issuer, and choose their own request_tags
+		Google:    {tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"}},
+		Azure:     {tenantClaims: []string{"oid", "sub"}, sharedHosts: []string{"sts.windows.net", "login.microsoftonline.com"}},
+		SPIFFEJWT: {}, SPIFFEX509: {}, JWT: {}, OIDC: {},
 	}
 }
 

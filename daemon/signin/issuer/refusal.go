@@ -1,6 +1,8 @@
 package issuer
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,6 +28,8 @@ func refusef(format string, args ...any) error {
 type Refusal struct {
 	Time  time.Time
 	Cause string
+
+	keys string // the issuer's keys or their address at that time
 }
 
 // refusalLog keeps the last refusal for each issuer and check in memory. A flood of forged proofs therefore cannot displace the
@@ -47,7 +51,7 @@ func (l *refusalLog) add(issuer *Issuer, refused *refusedError, now time.Time) {
 	if l.latest[issuer.ID].registration != issuer.Registration {
 		l.latest[issuer.ID] = issuerRefusals{issuer.Registration, map[string]Refusal{}}
 	}
-	l.latest[issuer.ID].byCheck[refused.check] = Refusal{now, refused.cause}
+	l.latest[issuer.ID].byCheck[refused.check] = Refusal{now, refused.cause, cmp.Or(issuer.Keys, issuer.KeysURL)}
 }
 
 // Refusals returns this node's latest refusal of each kind for an issuer. The newest comes first.
@@ -59,4 +63,32 @@ func (s *Store) Refusals(issuer *Issuer) []Refusal {
 		return nil
 	}
 	return slices.SortedFunc(maps.Values(known.byCheck), func(a, b Refusal) int { return b.Time.Compare(a.Time) })
+}
+
+const (
+	unknownKey = "no key of the issuer has signed the token"
+	// unknownKeyMemory is how long such a refusal counts as recent. Kubernetes restarts a failing container at least every five minutes.
+	unknownKeyMemory = 15 * time.Minute
+)
+
+// CountUnknownKeys returns how many tokens this node has refused because no key of their issuer has signed them.
+func (s *Store) CountUnknownKeys() uint64 { return s.unknownKeys.Load() }
+
+// WithUnknownKeys returns the issuers for which this node has recently refused such a token, unless they have got other keys since.
+func (s *Store) WithUnknownKeys(ctx context.Context) (issuers []*Issuer) {
+	recent := map[ID]Refusal{}
+	s.refusals.mu.Lock()
+	for id, known := range s.refusals.latest {
+		if refusal := known.byCheck[unknownKey]; s.keys.age(refusal.Time) < unknownKeyMemory {
+			recent[id] = refusal
+		}
+	}
+	s.refusals.mu.Unlock()
+	for id, refusal := range recent {
+		if issuer, err := s.Get(ctx, id); err == nil && refusal.keys == cmp.Or(issuer.Keys, issuer.KeysURL) { // it may be removed
+			issuers = append(issuers, issuer)
+		}
+	}
+	slices.SortFunc(issuers, func(a, b *Issuer) int { return cmp.Compare(a.ID.String(), b.ID.String()) })
+	return issuers
 }

@@ -8,13 +8,16 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/upgrade"
 	"warder/internal/sockets"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -44,9 +47,10 @@ type Config struct {
 
 // Store registers issuers and verifies their proofs. It is safe for concurrent use.
 type Store struct {
-	cfg      Config
-	keys     *keyCache
-	refusals refusalLog
+	cfg         Config
+	keys        *keyCache
+	refusals    refusalLog
+	unknownKeys atomic.Uint64
 }
 
 // New returns a store.
@@ -76,6 +80,9 @@ func (s *Store) put(ctx context.Context, issuer Issuer, update func(tx *kv.Tx, s
 	issuer.AddedAt, issuer.Registration = s.cfg.Clock().UTC(), rand.Text()
 	var stored *Issuer
 	err := kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
+		if err := upgrade.Require(tx, version.Release070, "an issuer for workloads without an identity"); err != nil && issuer.isShared() {
+			return err
+		}
 		others, err := kvjson.List[*Issuer](tx, kv.K(issuerPrefix, issuer.ID.Namespace.String()))
 		stored = &issuer
 		switch at := slices.IndexFunc(others, func(other *Issuer) bool { return other.ID == issuer.ID }); {
@@ -88,7 +95,7 @@ func (s *Store) put(ctx context.Context, issuer Issuer, update func(tx *kv.Tx, s
 			}
 		case len(others) >= maxIssuers:
 			return fmt.Errorf("%w: a namespace can have %d issuers", ErrTooMany, maxIssuers)
-		case issuer.Preset != OIDC: // an identity that is created later could have more rights than the caller
+		case !issuer.HasLinks(): // an identity that is created later could have more rights than the caller
 			if err := checkEnabled(tx, issuer.Identity); err != nil {
 				return err
 			}
@@ -173,7 +180,7 @@ func (s *Store) finishRemoval(ctx context.Context, removed *Issuer) error {
 }
 
 func deleteWithLinks(tx *kv.Tx, id ID) error {
-	links, err := kvjson.List[*Link](tx, linksKey(id))
+	links, err := LinksTx(tx, id)
 	for _, link := range links {
 		tx.Delete(linkKey(id, link.Account))
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 	"unicode"
@@ -32,6 +33,7 @@ type Verified struct {
 	TTL time.Duration
 
 	issuer    *Issuer
+	link      Link // zero if the issuer has no links
 	claims    claims
 	key       registry.KeyHash // of the caller
 	tokenHash string           // see hashToken; empty for an X.509-SVID
@@ -86,6 +88,9 @@ func (s *Store) verify(ctx context.Context, id ID, presented attempt) (*Verified
 	}
 	if refused, ok := errors.AsType[*refusedError](err); ok {
 		s.refusals.add(issuer, refused, s.cfg.Clock())
+		if refused.check == unknownKey {
+			s.unknownKeys.Add(1)
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -114,6 +119,9 @@ func (s *Store) checkProof(ctx context.Context, v *Verified, presented attempt) 
 	if v.SignIn.Subject = v.claims.text("sub"); !isSubject(v.SignIn.Subject) {
 		return refusef("the subject must be printable text of 1 to %d bytes", maxSubject)
 	}
+	if runs := v.claims.values(presets()[preset].runClaim); len(runs) > 0 {
+		v.SignIn.Run = fmt.Sprintf("%.64s", runs[0])
+	}
 	if preset == OIDC {
 		if err := v.checkIDToken(s.cfg.Clock(), s.cfg.Leeway); err != nil {
 			return err
@@ -132,12 +140,12 @@ func isSubject(text string) bool {
 
 func (v *Verified) findIdentity(tx *kv.Tx) (err error) {
 	principal := v.issuer.Identity
-	if v.issuer.Preset == OIDC {
+	if v.issuer.HasLinks() {
 		link, err := v.findLink(tx)
 		if err != nil {
 			return err
 		}
-		principal = link.Operator
+		principal, v.link = link.Identity, *link
 	}
 	v.Identity, err = registry.EnabledTx(tx, principal)
 	if errors.Is(err, registry.ErrNotFound) || errors.Is(err, registry.ErrEpoch) {
@@ -161,7 +169,7 @@ func (v *Verified) Redeem(tx *kv.Tx) error {
 	} else if err == nil && current.Registration != v.issuer.Registration {
 		return errChanged // no refusal: the new settings may admit the proof too
 	}
-	if err == nil && v.issuer.Preset == OIDC {
+	if err == nil && v.issuer.HasLinks() {
 		err = v.redeemLink(tx)
 	}
 	if err != nil || !v.issuer.SingleUse {

@@ -1,0 +1,45 @@
+package issuer_test
+
+import (
+	"testing"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/token"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/signin/issuer"
+	"warder/internal/testkit/memnet"
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+func (f *fixture) shared(preset issuer.Preset) issuer.Issuer {
+	i := f.settings(preset)
+	i.Identity = identity.Principal{}
+	return i
+}
+
+func TestLinkDecidesAboutAWorkloadsProofs(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		const subject = "system:serviceaccount:shop:bot"
+		f, ctx := newFixture(t), t.Context()
+		if _, err := f.Add(ctx, f.shared(issuer.Kubernetes)); err == nil {
+			t.Error("a shared issuer is stored before the upgrade has ended")
+		}
+		wantError(t, f.db.Update(ctx, func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }), nil)
+		f.invalid(f.shared(issuer.GitHubActions), "repository_id") // a stranger can take the name in a subject
+
+		id, proof := f.add(f.shared(issuer.Kubernetes)), f.token(stubissuer.Kubernetes("shop", "bot"))
+		f.refuses(id, proof, "not linked")
+		wantError(t, f.Link(ctx, id, subject, bot), nil)
+		f.refuses(id, f.token(stubissuer.Kubernetes("shop", "bot2")), "not linked")
+		verified := f.accepts(id, proof)
+		wantError(t, f.CheckOrigin(ctx, verified.Origin()), nil)
+
+		wantError(t, f.Unlink(ctx, id, bot), nil)
+		wantError(t, f.redeem(verified), issuer.ErrRefused)
+		wantError(t, f.CheckOrigin(ctx, verified.Origin()), token.ErrRevoked)
+		wantError(t, f.Link(ctx, id, subject, bot), nil)
+		wantError(t, f.CheckOrigin(ctx, verified.Origin()), token.ErrRevoked)
+	})
+}
