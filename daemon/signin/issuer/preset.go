@@ -47,8 +47,10 @@ func presets() map[Preset]presetRules {
 		GitLab: {
 			tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}, runClaim: "job_id",
 		},
-		AWS:       {tenantClaims: []string{"sub"}}, // all roles of an account share its issuer, and choose their own request_tags
-		Google:    {tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"}},
+		AWS: {tenantClaims: []string{"sub"}}, // all roles of an account share its issuer, and choose their own request_tags
+		Google: {
+			tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"},
+		},
 		Azure:     {tenantClaims: []string{"oid", "sub"}, sharedHosts: []string{"sts.windows.net", "login.microsoftonline.com"}},
 		SPIFFEJWT: {}, SPIFFEX509: {}, JWT: {}, OIDC: {},
 	}
