@@ -22,7 +22,7 @@ import (
 const providerNamespace = "system"
 
 func newIssuerCmd(sess *session.Session) *cobra.Command {
-	return command.Parent("issuer", "Let workloads and people sign in with Kubernetes, CI, cloud, SPIFFE or OIDC identities",
+	return command.Parent("issuer", `Accept Kubernetes, CI, cloud or OIDC identities for sign-in; "signer" signs for other systems`,
 		newIssuerAddCmd(sess),
 		newIssuerListCmd(sess),
 		sess.CompleteArg(newIssuerShowCmd(sess), "issuer.read", issuerNames),
