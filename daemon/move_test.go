@@ -53,9 +53,10 @@ func TestOnlyNodeMovesAndGrows(t *testing.T) {
 		_, port, _ := net.SplitHostPort(f.Node.Config.API.Advertise)
 		reachable := f.Node.Config.API.Advertise
 		f.Node.Config.API.Advertise = "Warder.example.org:" + port
+		f.Node.Config.API.Names = []string{"LB.example.org"}
 		f.Start(f.Node)
 		f.AwaitMembers()
-		if names := certificateOnDisk(t, f.Node).Leaf.DNSNames; !slices.Equal(names, []string{"warder.example.org"}) {
+		if names := certificateOnDisk(t, f.Node).Leaf.DNSNames; !slices.Equal(names, []string{"lb.example.org", "warder.example.org"}) {
 			t.Errorf("the certificate has the names %q", names)
 		}
 

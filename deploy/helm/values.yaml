@@ -3,12 +3,30 @@
 image:
   repository: "" # required: your copy of the release's image
   tag: "" # default: the chart's release
+  digest: "" # sha256:…; it decides instead of the tag
   pullSecrets: [] # names of Secrets
 
 trustDomain: "" # required, such as prod.example.org; it cannot change later
 replicas: 3
-# With OnDelete, you evict the pods after "helm upgrade". RollingUpdate needs no such step, but takes the quorum if a pod fails meanwhile.
+# With OnDelete, you or the hooks evict the pods. RollingUpdate needs neither, but takes the quorum if a pod fails meanwhile.
 updateStrategy: OnDelete
+
+# With the hooks, "helm upgrade" replaces the pods one by one. Whoever runs it must be allowed to create Jobs, Roles and RoleBindings.
+upgradeHooks:
+  enabled: false
+  deadlineSeconds: 600 # for all pods together; give Helm a longer --timeout
+  image: "" # of 0.7.0 or later; default: that of the nodes, or the chart's release if image.tag names an earlier one
+  podLabels: {}
+
+# One address for callers, with port 8443. A load balancer must pass TLS through. Admit its callers in networkPolicy.apiFrom.
+service:
+  enabled: false
+  type: ClusterIP # or LoadBalancer, or NodePort
+  names: [] # DNS names and IP addresses for the nodes' certificates, besides RELEASE.NAMESPACE.svc
+  annotations: {}
+  externalTrafficPolicy: "" # with Local, the audit log and the network policy see the callers' addresses
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
 
 # Choose one seal.
 seal:
@@ -65,7 +83,9 @@ resources:
 spreadBy: kubernetes.io/hostname # no two pods share a value of this label of machines; "" allows it, for a trial
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
 podAnnotations: {}
+podLabels: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []

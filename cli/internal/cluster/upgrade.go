@@ -20,6 +20,7 @@ func newUpgradeCmd(sess *session.Session) *cobra.Command {
 		command.Uses(session.AllFlags, newUpgradeCheckCmd(sess)),
 		newUpgradeHoldCmd(sess),
 		newUpgradeFinishCmd(sess),
+		command.Uses("", newUpgradePodsCmd(sess)),
 	)
 }
 

@@ -2,6 +2,42 @@
 {app.kubernetes.io/name: warder, app.kubernetes.io/instance: {{ quote .Release.Name }}}
 {{- end }}
 
+{{/* The Services and the disruption budget must not take a hook for a node. */}}
+{{- define "warder.hookLabels" -}}
+{app.kubernetes.io/name: warder-upgrade, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+{{- end }}
+
+{{- define "warder.hasHooks" -}}
+{{ if and (.Values.upgradeHooks).enabled (eq (.Values.updateStrategy | default "OnDelete") "OnDelete") }}true{{ end }}
+{{- end }}
+
+{{- define "warder.image" -}}
+{{ required "set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- with .Values.image.digest }}@{{ . }}{{ end }}
+{{- end }}
+
+{{/* What the pods of nodes and of hooks share. */}}
+{{- define "warder.podSettings" -}}
+enableServiceLinks: false
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+imagePullSecrets: [{{ range .Values.image.pullSecrets }}{name: {{ quote . }}}, {{ end }}]
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+securityContext:
+  runAsNonRoot: true
+  {{- /* Values that are reused from the chart of 0.5.0 lack the key. */}}
+  {{- $ids := dig "podSecurityContext" (dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532) .Values.AsMap }}
+  {{- range $name, $id := $ids }}
+  {{ $name }}: {{ toJson $id }}
+  {{- end }}
+  # By default, each start opens all files to the group. The node refuses a node.json with such a mode.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+{{- end }}
+
 {{/* The nodes' configuration, without the value "config". Each node fills in ${POD_NAME}. */}}
 {{- define "warder.config" -}}
 {{- if contains "." .Release.Name | or (contains "--" .Release.Name) }}
@@ -49,7 +85,7 @@ backup:
 
 {{/*
 The StatefulSet of 0.5.0 has a default "rollingUpdate". OnDelete forbids that field, and server-side apply removes only fields that it has
-set. So the first upgrade sets a partition that holds all pods, and the second one removes it.
+set. So without the hooks, the first upgrade sets a partition that holds all pods, and the second one removes it.
 */}}
 {{- define "warder.updateStrategy" -}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
@@ -62,7 +98,7 @@ set. So the first upgrade sets a partition that holds all pods, and the second o
     {{- fail (printf "only %d of %d pods are ready, so a rolling update could take the quorum: set updateStrategy=OnDelete" $ready $all) }}
   {{- end -}}
   {type: RollingUpdate}
-{{- else if dig "spec" "updateStrategy" "rollingUpdate" "partition" 1000 $live | int | ne 1000 -}}
+{{- else if and (not (include "warder.hasHooks" .)) (dig "spec" "updateStrategy" "rollingUpdate" "partition" 1000 $live | int | ne 1000) -}}
   {type: RollingUpdate, rollingUpdate: {partition: 1000}}
 {{- else -}}
   {type: OnDelete, rollingUpdate: null}

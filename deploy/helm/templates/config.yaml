@@ -5,4 +5,9 @@ metadata:
   labels: {{ include "warder.labels" . }}
 data:
   warder.yaml: |
-    {{- mergeOverwrite (include "warder.config" . | fromYaml) .Values.config | toYaml | nindent 4 }}
+    {{- $config := mergeOverwrite (include "warder.config" . | fromYaml) (deepCopy .Values.config) }}
+    {{- if (.Values.service).enabled }}
+      {{- $own := list (printf "%s.%s.svc" .Release.Name .Release.Namespace) }}
+      {{- $_ := concat $own (.Values.service.names | default list) ($config.api.names | default list) | uniq | set $config.api "names" }}
+    {{- end }}
+    {{- toYaml $config | nindent 4 }}

@@ -15,6 +15,13 @@ spec:
       from:
         - podSelector:
             matchLabels: {{ include "warder.labels" $ }}
+    {{- if include "warder.hasHooks" $ }}
+    # The hook asks a node why it is not ready.
+    - ports: [{port: 8445}]
+      from:
+        - podSelector:
+            matchLabels: {{ include "warder.hookLabels" $ }}
+    {{- end }}
     {{- with .apiFrom }}
     - ports: [{port: 8443}]
       from: {{ toJson . }}

@@ -34,7 +34,7 @@ spec:
     matchLabels: {{ include "warder.labels" . }}
   template:
     metadata:
-      labels: {{ include "warder.labels" . }}
+      labels: {{ merge (include "warder.labels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
       annotations:
         # A changed configuration makes the pods out of date.
         checksum/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum | quote }}
@@ -44,22 +44,8 @@ spec:
     spec:
       serviceAccountName: {{ .Release.Name }}
       automountServiceAccountToken: false
-      enableServiceLinks: false
       terminationGracePeriodSeconds: 60
-      imagePullSecrets: [{{ range .Values.image.pullSecrets }}{name: {{ quote . }}}, {{ end }}]
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
-      securityContext:
-        runAsNonRoot: true
-        {{- /* Values that are reused from the chart of 0.5.0 lack the key. */}}
-        {{- $ids := dig "podSecurityContext" (dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532) .Values.AsMap }}
-        {{- range $name, $id := $ids }}
-        {{ $name }}: {{ toJson $id }}
-        {{- end }}
-        # By default, each start opens all files to the group. The node refuses a node.json with such a mode.
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+      {{- include "warder.podSettings" . | nindent 6 }}
       {{- with .Values.spreadBy }}
       affinity:
         podAntiAffinity:
@@ -80,7 +66,7 @@ spec:
       {{- end }}
       containers:
         - name: warder
-          image: "{{ required "set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "warder.image" . | quote }}
           env:
             - name: POD_NAME
               valueFrom:

@@ -59,7 +59,10 @@ func extractManual(t *testing.T) (source, dir string) {
 	must(t, err)
 	_, section, _ := strings.Cut(string(page), "\n## Kubernetes\n")
 	blocks := regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(section, -1)
-	names := []string{"values.yaml", "install.sh", "create.sh", "drill.sh", "role.sh", "upgrade.sh", "hold.sh", "repair.sh", "release.sh"}
+	names := []string{
+		"values.yaml", "install.sh", "create.sh", "drill.sh", "role.sh",
+		"hooks.sh", "upgrade.sh", "patch.sh", "hold.sh", "repair.sh", "release.sh",
+	}
 	for i, name := range names {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(blocks[i][1]), 0o600))
 	}

@@ -20,6 +20,7 @@ refused() { : >upgrade.log && eventually grep -q 'disruption budget' upgrade.log
 
 trap 'set +e; jobs -p | xargs -r kill; cat upgrade.log' EXIT
 git -c safe.directory='*' -C "$SOURCE" archive 0b3aca35 deploy/helm | tar -x # release 0.5.0
+sed -i /upgradeHooks/d values.yaml # TestHelmHooks has them
 helm package "$SOURCE/deploy/helm"
 mv warder-*.tgz "$chart"
 kubectl create namespace warder
