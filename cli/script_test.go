@@ -177,6 +177,8 @@ func (s *shell) run(ts *testscript.TestScript, condition string, args []string) 
 	case "":
 	case "terminal": // as on one screen, the errors are part of the output
 		openStdout, errorsTo = s.openScreen, ts.Stdout()
+	case "terminal-both":
+		openStdout, openStderr = s.openScreen, s.openScreen
 	case "terminal-stderr":
 		openStderr = s.openScreen
 	case "umask-0":

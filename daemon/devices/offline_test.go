@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,18 +34,28 @@ func TestFeedSignOutlivesItsTokens(t *testing.T) {
 		}
 		send("one")
 		time.Sleep(time.Minute)
-		send("expired\nexpired")
-		f.Warder(renew)
-		send("two\nthree\nspent")
+		send("two\nthree")
+		time.Sleep(2 * time.Minute) // the next token does not cover their time
 		f.Warder(renew)
 		send("four")
-		f.Check(os.Remove(f.Dir + "/token"))
+		f.Warder(renew)
 		send("five")
+		f.Warder(renew)
+		send("six")
+		f.Check(os.Remove(f.Dir + "/token"))
+		send("seven")
+		send("dropped\neight\nnine" + strings.Repeat("\nspent", 9998))
+		f.Warder(renew)
 		meter.Close()
 		if got := <-code; got != 2 {
 			t.Errorf("exit code %d, although readings were left out", got)
 		}
-		f.Match("feed sign", stderr.String(), []string{"line 2 on.*warder feed token", "!line 3", "line 4 on.*again", "line 6 on", "signed: 3"})
+		f.Match("feed sign", stderr.String(), []string{
+			"line 2 on.*warder feed token", "!line 3", "line 2 on.*again", "dropped, from line 8", "signed: 9999",
+		})
+		f.Warder(renew)
+		signed, why, exit := f.Try("feed sign --exit-on-expiry --token-file $DIR/token", "a\nb\nc\nd\n")
+		f.Match("--exit-on-expiry", fmt.Sprint(signed, why, exit), []string{`"data":"b"`, "line 3: .*spent", "!held", `2\z`})
 
 		f.WriteFile("feed", []byte(stdout.String()))
 		f.Warder("feed trust -n plant --out $DIR/trust")
@@ -54,7 +65,7 @@ func TestFeedSignOutlivesItsTokens(t *testing.T) {
 		f.Fails(verify, "stale.*older than 5m.*--max-age")
 		f.Fails(verify+" --max-trust-age 1m", "warder feed trust.*--max-trust-age")
 		f.Fails(verify+" --purpose order", "check --purpose")
-		f.Warder(verify+" --max-age 1h", `\A.* one\n.* two\n.* three\n.* four\n.* 5 .* five\n\z`)
+		f.Warder(verify+" --max-age 1h", `\A.* one\n.* two\n.* three\n.* four\n.* 5 .* five\n.* six\n.* seven\n.* eight\n.* nine\n\z`)
 	})
 }
 

@@ -2,13 +2,17 @@ package secrets_test
 
 import (
 	"fmt"
+	"io"
 	"regexp"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"warder/cli"
 	"warder/daemon/secrets/credential"
+	"warder/internal/testkit/memnet"
+	"warder/internal/testkit/testcluster"
 	"warder/internal/testkit/testnode"
 )
 
@@ -187,6 +191,18 @@ func TestProtectionNamesTheProgramsThatItStops(t *testing.T) {
 		const protect, undo = "policy protect --approvals 1", "policy delete system/confirm-changes --yes --socket $SOCKET"
 		f.Says(protect+" --socket $SOCKET", "warning: .*programs of shop/job, shop/web", "--except")
 		f.Fails("secret get shop/db" + web)
+		f.Warder(undo)
+		keyboard, terminal := testcluster.OpenTerminal(t) // a script that captures the output is not asked
+		defer keyboard.Close()
+		defer terminal.Close()
+		_, err := keyboard.WriteString("no\n")
+		f.Check(err)
+		if code := cli.Run(t.Context(), cli.Env{
+			Args: strings.Fields(protect + " --socket " + f.Node.Config.DataDir + "/warder.sock"), Network: memnet.Of(t),
+			Stdin: terminal, Stdout: io.Discard, Stderr: terminal, Getenv: func(string) string { return "" },
+		}); code != 0 {
+			t.Errorf("exit code %d at a terminal", code)
+		}
 		f.Warder(undo)
 		f.Fails(protect+" --except operator:shop/ann", "invalid --except")
 		f.Fails(protect+" --except group:shop/apps", "programs of shop/job", "!shop/web", "--yes")

@@ -188,7 +188,7 @@ func (k *mockKey) use(operation string, in request) (out object, code string) {
 }
 
 func (m *mock) createKey(in request) (out object, code string) {
-	facts := conditionKeys(in.KeySpec, in.Tags, in.Tags) // the policy in Teleport's guide to AWS KMS relies on both kinds of tags here
+	facts := conditionKeys(in.KeySpec, in.Tags, nil) // by AWS's guide, aws:ResourceTag needs an existing key
 	if !allows(m.policy, "CreateKey", "*", facts) || !allows(m.policy, "TagResource", "*", facts) {
 		return nil, "AccessDeniedException"
 	}
@@ -240,8 +240,9 @@ func allows(policy kmsnames.Document, operation, resource string, facts kmsnames
 				}
 			}
 		}
-		return slices.Contains(s.Action, "kms:"+operation) && slices.ContainsFunc(s.Resource, func(pattern string) bool {
+		isListed := slices.ContainsFunc(slices.Concat(s.Resource, s.NotResource), func(pattern string) bool {
 			return strings.HasPrefix(resource, strings.TrimSuffix(strings.Replace(pattern, "arn:*:kms:*:*:", arn, 1), "*"))
 		})
+		return slices.Contains(s.Action, "kms:"+operation) && isListed == (s.NotResource == nil)
 	})
 }

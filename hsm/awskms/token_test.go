@@ -281,7 +281,7 @@ func TestCheckLeavesOnlyTheNodesKeys(t *testing.T) {
 func TestPolicyIsTheSmallest(t *testing.T) {
 	for i, statement := range kmsnames.Policy("example.org", []string{"n1"}).Statement {
 		for j, action := range statement.Action {
-			if action == "kms:ListKeys" { // TestInterruptedCreationMakesNoSecondKey needs it
+			if action == "kms:ListKeys" || statement.Sid == "TagOwnKeys" { // for TestInterruptedCreationMakesNoSecondKey, and the check below
 				continue
 			}
 			withMock(t, func(t *testing.T, m *mock, c awskms.Config) {
@@ -293,6 +293,9 @@ func TestPolicyIsTheSmallest(t *testing.T) {
 	}
 	of := func(node string) []tag {
 		return []tag{{kmsnames.TrustDomainTag, "example.org"}, {kmsnames.NodeTag, node}}
+	}
+	if !allows(kmsnames.Policy("example.org", []string{"n1"}), "TagResource", arn+"key/*", conditionKeys("RSA_3072", of("n1"), of("n1"))) {
+		t.Error("the policy fails if AWS counts a new key as having its tags")
 	}
 	for _, operation := range []string{"Decrypt", "Sign", "TagResource", "CreateAlias", "ScheduleKeyDeletion"} {
 		for _, facts := range []kmsnames.Values{

@@ -33,8 +33,8 @@ func Earliest(data []byte) (earliest time.Time, isComplete bool) {
 	isComplete = true
 	for _, match := range block().FindAllSubmatch(text, -1) {
 		var c certificate
-		der, _ := base64.StdEncoding.AppendDecode(nil, spacing().ReplaceAll(match[1], nil)) // a part of a certificate fails below
-		if _, err := asn1.Unmarshal(der, &c); err != nil {
+		der, _ := base64.StdEncoding.AppendDecode(nil, spacing().ReplaceAll(match[1], nil))                  // a partial result fails below
+		if _, err := asn1.Unmarshal(der, &c); err != nil || c.Signed.Validity.NotAfter.UTC().Year() > 9999 { // the limit of JSON
 			isComplete = false
 		} else if ends := c.Signed.Validity.NotAfter.UTC(); earliest.IsZero() || ends.Before(earliest) {
 			earliest = ends

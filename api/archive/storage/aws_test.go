@@ -4,17 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/minio/minio-go/v7"
 
 	"warder/api/archive/storage"
 	"warder/internal/testkit/usertexttest"
+	"warder/internal/testkit/virtualtime"
 )
 
 // cloud responds to all HTTP requests of the process, so that none opens a socket. It records their hosts and access keys.
@@ -26,6 +29,10 @@ func (c *cloud) RoundTrip(r *http.Request) (*http.Response, error) {
 	w, key := httptest.NewRecorder(), accessKey.FindString(r.Header.Get("Authorization"))
 	c.requests = append(c.requests, r.URL.Host+key)
 	switch {
+	case strings.HasPrefix(r.URL.Host, "ipv6.") && !strings.Contains(r.URL.Host, "dualstack"):
+		return nil, syscall.ENETUNREACH
+	case strings.Contains(r.URL.Path, "for-keys") && key != "=FILE":
+		w.WriteHeader(http.StatusForbidden)
 	case r.Method == http.MethodDelete && (key != "" && !strings.Contains(r.URL.Path, "closed") || strings.Contains(r.URL.Path, "public")):
 		w.WriteHeader(http.StatusNoContent)
 	case r.Method == http.MethodDelete:
@@ -112,6 +119,11 @@ func TestHostOfS3(t *testing.T) {
 		{"ENDPOINT_URL=http://127.0.0.1:2 ENDPOINT_URL_S3=http://127.0.0.1:3", region, "127.0.0.1:3="},
 		{"ENDPOINT_URL_S3=http://127.0.0.1:3", region + "&endpoint=http://127.0.0.1:4", "127.0.0.1:4="},
 		{"ENDPOINT_URL=http://127.0.0.1:2 IGNORE_CONFIGURED_ENDPOINT_URLS=true", region, "backups.s3.us-east-2.amazonaws.com="},
+		{"", "region=eusc-de-east-1", "s3.eusc-de-east-1.amazonaws.eu="},
+		{"", "region=cn-north-1", "backups.s3.cn-north-1.amazonaws.com.cn="},
+		{"", "region=us-east-1", "backups.s3.us-east-1.amazonaws.com="},
+		{"", "region=xx-new-1", "; .*knows no host.*xx-new-1"},
+		{"", "endpoint=https://s3.xx-new-1.amazonaws.com", "; .*knows no host.*xx-new-1"},
 		{"ENDPOINT_URL=127.0.0.1:2", region, "; .*AWS_ENDPOINT_URL"},
 	} {
 		t.Run(c.variables, func(t *testing.T) {
@@ -133,7 +145,7 @@ func TestCredentialsForS3(t *testing.T) {
 		{web + "profile SHARED_CREDENTIALS_FILE=profile", "127.0.0.1:3 localhost=WEB localhost=WEB; <nil>"},
 		{web + "missing", "; .*no credentials.*missing"},
 		{web + "missing ACCESS_KEY_ID=ENV SECRET_ACCESS_KEY=s", "localhost=ENV"},
-		{"SHARED_CREDENTIALS_FILE=profile PROFILE=mistyped", "; .*no credentials.*mistyped"},
+		{"SHARED_CREDENTIALS_FILE=profile PROFILE=mistyped EC2_METADATA_DISABLED=true", "; .*no credentials.*mistyped.*\n.*METADATA_DISABLED"},
 		{"ACCESS_KEY_ID=ENV", "localhost; .*no credentials.*environment.*AWS_SECRET_ACCESS_KEY"},
 	} {
 		t.Run(c.variables, func(t *testing.T) {
@@ -171,4 +183,25 @@ func TestCredentialsFileForS3(t *testing.T) {
 	c.want(t, with("damaged"), "; .*no credentials.*damaged")
 	write(t, "empty", "[default]\n")
 	c.want(t, with("empty"), "localhost; .*no credentials.*empty")
+}
+
+func TestWhatWorkedInRelease050(t *testing.T) {
+	const web, keys = "ENDPOINT_URL_STS=http://127.0.0.1:3 WEB_IDENTITY_TOKEN_FILE=", " SHARED_CREDENTIALS_FILE=profile"
+	for _, c := range []struct{ variables, bucket, want, warning string }{
+		{web + "profile" + keys, "for-keys" + localBucket, "127.0.0.1:3 localhost=WEB localhost=FILE localhost=FILE; <nil>", "web identity"},
+		{web + "missing" + keys, "backups" + localBucket, "localhost=FILE localhost=FILE; <nil>", "missing"},
+		{web + "missing", "public" + localBucket, "; .*no credentials.*AWS_ENDPOINT_URL_STS", "^$"},
+		{"PROFILE=mistyped" + keys, "backups" + localBucket, "(127.0.0.1:1 )+localhost=ROLE localhost=ROLE; <nil>", "AWS_PROFILE.*mistyped"},
+		{"PROFILE=mistyped EC2_METADATA_DISABLED=true", "public" + localBucket, "; .*no credentials", "^$"},
+		{"ENDPOINT_URL=http://localhost" + keys, "closed?region=eu-west-1", "localhost=FILE; .*host is from AWS_ENDPOINT_URL", "^$"},
+		{keys, "ipv6?region=eu-west-1", `(ipv6.s3.eu\S+ )+(ipv6.s3.dualstack.eu-west-1.amazonaws.com=FILE ?){2}; <nil>`, "^$"},
+	} {
+		virtualtime.Test(t, func(t *testing.T) {
+			var warnings strings.Builder
+			newCloud(t, c.variables).want(t, storage.Config{Location: "s3://" + c.bucket, Warnings: log.New(&warnings, "", 0)}, c.want)
+			if !regexp.MustCompile(c.warning).MatchString(warnings.String()) {
+				t.Errorf("%s: got the warnings %q; want %q", c.variables, &warnings, c.warning)
+			}
+		})
+	}
 }

@@ -68,7 +68,7 @@ func checkRegion(endpoint *url.URL, region string) error {
 	return err
 }
 
-// do runs an operation on the route that worked last. It tries the other credentials after a refusal, and the other host without a response.
+// do runs an operation on the route that worked last. It tries other credentials after a refusal, and another host without a response.
 func (b *bucket) do(ctx context.Context, operation, name string, call func(context.Context, *minio.Client) error) (failure error) {
 	if b.unusable != nil {
 		return b.unusable

@@ -195,7 +195,7 @@ func confirmInterruptions(c *session.Client, options protection, texts ...string
 		return nil
 	}
 	c.LogWarnings(append(warnings, "such programs stop within seconds, unless warder policy protect --except covers them"))
-	isOlderScript := options.exceptions == "" && !input.IsTerminal(c.Stdin) // it has never needed --yes
+	isOlderScript := options.exceptions == "" && !c.IsInteractive() // it has never needed --yes
 	return c.Confirm(options.yes || isOlderScript, "stop the programs that read secrets and have no exception")
 }
 

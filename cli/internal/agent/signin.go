@@ -155,7 +155,7 @@ func writeWorkloadContext(sess *session.Session, s settings.Context, dir string)
 	}
 	sess.Workload.Writing.Lock()
 	defer sess.Workload.Writing.Unlock()
-	const hint = "give --out a directory that the agent can write"
+	const hint = "choose a directory that the agent can write"
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return failure.New(hint, "write the context: %w", err)
 	}

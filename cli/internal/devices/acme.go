@@ -52,7 +52,7 @@ A policy must permit the action acme.order for each name.
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&profile, "profile", "", "a profile with --acme")
+	cmd.Flags().StringVar(&profile, "profile", "", "a device profile that allows ACME")
 	command.DurationVar(cmd.Flags(), &ttl, "ttl", output.Day, "how long the key can be used; the account does not expire")
 	return command.Require(cmd, "profile")
 }

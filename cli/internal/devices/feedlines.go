@@ -30,21 +30,23 @@ func fileOrStdin(args []string) string { return append(args, "-")[0] }
 
 func newFeedSignCmd(sess *session.Session) *cobra.Command {
 	var path string
+	var exits bool
 	cmd := &cobra.Command{
 		Use: "sign [FILE]", Short: "Sign each line of a file or of stdin as a reading; needs no network",
 		Long: `Sign and print each non-empty line of input (a reading). Lines that exceed 64 KiB or are not UTF-8 are reported and dropped.
 
 The readings are numbered across runs and tokens. The last number is in a file beside the token's, with .position added to its name.
-The command notices a new token by itself. While the token is expired or used up, it drops readings, and keeps running. If it has dropped
-a line, the exit code is 2.`,
+The command notices a new token by itself. While the token is expired or used up, it holds the last 10,000 readings, up to 4 MiB,
+in memory. It signs them with the new token when the next line arrives, or the input ends. If a line stays unsigned, the exit code is 2.`,
 		Example: "  read-meter | warder feed sign --token-file feed.json | mosquitto_pub -l -t meters/7",
-		RunE:    func(_ *cobra.Command, args []string) error { return signFeed(sess, path, fileOrStdin(args)) },
+		RunE:    func(_ *cobra.Command, args []string) error { return signFeed(sess, path, fileOrStdin(args), exits) },
 	}
 	cmd.Flags().StringVar(&path, "token-file", "", `the file from "warder feed token"`)
+	cmd.Flags().BoolVar(&exits, "exit-on-expiry", false, "exit with code 2 at the first reading for which the token is expired or used up")
 	return command.Require(cmd, "token-file")
 }
 
-func signFeed(sess *session.Session, tokenPath, source string) error {
+func signFeed(sess *session.Session, tokenPath, source string, exitsOnExpiry bool) error {
 	positionPath, token := tokenPath+".position", changedFile{path: tokenPath}
 	if _, err := loadSigner(tokenPath, feed.Position{}); err != nil { // before the first reading, which may come much later
 		return err
@@ -59,10 +61,9 @@ func signFeed(sess *session.Session, tokenPath, source string) error {
 		return failure.New("delete the file to start a new stream", "cannot read %s", positionPath)
 	}
 	var signer *feed.Signer
-	var lastProblem error
-	skipped, waitsForToken := 0, false
-	err := sess.EachLines(sess.Context(), "readings", source, feed.MaxData, func(lines []input.Line) (err error) {
-		if token.hasChanged() || waitsForToken {
+	queue := feedQueue{sess: sess}
+	sign := func(lines []input.Line) error {
+		if token.hasChanged() || queue.waitsForToken {
 			switch renewed, err := loadSigner(tokenPath, position); {
 			case err == nil:
 				signer = renewed
@@ -72,33 +73,25 @@ func signFeed(sess *session.Session, tokenPath, source string) error {
 				sess.Noticef("the earlier token stays in use: %v", err)
 			}
 		}
-		var out []byte
-		for _, line := range lines { // a live feed must go on after any line
-			out, err = signer.Append(out, string(line.Text), time.Now())
-			needsToken := errors.Is(err, feed.ErrToken)
-			switch {
-			case needsToken && !waitsForToken:
-				sess.Noticef("from line %d on, readings are left out: %v; %s", line.Number, err, signHint(err))
-			case err != nil && !needsToken:
-				sess.Noticef("line %d is not signed: %v", line.Number, err)
-			case err == nil && waitsForToken:
-				sess.Noticef("from line %d on, readings are signed again", line.Number)
-			}
-			waitsForToken = needsToken
-			if err != nil {
-				skipped, lastProblem = skipped+1, err
-			}
-		}
+		out := queue.sign(signer, lines)
 		position = signer.Position
 		text, _ := json.Marshal(position) // cannot fail for these types
 		if err := certfile.WriteShared(positionPath, text, 0o600); err != nil {
 			return failure.New("check the disk", "store the position: %w", err)
 		}
-		_, err = sess.Stdout.Write(out)
+		_, err := sess.Stdout.Write(out)
+		if exitsOnExpiry && len(queue.held) > 0 {
+			return failure.Refusal(signHint(queue.lastProblem), "line %d: %w", queue.held[0].Number, queue.lastProblem)
+		}
+		queue.hold()
 		return err
-	})
-	if err == nil && skipped > 0 {
-		return failure.Refusal(signHint(lastProblem), "lines that are not signed: %d; the last: %w", skipped, lastProblem)
+	}
+	err := sess.EachLines(sess.Context(), "readings", source, feed.MaxData, sign)
+	if err == nil && queue.waitsForToken {
+		err = sign(nil)
+	}
+	if unsigned := queue.dropped + len(queue.held); err == nil && unsigned > 0 {
+		return failure.Refusal(signHint(queue.lastProblem), "lines that are not signed: %d; the last: %w", unsigned, queue.lastProblem)
 	}
 	return err
 }

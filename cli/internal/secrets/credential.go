@@ -115,7 +115,7 @@ the exchange's JSON file.`,
 	fields.add(cmd, of)
 	vault.addFlags(cmd)
 	if of == secret {
-		metadata.add(cmd)
+		metadata.add(sess, cmd)
 		return cmd
 	}
 	cmd.Flags().StringVar(&profile, "profile", "", `name from "warder exchange list", or static for any other secret`)
@@ -204,7 +204,7 @@ For scripts, --field prints a single value exactly as it is stored. It adds a li
   (umask 077; warder credential show web-tls --reveal --field tls.key >tls.key)`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if reveal {
-				return revealCredential(sess, args[0], version, field)
+				return revealCredential(sess, args[0], version, field, "--field ")
 			}
 			if field != "" || version != 0 {
 				return failure.New("add --reveal, or leave them out", "--field and --version require --reveal")
@@ -233,7 +233,8 @@ For scripts, --field prints a single value exactly as it is stored. It adds a li
 	return cmd
 }
 
-func revealCredential(sess *session.Session, text string, version uint32, only string) error {
+// revealCredential prints all fields, or only one. fieldPrefix says how the command takes the name of a field.
+func revealCredential(sess *session.Session, text string, version uint32, only, fieldPrefix string) error {
 	return sess.WithScopedToken(text, "credential.reveal", "credential", func(c *session.Client, namespace, name string) error {
 		reply, err := c.Credentials.RevealCredential(c.Context(), &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, Version: version})
 		if version == 0 {
@@ -257,7 +258,7 @@ func revealCredential(sess *session.Session, text string, version uint32, only s
 				if value := field.GetValue(); isSingleTextLine(value) {
 					t.Row(field.GetName(), string(value))
 				} else {
-					t.Row(field.GetName(), fmt.Sprintf("(%d bytes; print them with --field %s)", len(value), field.GetName()))
+					t.Row(field.GetName(), fmt.Sprintf("(%d bytes; print them with %s)", len(value), fieldPrefix+field.GetName()))
 				}
 			}
 		})

@@ -16,8 +16,11 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/secretfile"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
 	"warder/internal/vaultorigin"
 )
+
+var shellVariable = lazy.Regexp(`^[A-Za-z_]\w*$`)
 
 func newCredentialExportCmd(sess *session.Session) *cobra.Command {
 	var fileType, out string
@@ -58,6 +61,9 @@ The command needs credential.reveal for each credential, and writes nothing unle
 				return err
 			}
 			for _, e := range entries {
+				if fileType == secretfile.Env && !shellVariable().MatchString(e.Path[0]) {
+					c.Logf("warning: %s is no name for a variable: a shell that loads the file prints its value in an error; rename the field", e.Path[0])
+				}
 				if fileType == secretfile.Env && secretfile.IsAmbiguousInEnv(e.Value) {
 					c.Logf("warning: dotenv or python-dotenv would read another value for %s, because of a quote, a backslash or a $; choose --type json for them", e.Path[0])
 				}

@@ -10,6 +10,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/session"
+	"warder/internal/certexpiry"
 )
 
 const FieldHelp = "name of a field and source of its value: name=@file, name=- (stdin or a prompt) or name=env:VARIABLE; may be repeated"
@@ -56,6 +57,9 @@ func ReadFields(sess *session.Session, texts []string) ([]*warderv1.SecretField,
 		value = trimIfSingleLine(value)
 		if len(value) == 0 {
 			sess.Noticef("field %s is empty", name)
+		}
+		if _, isComplete := certexpiry.Earliest(value); !isComplete {
+			sess.Logf("warning: field %s has a certificate whose expiry date is unreadable; set it with warder secret annotate --expires", name)
 		}
 		fields = append(fields, &warderv1.SecretField{Name: name, Value: value})
 	}

@@ -145,7 +145,8 @@ asks at a terminal. Those versions still sign with --key-version.`,
 			explain := func(key *warderv1.Key, earlier []uint32) {
 				c.NoticeSignatures(key, earlier...)
 				c.Notice(unknownDevices)
-				c.LogWarnings([]string{"devices that trust an earlier version refuse what the new one signs; sign their firmware with --key-version"})
+				c.LogWarnings([]string{"devices that trust an earlier version refuse what the new one signs; " +
+					"for them, use warder firmware sign --key-version"})
 			}
 			var shown *warderv1.Key
 			if !yes && input.IsTerminal(c.Stdin) {

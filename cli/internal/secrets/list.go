@@ -33,7 +33,7 @@ func newCredentialListCmd(sess *session.Session) *cobra.Command {
 				}
 				slices.SortStableFunc(reply.Credentials, func(a, b *warderv1.Credential) int { return cmp.Compare(a.GetNamespace(), b.GetNamespace()) })
 			} else {
-				reply, err = listNamespaces(c, false)
+				reply, err = listNamespaces(c, false, true)
 			}
 			var notes ExperimentalNotes
 			defer notes.Log(c)
@@ -73,6 +73,9 @@ A workload needs the action credential.read on the namespace, and cannot use --d
 				request.Namespace = c.Settings.Namespace
 			}
 			reply, err := listUsable(c, request)
+			if err == nil && !all {
+				noteOtherSecrets(c, request, reply)
+			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				if request.GetDeleted() {
 					t.Row("SECRET", "RESTORABLE UNTIL")
@@ -99,6 +102,17 @@ A workload needs the action credential.read on the namespace, and cannot use --d
 	return cmd
 }
 
+// noteOtherSecrets tells a person who has named no namespace that others have secrets too.
+func noteOtherSecrets(c *session.Client, request *warderv1.ListSecretsRequest, shown *warderv1.ListSecretsResponse) {
+	if c.Flags.Namespace != "" || c.JSON() || c.Config.Token != nil || c.NeedsToken(c.Settings) {
+		return
+	}
+	request.Namespace, request.PageToken, request.PageSize = "", "", 1
+	if all, err := secretService(c).ListSecrets(c.Context(), request); err == nil && all.GetTotal() > shown.GetTotal() {
+		c.Noticef("this is the namespace %s; --all-namespaces lists %d more", c.Settings.Namespace, all.GetTotal()-shown.GetTotal())
+	}
+}
+
 // listUsable returns what the caller may use. It lists whole namespaces instead for workloads, tokens and older nodes. It also does so
 // after an empty or partial result, so that the node says which permit is missing, or asks for a second factor.
 func listUsable(c *session.Client, request *warderv1.ListSecretsRequest) (usable *warderv1.ListSecretsResponse, err error) {
@@ -115,7 +129,7 @@ func listUsable(c *session.Client, request *warderv1.ListSecretsRequest) (usable
 			return usable, err
 		}
 	}
-	whole, err := listNamespaces(c, request.GetNamespace() == "")
+	whole, err := listNamespaces(c, request.GetNamespace() == "", usable == nil)
 	if client.Reason(err) == warderv1.Reason_REASON_PERMISSION_DENIED && len(usable.GetSecrets()) > 0 {
 		return usable, nil
 	}
@@ -133,8 +147,8 @@ func listUsable(c *session.Client, request *warderv1.ListSecretsRequest) (usable
 }
 
 // listNamespaces lists the context's namespace and, if all is set, the others that the caller may list.
-func listNamespaces(c *session.Client, all bool) (*warderv1.ListCredentialsResponse, error) {
-	reply, err := listCredentials(c.Context(), c, c.Settings.Namespace, all || c.Flags.Namespace == "" && !c.JSON())
+func listNamespaces(c *session.Client, all, namesOthers bool) (*warderv1.ListCredentialsResponse, error) {
+	reply, err := listCredentials(c.Context(), c, c.Settings.Namespace, all || namesOthers && c.Flags.Namespace == "" && !c.JSON())
 	if !all && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD { // an older node
 		reply, err = listCredentials(c.Context(), c, c.Settings.Namespace, false)
 	}

@@ -79,7 +79,8 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 		return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name, request.CheckKey = namespace, name, !skipsCheck
 			request.Metadata = metadata.message
-			if err := confirmDroppedFields(c, request, yes); err != nil {
+			isOlderScript := of == anyCredential && !c.IsInteractive() // "secret rotate" has always asked
+			if err := confirmDroppedFields(c, request, yes || isOlderScript); err != nil {
 				return err
 			}
 			reply, err := c.Credentials.RotateCredential(c.Context(), request)
@@ -104,7 +105,7 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 	cmd.Flags().BoolVar(&allowsEmpty, "allow-empty", false, "accept an empty value")
 	command.DurationVar(cmd.Flags(), &grace, "grace", 0, "grace period of the old version (default: chosen by the server)")
 	if of == secret {
-		metadata.add(cmd)
+		metadata.add(sess, cmd)
 		return cmd
 	}
 	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "store an exchange's key without trying it")

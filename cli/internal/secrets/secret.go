@@ -105,7 +105,7 @@ values are encoded in base64.`,
 			if len(args) > 1 && field == "" {
 				return failure.New("name a field, or leave it out to print all", "FIELD is empty")
 			}
-			return revealCredential(sess, args[0], version, field)
+			return revealCredential(sess, args[0], version, field, "the further argument ")
 		},
 	}
 	cmd.Flags().Uint32Var(&version, "version", 0, "print this version, which must be in its grace period (default: the active one)")
@@ -128,7 +128,7 @@ can still be read.`,
 			return c.ShowResponse(reply, err, func(t *output.Table) { addCredentialRows(t, reply.GetCredential()) })
 		}),
 	}
-	metadata.add(cmd)
+	metadata.add(sess, cmd)
 	addRevisionFlag(cmd, &request.IfRevision)
 	cmd.MarkFlagsOneRequired("description", "owner", "expires")
 	return cmd

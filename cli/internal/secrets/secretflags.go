@@ -92,7 +92,7 @@ func generate(classes []string, length int) []byte {
 // metadataFlags are the flags that describe a secret. message stays nil without them, because older nodes refuse it.
 type metadataFlags struct{ message *warderv1.SecretMetadata }
 
-func (m *metadataFlags) add(cmd *cobra.Command) {
+func (m *metadataFlags) add(sess *session.Session, cmd *cobra.Command) {
 	add := func(name, usage string, set func(text string) error) {
 		addParsedFlag(cmd, name, usage, func(text string) error {
 			m.message = cmp.Or(m.message, &warderv1.SecretMetadata{})
@@ -107,19 +107,30 @@ func (m *metadataFlags) add(cmd *cobra.Command) {
 		m.message.Owner = &text
 		return nil
 	})
-	add("expires", "`date` at which the value expires, such as 2030-06-30, 90d from now, or never", m.setExpiry)
+	add("expires", "`date` at which the value expires, such as 2030-06-30, 90d or 1y from now, or never", func(text string) error {
+		return m.setExpiry(sess, strings.TrimSpace(text))
+	})
 }
 
-func (m *metadataFlags) setExpiry(text string) error {
+func (m *metadataFlags) setExpiry(sess *session.Session, text string) error {
 	at, _ := input.ParseTime("--expires", text)
 	if left, err := input.ParseDuration(text); err == nil && left >= 0 {
 		at = timestamppb.New(time.Now().Add(left).Truncate(time.Second))
 	}
+	for unit, step := range map[string]struct{ years, days int }{"y": {1, 0}, "w": {0, 7}} {
+		number, hasUnit := strings.CutSuffix(strings.ToLower(text), unit)
+		if n, err := strconv.ParseUint(number, 10, 8); hasUnit && err == nil {
+			at = timestamppb.New(time.Now().AddDate(int(n)*step.years, 0, int(n)*step.days).Truncate(time.Second))
+		}
+	}
+	if at != nil && !at.AsTime().After(time.Now()) {
+		sess.Logf("warning: with --expires %s, the secret has expired already; for no expiry date, give --expires never", text)
+	}
 	switch {
-	case text == "never":
+	case strings.EqualFold(text, "never"):
 		m.message.Expiry = &warderv1.SecretMetadata_NeverExpires{NeverExpires: true}
 	case at == nil:
-		return errors.New("write it like 2030-06-30, 2030-06-30T09:30:00Z, 90d or never")
+		return errors.New("write it like 2030-06-30, 2030-06-30T09:30:00Z, 90d, 1y or never")
 	default:
 		m.message.Expiry = &warderv1.SecretMetadata_ExpiresAt{ExpiresAt: at}
 	}

@@ -52,7 +52,7 @@ type Config struct {
 type API struct {
 	Listen    []string `yaml:"listen"`    // 1 to 16 addresses, host:port; default 127.0.0.1:8443
 	Advertise string   `yaml:"advertise"` // host:port to which callers connect; default: the first address of listen, if it names a host
-	Names     []string `yaml:"names"`     // up to 8 further DNS names or IP addresses for the certificate, as of a load balancer; default: none
+	Names     []string `yaml:"names"`     // up to 8 further DNS names or IP addresses for the node's certificate; default: none
 }
 
 // Cluster says where the other nodes reach this node.

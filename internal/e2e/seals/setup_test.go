@@ -61,8 +61,9 @@ func TestSetupWithKMS(t *testing.T) {
 	wantText(t, out, "has the keys of another node-1")
 
 	const toJoin = " --to-join --node node-1 --address 127.0.0.1"
+	const atTerminal = "echo no | script -qe /dev/null -c 'warder setup"
 	staging := newMachine(t, port)
-	out, _ = staging.TryRun(t, strings.Replace(setup, "</dev/null", "", 1)+toJoin, "no\n")
+	out, _ = staging.TryRun(t, strings.Replace(setup, "warder setup </dev/null", atTerminal, 1)+toJoin+"'", "")
 	wantText(t, out, "takes over the keys", "did not type yes")
 	staging.Run(t, setup+toJoin+" --trust-domain staging.example.org")
 	wantText(t, staging.Run(t, "cat /var/lib/warder/kms-keys.json"), "alias/warder/staging_example_org/node-1/node")
