@@ -146,6 +146,12 @@ func parseValue(node *yaml.Node, field protoreflect.FieldDescriptor, empty proto
 			return invalid("an identity such as workload:shop/web")
 		}
 		return protoreflect.ValueOfMessage(p.ProtoReflect()), nil
+	case field.Name() == "database_role" || field.Name() == "ca": // commands print these names with their namespace
+		name := strings.TrimPrefix(text, namespace+"/")
+		if strings.Contains(name, "/") {
+			return invalid("in the namespace " + namespace)
+		}
+		return protoreflect.ValueOfString(name), nil
 	case field.Kind() == protoreflect.BoolKind:
 		text = strings.ToLower(text)
 		if text != "true" && text != "false" {

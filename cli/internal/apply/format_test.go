@@ -72,3 +72,16 @@ func TestAStoredLoneCRDiffersFromALineEnd(t *testing.T) {
 		t.Errorf("LF: %q, CR LF: %q, CR: %q", file, normalized("\r\n"), normalized("\r"))
 	}
 }
+
+func TestANameMayHaveItsOwnNamespace(t *testing.T) {
+	for file, key := range map[string]string{"shop/sources/db.yaml": "database_role", "shop/device-profiles/a.yaml": "ca"} {
+		r, _ := parsePath(file)
+		want, _ := parse(r, []byte(key+": app"))
+		if got, err := parse(r, []byte(key+": shop/app")); err != nil || !proto.Equal(got.settings, want.settings) {
+			t.Errorf("%s: got %v, %v", key, got, err)
+		}
+		if _, err := parse(r, []byte(key+": other/app")); err == nil {
+			t.Errorf("%s accepts another namespace", key)
+		}
+	}
+}
