@@ -78,6 +78,7 @@ var storedByFeature = map[string][]string{
 	version.Release070: {
 		`seal-erasure "index"`, `seal-removal "stage"`, `token-last-deletion \d`, `products \[`,
 		`secret-source "keystore"`, `secret-trial "first"`, `entry "guesses"`, `policy @only`, `database-login "name"`,
+		`secret-consumer "dependents"`,
 		`issuer-link "registration"`,
 	},
 }

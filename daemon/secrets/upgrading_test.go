@@ -96,5 +96,12 @@ func TestAllowWorksBeforeTheUpgradeEnds(t *testing.T) {
 		f.Warder("secret allow shop/db workload:shop/web", "repeat the command after its upgrade")
 		f.Says("apply $DIR/files --prune --yes", "use warder secret disallow")
 		f.Warder("secret get shop/db" + web)
+
+		f.Warder("secret put shop/app --generate a")
+		f.Warder("identity create workload:shop/agent --out $DIR/web")
+		f.Warder("secret allow shop/app workload:shop/agent")
+		if err := (programFixture{f}).reportCopies("agent", "a", "OLD"); err == nil || !strings.Contains(err.Error(), version.Release070) {
+			t.Errorf("a node of 0.6.0 would drop these dependents: %v", err)
+		}
 	})
 }

@@ -1,5 +1,5 @@
 # A job whose init container signs in once with the service account. The context works until its certificate expires.
-# Change the lines that say CHANGE. docs/guides/workloads.md explains how to register the cluster with Warder.
+# Change the lines that say CHANGE. docs/guides/kubernetes.md explains how to register the cluster with Warder.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,4 +1,5 @@
-# An agent that keeps Kubernetes Secrets in its namespace. Change the lines that say CHANGE. See docs/guides/workloads.md.
+# An agent that keeps Kubernetes Secrets in its namespace, and restarts the workloads that have old values.
+# Change the lines that say CHANGE. See docs/guides/kubernetes.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -12,6 +13,10 @@ rules:
   # Kubernetes cannot restrict "create" to names.
   - {apiGroups: [""], resources: [secrets], verbs: [create]}
   - {apiGroups: [""], resources: [secrets], verbs: [get, update, delete], resourceNames: [db]} # CHANGE
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
+  - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list]}
+  # Only --restart needs this. It lets the agent change anything in these workloads; resourceNames can narrow it.
+  - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -50,8 +55,11 @@ spec:
           args:
             - agent
             - kubernetes
-            - --secret=db=trading/db # CHANGE
-            - --sign-in=trading/secrets # CHANGE
+            - --secret=db=shop/db # CHANGE
+            - --restart
+            - --max-age=never
+            - --wait
+            - --sign-in=shop/k8s # CHANGE
             - --proof=@/run/token/token
             - --ca=/etc/warder-ca/ca.pem
           env:

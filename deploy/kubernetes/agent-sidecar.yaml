@@ -1,5 +1,5 @@
 # A bot whose sidecar signs in with the service account, and stays signed in. It needs Kubernetes 1.29 or later.
-# Change the lines that say CHANGE. docs/guides/workloads.md explains how to register the cluster with Warder.
+# Change the lines that say CHANGE. docs/guides/kubernetes.md explains how to register the cluster with Warder.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -161,10 +161,14 @@ func TestKubernetesErrors(t *testing.T) {
 		n.writeContext(t, year)
 		api.refusal = `a webhook refuses "secret of db", or c2VjcmV0IG9mIGRi`
 		for flags, want := range map[string]string{
-			"":                      "no Secret given",
-			"--secret db=db":        "the namespace of Secret db is unknown",
-			"--secret shop/../x=db": "small letters",
-			"--secret shop/db=":     "one credential",
+			"--restart --once":        "must keep running",
+			"--watch-pods --recreate": "immutable",
+			"--margin 1m":             "add --watch-pods",
+			"--restart --margin 0s":   "out of range",
+			"":                        "no Secret given",
+			"--secret db=db":          "the namespace of Secret db is unknown",
+			"--secret shop/../x=db":   "small letters",
+			"--secret shop/db=":       "one credential",
 			"--secret shop/db=db --secret shop/db=app":                "one credential",
 			"--secret shop/a=db,shop/b=app":                           "repeat the flag",
 			"--secret shop/a=db,app":                                  "repeat the flag",

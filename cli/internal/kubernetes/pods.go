@@ -7,20 +7,19 @@ import (
 	"time"
 )
 
-const (
-	// rereadsAnnotation lists the Secrets whose mounted files a pod reads again by itself.
-	rereadsAnnotation = "warder/rereads"
-	// restartAnnotation is not kubectl's, which a manifest in Git may set too.
-	restartAnnotation = "warder/restarted-at"
-)
-
 // pod has the fields of a pod, or of a template, that show which values it uses.
 type pod struct {
 	Metadata struct {
 		Name                                 string
 		CreationTimestamp, DeletionTimestamp time.Time
-		Labels, Annotations                  map[string]string
-		OwnerReferences                      []struct {
+		Labels                               struct {
+			TemplateHash string `json:"pod-template-hash"`
+		}
+		Annotations struct {
+			Rereads     string `json:"warder/rereads"`      // the Secrets whose mounted files it reads again by itself
+			RestartedAt string `json:"warder/restarted-at"` // not kubectl's annotation, which a manifest in Git may set too
+		}
+		OwnerReferences []struct {
 			Kind, Name string
 			Controller bool
 		}
@@ -117,7 +116,7 @@ func (p *pod) reads(secret string) (when readTime) {
 			subPaths[mount.Name] = subPaths[mount.Name] || mount.SubPath+mount.SubPathExpr != ""
 		}
 	}
-	reread := strings.Fields(strings.ReplaceAll(p.Metadata.Annotations[rereadsAnnotation], ",", " "))
+	reread := strings.Fields(strings.ReplaceAll(p.Metadata.Annotations.Rereads, ",", " "))
 	for _, v := range p.Spec.Volumes {
 		if slices.Contains(v.secrets, secret) {
 			when = max(when, continually)
@@ -148,7 +147,7 @@ func (p *pod) readAt(when readTime, now time.Time) time.Time {
 func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
 
 func (p *pod) restartedAt() time.Time {
-	at, _ := time.Parse(time.RFC3339, p.Metadata.Annotations[restartAnnotation]) // it may have none
+	at, _ := time.Parse(time.RFC3339, p.Metadata.Annotations.RestartedAt) // it may have none
 	return at
 }
 
@@ -158,7 +157,7 @@ func (p *pod) isTerminating() bool { return !p.Metadata.DeletionTimestamp.IsZero
 // owner returns the kind and the name of the pod's workload.
 func (p *pod) owner() (kind, name string) {
 	for _, owner := range p.Metadata.OwnerReferences {
-		deployment, hasHash := strings.CutSuffix(owner.Name, "-"+p.Metadata.Labels["pod-template-hash"])
+		deployment, hasHash := strings.CutSuffix(owner.Name, "-"+p.Metadata.Labels.TemplateHash)
 		if owner.Controller && owner.Kind == "ReplicaSet" && hasHash {
 			return "Deployment", deployment
 		} else if owner.Controller {

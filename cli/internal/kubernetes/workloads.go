@@ -102,7 +102,7 @@ func eachItem[Item any](ctx context.Context, c *Client, path, selector string, v
 // Restart begins a rollout. It has a field manager of its own, because Flux undoes what kubectl has changed.
 func (c *Client) Restart(ctx context.Context, w *Workload) error {
 	now := time.Now().UTC().Format(time.RFC3339Nano)
-	patch := fmt.Sprintf(`{"spec": {"template": {"metadata": {"annotations": {%q: %q}}}}}`, restartAnnotation, now)
+	patch := fmt.Sprintf(`{"spec": {"template": {"metadata": {"annotations": {"warder/restarted-at": %q}}}}}`, now)
 	path := folderOfKind(w.kind, w.name.Namespace) + "/" + w.name.Name
 	if _, err := c.do(ctx, http.MethodPatch, path, "fieldManager="+manager, json.RawMessage(patch)); err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -75,30 +75,58 @@ func (s kubernetesShell) background(script string) {
 	})
 }
 
-func TestKubernetes(t *testing.T) {
-	t.Parallel()
-	api, cluster := programs.StartKubernetes(t), testcluster.New(t, testcluster.Options{Nodes: 1})
+func newKubernetesShell(t *testing.T, api *programs.Kubernetes, cluster *testcluster.Cluster) kubernetesShell {
 	manifests, _ := filepath.Abs("../../../deploy/kubernetes")
 	host, port, _ := strings.Cut(api.Address, ":")
 	s := kubernetesShell{t, t.TempDir(), nil}
 	s.env = []string{
-		"HOME=" + s.dir, "PATH=" + filepath.Dir(os.Getenv(testcluster.BinaryEnv)) + ":" + filepath.Dir(programs.Path(t, "kubectl")) + ":" + os.Getenv("PATH"),
+		"PATH=" + filepath.Dir(os.Getenv(testcluster.BinaryEnv)) + ":" + filepath.Dir(programs.Path(t, "kubectl")) + ":" + os.Getenv("PATH"),
 		"KUBECONFIG=" + api.Config, "KUBERNETES_SERVICE_HOST=" + host, "KUBERNETES_SERVICE_PORT=" + port, "API_CA=" + api.CAFile,
-		"WARDER_CONTEXT=" + cluster.ContextFile(), "WARDER_ENDPOINT=" + cluster.Nodes[0].Endpoint(), "MANIFESTS=" + manifests,
+		"WARDER_CONTEXT=" + cluster.ContextFile(), "WARDER_ENDPOINT=" + cluster.Nodes[0].Endpoint(), "MANIFESTS=" + manifests, "HOME=" + s.dir,
 	}
-	s.want(0, "", `cp "$(dirname "$WARDER_CONTEXT")/ca.pem" .
-		kubectl create namespace trading; kubectl label namespace trading pod-security.kubernetes.io/warn=restricted
-		printf first | warder credential put trading/db --profile static --field password=-`)
-	guide, err := os.ReadFile("../../../docs/guides/workloads.md")
-	if err != nil {
+	s.want(0, "", `cp "$(dirname "$WARDER_CONTEXT")/ca.pem" .`)
+	return s
+}
+
+// TestKubernetes runs its parts side by side at one API server, whatever -parallel says: they mostly wait.
+func TestKubernetes(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	const policy = `apiVersion: audit.k8s.io/v1
+kind: Policy
+omitStages: [RequestReceived]
+rules: [{level: Metadata, users: ["system:serviceaccount:idle:warder-secrets"]}]`
+	if err := os.WriteFile(dir+"/policy", []byte(policy), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, steps, _ := strings.Cut(string(guide), "## Run the agent in Kubernetes")
-	script := ""
-	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(steps, -1) {
-		script += block[1]
+	api := programs.StartKubernetes(t, "--audit-policy-file="+dir+"/policy", "--audit-log-path="+dir+"/audit")
+	api.StartControllers(t, "deployment", "replicaset", "statefulset", "daemonset", "job", "serviceaccount", "garbagecollector")
+	var running sync.WaitGroup
+	defer running.Wait()
+	for name, test := range map[string]func(*testing.T, *programs.Kubernetes){
+		"secrets": testSecretsAndSignIn, "schedule": testScheduledRotations, "blockers": testWhatBlocksARevocation,
+		"sidecar": testOwnAgents, "exec": testOwnAgents, "old": testPodsAtANodeOfTheLastRelease,
+		"idle": func(t *testing.T, api *programs.Kubernetes) { testIdleAgent(t, api, dir+"/audit") },
+	} {
+		running.Go(func() { t.Run(name, func(t *testing.T) { test(t, api) }) })
 	}
-	s.want(0, "", strings.ReplaceAll(script, "-f agent-secrets.yaml", `-f "$MANIFESTS/agent-secrets.yaml"`))
+}
+
+func testSecretsAndSignIn(t *testing.T, api *programs.Kubernetes) {
+	s := newKubernetesShell(t, api, testcluster.New(t, testcluster.Options{Nodes: 1}))
+	s.want(0, "", `kubectl create namespace trading; kubectl label namespace trading pod-security.kubernetes.io/warn=restricted
+		printf first | warder credential put trading/db --profile static --field password=-
+		kubectl -n trading create configmap warder-ca --from-file ca.pem
+		kubectl get --raw /openid/v1/jwks >jwks.json
+		add() {
+			warder identity create workload:trading/$2
+			warder issuer add trading/$1 --preset kubernetes --identity workload:trading/$2 --keys-file jwks.json \
+				--url https://kubernetes.default.svc.cluster.local --require sub=system:serviceaccount:trading:$3
+		}
+		add kubernetes bot bot; add k8s secrets warder-secrets
+		echo 'permit (principal == Workload::"trading/secrets", action in [Action::"token.issue", Action::"credential.reveal"], resource);' |
+			warder policy put trading/secrets -
+		kubectl -n trading apply -f "$MANIFESTS/agent-secrets.yaml"`)
 
 	t.Run("sign in", func(t *testing.T) {
 		s := kubernetesShell{t, s.dir, s.env}
@@ -109,6 +137,7 @@ func TestKubernetes(t *testing.T) {
 	s.want(2, "", "rm -r pod/run/warder; "+s.agentOf("agent-init.yaml", "warder-secrets"))
 
 	agent := s.agentOf("agent-secrets.yaml", "warder-secrets") + " --service-account pod/account"
+	agent = strings.NewReplacer("shop/", "trading/", " --restart", "").Replace(agent)
 	const k = "kubectl -n trading "
 	has := func(value string) string {
 		return fmt.Sprintf(`test "$(%s get secret db -o 'jsonpath={.data.password}' | base64 -d)" = %s`, k, value)

@@ -17,5 +17,9 @@ func TestMain(m *testing.M) {
 	if address := os.Getenv(webEnv); address != "" {
 		runWeb(address)
 	}
+	if dir := os.Getenv(podEnv); dir != "" {
+		runPod(dir)
+		return
+	}
 	os.Exit(testcluster.Main(m))
 }

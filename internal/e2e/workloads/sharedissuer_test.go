@@ -32,15 +32,15 @@ func TestFortyServicesShareOneIssuer(t *testing.T) {
 		"PATH=" + filepath.Dir(os.Getenv(testcluster.BinaryEnv)) + ":" + filepath.Dir(programs.Path(t, "kubectl")) + ":" + os.Getenv("PATH"),
 		"HOME=" + s.dir, "KUBECONFIG=" + api.Config, "WARDER_CONTEXT=" + cluster.ContextFile(), "WARDER_ENDPOINT=" + cluster.Nodes[0].Endpoint(),
 	}
-	guide, err := os.ReadFile("../../../docs/guides/workloads.md")
+	guide, err := os.ReadFile("../../../docs/guides/kubernetes.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	recipe := string(regexp.MustCompile("(?s)## Share one issuer.*?```sh\n(.*?)```").FindSubmatch(guide)[1])
+	recipe := string(regexp.MustCompile("(?s)## Let pods sign in.*?```sh\n(.*?)```").FindSubmatch(guide)[1])
 	s.want(2, "system:service-account-issuer-discovery", recipe[strings.Index(recipe, "url="):])
-	s.want(0, "", recipe+podFunctions+`
-		cp "$(dirname "$WARDER_CONTEXT")/ca.pem" .
-		kubectl create namespace shop
+	s.want(0, "", `cp "$(dirname "$WARDER_CONTEXT")/ca.pem" .; `+recipe+podFunctions+`
+		warder identity create workload:shop/web
+		warder issuer link shop/k8s workload:shop/web system:serviceaccount:shop:web
 		printf -- '---\n{apiVersion: v1, kind: ServiceAccount, metadata: {name: %s}}\n' web s{2..41} | kubectl -n shop create -f -
 		warder export config shop
 		for name in s{2..40}; do describe $name; done

@@ -4,10 +4,14 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,13 +28,17 @@ type Kubernetes struct {
 	Address string
 	// CAFile verifies the server. Config is the kubeconfig file of an administrator.
 	CAFile, Config string
+
+	token  string // of that administrator
+	client *http.Client
 }
 
 // StartKubernetes starts an API server that authorizes by roles, and issues tokens for service accounts. It runs until the test ends.
 func StartKubernetes(t testing.TB, flags ...string) *Kubernetes {
 	t.Helper()
 	dir := t.TempDir()
-	k := &Kubernetes{testcluster.FreeAddress(t), filepath.Join(dir, "apiserver.crt"), filepath.Join(dir, "kubeconfig")}
+	k := &Kubernetes{Address: testcluster.FreeAddress(t), CAFile: filepath.Join(dir, "apiserver.crt")}
+	k.Config = filepath.Join(dir, "kubeconfig")
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -55,12 +63,41 @@ func StartKubernetes(t testing.TB, flags ...string) *Kubernetes {
 		"--token-auth-file=users.csv", "--authorization-mode=RBAC", "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
 		"--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key")...)
 	testcluster.Eventually(t, "the API server is ready", 3*time.Minute, func() error {
-		if out, err := exec.Command(Path(t, "kubectl"), "--kubeconfig", k.Config, "get", "--raw", "/readyz").CombinedOutput(); err != nil {
-			return fmt.Errorf("%w: %s", err, out)
+		certificates, err := os.ReadFile(k.CAFile)
+		roots := x509.NewCertPool()
+		if !roots.AppendCertsFromPEM(certificates) {
+			return errors.Join(errors.New("it has no certificate"), err)
 		}
-		return nil
+		transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true}
+		k.token, k.client = token, &http.Client{Transport: transport, Timeout: time.Minute}
+		defer transport.CloseIdleConnections()
+		return k.Call(http.MethodGet, "/readyz", "", nil)
 	})
 	return k
+}
+
+// Call sends JSON as the administrator, and decodes the response into result, unless that is nil. A patch is a merge patch.
+func (k *Kubernetes) Call(method, path, body string, result any) error {
+	request, err := http.NewRequest(method, "https://"+k.Address+path, strings.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Authorization", "Bearer "+k.token)
+	if method == http.MethodPatch {
+		request.Header.Set("Content-Type", "application/merge-patch+json")
+	}
+	response, err := k.client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if response.StatusCode/100 != 2 {
+		return fmt.Errorf("%s %s: %s", method, path, text)
+	} else if err != nil || result == nil {
+		return err
+	}
+	return json.Unmarshal(text, result)
 }
 
 // StartControllers runs some controllers of kube-controller-manager until the test ends.

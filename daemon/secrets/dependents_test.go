@@ -1,0 +1,137 @@
+package secrets_test
+
+import (
+	"crypto/rand"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
+	"warder/internal/testkit/testnode"
+)
+
+// reportCopies reports the active version of shop/app. Each dependent is named after its state.
+func (f programFixture) reportCopies(id, copies string, states ...string) error {
+	c, err := client.Dial(f.configOf("web"))
+	f.Check(err)
+	defer c.Close()
+	store, err := client.NewSecretStore(f.T.Context(), c, client.SecretStoreConfig{Names: []string{"shop/app"}})
+	f.Check(err)
+	defer store.Close()
+	secret, err := store.GetTagged("shop/app")
+	f.Check(err)
+	held := &warderv1.HeldSecret{Name: "shop/app", Tag: secret.Tag, Copies: strings.Fields(copies)}
+	for _, name := range states {
+		state := warderv1.ConsumerState(warderv1.ConsumerState_value["CONSUMER_STATE_"+name])
+		held.Dependents = append(held.Dependents, &warderv1.Dependent{Program: name, Host: name, State: state})
+	}
+	time.Sleep(time.Second)
+	_, err = c.Consumers.ReportUse(f.T.Context(), &warderv1.ReportUseRequest{
+		Consumer: id, Sequence: uint64(time.Now().Unix()), Destination: "kubernetes", Secrets: []*warderv1.HeldSecret{held},
+	})
+	return err
+}
+
+func TestDependentsOfAConsumer(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		f.Check(f.reportCopies("first", "a", "CURRENT"))
+		f.Warder(waitForApp, "consumers: 2")
+		f.rotate("bob")
+		f.Fails(waitForApp, `old +0 +CURRENT`) // before the next report
+
+		f.Check(f.reportCopies("first", "a", "OLD", "UNSPECIFIED", "FAILED"))
+		f.Fails(waitForApp, "has failed with version 2", "3 of 4")
+		f.Says("status", "FAILED on")
+		f.Warder("rotation forget shop/app unknown", "forgotten +1")
+		f.Warder("rotation forget shop/app failed", "forgotten +1")
+		f.Fails(waitForApp, `old +0 +OLD`, "1 of 2")
+
+		time.Sleep(130 * time.Second) // it becomes silent
+		f.Check(f.reportCopies("other", "b", "CURRENT"))
+		f.Fails(waitForApp, `old +0 +OLD`)
+		f.Check(f.reportCopies("next", "a c", "CURRENT"))
+		f.Warder(waitForApp, "consumers: 4")
+
+		err := f.reportCopies("large", "a", slices.Repeat([]string{strings.Repeat("x", 255)}, 256)...)
+		if client.Reason(err) != warderv1.Reason_REASON_LIMIT_REACHED {
+			t.Errorf("a report that would overfill its batch: %v", err)
+		}
+	})
+}
+
+func TestEphemeralFilesLeaveNoConsumer(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		var reloads atomic.Int32
+		program := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if reloads.Add(1) > 1 || r.Method != http.MethodPost {
+				w.WriteHeader(http.StatusInternalServerError)
+			}
+		}))
+		const agent = "agent secrets --ephemeral --spread 0s --file $DIR/user=app:DB_USER "
+		f.start(agent).expectEnd(1, "requires --reload")
+		f.start(agent+"--reload signal:HOP:web").expectEnd(1, "needs a signal")
+		f.start(agent+"--once").expectEnd(0, "")
+		f.rotate("bob")
+		f.Fails(waitForApp, `unknown +1 `) // the program may have started
+		p := f.start(agent + "--reload " + program.URL)
+		f.Warder("rotation wait shop/app", "consumers: 1")
+		f.rotate("eve")
+		f.Fails(waitLong, "failed +3")
+		p.stop()
+		p.expectEnd(0, "")
+		f.rotate("ann")
+		f.Warder(waitForApp, "consumers: 0")
+		f.start(agent+"--once --reload signal:HUP:"+rand.Text()).expectEnd(1, "no process has the name")
+	})
+}
+
+// A CronJob's pod that starts just after a change can get the old value, although no list has shown it.
+func TestSecretWithoutPodsBlocksForTheMargin(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		var secret atomic.Value
+		var isDown atomic.Bool
+		api := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch body, _ := io.ReadAll(r.Body); {
+			case isDown.Load():
+				w.WriteHeader(http.StatusServiceUnavailable)
+			case !strings.Contains(r.URL.Path, "secrets"):
+				fmt.Fprint(w, `{"metadata": {"resourceVersion": "1"}}`)
+			case len(body) > 0:
+				secret.Store(strings.Replace(string(body), `"metadata":{`, `"metadata":{"resourceVersion":"1","uid":"a",`, 1))
+				fallthrough
+			case secret.Load() != nil:
+				fmt.Fprint(w, secret.Load())
+			default:
+				http.NotFound(w, r)
+			}
+		}))
+		command := "agent kubernetes --secret shop/db=app --watch-pods --margin 9s --server " + api.URL
+		p := f.start(command)
+		f.Await(showRotation, "consumers: 1")
+		isDown.Store(true)
+		f.rotate("bob")
+		time.Sleep(10 * time.Second)
+		f.Fails(waitForApp, `old +1 +agent kubernetes`)
+		p.stop()
+		p.expectEnd(0, "")
+		f.Fails(waitForApp, `unknown +1 +agent kubernetes`)
+		isDown.Store(false)
+		p = f.start(command)
+		time.Sleep(8 * time.Second)
+		f.Fails(waitForApp, `unknown +1 +Secret shop/db`, "1 of 2")
+		time.Sleep(3 * time.Second)
+		f.Warder(waitForApp, "consumers: 1")
+		p.stop()
+		p.expectEnd(0, "")
+	})
+}
