@@ -2,25 +2,20 @@ package cli_test
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"warder/cli"
 	"warder/daemon"
 )
-
-var update = flag.Bool("update", false, "rewrite docs/reference/commands.md")
 
 func helpEnv(stdout io.Writer, args ...string) cli.Env {
 	return cli.Env{Args: args, Stdout: stdout, Stderr: stdout, Getenv: func(string) string { return "" }, ServerHelp: daemon.Help()}
@@ -172,55 +167,4 @@ func TestWrongExamplesAreFound(t *testing.T) {
 			t.Errorf("%q is accepted", example)
 		}
 	}
-}
-
-func TestCommandsPage(t *testing.T) {
-	var index, sections, old strings.Builder
-	tree := commandTree()
-	for _, group := range tree[0].Groups() {
-		fmt.Fprintf(&sections, "\n## %s\n", group.ID)
-		for _, top := range tree[0].Commands() {
-			if top.GroupID != group.ID {
-				continue
-			}
-			if !top.Hidden {
-				fmt.Fprintf(&index, "| %s | [`%s`](#warder-%[2]s) | %s |\n", group.ID, top.Name(), top.Short)
-			}
-			for _, cmd := range allCommands(top) {
-				if !isHidden(cmd) && cmd.Parent().Name() != "completion" {
-					fmt.Fprintf(&sections, "\n### %s\n\n```text\n%s```\n", cmd.CommandPath(), helpOf(t, cmd))
-				}
-				old.WriteString(oldSpellings(cmd))
-			}
-		}
-	}
-	page := "# Commands\n\nThis page has the help of every command. `go test ./cli -run TestCommandsPage -update` generates it.\n" +
-		"[Global flags](#warder-flags) explains the context file, the flags that commands share, and the exit codes.\n\n" +
-		"| group | command | purpose |\n| --- | --- | --- |\n" + index.String() + sections.String() +
-		"\n## Old spellings\n\nThese keep working, but the help does not show them.\n\n| old | current |\n| --- | --- |\n" + old.String() +
-		"| `warder lease create --class keymgmt` | `--class key-management` |\n"
-	path := filepath.Join("..", "docs", "reference", "commands.md")
-	if *update {
-		must(t, os.WriteFile(path, []byte(page), 0o600))
-	}
-	if stored, err := os.ReadFile(path); err != nil || string(stored) != page {
-		t.Errorf("%s is out of date (%v); run: go test ./cli -run TestCommandsPage -update", path, err)
-	}
-}
-
-// oldSpellings returns the table rows for a hidden command, and for a command's hidden flags.
-func oldSpellings(cmd *cobra.Command) (rows string) {
-	if cmd.Hidden {
-		siblings := cmd.Parent().Commands()
-		if i := slices.IndexFunc(siblings, func(c *cobra.Command) bool { return !c.Hidden && c.Short == cmd.Short }); i >= 0 {
-			return fmt.Sprintf("| `%s` | `%s` |\n", cmd.CommandPath(), siblings[i].CommandPath())
-		}
-		return fmt.Sprintf("| `%s` | `%s` |\n", cmd.CommandPath(), strings.TrimSpace(strings.Split(cmd.Example, "\n")[0]))
-	}
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if current, ok := strings.CutPrefix(f.Usage, "old spelling of "); ok {
-			rows += fmt.Sprintf("| `%s --%s` | `%s` |\n", cmd.CommandPath(), f.Name, current)
-		}
-	})
-	return rows
 }

@@ -1,0 +1,257 @@
+package cli_test
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+var update = flag.Bool("update", false, "rewrite docs/reference/commands.md")
+
+const commandsIntroduction = `# Commands
+
+This page has the help of every command. ~go test ./cli -run TestCommandsPage -update~ generates it.
+
+- Where several commands have the same flag or paragraph, the first one explains it. The others link to it, under "Shared flags"
+  or "See also".
+- [Global flags](#warder-flags) explains the context file, the exit codes, and the flags that apply to
+  [most commands](#commands-with-fewer-global-flags).
+- A name has the form ~NAMESPACE/NAME~, as in ~shop/db~. A duration has the units d, h, m and s.
+
+| group | command | purpose |
+| --- | --- | --- |
+`
+
+func TestCommandsPage(t *testing.T) {
+	var index, sections, old strings.Builder
+	tree := commandTree()
+	writer := &sectionWriter{t: t, first: map[string]*cobra.Command{}}
+	for _, group := range tree[0].Groups() {
+		fmt.Fprintf(&sections, "\n## %s\n", group.ID)
+		for _, top := range tree[0].Commands() {
+			if top.GroupID != group.ID {
+				continue
+			}
+			if !top.Hidden {
+				fmt.Fprintf(&index, "| %s | %s | %s |\n", group.ID, linkTo(top, top.Name()), top.Short)
+			}
+			for _, cmd := range allCommands(top) {
+				if hasSection(cmd) {
+					sections.WriteString(writer.section(cmd))
+				}
+				old.WriteString(oldSpellings(cmd))
+			}
+		}
+	}
+	page := strings.ReplaceAll(commandsIntroduction, "~", "`") + index.String() + sections.String() +
+		"\n## Commands with fewer global flags\n\nAll [global flags](#warder-flags) apply to each command that this table does not list.\n\n" +
+		"| global flags | commands |\n| --- | --- |\n" + globalFlagRows(t, tree) +
+		"\n## Old spellings\n\nThese keep working, but the help does not show them.\n\n| old | current |\n| --- | --- |\n" + old.String() +
+		"| `warder lease create --class keymgmt` | `--class key-management` |\n"
+	path := filepath.Join("..", "docs", "reference", "commands.md")
+	if *update {
+		must(t, os.WriteFile(path, []byte(page), 0o600))
+	}
+	if stored, err := os.ReadFile(path); err != nil || string(stored) != page {
+		t.Errorf("%s is out of date (%v); run: go test ./cli -run TestCommandsPage -update", path, err)
+	}
+}
+
+func hasSection(cmd *cobra.Command) bool {
+	return cmd.HasParent() && !isHidden(cmd) && cmd.Parent().Name() != "completion"
+}
+
+func shortPath(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "warder ") }
+
+func linkTo(cmd *cobra.Command, text string) string {
+	if !hasSection(cmd) {
+		return "`" + text + "`"
+	}
+	return fmt.Sprintf("[`%s`](#%s)", text, strings.ReplaceAll(cmd.CommandPath(), " ", "-"))
+}
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+const (
+	globalFlagsTitle = `Global flags (see "warder help flags"):`
+	// A link to a paragraph quotes its first words.
+	quotedWords = 5
+)
+
+var (
+	flagsTitle    = regexp.MustCompile(`^Flags( for .*)?:$`)
+	flagStart     = regexp.MustCompile(`^  (?:-\w, |    )(--[\w-]+)`)
+	wordStart     = regexp.MustCompile(`([a-z]{4})[a-z]*`)
+	onlyAName     = regexp.MustCompile(`^( [\w-]+/[\w-]+)?$`)
+	durationUnits = regexp.MustCompile(`;\s+units:\s+d,\s+h,\s+m,\s+s`)
+)
+
+// sectionWriter turns the help of each command into a section, without what other parts of the page say.
+type sectionWriter struct {
+	t     *testing.T
+	first map[string]*cobra.Command // the command whose section has a flag or a paragraph
+
+	// For the current section:
+	cmd                           *cobra.Command
+	sharedFlags, sharedParagraphs []string // links to earlier sections
+}
+
+func (w *sectionWriter) section(cmd *cobra.Command) string {
+	w.cmd, w.sharedFlags, w.sharedParagraphs = cmd, nil, nil
+	var kept, children []string
+	isTop := !cmd.Parent().HasParent()
+	if !isTop && summaryAddsFacts(cmd.Short, helpOf(w.t, cmd)) {
+		kept = append(kept, cmd.Short+".")
+	}
+	for paragraph := range strings.SplitSeq(strings.TrimSpace(helpOf(w.t, cmd)), "\n\n") {
+		isInIndex := isTop && cmd.HasSubCommands() && oneLine(paragraph) == cmd.Short+"."
+		if text := w.shorten(paragraph); text != "" && !isInIndex {
+			kept = append(kept, text)
+		}
+	}
+	text := "\n### " + cmd.CommandPath() + "\n"
+	if len(kept) > 0 {
+		text += "\n```text\n" + strings.Join(kept, "\n\n") + "\n```\n"
+	}
+	for _, child := range cmd.Commands() {
+		if child.IsAvailableCommand() {
+			children = append(children, linkTo(child, child.Name()))
+		}
+	}
+	return text + listLine("See also", w.sharedParagraphs) + listLine("Shared flags", w.sharedFlags) + listLine("Commands", children)
+}
+
+// summaryAddsFacts reports whether a command's summary quotes another command, or has at least two words that its help lacks.
+// It compares the first four letters of words.
+func summaryAddsFacts(summary, help string) bool {
+	missing := 0
+	for _, match := range wordStart.FindAllStringSubmatch(strings.ToLower(summary), -1) {
+		if !strings.Contains(strings.ToLower(help), match[1]) {
+			missing++
+		}
+	}
+	return missing >= 2 || strings.Contains(summary, `"`) && !strings.HasPrefix(help, summary)
+}
+
+func listLine(title string, links []string) string {
+	if len(links) == 0 {
+		return ""
+	}
+	return "\n" + title + ": " + strings.Join(links, ", ") + "\n"
+}
+
+// shorten returns the part of a paragraph that the section prints.
+func (w *sectionWriter) shorten(paragraph string) string {
+	title, body, _ := strings.Cut(paragraph, "\n")
+	switch {
+	case title == globalFlagsTitle || title == "Commands:":
+		return ""
+	case title == "Usage:" && !strings.Contains(body, "\n"): // the heading has the command
+		arguments := strings.TrimSuffix(strings.TrimPrefix(oneLine(body), w.cmd.CommandPath()), " [flags]")
+		if arguments == "" || arguments == " COMMAND" && w.cmd.HasSubCommands() {
+			return ""
+		}
+		return "Arguments:" + arguments
+	case title == "Examples:" && onlyAName.MatchString(strings.TrimPrefix(oneLine(body), w.cmd.CommandPath())): // it repeats the usage
+		return ""
+	case flagsTitle.MatchString(title):
+		if flags := w.ownFlags(body); flags != "" {
+			return title + flags
+		}
+		return ""
+	case len(strings.Fields(paragraph)) > 3*quotedWords && title != "Examples:":
+		if source := w.explainedBy(paragraph); source != w.cmd {
+			start := strings.TrimRight(strings.Join(strings.Fields(paragraph)[:quotedWords], " "), ",:")
+			w.sharedParagraphs = append(w.sharedParagraphs, fmt.Sprintf(`"%s…" in %s`, start, linkTo(source, shortPath(source))))
+			return ""
+		}
+	}
+	return paragraph
+}
+
+// ownFlags returns the lines of the flags that no earlier section explains. Each line begins with a line break.
+func (w *sectionWriter) ownFlags(lines string) (own string) {
+	var flags []string
+	for line := range strings.SplitSeq(lines, "\n") {
+		if flagStart.MatchString(line) {
+			flags = append(flags, line)
+		} else {
+			flags[len(flags)-1] += "\n" + line
+		}
+	}
+	for _, text := range flags {
+		if source := w.explainedBy(text); source != w.cmd {
+			w.sharedFlags = append(w.sharedFlags, linkTo(source, flagStart.FindStringSubmatch(text)[1]))
+		} else {
+			own += "\n" + durationUnits.ReplaceAllString(text, "")
+		}
+	}
+	return own
+}
+
+// explainedBy returns the first command that has a flag or a paragraph.
+func (w *sectionWriter) explainedBy(text string) *cobra.Command {
+	key := oneLine(text)
+	w.first[key] = cmp.Or(w.first[key], w.cmd)
+	return w.first[key]
+}
+
+// globalFlagRows returns a table row for each incomplete set of global flags, with the commands that have it.
+func globalFlagRows(t *testing.T, tree []*cobra.Command) (rows string) {
+	var all []string
+	tree[0].PersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Name != "help" {
+			all = append(all, "--"+f.Name)
+		}
+	})
+	users := map[string][]string{}
+	for _, cmd := range tree {
+		if !hasSection(cmd) || !cmd.Runnable() || strings.Contains(helpOf(t, cmd), cmd.CommandPath()+" COMMAND\n\nCommands:") {
+			continue
+		}
+		_, list, _ := strings.Cut(helpOf(t, cmd), globalFlagsTitle)
+		used := strings.Fields(list)
+		unused := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(used, name) })
+		set := "only `" + strings.Join(used, "`, `") + "`"
+		switch {
+		case len(unused) == 0:
+			continue
+		case len(used) == 0:
+			set = "none"
+		case len(unused) < len(used):
+			set = "all except `" + strings.Join(unused, "`, `") + "`"
+		}
+		users[set] = append(users[set], "`"+shortPath(cmd)+"`")
+	}
+	for _, set := range slices.Sorted(maps.Keys(users)) {
+		rows += fmt.Sprintf("| %s | %s |\n", set, strings.Join(users[set], ", "))
+	}
+	return rows
+}
+
+// oldSpellings returns the table rows for a hidden command, and for a command's hidden flags.
+func oldSpellings(cmd *cobra.Command) (rows string) {
+	if cmd.Hidden {
+		siblings := cmd.Parent().Commands()
+		if i := slices.IndexFunc(siblings, func(c *cobra.Command) bool { return !c.Hidden && c.Short == cmd.Short }); i >= 0 {
+			return fmt.Sprintf("| `%s` | `%s` |\n", cmd.CommandPath(), siblings[i].CommandPath())
+		}
+		return fmt.Sprintf("| `%s` | `%s` |\n", cmd.CommandPath(), strings.TrimSpace(strings.Split(cmd.Example, "\n")[0]))
+	}
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if current, ok := strings.CutPrefix(f.Usage, "old spelling of "); ok {
+			rows += fmt.Sprintf("| `%s --%s` | `%s` |\n", cmd.CommandPath(), f.Name, current)
+		}
+	})
+	return rows
+}
