@@ -94,12 +94,13 @@ func TestPageOfExchanges(t *testing.T) {
 
 func controlsTable(profiles []*broker.Profile) string {
 	table := "| exchange | market | prices | open exposure | cancel | position | daily loss | leverage | markets | no borrowing |\n" + strings.Repeat("| --- ", 10) + "|\n"
+	rows := map[string][]tableRow{} // by exchange
 	addRow := func(p *broker.Profile, market string, works ...bool) {
-		table += fmt.Sprintf("| `%s` | %s |", p.Name, market)
+		facts := ""
 		for _, yes := range append(works, p.Supports(broker.ControlMaxLeverage), p.Supports(broker.ControlMarkets), p.Supports(broker.ControlNoBorrowing)) {
-			table += map[bool]string{true: " yes |", false: " no |"}[yes]
+			facts += map[bool]string{true: " yes |", false: " no |"}[yes]
 		}
-		table += "\n"
+		rows[p.Name] = addToRows(rows[p.Name], market, facts)
 	}
 	others := map[string][]string{} // the exchanges without prices and lists, by what they support
 	for _, p := range profiles {
@@ -127,6 +128,9 @@ func controlsTable(profiles []*broker.Profile) string {
 			}
 			supported := cmp.Or(strings.Join(slices.Sorted(slices.Values(columns)), ", "), "none of these controls")
 			others[supported] = append(others[supported], "`"+p.Name+"`"+map[bool]string{true: " (experimental)"}[p.Experimental])
+		}
+		for _, row := range rows[p.Name] {
+			table += fmt.Sprintf("| `%s` | %s |%s\n", p.Name, row.names, row.facts)
 		}
 	}
 	table += "\nAt the other exchanges, Warder reads neither prices nor orders. They support:\n\n"
@@ -175,7 +179,9 @@ func notCountedTable(t *testing.T, profiles []*broker.Profile) string {
 				t.Errorf("%s: readings leave out the list %s, so it needs not_counted", p.Name, list.Name)
 			}
 		}
-		if kinds := p.Account.NotCounted(); len(kinds) > 0 {
+		// The page links to the list of what is not cancelled.
+		kinds := slices.DeleteFunc(p.Account.NotCounted(), func(kind string) bool { return slices.Contains(p.Account.NotCovered, kind) })
+		if len(kinds) > 0 {
 			table += fmt.Sprintf("| `%s` | %s |\n", p.Name, strings.Join(kinds, "; "))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -160,8 +161,8 @@ func TestDocumentedCoverage(t *testing.T) {
 		if covers == "" {
 			covers = "nothing"
 		}
-		if row := "| `" + name + "` | " + covers; !strings.Contains(string(page), row) {
-			t.Errorf("docs/reference/exchanges.md has no row that begins %q", row)
+		if row := regexp.MustCompile("(?m)^\\|[^|]* `" + name + "`[^|]*\\| " + covers); !row.Match(page) {
+			t.Errorf("docs/reference/exchanges.md has no row for %s that covers %s", name, covers)
 		}
 	}
 }

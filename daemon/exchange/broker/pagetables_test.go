@@ -191,9 +191,7 @@ func asCode[T any](values []T) string {
 
 // withNotedTables adds the text of each of tablesWithNotes to tables. It fails the test if no table shows some note.
 func withNotedTables(t *testing.T, tables map[string]string) map[string]string {
-	for _, table := range tablesWithNotes {
-		tables[table.name] = "| exchange | " + table.columns + " |\n" + strings.Repeat("| --- ", 2+strings.Count(table.columns, "|")) + "|\n"
-	}
+	rows := map[string][]tableRow{}
 	for _, name := range registry(t).Names() {
 		p := describedProfile{Profile: profile(t, name), t: t}
 		p.unused = maps.Clone(p.Notes)
@@ -202,12 +200,31 @@ func withNotedTables(t *testing.T, tables map[string]string) map[string]string {
 		}
 		for _, table := range tablesWithNotes {
 			if row := table.row(p); row != nil {
-				tables[table.name] += strings.ReplaceAll("| `"+name+"` | "+strings.Join(row, " | ")+" |\n", "|  |", "| |")
+				rows[table.name] = addToRows(rows[table.name], "`"+name+"`", strings.Join(row, " | "))
 			}
 		}
 		for topic := range p.unused {
 			t.Errorf("%s: no table shows the note %s; its topic is unknown, or the profile lacks what it describes", name, topic)
 		}
 	}
+	for _, table := range tablesWithNotes {
+		tables[table.name] = "| exchange | " + table.columns + " |\n" + strings.Repeat("| --- ", 2+strings.Count(table.columns, "|")) + "|\n"
+		for _, row := range rows[table.name] {
+			tables[table.name] += strings.ReplaceAll("| "+row.names+" | "+row.facts+" |\n", "|  |", "| |")
+		}
+	}
 	return tables
+}
+
+// tableRow names the exchanges or markets that have the same facts.
+type tableRow struct{ names, facts string }
+
+// addToRows adds name to the row that has these facts, or appends a new row.
+func addToRows(rows []tableRow, name, facts string) []tableRow {
+	i := slices.IndexFunc(rows, func(row tableRow) bool { return row.facts == facts })
+	if i < 0 {
+		return append(rows, tableRow{name, facts})
+	}
+	rows[i].names += ", " + name
+	return rows
 }
