@@ -84,6 +84,7 @@ func scenarios() map[string]func(*reader) {
 		"Find out who did what":                 searchDeniedRequest,
 		"Check the audit log":                   verifyAuditLogs,
 		"A lost audit log":                      loseAuditLog,
+		"What stays":                            turnProductsOff,
 	}
 }
 
@@ -233,6 +234,13 @@ func storeLeakedSecret(r *reader) {
 
 func createSigningKey(r *reader) {
 	r.workstation.Run(r.t, "warder key create plant/meter-7 --algorithm ed25519 --custody sealed --purpose telemetry --owner device:plant/meter-7")
+}
+
+// turnProductsOff first gives the cluster a key for delegated tokens.
+func turnProductsOff(r *reader) {
+	r.workstation.Run(r.t, "warder feed rotate-key --yes")
+	r.open("Turn off what you do not use").finish()
+	r.runInline("warder agent", expect{endless: true})
 }
 
 func renewInBackground(r *reader) { r.runInline("--daemon", expect{endless: true}) }
