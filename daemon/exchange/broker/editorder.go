@@ -90,7 +90,7 @@ func (c LeasedCall) InCoins(qty money.Amount, symbols trade.SymbolLookup) (_ Lea
 
 // CanRestate reports whether the request amends one order that keeps its ID, and the profile can add a quantity and a price to it.
 func (c *Call) CanRestate() bool {
-	return len(c.orders) == 1 && c.endpoint.Attributes.Expressions.Restate != "" && c.orders[0].AmendedID != "" && !c.orders[0].GetsNewID
+	return len(c.orders) == 1 && c.orders[0].AmendedID != "" && !c.orders[0].GetsNewID && c.endpoint.Attributes.Expressions.Restate != ""
 }
 
 // Restated returns such an amendment with the quantity and the price of the order that results. It then has that result whatever another

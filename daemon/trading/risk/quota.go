@@ -13,11 +13,11 @@ import (
 )
 
 // spendQuota counts entries against the rates of the limits. It waits for the cluster only if this node has not reserved enough. For the open
-// exposure, it may also wait for the broker's list of open orders.
-func (c *Controls) spendQuota(ctx context.Context, limits []*Limit, entries []trade.OrderFacts) ([]*spentQuota, error) {
+// exposure, it may also wait for the broker's list of open orders. counted is as in [order].
+func (c *Controls) spendQuota(ctx context.Context, limits Limits, entries []trade.OrderFacts, counted money.Amount) ([]*spentQuota, error) {
 	for hasListed := false; ; {
 		now := c.cfg.Clock()
-		used, lacking := c.spend(limits, entries, now)
+		used, lacking := c.spend(limits, entries, counted, now)
 		if lacking == nil {
 			return used, nil
 		}
@@ -114,12 +114,15 @@ func (c *Controls) charges(l *Limit, orders []trade.OrderFacts) []quotaCharge {
 
 // spend deducts orders from this node's reserved quota. If an account has too little, spend deducts nothing and returns the charge that
 // did not fit.
-func (c *Controls) spend(limits []*Limit, orders []trade.OrderFacts, now time.Time) (used []*spentQuota, lacking *quotaCharge) {
-	for _, limit := range limits {
+func (c *Controls) spend(all Limits, orders []trade.OrderFacts, counted money.Amount, now time.Time) (used []*spentQuota, _ *quotaCharge) {
+	for _, limit := range all {
 		if len(limit.Rates) == 0 {
 			continue
 		}
 		for _, charge := range c.charges(limit, orders) {
+			if limit.CountFills {
+				charge.sum.counted = counted
+			}
 			a := charge.account
 			spent, isLow := a.spend(limit, charge.sum, now)
 			if spent == nil {

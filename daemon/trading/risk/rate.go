@@ -105,8 +105,8 @@ func (r Rate) reservationSize(free money.Amount) money.Amount {
 	return money.Min(size, free)
 }
 
-// orderTotals sums a request's entries for trading limits.
-type orderTotals struct{ orders, value money.Amount }
+// orderTotals sums a request's entries for trading limits. counted is the part of value that the turnover has already.
+type orderTotals struct{ orders, value, counted money.Amount }
 
 func (t *orderTotals) add(order trade.OrderFacts) {
 	t.orders = t.orders.Add(one)
@@ -114,8 +114,11 @@ func (t *orderTotals) add(order trade.OrderFacts) {
 }
 
 func (t orderTotals) amountFor(r Rate) money.Amount {
-	if r.window().countsValue {
+	switch {
+	case r == OpenExposure:
 		return t.value
+	case r.window().countsValue:
+		return t.value.Sub(t.counted)
 	}
 	return t.orders
 }

@@ -27,6 +27,7 @@ type Request struct {
 	Orders     []trade.OrderFacts // from [broker.Call.Orders]
 	Scope      broker.Scope       // from [broker.Call.Scope]
 	SetsTimer  bool               // from [broker.Call.SetsTimer]
+	Restates   bool               // from [broker.Call.CanRestate]: it amends one order that keeps its ID, and its quantity includes the fills
 	IsOwn      bool               // the node has built it for an operator, so no limit restricts what it cancels
 	// MayOmitPrices, if set, reports whether the policies would also permit the orders as market orders.
 	MayOmitPrices func() bool
@@ -54,6 +55,7 @@ type order struct {
 	giveBack     func(isSent bool) // from Request.Gate, or nil
 	notOwn       *book.NotOwnError // why a spot sale does not reduce, or nil
 	closes       money.Amount      // as in Request
+	counted      money.Amount      // the part of an amendment's value that the turnover has from the order's earlier versions
 	isProvedSale bool              // it sells only what is the bot's
 	lacksPrice   bool              // it would be the amendment of an exit if it stated both the price and the trigger
 }
@@ -65,6 +67,9 @@ func (o *order) cancelledID() string {
 	}
 	return o.Replaces
 }
+
+// turnover returns what the order adds to a turnover that counts fills.
+func (o *order) turnover() money.Amount { return o.Notional.Sub(o.counted) }
 
 // orders returns a copy of the request's orders. If the broker's profile extracted none, it returns one order of which only the effect is known.
 func (r *Request) orders() []order {
@@ -254,7 +259,8 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 		return err
 	}
 	a.creditPurchases(ctx)
-	a.spent, err = a.spendQuota(ctx, a.limits, entries)
+	a.orders[0].counted = a.resting.overlap(&a.request, &a.orders[0])
+	a.spent, err = a.spendQuota(ctx, a.limits, entries, a.orders[0].counted)
 	var giveBack func(bool)
 	if err == nil && a.request.Gate != nil {
 		giveBack, err = a.request.Gate(ctx, &a.request, a.limits, entries)
@@ -322,7 +328,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		}
 		isRefunded := o.Effect == trade.Increases && a.countsFills()
 		if isRefunded && each.Rejected {
-			refund(o.spent)(o.Notional)
+			refund(o.spent)(o.turnover())
 		}
 		if o.giveBack != nil && (!s.IsSent || each.Rejected) {
 			o.giveBack(s.IsSent)

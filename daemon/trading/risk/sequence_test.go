@@ -186,7 +186,11 @@ func TestTurnoverCountsFillsOfFutures(t *testing.T) {
 		half.Filled = money.Int(2)
 		e.cancel(n, half)
 		e.cancel(n, half)
-		e.rest(n, with(bid(10), func(o *trade.OrderFacts) { o.Trigger = "110" })).Ended = true // it may have placed another order
+		stop := with(bid(10), func(o *trade.OrderFacts) { o.Trigger = "110" })
+		fired, cancelled := e.rest(n, stop), e.rest(n, stop)
+		fired.Ended, fired.Successor = true, "another order"
+		e.cancel(n, cancelled)
+		e.cancel(n, cancelled)
 		e.rest(n, bid(10))
 		e.wait(time.Minute)
 		e.refuse(n, bid(61), "of which 400 is used")
