@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
@@ -119,26 +120,30 @@ func (c *Closer) cancelForLoss(ctx context.Context, h risk.Halt) {
 	of := credential.Handle{Namespace: h.Scope.Namespace, Name: h.Scope.Credential}
 	r, flatSince := &run{Closer: c, Request: Request{Credential: of, Scope: h.Scope, By: c.cfg.Node, haltedAt: h.At}}, map[string]time.Time{}
 	isDue, began := func(now risk.Halt) bool { return now.At.Equal(h.At) && c.cancelsEntries(now) }, time.Now()
-	for wait, isDone := retryPause, false; ctx.Err() == nil && isDue(c.haltOf(h.Scope)); wait = min(2*wait, quietRetry) {
+	for wait, isDone, keptBefore := retryPause, false, 0; ctx.Err() == nil && isDue(c.haltOf(h.Scope)); wait = min(2*wait, quietRetry) {
 		if !isDone {
 			kept, err := r.cancelEntries(ctx, flatSince)
 			if err != nil {
 				c.cfg.Logger.Error("the loss limit cannot cancel all entries", "credential", of, "error", err)
 			}
-			isDone = err == nil && kept == 0 && time.Since(began) > timing.Delivery
+			if kept < keptBefore { // a stop may have waited for the order that is gone
+				wait = retryPause
+			}
+			isDone, keptBefore = err == nil && kept == 0 && time.Since(began) > timing.Delivery, kept
 		}
 		sleep(ctx, wait)
 	}
 }
 
 // cancelEntries cancels the bots' spot purchases, and the orders for futures and margin that close no position. An exchange can show
-// an account as empty for a moment, so flatSince notes for each order since when its symbol has had no position.
+// an account as empty for a moment, so flatSince notes for each order since when it has had nothing to close or to protect.
 func (r *run) cancelEntries(ctx context.Context, flatSince map[string]time.Time) (kept int, _ error) {
 	ctx, cancel := context.WithTimeout(cluster.UsingNow(ctx), longestAttempt)
 	defer cancel()
 	if err := r.openAccount(ctx); err != nil {
 		return 0, err
 	}
+	precedesHalt := func(o account.Open) bool { return o.Created.Before(r.haltedAt.Add(timing.Answer)) } // a later order is the owner's
 	w, orders, unread := r.newPositionsRun(), []account.Open(nil), error(nil)
 	if len(w.kinds) > 0 {
 		orders, unread = w.openOrders(ctx)
@@ -148,9 +153,9 @@ func (r *run) cancelEntries(ctx context.Context, flatSince map[string]time.Time)
 		w.readPositions(ctx)
 		w.findLate(ctx, nil)
 		entries := w.withoutExits(ctx, filter(orders, func(o account.Open) bool {
-			if w.showsPositionFor(o) {
+			if w.showsPositionFor(o) || mayProtectEntry(o, filter(orders, precedesHalt)) {
 				delete(flatSince, o.ID)
-				return true
+				return w.showsPositionFor(o)
 			}
 			flatSince[o.ID] = cmp.Or(flatSince[o.ID], time.Now())
 			return time.Since(flatSince[o.ID]) >= positionLag
@@ -168,7 +173,17 @@ func (r *run) cancelEntries(ctx context.Context, flatSince map[string]time.Time)
 		}
 		orders, unread = append(orders, filter(listed, isBid)...), cmp.Or(unread, err)
 	}
-	// A later order is the owner's.
-	orders = filter(orders, func(o account.Open) bool { return o.Created.Before(r.haltedAt.Add(timing.Answer)) && !r.isResumed() })
+	orders = filter(orders, func(o account.Open) bool { return precedesHalt(o) && !r.isResumed() })
 	return kept, cmp.Or(w.cancel(ctx, orders), unread, w.unread)
+}
+
+// mayProtectEntry reports whether a stop must outlast an entry on the other side, which can be filled until its cancellation arrives.
+// If both sides have stops, the side of the oldest order counts as the entry, because bots send an entry before its stop.
+func mayProtectEntry(stop account.Open, orders []account.Open) bool {
+	orders = filter(orders, func(o account.Open) bool { return o.Kind == stop.Kind && book.IsSamePair(o.Symbol, stop.Symbol) })
+	if !stop.MayBeStop() || len(orders) == 0 {
+		return false
+	}
+	oldest := slices.MinFunc(orders, func(a, b account.Open) int { return snapshot.ByAge(a.ListedOrder, b.ListedOrder) })
+	return oldest.Side != stop.Side || slices.ContainsFunc(orders, func(o account.Open) bool { return o.Side != stop.Side && !o.MayBeStop() })
 }

@@ -1,0 +1,70 @@
+package bots_test
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+)
+
+// haltForLoss lets the bot place some orders, and then close a trade with more than its limit of loss. The price falls by 9 %.
+func (b *ordinaryBot) haltForLoss(place func()) {
+	b.limitLoss(false)
+	b.bid(400, 1.001)
+	place()
+	time.Sleep(3 * time.Minute)
+	b.movePrice(0.91)
+	b.submit(exiting, b.MarketExit, engine.Sell, b.held(engine.Buy), 0.99)
+}
+
+func TestEntryThatFillsDuringALossHaltKeepsItsStop(t *testing.T) {
+	for name, c := range map[string]struct {
+		markets string
+		enter   func(*ordinaryBot)
+		move    float64 // fills the entry
+	}{
+		"bid":        {"futures", func(b *ordinaryBot) { b.bid(400, 0.88) }, 0.96},
+		"stop entry": {"binance-futures", func(b *ordinaryBot) { b.submit(entering, b.stopEntry(), engine.Buy, b.lots(400), 1.02) }, 1.125},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLimitedMarkets(t, c.markets, func(b *ordinaryBot) {
+				var stop engine.Order
+				b.haltForLoss(func() {
+					c.enter(b)
+					stop = b.submit(stopping, unmarked(b.Stop), engine.Sell, b.lots(400), 0.8)
+				})
+				fill := sync.OnceFunc(func() { b.movePrice(c.move) })
+				b.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
+					if r.Endpoint() == stubexchange.Cancellations {
+						fill()
+					}
+					return nil
+				}
+				time.Sleep(4 * time.Minute)
+				b.wantHeld(engine.Buy, 400)
+				if open := b.open(); len(open) != 1 || open[0].ID != stop.ID {
+					b.t.Fatalf("want only the stop, got %+v", open)
+				}
+			})
+		})
+	}
+}
+
+func TestLossHaltCancelsAStopOnceItsEntryIsGone(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.haltForLoss(func() {
+			for range 3 {
+				b.submit(entering, b.stopEntry(), engine.Sell, b.lots(100), 0.8)
+				b.submit(entering, b.stopEntry(), engine.Buy, b.lots(100), 1.1)
+			}
+			b.bid(100, 0.88)
+		})
+		b.awaitReading()
+		time.Sleep(time.Minute)
+		if open := b.open(); len(open) > 0 {
+			b.t.Fatalf("these orders can still open a position: %+v", open)
+		}
+	})
+}
