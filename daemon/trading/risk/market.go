@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -87,10 +88,21 @@ func (a *admission) value(ctx context.Context, o *trade.OrderFacts, margin money
 		case err != nil:
 			return money.Amount{}, l.exceededError("the value of orders is limited, and this order has no certain value: %w", err)
 		case !l.MaxValue.IsZero() && l.MaxValue.Less(value.Sub(book.Scale(value, a.request.closes, o.Qty))):
-			return money.Amount{}, l.exceededError("one order may have a value of at most %s, and this one has %s", l.MaxValue, value)
+			return money.Amount{}, l.exceededError("one order may have a value of at most %s, and this one has %s%s",
+				l.MaxValue, value, a.describeMargin(o, l.MaxValue))
 		}
 	}
 	return value, nil
+}
+
+// describeMargin returns the part of a refusal that says which market order fits into some room, or "" if the order's value has no margin.
+func (a *admission) describeMargin(o *trade.OrderFacts, room money.Amount) string {
+	if !o.AtMarket || o.Qty.IsZero() && o.Kind != trade.Futures || room.Sign() <= 0 {
+		return ""
+	}
+	margin := Limits(a.limits).ValuingMargin()
+	fitting := book.Scale(room, hundred, hundred.Add(margin))
+	return fmt.Sprintf("; a market order counts with a margin of %s %%, so this limit has room for one of %s", margin, fitting)
 }
 
 // hasLowestPrice reports whether each limit that needs the order's value says below which price the symbol may not be sold. The price of one

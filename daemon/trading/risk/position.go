@@ -180,9 +180,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 			}
 			ticket, err := a.ledger.Enter(ctx, a.ledgerOrder(o, side), terms)
 			if exceeded, ok := errors.AsType[*ledger.ExceededError](err); ok {
-				b := bounds()[exceeded.Index]
-				return UsedUpError{b.limit.exceededError("%s: at most %s, of which %s is held, ordered or reserved, and the request needs %s; "+
-					"try again after an order or a position has ended", b.name, b.Max, exceeded.Used, o.Notional)}
+				return a.positionRefusal(o, bounds()[exceeded.Index], exceeded.Used)
 			} else if err != nil {
 				return a.limits[at].explainReading(err)
 			}
@@ -190,6 +188,22 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 		}
 	}
 	return nil
+}
+
+// positionRefusal says why an entry does not fit into a bound, and what the bot can do.
+func (a *admission) positionRefusal(o *order, b positionBound, used money.Amount) error {
+	known, room := a.ledger.Book(a.request.Credential), b.Max.Sub(used)
+	unknown, until := known.Unknown(b.Bound, snapshot.TimesAt(a.request.Profile))
+	advice := a.describeMargin(&o.OrderFacts, room)
+	switch {
+	case unknown.Sign() > 0 && !room.Add(unknown).Less(o.Notional):
+		wait := (max(0, until.Sub(a.cfg.Clock())) + known.Reading.Interval).Round(time.Second)
+		advice = fmt.Sprintf("; %s is in orders of unknown outcome; unless the exchange lists them, try again in %s", unknown, wait)
+	case !b.Max.Less(o.Notional) || !o.closes.IsZero():
+		advice += "; try again after an order or a position has ended"
+	}
+	return UsedUpError{b.limit.exceededError("%s: at most %s, of which %s is held, ordered or reserved, and the request needs %s%s",
+		b.name, b.Max, used, o.Notional, advice)}
 }
 
 // explainReading turns an error of the ledger into a refusal. It returns errors of the cluster unchanged.

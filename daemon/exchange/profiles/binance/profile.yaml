@@ -1169,9 +1169,11 @@ account:
     not(is('/code', '', '-1000', '-1001', '-1004', '-1006', '-1007', '-3000', '-3044')),
     not(is('/data/newOrderResponse/code', '-1000', '-1001', '-1006', '-1007')),
     not(has('/data/newOrderResponse/orderId')))
-  # developers.binance.com, derivatives, "General Info": these two answers with the status 503 are failures. Other ones leave the outcome unknown.
-  # For spot, "HTTP Return Codes" calls the outcome of every status 5xx unknown.
-  overloaded: all(eq(status, '503'), any(starts_with(path, '/fapi/'), starts_with(path, '/dapi/')), any(is('/code', '-1008'), is('/msg', 'Service Unavailable.')))
+  # developers.binance.com, derivatives, "General Info": these three answers with the status 503 are failures. Other ones leave the
+  # outcome unknown. For spot, "HTTP Return Codes" calls the outcome of every status 5xx unknown.
+  overloaded: >-
+    all(eq(status, '503'), any(starts_with(path, '/fapi/'), starts_with(path, '/dapi/')),
+    any(is('/code', '-1008'), is('/msg', 'Service Unavailable.', 'Internal error; unable to process your request. Please try again.')))
   timers: # developers.binance.com, USD-M futures, "Auto-Cancel All Open Orders"; each request has the weight 10
     - name: um
       markets: [um, um-btc]

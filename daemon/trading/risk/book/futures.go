@@ -147,15 +147,25 @@ func (b *Book) netSizes() map[string]money.Amount {
 	return sizes
 }
 
+// mayFillLate reports whether an entry can be filled at any time before a lagging list shows it.
+func (o *Order) mayFillLate() bool { return !o.isFilled() && o.IsLimited && !o.IsExit }
+
+// unknownUntil returns the time from which a reading ends an order without an ID that the exchange does not list.
+func (o *Order) unknownUntil(t Times) time.Time {
+	if o.mayFillLate() {
+		return later(o.shownBy(t), o.Sent.Add(2*t.Lag))
+	}
+	return o.shownBy(t)
+}
+
 // includes reports whether the snapshot shows all that an order for futures or margin can add to a position. A fill that no stop can have
 // closed must appear. Any other one may have come and gone between two readings.
 func (s *Snapshot) includes(o *Order) bool {
-	mayFillLate := !o.isFilled() && o.IsLimited && !o.IsExit // at any time before the lagging list shows it
 	switch age := s.Began.Sub(o.Seen); {
 	case o.Kind == trade.Spot:
 		return false
 	case o.ID == "":
-		return !s.Began.Before(o.shownBy(s.Orders.Times)) && (!mayFillLate || s.Began.Sub(o.Sent) >= 2*s.Lag)
+		return !s.Began.Before(o.unknownUntil(s.Orders.Times))
 	case o.wasShown():
 		return age >= s.Lag || !o.IsLimited
 	case o.Unshown.IsZero():
@@ -164,7 +174,7 @@ func (s *Snapshot) includes(o *Order) bool {
 		return age >= timing.Listing || !o.IsLimited || o.Value.IsZero() || isListed
 	case o.IsStated && !o.HasStop && !o.IsExit:
 		return age >= timing.Memory
-	case mayFillLate:
+	case o.mayFillLate():
 		return age >= 2*s.Lag
 	default:
 		return age >= s.Lag

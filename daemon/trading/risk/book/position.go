@@ -53,6 +53,14 @@ func (b *Book) Used(bound Bound) (total money.Amount) {
 	return total
 }
 
+// Unknown returns how much of a bound the orders of unknown outcome use, and by when a reading ends them if the exchange lists none.
+func (b *Book) Unknown(bound Bound, t Times) (total money.Amount, until time.Time) {
+	for _, o := range where(b.Orders, func(o *Order) bool { return o.ID == "" && o.exposure().Sign() > 0 && bound.Covers(o.Slot) }) {
+		total, until = total.Add(o.exposure()), later(until, o.unknownUntil(t))
+	}
+	return total, until
+}
+
 // Free returns what is left of the tightest bound, and that bound's index.
 func (b *Book) Free(bounds []Bound) (free money.Amount, tightest int) {
 	free = largestOld

@@ -1,0 +1,78 @@
+package bots_test
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+)
+
+// failNextOrder lets the exchange answer the next order with Binance's code -1001, without executing it.
+func (b *ordinaryBot) failNextOrder(status int) {
+	body := map[string]any{"code": -1001, "msg": "Internal error; unable to process your request. Please try again."}
+	failure := &stubexchange.PublishedError{Response: stubexchange.Response{Status: status, Body: body}}
+	b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Error: failure, Count: 1})
+}
+
+// wantRefusal sends a purchase, and returns what the pattern's group matches in its refusal.
+func (b *ordinaryBot) wantRefusal(c *call, dollars float64, pattern string) (match, refusal string) {
+	b.t.Helper()
+	placed, reply := b.place(entering, c, b.newOrder(engine.Buy, b.lots(dollars), 1.001*b.price()))
+	found := regexp.MustCompile(pattern).FindStringSubmatch(reply.body)
+	if placed.ID != 0 || found == nil {
+		b.t.Fatalf("want a refusal with %q, got %s", pattern, reply.body)
+	}
+	return found[1], reply.body
+}
+
+// Binance's "General Info" for derivatives calls this response a failure.
+func TestFuturesEntryCanBeRepeatedAfterAnInternalError(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.failNextOrder(http.StatusServiceUnavailable)
+		b.wantRefusal(b.Entry, 700, "(-1001)")
+		b.bid(700, 1.001)
+	})
+}
+
+func TestRefusalSaysHowLongAnUnknownEntryCounts(t *testing.T) {
+	for name, entry := range map[string]func(*ordinaryBot) *call{
+		"limit":  func(b *ordinaryBot) *call { return b.Entry },
+		"market": func(b *ordinaryBot) *call { return unmarked(b.MarketExit) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLimitedMarkets(t, "binance", func(b *ordinaryBot) {
+				const advice = `unknown outcome; unless the exchange lists them, try again in (\w+)`
+				b.failNextOrder(map[bool]int{true: http.StatusBadGateway, false: http.StatusServiceUnavailable}[b.isFutures()])
+				b.wantRefusal(entry(b), 700, "(-1001)")
+				text, _ := b.wantRefusal(entry(b), 700, advice)
+				wait, err := time.ParseDuration(text)
+				must(b.t, err)
+				end := time.Now().Add(wait)
+				time.Sleep(wait - 20*time.Second)
+				b.wantRefusal(entry(b), 700, advice)
+				time.Sleep(time.Until(end))
+				b.submit(entering, entry(b), engine.Buy, b.lots(700), 1.001)
+			})
+		})
+	}
+}
+
+func TestRefusalNamesTheMarginOfAMarketOrder(t *testing.T) {
+	inLimitedMarkets(t, "binance", func(b *ordinaryBot) {
+		const advice = `a market order counts with a margin of 5 %, so this limit has room for one of ([\d.]+)`
+		atMarket := unmarked(b.MarketExit)
+		if room, _ := b.wantRefusal(atMarket, 1080, advice); room != "1047.61904761" { // of the limit for one order
+			b.t.Errorf("the room is %s", room)
+		}
+		if room, refusal := b.wantRefusal(atMarket, 980, advice); room != "952.38095238" || strings.Contains(refusal, "try again") {
+			b.t.Errorf("an empty account got %s", refusal)
+		}
+		b.bid(475, 1)
+		room, _ := b.wantRefusal(atMarket, 520, advice+"; try again after")
+		b.submit(entering, atMarket, engine.Buy, b.lots(amount(room)), 1)
+	})
+}
