@@ -46,8 +46,8 @@ func mayReadLimits(ctx context.Context) func(credential.Handle) bool {
 
 // brokerStatuses returns the clock offset and remaining rate limit of each broker that the node has contacted. A caller who does not see all
 // namespaces gets only the hosts of its own credentials.
-func (t *Trading) brokerStatuses(ctx context.Context, now time.Time) (list []*warderv1.BrokerStatus) {
-	contacted := t.connections.Status(now)
+func (t *Trading) brokerStatuses(ctx context.Context) (list []*warderv1.BrokerStatus) {
+	contacted := t.connections.Status(time.Now())
 	if !rpc.SeesAll(ctx) {
 		own, _ := t.credentials.ListWithHosts(ctx) // a node that cannot read its records reports that as a problem of its own
 		own = slices.DeleteFunc(own, func(c exchangekey.Summary) bool { return !rpc.Sees(ctx, c.Handle.Namespace) })

@@ -165,7 +165,7 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 				t.accounts.Warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
 		})},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
-			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(ctx, n.Clock())
+			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(ctx)
 			status.TradingUnused = n.Current() && t.isUnused(ctx)
 		},
 		Diagnose: func(ctx context.Context) diagnose.Findings { return diagnose.Leases(len(t.misuseWarnings(ctx))) },

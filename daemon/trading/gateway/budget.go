@@ -18,7 +18,7 @@ import (
 )
 
 // rateLimitTracker tracks the brokers' rate limits, so that the node stops sending before it exceeds one. A broker that gets too many requests
-// refuses all requests for minutes, including cancellations.
+// refuses all requests for minutes, including cancellations. Its times are those of [time.Now], whose monotonic clock does not jump.
 type rateLimitTracker struct {
 	seed         maphash.Seed
 	mu           sync.Mutex // guards the fields below
@@ -204,14 +204,14 @@ func (b *rateLimitTracker) getOrAdd(key rateLimitKey, now time.Time) *rateLimitS
 	return added
 }
 
-// update records the rate limit usage that a broker's response reports.
-func (b *rateLimitTracker) update(d *rateLimitCharge, response Response, now time.Time) {
+// update records the rate limit usage that a broker's response reports. It compares the response's times with wall, the node's clock.
+func (b *rateLimitTracker) update(d *rateLimitCharge, response Response, now, wall time.Time) {
 	date, dateErr := http.ParseTime(response.Header.Get("Date"))
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	offset := b.clockOffsets[d.host]
 	if dateErr == nil {
-		offset = now.Sub(date).Truncate(time.Second) // the header has whole seconds
+		offset = wall.Sub(date).Truncate(time.Second) // the header has whole seconds
 	}
 	b.clockOffsets[d.host] = offset
 	b.backOff(d, response, now)
@@ -219,7 +219,8 @@ func (b *rateLimitTracker) update(d *rateLimitCharge, response Response, now tim
 		if key.limit == nil {
 			continue
 		}
-		if reported, ok := key.limit.Budget(response.Header, now); ok {
+		if reported, ok := key.limit.Budget(response.Header, wall); ok {
+			reported.Resets = now.Add(reported.Resets.Sub(wall))
 			known := b.getOrAdd(key, now)
 			if key.limit.Response.Limit == "" { // the most that was ever left is the best estimate
 				reported.Limit = max(reported.Limit, known.reported.Limit)

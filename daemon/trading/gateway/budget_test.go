@@ -53,7 +53,7 @@ func (b *budgetTest) respond(request string, status int, headers string, body ..
 		name, value, _ := strings.Cut(header, "=")
 		response.Header.Set(name, value)
 	}
-	b.update(b.demand(request), response, b.now)
+	b.update(b.demand(request), response, b.now, b.now)
 }
 
 // expectRoom sends a request until the budgets refuse it, and checks how often it has passed.
@@ -137,23 +137,15 @@ func TestBudgetsCountRequestsInASlidingWindow(t *testing.T) {
 	})
 }
 
-func TestAClockThatIsSetBackUsesUpNoRateLimit(t *testing.T) {
-	const counted, reported = "a POST api.bybit.com/v5/order/create exit", "a GET api.alpaca.markets/v2/orders exit"
+func TestAWrongClockProlongsNoReportedLimit(t *testing.T) {
+	const reported = "a GET api.alpaca.markets/v2/orders exit"
 	b := newBudgetTest(t)
-	b.expectRoom(counted, 570)
-	b.respond(reported, 200, "X-Ratelimit-Remaining=0 X-Ratelimit-Limit=200")
-
-	b.now = b.now.Add(-time.Second) // a request can read the clock, and then be overtaken
-	b.expectRoom(counted, 0)
+	usedUp := Response{Status: 200, Header: http.Header{"X-Ratelimit-Remaining": {"0"}, "X-Ratelimit-Limit": {"200"}}}
+	b.update(b.demand(reported), usedUp, b.now, b.now.Add(3*time.Hour))
+	b.now = b.now.Add(time.Minute - time.Millisecond)
 	b.expectRoom(reported, 0)
-
-	b.now = b.now.Add(-3 * time.Hour)
-	for range 2 {
-		b.now = b.now.Add(time.Minute)
-		b.expectRoom(counted, 570)
-		if err := b.check(b.demand(reported), b.now); err != nil {
-			t.Error(err)
-		}
+	if err := b.check(b.demand(reported), b.now.Add(time.Millisecond)); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -274,7 +266,7 @@ func TestLimitOnPricesDoesNotHoldBackCancellations(t *testing.T) {
 		const host = "api.bitget.com"
 		price := newReadCharge(host, b.profiles.ForHost(host).PublicRateLimits(host), credential.Handle{}, 0)
 		price.isPublic = true
-		b.update(&price, Response{Status: 429, Header: http.Header{"Retry-After": {"9"}}}, b.now)
+		b.update(&price, Response{Status: 429, Header: http.Header{"Retry-After": {"9"}}}, b.now, b.now)
 		if b.check(&price, b.now) == nil {
 			t.Error("the node asks for prices again")
 		}

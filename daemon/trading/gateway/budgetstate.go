@@ -60,13 +60,8 @@ func (b *rateLimitState) noteRefusal(limit *broker.RateLimit, d *rateLimitCharge
 	}
 }
 
-// isPending reports whether a window of the limit has yet to end. An end that is far ahead was noted before the clock was set back.
-func isPending(end time.Time, limit *broker.RateLimit, now time.Time) bool {
-	return end.After(now) && end.Sub(now) <= 2*limit.Window
-}
-
-func withoutPast(times []time.Time, limit *broker.RateLimit, now time.Time) []time.Time {
-	for len(times) > 0 && !isPending(times[0], limit, now) {
+func withoutPast(times []time.Time, now time.Time) []time.Time {
+	for len(times) > 0 && !times[0].After(now) {
 		times = times[1:]
 	}
 	return times
@@ -74,13 +69,13 @@ func withoutPast(times []time.Time, limit *broker.RateLimit, now time.Time) []ti
 
 // remainingBudget returns what is left of the limit, and when more becomes available. Its Limit is 0 if the node knows nothing.
 func (b *rateLimitState) remainingBudget(limit *broker.RateLimit, now time.Time) broker.Budget {
-	b.counted, b.readings = withoutPast(b.counted, limit, now), withoutPast(b.readings, limit, now)
+	b.counted, b.readings = withoutPast(b.counted, now), withoutPast(b.readings, now)
 	switch {
 	case len(b.counted) > 0:
 		return broker.Budget{Left: limit.Limit - int64(len(b.counted)), Limit: limit.Limit, Resets: b.counted[0]}
 	case limit != nil && limit.IsCountedLocally():
 		return broker.Budget{Left: limit.Limit, Limit: limit.Limit}
-	case limit != nil && isPending(b.reported.Resets, limit, now):
+	case b.reported.Resets.After(now):
 		return b.reported
 	}
 	return broker.Budget{Left: b.reported.Limit, Limit: b.reported.Limit}

@@ -33,7 +33,7 @@ import (
 type Connections struct {
 	// Products, if set, stops all requests and connections while trading is off.
 	Products *product.Setting
-	// Clock is the node's clock, time.Now by default. It must be that of the [Path], because both count requests in the same windows.
+	// Clock is the node's clock, time.Now by default. It must be that of the [Path], because both compare it with the brokers' clocks.
 	Clock func() time.Time
 
 	transport *http1.Transport
@@ -148,7 +148,7 @@ func (c *Connections) sendPublic(ctx context.Context, r wire.Request) (Response,
 	if r.Method != http.MethodHead { // orders wait for prices
 		charge.priority = readingPriority
 	}
-	if err := c.budgets.spend(&charge, c.Clock()); err != nil {
+	if err := c.budgets.spend(&charge, time.Now()); err != nil {
 		return Response{}, err
 	}
 	received, err := c.roundTrip(request)
@@ -158,6 +158,6 @@ func (c *Connections) sendPublic(ctx context.Context, r wire.Request) (Response,
 	defer received.Body.Close()
 	response := Response{Status: received.StatusCode, Header: received.Header}
 	response.Body, err = readBody(received.Body)
-	c.budgets.update(&charge, response, c.Clock())
+	c.budgets.update(&charge, response, time.Now(), c.Clock())
 	return response, err
 }

@@ -246,7 +246,7 @@ func (o *order) send(ctx context.Context) Result {
 		}
 	}
 	budgets, now := o.cfg.Brokers.budgets, o.cfg.Clock()
-	if err := budgets.spend(&o.charge, now); err != nil { // only now, so that refused requests cost nothing
+	if err := budgets.spend(&o.charge, time.Now()); err != nil { // only now, so that refused requests cost nothing
 		return o.refused(err)
 	}
 	o.settlement.IsSent, o.sentAt = true, time.Now()
@@ -264,7 +264,7 @@ func (o *order) send(ctx context.Context) Result {
 		o.settlement.IsCutShort = isCutShort(err, o.answered.Sub(o.sentAt))
 		return o.unanswered(err)
 	}
-	budgets.update(&o.charge, response, o.cfg.Clock())
+	budgets.update(&o.charge, response, o.answered, o.cfg.Clock())
 	redact(&o.signed, &response)
 	o.noteRejectedToken(ctx, &response)
 	o.readAnswer(ctx, &response, now)

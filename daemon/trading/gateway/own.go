@@ -111,7 +111,7 @@ func (o *order) waitForRateLimit(ctx context.Context, longest time.Duration) err
 		end = deadline
 	}
 	for {
-		err := o.cfg.Brokers.budgets.spend(&o.charge, o.cfg.Clock())
+		err := o.cfg.Brokers.budgets.spend(&o.charge, time.Now())
 		wait, _ := ratelimit.RetryAfter(err)
 		if err == nil || time.Until(end) < wait {
 			o.arrived = time.Now()

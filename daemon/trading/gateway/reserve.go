@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"warder/api/verify"
 	"warder/daemon/core/access"
@@ -19,7 +20,7 @@ import (
 
 // checkRateLimit returns an error if the broker's rate limit has no room for the request, not even for the exits that it may have.
 func (o *order) checkRateLimit() error {
-	budgets, now := o.cfg.Brokers.budgets, o.cfg.Clock()
+	budgets, now := o.cfg.Brokers.budgets, time.Now()
 	o.charge.mayHoldPosition = o.charge.priority == readPriority && o.cfg.Risk.MayHoldPosition(o.credential)
 	err := budgets.check(&o.charge, now)
 	if err == nil || o.charge.priority != orderPriority || len(o.call.Orders()) == 0 {

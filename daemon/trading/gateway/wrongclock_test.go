@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"warder/daemon/core/access"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
 	"warder/internal/testkit/memnet"
 )
@@ -52,4 +54,34 @@ func TestNodeWithAWrongClockRefusesSettingsThatAddRisk(t *testing.T) {
 			t.Errorf("the removal of margin is %s: %s", got.Outcome, got.Message)
 		}
 	})
+}
+
+func TestBlockEndsOnTimeIfTheClockJumps(t *testing.T) {
+	for _, ahead := range []time.Duration{3 * time.Hour, -3 * time.Hour} {
+		memnet.Test(t, func(t *testing.T) {
+			n, offset := newTestNode(t, "binance"), ahead
+			n.cfg.Clock = func() time.Time { return time.Now().Add(offset) }
+			n.cfg.Brokers.Clock = n.cfg.Clock
+			cancel := func(answer transportFunc) Result {
+				params := fmt.Sprint("symbol=BTCUSDT&orderId=1&timestamp=", n.cfg.Clock().UnixMilli())
+				unsigned := wire.Request{Method: http.MethodDelete, URL: "https://api.binance.com/api/v3/order?" + params}
+				request := n.binanceOrder() // has the bot's connection and lease
+				request.Request = must(must(n.profile.Parse(unsigned)).Sign(must(n.profile.DecodeFields(n.lease)), n.cfg.Clock()))
+				return n.send(answer, request)
+			}
+			tooMany := Response{Status: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"30"}}, Body: []byte(`{"code":-1003}`)}
+			if got := cancel(func(*broker.Signed) (Response, error) { return tooMany, nil }); got.Status != tooMany.Status {
+				t.Fatalf("the first request is %s: %s", got.Outcome, got.Message)
+			}
+			offset = 0 // the other nodes have overruled the clock
+			time.Sleep(29 * time.Second)
+			if got := cancel(answering(http.StatusOK, "{}")); !errors.Is(got.Err, ratelimit.ErrLimited) {
+				t.Errorf("with a clock %s ahead, a request during the block is %s: %s", ahead, got.Outcome, got.Message)
+			}
+			time.Sleep(time.Second)
+			if got := cancel(answering(http.StatusOK, "{}")); got.Status != http.StatusOK {
+				t.Errorf("with a clock %s ahead, a request after the block is %s: %s", ahead, got.Outcome, got.Message)
+			}
+		})
+	}
 }
