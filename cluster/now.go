@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"warder/internal/wait"
 )
 
 // Now returns the time by which things expire. It is this node's clock while a majority agrees with that. Otherwise it is the last time that
@@ -85,7 +87,7 @@ func readStoredTime(dir string) time.Duration {
 // storeTimes keeps timeFile current. It never stores an unconfirmed clock, because one that is ahead would outlast its correction.
 func (n *Node) storeTimes(ctx context.Context) {
 	for isRunning := true; isRunning; {
-		isRunning = sleep(ctx, timeStoreInterval)
+		isRunning = sleep(ctx, wait.UntilTick(timeStoreInterval))
 		offset := time.Duration(n.clock.agreed.Load())
 		if offset == 0 {
 			offset = n.clock.stored

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"warder/daemon/core/access"
@@ -107,40 +108,52 @@ func (m *member) maintenanceInputs() any {
 
 // runJobs runs each job when the node's wall clock says that it is due. Only slow jobs run beside others.
 func (m *member) runJobs(ctx context.Context) error {
-	poll := func(steps ...func()) {
-		_ = wait.Repeat(ctx, clockPollInterval, nil, func() error { // it fails only if this function does
+	var running sync.WaitGroup
+	defer running.Wait()
+	poll := func(isSlow bool) error {
+		var steps []func()
+		for _, parts := range m.parts {
+			for _, job := range parts.Jobs {
+				if job.Slow == isSlow {
+					steps = append(steps, m.whenDue(ctx, parts.Name, job, &running))
+				}
+			}
+		}
+		return wait.Repeat(ctx, clockPollInterval, nil, func() error {
 			for _, step := range steps {
 				step()
 			}
 			return nil
 		})
 	}
-	var slow sync.WaitGroup
-	defer slow.Wait()
-	var quick []func()
-	for _, parts := range m.parts {
-		for _, job := range parts.Jobs {
-			if step := m.whenDue(ctx, parts.Name, job); job.Slow {
-				slow.Go(func() { poll(step) })
-			} else {
-				quick = append(quick, step)
-			}
-		}
-	}
-	poll(quick...)
-	return nil
+	running.Go(func() { _ = poll(true) }) // no step fails
+	return poll(false)
 }
 
-// whenDue returns a function that runs a feature's job if it is due. It logs the job's error.
-func (m *member) whenDue(ctx context.Context, name string, job feature.Job) func() {
+// whenDue returns a function that runs a feature's job if it is due, or starts it if it is slow. It logs the job's error.
+func (m *member) whenDue(ctx context.Context, name string, job feature.Job, running *sync.WaitGroup) func() {
+	var isBusy atomic.Bool
+	run := func() {
+		defer isBusy.Store(false)
+		if err := job.Run(ctx); err != nil && ctx.Err() == nil {
+			m.logger.Warn("a periodic job failed; will retry", "feature", name, "error", err)
+		}
+		if job.AwaitWork != nil {
+			job.AwaitWork(ctx)
+		}
+	}
 	lastRun := m.program.Clock()
 	return func() {
 		now := m.program.Clock().Round(0) // without the monotonic reading, so that Sub compares wall clocks
-		if now.Sub(lastRun).Abs() >= job.Every && (job.When == nil || job.When()) {
-			lastRun = now
-			if err := job.Run(ctx); err != nil && ctx.Err() == nil {
-				m.logger.Warn("a periodic job failed; will retry", "feature", name, "error", err)
-			}
+		if isBusy.Load() || now.Sub(lastRun).Abs() < job.Every || job.When != nil && !job.When() {
+			return
+		}
+		lastRun = now
+		isBusy.Store(true)
+		if job.Slow {
+			running.Go(run)
+		} else {
+			run()
 		}
 	}
 }

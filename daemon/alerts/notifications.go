@@ -90,6 +90,7 @@ func sendNotifications(ctx context.Context, n *feature.Node, notifier *notify.No
 	defer notifier.Wait()
 	var logged time.Time
 	wait.OnEach(ctx, time.Tick(time.Second), func() {
+		notifier.AwaitReceiver(ctx)
 		if !n.Leads() {
 			return
 		}

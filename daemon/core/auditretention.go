@@ -26,7 +26,7 @@ type auditRetention struct {
 }
 
 func (r *auditRetention) run(ctx context.Context) error {
-	for wait.Sleep(ctx, time.Second) == nil {
+	for wait.Sleep(ctx, wait.UntilTick(time.Second)) == nil {
 		if !r.node.Current() {
 			continue
 		}

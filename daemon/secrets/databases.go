@@ -55,8 +55,8 @@ func databaseParts(n *feature.Node, s databaseService) feature.Parts {
 		Resources: feature.Resources{policy.Database: database.IDs, policy.DatabaseRole: database.RoleIDs},
 		Review:    review.Source{List: s.listForReview, Holdings: s.holdings, Exposure: s.exposure},
 		Jobs: []feature.Job{
-			{Every: time.Second, When: n.Leads, Slow: true, Run: s.store.Sweep},
-			{Every: 2 * time.Second, When: n.Leads, Slow: true, Run: s.store.Follow},
+			{Every: time.Second, When: n.Leads, Slow: true, Run: s.store.Sweep, AwaitWork: s.store.AwaitUser},
+			{Every: 2 * time.Second, When: n.Leads, Slow: true, Run: s.store.Follow, AwaitWork: s.store.AwaitDatabase},
 			{Every: 30 * time.Second, When: n.Leads, Slow: true, Run: s.store.Check},
 			{Every: 30 * time.Second, When: n.Leads, Slow: true, Run: func(ctx context.Context) error {
 				return s.store.RotateDue(ctx, databaseAuditor(n, "RotateDatabasePassword"), publicMessage)

@@ -73,6 +73,9 @@ func (l *Listener) Run(ctx context.Context) error {
 	defer polling.Wait()
 	running := map[string]context.CancelFunc{}
 	return wait.Repeat(ctx, time.Second, nil, func() error {
+		if len(running) == 0 {
+			l.Notifier.AwaitReceiver(ctx)
+		}
 		var receivers []Receiver
 		if l.Leads() {
 			receivers, _ = l.Notifier.List(ctx, identity.Name{}) // Notifier.Step reports the error

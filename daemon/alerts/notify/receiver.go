@@ -241,6 +241,11 @@ func (n *Notifier) List(ctx context.Context, namespace identity.Name) ([]Receive
 	return all, err
 }
 
+// AwaitReceiver waits until there is a receiver.
+func (n *Notifier) AwaitReceiver(ctx context.Context) {
+	kvread.AwaitAny(ctx, n.cfg.DB, kv.K(receiverPrefix))
+}
+
 // HasReceiver reports whether some receiver gets the alerts of a namespace.
 func HasReceiver(ctx context.Context, db *kv.DB, namespace identity.Name) (bool, error) {
 	all, err := kvread.List[Receiver](ctx, db, kv.K(receiverPrefix))

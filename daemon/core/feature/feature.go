@@ -81,6 +81,8 @@ type Job struct {
 	When  func() bool   // such as [Node.Leads]; if it is nil, the job always runs
 	Run   func(context.Context) error
 	Slow  bool // it waits for HSMs or exchanges, so it runs beside the other jobs
+	// AwaitWork is optional, and for slow jobs. After each run, the job rests until AwaitWork returns.
+	AwaitWork func(context.Context)
 }
 
 // Gauge returns a metric that calls value at each scrape.

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"strings"
 
+	"warder/internal/wait"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -29,6 +30,24 @@ func Find[Record any](ctx context.Context, db *kv.DB, key kv.Key) (record Record
 // List returns the JSON records below prefix.
 func List[Record any](ctx context.Context, db *kv.DB, prefix kv.Key) ([]Record, error) {
 	return View(ctx, db, func(tx *kv.Tx) ([]Record, error) { return kvjson.List[Record](tx, prefix) })
+}
+
+// AwaitAny waits until a record exists below prefix, or ctx ends. It also returns if it cannot read, so that the caller meets that error.
+func AwaitAny(ctx context.Context, db *kv.DB, prefix kv.Key) {
+	changes := db.Watch(prefix)
+	defer changes.Close()
+	for isEmpty(ctx, db, prefix) && wait.For(ctx, changes.C()) == nil {
+	}
+}
+
+func isEmpty(ctx context.Context, db *kv.DB, prefix kv.Key) bool {
+	hasNone, err := View(ctx, db, func(tx *kv.Tx) (bool, error) {
+		for range tx.Scan(prefix) {
+			return false, nil
+		}
+		return true, nil
+	})
+	return hasNone && err == nil
 }
 
 // Require returns the JSON record that is stored under key, or the error missing.

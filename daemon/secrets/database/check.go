@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
 	"warder/daemon/secrets/database/engine"
 	"warder/keystore/kv"
@@ -34,6 +35,11 @@ func (s *Store) eachDatabase(ctx context.Context, visit func(atServer context.Co
 	}
 	databases.Wait()
 	return errors.Join(errors.Join(failures...), err)
+}
+
+// AwaitDatabase waits until a database is registered.
+func (s *Store) AwaitDatabase(ctx context.Context) {
+	kvread.AwaitAny(ctx, s.cfg.DB, kv.K(databasePrefix))
 }
 
 // Follow logs in at each database that has standbys, and so notices a failover. The leader calls it often.

@@ -197,6 +197,9 @@ func (s *Store) Sweep(ctx context.Context) error {
 	return err
 }
 
+// AwaitUser waits until [Store.Sweep] has a user to look at.
+func (s *Store) AwaitUser(ctx context.Context) { kvread.AwaitAny(ctx, s.cfg.DB, kv.K(userPrefix)) }
+
 func (s *Store) sweepDatabase(ctx context.Context, id ID, users []User, now time.Time) (unfinished []User, err error) {
 	d, err := s.database(ctx, id)
 	if err != nil {

@@ -53,6 +53,9 @@ func (s *Store) Run(ctx context.Context) error {
 				})
 			}
 		}
+		if len(records) == 0 {
+			kvread.AwaitAny(ctx, s.DB, kv.K(prefix))
+		}
 	}
 	return nil
 }

@@ -105,15 +105,17 @@ func (k *Keeper) Run(ctx context.Context) error {
 	watches := map[credential.Handle]*watch{}
 	changes := k.cfg.DB.Watch(kv.K(prefix))
 	defer changes.Close()
-	for {
-		if err := wait.Sleep(ctx, wait.UntilTick(timing.SwitchTick)); err != nil {
+	for pause := timing.SwitchTick; ; {
+		if err := wait.Sleep(ctx, wait.UntilTick(pause)); err != nil {
 			return err
 		}
 		switches, err := k.switches(ctx, changes)
 		if err != nil {
 			continue // the node is sealed or behind, which it reports elsewhere
 		}
+		pause = timing.Tick // without a switch, no timer can run out
 		if len(switches) > 0 {
+			pause = timing.SwitchTick
 			for _, of := range k.cfg.Connected() {
 				k.NoteBot(of)
 			}
