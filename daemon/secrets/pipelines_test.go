@@ -63,5 +63,14 @@ func TestDeletedFileOfSecretAllowIsPruned(t *testing.T) {
 		f.Fails("secret get shop/db"+web, "PERMISSION_DENIED")
 		f.Warder("secret get shop/later" + web)
 		f.Warder("apply $DIR/config --prune --check", "no changes")
+
+		f.Warder("secret allow shop/db workload:shop/web")
+		f.Fails("apply $DIR/config --prune --yes --accept-risks", "shop/allow-db-web.*changed since the export")
+		f.Warder("secret get shop/db" + web)
+		f.Warder("export $DIR/config shop --yes")
+		f.Check(os.MkdirAll(filepath.Join(f.Dir, "copy/prod/workloads"), 0o700))
+		f.WriteFile("copy/prod/workloads/web.yaml", []byte("{}"))
+		f.WriteFile("copy/prod/.exported", []byte(f.ReadFile("config/shop/.exported")))
+		f.Warder("apply $DIR/copy --prune --dry-run", "!shop")
 	})
 }

@@ -93,6 +93,34 @@ func TestRightsAndMistakesAtASharedIssuer(t *testing.T) {
 	})
 }
 
+func TestIssuerChangesBetweenOneIdentityAndLinksOnlyByRemoval(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newSharedFixture(testnode.NewOperatorFixture(t))
+		const onlyWeb = " --identity workload:shop/web --require sub=" + shopAccount + "web"
+		f.Fails(f.add+" --replace"+onlyWeb, "remove it")
+		f.Warder("status" + contextOf("api"))
+		f.Warder("export $DIR/config shop")
+		f.Warder("issuer remove shop/k8s --yes")
+		f.Warder(f.add + onlyWeb)
+		f.Fails(f.add+" --replace", "--identity")
+		f.Warder("whoami" + f.pod("web"))
+		f.Warder("apply $DIR/config --yes --accept-risks")
+		f.Warder("whoami" + f.pod("api"))
+	})
+}
+
+func TestRestoreListsALinkThatWasRemovedAndAddedAgain(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newSharedFixture(testnode.NewBackupFixture(t))
+		before := f.BackUp("", "full")
+		f.Warder("issuer unlink k8s workload:shop/web --yes")
+		f.Warder("issuer link k8s workload:shop/web " + shopAccount + "web")
+		f.BackUp("", "incremental")
+		f.LoseDisk()
+		f.Warder("recovery run $SHARES --dry-run --socket $SOCKET --from $DIR/backups "+before, "lost the link from .* to workload:shop/web")
+	})
+}
+
 func TestStatusNamesAnIssuerWithOutdatedKeys(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSharedFixture(testnode.NewOperatorFixture(t))
@@ -126,13 +154,14 @@ func TestLinksAreLinesOfAWorkloadsFile(t *testing.T) {
 			"links: {k9s: a}": "no such issuer", "links: {k8s: api}": "NAMESPACE:NAME",
 		} {
 			f.WriteFile(file, []byte(text))
-			f.Fails(apply, refusal)
+			f.Fails(apply+" --prune", refusal)
 		}
 		f.WriteFile(file, []byte("links: {k8s: "+shopAccount+"renamed}"))
 		f.Warder(apply, "done: replace link")
 		f.Warder("whoami"+f.pod("renamed"), "workload:shop/api")
 		f.WriteFile(file, []byte("{}"))
-		f.Warder(apply, "running programs of .*shop/api", "done: delete link", "!shop/web")
+		f.Fails(apply, "its workload's file lacks it")
+		f.Warder(apply+" --prune", "running programs of .*shop/api", "done: delete link", "!shop/web")
 		f.Fails("whoami"+f.pod("renamed"), "refused")
 		f.Check(os.Remove(filepath.Join(f.Dir, "config/shop/workloads/web.yaml")))
 		f.Warder(apply, "no changes")

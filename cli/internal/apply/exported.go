@@ -2,9 +2,11 @@ package apply
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"strings"
 
 	"warder/cli/internal/secretpermit"
@@ -18,7 +20,7 @@ func addExportedList(texts map[string]string, dir, namespace string, stored obje
 	var entries strings.Builder
 	for _, r := range stored.sorted() {
 		if r.namespace == namespace && r.kind == policy && secretpermit.IsOne(r.name, stored[r].policyText()) {
-			entries.WriteString(r.path() + "\n")
+			fmt.Fprintln(&entries, r.path(), stored[r].version)
 		}
 	}
 	file := path.Join(fileName(namespace), exportedList)
@@ -27,19 +29,25 @@ func addExportedList(texts map[string]string, dir, namespace string, stored obje
 	}
 }
 
-// readExportedLists returns the policies of "warder secret allow" that exports have written. dir can also be a namespace's subfolder.
-func readExportedLists(dir string) (policies []ref, _ error) {
+// readExportedLists returns the policies of "warder secret allow" that exports have written, with their revisions.
+// dir can also be a namespace's subfolder. A list that was copied to the folder of another namespace names nothing.
+func readExportedLists(dir string) (revisions map[ref]uint64, _ error) {
+	revisions = map[ref]uint64{}
 	lists, _ := fs.Glob(os.DirFS(dir), "[^.]*/"+exportedList) // the pattern is valid
 	for _, list := range append(lists, exportedList) {
 		text, err := fs.ReadFile(os.DirFS(dir), list)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
+		folder, _ := filepath.Abs(filepath.Join(dir, path.Dir(list))) // without it, no entry counts
 		for line := range strings.Lines(string(text)) {
-			if r, ok := parsePath(strings.TrimSpace(line)); ok && r.kind == policy {
-				policies = append(policies, r)
+			var file string
+			var revision uint64
+			_, _ = fmt.Sscan(line, &file, &revision) // other lines name no policy
+			if r, ok := parsePath(file); ok && r.kind == policy && fileName(r.namespace) == filepath.Base(folder) {
+				revisions[r] = revision
 			}
 		}
 	}
-	return policies, nil
+	return revisions, nil
 }

@@ -110,7 +110,9 @@ func (c *cluster) makePlan(ctx context.Context, files objects, prune bool) (*pla
 	for _, r := range stored.sorted() {
 		switch who, isOfWorkload := r.workloadOfLink(); {
 		case files[r] != nil:
-		case isOfWorkload && files[who] != nil: // like a group that the file lacks
+		case isOfWorkload && files[who] != nil && !prune:
+			p.refuse(r, "its workload's file lacks it; export it, or add --prune to delete it")
+		case isOfWorkload && files[who] != nil:
 			p.Changes = append(p.Changes, newChange(remove, r, stored[r], nil))
 		case r.kind == link && p.replaces(r.issuer()):
 			if !prune {
@@ -180,9 +182,9 @@ func (ch *change) needsRemoval() bool {
 		return [4]string{s.GetPreset(), s.GetUrl(), s.GetAudience(), s.GetAccountClaim()}
 	}
 	isForPeople := was.GetPreset() == "oidc" || is.GetPreset() == "oidc"
-	losesLinks := was.GetIdentity() == nil && is.GetIdentity() != nil
+	changesKind := (was.GetIdentity() == nil) != (is.GetIdentity() == nil)
 	return ch.Action == replace &&
-		(ch.isForOldNode || losesLinks || ch.ref.kind == link || ch.stored.isHalfRemoved || isForPeople && provider(was) != provider(is))
+		(ch.isForOldNode || changesKind || ch.ref.kind == link || ch.stored.isHalfRemoved || isForPeople && provider(was) != provider(is))
 }
 
 // planFile adds the change that makes an object match its file.
@@ -256,6 +258,10 @@ func (c *cluster) planPruning(p *plan, r ref) {
 		p.skip(r, "it has no file, but stays, because "+reason)
 		return
 	}
+	if listed := c.exported[r]; listed != 0 && listed != p.stored[r].version {
+		p.refuse(r, "its file is deleted, but it has changed since the export; keep it with warder export, or use warder secret disallow")
+		return
+	}
 	ch := newChange(remove, r, p.stored[r], nil)
 	if r.kind.isIdentity() {
 		ch = newChange(disable, r, p.stored[r], &object{settings: &warderv1.Identity{Groups: p.stored[r].groups(), State: warderv1.IdentityState_IDENTITY_STATE_DISABLED}})
@@ -274,7 +280,7 @@ func (c *cluster) reasonToKeep(p *plan, r ref) string {
 		return "you have signed in with it"
 	case r == ref{kind: policy, namespace: systemNamespace, name: "bootstrap"}:
 		return "the cluster has made it; use warder policy delete"
-	case r.kind == policy && secretpermit.IsOne(r.name, p.stored[r].policyText()) && !slices.Contains(c.exported, r):
+	case r.kind == policy && secretpermit.IsOne(r.name, p.stored[r].policyText()) && c.exported[r] == 0:
 		return "warder secret allow has made it, and no export has listed it; use warder secret disallow"
 	case r.kind == issuer && p.files.linksTo(r):
 		return "the files of workloads link to it"

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"connectrpc.com/connect"
@@ -30,7 +31,7 @@ type cluster struct {
 	signIn   *sessioncert.Info // nil for an ordinary certificate
 	audience string            // the default for issuers
 	isOld    bool              // it cannot change an issuer in place
-	exported []ref             // see [readExportedLists]
+	exported map[ref]uint64    // see [readExportedLists]
 }
 
 func newCluster(c *session.Client) *cluster {
@@ -224,7 +225,7 @@ func (c *cluster) readFor(ctx context.Context, files objects, prune bool) (objec
 	}
 	single := slices.DeleteFunc(files.sorted(), func(r ref) bool { return r.kind != device })
 	if prune { // such a policy may have had its namespace's last file
-		single = append(single, slices.DeleteFunc(slices.Clone(c.exported), func(r ref) bool { return stored[r] != nil })...)
+		single = append(single, slices.DeleteFunc(slices.Collect(maps.Keys(c.exported)), func(r ref) bool { return stored[r] != nil })...)
 	}
 	for _, r := range single {
 		if err := c.fetch(ctx, stored, r); err != nil {

@@ -65,6 +65,8 @@ func (s *Store) Replace(ctx context.Context, next Issuer) (*Issuer, error) {
 			return fmt.Errorf("%w: %s; links depend on the URL, client ID and account claim, so remove it to change those", ErrExists, next.ID)
 		case stored.isShared() && !next.isShared():
 			return fmt.Errorf("%w: %s is shared by links, so remove it before you give it one identity", ErrExists, next.ID)
+		case !stored.isShared() && next.isShared():
+			return fmt.Errorf("%w: %s is for %s; give --identity, or remove it before you share it", ErrExists, next.ID, stored.Identity)
 		case !next.HasLinks():
 			if err := checkEnabled(tx, next.Identity); err != nil {
 				return err

@@ -35,7 +35,8 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 			return err
 		}
 		after, _ := kvjson.Decode[*Link](laterValue) // nil if the link is gone
-		if after == nil || after.Identity != before.Identity || before.Subject != "" && after.Subject != before.Subject {
+		isReplaced := after == nil || after.Identity != before.Identity || after.Registration != before.Registration
+		if isReplaced || before.Subject != "" && after.Subject != before.Subject {
 			report(object(item.Key), fmt.Sprintf("lost the link from %s to %s", before.Account, before.Identity))
 		}
 		return nil
