@@ -31,6 +31,10 @@ func (c *cloud) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch {
 	case strings.HasPrefix(r.URL.Host, "ipv6.") && !strings.Contains(r.URL.Host, "dualstack"):
 		return nil, syscall.ENETUNREACH
+	case strings.Contains(r.URL.Path, "expiring") && len(c.requests) == 2:
+		w.WriteHeader(http.StatusForbidden)
+	case strings.Contains(r.URL.Path, "expiring") && len(c.requests) > 3 && key == "=FILE":
+		w.WriteHeader(http.StatusBadRequest)
 	case strings.Contains(r.URL.Path, "for-keys") && key != "=FILE":
 		w.WriteHeader(http.StatusForbidden)
 	case r.Method == http.MethodDelete && (key != "" && !strings.Contains(r.URL.Path, "closed") || strings.Contains(r.URL.Path, "public")):
@@ -189,6 +193,7 @@ func TestWhatWorkedInRelease050(t *testing.T) {
 	const web, keys = "ENDPOINT_URL_STS=http://127.0.0.1:3 WEB_IDENTITY_TOKEN_FILE=", " SHARED_CREDENTIALS_FILE=profile"
 	for _, c := range []struct{ variables, bucket, want, warning string }{
 		{web + "profile" + keys, "for-keys" + localBucket, "127.0.0.1:3 localhost=WEB localhost=FILE localhost=FILE; <nil>", "web identity"},
+		{web + "profile" + keys, "expiring" + localBucket, "127.0.0.1:3 localhost=WEB (localhost=FILE ){2}localhost=WEB; <nil>", "web identity"},
 		{web + "missing" + keys, "backups" + localBucket, "localhost=FILE localhost=FILE; <nil>", "missing"},
 		{web + "missing", "public" + localBucket, "; .*no credentials.*AWS_ENDPOINT_URL_STS", "^$"},
 		{"PROFILE=mistyped" + keys, "backups" + localBucket, "(127.0.0.1:1 )+localhost=ROLE localhost=ROLE; <nil>", "AWS_PROFILE.*mistyped"},
