@@ -1,11 +1,14 @@
 package agent
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -24,6 +27,7 @@ type maskedOutput struct {
 
 // open makes its own pipes. With those of [exec.Cmd], a program would count as running until its last child has ended.
 func (m *maskedOutput) open() error {
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed output must end the program, not the command that follows it
 	for _, to := range []io.Writer{m.c.Stdout, m.c.Stderr} {
 		from, pipe, err := os.Pipe()
 		if err != nil {
@@ -32,7 +36,10 @@ func (m *maskedOutput) open() error {
 		m.pipes = append(m.pipes, pipe)
 		m.copying.Go(func() error {
 			defer from.Close()
-			return m.values.Copy(to, from)
+			if err := m.values.Copy(to, from); !errors.Is(err, syscall.EPIPE) {
+				return err
+			}
+			return nil // the program's next write fails too, and its exit code counts
 		})
 	}
 	return nil

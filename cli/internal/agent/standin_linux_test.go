@@ -79,6 +79,14 @@ func TestProgramGetsTheSignalsOfExec(t *testing.T) {
 	}
 }
 
+func TestClosedOutputEndsTheMaskedProgramBeforeTheCommand(t *testing.T) {
+	t.Parallel()
+	const script = `("$0" exec --timeout 1h --env-from app --mask -- bash -c "$1"; echo $? >code) | head -n 1; cat code`
+	expect := startAndRead(t, shell(t, script, "trap 'exit 7' PIPE; while :; do echo ready; done"))
+	expect("ready")
+	expect("7")
+}
+
 func TestControlZReturnsToTheShell(t *testing.T) {
 	t.Parallel()
 	keyboard, terminal := testcluster.OpenTerminal(t)
