@@ -101,11 +101,16 @@ func (s *SecretStore) BeginSwitch() (confirm func(except ...string)) {
 
 // ConfirmCopies replaces [SecretStore.BeginSwitch] for a program that copies a secret for others, and sees what they use.
 // The tag is from [SecretStore.GetTagged]. The caller must not change held afterwards.
+// If held is pending, it only names the copies that exist so far, and has no effect after the first confirmation.
 func (s *SecretStore) ConfirmCopies(held *warderv1.HeldSecret) {
 	s.usage.mu.Lock()
 	defer s.usage.mu.Unlock()
 	if used, isKnown := s.usage.secrets[held.GetName()]; isKnown && held.GetTag() != nil {
-		used.inUse, used.isConfirmed, used.copied = held.GetTag(), true, held
+		if !held.GetPending() {
+			used.inUse, used.isConfirmed, used.copied = held.GetTag(), true, held
+		} else if !used.isConfirmed {
+			used.copied = held
+		}
 		s.usage.secrets[held.GetName()] = used
 	}
 	wait.Wake(s.usage.changed)

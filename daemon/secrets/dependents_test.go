@@ -94,28 +94,67 @@ func TestEphemeralFilesLeaveNoConsumer(t *testing.T) {
 	})
 }
 
+func TestProgramThatIsNotRunningFailsNoRotation(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		const agent = "agent secrets --ephemeral --spread 0s --file $DIR/user=app:DB_USER "
+		f.start(agent+"--once").expectEnd(0, "")
+		p := f.start(agent + "--reload signal:HUP:" + rand.Text())
+		f.Warder("rotation wait shop/app", "consumers: 1")
+		f.rotate("bob")
+		f.Fails(waitLong, "old +1", "!failed")
+		p.stop()
+	})
+}
+
+// newSecretsServer imitates an API server without pods. It refuses the Secret "foreign", and all requests while isDown.
+func newSecretsServer(t *testing.T, isDown *atomic.Bool) (url string) {
+	var secret atomic.Value
+	uid := rand.Text()
+	return memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch body, _ := io.ReadAll(r.Body); {
+		case isDown.Load():
+			w.WriteHeader(http.StatusServiceUnavailable)
+		case strings.HasSuffix(r.URL.Path, "foreign"):
+			w.WriteHeader(http.StatusForbidden)
+		case !strings.Contains(r.URL.Path, "secrets"):
+			fmt.Fprint(w, `{"metadata": {"resourceVersion": "1"}}`)
+		case len(body) > 0:
+			secret.Store(strings.Replace(string(body), `"metadata":{`, `"metadata":{"resourceVersion":"1","uid":"`+uid+`",`, 1))
+			fallthrough
+		case secret.Load() != nil:
+			fmt.Fprint(w, secret.Load())
+		default:
+			http.NotFound(w, r)
+		}
+	})).URL
+}
+
+func TestOnlyTheSuccessorTakesOverFromAnAgentThatLackedASecret(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		const agent = "agent kubernetes --secret shop/db=app --watch-pods --margin 1s --server "
+		own, other := agent+newSecretsServer(t, new(atomic.Bool)), agent+newSecretsServer(t, new(atomic.Bool))
+		p := f.start(own + " --secret shop/foreign=app")
+		f.Await(showRotation, "agent kubernetes")
+		p.stop()
+		p.expectEnd(0, "")
+		unrelated := f.start(other)
+		f.rotate("bob")
+		f.Fails(waitLong, `unknown +1 +agent kubernetes`)
+		p = f.start(own)
+		f.Warder(waitLong, "consumers: 2")
+		p.stop()
+		unrelated.stop()
+	})
+}
+
 // A CronJob's pod that starts just after a change can get the old value, although no list has shown it.
 func TestSecretWithoutPodsBlocksForTheMargin(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
-		var secret atomic.Value
 		var isDown atomic.Bool
-		api := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			switch body, _ := io.ReadAll(r.Body); {
-			case isDown.Load():
-				w.WriteHeader(http.StatusServiceUnavailable)
-			case !strings.Contains(r.URL.Path, "secrets"):
-				fmt.Fprint(w, `{"metadata": {"resourceVersion": "1"}}`)
-			case len(body) > 0:
-				secret.Store(strings.Replace(string(body), `"metadata":{`, `"metadata":{"resourceVersion":"1","uid":"a",`, 1))
-				fallthrough
-			case secret.Load() != nil:
-				fmt.Fprint(w, secret.Load())
-			default:
-				http.NotFound(w, r)
-			}
-		}))
-		command := "agent kubernetes --secret shop/db=app --watch-pods --margin 9s --server " + api.URL
+		command := "agent kubernetes --secret shop/db=app --watch-pods --margin 9s --server " + newSecretsServer(t, &isDown)
 		p := f.start(command)
 		f.Await(showRotation, "consumers: 1")
 		isDown.Store(true)

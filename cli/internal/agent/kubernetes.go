@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
@@ -224,9 +225,15 @@ func keepKubernetesSecrets(c *session.Client, o kubernetesOptions) error {
 	o.consumer = client.ConsumerConfig{Program: "agent kubernetes", HandsOn: func(string) bool { return !o.pods.watches }}
 	if o.pods.watches {
 		o.consumer.Confirms, o.consumer.Destination = true, "kubernetes" // the copies tell agents apart
+		logged := ""
 		o.consumer.OnError = func(err error) {
-			if !isOutage(err) {
-				c.Notice("rotations wait, because the cluster refuses the report of pods, which needs release 0.7.0: " + describe(err))
+			text := "rotations wait, because the cluster refuses the report of pods: " + describe(err)
+			if connect.CodeOf(err) == connect.CodeInvalidArgument { // an earlier node does not know its fields
+				text += "; it needs release 0.7.0"
+			}
+			if !isOutage(err) && text != logged {
+				logged = text
+				c.Notice(text)
 			}
 		}
 	}

@@ -64,21 +64,22 @@ func (k kubernetesKeeper) followPods(ctx context.Context, written []*listedSecre
 		held, uses := &warderv1.HeldSecret{Name: credential, Tag: given.Tag}, map[string]kubernetes.Use{}
 		secrets := slices.DeleteFunc(slices.Clone(k.secrets), func(s *listedSecret) bool { return !slices.Contains(s.credentials(), credential) })
 		for _, secret := range secrets {
+			copied := k.api.Copy(secret.name, credential, k.pods.margin)
+			if copied.UID != "" {
+				held.Copies = append(held.Copies, copied.UID)
+			}
 			if !slices.Contains(written, secret) {
+				held.Pending = true // the last confirmed report stays, and blocks a later version
 				continue
 			}
-			copied := k.api.Copy(secret.name, credential, k.pods.margin)
-			held.Copies = append(held.Copies, copied.UID)
 			uses["Secret "+secret.name.String()] = unseenUse(copied, began, failures[secret.name.Namespace])
 			for _, w := range workloads[secret.name.Namespace] {
 				uses[w.String()] = uses[w.String()].Worse(k.restartIfDue(ctx, w, copied))
 			}
 			pause = min(pause, max(time.Since(copied.SettledAt()).Abs()/5, time.Second)) // pods change most around that time
 		}
-		if len(held.Copies) == len(secrets) { // otherwise, the last report stays, and blocks a later version
-			held.Dependents = dependentsOf(uses, max(maxDependents/len(k.given), 1))
-			k.store.ConfirmCopies(held)
-		}
+		held.Dependents = dependentsOf(uses, max(maxDependents/len(k.given), 1))
+		k.store.ConfirmCopies(held)
 	}
 	return pause
 }

@@ -2,10 +2,12 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -83,13 +85,21 @@ func (o *proofOptions) probe(ctx context.Context, sess *session.Session) error {
 	return runOrRequest(ctx, sess, http.MethodGet, o.ready)
 }
 
+// reloadFunc tells a program that its files have changed at a time.
+type reloadFunc func(ctx context.Context, changed time.Time) error
+
 // parseReload returns the function that does what --reload says.
-func parseReload(sess *session.Session, text string) (func(context.Context) error, error) {
+func parseReload(sess *session.Session, text string) (reloadFunc, error) {
 	if target, isSignal := strings.CutPrefix(text, "signal:"); isSignal {
 		send, err := process.Signaller(target)
-		return func(context.Context) error { return send() }, err
+		return func(_ context.Context, changed time.Time) error { return send(changed) }, err
 	}
-	return func(ctx context.Context) error { return runOrRequest(ctx, sess, http.MethodPost, text) }, nil
+	return func(ctx context.Context, _ time.Time) error { return runOrRequest(ctx, sess, http.MethodPost, text) }, nil
+}
+
+// findsNoProgram reports whether a reload has failed because its program is not running. That says nothing about the new values.
+func findsNoProgram(err error) bool {
+	return errors.Is(err, process.ErrNotRunning) || errors.Is(err, syscall.ECONNREFUSED)
 }
 
 // runOrRequest runs a shell's command, or sends a request to a URL.

@@ -29,7 +29,8 @@ type Copy struct {
 	margin  time.Duration
 }
 
-// Copy describes a Secret after a successful [Client.Keep]. For the margin after a write, a kubelet may still hand out earlier values.
+// Copy describes a Secret after a successful [Client.Keep]; before one, it has no UID.
+// For the margin after a write, a kubelet may still hand out earlier values.
 func (c *Client) Copy(secret Name, credential string, margin time.Duration) Copy {
 	return Copy{c.kept[secret].uid, secret, c.kept[secret].histories[credential], margin}
 }

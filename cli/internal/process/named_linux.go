@@ -6,13 +6,18 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
 
+// A field of [readStat] has the time from the boot to a process's start, in clock ticks: see proc_pid_stat(5).
+const startField, clockTick = 19, 10 * time.Millisecond
+
 // Signaller parses SIGNAL:NAME. The function signals each process with that name, except the workers that such a process has started.
-// It fails if there is none.
-func Signaller(text string) (send func() error, _ error) {
+// It leaves out one that has started after a change: that needs no signal, and may not handle it yet.
+// It returns [ErrNotRunning] if no process has the name.
+func Signaller(text string) (send func(changed time.Time) error, _ error) {
 	signalName, name, _ := strings.Cut(text, ":")
 	signal := unix.SignalNum("SIG" + strings.TrimPrefix(signalName, "SIG"))
 	if signal == 0 || name == "" {
@@ -22,17 +27,28 @@ func Signaller(text string) (send func() error, _ error) {
 		own, _ := os.ReadFile("/proc/" + pid + "/comm")      //nolint:gosec // it is a number; the process may have ended
 		return string(own) == name[:min(len(name), 15)]+"\n" // see proc_pid_comm(5)
 	}
-	return func() error {
+	return func(changed time.Time) error {
+		var uptime unix.Timespec
+		age := time.Since(changed)
+		if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &uptime); err != nil {
+			return fmt.Errorf("read the time since the boot: %w", err)
+		}
 		var results []error
 		entries, _ := os.ReadDir("/proc") // otherwise no process is known
 		for _, entry := range entries {
 			pid, err := strconv.Atoi(entry.Name())
-			if stat := readStat(pid); err == nil && len(stat) > 1 && stat[0] != "Z" && hasName(entry.Name()) && !hasName(stat[1]) {
-				results = append(results, unix.Kill(pid, signal))
+			stat := readStat(pid)
+			if err != nil || len(stat) <= startField || stat[0] == "Z" || !hasName(entry.Name()) || hasName(stat[1]) {
+				continue
 			}
+			ticks, _ := strconv.Atoi(stat[startField]) // otherwise it counts as old
+			if time.Duration(ticks)*clockTick <= time.Duration(uptime.Nano())-age {
+				err = unix.Kill(pid, signal)
+			}
+			results = append(results, err)
 		}
 		if len(results) == 0 {
-			return fmt.Errorf("no process has the name %s; a pod needs shareProcessNamespace", name)
+			return fmt.Errorf("%w: no process has the name %s; a pod needs shareProcessNamespace", ErrNotRunning, name)
 		}
 		return errors.Join(results...)
 	}, nil

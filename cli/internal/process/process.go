@@ -3,12 +3,16 @@ package process
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
 	"sync"
 )
+
+// ErrNotRunning means that no process has a name.
+var ErrNotRunning = errors.New("the program is not running")
 
 // started has the programs whose exit code a caller waits for. Like the children themselves, it belongs to the whole process.
 var started = struct {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"time"
 )
 
 // Only on Linux can a command see that its program has stopped or has left processes. Elsewhere, a terminal stops both by itself.
@@ -38,4 +39,6 @@ func scope() string { return "" }
 func IsGone(string) bool { return false }
 
 // Signaller needs Linux's list of processes.
-func Signaller(string) (send func() error, _ error) { return nil, errors.New("only Linux supports it") }
+func Signaller(string) (func(time.Time) error, error) {
+	return nil, errors.New("only Linux supports it")
+}
