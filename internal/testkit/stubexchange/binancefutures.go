@@ -45,7 +45,9 @@ func (c binanceCall) serveFutures() (any, error) {
 		}
 		return describeAll(c.ListedOpen(c.inList(c.list)), binanceFuturesOrder), nil
 	case "GET allOrders":
-		return describeAll(binancePage(c.Listed(c.inList(c.list)), c.params), binanceFuturesOrder), nil
+		orders := c.inList(c.list)
+		orders.Since = c.startTime()
+		return describeAll(binancePage(c.Listed(orders), c.params), binanceFuturesOrder), nil
 	case "GET openAlgoOrders":
 		return describeAll(c.ListedOpen(c.inList(c.stops())), binanceStopOrder), nil
 	case "GET allAlgoOrders":
