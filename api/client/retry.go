@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -13,6 +14,7 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/internal/wait"
 )
 
@@ -95,6 +97,15 @@ func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
 // longPollKey is the key of a function that prepares a request before each attempt, and returns how long the node may let it wait.
 type longPollKey struct{}
 
+// exchangeWait is a node's default time for a request. The RPCs in waitsForExchange can need it, because they read an account.
+const exchangeWait = 30 * time.Second
+
+var waitsForExchange = []string{
+	warderv1connect.BotServicePlanBotProcedure, warderv1connect.BotCheckServiceCheckBotProcedure,
+	warderv1connect.RiskServiceGetAccountProcedure, warderv1connect.RiskServiceAssignCoinsProcedure,
+	warderv1connect.RiskServiceAssignOrdersProcedure,
+}
+
 // attempt sends the request to one endpoint. AttemptTimeout applies only to idempotent requests: if any other request were
 // interrupted, its outcome would be unknown.
 func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error) {
@@ -104,6 +115,8 @@ func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error
 		timeout := c.client.config.AttemptTimeout
 		if prepare, isLongPoll := ctx.Value(longPollKey{}).(func() time.Duration); isLongPoll {
 			timeout += prepare()
+		} else if slices.Contains(waitsForExchange, c.request.Spec().Procedure) {
+			timeout += exchangeWait
 		}
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()

@@ -271,6 +271,8 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 }
 
 func (r *botAdder) planBot(ctx context.Context, request *warderv1.PlanBotRequest) (*warderv1.PlanBotResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, max(checkTimeout, r.Flags.Timeout))
+	defer cancel()
 	plan, err := r.Bots.PlanBot(ctx, request)
 	if err == nil && parseNumber(request.GetMaxEquity()) != 0 && plan.GetLimit().GetMaxEquity() == "" {
 		return nil, failure.New("upgrade the cluster: see docs/upgrades.md", "the node is too old for --max-equity")
