@@ -225,12 +225,16 @@ func TestPricesAreFresh(t *testing.T) {
 		value(100, 0)
 		time.Sleep(2 * time.Second)
 		value(200, 0)
+		earlier := len(e.Requests())
 		for range 100 {
 			time.Sleep(700 * time.Millisecond)
 			value(200, 0)
 		}
+		if polls := len(e.Requests()) - earlier; polls != 70 {
+			t.Errorf("got %d requests in 70 s, want one in each second whatever the round trip is", polls)
+		}
 		e.isDown.Store(true)
-		time.Sleep(2 * time.Second)
+		time.Sleep(2500 * time.Millisecond) // between two requests
 		value(0, 0)
 		e.isDown.Store(false)
 		time.Sleep(2 * time.Second)

@@ -157,16 +157,17 @@ func (p *page) askForFetch(next <-chan struct{}) {
 }
 
 // waitForNextFetch waits until the page should be fetched again. sameHost is the number of pages that are fetched from the host.
-func (p *page) waitForNextFetch(ctx context.Context, sameHost int) {
+// After a success, the pause counts from when the request began, so that the price of a distant exchange does not expire in between.
+func (p *page) waitForNextFetch(ctx context.Context, sameHost int, began time.Time) {
 	length := p.pace.refresh
 	if latest, _ := p.state(); latest.failurePause != 0 {
-		length = max(latest.failurePause, min(length, longestFailurePause))
+		length, began = max(latest.failurePause, min(length, longestFailurePause)), time.Now()
 	}
 	length = max(length, time.Duration(sameHost)*cmp.Or(p.listing.Spacing, hostPause))
 	if p.listing.OnDemand {
 		length = max(length, p.pace.idle)
 	}
-	timer := time.NewTimer(length)
+	timer := time.NewTimer(length - time.Since(began))
 	defer timer.Stop()
 	select {
 	case <-timer.C:

@@ -111,8 +111,9 @@ func (s *Prices) Run(ctx context.Context) error {
 		case p := <-s.starts:
 			following.Go(func() {
 				for sameHost := s.keepPolling(p); sameHost > 0 && ctx.Err() == nil; sameHost = s.keepPolling(p) {
+					began := time.Now()
 					s.fetch(ctx, p)
-					p.waitForNextFetch(ctx, sameHost)
+					p.waitForNextFetch(ctx, sameHost, began)
 				}
 			})
 		}
