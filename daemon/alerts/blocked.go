@@ -48,6 +48,10 @@ type blockade struct {
 
 // note notes what became of a request.
 func (b *blockades) note(o *gateway.Observed, now time.Time) {
+	if o.Cut != nil { // the rest of the order is a refused entry
+		o = new(*o)
+		o.Refusal, o.Purpose = o.Cut, gateway.ToEnter
+	}
 	isPassedEntry := o.Refusal == nil && o.Purpose == gateway.ToEnter
 	isRefused := o.Refusal != nil && o.Purpose != 0 && !errors.Is(o.Refusal, cluster.ErrNoLeader) // the agent goes on to the leader
 	awaitsApproval := o.Purpose == gateway.ToEnter && errors.Is(o.Refusal, entries.ErrApproval)   // its request is the message
@@ -79,7 +83,7 @@ func (b *blockades) note(o *gateway.Observed, now time.Time) {
 	if series.last = now; series.first.IsZero() {
 		series.first = now
 	}
-	if isUsedUp := errors.As(o.Refusal, new(risk.UsedUpError)); isUsedUp || now.Sub(series.first).Abs() >= wait {
+	if isUsedUp := o.Cut != nil || errors.As(o.Refusal, new(risk.UsedUpError)); isUsedUp || now.Sub(series.first).Abs() >= wait {
 		series.unreported, series.isUsedUp = new(*o), isUsedUp
 	}
 }
@@ -102,6 +106,8 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 		switch {
 		case key.kind == detect.RefusedExit:
 			advice += wayOut(o)
+		case o.Cut != nil:
+			what = fmt.Sprintf("Warder made an order of %s reduce-only at %s", o.Sender, series.last.UTC().Format(time.RFC3339))
 		case series.isUsedUp:
 			what = fmt.Sprintf("%s has reached a limit, and its entry was refused at %s", o.Sender, series.last.UTC().Format(time.RFC3339))
 		default:

@@ -31,7 +31,8 @@ type Observed struct {
 	Outcome     protocol.Outcome
 	Status      int    // of the broker's response
 	Refusal     error  // why Warder has refused the request, or nil
-	Explanation string // of Refusal, as the bot gets it
+	Cut         error  // see [risk.Reservation.Cut]; nil unless the exchange may have accepted the request
+	Explanation string // of Refusal as the bot gets it, or of Cut
 	Settlement  risk.Settlement
 	IsInDoubt   bool               // see [risk.Reservation.IsInDoubt]
 	LimitOwner  identity.Principal // after a refusal or a sale in doubt; see [risk.Controls.LimitOwner]
@@ -108,13 +109,17 @@ func (o *order) observe(result *Result) {
 	if observed.Purpose != 0 {
 		observed.Exchange, observed.CannotClose = o.profile.Name, !o.profile.CanClose()
 	}
-	if result.Err != nil {
-		_, observed.Explanation = o.cfg.Explain(result.Err)
+	if result.Err == nil && o.settlement.IsSent && !o.settlement.Rejected {
+		observed.Cut = o.reservation.Cut()
+	}
+	refusal := cmp.Or(result.Err, observed.Cut)
+	if refusal != nil {
+		_, observed.Explanation = o.cfg.Explain(refusal)
 		observed.IsCorrectable = IsModel(o.caller.Groups) && errors.As(result.Err, new(risk.ExcessSaleError))
 		observed.LimitRevision = o.cfg.Risk.LimitRevision(o.credential, o.sender)
 	}
-	if result.Err != nil || o.isInDoubt {
-		observed.LimitOwner = o.cfg.Risk.LimitOwner(o.credential, o.sender, result.Err)
+	if refusal != nil || o.isInDoubt {
+		observed.LimitOwner = o.cfg.Risk.LimitOwner(o.credential, o.sender, refusal)
 	}
 	o.cfg.Observe(observed)
 }

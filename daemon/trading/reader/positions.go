@@ -9,6 +9,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
+	"warder/internal/slicesx"
 )
 
 const (
@@ -80,10 +81,13 @@ func (r *Reader) Positions(ctx context.Context, name string) (_ []trade.Position
 }
 
 // Lists reports whether the exchange's last answer has a futures position on a side.
-func (r *Reader) Lists(name, side string) bool {
+func (r *Reader) Lists(name, side string) bool { return !r.Listed(name, side).IsZero() }
+
+// Listed returns the size of that position, or 0.
+func (r *Reader) Listed(name, side string) money.Amount {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.answers.positions[name].all, func(p trade.Position) bool { return p.Side == side })
+	return slicesx.First(r.answers.positions[name].all, func(p trade.Position) bool { return p.Side == side }).Qty
 }
 
 // Holds reports whether there is a one-way futures position on a side, as far as this node knows. Its latest entries count too, because

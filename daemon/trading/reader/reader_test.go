@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
@@ -62,7 +63,7 @@ func (e *exchange) OpenOrders(context.Context, account.Filter) ([]trade.ListedOr
 func (e *exchange) Positions(_ context.Context, f account.Filter) (all []trade.Position, err error) {
 	e.meanwhile()
 	if f.Selects("BTCUSDT", trade.Futures) {
-		all = []trade.Position{{OrderFacts: trade.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Kind: trade.Futures}}}
+		all = []trade.Position{{OrderFacts: trade.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Kind: trade.Futures, Qty: money.Int(1)}}}
 	}
 	return all, e.read()
 }

@@ -3,6 +3,7 @@ package risk
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"warder/daemon/exchange/money"
@@ -41,36 +42,74 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 		asEntry, cancel = ledger.ExitContext(ctx)
 	}
 	defer cancel()
-	reserved, refusal := Reservation{}, r.EntryRefusal
+	reserved, refusal, first, skippedReading := Reservation{}, r.EntryRefusal, r, false
+	first.skipsReading = func() bool { // no reading makes room for a whole reversal
+		if mayReverse {
+			held, _ := c.toClose(&r, &r.Orders[0])
+			skippedReading = !held.IsZero() && held.Less(r.Orders[0].Qty)
+		}
+		return skippedReading
+	}
 	if refusal == nil {
-		reserved, refusal = c.reserve(asEntry, r)
+		reserved, refusal = c.reserve(asEntry, first)
 	}
 	if mayReverse && errors.Is(refusal, ErrLimit) {
 		reversal := r
 		reversal.closes = c.reversedQty(asEntry, &r)
-		if !reversal.closes.IsZero() {
+		if !reversal.closes.IsZero() || skippedReading {
 			reserved, refusal = c.reserve(asEntry, reversal)
 		}
 	}
-	wasCutShort := r.EntryRefusal == nil && asEntry.Err() != nil
+	wasHurried := r.EntryRefusal == nil && (asEntry.Err() != nil || r.mayBeUnmarkedExit && errors.As(refusal, new(UsedUpError)))
 	if refusal == nil || ctx.Err() != nil {
 		return reserved, refusal
 	}
 	if c.findAmendedExits(ctx, &r) {
 		return c.reserve(ctx, r)
 	}
-	if exit, ok := c.withExitFlag(r, refresh); ok && c.onlyOpens(ctx, &r, refresh) {
-		refusal = NothingToCloseError{refusal}
-	} else if ok {
+	exit, mayClose := c.withExitFlag(r, refresh)
+	onlyOpens := mayClose && c.onlyOpens(ctx, &r, refresh)
+	if mayClose && !onlyOpens {
 		c.findAmendedExits(ctx, &exit)
+		exit.cut = c.explainCut(&r, refusal)
 		if reserved, err := c.reserve(ctx, exit); err == nil || errors.As(err, new(PassingError)) {
 			return reserved, err
 		}
 	}
-	if wasCutShort {
-		return c.reserve(ctx, r)
+	if wasHurried { // it does not pass as an exit, so it can wait like any entry
+		r.mayBeUnmarkedExit = false
+		reserved, refusal = c.reserve(ctx, r)
 	}
-	return Reservation{}, refusal
+	if refusal != nil && onlyOpens {
+		refusal = NothingToCloseError{refusal}
+	}
+	return reserved, refusal
+}
+
+// explainCut returns an entry's refusal, or nil if the request would only close a position anyway. A stop and a take-profit can each close
+// the whole position, so other orders matter only if they are larger than it.
+func (c *Controls) explainCut(r *Request, refusal error) error {
+	for _, o := range r.Orders {
+		held, ordered := c.toClose(r, &o)
+		if o.Kind == trade.Futures && isUnmarked(o) && (held.Less(o.Qty) || !o.AtMarket && held.Less(ordered)) {
+			return fmt.Errorf("the order to %s %s %s can only close the position: %w", o.Side, o.Qty, o.Symbol, refusal)
+		}
+	}
+	return nil
+}
+
+// toClose is [book.Book.ToClose] with all that this node knows.
+func (c *Controls) toClose(r *Request, o *trade.OrderFacts) (held, ordered money.Amount) {
+	held, ordered = c.ledger.Known(r.Credential).ToClose(o)
+	return money.Max(held, c.Reader(r.Credential).Listed(o.Symbol, trade.OppositeSide(o.Side))), ordered
+}
+
+// Cut returns why a request can only close a position although the bot has asked for more, or nil.
+func (r Reservation) Cut() error {
+	if r.admission == nil {
+		return nil
+	}
+	return r.request.cut
 }
 
 // reversedQty returns the size of the position that a request closes before it opens the other side, or 0. That part is no entry.

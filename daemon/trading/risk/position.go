@@ -165,7 +165,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 		if o.Effect != trade.Increases {
 			continue
 		}
-		terms := ledger.Terms{Needs: needs, Revision: revision, Replaces: o.Replaces, Closes: o.closes}
+		terms := ledger.Terms{Needs: needs, Revision: revision, Replaces: o.Replaces, Closes: o.closes, SkipsReading: a.request.skipsReading}
 		terms.CanWait = len(a.orders) == 1 && a.request.Began.IsZero() && !a.request.mayBeUnmarkedExit && !o.Amends && a.limits[at].IsEnforced()
 		if o.Amends && !o.GetsNewID { // otherwise the old order's fills come on top
 			terms.Replaces = o.AmendedID

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -25,9 +26,11 @@ var (
 type ordinaryBot struct {
 	watchedBot
 	usualPrice float64
+	distance   *distantExchange
 
 	entries, exits   int
 	refused, changed []string
+	waits            []time.Duration // by how much each entry took longer than without Warder
 }
 
 // strategies has one round of each kind of bot.
@@ -37,36 +40,59 @@ var strategies = map[string]func(*ordinaryBot){
 	"market-maker": (*ordinaryBot).makeMarket,
 	"reverser":     (*ordinaryBot).reverse,
 	"averager":     (*ordinaryBot).averageDown,
+	"pairs":        (*ordinaryBot).flipPair,
 }
 
-// TestOrdinaryBots measures false refusals. Without lag, there must be none. With lag, one entry in 200 may be told to try again.
+// needsShorts has the bots that trade only futures.
+var needsShorts = []string{"reverser", "pairs"}
+
+// conditions say how late an exchange's lists and positions are, and how far away it is.
+type conditions struct{ positionLag, listLag, roundTrip time.Duration }
+
+var ordinaryConditions = map[string]conditions{
+	"near": {}, "lagging": {positionLag: 2 * time.Second, listLag: 2 * time.Second}, "distant": {roundTrip: farAway},
+}
+
+// TestOrdinaryBots measures false refusals. Without lag, there must be none at any distance. With lag, one entry in 200 may be told to
+// try again.
 func TestOrdinaryBots(t *testing.T) {
 	t.Parallel()
+	for title, c := range ordinaryConditions {
+		forEachOrdinaryBot(t, func(name string, m *twinMarket, round func(*ordinaryBot)) {
+			if m.isFutures() || c != (conditions{}) || !testing.Short() {
+				t.Run(name+"/"+title, func(t *testing.T) { measureRefusals(t, m, round, c) })
+			}
+		})
+	}
+}
+
+func forEachOrdinaryBot(t *testing.T, run func(name string, m *twinMarket, round func(*ordinaryBot))) {
 	for _, m := range loadTwinMarkets(t) {
-		for name, round := range strategies {
-			for _, lag := range []time.Duration{0, 2 * time.Second} {
-				applies := followsOrders(m) && (m.isFutures() || name != "reverser" && (lag > 0 || !testing.Short()))
-				if applies && strings.Contains(m.title, *tradingMarkets) {
-					t.Run(fmt.Sprint(m.title, "/", name, "/", lag), func(t *testing.T) { measureRefusals(t, m, round, lag) })
-				}
+		for _, name := range slices.Sorted(maps.Keys(strategies)) {
+			if followsOrders(m) && strings.Contains(m.title, *tradingMarkets) && (m.isFutures() || !slices.Contains(needsShorts, name)) {
+				run(m.title+"/"+name, m, strategies[name])
 			}
 		}
 	}
 }
 
-func measureRefusals(t *testing.T, m *twinMarket, round func(*ordinaryBot), lag time.Duration) {
-	withOrdinaryBot(t, m, func(b *ordinaryBot) {
-		b.account.SetPositionLag(lag)
-		b.account.SetListLag(lag)
-		for end := time.Now().Add(cmp.Or(*tradingTime, seedtest.Size(3*time.Minute, 20*time.Minute))); time.Now().Before(end); {
-			round(b)
-		}
+func (b *ordinaryBot) repeat(round func(*ordinaryBot), duration time.Duration) {
+	for end := time.Now().Add(duration); time.Now().Before(end); {
+		round(b)
+	}
+}
+
+func measureRefusals(t *testing.T, m *twinMarket, round func(*ordinaryBot), c conditions) {
+	withDistantBot(t, m, c.roundTrip, func(b *ordinaryBot) {
+		b.account.SetPositionLag(c.positionLag)
+		b.account.SetListLag(c.listLag)
+		b.repeat(round, cmp.Or(*tradingTime, seedtest.Size(3*time.Minute, 20*time.Minute)))
 		b.t.Logf("%d entries and %d exits: %d refused, %d changed, %d messages",
 			b.entries, b.exits, len(b.refused), len(b.changed), len(b.receivers.Messages("slack", "")))
 		isFinal := func(refusal string) bool {
 			return !strings.HasPrefix(refusal, "entry") || !strings.Contains(refusal, "try again")
 		}
-		if lag > 0 && len(b.refused) <= b.entries/200 && !slices.ContainsFunc(b.refused, isFinal) {
+		if c.positionLag > 0 && len(b.refused) <= b.entries/200 && !slices.ContainsFunc(b.refused, isFinal) {
 			b.refused = nil
 		}
 		b.wantAllPassed()
@@ -76,20 +102,34 @@ func measureRefusals(t *testing.T, m *twinMarket, round func(*ordinaryBot), lag 
 
 // withOrdinaryBot runs a test with the defaults of "bot add --budget 1000", but with room for the turnover and the fees of a busy day.
 func withOrdinaryBot(t *testing.T, m *twinMarket, test func(*ordinaryBot)) {
+	withDistantBot(t, m, 0, test)
+}
+
+func withDistantBot(t *testing.T, m *twinMarket, roundTrip time.Duration, test func(*ordinaryBot)) {
 	memnet.TestAt(t, noon, func(t *testing.T) {
 		b := &ordinaryBot{watchedBot: watchedBot{twin: newTwin(t, m), random: seedtest.Rand(t)}}
 		b.usualPrice = b.price()
 		if m.isFutures() && at("okx", "bitget")(m) { // as the bot's orders say
-			b.account.Set("margin_mode/"+b.instrument.Symbol, "isolated")
+			for _, name := range m.Symbols {
+				b.account.Set("margin_mode/"+name, "isolated")
+			}
 		}
-		b.connectThrough(startVirtualNode(t, 1, b.stub), false)
-		b.node.closingOperator().changeLimit(func(l *warderv1.TradingLimit) {
+		b.distance = &distantExchange{exchangeProxy: b.stub}
+		b.connectThrough(startVirtualNode(t, 1, b.distance), false)
+		b.distance.roundTrip.Store(int64(roundTrip))
+		b.changeLimit(func(l *warderv1.TradingLimit) {
 			l.Rates, l.MaxDailyLoss, l.MaxDrawdown = valuePerDay(1e8), "50000", "50000"
 		})
 		time.Sleep(roundTime)
 		b.addReceiver()
 		test(b)
 	})
+}
+
+// changeLimit makes the exchange near meanwhile, because virtual time stands still while two symbols wait for one list.
+func (b *ordinaryBot) changeLimit(change func(*warderv1.TradingLimit)) {
+	defer b.distance.roundTrip.Store(b.distance.roundTrip.Swap(0))
+	b.node.closingOperator().changeLimit(change)
 }
 
 func (b *ordinaryBot) wantAllPassed() {
@@ -142,12 +182,13 @@ func (b *ordinaryBot) submit(what action, c *call, side string, qty, share float
 	if side == engine.Sell && !b.isFutures() {
 		what = exiting
 	}
+	began := time.Now()
+	placed, reply := b.place(what, c, o)
 	if what.isEntry() {
-		b.entries++
+		b.entries, b.waits = b.entries+1, append(b.waits, time.Since(began)-botLatency-time.Duration(b.distance.roundTrip.Load()))
 	} else {
 		b.exits++
 	}
-	placed, reply := b.place(what, c, o)
 	text := fmt.Sprintf("%s at %s: %s %v: %s", what, time.Now().UTC().Format(time.TimeOnly), side, qty, reply.body)
 	if placed.ID == 0 {
 		b.refused = append(b.refused, text)
@@ -245,12 +286,42 @@ func (b *ordinaryBot) makeMarket() {
 
 // reverse goes from long to short and back, each time with one market order.
 func (b *ordinaryBot) reverse() {
-	side, share := engine.Buy, 1.02
-	if b.held(engine.Buy) > 0 {
-		side, share = engine.Sell, 0.98
-	}
-	b.submit(entering, unmarked(b.MarketExit), side, b.lots(600)+b.held(engine.Opposite(side)), share)
+	b.turnTo(b.otherSide(), 600)
 	b.wait(5, 15, 60, 120)
+}
+
+// otherSide returns the side on which the bot has no position. Without any, it buys.
+func (b *ordinaryBot) otherSide() string {
+	if b.held(engine.Buy) > 0 {
+		return engine.Sell
+	}
+	return engine.Buy
+}
+
+// turnTo closes the position and opens one on a side, with one market order.
+func (b *ordinaryBot) turnTo(side string, dollars float64) {
+	share := map[string]float64{engine.Buy: 1.02, engine.Sell: 0.98}[side]
+	b.submit(entering, unmarked(b.MarketExit), side, b.lots(dollars)+b.held(engine.Opposite(side)), share)
+}
+
+// flipPair is long in one symbol and short in the other, and swaps the sides. Between its two orders, both legs are on one side.
+func (b *ordinaryBot) flipPair() {
+	b.flipLegs(420)
+	b.wait(5, 15, 60, 120)
+}
+
+func (b *ordinaryBot) flipLegs(dollars float64) {
+	side := b.otherSide()
+	b.turnTo(side, dollars)
+	b.inSecondSymbol(func() { b.turnTo(engine.Opposite(side), dollars) })
+}
+
+func (b *ordinaryBot) inSecondSymbol(trade func()) {
+	first, usualPrice := b.instrument, b.usualPrice
+	b.instrument = b.secondInstrument()
+	b.usualPrice = b.price()
+	trade()
+	b.instrument, b.usualPrice = first, usualPrice
 }
 
 // averageDown buys, bids lower with the rest of its budget, and keeps one take-profit for all that it holds.

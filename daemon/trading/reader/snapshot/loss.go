@@ -30,6 +30,7 @@ func (g *reading) readLoss(ctx context.Context) error {
 	if err != nil || count.IsHalted || e.Since.IsZero() || !e.IsRead {
 		return err
 	}
+	g.history.Wait()
 	next := g.Before.Clone()
 	next.ApplyReading(&g.s, g.exchange.clock())
 	if !g.Needs.ObservesLoss && next.Breach(&g.Needs.Limits) != nil || len(count.NewDeposits(&e.Flows)) > 0 {

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"warder/daemon/exchange/accountspec"
@@ -72,6 +73,7 @@ type reading struct {
 	Request
 	exchange Exchange
 	s        book.Snapshot
+	history  sync.WaitGroup // runs readHistory, beside the first read of the equity
 }
 
 // Longest bounds [Exchange.Take]. The last third is kept for the loss, which must count also while another list hangs.
@@ -82,7 +84,8 @@ const Longest = timing.Read * 3 / 2
 // The order of the reads is a safety rule. Prices come before balances, because a split changes both. Balances come before orders, so they
 // show no sale that the orders lack. Orders come before positions, so an order that is filled in between counts twice, and not never.
 func (e Exchange) Take(ctx context.Context, request Request) (*book.Snapshot, error) {
-	g := &reading{request, e, book.Snapshot{Reading: request.Reading, Rules: &request.Needs.Rules, Orders: *e.NewReport()}}
+	g := &reading{Request: request, exchange: e}
+	g.s = book.Snapshot{Reading: request.Reading, Rules: &request.Needs.Rules, Orders: *e.NewReport()}
 	g.s.Began, g.s.Lag = g.s.Orders.Began, g.s.Orders.Lag
 	ctx, cancel := context.WithTimeout(ctx, Longest)
 	defer cancel()
@@ -98,6 +101,7 @@ func (e Exchange) Take(ctx context.Context, request Request) (*book.Snapshot, er
 	}
 	g.addCancelled()
 	missing = cmp.Or(missing, g.valueEntries(lists), g.readPositions(lists), g.readLoss(ctx))
+	g.history.Wait()
 	g.readCollateral(ctx)
 	if missing == nil {
 		missing = g.readHedgeMode(ctx)
@@ -245,7 +249,6 @@ func Sides(side string) []string {
 	return []string{side}
 }
 
-// readPositions reads the positions. If they lack an entry that may have been cancelled or closed, it asks the exchange's history.
 func (g *reading) readPositions(ctx context.Context) (err error) {
 	if !g.Needs.Positions && !g.Needs.Closes {
 		return nil
@@ -260,10 +263,16 @@ func (g *reading) readPositions(ctx context.Context) (err error) {
 		}
 		g.s.AddExposure(book.Exposure{Slot: book.Slot{Symbol: p.Symbol, Kind: p.Kind, Side: p.Side}, Value: value})
 	}
+	g.history.Go(func() { g.readHistory(ctx) })
+	return nil
+}
+
+// readHistory asks for the ended orders, if the positions lack an entry that may have been cancelled or closed.
+func (g *reading) readHistory(ctx context.Context) {
 	history, hasHistory := g.exchange.Source.(reader.FillSource)
 	unshown := g.Before.UnshownEntries(&g.s)
 	if g.s.HasNoHistory = !hasHistory; !hasHistory || len(unshown) == 0 {
-		return nil
+		return
 	}
 	filter, oldest := filterFor(unshown), slices.MinFunc(unshown, func(a, b *book.Order) int { return a.Sent.Compare(b.Sent) })
 	filter.Lists, filter.Kinds = nil, []trade.MarketKind{oldest.Kind} // a stop can be in another list
@@ -275,5 +284,4 @@ func (g *reading) readPositions(ctx context.Context) (err error) {
 		g.s.EndedFutures = slices.SortedStableFunc(slices.Values(ended), ByAge)
 	}
 	g.lookUpStops(ctx)
-	return nil
 }

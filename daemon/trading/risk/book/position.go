@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
 )
 
@@ -83,17 +84,78 @@ func (b *Book) Replaced(by *Order, id string) money.Amount {
 }
 
 // Reversed returns the part of a futures order's value that closes the other side's position, of at most a quantity.
-// Other entries of the order's side count in full, so no two orders get room for the same position.
+// Other entries of the order's side count in full until their fill is stated, so no two orders get room for the same position.
 func (b *Book) Reversed(by *Order, qty money.Amount) money.Amount {
 	key := SizeKey(by.Symbol, by.Kind)
 	if qty.IsZero() || slices.Contains(b.Hedged, key) {
 		return zero
 	}
 	others := where(b.Orders, func(o *Order) bool {
-		return SizeKey(o.Symbol, o.Kind) == key && o.IsExit == (o.Side == by.Side) && (!o.IsExit || o.isFilled())
+		isSameSide := o.Side == by.Side
+		return SizeKey(o.Symbol, o.Kind) == key && (!isSameSide && !o.IsExit || isSameSide && (o.IsStated || o.IsExit && o.isFilled()))
 	})
 	net := b.Reading.Sizes[key].Net.Add(sum(others, func(o *Order) money.Amount { return signed(o.Unshown, o.Side) }))
 	return Scale(by.Value, money.Min(qty, rest(zero, signed(net, by.Side))), by.Qty)
+}
+
+// Freed returns the part of [Book.Used] that answers prove to be gone, although no reading has shown that yet: what stated fills have
+// closed, and the entries that have ended unfilled. It leaves out the entry with the ID replaced. ended is as Cancelled in [Snapshot].
+func (b *Book) Freed(bound Bound, ended []trade.ListedOrder, replaced string) (total money.Amount) {
+	isGone := func(o *Order) bool {
+		state := o.findIn(ended)
+		return state != nil && state.Symbol != "" && state.Filled.IsZero() && o.ID != replaced && bound.Covers(o.Slot)
+	}
+	for _, e := range b.Reading.Entries {
+		if isGone(&Order{Place: Place{Slot: e.Slot}, names: names{ID: e.ID}}) {
+			total = total.Add(e.Value)
+		}
+	}
+	seen := map[Slot]bool{}
+	for _, o := range where(b.Orders, func(o *Order) bool { return o.Kind == trade.Futures && o.ID != "" }) {
+		other := Slot{Symbol: o.Symbol, Kind: o.Kind, Side: trade.OppositeSide(o.Side)}
+		if !o.IsStated && isGone(o) {
+			total = total.Add(o.exposure())
+		} else if o.IsStated && !seen[other] && bound.Covers(other) {
+			total, seen[other] = total.Add(b.closedValue(other)), true
+		}
+	}
+	return total
+}
+
+// closedValue returns the value that stated fills have taken from one side of a one-way position since the last reading. A fill takes only
+// what the position had before its order was sent, by any node's clock.
+func (b *Book) closedValue(at Slot) (closed money.Amount) {
+	key := SizeKey(at.Symbol, at.Kind)
+	if slices.Contains(b.Hedged, key) || b.Format < Release050 {
+		return zero
+	}
+	qty, value := money.Max(zero, signed(b.Reading.Sizes[key].Net, at.Side)), zero
+	if i := slices.IndexFunc(b.Reading.Exposures, func(e Exposure) bool { return e.Slot == at }); i >= 0 && !qty.IsZero() {
+		open := where(b.Reading.Entries, func(e ListedEntry) bool { return e.Slot == at })
+		value = rest(b.Reading.Exposures[i].Value, sum(open, func(e ListedEntry) money.Amount { return e.Value }))
+	}
+	fills := where(b.Orders, func(o *Order) bool { return o.Kind == at.Kind && o.Symbol == at.Symbol && o.IsStated && o.isUnshown() })
+	slices.SortStableFunc(fills, func(a, b *Order) int { return a.Sent.Compare(b.Sent) })
+	known := later(b.Reading.Began, b.Reading.Ended)
+	for _, o := range fills {
+		if o.Side == at.Side && !o.IsExit {
+			qty, value, known = qty.Add(o.Unshown), value.Add(o.exposure()), later(known, o.Seen)
+		} else if o.Side != at.Side && o.Sent.Sub(known) > timing.NodeOffset {
+			part := Scale(value, money.Min(o.Unshown, qty), qty)
+			qty, value, closed = rest(qty, o.Unshown), value.Sub(part), closed.Add(part)
+		}
+	}
+	return closed
+}
+
+// ToClose returns the size of the position that a futures order can close, and that of the open entries on the order's side.
+func (b *Book) ToClose(f *trade.OrderFacts) (held, ordered money.Amount) {
+	key := SizeKey(f.Symbol, f.Kind)
+	isBeside := func(at Slot) bool { return at.Side == f.Side && SizeKey(at.Symbol, at.Kind) == key }
+	sent := where(b.Orders, func(o *Order) bool { return isBeside(o.Slot) && !o.IsExit && !o.isFilled() })
+	listed := where(b.Reading.Entries, func(e ListedEntry) bool { return isBeside(e.Slot) && !e.Value.IsZero() })
+	ordered = sum(sent, (*Order).unfilled).Add(sum(listed, func(e ListedEntry) money.Amount { return rest(e.Qty, e.Filled) }))
+	return rest(zero, signed(b.netSizes()[key], f.Side)), ordered
 }
 
 // Node is what one process has reserved and published.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
@@ -56,6 +57,8 @@ type Terms struct {
 	Replaces string       // the ID of the entry whose place the order takes, or ""
 	Closes   money.Amount // the part of its quantity that closes a position, by the exchange's latest word
 	CanWait  bool         // no exit waits with the order
+	// SkipsReading, if set, reports whether an order that does not fit gets no new reading, because the caller will ask again.
+	SkipsReading func() bool
 }
 
 // Enter counts an order that can increase a position. It returns an [*ExceededError] if the order does not fit. It waits for the cluster only
@@ -63,21 +66,33 @@ type Terms struct {
 func (l *Ledger) Enter(ctx context.Context, o Order, terms Terms) (*Ticket, error) {
 	t := l.Follow(o)
 	r := t.replica
+	t.reverses = !terms.Closes.IsZero()
 	if r.spend(t, terms) {
 		return t, nil
 	}
 	reserve := func() error { return r.inTurn(ctx, func() error { return r.reserve(ctx, t, terms) }) }
+	retry := func() error {
+		if err := r.current().AdmitsEntries(&terms.Needs.Rules, l.now()); err != nil {
+			return err
+		}
+		return reserve()
+	}
 	err := reserve()
+	isExceeded := func() bool { return errors.As(err, new(*ExceededError)) }
+	if isExceeded() && terms.SkipsReading != nil && terms.SkipsReading() {
+		return nil, err
+	}
+	if isExceeded() && r.joinReading(ctx) {
+		err = retry()
+	}
 	for _, pause := range []time.Duration{0, timing.Listing} { // the second reading shows what lagging lists have lacked
-		if !errors.As(err, new(*ExceededError)) || pause > 0 && !terms.CanWait || !r.mayReadAgain(pause) {
+		if !isExceeded() || pause > 0 && !terms.CanWait || !r.mayReadAgain(pause) {
 			continue
 		}
 		hasWaited := wait.Sleep(ctx, pause) == nil
 		r.noteActivity(func(a *activity, _ time.Time) { a.hasChanged = true })
 		if hasWaited && r.readForOrder(ctx) == nil {
-			if err = r.current().AdmitsEntries(&terms.Needs.Rules, l.now()); err == nil {
-				err = reserve()
-			}
+			err = retry()
 		}
 		if err != nil {
 			r.noteActivity(func(a *activity, now time.Time) { a.inVain[pause] = now })
@@ -121,23 +136,27 @@ func (r *replica) reserve(ctx context.Context, t *Ticket, terms Terms) error {
 		return nil
 	}
 	g, need := grant{place: t.answer.Order.Place, terms: terms.Revision, bounds: terms.Bounds()}, t.answer.Order.Value
+	r.mu.Lock()
+	ended, isTight := r.cancelled, false
+	r.mu.Unlock()
 	err := r.updateInTurn(ctx, func(b *book.Book) error {
-		free, tightest := b.Free(g.bounds)
+		free, _ := b.Free(g.bounds)
 		if free.Less(need) { // this node's other allowances may be in the way
 			r.dropUnused()
 			r.addOwnState(b)
-			free, tightest = b.Free(g.bounds)
+			free, _ = b.Free(g.bounds)
 		}
 		if breach := b.Breach(&terms.Needs.Limits); breach != nil {
 			return breach
 		}
-		if free.Less(need) && len(g.bounds) > 0 {
-			o, bound := &t.answer.Order, g.bounds[tightest]
-			if free.Add(b.Replaced(o, terms.Replaces)).Add(money.Min(b.Reversed(o, terms.Closes), bound.Max)).Less(need) {
-				return &ExceededError{Index: tightest, Used: b.Used(bound)}
+		for i := 0; i < len(g.bounds) && free.Less(need); i++ {
+			o, bound := &t.answer.Order, g.bounds[i]
+			used := b.Used(bound).Sub(b.Freed(bound, ended, terms.Replaces))
+			if bound.Max.Sub(used).Add(b.Replaced(o, terms.Replaces)).Add(money.Min(b.Reversed(o, terms.Closes), bound.Max)).Less(need) {
+				return &ExceededError{Index: i, Used: used}
 			}
 		}
-		g.value = extra(free.Sub(need), need)
+		g.value, isTight = extra(free.Sub(need), need), free.Less(need.Add(need))
 		b.Nodes[r.process].Grant(g.place, need.Add(g.value), r.now())
 		return nil
 	})
@@ -148,6 +167,7 @@ func (r *replica) reserve(ctx context.Context, t *Ticket, terms Terms) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.allowanceAt(g.place).start(t, r.now())
+	r.isTight = isTight && g.place.Kind == trade.Futures
 	return nil
 }
 

@@ -29,11 +29,15 @@ type activity struct {
 	lastChange time.Time           // when an order or a position may last have ended through this node
 	hasChanged bool                // an order was placed or cancelled through this node since the last reading began
 
-	lastRead, creditRead time.Time // when this node last began a reading, and lookups of orders on credit
-	isFailing            bool      // that reading has failed
-	lastSlow             time.Time // when a lookup for a sale last took too long
-	wantsBalances        bool      // the next reading includes them
-	balancesAsked        time.Time // when a sale last wanted them
+	lastRead, creditRead time.Time     // when this node last began a reading, and lookups of orders on credit
+	isFailing            bool          // that reading has failed
+	lastSlow             time.Time     // when a lookup for a sale last took too long
+	wantsBalances        bool          // the next reading includes them
+	balancesAsked        time.Time     // when a sale last wanted them
+	readingEnded         chan struct{} // closed when the reading that is under way ends; nil without one
+	// isTight means that the last futures entry has left no room for another. If an order then ends or closes, isDue starts the reading
+	// that the next entry would wait for. So each entry causes at most one.
+	isTight, isDue bool
 	// inVain has, for each pause before a reading, when an entry last did not fit after it.
 	inVain map[time.Duration]time.Time
 }
@@ -43,6 +47,8 @@ func (a *activity) noteChange() {
 	a.hasChanged = true
 	delete(a.inVain, 0)
 }
+
+func (a *activity) noteClosing() { a.isTight, a.isDue = false, a.isDue || a.isTight }
 
 func (r *replica) noteActivity(note func(a *activity, now time.Time)) {
 	r.mu.Lock()
@@ -100,11 +106,15 @@ func (r *replica) isReadingDue() bool {
 	}
 	hasUnreadFill := r.lastFill.After(b.Reading.Began) && now.Sub(r.lastFill) < timing.Active && (needs != nil || len(b.Orders) > 0)
 	switch pause := min(age, sinceAttempt); {
+	case r.isDue:
+		return true
 	case hasUnreadFill || needs != nil && now.Sub(r.lastEntry) < timing.Active:
 		return age >= interval && sinceAttempt >= interval/2
 	case pause < interval || !r.cfg.IsLeader():
 		return false
 	case len(b.Orders) > book.MaxUnlimited/2, needs != nil && b.AwaitsConfirmation(&needs.Limits):
+		return true
+	case needs != nil && len(b.Reading.Sizes) > 0: // an order that reverses a position cannot wait for a whole reading
 		return true
 	case needs != nil && needs.CountsLoss() && needs.Dust.Less(b.Used(book.Bound{Covers: func(book.Slot) bool { return true }})):
 		return true

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/wait"
 )
 
 var noNeeds snapshot.Needs
@@ -55,18 +56,30 @@ func (r *replica) readForOrder(ctx context.Context) error {
 	return r.await(ctx, func(work context.Context) error { return r.read(ctx, work) })
 }
 
+// joinReading waits for the reading that is under way, and reports whether there was one.
+func (r *replica) joinReading(ctx context.Context) bool {
+	r.mu.Lock()
+	running := r.readingEnded
+	r.mu.Unlock()
+	return running != nil && wait.For(ctx, running) == nil
+}
+
 // read reads the account and stores the result, unless another caller has just done that. ctx ends the wait for that caller, and work ends
 // this reading.
 func (r *replica) read(ctx, work context.Context) error {
 	needs := r.needs()
 	r.mu.Lock()
 	since := r.now()
-	if !r.hasChanged && r.copy.Reading.Scope == needs.Scope {
+	if !r.hasChanged && !r.isDue && r.copy.Reading.Scope == needs.Scope {
 		since = since.Add(-timing.Tick)
 	}
 	r.mu.Unlock()
 	return r.cfg.Reader(r.of).Share(ctx, "the book "+needs.Scope, since, func() error {
-		r.noteActivity(func(a *activity, now time.Time) { a.hasChanged, a.lastRead = false, now })
+		ended := make(chan struct{})
+		defer close(ended)
+		r.noteActivity(func(a *activity, now time.Time) {
+			a.hasChanged, a.isDue, a.lastRead, a.readingEnded = false, false, now, ended
+		})
 		reading, cancel := context.WithTimeout(r.cfg.WithKey(work, r.of), snapshot.Longest+timing.Store)
 		defer cancel()
 		err := r.readAndStore(reading, needs)
@@ -75,7 +88,7 @@ func (r *replica) read(ctx, work context.Context) error {
 		if err != nil && !r.isFailing && work.Err() == nil && !errors.Is(err, credential.ErrNotFound) { // a limit can outlive its credential
 			r.cfg.Logger.WarnContext(ctx, "cannot read an account; entries that need the reading are refused", "credential", r.of, "error", err)
 		}
-		r.isFailing = err != nil
+		r.isFailing, r.readingEnded = err != nil, nil
 		return err
 	})
 }

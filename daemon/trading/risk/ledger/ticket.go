@@ -36,6 +36,7 @@ type Ticket struct {
 	allowance *allowance  // that covers the order, or nil
 	isLocal   bool        // the sale is only on this node's disk
 	isInDoubt bool
+	reverses  bool
 	correct   func(unfilled money.Amount)
 }
 
@@ -162,6 +163,9 @@ func (t *Ticket) Settle(result Settlement) {
 	}
 	r.addFact(func(b *book.Book) { b.Settle(a, now) })
 	r.noteChange()
+	if t.reverses || o.IsExit && !o.CanRest {
+		r.noteClosing()
+	}
 	if !a.Credit.Coins.IsZero() {
 		r.lastChange = now
 	}
@@ -185,6 +189,9 @@ func (l *Ledger) NoteStates(of credential.Handle, states ...trade.ListedOrder) {
 	for _, s := range states {
 		if s.Ended && (s.Kind != trade.Spot || s.Symbol == "") { // a cancelled stop names only its list
 			r.cancelled = append(r.cancelled[max(0, len(r.cancelled)+1-book.MaxUnlimited):], s)
+			if s.Filled.IsZero() {
+				r.noteClosing()
+			}
 		}
 	}
 	isCurrent := r.isCurrent() && !slices.ContainsFunc(states, func(s trade.ListedOrder) bool { return s.Successor != "" && r.copy.IsNews(&s) })
@@ -206,6 +213,7 @@ func (l *Ledger) NoteGone(of credential.Handle, gone ...trade.Cancellation) {
 	r := l.replica(of)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.noteClosing()
 	isNews := func(c trade.Cancellation) bool {
 		return !r.isCurrent() || slices.ContainsFunc(r.copy.Orders, func(o *book.Order) bool { return o.IsOwnSale && (c.ID == "" || o.ID == c.ID || o.SecondID == c.ID) })
 	}

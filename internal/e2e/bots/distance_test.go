@@ -1,0 +1,176 @@
+package bots_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+)
+
+// quickEntries returns how many entries have waited for at most one further round trip.
+func (b *ordinaryBot) quickEntries() int {
+	return len(slices.DeleteFunc(slices.Clone(b.waits), func(wait time.Duration) bool { return wait > farAway }))
+}
+
+// TestWaitsAtADistance measures how long the entries of the ordinary bots wait. It is no Benchmark, because it needs virtual time.
+func TestWaitsAtADistance(t *testing.T) {
+	longFormOf(t, TestEntryThatFitsByTheAnswersWaitsForNoRead)
+	t.Parallel()
+	var quick, all int
+	forEachOrdinaryBot(t, func(name string, m *twinMarket, round func(*ordinaryBot)) {
+		t.Run(name, func(t *testing.T) {
+			withDistantBot(t, m, farAway, func(b *ordinaryBot) {
+				b.repeat(round, max(*tradingTime, 20*time.Minute))
+				quick, all = quick+b.quickEntries(), all+b.entries
+				b.t.Logf("%d of %d entries; the longest wait is %s", b.quickEntries(), b.entries, slices.Max(b.waits))
+				b.wantAllPassed()
+			})
+		})
+	})
+	t.Logf("%.1f %% of %d entries have waited for at most one further round trip", 100*float64(quick)/float64(all), all)
+}
+
+// atADistance runs a test in futures at Binance, after a first trade has made the node connect and read prices.
+func atADistance(t *testing.T, test func(*ordinaryBot)) {
+	t.Parallel()
+	withDistantBot(t, twinMarketNamed(t, "binance-futures"), farAway, func(b *ordinaryBot) {
+		b.turnTo(engine.Buy, 100)
+		b.leave(engine.Buy)
+		b.awaitReading()
+		b.waits = nil
+		test(b)
+		b.wantAllPassed()
+	})
+}
+
+// leave closes the position on a side at the market.
+func (b *ordinaryBot) leave(side string) {
+	if qty := b.held(side); qty > 0 {
+		b.submit(exiting, b.MarketExit, engine.Opposite(side), qty, map[string]float64{engine.Buy: 0.98, engine.Sell: 1.02}[side])
+	}
+}
+
+func (b *ordinaryBot) wantWaitsUpTo(longest time.Duration) {
+	b.t.Helper()
+	if slices.Max(b.waits) > longest {
+		b.t.Errorf("want waits of at most %s, got %v", longest, b.waits)
+	}
+}
+
+func TestPositionIsReversedAtADistance(t *testing.T) {
+	atADistance(t, func(b *ordinaryBot) {
+		for _, seconds := range []time.Duration{0, 1, 5, 13, 2, 1, 30, 0} {
+			side := b.otherSide()
+			b.turnTo(side, 500)
+			b.wantHeld(side, 500)
+			time.Sleep(seconds * time.Second)
+		}
+		b.wantMessages()
+	})
+}
+
+func TestRareReversalAtADistanceNeedsNoLossLimit(t *testing.T) {
+	atADistance(t, func(b *ordinaryBot) {
+		b.changeLimit(func(l *warderv1.TradingLimit) { l.MaxDailyLoss, l.MaxDrawdown = "", "" })
+		b.turnTo(engine.Buy, 500)
+		time.Sleep(7 * time.Minute)
+		b.turnTo(engine.Sell, 500)
+		b.wantHeld(engine.Sell, 500)
+	})
+}
+
+func TestEntryThatFitsByTheAnswersWaitsForNoRead(t *testing.T) {
+	atADistance(t, func(b *ordinaryBot) {
+		for _, seconds := range []time.Duration{1, 14, 2} {
+			b.bid(700, 1.001)
+			time.Sleep(seconds * time.Second)
+			b.leave(engine.Buy)
+			b.bid(700, 0.99)
+			time.Sleep(seconds * time.Second)
+			b.cancelAll()
+		}
+		b.bid(700, 1.001)
+		b.wantWaitsUpTo(farAway)
+		b.wantNoRoom(engine.Buy, 400)
+	})
+}
+
+func TestPartOfAnExitFreesOnlyItsRoom(t *testing.T) {
+	atADistance(t, func(b *ordinaryBot) {
+		b.bid(900, 1.001)
+		b.awaitReading()
+		b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy})
+		b.submit(exiting, b.MarketExit, engine.Sell, b.lots(300), 0.98)
+		b.submit(takingProfit, b.Exit, engine.Sell, b.lots(300), 1.02) // rests
+		b.wantNoRoom(engine.Buy, 450)
+		b.bid(350, 1.001)
+		b.wantNoRoom(engine.Buy, 100)
+	})
+}
+
+func TestBotIsAddedAndCheckedAtADistance(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		u := f.newUserAt(t, "binance")
+		f.stubs["binance"].AddFault(stubexchange.Fault{Endpoints: stubexchange.AllEndpoints, Delay: 2 * farAway})
+		u.run(u.addCommand("far", "binance", "--symbols BTC/USDT:USDT"), "works")
+		u.run("bot check far")
+	})
+}
+
+func TestOwnerHearsOfAnOrderThatWasCut(t *testing.T) {
+	inLimitedMarkets(t, "(binance|bybit)-futures", func(b *ordinaryBot) {
+		b.flipLegs(700)
+		b.awaitReading()
+		b.wantAllPassed()
+		b.flipLegs(700)
+		b.wantHeld(engine.Sell, 0)
+		time.Sleep(time.Minute)
+		b.wantMessages([]string{"blocked-entries", b.instrument.Symbol, "can only close", "all short positions: at most 1000"})
+		b.changed = nil
+	})
+}
+
+func TestOwnerHearsOfARestingOrderThatWasCut(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.turnTo(engine.Sell, 150)
+		for range 7 {
+			b.bid(150, 0.99)
+		}
+		time.Sleep(time.Minute)
+		b.wantMessages([]string{"blocked-entries", "can only close"})
+		b.changed = nil
+	})
+}
+
+func TestOwnerDoesNotHearOfAFlagThatCutsNothing(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.bid(700, 1.001)
+		b.submit(stopping, unmarked(b.Stop), engine.Sell, b.held(engine.Buy), 0.97)
+		if !b.submit(takingProfit, b.Entry, engine.Sell, b.held(engine.Buy), 1.02).ReduceOnly {
+			b.t.Fatal("the take-profit has passed without the flag")
+		}
+		time.Sleep(time.Minute)
+		b.wantMessages()
+	})
+}
+
+// scalpBothSides goes long or short, and leaves by its take-profit or at the market.
+func (b *ordinaryBot) scalpBothSides() {
+	side := pick(b.random, engine.Buy, engine.Sell)
+	sign := map[string]float64{engine.Buy: 1, engine.Sell: -1}[side]
+	if b.submit(entering, b.Entry, side, b.lots(700), 1+0.001*sign).ID != 0 {
+		b.submit(takingProfit, b.Exit, engine.Opposite(side), b.held(side), 1+0.002*sign)
+	}
+	b.wait(1, 2, 5)
+	b.cancelAll()
+	b.leave(side)
+	time.Sleep(pick(b.random, 0, 500*time.Millisecond, time.Second, 3*time.Second))
+}
+
+func TestScalperOnBothSidesWithLatePositions(t *testing.T) {
+	t.Parallel()
+	measureRefusals(t, twinMarketNamed(t, "binance-futures"), (*ordinaryBot).scalpBothSides, conditions{positionLag: 1500 * time.Millisecond})
+}
