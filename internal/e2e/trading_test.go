@@ -31,7 +31,7 @@ import (
 )
 
 // startTradingCluster starts a cluster that reaches exchanges only through the stub, with the credential trading/binance.
-// The stub listens on the given IP address.
+// The stub listens on the given IP address. The lines of options.Config are added to those for a software token and the stub.
 func startTradingCluster(t *testing.T, stubHost string, options testcluster.Options) (*testcluster.Cluster, *stubexchange.Server) {
 	t.Helper()
 	real := stubexchange.Key{ID: "real-key", Secret: "cmVhbC1zZWNyZXQ="}
@@ -50,8 +50,13 @@ func startTradingCluster(t *testing.T, stubHost string, options testcluster.Opti
 	if err := os.WriteFile(authority, exchange.CA(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	options.Config = func(testing.TB, *testcluster.Node) string {
-		return fmt.Sprintf("dev: true\nbrokers:\n  proxy: %s\n  ca_file: %s\n", strings.TrimPrefix(proxy.URL, "http://"), authority)
+	moreConfig := options.Config
+	options.Config = func(t testing.TB, n *testcluster.Node) string {
+		lines := fmt.Sprintf("dev: true\nbrokers:\n  proxy: %s\n  ca_file: %s\n", strings.TrimPrefix(proxy.URL, "http://"), authority)
+		if moreConfig != nil {
+			lines += moreConfig(t, n)
+		}
+		return lines
 	}
 	cluster := testcluster.New(t, options)
 	ctx := client.Linearizable(t.Context())

@@ -22,11 +22,13 @@ import (
 
 // TestRollingUpgradeWithABot goes from the last release to this source under a hold, back, and forward for good. The last release has
 // added the bot, and runs its agent throughout. The bot has a bid and a stop open all the time, sales in doubt, and a futures position.
-// No stop, cancellation or sale may be refused. Other programs read secrets meanwhile.
+// No stop, cancellation or sale may be refused. Other programs read secrets meanwhile, and a rotation waits for an agent of the last
+// release. It must end only when that agent switches, after the upgrade.
 func TestRollingUpgradeWithABot(t *testing.T) {
 	old, next := releaseProgram{testcluster.LastRelease, testcluster.BuildLastRelease(t)}, thisRelease()
 	t.Setenv(testcluster.BinaryEnv, old.path)
-	c, exchange := startTradingCluster(t, "127.0.0.1", testcluster.Options{RoundTrip: "150ms", SnapshotEntries: 512})
+	options := testcluster.Options{RoundTrip: "150ms", SnapshotEntries: 512, Config: reachLocalDatabases}
+	c, exchange := startTradingCluster(t, "127.0.0.1", options)
 	exchange.SetPrice("BTCUSDT", "50000")
 	c.Env = []string{"KEY=" + exchange.Key().ID, "SECRET=" + exchange.Key().Secret}
 	c.Run(t, "credential", "delete", "trading/binance", "--yes") // the bot has the account for itself
@@ -41,7 +43,11 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	u := rollingUpgrade{Cluster: c, old: old, next: next, load: startLimitLoad(t, c)}
 	defer u.load.stopAndReport()
 	u.oldFeatures = awaitFeaturesOf(t, u, old.release)
-	u.afterRestart = func() { bot.awaitTrades(3) }
+	rotation := startWaitingRotation(t, c, old)
+	u.afterRestart = func() {
+		bot.awaitTrades(3)
+		rotation.wantWaiting()
+	}
 
 	testcluster.Eventually(t, "the bot buys the coins that it holds throughout", time.Minute, func() error { return bot.order("side=BUY&type=MARKET&quantity=0.002") })
 	testcluster.Eventually(t, "the bot bids", time.Minute, func() error { return bot.order("side=BUY&type=LIMIT&timeInForce=GTC&price=48000&quantity=0.001") })
@@ -60,6 +66,7 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	next.run(t, c, 0, "upgrade", "finish", "--yes")
 	u.awaitFeatures(t, version.Current().FeatureNames())
 	bot.awaitTrades(10)
+	rotation.finish()
 	stop()
 	bot.exit("the cancellation of the first stop", http.MethodDelete, "origClientOrderId=first")
 	bot.exit("the sale of the first coins", http.MethodPost, "side=SELL&type=MARKET&quantity=0.00199")
