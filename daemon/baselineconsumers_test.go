@@ -2,6 +2,9 @@ package daemon_test
 
 import (
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -28,4 +31,35 @@ func createBaselineConsumers(t *testing.T, n *testnode.Node) recordedCall {
 	n.CallJSON(t, "SourceService/PutSource", secret+`,"settings":{"fields":["secret"],"every":"86400s"}}`)
 	n.CallJSON(t, "SourceService/StartRotation", secret+"}")
 	return recordedCall{"ConsumerService/ListConsumers", secret + "}", map[string]any{"total": 2.0}}
+}
+
+// createBaselineTrials stores a version that one program has proven, and with which another has failed. The grace period of the version
+// before it ends at once.
+func createBaselineTrials(t *testing.T, n *testnode.Node) recordedCall {
+	const secret = `{"namespace":"default","name":"tried"`
+	readTag := func() []byte {
+		store, err := client.NewSecretStore(t.Context(), n.Client, client.SecretStoreConfig{Names: []string{"default/tried"}})
+		testnode.FailOn(t, err)
+		defer store.Close()
+		held, err := store.GetTagged("default/tried")
+		testnode.FailOn(t, err)
+		return held.Tag
+	}
+	n.PutSecret(t, "default", "tried")
+	previous := readTag()
+	n.CallJSON(t, "CredentialService/RotateCredential", secret+`,"fields":[{"name":"secret","value":"bmV3"}],"grace":"1s"}`)
+	tried := []*warderv1.TriedSecret{{Name: "default/tried", Tag: readTag(), PreviousTag: previous}}
+	for program, result := range map[string]warderv1.TrialEvent{
+		"web": warderv1.TrialEvent_TRIAL_EVENT_PASS, "worker": warderv1.TrialEvent_TRIAL_EVENT_FAIL,
+	} {
+		for _, event := range []warderv1.TrialEvent{warderv1.TrialEvent_TRIAL_EVENT_BEGIN, result} {
+			_, err := n.Client.Consumers.ReportTrial(t.Context(), &warderv1.ReportTrialRequest{
+				Consumer: program, Host: "host", Program: program, Secrets: tried,
+				Event: event, Duration: durationpb.New(time.Minute), Cause: "exit 1",
+			})
+			testnode.FailOn(t, err)
+		}
+	}
+	failed := map[string]any{"program": "worker", "state": "CONSUMER_STATE_FAILED", "detail": "exit 1"}
+	return recordedCall{"ConsumerService/ListConsumers", secret + "}", map[string]any{"consumers": []any{failed}}}
 }

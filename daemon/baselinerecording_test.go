@@ -28,8 +28,8 @@ import (
 	"warder/keystore/kvjson"
 )
 
-// storedByFeature says what a baseline must contain for each feature since 0.3.0. An entry has the first part of a record's key, a space,
-// and a pattern for its value. No call reads some of these, and the node stores many in the background.
+// storedByFeature says what a baseline must contain for each feature since 0.3.0. An entry has the first parts of a record's key,
+// joined by slashes, a space, and a pattern for its value. No call reads some of these, and the node stores many in the background.
 var storedByFeature = map[string][]string{
 	version.WideAmounts:        {`trading-account "qty":"1000000000000000"`, `trading-limit "100000000000000"`},
 	version.ProfileKeys:        {`exchange-profile-file public_hosts`},
@@ -73,13 +73,16 @@ var storedByFeature = map[string][]string{
 		`secret-recovery "window"`, `entry "was_active".*"owner"`, `entry "by".*"restored_from".*"expires"`, `policy @share`,
 		`secret-consumer "host".*"uses"`, `secret-reader "unreported".*"forgotten"`, `secret-read-log "log"`,
 		`entry "base".*"changed"`,
-		`secret-source "every".*"step".*"other"`,
+		`secret-source "every".*"step"`, // since 0.7.0, its "other" value is in entry/rotation-values
 	},
 	version.Release070: {
-		`seal-erasure "index"`, `seal-removal "stage"`, `token-last-deletion \d`, `products \[`,
-		`secret-source "keystore"`, `secret-trial "first"`, `entry "guesses"`, `policy @only`, `database-login "name"`,
-		`secret-consumer "dependents"`,
-		`issuer-link "registration"`,
+		`seal-erasure "index".*"skipped"`, `seal/rotation "skips_backup"`, `seal-removal "stage".*"node_key"`, `products \[`,
+		`token-last-deletion \d`, `token-revoked 9999-`, `policy @only`, `policy set-product.*cluster\.exposure.*rotate-tokens`,
+		`entry "guesses"`, `entry "lapsed"`, `entry/kept-secret "source".*"former".*"managed"`, `entry/rotation-values .`,
+		`secret-source =DATABASE_URL.*"url_parameters".*"keystore"`, `secret-source "paired".*"exposed_to":\["node.*"stale_fields"`,
+		`database-login "enabled".*"mark".*"seen_at"`, `database-login "adopted"`, `database-login "ended".*"revoked"`,
+		`secret-trial "good".*"first".*"proven"`, `secret-trial "failures"`, `secret-consumer "copies".*"dependents"`,
+		`issuer/ci/github "preset"`, `issuer-link "registration"`, `issuer-change "before".*"after"`, `session "run"`,
 	},
 }
 
@@ -93,32 +96,39 @@ func findMissingRecords(ctx context.Context, db *kv.DB, except ...string) (missi
 			missing = errors.Join(missing, fmt.Errorf("storedByFeature lacks %s", f.Name))
 		}
 		for _, entry := range storedByFeature[f.Name] {
-			prefix, pattern, _ := strings.Cut(entry, " ")
-			wanted := regexp.MustCompile(pattern)
-			missing = errors.Join(missing, db.View(ctx, func(tx *kv.Tx) error {
-				if value, _, _ := tx.Get(kv.K(prefix)); wanted.Match(value) { // a scan has only the records below a key
-					return nil
-				}
-				for item, err := range tx.Scan(kv.K(prefix)) {
-					if err != nil || wanted.Match(item.Value) {
-						return err
-					}
-				}
-				return fmt.Errorf("%s has no record %s", f.Name, entry)
-			}))
+			if err := findRecord(ctx, db, entry); err != nil {
+				missing = errors.Join(missing, fmt.Errorf("%s: %w", f.Name, err))
+			}
 		}
 	}
 	return missing
 }
 
-// failingLog refuses all changes once hasFailed is set.
+// findRecord returns an error unless a record matches an entry in the form of storedByFeature.
+func findRecord(ctx context.Context, db *kv.DB, entry string) error {
+	prefix, pattern, _ := strings.Cut(entry, " ")
+	key, wanted := kv.K(strings.Split(prefix, "/")...), regexp.MustCompile(pattern)
+	return db.View(ctx, func(tx *kv.Tx) error {
+		if value, _, _ := tx.Get(key); wanted.Match(value) { // a scan has only the records below a key
+			return nil
+		}
+		for item, err := range tx.Scan(key) {
+			if err != nil || wanted.Match(item.Value) {
+				return err
+			}
+		}
+		return fmt.Errorf("there is no record %s", entry)
+	})
+}
+
+// failingLog refuses all changes while hasFailed reports true.
 type failingLog struct {
 	kv.Log
-	hasFailed *atomic.Bool
+	hasFailed func() bool
 }
 
 func (l failingLog) Propose(ctx context.Context, entry []byte) ([]byte, error) {
-	if l.hasFailed.Load() {
+	if l.hasFailed() {
 		return nil, errors.New("the log has failed")
 	}
 	return l.Log.Propose(ctx, entry)
@@ -131,12 +141,15 @@ func writeBaseline(t *testing.T) {
 		t.Fatal("the checks continue the node's clock, and daily limits end at midnight in UTC; record the baseline after that")
 	}
 	var db atomic.Pointer[kv.DB]
-	var hasCrashed atomic.Bool
+	var isLastChange atomic.Bool
+	hasCrashed := func() bool { // between the two transactions that change an issuer
+		return isLastChange.Load() && findRecord(context.Background(), db.Load(), "issuer-change .") == nil
+	}
 	n, exchange := newNodeWithStubExchange(t)
 	f, loopback := &testnode.Fixture{T: t, Dir: t.TempDir(), Node: n}, []string{"127.0.0.1/32"}
 	n.Config.Cluster.SnapshotEntries, n.Config.Databases.PrivateNetworks, n.Config.Notify.PrivateNetworks = 64, loopback, loopback
 	n.Config.Backup.Destination = filepath.Join(f.Dir, "backups")
-	n.WrapLog = func(inner kv.Log) kv.Log { return failingLog{inner, &hasCrashed} }
+	n.WrapLog = func(inner kv.Log) kv.Log { return failingLog{inner, hasCrashed} }
 	n.Features = []daemon.Feature{{
 		Name: "baseline", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
 		New: func(node *feature.Node) feature.Parts {
@@ -155,9 +168,12 @@ func writeBaseline(t *testing.T) {
 		}
 		return nil
 	})
+	createBaselineRemoval(t, n)
+	createBaselineProducts(t, n)
 	f.Warder("recovery setup --socket $SOCKET --threshold 2 --holder a --holder b --holder c --yes --out $DIR/shares")
 	reserveTurnover, beginClosing := createBaselineTurnover(t, n), createBaselineClosing(t, n, exchange)
 	unshown, seller := newBaselineTrader(t, n, "unshown"), newBaselineTrader(t, n, "seller")
+	narrowIssuer := createBaselineIssuerChange(t, n)
 	b := baseline{Certificate: n.Operator.Certificate.Certificate, Calls: createBaselineRecords(t, n, exchange, db.Load())}
 	full := f.BackUp("--socket $SOCKET", "full")
 	testnode.FailOn(t, run.End())
@@ -165,19 +181,20 @@ func writeBaseline(t *testing.T) {
 	run = n.Launch(t)
 	n.AwaitReady(t)
 	testnode.Eventually(t, "the node has stored all records", func() error {
-		return findMissingRecords(t.Context(), db.Load(), version.CrashRefunds, version.Release050)
+		return findMissingRecords(t.Context(), db.Load(), version.CrashRefunds, version.Release050, version.Release070)
 	})
 	n.CallJSON(t, "CredentialService/GetCredential", `{"namespace":"default","name":"`+testnode.CanaryName+`"}`) // for the end of the audit log
 	b.Calls = append(b.Calls, createBaselineLateFills(t, n, exchange, unshown)...)
 	createBaselineSaleByAnother(t, n, exchange, seller)
 	beginClosing()
-	afterCrash := reserveTurnover()
+	afterCrash := []recordedCall{reserveTurnover()}
 	f.BackUp("--socket $SOCKET", "incremental")
 	// A node stores this only with a scheduled backup, which would delete backup/request. A manual backup would empty it.
 	testnode.FailOn(t, db.Load().Update(t.Context(), func(tx *kv.Tx) error {
 		return kvjson.Put(tx, kv.K("backup", "loss"), backup.Loss{Node: "one", Backup: full})
 	}))
-	hasCrashed.Store(true)
+	isLastChange.Store(true)
+	afterCrash = append(afterCrash, narrowIssuer())
 	testnode.FailOn(t, findMissingRecords(t.Context(), db.Load()))
 	testnode.FailOn(t, run.End())
 
@@ -189,7 +206,7 @@ func writeBaseline(t *testing.T) {
 	recovered.Calls = slices.DeleteFunc(slices.Clone(b.Calls), func(c recordedCall) bool { return strings.HasPrefix(c.Method, "AuditService/") }) // a new node has a new log
 	recovered.write(t, f.Dir)
 	testnode.RunTar(t, "--numeric-owner", "-czf", backupsArchive(version.Release), "-C", f.Dir, "backups", "shares/a.txt", "shares/c.txt", baselineFile)
-	b.AfterCrash = []recordedCall{afterCrash}
+	b.AfterCrash = afterCrash
 	b.write(t, n.Config.DataDir)
 	testnode.RunTar(t, "--sparse", "--numeric-owner", "-czf", baselineArchive(version.Release), "-C", n.Config.DataDir, ".")
 }

@@ -21,6 +21,8 @@ import (
 // createBaselineRecords stores records of many kinds, and returns calls that read and change them. Add each new kind here.
 // No later release may have a reason to give another answer, so leave texts for people and the results of later checks out of it.
 func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchange.Server, db *kv.DB) (calls []recordedCall) {
+	// Rotations take time, and some records of trading last only for seconds. So the databases come first.
+	databases := createBaselineDatabase(t, n)
 	first := slices.Concat(createBaselineTrading(t, n, exchange), createBaselineReceivers(t, n)) // the halt below becomes a message
 	bodies := testnode.SampleRequests(t, "default")
 	bodies["ClusterService/CreateJoinToken"] = strings.Replace(bodies["ClusterService/CreateJoinToken"], "{", `{"acceptWeakerKey":true,`, 1)
@@ -41,6 +43,8 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 	n.CallJSON(t, "KeyService/CreateKey", `{`+wrapped+`,"custody":"KEY_CUSTODY_HSM","purpose":"KEY_PURPOSE_FIRMWARE",
 		"owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"}}`)
 	token := n.CallJSON(t, "TokenService/IssueToken", fmt.Sprintf(`{"ttl":"600s","grants":[{"actions":["key.read"],"resource":{"type":"key","namespace":"default","name":%q}}]}`, testnode.CanaryName))
+	revoked := n.CallJSON(t, "TokenService/IssueToken", bodies["TokenService/IssueToken"])
+	n.CallJSON(t, "TokenService/RevokeToken", fmt.Sprintf(`{"id":%q}`, revoked["id"]))
 	bodies["TokenService/InspectToken"] = fmt.Sprintf(`{"token":%q}`, token["token"])
 	const listAudit, firstThree = "AuditService/ListAuditEntries", `{"count":3}`
 	calls = []recordedCall{
@@ -76,11 +80,12 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 	calls = append(calls, createBaselineACME(t, n))
 	calls = append(calls, createBaselineSigners(t, n, db)...)
 	calls = append(calls, createBaselineSecrets(t, n)...)
-	calls = append(calls, createBaselineConsumers(t, n))
+	calls = append(calls, createBaselineGuess(t, n), createBaselineConsumers(t, n), createBaselineTrials(t, n), createBaselineIssuers(t, n))
 	calls = append(calls, first...)
 	calls = append(calls, recordedCall{Method: "BackupService/GetBackupStatus", Request: `{}`}) // reads backup/loss
 	calls = append(calls, createBaselineApproval(t, n), createBaselineLogin(t, n), createBaselineProfile(t, n), createBaselinePolicy(t, n))
-	calls = append(calls, createBaselineDatabase(t, n)...)
+	calls = append(calls, databases...)
+	calls = append(calls, recordedCall{Method: "InventoryService/RotateTokenKeys", Request: `{"dropOld":true}`}) // reads seal-removal
 	for _, method := range []string{"IdentityService/IssueCertificate", "CredentialService/RotateCredential", "RiskService/ResumeTrading", "ClusterService/RotateData"} {
 		calls = append(calls, recordedCall{Method: method, Request: bodies[method]})
 	}
@@ -117,6 +122,8 @@ func createBaselineDevices(t *testing.T, n *testnode.Node, bodies map[string]str
 		"DelegationService/IssueDelegatedToken", "FirmwareService/SignImage", "FirmwareService/CertifyKey"} {
 		n.CallJSON(t, method, bodies[method])
 	}
+	revoked := n.CallJSON(t, "DelegationService/IssueDelegatedToken", bodies["DelegationService/IssueDelegatedToken"])
+	n.CallJSON(t, "TokenService/RevokeToken", fmt.Sprintf(`{"id":%q}`, revoked["id"]))
 	n.CallJSON(t, "DeviceCAService/CreateDeviceCA", strings.Replace(bodies["DeviceCAService/CreateDeviceCA"], testnode.CanaryName, "successor", 1))
 	for _, issuer := range []string{testnode.CanaryName, "successor"} {
 		n.CallJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"default","name":"`+testnode.CanaryName+`","ca":"`+issuer+`","subject":"CN={name}",
@@ -206,11 +213,15 @@ permit (principal == Workload::"shop/rotator", action == Action::"credential.rot
 	return readBack(t, n, "PolicyService/GetPolicy", `{"namespace":"shop","name":"web"}`)
 }
 
-// createBaselineDatabase stores a database, a role and a user. The server will be gone when the calls are repeated.
+// createBaselineDatabase stores a database, a role, a user and rotated secrets. The server will be gone when the calls are repeated.
 func createBaselineDatabase(t *testing.T, n *testnode.Node) []recordedCall {
 	const role, namespace = `"namespace":"shop","name":"app"`, `{"namespace":"shop"}`
 	password := base64.StdEncoding.EncodeToString([]byte(testnode.CanarySecret))
-	n.CallJSON(t, "DatabaseService/PutDatabase", fmt.Sprintf(`{%s,"address":%q,"dbname":"postgres","admin":"warder","password":%q,"tls":"DATABASE_TLS_DISABLE"}`, role, testnode.StartDatabase(t).Address, password))
+	server := testnode.StartDatabase(t)
+	n.CallJSON(t, "DatabaseService/PutDatabase", fmt.Sprintf(`{%s,"address":%q,"dbname":"postgres","admin":"warder","password":%q,
+		"tls":"DATABASE_TLS_DISABLE"}`, role, server.Address, password))
+	n.CallJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app"}`)
+	sources := createBaselineSources(t, n, server)
 	n.CallJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app","addresses":["pooler.invalid"]}`)
 	n.CallJSON(t, "DatabaseService/CreateDatabaseUser", `{`+role+`,"program":"web","start":"1"}`)
 	n.CallJSON(t, "DatabaseService/RotateDatabasePassword", `{`+role+`}`)
@@ -218,9 +229,10 @@ func createBaselineDatabase(t *testing.T, n *testnode.Node) []recordedCall {
 	mariaDB.CreateAdmin(t, testnode.CanarySecret)
 	n.CallJSON(t, "DatabaseService/PutDatabase", fmt.Sprintf(`{"namespace":"shop","name":"maria","engine":"DATABASE_ENGINE_MYSQL",
 		"address":%q,"dbname":"shop","admin":"warder","password":%q,"tls":"DATABASE_TLS_DISABLE"}`, mariaDB.Address, password))
-	return []recordedCall{
-		readBack(t, n, "DatabaseService/ListDatabases", namespace, "failure", "survivesOutage"), readBack(t, n, "DatabaseService/ListDatabaseUsers", namespace),
-	}
+	return append([]recordedCall{
+		readBack(t, n, "DatabaseService/ListDatabases", namespace, "failure", "survivesOutage", "warnings"),
+		readBack(t, n, "DatabaseService/ListDatabaseUsers", namespace),
+	}, sources...)
 }
 
 // createBaselineEncryption stores a key that encrypts, with a lowest version, and returns calls that need it.

@@ -28,6 +28,19 @@ permit (principal == Operator::"vendor/ann", action == Action::"credential.resto
 	}
 }
 
+// createBaselineGuess stores a field whose writer may not read the others, and a permit that covers only a plain secret.
+func createBaselineGuess(t *testing.T, n *testnode.Node) recordedCall {
+	const secret = `{"namespace":"vendor","name":"mail"`
+	n.PutSecret(t, "vendor", "mail")
+	n.Permit(t, "system", "mail", `forbid (principal is Operator, action == Action::"credential.reveal",
+	resource == Credential::"vendor/mail");`)
+	n.Permit(t, "vendor", "mail", `
+@only("secret") permit (principal is Workload, action == Action::"credential.reveal", resource == Credential::"vendor/mail");
+@only("secret") permit (principal is Workload, action == Action::"token.issue", resource);`)
+	n.CallJSON(t, "CredentialService/RotateCredential", secret+`,"keepOtherFields":true,"fields":[{"name":"guess","value":"a2V5"}]}`)
+	return readBack(t, n, "SecretService/GetSecretHistory", secret+"}")
+}
+
 func TestAnUpgradedClusterIsOfferedARecoveryWindow(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")

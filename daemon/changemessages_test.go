@@ -27,7 +27,7 @@ func TestAChangeKeepsItsMessageInACrash(t *testing.T) {
 		restart := func() {
 			f.Check(f.Run.End())
 			hasCrashed.Store(false)
-			n.WrapLog = func(inner kv.Log) kv.Log { log.Log = failingLog{inner, &hasCrashed}; return filter }
+			n.WrapLog = func(inner kv.Log) kv.Log { log.Log = failingLog{inner, hasCrashed.Load}; return filter }
 			n.Clock = func() time.Time { return time.Now().Add(time.Duration(skipped.Load())) }
 			f.Run = n.Launch(t)
 			n.AwaitReady(t)

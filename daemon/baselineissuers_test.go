@@ -1,0 +1,47 @@
+package daemon_test
+
+import (
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"testing"
+
+	"warder/internal/testkit/stubissuer"
+	"warder/internal/testkit/testnode"
+)
+
+// createBaselineIssuers stores an issuer that workloads share, its link, and the session of a CI job.
+func createBaselineIssuers(t *testing.T, n *testnode.Node) recordedCall {
+	const issuer = `{"namespace":"ci","name":"github"`
+	stub, job := stubissuer.New(t), stubissuer.GitHubActions("74")
+	n.Workload(t, "ci", "deploy")
+	n.CallJSON(t, "IssuerService/AddIssuer", fmt.Sprintf(issuer+`,"settings":{"preset":"github-actions","url":%q,"keys":%q,
+		"audience":"warder","conditions":[{"claim":"repository_id","values":["74"]}]}}`, stub.URL, stub.JWKS()))
+	n.CallJSON(t, "IssuerService/LinkAccount", fmt.Sprintf(issuer+`,"account":%q,
+		"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"ci","name":"deploy"}}`, job["sub"]))
+	_, csr := testnode.NewCSR(t)
+	n.MustPost(t, n.Caller(t, nil), "/warder.v1.IssuerService/ExchangeProof",
+		fmt.Sprintf(issuer+`,"proof":%q,"csr":%q}`, stub.Token("warder", job), base64.StdEncoding.EncodeToString(csr)))
+	return readBack(t, n, "IssuerService/GetIssuer", issuer+"}")
+}
+
+// createBaselineIssuerChange stores an issuer. narrow changes it, and expects that the log fails before the change is finished.
+// It returns the call that finishes the change.
+func createBaselineIssuerChange(t *testing.T, n *testnode.Node) (narrow func() recordedCall) {
+	const issuer = `{"namespace":"ci","name":"narrowed"`
+	stub := stubissuer.New(t)
+	n.Workload(t, "ci", "narrowed")
+	request := func(subjects string) string {
+		return fmt.Sprintf(issuer+`,"replace":true,"settings":{"preset":"jwt","url":%q,"keys":%q,"audience":"warder",
+			"conditions":[{"claim":"sub","values":%s}],"identity":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"ci","name":"narrowed"}}}`,
+			stub.URL, stub.JWKS(), subjects)
+	}
+	n.CallJSON(t, "IssuerService/AddIssuer", request(`["job","other"]`))
+	return func() recordedCall {
+		if got := n.Post(t, n.Operator, "/warder.v1.IssuerService/AddIssuer", request(`["job"]`)); got.Status == http.StatusOK {
+			t.Fatal("the change of the issuer was not interrupted")
+		}
+		settings := map[string]any{"conditions": []any{map[string]any{"values": []any{"job"}}}}
+		return recordedCall{"IssuerService/GetIssuer", issuer + "}", map[string]any{"issuer": map[string]any{"settings": settings}}}
+	}
+}
