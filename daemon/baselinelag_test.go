@@ -51,6 +51,7 @@ func createBaselineUnconfirmed(t *testing.T, n *testnode.Node, exchange *stubexc
 }
 
 // createBaselineLateFills stores what the book keeps only while positions lag: a round trip, a resting exit, and a resting entry's fill.
+// It also stores an open short entry.
 func createBaselineLateFills(t *testing.T, n *testnode.Node, exchange *stubexchange.Server, trade baselineTrader) []recordedCall {
 	const name = `"namespace":"default","name":"unshown"`
 	order := trade("SOLUSDT", `"markets":["futures"]`)
@@ -61,6 +62,7 @@ func createBaselineLateFills(t *testing.T, n *testnode.Node, exchange *stubexcha
 	exchange.SetPrice("SOLUSDT", "98")
 	exchange.SetPrice("SOLUSDT", "100")
 	order("side=SELL&positionSide=LONG&type=LIMIT&timeInForce=GTC&quantity=1&price=104", gateway.Answered)
+	order("side=SELL&positionSide=SHORT&type=LIMIT&timeInForce=GTC&quantity=1&price=105", gateway.Answered)
 	readBaselineAccount(t, n, name, 6*time.Second)
 	const sameWallet = `"namespace":"default","name":"futures"`
 	awaitAccount(t, n, sameWallet, "loss:198.398 ") // these trades have gained 2 of its 200 back, and paid 0.398 in fees

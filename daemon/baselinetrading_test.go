@@ -158,8 +158,8 @@ func createBaselineCredit(t *testing.T, n *testnode.Node) []recordedCall {
 	return []recordedCall{readAccount(t, n, name, "coins")}
 }
 
-// createBaselineFutures stores a fill and an open order in hedge mode, a day's count of entries, and a halt for a loss that no position explains.
-// Most of that loss goes away, so the halt stays unconfirmed.
+// createBaselineFutures stores a fill in hedge mode, a day's count of entries, and a halt for a loss that no position explains.
+// Most of that loss goes away, so the halt stays unconfirmed. The halt would cancel an open entry, so createBaselineLateFills stores one.
 func createBaselineFutures(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) []recordedCall {
 	const name = `"namespace":"default","name":"futures"`
 	account := exchange.Account("binance")
@@ -169,14 +169,13 @@ func createBaselineFutures(t *testing.T, n *testnode.Node, exchange *stubexchang
 	order := createBaselineBot(t, n, "futures", "binance", `"markets":["futures"],"maxPosition":"5000","maxDailyLoss":"500",
 		"maxEquity":"90000000","rates":[{"kind":"TRADING_RATE_KIND_ORDERS_PER_DAY","limit":"50"}]`)
 	order("symbol=BTCUSDT&side=BUY&positionSide=LONG&type=MARKET&quantity=0.01", gateway.Answered)
-	order("symbol=BTCUSDT&side=SELL&positionSide=SHORT&type=LIMIT&timeInForce=GTC&quantity=0.01&price=51000", gateway.Answered)
 	for _, loss := range []float64{600, 200} {
 		account.SetBalance("um", "USDT", 8000-loss)
 		awaitAccount(t, n, name, fmt.Sprintf("loss:%v lossHistory", loss))
 	}
 	return []recordedCall{
 		readAccount(t, n, name, "positions"), // createBaselineLateFills records the loss
-		{"RiskService/GetLimit", `{` + name + `}`, map[string]any{"limit": map[string]any{"rates": []any{map[string]any{"used": "2"}}}}},
+		{"RiskService/GetLimit", `{` + name + `}`, map[string]any{"limit": map[string]any{"rates": []any{map[string]any{"used": "1"}}}}},
 	}
 }
 
