@@ -107,7 +107,8 @@ func (l *OrderListSpec) ReadAllPlaced(whole expr.Row, sent []trade.OrderFacts, i
 func (l *OrderListSpec) ReadCancelled(whole expr.Row) *trade.ListedOrder {
 	r := whole.Reader()
 	if id := r.Text(&l.CancelledStop); id != "" && r.Err == nil {
-		return &trade.ListedOrder{OrderFacts: trade.OrderFacts{List: l.Name, Kind: trade.Spot}, ID: id, Ended: true}
+		facts := trade.OrderFacts{List: l.Name, Kind: trade.Spot}
+		return &trade.ListedOrder{OrderFacts: facts, ID: id, Ended: true, MayBeFutures: slices.Contains(l.Kinds(), trade.Futures)}
 	}
 	if l.CancelAnswer == nil || l.CancelAnswer.Order.Filled.Source == "" {
 		return nil

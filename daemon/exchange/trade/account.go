@@ -25,6 +25,8 @@ type ListedOrder struct {
 
 	// Ended means that nothing more can be filled under this ID.
 	Ended bool
+	// MayBeFutures is set for a cancelled stop without a symbol, if its list has futures.
+	MayBeFutures bool
 	// Derived means that the broker says that it has placed the order itself, for a stop order or a strategy. No request has named its ID.
 	Derived bool
 	// Forced means that the broker has liquidated, deleveraged or settled a position with the order.

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
@@ -181,13 +180,7 @@ func (g *reading) readOrders(ctx context.Context) (err error) {
 
 // addCancelled adds the ended orders of the request, and drops them from a list of open orders that lags.
 func (g *reading) addCancelled() {
-	lists := g.exchange.Profile.Account.Orders
-	g.s.Cancelled = slices.DeleteFunc(slices.Clone(g.Cancelled), func(ended trade.ListedOrder) bool {
-		hasFutures := func(l accountspec.OrderListSpec) bool {
-			return l.Name == ended.List && slices.Contains(l.Kinds(), trade.Futures)
-		}
-		return ended.Symbol == "" && !slices.ContainsFunc(lists, hasFutures)
-	})
+	g.s.Cancelled = slices.Clone(g.Cancelled)
 	g.s.Orders.Open = slices.DeleteFunc(slices.Clone(g.s.Orders.Open), func(o trade.ListedOrder) bool {
 		return o.Kind != trade.Spot && slices.ContainsFunc(g.s.Cancelled, func(ended trade.ListedOrder) bool {
 			return ended.ID == o.ID && ended.List == o.List && ended.Successor == "" && cmp.Or(ended.Symbol, o.Symbol) == o.Symbol

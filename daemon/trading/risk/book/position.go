@@ -103,7 +103,7 @@ func (b *Book) Reversed(by *Order, qty money.Amount) money.Amount {
 func (b *Book) Freed(bound Bound, ended []trade.ListedOrder, replaced string) (total money.Amount) {
 	isGone := func(o *Order) bool {
 		state := o.findIn(ended)
-		return state != nil && state.Symbol != "" && state.Filled.IsZero() && o.ID != replaced && bound.Covers(o.Slot)
+		return state != nil && state.Filled.IsZero() && o.ID != replaced && bound.Covers(o.Slot)
 	}
 	for _, e := range b.Reading.Entries {
 		if isGone(&Order{Place: Place{Slot: e.Slot}, names: names{ID: e.ID}}) {

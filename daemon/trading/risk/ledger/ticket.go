@@ -187,7 +187,7 @@ func (l *Ledger) NoteStates(of credential.Handle, states ...trade.ListedOrder) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, s := range states {
-		if s.Ended && (s.Kind != trade.Spot || s.Symbol == "") { // a cancelled stop names only its list
+		if s.Ended && (s.Kind != trade.Spot || s.MayBeFutures) {
 			r.cancelled = append(r.cancelled[max(0, len(r.cancelled)+1-book.MaxUnlimited):], s)
 			if s.Filled.IsZero() {
 				r.noteClosing()
