@@ -3,9 +3,36 @@ package bots_test
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"warder/internal/testkit/stubexchange/engine"
 )
+
+// breakOut moves its unfilled stop entries at each candle. It holds what they have opened for one candle.
+func (b *ordinaryBot) breakOut() {
+	b.awaitPosition()
+	b.cancelAll()
+	for side, share := range map[string]float64{engine.Buy: 0.98, engine.Sell: 1.02} { // it holds at most one side
+		if qty := b.held(side); qty > 0 {
+			b.submit(exiting, b.MarketExit, engine.Opposite(side), qty, share)
+			b.awaitPosition()
+		}
+	}
+	for _, side := range b.breakoutSides() {
+		b.submit(entering, b.stopEntry(), side, b.lots(700), map[string]float64{engine.Buy: 1.003, engine.Sell: 0.997}[side])
+	}
+	if len(b.breakoutSides()) == 0 { // the bot watches the price itself
+		b.submit(entering, b.Entry, engine.Buy, b.lots(700), 1.001)
+	}
+	b.wait(15, 15, 60)
+}
+
+// awaitPosition waits until the exchange shows whether the bot has a futures position. The bot acts on that, and not on its fills.
+func (b *ordinaryBot) awaitPosition() {
+	for b.isFutures() && (len(b.account.Positions()) == 0) != (b.account.Holding(b.instrument) == 0) {
+		time.Sleep(time.Second)
+	}
+}
 
 // breakoutSides returns the sides of the bot's stop entries. Except at Binance, the stops of markets.yaml wait only for a fall.
 func (b *ordinaryBot) breakoutSides() []string {

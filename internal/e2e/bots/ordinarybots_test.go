@@ -40,6 +40,7 @@ var strategies = map[string]func(*ordinaryBot){
 	"market-maker": (*ordinaryBot).makeMarket,
 	"reverser":     (*ordinaryBot).reverse,
 	"averager":     (*ordinaryBot).averageDown,
+	"breakout":     (*ordinaryBot).breakOut,
 	"pairs":        (*ordinaryBot).flipPair,
 }
 
