@@ -84,15 +84,16 @@ func TestRareReversalAtADistanceNeedsNoLossLimit(t *testing.T) {
 
 func TestEntryThatFitsByTheAnswersWaitsForNoRead(t *testing.T) {
 	atADistance(t, func(b *ordinaryBot) {
-		for _, seconds := range []time.Duration{1, 14, 2} {
-			b.bid(700, 1.001)
-			time.Sleep(seconds * time.Second)
+		b.bid(700, 1.001)
+		b.awaitReading()
+		b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy})
+		for range 2 { // the last reading has only the first position
+			time.Sleep(2 * time.Second)
 			b.leave(engine.Buy)
 			b.bid(700, 0.99)
-			time.Sleep(seconds * time.Second)
 			b.cancelAll()
+			b.bid(700, 1.001)
 		}
-		b.bid(700, 1.001)
 		b.wantWaitsUpTo(farAway)
 		b.wantNoRoom(engine.Buy, 400)
 	})
