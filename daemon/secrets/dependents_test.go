@@ -104,6 +104,21 @@ func TestProgramThatIsNotRunningFailsNoRotation(t *testing.T) {
 		f.rotate("bob")
 		f.Fails(waitLong, "old +1", "!failed")
 		p.stop()
+		p.expectEnd(0, "a signal cannot show")
+
+		var isUp atomic.Bool
+		program := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if !isUp.Load() {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		}))
+		p = f.start(agent + "--reload " + program.URL)
+		f.Await(showRotation, "1 of 1")
+		f.rotate("eve")
+		f.Fails(waitForApp, "!failed")
+		isUp.Store(true)
+		f.Warder(waitLong, "consumers: 1")
+		p.stop()
 	})
 }
 

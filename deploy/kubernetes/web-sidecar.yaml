@@ -26,8 +26,6 @@ spec:
       serviceAccountName: web
       enableServiceLinks: false
       automountServiceAccountToken: false
-      # The sidecar can signal the program, because they see each other and have one user ID.
-      shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -69,7 +67,7 @@ spec:
             - secrets
             - --file=/run/web/database-url=shop/db:DATABASE_URL # CHANGE, in both containers
             - --ephemeral
-            - --reload=signal:HUP:web # CHANGE
+            - --reload=http://127.0.0.1:8080/reload # CHANGE: this POST must fail unless the program now uses the file
             - --ready=http://127.0.0.1:8080/ready # CHANGE
             - --max-age=never
             - --wait

@@ -92,6 +92,10 @@ type reloadFunc func(ctx context.Context, changed time.Time) error
 func parseReload(sess *session.Session, text string) (reloadFunc, error) {
 	if target, isSignal := strings.CutPrefix(text, "signal:"); isSignal {
 		send, err := process.Signaller(target)
+		if err == nil {
+			sess.LogWarnings([]string{"a signal cannot show that the program has rejected a file, and a rotation would then revoke its password: " +
+				"let --ready fail unless the program has the new value, or give a URL as --reload"})
+		}
 		return func(_ context.Context, changed time.Time) error { return send(changed) }, err
 	}
 	return func(ctx context.Context, _ time.Time) error { return runOrRequest(ctx, sess, http.MethodPost, text) }, nil
@@ -119,7 +123,9 @@ func runOrRequest(ctx context.Context, sess *session.Session, method, target str
 		return err
 	}
 	_ = response.Body.Close() // only the status counts
-	if response.StatusCode/100 != 2 {
+	if response.StatusCode == http.StatusServiceUnavailable {
+		return fmt.Errorf("%w: the status is 503", process.ErrNotRunning)
+	} else if response.StatusCode/100 != 2 {
 		return fmt.Errorf("the status is %d", response.StatusCode)
 	}
 	return nil

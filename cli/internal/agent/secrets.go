@@ -116,7 +116,7 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	case o.proof.ready != "" && o.reload == "":
 		return failure.New("for a program that rereads its files by itself, add --reload true", "--ready requires --reload")
 	case o.ephemeral && !o.once && o.reload == "":
-		return failure.New("add one, as in --reload signal:HUP:nginx", "--ephemeral requires --reload, to see the program switch")
+		return failure.New("add one, as in --reload http://127.0.0.1:8080/reload", "--ephemeral requires --reload, to see the program switch")
 	case o.once && o.servesVault():
 		return failure.New("leave one of them out", "--once and --vault-listen exclude each other")
 	}

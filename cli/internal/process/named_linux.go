@@ -11,12 +11,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A field of [readStat] has the time from the boot to a process's start, in clock ticks: see proc_pid_stat(5).
-const startField, clockTick = 19, 10 * time.Millisecond
+// Fields of [readStat], and the unit of the start's time since the boot: see proc_pid_stat(5).
+const (
+	startField, blockedField, caughtField = 19, 29, 31
+	clockTick                             = 10 * time.Millisecond
+)
 
 // Signaller parses SIGNAL:NAME. The function signals each process with that name, except the workers that such a process has started.
-// It leaves out one that has started after a change: that needs no signal, and may not handle it yet.
-// It returns [ErrNotRunning] if no process has the name.
+// It leaves out one that has started after a change, because that has read the new files.
+// It returns [ErrNotRunning] if no process has the name, or if one does not handle the signal yet.
 func Signaller(text string) (send func(changed time.Time) error, _ error) {
 	signalName, name, _ := strings.Cut(text, ":")
 	signal := unix.SignalNum("SIG" + strings.TrimPrefix(signalName, "SIG"))
@@ -38,12 +41,16 @@ func Signaller(text string) (send func(changed time.Time) error, _ error) {
 		for _, entry := range entries {
 			pid, err := strconv.Atoi(entry.Name())
 			stat := readStat(pid)
-			if err != nil || len(stat) <= startField || stat[0] == "Z" || !hasName(entry.Name()) || hasName(stat[1]) {
+			if err != nil || len(stat) <= caughtField || stat[0] == "Z" || !hasName(entry.Name()) || hasName(stat[1]) {
 				continue
 			}
 			ticks, _ := strconv.Atoi(stat[startField]) // otherwise it counts as old
-			if time.Duration(ticks)*clockTick <= time.Duration(uptime.Nano())-age {
+			switch {
+			case time.Duration(ticks)*clockTick > time.Duration(uptime.Nano())-age:
+			case isExpected(signal, stat):
 				err = unix.Kill(pid, signal)
+			default:
+				err = fmt.Errorf("%w: process %d does not handle %s", ErrNotRunning, pid, unix.SignalName(signal))
 			}
 			results = append(results, err)
 		}
@@ -52,4 +59,11 @@ func Signaller(text string) (send func(changed time.Time) error, _ error) {
 		}
 		return errors.Join(results...)
 	}, nil
+}
+
+// isExpected reports whether a process catches or awaits a signal, or the signal is meant to end it.
+func isExpected(signal unix.Signal, stat []string) bool {
+	blocked, _ := strconv.ParseUint(stat[blockedField], 10, 64) // otherwise it has none
+	caught, _ := strconv.ParseUint(stat[caughtField], 10, 64)
+	return (blocked|caught)>>(signal-1)&1 == 1 || signal == unix.SIGTERM || signal == unix.SIGKILL
 }

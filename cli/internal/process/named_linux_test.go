@@ -1,6 +1,7 @@
 package process_test
 
 import (
+	"bufio"
 	"crypto/rand"
 	"errors"
 	"os"
@@ -13,34 +14,35 @@ import (
 	"warder/cli/internal/process"
 )
 
-func TestSignalReachesOnlyAProgramFromBeforeTheChange(t *testing.T) {
+func TestSignalReachesOnlyAProgramThatNeedsAndHandlesIt(t *testing.T) {
 	name := rand.Text()
-	send, err := process.Signaller("HUP:" + name)
-	if err != nil {
+	path := filepath.Join(t.TempDir(), name)
+	send, err := process.Signaller("USR1:" + name)
+	if err := errors.Join(err, os.Symlink("/bin/sh", path)); err != nil {
 		t.Fatal(err)
 	}
 	if err := send(time.Now()); !errors.Is(err, process.ErrNotRunning) {
 		t.Fatalf("without the program: %v", err)
 	}
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.Symlink("/bin/sleep", path); err != nil {
-		t.Fatal(err)
-	}
-	for changedAgo, want := range map[time.Duration]syscall.Signal{0: syscall.SIGHUP, time.Hour: syscall.SIGTERM} {
-		program := exec.CommandContext(t.Context(), path, "1000")
-		if err := program.Start(); err != nil {
-			t.Fatal(err)
+	const handler = "trap 'exit 1' USR1; "
+	for _, c := range []struct {
+		setUp      string
+		changedAgo time.Duration
+		wantErr    error
+		wantCode   int
+	}{{handler, 0, nil, 1}, {handler, time.Hour, nil, 2}, {"", 0, process.ErrNotRunning, 2}} {
+		program := exec.CommandContext(t.Context(), path, "-c", c.setUp+"trap 'exit 2' TERM; echo ready; while :; do :; done")
+		stdout, err := program.StdoutPipe()
+		if err != nil || program.Start() != nil || !bufio.NewScanner(stdout).Scan() {
+			t.Fatal("the program has not started", err)
 		}
-		err := process.ErrNotRunning
-		for errors.Is(err, process.ErrNotRunning) { // it gets its name just after Start has returned
-			err = send(time.Now().Add(-changedAgo))
+		err = send(time.Now().Add(-c.changedAgo))
+		if c.wantCode == 2 {
+			_ = program.Process.Signal(syscall.SIGTERM) // its exit code is checked
 		}
-		if err := errors.Join(err, program.Process.Signal(syscall.SIGTERM)); err != nil {
-			t.Fatal(err)
-		}
-		_ = program.Wait() // a signal has ended it
-		if status, _ := program.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != want {
-			t.Errorf("a change %s ago: the program has ended by %s, want %s", changedAgo, status.Signal(), want)
+		_ = program.Wait()
+		if code := program.ProcessState.ExitCode(); code != c.wantCode || !errors.Is(err, c.wantErr) {
+			t.Errorf("%+v: the exit code is %d, and the error %v", c, code, err)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"sync"
 )
 
-// ErrNotRunning means that no process has a name.
-var ErrNotRunning = errors.New("the program is not running")
+// ErrNotRunning means that a program is missing, or still starts.
+var ErrNotRunning = errors.New("the program is not up")
 
 // started has the programs whose exit code a caller waits for. Like the children themselves, it belongs to the whole process.
 var started = struct {

@@ -33,15 +33,18 @@ const podEnv = "WARDER_TEST_POD"
 // While the file "sick" exists, it does not become ready. As a job, it ends when the file "done" exists.
 func runPod(dir string) {
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, syscall.SIGHUP, syscall.SIGTERM)
+	signal.Notify(signals, syscall.SIGTERM)
+	reloads := make(chan string)
 	read := func() string {
 		text, _ := os.ReadFile(os.Getenv("DATABASE_URL_FILE"))
 		return os.Getenv("DATABASE_URL") + string(text)
 	}
 	exists := func(name string) bool { _, err := os.Stat(filepath.Join(dir, name)); return err == nil }
 	var isReady atomic.Bool
-	go http.ListenAndServe(os.Getenv("POD_ADDRESS"), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if !isReady.Load() {
+	go http.ListenAndServe(os.Getenv("POD_ADDRESS"), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && r.URL.Path == "/reload" {
+			reloads <- read()
+		} else if !isReady.Load() {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	}))
@@ -57,12 +60,9 @@ func runPod(dir string) {
 		case <-time.After(time.Second / 2):
 		case <-end:
 			return
-		case received := <-signals:
-			if received == syscall.SIGHUP {
-				url = read()
-			} else {
-				end = time.After(2 * time.Second)
-			}
+		case url = <-reloads:
+		case <-signals:
+			end = time.After(2 * time.Second)
 		}
 	}
 }
