@@ -42,8 +42,8 @@ func AwaitAny(ctx context.Context, db *kv.DB, prefix kv.Key) {
 
 func isEmpty(ctx context.Context, db *kv.DB, prefix kv.Key) bool {
 	hasNone, err := View(ctx, db, func(tx *kv.Tx) (bool, error) {
-		for range tx.Scan(prefix) {
-			return false, nil
+		for _, err := range tx.Scan(prefix) {
+			return false, err
 		}
 		return true, nil
 	})
