@@ -67,14 +67,17 @@ func checkDirectHandlersAnswerLikeConnect(t *testing.T, n *testnode.Node, bot te
 			"a field twice": strings.Replace(one.body, "{", `{"namespace":"default",`, 1),
 		}
 		for name, body := range bodies {
-			for of, caller := range map[string]testnode.Caller{"a permitted caller": who, "a caller without rights": stranger, "an anonymous caller": n.Caller(t, nil)} {
+			for of, caller := range map[string]testnode.Caller{
+				"a permitted caller": who, "a caller without rights": stranger, "an anonymous caller": n.Caller(t, nil),
+			} {
 				before := n.RecordedOrCounted(t)
 				direct, connect := send(caller, one.procedure, forDirect, body), send(caller, one.procedure, forConnect, body)
 				if records := n.RecordedOrCounted(t) - before; records != 2 {
 					t.Errorf("%s, %s, by %s: %d records; want 2", one.name, name, of, records)
 				}
 				if direct.Status != connect.Status || direct.Reason != connect.Reason || comparableText(direct.Body) != comparableText(connect.Body) {
-					t.Errorf("%s, %s, by %s: %d %s; want %d %s, as from Connect", one.name, name, of, direct.Status, direct.Body, connect.Status, connect.Body)
+					t.Errorf("%s, %s, by %s: %d %s; want %d %s, as from Connect",
+						one.name, name, of, direct.Status, direct.Body, connect.Status, connect.Body)
 				}
 			}
 		}
@@ -107,7 +110,9 @@ func checkDirectHandlersLeaveUnusualRequestsToConnect(t *testing.T, n *testnode.
 		length         int
 		status         int
 	}{
-		"a usual request":          {"POST", "Content-Type: application/json\r\nConnect-Protocol-Version: 1\r\nConnect-Timeout-Ms: 5000\r\n", len(body), 200},
+		"a usual request": {
+			"POST", "Content-Type: application/json\r\nConnect-Protocol-Version: 1\r\nConnect-Timeout-Ms: 5000\r\n", len(body), 200,
+		},
 		"an expired deadline":      {"POST", "Content-Type: application/json\r\nConnect-Timeout-Ms: 0\r\n", len(body), 504},
 		"an invalid deadline":      {"POST", "Content-Type: application/json\r\nConnect-Timeout-Ms: soon\r\n", len(body), 400},
 		"another protocol version": {"POST", "Content-Type: application/json\r\nConnect-Protocol-Version: 2\r\n", len(body), 400},

@@ -57,7 +57,8 @@ func checkInvalidRequestsAreRefusedWithReason(t *testing.T, n *testnode.Node) {
 	n.CheckReason(t, "a name in upper case", n.Operator, testnode.RevealRPC, `{"namespace":"default","name":"One"}`, "INVALID_ARGUMENT")
 	n.CheckReason(t, "a body over the limit", n.Operator, testnode.RevealRPC, `{"name":"`+strings.Repeat("x", 600<<10)+`"}`, "TOO_LARGE")
 	n.CheckReason(t, "a missing credential", n.Operator, testnode.RevealRPC, `{"namespace":"default","name":"two"}`, "NOT_FOUND")
-	got := n.Send(t, n.Operator, testnode.RevealRPC, "application/proto", []byte{0x0a, 7, 'd', 'e', 'f', 'a', 'u', 'l', 't', 0x12, 3, 'o', 'n', 'e', 0x98, 0x06, 1})
+	got := n.Send(t, n.Operator, testnode.RevealRPC, "application/proto",
+		[]byte{0x0a, 7, 'd', 'e', 'f', 'a', 'u', 'l', 't', 0x12, 3, 'o', 'n', 'e', 0x98, 0x06, 1})
 	if got.Reason != "UNKNOWN_FIELD" {
 		t.Errorf("an unknown field in protobuf: %q", got.Reason)
 	}
@@ -75,7 +76,8 @@ func checkForgedAndRevokedCertificatesAreRefused(t *testing.T, n *testnode.Node,
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.CheckReason(t, "a revoked identity, on its open connection", reading, testnode.RevealRPC, testnode.CredentialOne, "CERTIFICATE_WRONG_KEY")
+	n.CheckReason(t, "a revoked identity, on its open connection", reading,
+		testnode.RevealRPC, testnode.CredentialOne, "CERTIFICATE_WRONG_KEY")
 }
 
 // forgedCertificate returns a self-signed certificate for a name of this cluster.
@@ -137,15 +139,19 @@ func checkTokenLimitsAreEnforced(t *testing.T, n *testnode.Node, bot testnode.Ca
 // TestWorkloadCannotUseOtherNamespaces lets a workload that has all rights in its namespace request objects of another one.
 func checkWorkloadCannotUseOtherNamespaces(t *testing.T, n *testnode.Node) {
 	eve := n.Workload(t, "other", "eve")
-	_, err := n.Client.Policies.PutPolicy(t.Context(), &warderv1.PutPolicyRequest{Namespace: "other", Name: "all", Text: `permit (principal, action, resource);`})
+	_, err := n.Client.Policies.PutPolicy(t.Context(),
+		&warderv1.PutPolicyRequest{Namespace: "other", Name: "all", Text: `permit (principal, action, resource);`})
 	if err != nil {
 		t.Fatal(err)
 	}
 	n.PutSecret(t, "other", "mine")
-	own := n.WithToken(t, eve, `{"grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"other","name":"mine"}},{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"one"}}],"ttl":"60s"}`)
+	own := n.WithToken(t, eve, `{"grants":[
+		{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"other","name":"mine"}},
+		{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"one"}}],"ttl":"60s"}`)
 	n.CheckReason(t, "its own credential", own, testnode.RevealRPC, `{"namespace":"other","name":"mine"}`, "")
 	n.CheckReason(t, "another namespace's credential", own, testnode.RevealRPC, testnode.CredentialOne, "NAMESPACE_FOREIGN")
-	n.CheckReason(t, "another namespace's missing credential", own, testnode.RevealRPC, `{"namespace":"default","name":"nothing"}`, "NAMESPACE_FOREIGN")
+	n.CheckReason(t, "another namespace's missing credential", own,
+		testnode.RevealRPC, `{"namespace":"default","name":"nothing"}`, "NAMESPACE_FOREIGN")
 }
 
 // TestEnrolmentTokenWorksOnce uses one enrolment token 200 times in parallel, each time with another key.
@@ -191,7 +197,8 @@ func checkReadsCanBeLinearizable(t *testing.T, n *testnode.Node, bot testnode.Ca
 			t.Errorf("%q: %d %s; want %q and one record", value, got.Status, got.Body, reason)
 		}
 	}
-	if _, err := n.Client.Policies.ListPolicies(client.Linearizable(t.Context()), &warderv1.ListPoliciesRequest{Namespace: "default"}); err != nil {
+	listing := &warderv1.ListPoliciesRequest{Namespace: "default"}
+	if _, err := n.Client.Policies.ListPolicies(client.Linearizable(t.Context()), listing); err != nil {
 		t.Errorf("with the Go client: %v", err)
 	}
 }
@@ -203,8 +210,9 @@ func checkHintsFitTheError(t *testing.T, n *testnode.Node) {
 	_, csr := testnode.NewCSR(t)
 	_, enrolment := n.Client.Devices.EnrolDevice(t.Context(), &warderv1.EnrolDeviceRequest{Token: strings.Repeat("A", 64), Csr: csr})
 	_, owner := n.Client.Keys.CreateKey(t.Context(), &warderv1.CreateKeyRequest{
-		Namespace: "default", Name: "key", Algorithm: warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519, Custody: warderv1.KeyCustody_KEY_CUSTODY_SEALED,
-		Purpose: warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY, Owner: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: "other", Name: "x"},
+		Namespace: "default", Name: "key", Algorithm: warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519,
+		Custody: warderv1.KeyCustody_KEY_CUSTODY_SEALED, Purpose: warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY,
+		Owner: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: "other", Name: "x"},
 	})
 	for _, test := range []struct {
 		err           error

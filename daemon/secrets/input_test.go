@@ -48,7 +48,11 @@ func checkFilesAsPeopleSaveThem(t *testing.T, f *testnode.Fixture) {
 }
 
 func checkKeysAsOpenSSLWritesThem(t *testing.T, f *testnode.Fixture) {
-	for _, args := range [][]string{{"ecparam", "-genkey", "-name", "prime256v1", "-out", "key"}, {"ec", "-in", "key", "-pubout", "-out", "public"}, {"ec", "-in", "key", "-out", "clean"}} {
+	for _, args := range [][]string{
+		{"ecparam", "-genkey", "-name", "prime256v1", "-out", "key"},
+		{"ec", "-in", "key", "-pubout", "-out", "public"},
+		{"ec", "-in", "key", "-out", "clean"},
+	} {
 		openssl := exec.CommandContext(t.Context(), "openssl", args...)
 		openssl.Dir = f.Dir
 		testnode.FailOn(t, openssl.Run())
@@ -85,7 +89,8 @@ func checkValuesAsPeopleTypeThem(t *testing.T, f *testnode.Fixture) {
 	f.Fails("policy put default/all $DIR/latin1", "line 2 is not text in UTF-8", "!no answer")
 
 	f.Warder("identity create workload:default/web --out $DIR/web")
-	f.Pipe(`permit (principal is Workload, action in [Action::"token.issue", Action::"credential.read"], resource);`, "policy put default/web -")
+	f.Pipe(`permit (principal is Workload, action in [Action::"token.issue", Action::"credential.read"], resource);`,
+		"policy put default/web -")
 	const asWeb = " --context $DIR/web/context.yaml"
 	token := strings.TrimSpace(f.Warder("token issue --grant credential.read=credential:default/binance" + asWeb))
 	for _, text := range []string{token + " ", `"` + token + "\"\n\n"} {

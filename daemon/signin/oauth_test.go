@@ -81,7 +81,8 @@ func checkExchangedTokenEndsWithItsIssuer(t *testing.T, c *oauthClient, n *testn
 	if issued.ExpiresIn != 100 {
 		t.Errorf("the token lives for %d s, want the 100 s of its subject token", issued.ExpiresIn)
 	}
-	n.Permit(t, "default", "only-pods", `forbid (principal is Workload, action == Action::"credential.reveal", resource) unless { principal.sign_in.subject == "system:serviceaccount:shop:web" };`)
+	n.Permit(t, "default", "only-pods", `forbid (principal is Workload, action == Action::"credential.reveal", resource)
+		unless { principal.sign_in.subject == "system:serviceaccount:shop:web" };`)
 	c.reveal(issued).wants("ok")
 	c.reveal(c.byAssertion().issued()).wants("PERMISSION_DENIED")
 	n.MustPost(t, n.Operator, "/warder.v1.IssuerService/RemoveIssuer", fmt.Sprintf(`{"namespace":"default","name":%q}`, c.name))
@@ -233,13 +234,16 @@ func checkAPIPortHasSafeDefaults(t *testing.T, c *oauthClient, n *testnode.Node)
 		if got.Status != want || strings.Contains(string(got.Body), "other.example") {
 			t.Errorf("%s: got %d %s, want %d without the caller's Host header", path, got.Status, got.Body, want)
 		}
-		for name, want := range map[string]string{"Cache-Control": "no-store", "X-Content-Type-Options": "nosniff", "Access-Control-Allow-Origin": "", "Server": ""} {
+		for name, want := range map[string]string{
+			"Cache-Control": "no-store", "X-Content-Type-Options": "nosniff", "Access-Control-Allow-Origin": "", "Server": "",
+		} {
 			if got.Header.Get(name) != want {
 				t.Errorf("%s: %s is %q, want %q", path, name, got.Header.Get(name), want)
 			}
 		}
 	}
-	if conn, err := memnet.DialTLS(t, n.Config.API.Advertise, &tls.Config{RootCAs: n.Roots, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}); err == nil {
+	outdated := &tls.Config{RootCAs: n.Roots, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}
+	if conn, err := memnet.DialTLS(t, n.Config.API.Advertise, outdated); err == nil {
 		conn.Close()
 		t.Error("the node accepts TLS 1.1")
 	}
