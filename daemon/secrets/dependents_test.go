@@ -78,7 +78,6 @@ func TestEphemeralFilesLeaveNoConsumer(t *testing.T) {
 		}))
 		const agent = "agent secrets --ephemeral --spread 0s --file $DIR/user=app:DB_USER "
 		f.start(agent).expectEnd(1, "requires --reload")
-		f.start(agent+"--reload signal:HOP:web").expectEnd(1, "needs a signal")
 		f.start(agent+"--once").expectEnd(0, "")
 		f.rotate("bob")
 		f.Fails(waitForApp, `unknown +1 `) // the program may have started
@@ -90,7 +89,6 @@ func TestEphemeralFilesLeaveNoConsumer(t *testing.T) {
 		p.expectEnd(0, "")
 		f.rotate("ann")
 		f.Warder(waitForApp, "consumers: 0")
-		f.start(agent+"--once --reload signal:HUP:"+rand.Text()).expectEnd(1, "no process has the name")
 	})
 }
 
@@ -99,24 +97,17 @@ func TestProgramThatIsNotRunningFailsNoRotation(t *testing.T) {
 		f := newProgramFixture(t)
 		const agent = "agent secrets --ephemeral --spread 0s --file $DIR/user=app:DB_USER "
 		f.start(agent+"--once").expectEnd(0, "")
-		p := f.start(agent + "--reload signal:HUP:" + rand.Text())
+		program := memnet.NewServer(t, http.NotFoundHandler())
+		program.Close()
+		p := f.start(agent + "--reload " + program.URL)
 		f.Warder("rotation wait shop/app", "consumers: 1")
 		f.rotate("bob")
 		f.Fails(waitLong, "old +1", "!failed")
-		p.stop()
-		p.expectEnd(0, "a signal cannot show")
-
-		var isUp atomic.Bool
-		program := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if !isUp.Load() {
-				w.WriteHeader(http.StatusServiceUnavailable)
-			}
-		}))
-		p = f.start(agent + "--reload " + program.URL)
-		f.Await(showRotation, "1 of 1")
-		f.rotate("eve")
-		f.Fails(waitForApp, "!failed")
-		isUp.Store(true)
+		listener, err := memnet.Of(t).Listen("tcp", program.Listener.Addr().String())
+		f.Check(err)
+		started := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ReadHeaderTimeout: time.Minute}
+		defer started.Close()
+		go func() { _ = started.Serve(listener) }() // Close ends it
 		f.Warder(waitLong, "consumers: 1")
 		p.stop()
 	})

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,13 +32,11 @@ type fileKeeper struct {
 	lastOwners map[string]*certfile.Owner // of the files that the keeper has deleted
 	found      map[string][]byte          // the contents at the start, by path
 	reload     string
-	runReload  reloadFunc
 	proof      proofOptions
 	takesTurns bool // the files' readers restart after a change
 
 	mu          slowLock           // guards the rollout; held while files change, so that no reload starts in between
 	needsReload bool               // guarded by mu while reloadAfterUpdates runs
-	changedAt   time.Time          // the last time that needed a reload; guarded like needsReload
 	confirm     func()             // reports the versions in the files; guarded like needsReload
 	written     versions           // those versions
 	stopProbe   context.CancelFunc // ends the wait for --ready; may be nil
@@ -47,7 +46,7 @@ type fileKeeper struct {
 // writeAll writes the files for the first time. It writes none if a value is missing.
 func (k *fileKeeper) writeAll(once bool) (err error) {
 	if _, err := os.Lstat(k.markPath("reload")); err == nil {
-		k.needsReload, k.changedAt = true, time.Now()
+		k.needsReload = true
 	}
 	confirm := k.store.BeginSwitch()
 	contents := make([][]byte, len(k.files))
@@ -226,7 +225,7 @@ func (k *fileKeeper) write(file secretFile, content []byte) error {
 	} else if err != nil {
 		return failure.New("check that the directory exists, that the agent may write to it, and that it may set --owner", "write %s: %w", file.path, err)
 	}
-	k.needsReload, k.changedAt = true, time.Now()
+	k.needsReload = true
 	k.Noticef("wrote %s", file.path)
 	return nil
 }
@@ -257,7 +256,7 @@ func (k *fileKeeper) remove(file secretFile, why error) {
 	k.lastOwners[file.path] = cmp.Or(certfile.OwnerToKeep(file.path), k.lastOwners[file.path])
 	switch err := os.Remove(file.path); {
 	case err == nil:
-		k.needsReload, k.changedAt = true, time.Now()
+		k.needsReload = true
 		k.Noticef("deleted %s: %s", file.path, describe(why))
 	case !errors.Is(err, fs.ErrNotExist):
 		k.Noticef("a secret that may no longer be used is still on the disk: %s", err)
@@ -269,11 +268,11 @@ func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
 	defer stopProbe()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	confirm, written, changedAt, began := k.confirm, k.written, k.changedAt, time.Now()
+	confirm, written, began := k.confirm, k.written, time.Now()
 	if k.needsReload && k.reload != "" {
 		k.needsReload, k.stopProbe = false, stopProbe
 		k.mu.Unlock()
-		cause, err := k.reloadAndProbe(ctx, probing, changedAt)
+		cause, err := k.reloadAndProbe(ctx, probing)
 		k.mu.Lock()
 		if err != nil {
 			isOutdated := k.needsReload || ctx.Err() != nil
@@ -297,8 +296,8 @@ func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
 }
 
 // reloadAndProbe returns an error for the log, and its cause for the cluster. It has no cause if the program is not running.
-func (k *fileKeeper) reloadAndProbe(ctx, probing context.Context, changedAt time.Time) (cause string, err error) {
-	if err := k.runReload(ctx, changedAt); findsNoProgram(err) {
+func (k *fileKeeper) reloadAndProbe(ctx, probing context.Context) (cause string, err error) {
+	if err := runOrRequest(ctx, k.Session, http.MethodPost, k.reload); errors.Is(err, syscall.ECONNREFUSED) {
 		return "", failure.New("the files are up to date; start the program, or correct --reload", "--reload %q waits: %w", k.reload, err)
 	} else if err != nil {
 		const hint = "the files are up to date; correct the --reload command"

@@ -2,19 +2,16 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/process"
 	"warder/cli/internal/session"
 )
 
@@ -85,27 +82,6 @@ func (o *proofOptions) probe(ctx context.Context, sess *session.Session) error {
 	return runOrRequest(ctx, sess, http.MethodGet, o.ready)
 }
 
-// reloadFunc tells a program that its files have changed at a time.
-type reloadFunc func(ctx context.Context, changed time.Time) error
-
-// parseReload returns the function that does what --reload says.
-func parseReload(sess *session.Session, text string) (reloadFunc, error) {
-	if target, isSignal := strings.CutPrefix(text, "signal:"); isSignal {
-		send, err := process.Signaller(target)
-		if err == nil {
-			sess.LogWarnings([]string{"a signal cannot show that the program has rejected a file, and a rotation would then revoke its password: " +
-				"let --ready fail unless the program has the new value, or give a URL as --reload"})
-		}
-		return func(_ context.Context, changed time.Time) error { return send(changed) }, err
-	}
-	return func(ctx context.Context, _ time.Time) error { return runOrRequest(ctx, sess, http.MethodPost, text) }, nil
-}
-
-// findsNoProgram reports whether a reload has failed because its program is not running. That says nothing about the new values.
-func findsNoProgram(err error) bool {
-	return errors.Is(err, process.ErrNotRunning) || errors.Is(err, syscall.ECONNREFUSED)
-}
-
 // runOrRequest runs a shell's command, or sends a request to a URL.
 func runOrRequest(ctx context.Context, sess *session.Session, method, target string) error {
 	if !isURL(target) {
@@ -123,9 +99,7 @@ func runOrRequest(ctx context.Context, sess *session.Session, method, target str
 		return err
 	}
 	_ = response.Body.Close() // only the status counts
-	if response.StatusCode == http.StatusServiceUnavailable {
-		return fmt.Errorf("%w: the status is 503", process.ErrNotRunning)
-	} else if response.StatusCode/100 != 2 {
+	if response.StatusCode/100 != 2 {
 		return fmt.Errorf("the status is %d", response.StatusCode)
 	}
 	return nil

@@ -38,7 +38,7 @@ func newAgentSecretsCmd(sess *session.Session) *cobra.Command {
 With --reload or --spread, agents with the same secrets replace their files one after another. If a reload fails, the others keep
 their files. With --ready, the agent also checks its program after the reload, and puts the previous files back if either fails.
 The reload command must fail if the program rejects a file. A signal alone cannot show that.
-Without a shell, --reload can be a URL, which gets a POST, or signal:HUP:NAME, which signals the processes with that name on Linux.
+Without a shell, --reload can be a URL, which gets a POST. While nothing listens there, a rotation waits for the program.
 
 --ephemeral is for a sidecar that is stopped after its program, and whose files end with the pod. No rotation then waits for that pod.
 With --once, it is for the init container that writes the same files before the program starts.
@@ -95,10 +95,6 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	if err := o.proof.check(c.Cmd); err != nil {
 		return err
 	}
-	runReload, err := parseReload(c.Session, o.reload)
-	if err != nil {
-		return failure.New("write it as in --reload signal:HUP:nginx", "--reload: %w", err)
-	}
 	tokens, err := o.tokens.parse(c, fs.FileMode(mode), owner)
 	if err != nil {
 		return err
@@ -140,7 +136,7 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	defer w.Close()
 	keeper := &fileKeeper{watcher: w, files: files, mode: fs.FileMode(mode), owner: owner, lastOwners: map[string]*certfile.Owner{}, reload: o.reload}
 	keeper.takesTurns = o.reload != "" || c.Cmd.Flags().Changed("spread")
-	keeper.runReload, keeper.proof, keeper.mu = runReload, o.proof, make(slowLock, 1)
+	keeper.proof, keeper.mu = o.proof, make(slowLock, 1)
 	w.beginRollouts(0)
 	if o.reload != "" {
 		w.trialLimit = time.Minute + o.proof.limit() // the others do not wait for a slower reload

@@ -3,16 +3,12 @@ package process
 
 import (
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
 	"sync"
 )
-
-// ErrNotRunning means that a program is missing, or still starts.
-var ErrNotRunning = errors.New("the program is not up")
 
 // started has the programs whose exit code a caller waits for. Like the children themselves, it belongs to the whole process.
 var started = struct {

@@ -3,10 +3,8 @@
 package process
 
 import (
-	"errors"
 	"os"
 	"os/exec"
-	"time"
 )
 
 // Only on Linux can a command see that its program has stopped or has left processes. Elsewhere, a terminal stops both by itself.
@@ -37,8 +35,3 @@ func scope() string { return "" }
 
 // IsGone reports false.
 func IsGone(string) bool { return false }
-
-// Signaller needs Linux's list of processes.
-func Signaller(string) (func(time.Time) error, error) {
-	return nil, errors.New("only Linux supports it")
-}
