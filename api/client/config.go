@@ -41,7 +41,8 @@ type Config struct {
 	// Timeout limits calls whose context has no deadline. The default is 10 s.
 	Timeout time.Duration
 	// AttemptTimeout limits each attempt of an idempotent call, so that the client can try another node if one hangs. The
-	// default is 3 s. A call for which the node reads an account at an exchange gets 30 s more.
+	// default is 3 s. A call for which the node reads an account at an exchange gets up to 30 s more, but leaves half of its
+	// remaining time while a node has not been tried.
 	AttemptTimeout time.Duration
 	// DialTimeout limits the time to connect. The default is 2 s.
 	DialTimeout time.Duration

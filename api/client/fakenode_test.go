@@ -91,6 +91,7 @@ type node struct {
 	warderv1connect.UnimplementedSystemServiceHandler
 	warderv1connect.UnimplementedPolicyServiceHandler
 	warderv1connect.UnimplementedTokenServiceHandler
+	warderv1connect.UnimplementedRiskServiceHandler
 	calls   atomic.Int64
 	answer  atomic.Pointer[func(context.Context) error]
 	server  *httptest.Server
@@ -118,6 +119,11 @@ func (n *node) GetStatus(ctx context.Context, _ *warderv1.GetStatusRequest) (*wa
 	return &warderv1.GetStatusResponse{NodeId: n.server.URL}, nil
 }
 
+// GetAccount is the method that waits for an exchange.
+func (n *node) GetAccount(ctx context.Context, _ *warderv1.GetAccountRequest) (*warderv1.GetAccountResponse, error) {
+	return &warderv1.GetAccountResponse{}, n.handle(ctx)
+}
+
 // PutPolicy is the method that is not idempotent.
 func (n *node) PutPolicy(ctx context.Context, _ *warderv1.PutPolicyRequest) (*warderv1.PutPolicyResponse, error) {
 	return &warderv1.PutPolicyResponse{}, n.handle(ctx)
@@ -134,6 +140,7 @@ func (n *node) handler() http.Handler {
 	mux.Handle(warderv1connect.NewSystemServiceHandler(n, options...))
 	mux.Handle(warderv1connect.NewPolicyServiceHandler(n, options...))
 	mux.Handle(warderv1connect.NewTokenServiceHandler(n, options...))
+	mux.Handle(warderv1connect.NewRiskServiceHandler(n, options...))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case n.headers <- r.Header.Clone():

@@ -116,7 +116,7 @@ func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error
 		if prepare, isLongPoll := ctx.Value(longPollKey{}).(func() time.Duration); isLongPoll {
 			timeout += prepare()
 		} else if slices.Contains(waitsForExchange, c.request.Spec().Procedure) {
-			timeout += exchangeWait
+			timeout = max(timeout, min(timeout+exchangeWait, c.shareOfTime(ctx)))
 		}
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
@@ -141,6 +141,15 @@ func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error
 	}
 	failure.Attempts = c.attempts
 	return nil, failure
+}
+
+// shareOfTime returns how much of the call's remaining time an attempt may take. It leaves half while an endpoint has not been tried.
+func (c *call) shareOfTime(ctx context.Context) time.Duration {
+	deadline, _ := ctx.Deadline() // each call has one
+	if c.attempts < c.countUsableEndpoints() {
+		return time.Until(deadline) / 2
+	}
+	return time.Until(deadline)
 }
 
 func (c *call) idempotent() bool {

@@ -13,6 +13,7 @@ import (
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/memnet"
+	"warder/internal/wait"
 )
 
 func TestLaterCallsUseTheNodeThatAnswered(t *testing.T) {
@@ -165,6 +166,28 @@ func TestNodeThatHangs(t *testing.T) {
 			t.Errorf("got %q, %v", got, err)
 		}
 	})
+}
+
+func TestCallThatReadsAnExchangeSharesItsTime(t *testing.T) {
+	for name, delays := range map[string][]time.Duration{
+		"the first node hangs": {time.Hour, 4 * time.Second},
+		"both nodes are slow":  {4 * time.Second, 4 * time.Second},
+		"one node is slower":   {9 * time.Second},
+	} {
+		memnet.Test(t, func(t *testing.T) {
+			ca := newAuthority(t)
+			var nodes []*node
+			for _, delay := range delays {
+				n := newNode(t, ca)
+				n.answerWith(func(ctx context.Context) error { return wait.Sleep(ctx, delay) })
+				nodes = append(nodes, n)
+			}
+			c := dial(t, ca, func(config *client.Config) { config.Timeout = 10 * time.Second }, nodes...)
+			if _, err := c.Risk.GetAccount(t.Context(), &warderv1.GetAccountRequest{}); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+		})
+	}
 }
 
 // TestAChangeIsNotCutShort makes a change that takes longer than AttemptTimeout. That limit must apply only to idempotent
