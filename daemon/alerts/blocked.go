@@ -34,9 +34,10 @@ type blockades struct {
 }
 
 type blockadeKey struct {
-	kind detect.Kind
-	bot  identity.Principal
-	of   credential.Handle
+	kind  detect.Kind
+	bot   identity.Principal
+	of    credential.Handle
+	isCut bool // a cut order gets an alert of its own, because its bot sees no error
 }
 
 // blockade is a series of refusals.
@@ -58,7 +59,7 @@ func (b *blockades) note(o *gateway.Observed, now time.Time) {
 	if !isPassedEntry && !isRefused || awaitsApproval || o.IsCorrectable {
 		return
 	}
-	key, wait := blockadeKey{detect.BlockedEntries, o.Sender, o.Credential}, blockedTime
+	key, wait := blockadeKey{detect.BlockedEntries, o.Sender, o.Credential, o.Cut != nil}, blockedTime
 	if o.Purpose == gateway.ToExit {
 		key.kind, wait = detect.RefusedExit, 0
 	}
@@ -114,7 +115,7 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 			what = fmt.Sprintf("All entries of %s were refused from %s to %s", o.Sender, series.first.UTC().Format(time.RFC3339), series.last.UTC().Format(time.RFC3339))
 		}
 		findings = append(findings, detect.Finding{
-			Kind: key.kind, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: series.last,
+			Kind: key.kind, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: series.last, IsCut: key.isCut,
 			Summary:  attention.Condition{Problem: what + ": " + problemOf(o, advice), Remedy: advice}.Summary(watch.MaxSummary),
 			Evidence: []detect.Evidence{{Node: node, Request: o.ID, Time: series.last}},
 		})

@@ -146,6 +146,20 @@ func TestOwnerHearsOfARestingOrderThatWasCut(t *testing.T) {
 	})
 }
 
+func TestOwnerHearsOfACutBetweenRefusedEntries(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.flipLegs(700)
+		b.awaitReading()
+		b.wantNoRoom(engine.Buy, 500)
+		time.Sleep(10 * time.Second)
+		b.flipLegs(700)
+		b.wantNoRoom(engine.Buy, 1100)
+		time.Sleep(2 * time.Minute)
+		b.wantMessages([]string{"blocked-entries", "has reached a limit"}, []string{"blocked-entries", "can only close"})
+		b.changed = nil
+	})
+}
+
 func TestOwnerDoesNotHearOfAFlagThatCutsNothing(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.bid(700, 1.001)

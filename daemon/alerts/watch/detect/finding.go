@@ -128,6 +128,7 @@ type Finding struct {
 	Credential string
 	Symbol     string
 	Event      string // if set, findings about other events get alerts of their own
+	IsCut      bool   // it is about an order that Warder has cut, and not about a refusal
 	Summary    string // one sentence
 	Time       time.Time
 	Evidence   []Evidence
@@ -136,6 +137,9 @@ type Finding struct {
 // Subject is equal for the findings that belong into one alert. It leaves out what an identity can choose freely, so that no identity can
 // raise alerts without bound.
 func (f *Finding) Subject() string {
+	if f.IsCut {
+		return string(f.Kind) + " " + f.Identity + " cut"
+	}
 	if f.Identity != "" && f.Kind != Decoy && f.Kind != LostStop {
 		return string(f.Kind) + " " + f.Identity
 	}
