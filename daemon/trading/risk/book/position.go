@@ -103,10 +103,11 @@ func (b *Book) Reversed(by *Order, qty money.Amount) money.Amount {
 func (b *Book) Freed(bound Bound, ended []trade.ListedOrder, replaced string) (total money.Amount) {
 	isGone := func(o *Order) bool {
 		state := o.findIn(ended)
-		return state != nil && state.Filled.IsZero() && o.ID != replaced && bound.Covers(o.Slot)
+		isIt := state != nil && (state.Symbol == "" || state.Side == o.Side && state.Qty == o.Qty) // a batch's answer can swap the IDs
+		return isIt && state.Filled.IsZero() && o.ID != replaced && bound.Covers(o.Slot)
 	}
 	for _, e := range b.Reading.Entries {
-		if isGone(&Order{Place: Place{Slot: e.Slot}, names: names{ID: e.ID}}) {
+		if isGone(&Order{Place: Place{Slot: e.Slot}, names: names{ID: e.ID}, Qty: e.Qty}) {
 			total = total.Add(e.Value)
 		}
 	}

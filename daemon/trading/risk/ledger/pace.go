@@ -29,12 +29,11 @@ type activity struct {
 	lastChange time.Time           // when an order or a position may last have ended through this node
 	hasChanged bool                // an order was placed or cancelled through this node since the last reading began
 
-	lastRead, creditRead time.Time     // when this node last began a reading, and lookups of orders on credit
-	isFailing            bool          // that reading has failed
-	lastSlow             time.Time     // when a lookup for a sale last took too long
-	wantsBalances        bool          // the next reading includes them
-	balancesAsked        time.Time     // when a sale last wanted them
-	readingEnded         chan struct{} // closed when the reading that is under way ends; nil without one
+	lastRead, creditRead  time.Time // when this node last began a reading, and lookups of orders on credit
+	isUnderWay, isFailing bool      // that reading has not ended, or has failed
+	lastSlow              time.Time // when a lookup for a sale last took too long
+	wantsBalances         bool      // the next reading includes them
+	balancesAsked         time.Time // when a sale last wanted them
 	// isTight means that the last futures entry has left no room for another. If an order then ends or closes, isDue starts the reading
 	// that the next entry would wait for. So each entry causes at most one.
 	isTight, isDue bool

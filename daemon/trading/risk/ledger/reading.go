@@ -13,7 +13,6 @@ import (
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
-	"warder/internal/wait"
 )
 
 var noNeeds snapshot.Needs
@@ -56,12 +55,12 @@ func (r *replica) readForOrder(ctx context.Context) error {
 	return r.await(ctx, func(work context.Context) error { return r.read(ctx, work) })
 }
 
-// joinReading waits for the reading that is under way, and reports whether there was one.
+// joinReading waits for the reading that is under way, and reports whether one has succeeded. The reader bounds how many callers wait.
 func (r *replica) joinReading(ctx context.Context) bool {
 	r.mu.Lock()
-	running := r.readingEnded
+	isUnderWay, since := r.isUnderWay, r.lastRead.Add(-timing.Tick)
 	r.mu.Unlock()
-	return running != nil && wait.For(ctx, running) == nil
+	return isUnderWay && r.await(ctx, func(work context.Context) error { return r.readSince(ctx, work, r.needs(), since) }) == nil
 }
 
 // read reads the account and stores the result, unless another caller has just done that. ctx ends the wait for that caller, and work ends
@@ -74,11 +73,14 @@ func (r *replica) read(ctx, work context.Context) error {
 		since = since.Add(-timing.Tick)
 	}
 	r.mu.Unlock()
+	return r.readSince(ctx, work, needs, since)
+}
+
+// readSince is read for a caller that accepts any reading that has begun after a time.
+func (r *replica) readSince(ctx, work context.Context, needs *snapshot.Needs, since time.Time) error {
 	return r.cfg.Reader(r.of).Share(ctx, "the book "+needs.Scope, since, func() error {
-		ended := make(chan struct{})
-		defer close(ended)
 		r.noteActivity(func(a *activity, now time.Time) {
-			a.hasChanged, a.isDue, a.lastRead, a.readingEnded = false, false, now, ended
+			a.hasChanged, a.isDue, a.lastRead, a.isUnderWay = false, false, now, true
 		})
 		reading, cancel := context.WithTimeout(r.cfg.WithKey(work, r.of), snapshot.Longest+timing.Store)
 		defer cancel()
@@ -88,7 +90,7 @@ func (r *replica) read(ctx, work context.Context) error {
 		if err != nil && !r.isFailing && work.Err() == nil && !errors.Is(err, credential.ErrNotFound) { // a limit can outlive its credential
 			r.cfg.Logger.WarnContext(ctx, "cannot read an account; entries that need the reading are refused", "credential", r.of, "error", err)
 		}
-		r.isFailing, r.readingEnded = err != nil, nil
+		r.isFailing, r.isUnderWay = err != nil, false
 		return err
 	})
 }
