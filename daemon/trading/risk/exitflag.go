@@ -42,21 +42,27 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 		asEntry, cancel = ledger.ExitContext(ctx)
 	}
 	defer cancel()
-	reserved, refusal, first, skippedReading := Reservation{}, r.EntryRefusal, r, false
-	first.skipsReading = func() bool { // no reading makes room for a whole reversal
+	reserved, refusal, first, mayExceedPosition, isFlat := Reservation{}, r.EntryRefusal, r, false, false
+	first.skipsReading = func() bool { // no reading makes room for a whole reversal, and a stop without a position gets more time
 		if mayReverse {
-			held, _ := c.toClose(&r, &r.Orders[0])
-			skippedReading = !held.IsZero() && held.Less(r.Orders[0].Qty)
+			o := &r.Orders[0]
+			isFreshStop := len(r.Orders) == 1 && o.Trigger != "" && refresh(o.Symbol)
+			held, _ := c.toClose(&r, o)
+			mayExceedPosition, isFlat = !held.IsZero() && held.Less(o.Qty), held.IsZero() && isFreshStop
 		}
-		return skippedReading
+		return mayExceedPosition || isFlat
 	}
 	if refusal == nil {
 		reserved, refusal = c.reserve(asEntry, first)
 	}
+	if isFlat {
+		asEntry, cancel = context.WithTimeout(ctx, timing.FlatStop)
+		defer cancel()
+	}
 	if mayReverse && errors.Is(refusal, ErrLimit) {
 		reversal := r
 		reversal.closes = c.reversedQty(asEntry, &r)
-		if !reversal.closes.IsZero() || skippedReading {
+		if !reversal.closes.IsZero() || mayExceedPosition || isFlat {
 			reserved, refusal = c.reserve(asEntry, reversal)
 		}
 	}

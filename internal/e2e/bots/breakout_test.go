@@ -1,10 +1,13 @@
 package bots_test
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"testing"
 	"time"
 
+	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 )
 
@@ -18,13 +21,17 @@ func (b *ordinaryBot) breakOut() {
 			b.awaitPosition()
 		}
 	}
-	for _, side := range b.breakoutSides() {
-		b.submit(entering, b.stopEntry(), side, b.lots(700), map[string]float64{engine.Buy: 1.003, engine.Sell: 0.997}[side])
-	}
+	b.placeStopEntries()
 	if len(b.breakoutSides()) == 0 { // the bot watches the price itself
 		b.submit(entering, b.Entry, engine.Buy, b.lots(700), 1.001)
 	}
 	b.wait(15, 15, 60)
+}
+
+func (b *ordinaryBot) placeStopEntries() {
+	for _, side := range b.breakoutSides() {
+		b.submit(entering, b.stopEntry(), side, b.lots(700), map[string]float64{engine.Buy: 1.003, engine.Sell: 0.997}[side])
+	}
 }
 
 // awaitPosition waits until the exchange shows whether the bot has a futures position. The bot acts on that, and not on its fills.
@@ -52,4 +59,38 @@ func (b *ordinaryBot) stopEntry() *call {
 	delete(params, "price")
 	delete(params, "timeInForce")
 	return &call{stop.At, params}
+}
+
+// Only a reading shows that a stop has fired, and at a distance that takes longer than an exit may wait.
+func TestStopEntriesStayWholeAfterOneHasFired(t *testing.T) {
+	for _, move := range []float64{0.995, 1.005} {
+		t.Run(fmt.Sprint(move), func(t *testing.T) {
+			atADistance(t, func(b *ordinaryBot) {
+				b.distance.roundTrip.Store(int64(500 * time.Millisecond))
+				b.placeStopEntries()
+				for candle := 15 * time.Second; candle < 20*time.Second; candle += time.Second { // so that some end during a reading
+					time.Sleep(candle)
+					b.movePrice(move)
+					b.cancelAll()
+					b.leave(engine.Buy)
+					b.leave(engine.Sell)
+					b.placeStopEntries()
+				}
+			})
+		})
+	}
+}
+
+func TestStopOfAPositionDoesNotWaitForASlowReading(t *testing.T) {
+	atADistance(t, func(b *ordinaryBot) {
+		b.placeStopEntries()
+		b.awaitReading()
+		b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "openOrders", Delay: time.Minute})
+		b.movePrice(1.005)
+		began := time.Now()
+		stop := b.submit(stopping, unmarked(b.Stop), engine.Sell, b.held(engine.Buy), 0.97)
+		if took := time.Since(began); !stop.ReduceOnly || took > 2*time.Second {
+			b.t.Errorf("want a reduce-only stop within 2 s, got %+v after %s", stop, took)
+		}
+	})
 }

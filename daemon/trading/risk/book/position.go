@@ -156,7 +156,10 @@ func (b *Book) ToClose(f *trade.OrderFacts) (held, ordered money.Amount) {
 	sent := where(b.Orders, func(o *Order) bool { return isBeside(o.Slot) && !o.IsExit && !o.isFilled() })
 	listed := where(b.Reading.Entries, func(e ListedEntry) bool { return isBeside(e.Slot) && !e.Value.IsZero() })
 	ordered = sum(sent, (*Order).unfilled).Add(sum(listed, func(e ListedEntry) money.Amount { return rest(e.Qty, e.Filled) }))
-	return rest(zero, signed(b.netSizes()[key], f.Side)), ordered
+	// An exit can close a fill that no reading has shown. That opens no position on the exit's side.
+	entries := where(b.Orders, func(o *Order) bool { return SizeKey(o.Symbol, o.Kind) == key && o.Side != f.Side && !o.IsExit })
+	most := rest(zero, signed(b.Reading.Sizes[key].Net, f.Side)).Add(sum(entries, (*Order).certainFill).Abs())
+	return money.Min(most, rest(zero, signed(b.netSizes()[key], f.Side))), ordered
 }
 
 // Node is what one process has reserved and published.
