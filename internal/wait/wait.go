@@ -53,6 +53,16 @@ func For[Value any](ctx context.Context, done <-chan Value) error {
 	}
 }
 
+// Turn waits for a free place in a channel, and takes it. It returns ctx.Err() if ctx ends first. Receiving from the channel ends the turn.
+func Turn(ctx context.Context, places chan<- struct{}) error {
+	select {
+	case places <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
 // Wake signals a loop without blocking. If the channel is full, the loop has yet to take an earlier signal, and that one is enough.
 func Wake(signals chan<- struct{}) {
 	select {

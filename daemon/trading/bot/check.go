@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
@@ -83,7 +84,7 @@ func (c *Checker) needsReadings() bool { return c.limit.Has(limitfield.Reading) 
 
 // Read runs each reading once. One that fails does not end the check, unless the broker does not accept the key.
 func (c *Checker) Read(ctx context.Context) []Item {
-	c.Client.Send = askingOnce(c.Client.Send)
+	c.Client.Send = askingOnce(c.Client.Send, broker.LeasedCall.Unsigned)
 	step := func(name string, interval time.Duration, read func(context.Context, *Item)) {
 		ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()

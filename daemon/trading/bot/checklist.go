@@ -14,6 +14,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/market"
+	"warder/internal/wait"
 )
 
 // Result is the outcome of an [Item].
@@ -85,7 +86,8 @@ func (c *checklist) note(r wire.Request, status int, body []byte) {
 	}
 }
 
-type sender = func(context.Context, broker.LeasedCall) (int, []byte, error)
+type sending[Request any] = func(context.Context, Request) (int, []byte, error)
+type sender = sending[broker.LeasedCall]
 
 func (c *checklist) noting(send sender) sender {
 	return func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
@@ -102,28 +104,24 @@ const limitedPause = 2500 * time.Millisecond
 func repeatingIfLimited(send sender) sender {
 	return func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
 		status, body, err := send(ctx, call)
-		if status != http.StatusTooManyRequests {
+		if status != http.StatusTooManyRequests || wait.Sleep(ctx, limitedPause) != nil {
 			return status, body, err
 		}
-		select {
-		case <-time.After(limitedPause):
-			return send(ctx, call)
-		case <-ctx.Done():
-			return status, body, err
-		}
+		return send(ctx, call)
 	}
 }
 
 // askingOnce reuses answers. Several items need the same one, and Bitget describes a key only once in a second.
-func askingOnce(send sender) sender {
+// Some brokers have one long list for the lot sizes of all symbols.
+func askingOnce[Request any](send sending[Request], unsigned func(Request) wire.Request) sending[Request] {
 	var answers sync.Map // by sentRequest
-	return func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
-		r := call.Unsigned()
+	return func(ctx context.Context, request Request) (int, []byte, error) {
+		r := unsigned(request)
 		key := sentRequest{r.URL, string(r.Body)}
 		if body, isKnown := answers.Load(key); isKnown {
 			return http.StatusOK, body.([]byte), nil
 		}
-		status, body, err := send(ctx, call)
+		status, body, err := send(ctx, request)
 		if status == http.StatusOK && err == nil {
 			answers.Store(key, body)
 		}

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"warder/daemon/core/identity"
@@ -49,7 +47,8 @@ func (e Entries) Check(ctx context.Context) (warnings []string, noneFits bool) {
 	for _, l := range e.Limits {
 		names, kinds = appendNew(names, l.Symbols), appendNew(kinds, l.Markets)
 	}
-	client, mayFit := e.Client.ForClosing(ctx, fetchingOnce(e.SendPublic)), len(names) > maxCheckedSymbols
+	fetch := askingOnce(e.SendPublic, func(r wire.Request) wire.Request { return r })
+	client, mayFit := e.Client.ForClosing(ctx, fetch), len(names) > maxCheckedSymbols
 	for _, name := range names[:min(len(names), maxCheckedSymbols)] {
 		if symbol.IsPattern(name) {
 			mayFit = true
@@ -139,20 +138,4 @@ func valueDecimals(value money.Amount) int32 {
 		return money.Decimals
 	}
 	return 2
-}
-
-// fetchingOnce reuses answers, because some brokers have one long list for the lot sizes of all symbols. It is not safe for concurrent use.
-func fetchingOnce(send PublicSender) PublicSender {
-	var answers sync.Map // a []byte for each sentRequest; one reading of a market's rules sends several at once
-	return func(ctx context.Context, r wire.Request) (int, []byte, error) {
-		key := sentRequest{r.URL, string(r.Body)}
-		if body, isKnown := answers.Load(key); isKnown {
-			return http.StatusOK, body.([]byte), nil
-		}
-		status, body, err := send(ctx, r)
-		if status == http.StatusOK && err == nil {
-			answers.Store(key, body)
-		}
-		return status, body, err
-	}
 }

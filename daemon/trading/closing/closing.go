@@ -207,12 +207,10 @@ func (c *Closer) start(job func(context.Context)) bool {
 func (c *Closer) takeTurn(ctx context.Context, of credential.Handle) (end func(), err error) {
 	stored, _ := c.turns.LoadOrStore(of, make(chan struct{}, 1))
 	turn := stored.(chan struct{})
-	select {
-	case turn <- struct{}{}:
-		return func() { <-turn }, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	if err := wait.Turn(ctx, turn); err != nil {
+		return nil, err
 	}
+	return func() { <-turn }, nil
 }
 
 // selects reports whether a position or an order for futures or margin is to be closed.

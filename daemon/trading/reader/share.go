@@ -6,6 +6,7 @@ import (
 
 	"warder/daemon/core/problem"
 	"warder/daemon/trading/market"
+	"warder/internal/wait"
 )
 
 const (
@@ -60,7 +61,7 @@ func (r *Reader) Share(ctx context.Context, about string, since time.Time, read 
 	}
 	q.waiting++
 	defer func() { q.waiting-- }()
-	if err := r.unlocked(func() error { return q.takeTurn(ctx) }); err != nil {
+	if err := r.unlocked(func() error { return wait.Turn(ctx, q.turn) }); err != nil {
 		return err
 	}
 	defer func() { <-q.turn }()
@@ -79,15 +80,6 @@ func Lasting(ctx context.Context, longest time.Duration) (context.Context, conte
 		longest = min(longest, time.Until(deadline))
 	}
 	return context.WithTimeout(context.WithoutCancel(ctx), longest)
-}
-
-func (q *queue) takeTurn(ctx context.Context) error {
-	select {
-	case q.turn <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // unlocked releases mu while it calls wait.

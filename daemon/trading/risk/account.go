@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/wait"
 	"warder/keystore/kv"
 )
 
@@ -183,12 +184,10 @@ var (
 // reserve reserves quota for a request, and more for later requests. It gives back unused quota in the same transaction. The error wraps
 // ErrLimit if the request would exceed the limit, and is errGone if there is no limit any more.
 func (a *quotaAccount) reserve(ctx context.Context, sum orderTotals, now time.Time) error {
-	select {
-	case a.turn <- struct{}{}:
-		defer func() { <-a.turn }()
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := wait.Turn(ctx, a.turn); err != nil {
+		return err
 	}
+	defer func() { <-a.turn }()
 	var t *usageUpdate
 	err := a.db.Update(ctx, func(tx *kv.Tx) (err error) {
 		t, err = a.prepareUsageUpdate(tx, sum, now)

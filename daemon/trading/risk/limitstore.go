@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
 	"warder/internal/version"
+	"warder/internal/wait"
 	"warder/keystore/kv"
 )
 
@@ -132,12 +133,10 @@ func (c *Controls) Limit(ctx context.Context, of credential.Handle, who identity
 // fillUsage sets Limit.Used and Limit.Sent. It waits for a reservation that is under way, which would otherwise look used.
 func (c *Controls) fillUsage(ctx context.Context, l *Limit) error {
 	shared := c.getOrAddAccount(accountKey{owner: l.limitScope()})
-	select {
-	case shared.turn <- struct{}{}:
-		defer func() { <-shared.turn }()
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := wait.Turn(ctx, shared.turn); err != nil {
+		return err
 	}
+	defer func() { <-shared.turn }()
 	return c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		u, err := readUsage(tx, l.limitScope().key(usagePrefix))
 		if err != nil {

@@ -85,12 +85,14 @@ func TestStopOfAPositionDoesNotWaitForASlowReading(t *testing.T) {
 	atADistance(t, func(b *ordinaryBot) {
 		b.placeStopEntries()
 		b.awaitReading()
-		b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "openOrders", Delay: time.Minute})
+		endFault := b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "openOrders", Delay: 5 * time.Second})
 		b.movePrice(1.005)
 		began := time.Now()
 		stop := b.submit(stopping, unmarked(b.Stop), engine.Sell, b.held(engine.Buy), 0.97)
 		if took := time.Since(began); !stop.ReduceOnly || took > 2*time.Second {
 			b.t.Errorf("want a reduce-only stop within 2 s, got %+v after %s", stop, took)
 		}
+		endFault()
+		time.Sleep(20 * time.Second) // virtual time stands still while a stopping node waits for a reading
 	})
 }

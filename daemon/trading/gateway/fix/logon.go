@@ -37,7 +37,7 @@ const (
 
 // ServeHTTP implements http.Handler.
 func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
-	r.links.Serve(w, request, protocol.MaxFIXBotMessage, func(l *gateway.Link) gateway.Opening {
+	r.Links.Serve(w, request, protocol.MaxFIXBotMessage, func(l *gateway.Link) gateway.Opening {
 		return &opening{session: r.newSession(l, request), previous: protocol.ParseFIXPosition(request.Header.Get(protocol.FIXPositionHeader))}
 	})
 }
@@ -161,7 +161,7 @@ func (o *opening) Parse(p *broker.Profile) (_ *broker.Call, err error) {
 
 // Prepare implements [gateway.Message].
 func (o *opening) Prepare(v gateway.Verified) (broker.LeasedCall, error) {
-	if err := o.links.Reserve(o.Link, v.Principal); err != nil {
+	if err := o.Links.Reserve(o.Link, v.Principal); err != nil {
 		return v.Call, err
 	}
 	if o.number == 0 {

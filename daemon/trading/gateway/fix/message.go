@@ -151,7 +151,7 @@ type message struct {
 // start takes a message along the order path in the background.
 func (s *session) start(t *turns.Turn[*queued]) {
 	s.messages.Add(1)
-	s.links.GoWithMessage(s.exchangeClosed, func() {
+	s.Links.GoWithMessage(s.exchangeClosed, func() {
 		defer s.messages.Done()
 		(&message{session: s, queued: t.Message, turn: t, settled: make(chan struct{})}).run()
 	})

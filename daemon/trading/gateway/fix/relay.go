@@ -40,20 +40,13 @@ type Config struct {
 type Relay struct {
 	cfg   Config
 	entry *gateway.Entry
-	links *gateway.Links
+	*gateway.Links
 	ended endedSessions
 }
 
 // New returns a relay. Call [Relay.Run].
 func New(cfg Config) *Relay {
-	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), links: gateway.NewLinks(gateway.LinksConfig{
+	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), Links: gateway.NewLinks(gateway.LinksConfig{
 		Name: Name, Method: "FIX", Plural: "FIX sessions", MaxPerIdentity: maxPerIdentity, Connection: cfg.Connection, Observe: cfg.Observe, Logger: cfg.Logger,
 	})}
 }
-
-// Users returns the user of each open session.
-func (r *Relay) Users() []gateway.User { return r.links.Users() }
-
-// Run sends heartbeats and ends the sessions whose callers have lost their rights, until ctx ends. Then it ends all sessions, and returns
-// ctx's error.
-func (r *Relay) Run(ctx context.Context) error { return r.links.Run(ctx) }

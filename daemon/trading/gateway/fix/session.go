@@ -172,7 +172,7 @@ func (s *session) cutOff(cause ending) {
 		status = websocket.StatusGoingAway
 		s.cfg.Logger.Info("a bot's FIX session is closed", "request", s.ID, "identity", s.Session.Principal, "cause", text)
 	}
-	s.links.Go(func() {
+	s.Links.Go(func() {
 		switch cause.form {
 		case withText:
 			s.bot.logOut(fixwire.AppendField(nil, tagText, fixwire.Text(text)))
@@ -212,14 +212,14 @@ func (s *session) Checked(now time.Time, err error) {
 		return
 	}
 	if !s.hasLoggedOut.Load() {
-		err = s.bot.keepAlive(now, gateway.CheckInterval, s.links.Go)
+		err = s.bot.keepAlive(now, gateway.CheckInterval, s.Links.Go)
 	}
 	if errors.Is(err, errSilent) {
 		s.drop(ending{text: "Warder: from the bot, " + err.Error(), form: withoutLogout})
 	} else if err != nil {
 		s.end(ending{text: "Warder: from the bot, " + err.Error(), logout: plainLogout, isGap: true})
 	}
-	if err := s.exchange.keepAlive(now, gateway.CheckInterval, s.links.Go); err != nil {
+	if err := s.exchange.keepAlive(now, gateway.CheckInterval, s.Links.Go); err != nil {
 		s.end(ending{text: "Warder: from the exchange, " + err.Error() + checkOrders})
 		s.hangUp() // no answer is worth waiting for
 	}
@@ -322,7 +322,7 @@ func (s *session) receiveFromBot(m received) error {
 	}
 	if s.botClock.needsTest(m.arrived) {
 		// The reader must not wait for a bot that is writing too. A failed write ends the session.
-		s.links.Go(func() { _ = s.bot.send(typeTestRequest, fixwire.AppendField(nil, tagTestReqID, clockID)) })
+		s.Links.Go(func() { _ = s.bot.send(typeTestRequest, fixwire.AppendField(nil, tagTestReqID, clockID)) })
 	}
 	if m.fault == nil {
 		m.fault = s.checkForm(m)

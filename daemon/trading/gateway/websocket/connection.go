@@ -69,7 +69,7 @@ func (c *connection) Run() {
 // cutOff closes the bot's side. It does not wait.
 func (c *connection) cutOff(status websocket.StatusCode, reason string) {
 	if !c.IsCutOff.Swap(true) {
-		c.links.Go(func() { wsconn.Close(c.Agent, status, reason) })
+		c.Links.Go(func() { wsconn.Close(c.Agent, status, reason) })
 	}
 }
 
@@ -80,7 +80,7 @@ func (c *connection) Stop() {
 }
 
 func (c *connection) closeBrokerNow() {
-	c.links.Go(func() { _ = c.broker.CloseNow() }) // it may be closed already
+	c.Links.Go(func() { _ = c.broker.CloseNow() }) // it may be closed already
 }
 
 // Abort implements [gateway.Relayed].
@@ -200,7 +200,7 @@ func (c *connection) pingIfDue(now time.Time) {
 	}
 	c.lastPing = now
 	c.keepAlives.Store(0)
-	c.links.Go(func() {
+	c.Links.Go(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), gateway.PingTimeout)
 		defer cancel()
 		before := c.brokerFrames.Load()

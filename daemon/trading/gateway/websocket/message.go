@@ -63,7 +63,7 @@ func (c *connection) handle(frame framing.Frame) {
 	t := c.queue.Add(sync.OnceValue(func() wsstream.Outline { return c.stream.Outline(frame) }), len(frame.Data))
 	m := &message{connection: c, frame: frame, arrived: time.Now(), turn: t, settled: make(chan struct{})}
 	c.messages.Add(1)
-	c.links.GoWithMessage(c.brokerClosed, func() {
+	c.Links.GoWithMessage(c.brokerClosed, func() {
 		defer c.messages.Done()
 		defer m.turn.End()
 		defer close(m.settled)

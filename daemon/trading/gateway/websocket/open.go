@@ -22,7 +22,7 @@ import (
 
 // ServeHTTP implements http.Handler.
 func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
-	r.links.Serve(w, request, protocol.MaxBotMessage, func(l *gateway.Link) gateway.Opening {
+	r.Links.Serve(w, request, protocol.MaxBotMessage, func(l *gateway.Link) gateway.Opening {
 		c := &connection{Relay: r, Link: l, brokerClosed: make(chan struct{}), lastPing: time.Now()}
 		if request.Header.Get(protocol.GreetedHeader) == "true" {
 			c.greetingsLeft = maxGreetings
@@ -113,7 +113,7 @@ func (o *opening) Prepare(v gateway.Verified) (broker.LeasedCall, error) {
 	o.stream.Share(memory.(*broker.StreamMemory))
 	o.isLoggedIn.Store(v.Call.LogsIn())
 	o.hasOutdatedLogin.Store(v.HasOutdatedToken)
-	return v.Call, o.links.Reserve(o.Link, v.Principal)
+	return v.Call, o.Links.Reserve(o.Link, v.Principal)
 }
 
 // Send implements [gateway.Transport]. Opening a connection changes nothing, so another node may try after any error.

@@ -51,23 +51,17 @@ type Config struct {
 type Relay struct {
 	cfg   Config
 	entry *gateway.Entry
-	links *gateway.Links
+	*gateway.Links
 	// memories has a *broker.StreamMemory, whose size is bounded, for each credential that has had a connection.
 	memories sync.Map
 }
 
 // New returns a relay. Call [Relay.Run].
 func New(cfg Config) *Relay {
-	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), links: gateway.NewLinks(gateway.LinksConfig{
+	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), Links: gateway.NewLinks(gateway.LinksConfig{
 		Name: Name, Method: "WS", Plural: "WebSockets", MaxPerIdentity: maxPerIdentity, Connection: cfg.Connection, Observe: cfg.Observe, Logger: cfg.Logger,
 	})}
 }
-
-// Users returns the user of each open connection.
-func (r *Relay) Users() []gateway.User { return r.links.Users() }
-
-// Run ends the connections whose callers have lost their rights, until ctx ends. Then it ends all connections, and returns ctx's error.
-func (r *Relay) Run(ctx context.Context) error { return r.links.Run(ctx) }
 
 // Checked implements [gateway.Relayed].
 func (c *connection) Checked(now time.Time, err error) {

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // readBalances adds the balances, if they are due. Only the entries of a dedicated account depend on them.
@@ -36,7 +37,7 @@ func (g *reading) readBalances(ctx context.Context) error {
 	}
 	assets, cash := slices.Sorted(maps.Keys(read.Assets)), profile.QuoteCurrency(symbols[0])
 	if !g.Needs.MaxSpending.IsZero() && cash != "" && b.Format >= book.Release040 {
-		assets, read.Cash = appendNew(assets, cash), book.Cash{Asset: cash, Since: read.At}
+		assets, read.Cash = slicesx.AppendNew(assets, cash), book.Cash{Asset: cash, Since: read.At}
 	}
 	if len(assets) == 0 {
 		return nil

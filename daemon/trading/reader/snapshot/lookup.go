@@ -14,6 +14,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 const (
@@ -66,19 +67,13 @@ func (e Exchange) history(ctx context.Context, o *book.Order, since time.Time) (
 // filterFor selects the lists and symbols of some orders.
 func filterFor(orders []*book.Order) (f account.Filter) {
 	for _, o := range orders {
-		f.Symbols, f.Lists, f.Kinds = appendNew(f.Symbols, o.Symbol), appendNew(f.Lists, o.List), appendNew(f.Kinds, o.Kind)
+		f.Symbols, f.Lists = slicesx.AppendNew(f.Symbols, o.Symbol), slicesx.AppendNew(f.Lists, o.List)
+		f.Kinds = slicesx.AppendNew(f.Kinds, o.Kind)
 	}
 	if slices.Contains(f.Lists, "") {
 		return account.Filter{Symbols: f.Symbols, Kinds: f.Kinds}
 	}
 	return account.Filter{Symbols: f.Symbols, Lists: f.Lists}
-}
-
-func appendNew[T comparable](list []T, v T) []T {
-	if slices.Contains(list, v) {
-		return list
-	}
-	return append(slices.Clip(list), v)
 }
 
 // AddLookups adds to a report the spot orders that its open orders do not describe fully. Those that have waited longest come first. After an

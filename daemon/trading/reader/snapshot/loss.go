@@ -15,6 +15,7 @@ import (
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // readLoss reads the equity and the inflow. A transfer between the two requests looks like a loss, so it reads both again before that
@@ -155,7 +156,7 @@ func (g *reading) readFeePrices(ctx context.Context) {
 	pairs := g.Before.UnpaidFees()
 	for _, state := range slices.Concat(g.s.Orders.Open, g.s.Orders.States) {
 		if o := g.Before.FindOrder(state.Symbol, state.ID); o != nil && o.OtherFee.Less(state.OtherFee) {
-			pairs = appendNew(pairs, book.FeePair{Asset: state.OtherFeeAsset, Symbol: o.Symbol})
+			pairs = slicesx.AppendNew(pairs, book.FeePair{Asset: state.OtherFeeAsset, Symbol: o.Symbol})
 		}
 	}
 	g.s.FeePrices = map[book.FeePair]money.Amount{}

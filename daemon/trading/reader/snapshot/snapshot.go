@@ -20,6 +20,7 @@ import (
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // Needs says what the limits of a credential need to know about its account.
@@ -165,7 +166,7 @@ func (g *reading) readOrders(ctx context.Context) (err error) {
 		filter = account.Filter{Symbols: slices.Concat(g.Needs.Filter.Symbols, filter.Symbols), Kinds: g.Needs.Filter.Kinds}
 		for _, o := range g.Before.PossibleOrders() {
 			if len(filter.Kinds) > 0 {
-				filter.Kinds = appendNew(filter.Kinds, o.Kind)
+				filter.Kinds = slicesx.AppendNew(slices.Clip(filter.Kinds), o.Kind)
 			}
 		}
 	}

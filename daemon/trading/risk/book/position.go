@@ -62,15 +62,15 @@ func (b *Book) Unknown(bound Bound, t Times) (total money.Amount, until time.Tim
 	return total, until
 }
 
-// Free returns what is left of the tightest bound, and that bound's index.
-func (b *Book) Free(bounds []Bound) (free money.Amount, tightest int) {
-	free = largestOld
+// Free returns what is left of the tightest bound.
+func (b *Book) Free(bounds []Bound) money.Amount {
+	free := largestOld
 	for i, bound := range bounds {
 		if left := bound.Max.Sub(b.Used(bound)); i == 0 || left.Less(free) {
-			free, tightest = left, i
+			free = left
 		}
 	}
-	return free, tightest
+	return free
 }
 
 // Replaced returns what counts for the open entry with an ID, if a new order takes its place.

@@ -140,11 +140,11 @@ func (r *replica) reserve(ctx context.Context, t *Ticket, terms Terms) error {
 	ended, isTight := r.cancelled, false
 	r.mu.Unlock()
 	err := r.updateInTurn(ctx, func(b *book.Book) error {
-		free, _ := b.Free(g.bounds)
+		free := b.Free(g.bounds)
 		if free.Less(need) { // this node's other allowances may be in the way
 			r.dropUnused()
 			r.addOwnState(b)
-			free, _ = b.Free(g.bounds)
+			free = b.Free(g.bounds)
 		}
 		if breach := b.Breach(&terms.Needs.Limits); breach != nil {
 			return breach
@@ -215,8 +215,7 @@ func (r *replica) planRefills(b *book.Book) (grants []grant) {
 	defer r.mu.Unlock()
 	for _, at := range r.places() {
 		if a := r.allowances[at]; a.isLow() {
-			free, _ := b.Free(a.bounds)
-			g := grant{at, extra(money.Max(zero, free), a.lastCost), a.terms, a.bounds}
+			g := grant{at, extra(money.Max(zero, b.Free(a.bounds)), a.lastCost), a.terms, a.bounds}
 			b.Nodes[r.process].Grant(at, g.value, r.now())
 			grants = append(grants, g)
 		}

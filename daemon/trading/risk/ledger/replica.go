@@ -20,6 +20,7 @@ import (
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/version"
+	"warder/internal/wait"
 	"warder/keystore/kv"
 )
 
@@ -112,7 +113,7 @@ func (r *replica) setCopy(b *book.Book, revision uint64) {
 		r.payRefunds(b, own.Published)
 	}
 	for _, a := range r.allowances {
-		if free, _ := b.Free(a.bounds); free.Sign() < 0 {
+		if b.Free(a.bounds).Sign() < 0 {
 			a.left = zero
 		}
 	}
@@ -196,13 +197,11 @@ func (r *replica) flush(ctx context.Context) error {
 }
 
 func (r *replica) inTurn(ctx context.Context, write func() error) error {
-	select {
-	case r.writing <- struct{}{}:
-		defer func() { <-r.writing }()
-		return write()
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := wait.Turn(ctx, r.writing); err != nil {
+		return err
 	}
+	defer func() { <-r.writing }()
+	return write()
 }
 
 func (r *replica) updateInTurn(ctx context.Context, change func(*book.Book) error) error {
