@@ -223,7 +223,7 @@ func TestPricesAreFresh(t *testing.T) {
 		value(100, roundTrip)
 		e.SetPrice("BTCUSDT", "200")
 		value(100, 0)
-		time.Sleep(2 * time.Second)
+		time.Sleep(2*time.Second + time.Millisecond) // the count begins and ends between two requests
 		value(200, 0)
 		earlier := len(e.Requests())
 		for range 100 {
@@ -265,7 +265,7 @@ func TestRateOfRequests(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		time.Sleep(10 * time.Second)
+		time.Sleep(10*time.Second + time.Millisecond) // the count begins and ends between two requests
 		before := len(e.Requests())
 		time.Sleep(time.Minute)
 		if got := len(e.Requests()) - before; got > 60*10 || got < 60*8 {
