@@ -35,6 +35,8 @@ func (c *cloud) RoundTrip(r *http.Request) (*http.Response, error) {
 		w.WriteHeader(http.StatusForbidden)
 	case strings.Contains(r.URL.Path, "expiring") && len(c.requests) > 3 && key == "=FILE":
 		w.WriteHeader(http.StatusBadRequest)
+	case strings.Contains(r.URL.Path, "no-tokens") && key == "=WEB": // versitygw's response to a session token
+		w.WriteHeader(http.StatusBadRequest)
 	case strings.Contains(r.URL.Path, "for-keys") && key != "=FILE":
 		w.WriteHeader(http.StatusForbidden)
 	case r.Method == http.MethodDelete && (key != "" && !strings.Contains(r.URL.Path, "closed") || strings.Contains(r.URL.Path, "public")):
@@ -193,6 +195,8 @@ func TestWhatWorkedInRelease050(t *testing.T) {
 	const web, keys = "ENDPOINT_URL_STS=http://127.0.0.1:3 WEB_IDENTITY_TOKEN_FILE=", " SHARED_CREDENTIALS_FILE=profile"
 	for _, c := range []struct{ variables, bucket, want, warning string }{
 		{web + "profile" + keys, "for-keys" + localBucket, "127.0.0.1:3 localhost=WEB localhost=FILE localhost=FILE; <nil>", "web identity"},
+		{web + "profile" + keys, "no-tokens" + localBucket, "127.0.0.1:3 localhost=WEB localhost=FILE localhost=FILE; <nil>", "web identity"},
+		{web + "profile", "no-tokens" + localBucket, "127.0.0.1:3 localhost=WEB; .*credentials are from.*web identity", "^$"},
 		{web + "profile" + keys, "expiring" + localBucket, "127.0.0.1:3 localhost=WEB (localhost=FILE ){2}localhost=WEB; <nil>", "web identity"},
 		{web + "missing" + keys, "backups" + localBucket, "localhost=FILE localhost=FILE; <nil>", "missing"},
 		{web + "missing", "public" + localBucket, "; .*no credentials.*AWS_ENDPOINT_URL_STS", "^$"},

@@ -132,7 +132,8 @@ func (b *bucket) wrapError(signer *awsCredentials, operation, name string, err e
 		return nil
 	}
 	response := minio.ToErrorResponse(err)
-	if source := signer.signedBy.Load(); source != nil && response.StatusCode == http.StatusForbidden {
+	isRefusal := response.StatusCode == http.StatusForbidden || response.StatusCode == http.StatusBadRequest
+	if source := signer.signedBy.Load(); source != nil && isRefusal {
 		err = fmt.Errorf("%w (the credentials are from %s)", err, *source)
 	}
 	switch anonymous := signer.whyAnonymous.Load(); {

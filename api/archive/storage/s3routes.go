@@ -89,7 +89,7 @@ func (b *bucket) do(ctx context.Context, operation, name string, call func(conte
 				r.source.warnings.Printf("S3 is called with the profile in ~/.aws, not with the web identity: %v", failure)
 			}
 			return err
-		case isRefused, errors.Is(err, errNoCredentials), chosen.toProfile && status == http.StatusBadRequest: // S3's status for ExpiredToken
+		case isRefused, errors.Is(err, errNoCredentials), status == http.StatusBadRequest: // S3's status for ExpiredToken and InvalidToken
 			chosen.toProfile = !chosen.toProfile
 		case status != 0 || ctx.Err() != nil:
 			return err

@@ -24,7 +24,7 @@ import (
 )
 
 const locationHelp = `A location is a directory, or s3://BUCKET/PREFIX. For servers other than Amazon's, add ?endpoint=https://HOST:PORT. S3 credentials come
-from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, from ~/.aws/credentials, or from the machine's IAM role.`
+from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, a web identity, a profile in ~/.aws, or the role of the pod or machine.`
 
 func addFromFlag(cmd *cobra.Command, from *string) {
 	cmd.Flags().StringVar(from, "from", "", "`location` of the backups, or a tar file, or - for a tar file on stdin")
