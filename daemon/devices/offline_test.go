@@ -1,6 +1,7 @@
 package devices_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -66,6 +67,31 @@ func TestFeedSignOutlivesItsTokens(t *testing.T) {
 		f.Fails(verify+" --max-trust-age 1m", "warder feed trust.*--max-trust-age")
 		f.Fails(verify+" --purpose order", "check --purpose")
 		f.Warder(verify+" --max-age 1h", `\A.* one\n.* two\n.* three\n.* four\n.* 5 .* five\n.* six\n.* seven\n.* eight\n.* nine\n\z`)
+	})
+}
+
+func TestInterruptedFeedSignAccountsForWhatItHolds(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFleetFixture(t, "")
+		renew := "feed token --max-uses 1 --out $DIR/token" + f.enrol("a")
+		f.Warder(renew)
+		stdin, meter := io.Pipe()
+		defer meter.Close()
+		ctx, interrupt := context.WithCancel(t.Context())
+		var stdout, stderr testnode.LockedBuffer
+		code := make(chan int, 1)
+		go func() {
+			code <- cli.Run(ctx, cli.Env{
+				Args:  []string{"feed", "sign", "--token-file", f.Dir + "/token"},
+				Stdin: stdin, Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" },
+			})
+		}()
+		fmt.Fprintln(meter, "one\ntwo\nthree")
+		time.Sleep(time.Second)
+		f.Warder(renew)
+		interrupt()
+		got := <-code
+		f.Match("feed sign", fmt.Sprint(stdout.String(), stderr.String(), got), []string{`"data":"two"`, "!three", "not signed: 1", `2\z`})
 	})
 }
 

@@ -37,7 +37,8 @@ func newFeedSignCmd(sess *session.Session) *cobra.Command {
 
 The readings are numbered across runs and tokens. The last number is in a file beside the token's, with .position added to its name.
 The command notices a new token by itself. While the token is expired or used up, it holds the last 10,000 readings, up to 4 MiB,
-in memory. It signs them with the new token when the next line arrives, or the input ends. If a line stays unsigned, the exit code is 2.`,
+in memory. It signs them with the new token when the next line arrives, the input ends, or it is told to stop.
+If a line stays unsigned, the exit code is 2.`,
 		Example: "  read-meter | warder feed sign --token-file feed.json | mosquitto_pub -l -t meters/7",
 		RunE:    func(_ *cobra.Command, args []string) error { return signFeed(sess, path, fileOrStdin(args), exits) },
 	}
@@ -87,7 +88,7 @@ func signFeed(sess *session.Session, tokenPath, source string, exitsOnExpiry boo
 		return err
 	}
 	err := sess.EachLines(sess.Context(), "readings", source, feed.MaxData, sign)
-	if err == nil && queue.waitsForToken {
+	if queue.waitsForToken && (err == nil || sess.Context().Err() != nil) {
 		err = sign(nil)
 	}
 	if unsigned := queue.dropped + len(queue.held); err == nil && unsigned > 0 {
