@@ -66,12 +66,15 @@ func newRootCmd(sess *session.Session) *cobra.Command {
 		program.Group(sess),
 	)
 	root.Long = "Warder is a zero-trust secrets and key management daemon for services, trading bots and devices."
-	root.Example = `  warder server --dev                                 # try Warder on this machine
+	root.Example = `  warder server --dev                                 # try Warder; then paste its "export" line
   sudo warder setup                                   # set up a real node
   warder secret put shop/db --generate password       # store a secret
-  warder secret allow shop/db workload:shop/web       # let a program read it
-  warder exec --env-from shop/db -- ./server          # run a program with it
-  warder rotation start shop/db                       # replace it at its source, without downtime
+  warder identity create workload:shop/web --out web  # register a program
+  warder secret allow shop/db workload:shop/web       # let it read the secret
+  warder exec --context web/context.yaml \
+      --env-from shop/db -- ./server                  # run it with the secret
+  warder secret rotate shop/db --generate password    # replace the value in Warder only
+  warder rotation source --help                       # let Warder replace it at its source too
   warder bot add trading/grid                         # let a bot trade without the exchange's key
   warder halt --reason "a fault in the bot"           # stop all trading
   warder device token plant/meter-7                   # let a device enrol

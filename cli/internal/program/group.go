@@ -41,7 +41,7 @@ The context file is the one that --context names, else $WARDER_CONTEXT, else war
 
 A CI job or a pod needs no context file. It signs in with the token that its platform provides:
 
-  warder credential show db --reveal --field password --sign-in shop/github \
+  warder secret get db password --sign-in shop/github \
       --endpoint https://warder.example.org:8443 --ca ca.pem
 
 An empty value often comes from a shell variable that is not set, so every command warns of it. A command refuses it if it would
