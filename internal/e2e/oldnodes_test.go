@@ -51,3 +51,25 @@ func TestThisClientWorksAtEarlierNodes(t *testing.T) {
 		})
 	}
 }
+
+// TestPipelineOfRelease060KeepsTheAccessThatAllowGave runs a program that does not recognise today's policies of "secret allow".
+func TestPipelineOfRelease060KeepsTheAccessThatAllowGave(t *testing.T) {
+	old, current := releaseProgram{"0.6.0", testcluster.BuildCommit(t, "514bf4cbdc1e9828c656a3b70a83a29f9f8c97af")}, thisRelease()
+	c, dir := testcluster.New(t, testcluster.Options{Nodes: 1}), t.TempDir()
+	config, web := filepath.Join(dir, "config"), filepath.Join(dir, "web")
+	c.Run(t, "identity", "create", "workload:shop/web", "--out", web)
+	for _, name := range []string{"shop/db", "shop/mail"} {
+		c.Run(t, "secret", "put", name, "--generate", "password")
+	}
+	c.Run(t, "secret", "allow", "shop/mail", "workload:shop/web")
+	old.run(t, c, 0, "export", config, "shop")
+	old.run(t, c, 0, "apply", config, "--prune", "--yes")
+	c.Run(t, "secret", "allow", "shop/db", "workload:shop/web")
+	if got := old.run(t, c, 1, "apply", config, "--prune", "--yes"); !strings.Contains(got, "upgrade this program") {
+		t.Errorf("want the next step in\n%s", got)
+	}
+	current.run(t, c, 0, "apply", config, "--prune", "--yes")
+	c.Run(t, "secret", "get", "shop/db", "--context", filepath.Join(web, "context.yaml"))
+	old.run(t, c, 0, "secret", "disallow", "shop/db", "workload:shop/web")
+	old.run(t, c, 0, "apply", config, "--prune", "--yes")
+}

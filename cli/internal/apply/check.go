@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -78,6 +79,7 @@ func nameStep(err error, steps []step) error {
 func (p *plan) note(ch *change, result *warderv1.CheckPlanResponse) {
 	for _, effect := range result.GetEffects() {
 		switch {
+		case strings.HasSuffix(effect.GetText(), "warder 0.6.0 does not recognise; upgrade this program"): // this program does
 		case effect.GetNeedsAcceptance():
 			addOnce(&ch.Risks, output.Safe(effect.GetText()))
 		case effect.GetKind() == warderv1.EffectKind_EFFECT_KIND_LOOSENS:
