@@ -3,15 +3,16 @@ package closing
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"warder/cluster"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
-	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
@@ -120,16 +121,17 @@ func (c *Closer) cancelForLoss(ctx context.Context, h risk.Halt) {
 	of := credential.Handle{Namespace: h.Scope.Namespace, Name: h.Scope.Credential}
 	r, flatSince := &run{Closer: c, Request: Request{Credential: of, Scope: h.Scope, By: c.cfg.Node, haltedAt: h.At}}, map[string]time.Time{}
 	isDue, began := func(now risk.Halt) bool { return now.At.Equal(h.At) && c.cancelsEntries(now) }, time.Now()
-	for wait, isDone, keptBefore := retryPause, false, 0; ctx.Err() == nil && isDue(c.haltOf(h.Scope)); wait = min(2*wait, quietRetry) {
+	isRecent := func(since time.Time) bool { return time.Since(since) < positionLag }
+	for wait, isDone := retryPause, false; ctx.Err() == nil && isDue(c.haltOf(h.Scope)); wait = min(2*wait, quietRetry) {
 		if !isDone {
 			kept, err := r.cancelEntries(ctx, flatSince)
 			if err != nil {
 				c.cfg.Logger.Error("the loss limit cannot cancel all entries", "credential", of, "error", err)
 			}
-			if kept < keptBefore { // a stop may have waited for the order that is gone
+			if err == nil && slices.ContainsFunc(slices.Collect(maps.Values(flatSince)), isRecent) { // that order is soon due
 				wait = retryPause
 			}
-			isDone, keptBefore = err == nil && kept == 0 && time.Since(began) > timing.Delivery, kept
+			isDone = err == nil && kept == 0 && time.Since(began) > timing.Delivery
 		}
 		sleep(ctx, wait)
 	}
@@ -153,11 +155,13 @@ func (r *run) cancelEntries(ctx context.Context, flatSince map[string]time.Time)
 		w.readPositions(ctx)
 		w.findLate(ctx, nil)
 		entries := w.withoutExits(ctx, filter(orders, func(o account.Open) bool {
-			if w.showsPositionFor(o) || mayProtectEntry(o, filter(orders, precedesHalt)) {
+			if w.showsPositionFor(o) {
 				delete(flatSince, o.ID)
-				return w.showsPositionFor(o)
+				return true
 			}
-			flatSince[o.ID] = cmp.Or(flatSince[o.ID], time.Now())
+			if flatSince[o.ID].IsZero() || r.mayProtectEntry(ctx, o, filter(orders, precedesHalt)) {
+				flatSince[o.ID] = time.Now()
+			}
 			return time.Since(flatSince[o.ID]) >= positionLag
 		}))
 		kept, orders = len(orders)-len(entries), entries
@@ -178,12 +182,17 @@ func (r *run) cancelEntries(ctx context.Context, flatSince map[string]time.Time)
 }
 
 // mayProtectEntry reports whether a stop must outlast an entry on the other side, which can be filled until its cancellation arrives.
-// If both sides have stops, the side of the oldest order counts as the entry, because bots send an entry before its stop.
-func mayProtectEntry(stop account.Open, orders []account.Open) bool {
+// If both sides have stops, each may be the entry. The one that is nearest to the price counts as such, because it can fire first.
+func (r *run) mayProtectEntry(ctx context.Context, stop account.Open, orders []account.Open) bool {
 	orders = filter(orders, func(o account.Open) bool { return o.Kind == stop.Kind && book.IsSamePair(o.Symbol, stop.Symbol) })
 	if !stop.MayBeStop() || len(orders) == 0 {
 		return false
 	}
-	oldest := slices.MinFunc(orders, func(a, b account.Open) int { return snapshot.ByAge(a.ListedOrder, b.ListedOrder) })
-	return oldest.Side != stop.Side || slices.ContainsFunc(orders, func(o account.Open) bool { return o.Side != stop.Side && !o.MayBeStop() })
+	last, _ := r.cfg.Controls.Price(ctx, r.Credential, stop.Market, stop.Symbol) // without one, the lowest trigger is the nearest
+	distance := func(o account.Open) money.Amount {
+		trigger, _ := money.Parse(o.Trigger)
+		return trigger.Sub(last).Abs()
+	}
+	nearest := slices.MinFunc(orders, func(a, b account.Open) int { return distance(a).Cmp(distance(b)) })
+	return nearest.Side != stop.Side || slices.ContainsFunc(orders, func(o account.Open) bool { return o.Side != stop.Side && !o.MayBeStop() })
 }

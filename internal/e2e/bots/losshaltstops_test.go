@@ -20,20 +20,28 @@ func (b *ordinaryBot) haltForLoss(place func()) {
 }
 
 func TestEntryThatFillsDuringALossHaltKeepsItsStop(t *testing.T) {
+	stopEntry := func(b *ordinaryBot) { b.submit(entering, b.stopEntry(), engine.Buy, b.lots(400), 1.02) }
 	for name, c := range map[string]struct {
 		markets string
 		enter   func(*ordinaryBot)
 		move    float64 // fills the entry
+		isMoved bool    // the entry is newer than its stop
 	}{
-		"bid":        {"futures", func(b *ordinaryBot) { b.bid(400, 0.88) }, 0.96},
-		"stop entry": {"binance-futures", func(b *ordinaryBot) { b.submit(entering, b.stopEntry(), engine.Buy, b.lots(400), 1.02) }, 1.125},
+		"bid":              {"futures", func(b *ordinaryBot) { b.bid(400, 0.88) }, 0.96, false},
+		"stop entry":       {"binance-futures", stopEntry, 1.125, false},
+		"moved stop entry": {"binance-futures", stopEntry, 1.125, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLimitedMarkets(t, c.markets, func(b *ordinaryBot) {
 				var stop engine.Order
 				b.haltForLoss(func() {
 					c.enter(b)
-					stop = b.submit(stopping, unmarked(b.Stop), engine.Sell, b.lots(400), 0.8)
+					stop = b.submit(stopping, unmarked(b.Stop), engine.Sell, b.lots(400), 0.75)
+					if c.isMoved {
+						time.Sleep(2 * time.Second)
+						b.cancelOrder(b.open()[0])
+						c.enter(b)
+					}
 				})
 				fill := sync.OnceFunc(func() { b.movePrice(c.move) })
 				b.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
@@ -63,6 +71,25 @@ func TestLossHaltCancelsAStopOnceItsEntryIsGone(t *testing.T) {
 		})
 		b.awaitReading()
 		time.Sleep(time.Minute)
+		if open := b.open(); len(open) > 0 {
+			b.t.Fatalf("these orders can still open a position: %+v", open)
+		}
+	})
+}
+
+func TestLossHaltCancelsTheFartherStopSoonAfterTheNearerOne(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.haltForLoss(func() {
+			b.submit(entering, b.stopEntry(), engine.Sell, b.lots(100), 0.8)
+			b.submit(entering, b.stopEntry(), engine.Buy, b.lots(100), 1.1)
+		})
+		for i := 0; i < 60 && len(b.open()) == 2; i++ {
+			time.Sleep(time.Second)
+		}
+		if open := b.open(); len(open) != 1 || open[0].Side != engine.Buy {
+			b.t.Fatalf("want the stop that is nearer to the price cancelled first, got %+v", open)
+		}
+		time.Sleep(12 * time.Second)
 		if open := b.open(); len(open) > 0 {
 			b.t.Fatalf("these orders can still open a position: %+v", open)
 		}
