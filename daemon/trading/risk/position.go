@@ -25,7 +25,7 @@ func (c *Controls) newLedger() *ledger.Ledger {
 	return ledger.New(ledger.Config{
 		DB: c.cfg.DB, Reader: c.Reader, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsResumed: isResumed, IsLeader: c.cfg.IsLeader,
 		Needs: func(of credential.Handle) *snapshot.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
-		Keys: c.cfg.Keys, Outage: c.cfg.Outage,
+		Keys: c.cfg.Keys, Outage: c.cfg.Outage, NoteEnded: c.resting.noteEnded,
 	})
 }
 

@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/reader"
@@ -41,6 +42,8 @@ type Config struct {
 	// changes the book. The cause is from [book.Book.Halts].
 	Halt      func(tx *kv.Tx, of credential.Handle, cause error) error
 	IsResumed func(tx *kv.Tx, of credential.Handle) bool
+	// NoteEnded gets the cancelled orders that a reading knows.
+	NoteEnded func(of credential.Handle, cancelled ...trade.ListedOrder) bool
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
 	IsLeader func() bool
 	Outage   *outage.State

@@ -123,6 +123,7 @@ func (r *replica) readAndStore(ctx context.Context, needs *snapshot.Needs) error
 	if s == nil {
 		return missing
 	}
+	r.cfg.NoteEnded(r.of, s.Cancelled...)
 	stored := r.update(ctx, func(b *book.Book) error {
 		if read := request.Before.Key.Account; read != "" && b.Key.Account != read {
 			return errors.New("the API key changed while Warder read the account")
