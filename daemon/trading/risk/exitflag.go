@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -27,6 +28,7 @@ func (e NothingToCloseError) Unwrap() error { return e.error }
 
 // reserveEntryOrExit admits a request as it is. If that fails, it tries the request as an exit that the bot has not marked.
 func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
+	arrived := c.cfg.Clock()
 	r.mayBeUnmarkedExit = c.MayBeUnmarkedExit(&r)
 	refresh := func(name string) bool { return c.refreshPositions(ctx, &r, name) }
 	if r.mayBeUnmarkedExit && c.lacksReading(r.Credential) { // a true entry may wait for the whole reading
@@ -43,12 +45,14 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	}
 	defer cancel()
 	reserved, refusal, first, mayExceedPosition, isFlat := Reservation{}, r.EntryRefusal, r, false, false
-	first.skipsReading = func() bool { // no reading makes room for a whole reversal, and a stop without a position gets more time
+	first.skipsReading = func() bool { // no reading makes room for a whole reversal, and an order without a position gets more time
 		if mayReverse {
-			o := &r.Orders[0]
-			isFreshStop := len(r.Orders) == 1 && o.Trigger != "" && refresh(o.Symbol)
-			held, _ := c.toClose(&r, o)
-			mayExceedPosition, isFlat = !held.IsZero() && held.Less(o.Qty), held.IsZero() && isFreshStop
+			o, known := &r.Orders[0], c.ledger.Known(r.Credential)
+			isClosed := known.ToClose(o, money.Amount{}).Add(known.Ordered(o, trade.OppositeSide(o.Side))).IsZero() // no entry can fill unseen
+			isFresh := len(r.Orders) == 1 && (o.Trigger != "" || isClosed) && refresh(o.Symbol)
+			held := c.toClose(&r, o)
+			mayExceedPosition, isFlat = !held.IsZero() && held.Less(o.Qty), held.IsZero() && isFresh
+			r.mayBeUnmarkedExit = r.mayBeUnmarkedExit && !(isFlat && isClosed)
 		}
 		return mayExceedPosition || isFlat
 	}
@@ -74,7 +78,7 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 		return c.reserve(ctx, r)
 	}
 	exit, mayClose := c.withExitFlag(r, refresh)
-	onlyOpens := mayClose && c.onlyOpens(ctx, &r, refresh)
+	onlyOpens := mayClose && c.onlyOpens(ctx, &r, arrived, refresh)
 	if mayClose && !onlyOpens {
 		c.findAmendedExits(ctx, &exit)
 		exit.cut = c.explainCut(&r, refusal)
@@ -95,8 +99,11 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 // explainCut returns an entry's refusal, or nil if the request would only close a position anyway. A stop and a take-profit can each close
 // the whole position, so other orders matter only if they are larger than it.
 func (c *Controls) explainCut(r *Request, refusal error) error {
+	if errors.Is(refusal, context.DeadlineExceeded) {
+		refusal = fmt.Errorf("%w: Warder could not check it as an entry in time", ErrLimit)
+	}
 	for _, o := range r.Orders {
-		held, ordered := c.toClose(r, &o)
+		held, ordered := c.toClose(r, &o), c.ledger.Known(r.Credential).Ordered(&o, o.Side)
 		if o.Kind == trade.Futures && isUnmarked(o) && (held.Less(o.Qty) || !o.AtMarket && held.Less(ordered)) {
 			return fmt.Errorf("the order to %s %s %s can only close the position: %w", o.Side, o.Qty, o.Symbol, refusal)
 		}
@@ -105,9 +112,8 @@ func (c *Controls) explainCut(r *Request, refusal error) error {
 }
 
 // toClose is [book.Book.ToClose] with all that this node knows.
-func (c *Controls) toClose(r *Request, o *trade.OrderFacts) (held, ordered money.Amount) {
-	held, ordered = c.ledger.Known(r.Credential).ToClose(o)
-	return money.Max(held, c.Reader(r.Credential).Listed(o.Symbol, trade.OppositeSide(o.Side))), ordered
+func (c *Controls) toClose(r *Request, o *trade.OrderFacts) money.Amount {
+	return c.ledger.Known(r.Credential).ToClose(o, c.Reader(r.Credential).Listed(o.Symbol, trade.OppositeSide(o.Side)))
 }
 
 // Cut returns why a request can only close a position although the bot has asked for more, or nil.
@@ -195,7 +201,7 @@ func (c *Controls) closesPositions(r *Request, refresh func(name string) bool) b
 
 // onlyOpens reports whether a new reading proves that an unmarked order has nothing to close, although an entry has just been sent on the
 // other side. Without that reading, the order may be an exit.
-func (c *Controls) onlyOpens(ctx context.Context, r *Request, refresh func(name string) bool) bool {
+func (c *Controls) onlyOpens(ctx context.Context, r *Request, arrived time.Time, refresh func(name string) bool) bool {
 	current := c.rules.Load()
 	unlisted := slices.DeleteFunc(slices.Clone(r.Orders), func(o trade.OrderFacts) bool {
 		isCounted := slices.ContainsFunc(current.limitsFor(r), func(l *Limit) bool { return l.IsEnforced() && l.limitsPositions() })
@@ -207,13 +213,12 @@ func (c *Controls) onlyOpens(ctx context.Context, r *Request, refresh func(name 
 	}
 	ctx, cancel := ledger.ExitContext(ctx)
 	defer cancel()
-	asked := c.cfg.Clock()
-	c.ledger.NoteChange(r.Credential)
-	if status, err := c.ledger.Status(ctx, r.Credential, true); err != nil || status.ReadAt.Before(asked) {
-		return false
+	if ctx.Err() == nil { // otherwise a reading for the entry must do
+		c.ledger.NoteChange(r.Credential)
+		_, _ = c.ledger.Status(ctx, r.Credential, true) // the book shows whether that has read the account
 	}
 	b := c.ledger.Book(r.Credential)
-	return slices.ContainsFunc(unlisted, func(o trade.OrderFacts) bool {
+	return !b.Reading.Began.Before(arrived) && slices.ContainsFunc(unlisted, func(o trade.OrderFacts) bool {
 		return !r.mayClose(b, &o) && !c.Reader(r.Credential).HasPresumedFill(o.Symbol, o.Side) ||
 			len(r.Profile.Account.HedgeModes) > 0 && slices.Contains(b.Hedged, book.SizeKey(o.Symbol, o.Kind))
 	})

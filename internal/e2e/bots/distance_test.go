@@ -134,6 +134,50 @@ func TestOwnerHearsOfAnOrderThatWasCut(t *testing.T) {
 	})
 }
 
+func TestOwnerHearsOfACutJustAfterAPartialExit(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.account.SetPositionLag(1500 * time.Millisecond)
+		b.flipLegs(780)
+		b.awaitReading()
+		b.submit(exiting, b.MarketExit, engine.Sell, b.lots(400), 0.98)
+		b.turnTo(engine.Sell, 300)
+		b.wantHeld(engine.Sell, 0)
+		time.Sleep(time.Minute)
+		b.wantMessages([]string{"blocked-entries", "can only close"})
+		b.changed = nil
+	})
+}
+
+func TestOwnerHearsWhyAnOrderWasCutInAHurry(t *testing.T) {
+	atADistance(t, func(b *ordinaryBot) {
+		b.limitTurnover(1000)
+		b.turnTo(engine.Buy, 200)
+		b.bid(300, 0.9)
+		b.account.Cancel(engine.Filter{})
+		b.submit(entering, b.stopEntry(), engine.Buy, b.lots(200), 1.1)
+		b.awaitReading()
+		endFault := b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "algoOrder", Delay: 3 * time.Second})
+		b.turnTo(engine.Sell, 300) // the bid's turnover returns, but only after the lookup of the stop
+		endFault()
+		time.Sleep(time.Minute)
+		b.wantMessages([]string{"blocked-entries", "can only close", "as an entry in time"})
+		b.changed = nil
+	})
+}
+
+func TestQuickBreakoutBotThatCancelsAllKeepsItsTurnover(t *testing.T) {
+	all := &call{"DELETE /fapi/v1/algoOpenOrders", map[string]any{"symbol": "$symbol"}}
+	atADistance(t, func(b *ordinaryBot) {
+		b.limitTurnover(20_000)
+		for range 16 {
+			b.placeStopEntries()
+			time.Sleep(1500 * time.Millisecond)
+			b.cancel(all, b.open()[0].ID)
+		}
+		time.Sleep(20 * time.Second)
+	})
+}
+
 func TestOwnerHearsOfARestingOrderThatWasCut(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.turnTo(engine.Sell, 150)
@@ -185,7 +229,27 @@ func (b *ordinaryBot) scalpBothSides() {
 	time.Sleep(pick(b.random, 0, 500*time.Millisecond, time.Second, 3*time.Second))
 }
 
+func (b *ordinaryBot) scalpAtTheMarket() {
+	side := pick(b.random, engine.Buy, engine.Sell)
+	b.turnTo(side, 800)
+	b.poll(pick(b.random, 500*time.Millisecond, time.Second, 2*time.Second))
+	b.leave(side)
+	b.poll(pick(b.random, 500*time.Millisecond, time.Second, 2*time.Second))
+}
+
 func TestScalperOnBothSidesWithLatePositions(t *testing.T) {
 	t.Parallel()
-	measureRefusals(t, twinMarketNamed(t, "binance-futures"), (*ordinaryBot).scalpBothSides, conditions{positionLag: 1500 * time.Millisecond})
+	for name, c := range map[string]struct {
+		round     func(*ordinaryBot)
+		roundTrip time.Duration
+	}{
+		"near":                  {(*ordinaryBot).scalpBothSides, 0},
+		"distant":               {(*ordinaryBot).scalpBothSides, farAway},
+		"distant at the market": {(*ordinaryBot).scalpAtTheMarket, farAway},
+	} {
+		t.Run(name, func(t *testing.T) {
+			late := conditions{positionLag: 1500 * time.Millisecond, roundTrip: c.roundTrip}
+			measureRefusals(t, twinMarketNamed(t, "binance-futures"), c.round, late)
+		})
+	}
 }

@@ -149,17 +149,24 @@ func (b *Book) closedValue(at Slot) (closed money.Amount) {
 	return closed
 }
 
-// ToClose returns the size of the position that a futures order can close, and that of the open entries on the order's side.
-func (b *Book) ToClose(f *trade.OrderFacts) (held, ordered money.Amount) {
+// Ordered returns the size of the open entries on one side of a futures order's symbol.
+func (b *Book) Ordered(f *trade.OrderFacts, side string) money.Amount {
+	isAt := func(at Slot) bool { return at.Side == side && SizeKey(at.Symbol, at.Kind) == SizeKey(f.Symbol, f.Kind) }
+	sent := where(b.Orders, func(o *Order) bool { return isAt(o.Slot) && !o.IsExit && !o.isFilled() })
+	listed := where(b.Reading.Entries, func(e ListedEntry) bool { return isAt(e.Slot) && !e.Value.IsZero() })
+	return sum(sent, (*Order).unfilled).Add(sum(listed, func(e ListedEntry) money.Amount { return rest(e.Qty, e.Filled) }))
+}
+
+// ToClose returns the size of the position that a futures order can close. listed is by the exchange, and can lack the latest exits.
+func (b *Book) ToClose(f *trade.OrderFacts, listed money.Amount) money.Amount {
 	key := SizeKey(f.Symbol, f.Kind)
-	isBeside := func(at Slot) bool { return at.Side == f.Side && SizeKey(at.Symbol, at.Kind) == key }
-	sent := where(b.Orders, func(o *Order) bool { return isBeside(o.Slot) && !o.IsExit && !o.isFilled() })
-	listed := where(b.Reading.Entries, func(e ListedEntry) bool { return isBeside(e.Slot) && !e.Value.IsZero() })
-	ordered = sum(sent, (*Order).unfilled).Add(sum(listed, func(e ListedEntry) money.Amount { return rest(e.Qty, e.Filled) }))
+	exits := where(b.Orders, func(o *Order) bool {
+		return SizeKey(o.Symbol, o.Kind) == key && o.Side == f.Side && o.IsExit && o.IsStated
+	})
 	// An exit can close a fill that no reading has shown. That opens no position on the exit's side.
 	entries := where(b.Orders, func(o *Order) bool { return SizeKey(o.Symbol, o.Kind) == key && o.Side != f.Side && !o.IsExit })
 	most := rest(zero, signed(b.Reading.Sizes[key].Net, f.Side)).Add(sum(entries, (*Order).certainFill).Abs())
-	return money.Min(most, rest(zero, signed(b.netSizes()[key], f.Side))), ordered
+	return money.Max(money.Min(most, rest(zero, signed(b.netSizes()[key], f.Side))), listed.Sub(sum(exits, (*Order).certainFill).Abs()))
 }
 
 // Node is what one process has reserved and published.
