@@ -37,15 +37,14 @@ func (c *Closer) Run(ctx context.Context) error {
 			jobs.Go(func() { defer running.Delete(key); job() })
 		}
 	}
-	ticker, plans := time.NewTicker(time.Second), time.Tick(planRenewal)
-	defer ticker.Stop()
+	halts, plans := time.Tick(time.Second), time.Tick(planRenewal)
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case job := <-c.jobs:
 			jobs.Go(func() { job(ctx) })
-		case <-ticker.C:
+		case <-halts:
 			for _, h := range c.due() {
 				once(h.Scope, func() { c.closeForLoss(ctx, h) })
 			}

@@ -238,12 +238,10 @@ func (s *Links) Go(task func()) { s.running.Go(task) }
 
 // Run checks the links until ctx ends. Then it ends them all, and returns ctx's error.
 func (s *Links) Run(ctx context.Context) error {
-	checks := time.NewTicker(CheckInterval)
-	defer checks.Stop()
-	for ctx.Err() == nil {
+	for checks := time.Tick(CheckInterval); ctx.Err() == nil; {
 		select {
 		case <-ctx.Done():
-		case now := <-checks.C:
+		case now := <-checks:
 			s.checkAll(ctx, now)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/market"
+	"warder/internal/wait"
 )
 
 // Sender sends a request that the node has built itself, and returns the broker's response. It is safe for concurrent use.
@@ -112,14 +113,9 @@ func (o *order) waitForRateLimit(ctx context.Context, longest time.Duration) err
 	}
 	for {
 		err := o.cfg.Brokers.budgets.spend(&o.charge, time.Now())
-		wait, _ := ratelimit.RetryAfter(err)
-		if err == nil || time.Until(end) < wait {
+		pause, _ := ratelimit.RetryAfter(err)
+		if err == nil || time.Until(end) < pause || wait.Sleep(ctx, pause) != nil {
 			o.arrived = time.Now()
-			return err
-		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
 			return err
 		}
 	}

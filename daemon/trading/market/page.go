@@ -167,10 +167,8 @@ func (p *page) waitForNextFetch(ctx context.Context, sameHost int, began time.Ti
 	if p.listing.OnDemand {
 		length = max(length, p.pace.idle)
 	}
-	timer := time.NewTimer(length - time.Since(began))
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(length - time.Since(began)):
 	case <-p.wake:
 	case <-ctx.Done():
 	}

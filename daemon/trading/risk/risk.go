@@ -158,8 +158,7 @@ func (c *Controls) Run(ctx context.Context) error {
 			_ = a.reserve(ctx, orderTotals{}, c.cfg.Clock()) // the next order that needs more tries again, and gets the error
 		})
 	}
-	idle := time.NewTicker(timing.Unused)
-	defer idle.Stop()
+	idle := time.Tick(timing.Unused)
 	c.reloadAndLog(ctx)
 	for {
 		select {
@@ -177,7 +176,7 @@ func (c *Controls) Run(ctx context.Context) error {
 			c.reloadAndLog(ctx)
 		case a := <-c.refills:
 			refill(ctx, a)
-		case <-idle.C:
+		case <-idle:
 			refills.Go(func() { c.storeTraded(ctx) })
 			for _, a := range c.sharedAccounts() {
 				if a.markUnusedAsSurplus(false) {

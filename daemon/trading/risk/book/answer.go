@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/loss"
+	"warder/internal/slicesx"
 )
 
 // Answer is what has become of an order's request.
@@ -32,7 +33,7 @@ func (b *Book) Settle(a Answer, now time.Time) {
 		return
 	}
 	if a.IsStored {
-		stored := first(b.Orders, func(stored *Order) bool { return stored.Key == o.Key })
+		stored := slicesx.First(b.Orders, func(stored *Order) bool { return stored.Key == o.Key })
 		if stored == nil || stored.ID != "" { // a search has found it
 			b.NoteState(a.State, now)
 			return
@@ -89,7 +90,7 @@ func (b *Book) NoteState(state *trade.ListedOrder, now time.Time) {
 	for _, o := range b.CreditOrders(func(o *Order) bool { return o.ID == state.ID }) {
 		b.advanceCreditOrder(o, state, now)
 	}
-	if o := first(b.Orders, func(o *Order) bool { return o.isDescribedBy(state) }); o != nil {
+	if o := slicesx.First(b.Orders, func(o *Order) bool { return o.isDescribedBy(state) }); o != nil {
 		b.advance(o, state, now)
 		return
 	}

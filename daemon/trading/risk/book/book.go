@@ -165,14 +165,6 @@ func withFirst[T any](all []T, selects func(T) bool) []T {
 	return append(where(all, selects), slices.DeleteFunc(slices.Clone(all), selects)...)
 }
 
-// first returns the first element that matches, or nil.
-func first[T any](all []*T, matches func(*T) bool) *T {
-	if at := slices.IndexFunc(all, matches); at >= 0 {
-		return all[at]
-	}
-	return nil
-}
-
 func sum[T any](all []T, part func(T) money.Amount) (total money.Amount) {
 	for _, each := range all {
 		total = total.Add(part(each))

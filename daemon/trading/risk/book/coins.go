@@ -8,6 +8,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/loss"
+	"warder/internal/slicesx"
 )
 
 // coins are a bot's own coins of one spot symbol.
@@ -36,7 +37,7 @@ type coins struct {
 
 // findCoins returns a bot's own coins of a symbol, or nil.
 func (b *Book) findCoins(owner identity.Principal, name string) *coins {
-	return first(b.Coins, func(c *coins) bool { return c.Owner == owner && IsSamePair(c.Symbol, name) })
+	return slicesx.First(b.Coins, func(c *coins) bool { return c.Owner == owner && IsSamePair(c.Symbol, name) })
 }
 
 // coinsOrNone returns a bot's own coins of a symbol, without adding them to the book.

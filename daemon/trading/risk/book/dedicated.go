@@ -8,6 +8,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // isCommon reports whether these are the coins of a dedicated account that no bot has bought.
@@ -18,7 +19,7 @@ func (c *coins) isCommon() bool { return c.Owner == identity.Principal{} }
 func (h *comparing) adopt(qty money.Amount) {
 	at := h.s.Balances.Places[h.asset]
 	value := ValueAt(h.s.Prices[at.Symbol], qty)
-	c := first(h.coins, func(c *coins) bool { return c.Unconfirmed.Sign() > 0 })
+	c := slicesx.First(h.coins, func(c *coins) bool { return c.Unconfirmed.Sign() > 0 })
 	if c == nil {
 		c = h.coinsAt(at)
 	}
@@ -39,7 +40,7 @@ func (b *Book) Claim(sale *Order) {
 // claim gives a bot common coins until it has qty.
 func (b *Book) claim(c *coins, qty money.Amount) {
 	in := b.lastBalance(c.Symbol)
-	common := first(b.Coins, func(other *coins) bool {
+	common := slicesx.First(b.Coins, func(other *coins) bool {
 		return other != c && other.isCommon() && other.Qty.Sign() > 0 && in != nil && in.isOf(other.Symbol)
 	})
 	if common != nil && c.Qty.Less(qty) {

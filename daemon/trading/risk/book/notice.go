@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/remedy"
+	"warder/internal/slicesx"
 )
 
 const maxNotices = 20
@@ -95,7 +96,7 @@ func (b *Book) describeStop(c *coins) string {
 
 // Stopped says why entries in a spot symbol are refused, or returns "".
 func (b *Book) Stopped(name string) string {
-	if c := first(b.Coins, func(c *coins) bool { return c.Stopped != "" && IsSamePair(c.Symbol, name) }); c != nil {
+	if c := slicesx.First(b.Coins, func(c *coins) bool { return c.Stopped != "" && IsSamePair(c.Symbol, name) }); c != nil {
 		return b.describeStop(c)
 	}
 	return ""

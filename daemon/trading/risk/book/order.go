@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/journal"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 const (
@@ -108,7 +109,7 @@ func (o *Order) HasID(name, id string) bool {
 
 // FindOrder returns the spot order that Warder follows under an ID, or nil.
 func (b *Book) FindOrder(name, id string) *Order {
-	return first(b.Orders, func(o *Order) bool { return o.ID == id && o.HasID(name, id) })
+	return slicesx.First(b.Orders, func(o *Order) bool { return o.ID == id && o.HasID(name, id) })
 }
 
 // IsOwnSale reports whether a spot order sells a bot's own coins.

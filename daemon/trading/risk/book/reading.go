@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // freshIntervals is for how many of the exchange's reading intervals a reading admits entries.
@@ -161,7 +162,7 @@ type Priced struct {
 // NeededPrices returns the symbols of the coins that bots own or are trading.
 func (b *Book) NeededPrices() (all []*Priced) {
 	of := func(name, market string) *Priced {
-		p := first(all, func(p *Priced) bool { return p.Symbol == name })
+		p := slicesx.First(all, func(p *Priced) bool { return p.Symbol == name })
 		if p == nil {
 			p = &Priced{Symbol: name, Market: market}
 			all = append(all, p)

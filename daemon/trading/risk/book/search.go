@@ -8,6 +8,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // Report is what the exchange has said when Warder asked about the book's spot orders.
@@ -140,7 +141,7 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 	candidates := where(listed, func(other trade.ListedOrder) bool { return o.couldBe(&other) && !b.Knows(other.Symbol, other.ID) })
 	for _, candidate := range withFirst(candidates, func(other trade.ListedOrder) bool { return o.hasNameOf(&other) && o.hasValueOf(&other) }) {
 		isSameName := o.hasNameOf(&candidate)
-		holder := first(b.Orders, func(other *Order) bool { return other.BatchID == candidate.ID })
+		holder := slicesx.First(b.Orders, func(other *Order) bool { return other.BatchID == candidate.ID })
 		isProved := holder != nil && o.NeedsProof && holder.Owner == o.Owner && holder.Lost.Sub(o.Lost).Abs() < timing.Tick // one batch
 		mayBeOthers := holder != nil || o.NeedsProof || o.isNewerThan(&candidate) ||
 			o.hasOtherNameThan(&candidate) && (!isComplete || len(candidates) > 1)

@@ -37,7 +37,7 @@ func (h *comparing) applySplits(applied []string) {
 			return
 		}
 	}
-	c := first(h.coins, func(c *coins) bool { return c.OldPrice.IsZero() && c.hasJumped(h.s.Prices[c.Symbol]) })
+	c := slicesx.First(h.coins, func(c *coins) bool { return c.OldPrice.IsZero() && c.hasJumped(h.s.Prices[c.Symbol]) })
 	if c == nil || h.last == nil || h.isExplained(money.Max(h.maySell, h.holdingOf(h.now).maySell)) { // a lagging list shows a filled sale as open
 		return
 	}

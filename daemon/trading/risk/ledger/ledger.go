@@ -113,8 +113,7 @@ func (l *Ledger) Watch(of credential.Handle) { l.replica(of) }
 func (l *Ledger) Run(ctx context.Context) error {
 	watcher := l.cfg.DB.Watch(kv.K(prefix))
 	defer watcher.Close()
-	ticker := time.NewTicker(timing.Tick)
-	defer ticker.Stop()
+	ticks := time.Tick(timing.Tick)
 	var jobs sync.WaitGroup
 	start := func(isRunning *atomic.Bool, job func()) {
 		if isRunning.CompareAndSwap(false, true) {
@@ -137,7 +136,7 @@ func (l *Ledger) Run(ctx context.Context) error {
 			isLoaded = l.load(ctx) == nil
 		case r := <-l.toPublish:
 			r.tick(ctx, start, false)
-		case <-ticker.C:
+		case <-ticks:
 			isLoaded = isLoaded || l.load(ctx) == nil // fails while the node is sealed
 			for _, r := range l.allReplicas() {
 				r.tick(ctx, start, isLoaded)
