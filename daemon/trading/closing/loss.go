@@ -158,7 +158,8 @@ func (r *run) cancelEntries(ctx context.Context, flatSince map[string]time.Time)
 				delete(flatSince, o.ID)
 				return true
 			}
-			if flatSince[o.ID].IsZero() || r.mayProtectEntry(ctx, o, filter(orders, precedesHalt)) {
+			since := flatSince[o.ID] // a stop that must wait begins again, but only when it is due: the price can change which one is nearest
+			if since.IsZero() || time.Since(since) >= positionLag && r.mayProtectEntry(ctx, o, filter(orders, precedesHalt)) {
 				flatSince[o.ID] = time.Now()
 			}
 			return time.Since(flatSince[o.ID]) >= positionLag

@@ -95,3 +95,20 @@ func TestLossHaltCancelsTheFartherStopSoonAfterTheNearerOne(t *testing.T) {
 		}
 	})
 }
+
+func TestLossHaltCancelsStopsWhileThePriceCrossesTheirMiddle(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.haltForLoss(func() {
+			b.submit(entering, b.stopEntry(), engine.Sell, b.lots(100), 0.81)
+			b.submit(entering, b.stopEntry(), engine.Buy, b.lots(100), 1.01)
+		})
+		b.movePrice(1.005)
+		for i := range 12 {
+			time.Sleep(5 * time.Second)
+			b.movePrice([]float64{0.99, 1 / 0.99}[i%2])
+		}
+		if open := b.open(); len(open) > 0 {
+			b.t.Fatalf("these orders can still open a position: %+v", open)
+		}
+	})
+}
