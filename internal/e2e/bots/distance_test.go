@@ -135,17 +135,25 @@ func TestOwnerHearsOfAnOrderThatWasCut(t *testing.T) {
 }
 
 func TestOwnerHearsOfACutJustAfterAPartialExit(t *testing.T) {
-	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
-		b.account.SetPositionLag(1500 * time.Millisecond)
-		b.flipLegs(780)
-		b.awaitReading()
-		b.submit(exiting, b.MarketExit, engine.Sell, b.lots(400), 0.98)
-		b.turnTo(engine.Sell, 300)
-		b.wantHeld(engine.Sell, 0)
-		time.Sleep(time.Minute)
-		b.wantMessages([]string{"blocked-entries", "can only close"})
-		b.changed = nil
-	})
+	for name, exit := range map[string]func(*ordinaryBot){
+		"marked":   func(b *ordinaryBot) { b.submit(exiting, b.MarketExit, engine.Sell, b.lots(280), 0.98) },
+		"unmarked": func(b *ordinaryBot) { b.submit(exiting, unmarked(b.MarketExit), engine.Sell, b.lots(280), 0.98) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+				b.account.SetPositionLag(1500 * time.Millisecond)
+				b.turnTo(engine.Buy, 780)
+				b.inSecondSymbol(func() { b.turnTo(engine.Sell, 690) })
+				b.awaitReading()
+				exit(b)
+				b.submit(entering, unmarked(b.MarketExit), engine.Sell, b.lots(780), 0.98)
+				b.wantHeld(engine.Sell, 0)
+				time.Sleep(time.Minute)
+				b.wantMessages([]string{"blocked-entries", "can only close"})
+				b.changed = nil
+			})
+		})
+	}
 }
 
 func TestOwnerHearsWhyAnOrderWasCutInAHurry(t *testing.T) {
@@ -227,6 +235,22 @@ func (b *ordinaryBot) scalpBothSides() {
 	b.cancelAll()
 	b.leave(side)
 	time.Sleep(pick(b.random, 0, 500*time.Millisecond, time.Second, 3*time.Second))
+}
+
+func TestEntryFollowsAnUnmarkedExitWhilePositionsAreLate(t *testing.T) {
+	atADistance(t, func(b *ordinaryBot) {
+		b.account.SetPositionLag(1500 * time.Millisecond)
+		for _, pause := range []time.Duration{0, time.Second} {
+			b.turnTo(engine.Sell, 800)
+			time.Sleep(2 * time.Second)
+			b.submit(exiting, unmarked(b.MarketExit), engine.Buy, b.held(engine.Sell), 1.02)
+			time.Sleep(pause)
+			b.turnTo(engine.Buy, 800)
+			time.Sleep(2 * time.Second)
+			b.leave(engine.Buy)
+			time.Sleep(20 * time.Second)
+		}
+	})
 }
 
 func (b *ordinaryBot) scalpAtTheMarket() {

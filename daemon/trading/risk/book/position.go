@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -157,16 +158,17 @@ func (b *Book) Ordered(f *trade.OrderFacts, side string) money.Amount {
 	return sum(sent, (*Order).unfilled).Add(sum(listed, func(e ListedEntry) money.Amount { return rest(e.Qty, e.Filled) }))
 }
 
-// ToClose returns the size of the position that a futures order can close. listed is by the exchange, and can lack the latest exits.
+// ToClose returns the size of the position that a futures order can close. listed is by the exchange, and can lack the latest fills.
 func (b *Book) ToClose(f *trade.OrderFacts, listed money.Amount) money.Amount {
 	key := SizeKey(f.Symbol, f.Kind)
-	exits := where(b.Orders, func(o *Order) bool {
-		return SizeKey(o.Symbol, o.Kind) == key && o.Side == f.Side && o.IsExit && o.IsStated
-	})
 	// An exit can close a fill that no reading has shown. That opens no position on the exit's side.
 	entries := where(b.Orders, func(o *Order) bool { return SizeKey(o.Symbol, o.Kind) == key && o.Side != f.Side && !o.IsExit })
-	most := rest(zero, signed(b.Reading.Sizes[key].Net, f.Side)).Add(sum(entries, (*Order).certainFill).Abs())
-	return money.Max(money.Min(most, rest(zero, signed(b.netSizes()[key], f.Side))), listed.Sub(sum(exits, (*Order).certainFill).Abs()))
+	closings := where(b.Orders, func(o *Order) bool {
+		isLatest := !slices.ContainsFunc(entries, func(e *Order) bool { return e.Sent.After(o.Sent) })
+		return SizeKey(o.Symbol, o.Kind) == key && o.Side == f.Side && o.IsStated && isLatest
+	})
+	most := cmp.Or(listed, rest(zero, signed(b.Reading.Sizes[key].Net, f.Side))).Add(sum(entries, (*Order).certainFill).Abs())
+	return money.Max(money.Min(most, rest(zero, signed(b.netSizes()[key], f.Side))), listed.Sub(sum(closings, (*Order).certainFill).Abs()))
 }
 
 // Node is what one process has reserved and published.
