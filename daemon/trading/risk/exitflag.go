@@ -48,9 +48,9 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	first.skipsReading = func() bool { // no reading makes room for a whole reversal, and an order without a position gets more time
 		if mayReverse {
 			o, known := &r.Orders[0], c.ledger.Known(r.Credential)
-			isClosed := known.ToClose(o, money.Amount{}).Add(known.Ordered(o, trade.OppositeSide(o.Side))).IsZero() // no entry can fill unseen
+			isClosed := known.ToClose(o, money.Amount{}, false).Add(known.Ordered(o, trade.OppositeSide(o.Side))).IsZero() // no entry is open
 			isFresh := len(r.Orders) == 1 && (o.Trigger != "" || isClosed) && refresh(o.Symbol)
-			held := c.toClose(&r, o)
+			held := c.toClose(&r, o, false)
 			mayExceedPosition, isFlat = !held.IsZero() && held.Less(o.Qty), held.IsZero() && isFresh
 			r.mayBeUnmarkedExit = r.mayBeUnmarkedExit && !(isFlat && isClosed)
 		}
@@ -60,7 +60,7 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 		reserved, refusal = c.reserve(asEntry, first)
 	}
 	if isFlat {
-		asEntry, cancel = context.WithTimeout(ctx, timing.FlatStop)
+		asEntry, cancel = context.WithTimeout(ctx, timing.FlatStop-c.cfg.Clock().Sub(arrived))
 		defer cancel()
 	}
 	if mayReverse && errors.Is(refusal, ErrLimit) {
@@ -103,7 +103,7 @@ func (c *Controls) explainCut(r *Request, refusal error) error {
 		refusal = fmt.Errorf("%w: Warder could not check it as an entry in time", ErrLimit)
 	}
 	for _, o := range r.Orders {
-		held, ordered := c.toClose(r, &o), c.ledger.Known(r.Credential).Ordered(&o, o.Side)
+		held, ordered := c.toClose(r, &o, true), c.ledger.Known(r.Credential).Ordered(&o, o.Side)
 		if o.Kind == trade.Futures && isUnmarked(o) && (held.Less(o.Qty) || !o.AtMarket && held.Less(ordered)) {
 			return fmt.Errorf("the order to %s %s %s can only close the position: %w", o.Side, o.Qty, o.Symbol, refusal)
 		}
@@ -112,8 +112,8 @@ func (c *Controls) explainCut(r *Request, refusal error) error {
 }
 
 // toClose is [book.Book.ToClose] with all that this node knows.
-func (c *Controls) toClose(r *Request, o *trade.OrderFacts) money.Amount {
-	return c.ledger.Known(r.Credential).ToClose(o, c.Reader(r.Credential).Listed(o.Symbol, trade.OppositeSide(o.Side)))
+func (c *Controls) toClose(r *Request, o *trade.OrderFacts, presumes bool) money.Amount {
+	return c.ledger.Known(r.Credential).ToClose(o, c.Reader(r.Credential).Listed(o.Symbol, trade.OppositeSide(o.Side)), presumes)
 }
 
 // Cut returns why a request can only close a position although the bot has asked for more, or nil.

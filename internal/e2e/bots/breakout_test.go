@@ -96,3 +96,17 @@ func TestStopOfAPositionDoesNotWaitForASlowReading(t *testing.T) {
 		time.Sleep(20 * time.Second) // virtual time stands still while a stopping node waits for a reading
 	})
 }
+
+// Binance refuses an order whose timestamp is older than five seconds.
+func TestStopOfAHiddenPositionArrivesInTime(t *testing.T) {
+	atADistance(t, func(b *ordinaryBot) {
+		b.placeStopEntries()
+		b.awaitReading()
+		b.account.SetPositionLag(10 * time.Second)
+		endFault := b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "openOrders", Delay: 7 * time.Second})
+		b.movePrice(1.005)
+		b.submit(stopping, unmarked(b.Stop), engine.Sell, b.held(engine.Buy), 0.97)
+		endFault()
+		time.Sleep(20 * time.Second)
+	})
+}

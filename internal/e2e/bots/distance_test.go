@@ -1,6 +1,7 @@
 package bots_test
 
 import (
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -251,6 +252,32 @@ func TestEntryFollowsAnUnmarkedExitWhilePositionsAreLate(t *testing.T) {
 			time.Sleep(20 * time.Second)
 		}
 	})
+}
+
+// The book still has a short position that a stop has closed. So the purchase seems to leave nothing to sell.
+func TestExitDoesNotWaitAfterAnUnseenStop(t *testing.T) {
+	for name, kind := range map[string]action{"at the market": exiting, "stop": stopping} {
+		t.Run(name, func(t *testing.T) {
+			atADistance(t, func(b *ordinaryBot) {
+				b.inSecondSymbol(func() { b.turnTo(engine.Sell, 700) })
+				b.turnTo(engine.Sell, 200)
+				params := maps.Clone(b.stopEntry().Params.(map[string]any))
+				params["reduceOnly"] = "true"
+				b.submit(stopping, &call{b.Stop.At, params}, engine.Buy, b.held(engine.Sell), 1.002)
+				b.changeLimit(func(l *warderv1.TradingLimit) { l.MaxPosition = "600" })
+				b.awaitReading()
+				b.account.SetPositionLag(1500 * time.Millisecond)
+				b.movePrice(1.003)
+				b.turnTo(engine.Buy, 200)
+				began, exit := time.Now(), map[action]*call{exiting: b.MarketExit, stopping: b.Stop}[kind]
+				placed := b.submit(kind, unmarked(exit), engine.Sell, b.held(engine.Buy), 0.98)
+				if took := time.Since(began); !placed.ReduceOnly || took > 2*time.Second {
+					b.t.Errorf("want a reduce-only order within 2 s, got %+v after %s", placed, took)
+				}
+				time.Sleep(20 * time.Second)
+			})
+		})
+	}
 }
 
 func (b *ordinaryBot) scalpAtTheMarket() {

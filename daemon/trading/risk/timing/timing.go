@@ -28,7 +28,8 @@ const (
 	// Exit is the deadline of all waits of an exit that can go on without the answer.
 	Exit = 1500 * time.Millisecond
 	// FlatStop is how long an order waits to pass as an entry while the exchange shows no position for it. Late positions may hide one.
-	FlatStop = 5 * time.Second
+	// Binance refuses a timestamp after five seconds.
+	FlatStop = 4 * time.Second
 	// Brief is how long an exit waits for a fresher price than the one that it has.
 	Brief = 200 * time.Millisecond
 	// Prices is how long the orders of a request wait for prices together. Those that can pass as exits instead wait for BriefPrices.
