@@ -169,7 +169,7 @@ func TestOwnerHearsWhyAnOrderWasCutInAHurry(t *testing.T) {
 		b.turnTo(engine.Sell, 300) // the bid's turnover returns, but only after the lookup of the stop
 		endFault()
 		time.Sleep(time.Minute)
-		b.wantMessages([]string{"blocked-entries", "can only close", "as an entry in time"})
+		b.wantMessages([]string{"blocked-entries", "can only close the position: the order exceeds a trading limit"})
 		b.changed = nil
 	})
 }
