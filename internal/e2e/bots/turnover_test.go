@@ -86,13 +86,13 @@ func TestAmendmentUsesOnlyItsIncreaseOfTheTurnover(t *testing.T) {
 // This exchange cancels the old order, and places a new one.
 func TestReplacedBidReturnsItsTurnover(t *testing.T) {
 	inLimitedMarkets(t, "hyperliquid-futures", func(b *ordinaryBot) {
-		b.limitTurnover(900)
+		b.limitTurnover(850)
 		b.bid(400, 0.97)
 		for i := range 6 {
 			time.Sleep(time.Minute)
 			b.amendBid(b.lots(400), 0.971+0.001*float64(i))
 		}
 		time.Sleep(5 * time.Minute)
-		b.wantTurnoverLeft(510)
+		b.wantTurnoverLeft(460)
 	})
 }
