@@ -71,10 +71,8 @@ func newRootCmd(sess *session.Session) *cobra.Command {
   warder secret put shop/db --generate password       # store a secret
   warder identity create workload:shop/web --out web  # register a program
   warder secret allow shop/db workload:shop/web       # let it read the secret
-  warder exec --context web/context.yaml \
-      --env-from shop/db -- ./server                  # run it with the secret
-  warder secret rotate shop/db --generate password    # replace the value in Warder only
-  warder rotation source --help                       # let Warder replace it at its source too
+  warder exec --context web/context.yaml --env-from shop/db -- ./server   # run it with the secret
+  warder rotation start shop/db                       # replace it at its "rotation source"
   warder bot add trading/grid                         # let a bot trade without the exchange's key
   warder halt --reason "a fault in the bot"           # stop all trading
   warder device token plant/meter-7                   # let a device enrol
