@@ -75,8 +75,7 @@ func newRootCmd(sess *session.Session) *cobra.Command {
   warder rotation start shop/db                       # replace it at its "rotation source"
   warder bot add trading/grid                         # let a bot trade without the exchange's key
   warder halt --reason "a fault in the bot"           # stop all trading
-  warder device token plant/meter-7                   # let a device enrol
-  warder status                                       # see what needs your attention`
+  warder device token plant/meter-7                   # let a device enrol`
 	root.Version, root.PersistentPreRunE = sess.Env.Version, sess.Begin
 	sess.AddGlobalFlags(root)
 	return root
