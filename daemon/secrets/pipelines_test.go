@@ -58,7 +58,7 @@ func TestDeletedFileOfSecretAllowIsPruned(t *testing.T) {
 		for _, namespace := range []string{"shop", "mail"} {
 			f.Check(os.RemoveAll(filepath.Join(f.Dir, "config", namespace, "policies")))
 		}
-		f.WantExit(3, "apply $DIR/config --prune --check", "delete policy shop/allow-db-web", "delete policy mail/allow-db", "!0.6.0")
+		f.WantExit(3, "apply $DIR/config --prune --check", "delete policy shop/allow-db-web", "delete policy mail/allow-db", `!0\.6\.0`)
 		f.Warder("apply $DIR/config --prune --yes --accept-risks")
 		f.Fails("secret get shop/db"+web, "PERMISSION_DENIED")
 		f.Warder("secret get shop/later" + web)
