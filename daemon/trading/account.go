@@ -7,7 +7,6 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/cluster"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets"
@@ -28,7 +27,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	rpc.Release(ctx) // the broker may be slow
 	refresh := request.GetRefresh() && profile.Account.ListsOpenOrders()
 	if (refresh || request.GetEquityFor() != nil && len(profile.Account.Equity) > 0) && profile.HasNonces() && !s.isLeader() {
-		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", profile.Title, cluster.ErrNoLeader)
+		return nil, notLeaderError(profile.Title)
 	}
 	status, err := s.controls.Ledger().Status(ctx, of, refresh)
 	if err != nil {

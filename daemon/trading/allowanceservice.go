@@ -145,10 +145,7 @@ func fixedSettings(f *limitfield.Field, l *risk.Limit, message *warderv1.Trading
 		add("", map[bool]string{true: "yes"}[*value])
 	}
 	for _, bounds := range message.GetSymbolLimits() {
-		var numbers []string
-		for _, part := range f.PerSymbol {
-			numbers = append(numbers, *part.In(bounds).(*string))
-		}
+		numbers := rpc.ConvertAll(f.PerSymbol, func(part limitfield.Part) string { return *part.In(bounds).(*string) })
 		add(bounds.GetSymbol(), strings.Join(numbers, "-"))
 	}
 	return all

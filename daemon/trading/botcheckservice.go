@@ -9,7 +9,6 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/cluster"
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
@@ -80,7 +79,7 @@ func (s botCheckService) findBot(ctx context.Context, message *warderv1.Principa
 	case !b.Profile.SupportsTrading():
 		return b, fmt.Errorf("%w: a bot cannot trade with a credential of the profile %s", rpc.ErrField, b.Profile.Name)
 	case b.Profile.HasNonces() && !s.node.Cluster.IsLeader():
-		return b, fmt.Errorf("only the cluster's leader sends requests to %s: %w", b.Profile.Title, cluster.ErrNoLeader)
+		return b, notLeaderError(b.Profile.Title)
 	}
 	return b, b.LoadLimits(ctx, s.Risk)
 }

@@ -11,7 +11,6 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/cluster"
 	"warder/daemon/core/access"
 	"warder/daemon/core/attention"
 	"warder/daemon/core/identity"
@@ -33,6 +32,7 @@ import (
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/sameaccount"
 	"warder/daemon/trading/selector"
+	"warder/internal/slicesx"
 	"warder/internal/version"
 )
 
@@ -145,7 +145,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 			credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
 	}
 	if of.Profile.HasNonces() && len(of.Profile.Account.Key) > 0 && !s.isLeader() {
-		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", of.Profile.Title, cluster.ErrNoLeader)
+		return nil, notLeaderError(of.Profile.Title)
 	}
 	rpc.Release(ctx) // the broker may be slow
 	if err := s.checkAtBroker(ctx, of, environment, limit, request, values, response); err != nil {
@@ -178,9 +178,7 @@ func (s botService) checkSharedLimit(ctx context.Context, site bot.Site, own ris
 
 func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err error) {
 	wanted.Symbols, wanted.Dedicated = request.GetSymbols(), request.GetDedicatedAccount()
-	for _, kind := range request.GetMarkets() {
-		wanted.Markets = append(wanted.Markets, trade.MarketKind(kind))
-	}
+	wanted.Markets = slicesx.Map(request.GetMarkets(), func(kind string) trade.MarketKind { return trade.MarketKind(kind) })
 	if wanted.Budget, err = risk.ParseAmount(request.GetBudget()); err != nil {
 		return wanted, fmt.Errorf("budget: %w", err)
 	}

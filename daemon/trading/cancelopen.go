@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/cluster"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
@@ -36,7 +35,7 @@ func (s riskService) CancelOpenOrders(ctx context.Context, _ *warderv1.CancelOpe
 	for _, c := range found {
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
 		if c.Profile.Account.CancelsOpenOrders() && c.Profile.HasNonces() && !caller.Local() && !s.isLeader() {
-			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.Profile.Title, cluster.ErrNoLeader)
+			return nil, notLeaderError(c.Profile.Title)
 		}
 	}
 	rpc.Release(ctx) // the brokers may be slow

@@ -12,7 +12,6 @@ import (
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/cluster"
 	"warder/daemon/core/access"
 	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
@@ -184,7 +183,7 @@ func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) 
 		}
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
 		if len(c.Profile.Account.Closing.Orders) > 0 && c.Profile.HasNonces() && !caller.Local() && !s.isLeader() {
-			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.Profile.Title, cluster.ErrNoLeader)
+			return nil, notLeaderError(c.Profile.Title)
 		}
 	}
 	return found, nil

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"warder/cluster"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/accountspec"
@@ -79,7 +78,7 @@ func (s Exchanges) try(
 		}
 		defer key.Wipe()
 	} else if d.Profile.HasNonces() && !s.IsLeader() {
-		return rotation.KeyCheck{}, fmt.Errorf("only the cluster's leader sends requests to %s: %w", d.Profile.Title, cluster.ErrNoLeader)
+		return rotation.KeyCheck{}, notLeaderError(d.Profile.Title)
 	}
 	timeout := checkTimeout
 	if deadline, ok := ctx.Deadline(); ok {

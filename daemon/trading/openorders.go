@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/cluster"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/money"
@@ -85,7 +84,7 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 	case !profile.Account.FollowsSpot():
 		return nil, bot.NotFollowed(profile)
 	case profile.HasNonces() && !s.isLeader():
-		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", profile.Title, cluster.ErrNoLeader)
+		return nil, notLeaderError(profile.Title)
 	}
 	if err := s.controls.Reload(ctx); err != nil { // another node may just have stored the limit
 		return nil, err

@@ -43,6 +43,7 @@ import (
 	"warder/daemon/trading/risk/deadman"
 	"warder/daemon/trading/rules"
 	"warder/daemon/trading/sameaccount"
+	"warder/internal/slicesx"
 )
 
 // Restores is the part of trading in a restore.
@@ -218,12 +219,14 @@ func (t *Trading) checkTimers(ctx context.Context, of credential.Handle, timers 
 }
 
 // connectedCredentials returns the credential of each open WebSocket and FIX session on this node.
-func (t *Trading) connectedCredentials() (credentials []credential.Handle) {
-	for _, user := range append(t.sockets.Users(), t.fixSessions.Users()...) {
-		credentials = append(credentials, user.Credential)
-	}
-	return credentials
+func (t *Trading) connectedCredentials() []credential.Handle {
+	users := append(t.sockets.Users(), t.fixSessions.Users()...)
+	return slicesx.Map(users, func(user gateway.User) credential.Handle { return user.Credential })
 }
 
 // SocketUsers returns the user of each WebSocket that is open on this node.
 func (t *Trading) SocketUsers() []gateway.User { return t.sockets.Users() }
+
+func notLeaderError(exchangeTitle string) error {
+	return fmt.Errorf("only the cluster's leader sends requests to %s: %w", exchangeTitle, cluster.ErrNoLeader)
+}

@@ -176,10 +176,7 @@ func (c ClosingClient) Cancel(ctx context.Context, orders []Open) (left []Open, 
 }
 
 func (c ClosingClient) cancelIn(ctx context.Context, l *accountspec.OrderListSpec, left []Open) ([]Open, error) {
-	var f Filter
-	for _, o := range left {
-		f.Symbols = append(f.Symbols, o.Symbol)
-	}
+	f := Filter{Symbols: slicesx.Map(left, func(o Open) string { return o.Symbol })}
 	var listed []Open // nil until the list was read again
 	var failure error
 	for attempt := range maxUnchanged + 1 {

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
+	"warder/internal/slicesx"
 )
 
 // lists returns the selected lists of orders that exist in the account's environment.
@@ -129,10 +130,8 @@ func (c Client) symbolsToList(ctx context.Context, l *accountspec.OrderListSpec,
 }
 
 // symbolsOf returns the symbols of some orders, sorted and each once.
-func symbolsOf(names []accountspec.OrderName) (symbols []string) {
-	for _, name := range names {
-		symbols = append(symbols, name.Symbol)
-	}
+func symbolsOf(names []accountspec.OrderName) []string {
+	symbols := slicesx.Map(names, func(name accountspec.OrderName) string { return name.Symbol })
 	slices.Sort(symbols)
 	return slices.Compact(symbols)
 }

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 	"warder/internal/wait"
 )
 
@@ -97,11 +98,7 @@ func AdoptOrders(ctx context.Context, controls *risk.Controls, of credential.Han
 	if err != nil && !IsDedicated(controls.LimitsOf(of)) {
 		return err
 	}
-	var adopted []trade.ListedOrder
-	for _, o := range orders {
-		adopted = append(adopted, o.ForBook())
-	}
-	err = controls.Ledger().AdoptOrders(ctx, of, owner, adopted)
+	err = controls.Ledger().AdoptOrders(ctx, of, owner, slicesx.Map(orders, (*OpenOrder).ForBook))
 	controls.Ledger().NoteChange(of)
 	return err
 }

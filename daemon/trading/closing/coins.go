@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/book"
+	"warder/internal/slicesx"
 )
 
 // coins are one bot's coins of a spot symbol, with its orders.
@@ -58,9 +59,7 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 		return result
 	}
 	f := account.Filter{Kinds: []trade.MarketKind{trade.Spot}}
-	for _, c := range all {
-		f.Symbols = append(f.Symbols, c.Symbol)
-	}
+	f.Symbols = slicesx.Map(all, func(c *coins) string { return c.Symbol })
 	forEach(all, func(c *coins) { c.ask(ctx) })
 	orders, err := r.account.Open(ctx, f)
 	if err != nil && sleep(ctx, rateWindow) { // the plan can have used up the broker's rate

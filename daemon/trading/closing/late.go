@@ -170,9 +170,7 @@ func (w *positionsRun) isFlatToday(ctx context.Context, p *position) bool {
 
 func (w *positionsRun) readHistory(ctx context.Context, age time.Duration) (fills, error) {
 	symbols := w.limits.symbols()
-	for _, p := range w.positions {
-		symbols = append(symbols, p.Symbol)
-	}
+	symbols = append(symbols, slicesx.Map(w.positions, func(p *position) string { return p.Symbol })...)
 	return w.account.History(ctx, w.kinds, filter(symbols, w.Scope.HasSymbol), w.account.Clock().Add(-min(age, timing.History)))
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -157,10 +158,8 @@ func findEnvironment(ctx context.Context, client account.Client, first, confirme
 	if checking.Wait(); firstAccepts {
 		return first
 	}
-	for i := range all {
-		if accepts[i] {
-			return &all[i]
-		}
+	if i := slices.Index(accepts, true); i >= 0 {
+		return &all[i]
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"warder/cluster"
@@ -40,7 +41,8 @@ type nonceQueue struct {
 	turns    uint64
 	lastTurn map[identity.Principal]uint64
 	offered  *nonceTurn // a turn that the next request of a bot ends
-	isSlow   bool       // the node's last read has taken longer than slowRead
+
+	isSlow atomic.Bool // the node's last read has taken longer than slowRead
 
 	// Only the holder of the turn uses these fields.
 	last uint64 // the last nonce
@@ -138,7 +140,7 @@ func (t *nonceTurn) end(isSent bool) {
 		maps.DeleteFunc(t.queue.used, func(_ leaseNonce, at time.Time) bool { return t.began.Sub(at) > nonceLife })
 		t.queue.used[t.request] = t.began
 	}
-	if t.by != (identity.Principal{}) && t.queue.hasSlowReads() {
+	if t.by != (identity.Principal{}) && t.queue.isSlow.Load() {
 		t.offer()
 		time.AfterFunc(sequencePause, t.release)
 		return

@@ -18,9 +18,9 @@ const (
 
 // yieldIfSlow lets bots overtake a read of the node after the time slowRead. Call the result when the read has ended.
 func (t *nonceTurn) yieldIfSlow() (stop func()) {
-	t.queue.setSlow(false)
+	t.queue.isSlow.Store(false)
 	timer := time.AfterFunc(slowRead, func() {
-		t.queue.setSlow(true)
+		t.queue.isSlow.Store(true)
 		t.offer()
 	})
 	return func() { t.wasOffered = !timer.Stop() }
@@ -39,15 +39,3 @@ func (t *nonceTurn) offer() {
 }
 
 func (t *nonceTurn) release() { t.released.Do(t.queue.release) }
-
-func (q *nonceQueue) setSlow(isSlow bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.isSlow = isSlow
-}
-
-func (q *nonceQueue) hasSlowReads() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.isSlow
-}

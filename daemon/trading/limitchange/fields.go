@@ -79,7 +79,7 @@ func (c Change) changes(f *limitfield.Field) bool {
 	case len(f.PerSymbol) > 0 && !maps.Equal(c.Before.BySymbol, c.After.BySymbol):
 		return true
 	case was == nil:
-		return amountOf(c.Before, f) != amountOf(c.After, f)
+		return c.Before.Amount(f) != c.After.Amount(f)
 	}
 	return (isSet(was) || isSet(is)) && !reflect.DeepEqual(was, is)
 }
@@ -108,7 +108,7 @@ func lowerIsSafe(r *report, f *limitfield.Field) {
 	if f.Kind == limitfield.Rate {
 		key = f.Flag
 	}
-	r.compareBound(key, f.Words(), amountOf(r.Before, f), amountOf(r.After, f))
+	r.compareBound(key, f.Words(), r.Before.Amount(f), r.After.Amount(f))
 }
 
 func onIsSafe(r *report, f *limitfield.Field) { r.noteRemoval(f) }

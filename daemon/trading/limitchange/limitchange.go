@@ -104,7 +104,7 @@ func (c Change) SellsMore() bool {
 		return is.CloseOnLoss
 	}
 	isSooner := slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool {
-		return f.Is(limitfield.Loss) && isStricter(amountOf(was, f), amountOf(is, f))
+		return f.Is(limitfield.Loss) && isStricter(was.Amount(f), is.Amount(f))
 	})
 	isWider := c.makesDedicated() || len(c.addedSymbols()) > 0 || len(is.Symbols) == 0 && len(was.Symbols) > 0 || widens(was.Markets, is.Markets) ||
 		len(was.Markets) == 0 && slices.Contains(is.Markets, trade.Margin) // Warder closes margin wallets only if a limit names them
@@ -188,12 +188,4 @@ func boundsOf(l *risk.Limit, name string) (_ risk.SymbolLimit, isListed bool) {
 		return l.BySymbol[l.Symbols[at]], true
 	}
 	return risk.SymbolLimit{}, false
-}
-
-// amountOf returns the amount of a field or a rate, and 0 for a field of another kind.
-func amountOf(l *risk.Limit, f *limitfield.Field) money.Amount {
-	if amount, ok := l.Field(f).(*money.Amount); ok {
-		return *amount
-	}
-	return l.Rates[risk.Rate(f.Flag)]
 }

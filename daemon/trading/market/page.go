@@ -141,10 +141,7 @@ func (p *page) renew(ctx context.Context) {
 	}
 	p.hasWaitingExit.Store(IsForExit(ctx))
 	p.askForFetch(next)
-	select {
-	case <-next:
-	case <-ctx.Done():
-	}
+	_ = wait.For(ctx, next)
 }
 
 // askForFetch ends the pause before the fetch that closes next. It does nothing if that fetch has ended, so that the following pause is kept.

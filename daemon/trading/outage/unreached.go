@@ -8,6 +8,7 @@ import (
 
 	"warder/cluster"
 	"warder/daemon/core/upgrade"
+	"warder/internal/slicesx"
 	"warder/internal/wait"
 )
 
@@ -30,10 +31,7 @@ func (s *State) Unreached(ctx context.Context) (ids []string) {
 		})
 		isLagging = slices.ContainsFunc(missing, func(m cluster.Member) bool { return answers[m.ID] != nil })
 	}
-	for _, m := range missing {
-		ids = append(ids, m.ID)
-	}
-	return ids
+	return slicesx.Map(missing, func(m cluster.Member) string { return m.ID })
 }
 
 // Unmerged returns the other members that may have passed sales of which this node does not know. For a separated node, these are all.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -65,12 +66,7 @@ func (a *quotaAccount) noteHeld(tx *kv.Tx, t *usageUpdate, l *Limit, u *usage, n
 }
 
 func (h *heldQuota) isCurrent(now time.Time) bool {
-	for _, w := range h.Windows {
-		if (rateWindow{w.Rate, w.Number}).end().After(now) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(h.Windows, func(w heldWindow) bool { return rateWindow{w.Rate, w.Number}.end().After(now) })
 }
 
 // ReturnCrashedQuota gives back the turnover that earlier processes of this node have reserved and not spent. [Controls.Run] calls it.

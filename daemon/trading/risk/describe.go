@@ -39,7 +39,7 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 		warn("%s", l.NotEnforcedWarning())
 	}
 	for _, f := range limitfield.All {
-		noteRemoval(f.Words(), previous.amount(f), l.amount(f))
+		noteRemoval(f.Words(), previous.Amount(f), l.Amount(f))
 		if f.Otherwise != "" && previous.sets(f) && !l.sets(f) {
 			warn("removed a bound: the limit now allows %s", f.Otherwise)
 		}

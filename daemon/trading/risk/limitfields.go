@@ -20,8 +20,8 @@ func (l *Limit) Field(f *limitfield.Field) any {
 	return reflect.ValueOf(l).Elem().FieldByName(f.Name).Addr().Interface()
 }
 
-// amount returns the amount of a field or a rate, and 0 for a field of another kind.
-func (l *Limit) amount(f *limitfield.Field) money.Amount {
+// Amount returns the amount of a field or a rate, and 0 for a field of another kind.
+func (l *Limit) Amount(f *limitfield.Field) money.Amount {
 	if amount, ok := l.Field(f).(*money.Amount); ok {
 		return *amount
 	}
@@ -34,7 +34,7 @@ func (s SymbolLimit) amount(part limitfield.Part) money.Amount { return *part.In
 func (l *Limit) sets(f *limitfield.Field) bool {
 	switch value := reflect.ValueOf(l.Field(f)); {
 	case f.Kind == limitfield.Rate:
-		return !l.amount(f).IsZero()
+		return !l.Amount(f).IsZero()
 	case f.Kind == limitfield.List:
 		return value.Elem().Len() > 0
 	case f.Name != "" && !value.Elem().IsZero():
@@ -92,7 +92,7 @@ func (l *Limit) requireFeatures(tx *kv.Tx) (err error) {
 	const wide = "an amount above 92233720368 or with more than 8 decimals"
 	for _, f := range limitfield.All {
 		require(f.Feature != "" && l.sets(f), f.Feature, "--"+f.Flag)
-		require(l.amount(f).IsWide(), version.WideAmounts, wide)
+		require(l.Amount(f).IsWide(), version.WideAmounts, wide)
 		for _, part := range f.PerSymbol {
 			for _, own := range l.BySymbol {
 				require(own.amount(part).IsWide(), version.WideAmounts, wide)

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 func (c *Controls) newLedger() *ledger.Ledger {
@@ -172,11 +173,8 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 		}
 		for _, side := range snapshot.Sides(o.Side) {
 			bounds := func() []positionBound { return positionBounds(a.limits, o.Symbol, o.Kind, side) }
-			terms.Bounds = func() (plain []book.Bound) {
-				for _, b := range bounds() {
-					plain = append(plain, b.Bound)
-				}
-				return plain
+			terms.Bounds = func() []book.Bound {
+				return slicesx.Map(bounds(), func(b positionBound) book.Bound { return b.Bound })
 			}
 			ticket, err := a.ledger.Enter(ctx, a.ledgerOrder(o, side), terms)
 			if exceeded, ok := errors.AsType[*ledger.ExceededError](err); ok {

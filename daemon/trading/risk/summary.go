@@ -7,6 +7,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/internal/slicesx"
 )
 
 // refusalError is a refusal by a halt or a limit, with a short form for the audit log.
@@ -45,10 +46,7 @@ func (r Reservation) summarizeLimits() string {
 	if r.admission == nil || len(r.limits) == 0 || r.counts.Orders == 0 {
 		return ""
 	}
-	var names []string
-	for _, l := range r.limits {
-		names = append(names, l.shortName()+map[bool]string{true: " (not enforced)"}[l.Observe])
-	}
+	names := slicesx.Map(r.limits, func(l *Limit) string { return l.shortName() + map[bool]string{true: " (not enforced)"}[l.Observe] })
 	if r.cfg.Outage.IsSeparated() && !r.NeedsQuorum() {
 		return "without quorum, within " + strings.Join(names, " and ")
 	}

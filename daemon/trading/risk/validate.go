@@ -83,7 +83,7 @@ func (l *Limit) validate() error {
 }
 
 func (l *Limit) validateField(f *limitfield.Field) error {
-	switch amount := l.amount(f); {
+	switch amount := l.Amount(f); {
 	case f.OnlyForAll != "" && l.sets(f) && l.Identity != (identity.Principal{}):
 		return invalid("--%s can be set only for all identities together, because %s", f.Flag, f.OnlyForAll)
 	case !amount.IsZero() && amount.Less(money.Int(f.Least)):

@@ -6,6 +6,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/trading/risk"
+	"warder/internal/slicesx"
 )
 
 // withoutSetting says what a limit does without each setting of "warder bot add".
@@ -21,10 +22,7 @@ func Settings(l *risk.Limit, flags []string) diagnose.Findings {
 	if len(flags) == 0 {
 		return nil
 	}
-	var effects []string
-	for _, flag := range flags {
-		effects = append(effects, withoutSetting[flag])
-	}
+	effects := slicesx.Map(flags, func(flag string) string { return withoutSetting[flag] })
 	r := diagnose.Report{Check: warderv1.Check_CHECK_RULES}
 	r.Warn("unless you want that, run "+l.SetCommand()+" "+strings.Join(flags, " ")+"; warder bot show then says what a stolen bot gains",
 		"limit %s %s", strings.TrimPrefix(l.SetCommand(), "warder limit set "), strings.Join(effects, ", and "))

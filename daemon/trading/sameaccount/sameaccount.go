@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -287,11 +288,9 @@ func (s *Finder) Compare(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.found = pairs
-	for of := range s.names {
-		if !slices.ContainsFunc(keys, func(k *limitedKey) bool { return k.Handle == of }) {
-			delete(s.names, of)
-		}
-	}
+	maps.DeleteFunc(s.names, func(of credential.Handle, _ accountName) bool {
+		return !slices.ContainsFunc(keys, func(k *limitedKey) bool { return k.Handle == of })
+	})
 	return nil
 }
 

@@ -154,12 +154,7 @@ func (r Resolver) identityHint(ctx context.Context, who identity.Principal, name
 // nearestName returns the known name that is most like a name of the form PREFIX/NAME. It prefers one that differs only in its prefix.
 func nearestName(wanted string, known []string) string {
 	_, name, _ := strings.Cut(wanted, "/")
-	var sameName []string
-	for _, other := range known {
-		if strings.HasSuffix(other, "/"+name) {
-			sameName = append(sameName, other)
-		}
-	}
+	sameName := slices.DeleteFunc(slices.Clone(known), func(other string) bool { return !strings.HasSuffix(other, "/"+name) })
 	if len(sameName) > 0 {
 		return cmp.Or(spelling.Nearest(wanted, sameName), sameName[0])
 	}

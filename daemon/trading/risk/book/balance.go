@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // Balances are the last known balances of the limits' spot symbols, and of the bots' coins.
@@ -167,11 +168,8 @@ func (b *Book) HasDifference() bool {
 func (b *Book) HasCoins() bool { return slices.ContainsFunc(b.Coins, (*coins).mayHaveCoins) }
 
 // SymbolsWithCoins returns the symbols of these coins.
-func (b *Book) SymbolsWithCoins() (names []string) {
-	for _, c := range where(b.Coins, (*coins).mayHaveCoins) {
-		names = append(names, c.Symbol)
-	}
-	return names
+func (b *Book) SymbolsWithCoins() []string {
+	return slicesx.Map(where(b.Coins, (*coins).mayHaveCoins), func(c *coins) string { return c.Symbol })
 }
 
 // leastBalance returns what a balance is at least, unless coins have left without an order in the book.

@@ -8,6 +8,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/slicesx"
 )
 
 // gap is a time in which a bot may have sent orders that the book lacks. It ends when the exchange's lists must have these orders.
@@ -39,20 +40,12 @@ func (r *restoredCoins) worstCase() *Order {
 
 // withDead returns the orders, and the worst that dead nodes can have sent.
 func (b *Book) withDead() []*Order {
-	all := slices.Clip(b.Orders)
-	for _, a := range b.dead {
-		all = append(all, a.worstCase())
-	}
-	return all
+	return append(slices.Clip(b.Orders), slicesx.Map(b.dead, (*deadAllowance).worstCase)...)
 }
 
 // PossibleOrders returns the orders, and the worst that each gap can have. The caller must not change them.
 func (b *Book) PossibleOrders() []*Order {
-	all := b.withDead()
-	for _, r := range b.restored {
-		all = append(all, r.worstCase())
-	}
-	return all
+	return append(b.withDead(), slicesx.Map(b.restored, (*restoredCoins).worstCase)...)
 }
 
 func (g *gap) isOver(t Times, at time.Time) bool { return !at.Before(g.Until.Add(t.Validity + t.Lag)) }

@@ -81,9 +81,7 @@ func (b *Book) Messages(r *Rules, now time.Time) (texts []string) {
 	for _, c := range where(b.Coins, func(c *coins) bool { return c.Stopped != "" }) {
 		texts, stopping = append(texts, b.describeStop(c)), append(stopping, c.Stopped)
 	}
-	for _, q := range b.Questions(r) {
-		texts = append(texts, q.Warning())
-	}
+	texts = append(texts, slicesx.Map(b.Questions(r), Question.Warning)...)
 	for _, n := range where(b.Notices, func(n notice) bool { return now.Sub(n.At) <= timing.Day && !slices.Contains(stopping, n.Text) }) {
 		texts = append(texts, n.At.UTC().Format(time.RFC3339)+": "+n.Text)
 	}
