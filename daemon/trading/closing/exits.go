@@ -20,7 +20,7 @@ type LostStop struct {
 	Credential credential.Handle  `json:"-"`
 	Owner      identity.Principal `json:"owner,omitzero"` // zero if no single bot is known
 	Symbol     string             `json:"symbol"`
-	Orders     []string           `json:"orders"` // the exits, for people; only in a plan
+	Orders     []string           `json:"orders"` // the exits, for people; only in a plan and at a loss halt
 	// IsTakeProfit means that the position has lost only take-profit orders.
 	IsTakeProfit bool `json:"-"`
 	// IsRetried means that the node keeps trying to put the exit back. If that fails, it reports the position again.

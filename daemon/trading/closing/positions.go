@@ -64,9 +64,8 @@ type positionsRun struct {
 }
 
 func (r *run) newPositionsRun() *positionsRun {
-	return &positionsRun{run: r, kinds: filter([]trade.MarketKind{trade.Futures, trade.Margin}, func(kind trade.MarketKind) bool {
-		return r.limits.allowMarket(kind) && r.account.Profile.HasMarket(kind)
-	})}
+	isTraded := func(kind trade.MarketKind) bool { return r.limits.allowMarket(kind) && r.account.Profile.HasMarket(kind) }
+	return &positionsRun{run: r, began: time.Now(), kinds: filter([]trade.MarketKind{trade.Futures, trade.Margin}, isTraded)}
 }
 
 func (r *run) closePositions(ctx context.Context) Result {
@@ -74,7 +73,7 @@ func (r *run) closePositions(ctx context.Context) Result {
 	if len(w.kinds) == 0 {
 		return Result{}
 	}
-	w.began, w.lastRead = time.Now(), r.cfg.Controls.Ledger().Book(r.Credential).Reading
+	w.lastRead = r.cfg.Controls.Ledger().Book(r.Credential).Reading
 	orders, err := w.openOrders(ctx)
 	if w.readPositions(ctx); w.unread != nil && pause(ctx, 0) {
 		w.readPositions(ctx)

@@ -1,17 +1,22 @@
 package bots_test
 
 import (
+	"net/http"
+	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 )
 
 // haltForLoss lets the bot place some orders, and then close a trade with more than its limit of loss. The price falls by 9 %.
 func (b *ordinaryBot) haltForLoss(place func()) {
-	b.limitLoss(false)
+	b.changeLimit(func(l *warderv1.TradingLimit) { l.MaxDailyLoss = "30" })
 	b.bid(400, 1.001)
 	place()
 	time.Sleep(3 * time.Minute)
@@ -19,17 +24,29 @@ func (b *ordinaryBot) haltForLoss(place func()) {
 	b.submit(exiting, b.MarketExit, engine.Sell, b.held(engine.Buy), 0.99)
 }
 
+func (b *ordinaryBot) moveAtTheFirstCancellation(factor float64) {
+	fill := sync.OnceFunc(func() { b.movePrice(factor) })
+	b.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
+		if r.Endpoint() == stubexchange.Cancellations {
+			fill()
+		}
+		return nil
+	}
+}
+
 func TestEntryThatFillsDuringALossHaltKeepsItsStop(t *testing.T) {
 	stopEntry := func(b *ordinaryBot) { b.submit(entering, b.stopEntry(), engine.Buy, b.lots(400), 1.02) }
 	for name, c := range map[string]struct {
 		markets string
 		enter   func(*ordinaryBot)
-		move    float64 // fills the entry
-		isMoved bool    // the entry is newer than its stop
+		move    float64       // fills the entry
+		isMoved bool          // the entry is newer than its stop
+		lag     time.Duration // of the positions
 	}{
-		"bid":              {"futures", func(b *ordinaryBot) { b.bid(400, 0.88) }, 0.96, false},
-		"stop entry":       {"binance-futures", stopEntry, 1.125, false},
-		"moved stop entry": {"binance-futures", stopEntry, 1.125, true},
+		"bid":              {"futures", func(b *ordinaryBot) { b.bid(400, 0.88) }, 0.96, false, 0},
+		"stop entry":       {"binance-futures", stopEntry, 1.125, false, 0},
+		"moved stop entry": {"binance-futures", stopEntry, 1.125, true, 0},
+		"late position":    {"binance-futures", stopEntry, 1.125, false, 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLimitedMarkets(t, c.markets, func(b *ordinaryBot) {
@@ -43,13 +60,8 @@ func TestEntryThatFillsDuringALossHaltKeepsItsStop(t *testing.T) {
 						c.enter(b)
 					}
 				})
-				fill := sync.OnceFunc(func() { b.movePrice(c.move) })
-				b.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
-					if r.Endpoint() == stubexchange.Cancellations {
-						fill()
-					}
-					return nil
-				}
+				b.account.SetPositionLag(c.lag)
+				b.moveAtTheFirstCancellation(c.move)
 				time.Sleep(4 * time.Minute)
 				b.wantHeld(engine.Buy, 400)
 				if open := b.open(); len(open) != 1 || open[0].ID != stop.ID {
@@ -77,21 +89,62 @@ func TestLossHaltCancelsAStopOnceItsEntryIsGone(t *testing.T) {
 	})
 }
 
-func TestLossHaltCancelsTheFartherStopSoonAfterTheNearerOne(t *testing.T) {
+// haltWithATightStop leaves a stop entry, and its stop, which is nearer to the price.
+func (b *ordinaryBot) haltWithATightStop() {
+	b.haltForLoss(func() {
+		b.submit(entering, b.stopEntry(), engine.Buy, b.lots(400), 1.02)
+		b.submit(stopping, unmarked(b.Stop), engine.Sell, b.lots(400), 0.9)
+	})
+}
+
+func TestLossHaltCancelsTheFartherStopRightAfterTheNearerOne(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
-		b.haltForLoss(func() {
-			b.submit(entering, b.stopEntry(), engine.Sell, b.lots(100), 0.8)
-			b.submit(entering, b.stopEntry(), engine.Buy, b.lots(100), 1.1)
-		})
+		b.haltWithATightStop()
 		for i := 0; i < 60 && len(b.open()) == 2; i++ {
 			time.Sleep(time.Second)
 		}
-		if open := b.open(); len(open) != 1 || open[0].Side != engine.Buy {
-			b.t.Fatalf("want the stop that is nearer to the price cancelled first, got %+v", open)
-		}
-		time.Sleep(12 * time.Second)
+		time.Sleep(time.Second)
 		if open := b.open(); len(open) > 0 {
 			b.t.Fatalf("these orders can still open a position: %+v", open)
+		}
+		time.Sleep(3 * time.Minute)
+		b.wantMessages([]string{"loss"})
+	})
+}
+
+func TestOwnerHearsOfAStopThatALossHaltHasCancelledTooEarly(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.haltWithATightStop()
+		b.account.SetPositionLag(3 * time.Second)
+		b.moveAtTheFirstCancellation(1.125)
+		time.Sleep(time.Minute)
+		b.wantHeld(engine.Buy, 400)
+		b.wantMessages([]string{"loss"}, []string{"lost-stop", "sell 0.04", "with the trigger 9000"})
+	})
+}
+
+func TestEntryThatFillsUnseenBeforeALossHaltCancelsKeepsItsStop(t *testing.T) {
+	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
+		b.haltForLoss(func() {
+			b.bid(400, 0.88)
+			b.submit(stopping, unmarked(b.Stop), engine.Sell, b.lots(400), 0.75)
+		})
+		for len(b.receivers.Messages("slack", "")) == 0 { // the halt
+			time.Sleep(time.Second)
+		}
+		time.Sleep(7 * time.Second)
+		b.account.SetPositionLag(9 * time.Second)
+		b.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
+			if strings.HasSuffix(r.Path, "/allOrders") { // the history is late too
+				return &stubexchange.Response{Status: http.StatusOK, Body: []any{}}
+			}
+			return nil
+		}
+		b.movePrice(0.96)
+		time.Sleep(2 * time.Minute)
+		b.wantHeld(engine.Buy, 400)
+		if open := b.open(); len(open) != 1 {
+			b.t.Fatalf("want the stop, got %+v", open)
 		}
 	})
 }
@@ -111,4 +164,35 @@ func TestLossHaltCancelsStopsWhileThePriceCrossesTheirMiddle(t *testing.T) {
 			b.t.Fatalf("these orders can still open a position: %+v", open)
 		}
 	})
+}
+
+// An entry is filled at a random moment of the halt. Its position must keep the stop, or the owner must hear of it.
+func TestLossHaltHistories(t *testing.T) {
+	t.Parallel()
+	random := seedtest.Rand(t)
+	for i := range seedtest.Size(2, 60) {
+		t.Run(strconv.Itoa(i), func(t *testing.T) {
+			withDistantBot(t, twinMarketNamed(t, "binance-futures"), pick(random, 0, farAway), func(b *ordinaryBot) {
+				stopAt := pick(random, 0.75, 0.9)
+				b.haltForLoss(func() {
+					b.submit(entering, b.stopEntry(), engine.Buy, b.lots(400), 1.02)
+					b.submit(stopping, unmarked(b.Stop), engine.Sell, b.lots(400), stopAt)
+				})
+				b.account.SetPositionLag(pick(random, 0, 1500*time.Millisecond, 8*time.Second))
+				time.Sleep(10*time.Second + time.Duration(random.Int64N(int64(15*time.Second))))
+				b.movePrice(1.125)
+				time.Sleep(3 * time.Minute)
+				isHeld, open := b.held(engine.Buy) > 0, len(b.open())
+				b.t.Logf("the stop is at %v; position: %t; open orders: %d", stopAt, isHeld, open)
+				switch {
+				case isHeld && open == 0 && stopAt == 0.9: // nearer than its entry
+					b.wantMessages([]string{"loss"}, []string{"lost-stop"})
+				case isHeld == (open > 0):
+					b.wantMessages([]string{"loss"})
+				default:
+					b.t.Fatal("want a position with its stop, or neither")
+				}
+			})
+		})
+	}
 }

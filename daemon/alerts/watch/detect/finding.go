@@ -89,7 +89,7 @@ func Kinds() []Description {
 		{BlockedEntries, "a bot reaches a limit, or Warder refuses all its entries for a minute"},
 		{SaleInDoubt, "a bot sells coins that it does not have for certain, or Warder cannot find out which it has"},
 		{Oversold, "a bot has sold more than its own coins"},
-		{LostStop, "closing has cancelled a stop or a take-profit, and the position may still be open"},
+		{LostStop, "closing or a loss halt has cancelled a stop or a take-profit, and the position may still be open"},
 		{LostBudget, "the bots of a credential have lost their budget, and no drawdown stops them"},
 		{HighEquity, "an account holds nearly as much as --max-equity allows, or more"},
 		{NoStream, "a bot gets the token for a private stream, and opens no WebSocket through Warder"},
