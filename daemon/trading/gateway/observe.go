@@ -31,7 +31,7 @@ type Observed struct {
 	Outcome     protocol.Outcome
 	Status      int    // of the broker's response
 	Refusal     error  // why Warder has refused the request, or nil
-	Cut         error  // see [risk.Reservation.Cut]; nil unless the exchange may have accepted the request
+	Cut         error  // see [risk.Reservation.Cut]
 	Explanation string // of Refusal as the bot gets it, or of Cut
 	Settlement  risk.Settlement
 	IsInDoubt   bool               // see [risk.Reservation.IsInDoubt]
@@ -109,8 +109,8 @@ func (o *order) observe(result *Result) {
 	if observed.Purpose != 0 {
 		observed.Exchange, observed.CannotClose = o.profile.Name, !o.profile.CanClose()
 	}
-	if result.Err == nil && o.settlement.IsSent && !o.settlement.Rejected {
-		observed.Cut = o.reservation.Cut()
+	if result.Err == nil {
+		observed.Cut = o.reservation.Cut(&o.settlement)
 	}
 	refusal := cmp.Or(result.Err, observed.Cut)
 	if refusal != nil {

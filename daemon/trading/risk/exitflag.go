@@ -1,6 +1,7 @@
 package risk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,12 +45,13 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 		asEntry, cancel = ledger.ExitContext(ctx)
 	}
 	defer cancel()
-	reserved, refusal, first, mayExceedPosition, isFlat := Reservation{}, r.EntryRefusal, r, false, false
+	var mayExceedPosition, isFresh, isFlat bool
+	reserved, refusal, first := Reservation{}, r.EntryRefusal, r
 	first.skipsReading = func() bool { // no reading makes room for a whole reversal, and an order without a position gets more time
 		if mayReverse {
 			o, known := &r.Orders[0], c.ledger.Known(r.Credential)
 			isClosed := known.ToClose(o, money.Amount{}, false).Add(known.Ordered(o, trade.OppositeSide(o.Side))).IsZero() // no entry is open
-			isFresh := len(r.Orders) == 1 && (o.Trigger != "" || isClosed) && refresh(o.Symbol)
+			isFresh = isFresh || len(r.Orders) == 1 && (o.Trigger != "" || isClosed) && refresh(o.Symbol)
 			held := c.toClose(&r, o, false)
 			mayExceedPosition, isFlat = !held.IsZero() && held.Less(o.Qty), held.IsZero() && isFresh
 			r.mayBeUnmarkedExit = r.mayBeUnmarkedExit && !(isFlat && isClosed)
@@ -58,6 +60,9 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	}
 	if refusal == nil {
 		reserved, refusal = c.reserve(asEntry, first)
+	}
+	if refusal != nil && isFresh && !isFlat { // late positions may have caught up during the reading
+		first.skipsReading()
 	}
 	if isFlat {
 		asEntry, cancel = context.WithTimeout(ctx, timing.FlatStop-c.cfg.Clock().Sub(arrived))
@@ -81,7 +86,7 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	onlyOpens := mayClose && c.onlyOpens(ctx, &r, arrived, refresh)
 	if mayClose && !onlyOpens {
 		c.findAmendedExits(ctx, &exit)
-		exit.cut = c.explainCut(&r, refusal)
+		exit.whyFlagged, exit.tooLarge = refusal, c.findTooLarge(&r)
 		if reserved, err := c.reserve(ctx, exit); err == nil || errors.As(err, new(PassingError)) {
 			return reserved, err
 		}
@@ -96,16 +101,13 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	return reserved, refusal
 }
 
-// explainCut returns an entry's refusal, or nil if the request would only close a position anyway. A stop and a take-profit can each close
-// the whole position, so other orders matter only if they are larger than it.
-func (c *Controls) explainCut(r *Request, refusal error) error {
-	if errors.Is(refusal, context.DeadlineExceeded) {
-		refusal = fmt.Errorf("%w: Warder could not check it as an entry in time", ErrLimit)
-	}
+// findTooLarge returns an order that would do more than close a position, or nil. A stop and a take-profit can each close the whole
+// position, so other orders matter only if they are larger than it.
+func (c *Controls) findTooLarge(r *Request) *trade.OrderFacts {
 	for _, o := range r.Orders {
 		held, ordered := c.toClose(r, &o, true), c.ledger.Known(r.Credential).Ordered(&o, o.Side)
 		if o.Kind == trade.Futures && isUnmarked(o) && (held.Less(o.Qty) || !o.AtMarket && held.Less(ordered)) {
-			return fmt.Errorf("the order to %s %s %s can only close the position: %w", o.Side, o.Qty, o.Symbol, refusal)
+			return &o
 		}
 	}
 	return nil
@@ -116,12 +118,20 @@ func (c *Controls) toClose(r *Request, o *trade.OrderFacts, presumes bool) money
 	return c.ledger.Known(r.Credential).ToClose(o, c.Reader(r.Credential).Listed(o.Symbol, trade.OppositeSide(o.Side)), presumes)
 }
 
-// Cut returns why a request can only close a position although the bot has asked for more, or nil.
-func (r Reservation) Cut() error {
-	if r.admission == nil {
+// Cut returns why a request could only close a position although the bot has asked for more, or nil. The exchange's answer decides if
+// it states the size that was accepted or filled.
+func (r Reservation) Cut(s *Settlement) error {
+	if !r.NeedsExitFlag() || !s.IsSent || r.orders[0].Kind != trade.Futures {
 		return nil
 	}
-	return r.request.cut
+	o, why, state := cmp.Or(r.request.tooLarge, &r.orders[0].OrderFacts), r.request.whyFlagged, s.Order
+	isStated := state != nil && len(r.orders) == 1 && (state.Ended && o.AtMarket || !state.Qty.IsZero() && state.Qty.Less(o.Qty))
+	if isStated && !state.Filled.Less(o.Qty) || !isStated && r.request.tooLarge == nil {
+		return nil
+	} else if errors.Is(why, context.DeadlineExceeded) {
+		why = fmt.Errorf("%w: Warder could not check it as an entry in time", ErrLimit)
+	}
+	return fmt.Errorf("the order to %s %s %s can only close the position: %w", o.Side, o.Qty, o.Symbol, why)
 }
 
 // reversedQty returns the size of the position that a request closes before it opens the other side, or 0. That part is no entry.

@@ -40,9 +40,10 @@ type Request struct {
 	EntryRefusal error
 	Began        time.Time // set for the parts of a batch, which share their waits for prices
 	hasExitFlag  bool
-	closes       money.Amount // see [Controls.reversedQty]
-	cut          error        // see [Reservation.Cut]
-	skipsReading func() bool  // as in [ledger.Terms]
+	closes       money.Amount      // see [Controls.reversedQty]
+	whyFlagged   error             // its refusal as an entry
+	tooLarge     *trade.OrderFacts // see [Controls.findTooLarge]
+	skipsReading func() bool       // as in [ledger.Terms]
 	// mayBeUnmarkedExit means that the request is tried with that flag if it cannot pass as an entry.
 	mayBeUnmarkedExit bool
 	// skipsObserving means that the limits that only observe do not apply.
@@ -106,7 +107,9 @@ func Join(parts []Reservation) Reservation {
 	all := *parts[0].admission
 	for _, part := range parts[1:] {
 		all.orders, all.spent = slices.Concat(all.orders, part.orders), slices.Concat(all.spent, part.spent)
-		all.request.cut = cmp.Or(all.request.cut, part.request.cut)
+		if all.request.tooLarge == nil {
+			all.request.tooLarge, all.request.whyFlagged = part.request.tooLarge, part.request.whyFlagged
+		}
 		all.counts.Orders, all.request.hasExitFlag = int64(len(all.orders)), all.request.hasExitFlag || part.request.hasExitFlag
 	}
 	return Reservation{&all}

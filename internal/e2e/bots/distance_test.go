@@ -139,6 +139,11 @@ func TestOwnerHearsOfACutJustAfterAPartialExit(t *testing.T) {
 	for name, exit := range map[string]func(*ordinaryBot){
 		"marked":   func(b *ordinaryBot) { b.submit(exiting, b.MarketExit, engine.Sell, b.lots(280), 0.98) },
 		"unmarked": func(b *ordinaryBot) { b.submit(exiting, unmarked(b.MarketExit), engine.Sell, b.lots(280), 0.98) },
+		"resting": func(b *ordinaryBot) {
+			b.submit(takingProfit, b.Exit, engine.Sell, b.lots(280), 1.002)
+			b.awaitReading()
+			b.movePrice(1.003)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
@@ -303,4 +308,23 @@ func TestScalperOnBothSidesWithLatePositions(t *testing.T) {
 			measureRefusals(t, twinMarketNamed(t, "binance-futures"), c.round, late)
 		})
 	}
+}
+
+// The positions can show any of these trades, depending on when Warder reads them.
+func TestEntryFollowsQuickTradesOnBothSides(t *testing.T) {
+	atADistance(t, func(b *ordinaryBot) {
+		b.account.SetPositionLag(1500 * time.Millisecond)
+		for i := range time.Duration(20) {
+			time.Sleep(time.Until(time.Now().Truncate(5 * time.Second).Add(15*time.Second + i*250*time.Millisecond)))
+			for _, trade := range []struct {
+				side       string
+				hold, rest time.Duration // in milliseconds
+			}{{engine.Buy, 2000, 2000}, {engine.Sell, 2000, 500}, {engine.Buy, 500, 500}, {engine.Sell, 500, 500}} {
+				b.turnTo(trade.side, 800)
+				b.poll(trade.hold * time.Millisecond)
+				b.leave(trade.side)
+				b.poll(trade.rest * time.Millisecond)
+			}
+		}
+	})
 }

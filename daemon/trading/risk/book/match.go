@@ -55,7 +55,11 @@ func (b *Book) matchPosition(s *Snapshot, key string, now size, waiting, presume
 	mayBeOpen := func(o *Order) bool { return o.IsExit && !o.isFilled() }
 	orders := s.candidates(slices.DeleteFunc(slices.Clone(waiting), mayBeOpen), last.Net, now.Net)
 	takeChange(where(orders, func(o *Order) bool { return o.Sent.Before(b.Reading.Ended) }), last.Unexplained)
-	now.Unexplained = takeChange(orders, now.Net.Sub(last.Net))
+	canExplain := func(o *Order) bool { // the oldest exits close the last position, and only an entry opens a new one
+		earlier := where(orders, func(e *Order) bool { return e.IsExit && e.Side == o.Side && e.Sent.Before(o.Sent) })
+		return !o.IsExit || signed(last.Net.Add(sum(earlier, (*Order).certainFill)), o.Side).Sign() < 0
+	}
+	now.Unexplained = takeChange(withFirst(orders, canExplain), now.Net.Sub(last.Net))
 	for _, exit := range where(waiting, mayBeOpen) { // any of them can be the cause, so its fill must not offset an entry later
 		takeChange([]*Order{exit}, now.Unexplained)
 	}
