@@ -159,6 +159,7 @@ func testIdleAgent(t *testing.T, api *programs.Kubernetes, auditLog string) {
 		_, writes = requests()
 		return writes, f.node.Metric(t, `warder_requests_total{method="/warder.v1.ConsumerService/ReportUse",reason="unspecified"}`)
 	}
+	awaitRounds(2) // a pod that starts within the margin has an unknown version
 	created := 0
 	for _, count := range []int{100, 1000} {
 		var creating errgroup.Group
