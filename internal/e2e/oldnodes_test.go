@@ -46,8 +46,12 @@ func TestThisClientWorksAtEarlierNodes(t *testing.T) {
 			run("audit search --identity workload:web", "no record matches")
 			run("status", "")
 			run("identity create operator:system/bob --group admins --out DIR/bob", "")
-			run("policy protect --approvals 1", "does not cover final destruction")
-			run("policy show system/confirm-changes", "context.reveals }")
+			output, condition := "system/confirm-changes", "context.destroys }"
+			if release == "0.4.0" {
+				output, condition = "does not cover final destruction", "context.reveals }"
+			}
+			run("policy protect --approvals 1", output)
+			run("policy show system/confirm-changes", condition)
 		})
 	}
 }

@@ -221,9 +221,10 @@ func TestConsoleWithManySecrets(t *testing.T) {
 	}
 }
 
-func TestConsoleAtLastRelease(t *testing.T) {
+// Nodes of 0.5.0 lack the RPCs for secrets.
+func TestConsoleAtRelease050(t *testing.T) {
 	current := os.Getenv(testcluster.BinaryEnv)
-	t.Setenv(testcluster.BinaryEnv, testcluster.BuildLastRelease(t))
+	t.Setenv(testcluster.BinaryEnv, testcluster.BuildCommit(t, "0b3aca35a593b7ce1d8a333d41f4af7dcc57f9b6"))
 	s := scene{newFixture(t), startBrowser(t)}
 	t.Setenv(testcluster.BinaryEnv, current)
 	s.run("credential put trading/db --profile static --field password=env:SECRET")
