@@ -212,13 +212,17 @@ func (c *Controls) closesPositions(r *Request, refresh func(name string) bool) b
 // onlyOpens reports whether a new reading proves that an unmarked order has nothing to close, although an entry has just been sent on the
 // other side. Without that reading, the order may be an exit.
 func (c *Controls) onlyOpens(ctx context.Context, r *Request, arrived time.Time, refresh func(name string) bool) bool {
-	current := c.rules.Load()
+	current, reader := c.rules.Load(), c.Reader(r.Credential)
 	unlisted := slices.DeleteFunc(slices.Clone(r.Orders), func(o trade.OrderFacts) bool {
 		isCounted := slices.ContainsFunc(current.limitsFor(r), func(l *Limit) bool { return l.IsEnforced() && l.limitsPositions() })
 		return !isCounted || o.Kind != trade.Futures || o.Side == "" || !isUnmarked(o) || !current.needs[r.Credential].Filter.Selects(o.Symbol, o.Kind) ||
-			c.Reader(r.Credential).Lists(o.Symbol, trade.OppositeSide(o.Side)) || !refresh(o.Symbol)
+			reader.Lists(o.Symbol, trade.OppositeSide(o.Side)) || !refresh(o.Symbol)
 	})
-	if len(unlisted) == 0 {
+	isHedged := func(o trade.OrderFacts) bool {
+		return len(r.Profile.Account.HedgeModes) > 0 && slices.Contains(c.ledger.Book(r.Credential).Hedged, book.SizeKey(o.Symbol, o.Kind))
+	}
+	isProvable := func(o trade.OrderFacts) bool { return isHedged(o) || !reader.HasPresumedFill(o.Symbol, o.Side) }
+	if !slices.ContainsFunc(unlisted, isProvable) {
 		return false
 	}
 	ctx, cancel := ledger.ExitContext(ctx)
@@ -229,8 +233,7 @@ func (c *Controls) onlyOpens(ctx context.Context, r *Request, arrived time.Time,
 	}
 	b := c.ledger.Book(r.Credential)
 	return !b.Reading.Began.Before(arrived) && slices.ContainsFunc(unlisted, func(o trade.OrderFacts) bool {
-		return !r.mayClose(b, &o) && !c.Reader(r.Credential).HasPresumedFill(o.Symbol, o.Side) ||
-			len(r.Profile.Account.HedgeModes) > 0 && slices.Contains(b.Hedged, book.SizeKey(o.Symbol, o.Kind))
+		return isHedged(o) || isProvable(o) && !r.mayClose(b, &o)
 	})
 }
 

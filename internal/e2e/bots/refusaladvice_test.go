@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -74,5 +75,31 @@ func TestRefusalNamesTheMarginOfAMarketOrder(t *testing.T) {
 		b.bid(475, 1)
 		room, _ := b.wantRefusal(atMarket, 520, advice+"; try again after")
 		b.submit(entering, atMarket, engine.Buy, b.lots(amount(room)), 1)
+	})
+}
+
+// Bitget's answers state no fill, so no reading can prove that an order just after a market exit has nothing to close.
+func TestRepeatedEntryAfterAnUnstatedExitCausesFewReadings(t *testing.T) {
+	t.Parallel()
+	withOrdinaryBot(t, twinMarketNamed(t, "bitget-futures"), func(b *ordinaryBot) {
+		b.limitTurnover(500)
+		b.turnTo(engine.Sell, 400)
+		b.leave(engine.Sell)
+		b.wantAllPassed()
+		var readings atomic.Int64
+		b.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
+			if r.Path == "/api/v2/mix/order/orders-pending" {
+				readings.Add(1)
+			}
+			return nil
+		}
+		for range 30 {
+			b.bid(400, 0.99)
+			time.Sleep(100 * time.Millisecond)
+		}
+		if len(b.refused) != 30 || readings.Load() > 5 {
+			b.t.Errorf("want 30 refusals and at most 5 readings, got %d and %d", len(b.refused), readings.Load())
+		}
+		b.refused = nil
 	})
 }
