@@ -23,7 +23,8 @@ func (w *Observer) SawLostStop(s closing.LostStop) {
 	if len(s.Orders) > 0 {
 		exit = "exit (" + strings.Join(s.Orders[:min(len(s.Orders), 3)], "; ") + ")"
 	}
-	what := fmt.Sprintf("A position in %s of %s may have no %s: Warder has sent its cancellation, and has not seen it back", s.Symbol, s.Credential, exit)
+	what := fmt.Sprintf("A position in %s of %s may have no %s: Warder has sent its cancellation, and has not seen it back",
+		s.Symbol, s.Credential, exit)
 	if s.IsUnfinished && len(s.Orders) == 0 {
 		what = fmt.Sprintf("Positions of %s may be open: closing has begun, and has not finished", s.Credential)
 	}

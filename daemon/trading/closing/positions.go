@@ -64,7 +64,7 @@ type positionsRun struct {
 }
 
 func (r *run) newPositionsRun() *positionsRun {
-	isTraded := func(kind trade.MarketKind) bool { return r.limits.allowMarket(kind) && r.account.Profile.HasMarket(kind) }
+	isTraded := func(k trade.MarketKind) bool { return r.limits.allowMarket(k) && r.account.Profile.HasMarket(k) }
 	return &positionsRun{run: r, began: time.Now(), kinds: filter([]trade.MarketKind{trade.Futures, trade.Margin}, isTraded)}
 }
 
