@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -67,7 +68,7 @@ func (f *fixture) newUserAt(t *testing.T, exchange string) *user {
 func (u *user) try(command string) (stdout, stderr string, code int) {
 	var out, problems bytes.Buffer
 	code = cli.Run(u.t.Context(), cli.Env{
-		Args: append(strings.Fields(strings.ReplaceAll(command, "DIR", u.dir)), "--timeout=2m"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &problems,
+		Args: u.arguments(command), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &problems,
 		Getenv: func(name string) string { return u.env[name] }, Network: memnet.Of(u.t),
 	})
 	return out.String(), problems.String(), code
@@ -96,6 +97,11 @@ func (u *user) run(command string, texts ...string) string {
 func (u *user) refuse(command string, texts ...string) {
 	u.t.Helper()
 	u.expect(false, command, texts...)
+}
+
+// arguments replaces DIR by the user's folder. It takes only the whole word, because a random ID can contain these letters.
+func (u *user) arguments(command string) []string {
+	return append(strings.Fields(regexp.MustCompile(`\bDIR\b`).ReplaceAllLiteralString(command, u.dir)), "--timeout=2m")
 }
 
 func (u *user) write(name, text string) {

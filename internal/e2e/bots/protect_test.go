@@ -54,7 +54,7 @@ func (u *user) converse(person typist, command string, answer func(shown string)
 		}
 	}
 	code = cli.Run(ctx, cli.Env{
-		Args: append(strings.Fields(strings.ReplaceAll(command, "DIR", u.dir)), "--timeout=2m"), Stdin: terminal, Stdout: terminal, Stderr: terminal,
+		Args: u.arguments(command), Stdin: terminal, Stdout: terminal, Stderr: terminal,
 		Getenv: func(name string) string { return u.env[name] }, Network: memnet.Of(u.t),
 	})
 	must(u.t, terminal.Close())

@@ -47,7 +47,7 @@ func (u *user) atTerminal(command string, dialogue ...string) (output string, co
 	defer interrupt()
 	s := &screen{dialogue: dialogue, keyboard: keyboard, interrupt: interrupt}
 	code = cli.Run(ctx, cli.Env{
-		Args: append(strings.Fields(strings.ReplaceAll(command, "DIR", u.dir)), "--timeout=2m"), Stdin: terminal, Stdout: s, Stderr: s,
+		Args: u.arguments(command), Stdin: terminal, Stdout: s, Stderr: s,
 		Getenv: func(name string) string { return u.env[name] }, Network: memnet.Of(u.t),
 	})
 	if state, err := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS); err != nil || state.Lflag&unix.ECHO == 0 || len(s.dialogue) > 0 {
