@@ -8,8 +8,14 @@ import "embed"
 //go:embed *.md guides/*.md operate/*.md reference/*.md security/*.md
 var Pages embed.FS
 
-// MovedGuides maps the guides of earlier releases to the pages that contain them.
-var MovedGuides = map[string]string{
-	"approvals": "guides/changes", "bot-states": "guides/watching", "broker-logins": "guides/stock-brokers", "dead-man": "guides/outages",
-	"go-client": "reference/api", "hyperliquid": "guides/exchanges", "oauth": "reference/api", "observing": "guides/limits",
+// MovedPages maps the pages of earlier releases to the pages that now contain them.
+var MovedPages = map[string]string{
+	"guides/approvals":     "guides/changes",
+	"guides/bot-states":    "guides/watching",
+	"guides/broker-logins": "guides/stock-brokers",
+	"guides/dead-man":      "guides/outages",
+	"guides/go-client":     "reference/api",
+	"guides/hyperliquid":   "guides/exchanges",
+	"guides/oauth":         "reference/api",
+	"guides/observing":     "guides/limits",
 }

@@ -71,9 +71,9 @@ func readTopic(topic string) (text string, exists bool) {
 	}
 	topic, _, _ = strings.Cut(topic, "#")
 	topic = strings.TrimSuffix(strings.TrimPrefix(topic, "docs/"), ".md")
-	topic = cmp.Or(docs.MovedGuides[strings.TrimPrefix(topic, "guides/")], topic)
 	for _, folder := range folders {
-		if page, err := docs.Pages.ReadFile(path.Join(folder, topic+".md")); err == nil {
+		name := path.Join(folder, topic)
+		if page, err := docs.Pages.ReadFile(cmp.Or(docs.MovedPages[name], name) + ".md"); err == nil {
 			return string(page), true
 		}
 	}
