@@ -3,9 +3,9 @@ package docs
 
 import "embed"
 
-// Pages contains the manual without the pages for developers.
+// Pages contains the manual without the pages for developers, except those in [MovedPages].
 //
-//go:embed *.md guides/*.md operate/*.md reference/*.md security/*.md
+//go:embed *.md guides/*.md operate/*.md reference/*.md security/*.md develop/formats.md
 var Pages embed.FS
 
 // MovedPages maps the pages of earlier releases to the pages that now contain them.
@@ -18,4 +18,5 @@ var MovedPages = map[string]string{
 	"guides/hyperliquid":   "guides/exchanges",
 	"guides/oauth":         "reference/api",
 	"guides/observing":     "guides/limits",
+	"reference/formats":    "develop/formats",
 }

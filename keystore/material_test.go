@@ -36,7 +36,7 @@ func TestDestroyDeletesKeyAndMaterial(t *testing.T) {
 	}
 }
 
-// versionKey returns the key of a version's record, as docs/reference/formats.md, "Secrets", describes it.
+// versionKey returns the key of a version's record, as docs/develop/formats.md, "Secrets", describes it.
 func versionKey(prefix string, r keystore.Ref, number byte) kv.Key {
 	var name string
 	for _, part := range []string{r.Kind, r.Namespace, r.Name} {

@@ -9,5 +9,5 @@
 //	expired/ID.json              the manifest of an expired backup; only its audit records are kept
 //
 // Anybody can check that a backup is complete and undamaged. Reading it, and knowing who made it, requires its [Key].
-// docs/reference/formats.md, "Backup", describes every byte.
+// docs/develop/formats.md, "Backup", describes every byte.
 package archive

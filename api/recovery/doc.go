@@ -7,5 +7,5 @@
 //	              └─► backup key   encrypts and signs backups
 //
 // In a drill, the holders answer a node's [Challenge]. This proves that their shares work, and does not reveal the key to the node.
-// docs/reference/formats.md describes all formats.
+// docs/develop/formats.md describes all formats.
 package recovery

@@ -7,5 +7,5 @@
 // checkpoint shows it: one that an auditor has kept, or that a [Witness] has cosigned.
 //
 // The package uses no files, no network and no clock. The daemon uses it to write logs, and the command line to check them.
-// docs/reference/formats.md describes the encoding in the section "Audit log". Test vectors are in testdata.
+// docs/develop/formats.md describes the encoding in the section "Audit log". Test vectors are in testdata.
 package verify

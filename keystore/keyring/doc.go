@@ -2,7 +2,7 @@
 //
 // An open [Keyring] exists only in memory and never changes; each change returns a new one. It can be sealed to a list of
 // recipients, usually the members' HSMs ([Keyring.SealTo]). Each recipient can open the result ([Unseal]). Nobody else can read
-// it, or change it without being noticed. docs/reference/formats.md, "Sealed keyring", describes the encoding.
+// it, or change it without being noticed. docs/develop/formats.md, "Sealed keyring", describes the encoding.
 //
 // Data keys encrypt values and are rotated. The blinding key hides the names of records. Other keys are derived from the
 // lineage secret. The last two never change.

@@ -31,7 +31,7 @@ func TestSealer(t *testing.T) {
 	}
 }
 
-// nonceOf returns the nonce of a sealed value (docs/reference/formats.md, "Keyring").
+// nonceOf returns the nonce of a sealed value (docs/develop/formats.md, "Keyring").
 func nonceOf(sealed []byte) []byte { return sealed[5:17] }
 
 // TestNoncesAreNotRepeated encrypts with the same data key in several processes, as the members of a cluster do, and as a node
@@ -95,7 +95,7 @@ func TestNewDataKeysAreSecret(t *testing.T) {
 }
 
 // TestEachSealingHasNewKeys seals one keyring twice for the same recipient. The two results must not share keys.
-// docs/reference/formats.md, "Sealed keyring", names the parts that the test cuts out.
+// docs/develop/formats.md, "Sealed keyring", names the parts that the test cuts out.
 func TestEachSealingHasNewKeys(t *testing.T) {
 	k := newRing(t)
 	const head = len("WDRKEYR1") + 1 + len("c") + 8 + 32 + 1 + 1 + len("a")
@@ -157,7 +157,7 @@ func TestWrappedSecretsAreWiped(t *testing.T) {
 	}
 }
 
-// TestEncodedKeyringsAreWiped searches the memory for the encoded body of a sealed keyring. docs/reference/formats.md describes its
+// TestEncodedKeyringsAreWiped searches the memory for the encoded body of a sealed keyring. docs/develop/formats.md describes its
 // parts: the lineage secret, the highest ID, the count, and the first data key's ID and state.
 func TestEncodedKeyringsAreWiped(t *testing.T) {
 	secrets := make([]byte, 96)

@@ -35,7 +35,7 @@ func newModel() *model {
 	return &model{rows: map[kv.Target]modelRow{}, records: map[kv.Target]int{}}
 }
 
-// apply does what docs/reference/formats.md, "Batch", describes.
+// apply does what docs/develop/formats.md, "Batch", describes.
 func (m *model) apply(b kv.Batch) kv.Result {
 	for i, c := range b.If {
 		if m.rows[c.Target].revision != c.Revision {

@@ -28,7 +28,7 @@ var errMalformed = errors.New("malformed batch")
 
 // Batch is the content of a log entry: preconditions, and changes that are made together or not at all. Names are blinded and
 // values encrypted before they are put into a batch. The changes are made in the order Put, Delete, Add. A target may occur
-// only once in Put and Delete together, and Add must not name a counter that Delete names. docs/reference/formats.md, "Batch", describes
+// only once in Put and Delete together, and Add must not name a counter that Delete names. docs/develop/formats.md, "Batch", describes
 // the encoding.
 type Batch struct {
 	If     []Precondition

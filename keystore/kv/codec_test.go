@@ -66,7 +66,7 @@ func TestBatchVectors(t *testing.T) {
 	}
 }
 
-// TestInvalidBatchesAreRefused breaks each rule for batches in docs/reference/formats.md.
+// TestInvalidBatchesAreRefused breaks each rule for batches in docs/develop/formats.md.
 func TestInvalidBatchesAreRefused(t *testing.T) {
 	r, c, v := record("a"), counter("c"), sealed("v")
 	ring, floor := kv.Target{Space: kv.SpaceKeyring}, kv.Target{Space: kv.SpaceFloor}

@@ -9,5 +9,5 @@
 // revisions, counters and watermarks.
 //
 // The store detects damage when it opens. It keeps a running hash of all rows, and a separate mark file with a hash that it
-// must have reached. DESIGN.md gives the reasons; docs/reference/formats.md describes the encodings.
+// must have reached. DESIGN.md gives the reasons; docs/develop/formats.md describes the encodings.
 package kv

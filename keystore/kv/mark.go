@@ -24,7 +24,7 @@ const (
 )
 
 // markFile is the content of the mark file: the current generation, and a state that this generation has reached. While the store
-// is closed, the mark also has a checksum of each of the generation's files. docs/reference/formats.md, "Mark", describes the encoding.
+// is closed, the mark also has a checksum of each of the generation's files. docs/develop/formats.md, "Mark", describes the encoding.
 type markFile struct {
 	generation uint64
 	state      storeSummary

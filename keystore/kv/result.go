@@ -32,7 +32,7 @@ func (s Status) String() string {
 	return fmt.Sprintf("status %d", byte(s))
 }
 
-// Result is the result of applying a batch. docs/reference/formats.md, "Result", describes the encoding.
+// Result is the result of applying a batch. docs/develop/formats.md, "Result", describes the encoding.
 type Result struct {
 	Status   Status
 	Revision uint64 // the batch's revision, if Status is StatusOK

@@ -55,7 +55,7 @@ func (p *Snapshot) Close() error {
 }
 
 // WriteTo writes the snapshot to w. It returns [ErrDamaged] if the rows do not match the store's running hash, so that damage
-// does not spread to other members. docs/reference/formats.md, "Snapshot", describes the encoding.
+// does not spread to other members. docs/develop/formats.md, "Snapshot", describes the encoding.
 func (p *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	if p.view == nil {
 		return 0, ErrClosed

@@ -129,7 +129,7 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 	must(t, s.Restore(bytes.NewReader(good)))
 }
 
-// TestSnapshotWithoutARowIsRefused removes single rows from a snapshot and computes a new hash. docs/reference/formats.md, "Snapshot",
+// TestSnapshotWithoutARowIsRefused removes single rows from a snapshot and computes a new hash. docs/develop/formats.md, "Snapshot",
 // describes the encoding.
 func TestSnapshotWithoutARowIsRefused(t *testing.T) {
 	from, s := newStore(t), newStore(t)

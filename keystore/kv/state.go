@@ -19,7 +19,7 @@ const (
 )
 
 // storeSummary is the store's state: its log position, row count and hash. It is a row of the store, written in the same transaction as every change. The mark
-// file and each snapshot contain it too. docs/reference/formats.md, "State", describes the encoding.
+// file and each snapshot contain it too. docs/develop/formats.md, "State", describes the encoding.
 type storeSummary struct {
 	index    uint64      // index of the last log entry that was applied, completely or partially
 	partial  uint32      // how many batches of that entry were applied; 0 means all

@@ -4,7 +4,7 @@
 // its request. The log then refuses all further records, until it is opened and checked again: after a failed fsync, the
 // content of the disk is unknown.
 //
-// The log's directory contains these files. docs/reference/formats.md, "Audit log", describes them.
+// The log's directory contains these files. docs/develop/formats.md, "Audit log", describes them.
 //
 //	<first index, 20 digits>.seg   the records, in segments of at most 64 MiB
 //	mark                           how many records were acknowledged at least, and their root hash
