@@ -18,5 +18,7 @@ var MovedPages = map[string]string{
 	"guides/hyperliquid":   "guides/exchanges",
 	"guides/oauth":         "reference/api",
 	"guides/observing":     "guides/limits",
+	"operate/one-machine":  "operate/install",
+	"operate/products":     "reference/products",
 	"reference/formats":    "develop/formats",
 }

@@ -60,7 +60,7 @@ spec:
   replicas: 3
   # After all nodes have stopped, the first one cannot become ready without a second one.
   podManagementPolicy: Parallel
-  # A rolling update would stop a healthy pod while another is down. Evict the pods instead: see docs/operate/install.md.
+  # A rolling update would stop a healthy pod while another is down. Evict the pods instead: see docs/reference/helm.md.
   # Before you apply this file over that of 0.5.0 or earlier, run:
   #   kubectl patch statefulset warder --patch '{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'
   updateStrategy:

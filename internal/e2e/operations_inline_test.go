@@ -17,15 +17,21 @@ import (
 	"warder/internal/testkit/runbook"
 )
 
-// readOperatorPages returns the sections of all pages in docs/operate, except for the two that the release's tests follow.
+// operatorReference lists the pages in docs/reference whose commands run like those in docs/operate.
+var operatorReference = []string{"backups.md", "products.md"}
+
+// readOperatorPages returns the sections of operatorReference and of docs/operate, except for install.md, which the release's tests follow.
 func readOperatorPages(t *testing.T) (sections []*runbook.Section) {
 	t.Helper()
 	paths, err := filepath.Glob("../../docs/operate/*.md")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("found no pages: %v", err)
 	}
+	for _, name := range operatorReference {
+		paths = append(paths, "../../docs/reference/"+name)
+	}
 	for _, path := range paths {
-		if filepath.Base(path) == "install.md" || filepath.Base(path) == "one-machine.md" {
+		if filepath.Base(path) == "install.md" {
 			continue
 		}
 		text, err := os.ReadFile(path)

@@ -23,8 +23,8 @@ const (
 	keptSecret = "a secret from before the fault"
 )
 
-// TestOperationsPage runs every command in docs/operate, as it is written there. It sets up a cluster as set-up.md says, and gives
-// each other section a copy of that cluster. To run one section:
+// TestOperationsPage runs every command in docs/operate and in operatorReference, as it is written there. It sets up a cluster as
+// set-up.md says, and gives each other section a copy of that cluster. To run one section:
 //
 //	go test -tags e2e -v -run 'TestOperationsPage/A_disk_is_full' ./internal/e2e
 //
@@ -62,6 +62,8 @@ func scenarios() map[string]func(*reader) {
 	return map[string]func(*reader){
 		"Set up recovery":                       handOutShares,
 		"Set up backups":                        func(r *reader) { handOutShares(r.open("Set up recovery")) },
+		"Content, expiry and space":             (*reader).setUpBackups,
+		"Keep your own copy":                    (*reader).setUpBackups,
 		"Try a token":                           tryToken,
 		"Restore a backup":                      undoMistake,
 		"All HSMs are lost":                     loseEverything,

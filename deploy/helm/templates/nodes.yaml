@@ -27,7 +27,7 @@ spec:
   replicas: {{ .Values.replicas }}
   # After all nodes have stopped, the first one cannot become ready without a second one.
   podManagementPolicy: Parallel
-  # A rolling update would stop a healthy pod while another is down. Evict the pods instead: see docs/operate/install.md.
+  # A rolling update would stop a healthy pod while another is down. Evict the pods instead: see docs/reference/helm.md.
   updateStrategy: {{ include "warder.updateStrategy" . }}
   minReadySeconds: 10
   selector:

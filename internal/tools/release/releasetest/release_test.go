@@ -35,8 +35,9 @@ func TestRelease(t *testing.T) {
 	t.Run("DebianPackage", func(t *testing.T) {
 		readme := shellBlocks(t, "README.md", "Install")
 		r.runScript(t, "debian.sh", map[string]string{
-			"terminal-1.sh": readme[1], "terminal-2.sh": readme[2], "softhsm.sh": shellBlocks(t, "docs/operate/install.md", "Let the service use your HSM")[0],
-			"guest.sh": readFile(t, "testdata/debian-guest.sh"),
+			"terminal-1.sh": readme[1], "terminal-2.sh": readme[2],
+			"softhsm.sh": shellBlocks(t, "docs/reference/packages.md", "Let the service use your HSM")[0],
+			"guest.sh":   readFile(t, "testdata/debian-guest.sh"),
 		})
 	})
 	t.Run("OneFile", r.testOneFile)
@@ -52,12 +53,12 @@ func TestRelease(t *testing.T) {
 
 // TestOneMachine builds the package alone as the README says, and follows the page for one machine on a new system.
 func TestOneMachine(t *testing.T) {
-	const page = "docs/operate/one-machine.md"
+	const page = "docs/operate/install.md"
 	build, _, _ := strings.Cut(shellBlocks(t, "README.md", "Install")[0], "\n")
 	run(t, "env", "--chdir", source, "sh", "-c", build)
 	restore := shellBlocks(t, page, "Restore on a new machine")
 	release{dir: absolute(t, source+"/.build/release")}.runScript(t, "debian.sh", map[string]string{
-		"guest.sh": readFile(t, "testdata/setup-guest.sh"), "install.sh": shellBlocks(t, page, "Set it up")[0],
+		"guest.sh": readFile(t, "testdata/setup-guest.sh"), "install.sh": shellBlocks(t, page, "Set up one machine")[0],
 		"program.sh": strings.Join(shellBlocks(t, page, "Run a program with its secrets"), ""),
 		"restore.sh": strings.Join(restore, ""), "administrator.sh": restore[2],
 		"service.sh": serviceScript(t),
