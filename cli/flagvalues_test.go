@@ -174,7 +174,7 @@ func TestHelpShowsTheManual(t *testing.T) {
 
 func TestHelpCorrectsAMisspeltPage(t *testing.T) {
 	for word, want := range map[string]string{
-		"troubleshot": "operate/troubleshoot", "guides/outgaes": "guides/outages", "guides/freqtrad.md": "guides/freqtrade",
+		"troubleshot": "operate/troubleshoot", "guides/outgaes": "guides/outages", "guides/firmwar.md": "guides/firmware",
 		"guides/install": "operate/install", "from valt": "guides/from-vault",
 	} {
 		if code, out := runWithoutContext(t, "help "+word); code != 1 || !strings.Contains(out, "did you mean warder help "+want+"?") {
@@ -186,7 +186,7 @@ func TestHelpCorrectsAMisspeltPage(t *testing.T) {
 func TestMovedPagesKeepTheirTopics(t *testing.T) {
 	for topic, heading := range map[string]string{
 		"observing": "Try a limit before", "guides/dead-man": "Dead-man switch", "guides/approvals.md": "Demand approvals",
-		"broker-logins": "Log in", "hyperliquid": "Trade at Hyperliquid", "bot-states": "See how your bots", "go-client": "Go client",
+		"broker-logins": "Schwab", "hyperliquid": "Hyperliquid", "bot-states": "See how your bots", "go-client": "Go client",
 		"oauth": "OAuth clients",
 	} {
 		if code, out := runWithoutContext(t, "help "+topic); code != 0 || !strings.Contains(out, "\n## "+heading) {

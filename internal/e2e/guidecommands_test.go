@@ -28,6 +28,9 @@ func TestGuidesNameRealCommands(t *testing.T) {
 	for _, page := range []string{"README.md", "CHANGELOG.md", "docs/first-secret.md", "docs/tutorial.md", "docs/concepts.md"} {
 		pages = append(pages, "../../"+page)
 	}
+	for _, name := range []string{"bots", "brokers", "helm", "libraries", "packages"} {
+		pages = append(pages, "../../docs/reference/"+name+".md")
+	}
 	endOfCommand := regexp.MustCompile(` (--|\\?\||&&) | [<>]`)
 	for _, page := range pages {
 		for _, span := range codeSpan.FindAllString(codeBlock.ReplaceAllString(readDocument(t, page), ""), -1) {

@@ -129,10 +129,24 @@ func TestMachinesPage(t *testing.T) {
 // TestFreqtradePage has testdata/bin/freqtrade in place of the real program.
 func TestFreqtradePage(t *testing.T) {
 	t.Parallel()
-	enter := followPages(t, tutorialPage{"guides/freqtrade.md", ""})
+	enter := followPages(t, tutorialPage{"guides/bots.md#Put Warder in front of freqtrade", ""})
 	output, succeeded := enter("warder agent run --context freq/context.yaml -- freqtrade trade --config config.json")
 	if _, entry, _ := strings.Cut(output, "the trade is closed"); succeeded || !strings.Contains(entry, "Warder: ") || strings.Contains(entry, "FILLED") {
 		t.Errorf("above the enforced limit, the stop and the exit must pass, and no entry:\n%s", output)
+	}
+}
+
+func TestYourOwnBot(t *testing.T) {
+	t.Parallel()
+	page := tutorialPage{"guides/bots.md#Your own bot", ""}
+	enter := followPages(t, tutorialPage{"tutorial.md#2. Add a bot", ""})
+	for _, program := range regexp.MustCompile("(?s)```\\w+\n# (\\S+)\n(.*?)```").FindAllStringSubmatch(page.read(t), -1) {
+		enter("cat >" + program[1] + " <<'END'\n" + program[2] + "END")
+	}
+	followPagesIn(t, enter, page)
+	enter("warder halt --reason test")
+	if output, _ := enter("warder agent run --context grid/context.yaml -- python3 order.py"); !strings.Contains(output, "refused {") {
+		t.Errorf("during a halt, the page's program prints:\n%s", output)
 	}
 }
 
@@ -156,8 +170,24 @@ func TestNoRealExchangeInTheTutorial(t *testing.T) {
 	}
 }
 
-// tutorialPage is a page with the file name of its policy.
+// tutorialPage is a page with the file name of its policy. "PAGE#TITLE" selects one section.
 type tutorialPage struct{ file, policy string }
+
+// read returns the text of the page. In place of the lines before a selected section, it has empty ones, so that line numbers stay right.
+func (p tutorialPage) read(t *testing.T) string {
+	t.Helper()
+	file, title, isSection := strings.Cut(p.file, "#")
+	text := readDocument(t, "../../docs/"+file)
+	if !isSection {
+		return text
+	}
+	before, section, found := strings.Cut(text, "\n## "+title+"\n")
+	if !found {
+		t.Fatalf("docs/%s has no section %q", file, title)
+	}
+	section, _, _ = strings.Cut(section, "\n## ")
+	return strings.Repeat("\n", strings.Count(before, "\n")+2) + section
+}
 
 // followPages enters the pages' commands in the tutorial's shell, and returns the function that enters further ones.
 func followPages(t *testing.T, pages ...tutorialPage) func(command string) (output string, succeeded bool) {
@@ -172,12 +202,8 @@ func followPagesIn(t *testing.T, enter func(command string) (output string, succ
 	freqtrade := regexp.MustCompile(`(?s)"exchange": \{.*\n\}`)
 	lease := regexp.MustCompile(`"apiKey": "(\w+)",\s+"secret": "(\S+)",`)
 	for _, page := range pages {
-		text, err := os.ReadFile("../../docs/" + page.file)
-		if err != nil {
-			t.Fatal(err)
-		}
 		// The test itself takes the steps in the sh blocks: it starts the shell, and copies the lease.
-		sections, err := runbook.Parse(strings.ReplaceAll(string(text), "```sh", "```text"))
+		sections, err := runbook.Parse(strings.ReplaceAll(page.read(t), "```sh", "```text"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -48,7 +48,7 @@ func TestCcxtRecognizesUnknownOutcomes(t *testing.T) {
 	}
 	for where, name := range raised {
 		got := slices.Contains([]string{"RequestTimeout", "ExchangeNotAvailable", "BadResponse", "NullResponse"}, name)
-		if want := !strings.HasPrefix(where, "deepcoin "); got != want { // ccxt has no such error for Deepcoin, see docs/guides/bots.md
+		if want := !strings.HasPrefix(where, "deepcoin "); got != want { // ccxt has no such error for Deepcoin, see docs/reference/libraries.md
 			t.Errorf("%s: ccxt leaves the outcome open: got %t, want %t", where, got, want)
 		}
 	}

@@ -27,7 +27,7 @@ func newAgentRunCmd(sess *session.Session) *cobra.Command {
 agent uses the address that "warder bot add" has printed for this bot. If there is none, or it is in use, the agent chooses a free port.
 
 The bot's environment names the agent as HTTPS proxy, and a file with the CA certificates of the agent and of the system. Some
-libraries ignore these variables: docs/guides/bots.md lists what to configure instead. The command warns if no request
+libraries ignore these variables: docs/reference/libraries.md lists what to configure instead. The command warns if no request
 arrives within a minute. WARDER_AGENT contains the agent's address, for use in
 the bot's configuration. All other variables that begin with WARDER_ are removed.
 
@@ -99,7 +99,7 @@ func warnIfUnused(wasUsed func() bool, warn func(string)) (end func(hasRun bool)
 	check := sync.OnceFunc(func() {
 		if !wasUsed() {
 			warn("the bot has sent the agent no request for an exchange. If it ignores HTTPS_PROXY, as passivbot and Node 20 do, " +
-				"it calls the exchange directly, where no limit applies; docs/guides/bots.md has its settings")
+				"it calls the exchange directly, where no limit applies; docs/reference/libraries.md has its settings")
 		}
 	})
 	timer := time.AfterFunc(unusedTime, check)

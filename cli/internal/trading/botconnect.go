@@ -222,7 +222,7 @@ func libraryLines(file settings.BotFile, hints *warderv1.ClientHints, lease map[
 	}
 	if file.TakesStakes { // ccxt and freqtrade do not support binary options
 		return map[string]string{"client": fmt.Sprintf("session or token: %s\naddress: write %s instead of wss://\n"+
-			"for a client with fixed addresses, see docs/guides/binary-options.md", lease["api_key"], socketBase)}
+			"for a client with fixed addresses, see docs/reference/brokers.md#binary-options", lease["api_key"], socketBase)}
 	}
 	if file.FIXGateway != "" {
 		return fixEngineLines(lease)

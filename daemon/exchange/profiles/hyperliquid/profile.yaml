@@ -446,4 +446,4 @@ notes:
   review_fills: spot and perpetuals, without other builders' markets
   review_outflows: withdrawals; to other accounts and vaults
   review_keys: API wallets with a name
-  websockets: the first action moves the connection to the cluster's leader; see [the guide](../guides/exchanges.md#trade-at-hyperliquid)
+  websockets: the first action moves the connection to the cluster's leader; see [the guide](brokers.md#hyperliquid)

@@ -147,7 +147,7 @@ sockets:
 clients:
   lines:
     - name: iqoptionapi
-      title: iqoptionapi, with the redirect in docs/guides/binary-options.md
+      title: iqoptionapi, with the redirect in docs/reference/brokers.md#binary-options
       text: |-
         from iqoptionapi import global_value
         global_value.SSID = "{api_key}"  # before connect()
@@ -156,4 +156,4 @@ clients:
       text: |-
         session or token: {api_key}
         address: write {wss} instead of wss://
-        for a client with fixed addresses, see docs/guides/binary-options.md
+        for a client with fixed addresses, see docs/reference/brokers.md#binary-options
