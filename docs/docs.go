@@ -21,6 +21,7 @@ var MovedPages = map[string]string{
 	"guides/hyperliquid":    "reference/brokers",
 	"guides/oauth":          "reference/api",
 	"guides/observing":      "guides/limits",
+	"guides/positions":      "guides/limits",
 	"guides/stock-brokers":  "reference/brokers",
 	"operate/one-machine":   "operate/install",
 	"operate/products":      "reference/products",
