@@ -71,7 +71,6 @@ func TestTutorialForSecrets(t *testing.T) {
 func TestPagesAboutDevices(t *testing.T) {
 	t.Parallel()
 	enter := startTutorial(t)
-	enter("ln -s meters.cedar station.cedar")
 	var leakedToken string
 	followPagesIn(t, func(command string) (string, bool) {
 		output, succeeded := enter(command)
@@ -83,7 +82,8 @@ func TestPagesAboutDevices(t *testing.T) {
 			}
 		}
 		return output, succeeded
-	}, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"guides/firmware.md", "firmware.cedar"})
+	}, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"reference/devices.md#Examples", "station.cedar"},
+		tutorialPage{"guides/firmware.md", "firmware.cedar"})
 	if leakedToken == "" {
 		t.Error("the station has printed no token")
 	}
