@@ -46,7 +46,7 @@ func TestFirstDay(t *testing.T) {
 
 		step(t, "the example of the dead-man switch works", func() {
 			u := f.newUserAt(t, "binance")
-			page, err := os.ReadFile("../../../docs/guides/outages.md")
+			page, err := os.ReadFile("../../../docs/guides/closing.md")
 			must(t, err)
 			_, section, _ := strings.Cut(string(page), "## Dead-man switch")
 			for _, match := range regexp.MustCompile(`(?m)^warder ([^#\n]*)`).FindAllStringSubmatch(section, -1) {
