@@ -16,6 +16,7 @@ var MovedPages = map[string]string{
 	"guides/broker-logins":  "reference/brokers",
 	"guides/dead-man":       "guides/closing",
 	"guides/exchanges":      "reference/bots",
+	"guides/fix":            "guides/websockets",
 	"guides/freqtrade":      "guides/bots",
 	"guides/go-client":      "reference/api",
 	"guides/hyperliquid":    "reference/brokers",

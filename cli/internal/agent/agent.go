@@ -92,7 +92,7 @@ Point the bot to the agent in one of four ways:
   3. HTTPS_PROXY=http://127.0.0.1:8450 (the bot must trust the agent's CA certificate)
   4. HOST:443 is redirected to 127.0.0.1:8450 (bots without settings; see docs/reference/libraries.md)
 
-A FIX engine connects to the address that --fix names, with the lease in its Logon. See docs/guides/fix.md.
+A FIX engine connects to the address that --fix names, with the lease in its Logon. See docs/guides/websockets.md#fix.
 
 "warder agent run" starts the agent together with a bot, and sets the variables of the third way.
 

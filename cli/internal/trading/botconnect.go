@@ -274,7 +274,7 @@ func fixEngineLines(lease map[string]string) map[string]string {
 	for _, name := range slices.Sorted(maps.Keys(lease)) {
 		lines = append(lines, "  "+name+": "+lease[name])
 	}
-	return map[string]string{"client": strings.Join(append(lines, "docs/guides/fix.md has the rest"), "\n")}
+	return map[string]string{"client": strings.Join(append(lines, "docs/guides/websockets.md#fix has the rest"), "\n")}
 }
 
 // showRemoteSetup prints the result for a bot whose key is on another machine. Only the bot itself can create its lease.
