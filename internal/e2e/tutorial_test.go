@@ -83,7 +83,7 @@ func TestPagesAboutDevices(t *testing.T) {
 		}
 		return output, succeeded
 	}, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"reference/devices.md#Examples", "station.cedar"},
-		tutorialPage{"guides/firmware.md", "firmware.cedar"})
+		tutorialPage{"guides/firmware.md", "firmware.cedar"}, tutorialPage{"reference/devices.md#Post-quantum signatures", ""})
 	if leakedToken == "" {
 		t.Error("the station has printed no token")
 	}
