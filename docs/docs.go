@@ -27,7 +27,9 @@ var MovedPages = map[string]string{
 	"guides/outages":        "guides/closing",
 	"guides/positions":      "guides/limits",
 	"guides/stock-brokers":  "reference/brokers",
+	"operate/move":          "operate/set-up",
 	"operate/one-machine":   "operate/install",
 	"operate/products":      "reference/products",
+	"operate/troubleshoot":  "operate/alerts",
 	"reference/formats":     "develop/formats",
 }

@@ -12,7 +12,7 @@ import (
 	"warder/internal/testkit/workload"
 )
 
-// TestMovesUnderLoad follows docs/operate/move.md, first one node at a time and then for all at once. The clients keep their endpoints, so only
+// TestMovesUnderLoad follows docs/operate/set-up.md, first one node at a time and then for all at once. The clients keep their endpoints, so only
 // the addresses between the nodes change.
 func TestMovesUnderLoad(t *testing.T) {
 	t.Parallel()

@@ -18,7 +18,7 @@ import (
 )
 
 // operatorReference lists the pages in docs/reference whose commands run like those in docs/operate.
-var operatorReference = []string{"backups.md", "products.md"}
+var operatorReference = []string{"audit.md", "backups.md", "operations.md", "products.md", "seals.md"}
 
 // readOperatorPages returns the sections of operatorReference and of docs/operate, except for install.md, which the release's tests follow.
 func readOperatorPages(t *testing.T) (sections []*runbook.Section) {

@@ -28,7 +28,7 @@ cluster:
   # true: the node never votes. It serves requests, but the cluster works without it, however slow its network is. Use this for an additional
   # node near an exchange. Set it before the node joins.
   non_voting: false
-  # The nodes whose advertise has changed, with their new addresses, such as [node-2=10.1.0.2:8444]. See docs/operate/move.md.
+  # The nodes whose advertise has changed, with their new addresses, such as [node-2=10.1.0.2:8444]. See docs/operate/set-up.md#move-nodes.
   moved: []
   # The node takes a snapshot of its state after this many log entries, and then deletes most of the older ones. A node that was down
   # for longer than the remaining entries receives a whole snapshot. 64 to 1048576.
