@@ -93,7 +93,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	if err != nil {
 		return err
 	}
-	observer := alerts.NewObserver(db, self.Node, clock)
+	observer := alerts.NewObserver(db, self.Node, m.cfg.Dev, clock)
 	n := &feature.Node{
 		Config: m.cfg, Settings: m.settings, Self: feature.Self{Node: self.Node, TrustDomain: self.TrustDomain},
 		Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,

@@ -42,6 +42,7 @@ type Observer struct {
 	keys      suspectKeys
 	transfers *review.Transfers
 	nodeName  string
+	isDev     bool // the node is for development
 	clock     func() time.Time
 	wake      chan struct{} // a finding or a transfer waits to be stored
 	hasNews   chan struct{} // the collector has something that should not wait for the next step
@@ -51,10 +52,10 @@ type Observer struct {
 }
 
 // NewObserver returns the observer of the node with the given name.
-func NewObserver(db *kv.DB, node string, clock func() time.Time) *Observer {
+func NewObserver(db *kv.DB, node string, isDev bool, clock func() time.Time) *Observer {
 	return &Observer{
 		alerts: watch.New(db, clock), collector: detect.NewCollector(node), transfers: review.NewTransfers(db, clock), nodeName: node, clock: clock,
-		db: db, wake: make(chan struct{}, 1), hasNews: make(chan struct{}, 1), unraised: map[string]detect.Finding{},
+		db: db, isDev: isDev, wake: make(chan struct{}, 1), hasNews: make(chan struct{}, 1), unraised: map[string]detect.Finding{},
 	}
 }
 

@@ -17,6 +17,13 @@ const addReceiver = "add one; see warder notify add --help"
 
 // WarnIfUnheard implements [trading.Watcher].
 func (w *Observer) WarnIfUnheard(ctx context.Context, namespace identity.Name) []attention.Condition {
+	if w.isDev { // whoever tries a first bot has no receiver yet; the status warns later
+		return nil
+	}
+	return w.warnOfNamespace(ctx, namespace)
+}
+
+func (w *Observer) warnOfNamespace(ctx context.Context, namespace identity.Name) []attention.Condition {
 	if isHeard, err := notify.HasReceiver(ctx, w.db, namespace); isHeard || err != nil || !mayReadReceivers(ctx, namespace) {
 		return nil // a node that cannot read its records reports that as a problem of its own
 	}
@@ -28,7 +35,7 @@ func (w *Observer) WarnIfUnheard(ctx context.Context, namespace identity.Name) [
 func unheardWarnings(ctx context.Context, n *feature.Node, w *Observer, controls *risk.Controls) (warnings []attention.Condition) {
 	system := policy.SystemNamespace()
 	if isHeard, err := notify.HasReceiver(ctx, n.DB, system); isHeard || err != nil {
-		return nil // as in WarnIfUnheard
+		return nil // as in warnOfNamespace
 	}
 	limits, _ := controls.AllLimits(ctx)  // likewise
 	if n.Config.Dev && len(limits) == 0 { // nobody expects messages there
@@ -41,7 +48,7 @@ func unheardWarnings(ctx context.Context, n *feature.Node, w *Observer, controls
 	var namespaces []identity.Name
 	for i := range limits {
 		if namespace := limits[i].Credential.Namespace; !slices.Contains(namespaces, namespace) {
-			namespaces, warnings = append(namespaces, namespace), append(warnings, w.WarnIfUnheard(ctx, namespace)...)
+			namespaces, warnings = append(namespaces, namespace), append(warnings, w.warnOfNamespace(ctx, namespace)...)
 		}
 	}
 	return warnings

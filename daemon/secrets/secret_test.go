@@ -125,7 +125,8 @@ func TestOnlyFinalChangesCountAsDestruction(t *testing.T) {
 func TestOneOfTwentyConditionalWritersSucceeds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
-		shown := f.Warder("secret put shop/db --generate a")
+		f.Warder("secret put shop/db --generate a")
+		shown := f.Warder("secret show shop/db --linearizable")
 		condition := " --if-revision " + regexp.MustCompile(`revision +(\d+)`).FindStringSubmatch(shown)[1]
 		var writers sync.WaitGroup
 		var failures [20]string

@@ -73,8 +73,7 @@ A new identity has no permissions until a policy grants them: see "warder policy
 					failure.WithHint(err, client.ErrAlreadyExists, "to issue a certificate to it: warder identity issue "+c.Args[0]+" --out DIRECTORY")
 			})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
-				session.AddIdentityRows(t, reply.GetIdentity())
-				session.AddCertificateRows(t, reply.GetCertificate(), files.Dir)
+				session.AddNewIdentityRows(t, reply.GetIdentity(), reply.GetCertificate(), files.Dir)
 			})
 		}),
 	}

@@ -79,7 +79,6 @@ command also warns about unknown identities, groups and credentials, misspelled 
 				return c.ShowResponse(reply, err, func(t *output.Table) {
 					t.Row("policy", output.FullName(reply.GetPolicy().GetNamespace(), reply.GetPolicy().GetName()))
 					t.Row("revision", reply.GetPolicy().GetRevision())
-					t.Row("updated", output.Time(reply.GetPolicy().GetUpdatedAt()))
 					t.Rows("covers", reply.GetCoverage())
 					t.Rows("warning", reply.GetWarnings())
 				})

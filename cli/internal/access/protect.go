@@ -283,6 +283,8 @@ func OfferProtection(c *session.Client, loosening proto.Message) {
 	if lacksFactor(c) {
 		c.Logf("\nA program of your user can use your key to raise this limit. To demand a second factor for that, run on the node's machine:\n"+
 			"  %s", commandForRoot(c))
+	} else if c.HasPastedCommands() {
+		c.Logf("\nA program of your user can use your key to raise this limit. To demand a second factor for that, run: warder policy protect")
 	} else if askYes(c.Session, "\n"+protectionQuestion) {
 		if _, err := storeProtection(c, protection{}); err != nil {
 			c.LogWarnings([]string{"the policy was not stored; to try again, run warder policy protect: " + failure.Summary(err)})

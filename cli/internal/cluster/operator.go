@@ -435,8 +435,7 @@ gets no certificate. The audit log records the new certificate, and "warder stat
 				return reply.GetCertificate(), settings.Context{Endpoints: reply.GetEndpoints(), TrustDomain: status.GetTrustDomain(), Namespace: c.Flags.Namespace}, err
 			})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
-				session.AddIdentityRows(t, reply.GetIdentity())
-				session.AddCertificateRows(t, reply.GetCertificate(), files.Dir)
+				session.AddNewIdentityRows(t, reply.GetIdentity(), reply.GetCertificate(), files.Dir)
 			})
 		}),
 	}

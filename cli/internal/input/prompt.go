@@ -25,6 +25,14 @@ func IsTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
+// maxTypedAhead is how many bytes of answers a person types before the questions appear, such as "n", "0.006" and "300".
+const maxTypedAhead = 18
+
+// HasPastedCommands reports whether more input waits at the terminal than answers explain. A question would take it from the shell.
+func (r *Reader) HasPastedCommands() bool {
+	return IsTerminal(r.Stdin) && waitingInput(int(r.Stdin.(*os.File).Fd())) > maxTypedAhead
+}
+
 // readHidden prompts for a line at the terminal, and does not echo it. It reads all lines of a pasted key, because the shell would
 // otherwise run the rest as commands, and keep it in its history.
 func (r *Reader) readHidden(what string) ([]byte, error) {
@@ -48,7 +56,7 @@ func (r *Reader) readHidden(what string) ([]byte, error) {
 		}
 		text = append(append(text, line...), '\n')
 		switch isComplete := isCompleteKey(text); {
-		case !isComplete && len(line) > 0, hasInput(terminal):
+		case !isComplete && len(line) > 0, waitingInput(terminal) > 0:
 		case isComplete:
 			return text, nil
 		default:

@@ -8,14 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hasInput reports whether another line arrives at once, and so is a part of the same paste.
-func hasInput(terminal int) bool {
+// waitingInput returns how many bytes arrive at once, and so are a part of an earlier paste.
+func waitingInput(terminal int) int {
 	const milliseconds = 100
 	watched := []unix.PollFd{{Fd: int32(terminal), Events: unix.POLLIN}}
 	for {
-		if ready, err := unix.Poll(watched, milliseconds); !errors.Is(err, unix.EINTR) {
+		if _, err := unix.Poll(watched, milliseconds); !errors.Is(err, unix.EINTR) {
 			size, _ := unix.IoctlGetInt(terminal, countInput) // 0 if the input is only a Ctrl-D
-			return ready > 0 && size > 0
+			return size
 		}
 	}
 }

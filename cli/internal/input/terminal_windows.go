@@ -6,12 +6,14 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// hasInput reports whether another line arrives at once, and so is a part of the same paste.
-func hasInput(terminal int) bool {
+// waitingInput returns how many characters arrive at once, and so are a part of an earlier paste.
+func waitingInput(terminal int) int {
 	time.Sleep(100 * time.Millisecond)
 	var events uint32
-	err := windows.GetNumberOfConsoleInputEvents(windows.Handle(terminal), &events)
-	return err == nil && events > 1 // releasing the Enter key is an event too
+	if err := windows.GetNumberOfConsoleInputEvents(windows.Handle(terminal), &events); err != nil {
+		return 0
+	}
+	return int(events / 2) // releasing a key is an event too
 }
 
 // awaitInput does not wait, because Ctrl-C itself ends a read of the console.

@@ -226,7 +226,19 @@ func Summary(ctx context.Context, c *session.Client, arguments string, changes .
 	case len(coverage.Missing) > 0 && isLate():
 		coverage.Gaps = append(coverage.Gaps, "what takes longer than two seconds; see warder policy replay "+arguments)
 	}
-	return addDifferences(messages, coverage).lines(summaryLines)
+	return addDifferences(messages, coverage).summary()
+}
+
+// summary has details only if there is a difference or a gap. It is empty if there was nothing to replay.
+func (r replay) summary() []string {
+	switch covered := r.Coverage; {
+	case len(r.Differences) > 0 || len(covered.Gaps) > 0 || covered.UsesLastMappedGroups:
+		return r.lines(summaryLines)
+	case covered.Requests == 0:
+		return nil
+	default:
+		return []string{fmt.Sprintf("no difference in %s since %s", output.Count(covered.Requests, "request"), covered.Since.Format(time.RFC3339))}
+	}
 }
 
 // PrintSummary prints a [Summary] on stderr, because it is no part of a command's result. With --format json, it prints none: scripts

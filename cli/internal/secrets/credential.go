@@ -19,6 +19,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/slicesx"
 )
 
 func newCredentialCmd(sess *session.Session) *cobra.Command {
@@ -108,7 +109,7 @@ the exchange's JSON file.`,
 				if err == nil && reply.GetCredential().GetEnvironment() != ToEnvironment(environment) {
 					return failure.New(`upgrade the cluster, then run "warder credential set-environment"`, "the credential is stored, but the node is too old to store its environment")
 				}
-				return c.ShowResponse(reply, err, func(t *output.Table) { addCredentialRows(t, reply.GetCredential()) })
+				return c.ShowResponse(reply, err, func(t *output.Table) { addCreationRows(t, reply.GetCredential()) })
 			})
 		},
 	}
@@ -164,15 +165,40 @@ The command needs the action credential.rotate.`,
 	}
 }
 
-func addCredentialRows(t *output.Table, c *warderv1.Credential) {
-	t.Row("credential", output.FullName(c.GetNamespace(), c.GetName()))
-	t.Row("profile", Pin(c.GetProfile(), c.GetProfileVersion()))
+// addSummaryRows shows a secret or an exchange's key without its versions.
+func addSummaryRows(t *output.Table, c *warderv1.Credential) {
+	if name := output.FullName(c.GetNamespace(), c.GetName()); c.GetProfile() == staticProfile {
+		t.Row("secret", name)
+	} else {
+		t.Row("credential", name)
+		t.Row("profile", Pin(c.GetProfile(), c.GetProfileVersion()))
+	}
 	t.RowIfSet("experimental", c.GetExperimentalNote())
 	t.RowIfSet("environment", c.GetEnvironment())
 	t.RowIfSet("description", c.GetDescription())
 	t.RowIfSet("owner", c.GetOwner())
 	t.RowIfSet("expires", output.Time(c.GetExpiresAt()))
 	t.Row("active version", c.GetActiveVersion())
+}
+
+// addResultRows shows a credential after a change. An exchange's key has no command for its history, so it gets all versions.
+func addResultRows(t *output.Table, c *warderv1.Credential) {
+	if c.GetProfile() != staticProfile {
+		addCredentialRows(t, c)
+		return
+	}
+	addSummaryRows(t, c)
+	t.RowIfSet("fields", strings.Join(activeVersion(c).GetFieldNames(), " "))
+}
+
+// activeVersion returns nil if a credential has none.
+func activeVersion(c *warderv1.Credential) *warderv1.CredentialVersion {
+	return slicesx.First(c.GetVersions(), func(v *warderv1.CredentialVersion) bool { return v.GetNumber() == c.GetActiveVersion() })
+}
+
+// addCredentialRows shows a credential with all its versions.
+func addCredentialRows(t *output.Table, c *warderv1.Credential) {
+	addSummaryRows(t, c)
 	for _, v := range c.GetVersions() {
 		line := fmt.Sprintf("%s, created %s, fields %s", output.Enum(v.GetState()), output.Time(v.GetCreatedAt()), strings.Join(v.GetFieldNames(), " "))
 		if v.GetDestroyAt() != nil && c.GetProfile() == staticProfile { // it may be kept afterwards
@@ -216,12 +242,8 @@ For scripts, --field prints a single value exactly as it is stored. It adds a li
 				}
 				return c.ShowResponse(reply, err, func(t *output.Table) {
 					addCredentialRows(t, reply.GetCredential())
-					for _, v := range reply.GetCredential().GetVersions() {
-						if v.GetNumber() == reply.GetCredential().GetActiveVersion() {
-							for _, name := range v.GetFieldNames() {
-								t.Row(name, "********")
-							}
-						}
+					for _, name := range activeVersion(reply.GetCredential()).GetFieldNames() {
+						t.Row(name, "********")
 					}
 				})
 			})
@@ -279,7 +301,7 @@ func newCredentialDestroyCmd(sess *session.Session) *cobra.Command {
 				reply, err := c.Credentials.DestroyCredentialVersion(c.Context(), request)
 				return c.ShowResponse(reply, err, func(t *output.Table) {
 					if len(reply.GetCredential().GetVersions()) > 0 {
-						addCredentialRows(t, reply.GetCredential())
+						addResultRows(t, reply.GetCredential())
 					}
 					t.Row("undo", "not possible: version "+args[1]+" is destroyed")
 					t.Rows("warning", reply.GetWarnings())

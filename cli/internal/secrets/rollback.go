@@ -39,7 +39,9 @@ first, as with "warder credential rotate".`,
 			err = failure.WithHint(err, client.ReasonError(warderv1.Reason_REASON_KEY_DESTROYED),
 				"if warder secret history lists it as kept, use warder secret restore")
 			c.LogWarnings(reply.GetWarnings())
-			return c.ShowResponse(reply, err, func(t *output.Table) { addCredentialRows(t, reply.GetCredential()) })
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil())
+			})
 		}),
 	}
 }

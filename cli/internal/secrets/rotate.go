@@ -118,12 +118,8 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 func typedFields(sess *session.Session, text string) (fields []string, err error) {
 	err = sess.WithClientAndName(text, func(c *session.Client, namespace, name string) error {
 		reply, err := c.Credentials.GetCredential(c.Context(), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
-		for _, version := range reply.GetCredential().GetVersions() {
-			if version.GetNumber() == reply.GetCredential().GetActiveVersion() {
-				for _, field := range version.GetFieldNames() {
-					fields = append(fields, field+"=-")
-				}
-			}
+		for _, field := range activeVersion(reply.GetCredential()).GetFieldNames() {
+			fields = append(fields, field+"=-")
 		}
 		return err
 	})

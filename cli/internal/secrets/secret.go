@@ -125,7 +125,7 @@ can still be read.`,
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name, request.Metadata = namespace, name, metadata.message
 			reply, err := secretService(c).AnnotateSecret(c.Context(), request)
-			return c.ShowResponse(reply, err, func(t *output.Table) { addCredentialRows(t, reply.GetCredential()) })
+			return c.ShowResponse(reply, err, func(t *output.Table) { addResultRows(t, reply.GetCredential()) })
 		}),
 	}
 	metadata.add(sess, cmd)

@@ -25,14 +25,25 @@ func undoText(until *timestamppb.Timestamp, arguments string) string {
 	return fmt.Sprintf("until %s, with warder secret restore %s", output.Time(until), arguments)
 }
 
+// addCreationRows shows a new credential.
+func addCreationRows(t *output.Table, c *warderv1.Credential) {
+	addResultRows(t, c)
+	if c.GetProfile() == staticProfile {
+		t.Row("undo", "warder secret delete "+output.FullName(c.GetNamespace(), c.GetName()))
+	}
+}
+
 // addReplacementRows shows a credential after a new version.
 func addReplacementRows(t *output.Table, c *warderv1.Credential, restorableUntil *timestamppb.Timestamp) {
-	addCredentialRows(t, c)
+	addResultRows(t, c)
 	versions, name := c.GetVersions(), output.FullName(c.GetNamespace(), c.GetName())
 	if c.GetProfile() != staticProfile || len(versions) < 2 {
 		return
 	}
 	replaced := versions[len(versions)-2]
+	if ends := replaced.GetDestroyAt(); ends.AsTime().After(activeVersion(c).GetCreatedAt().AsTime()) {
+		t.Row("old version", fmt.Sprintf("%d, readable until %s", replaced.GetNumber(), output.Time(ends)))
+	}
 	if ends := replaced.GetDestroyAt(); ends != nil && !restorableUntil.AsTime().After(ends.AsTime()) {
 		t.Row("undo", fmt.Sprintf("only until %s, with warder credential rollback %s; no copy is kept after that", output.Time(ends), name))
 	} else {

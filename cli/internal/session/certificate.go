@@ -157,6 +157,10 @@ func AddCertificateRows(t *output.Table, c *warderv1.Certificate, dir string) {
 		return
 	}
 	t.Row("serial", c.GetSerial())
+	addValidityRows(t, c, dir)
+}
+
+func addValidityRows(t *output.Table, c *warderv1.Certificate, dir string) {
 	t.Row("valid until", output.Time(c.GetNotAfter()))
 	if dir != "" {
 		t.Row("written to", dir)

@@ -34,6 +34,18 @@ func AddIdentityRows(t *output.Table, i *warderv1.Identity) {
 	t.Row("certificate expires", output.Time(i.GetCertificateNotAfter()))
 }
 
+// AddNewIdentityRows shows an identity that was just registered, with its certificate, which may be nil. dir is as in [AddCertificateRows].
+func AddNewIdentityRows(t *output.Table, i *warderv1.Identity, certificate *warderv1.Certificate, dir string) {
+	principal := output.Principal(i.GetPrincipal())
+	t.Row("principal", principal)
+	t.RowIfSet("groups", strings.Join(i.GetGroups(), " "))
+	if certificate == nil {
+		t.Row("certificate", "none; if it needs one, run: warder identity issue "+principal+" --out DIRECTORY")
+		return
+	}
+	addValidityRows(t, certificate, dir)
+}
+
 // whoamiOutput is the output of "warder whoami".
 type whoamiOutput struct {
 	Context     string   `json:"context"`

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"warder/cli/internal/input"
 )
 
 // foundCoins returns what the account has of the bot's symbols, such as "0.25 BTC, 3 ETH", or "".
@@ -25,10 +23,10 @@ func (r *botAdder) hasPattern() bool {
 
 // askWhoseAccount shows the balances at a terminal, and reports whether the operator says that the account is dedicated.
 func (r *botAdder) askWhoseAccount() bool {
-	if r.options.statesAccount || r.sharesCredential() || len(r.plan.GetBalances()) == 0 || !input.IsTerminal(r.Stdin) {
+	if r.options.statesAccount || r.sharesCredential() || len(r.plan.GetBalances()) == 0 {
 		return false
 	}
-	if r.hasPattern() { // such an account cannot be dedicated
+	if r.hasPattern() || !r.mayAsk() { // an account with a pattern cannot be dedicated
 		return false
 	}
 	found := r.foundCoins()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -43,7 +44,8 @@ func newBotAddCmd(sess *session.Session) *cobra.Command {
 		Short: "Store an API key, and create a bot that trades with it within a budget",
 		Long: `Store an API key, and create a bot that trades with it. The command checks the symbols, the key's rights and the account at the
 exchange, and refuses a set-up that cannot trade. Then it creates a credential, an identity, a limit, a policy and a lease, and prints the
-lines for the bot's library. At a terminal, it asks for what is missing.
+lines for the bot's library. At a terminal, it asks for what is missing. At a development node, or if you have pasted further
+commands, it asks only for the exchange, the symbols, the budget and the key.
 
 The bot may read, trade and cancel, but neither transfer nor withdraw. With a budget B, its limit is:
 
@@ -106,11 +108,14 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 				return failure.New("write all, none, or symbols and IDs", "--adopt-orders is empty")
 			}
 			o.statesAccount = cmd.Flags().Changed("dedicated-account")
-			adder := &botAdder{Client: c, options: o, bot: b}
+			adder := &botAdder{Client: c, options: o, bot: b, isTrial: c.IsInteractive() && isDevelopmentNode(c)}
+			adder.mayAsk = sync.OnceValue(adder.isAnswerable)
 			if err := adder.run(client.Linearizable(c.Context())); err != nil {
 				return err
 			}
-			access.OfferProtection(c, adder.limitRemoval())
+			if !adder.isTrial { // a second factor protects nothing while the node's keys are in plain files
+				access.OfferProtection(c, adder.limitRemoval())
+			}
 			return nil
 		}),
 	}
@@ -155,11 +160,19 @@ func explainLimitFlag(cmd *cobra.Command, err error) error {
 	return cmd.Parent().FlagErrorFunc()(cmd, err)
 }
 
+// isDevelopmentNode returns false if the node does not say.
+func isDevelopmentNode(c *session.Client) bool {
+	status, _ := c.System.GetStatus(c.Context(), &warderv1.GetStatusRequest{})
+	return status.GetDevMode()
+}
+
 // botAdder is one run of "warder bot add".
 type botAdder struct {
 	*session.Client
 	options botAddOptions
 	bot     tradingBot
+	isTrial bool        // a person tries Warder at a development node, and gets neither optional questions nor a long result
+	mayAsk  func() bool // isAnswerable, as it was before the first question
 
 	// The checks set these fields.
 	stored  botObjects
@@ -212,6 +225,9 @@ func (r *botAdder) run(ctx context.Context) error {
 	}
 	if err := connectBot(ctx, r.Session, r.dir.path, r.options.keyType, &result); err != nil {
 		return r.stoppedAt("create the lease", err)
+	}
+	if r.isTrial && result.isOrdinary() {
+		return showTrialSetup(r.Session, result)
 	}
 	return showSetup(r.Session, result)
 }

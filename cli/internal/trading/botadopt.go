@@ -9,7 +9,6 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 )
 
@@ -40,11 +39,14 @@ func (r *botAdder) parseAdopted() (adopted []*warderv1.AdoptedCoins, err error) 
 
 // askForOpenTrades asks at a terminal how many of the account's coins are the bot's. Flags that say whose the coins are replace the question.
 func (r *botAdder) askForOpenTrades(ctx context.Context) error {
-	if r.options.statesAccount || len(r.options.adopt) > 0 || r.couldTradeBefore() || r.stored.sharedLimit.GetDedicatedAccount() || !input.IsTerminal(r.Stdin) {
+	if r.options.statesAccount || len(r.options.adopt) > 0 {
+		return nil
+	}
+	if r.couldTradeBefore() || r.stored.sharedLimit.GetDedicatedAccount() {
 		return nil
 	}
 	for _, b := range r.plan.GetBalances() {
-		if parseNumber(b.GetQuantity()) <= 0 {
+		if parseNumber(b.GetQuantity()) <= 0 || !r.mayAsk() {
 			continue
 		}
 		if err := r.askForOpenTrade(ctx, b); err != nil {

@@ -82,6 +82,19 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 	return request, err
 }
 
+// isAnswerable reports whether the command can ask the questions that a script need not answer.
+func (r *botAdder) isAnswerable() bool {
+	if r.isTrial || !input.IsTerminal(r.Stdin) {
+		return false
+	}
+	if r.HasPastedCommands() {
+		r.Notice("more lines were pasted, so this command asks nothing, as in a script: the account's coins stay yours, " +
+			"and only flags such as --max-drawdown add bounds")
+		return false
+	}
+	return true
+}
+
 // checkKeyType refuses a key type before anything is stored. The node sees it only in the last step.
 func checkKeyType(exchange *warderv1.Broker, keyType string) error {
 	types := exchange.GetLeaseKeyTypes()

@@ -287,6 +287,25 @@ func showRemoteSetup(sess *session.Session, result botSetup, dir string, file se
 	return showSetup(sess, result)
 }
 
+// isOrdinary reports whether the bot can trade with the settings for ccxt, and the result has nothing else that its owner must read.
+func (s *botSetup) isOrdinary() bool {
+	remarks := slices.Concat(s.Problems, s.Halts, s.Adopted, s.AdoptedOrders, s.OtherOrders)
+	return len(remarks) == 0 && s.ExperimentalNote == "" && s.Libraries["ccxtPython"] != ""
+}
+
+// showTrialSetup prints the main lines of [showSetup].
+func showTrialSetup(sess *session.Session, result botSetup) error {
+	return sess.Show(result, func(t *output.Table) {
+		t.Row("bot", result.Bot)
+		t.Row("may trade", tradedText(result.limit))
+		t.Row("limit", limitSummary(result.limit))
+		t.RowIfSet("leverage", leverageText(result.limit))
+		t.Row("next", "run the bot with warder agent run; for other libraries than ccxt: warder bot connect "+
+			shellWord(filepath.Dir(result.Context)))
+		t.AppendText(output.Escape(result.Libraries["ccxtPython"] + "\n"))
+	})
+}
+
 func showSetup(sess *session.Session, result botSetup) error {
 	return sess.Show(result, func(t *output.Table) {
 		t.Row("bot", result.Bot)

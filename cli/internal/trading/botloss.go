@@ -11,7 +11,6 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/internal/limitfield"
 )
@@ -39,7 +38,7 @@ func (r *botAdder) askAboutLosses(ctx context.Context) error {
 	case err != nil || r.Cmd.Flags().Changed("close-on-loss"):
 	case r.storedLimit() != nil:
 		limit.CloseOnLoss = r.storedLimit().GetCloseOnLoss()
-	case limit.GetMaxDailyLoss() != "" && input.IsTerminal(r.Stdin):
+	case limit.GetMaxDailyLoss() != "" && r.mayAsk():
 		_, _ = fmt.Fprint(r.Stderr, "A loss limit only stops entries. Shall Warder then also close the positions in the bot's symbols, yours too (--close-on-loss)? [Y/n] ")
 		limit.CloseOnLoss = slices.Contains([]string{"", "y", "yes"}, strings.ToLower(r.ReadAnswer()))
 	}
@@ -88,7 +87,7 @@ func (r *botAdder) askForBound(ctx context.Context, flag, stated, proposed, ques
 	case stored != nil: // an earlier run has asked
 		*planned = *boundIn(stored, flag)
 		return nil
-	case proposed == "" || !input.IsTerminal(r.Stdin):
+	case proposed == "" || !r.mayAsk():
 		return nil
 	}
 	for {

@@ -13,7 +13,6 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
@@ -50,7 +49,10 @@ func (r *botAdder) noteOpenOrders() error {
 
 // askForOpenOrders shows the open orders at a terminal, and asks whose they are. It repeats the question after a wrong answer.
 func (r *botAdder) askForOpenOrders(ctx context.Context) error {
-	if len(r.request.GetSeenOrders()) == 0 || len(r.options.adoptOrders) > 0 || r.request.GetDedicatedAccount() || !input.IsTerminal(r.Stdin) {
+	if len(r.request.GetSeenOrders()) == 0 || len(r.options.adoptOrders) > 0 {
+		return nil
+	}
+	if r.request.GetDedicatedAccount() || !r.mayAsk() {
 		return nil
 	}
 	proposal := noOrders

@@ -78,7 +78,9 @@ func TestProtectingChangesAtATerminal(t *testing.T) {
 		says := func(answer string) func(string) string { return func(string) string { return answer } }
 		const flags = " --exchange binance --symbols BTC/USDT --budget 1000 --max-drawdown none --dedicated-account" + keyFlags
 
-		expect("bot add grid --out DIR/a"+flags, true, says("unexpected"), "sudo warder policy protect --totp --context ")
+		if output, _ := u.atTerminal("bot add grid --out DIR/a" + flags); !strings.Contains(output, "sudo warder policy protect --totp --context ") {
+			t.Errorf("bot add does not advise a second factor:\n%s", output)
+		}
 		expect("limit delete grid", false, says("no"), "loosens: .*removes all bounds.*Type yes.*not done")
 		u.run("limit show grid", "1000")
 		u.refuse("policy protect", "no second factor", "sudo warder policy protect") // it would lock the only operator out
@@ -114,5 +116,23 @@ func TestProtectingChangesAtATerminal(t *testing.T) {
 		if codes != 1 {
 			t.Errorf("adding a bot took %d codes", codes)
 		}
+	})
+}
+
+func TestTheFirstCommandAtADevelopmentNodeIsShort(t *testing.T) {
+	person := newTypist(t)
+	withNode(t, func(t *testing.T, f *fixture) {
+		u := f.newUserAt(t, "binance")
+		f.stubs["binance"].Account("binance").SetBalance("spot", "BTC", 10)
+		add := "bot add grid --out DIR/a --exchange binance --symbols BTC/USDT --budget 1000" + keyFlags
+		output, code := u.converse(person, add, func(string) string { return "n\n0\nn" })
+		unwanted := regexp.MustCompile(`\[y/N\]|--socket|receiver`)
+		if code != 0 || strings.Count(output, "\n") > 11 || unwanted.MatchString(output) {
+			t.Errorf("exit code %d:\n%s", code, output)
+		}
+		if !strings.Contains(output, `"apiKey": "WARDERLEASE`) {
+			t.Errorf("the lease is missing:\n%s", output)
+		}
+		u.run(add, "freqtrade", "ccxt, JavaScript") // a script gets all
 	})
 }

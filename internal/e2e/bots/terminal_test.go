@@ -2,6 +2,8 @@ package bots_test
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -118,5 +120,32 @@ func TestBotAddAtATerminal(t *testing.T) {
 				u.run("bot show "+name, c.want, "!holds more than", "closes no position")
 			}
 		})
+	})
+}
+
+func TestBotAddLeavesPastedCommandsToTheShell(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		u := f.newUserAt(t, "binance")
+		f.stubs["binance"].Account("binance").SetBalance("spot", "BTC", 10)
+		for i, c := range []struct{ waiting, left, want string }{
+			{"warder bot show trading/grid\n", "warder bot show trading/grid\n", "asks nothing"},
+			{"n\n0.006\n300\n", "", "drawdown 300 USDT"}, // answers that were typed ahead
+		} {
+			keyboard, terminal := testcluster.OpenTerminal(t)
+			defer keyboard.Close()
+			defer terminal.Close()
+			_, err := keyboard.WriteString(c.waiting + "\x04\x04\x04") // Ctrl-D ends a read that would otherwise wait forever
+			must(t, err)
+			var output strings.Builder
+			add := fmt.Sprintf("bot add pasted-%d --out DIR/%[1]d --exchange binance --symbols BTC/USDT --budget 1000", i)
+			code := cli.Run(t.Context(), cli.Env{
+				Args: u.arguments(add + keyFlags), Stdin: terminal, Stdout: &output, Stderr: &output,
+				Getenv: func(name string) string { return u.env[name] }, Network: memnet.Of(t),
+			})
+			left, _ := io.ReadAll(terminal)
+			if code != 0 || string(left) != c.left || !strings.Contains(output.String(), c.want) {
+				t.Errorf("after %q, the exit code is %d, and the shell gets %q:\n%s", c.waiting, code, left, &output)
+			}
+		}
 	})
 }
