@@ -145,6 +145,10 @@ func commandSynonyms(verb string) []string {
 		return []string{"delete", "remove", "rm"}
 	case "restore":
 		return []string{"undelete", "undo", "recover", "rollback"}
+	case "copy":
+		return []string{"cp", "clone", "duplicate"}
+	case "diff":
+		return []string{"compare", "cmp"}
 	case "list":
 		return []string{"ls"}
 	}

@@ -2,7 +2,6 @@ package secrets
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -342,9 +341,4 @@ func printSecretValue(sess *session.Session, name string, value []byte) error {
 	}
 	_, err := sess.Stdout.Write(value)
 	return err
-}
-
-func CredentialNames(ctx context.Context, c *session.Client, namespace string) ([]string, error) {
-	reply, err := c.Credentials.ListCredentials(ctx, &warderv1.ListCredentialsRequest{Namespace: namespace, PageSize: session.CompletionPage})
-	return session.NamesOf(reply.GetCredentials(), (*warderv1.Credential).GetName), err
 }
