@@ -18,7 +18,9 @@ const catchUpTime = 30 * time.Minute
 func (m *member) troubles(ctx context.Context) (found []attention.Condition, err error) {
 	nodes, err := m.upgrades.Nodes(ctx)
 	for _, node := range nodes {
-		t := attention.Condition{Kind: "node-down", Subject: node.ID, Title: fmt.Sprintf("node %s is down", node.ID), Patience: feature.DownTime}
+		t := attention.Condition{
+			Kind: attention.NodeDown, Subject: node.ID, Title: fmt.Sprintf("node %s is down", node.ID), Patience: feature.DownTime,
+		}
 		switch {
 		case node.Ready:
 			continue
@@ -36,7 +38,7 @@ func (m *member) troubles(ctx context.Context) (found []attention.Condition, err
 	// Another node renews its certificate whenever it is ready.
 	for _, overdue := range m.overdueCertificates() {
 		t := attention.New(overdue.Remedy, "on node %s, %s", m.cfg.Node, overdue.Problem)
-		t.Kind, t.Subject, t.Title = "certificate-ending", overdue.Warning(), "a certificate of the cluster was not renewed"
+		t.Kind, t.Subject, t.Title = attention.CertificateEnding, overdue.Warning(), "a certificate of the cluster was not renewed"
 		t.Namespace, t.Patience = policy.SystemNamespace(), time.Minute
 		found = append(found, t)
 	}

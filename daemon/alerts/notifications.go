@@ -118,14 +118,14 @@ func receiverTroubles(ctx context.Context, notifier *notify.Notifier) (troubles 
 		if problem := notifier.Problem(ctx, &r); problem != "" {
 			t := attention.Condition{Problem: fmt.Sprintf("the receiver %s misses notifications (%s)", name, problem), Remedy: "repair it, and run warder notify test " + name}
 			if r.Type == channel.Heartbeat && r.Failure != "" {
-				t.Kind, t.Title, t.Patience = "heartbeat-failing", "the heartbeat "+name+" fails", receiverPatience
+				t.Kind, t.Title, t.Patience = attention.HeartbeatFailing, "the heartbeat "+name+" fails", receiverPatience
 			}
 			add(t)
 		}
 		if t := r.CommandsTrouble(); t.Problem != "" {
-			t.Kind, t.Title, t.Patience = "commands-failing", name+" gets no commands", receiverPatience
+			t.Kind, t.Title, t.Patience = attention.CommandsFailing, name+" gets no commands", receiverPatience
 			if r.Commands.IsStopped {
-				t.Kind, t.Patience = "commands-stopped", 0
+				t.Kind, t.Patience = attention.CommandsStopped, 0
 			}
 			add(t)
 		}

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/core/access"
+	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
@@ -58,7 +59,7 @@ func (r *outageReporter) events(now time.Time) (events []notify.Event) {
 			ID: notify.EventID(notify.Alert, name, namespace, r.since.Unix(), ended), Event: notify.Alert, Time: now.UTC(),
 			Title:   fmt.Sprintf("Warder: node %s %s", name, problem),
 			Text:    strings.Join(lines[:min(len(lines), maxOutageLines)], "\n") + "\n" + remedy,
-			Details: map[string]string{"namespace": namespace.String(), "kind": "no-quorum", "node": name},
+			Details: map[string]string{"namespace": namespace.String(), "kind": attention.NoQuorum.String(), "node": name},
 		}})
 	}
 	// The other receivers learn it later. A node that knows a leader only catches up, and the leader reports it.
@@ -69,7 +70,7 @@ func (r *outageReporter) events(now time.Time) (events []notify.Event) {
 		events = append(events, notify.Event{Except: slices.Collect(maps.Keys(namespaces)), Message: channel.Message{
 			ID: notify.EventID(notify.Alert, name, r.since.Unix()), Event: notify.Alert, Time: now.UTC(), Title: fmt.Sprintf("Warder: node %s %s", name, problem),
 			Text:    fmt.Sprintf("The node %s has refused requests since %s, also the exits of your bots.\n%s", name, r.since.UTC().Format(time.RFC3339), remedy),
-			Details: map[string]string{"kind": "no-quorum", "node": name},
+			Details: map[string]string{"kind": attention.NoQuorum.String(), "node": name},
 		}})
 	}
 	for _, h := range r.trading.Risk.Halts() {

@@ -62,9 +62,10 @@ func findTroubles(ctx context.Context, sources attention.Sources) (troubles []no
 	for _, s := range sources {
 		found, err := s.Find(ctx)
 		failures = errors.Join(failures, err)
-		for _, c := range slices.DeleteFunc(found, func(c attention.Condition) bool { return c.Kind == "" }) {
+		for _, c := range slices.DeleteFunc(found, func(c attention.Condition) bool { return c.Kind == attention.NoMessage }) {
 			event := notify.Event{Message: channel.Message{
-				ID: notify.EventID(c.Kind, c.Subject), Event: notify.Alert, Title: "Warder: " + c.Title, Text: c.Warning(), Details: map[string]string{"kind": c.Kind},
+				ID: notify.EventID(c.Kind.String(), c.Subject), Event: notify.Alert, Title: "Warder: " + c.Title, Text: c.Warning(),
+				Details: map[string]string{"kind": c.Kind.String()},
 			}}
 			if !c.Namespace.IsZero() {
 				event.Namespaces, event.Details["namespace"] = []identity.Name{c.Namespace}, c.Namespace.String()
@@ -90,7 +91,7 @@ func (r *troubleReporter) announceOutage(ctx context.Context, o uptime.Outage) e
 	if receivers, err := r.notifier.List(ctx, identity.Name{}); err != nil || len(receivers) == 0 {
 		return err
 	}
-	const kind = "node-was-down"
+	kind := attention.NodeWasDown.String()
 	name, from, to := r.node.Self.Node, o.From.UTC().Format(time.RFC3339), o.To.UTC().Format(time.RFC3339)
 	return r.notifier.Announce(ctx, kind+" "+name, notify.Event{Message: channel.Message{
 		ID: notify.EventID(kind, name, o.From.UnixNano()), Event: notify.Alert, Time: o.To.UTC(), Title: fmt.Sprintf("Warder: node %s was down, and is back", name),

@@ -69,7 +69,8 @@ func (w auditWitnesses) conditions(ctx context.Context) (found []attention.Condi
 	err = w.EachRefusal(ctx, func(node, name string, refusal witness.Refusal) {
 		title := fmt.Sprintf("the witness %s refuses the audit log of node %s", name, node)
 		found = append(found, attention.Condition{
-			Kind: "witness-refuses", Subject: fmt.Sprintln(node, name, refusal.Remedy), Title: title, Namespace: policy.SystemNamespace(),
+			Kind: attention.WitnessRefuses, Subject: fmt.Sprintln(node, name, refusal.Remedy),
+			Title: title, Namespace: policy.SystemNamespace(),
 			Problem: title + ", because " + refusal.Problem, Remedy: refusal.Remedy, IsFault: true,
 		})
 	})

@@ -110,6 +110,6 @@ func backupTroubles(status backup.Status, now time.Time) []attention.Condition {
 	if t.Problem == "" {
 		return nil
 	}
-	t.Kind, t.Namespace = "backup-failed", policy.SystemNamespace()
+	t.Kind, t.Namespace = attention.BackupFailed, policy.SystemNamespace()
 	return []attention.Condition{t}
 }

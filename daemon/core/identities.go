@@ -49,7 +49,7 @@ func certificateTroubles(ending []registry.Identity, now time.Time) (troubles []
 	for _, one := range ending {
 		key, _ := one.NewestKey()
 		who, ends := one.Principal, key.Ends.UTC().Format(time.RFC3339)
-		t := attention.Condition{Kind: "certificate-ending", Subject: who.String() + " " + ends, Namespace: who.Namespace}
+		t := attention.Condition{Kind: attention.CertificateEnding, Subject: who.String() + " " + ends, Namespace: who.Namespace}
 		switch {
 		case who.Kind == identity.Device:
 			day := key.Ends.UTC().Format(time.DateOnly)
@@ -65,7 +65,7 @@ func certificateTroubles(ending []registry.Identity, now time.Time) (troubles []
 			t.Problem = fmt.Sprintf("the certificate of %s was not renewed, and ends at %s", who, ends)
 			t.Remedy = "run warder identity renew as that identity, or disable it if nobody uses it"
 		default:
-			t.Kind, t.Title = "certificate-ended", fmt.Sprintf("the certificate of %s has expired", who)
+			t.Kind, t.Title = attention.CertificateEnded, fmt.Sprintf("the certificate of %s has expired", who)
 			t.Problem, t.Remedy = fmt.Sprintf("the certificate of %s expired at %s", who, ends), "get a new one with warder identity issue"
 		}
 		troubles = append(troubles, t)

@@ -21,7 +21,7 @@ func TestDevicesShareOneTroubleForEachDayOfExpiry(t *testing.T) {
 	for _, trouble := range certificateTroubles([]registry.Identity{
 		ending(identity.Device, "a", 1), ending(identity.Device, "b", 2), ending(identity.Device, "c", 24), ending(identity.Operator, "ann", 1), ending(identity.Workload, "job", -1),
 	}, now) {
-		got = append(got, trouble.Kind+" "+trouble.Subject)
+		got = append(got, trouble.Kind.String()+" "+trouble.Subject)
 	}
 	want := []string{
 		"certificate-ending operator:plant/ann 2027-03-01T10:00:00Z", "certificate-ended workload:plant/job 2027-03-01T08:00:00Z",
@@ -38,7 +38,7 @@ func TestMissingBackupsAreATrouble(t *testing.T) {
 	if got := backupTroubles(status, time.Now().Add(30*time.Hour)); len(got) > 0 {
 		t.Errorf("after one missing backup: got %+v", got)
 	}
-	if got := backupTroubles(status, time.Now().Add(60*time.Hour)); len(got) != 1 || got[0].Kind != "backup-failed" || !strings.Contains(got[0].Remedy, "warder backup create") {
+	if got := backupTroubles(status, time.Now().Add(60*time.Hour)); len(got) != 1 || got[0].Kind.String() != "backup-failed" || !strings.Contains(got[0].Remedy, "warder backup create") {
 		t.Errorf("after two missing backups: got %+v", got)
 	}
 }

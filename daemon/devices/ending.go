@@ -102,8 +102,10 @@ func (e endings) troubles(ctx context.Context) (troubles []attention.Condition, 
 	for _, one := range found {
 		c, day := one.warning, one.at.UTC().Format(time.DateOnly)
 		troubles = append(troubles, attention.Condition{
-			Kind: "certificate-ending", Subject: fmt.Sprintln(one.what, one.subject, day, one.at.Sub(e.node.Clock()) < lastNotice), Namespace: one.namespace,
-			Title: fmt.Sprintf("a certificate for %s ends on %s", one.what, day), Problem: c.Problem, Remedy: c.Remedy + "; this concerns " + one.subject,
+			Kind:      attention.CertificateEnding,
+			Subject:   fmt.Sprintln(one.what, one.subject, day, one.at.Sub(e.node.Clock()) < lastNotice),
+			Namespace: one.namespace,
+			Title:     fmt.Sprintf("a certificate for %s ends on %s", one.what, day), Problem: c.Problem, Remedy: c.Remedy + "; this concerns " + one.subject,
 		})
 	}
 	return troubles, err

@@ -73,7 +73,7 @@ func databaseWarnings(d database.Database) (all []attention.Condition) {
 	if len(d.Rivals) > 0 {
 		title := fmt.Sprintf("database %s has more than one server that accepts writes", d.ID)
 		all = append(all, attention.Condition{
-			Kind: "database-split", Title: title, IsUrgent: true,
+			Kind: attention.DatabaseSplit, Title: title, IsUrgent: true,
 			Problem: fmt.Sprintf("%s (Warder stays with %s, and not %s)", title, d.Address, strings.Join(d.Rivals, " or ")),
 			Remedy:  "stop the wrong one, or give the right one to warder database put",
 		})
@@ -81,7 +81,7 @@ func databaseWarnings(d database.Database) (all []attention.Condition) {
 	if d.Schedule.Failure != "" {
 		title := fmt.Sprintf("the scheduled rotation of the administrator of database %s has failed", d.ID)
 		all = append(all, attention.Condition{
-			Kind: "database-rotation-failing", Title: title, Problem: fmt.Sprintf("%s (%s)", title, d.Schedule.Failure),
+			Kind: attention.DatabaseRotationFailing, Title: title, Problem: fmt.Sprintf("%s (%s)", title, d.Schedule.Failure),
 			Remedy: "the leader tries again every hour; to try now, run warder database rotate " + d.ID.String(),
 		})
 	}
@@ -108,12 +108,13 @@ func (s databaseService) troubles(ctx context.Context, now time.Time) (troubles 
 	for _, d := range databases {
 		found, trouble := databaseWarnings(d), attention.Condition{Patience: time.Minute}
 		if users := stuck[d.ID]; d.Failure != "" {
-			trouble.Kind, trouble.Title = "database-failing", fmt.Sprintf("Warder can neither renew nor end the users of database %s", d.ID)
+			trouble.Kind = attention.DatabaseFailing
+			trouble.Title = fmt.Sprintf("Warder can neither renew nor end the users of database %s", d.ID)
 			trouble.Problem, trouble.Remedy = fmt.Sprintf("%s (%s)", trouble.Title, d.Failure), "see warder database list --namespace "+d.Namespace.String()
 			found = append(found, trouble)
 		} else if len(users) > 0 {
 			open := urgentFirst(users, func(u database.User) bool { return u.State != database.Locked })
-			trouble.Kind, trouble.Title = "database-user-stuck", fmt.Sprintf("database %s has users that Warder cannot drop", d.ID)
+			trouble.Kind, trouble.Title = attention.DatabaseUserStuck, fmt.Sprintf("database %s has users that Warder cannot drop", d.ID)
 			trouble.Problem = fmt.Sprintf("%s (%d, of which %d may still have access; %s)", trouble.Title, len(users), open, users[0].Failure)
 			trouble.Remedy = "see warder database users --namespace " + d.Namespace.String()
 			found = append(found, trouble)
@@ -121,7 +122,7 @@ func (s databaseService) troubles(ctx context.Context, now time.Time) (troubles 
 		if now.Sub(d.FailedOver) < time.Hour {
 			title := fmt.Sprintf("database %s has failed over to %s", d.ID, d.Address)
 			found = append(found, attention.Condition{
-				Kind: "database-failover", Subject: fmt.Sprintf("%s at %d", d.ID, d.FailedOver.UnixMilli()), Title: title,
+				Kind: attention.DatabaseFailover, Subject: fmt.Sprintf("%s at %d", d.ID, d.FailedOver.UnixMilli()), Title: title,
 				Problem: title + ", and Warder has followed",
 				Remedy:  "make the former primary a standby, or leave it out of warder database put; this notice ends an hour after the failover",
 			})

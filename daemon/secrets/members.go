@@ -184,7 +184,7 @@ func (s consumerService) stoppedGroups(ctx context.Context) (conditions []attent
 		conditions = append(conditions, attention.Condition{
 			Problem: fmt.Sprintf("the rollout of %s has stopped, because two programs of one group are down (%s)", e.Secret, e),
 			Remedy:  fmt.Sprintf("repair or stop them; if they have ended, run warder rotation forget %s down", e.Secret),
-			Kind:    "rollout-stopped", Subject: e.Secret.String(), Title: fmt.Sprintf("the rollout of %s has stopped", e.Secret),
+			Kind:    attention.RolloutStopped, Subject: e.Secret.String(), Title: fmt.Sprintf("the rollout of %s has stopped", e.Secret),
 			Namespace: e.Secret.Namespace, IsShownTo: readsSecret(e.Secret),
 		})
 	}

@@ -54,7 +54,8 @@ func (s rotationService) endingKeys(ctx context.Context) (troubles []attention.C
 	for _, check := range checks {
 		if check.IsDue(now) {
 			t := check.Concerns(now)[0]
-			t.Kind, t.Subject, t.Namespace = "key-ending", fmt.Sprintln(check.Credential, check.Rights.Expires.Unix()), check.Credential.Namespace
+			t.Kind, t.Namespace = attention.KeyEnding, check.Credential.Namespace
+			t.Subject = fmt.Sprintln(check.Credential, check.Rights.Expires.Unix())
 			t.Title = fmt.Sprintf("the key in %s needs a replacement", check.Credential)
 			troubles = append(troubles, t)
 		}

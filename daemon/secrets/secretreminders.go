@@ -44,7 +44,7 @@ func (s secretService) expiringAfter(ctx context.Context, earliest time.Time) ([
 			Problem:  fmt.Sprintf("the secret %s %s at %s", name, verb, expires.UTC().Format(time.RFC3339)),
 			Remedy:   fmt.Sprintf("store a new value with warder secret rotate %s, or correct the date with warder secret annotate", c.Handle),
 			IsUrgent: true, IsShownTo: func(ctx context.Context) bool { return rpc.Permits(ctx, policy.CredentialRead, c.Handle.Resource()) },
-			Kind: "key-ending", Subject: fmt.Sprintln(c.Handle, expires.Unix()), Namespace: c.Handle.Namespace,
+			Kind: attention.KeyEnding, Subject: fmt.Sprintln(c.Handle, expires.Unix()), Namespace: c.Handle.Namespace,
 			Title: fmt.Sprintf("the secret %s needs a replacement", c.Handle),
 		}
 	}), err

@@ -71,7 +71,7 @@ func (s signerService) findStopped(ctx context.Context) (found []attention.Condi
 	all, err := s.store.List(ctx, identity.Name{})
 	for _, one := range all {
 		if c := one.Trouble(); c.Problem != "" {
-			c.Kind, c.Subject, c.Title = "signer-stopped", one.String(), "signer "+one.String()+" signs nothing"
+			c.Kind, c.Subject, c.Title = attention.SignerStopped, one.String(), "signer "+one.String()+" signs nothing"
 			c.Namespace, c.IsUrgent = one.Namespace, true
 			c.IsShownTo = func(ctx context.Context) bool { return rpc.Permits(ctx, signerRead, signerResource(one.ID)) }
 			found = append(found, c)

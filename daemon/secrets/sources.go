@@ -83,8 +83,8 @@ func (s sourceService) troubles(ctx context.Context) (troubles []attention.Condi
 	add := func(h credential.Handle, c attention.Condition) {
 		c.Namespace = h.Namespace
 		c.IsShownTo = readsSecret(h)
-		if c.Remedy != "" && !isListed[c.Kind+c.Subject] {
-			troubles, isListed[c.Kind+c.Subject] = append(troubles, c), true
+		if c.Remedy != "" && !isListed[c.Kind.String()+c.Subject] {
+			troubles, isListed[c.Kind.String()+c.Subject] = append(troubles, c), true
 		}
 	}
 	hasFailed := map[credential.Handle]bool{}
@@ -93,7 +93,8 @@ func (s sourceService) troubles(ctx context.Context) (troubles []attention.Condi
 		verdict, _ := s.store.Verdict(ctx, e.Secret, consumer.Status{Entries: []consumer.Entry{e}})
 		add(e.Secret, attention.Condition{
 			Problem: fmt.Sprintf("%s (%s: %s)", verdict.Failure, e, e.Detail), Remedy: verdict.Remedy, IsUrgent: true,
-			Kind: "rollout-failed", Subject: fmt.Sprintln(e.Secret, e.Version.Stored), Title: fmt.Sprintf("the rollout of %s has failed", e.Secret),
+			Kind: attention.RolloutFailed, Subject: fmt.Sprintln(e.Secret, e.Version.Stored),
+			Title: fmt.Sprintf("the rollout of %s has failed", e.Secret),
 		})
 	}
 	for _, r := range all {
@@ -102,13 +103,14 @@ func (s sourceService) troubles(ctx context.Context) (troubles []attention.Condi
 		case c.Remedy == "", isOnlyWaiting && hasFailed[r.Secret]: // the failure has its own message
 			continue
 		case isOnlyWaiting && r.NeededBy() != "":
-			c.Kind, c.Title = "rotation-login-in-use", fmt.Sprintf("a program still uses the old login of %s", r.Secret)
+			c.Kind, c.Title = attention.RotationLoginInUse, fmt.Sprintf("a program still uses the old login of %s", r.Secret)
 			c.Problem = fmt.Sprintf("%s (%s)", c.Title, r.NeededBy())
 		case isOnlyWaiting:
-			c.Kind, c.Title = "rotation-waiting", fmt.Sprintf("the rotation of %s has waited for more than a day", r.Secret)
+			c.Kind, c.Title = attention.RotationWaiting, fmt.Sprintf("the rotation of %s has waited for more than a day", r.Secret)
 			c.Problem = fmt.Sprintf("%s (for %s)", c.Title, strings.Join(r.WaitsFor, "; "))
 		default:
-			c.Kind, c.Title, c.Patience = "rotation-failing", fmt.Sprintf("the rotation of %s needs attention", r.Secret), 20*time.Second
+			c.Kind, c.Title = attention.RotationFailing, fmt.Sprintf("the rotation of %s needs attention", r.Secret)
+			c.Patience = 20 * time.Second
 			c.Problem = fmt.Sprintf("%s (%s)", c.Title, r.Summary(now))
 		}
 		add(r.Secret, c)
@@ -126,7 +128,7 @@ func (s sourceService) stuckLocks(ctx context.Context) (found []attention.Condit
 		found = append(found, attention.Condition{
 			Problem: fmt.Sprintf("%s (%s)", title, left.Login),
 			Remedy:  fmt.Sprintf("repair the database, and keep the role %s until then; or unlock the login by hand", left.Role),
-			Kind:    "rotation-login-locked", Subject: left.Login, Title: title, Patience: 20 * time.Second,
+			Kind:    attention.RotationLoginLocked, Subject: left.Login, Title: title, Patience: 20 * time.Second,
 			Namespace: left.Secret.Namespace, IsShownTo: readsSecret(left.Secret),
 		})
 	}
@@ -144,7 +146,7 @@ func (s sourceService) ignoredConsumers(ctx context.Context) (found []attention.
 		found = append(found, attention.Condition{
 			Problem: fmt.Sprintf("%s (%s)", title, strings.Join(r.Ignored, "; ")),
 			Remedy:  "restart those that still run, unless they read the secret again by themselves",
-			Kind:    "rotation-ignored-consumers", Subject: fmt.Sprintln(r.Secret, r.ID), Title: title, Namespace: r.Secret.Namespace,
+			Kind:    attention.RotationIgnoredConsumers, Subject: fmt.Sprintln(r.Secret, r.ID), Title: title, Namespace: r.Secret.Namespace,
 		})
 	}
 	return found, err
@@ -154,7 +156,7 @@ func onlyExpired(e consumer.Entry) attention.Condition {
 	return attention.Condition{
 		Problem: fmt.Sprintf("a consumer of %s has only expired, so its program may still use an old value (%s)", e.Secret, e),
 		Remedy:  fmt.Sprintf("check that the program is gone, and run warder rotation forget %s %s", e.Secret, e.ID),
-		Kind:    "consumer-expired", Subject: e.Secret.String(), Title: fmt.Sprintf("a consumer of %s has only expired", e.Secret),
+		Kind:    attention.ConsumerExpired, Subject: e.Secret.String(), Title: fmt.Sprintf("a consumer of %s has only expired", e.Secret),
 	}
 }
 

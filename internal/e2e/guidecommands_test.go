@@ -28,7 +28,9 @@ func TestGuidesNameRealCommands(t *testing.T) {
 	for _, page := range []string{"README.md", "CHANGELOG.md", "docs/first-secret.md", "docs/tutorial.md", "docs/concepts.md"} {
 		pages = append(pages, "../../"+page)
 	}
-	for _, name := range []string{"alerts", "bots", "brokers", "closing", "connections", "console", "devices", "helm", "libraries", "packages", "trading-limits"} {
+	for _, name := range []string{
+		"alerts", "bots", "brokers", "closing", "connections", "console", "devices", "helm", "libraries", "packages", "trading-limits",
+	} {
 		pages = append(pages, "../../docs/reference/"+name+".md")
 	}
 	endOfCommand := regexp.MustCompile(` (--|\\?\||&&) | [<>]`)

@@ -23,8 +23,8 @@ const (
 	keptSecret = "a secret from before the fault"
 )
 
-// TestOperationsPage runs every command in docs/operate and in operatorReference, as it is written there. It sets up a cluster as
-// set-up.md says, and gives each other section a copy of that cluster. To run one section:
+// TestOperationsPage runs every command in docs/operate and in operatorReference, as it is written there. It sets up a cluster
+// step by step, and gives each other section a copy of that cluster. To run one section:
 //
 //	go test -tags e2e -v -run 'TestOperationsPage/A_disk_is_full' ./internal/e2e
 //

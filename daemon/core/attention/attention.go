@@ -23,10 +23,11 @@ type Condition struct {
 	// IsShownTo reports whether a request's caller may read the condition. If it is nil, callers of all namespaces may.
 	IsShownTo func(context.Context) bool
 
-	// Kind is for programs, such as "backup-failed". If it is set, receivers get one message each time that the condition begins.
+	// Kind is for programs. If it is set, receivers get one message each time that the condition begins.
 	// With Subject, it identifies the condition on every node.
-	Kind, Subject string
-	Title         string // of the message: a short clause
+	Kind    Kind
+	Subject string
+	Title   string // of the message: a short clause
 	// Namespace is whose receivers get the message, besides those of "system". If it is zero, every receiver gets it.
 	Namespace identity.Name
 	Patience  time.Duration // how long the condition must last before the message

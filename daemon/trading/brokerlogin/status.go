@@ -141,11 +141,11 @@ func Troubles(all []Status, permits func(context.Context, policy.Action, policy.
 			continue
 		case s.Began.IsZero(): // it has never worked, which is no news to the person who sets it up
 		case s.State == Ending:
-			t.Kind, t.Title, t.Patience = "login-ending", "ends soon", 0
+			t.Kind, t.Title, t.Patience = attention.LoginEnding, "ends soon", 0
 		case s.State == Failing:
-			t.Kind, t.Title = "login-failing", "fails"
+			t.Kind, t.Title = attention.LoginFailing, "fails"
 		default:
-			t.Kind, t.Title = "login-ended", "needs a person"
+			t.Kind, t.Title = attention.LoginEnded, "needs a person"
 		}
 		t.Title = fmt.Sprintf("the login of %s %s", s.Credential, t.Title)
 		troubles = append(troubles, t)

@@ -17,7 +17,7 @@ func TestOnlyLoginsThatHaveWorkedCauseMessages(t *testing.T) {
 		{State: brokerlogin.Ending, Began: began, Trouble: attention.New("", "ends")}, {State: brokerlogin.Failing, Began: began, Trouble: attention.New("", "fails")},
 		{State: brokerlogin.LoggedOut, Began: began, Trouble: attention.New("", "is lost")},
 	}, nil) {
-		kinds = append(kinds, trouble.Kind+" "+trouble.Warning())
+		kinds = append(kinds, trouble.Kind.String()+" "+trouble.Warning())
 	}
 	if want := []string{" needs a person", "login-ending ends", "login-failing fails", "login-ended is lost"}; !slices.Equal(kinds, want) {
 		t.Errorf("got %q, want %q", kinds, want)

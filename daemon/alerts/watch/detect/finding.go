@@ -52,50 +52,6 @@ const (
 	NoStream        Kind = "no-stream"
 )
 
-// Description says what a kind of alert is about.
-type Description struct {
-	Kind Kind
-	Text string
-}
-
-// Kinds returns all kinds.
-func Kinds() []Description {
-	return []Description{
-		{ForeignOrder, "an order or a fill that did not come through Warder"},
-		{ForeignTransfer, "a withdrawal or a transfer that did not come through Warder"},
-		{Outflow, "a withdrawal or a transfer that may have come through Warder"},
-		{MissingCoins, "the balance lacks cash or coins of the bots, and no order or outflow explains that"},
-		{KeyChange, "a new key at the exchange, or new rights of the stored key"},
-		{Blind, "Warder cannot review an account, or cannot tell whose an order is"},
-		{DeadKey, "the exchange rejects the stored key"},
-		{Liquidation, "the exchange has closed a position by force"},
-		{Bypass, "a bot signs with a real key instead of its lease"},
-		{TwoPlaces, "a certificate or lease is used from two places"},
-		{OrderRate, "far more orders in a minute than usual"},
-		{OrderSize, "a far larger order than usual"},
-		{NewSymbol, "a symbol that the bot has not traded before"},
-		{UnusualHour, "a bot works at an hour at which it usually rests"},
-		{Errors, "the exchange rejects far more of a bot's requests than usual"},
-		{Refusals, "Warder refuses many requests of an identity"},
-		{Silence, "a bot or its agent is silent while the bot holds a position"},
-		{SelfTrade, "two bots of a namespace seem to trade with each other"},
-		{CancelBurst, "many orders are cancelled at once"},
-		{Spoofing, "large orders are cancelled after a fill on the other side"},
-		{BadPrice, "a price is stale, frozen, jumps, or is far from other exchanges"},
-		{ManySecrets, "far more secrets are read than usual"},
-		{FirstUse, "an identity reads a secret for the first time"},
-		{Decoy, "somebody tries to use a decoy credential"},
-		{RefusedExit, "Warder refuses a bot's exit or cancellation"},
-		{BlockedEntries, "a bot reaches a limit, or Warder refuses all its entries for a minute"},
-		{SaleInDoubt, "a bot sells coins that it does not have for certain, or Warder cannot find out which it has"},
-		{Oversold, "a bot has sold more than its own coins"},
-		{LostStop, "closing or a loss halt has cancelled a stop or a take-profit, and the position may still be open"},
-		{LostBudget, "the bots of a credential have lost their budget, and no drawdown stops them"},
-		{HighEquity, "an account holds nearly as much as --max-equity allows, or more"},
-		{NoStream, "a bot gets the token for a private stream, and opens no WebSocket through Warder"},
-	}
-}
-
 // Exists reports whether k is one of [Kinds].
 func (k Kind) Exists() bool {
 	return slices.ContainsFunc(Kinds(), func(d Description) bool { return d.Kind == k })
