@@ -33,7 +33,7 @@ func TestGuidesNameRealCommands(t *testing.T) {
 	} {
 		pages = append(pages, "../../docs/reference/"+name+".md")
 	}
-	endOfCommand := regexp.MustCompile(` (--|\\?\||&&) | [<>]`)
+	endOfCommand := regexp.MustCompile(` (--|\\?\||&&)( |$)| [<>]`)
 	for _, page := range pages {
 		for _, span := range codeSpan.FindAllString(codeBlock.ReplaceAllString(readDocument(t, page), ""), -1) {
 			command := endOfCommand.Split(strings.Trim(span, "`"), 2)[0]
