@@ -174,7 +174,7 @@ func TestHelpShowsTheManual(t *testing.T) {
 
 func TestHelpCorrectsAMisspeltPage(t *testing.T) {
 	for word, want := range map[string]string{
-		"backup-and-recovry": "operate/backup-and-recovery", "guides/clsoing": "guides/closing", "guides/firmwar.md": "guides/firmware",
+		"backup-and-recovry": "operate/backup-and-recovery", "guides/wacthing": "guides/watching", "guides/firmwar.md": "guides/firmware",
 		"guides/install": "operate/install", "from valt": "guides/from-vault",
 	} {
 		if code, out := runWithoutContext(t, "help "+word); code != 1 || !strings.Contains(out, "did you mean warder help "+want+"?") {

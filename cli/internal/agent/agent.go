@@ -90,7 +90,7 @@ Point the bot to the agent in one of four ways:
   1. https://HOST/PATH becomes http://127.0.0.1:8450/https://HOST/PATH (proxyUrl of ccxt, freqtrade)
   2. https://HOST/PATH becomes http://127.0.0.1:8450/x/HOST/PATH (libraries with a base URL)
   3. HTTPS_PROXY=http://127.0.0.1:8450 (the bot must trust the agent's CA certificate)
-  4. HOST:443 is redirected to 127.0.0.1:8450 (bots without settings; see docs/reference/libraries.md)
+  4. HOST:443 is redirected to 127.0.0.1:8450 (without settings; see docs/reference/libraries.md)
 
 A FIX engine connects to the address that --fix names, with the lease in its Logon. See docs/guides/websockets.md#fix.
 
