@@ -270,6 +270,9 @@ func TestUnusualHTTPRequestsDoNotBypassAuthorization(t *testing.T) {
 			if now := n.RequestsTotal(t) - counted; now != try.records {
 				t.Errorf("%s: the metrics count %d requests; want %d", name, now, try.records)
 			}
+			if response.StatusCode != http.StatusOK && len(text) == 0 {
+				t.Errorf("%s: the refusal has no message", name)
+			}
 			if bytes.Contains(text, []byte(base64.StdEncoding.EncodeToString([]byte("of one")))) {
 				t.Errorf("%s: the answer contains the secret", name)
 			}

@@ -65,6 +65,8 @@ func (c *Checker) validate(request proto.Message) error {
 	switch rule := violation.Proto.GetRuleId(); {
 	case rule == "string.pattern" && patterns[violation.RuleValue.String()] != "":
 		message = "must be " + patterns[violation.RuleValue.String()]
+	case rule == "enum.not_in", rule == "enum.defined_only":
+		message = "must be " + enumForm(violation.FieldDescriptor.Enum())
 	case strings.HasPrefix(rule, "duration."):
 		message = seconds().ReplaceAllStringFunc(message, shortenDuration)
 	}
@@ -102,6 +104,10 @@ func checkDecoding(request proto.Message) error {
 		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, "", fmt.Sprintf("cannot parse the request as %s: error at %s", name, detail))
 	case kind == malformed:
 		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, "", fmt.Sprintf("cannot parse the request as %s", name))
+	case kind == invalidValue:
+		field, form, _ := strings.Cut(detail, " ")
+		message := fmt.Sprintf("cannot parse the request as %s: %s must be %s", name, field, form)
+		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, field, message)
 	case kind == unknownField:
 		return newRequestError(warderv1.Reason_REASON_UNKNOWN_FIELD, detail, fmt.Sprintf("%s has no field %q", name, detail))
 	case hasUnknownField(m):

@@ -101,7 +101,7 @@ func (c jsonCodec) Unmarshal(data []byte, message any) error {
 	}
 	options := protojson.UnmarshalOptions{DiscardUnknown: false, RecursionLimit: maxDepth}
 	if err := options.Unmarshal(data, m); err != nil {
-		storeJSONError(m, err)
+		storeJSONError(m, data, err)
 	} else if !json.Valid(data) { // protojson accepts a number such as 1e
 		storeDecodeError(m, malformed, "")
 	}

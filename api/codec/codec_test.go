@@ -194,6 +194,38 @@ func TestInvalidNestedJSONIsRefused(t *testing.T) {
 	}
 }
 
+func TestRefusalNamesTheFieldAndItsForm(t *testing.T) {
+	const purposes = "must be one of KEY_PURPOSE_"
+	csr := `"csr":"` + strings.Repeat("canary00", 12) + `"`
+	token, delegated := &warderv1.IssueTokenRequest{}, &warderv1.IssueDelegatedTokenRequest{}
+	for _, test := range []struct {
+		request           proto.Message
+		body, field, form string
+	}{
+		{delegated, `{` + csr + `,"purpose":"canary"}`, "purpose", purposes},
+		{delegated, `{` + csr + `,"ttl":"60s"}`, "purpose", purposes},
+		{delegated, `{` + csr + `,"purpose":99}`, "purpose", purposes},
+		{delegated, `{"csr":"-----BEGIN canary"}`, "csr", "base64"},
+		{token, `{"ttl":"5m"}`, "ttl", `seconds, such as "300s"`},
+		{token, `{"max_uses":-1}`, "max_uses", "a whole number"},
+		{token, `{"grants":{"canary":1}}`, "grants", "a list"},
+		{token, `{"grants":[{}, "canary"]}`, "grants[1]", "an object"},
+		{token, `{"grants":[{"actions":"canary"}]}`, "grants[0].actions", "a list"},
+		{token, `{"grants":[{}, {"resource": {"name":["canary"]}}]}`, "grants[1].resource.name", "a string"},
+	} {
+		if err := codec.JSON(maxBytes).Unmarshal([]byte(test.body), test.request); err != nil {
+			t.Fatal(err)
+		}
+		err := newChecker(t).Check(test.request)
+		if info, _ := reason.Info(err); info.GetReason() != warderv1.Reason_REASON_INVALID_ARGUMENT || info.GetField() != test.field {
+			t.Fatalf("%s: got %v for the field %q; want %s", test.body, err, info.GetField(), test.field)
+		}
+		if !strings.Contains(err.Error(), test.form) || strings.Contains(err.Error(), "canary") {
+			t.Errorf("%s: got %v; want %q, and nothing of the value", test.body, err, test.form)
+		}
+	}
+}
+
 func FuzzCheck(f *testing.F) {
 	checker := newChecker(f)
 	f.Add([]byte("\x0a\x01a\x12\x01b\x1a\x01x"))

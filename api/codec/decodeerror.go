@@ -18,6 +18,7 @@ const (
 	tooLarge     = 'L'
 	malformed    = 'M'
 	unknownField = 'U' // the detail is the field's name
+	invalidValue = 'V' // the detail is the field's path, a space, and the form that its value must have
 )
 
 func storeDecodeError(m proto.Message, kind byte, detail string) {
@@ -29,9 +30,13 @@ func storeDecodeError(m proto.Message, kind byte, detail string) {
 
 // storeJSONError stores only the field's name or the position from protojson's error. The error's text quotes the body,
 // which may contain secrets.
-func storeJSONError(m proto.Message, err error) {
+func storeJSONError(m proto.Message, body []byte, err error) {
 	if found := unknownFieldError().FindStringSubmatch(err.Error()); found != nil {
 		storeDecodeError(m, unknownField, found[1])
+		return
+	}
+	if invalid := findInvalidField(m.ProtoReflect().Descriptor(), body, 0); invalid != nil {
+		storeDecodeError(m, invalidValue, invalid.path+" "+invalid.form)
 		return
 	}
 	storeDecodeError(m, malformed, errorPosition().FindString(err.Error()))

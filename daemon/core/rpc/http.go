@@ -171,9 +171,21 @@ type auditedResponse struct {
 
 // WriteHeader implements http.ResponseWriter.
 func (a *auditedResponse) WriteHeader(status int) {
-	if a.ensureAudited() {
-		a.ResponseWriter.WriteHeader(status)
+	if !a.ensureAudited() {
+		return
 	}
+	if message := emptyRefusals[status]; message != "" && a.Header().Get("Content-Type") == "" {
+		http.Error(a.ResponseWriter, message, status)
+		return
+	}
+	a.ResponseWriter.WriteHeader(status)
+}
+
+// emptyRefusals has a message for each status that Connect sends without a body.
+var emptyRefusals = map[int]string{
+	http.StatusMethodNotAllowed: "an RPC needs the method POST, with the request in the body",
+	http.StatusUnsupportedMediaType: "the Content-Type is missing or does not suit this RPC: " +
+		"send application/json, or application/connect+json if its response is a stream",
 }
 
 // Write implements http.ResponseWriter.
