@@ -148,7 +148,10 @@ check_work() {
 
 report_work() {
   check_work
-  say "So far, $(cat bot.done) orders are filled, and the device has sent $(cat device.done) requests. None has failed."
+  local replaced
+  replaced=$(grep -cE '^order .* (did not reach the exchange|was not sent)' bot.log || true)
+  say "So far, $(cat bot.done) orders are filled, and the bot has replaced $replaced that did not reach the exchange."
+  say "The device has sent $(cat device.done) requests. None has failed."
 }
 
 # wait_for WHAT COMMAND… repeats a command until it succeeds.

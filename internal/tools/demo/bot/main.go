@@ -73,12 +73,12 @@ func (b bot) run(once bool, randomPause time.Duration) error {
 		var refused *common.APIError
 		switch {
 		case errors.As(err, &refused) && refused.Code == tryAgain:
-			fmt.Println("order", id, "must wait:", refused.Message)
+			fmt.Println("order", id, "was not sent, so the bot tries again in a second:", refused.Message)
 			time.Sleep(time.Second)
 		case refused != nil && refused.IsValid() && refused.Code != statusUnknown:
 			return err
 		case err != nil: // the connection broke: the exchange may have filled the order
-			fmt.Println("order", id, "has no answer:", err)
+			fmt.Println("order", id, "has no answer, so the bot looks it up by its ID:", err)
 			b.find(stop, id)
 		case once:
 			fmt.Printf("order %d: %s %s %s at %s: %s\n", order.OrderID, order.Side, order.OrigQuantity, order.Symbol, order.Price, order.Status)
@@ -104,7 +104,7 @@ func (b bot) find(stop context.Context, id string) {
 			return
 		}
 		if errors.As(err, &unknown) && unknown.IsValid() && unknown.Code != statusUnknown && unknown.Code != tryAgain {
-			fmt.Println("order", id, "did not reach the exchange:", unknown.Message)
+			fmt.Println("order", id, "did not reach the exchange, so the bot goes on with a new order:", unknown.Message)
 			return
 		}
 		time.Sleep(100 * time.Millisecond)
