@@ -23,7 +23,7 @@ import (
 // TestRollingUpgradeWithABot goes from the last release to this source under a hold, back, and forward for good. The last release has
 // added the bot, and runs its agent throughout. The bot has a bid and a stop open all the time, sales in doubt, and a futures position.
 // No stop, cancellation or sale may be refused. Other programs read secrets meanwhile, and a rotation waits for an agent of the last
-// release. It must end only when that agent switches, after the upgrade.
+// release. It must end only when that agent switches, after the upgrade. A rollout that has failed must stay stopped.
 func TestRollingUpgradeWithABot(t *testing.T) {
 	old, next := releaseProgram{testcluster.LastRelease, testcluster.BuildLastRelease(t)}, thisRelease()
 	t.Setenv(testcluster.BinaryEnv, old.path)
@@ -44,9 +44,11 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	defer u.load.stopAndReport()
 	u.oldFeatures = awaitFeaturesOf(t, u, old.release)
 	rotation := startWaitingRotation(t, c, old)
+	rollout := startFailedRollout(t, c, old)
 	u.afterRestart = func() {
 		bot.awaitTrades(3)
 		rotation.wantWaiting()
+		rollout.wantStopped(old)
 	}
 
 	testcluster.Eventually(t, "the bot buys the coins that it holds throughout", time.Minute, func() error { return bot.order("side=BUY&type=MARKET&quantity=0.002") })
@@ -57,7 +59,8 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	})
 	stop := bot.start()
 	defer stop()
-	next.awaitCheckPasses(t, c)
+	wantPhrases(t, next.awaitCheckPasses(t, c), "several programs share these secrets: shop/api", "an agent writes these secrets to files: shop/db",
+		"bots can trade with these keys: trading/grid")
 	old.run(t, c, 0, "upgrade", "hold", old.release)
 	u.installOnAll(t, next)
 	old.awaitCheckPasses(t, c)
@@ -67,6 +70,7 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	u.awaitFeatures(t, version.Current().FeatureNames())
 	bot.awaitTrades(10)
 	rotation.finish()
+	rollout.finish(next)
 	stop()
 	bot.exit("the cancellation of the first stop", http.MethodDelete, "origClientOrderId=first")
 	bot.exit("the sale of the first coins", http.MethodPost, "side=SELL&type=MARKET&quantity=0.00199")

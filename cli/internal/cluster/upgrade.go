@@ -34,6 +34,7 @@ It shows the order in which to restart the nodes, whether the quorum holds, whic
 It also checks that this program supports each node's seal type and can read the cluster's data.
 
 Notices name the stored limits and halts that this program treats differently, and the stored profiles that it would not store again.
+They also name the changelog's upgrade steps that the cluster's state calls for. Read the changelog too: no node knows your scripts.
 Release 0.1.0 cannot list its namespaces, so there the command checks those in which the audit logs show a limit, and that of --namespace.
 
 The exit code is 2 if there is an obstacle.`,
@@ -48,17 +49,15 @@ The exit code is 2 if there is an obstacle.`,
 					return err
 				}
 				plan := planUpgrade(version.Current(), status)
-				isOn := func(name string) bool {
-					return slices.ContainsFunc(status.GetFeatures(), func(f *warderv1.ClusterFeature) bool { return f.GetName() == name })
-				}
-				if isOn(version.OwnProfiles) && sess.Env.CheckProfile != nil {
+				if plan.isOn(version.OwnProfiles) && sess.Env.CheckProfile != nil {
 					plan.addStoredProfiles(c.Context(), c)
 				}
-				if isOn(version.AccountLimits) {
+				if plan.isOn(version.AccountLimits) {
 					plan.addDiagnosedRules(c.Context(), c)
 				} else {
 					addOldRules(c.Context(), c, &plan, c.Settings.Namespace)
 				}
+				plan.addSteps(c.Context(), c)
 				if err := c.Show(plan, plan.addRows); err != nil || len(plan.Obstacles) == 0 {
 					return err
 				}

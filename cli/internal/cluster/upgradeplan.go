@@ -22,7 +22,7 @@ type upgradePlan struct {
 	GoingBack string           `json:"goingBack"` // how
 	Obstacles []string         `json:"obstacles"` // reasons not to begin
 
-	Notices []upgradeNotice `json:"notices"` // about stored limits, halts, policies and profiles
+	Notices []upgradeNotice `json:"notices"` // about stored limits, halts, policies and profiles, and the changelog's steps
 	// CheckedNamespaces are those whose limits were read. It is absent if a node has checked all.
 	CheckedNamespaces []string `json:"checkedNamespaces,omitempty"`
 }
@@ -64,6 +64,13 @@ func planUpgrade(target version.Build, cluster *warderv1.GetUpgradeStatusRespons
 	p.planFeatures(target, cluster.GetFeatures())
 	p.planGoingBack()
 	return p
+}
+
+// isOn reports whether the cluster uses a feature now.
+func (p *upgradePlan) isOn(name string) bool {
+	return slices.ContainsFunc(p.Features, func(f plannedFeature) bool {
+		return f.Name == name && (f.Effect == featureIsOn || f.Effect == featureSwitchingOff)
+	})
 }
 
 func (p *upgradePlan) addObstacle(format string, args ...any) {
