@@ -74,7 +74,7 @@ deps-clients: deps-browser internal/e2e/clients/node_modules/.package-lock.json
 
 .PHONY: deps-workloads
 # Install PostgreSQL, Vault and its clients, sops, OpenTofu, OpenSSL 3.5, Kubernetes, nginx, rsyslog and HAProxy for the tests; needs micromamba.
-deps-workloads: deps
+deps-workloads: deps internal/e2e/clients/openapi/node_modules/.package-lock.json
 	@internal/tools/install-packages python3-hvac rsyslog rsyslog-relp rsyslog-gnutls gunicorn haproxy systemd
 	@internal/tools/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 opentofu=1.11.5 terraform-provider-vault=5.9.0 postgresql=18.6 kubernetes-server kubernetes-client etcd nginx
 	@internal/tools/install-programs $(BIN)/openssl35 openssl=3.5
@@ -218,12 +218,17 @@ deps-workflow:
 workflow-check: deps-workflow
 	$(CACHE)/actionlint-$(ACTIONLINT)/bin/actionlint -shellcheck= -pyflakes= .github/workflows/*.yml
 
-generate: tools ## generate Go code from the .proto files
+.PHONY: generators
+# Build the generator of the OpenAPI description too. internal/tools/openapi/go.mod has its version.
+generators: tools
+	$(NICE) go build -C internal/tools/openapi -ldflags=-s -o $(BIN)/ tool
+
+generate: generators ## generate Go code and the OpenAPI description from the .proto files
 	$(BIN)/buf format -w --path api/warder
 	$(BIN)/buf generate
 
 # Fail if `make generate` would change a file.
-generated-check: tools
+generated-check: generators
 	$(BIN)/buf format --diff --exit-code --path api/warder
 	out=$$(mktemp -d) && trap 'rm -rf "$$out"' EXIT && $(BIN)/buf generate --output "$$out" && \
 		find "$$out" -type f -printf '%P\n' | xargs -I FILE diff -u FILE "$$out/FILE" || { echo "run make generate" >&2; exit 1; }
@@ -339,7 +344,7 @@ linters: lint console-check python-check generated-check alerts deploy-check wor
 # Run what .ci/run runs beside `make test`.
 checks: smoke breaking linters race-short
 
-ci-setup: deps-workflow demo-programs deps-clients cli/console/node_modules/.package-lock.json deps-test tools deps-lint
+ci-setup: deps-workflow demo-programs deps-clients cli/console/node_modules/.package-lock.json deps-test generators deps-lint
 
 ci: ## run the gate for each commit, .ci/run; needs micromamba
 	@.ci/run

@@ -10,6 +10,17 @@ plugins:
       # Handlers and clients take and give plain messages; what else a call has
       # (headers, peer) is in its context.
       - simple=true
+  - local: .build/bin/protoc-gen-connect-openapi
+    out: api
+    strategy: all
+    opt:
+      - path=openapi/warder.yaml
+      - base=api/openapi/base.yaml
+      - override=api/openapi/override.yaml
+      - features=connectrpc;protovalidate
+      - short-operation-ids
+      - short-service-tags
+      - trim-unused-types
 inputs:
   - directory: .
     paths:

@@ -66,8 +66,8 @@ func (r *release) debContents(generated []file) (files.Contents, error) {
 	add(filepath.Join(r.source, "deploy/systemd/warder-agent.service"), "usr/share/doc/warder/examples/warder-agent.service", 0o644)
 	// The manual keeps its folders, so that its links and the paths in help texts are valid below /usr/share/doc/warder.
 	for _, pattern := range []string{
-		"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*.png", "deploy/monitoring/alerts.yaml", "deploy/monitoring/dashboard.json",
-		"deploy/rotation/*.py",
+		"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*.png", "api/openapi/warder.yaml",
+		"deploy/monitoring/alerts.yaml", "deploy/monitoring/dashboard.json", "deploy/rotation/*.py",
 	} {
 		pages, err := fs.Glob(os.DirFS(r.source), pattern)
 		if err != nil {
