@@ -45,12 +45,7 @@ func onlySecrets(t *testing.T, enter func(string) (string, bool)) func(string) (
 
 func TestSecretsPageWithoutOtherProducts(t *testing.T) {
 	t.Parallel()
-	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/secrets.md", "web.cedar"})
-}
-
-func TestEverydaySecretsPage(t *testing.T) {
-	t.Parallel()
-	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/everyday-secrets.md", ""})
+	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/secrets.md", ""}, tutorialPage{"reference/secrets.md", ""})
 }
 
 func TestTutorialForSecrets(t *testing.T) {

@@ -13,7 +13,7 @@ const guides = {
   'offboarding': 'guides/offboarding',
   'RBAC': 'guides/policies',
   'static role': 'guides/rotation',
-  'undelete': 'guides/everyday-secrets',
+  'undelete': 'guides/secrets',
   'zero downtime': 'guides/rotation',
 };
 const topResults = 3;

@@ -26,7 +26,7 @@ const copyHelp = `
 
 With --copy, the command keeps the program's last good values in an encrypted file. If the cluster does not respond at a later
 start, the program starts with those, within --max-age of their last confirmation. A refusal deletes the file, and a rotation
-waits for it. See docs/guides/secrets.md.`
+waits for it. See docs/reference/secrets.md.`
 
 // copyOptions are the flags of the local copy, and what a start has learned about it.
 type copyOptions struct {

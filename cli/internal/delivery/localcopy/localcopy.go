@@ -54,7 +54,7 @@ type File struct {
 
 // Open reads the key, and takes it out of the environment. It does not touch the file.
 func Open(ctx context.Context, sess *session.Session, path, keySource string, maxAge time.Duration) (*File, error) {
-	const hint = "make a key with: openssl rand -hex 32; see docs/guides/secrets.md"
+	const hint = "make a key with: openssl rand -hex 32; see docs/reference/secrets.md"
 	s, err := sess.ReadSettings()
 	if err != nil {
 		return nil, err
