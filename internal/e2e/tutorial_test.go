@@ -45,7 +45,8 @@ func onlySecrets(t *testing.T, enter func(string) (string, bool)) func(string) (
 
 func TestSecretsPageWithoutOtherProducts(t *testing.T) {
 	t.Parallel()
-	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/secrets.md", ""}, tutorialPage{"reference/secrets.md", ""})
+	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/secrets.md", ""}, tutorialPage{"guides/rotation.md", "rotator.cedar"},
+		tutorialPage{"reference/secrets.md", ""})
 }
 
 func TestTutorialForSecrets(t *testing.T) {

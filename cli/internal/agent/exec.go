@@ -58,7 +58,7 @@ cluster refuses a secret, or has not answered for --max-age. If a new version la
 
 Each replica tests a new value itself: it must pass --ready, or else run for ten seconds. With --ready, replicas switch one at a
 time. One that fails returns to its old values, and the others keep theirs, also when they start again. A destroyed or revoked value
-never comes back. See docs/guides/rollouts.md.
+never comes back. See docs/guides/rotation.md.
 
 The name database/NAMESPACE/ROLE stands for a new user in a database, with the fields PGUSER, PGPASSWORD, PGHOST, PGPORT, PGDATABASE and
 DATABASE_URL (MySQL: MYSQL_USER, MYSQL_PWD and so on). The command renews the user, and revokes it when the program exits.

@@ -39,7 +39,7 @@ func newAgentSecretsCmd(sess *session.Session) *cobra.Command {
 		Short: "Keep secrets in files, or serve them as Vault does",
 		Long: `Write secrets to files, and keep them up to date. Files are replaced atomically. After a change, the command runs --reload.
 With --reload or --spread, agents with the same secrets replace their files one after another. If a reload keeps failing for ten seconds,
-or --ready then fails, the agent puts the previous files back, and the others keep theirs. See docs/guides/rollouts.md.
+or --ready then fails, the agent puts the previous files back, and the others keep theirs. See docs/guides/rotation.md.
 The reload command must fail if the program rejects a file. A signal alone cannot show that.
 Without a shell, --reload can be a URL, which gets a POST. While nothing listens there, a rotation waits for the program.
 
