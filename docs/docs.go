@@ -10,6 +10,7 @@ var Pages embed.FS
 
 // MovedPages maps the pages of earlier releases to the pages that now contain them.
 var MovedPages = map[string]string{
+	"guides/acme":              "guides/mtls",
 	"guides/approvals":         "guides/changes",
 	"guides/binary-options":    "reference/brokers",
 	"guides/bot-states":        "guides/watching",

@@ -87,7 +87,7 @@ func TestPagesAboutDevices(t *testing.T) {
 
 func TestMutualTLSPage(t *testing.T) {
 	t.Parallel()
-	followPages(t, tutorialPage{"guides/mtls.md", ""})
+	followPages(t, tutorialPage{"guides/mtls.md", "broker.cedar"})
 	page := readDocument(t, "../../docs/guides/mtls.md")
 	commands := strings.Join(codeBlock.FindAllString(page, -1), "")
 	for _, cell := range regexp.MustCompile("\\| `(.+?)`").FindAllStringSubmatch(page, -1) {

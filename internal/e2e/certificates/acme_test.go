@@ -20,10 +20,13 @@ import (
 	"warder/internal/testkit/testcluster"
 )
 
-// fromGuide returns the first block of code below a heading.
+// fromGuide returns the first block of code below a heading, in the guide or the reference.
 func fromGuide(t *testing.T, heading string) string {
-	page, err := os.ReadFile("../../../docs/guides/acme.md")
+	guide, err := os.ReadFile("../../../docs/guides/mtls.md")
 	must(t, err)
+	reference, err := os.ReadFile("../../../docs/reference/acme.md")
+	must(t, err)
+	page := append(guide, reference...)
 	return string(regexp.MustCompile("(?s)### " + heading + "\n.*?```\\w+\n(.*?)```").FindSubmatch(page)[1])
 }
 
