@@ -32,7 +32,7 @@ import (
 
 var leaveOut = flag.String("leave-out", "", "TestBreakIn leaves out the step for this kind of key, and must then fail")
 
-// TestBreakIn follows docs/operate/break-in.md while a bot, two programs and a device work. What an intruder has kept of a node must be
+// TestBreakIn follows docs/guides/offboarding.md while a bot, two programs and a device work. What an intruder has kept of a node must be
 // accepted until its own step, so no step can be left out. After that step, it must be refused at the first try.
 func TestBreakIn(t *testing.T) {
 	b := newBreakIn(t)
