@@ -31,6 +31,7 @@ var MovedPages = map[string]string{
 	"guides/positions":         "guides/limits",
 	"guides/rollouts":          "guides/rotation",
 	"guides/stock-brokers":     "reference/brokers",
+	"guides/workloads":         "guides/sign-in",
 	"operate/break-in":         "guides/offboarding",
 	"operate/move":             "operate/set-up",
 	"operate/one-machine":      "operate/install",

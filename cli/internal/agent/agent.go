@@ -102,7 +102,7 @@ the bot may still do. Only your own programs may use the agent. On macOS and Win
 http://127.0.0.1:8450/TOKEN/ in the first two ways, and http://bot:TOKEN@127.0.0.1:8450 in the third.
 
 With --sign-in, the agent needs no certificate. It exchanges its platform's token or SVID for one, and does so again before that
-expires. The key stays in memory, unless --out asks for a context that other programs can use. See docs/guides/workloads.md.`,
+expires. The key stays in memory, unless --out asks for a context that other programs can use. See docs/guides/sign-in.md.`,
 		Example: `  warder agent --context bot/context.yaml
   warder agent --context bot/context.yaml --fix 127.0.0.1:9001=fix.example.com:9000
   warder agent --sign-in trading/kubernetes --proof @/run/token/token \
