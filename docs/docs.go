@@ -24,6 +24,7 @@ var MovedPages = map[string]string{
 	"guides/freqtrade":         "guides/bots",
 	"guides/go-client":         "reference/api",
 	"guides/hyperliquid":       "reference/brokers",
+	"guides/machines":          "guides/apply",
 	"guides/notifications":     "guides/watching",
 	"guides/oauth":             "reference/api",
 	"guides/observing":         "guides/limits",

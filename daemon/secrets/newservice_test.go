@@ -14,7 +14,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-// repository is a folder that a CI job applies with the permits of docs/guides/machines.md.
+// repository is a folder that a CI job applies with the permits of docs/guides/apply.md.
 type repository struct {
 	*testnode.Fixture
 	server *programs.Postgres
@@ -35,7 +35,7 @@ func newRepository(t *testing.T) repository {
 
 // permit stores the first blocks of policies in the guide.
 func (r repository) permit(blocks int) {
-	page, err := os.ReadFile("../../docs/guides/machines.md")
+	page, err := os.ReadFile("../../docs/guides/apply.md")
 	r.Check(err)
 	var text strings.Builder
 	for _, block := range regexp.MustCompile("(?s)```cedar\n(.*?)```").FindAllSubmatch(page, blocks) {

@@ -13,7 +13,7 @@ import (
 func TestJobWithTheGuidesPolicyAppliesSourcesAndLinks(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, _ := newDatabaseFixture(t)
-		guide, err := os.ReadFile("../../docs/guides/machines.md")
+		guide, err := os.ReadFile("../../docs/guides/apply.md")
 		f.Check(err)
 		job := identityIn(f.Fixture, "workload:shop/ci", "")
 		apply := "apply $DIR/config/shop --prune --yes" + job

@@ -102,13 +102,8 @@ func TestEncryptionPage(t *testing.T) {
 	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/encryption.md", "checkout.cedar"})
 }
 
+// TestApplyPage has a stub in place of GitHub. The node would fetch GitHub's keys, so the test adds those of the stub to the page's command.
 func TestApplyPage(t *testing.T) {
-	t.Parallel()
-	followPages(t, tutorialPage{"guides/apply.md", ""})
-}
-
-// TestMachinesPage has a stub in place of GitHub. The node would fetch GitHub's keys, so the test adds those of the stub to the page's command.
-func TestMachinesPage(t *testing.T) {
 	t.Parallel()
 	github := stubissuer.New(t)
 	tokens := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -119,7 +114,7 @@ func TestMachinesPage(t *testing.T) {
 	enter("export ACTIONS_ID_TOKEN_REQUEST_URL=" + tokens.URL + " ACTIONS_ID_TOKEN_REQUEST_TOKEN=runner; echo '" + github.JWKS() + "' >keys.json")
 	enter(`warder() { [ "$1 $2" != "issuer add" ] || set -- "$@" --keys-file keys.json --url ` + github.URL + `; command warder "$@"; }`)
 	enter("ln -s ci.cedar rotator.cedar")
-	followPagesIn(t, enter, tutorialPage{"guides/machines.md", "ci.cedar"})
+	followPagesIn(t, enter, tutorialPage{"guides/apply.md", "ci.cedar"}, tutorialPage{"reference/apply.md", "ci.cedar"})
 }
 
 // TestFreqtradePage has testdata/bin/freqtrade in place of the real program.
