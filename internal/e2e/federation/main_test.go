@@ -103,11 +103,13 @@ func (s scene) start(name, command string) {
 	})
 }
 
-// guideBlock returns the first code block of the guide that contains a text.
+// guideBlock returns the first code block that contains a text, from the guide or its reference.
 func (s scene) guideBlock(text string) string {
 	guide, err := os.ReadFile("../../../docs/guides/federation.md")
 	s.check(err)
-	for _, block := range regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(string(guide), -1) {
+	reference, err := os.ReadFile("../../../docs/reference/federation.md")
+	s.check(err)
+	for _, block := range regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(string(guide)+string(reference), -1) {
 		if strings.Contains(block[1], text) {
 			return block[1]
 		}
