@@ -29,7 +29,9 @@ func TestGuidesNameRealCommands(t *testing.T) {
 		pages = append(pages, "../../"+page)
 	}
 	for _, name := range []string{
-		"alerts", "bots", "brokers", "closing", "connections", "console", "devices", "helm", "libraries", "packages", "trading-limits",
+		"acme", "alerts", "apply", "bots", "brokers", "changes", "closing", "connections", "console", "database-rotation", "databases",
+		"devices", "encryption", "exposure", "federation", "glossary", "helm", "kubernetes", "libraries", "migration", "packages",
+		"people", "policies", "rollouts", "rotation", "secrets", "sign-in", "trading-limits",
 	} {
 		pages = append(pages, "../../docs/reference/"+name+".md")
 	}
