@@ -18,7 +18,7 @@ func TestBreakingOldPagesStayInHelp(t *testing.T) {
 		files := readHistory(t, append([]string{"ls-tree", "--full-tree", "--name-only", release.commit}, folders...)...)
 		pages = append(pages, slices.DeleteFunc(strings.Fields(files), func(file string) bool { return path.Ext(file) != ".md" })...)
 	}
-	if !slices.Contains(pages, "docs/guides/rollouts.md") {
+	if !slices.Contains(pages, "docs/guides/rotation.md") {
 		t.Fatalf("the history has only these pages: %v", pages)
 	}
 	for _, page := range slices.Compact(slices.Sorted(slices.Values(pages))) {
