@@ -8104,6 +8104,10 @@ components:
           description: |
             Only devices with this value in admitted_by.
             string.max_bytes = 64
+        withOtherNamespaces:
+          type: boolean
+          title: with_other_namespaces
+          description: Asks for ListDevicesResponse.other_namespaces.
       title: ListDevicesRequest
       additionalProperties: false
     warder.v1.ListDevicesResponse:
@@ -8122,7 +8126,9 @@ components:
           items:
             type: string
           title: other_namespaces
-          description: 'If there is no device to show: the other namespaces that have enrolled devices or a device CA, and whose devices the caller may list, sorted.'
+          description: |-
+            If there is no device to show, or on the first page with with_other_namespaces: the other namespaces that have devices or a
+             device CA, and whose devices the caller may list, sorted.
       title: ListDevicesResponse
       additionalProperties: false
     warder.v1.ListExchangeProfilesRequest:
@@ -8238,6 +8244,10 @@ components:
           description: |-
             With a kind, also return the people whom issuers have created. They are left out otherwise, so that programs that disable the
              operators without a file spare them. A request without a kind always returns them.
+        withOtherNamespaces:
+          type: boolean
+          title: with_other_namespaces
+          description: Asks for ListIdentitiesResponse.other_namespaces.
       title: ListIdentitiesRequest
       additionalProperties: false
     warder.v1.ListIdentitiesResponse:
@@ -8251,6 +8261,12 @@ components:
         nextPageToken:
           type: string
           title: next_page_token
+        otherNamespaces:
+          type: array
+          items:
+            type: string
+          title: other_namespaces
+          description: 'On the first page: the other namespaces that have identities which the caller may list, sorted.'
       title: ListIdentitiesResponse
       additionalProperties: false
     warder.v1.ListIssuersRequest:
@@ -8289,6 +8305,10 @@ components:
           type: string
           title: page_token
           maxLength: 512
+        withOtherNamespaces:
+          type: boolean
+          title: with_other_namespaces
+          description: Asks for ListKeysResponse.other_namespaces.
       title: ListKeysRequest
       additionalProperties: false
     warder.v1.ListKeysResponse:
@@ -8302,6 +8322,12 @@ components:
         nextPageToken:
           type: string
           title: next_page_token
+        otherNamespaces:
+          type: array
+          items:
+            type: string
+          title: other_namespaces
+          description: 'On the first page: the other namespaces that have keys which the caller may list, sorted.'
       title: ListKeysResponse
       additionalProperties: false
     warder.v1.ListLimitsRequest:
@@ -8394,6 +8420,10 @@ components:
           type: string
           title: page_token
           maxLength: 512
+        withOtherNamespaces:
+          type: boolean
+          title: with_other_namespaces
+          description: Asks for ListPoliciesResponse.other_namespaces.
       title: ListPoliciesRequest
       additionalProperties: false
     warder.v1.ListPoliciesResponse:
@@ -8407,6 +8437,12 @@ components:
         nextPageToken:
           type: string
           title: next_page_token
+        otherNamespaces:
+          type: array
+          items:
+            type: string
+          title: other_namespaces
+          description: 'On the first page: the other namespaces that have policies which the caller may list, sorted.'
       title: ListPoliciesResponse
       additionalProperties: false
     warder.v1.ListReceiversRequest:

@@ -40,8 +40,11 @@ func NewIdentityService(identities *registry.Registry, authority *pki.Authority,
 			Judge: judgeCreateIdentity, JudgedFields: 7, ControlsIdentity: true,
 			Asks: access.Asks{access.MayNeed: {policy.IdentitySetGroups}, access.MayNeedElsewhere: {"device.set-state"}},
 		},
-		"GetIdentity":    {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
-		"ListIdentities": {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"GetIdentity": {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
+		"ListIdentities": {
+			Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {policy.IdentityRead}},
+		},
 		"SetIdentityGroups": {
 			Action: policy.IdentitySetGroups, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups,
 			Judge: judgeSetGroups, JudgedFields: 5, ControlsIdentity: true,
@@ -134,7 +137,18 @@ func (s identityService) ListIdentities(ctx context.Context, request *warderv1.L
 		}
 		response.Identities = append(response.Identities, fromIdentity(s.trustDomain, one))
 	}
-	return response, nil
+	if request.GetPageToken() == "" && request.GetWithOtherNamespaces() {
+		response.OtherNamespaces, err = rpc.OtherNamespaces(ctx, policy.IdentityRead, s.namespaces)
+	}
+	return response, err
+}
+
+// namespaces returns the namespace of each identity.
+func (s identityService) namespaces(context.Context) (names []string, _ error) {
+	for one := range s.identities.All() {
+		names = append(names, one.Principal.Namespace.String())
+	}
+	return names, s.identities.Problem()
 }
 
 func (s identityService) SetIdentityGroups(ctx context.Context, request *warderv1.SetIdentityGroupsRequest) (*warderv1.SetIdentityGroupsResponse, error) {

@@ -46,6 +46,7 @@ func NewPolicyService(policies *policy.Store, identities *registry.Registry, rev
 		},
 		"ListPolicies": {
 			Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {policy.PolicyRead}},
 		},
 		"DeletePolicy": {
 			Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin,
@@ -170,7 +171,10 @@ func (s policyService) ListPolicies(ctx context.Context, request *warderv1.ListP
 		listed.Text = ""
 		answer.Policies = append(answer.Policies, listed)
 	}
-	return answer, nil
+	if request.GetPageToken() == "" && request.GetWithOtherNamespaces() {
+		answer.OtherNamespaces, err = rpc.OtherNamespaces(ctx, policy.PolicyRead, s.policies.Namespaces)
+	}
+	return answer, err
 }
 
 func (s policyService) DeletePolicy(ctx context.Context, _ *warderv1.DeletePolicyRequest) (*warderv1.DeletePolicyResponse, error) {

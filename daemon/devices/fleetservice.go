@@ -3,7 +3,6 @@ package devices
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
@@ -109,16 +108,10 @@ func (s fleetService) ListDevices(ctx context.Context, request *warderv1.ListDev
 	names, _ := rpc.ToNames(texts) // the names of stored devices
 	found, err := s.devices.GetAll(ctx, namespace, names)
 	response := &warderv1.ListDevicesResponse{Devices: rpc.ConvertAll(found, fromStatus), NextPageToken: next}
-	if err != nil || len(found) > 0 || rpc.CallerOf(ctx).Principal.Namespace != policy.SystemNamespace() { // the others cannot leave their namespace
-		return response, err
+	namesOthers := len(found) == 0 || (request.GetPageToken() == "" && request.GetWithOtherNamespaces())
+	if err == nil && namesOthers {
+		response.OtherNamespaces, err = rpc.OtherNamespaces(ctx, deviceRead, s.devices.Namespaces)
 	}
-	all, err := s.devices.Namespaces(ctx)
-	for _, other := range all {
-		if other != namespace && rpc.Permits(ctx, deviceRead, policy.Resource{Type: policy.Namespace, Namespace: other}) {
-			response.OtherNamespaces = append(response.OtherNamespaces, other.String())
-		}
-	}
-	slices.Sort(response.OtherNamespaces)
 	return response, err
 }
 

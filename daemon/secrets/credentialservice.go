@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -164,21 +163,9 @@ func (s credentialService) ListCredentials(ctx context.Context, request *warderv
 		response.Credentials = append(response.Credentials, message)
 	}
 	if response.NextPageToken = next; next == "" && request.GetWithOtherNamespaces() {
-		response.OtherNamespaces, err = s.otherNamespaces(ctx)
+		response.OtherNamespaces, err = rpc.OtherNamespaces(ctx, policy.CredentialRead, s.credentials.Namespaces)
 	}
 	return response, err
-}
-
-// otherNamespaces returns the namespaces besides the request's that have credentials, and that the caller may list.
-func (s credentialService) otherNamespaces(ctx context.Context) (names []string, err error) {
-	if rpc.CallerOf(ctx).Principal.Namespace != policy.SystemNamespace() { // the others cannot leave their namespace
-		return nil, nil
-	}
-	names, err = s.credentials.Namespaces(ctx)
-	return slices.DeleteFunc(names, func(name string) bool {
-		namespace := identity.MustName(name)
-		return namespace == rpc.AuthorizedResource(ctx).Namespace || !rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Namespace, Namespace: namespace})
-	}), err
 }
 
 func (s credentialService) GetCredential(ctx context.Context, _ *warderv1.GetCredentialRequest) (*warderv1.GetCredentialResponse, error) {

@@ -36,7 +36,10 @@ func NewKeyService(keys *signingkey.Keys, encrypting *encryption.Service) *rpc.S
 			Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget,
 			Judge: judgeNewKey, JudgedFields: 11, Asks: access.Asks{access.Shows: {policy.IdentityRead}},
 		},
-		"ListKeys": {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
+		"ListKeys": {
+			Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {policy.KeyRead}},
+		},
 		"GetKey": {
 			Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.TargetByName(policy.Key),
 		},
@@ -83,7 +86,10 @@ func (s keyService) ListKeys(ctx context.Context, request *warderv1.ListKeysRequ
 		}
 		response.Keys = append(response.Keys, message)
 	}
-	return response, nil
+	if request.GetPageToken() == "" && request.GetWithOtherNamespaces() {
+		response.OtherNamespaces, err = rpc.OtherNamespaces(ctx, policy.KeyRead, s.keys.Namespaces)
+	}
+	return response, err
 }
 
 func (s keyService) GetKey(ctx context.Context, _ *warderv1.GetKeyRequest) (*warderv1.GetKeyResponse, error) {

@@ -646,9 +646,11 @@ type ListDevicesRequest struct {
 	// Only devices that have each of these words somewhere in their name, ID, model or labels. Case does not matter.
 	Search string `protobuf:"bytes,7,opt,name=search,proto3" json:"search,omitempty"`
 	// Only devices with this value in admitted_by.
-	AdmittedBy    string `protobuf:"bytes,8,opt,name=admitted_by,json=admittedBy,proto3" json:"admitted_by,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	AdmittedBy string `protobuf:"bytes,8,opt,name=admitted_by,json=admittedBy,proto3" json:"admitted_by,omitempty"`
+	// Asks for ListDevicesResponse.other_namespaces.
+	WithOtherNamespaces bool `protobuf:"varint,9,opt,name=with_other_namespaces,json=withOtherNamespaces,proto3" json:"with_other_namespaces,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *ListDevicesRequest) Reset() {
@@ -737,11 +739,19 @@ func (x *ListDevicesRequest) GetAdmittedBy() string {
 	return ""
 }
 
+func (x *ListDevicesRequest) GetWithOtherNamespaces() bool {
+	if x != nil {
+		return x.WithOtherNamespaces
+	}
+	return false
+}
+
 type ListDevicesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Devices       []*Device              `protobuf:"bytes,1,rep,name=devices,proto3" json:"devices,omitempty"`
 	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// If there is no device to show: the other namespaces that have enrolled devices or a device CA, and whose devices the caller may list, sorted.
+	// If there is no device to show, or on the first page with with_other_namespaces: the other namespaces that have devices or a
+	// device CA, and whose devices the caller may list, sorted.
 	OtherNamespaces []string `protobuf:"bytes,3,rep,name=other_namespaces,json=otherNamespaces,proto3" json:"other_namespaces,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -1051,7 +1061,7 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\">\n" +
 	"\x11GetDeviceResponse\x12)\n" +
-	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\"\xec\x02\n" +
+	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\"\xa0\x03\n" +
 	"\x12ListDevicesRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
@@ -1062,7 +1072,8 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\x02id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\x12 \n" +
 	"\x06search\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x06search\x12(\n" +
 	"\vadmitted_by\x18\b \x01(\tB\a\xbaH\x04r\x02(@R\n" +
-	"admittedBy\"\x95\x01\n" +
+	"admittedBy\x122\n" +
+	"\x15with_other_namespaces\x18\t \x01(\bR\x13withOtherNamespaces\"\x95\x01\n" +
 	"\x13ListDevicesResponse\x12+\n" +
 	"\adevices\x18\x01 \x03(\v2\x11.warder.v1.DeviceR\adevices\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12)\n" +

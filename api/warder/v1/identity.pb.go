@@ -531,8 +531,10 @@ type ListIdentitiesRequest struct {
 	// With a kind, also return the people whom issuers have created. They are left out otherwise, so that programs that disable the
 	// operators without a file spare them. A request without a kind always returns them.
 	WithCreatedPeople bool `protobuf:"varint,5,opt,name=with_created_people,json=withCreatedPeople,proto3" json:"with_created_people,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Asks for ListIdentitiesResponse.other_namespaces.
+	WithOtherNamespaces bool `protobuf:"varint,6,opt,name=with_other_namespaces,json=withOtherNamespaces,proto3" json:"with_other_namespaces,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *ListIdentitiesRequest) Reset() {
@@ -600,12 +602,21 @@ func (x *ListIdentitiesRequest) GetWithCreatedPeople() bool {
 	return false
 }
 
+func (x *ListIdentitiesRequest) GetWithOtherNamespaces() bool {
+	if x != nil {
+		return x.WithOtherNamespaces
+	}
+	return false
+}
+
 type ListIdentitiesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Identities    []*Identity            `protobuf:"bytes,1,rep,name=identities,proto3" json:"identities,omitempty"`
 	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// On the first page: the other namespaces that have identities which the caller may list, sorted.
+	OtherNamespaces []string `protobuf:"bytes,3,rep,name=other_namespaces,json=otherNamespaces,proto3" json:"other_namespaces,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListIdentitiesResponse) Reset() {
@@ -650,6 +661,13 @@ func (x *ListIdentitiesResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
+}
+
+func (x *ListIdentitiesResponse) GetOtherNamespaces() []string {
+	if x != nil {
+		return x.OtherNamespaces
+	}
+	return nil
 }
 
 type SetIdentityGroupsRequest struct {
@@ -1338,19 +1356,21 @@ const file_warder_v1_identity_proto_rawDesc = "" +
 	"\x12GetIdentityRequest\x12:\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"F\n" +
 	"\x13GetIdentityResponse\x12/\n" +
-	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\"\x90\x02\n" +
+	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\"\xc4\x02\n" +
 	"\x15ListIdentitiesRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x126\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x18.warder.v1.PrincipalKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\x12%\n" +
 	"\tpage_size\x18\x03 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x04R\tpageToken\x12.\n" +
-	"\x13with_created_people\x18\x05 \x01(\bR\x11withCreatedPeople\"u\n" +
+	"\x13with_created_people\x18\x05 \x01(\bR\x11withCreatedPeople\x122\n" +
+	"\x15with_other_namespaces\x18\x06 \x01(\bR\x13withOtherNamespaces\"\xa0\x01\n" +
 	"\x16ListIdentitiesResponse\x123\n" +
 	"\n" +
 	"identities\x18\x01 \x03(\v2\x13.warder.v1.IdentityR\n" +
 	"identities\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x9a\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12)\n" +
+	"\x10other_namespaces\x18\x03 \x03(\tR\x0fotherNamespaces\"\x9a\x01\n" +
 	"\x18SetIdentityGroupsRequest\x12:\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\x12B\n" +
 	"\x06groups\x18\x02 \x03(\tB*\xbaH'\x92\x01$\x10@\x18\x01\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06groups\"L\n" +

@@ -114,22 +114,28 @@ func newIdentityIssueCmd(sess *session.Session) *cobra.Command {
 
 // listIdentities returns the namespace's identities of one kind, or of all for 0.
 func listIdentities(c *session.Client, kind warderv1.PrincipalKind) (*warderv1.ListIdentitiesResponse, error) {
-	list := func(withCreated bool) (*warderv1.ListIdentitiesResponse, error) {
-		request := &warderv1.ListIdentitiesRequest{Namespace: c.Settings.Namespace, Kind: kind, WithCreatedPeople: withCreated}
-		return session.FetchAllPages(c.Context(), c.Identities.ListIdentities, request)
+	return identityLister(c, kind)(c.Settings.Namespace, false)
+}
+
+func identityLister(c *session.Client, kind warderv1.PrincipalKind) session.ListFunc[*warderv1.ListIdentitiesResponse] {
+	return func(namespace string, namesOthers bool) (*warderv1.ListIdentitiesResponse, error) {
+		request := &warderv1.ListIdentitiesRequest{Namespace: namespace, Kind: kind, WithOtherNamespaces: namesOthers}
+		request.WithCreatedPeople = kind == warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR
+		reply, err := session.FetchAllPages(c.Context(), c.Identities.ListIdentities, request)
+		if request.GetWithCreatedPeople() && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD { // 0.7.0 has no created people
+			request.WithCreatedPeople, request.PageToken = false, ""
+			return session.FetchAllPages(c.Context(), c.Identities.ListIdentities, request)
+		}
+		return reply, err
 	}
-	reply, err := list(kind == warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR)
-	if client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD { // a node of release 0.7.0 has no created people
-		return list(false)
-	}
-	return reply, err
 }
 
 func newIdentityListCmd(sess *session.Session) *cobra.Command {
 	var kind string
+	var all bool
 	cmd := &cobra.Command{
 		Use:     "list",
-		Short:   "List the namespace's identities",
+		Short:   "List the identities of one namespace, or of all",
 		Example: "  warder identity list --namespace trading --kind workload",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			only, err := input.ParseEnum[warderv1.PrincipalKind]("--kind", kind)
@@ -137,7 +143,7 @@ func newIdentityListCmd(sess *session.Session) *cobra.Command {
 				return err
 			}
 			return sess.WithClient(func(c *session.Client) error {
-				reply, err := listIdentities(c, only)
+				reply, err := session.ListNamespaces(c, all, identityLister(c, only))
 				return c.ShowResponse(reply, err, func(t *output.Table) {
 					t.Row("PRINCIPAL", "STATE", "GROUPS", "KEYS", "EPOCH", "CREATED", "CERTIFICATE EXPIRES")
 					for _, i := range reply.GetIdentities() {
@@ -149,7 +155,7 @@ func newIdentityListCmd(sess *session.Session) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&kind, "kind", "", "list only operator, workload or device identities")
 	command.CompleteFlagValues(cmd, "kind", "operator", "workload", "device")
-	return cmd
+	return session.AddAllNamespacesFlag(cmd, &all)
 }
 
 func newIdentityShowCmd(sess *session.Session) *cobra.Command {

@@ -103,11 +103,15 @@ func newPolicyShowCmd(sess *session.Session) *cobra.Command {
 }
 
 func newPolicyListCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List the namespace's policies",
+	var all bool
+	return session.AddAllNamespacesFlag(&cobra.Command{
+		Use: "list", Short: "List the policies of one namespace, or of all",
 		Example: "  warder policy list --namespace trading",
 		RunE: sess.Call(func(c *session.Client) error {
-			reply, err := session.FetchAllPages(c.Context(), c.Policies.ListPolicies, &warderv1.ListPoliciesRequest{Namespace: c.Settings.Namespace})
+			reply, err := session.ListNamespaces(c, all, func(namespace string, namesOthers bool) (*warderv1.ListPoliciesResponse, error) {
+				request := &warderv1.ListPoliciesRequest{Namespace: namespace, WithOtherNamespaces: namesOthers}
+				return session.FetchAllPages(c.Context(), c.Policies.ListPolicies, request)
+			})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("POLICY", "REVISION", "UPDATED")
 				for _, p := range reply.GetPolicies() {
@@ -115,7 +119,7 @@ func newPolicyListCmd(sess *session.Session) *cobra.Command {
 				}
 			})
 		}),
-	}
+	}, &all)
 }
 
 func newPolicyDeleteCmd(sess *session.Session) *cobra.Command {
@@ -346,6 +350,6 @@ func parseAttribute(name, kind, value string) (*warderv1.ContextAttribute, error
 }
 
 func policyNames(ctx context.Context, c *session.Client, namespace string) ([]string, error) {
-	reply, err := c.Policies.ListPolicies(ctx, &warderv1.ListPoliciesRequest{Namespace: namespace, PageSize: session.CompletionPage})
-	return session.NamesOf(reply.GetPolicies(), (*warderv1.Policy).GetName), err
+	reply, err := session.FetchCompletions(ctx, c.Policies.ListPolicies, &warderv1.ListPoliciesRequest{Namespace: namespace})
+	return session.WithNamespaces(session.NamesOf(reply.GetPolicies(), (*warderv1.Policy).GetName), reply.GetOtherNamespaces()), err
 }

@@ -116,9 +116,25 @@ func checkArguments(cmd *cobra.Command, args []string) error {
 		if field := cmd.Flags().Lookup("field"); field != nil && field.Value.Type() == "stringArray" {
 			usage = "other users can see arguments, so give each value as --field NAME=- (stdin), NAME=@FILE or NAME=env:VARIABLE; " + usage
 		}
+		if isListOfNamespace(cmd, args) {
+			usage = "for that namespace, run: " + cmd.CommandPath() + " -n " + args[0]
+		}
 		return failure.New(usage, "%d arguments given, %d expected", len(args), len(names)) // do not quote them: one may be a secret
 	}
 	return checkValues(cmd)
+}
+
+// isListOfNamespace reports whether the one argument of a list that takes none may be meant as its namespace.
+func isListOfNamespace(cmd *cobra.Command, args []string) bool {
+	if cmd.Use != "list" || slices.Contains(UnusedFlags(cmd), "namespace") {
+		return false
+	}
+	return len(args) == 1 && isPlainWord(args[0])
+}
+
+// isPlainWord reports whether a message may quote an argument, because it looks neither like a token nor like a password.
+func isPlainWord(text string) bool {
+	return len(text) <= 16 && strings.Trim(text, "abcdefghijklmnopqrstuvwxyz-") == ""
 }
 
 // Parent returns a command that only contains subcommands.
@@ -175,8 +191,10 @@ func rejectUnknownCommand(cmd *cobra.Command, args []string) error {
 	next := "see " + cmd.CommandPath() + " --help"
 	if near := suggestions(cmd, args[0]); len(near) > 0 {
 		next = "did you mean " + cmd.CommandPath() + " " + strings.Join(near, " or ") + "?"
+	} else if meansRotation(cmd, args[0]) {
+		next = rotationCommands()
 	}
-	if len(args[0]) > 16 || strings.Trim(args[0], "abcdefghijklmnopqrstuvwxyz-") != "" {
+	if !isPlainWord(args[0]) {
 		return failure.New(next, "unknown command")
 	}
 	return failure.New(next, "unknown command %q", args[0])

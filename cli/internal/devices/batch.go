@@ -35,6 +35,10 @@ func (s *selector) isSet() bool { return len(s.labels) > 0 || s.admittedBy != ""
 
 // list returns the namespace's devices that match the flags and the request.
 func (s *selector) list(c *session.Client, request *warderv1.ListDevicesRequest) (*warderv1.ListDevicesResponse, error) {
+	return s.listIn(c, c.Settings.Namespace, request)
+}
+
+func (s *selector) listIn(c *session.Client, namespace string, request *warderv1.ListDevicesRequest) (*warderv1.ListDevicesResponse, error) {
 	for _, label := range s.labels {
 		if key, value, _ := strings.Cut(label, "="); key == "" || value == "" {
 			return nil, failure.New("write it as in --label site=berlin", "--label %q lacks its key or its value", label)
@@ -43,7 +47,7 @@ func (s *selector) list(c *session.Client, request *warderv1.ListDevicesRequest)
 	if c.Cmd.Flags().Changed("admitted-by") && s.admittedBy == "" {
 		return nil, failure.New("give a fingerprint from warder device show, or leave the flag out", "--admitted-by is empty")
 	}
-	request.Namespace, request.Labels, request.AdmittedBy = c.Settings.Namespace, s.labels, s.admittedBy
+	request.Namespace, request.Labels, request.AdmittedBy = namespace, s.labels, s.admittedBy
 	return session.FetchAllPages(client.Linearizable(c.Context()), fleetService(c).ListDevices, request)
 }
 

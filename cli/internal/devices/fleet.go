@@ -21,8 +21,9 @@ func fleetService(c *session.Client) warderv1connect.FleetServiceClient {
 func newDeviceListCmd(sess *session.Session) *cobra.Command {
 	var selected selector
 	var state, id, search string
+	var all bool
 	cmd := &cobra.Command{
-		Use: "list", Short: "List the namespace's devices",
+		Use: "list", Short: "List the devices of one namespace, or of all",
 		Example: "  warder device list --namespace plant --label site=berlin --state expired\n  warder device list --namespace plant --search 'm3 berlin'",
 		RunE: sess.Call(func(c *session.Client) (err error) {
 			request := &warderv1.ListDevicesRequest{Id: id, Search: search}
@@ -34,7 +35,14 @@ func newDeviceListCmd(sess *session.Session) *cobra.Command {
 					return err
 				}
 			}
-			reply, err := selected.list(c, request)
+			reply, err := session.ListNamespaces(c, all, func(namespace string, namesOthers bool) (*warderv1.ListDevicesResponse, error) {
+				request.WithOtherNamespaces, request.PageToken = namesOthers, ""
+				list, err := selected.listIn(c, namespace, request)
+				if err == nil && all && !namesOthers {
+					list.OtherNamespaces = nil // an empty list names them unasked
+				}
+				return list, err
+			})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("DEVICE", "ID", "MODEL", "STATE", "LAST CONTACT", "LABELS")
 				for _, d := range reply.GetDevices() {
@@ -52,7 +60,7 @@ func newDeviceListCmd(sess *session.Session) *cobra.Command {
 	cmd.Flags().StringVar(&state, "state", "", "only devices that are pending, active, expired, suspended or revoked")
 	cmd.Flags().StringVar(&id, "id", "", "only the device with this ID of its maker")
 	cmd.Flags().StringVar(&search, "search", "", "only devices with each of these words somewhere in their name, ID, model or labels")
-	return cmd
+	return session.AddAllNamespacesFlag(cmd, &all)
 }
 
 func newDeviceShowCmd(sess *session.Session) *cobra.Command {

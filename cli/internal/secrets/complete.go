@@ -13,8 +13,7 @@ import (
 
 // CredentialNames returns the names of a namespace's credentials and of the other namespaces, for shell completion.
 func CredentialNames(ctx context.Context, c *session.Client, namespace string) ([]string, error) {
-	request := &warderv1.ListCredentialsRequest{Namespace: namespace, PageSize: session.CompletionPage, WithOtherNamespaces: true}
-	reply, err := c.Credentials.ListCredentials(ctx, request)
+	reply, err := session.FetchCompletions(ctx, c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: namespace})
 	if isNotPermitted(err) {
 		return usableNames(ctx, c, namespace)
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -24,7 +25,7 @@ func newKeyCmd(sess *session.Session) *cobra.Command {
 		newKeyImportCmd(sess),
 		newKeyListCmd(sess),
 		sess.CompleteArg(newKeyShowCmd(sess), "key.read", keyNames),
-		sess.CompleteArg(newKeyRotateCmd(sess), "key.read", keyNames),
+		sess.CompleteArg(withRotationAdvice(sess, newKeyRotateCmd(sess)), "key.read", keyNames),
 		sess.CompleteArg(newKeySignCmd(sess), "key.read", keyNames),
 		sess.CompleteArg(newKeyEncryptCmd(sess), "key.read", keyNames),
 		sess.CompleteArg(newKeyDecryptCmd(sess), "key.read", keyNames),
@@ -66,22 +67,32 @@ func describeKeyVersion(v *warderv1.KeyVersion) string {
 }
 
 func newKeyListCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List the namespace's keys",
-		Example: "  warder key list --namespace plant",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return sess.WithScopedToken("", "key.read", "namespace", func(c *session.Client, namespace, _ string) error {
-				reply, err := session.FetchAllPages(c.Context(), c.Keys.ListKeys, &warderv1.ListKeysRequest{Namespace: namespace})
-				return c.ShowResponse(reply, err, func(t *output.Table) {
-					t.Row("KEY", "ALGORITHM", "CUSTODY", "PURPOSE", "OWNER", "VERSION", "CREATED")
-					for _, k := range reply.GetKeys() {
-						t.Row(output.FullName(k.GetNamespace(), k.GetName()), output.Enum(k.GetAlgorithm()), output.Enum(k.GetCustody()),
-							output.Enum(k.GetPurpose()), output.Principal(k.GetOwner()), k.GetActiveVersion(), output.Time(k.GetCreatedAt()))
-					}
-				})
+	var all bool
+	return session.AddAllNamespacesFlag(&cobra.Command{
+		Use: "list", Short: "List the keys of one namespace, or of all",
+		Example: "  warder key list --namespace plant\n  warder key list -A",
+		RunE: sess.Call(func(c *session.Client) error {
+			reply, err := session.ListNamespaces(c, all, func(namespace string, namesOthers bool) (*warderv1.ListKeysResponse, error) {
+				return listKeys(c, &warderv1.ListKeysRequest{Namespace: namespace, WithOtherNamespaces: namesOthers})
 			})
-		},
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				t.Row("KEY", "ALGORITHM", "CUSTODY", "PURPOSE", "OWNER", "VERSION", "CREATED")
+				for _, k := range reply.GetKeys() {
+					t.Row(output.FullName(k.GetNamespace(), k.GetName()), output.Enum(k.GetAlgorithm()), output.Enum(k.GetCustody()),
+						output.Enum(k.GetPurpose()), output.Principal(k.GetOwner()), k.GetActiveVersion(), output.Time(k.GetCreatedAt()))
+				}
+			})
+		}),
+	}, &all)
+}
+
+func listKeys(issuer *session.Client, request *warderv1.ListKeysRequest) (*warderv1.ListKeysResponse, error) {
+	c, err := issuer.DialWithGrant(session.NewGrant("key.read", "namespace", request.GetNamespace(), ""), time.Minute)
+	if err != nil {
+		return nil, err
 	}
+	defer c.Close()
+	return session.FetchAllPages(c.Context(), c.Keys.ListKeys, request)
 }
 
 func newKeyShowCmd(sess *session.Session) *cobra.Command {
@@ -210,6 +221,6 @@ If the key encrypts, all data that the version has encrypted is lost. "warder ke
 }
 
 func keyNames(ctx context.Context, c *session.Client, namespace string) ([]string, error) {
-	reply, err := c.Keys.ListKeys(ctx, &warderv1.ListKeysRequest{Namespace: namespace, PageSize: session.CompletionPage})
-	return session.NamesOf(reply.GetKeys(), (*warderv1.Key).GetName), err
+	reply, err := session.FetchCompletions(ctx, c.Keys.ListKeys, &warderv1.ListKeysRequest{Namespace: namespace})
+	return session.WithNamespaces(session.NamesOf(reply.GetKeys(), (*warderv1.Key).GetName), reply.GetOtherNamespaces()), err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -34,6 +33,7 @@ func newCredentialListCmd(sess *session.Session) *cobra.Command {
 				slices.SortStableFunc(reply.Credentials, func(a, b *warderv1.Credential) int { return cmp.Compare(a.GetNamespace(), b.GetNamespace()) })
 			} else {
 				reply, err = listNamespaces(c, false, true)
+				err = suggestNamespaces(c, err, true)
 			}
 			var notes ExperimentalNotes
 			defer notes.Log(c)
@@ -73,10 +73,16 @@ A workload needs the action credential.read on the namespace, and cannot use --d
 				request.Namespace = c.Settings.Namespace
 			}
 			reply, err := listUsable(c, request)
-			if err == nil && !all {
+			if err != nil {
+				return suggestNamespaces(c, err, false)
+			}
+			if request.GetSearch() != "" && !request.GetDeleted() && len(reply.GetSecrets()) == 0 {
+				noteMatchingFields(c, c.Flags.Namespace, request.GetSearch())
+			}
+			if !all {
 				noteOtherSecrets(c, request, reply)
 			}
-			return c.ShowResponse(reply, err, func(t *output.Table) {
+			return c.Show(reply, func(t *output.Table) {
 				if request.GetDeleted() {
 					t.Row("SECRET", "RESTORABLE UNTIL")
 				} else {
@@ -102,17 +108,6 @@ A workload needs the action credential.read on the namespace, and cannot use --d
 	return cmd
 }
 
-// noteOtherSecrets tells a person who has named no namespace that others have secrets too.
-func noteOtherSecrets(c *session.Client, request *warderv1.ListSecretsRequest, shown *warderv1.ListSecretsResponse) {
-	if c.Flags.Namespace != "" || c.JSON() || c.Config.Token != nil || c.NeedsToken(c.Settings) {
-		return
-	}
-	request.Namespace, request.PageToken, request.PageSize = "", "", 1
-	if all, err := secretService(c).ListSecrets(c.Context(), request); err == nil && all.GetTotal() > shown.GetTotal() {
-		c.Noticef("this is the namespace %s; --all-namespaces lists %d more", c.Settings.Namespace, all.GetTotal()-shown.GetTotal())
-	}
-}
-
 // listUsable returns what the caller may use. It lists whole namespaces instead for workloads, tokens and older nodes. It also does so
 // after an empty or partial result, so that the node says which permit is missing, or asks for a second factor.
 func listUsable(c *session.Client, request *warderv1.ListSecretsRequest) (usable *warderv1.ListSecretsResponse, err error) {
@@ -122,7 +117,7 @@ func listUsable(c *session.Client, request *warderv1.ListSecretsRequest) (usable
 			c.Notice("some secrets are left out, because reading them needs a second factor or approvals")
 		}
 	}()
-	if isFiltered || c.Config.Token == nil && !c.NeedsToken(c.Settings) {
+	if isFiltered || isOperator(c) {
 		usable, err = session.FetchAllPages(c.Context(), secretService(c).ListSecrets, request)
 		isComplete := len(usable.GetSecrets()) > 0 && !usable.GetNeedsFurtherSteps()
 		if isFiltered || isComplete || err != nil && connect.CodeOf(err) != connect.CodeUnimplemented {
@@ -148,20 +143,9 @@ func listUsable(c *session.Client, request *warderv1.ListSecretsRequest) (usable
 
 // listNamespaces lists the context's namespace and, if all is set, the others that the caller may list.
 func listNamespaces(c *session.Client, all, namesOthers bool) (*warderv1.ListCredentialsResponse, error) {
-	reply, err := listCredentials(c.Context(), c, c.Settings.Namespace, all || namesOthers && c.Flags.Namespace == "" && !c.JSON())
-	if !all && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD { // an older node
-		reply, err = listCredentials(c.Context(), c, c.Settings.Namespace, false)
-	}
-	others := reply.GetOtherNamespaces()
-	if !all && len(others) > 0 {
-		c.Noticef("this is the namespace %s; --all-namespaces also lists %s", c.Settings.Namespace, strings.Join(others, ", "))
-	}
-	for i := 0; all && err == nil && i < len(others); i++ {
-		var more *warderv1.ListCredentialsResponse
-		more, err = listCredentials(c.Context(), c, others[i], false)
-		reply.Credentials = append(reply.Credentials, more.GetCredentials()...)
-	}
-	return reply, err
+	return session.ListNamespaces(c, all, func(namespace string, withOthers bool) (*warderv1.ListCredentialsResponse, error) {
+		return listCredentials(c.Context(), c, namespace, withOthers && (all || namesOthers))
+	})
 }
 
 func listCredentials(

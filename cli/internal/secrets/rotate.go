@@ -16,7 +16,7 @@ import (
 )
 
 func newCredentialRotateCmd(sess *session.Session, of noun) *cobra.Command {
-	return withNewVersion(sess, of, &warderv1.RotateCredentialRequest{}, &cobra.Command{
+	return withRotationAdvice(sess, withNewVersion(sess, of, &warderv1.RotateCredentialRequest{}, &cobra.Command{
 		Use:   "rotate NAME",
 		Short: "Store a new version; the old one is kept for a grace period",
 		Long: `Store a new version of a credential and make it active. The new version has only the fields that you give here. To keep the
@@ -30,7 +30,7 @@ The old version is destroyed when its grace period ends. Later rotations do not 
 version is destroyed immediately. To destroy a version before its grace period ends, use "warder credential destroy".
 For the profile "static", see "warder secret rotate --help": the cluster may keep a copy for longer.`,
 		Example: "  warder credential rotate orders-db --field password=- --grace 1h",
-	})
+	}))
 }
 
 func newCredentialUpdateCmd(sess *session.Session, of noun) *cobra.Command {

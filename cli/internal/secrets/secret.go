@@ -138,7 +138,7 @@ can still be read.`,
 
 // readableCredential returns a credential, or nil after any failure: whoever may change it need not be allowed to read it.
 func readableCredential(c *session.Client, namespace, name string) *warderv1.Credential {
-	if c.NeedsToken(c.Settings) || c.Config.Token != nil {
+	if !isOperator(c) {
 		return nil
 	}
 	reply, _ := c.Credentials.GetCredential(c.Context(), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})

@@ -26,13 +26,13 @@ A single replica under "warder exec --restart" is down while it restarts. Run tw
 		Example: "  warder rotation start shop/db\n  warder rotation start shop/db --revoke-after 10m",
 	}
 	command.DurationVar(cmd.Flags(), &revokeAfter, "revoke-after", 0, "revoke the old value after this time, even if it is in use; from 1s")
-	return following(sess, cmd, func(c *session.Client, namespace, name string) (*warderv1.Source, error) {
+	return withRotationAdvice(sess, following(sess, cmd, func(c *session.Client, namespace, name string) (*warderv1.Source, error) {
 		reply, err := c.Sources.StartRotation(c.Context(), &warderv1.StartRotationRequest{
 			Namespace: namespace, Name: name, RevokeAfter: durationIf(cmd.Flags().Changed("revoke-after"), revokeAfter),
 		})
 		c.LogWarnings(reply.GetWarnings())
 		return reply.GetSource(), err
-	})
+	}))
 }
 
 func newRotationFinishCmd(sess *session.Session) *cobra.Command {

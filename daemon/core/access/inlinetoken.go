@@ -12,6 +12,6 @@ const TokenMethod = "token"
 func (p *Pipeline) AuthorizeInlineToken(ctx context.Context, issue *Operation, request *Request) (Caller, error) {
 	grant := &Grant{pipeline: p, operation: issue, request: request, isForInlineToken: true}
 	defer grant.Release()
-	err := p.recordDecision(ctx, grant, p.decideInLane(ctx, grant))
+	err := p.recordDecision(ctx, grant, grant.explainDenial(p.decideInLane(ctx, grant)))
 	return grant.caller, err
 }

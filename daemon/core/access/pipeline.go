@@ -176,7 +176,7 @@ func (p *Pipeline) Authorize(ctx context.Context, operation *Operation, request 
 			grant.Release()
 		}
 	}()
-	if err := p.recordDecision(ctx, grant, p.decideInLane(ctx, grant)); err != nil {
+	if err := p.recordDecision(ctx, grant, grant.explainDenial(p.decideInLane(ctx, grant))); err != nil {
 		return nil, err
 	}
 	grant.running = true

@@ -80,6 +80,11 @@ func (r Resource) String() string {
 	return string(r.Type) + `::"` + r.id() + `"`
 }
 
+// PrincipalText returns a principal as policies write it, such as Workload::"trading/bot".
+func PrincipalText(p identity.Principal) string {
+	return entityTypes[p.Kind] + `::"` + p.Namespace.String() + "/" + p.Name.String() + `"`
+}
+
 func (r Resource) id() string {
 	if !r.Type.hasName() {
 		return r.Namespace.String()

@@ -153,6 +153,15 @@ func (s *Store) List(ctx context.Context, namespace identity.Name) ([]Stored, er
 	return s.scan(ctx, kv.K(keyPrefix, namespace.String()))
 }
 
+// Namespaces returns the namespace of each policy.
+func (s *Store) Namespaces(ctx context.Context) (names []string, _ error) {
+	all, err := s.scan(ctx, kv.K(keyPrefix))
+	for i := range all {
+		names = append(names, all[i].Namespace.String())
+	}
+	return names, err
+}
+
 func (s *Store) scan(ctx context.Context, prefix kv.Key) ([]Stored, error) {
 	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]Stored, error) { return readAll(tx, prefix) })
 }

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"slices"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
@@ -14,3 +15,17 @@ func Sees(ctx context.Context, namespace identity.Name) bool {
 
 // SeesAll reports whether a response may tell its caller about every namespace.
 func SeesAll(ctx context.Context) bool { return Sees(ctx, policy.SystemNamespace()) }
+
+// OtherNamespaces returns the namespaces besides the request's in which the caller may perform an action, sorted. candidates returns those
+// that have objects, in any order and with repetitions.
+func OtherNamespaces(ctx context.Context, action policy.Action, candidates func(context.Context) ([]string, error)) ([]string, error) {
+	if !SeesAll(ctx) {
+		return nil, nil
+	}
+	names, err := candidates(ctx)
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
+		namespace := identity.MustName(name)
+		return namespace == AuthorizedResource(ctx).Namespace || !Permits(ctx, action, policy.Resource{Type: policy.Namespace, Namespace: namespace})
+	}), err
+}

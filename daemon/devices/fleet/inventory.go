@@ -21,6 +21,7 @@ import (
 	"warder/daemon/devices/ca"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/lazy"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -275,9 +276,12 @@ func nameForID(tx *kv.Tx, namespace identity.Name, id string) (name identity.Nam
 	return name, fmt.Errorf("%w: other devices have the names for this ID, so give it a name", signingkey.ErrInput)
 }
 
-// Namespaces returns those that have a device CA or an enrolled device, in no order. It does not read the inventory, which can be large.
-func (s *Store) Namespaces(ctx context.Context) ([]identity.Name, error) {
-	found := map[identity.Name]bool{}
+// Namespaces returns those that have a device CA or a device, in no order.
+func (s *Store) Namespaces(ctx context.Context) ([]string, error) {
+	if err := s.index.Reload(ctx); err != nil {
+		return nil, err
+	}
+	found := s.index.Current().namespaces()
 	for known := range s.cfg.Identities.All() {
 		if known.Principal.Kind == identity.Device {
 			found[known.Principal.Namespace] = true
@@ -290,5 +294,5 @@ func (s *Store) Namespaces(ctx context.Context) ([]identity.Name, error) {
 		}
 		return err
 	})
-	return slices.Collect(maps.Keys(found)), err
+	return slicesx.Map(slices.Collect(maps.Keys(found)), identity.Name.String), err
 }

@@ -23,6 +23,19 @@ type index struct {
 	entries map[kv.Target]*summary
 }
 
+// namespaces returns those that have an entry.
+func (i *index) namespaces() map[identity.Name]bool {
+	found := map[identity.Name]bool{}
+	i.mu.RLock()
+	defer i.mu.RUnlock()
+	for _, one := range i.entries {
+		if !one.namespace.IsZero() {
+			found[one.namespace] = true
+		}
+	}
+	return found
+}
+
 // summary is the part of an [Entry] that filters look at.
 type summary struct {
 	namespace, name    identity.Name

@@ -133,7 +133,7 @@ func (k *Keys) newVersions(tx *kv.Tx, entry keystore.Entry, versions []ImportedV
 
 // SetMinVersion sets [Spec.MinVersion].
 func (k *Keys) SetMinVersion(ctx context.Context, namespace, name identity.Name, number uint32) (Key, error) {
-	return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) {
+	return k.updateStored(ctx, namespace, name, func(tx *kv.Tx) (keystore.Entry, error) {
 		entry, err := keystore.Get(tx, k.ref(namespace, name))
 		if err != nil {
 			return entry, err

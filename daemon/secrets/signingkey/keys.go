@@ -122,7 +122,7 @@ func (k *Keys) RotateIf(ctx context.Context, namespace, name identity.Name, admi
 
 // Destroy permanently destroys the private key of one version. The public key is kept.
 func (k *Keys) Destroy(ctx context.Context, namespace, name identity.Name, version uint32) (Key, error) {
-	return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) {
+	return k.updateStored(ctx, namespace, name, func(tx *kv.Tx) (keystore.Entry, error) {
 		entry, err := keystore.Destroy(tx, k.ref(namespace, name), version, k.clock())
 		for _, cause := range []error{keystore.ErrDestroyed, keystore.ErrNoVersion} {
 			if errors.Is(err, cause) && k.kind == keyKind { // the keystore names the stored kind, but the key need not be a device's
@@ -155,6 +155,9 @@ func (k *Keys) Get(ctx context.Context, namespace, name identity.Name) (Key, err
 // Read is [Keys.Get] within a transaction.
 func (k *Keys) Read(tx *kv.Tx, namespace, name identity.Name) (Key, error) {
 	entry, err := keystore.Get(tx, k.ref(namespace, name))
+	if errors.Is(err, keystore.ErrNotFound) {
+		return Key{}, missingKeyError{namespace, name}
+	}
 	if err != nil {
 		return Key{}, err
 	}
@@ -166,6 +169,31 @@ func (k *Keys) List(ctx context.Context, namespace identity.Name) ([]Key, error)
 	return kvread.View(ctx, k.db, func(tx *kv.Tx) ([]Key, error) {
 		return kvread.Collect(keystore.List(tx, k.kind, namespace.String()), fromEntry)
 	})
+}
+
+// Namespaces returns the namespace of each key.
+func (k *Keys) Namespaces(ctx context.Context) ([]string, error) {
+	return kvread.View(ctx, k.db, func(tx *kv.Tx) ([]string, error) {
+		return kvread.Collect(tx.Scan(keystore.Prefix(k.kind)), func(item kv.Item) (string, error) { return item.Key.Parts()[2], nil })
+	})
+}
+
+// missingKeyError is [keystore.ErrNotFound] without the store's name for keys, which users do not know.
+type missingKeyError struct{ namespace, name identity.Name }
+
+func (e missingKeyError) Error() string {
+	return "no such key: " + e.namespace.String() + "/" + e.name.String()
+}
+
+func (missingKeyError) Unwrap() error { return keystore.ErrNotFound }
+
+// updateStored is updateKey for a key that must exist.
+func (k *Keys) updateStored(ctx context.Context, namespace, name identity.Name, change func(*kv.Tx) (keystore.Entry, error)) (Key, error) {
+	key, err := k.updateKey(ctx, change)
+	if errors.Is(err, keystore.ErrNotFound) {
+		err = missingKeyError{namespace, name}
+	}
+	return key, err
 }
 
 // updateKey runs a transaction that changes a key, and returns the changed key.
