@@ -1,4 +1,4 @@
-/** @import { AuditRecord } from "./types.js" */
+/** @import { AuditRecord, Content } from "./types.js" */
 import { announce, prepare } from "./action.js";
 import { forgetReads, read } from "./api.js";
 import { ask } from "./dialog.js";
@@ -35,8 +35,8 @@ export function auditPage(parameters) {
       missing && warning(missing),
       !records.length ? empty("No records match.") : table(["Time", "Identity", "Action", "Decision", ""], records.map((record) => [
         h("span", { class: "time" }, dateAndClock(record.time)),
-        record.identity || "–",
-        [record.action || record.method.split("/").at(-1), record.method.endsWith("/outcome") && " (outcome)", detail(record.resource)],
+        unbroken(record.identity || "–"),
+        unbroken(record.action || record.method.split("/").at(-1), record.method.endsWith("/outcome") && " (outcome)", detail(record.resource)),
         [decision(record), record.why && detail(sentence(record.why))],
         button("Details", () => showRecord(record), { "aria-label": `Details of ${record.request}` }),
       ])),
@@ -59,6 +59,9 @@ export function auditPage(parameters) {
   };
   return [form, results.element];
 }
+
+/** Keeps a long reason in another column from breaking a name. @param {Content[]} content */
+const unbroken = (...content) => h("div", { class: "unbroken" }, ...content);
 
 /** @param {AuditRecord} record */
 const decision = (record) => (record.decision === "deny" ? badge(record.reason.replaceAll("-", " "), "bad") : badge("allowed")); // not green: the exchange can still reject an order

@@ -3,7 +3,7 @@
 /** @import { Content } from "./dom.js" */
 /** @import { Duty } from "./due.js" */
 import { act, done } from "./action.js";
-import { ignoreDenial, namespaces, read, wherePermitted } from "./api.js";
+import { ignoreDenial, namespaces, read, reasonOf, seldom, wherePermitted } from "./api.js";
 import { ask } from "./dialog.js";
 import { badge, button, detail, empty, field, h, input, matches, note, pager, searchBox, select, show, table, warning, when } from "./dom.js";
 import { activeVersion, dueCell, dutiesOfKey, rotationStatus } from "./due.js";
@@ -17,6 +17,9 @@ const searchedAtOnce = 1000;
 /** The namespace that the operator has chosen, for all these pages. */
 let chosenNamespace = "";
 
+/** Stands for all namespaces, in the lists that have `others`. */
+const everywhere = "*";
+
 /**
  * @template Item
  * @typedef {{items: Item[], nextPageToken: string, total?: number, missing?: Content, otherNamespaces?: string[]}} Page
@@ -29,10 +32,34 @@ let chosenNamespace = "";
  * @property {string[]} headings
  * @property {(request: {namespace: string, pageToken: string, pageSize: number}, search: string) => Promise<Page<Item>>} list
  * @property {(item: Item) => string[]} [texts] What a search looks at. Without it, the nodes search.
- * @property {(item: Item) => Content[]} cells
+ * @property {(item: Item, withNamespace: boolean) => Content[]} cells
  * @property {HTMLSelectElement} [filter]
  * @property {boolean} [spansNamespaces] Without a namespace, it lists all. The page begins with that.
+ * @property {"ListKeys" | "ListDevices"} [others] The call that names the other namespaces which have such items.
  */
+
+/** Returns the other namespaces in which the operator may list something. @param {"ListKeys" | "ListDevices"} call @param {string} namespace */
+async function otherNamespaces(call, namespace) {
+  try {
+    return (await read(call, { namespace, withOtherNamespaces: true, pageSize: 1 }, seldom)).otherNamespaces;
+  } catch (error) {
+    return reasonOf(error) === "UNKNOWN_FIELD" ? undefined : ignoreDenial(error); // a node before 0.8.0
+  }
+}
+
+/**
+ * Returns a list that goes through several namespaces. Its page tokens begin with the namespace.
+ * @template Item
+ * @param {Inventory<Item>["list"]} list
+ * @param {string[]} all
+ * @returns {Inventory<Item>["list"]}
+ */
+const acrossNamespaces = (list, all) => async ({ pageToken, pageSize }, search) => {
+  const [namespace, ownToken] = pageToken ? pageToken.split(" ") : [all[0], ""];
+  const page = await list({ namespace, pageToken: ownToken, pageSize }, search);
+  const next = page.nextPageToken ? namespace : all.find((other) => other > namespace);
+  return { ...page, nextPageToken: next ? `${next} ${page.nextPageToken}` : "" };
+};
 
 /**
  * Shows a list of any length. Where the nodes cannot search, a search reads on until the page is full.
@@ -40,7 +67,7 @@ let chosenNamespace = "";
  * @template Item
  * @param {Inventory<Item>} inventory
  */
-export function inventoryPage({ title, headings, list, texts, cells, filter, spansNamespaces }) {
+export function inventoryPage({ title, headings, list, texts, cells, filter, spansNamespaces, others }) {
   const start = { pageToken: "", offset: 0 };
   const noun = title.toLowerCase();
   let [search, places, loads] = ["", [start], 0]; // places has the start of each page up to the shown one
@@ -63,7 +90,8 @@ export function inventoryPage({ title, headings, list, texts, cells, filter, spa
   const probe = (namespace) => list({ namespace, pageToken: "", pageSize: 1 }, "");
   /** @param {string} namespace */
   const choose = (namespace) => {
-    namespaceBox.value = chosenNamespace = chosen = namespace;
+    namespaceBox.value = chosen = namespace;
+    if (namespace !== everywhere) chosenNamespace = namespace;
     go([start]);
   };
   namespaceBox.onchange = () => choose(namespaceBox.value.trim());
@@ -91,6 +119,14 @@ export function inventoryPage({ title, headings, list, texts, cells, filter, spa
       if (!chosen) namespaceBox.value = chosen = first;
     }
     const [namespace, items] = [chosen, /** @type {Item[]} */ ([])];
+    const isEverywhere = namespace === everywhere;
+    const home = isEverywhere ? await wherePermitted((one) => probe(one).then(() => one)) : namespace;
+    const elsewhere = others && await otherNamespaces(others, home);
+    if (isEverywhere && !elsewhere) return empty(`This list of ${noun} needs a namespace.`);
+    suggest(elsewhere?.length ? [...elsewhere, everywhere] : []);
+    const listChosen = isEverywhere ? acrossNamespaces(list, [home, ...elsewhere ?? []].sort()) : list;
+    const toAll = elsewhere && elsewhere.length > 0 && !isEverywhere && button("Show all namespaces", () => choose(everywhere), { class: "link" });
+    const cellsOf = (/** @type {Item} */ item) => cells(item, isEverywhere);
     let { pageToken, offset } = places.at(-1) ?? start;
     /** @type {typeof start | undefined} */
     let next;
@@ -106,8 +142,8 @@ export function inventoryPage({ title, headings, list, texts, cells, filter, spa
         [pageToken, offset, count, oldest] = [known.nextPageToken, 0, count + known.texts.length, Math.min(oldest, known.readAt)];
         continue;
       }
-      if (count > 0 && ownSearch && !known) show(body, items.length > 0 && table(headings, items.map(cells)), note(`Searching… ${amount(count)} ${noun} so far.`));
-      const page = await list(request, search);
+      if (count > 0 && ownSearch && !known) show(body, items.length > 0 && table(headings, items.map(cellsOf)), note(`Searching… ${amount(count)} ${noun} so far.`));
+      const page = await listChosen(request, search);
       hinted = page.otherNamespaces ?? [];
       suggest(hinted);
       const pageTexts = page.items.map((item) => texts?.(item).join("\n") ?? "");
@@ -122,19 +158,20 @@ export function inventoryPage({ title, headings, list, texts, cells, filter, spa
     const age = oldest < Infinity && note(`This search can miss what has changed since ${clock(oldest)}. Refresh reads the list again.`);
     const { missing, total } = latest ?? {};
     if (!items.length && places.length === 1) {
-      if (spansNamespaces) return [missing, empty(search || namespace || filter?.value ? `No ${noun} match.` : `There are no ${noun} that you may see.`), age];
-      const candidates = [...new Set([...hinted, ...all])].filter((other) => other !== namespace).slice(0, 20);
+      if (spansNamespaces || isEverywhere) return [missing, empty(search || namespace || filter?.value ? `No ${noun} match.` : `There are no ${noun} that you may see.`), age];
+      const candidates = [...new Set([...elsewhere ?? [], ...hinted, ...all])].filter((other) => other !== namespace).slice(0, 20);
       const counts = await Promise.all(candidates.map((other) => probe(other).then(({ items }) => items.length, () => 0)));
-      const others = candidates.filter((_, i) => counts[i] > 0).slice(0, 8);
+      const filled = candidates.filter((_, i) => counts[i] > 0).slice(0, 8);
       return [empty(search || filter?.value ? `No ${noun} match in the namespace ${namespace}.` : `The namespace ${namespace} has no ${noun}.`,
-        others.length > 0 && [" Look in ", others.map((other, i) => [i > 0 && ", ", button(other, () => choose(other), { class: "link" })]), "."]), age];
+        filled.length > 0 && [" Look in ", filled.map((other, i) => [i > 0 && ", ", button(other, () => choose(other), { class: "link" })]), ". "], toAll), age];
     }
     const [before, after] = [(places.length - 1) * perPage, next];
     return [
       missing,
-      table(headings, items.map(cells)),
+      table(headings, items.map(cellsOf)),
       pager(`${before + 1} to ${before + items.length}${total && !search ? ` of ${amount(total)}` : ""}`,
         before > 0 && (() => go(places.slice(0, -1))), after ? () => go([...places, after]) : false),
+      toAll && note(`This is the namespace ${namespace}. `, toAll),
       age,
     ];
   }, { once: true, tools: h("div", { class: "tools" }, field("Namespace", namespaceBox), suggestions, filter, box, button("Refresh", refresh)) });
@@ -165,6 +202,7 @@ const algorithm = (key) => enumText(key.algorithm, "KEY_ALGORITHM");
 
 export const keysPage = () => inventoryPage({
   title: "Keys",
+  others: "ListKeys",
   headings: ["Name", "Algorithm", "Purpose", "Versions", "Due", ""],
   async list(request) {
     const { keys, nextPageToken } = await read("ListKeys", request);
@@ -172,8 +210,8 @@ export const keysPage = () => inventoryPage({
     return { items: keys.map((key) => ({ ...key, duties: dutiesOfKey(key, status) })), nextPageToken, missing: status.missing };
   },
   texts: (/** @type {Key & {duties: Duty[]}} */ key) => [key.name, algorithm(key), enumText(key.purpose, "KEY_PURPOSE"), principalText(key.owner), ...dueStates(key)],
-  cells: (key) => [
-    h("strong", {}, key.name),
+  cells: (key, withNamespace) => [
+    h("strong", {}, withNamespace ? fullName(key) : key.name),
     [algorithm(key), detail(key.custody === "KEY_CUSTODY_HSM" ? "in the HSM" : "sealed")],
     [enumText(key.purpose, "KEY_PURPOSE"), detail(principalText(key.owner))],
     versionCell(key),
@@ -217,14 +255,15 @@ export function devicesPage() {
   filter.setAttribute("aria-label", "State");
   return inventoryPage({
     title: "Devices",
+    others: "ListDevices",
     headings: ["Name", "State", "Model and labels", "Last contact", "Certificate expires", ""],
     filter,
     list: (request, search) => read("ListDevices", { ...request, state: filter.value || undefined, search: search || undefined })
       .then(({ devices, ...rest }) => ({ items: devices, ...rest })),
-    cells: (/** @type {Device} */ device) => {
+    cells: (/** @type {Device} */ device, withNamespace) => {
       const state = enumText(device.state, "DEVICE_STATE");
       return [
-        [h("strong", {}, device.name), detail(device.id)],
+        [h("strong", {}, withNamespace ? fullName(device) : device.name), detail(device.id)],
         badge(state, deviceTones[state]),
         [device.model || "–", detail(device.labels.join(", "))],
         when(device.lastContact),

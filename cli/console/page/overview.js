@@ -9,6 +9,7 @@ import { amount, duration, enumText, plural } from "./format.js";
 import { haltList } from "./halts.js";
 import { panel } from "./panel.js";
 import { may, showsNodes, showsSecrets, showsTrading } from "./rights.js";
+import { rotationList } from "./rotations.js";
 
 // A permit can have conditions, so the nodes may refuse what `may` reports as possible.
 const optional = true;
@@ -22,6 +23,7 @@ export function overviewPage() {
       tile("Approvals", approvalsTile, "#approvals")),
     showsTrading() && panel("Halts", haltList, { optional }),
     may("alert.read") && panel("Open alerts", alertSummary, { optional }),
+    showsSecrets() && may("system.status") && panel("Rotations", rotationList, { optional }),
     showsNodes() && panel("Nodes and HSMs", nodeList, { optional }),
     h("div", { class: "pair" }, may("backup.read") && panel("Backups", backups, { optional }), panel("Expires soon", expiring)),
   ].filter((part) => part !== false);

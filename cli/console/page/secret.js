@@ -2,6 +2,7 @@
 /** @import { Consumer, Consumers, Content, ListedSecret, Named, SecretHistory, SecretVersion, Version } from "./types.js" */
 /** @import { View } from "./list.js" */
 import { ignoreDenial, read, readPages, reasonOf, seldom } from "./api.js";
+import { commandList } from "./commands.js";
 import { address, badge, code, detail, empty, facts, h, matches, note, table, warning, when } from "./dom.js";
 import { dueCell, dutiesOfSource, expiryBadge } from "./due.js";
 import { amount, dateAndClock, enumText, fullName, plural, principalText, sentence, withLocalTimes } from "./format.js";
@@ -32,17 +33,21 @@ export function secretPage(secret) {
   return [
     h("h2", { class: "subject" }, h("a", { href: "#secrets" }, "Secrets"), " › ", fullName(secret)),
     panel("About", async () => about(secret, await history())),
+    panel("Commands", async () => commands(await history())),
     listPanel("Consumers", "Search consumers", (view) => consumerList(secret, view)),
     listPanel("History", "Search versions", async (view) => versionList(secret, await history(), view)),
     may("policy.test") ? listPanel("Who may read it", "Search readers", (view) => readerList(secret, view)) : askForReaders(secret),
   ];
 }
 
+/** @param {SecretVersion[]} versions */
+const activeOf = (versions) => versions.find(({ version }) => version.state === "VERSION_STATE_ACTIVE")?.version;
+
 /** @param {Named} secret @param {SecretHistory} history */
 function about(secret, { credential, versions }) {
   if (!credential) return h("p", { class: "message warn" }, "This secret is deleted. To bring it back: ", code(`warder secret restore ${fullName(secret)}`));
   const { description, owner, expiresAt } = credential;
-  const active = versions.find(({ version }) => version.state === "VERSION_STATE_ACTIVE")?.version;
+  const active = activeOf(versions);
   return facts([
     ["Description", description],
     ["Owner", owner || "not set"],
@@ -50,6 +55,11 @@ function about(secret, { credential, versions }) {
     ["Active version", active ? [`${active.number}, stored `, when(active.createdAt)] : badge("none", "warn")],
     ["Fields", active?.fieldNames?.join(", ")],
   ]);
+}
+
+/** @param {SecretHistory} history */
+function commands({ credential, versions }) {
+  return credential ? commandList(credential, activeOf(versions)?.fieldNames ?? []) : empty("Restore the secret first.");
 }
 
 /** Only the node gives the all-clear: a list without old versions can be incomplete. @param {Consumers} reply */

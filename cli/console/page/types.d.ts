@@ -138,7 +138,7 @@ export interface Results {
   ListFills: Fills;
   ListHalts: { halts: Halt[] };
   ListIdentities: Paged & { identities: Identity[] };
-  ListKeys: Paged & { keys: Key[] };
+  ListKeys: Paged & { keys: Key[]; otherNamespaces: string[] };
   ListLimits: { limits: Limit[] };
   ListOwnActions: { actions: string[]; productsOff?: string[] };
   ListSecretReaders: Paged & { readers: Pick<SecretUser, "identity" | "may" | "permits">[] };

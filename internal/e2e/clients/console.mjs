@@ -206,6 +206,29 @@ const steps = {
     await texts.reduce((parts, text) => parts.filter({ hasText: text }), region(title).locator("tr, dl, p")).first().waitFor();
   },
 
+  async pressHere(name) {
+    await press(name, main);
+    await loaded();
+  },
+
+  async copyCommand(purpose) {
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    await press(`Copy the command: ${purpose}`, main);
+    await seeDone("Copied the command");
+    return page.evaluate(() => navigator.clipboard.readText());
+  },
+
+  async seeUnbroken(...names) {
+    for (const name of names) {
+      const lines = await main.getByText(name, { exact: true }).first().evaluate((element) => {
+        const text = document.createRange();
+        text.selectNodeContents(element);
+        return text.getClientRects().length;
+      });
+      assert.equal(lines, 1, `${name} has ${lines} lines`);
+    }
+  },
+
   async follow(name) {
     await main.getByRole("link", { name, exact: true }).click();
     await loaded();
