@@ -56,8 +56,8 @@ func TestAdviceRevealsNoObject(t *testing.T) {
 		incident := regexp.MustCompile(`\b[A-Z2-7]{26}\b`)
 		refusals := func() (all string) {
 			for _, command := range []string{
-				"secret get shop/x", "secret show shop/x", "key rotate shop/x", "key show shop/x", "rotation start shop/x", "credential rotate shop/x --field a=env:KEY",
-				"secret list", "secret list -n shop", "key list -A", "secret list --search x",
+				"secret get shop/x", "secret show shop/x", "key rotate shop/x", "key show shop/x", "rotation start shop/x",
+				"credential rotate shop/x --field a=env:KEY", "secret list", "secret list -n shop", "key list -A", "secret list --search x",
 			} {
 				for _, caller := range []string{ann, eve} {
 					stdout, stderr, _ := f.Try(command+caller, "")
@@ -115,8 +115,8 @@ func TestSecretListSaysWhereToLook(t *testing.T) {
 		f.Warder("secret list --search stripe -A --format json", "!app")
 
 		dana := contextOfNew(f, "operator:system/dana")
-		f.Pipe(`permit (principal == Operator::"system/dana", action == Action::"credential.read", resource) when { resource.namespace == "shop" };`,
-			"policy put system/dana -")
+		f.Pipe(`permit (principal == Operator::"system/dana", action == Action::"credential.read", resource)
+			when { resource.namespace == "shop" };`, "policy put system/dana -")
 		for _, list := range []string{"secret list", "credential list"} {
 			f.WantExit(2, list+dana, "try: warder "+list+" -n shop", "!hidden")
 			f.Warder(list+" -n shop"+dana, "shop/app")

@@ -26,7 +26,8 @@ func TestChangesPrintTheirResultAndHowToUndoIt(t *testing.T) {
 
 		f.Warder("identity create workload:shop/web --group apps --out $DIR/web",
 			`^principal +workload:shop/web\ngroups +apps\nvalid until +\S+\nwritten to +\S+\n$`)
-		f.Warder("identity create workload:shop/job", `^principal +workload:shop/job\ncertificate +none; .* warder identity issue workload:shop/job`)
+		f.Warder("identity create workload:shop/job",
+			`^principal +workload:shop/job\ncertificate +none; .* warder identity issue workload:shop/job`)
 
 		f.WriteFile("all.cedar", []byte("permit (principal is Workload, action, resource);"))
 		f.Says("policy put other/all $DIR/all.cedar", "policy +other/all", "!covers 0", "!in 0 requests", "!replay: covers")

@@ -38,7 +38,9 @@ func (s *selector) list(c *session.Client, request *warderv1.ListDevicesRequest)
 	return s.listIn(c, c.Settings.Namespace, request)
 }
 
-func (s *selector) listIn(c *session.Client, namespace string, request *warderv1.ListDevicesRequest) (*warderv1.ListDevicesResponse, error) {
+func (s *selector) listIn(
+	c *session.Client, namespace string, request *warderv1.ListDevicesRequest,
+) (*warderv1.ListDevicesResponse, error) {
 	for _, label := range s.labels {
 		if key, value, _ := strings.Cut(label, "="); key == "" || value == "" {
 			return nil, failure.New("write it as in --label site=berlin", "--label %q lacks its key or its value", label)

@@ -237,7 +237,8 @@ func (r replay) summary() []string {
 	case covered.Requests == 0:
 		return nil
 	default:
-		return []string{fmt.Sprintf("no difference in %s since %s", output.Count(covered.Requests, "request"), covered.Since.Format(time.RFC3339))}
+		requests := output.Count(covered.Requests, "request")
+		return []string{"no difference in " + requests + " since " + covered.Since.Format(time.RFC3339)}
 	}
 }
 

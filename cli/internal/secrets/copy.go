@@ -21,9 +21,9 @@ func newSecretCopyCmd(sess *session.Session) *cobra.Command {
 	var overwrites bool
 	cmd := &cobra.Command{
 		Use: "copy NAME NEW-NAME", Short: "Copy a secret, also to another namespace",
-		Long: `Store the values of a secret's active version under another name, with its description, owner and expiry date. The copy does not follow
-later changes. It gets no earlier versions, policies, rotation source, schedule or path in Vault. The policies for NEW-NAME decide who can
-read it.
+		Long: `Store the values of a secret's active version under another name, with its description, owner and expiry date. The copy
+does not follow later changes. It gets no earlier versions, policies, rotation source, schedule or path in Vault. The policies for
+NEW-NAME decide who can read it.
 
 The values pass through this command, which prints none. It needs credential.reveal and credential.read for NAME, and credential.write for
 NEW-NAME. Without credential.read, it copies only the values.

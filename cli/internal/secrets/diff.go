@@ -16,8 +16,9 @@ const exitDifferent = 3
 func newSecretDiffCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "diff NAME OTHER", Short: "Show which fields of two secrets differ, without their values",
-		Long: `Compare the active versions of two secrets byte for byte, also across namespaces. For each field, the command prints whether it is the
-same, differs, or is in only one of them. It prints no value, hash or length. It does not compare descriptions, owners or expiry dates.
+		Long: `Compare the active versions of two secrets byte for byte, also across namespaces. For each field, the command prints
+whether it is the same, differs, or is in only one of them. It prints no value, hash or length. It does not compare descriptions,
+owners or expiry dates.
 
 The values pass through this command, so it needs credential.reveal for both secrets, and the audit log records two reads.
 

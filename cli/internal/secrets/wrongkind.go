@@ -40,9 +40,11 @@ func rotationAdvice(c *session.Client, of secretName) string {
 	case stored == nil:
 		return ""
 	case stored.GetProfile() != staticProfile:
-		return fmt.Sprintf("%s is a key of the exchange %s; create a new key there, and then run: warder credential rotate %[1]s", of, stored.GetProfile())
+		return fmt.Sprintf("%s is a key of the exchange %s; create a new key there, and then run: warder credential rotate %[1]s",
+			of, stored.GetProfile())
 	case expectsKey:
-		return fmt.Sprintf("%s is a secret; store a new value with warder secret rotate %[1]s, or if it has a source, run: warder rotation start %[1]s", of)
+		return fmt.Sprintf("%s is a secret; store a new value with warder secret rotate %[1]s, "+
+			"or if it has a source, run: warder rotation start %[1]s", of)
 	}
 	return ""
 }

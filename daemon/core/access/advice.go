@@ -44,7 +44,8 @@ func (g *Grant) explainDenial(refused error) error {
 	}
 	remedy := "permit it: " + permitCommand(g.caller.Principal, needed)
 	if secret, isRead := g.wantedSecret(); isRead {
-		remedy = fmt.Sprintf("give access to the secret: warder secret allow %s/%s %s", secret.Namespace, secret.Name, readerName(g.caller.Principal))
+		reader := readerName(g.caller.Principal)
+		remedy = fmt.Sprintf("give access to the secret: warder secret allow %s/%s %s", secret.Namespace, secret.Name, reader)
 	}
 	return missingPermitError{needed, remedy}
 }

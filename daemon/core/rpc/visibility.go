@@ -25,7 +25,7 @@ func OtherNamespaces(ctx context.Context, action policy.Action, candidates func(
 	names, err := candidates(ctx)
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		namespace := identity.MustName(name)
-		return namespace == AuthorizedResource(ctx).Namespace || !Permits(ctx, action, policy.Resource{Type: policy.Namespace, Namespace: namespace})
+		other := policy.Resource{Type: policy.Namespace, Namespace: identity.MustName(name)}
+		return other.Namespace == AuthorizedResource(ctx).Namespace || !Permits(ctx, action, other)
 	}), err
 }

@@ -78,7 +78,8 @@ func TestProtectingChangesAtATerminal(t *testing.T) {
 		says := func(answer string) func(string) string { return func(string) string { return answer } }
 		const flags = " --exchange binance --symbols BTC/USDT --budget 1000 --max-drawdown none --dedicated-account" + keyFlags
 
-		if output, _ := u.atTerminal("bot add grid --out DIR/a" + flags); !strings.Contains(output, "sudo warder policy protect --totp --context ") {
+		output, _ := u.atTerminal("bot add grid --out DIR/a" + flags)
+		if !strings.Contains(output, "sudo warder policy protect --totp --context ") {
 			t.Errorf("bot add does not advise a second factor:\n%s", output)
 		}
 		expect("limit delete grid", false, says("no"), "loosens: .*removes all bounds.*Type yes.*not done")
