@@ -56,6 +56,7 @@ func runDev(ctx context.Context, dir, listen string, program Program) error {
 	cfg, err := config.Config{
 		Node: "dev", DataDir: absolute, TrustDomain: devDomain, Dev: true, API: config.API{Listen: addresses[:1]},
 		Cluster: config.Cluster{Listen: addresses[1]}, Metrics: config.Metrics{Listen: addresses[2]}, Log: config.Log{Level: "warn"},
+		Databases: config.Databases{PrivateNetworks: []string{"127.0.0.0/8", "::1/128"}},
 	}.ValidateWithDefaults()
 	if err != nil {
 		return err

@@ -111,3 +111,22 @@ func TestDevelopmentAddresses(t *testing.T) {
 		t.Errorf("--listen with --config: exit code %d, %s", code, &out)
 	}
 }
+
+// Nothing listens at these addresses, so the error shows whether the node has tried to connect.
+func TestDevelopmentNodeReachesOnlyItsOwnMachinesDatabases(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		launchDev(t, dir, testnode.NewAddress())
+		for address, want := range map[string]string{"127.0.0.1:5432": "refused", "10.0.0.1:5432": "databases.private_networks"} {
+			var out bytes.Buffer
+			command := "database put shop/main --dbname shop --admin warder --password - --tls disable --address " + address
+			code := cli.Run(t.Context(), cli.Env{
+				Network: memnet.Of(t), Args: append(strings.Fields(command), "--context", filepath.Join(dir, "client", "context.yaml")),
+				Stdin: strings.NewReader("a-password"), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
+			})
+			if code == 0 || !strings.Contains(out.String(), want) {
+				t.Errorf("%s: exit code %d, want a failure with %q\n%s", address, code, want, &out)
+			}
+		}
+	})
+}
