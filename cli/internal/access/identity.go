@@ -112,11 +112,7 @@ func newIdentityIssueCmd(sess *session.Session) *cobra.Command {
 	return cmd
 }
 
-// listIdentities returns the namespace's identities of one kind, or of all for 0.
-func listIdentities(c *session.Client, kind warderv1.PrincipalKind) (*warderv1.ListIdentitiesResponse, error) {
-	return identityLister(c, kind)(c.Settings.Namespace, false)
-}
-
+// identityLister lists the identities of one kind, or of all for 0.
 func identityLister(c *session.Client, kind warderv1.PrincipalKind) session.ListFunc[*warderv1.ListIdentitiesResponse] {
 	return func(namespace string, namesOthers bool) (*warderv1.ListIdentitiesResponse, error) {
 		request := &warderv1.ListIdentitiesRequest{Namespace: namespace, Kind: kind, WithOtherNamespaces: namesOthers}
