@@ -209,6 +209,8 @@ func TestInlineTokenServesOnlyAReadThatAsksForIt(t *testing.T) {
 		web := n.Workload(t, "default", "web")
 		forOther := n.WithToken(t, web,
 			`{"ttl":"60s","grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"two"}}]}`)
+		forThis := n.WithToken(t, web,
+			`{"ttl":"60s","grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"one"}}]}`)
 		for _, test := range []struct {
 			who                       testnode.Caller
 			procedure, header, reason string
@@ -218,6 +220,7 @@ func TestInlineTokenServesOnlyAReadThatAsksForIt(t *testing.T) {
 			{web, testnode.RevealRPC, "yes", "TOKEN_SCOPE"},
 			{web, "/warder.v1.CredentialService/GetCredential", "true", "TOKEN_SCOPE"},
 			{forOther, testnode.RevealRPC, "true", "TOKEN_SCOPE"}, // a token cannot be used to get another
+			{forThis, testnode.RevealRPC, "true", ""},
 			{n.Caller(t, nil), testnode.RevealRPC, "true", "UNAUTHENTICATED"},
 		} {
 			request := n.Request(t.Context(), test.who, test.procedure, []byte(testnode.CredentialOne))

@@ -131,7 +131,7 @@ func (s *Server) authorize(ctx context.Context, procedure string, header http.He
 		return s.checker.Check(content)
 	}
 	var err error
-	if operation.InlineTokenFor != "" && s.issueToken != nil && slices.Equal(header[InlineTokenHeader], headerTrue) {
+	if operation.InlineTokenFor != "" && s.issueToken != nil && asksForInlineToken(header) {
 		err = s.addInlineToken(ctx, operation, request)
 	}
 	if err == nil {

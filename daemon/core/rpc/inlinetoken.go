@@ -3,6 +3,8 @@ package rpc
 import (
 	"context"
 	"encoding/hex"
+	"net/http"
+	"slices"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -19,6 +21,11 @@ const InlineTokenHeader = "Warder-Inline-Token"
 
 // headerTrue is the value of InlineTokenHeader. All responses share it.
 var headerTrue = []string{"true"}
+
+// asksForInlineToken reports whether a request has the header, and no token. A caller that sends a token wants to be limited by it.
+func asksForInlineToken(header http.Header) bool {
+	return slices.Equal(header[InlineTokenHeader], headerTrue) && len(header["Authorization"]) == 0
+}
 
 // inlineToken implements [access.Scope] for a token that covers one action on one resource.
 type inlineToken struct {
