@@ -28,6 +28,7 @@ type Call struct {
 	tokens   []token
 
 	tokenCall *loginspec.TokenCall // nil unless the node answers the request itself
+	window    time.Duration        // set by Verify
 }
 
 // Parse parses a request, classifies its endpoint and reads the attributes that policies see. Its errors are [wire.ErrMalformed],
@@ -147,11 +148,11 @@ func (c *Call) BatchPolicyContexts() (contexts []map[string]any) {
 
 // Sign signs the request with a credential. If the caller sent an API key or a signature, Sign replaces it.
 func (c *Call) Sign(credential *secretfield.Fields, now time.Time) (wire.Request, error) {
-	r, _, err := c.sign(credential, now, signing, wire.HostAndPath{})
+	e, err := c.sign(credential, now, signing, wire.HostAndPath{})
 	if err != nil {
 		return wire.Request{}, err
 	}
-	return r.ToRequest(), nil
+	return e.Request.ToRequest(), nil
 }
 
 // LeasedCall is a Call that the node may sign with the credential and send. [Call.Verify] returns one for a request with a valid lease signature.
@@ -170,33 +171,41 @@ func (c *Call) Verify(lease *secretfield.Fields, now time.Time) (LeasedCall, err
 		verified.tokenCall = withLease
 		return LeasedCall{&verified}, nil
 	}
-	err := c.verify(lease, now, wire.HostAndPath{})
+	verified := *c
+	err := verified.verify(lease, now, wire.HostAndPath{})
 	for _, written := range c.request.AgentHostsAndPaths() {
 		if errors.Is(err, wire.ErrLease) {
-			err = c.verify(lease, now, written)
+			err = verified.verify(lease, now, written)
 		}
 	}
 	if err != nil {
 		return LeasedCall{}, err
 	}
-	return LeasedCall{c}, nil
+	return LeasedCall{&verified}, nil
 }
 
 func (c *Call) verify(lease *secretfield.Fields, now time.Time, written wire.HostAndPath) error {
-	expected, _, err := c.sign(lease, now, verifying, written)
-	if err == nil && !expected.Equals(c.request) {
-		err = wire.ErrLease
+	expected, err := c.sign(lease, now, verifying, written)
+	if err != nil {
+		return err
 	}
-	return err
+	if !expected.Request.Equals(c.request) {
+		return wire.ErrLease
+	}
+	c.window = expected.window
+	return nil
 }
+
+// Window returns for how long the broker accepts the request after its timestamp, or 0 if the broker has no parameter for that.
+func (c LeasedCall) Window() time.Duration { return c.window }
 
 // Resign signs the request with the credential instead of the lease. Timestamp and nonce stay as the caller wrote them.
 func (c LeasedCall) Resign(credential *secretfield.Fields, now time.Time) (Signed, error) {
-	r, placed, err := c.sign(credential, now, resigning, wire.HostAndPath{})
+	e, err := c.sign(credential, now, resigning, wire.HostAndPath{})
 	if err != nil {
 		return Signed{}, err
 	}
-	signed := newSigned(c.Call, r, placed)
+	signed := newSigned(c.Call, e.Request, e.placed)
 	signed.at = now
 	return signed, nil
 }
@@ -213,33 +222,33 @@ const (
 
 // sign returns a signed copy of the request, with the keys and signatures that it contains. If written is not zero, sign uses that host and path
 // instead of the broker's.
-func (c *Call) sign(f *secretfield.Fields, now time.Time, purpose signingPurpose, written wire.HostAndPath) (signed *wire.Parsed, placed []string, err error) {
+func (c *Call) sign(f *secretfield.Fields, now time.Time, purpose signingPurpose, written wire.HostAndPath) (*signer, error) {
 	if !f.IsFor(c.profile.Name, c.profile.Version) {
-		return nil, nil, fmt.Errorf("%w: the credential does not belong to %s", secretfield.ErrInvalid, c.profile.ID())
+		return nil, fmt.Errorf("%w: the credential does not belong to %s", secretfield.ErrInvalid, c.profile.ID())
 	}
 	if c.tokenCall != nil {
-		return nil, nil, fmt.Errorf("%w: only the cluster itself logs in", ErrNoScheme)
+		return nil, fmt.Errorf("%w: only the cluster itself logs in", ErrNoScheme)
 	}
 	request := c.request.Clone()
 	if err := putTokens(request, c.tokens); err != nil || c.isUnsigned() {
-		return request, nil, err
+		return &signer{Evaluation: expr.Evaluation{Request: request}}, err
 	}
 	if purpose != verifying {
 		if err := c.profile.AccountID.bind(request, f); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	s, err := c.profile.schemeFor(c.request, f)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	e := &signer{profile: c.profile, purpose: purpose, Evaluation: expr.Evaluation{Request: request, Fields: f, Now: now, TimeUnit: c.profile.Clock.Unit, Seen: written}}
 	if err := s.sign(e); errors.Is(err, wire.ErrAbsent) {
-		return nil, nil, fmt.Errorf("%w: %w", wire.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", wire.ErrMalformed, err)
 	} else if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return e.Request, e.placed, nil
+	return e, nil
 }
 
 // accountType returns the type of account that policies see, or "". A request is for a demo account only if each of its orders is.

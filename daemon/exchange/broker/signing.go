@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ type signer struct {
 	profile *Profile
 	purpose signingPurpose
 	placed  []string // the keys and signatures that the scheme has written into the request
+
+	window time.Duration // see [LeasedCall.Window]
 }
 
 // sign signs e.request in place.
@@ -199,9 +202,14 @@ func (e *signer) checkExpiry(written string) error {
 	return nil
 }
 
+// usualWindow is for how long Binance, Bybit and most others accept a request that sets no validity window.
+const usualWindow = 5 * time.Second
+
 // limitValidityWindow refuses a request whose validity window is longer than the profile allows. written is the window in milliseconds, or ""
 // if the request sets none. If the window's place is known, the gateway shortens it instead, after the lease has been verified.
 func (e *signer) limitValidityWindow(at *wire.Place, written string) error {
+	milliseconds, _ := strconv.ParseInt(written, 10, 32) // 0 if it is no whole number
+	e.window = cmp.Or(time.Duration(milliseconds)*time.Millisecond, usualWindow)
 	asked, isNumber := money.ParsePlain(written)
 	switch allowed := e.profile.Clock.Window; {
 	case written == "" || isNumber && !money.Int(allowed.Milliseconds()).Less(asked):

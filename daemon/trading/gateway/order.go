@@ -31,7 +31,8 @@ type order struct {
 	entry   *Entry
 	request Request
 	arrived time.Time
-	network netip.Prefix // of the caller; zero for the node itself
+	window  time.Duration // of the request as the bot has sent it; see [broker.LeasedCall.Window]
+	network netip.Prefix  // of the caller; zero for the node itself
 
 	// What the request is. These fields are set when it is parsed.
 	sender      identity.Principal
@@ -98,7 +99,7 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 		return o.refused(decision.Refuse(ctx, "", err))
 	}
 
-	o.decision = decision
+	o.decision, o.window = decision, o.call.Window()
 	defer o.settle()
 	err = o.admit(ctx, decision.Caller())
 	limits := risk.Summarize(o.reservation, err)

@@ -3,6 +3,7 @@ package reader
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
@@ -26,12 +27,24 @@ func (r *Reader) NoteSent(o *trade.OrderFacts, id string, state *trade.ListedOrd
 	} else if id != "" {
 		r.noteExit(id, *o)
 	}
+	if len(o.Attached) > 0 || (o.Effect == trade.Reduces && id == "") {
+		r.unnamed.Put(o.Symbol, r.cfg.Clock(), keptEntries)
+	}
 	if o.Kind == trade.Futures && o.AtMarket && (state == nil || !state.Ended) {
 		r.presumed.Put(position{o.Symbol, o.Side}, r.cfg.Clock(), keptEntries)
 	}
 	if o.Kind == trade.Futures && o.Effect == trade.Increases && !o.Amends {
 		r.entered.Put(position{o.Symbol, o.Side}, r.cfg.Clock(), keptEntries)
 	}
+}
+
+// LastUnnamedExit returns when this node last sent an exit that got no ID: a stop that is attached to an entry or to a position, or an
+// exit whose answer was lost. Only a reading shows what has become of it.
+func (r *Reader) LastUnnamedExit(name string) time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	sent, _ := r.unnamed.Get(name)
+	return sent
 }
 
 // noteExit and the other unexported methods of this file need mu.

@@ -74,7 +74,7 @@ func (r *Reader) ReadPositions(ctx context.Context, name string) ([]trade.Positi
 	return opened.WithModesUpTo(modesLife).positionsIn(ctx, name)
 }
 
-// NotePostponed notes that a bot must send a reversal again. It returns when that first happened on this side of the symbol. The time does
+// NotePostponed notes that a bot must send an entry again. It returns when that first happened on this side of the symbol. The time does
 // not expire, so that a bot with a long pause between its attempts gets out too.
 func (r *Reader) NotePostponed(o *trade.OrderFacts, now time.Time) (since time.Time) {
 	r.mu.Lock()
@@ -85,7 +85,7 @@ func (r *Reader) NotePostponed(o *trade.OrderFacts, now time.Time) (since time.T
 	return since
 }
 
-// ForgetPostponed notes that the exchange has accepted a reversal, whole or only to close, or an exit at the market's price.
+// ForgetPostponed notes that the exchange has accepted an order in place of the postponed one.
 func (r *Reader) ForgetPostponed(o *trade.OrderFacts) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -94,6 +94,8 @@ type Reader struct {
 	// What the node knows about orders only lets it recognize them. So it outlasts a new key, and need not be stored.
 	entered   cache.Generations[position, time.Time]      // when the node last sent a futures entry
 	presumed  cache.Generations[position, time.Time]      // see [Reader.HasPresumedFill]
+	unnamed   cache.Generations[string, time.Time]        // by symbol; see [Reader.LastUnnamedExit]
+	lists     cache.Generations[string, string]           // by ID; see [Reader.ListOf]
 	postponed cache.Generations[position, time.Time]      // see [Reader.NotePostponed]
 	exits     cache.Generations[string, trade.OrderFacts] // by ID; also the spot sales
 	exitIDs   cache.Generations[orderName, string]
@@ -150,8 +152,22 @@ func (r *Reader) Attach(ctx context.Context, client account.Client, modesAge tim
 // OpenOrders is [account.Client.OpenOrders].
 func (a Account) OpenOrders(ctx context.Context, f account.Filter) ([]trade.ListedOrder, error) {
 	open, err := a.Source.OpenOrders(ctx, f)
-	if err == nil {
-		a.reader.cfg.SawOpenOrders(a.reader.of, open)
+	if err != nil {
+		return open, err
 	}
-	return open, err
+	a.reader.cfg.SawOpenOrders(a.reader.of, open)
+	a.reader.mu.Lock()
+	defer a.reader.mu.Unlock()
+	for i := range open {
+		a.reader.lists.Put(open[i].ID, open[i].List, keptEntries)
+	}
+	return open, nil
+}
+
+// ListOf returns the list in which the exchange has shown an open order to this node, or "".
+func (r *Reader) ListOf(id string) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	list, _ := r.lists.Get(id)
+	return list
 }

@@ -23,11 +23,15 @@ type NothingToCloseError struct{ error }
 
 func (e NothingToCloseError) Unwrap() error { return e.error }
 
-// findTooLarge returns an order that would do more than close a position, or nil. A stop and a take-profit can each close the whole
+// findTooLarge returns an order that may do more than close a position, or nil. A stop and a take-profit can each close the whole
 // position, so other orders matter only if they are larger than it.
 func (c *Controls) findTooLarge(r *Request) *trade.OrderFacts {
+	known := c.ledger.Known(r.Credential)
 	for _, o := range r.Orders {
-		held, ordered := c.toClose(r, &o, true), c.ledger.Known(r.Credential).Ordered(&o, o.Side)
+		held, ordered := known.ToClose(&o, c.listedAgainst(r, &o), true), known.Ordered(&o, o.Side)
+		if known.HasStatedFill(&o) { // the positions are late, and can show any earlier trade
+			held = money.Min(held, known.ToClose(&o, money.Amount{}, true))
+		}
 		if o.Kind == trade.Futures && isUnmarked(o) && (held.Less(o.Qty) || !o.AtMarket && held.Less(ordered)) {
 			return &o
 		}
@@ -35,25 +39,40 @@ func (c *Controls) findTooLarge(r *Request) *trade.OrderFacts {
 	return nil
 }
 
-// toClose is [book.Book.ToClose] with all that this node knows.
+// toClose is [book.Book.MayClose] with all that this node knows.
 func (c *Controls) toClose(r *Request, o *trade.OrderFacts, presumes bool) money.Amount {
-	return c.ledger.Known(r.Credential).ToClose(o, c.Reader(r.Credential).Listed(o.Symbol, trade.OppositeSide(o.Side)), presumes)
+	return c.ledger.Known(r.Credential).MayClose(o, c.listedAgainst(r, o), presumes, c.Reader(r.Credential).LastUnnamedExit(o.Symbol))
 }
 
-// Cut returns why a request could only close a position although the bot has asked for more, or nil. The exchange's answer decides if
-// it states the size that was accepted or filled.
+// listedAgainst returns the position that an order would close, by the exchange's last answer.
+func (c *Controls) listedAgainst(r *Request, o *trade.OrderFacts) money.Amount {
+	return c.Reader(r.Credential).Listed(o.Symbol, trade.OppositeSide(o.Side))
+}
+
+// Cut returns why a request could only close a position although the bot has asked for more, or nil.
 func (r Reservation) Cut(s *Settlement) error {
 	if !r.NeedsExitFlag() || !s.IsSent || r.orders[0].Kind != trade.Futures {
 		return nil
 	}
-	o, why, state := cmp.Or(r.request.tooLarge, &r.orders[0].OrderFacts), r.request.whyFlagged, s.Order
-	isStated := state != nil && len(r.orders) == 1 && (state.Ended && o.AtMarket || !state.Qty.IsZero() && state.Qty.Less(o.Qty))
-	if isStated && !state.Filled.Less(o.Qty) || !isStated && r.request.tooLarge == nil {
+	o, why := cmp.Or(r.request.tooLarge, &r.orders[0].OrderFacts), r.request.whyFlagged
+	if !r.isCut(o, s) {
 		return nil
-	} else if errors.Is(why, context.DeadlineExceeded) {
+	}
+	if isTimeout(why) {
 		why = errUnchecked
 	}
 	return fmt.Errorf("the order to %s %s %s can only close the position: %w", o.Side, o.Qty, o.Symbol, why)
+}
+
+// isCut believes the exchange's answer if it states the size that was accepted or filled. An exchange rejects an exit without a position.
+func (r Reservation) isCut(o *trade.OrderFacts, s *Settlement) bool {
+	if state := s.Order; state != nil && len(r.orders) == 1 {
+		isTrimmed := !state.Qty.IsZero() && state.Qty.Less(o.Qty)
+		if isTrimmed || (state.Ended && o.AtMarket) {
+			return state.Filled.Less(o.Qty)
+		}
+	}
+	return s.Rejected || r.request.tooLarge != nil
 }
 
 // lacksReading reports whether an entry would have to wait for a reading of the account.
@@ -80,6 +99,7 @@ func (c *Controls) withExitFlag(r Request, refresh func(name string) bool) (exit
 	}
 	exit, ok = r.WithExitFlag()
 	exit.hasExitFlag, exit.skipsObserving, exit.EntryRefusal = true, r.skipsObserving, r.EntryRefusal
+	exit.Arrived = r.Arrived
 	return exit, ok && !slices.ContainsFunc(exit.Orders, isUnmarked) && c.closesPositions(&r, refresh)
 }
 
@@ -108,11 +128,12 @@ func (c *Controls) closesPositions(r *Request, refresh func(name string) bool) b
 // onlyOpens reports whether a new reading proves that an unmarked order has nothing to close, although an entry has just been sent on the
 // other side. Without that reading, the order may be an exit.
 func (c *Controls) onlyOpens(ctx context.Context, r *Request, arrived time.Time, refresh func(name string) bool) bool {
-	current, reader := c.rules.Load(), c.Reader(r.Credential)
+	reader := c.Reader(r.Credential)
 	unlisted := slices.DeleteFunc(slices.Clone(r.Orders), func(o trade.OrderFacts) bool {
-		isCounted := slices.ContainsFunc(current.limitsFor(r), func(l *Limit) bool { return l.IsEnforced() && l.limitsPositions() })
-		return !isCounted || o.Kind != trade.Futures || o.Side == "" || !isUnmarked(o) || !current.needs[r.Credential].Filter.Selects(o.Symbol, o.Kind) ||
-			reader.Lists(o.Symbol, trade.OppositeSide(o.Side)) || !refresh(o.Symbol)
+		if o.Kind != trade.Futures || o.Side == "" || !isUnmarked(o) {
+			return true
+		}
+		return !c.followsPosition(r, &o) || reader.Lists(o.Symbol, trade.OppositeSide(o.Side)) || !refresh(o.Symbol)
 	})
 	isHedged := func(o trade.OrderFacts) bool {
 		return len(r.Profile.Account.HedgeModes) > 0 && slices.Contains(c.ledger.Book(r.Credential).Hedged, book.SizeKey(o.Symbol, o.Kind))
@@ -131,6 +152,13 @@ func (c *Controls) onlyOpens(ctx context.Context, r *Request, arrived time.Time,
 	return !b.Reading.Began.Before(arrived) && slices.ContainsFunc(unlisted, func(o trade.OrderFacts) bool {
 		return isHedged(o) || isProvable(o) && !r.mayClose(b, &o)
 	})
+}
+
+// followsPosition reports whether the book has all that a bot does to an order's position. That needs a position limit.
+func (c *Controls) followsPosition(r *Request, o *trade.OrderFacts) bool {
+	current := c.rules.Load()
+	isLimited := slices.ContainsFunc(current.limitsFor(r), func(l *Limit) bool { return l.IsEnforced() && l.limitsPositions() })
+	return isLimited && current.needs[r.Credential].Filter.Selects(o.Symbol, o.Kind)
 }
 
 // mayClose reports whether the book has anything that an order can close. An entry that is listed as open may just have been filled.

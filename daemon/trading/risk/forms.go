@@ -8,6 +8,7 @@ import "warder/internal/slicesx"
 //  1. The order passes as the bot has sent it, if it can.
 //  2. An order that may close a position waits only briefly for that. Then it gets the exchange's flag for exits.
 //  3. A reversal with that flag would only close. So it waits for longer, and the bot may try again while the refusal is uncertain.
+//     So does an order whose position has just been closed: with the flag, it would do nothing.
 //  4. If an order cannot pass with the flag either, it was no exit, and gets the time of any entry.
 
 // form is one way to admit a request. Forms are tried in this order, and each at most once.
@@ -18,6 +19,7 @@ const (
 	asKnownEntry       // it fits without a new reading of the account
 	asEntry            // it fits, if necessary after a new reading
 	asReversal         // only the part counts that exceeds the position which the exchange confirms
+	asNewPosition      // it fits, if necessary once late positions show that the last one is closed
 	asPostponed        // the bot is told to try again, unless it has been for [timing.Postponement]
 	asAmendedExit      // it changes an order that the exchange lists as an exit
 	asExit             // it gets the exchange's flag for exits
@@ -33,6 +35,7 @@ const (
 	smallerPosition                       // the order is larger, but it can rest, or an open entry can have added to the position
 	reversedPosition                      // the order would at once close the position, and open one on the other side
 	closedPosition                        // the exchange has just listed none, but positions can be late
+	exitedPosition                        // the exchange has confirmed that there is none, and no order can have opened one unseen
 )
 
 // entryRefusal says why a request has not passed as an entry.
@@ -72,6 +75,10 @@ func (s situation) entryForms() []form {
 		return []form{asKnownEntry}
 	case s.position == reversedPosition && s.refusal == uncertain:
 		return []form{asReversal, asPostponed}
+	case s.position == exitedPosition && s.refusal == uncertain:
+		return []form{asNewPosition, asPostponed}
+	case s.position == exitedPosition:
+		return []form{asNewPosition}
 	case s.position == coveringPosition && s.refusal == noRoom: // no reading makes room for a whole reversal
 		return []form{asEntry, asReversal}
 	}

@@ -27,8 +27,13 @@ func TestFormsOfARequest(t *testing.T) {
 		"a reversal without room":    {situation{reversedPosition, noRoom, false}, asReversal, exitForms},
 		"a reversal that may fit":    {situation{reversedPosition, uncertain, false}, asReversal, []form{asPostponed, asAmendedExit, asExit}},
 		"a reversal under a halt":    {situation{reversedPosition, barred, false}, asKnownEntry, exitForms},
-		"nothing to close":           {situation{closedPosition, noRoom, false}, asKnownEntry, []form{asReversal, asAmendedExit, asExit}},
-		"nothing to close, late":     {situation{closedPosition, uncertain, false}, asEntry, []form{asReversal, asAmendedExit, asExit}},
+		"an entry after an exit":     {situation{exitedPosition, noRoom, false}, asKnownEntry, []form{asNewPosition, asAmendedExit, asExit}},
+		"one that may fit": {
+			situation{exitedPosition, uncertain, false}, asNewPosition, []form{asPostponed, asAmendedExit, asExit},
+		},
+		"one under a halt":       {situation{exitedPosition, barred, false}, asKnownEntry, exitForms},
+		"nothing to close":       {situation{closedPosition, noRoom, false}, asKnownEntry, []form{asReversal, asAmendedExit, asExit}},
+		"nothing to close, late": {situation{closedPosition, uncertain, false}, asEntry, []form{asReversal, asAmendedExit, asExit}},
 	} {
 		var got []form
 		for f := c.formAfter(c.tried); f != noForm; f = c.formAfter(f) {

@@ -18,7 +18,12 @@ import (
 var (
 	errNextForm  = errors.New("the request does not pass in this form")
 	errUnchecked = fmt.Errorf("%w: Warder could not check it as an entry in time", ErrLimit)
+	errExpiring  = fmt.Errorf("%w, before the exchange would refuse its timestamp; try again", errUnchecked)
 )
+
+func isTimeout(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errExpiring)
+}
 
 // formSearch tries one request in the forms of its situation. It does the waiting, and asks the exchange.
 type formSearch struct {
@@ -71,6 +76,8 @@ func (c *Controls) newFormSearch(ctx context.Context, r Request) *formSearch {
 func (s *formSearch) refresher(ctx context.Context) func(name string) bool {
 	return func(name string) bool {
 		r := &s.request
+		ctx, cancel := r.whileValid(ctx, timing.Sending/2)
+		defer cancel()
 		return len(r.Profile.Account.Positions) > 0 && s.Reader(r.Credential).RefreshPositions(ctx, name, r.isUrgent)
 	}
 }
@@ -94,12 +101,15 @@ func (s *formSearch) try(ctx context.Context, f form) (Reservation, error) {
 
 func (s *formSearch) tryEntry(ctx context.Context, f form) (Reservation, error) {
 	r := s.request
-	r.skipsReading, r.isUrgent = f == asKnownEntry, r.isUrgent && f != asLateEntry
+	r.skipsReading, r.isUrgent = f == asKnownEntry, r.isUrgent && f != asNewPosition && f != asLateEntry
 	r.isReversal = s.position == reversedPosition
 	limited, cancel := s.entryContext(ctx, f)
 	defer cancel()
 	if f == asReversal {
 		r.closes = s.confirmedQty(limited)
+		if s.position == reversedPosition { // the exchange may have listed a larger position
+			s.reviewPosition(ctx, f)
+		}
 		if r.closes.IsZero() && s.position == coveringPosition { // that is the last attempt again
 			s.wasHurried = s.wasHurried || limited.Err() != nil
 			return Reservation{}, errNextForm
@@ -113,7 +123,7 @@ func (s *formSearch) tryEntry(ctx context.Context, f form) (Reservation, error) 
 	if s.position != noPosition {
 		s.reviewPosition(ctx, f)
 	}
-	if f == asReversal && s.mayFitSoon(limited, r.closes) {
+	if s.mayFitSoon(limited, f, r.closes) {
 		s.refusal = uncertain
 	}
 	s.wasHurried = limited.Err() != nil || (s.request.isUrgent && errors.As(err, new(UsedUpError)))
@@ -125,7 +135,7 @@ func (s *formSearch) entryContext(ctx context.Context, f form) (context.Context,
 	isAlone := s.request.Began.IsZero() // in a batch, exits wait with it
 	switch {
 	case f == asLateEntry:
-	case s.position == closedPosition, s.position == reversedPosition && isAlone:
+	case f == asNewPosition, s.position == closedPosition, s.position == reversedPosition && isAlone:
 		return context.WithTimeout(ctx, timing.Undecided-s.cfg.Clock().Sub(s.arrived))
 	case s.request.isUrgent:
 		return ledger.ExitContext(ctx)
@@ -139,7 +149,7 @@ func (s *formSearch) kindOfRefusal(err error) entryRefusal {
 		return barred
 	case errors.As(err, new(noRoomError)):
 		return noRoom
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, book.ErrUnread), errors.Is(err, market.ErrUnknown):
+	case isTimeout(err), errors.Is(err, book.ErrUnread), errors.Is(err, market.ErrUnknown):
 		return uncertain
 	case errors.Is(err, ErrLimit):
 		return overLimit
@@ -152,10 +162,15 @@ func (s *formSearch) kindOfRefusal(err error) entryRefusal {
 func (s *formSearch) reviewPosition(ctx context.Context, tried form) {
 	o := &s.request.Orders[0]
 	mayAsk := tried == asKnownEntry && s.refusal == noRoom && len(s.request.Orders) == 1
-	if mayAsk && (o.Trigger != "" || s.isClosedByBook()) {
+	if mayAsk && !s.hasExited() && s.needsPositions() {
 		s.isFresh = s.refresher(ctx)(o.Symbol)
 	}
+	_, entered := s.ledger.Known(s.request.Credential).LastEntryAgainst(o, false)
+	// Late positions can mislead the book about what an entry has closed. So the attempt of a possible exit comes first, with its reading.
+	mayConclude := tried != asKnownEntry || entered.IsZero()
 	switch held := s.toClose(&s.request, o, false); {
+	case mayConclude && s.hasExited():
+		s.position = exitedPosition
 	case s.exceedsPosition() && s.fillsAtOnce(ctx):
 		s.position = reversedPosition
 	case held.IsZero() && s.isFresh:
@@ -167,10 +182,29 @@ func (s *formSearch) reviewPosition(ctx context.Context, tried form) {
 	}
 }
 
+func (s *formSearch) needsPositions() bool {
+	return s.request.Orders[0].Trigger != "" || s.isClosedByBook()
+}
+
+// hasExited reports whether the exchange has confirmed that the order has nothing to close: by its positions, or by the fills since.
+// A stop never counts as such an order, because a position would be unprotected while the bot tries again.
+func (s *formSearch) hasExited() bool {
+	o, known := &s.request.Orders[0], s.ledger.Known(s.request.Credential)
+	isAlone := len(s.request.Orders) == 1 && s.request.Began.IsZero()
+	if !isAlone || o.Trigger != "" || !s.followsPosition(&s.request, o) {
+		return false
+	}
+	left := s.toClose(&s.request, o, false).Add(known.Ordered(o, trade.OppositeSide(o.Side)))
+	isListed := s.isFresh || known.Reading.Began.After(s.arrived)
+	isStated := known.HasStatedFill(o) && known.IsConfirmed(o)
+	return left.IsZero() && (isListed || isStated)
+}
+
 // isClosedByBook reports whether the book has neither a position that the order could close, nor an open entry for one.
 func (s *formSearch) isClosedByBook() bool {
 	o, known := &s.request.Orders[0], s.ledger.Known(s.request.Credential)
-	return known.ToClose(o, money.Amount{}, false).Add(known.Ordered(o, trade.OppositeSide(o.Side))).IsZero()
+	held := known.MayClose(o, money.Amount{}, false, s.Reader(s.request.Credential).LastUnnamedExit(o.Symbol))
+	return held.Add(known.Ordered(o, trade.OppositeSide(o.Side))).IsZero()
 }
 
 func (s *formSearch) tryExit(ctx context.Context) (Reservation, error) {

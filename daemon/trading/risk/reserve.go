@@ -15,6 +15,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 )
 
 // Request describes a request to a broker. The caller must have checked the policies.
@@ -39,6 +40,10 @@ type Request struct {
 	// EntryRefusal, if set, refuses the request unless it passes with that flag. It needs WithExitFlag.
 	EntryRefusal error
 	Began        time.Time // set for the parts of a batch, which share their waits for prices
+	// Arrived is when the node got the request, by [time.Now]. The zero value means now.
+	Arrived time.Time
+	Window  time.Duration // from [broker.LeasedCall.Window]
+
 	hasExitFlag  bool
 	closes       money.Amount      // see [formSearch.confirmedQty]
 	whyFlagged   error             // its refusal as an entry
@@ -125,7 +130,7 @@ func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) 
 	if err := c.checkTimerRequest(ctx, &r); err != nil {
 		return Reservation{}, err
 	}
-	ctx = ledger.WithExitDeadline(ctx)
+	ctx, r.Arrived = ledger.WithExitDeadline(ctx), cmp.Or(r.Arrived, time.Now())
 	switch {
 	case r.Class == broker.ClassRead:
 		return Reservation{}, nil
@@ -253,6 +258,25 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 	if len(entries) == 0 {
 		return nil
 	}
+	inTime, cancel := a.request.whileValid(ctx, timing.Sending)
+	defer cancel()
+	err = a.countEntries(inTime, current, entries, now)
+	if err != nil && errors.Is(context.Cause(inTime), errExpiring) {
+		return PassingError{errExpiring}
+	}
+	return err
+}
+
+// whileValid returns a context that ends some time before the exchange would refuse the request's timestamp.
+func (r *Request) whileValid(ctx context.Context, margin time.Duration) (context.Context, context.CancelFunc) {
+	if r.Window == 0 {
+		return ctx, func() {}
+	}
+	return context.WithDeadlineCause(ctx, r.Arrived.Add(max(r.Window, timing.ShortestWindow)-margin), errExpiring)
+}
+
+// countEntries applies the parts of the limits that only concern entries. They can wait for the exchange and the cluster.
+func (a *admission) countEntries(ctx context.Context, current *rules, entries []trade.OrderFacts, now time.Time) (err error) {
 	needs := current.needs[a.request.Credential]
 	for _, l := range a.limits {
 		if err := cmp.Or(a.checkClock(l), a.cancels.check(ctx, l, now), a.checkExitsExist(ctx, l), a.checkEquity(ctx, l, needs)); err != nil {

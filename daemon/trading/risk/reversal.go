@@ -49,7 +49,7 @@ func (s *formSearch) fillsAtOnce(ctx context.Context) bool {
 }
 
 // confirmedQty returns the size of the position that the request closes before it opens the other side, or 0. That part is no entry.
-// If the node expects a position that the exchange does not list yet, it asks again until ctx ends.
+// If the book has a position that the exchange does not list yet, it asks again until ctx ends.
 func (s *formSearch) confirmedQty(ctx context.Context) (none money.Amount) {
 	if !s.fillsAtOnce(ctx) {
 		return none
@@ -66,7 +66,8 @@ func (s *formSearch) confirmedQty(ctx context.Context) (none money.Amount) {
 		if len(listed) == 1 && reverses(o, listed[0]) {
 			return listed[0].Qty
 		}
-		isExpected := s.position == reversedPosition && s.Holds(of, o.Symbol, trade.OppositeSide(o.Side), true)
+		isInBook := !s.ledger.Known(of).ToClose(o, none, true).IsZero()
+		isExpected := s.position == reversedPosition && isInBook && s.exceedsPosition()
 		if !isExpected || wait.Sleep(ctx, timing.Brief) != nil {
 			return none
 		}
@@ -81,12 +82,12 @@ func reverses(o *trade.OrderFacts, held trade.Position) bool {
 	return held.Side != o.Side && !held.IsHedged && held.Qty.Less(o.Qty)
 }
 
-// mayFitSoon reports whether a limit may have refused a reversal only because the exchange is slow or late.
-func (s *formSearch) mayFitSoon(attempt context.Context, confirmed money.Amount) bool {
+// mayFitSoon reports whether a limit may have refused a new position only because the exchange is slow or late.
+func (s *formSearch) mayFitSoon(attempt context.Context, tried form, confirmed money.Amount) bool {
 	switch {
-	case s.refusal == barred:
+	case s.refusal == barred, tried != asReversal && tried != asNewPosition:
 		return false
-	case confirmed.IsZero() || attempt.Err() != nil:
+	case tried == asReversal && confirmed.IsZero(), attempt.Err() != nil:
 		return true
 	}
 	return s.refusal == noRoom && s.ledger.Known(s.request.Credential).HasUnshownFill()
@@ -95,10 +96,14 @@ func (s *formSearch) mayFitSoon(attempt context.Context, confirmed money.Amount)
 // postpone tells the bot to try again. Once it has been told so for long enough, the order must at least close the position.
 func (s *formSearch) postpone() error {
 	since := s.Reader(s.request.Credential).NotePostponed(&s.request.Orders[0], s.arrived)
-	if s.cfg.Clock().Sub(since).Abs() < timing.Postponement {
-		const text = "%w: it reverses a position, and Warder cannot confirm yet that the new one fits; try again; after %s, it only closes"
-		return PostponedError{PassingError{fmt.Errorf(text, ErrLimit, timing.Postponement)}}
+	switch {
+	case s.cfg.Clock().Sub(since).Abs() >= timing.Postponement:
+		s.whyNoEntry = errUnchecked
+		return errNextForm
+	case s.position == exitedPosition:
+		const text = "%w: a position has just been closed, and Warder cannot confirm yet that the new one fits; try again within %s"
+		return PassingError{fmt.Errorf(text, ErrLimit, timing.Postponement)}
 	}
-	s.whyNoEntry = errUnchecked
-	return errNextForm
+	const text = "%w: it reverses a position, and Warder cannot confirm yet that the new one fits; try again; after %s, it only closes"
+	return PostponedError{PassingError{fmt.Errorf(text, ErrLimit, timing.Postponement)}}
 }

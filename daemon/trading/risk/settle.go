@@ -109,13 +109,21 @@ func (a *admission) settleReader(o outcome) {
 	if o.mayBePlaced() {
 		reader.NoteSent(&o.OrderFacts, o.answer.OrderID, o.answer.Order)
 	}
-	closesNow := o.Effect == trade.Reduces && isAtMarket(&o.OrderFacts) && o.Trigger == ""
-	if o.answer.OrderID != "" && (a.request.isReversal || closesNow) {
+	if o.answer.OrderID != "" && a.endsPostponement(o.order) {
 		reader.ForgetPostponed(&o.OrderFacts)
 	}
 	if o.answer.IsSent && o.ChangesAccountMode {
 		reader.ForgetModes()
 	}
+}
+
+// endsPostponement reports whether an accepted order shows that the bot no longer waits to get rid of a position.
+func (a *admission) endsPostponement(o *order) bool {
+	if o.Kind != trade.Futures || o.Trigger != "" {
+		return false
+	}
+	opensFromFlat := o.Effect == trade.Increases && a.listedAgainst(&a.request, &o.OrderFacts).IsZero()
+	return a.request.isReversal || isAtMarket(&o.OrderFacts) || opensFromFlat
 }
 
 // settleTraded notes the symbols in which a halt must look for orders.

@@ -149,6 +149,21 @@ func (e Exchange) lookUpWithNext(ctx context.Context, o *book.Order) ([]trade.Li
 	return []trade.ListedOrder{state}, nil
 }
 
+// LookUpAtOnce returns the states of some orders. It leaves out those that the exchange has not stated.
+func (e Exchange) LookUpAtOnce(ctx context.Context, orders []*book.Order) []trade.ListedOrder {
+	states := make([]trade.ListedOrder, len(orders))
+	var lookups sync.WaitGroup
+	for i, o := range orders {
+		lookups.Go(func() {
+			if state, err := e.LookUp(ctx, o.List, o.Symbol, o.ID); err == nil {
+				states[i] = state
+			}
+		})
+	}
+	lookups.Wait()
+	return slices.DeleteFunc(states, func(state trade.ListedOrder) bool { return state.ID == "" })
+}
+
 // lookUpStops asks for the futures entries that no list explains, the newest first: a history lacks the stops that have ended before they
 // fired. After an error, an entry keeps counting.
 func (g *reading) lookUpStops(ctx context.Context) {

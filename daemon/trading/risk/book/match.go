@@ -158,10 +158,9 @@ func (s *Snapshot) offset(orders []*Order, net money.Amount) {
 			o.Unshown = money.Min(o.Unshown, money.Max(money.Max(zero, opened), signed(net, o.Side).Neg()))
 		}
 		net = net.Add(signed(o.Unshown, o.Side))
-		hadNoExit := o.findIn(s.EndedFutures) != nil &&
-			!slices.ContainsFunc(s.EndedFutures, func(e trade.ListedOrder) bool { return closes(e) && e.Filled.Sign() > 0 })
 		mayBeClosed := func(e *Order) bool {
-			return !hadNoExit && !o.IsExit && !e.IsExit && e.HasStop && e.Side != o.Side && e.isUnshown()
+			areOpposedEntries := !o.IsExit && !e.IsExit && e.Side != o.Side
+			return areOpposedEntries && e.isUnshown() && s.mayHaveExitBetween(e, o)
 		}
 		o.HasStop = o.HasStop || slices.ContainsFunc(orders[i+1:], mayBeClosed) // its own fill may never appear
 		earlier := where(orders[i+1:], func(e *Order) bool { return e.IsStated && o.IsStated || s.HasNoHistory })
@@ -170,4 +169,17 @@ func (s *Snapshot) offset(orders []*Order, net money.Amount) {
 		}
 		o.Unshown = takeChange(earlier, signed(o.Unshown, o.Side).Neg()).Abs()
 	}
+}
+
+// mayHaveExitBetween reports whether an exit can have closed an entry before a later order on the other side was filled.
+func (s *Snapshot) mayHaveExitBetween(entry, next *Order) bool {
+	first := entry.findIn(s.EndedFutures)
+	isRival := func(o trade.ListedOrder) bool {
+		isPlain := o.AtMarket && o.Trigger == "" // any other order can be filled long after it was placed
+		if isPlain && first != nil && o.Created.Before(first.Created) {
+			return false
+		}
+		return o.Side != entry.Side && closes(o) && o.Filled.Sign() > 0
+	}
+	return entry.HasStop && (next.findIn(s.EndedFutures) == nil || slices.ContainsFunc(s.EndedFutures, isRival))
 }

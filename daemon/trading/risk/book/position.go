@@ -1,7 +1,6 @@
 package book
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -108,7 +107,7 @@ func (b *Book) Freed(bound Bound, ended []trade.ListedOrder, replaced string) (t
 		return isIt && state.Filled.IsZero() && o.ID != replaced && bound.Covers(o.Slot)
 	}
 	for _, e := range b.Reading.Entries {
-		if isGone(&Order{Place: Place{Slot: e.Slot}, names: names{ID: e.ID}, Qty: e.Qty}) {
+		if isGone(e.order()) {
 			total = total.Add(e.Value)
 		}
 	}
@@ -156,23 +155,6 @@ func (b *Book) Ordered(f *trade.OrderFacts, side string) money.Amount {
 	sent := where(b.Orders, func(o *Order) bool { return isAt(o.Slot) && !o.IsExit && !o.isFilled() })
 	listed := where(b.Reading.Entries, func(e ListedEntry) bool { return isAt(e.Slot) && !e.Value.IsZero() })
 	return sum(sent, (*Order).unfilled).Add(sum(listed, func(e ListedEntry) money.Amount { return rest(e.Qty, e.Filled) }))
-}
-
-// ToClose returns the size of the position that a futures order can close. listed is by the exchange, and can lack the latest fills.
-// With presumes, a market order counts as filled without the exchange's word.
-func (b *Book) ToClose(f *trade.OrderFacts, listed money.Amount, presumes bool) money.Amount {
-	key, opened := SizeKey(f.Symbol, f.Kind), zero
-	// An exit can close a fill that no reading has shown. That opens no position on the exit's side.
-	entries := where(b.Orders, func(o *Order) bool { return SizeKey(o.Symbol, o.Kind) == key && o.Side != f.Side && !o.IsExit })
-	for _, e := range entries { // an unseen stop may have ended the position that the last one seems to close
-		opened = cmp.Or(e.certainFill().Abs(), opened)
-	}
-	closed := sum(where(b.Orders, func(o *Order) bool {
-		isLatest := !slices.ContainsFunc(entries, func(e *Order) bool { return e.Sent.After(o.Sent) })
-		return SizeKey(o.Symbol, o.Kind) == key && o.Side == f.Side && (o.IsStated || presumes) && isLatest
-	}), (*Order).certainFill).Abs()
-	most := cmp.Or(listed, rest(zero, signed(b.Reading.Sizes[key].Net, f.Side))).Add(sum(entries, (*Order).certainFill).Abs())
-	return cmp.Or(money.Max(money.Min(most, rest(zero, signed(b.netSizes()[key], f.Side))), listed.Sub(closed)), rest(opened, closed))
 }
 
 // Node is what one process has reserved and published.

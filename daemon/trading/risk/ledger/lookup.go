@@ -6,13 +6,18 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
 )
 
-// creditLookups is how many orders on credit a node looks up at once if no sale waits for that.
-const creditLookups = 5
+const (
+	// creditLookups is how many orders on credit a node looks up at once if no sale waits for that.
+	creditLookups = 5
+	// fillLookups is how many of a symbol's latest futures orders a node looks up for an entry that does not fit.
+	fillLookups = 8
+)
 
 func (r *replica) open(ctx context.Context) (snapshot.Exchange, error) {
 	opened, err := r.cfg.Reader(r.of).Open(ctx)
@@ -54,6 +59,39 @@ func (r *replica) followOrdersAt(ctx context.Context, at book.Place) error {
 			return o.Side == book.Sell && o.Owner == at.Owner && book.IsSamePair(o.Symbol, at.Symbol) && o.CanBeRead(r.now())
 		})...)
 	}, r.storeReport(ctx))
+}
+
+// confirmFills asks the exchange for the fills that the book only presumes in a futures order's symbol. Most exchanges do not state them
+// in the order's answer. A lookup is faster than a reading, and is not late like the positions. confirmFills reports whether it has asked,
+// which it does once after each order or cancellation.
+func (r *replica) confirmFills(ctx context.Context, f *trade.OrderFacts) bool {
+	r.mu.Lock()
+	since := r.lastChange
+	r.mu.Unlock()
+	orders := r.known().PresumedFills(f, since)
+	for _, o := range orders {
+		o.List = cmp.Or(o.List, r.cfg.Reader(r.of).ListOf(o.ID))
+		since = slices.MaxFunc([]time.Time{since, o.Seen}, time.Time.Compare)
+	}
+	orders = slices.DeleteFunc(orders, func(o *book.Order) bool { return o.List == "" })
+	if len(orders) == 0 {
+		return false
+	}
+	orders = orders[max(0, len(orders)-fillLookups):]
+	ctx, cancel := context.WithTimeout(ctx, timing.Exit)
+	defer cancel()
+	return r.cfg.Reader(r.of).Share(ctx, "fills in "+f.Symbol, since, func() error {
+		e, err := r.open(ctx)
+		if err != nil {
+			return err
+		}
+		states, now := e.LookUpAtOnce(ctx, orders), r.now()
+		r.NoteStates(r.of, states...) // for the next reading, whose lists can lag
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.addFact(func(b *book.Book) { b.StateFills(states, now) })
+		return nil
+	}) == nil
 }
 
 // storeReport returns a function that applies a report to the book, also if the last lookups have used up the time of ctx.

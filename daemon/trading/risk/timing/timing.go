@@ -30,7 +30,11 @@ const (
 	// Undecided is how long an order waits to pass as an entry if it reverses a position, or while the exchange shows no position for it.
 	// Late positions may hide one. Binance refuses a timestamp after five seconds.
 	Undecided = 4 * time.Second
-	// Postponement is for how long a bot is told to try a reversal again, before the order only closes the position.
+	// Sending is the part of a request's validity that an entry keeps for its way to the exchange.
+	Sending = time.Second
+	// ShortestWindow is the validity with which a request counts if it states a shorter one. It leaves time for a reading.
+	ShortestWindow = 3 * time.Second
+	// Postponement is for how long a bot is told to try an entry again, before the order only closes the position.
 	Postponement = 10 * time.Second
 	// Brief is how long an exit waits for a fresher price than the one that it has. It is also the pause between a reversal's reads.
 	Brief = 200 * time.Millisecond

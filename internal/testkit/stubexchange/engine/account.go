@@ -23,6 +23,7 @@ type Account struct {
 	slippage  float64
 	quotes    map[string]float64 // by side; see SetQuotes
 	fillShare float64
+	depth     float64
 	wallets   map[string]map[string]float64 // by wallet and asset
 	positions []*Position
 	leverage  map[Instrument]float64
@@ -90,6 +91,12 @@ func (a *Account) SetSlippage(share float64) {
 func (a *Account) SetQuotes(bid, ask float64) {
 	defer a.lock()()
 	a.quotes = map[string]float64{Sell: bid, Buy: ask}
+}
+
+// SetDepth lets a market order fill at most a quantity. The rest expires. With 0, there is no such bound.
+func (a *Account) SetDepth(qty float64) {
+	defer a.lock()()
+	a.depth = qty
 }
 
 // SetFillShare makes limit orders fill in parts: this share of the quantity at once, and again with each move of the price. The default is 1.

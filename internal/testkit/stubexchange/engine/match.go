@@ -107,6 +107,8 @@ func (a *Account) fill(o *Order, price, marketPrice float64) {
 	qty := left
 	if part := roundDown(o.Qty * a.fillShare); o.Price > 0 && !o.Strategy && part > 0 {
 		qty = min(left, part)
+	} else if o.Price == 0 && a.depth > 0 {
+		qty = min(left, a.depth)
 	}
 	f := Fill{ID: len(a.fills) + 1, Time: time.Now(), Qty: qty, Price: price, Value: round(o.Value(qty, price)), MarketPrice: marketPrice}
 	rate := cmp.Or(o.TakerFee, FeeRate)
