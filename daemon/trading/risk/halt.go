@@ -182,6 +182,8 @@ func (h *Halt) check(r *Request, orders []order) error {
 				allowed = "a bot may sell only its own coins: " + o.describeOwnCoins()
 			} else if o.RemovesMargin {
 				allowed = "taking margin out of a position is not allowed, because it raises the leverage"
+			} else if o.Amends && len(o.Attached) > 0 {
+				allowed = "the stops of an entry cannot be changed, because that can add risk; cancel the entry, or place a stop of its own"
 			}
 		}
 		err := fmt.Errorf("%w (%s) since %s by %s: %s; %s", ErrHalted, h.Scope, h.At.UTC().Format(time.RFC3339), h.Author(), h.Reason, allowed)

@@ -70,6 +70,10 @@ func TestStopOfARestingEntryIsTightenedByEitherID(t *testing.T) {
 				t.Fatalf("after %s, the change has got %+v", pause, reply)
 			}
 		}
+		w.haltEntries()
+		if reply := w.send(named(&call{w.Amend.At, params}), o); !strings.Contains(reply.body, "cancel the entry") {
+			t.Errorf("under a halt, the change has got %+v", reply)
+		}
 	})
 }
 
