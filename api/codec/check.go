@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"buf.build/go/protovalidate"
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
@@ -70,10 +72,24 @@ func (c *Checker) validate(request proto.Message) error {
 	case strings.HasPrefix(rule, "duration."):
 		message = seconds().ReplaceAllStringFunc(message, shortenDuration)
 	}
+	if isEmpty(violation.FieldValue) {
+		message += "; it is missing or empty"
+	}
 	if field == "" {
 		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, "", "request: "+message)
 	}
 	return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, field, field+": "+message)
+}
+
+// isEmpty reports whether a value is a string or bytes without content.
+func isEmpty(value protoreflect.Value) bool {
+	switch content := value.Interface().(type) {
+	case string:
+		return content == ""
+	case []byte:
+		return len(content) == 0
+	}
+	return false
 }
 
 var seconds = lazy.Regexp(`[0-9]+s\b`)
@@ -104,6 +120,9 @@ func checkDecoding(request proto.Message) error {
 		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, "", fmt.Sprintf("cannot parse the request as %s: error at %s", name, detail))
 	case kind == malformed:
 		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, "", fmt.Sprintf("cannot parse the request as %s", name))
+	case kind == notJSON:
+		message := fmt.Sprintf("cannot parse the request as %s: the body is not valid JSON (%s)", name, cmp.Or(detail, "at its end"))
+		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, "", message)
 	case kind == invalidValue:
 		field, form, _ := strings.Cut(detail, " ")
 		message := fmt.Sprintf("cannot parse the request as %s: %s must be %s", name, field, form)

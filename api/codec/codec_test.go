@@ -206,6 +206,8 @@ func TestRefusalNamesTheFieldAndItsForm(t *testing.T) {
 		{delegated, `{` + csr + `,"ttl":"60s"}`, "purpose", purposes},
 		{delegated, `{` + csr + `,"purpose":99}`, "purpose", purposes},
 		{delegated, `{"csr":"-----BEGIN canary"}`, "csr", "base64"},
+		{delegated, `{}`, "csr", "it is missing or empty"},
+		{delegated, `canary.json`, "", "the body is not valid JSON (line 1:1)"},
 		{token, `{"ttl":"5m"}`, "ttl", `seconds, such as "300s"`},
 		{token, `{"max_uses":-1}`, "max_uses", "a whole number"},
 		{token, `{"grants":{"canary":1}}`, "grants", "a list"},

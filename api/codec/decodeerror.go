@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"encoding/json"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -17,6 +18,7 @@ const errorField = protowire.MaxValidNumber
 const (
 	tooLarge     = 'L'
 	malformed    = 'M'
+	notJSON      = 'J' // the detail is the position of the error, if it is known
 	unknownField = 'U' // the detail is the field's name
 	invalidValue = 'V' // the detail is the field's path, a space, and the form that its value must have
 )
@@ -33,6 +35,10 @@ func storeDecodeError(m proto.Message, kind byte, detail string) {
 func storeJSONError(m proto.Message, body []byte, err error) {
 	if found := unknownFieldError().FindStringSubmatch(err.Error()); found != nil {
 		storeDecodeError(m, unknownField, found[1])
+		return
+	}
+	if !json.Valid(body) {
+		storeDecodeError(m, notJSON, errorPosition().FindString(err.Error()))
 		return
 	}
 	if invalid := findInvalidField(m.ProtoReflect().Descriptor(), body, 0); invalid != nil {

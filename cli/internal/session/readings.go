@@ -4,7 +4,7 @@ package session
 
 // ReadingsEnd says what a suspension or revocation does to the readings of some devices.
 func ReadingsEnd(devices string) string {
-	return "all readings that " + devices + " signed with delegated tokens stop verifying, for good"
+	return "all readings that " + devices + " signed with delegated tokens stop verifying, for good, with each verifier's next trust file"
 }
 
 // NeedsFeedToken says what some devices must do after their suspension.

@@ -188,9 +188,16 @@ func (o *botCheckOptions) showItems(t *output.Table, result botCheck, items []*w
 	}
 	if result.Passed {
 		text += fmt.Sprintf("%s has passed the check at %s (%s).", result.Bot, result.Exchange, result.Environment)
+		if slices.ContainsFunc(items, isWarning) {
+			text += " Read the warnings above: some can keep it from trading."
+		}
 		text += map[bool]string{false: " No order was tried; --test-order does that.\n", true: "\n"}[o.testOrder]
 	}
 	t.AppendText(text)
+}
+
+func isWarning(item *warderv1.CheckItem) bool {
+	return item.GetResult() == warderv1.CheckResult_CHECK_RESULT_WARNING
 }
 
 func percentText(percent *float64) string {
