@@ -1,6 +1,6 @@
 // Package feed signs and verifies streams of readings offline, with delegated tokens.
 //
-// A device gets a [Token] for a key of its own from the cluster (warder token delegate), and signs each reading with a [Signer]. A consumer
+// A device gets a [Token] for a key of its own from the cluster (warder feed token), and signs each reading with a [Signer]. A consumer
 // fetches the namespace's [Trust] now and then (warder feed trust), and passes each line to a [Verifier].
 //
 // A feed is JSON Lines. A token precedes the readings that name it, and is repeated for those who join late:
