@@ -132,8 +132,8 @@ func TestEntryIsNotHeldBeyondItsValidity(t *testing.T) {
 				b.account.SetPositionLag(latePositions)
 				b.disturbPositions(stubexchange.Fault{Delay: delay})
 				for i := range time.Duration(seedtest.Size(6, 24)) {
-					b.enterOrBeCut(engine.Buy, 780)
-					b.wantHeld(engine.Buy, 780)
+					b.enterOrBeCut(engine.Buy, 820)
+					b.wantHeld(engine.Buy, 820)
 					b.poll(4*time.Second + i*700*time.Millisecond)
 					b.leave(engine.Buy)
 				}
