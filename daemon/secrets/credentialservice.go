@@ -213,7 +213,8 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	warnings = append(warnings, s.LoginWarnings(ctx, stored)...)
 	warnings = append(warnings, s.inheritedPathWarnings(ctx, values)...)
 	if dropped := stored.DroppedFields(); len(dropped) > 0 && !request.GetKeepOtherFields() {
-		warnings = append(warnings, fmt.Sprintf(`the new version lacks the fields %s; "warder credential update" keeps the fields that you do not give`, strings.Join(dropped, ", ")))
+		warnings = append(warnings, fmt.Sprintf(`the new version lacks the fields %s; "update" keeps the fields that you do not give`,
+			strings.Join(dropped, ", ")))
 	}
 	return &warderv1.RotateCredentialResponse{
 		Credential: s.fromCredential(ctx, stored), Warnings: warnings, KeyUnproven: rotated.IsUnproven,

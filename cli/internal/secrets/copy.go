@@ -29,7 +29,8 @@ The values pass through this command, which prints none. It needs credential.rev
 NEW-NAME. Without credential.read, it copies only the values.
 
 If NEW-NAME exists, the command fails. With --overwrite, it stores a new version there, which needs credential.read and
-credential.rotate. That version has only the fields of NAME, and the old one is kept as with "warder secret rotate".
+credential.rotate. That version has only the fields and the expiry date of NAME, and the old one is kept as with "warder secret rotate".
+NEW-NAME keeps its own description and owner.
 
 If you may reveal NEW-NAME, and it already is such a copy, the command changes nothing and succeeds. So you can repeat it after an unclear
 answer.`,
@@ -86,36 +87,40 @@ func readOriginal(c *session.Client, name secretName) (describedSecret, error) {
 	return describedSecret{revealed, stored}, err
 }
 
-// metadata returns what a copy gets besides the values. It leaves the description and the owner of an overwritten secret if s has none.
-func (s describedSecret) metadata() *warderv1.SecretMetadata {
+// versionMetadata returns what belongs to the values: their expiry date.
+func (s describedSecret) versionMetadata() *warderv1.SecretMetadata {
 	metadata := &warderv1.SecretMetadata{}
-	if s.stored == nil {
-		return metadata
+	if at := s.stored.GetExpiresAt(); at != nil {
+		metadata.Expiry = &warderv1.SecretMetadata_ExpiresAt{ExpiresAt: at}
+	} else if s.stored != nil {
+		metadata.Expiry = &warderv1.SecretMetadata_NeverExpires{NeverExpires: true}
 	}
+	return metadata
+}
+
+// metadata returns what a new secret gets besides the values. An existing one keeps its description and owner, which have no history.
+func (s describedSecret) metadata() *warderv1.SecretMetadata {
+	metadata := s.versionMetadata()
 	if description := s.stored.GetDescription(); description != "" {
 		metadata.Description = &description
 	}
 	if owner := s.stored.GetOwner(); owner != "" {
 		metadata.Owner = &owner
 	}
-	metadata.Expiry = &warderv1.SecretMetadata_NeverExpires{NeverExpires: true}
-	if at := s.stored.GetExpiresAt(); at != nil {
-		metadata.Expiry = &warderv1.SecretMetadata_ExpiresAt{ExpiresAt: at}
-	}
 	return metadata
 }
 
-// isCopyOf reports whether s has all that a copy of the original would get.
+// hasVersionOf reports whether s has the values of the original, and their expiry date.
+func (s describedSecret) hasVersionOf(original describedSecret) bool {
+	hasExpiry := original.stored == nil || output.Time(s.stored.GetExpiresAt()) == output.Time(original.stored.GetExpiresAt())
+	return hasExpiry && maps.Equal(s.values, original.values)
+}
+
+// isCopyOf reports whether s has all that a new copy of the original would get.
 func (s describedSecret) isCopyOf(original describedSecret) bool {
-	if !maps.Equal(s.values, original.values) {
-		return false
-	}
-	if original.stored == nil {
-		return true
-	}
 	isKept := func(has, wanted string) bool { return wanted == "" || has == wanted }
-	return isKept(s.stored.GetDescription(), original.stored.GetDescription()) && isKept(s.stored.GetOwner(), original.stored.GetOwner()) &&
-		output.Time(s.stored.GetExpiresAt()) == output.Time(original.stored.GetExpiresAt())
+	return s.hasVersionOf(original) &&
+		isKept(s.stored.GetDescription(), original.stored.GetDescription()) && isKept(s.stored.GetOwner(), original.stored.GetOwner())
 }
 
 func (s describedSecret) fields() (fields []*warderv1.SecretField) {
@@ -195,14 +200,14 @@ func (r secretCopier) overwrite() (copyResult, error) {
 	}
 	// A second version with the same values would take the place of the one that "credential rollback" brings back.
 	revealed, err := reveal(r.Client, r.to)
-	if present := (describedSecret{revealed, stored}); err == nil && present.isCopyOf(r.original) {
+	if present := (describedSecret{revealed, stored}); err == nil && present.hasVersionOf(r.original) {
 		return unchangedCopy(present), nil
 	}
 	if failure.IsTemporary(err) {
 		return copyResult{}, err
 	}
 	reply, err := r.Credentials.RotateCredential(r.Context(), &warderv1.RotateCredentialRequest{
-		Namespace: r.to.namespace, Name: r.to.name, Fields: r.original.fields(), Metadata: r.original.metadata(),
+		Namespace: r.to.namespace, Name: r.to.name, Fields: r.original.fields(), Metadata: r.original.versionMetadata(),
 		IfRevision: new(stored.GetRevision()),
 	})
 	result := copyResult{Outcome: "overwritten", Warnings: reply.GetWarnings(), stored: reply.GetCredential()}
@@ -222,6 +227,9 @@ func (r secretCopier) show(result copyResult) error {
 	result.LeftOut, result.Warnings = r.original.leftOut(), append([]string{}, result.Warnings...)
 	if result.stored != nil {
 		result.Credential = output.MessageJSON(result.stored)
+	}
+	if result.Outcome == "overwritten" {
+		result.LeftOut = append(result.LeftOut, "description and owner ("+result.To+" keeps its own)")
 	}
 	r.LogWarnings(result.Warnings)
 	return r.Show(result, func(t *output.Table) {

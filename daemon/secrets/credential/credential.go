@@ -77,7 +77,7 @@ func (h Handle) wrapError(err error) error {
 	case errors.Is(err, keystore.ErrNotFound):
 		return fmt.Errorf("%w: %s", ErrNotFound, h)
 	case errors.Is(err, keystore.ErrExists):
-		return fmt.Errorf("%w: %s; rotate it to change its fields", ErrExists, h)
+		return fmt.Errorf("%w: %s; update or rotate it to change its fields", ErrExists, h)
 	case errors.Is(err, kv.ErrConflict):
 		return fmt.Errorf("%w: %s; try again", ErrBusy, h)
 	}
