@@ -31,20 +31,17 @@ func withoutIncident(a testnode.Answer) string {
 	return fmt.Sprint(a.Status, incident.ReplaceAllString(string(a.Body), ""))
 }
 
-// TestRefusalsDoNotRevealWhetherObjectsExist lets a workload without rights request existing and missing objects, with different
-// tokens and in different namespaces. Both answers must be identical.
+// TestRefusalsDoNotRevealWhetherObjectsExist lets a workload without rights request objects before and after they are created, with
+// different tokens and in different namespaces. Both answers must be identical.
 func TestRefusalsDoNotRevealWhetherObjectsExist(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, _ := startNodeWithBot(t)
 		mallory := n.Workload(t, "default", "mallory")
 		n.Permit(t, "default", "tokens", `permit (principal == Workload::"default/mallory", action == Action::"token.issue", resource);`)
-		for _, ns := range []string{"default", "system", "other"} {
-			makeKey(t, n, ns, "there")
-			n.PutSecret(t, ns, "there")
-		}
 		own := n.WithToken(t, mallory, fmt.Sprintf(testnode.IssueRevealToken, ""))
 		for _, ns := range []string{"default", "system", "other"} {
 			scoped := n.WithToken(t, mallory, strings.ReplaceAll(`{"grants":[{"actions":["key.sign"],"resource":{"type":"key","namespace":"NS","name":"there"}},{"actions":["key.sign"],"resource":{"type":"key","namespace":"NS","name":"gone"}},{"actions":["credential.sign"],"resource":{"type":"credential","namespace":"NS","name":"there"}},{"actions":["credential.sign"],"resource":{"type":"credential","namespace":"NS","name":"gone"}}],"ttl":"60s"}`, "NS", ns))
+			var comparisons []func()
 			for label, who := range map[string]testnode.Caller{"no token": mallory, "narrow token": own, "scoped token": scoped} {
 				for proc, body := range map[string]string{
 					"KeyService/RotateKey":                       `{"namespace":%q,"name":%q}`,
@@ -55,15 +52,23 @@ func TestRefusalsDoNotRevealWhetherObjectsExist(t *testing.T) {
 					"CredentialService/DestroyCredentialVersion": `{"namespace":%q,"name":%q,"version":1}`,
 					"CredentialService/DeleteCredential":         `{"namespace":%q,"name":%q}`,
 				} {
-					there := n.Post(t, who, "/warder.v1."+proc, fmt.Sprintf(body, ns, "there"))
-					gone := n.Post(t, who, "/warder.v1."+proc, fmt.Sprintf(body, ns, "gone"))
-					if label == "scoped token" && ns == "default" && strings.HasSuffix(proc, "/SignWithCredential") && there.Reason != "PERMISSION_DENIED" {
-						t.Errorf("%s: a workload without rights got %d %s", proc, there.Status, there.Body)
-					}
-					if withoutIncident(there) != withoutIncident(gone) {
-						t.Errorf("%s, %s, %s: an existing object gets %s, but a missing one %s", proc, ns, label, there.Reason, gone.Reason)
-					}
+					gone := n.Post(t, who, "/warder.v1."+proc, fmt.Sprintf(body, ns, "there"))
+					comparisons = append(comparisons, func() {
+						there := n.Post(t, who, "/warder.v1."+proc, fmt.Sprintf(body, ns, "there"))
+						isScoped := label == "scoped token" && ns == "default"
+						if isScoped && strings.HasSuffix(proc, "/SignWithCredential") && there.Reason != "PERMISSION_DENIED" {
+							t.Errorf("%s: a workload without rights got %d %s", proc, there.Status, there.Body)
+						}
+						if withoutIncident(there) != withoutIncident(gone) {
+							t.Errorf("%s, %s, %s: an existing object gets %s, but a missing one %s", proc, ns, label, there.Body, gone.Body)
+						}
+					})
 				}
+			}
+			makeKey(t, n, ns, "there")
+			n.PutSecret(t, ns, "there")
+			for _, compare := range comparisons {
+				compare()
 			}
 		}
 	})
