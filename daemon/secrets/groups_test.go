@@ -207,6 +207,26 @@ func TestCrashAfterTheAllClearKeepsTheNewVersion(t *testing.T) {
 	})
 }
 
+// After a minute and a second all-clear, the owner may have revoked the old value.
+func TestOldValueStaysAwayAMinuteAfterTheLastMemberHasPassedAndLeft(t *testing.T) {
+	for pause, want := range map[time.Duration]string{10 * time.Second: "two one", 65 * time.Second: "two"} {
+		testnode.Subtest(t, pause.String(), func(t *testing.T) {
+			f := newRolloutFixture(testnode.NewOperatorFixture(t))
+			first := f.startServers(1, underExec+withReady)
+			time.Sleep(65 * time.Second)
+			f.set("update shop/app", "host", "two")
+			f.Warder(waitLong)
+			first[0].stop()
+			time.Sleep(pause)
+			f.Warder(waitForApp)
+
+			slow := f.startServers(1, underExec+withReady, startingIn(time.Minute))
+			time.Sleep(20 * time.Second)
+			expectHosts(t, slow, want)
+		})
+	}
+}
+
 func TestVersionWithAnAllClearIsTheWayBackAtOnce(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec)

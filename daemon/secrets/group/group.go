@@ -76,6 +76,14 @@ type Rollout struct {
 	// ProvenBy has at most two identities whose members have become steady with the version Proven.
 	ProvenBy []identity.Principal `json:"proven_by,omitempty"`
 	Proven   Version              `json:"proven,omitzero"`
+	// Pass is the last pass of a member that has left before it was steady. It is kept for SteadyTime.
+	Pass Pass `json:"pass,omitzero"`
+}
+
+// Pass says when a member has passed with a version.
+type Pass struct {
+	Version Version   `json:"version"`
+	Time    time.Time `json:"time"`
 }
 
 // Key names a member, as it names a consumer.
@@ -189,10 +197,12 @@ func (g *Group) At(facts Facts, now time.Time) View {
 	v := View{g, facts, now}
 	for _, m := range g.Members {
 		if !m.HasEnded() && facts.IsGone(m) {
+			v.keepPass(m)
 			m.State, m.Since, m.Turn = Left, now, time.Time{}
 		}
 		v.dropOutdatedTroubles(m)
 	}
+	v.settlePasses()
 	g.Members = slices.DeleteFunc(g.Members, v.isObsolete)
 	return v
 }

@@ -70,6 +70,37 @@ func (v View) advanceGood() {
 	}
 }
 
+// keepPass is called for a member that leaves. Its pass may have led to the all-clear, so its SteadyTime must end without it.
+func (v View) keepPass(m *Member) {
+	if m.State != Passed {
+		return
+	}
+	for name, version := range m.Uses {
+		v.setGood(name, v.Secrets[name].Good)
+		rollout := v.Secrets[name]
+		rollout.Pass = Pass{version, m.Since}
+		v.Secrets[name] = rollout
+	}
+}
+
+// settlePasses makes the version of a kept pass the last good one after SteadyTime, unless a member has yet to prove it.
+func (v View) settlePasses() {
+	for name, rollout := range v.Secrets {
+		pass := rollout.Pass
+		if pass.Time.IsZero() || v.now.Sub(pass.Time) < SteadyTime {
+			continue
+		}
+		isOpen := slices.ContainsFunc(v.Members, func(m *Member) bool {
+			return v.mayStillFail(m) || (m.IsWorking() && m.Uses[name].Stored < pass.Version.Stored)
+		})
+		if !isOpen && pass.Version.Stored > rollout.Good.Stored && !v.isQuestioned(name, pass.Version) {
+			rollout.Good = pass.Version
+		}
+		rollout.Pass = Pass{}
+		v.Secrets[name] = rollout
+	}
+}
+
 func (v View) wasReplacedAfterItsRollout(name string, version Version) bool {
 	return !v.facts.IsActive(name, version, nil) && !slices.ContainsFunc(v.Members, func(m *Member) bool {
 		if m.State == Crashed || m.State == Down {
