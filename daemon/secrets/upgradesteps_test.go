@@ -59,7 +59,8 @@ func TestUpgradeCheckNamesTheStepsThatApply(t *testing.T) {
 		f.Warder("upgrade check", "!notice")
 
 		holdBefore(version.Release080, "0.7.0")
-		f.Warder("upgrade check", "share these secrets: shop/shared\n.*one at a time", "to files: shop/file\n", "to Kubernetes: shop/pods\n",
+		f.Warder("upgrade check", "share these secrets: shop/shared\n.*one at a time", "to Kubernetes: shop/pods\n",
+			"use these secrets: shop/file, shop/pods, shop/shared\n.*previous files", "!rotates",
 			"!0.7.0 in the changelog", "!bots", "!protects", "!shares", "!cannot check")
 
 		holdBefore(version.Release070, "0.6.0")

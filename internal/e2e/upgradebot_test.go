@@ -59,8 +59,8 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	})
 	stop := bot.start()
 	defer stop()
-	wantPhrases(t, next.awaitCheckPasses(t, c), "several programs share these secrets: shop/api", "an agent writes these secrets to files: shop/db",
-		"bots can trade with these keys: trading/grid")
+	wantPhrases(t, next.awaitCheckPasses(t, c), "several programs share these secrets: shop/api", "Warder rotates these secrets: shop/db",
+		"running programs use these secrets: shop/api, shop/db", "bots can trade with these keys: trading/grid")
 	old.run(t, c, 0, "upgrade", "hold", old.release)
 	u.installOnAll(t, next)
 	old.awaitCheckPasses(t, c)

@@ -35,6 +35,7 @@ It also checks that this program supports each node's seal type and can read the
 
 Notices name the stored limits and halts that this program treats differently, and the stored profiles that it would not store again.
 They also name the changelog's upgrade steps that the cluster's state calls for. Read the changelog too: no node knows your scripts.
+Run the check as an administrator, because it leaves out the secrets that you may not read.
 Release 0.1.0 cannot list its namespaces, so there the command checks those in which the audit logs show a limit, and that of --namespace.
 
 The exit code is 2 if there is an obstacle.`,

@@ -32,7 +32,10 @@ func (p *upgradePlan) addFindings(findings []*warderv1.Finding) {
 // addUnchecked adds a notice if err has kept the command from checking something.
 func (p *upgradePlan) addUnchecked(what string, err error) {
 	if err != nil && !errors.Is(err, client.ErrProductOff) {
-		p.Notices = append(p.Notices, upgradeNotice{fmt.Sprintf("cannot check %s: %s", what, failure.Summary(err)), "after the upgrade, run warder diagnose"})
+		p.Notices = append(p.Notices, upgradeNotice{
+			fmt.Sprintf("cannot check %s: %s", what, failure.Summary(err)),
+			"repeat the check as an administrator; if that does not help, read the changelog, and run warder diagnose after the upgrade",
+		})
 	}
 }
 

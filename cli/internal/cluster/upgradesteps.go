@@ -30,17 +30,21 @@ var upgradeSteps = []upgradeStep{
 			"the all-clear comes ten seconds later, a failed reload ends rotation wait, and exec --restart starts a failed program again",
 	},
 	{
+		version.Release080, secretsWithPrograms, "running programs use these secrets",
+		"if a script revokes an old value, let it wait another minute after rotation wait, and ask again; " +
+			"agent secrets now puts the previous files back if its --reload or --ready keeps failing, " +
+			"and fails if a template passes a binary value to json",
+	},
+	{
 		version.Release080, secretsWithReplicas, "several programs share these secrets",
-		"replicas with --ready now switch one at a time, so check --timeout and --revoke-after; " +
-			"if a script revokes the old value, let it wait another minute after rotation wait, and ask again",
+		"replicas with --ready now switch one at a time, so check --timeout and --revoke-after",
 	},
 	{
-		version.Release080, secretsOf("agent secrets"), "an agent writes these secrets to files",
-		"the new agent puts the previous files back if its reload command fails for ten seconds, so make that command wait for its program; " +
-			"in templates, put base64 before json for binary values",
+		version.Release080, secretsWithSources, "Warder rotates these secrets",
+		"once the nodes are upgraded, run warder diagnose: a rotation no longer starts if it cannot parse a connection string",
 	},
 	{
-		version.Release080, secretsOf("agent kubernetes"), "an agent copies these secrets to Kubernetes",
+		version.Release080, secretsInKubernetes, "an agent copies these secrets to Kubernetes",
 		"upgrade that agent before you drop a Secret from its flags; with --restart, workloads now switch one at a time",
 	},
 	{
@@ -128,10 +132,15 @@ func secretsWithReplicas(u clusterUse) []string {
 	return secretsWhere(u, func(programs []string) bool { return len(programs) > 1 })
 }
 
-func secretsOf(program string) func(clusterUse) []string {
-	return func(u clusterUse) []string {
-		return secretsWhere(u, func(programs []string) bool { return slices.Contains(programs, program) })
+func secretsInKubernetes(u clusterUse) []string {
+	return secretsWhere(u, func(programs []string) bool { return slices.Contains(programs, "agent kubernetes") })
+}
+
+func secretsWithSources(u clusterUse) (names []string) {
+	for _, source := range u.rotations.GetSources() {
+		names = append(names, output.FullName(source.GetNamespace(), source.GetName()))
 	}
+	return names
 }
 
 func exchangeKeys(u clusterUse) (names []string) {
