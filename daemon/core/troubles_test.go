@@ -38,7 +38,8 @@ func TestMissingBackupsAreATrouble(t *testing.T) {
 	if got := backupTroubles(status, time.Now().Add(30*time.Hour)); len(got) > 0 {
 		t.Errorf("after one missing backup: got %+v", got)
 	}
-	if got := backupTroubles(status, time.Now().Add(60*time.Hour)); len(got) != 1 || got[0].Kind.String() != "backup-failed" || !strings.Contains(got[0].Remedy, "warder backup create") {
+	got := backupTroubles(status, time.Now().Add(60*time.Hour))
+	if len(got) != 1 || got[0].Kind.String() != "backup-failed" || !strings.Contains(got[0].Remedy, "warder backup create") {
 		t.Errorf("after two missing backups: got %+v", got)
 	}
 }

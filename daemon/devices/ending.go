@@ -105,7 +105,8 @@ func (e endings) troubles(ctx context.Context) (troubles []attention.Condition, 
 			Kind:      attention.CertificateEnding,
 			Subject:   fmt.Sprintln(one.what, one.subject, day, one.at.Sub(e.node.Clock()) < lastNotice),
 			Namespace: one.namespace,
-			Title:     fmt.Sprintf("a certificate for %s ends on %s", one.what, day), Problem: c.Problem, Remedy: c.Remedy + "; this concerns " + one.subject,
+			Title:     fmt.Sprintf("a certificate for %s ends on %s", one.what, day),
+			Problem:   c.Problem, Remedy: c.Remedy + "; this concerns " + one.subject,
 		})
 	}
 	return troubles, err

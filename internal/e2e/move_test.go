@@ -12,8 +12,8 @@ import (
 	"warder/internal/testkit/workload"
 )
 
-// TestMovesUnderLoad follows docs/operate/set-up.md, first one node at a time and then for all at once. The clients keep their endpoints, so only
-// the addresses between the nodes change.
+// TestMovesUnderLoad follows docs/operate/set-up.md, first one node at a time and then for all at once.
+// The clients keep their endpoints, so only the addresses between the nodes change.
 func TestMovesUnderLoad(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.New(t, testcluster.Options{})

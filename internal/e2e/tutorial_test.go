@@ -45,8 +45,8 @@ func onlySecrets(t *testing.T, enter func(string) (string, bool)) func(string) (
 
 func TestSecretsPageWithoutOtherProducts(t *testing.T) {
 	t.Parallel()
-	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/secrets.md", ""}, tutorialPage{"guides/rotation.md", "rotator.cedar"},
-		tutorialPage{"reference/secrets.md", ""})
+	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/secrets.md", ""},
+		tutorialPage{"guides/rotation.md", "rotator.cedar"}, tutorialPage{"reference/secrets.md", ""})
 }
 
 func TestTutorialForSecrets(t *testing.T) {
@@ -102,7 +102,8 @@ func TestEncryptionPage(t *testing.T) {
 	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/encryption.md", "checkout.cedar"})
 }
 
-// TestApplyPage has a stub in place of GitHub. The node would fetch GitHub's keys, so the test adds those of the stub to the page's command.
+// TestApplyPage has a stub in place of GitHub.
+// The node would fetch GitHub's keys, so the test adds those of the stub to the page's command.
 func TestApplyPage(t *testing.T) {
 	t.Parallel()
 	github := stubissuer.New(t)

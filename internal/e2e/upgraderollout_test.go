@@ -16,7 +16,8 @@ import (
 	"warder/internal/testkit/testcluster"
 )
 
-// failedRollout has two replicas under "warder exec --restart". One has failed with the value "bad" of shop/api, and runs with "good" again.
+// failedRollout has two replicas under "warder exec --restart".
+// One has failed with the value "bad" of shop/api, and runs with "good" again.
 type failedRollout struct {
 	t       *testing.T
 	cluster *testcluster.Cluster
@@ -94,7 +95,7 @@ func (r *failedRollout) awaitStarts(want ...string) {
 // wantStopped checks that there is no all-clear, and that no replica has started again.
 func (r *failedRollout) wantStopped(program releaseProgram) {
 	r.t.Helper()
-	wantPhrases(r.t, program.run(r.t, r.cluster, 2, "rotation", "wait", "shop/api"), "failed")
+	wantPhrases(r.t, program.run(r.t, r.cluster, 1, "rotation", "wait", "shop/api"), "has failed with version 2")
 	if got := r.startsOfReplicas(); !slices.Equal(got, r.starts) {
 		r.t.Fatalf("the replicas have started with %q; want %q", got, r.starts)
 	}

@@ -87,7 +87,8 @@ func (s *setup) removeReplaced() error {
 			continue
 		}
 		s.api.WarnOfLastCustody(n.id())
-		s.Notice("removing the earlier member " + n.id() + "; afterwards, acknowledge its lost audit log: see docs/operate/alerts.md#a-lost-audit-log")
+		s.Notice("removing the earlier member " + n.id() +
+			"; afterwards, acknowledge its lost audit log: see docs/operate/alerts.md#a-lost-audit-log")
 		reply, err := s.api.Cluster.RemoveMember(s.Context(), &warderv1.RemoveMemberRequest{NodeId: n.id()})
 		if err != nil && !errors.Is(err, client.ErrNotFound) {
 			return err

@@ -126,7 +126,8 @@ func (in *installer) checkEarlierRun(config string) (tokenKind, error) {
 		{"address", strings.Contains(config, strconv.Quote(net.JoinHostPort(in.address, "8444")))},
 	} {
 		if in.Cmd.Flags().Changed(flag.name) && !flag.same {
-			return tokenKind{}, failure.New("leave the flag out; to change the addresses, follow docs/operate/install.md#grow-into-three-nodes", "this machine is already set up with another --%s", flag.name)
+			return tokenKind{}, failure.New("leave the flag out; to change the addresses, follow docs/operate/install.md#grow-into-three-nodes",
+				"this machine is already set up with another --%s", flag.name)
 		}
 	}
 	return kind, nil

@@ -18,7 +18,8 @@ func TestUnitHasNoWarnings(t *testing.T) {
 }
 
 func TestUnitIsNoMoreExposedThanDocumented(t *testing.T) {
-	score := regexp.MustCompile(`exposure level for warder.service: (\d)\.(\d)`).FindStringSubmatch(readFile(t, source+"/docs/reference/packages.md"))
+	stated := regexp.MustCompile(`exposure level for warder.service: (\d)\.(\d)`)
+	score := stated.FindStringSubmatch(readFile(t, source+"/docs/reference/packages.md"))
 	if score == nil {
 		t.Fatal("docs/reference/packages.md shows no exposure level")
 	}
