@@ -34,7 +34,7 @@ func newAPIPage(t *testing.T) *apiPage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sections, err := runbook.Parse(string(text))
+	sections, err := runbook.Parse(strings.ReplaceAll(string(text), "```sh", "```text")) // those blocks are not run
 	if err != nil {
 		t.Fatal(err)
 	}
