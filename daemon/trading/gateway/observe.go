@@ -103,7 +103,7 @@ func (o *order) observe(result *Result) {
 		IsInDoubt: o.isInDoubt, Verdict: o.verdict, IsOwn: o.entry == o.own, IsCanceled: result.Reason == "canceled",
 	}
 	observed.IsCancellation = observed.Purpose != 0 && cancels(call)
-	if o.followSequence(&observed, call) || errors.As(result.Err, new(risk.PostponedError)) {
+	if o.followSequence(&observed, call) || errors.As(result.Err, new(risk.KeptPositionError)) {
 		observed.Purpose = ToExit
 	}
 	if observed.Purpose != 0 {

@@ -24,15 +24,20 @@ type NothingToCloseError struct{ error }
 func (e NothingToCloseError) Unwrap() error { return e.error }
 
 // findTooLarge returns an order that may do more than close a position, or nil. A stop and a take-profit can each close the whole
-// position, so other orders matter only if they are larger than it.
-func (c *Controls) findTooLarge(r *Request) *trade.OrderFacts {
-	known := c.ledger.Known(r.Credential)
+// position, so other orders matter only if they are larger than it, or may have closed it before an order without a trigger arrived.
+func (c *Controls) findTooLarge(r *Request, arrived time.Time) *trade.OrderFacts {
+	known, states := c.ledger.Known(r.Credential), c.ledger.LookedUpSince(r.Credential, arrived)
 	for _, o := range r.Orders {
 		held, ordered := known.ToClose(&o, c.listedAgainst(r, &o), true), known.Ordered(&o, o.Side)
 		if known.HasStatedFill(&o) { // the positions are late, and can show any earlier trade
 			held = money.Min(held, known.ToClose(&o, money.Amount{}, true))
 		}
-		if o.Kind == trade.Futures && isUnmarked(o) && (held.Less(o.Qty) || !o.AtMarket && held.Less(ordered)) {
+		least := held
+		if o.Trigger == "" {
+			least = held.Sub(known.MayHaveFilled(&o, arrived, states))
+		}
+		isTooLarge := least.Less(o.Qty) || (!o.AtMarket && held.Less(ordered))
+		if o.Kind == trade.Futures && isUnmarked(o) && isTooLarge {
 			return &o
 		}
 	}
@@ -83,12 +88,20 @@ func (c *Controls) lacksReading(of credential.Handle) bool {
 
 // MayBeUnmarkedExit reports whether a futures request could pass with the broker's flag for exits, as far as the node knows without asking.
 func (c *Controls) MayBeUnmarkedExit(r *Request) bool {
-	if r.WithExitFlag == nil || r.skipsObserving || r.Orders[0].Kind != trade.Futures || r.Orders[0].Amends ||
-		!slices.ContainsFunc(r.Orders, isUnmarked) || !c.closesPositions(r, func(string) bool { return false }) {
+	if !c.isOnClosingSide(r) {
 		return false
 	}
 	_, isPermitted := r.WithExitFlag()
 	return isPermitted
+}
+
+// isOnClosingSide reports whether a request has new, unmarked futures orders, and each of them may have a position to close.
+func (c *Controls) isOnClosingSide(r *Request) bool {
+	if r.WithExitFlag == nil || r.skipsObserving {
+		return false
+	}
+	isNew := r.Orders[0].Kind == trade.Futures && !r.Orders[0].Amends
+	return isNew && slices.ContainsFunc(r.Orders, isUnmarked) && c.closesPositions(r, func(string) bool { return false })
 }
 
 // withExitFlag returns the request with the broker's flag for exits, if each futures order is on the closing side of a position. The broker

@@ -9,7 +9,8 @@ import "warder/internal/slicesx"
 //  2. An order that may close a position waits only briefly for that. Then it gets the exchange's flag for exits.
 //  3. A reversal with that flag would only close. So it waits for longer, and the bot may try again while the refusal is uncertain.
 //     So does an order whose position has just been closed: with the flag, it would do nothing.
-//  4. If an order cannot pass with the flag either, it was no exit, and gets the time of any entry.
+//  4. If an order cannot pass with the flag either, it was no exit, and gets the time of any entry. An order with attached stops
+//     can be a reversal all the same.
 
 // form is one way to admit a request. Forms are tried in this order, and each at most once.
 type form int

@@ -32,9 +32,10 @@ type formSearch struct {
 	request Request
 	arrived time.Time
 
-	whyNoEntry error // the last refusal as an entry
-	isFresh    bool  // the exchange has listed the positions since the request arrived, or just before
-	isNoExit   bool  // see [Controls.onlyOpens]
+	whyNoEntry  error // the last refusal as an entry
+	isFresh     bool  // the exchange has listed the positions since the request arrived, or just before
+	isNoExit    bool  // see [Controls.onlyOpens]
+	isAllOrNone bool  // the order may close a position, but its attached stops rule out the flag for exits
 }
 
 // reserveEntryOrExit admits a request in the first form that passes. If none does, it returns the refusal as an entry.
@@ -48,6 +49,9 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	if s.isNoExit {
 		return Reservation{}, NothingToCloseError{s.whyNoEntry}
 	}
+	if s.keepsPosition(ctx) {
+		return Reservation{}, KeptPositionError{fmt.Errorf("%w; %s", s.whyNoEntry, closeFirst)}
+	}
 	return Reservation{}, s.whyNoEntry
 }
 
@@ -57,7 +61,10 @@ func (c *Controls) newFormSearch(ctx context.Context, r Request) *formSearch {
 		s.refusal = barred
 	}
 	if !c.MayBeUnmarkedExit(&r) {
-		return s
+		s.isAllOrNone = len(r.Orders) == 1 && len(r.Orders[0].Attached) > 0 && c.isOnClosingSide(&r)
+		if !s.isAllOrNone {
+			return s
+		}
 	}
 	s.request.isUrgent = true
 	if c.lacksReading(r.Credential) && !c.closesPositions(&r, s.refresher(ctx)) { // a true entry may wait for the whole reading
@@ -216,7 +223,7 @@ func (s *formSearch) tryExit(ctx context.Context) (Reservation, error) {
 		return Reservation{}, errNextForm
 	}
 	s.findAmendedExits(ctx, &exit)
-	exit.whyFlagged, exit.tooLarge = s.whyNoEntry, s.findTooLarge(&s.request)
+	exit.whyFlagged, exit.tooLarge = s.whyNoEntry, s.findTooLarge(&s.request, s.arrived)
 	exit.isReversal = s.position == reversedPosition
 	reserved, err := s.reserve(ctx, exit)
 	if err == nil || errors.As(err, new(PassingError)) {

@@ -167,8 +167,8 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 			continue
 		}
 		terms := ledger.Terms{Needs: needs, Revision: revision, Replaces: o.Replaces, Closes: o.closes, SkipsReading: a.request.skipsReading}
-		terms.Arrived = a.request.Arrived
-		holdsUpNoExit := len(a.orders) == 1 && a.request.Began.IsZero() && !a.request.isUrgent
+		terms.Arrived, terms.IsAlone = a.request.Arrived, len(a.orders) == 1 && a.request.Began.IsZero()
+		holdsUpNoExit := terms.IsAlone && !a.request.isUrgent
 		terms.CanWait = holdsUpNoExit && !o.Amends && a.limits[at].IsEnforced()
 		if o.Amends && !o.GetsNewID { // otherwise the old order's fills come on top
 			terms.Replaces = o.AmendedID

@@ -2,6 +2,7 @@ package risk
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"warder/daemon/exchange/money"
@@ -15,10 +16,21 @@ import (
 // rejected if it is post-only.
 const spreadShare = 2000
 
-// PostponedError tells a bot to send a reversal again. Until it does, the bot keeps a position that it wants to close.
-type PostponedError struct{ error }
+const closeFirst = "an order with attached stops cannot be cut to an exit, so close the position first, and then enter with the stops"
 
-func (e PostponedError) Unwrap() error { return e.error }
+// KeptPositionError refuses or postpones a reversal. Until its next order, the bot keeps a position that it wants to close.
+type KeptPositionError struct{ error }
+
+func (e KeptPositionError) Unwrap() error { return e.error }
+
+// keepsPosition reports whether a refused order would have closed a position at once, if it had no attached stops.
+func (s *formSearch) keepsPosition(ctx context.Context) bool {
+	isByRule := errors.Is(s.whyNoEntry, ErrLimit) || errors.Is(s.whyNoEntry, ErrHalted)
+	if !s.isAllOrNone || !isByRule {
+		return false
+	}
+	return s.toClose(&s.request, &s.request.Orders[0], true).Sign() > 0 && s.fillsAtOnce(ctx)
+}
 
 // exceedsPosition reports whether there is a position, and the order is larger even if all open entries have been filled unseen.
 func (s *formSearch) exceedsPosition() bool {
@@ -104,6 +116,10 @@ func (s *formSearch) postpone() error {
 		const text = "%w: a position has just been closed, and Warder cannot confirm yet that the new one fits; try again within %s"
 		return PassingError{fmt.Errorf(text, ErrLimit, timing.Postponement)}
 	}
-	const text = "%w: it reverses a position, and Warder cannot confirm yet that the new one fits; try again; after %s, it only closes"
-	return PostponedError{PassingError{fmt.Errorf(text, ErrLimit, timing.Postponement)}}
+	outlook := fmt.Sprintf("after %s, it only closes", timing.Postponement)
+	if s.isAllOrNone {
+		outlook = closeFirst
+	}
+	const text = "%w: it reverses a position, and Warder cannot confirm yet that the new one fits; try again; %s"
+	return KeptPositionError{PassingError{fmt.Errorf(text, ErrLimit, outlook)}}
 }

@@ -210,13 +210,19 @@ func (b *Book) UnshownEntries(s *Snapshot) []*Order {
 // followEntries makes an order of each entry or exit that the last reading has listed, and that has been filled or has left the list since.
 func (b *Book) followEntries(s *Snapshot) {
 	for _, last := range b.Reading.Entries {
-		o := &Order{Key: "listed " + last.ID, Place: Place{Slot: last.Slot}, Qty: last.Qty, Value: last.Value, Sent: cmp.Or(last.Created, b.Reading.Began)}
-		o.ID, o.Filled, o.Seen, o.lateFill = last.ID, last.Filled, s.Began, lateFill{Unshown: rest(last.Qty, last.Filled), CanRest: true, HasStop: true}
-		o.IsExit = last.Value.IsZero()
+		o := b.presumeFilled(last, s.Began)
 		if state := o.findIn(s.Orders.Open); state == nil || o.Filled.Less(state.Filled) {
 			b.Orders = append(b.Orders, o)
 		}
 	}
+}
+
+// presumeFilled returns the order that an open one of the last reading becomes if its rest is filled.
+func (b *Book) presumeFilled(e ListedEntry, now time.Time) *Order {
+	o := e.order()
+	o.Key, o.Value, o.Filled, o.Sent, o.Seen = "listed "+e.ID, e.Value, e.Filled, cmp.Or(e.Created, b.Reading.Began), now
+	o.lateFill = lateFill{Unshown: o.unfilled(), CanRest: true, HasStop: true, IsExit: e.Value.IsZero()}
+	return o
 }
 
 // findIn returns the state of an order for futures or margin, or nil. An ID from a batch can be that of another order in it.

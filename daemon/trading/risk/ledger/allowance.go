@@ -57,6 +57,7 @@ type Terms struct {
 	Replaces string       // the ID of the entry whose place the order takes, or ""
 	Closes   money.Amount // the part of its quantity that closes a position, by the exchange's latest word
 	CanWait  bool         // no exit waits with the order
+	IsAlone  bool         // it is the only order of its request
 	Arrived  time.Time    // of the request, by [time.Now]
 	// SkipsReading means that an order that does not fit gets no new reading, because the caller will ask again.
 	SkipsReading bool
@@ -81,7 +82,7 @@ func (l *Ledger) Enter(ctx context.Context, o Order, terms Terms) (*Ticket, erro
 	err := reserve()
 	isExceeded := func() bool { return errors.As(err, new(*ExceededError)) }
 	readsPositionsFirst := terms.SkipsReading && o.Facts.Trigger != "" // the caller does, and a stop has no time for both
-	if isExceeded() && !readsPositionsFirst && r.confirmFills(ctx, o.Facts) {
+	if isExceeded() && !readsPositionsFirst && r.confirmFills(ctx, o.Facts, terms.SkipsReading && terms.IsAlone) {
 		err = reserve()
 	}
 	if isExceeded() && terms.SkipsReading {

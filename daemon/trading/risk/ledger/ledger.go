@@ -103,8 +103,16 @@ func (l *Ledger) allReplicas() []*replica {
 // Book returns this node's copy of an account's book, without waiting. The caller must not change it.
 func (l *Ledger) Book(of credential.Handle) *book.Book { return l.replica(of).current() }
 
-// Known is [Ledger.Book] with what this node has not published yet.
-func (l *Ledger) Known(of credential.Handle) *book.Book { return l.replica(of).known() }
+// Known is [Ledger.Book] with what this node has not published yet, and with the fills of listed orders that the exchange has stated to it.
+func (l *Ledger) Known(of credential.Handle) *book.Book {
+	r := l.replica(of)
+	r.mu.Lock()
+	ended := r.cancelled
+	r.mu.Unlock()
+	b := r.known()
+	b.AnticipateFills(ended, r.now())
+	return b
+}
 
 // Watch makes the leader read an account although no bot has traded on it yet. A daily loss limit needs the equity at the day's start.
 func (l *Ledger) Watch(of credential.Handle) { l.replica(of) }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
@@ -61,14 +62,32 @@ func (r *replica) followOrdersAt(ctx context.Context, at book.Place) error {
 	}, r.storeReport(ctx))
 }
 
+// fillLookup is what [replica.confirmFills] has found.
+type fillLookup struct {
+	asked  time.Time
+	states []trade.ListedOrder
+}
+
+// LookedUpSince returns the states of futures orders from this node's last lookup, or nil if that began before a time.
+func (l *Ledger) LookedUpSince(of credential.Handle, since time.Time) []trade.ListedOrder {
+	r := l.replica(of)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.lookedUp.asked.Before(since) {
+		return nil
+	}
+	return r.lookedUp.states
+}
+
 // confirmFills asks the exchange for the fills that the book only presumes in a futures order's symbol. Most exchanges do not state them
 // in the order's answer. A lookup is faster than a reading, and is not late like the positions. confirmFills reports whether it has asked,
-// which it does once after each order or cancellation.
-func (r *replica) confirmFills(ctx context.Context, f *trade.OrderFacts) bool {
+// which it does once after each order or cancellation. A resting order can close a position at any time, so it asks again for each
+// order that may be an exit.
+func (r *replica) confirmFills(ctx context.Context, f *trade.OrderFacts, mayBeExit bool) bool {
 	r.mu.Lock()
 	since := r.lastChange
 	r.mu.Unlock()
-	orders := r.known().PresumedFills(f, since)
+	orders := r.Known(r.of).PresumedFills(f, since, mayBeExit)
 	for _, o := range orders {
 		o.List = cmp.Or(o.List, r.cfg.Reader(r.of).ListOf(o.ID))
 		since = slices.MaxFunc([]time.Time{since, o.Seen}, time.Time.Compare)
@@ -77,10 +96,14 @@ func (r *replica) confirmFills(ctx context.Context, f *trade.OrderFacts) bool {
 	if len(orders) == 0 {
 		return false
 	}
+	if mayBeExit && slices.ContainsFunc(orders, func(o *book.Order) bool { return o.CanRest }) {
+		since = r.now()
+	}
 	orders = orders[max(0, len(orders)-fillLookups):]
 	ctx, cancel := context.WithTimeout(ctx, timing.Exit)
 	defer cancel()
 	return r.cfg.Reader(r.of).Share(ctx, "fills in "+f.Symbol, since, func() error {
+		asked := r.now()
 		e, err := r.open(ctx)
 		if err != nil {
 			return err
@@ -89,6 +112,7 @@ func (r *replica) confirmFills(ctx context.Context, f *trade.OrderFacts) bool {
 		r.NoteStates(r.of, states...) // for the next reading, whose lists can lag
 		r.mu.Lock()
 		defer r.mu.Unlock()
+		r.lookedUp = fillLookup{asked, states}
 		r.addFact(func(b *book.Book) { b.StateFills(states, now) })
 		return nil
 	}) == nil

@@ -27,6 +27,7 @@ type activity struct {
 	lastFill   time.Time           // when the exchange last reported a fill on a WebSocket
 	cancelled  []trade.ListedOrder // see [book.Snapshot]; only appended to
 	lastChange time.Time           // when an order or a position may last have ended through this node
+	lookedUp   fillLookup          // the last one
 	hasChanged bool                // an order was placed or cancelled through this node since the last reading began
 
 	lastRead, creditRead  time.Time // when this node last began a reading, and lookups of orders on credit
