@@ -75,11 +75,11 @@ func (v View) keepPass(m *Member) {
 	if m.State != Passed {
 		return
 	}
-	for name, version := range m.Uses {
-		v.setGood(name, v.Secrets[name].Good)
-		rollout := v.Secrets[name]
-		rollout.Pass = Pass{version, m.Since}
-		v.Secrets[name] = rollout
+	for name, rollout := range v.Secrets {
+		if version, isUsed := m.Uses[name]; isUsed && rollout.Good != (Version{}) { // otherwise no old value can come back
+			rollout.Pass = Pass{version, m.Since}
+			v.Secrets[name] = rollout
+		}
 	}
 }
 
