@@ -227,6 +227,26 @@ func TestOldValueStaysAwayAMinuteAfterTheLastMemberHasPassedAndLeft(t *testing.T
 	}
 }
 
+func TestRestartsAfterTheAllClearDoNotKeepTheOldValueAsTheWayBack(t *testing.T) {
+	rolloutTest(t, func(t *testing.T, f programFixture) {
+		const command = underExec + withReady + "--spread 5s "
+		servers := f.startServers(2, command)
+		time.Sleep(65 * time.Second)
+		f.set("update shop/app", "host", "two")
+		f.Warder(waitLong)
+		time.Sleep(45 * time.Second)
+		servers[0].stop()
+		f.startServers(1, command)
+		time.Sleep(16 * time.Second)
+		f.Warder(waitForApp)
+
+		servers[1].stop()
+		slow := f.startServers(1, command, startingIn(time.Minute))
+		time.Sleep(20 * time.Second)
+		expectHosts(t, slow, "two")
+	})
+}
+
 func TestVersionWithAnAllClearIsTheWayBackAtOnce(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec)

@@ -265,4 +265,8 @@ func (g *Group) Forget(key Key, name string) {
 	if m := g.Find(key); m != nil {
 		delete(m.Troubles, name)
 	}
+	if rollout, exists := g.Secrets[name]; exists {
+		rollout.Pass = Pass{}
+		g.Secrets[name] = rollout
+	}
 }

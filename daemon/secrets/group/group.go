@@ -76,11 +76,11 @@ type Rollout struct {
 	// ProvenBy has at most two identities whose members have become steady with the version Proven.
 	ProvenBy []identity.Principal `json:"proven_by,omitempty"`
 	Proven   Version              `json:"proven,omitzero"`
-	// Pass is the last pass of a member that has left before it was steady. It is kept for SteadyTime.
+	// Pass is zero unless all working members have passed a later version than Good.
 	Pass Pass `json:"pass,omitzero"`
 }
 
-// Pass says when a member has passed with a version.
+// Pass says when the last member of a group has passed with a version.
 type Pass struct {
 	Version Version   `json:"version"`
 	Time    time.Time `json:"time"`
@@ -195,14 +195,13 @@ type View struct {
 // At removes what no longer counts at a time, and returns the group's view.
 func (g *Group) At(facts Facts, now time.Time) View {
 	v := View{g, facts, now}
+	v.settlePasses() // it needs the troubles with a version that has been replaced
 	for _, m := range g.Members {
 		if !m.HasEnded() && facts.IsGone(m) {
-			v.keepPass(m)
 			m.State, m.Since, m.Turn = Left, now, time.Time{}
 		}
 		v.dropOutdatedTroubles(m)
 	}
-	v.settlePasses()
 	g.Members = slices.DeleteFunc(g.Members, v.isObsolete)
 	return v
 }

@@ -55,9 +55,6 @@ func (v View) predecessor(r Report) (last *Member) {
 }
 
 func (v View) noteState(m *Member, r Report) {
-	if r.State == Left {
-		v.keepPass(m)
-	}
 	before, isNews := m.State, r.Sequence > m.Sequence
 	m.State, m.Sequence, m.HasProbe, m.IsOld = r.State, r.Sequence, r.HasProbe, r.IsOld
 	if m.State != before {

@@ -67,36 +67,41 @@ func (v View) advanceGood() {
 		if isDue && version.Stored > v.Secrets[name].Good.Stored && !v.isQuestioned(name, version) {
 			v.setGood(name, version)
 		}
+		v.notePass(name, version)
 	}
 }
 
-// keepPass is called for a member that leaves. Its pass may have led to the all-clear, so its SteadyTime must end without it.
-func (v View) keepPass(m *Member) {
-	if m.State != Passed {
+// notePass notes when the rollout of the oldest version that works has ended. The all-clear can follow at once.
+func (v View) notePass(name string, version Version) {
+	rollout := v.Secrets[name]
+	if rollout.Good == (Version{}) { // no old value can come back
 		return
 	}
-	for name, rollout := range v.Secrets {
-		if version, isUsed := m.Uses[name]; isUsed && rollout.Good != (Version{}) { // otherwise no old value can come back
-			rollout.Pass = Pass{version, m.Since}
-			v.Secrets[name] = rollout
-		}
+	if version.Stored < rollout.Pass.Version.Stored {
+		rollout.Pass = Pass{}
 	}
+	isNew := version.Stored > max(rollout.Good.Stored, rollout.Pass.Version.Stored)
+	if isNew && !slices.ContainsFunc(v.Members, v.holdsPlace) {
+		rollout.Pass = Pass{version, v.now}
+	}
+	v.Secrets[name] = rollout
 }
 
-// settlePasses makes the version of a kept pass the last good one after SteadyTime, unless a member has yet to prove it.
+// settlePasses makes a version the last good one SteadyTime after its rollout. By then, the owner may revoke the old value,
+// so only a failure delays that, and no restart. A version that is replaced during a failure loses its pass.
 func (v View) settlePasses() {
 	for name, rollout := range v.Secrets {
 		pass := rollout.Pass
-		if pass.Time.IsZero() || v.now.Sub(pass.Time) < SteadyTime {
-			continue
+		switch {
+		case pass.Version.Stored <= rollout.Good.Stored:
+			rollout.Pass = Pass{}
+		case v.isQuestioned(name, pass.Version):
+			if !v.facts.IsActive(name, pass.Version, nil) {
+				rollout.Pass = Pass{}
+			}
+		case v.now.Sub(pass.Time) >= SteadyTime:
+			rollout.Good, rollout.Pass = pass.Version, Pass{}
 		}
-		isOpen := slices.ContainsFunc(v.Members, func(m *Member) bool {
-			return v.mayStillFail(m) || (m.IsWorking() && m.Uses[name].Stored < pass.Version.Stored)
-		})
-		if !isOpen && pass.Version.Stored > rollout.Good.Stored && !v.isQuestioned(name, pass.Version) {
-			rollout.Good = pass.Version
-		}
-		rollout.Pass = Pass{}
 		v.Secrets[name] = rollout
 	}
 }

@@ -69,6 +69,12 @@ func (s *slot) startProgram(v *version, ready func(), exited func(hasError bool)
 	if isKnownToBeGone && !s.isOld {
 		w.failf("%s starts with the destroyed version %d", s.name, v.id.Number)
 	}
+	if v.id.Number <= w.revokedUpTo && !s.isOld {
+		w.failf("%s starts with version %d, which the owner has revoked a minute after the all-clear", s.name, v.id.Number)
+	}
+	if v != w.active() {
+		w.clearSince = time.Time{}
+	}
 	later := func(d time.Duration, do func()) {
 		w.after(d, func() {
 			if s.program == p {

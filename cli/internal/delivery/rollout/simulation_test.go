@@ -217,6 +217,7 @@ func (w *world) checkAllClear() {
 			w.failf("%s uses version %d at the all-clear", s.name, s.program.version.id.Number)
 		}
 	}
+	w.revokeByHand()
 	if wasClear {
 		return
 	}
@@ -226,6 +227,18 @@ func (w *world) checkAllClear() {
 		if w.hasProbes && w.isDownBecauseOfValue(s) {
 			w.failf("%s is down because of the new version at the all-clear", s.name)
 		}
+	}
+}
+
+// revokeByHand follows the guide: it waits a minute after an all-clear, and revokes the earlier versions at the next one.
+func (w *world) revokeByHand() {
+	hasPassed := func(m *group.Member) bool { return m.IsWorking() && m.Uses[secretName] == w.active().id }
+	if w.clearSince.IsZero() {
+		if slices.ContainsFunc(w.group.Members, hasPassed) {
+			w.clearSince = w.now
+		}
+	} else if w.now.Sub(w.clearSince) > group.SteadyTime+time.Second && !w.isDown() {
+		w.revokedUpTo = w.active().id.Number - 1
 	}
 }
 

@@ -94,6 +94,8 @@ type world struct {
 
 	slots       []*slot
 	wasClear    bool
+	clearSince  time.Time // the first all-clear at which a program had passed, since the last return to an earlier version
+	revokedUpTo uint32    // the owner has revoked these versions by hand, and Warder does not know that
 	forgottenAt time.Time
 	stats       *stats
 	problem     string
@@ -218,7 +220,7 @@ func (w *world) store(f flaw, grace time.Duration) {
 	id := group.Version{Number: uint32(len(w.versions) + 1), Stored: w.now.UnixNano()} //nolint:gosec // there are few
 	w.versions = append(w.versions, &version{id: id, flaw: f, isTested: w.hasSource})
 	w.logf("version %d has the flaw %d; the grace period is %s", id.Number, f, grace)
-	w.turns, w.wasClear = nil, false
+	w.turns, w.wasClear, w.clearSince = nil, false, time.Time{}
 	for _, s := range w.slots {
 		if !s.works() && s.hasFailedSinceItWorked() { // it was down before
 			s.faultyAt = w.now.Add(time.Nanosecond)
@@ -320,7 +322,7 @@ func (w *world) isClear() bool {
 // takeNamedSteps does what the status tells a person to do with a good value, and reports whether it has named anything.
 func (w *world) takeNamedSteps() (hasSteps bool) {
 	view := w.view()
-	hasSteps, w.forgottenAt = len(w.oldFailed) > 0, w.now
+	hasSteps, w.forgottenAt, w.clearSince = len(w.oldFailed) > 0, w.now, time.Time{}
 	clear(w.oldFailed)
 	hasTwoDown := view.HasTwoDown()
 	for _, m := range view.Members {
