@@ -176,8 +176,8 @@ func (s *deviceShell) startMosquitto(t *testing.T) {
 	s.run(t, `warder device profile put plant/brokers --issuer devices --server --ip 127.0.0.1
 		warder device token plant/broker --profile brokers >broker.token; enrol broker
 		echo 'pattern write meters/%u' >acl
-		printf '%s\n' "user $(id -un)" 'pid_file broker.pid' 'acl_file acl' 'listener `+port+` 127.0.0.1' 'certfile broker/certificate.pem' 'keyfile broker/key.pem' >mosquitto.conf
-		sed -n '/^cafile/,/^use_identity/p' $SOURCE/docs/guides/devices.md >>mosquitto.conf
+		printf '%s\n' "user $(id -un)" 'pid_file broker.pid' 'acl_file acl' 'listener `+port+` 127.0.0.1' >mosquitto.conf
+		sed -n '/^certfile/,/^use_identity/p' $SOURCE/docs/guides/devices.md >>mosquitto.conf
 		cp broker/device-ca.pem first-device-ca.pem
 		warder agent crl plant/devices --out devices.crl --once`)
 	s.start(t, "/usr/sbin/mosquitto -c mosquitto.conf")

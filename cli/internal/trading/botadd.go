@@ -44,8 +44,8 @@ func newBotAddCmd(sess *session.Session) *cobra.Command {
 		Short: "Store an API key, and create a bot that trades with it within a budget",
 		Long: `Store an API key, and create a bot that trades with it. The command checks the symbols, the key's rights and the account at the
 exchange, and refuses a set-up that cannot trade. Then it creates a credential, an identity, a limit, a policy and a lease, and prints the
-lines for the bot's library. At a terminal, it asks for what is missing. At a development node, or if you have pasted further
-commands, it asks only for the exchange, the symbols, the budget and the key.
+lines for the bot's library. At a terminal, it asks for what is missing. It asks only for the exchange, the symbols, the budget and the
+key if you have pasted further commands, or if the node is for development and you do not redirect the output.
 
 The bot may read, trade and cancel, but neither transfer nor withdraw. With a budget B, its limit is:
 
