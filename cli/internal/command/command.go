@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
 )
 
 // Group is the commands of one package.
@@ -119,7 +120,8 @@ func checkArguments(cmd *cobra.Command, args []string) error {
 		if isListOfNamespace(cmd, args) {
 			usage = "for that namespace, run: " + cmd.CommandPath() + " -n " + args[0]
 		}
-		return failure.New(usage, "%d arguments given, %d expected", len(args), len(names)) // do not quote them: one may be a secret
+		given := output.Count(len(args), "argument") // do not quote them: one may be a secret
+		return failure.New(usage, "%s given, %d expected", given, len(names))
 	}
 	return checkValues(cmd)
 }

@@ -222,9 +222,19 @@ func unchangedCopy(present describedSecret) copyResult {
 	}}
 }
 
+// leavesNamespaceUnasked reports whether the copy goes to another namespace that the command does not name.
+func (r secretCopier) leavesNamespaceUnasked() bool {
+	isNamed := r.Flags.Namespace != "" || strings.Contains(r.Args[1], "/")
+	return !isNamed && r.to.namespace != r.original.name.namespace
+}
+
 func (r secretCopier) show(result copyResult) error {
 	result.From, result.FromVersion, result.To = r.original.name.String(), r.original.version, r.to.String()
 	result.LeftOut, result.Warnings = r.original.leftOut(), append([]string{}, result.Warnings...)
+	if r.leavesNamespaceUnasked() {
+		result.Warnings = append(result.Warnings, fmt.Sprintf("%s is a name, so the copy is in your default namespace %s; "+
+			"to copy into the namespace %[1]s, write %[1]s/%[3]s", r.to.name, r.to.namespace, r.original.name.name))
+	}
 	if result.stored != nil {
 		result.Credential = output.MessageJSON(result.stored)
 	}
