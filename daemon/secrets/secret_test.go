@@ -217,6 +217,34 @@ func TestProtectionNamesTheProgramsThatItStops(t *testing.T) {
 	})
 }
 
+func TestExemptionIsAddedToAStoredProtection(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		identityIn(f, "operator:system/bob", "--group admins")
+		web, job := identityIn(f, "workload:shop/web", "--group apps"), identityIn(f, "workload:shop/job", "--group apps")
+		f.PutSecret("shop/db")
+		f.Warder("secret allow shop/db group:shop/apps")
+		const protect, asRoot = "policy protect --approvals 1", " --socket $SOCKET"
+		f.Warder(protect + asRoot)
+		f.Fails(protect+" --except workload:shop/web", "APPROVAL_REQUIRED")
+		f.Fails("secret get shop/db"+web, "APPROVAL_REQUIRED")
+		f.Warder(protect + " --except workload:shop/web" + asRoot)
+		f.Warder(protect + " --except workload:shop/web") // a repetition changes nothing, so it needs no approval
+		f.Warder("secret get shop/db" + web)
+		f.Fails("secret get shop/db"+job, "APPROVAL_REQUIRED")
+		f.Warder(protect + " --except workload:shop/job" + asRoot)
+		f.Warder("secret get shop/db" + web)
+		f.Warder("secret get shop/db" + job)
+		f.Fails("secret get shop/db", "APPROVAL_REQUIRED")
+
+		f.Fails(protect+asRoot, "another text")
+		f.Fails("policy protect --approvals 2 --except namespace:shop"+asRoot, "another text")
+		f.Pipe(f.Warder("policy show system/confirm-changes")+"forbid (principal is Device, action, resource);\n",
+			"policy put system/confirm-changes -"+asRoot)
+		f.Fails(protect+" --except namespace:shop"+asRoot, "another text")
+	})
+}
+
 func TestEndingALeakedValueWhenNoMoreAreKept(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

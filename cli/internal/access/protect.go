@@ -27,6 +27,7 @@ import (
 const (
 	protectionNamespace, protectionName = "system", "confirm-changes"
 	protectionQuestion                  = "A program of your user, such as a model with a shell, can use your key to raise a limit or read a secret.\n" +
+		"With a second factor, each service that reads secrets needs an exemption from warder policy protect --except.\n" +
 		"Demand a second factor for each such change? Halts and exits never wait for it. [y/N] "
 
 	// Releases before 0.6.0 know only the older condition.
@@ -38,7 +39,7 @@ const (
 // protection has the options of the policy. The zero value demands a second factor from everybody.
 type protection struct {
 	approvals  int
-	exceptions string // conditions in Cedar
+	exceptions []string // conditions in Cedar
 	yes        bool
 }
 
@@ -51,17 +52,28 @@ func (p *protection) except(who string) error {
 	}
 	kind, name, _ := strings.Cut(who, ":")
 	const format = "\nunless { context.reveals && !context.loosens && principal is Workload in %s::%q }"
-	p.exceptions += fmt.Sprintf(format, strings.ToUpper(kind[:1])+kind[1:], name)
+	p.exceptions = append(p.exceptions, fmt.Sprintf(format, strings.ToUpper(kind[:1])+kind[1:], name))
 	return nil
 }
 
-func (p *protection) request() *warderv1.PutPolicyRequest {
+// statement returns the policy's text up to its exceptions.
+func (p *protection) statement() string {
 	demand := `@second_factor("each")`
 	if p.approvals > 0 {
 		demand = fmt.Sprintf(`@approvals("%d")`, p.approvals)
 	}
-	text := demand + "\nforbid (principal, action, resource)\n" + condition + p.exceptions + ";\n"
+	return demand + "\nforbid (principal, action, resource)\n" + condition
+}
+
+func (p *protection) request() *warderv1.PutPolicyRequest {
+	text := p.statement() + strings.Join(p.exceptions, "") + ";\n"
 	return &warderv1.PutPolicyRequest{Namespace: protectionNamespace, Name: protectionName, Text: text, ExpectedRevision: new(uint64)}
+}
+
+// canExtend reports whether there are exceptions, and a stored text is this policy's one statement.
+func (p *protection) canExtend(text string) bool {
+	statement, rest, _ := strings.Cut(text, ";")
+	return len(p.exceptions) > 0 && strings.HasPrefix(statement, p.statement()) && rest == "\n"
 }
 
 func newPolicyProtectCmd(sess *session.Session) *cobra.Command {
@@ -76,7 +88,8 @@ a risk limit, weaken monitoring, reveal a secret, or permanently destroy a key o
 Trading halts, revocations and orders that close positions need no confirmation.
 
 Programs cannot use MFA, so those that read secrets stop within seconds unless --except exempts them. The command lists them first, and
-asks at a terminal. In a script with --except, it fails if any remain, unless you add --yes. See docs/guides/changes.md.
+asks at a terminal. In a script with --except, it fails if any remain, unless you add --yes. If the policy exists, --except adds
+to its exemptions. See docs/guides/changes.md.
 
 If you have no factor yet, run the command as root on a node, with --socket and your own --context. It then adds your first factor.`,
 		Example: `  warder policy protect
@@ -151,6 +164,24 @@ func updateProtection(c *session.Client) (*warderv1.PutPolicyResponse, error) {
 	return reply, err
 }
 
+// addExceptions adds the exceptions that a stored policy lacks.
+func addExceptions(c *session.Client, options protection, stored *warderv1.Policy) (*warderv1.PutPolicyResponse, error) {
+	statement := strings.TrimSuffix(stored.GetText(), ";\n")
+	for _, exception := range options.exceptions {
+		if !strings.Contains(statement, exception) {
+			statement += exception
+		}
+	}
+	request := options.request()
+	request.Text, request.ExpectedRevision = statement+";\n", new(stored.GetRevision())
+	if request.GetText() == stored.GetText() {
+		return &warderv1.PutPolicyResponse{Policy: stored}, nil
+	}
+	reply, err := c.Policies.PutPolicy(c.Context(), request)
+	c.LogWarnings(reply.GetWarnings())
+	return reply, err
+}
+
 // storeProtection never replaces a policy of that name, which may have exceptions.
 func storeProtection(c *session.Client, options protection) (*warderv1.PutPolicyResponse, error) {
 	request := options.request()
@@ -161,6 +192,8 @@ func storeProtection(c *session.Client, options protection) (*warderv1.PutPolicy
 		return &warderv1.PutPolicyResponse{Policy: stored}, nil
 	case stored.GetText() == request.GetText():
 		return &warderv1.PutPolicyResponse{Policy: stored}, nil
+	case options.canExtend(stored.GetText()):
+		return addExceptions(c, options, stored)
 	case err == nil:
 		return nil, failure.Refusal("change it with: warder policy put", "the policy %s/%s exists with another text", protectionNamespace, protectionName)
 	}
@@ -195,7 +228,7 @@ func confirmInterruptions(c *session.Client, options protection, texts ...string
 		return nil
 	}
 	c.LogWarnings(append(warnings, "such programs stop within seconds, unless warder policy protect --except covers them"))
-	isOlderScript := options.exceptions == "" && !c.IsInteractive() // it has never needed --yes
+	isOlderScript := len(options.exceptions) == 0 && !c.IsInteractive() // it has never needed --yes
 	return c.Confirm(options.yes || isOlderScript, "stop the programs that read secrets and have no exception")
 }
 
