@@ -153,7 +153,10 @@ func (in *installer) describe(t *output.Table, r result, node string) {
 	if r.Backups == backupDir {
 		t.AppendText("Copy " + backupDir + " to another machine regularly. Otherwise the backups are lost with this disk.\n")
 	}
-	t.AppendText("\nNext, let a bot trade: warder bot add\n")
+	t.AppendText("\nNext, store a secret: warder secret put\n")
+	if !slices.Contains(in.without, "trading") {
+		t.AppendText("Or let a bot trade: warder bot add\n")
+	}
 }
 
 // execute runs a program, and returns its output. The error contains what the program has printed on stderr.
