@@ -43,7 +43,7 @@ func TestRecoveryDrillIsReported(t *testing.T) {
 	wantMetrics(0, false)
 	oldDrill, newDrill := setUp(), setUp()
 	testcluster.Eventually(t, "the data keys are rotated", time.Minute, func() error {
-		if out := cluster.Run(t, "status"); !strings.Contains(out, "data key 2 (1 held)") {
+		if out := cluster.Run(t, "status"); !strings.Contains(out, "data key 3 (1 held)") { // the second backup key got data key 2
 			return errors.New(out)
 		}
 		return nil
