@@ -232,8 +232,9 @@ func (r secretCopier) show(result copyResult) error {
 	result.From, result.FromVersion, result.To = r.original.name.String(), r.original.version, r.to.String()
 	result.LeftOut, result.Warnings = r.original.leftOut(), append([]string{}, result.Warnings...)
 	if r.leavesNamespaceUnasked() {
-		result.Warnings = append(result.Warnings, fmt.Sprintf("%s is a name, so the copy is in your default namespace %s; "+
-			"to copy into the namespace %[1]s, write %[1]s/%[3]s", r.to.name, r.to.namespace, r.original.name.name))
+		from := r.original.name
+		result.Warnings = append(result.Warnings, fmt.Sprintf("the copy is in your default namespace %s; for another one, write %s or %s",
+			r.to.namespace, secretName{from.namespace, r.to.name}, secretName{r.to.name, from.name}))
 	}
 	if result.stored != nil {
 		result.Credential = output.MessageJSON(result.stored)
