@@ -247,6 +247,64 @@ func TestRestartsAfterTheAllClearDoNotKeepTheOldValueAsTheWayBack(t *testing.T) 
 	})
 }
 
+func TestFailureCountsUntilAMemberHasRunForAMinute(t *testing.T) {
+	rolloutTest(t, func(t *testing.T, f programFixture) {
+		slow := startingIn(45 * time.Second)
+		first := f.startServers(1, underExec, slow)
+		time.Sleep(75 * time.Second)
+		f.set("update shop/app", "host", "crash")
+		f.Warder(waitLong)
+		time.Sleep(25 * time.Second)
+		first[0].stop()
+		deployed := f.startServers(1, underExec, slow)
+		time.Sleep(50 * time.Second)
+		expectHosts(t, deployed, "crash ended")
+		f.Fails(waitForApp, "has failed with version 2", "!secret restore")
+	})
+}
+
+func TestForgottenFailureDoesNotKeepTheOldValueAsTheWayBack(t *testing.T) {
+	rolloutTest(t, func(t *testing.T, f programFixture) {
+		const command = underExec + "--spread 0s "
+		healthy := f.startServers(1, command, func(s *server) { s.isHardy.Store(true) })
+		f.startServers(1, command, startingIn(30*time.Second))
+		time.Sleep(75 * time.Second)
+		f.set("update shop/app", "host", "crash")
+		f.Warder(waitLong, "secret destroy shop/app")
+		time.Sleep(75 * time.Second)
+		f.Fails(waitForApp, "has failed")
+		f.Warder("rotation forget shop/app failed")
+		f.Warder(waitForApp)
+
+		healthy[0].stop()
+		failing := f.startServers(1, command)
+		time.Sleep(5 * time.Second)
+		expectHosts(t, append(failing, f.startServers(1, command, func(s *server) { s.isHardy.Store(true) })...), "crash ended", "crash")
+	})
+}
+
+func TestVersionThatIsReplacedAfterALateFailureIsNoWayBack(t *testing.T) {
+	rolloutTest(t, func(t *testing.T, f programFixture) {
+		slow := startingIn(30 * time.Second)
+		f.startServers(1, underExec, slow)
+		time.Sleep(75 * time.Second)
+		f.set("update shop/app", "host", "crash")
+		f.Warder(waitLong)
+		time.Sleep(25 * time.Second)
+		f.Fails(waitForApp, "has failed with version 2")
+		again := f.startServers(1, underExec, slow)
+		time.Sleep(12 * time.Second)
+		f.set("update shop/app", "host", "crash-again")
+		time.Sleep(2 * time.Second)
+		again[0].stop()
+
+		failing := f.startServers(1, underExec)
+		time.Sleep(5 * time.Second)
+		f.Fails(waitForApp, "has failed with version 3", "!--version 2")
+		expectHosts(t, append(failing, f.startServers(1, underExec)...), "crash-again ended", "one")
+	})
+}
+
 func TestVersionWithAnAllClearIsTheWayBackAtOnce(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec)

@@ -31,7 +31,7 @@ var upgradeSteps = []upgradeStep{
 	},
 	{
 		version.Release080, secretsWithPrograms, "running programs use these secrets",
-		"if a script revokes an old value, let it wait another minute after rotation wait, and ask again; " +
+		"if a script revokes an old value, let it run secret destroy too, so that no failing program returns to that value; " +
 			"agent secrets now puts the previous files back if its --reload or --ready keeps failing, " +
 			"and fails if a template passes a binary value to json",
 	},

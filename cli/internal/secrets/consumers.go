@@ -50,8 +50,8 @@ func showConsumers(c *session.Client, namespace, name string) error {
 	return printConsumers(c, reply, func(*warderv1.Consumer) bool { return true })
 }
 
-// printConsumers prints the consumers that match, and a summary of all.
-func printConsumers(c *session.Client, reply *warderv1.ListConsumersResponse, matches func(*warderv1.Consumer) bool) error {
+// printConsumers prints the consumers that match, a summary of all, and the next steps.
+func printConsumers(c *session.Client, reply *warderv1.ListConsumersResponse, matches func(*warderv1.Consumer) bool, next ...string) error {
 	c.LogWarnings(slices.Concat(reply.GetDoubts(), reply.GetWarnings()))
 	return c.ShowResponse(reply, nil, func(t *output.Table) {
 		if reply.GetSource() != nil {
@@ -82,7 +82,18 @@ func printConsumers(c *session.Client, reply *warderv1.ListConsumersResponse, ma
 		if reply.GetRemedy() != "" && reply.GetSource() == nil {
 			t.Row(reply.GetRemedy())
 		}
+		for _, step := range next {
+			t.Row(step)
+		}
 	})
+}
+
+// stepsAfterAllClear returns what a person does next. Only a source tells Warder that a value is revoked.
+func stepsAfterAllClear(reply *warderv1.ListConsumersResponse, secret string) []string {
+	if reply.GetSource() != nil || reply.GetActiveVersion() == 1 {
+		return nil
+	}
+	return []string{"if you revoke an old value, run warder secret destroy " + secret + " VERSION, so that no failing program can return to it"}
 }
 
 func awaitsDatabaseRevocation(source *warderv1.Source) bool {
@@ -118,7 +129,7 @@ func newRotationWaitCmd(sess *session.Session) *cobra.Command {
 		Use:   "wait SECRET",
 		Short: "Wait until no program uses an old version of a secret",
 		Long: `Wait until every program has switched to the active version of a secret, and show the progress. After that, you can revoke the old
-password or key at its source.
+password or key at its source. Then run "warder secret destroy" for its version, so that no program that fails can return to it.
 
 The command exits with 0 only if no program may still use an old version. Otherwise, it names those programs after --timeout,
 which is 10m here by default. A node that is down also prevents success, because its last reads are unknown. People who have
@@ -128,7 +139,8 @@ If the secret has a source, the command first waits for a running rotation to ac
 fails or is cancelled, and keeps failing until you start another rotation. It fails at once if a program has failed with the new value.`,
 		Example: `  warder rotation wait shop/db
   warder rotation wait shop/db --timeout 1h && sleep 60 &&
-      warder rotation wait shop/db && ./drop-old-login`,
+      warder rotation wait shop/db && ./drop-old-login &&
+      warder secret destroy shop/db 1 --yes`,
 	}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		limit := waitingLimit(sess, cmd, 10*time.Minute)
@@ -164,7 +176,7 @@ func awaitConsumers(c *session.Client, namespace, name string, limit time.Durati
 		case wasAbandoned(source): // a node of release 0.6.0 judges only the consumers
 			return report(failure.New("do not revoke the old value; "+seeStatus, "rotation %s", output.Escape(source.GetSummary())))
 		case reply.GetAllClear() && !willActivate(source):
-			return report(nil)
+			return printConsumers(c, reply, isNotCurrent, stepsAfterAllClear(reply, output.FullName(namespace, name))...)
 		case waiting.Err() != nil && willActivate(source):
 			return report(failure.New(seeStatus, "the rotation has not changed the active version after %s", output.Duration(limit)))
 		case waiting.Err() != nil:

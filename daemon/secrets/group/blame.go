@@ -92,7 +92,7 @@ func (v View) noteRejection(m *Member, r Report) {
 // isNew reports whether the group has worked with an earlier version of a secret, and not yet with the active one.
 func (v View) isNew(name string, fields []string) bool {
 	good := v.lastGood(name)
-	return good != Version{} && !v.facts.IsActive(name, good, fields)
+	return v.Secrets[name].IsUnproven || (good != Version{} && !v.facts.IsActive(name, good, fields))
 }
 
 // isInterruptedAgain finds a supervisor that stops each unready program before its probe gives up.
@@ -264,9 +264,5 @@ func (g *Group) HasPassed(facts Facts, name string, needsProbe bool) bool {
 func (g *Group) Forget(key Key, name string) {
 	if m := g.Find(key); m != nil {
 		delete(m.Troubles, name)
-	}
-	if rollout, exists := g.Secrets[name]; exists {
-		rollout.Pass = Pass{}
-		g.Secrets[name] = rollout
 	}
 }

@@ -72,7 +72,9 @@ type Record struct {
 
 // Rollout is what a group knows about one secret.
 type Rollout struct {
-	Good Version `json:"good,omitzero"` // the latest version that all working members have run for SteadyTime
+	Good Version `json:"good,omitzero"` // the latest version whose rollout has been followed by SteadyTime without a failure
+	// IsUnproven means that no member has been steady with Good, because all have restarted. Their failures still count.
+	IsUnproven bool `json:"unproven,omitempty"`
 	// ProvenBy has at most two identities whose members have become steady with the version Proven.
 	ProvenBy []identity.Principal `json:"proven_by,omitempty"`
 	Proven   Version              `json:"proven,omitzero"`
@@ -203,6 +205,7 @@ func (g *Group) At(facts Facts, now time.Time) View {
 		v.dropOutdatedTroubles(m)
 	}
 	g.Members = slices.DeleteFunc(g.Members, v.isObsolete)
+	v.advanceGood() // steady members send no reports
 	return v
 }
 

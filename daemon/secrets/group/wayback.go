@@ -31,7 +31,7 @@ func (v View) setGood(name string, good Version) {
 		v.Secrets = map[string]Rollout{}
 	}
 	rollout := v.Secrets[name]
-	rollout.Good = good
+	rollout.Good, rollout.IsUnproven = good, false
 	v.Secrets[name] = rollout
 }
 
@@ -48,7 +48,6 @@ func (v View) adoptGood(r Report) {
 }
 
 // advanceGood moves each last good version to the oldest one that works, once no member can fail with its versions any more.
-// A version that is replaced before then counts at once, because the one before it may have been revoked at its all-clear.
 func (v View) advanceGood() {
 	oldest, isSettled := map[string]Version{}, !slices.ContainsFunc(v.Members, v.mayStillFail)
 	for _, m := range v.Members {
@@ -63,8 +62,7 @@ func (v View) advanceGood() {
 		}
 	}
 	for name, version := range oldest {
-		isDue := isSettled || v.wasReplacedAfterItsRollout(name, version)
-		if isDue && version.Stored > v.Secrets[name].Good.Stored && !v.isQuestioned(name, version) {
+		if isSettled && version.Stored >= v.Secrets[name].Good.Stored && !v.isQuestioned(name, version) {
 			v.setGood(name, version)
 		}
 		v.notePass(name, version)
@@ -80,42 +78,31 @@ func (v View) notePass(name string, version Version) {
 	if version.Stored < rollout.Pass.Version.Stored {
 		rollout.Pass = Pass{}
 	}
-	isNew := version.Stored > max(rollout.Good.Stored, rollout.Pass.Version.Stored)
+	isNew := version.Stored > max(rollout.Good.Stored, rollout.Pass.Version.Stored) && v.facts.IsActive(name, version, nil)
 	if isNew && !slices.ContainsFunc(v.Members, v.holdsPlace) {
 		rollout.Pass = Pass{version, v.now}
 	}
 	v.Secrets[name] = rollout
 }
 
-// settlePasses makes a version the last good one SteadyTime after its rollout. By then, the owner may revoke the old value,
-// so only a failure delays that, and no restart. A version that is replaced during a failure loses its pass.
+// settlePasses makes a version the last good one SteadyTime after its rollout, or as soon as it is replaced.
+// By then, the owner may have revoked the value before it. So only a failure prevents that, and no restart.
 func (v View) settlePasses() {
 	for name, rollout := range v.Secrets {
 		pass := rollout.Pass
-		switch {
-		case pass.Version.Stored <= rollout.Good.Stored:
-			rollout.Pass = Pass{}
-		case v.isQuestioned(name, pass.Version):
-			if !v.facts.IsActive(name, pass.Version, nil) {
-				rollout.Pass = Pass{}
-			}
-		case v.now.Sub(pass.Time) >= SteadyTime:
-			rollout.Good, rollout.Pass = pass.Version, Pass{}
+		if pass.Time.IsZero() {
+			continue
 		}
+		isReplaced, isQuestioned := !v.facts.IsActive(name, pass.Version, nil), v.isQuestioned(name, pass.Version)
+		if !isReplaced && (isQuestioned || v.now.Sub(pass.Time) < SteadyTime) {
+			continue
+		}
+		if !isQuestioned && pass.Version.Stored > rollout.Good.Stored {
+			rollout.Good, rollout.IsUnproven = pass.Version, rollout.Proven != pass.Version
+		}
+		rollout.Pass = Pass{}
 		v.Secrets[name] = rollout
 	}
-}
-
-func (v View) wasReplacedAfterItsRollout(name string, version Version) bool {
-	return !v.facts.IsActive(name, version, nil) && !slices.ContainsFunc(v.Members, func(m *Member) bool {
-		if m.State == Crashed || m.State == Down {
-			return m.Uses[name].Stored <= version.Stored
-		}
-		if v.IsSwitching(m) { // it may come from an earlier version
-			return true
-		}
-		return !m.HasEnded() && m.Uses[name].Stored < version.Stored
-	})
 }
 
 func (v View) mayStillFail(m *Member) bool {

@@ -274,9 +274,10 @@ func (w *world) noteFlaw(s *slot, p *program) {
 	if !isLate || s.isOld || !w.wasClear {
 		return
 	}
-	host := s.host
+	host, allClears := s.host, w.stats.allClears
 	w.after(time.Second, func() {
-		if w.isDown() || w.now.Sub(w.downUntil) < 2*time.Second || !w.wasClear {
+		hasEnded := !w.wasClear || w.stats.allClears != allClears // a quick restart can bring the next all-clear within this second
+		if w.isDown() || w.now.Sub(w.downUntil) < 2*time.Second || hasEnded {
 			return
 		}
 		isReported := func(m *group.Member) bool { return m.Host == host && !m.DownSince.IsZero() }
