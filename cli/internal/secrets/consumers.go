@@ -93,7 +93,7 @@ func stepsAfterAllClear(reply *warderv1.ListConsumersResponse, secret string) []
 	if reply.GetSource() != nil || reply.GetActiveVersion() == 1 {
 		return nil
 	}
-	return []string{"if you revoke an old value, run warder secret destroy " + secret + " VERSION, so that no failing program can return to it"}
+	return []string{"if you revoke an old value, run warder secret destroy " + secret + " VERSION, so that no program can return to it"}
 }
 
 func awaitsDatabaseRevocation(source *warderv1.Source) bool {
