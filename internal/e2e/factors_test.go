@@ -95,7 +95,7 @@ func scanQRCode(t *testing.T, screen string) []byte {
 	const scale = 4
 	picture := image.NewGray(image.Rect(0, 0, 80*scale, 80*scale))
 	draw.Draw(picture, picture.Rect, image.White, image.Point{}, draw.Src)
-	for y, line := range regexp.MustCompile("107m([ ▀▄█]+)").FindAllStringSubmatch(screen, -1) {
+	for y, line := range regexp.MustCompile("\x1b\\[30;107m([ ▀▄█]+)").FindAllStringSubmatch(screen, -1) {
 		for x, block := range []rune(line[1]) {
 			rows := map[rune][2]int{'▀': {0, 1}, '▄': {1, 2}, '█': {0, 2}}[block]
 			draw.Draw(picture, image.Rect(x*scale, (2*y+rows[0])*scale, (x+1)*scale, (2*y+rows[1])*scale), image.Black, image.Point{}, draw.Src)

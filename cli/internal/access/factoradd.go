@@ -123,7 +123,8 @@ func (e enrolment) addAuthenticatorApp(ctx context.Context) (*warderv1.AddFactor
 		if err != nil {
 			return nil, fmt.Errorf("create the QR code: %w", err)
 		}
-		e.Logf("Scan this with your authenticator app:\n\n%s", drawQRCode(code))
+		e.Logf("Scan this with your authenticator app:\n")
+		_, _ = fmt.Fprintln(e.Stderr, drawQRCode(code)) // Logf would escape the colours
 	}
 	e.Logf("Set-up key for the app: %s", text)
 	for {
