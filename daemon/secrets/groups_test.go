@@ -263,17 +263,17 @@ func TestFailureCountsUntilAMemberHasRunForAMinute(t *testing.T) {
 	})
 }
 
-func TestForgottenFailureDoesNotKeepTheOldValueAsTheWayBack(t *testing.T) {
+func TestSurvivorEndsTheOneFailureOfAMemberThatStaysAway(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		const command = underExec + "--spread 0s "
 		healthy := f.startServers(1, command, func(s *server) { s.isHardy.Store(true) })
-		f.startServers(1, command, startingIn(30*time.Second))
+		f.startServers(1, command+f.asOwnIdentity("other"), startingIn(30*time.Second))
 		time.Sleep(75 * time.Second)
 		f.set("update shop/app", "host", "crash")
 		f.Warder(waitLong, "secret destroy shop/app")
-		time.Sleep(75 * time.Second)
+		time.Sleep(55 * time.Second)
 		f.Fails(waitForApp, "has failed")
-		f.Warder("rotation forget shop/app failed")
+		time.Sleep(10 * time.Second)
 		f.Warder(waitForApp)
 
 		healthy[0].stop()
@@ -281,6 +281,25 @@ func TestForgottenFailureDoesNotKeepTheOldValueAsTheWayBack(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		expectHosts(t, append(failing, f.startServers(1, command, func(s *server) { s.isHardy.Store(true) })...), "crash ended", "crash")
 	})
+}
+
+func TestForgottenFailureBeginsTheMinuteAgain(t *testing.T) {
+	for pause, want := range map[time.Duration]string{45 * time.Second: "one", 65 * time.Second: "crash"} {
+		testnode.Subtest(t, pause.String(), func(t *testing.T) {
+			f := newRolloutFixture(testnode.NewOperatorFixture(t))
+			f.startServers(1, underExec, startingIn(30*time.Second))
+			time.Sleep(75 * time.Second)
+			f.set("update shop/app", "host", "crash")
+			f.Warder(waitLong)
+			time.Sleep(75 * time.Second)
+			f.Warder("rotation forget shop/app failed")
+			time.Sleep(pause)
+
+			failing := f.startServers(1, underExec)
+			time.Sleep(5 * time.Second)
+			expectHosts(t, append(failing, f.startServers(1, underExec, func(s *server) { s.isHardy.Store(true) })...), "crash ended", want)
+		})
+	}
 }
 
 func TestVersionThatIsReplacedAfterALateFailureIsNoWayBack(t *testing.T) {

@@ -58,7 +58,22 @@ func (v View) dropOutdatedTroubles(m *Member) {
 		return
 	}
 	maps.DeleteFunc(m.Troubles, func(name string, t Trouble) bool {
-		return !v.facts.IsActive(name, t.Version, t.Fields) || !v.facts.MayRead(m.Identity, name)
+		return !v.facts.IsActive(name, t.Version, t.Fields) || !v.facts.MayRead(m.Identity, name) || v.isOutlived(m, name)
+	})
+}
+
+// isOutlived reports whether a member has failed after a rollout and stayed away, while another has become steady with the version.
+// No comparison will follow, as when a pod is killed.
+func (v View) isOutlived(m *Member, name string) bool {
+	t := m.Troubles[name]
+	if !m.HasEnded() || v.now.Sub(m.Since) <= downPause {
+		return false
+	}
+	if t.Verdict != Late && !v.facts.IsActive(name, v.Secrets[name].Good, t.Fields) {
+		return false
+	}
+	return slices.ContainsFunc(v.Members, func(other *Member) bool {
+		return other.State == Steady && v.facts.IsActive(name, other.Tested[name], t.Fields) && v.facts.MayRead(other.Identity, name)
 	})
 }
 
@@ -260,9 +275,13 @@ func (g *Group) HasPassed(facts Facts, name string, needsProbe bool) bool {
 	return false
 }
 
-// Forget removes a member's trouble with a secret, so that the version is tried again.
-func (g *Group) Forget(key Key, name string) {
-	if m := g.Find(key); m != nil {
+// Forget removes a member's trouble with a secret, so that the version is tried again, with a new SteadyTime.
+func (v View) Forget(key Key, name string) {
+	if m := v.Find(key); m != nil {
 		delete(m.Troubles, name)
+	}
+	if rollout := v.Secrets[name]; !rollout.Pass.Time.IsZero() {
+		rollout.Pass.Time = v.now
+		v.Secrets[name] = rollout
 	}
 }

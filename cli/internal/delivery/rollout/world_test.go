@@ -322,7 +322,7 @@ func (w *world) isClear() bool {
 // takeNamedSteps does what the status tells a person to do with a good value, and reports whether it has named anything.
 func (w *world) takeNamedSteps() (hasSteps bool) {
 	view := w.view()
-	hasSteps, w.forgottenAt = len(w.oldFailed) > 0, w.now
+	hasSteps, w.forgottenAt, w.clearSince = len(w.oldFailed) > 0, w.now, time.Time{}
 	clear(w.oldFailed)
 	hasTwoDown := view.HasTwoDown()
 	for _, m := range view.Members {
