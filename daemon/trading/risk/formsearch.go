@@ -201,6 +201,9 @@ func (s *formSearch) hasExited() bool {
 	if !isAlone || o.Trigger != "" || !s.followsPosition(&s.request, o) {
 		return false
 	}
+	if slices.Contains(known.Hedged, book.SizeKey(o.Symbol, o.Kind)) { // an entry on one side closes nothing on the other
+		return false
+	}
 	left := s.toClose(&s.request, o, false).Add(known.Ordered(o, trade.OppositeSide(o.Side)))
 	isListed := s.isFresh || known.Reading.Began.After(s.arrived)
 	isStated := known.HasStatedFill(o) && known.IsConfirmed(o)
