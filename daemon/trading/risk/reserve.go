@@ -237,16 +237,7 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 		return nil
 	}
 	now := a.cfg.Clock()
-	for i := range a.orders {
-		o := &a.orders[i]
-		a.dropUncheckablePrices(o)
-		for _, l := range a.limits {
-			if err := l.checkOrder(o, a.request.Profile, now); err != nil {
-				return err
-			}
-		}
-	}
-	entries, err := a.checkPricesAndValues(ctx)
+	entries, err := a.checkOrders(ctx, now)
 	if err != nil {
 		return err
 	}
@@ -265,6 +256,20 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 		return PassingError{errExpiring}
 	}
 	return err
+}
+
+// checkOrders applies the parts of the limits that do not depend on other orders, and returns the entries. It counts nothing.
+func (a *admission) checkOrders(ctx context.Context, now time.Time) (entries []trade.OrderFacts, err error) {
+	for i := range a.orders {
+		o := &a.orders[i]
+		a.dropUncheckablePrices(o)
+		for _, l := range a.limits {
+			if err := l.checkOrder(o, a.request.Profile, now); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return a.checkPricesAndValues(ctx)
 }
 
 // whileValid returns a context that ends some time before the exchange would refuse the request's timestamp.
