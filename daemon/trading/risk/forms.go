@@ -8,7 +8,7 @@ import "warder/internal/slicesx"
 //  1. The order passes as the bot has sent it, if it can.
 //  2. An order that may close a position waits only briefly for that. Then it gets the exchange's flag for exits.
 //  3. A reversal with that flag would only close. So it waits for longer, and the bot may try again while the refusal is uncertain.
-//     So does an order whose position has just been closed: with the flag, it would do nothing.
+//     So does an order whose position has just been closed: with the flag, it would do nothing. Neither waits if no answer could help it.
 //  4. If an order cannot pass with the flag either, it was no exit, and gets the time of any entry. An order with attached stops
 //     can be a reversal all the same.
 
@@ -47,6 +47,7 @@ const (
 	noRoom                 // a position limit refuses it
 	overLimit              // another part of a limit refuses it
 	uncertain              // the time has run out, or a position, a reading or a price is missing
+	hopeless               // a limit would refuse the new position even in an empty account
 	barred                 // by a halt, the lack of a quorum, or the exchange's rate limit
 )
 

@@ -26,6 +26,7 @@ func TestFormsOfARequest(t *testing.T) {
 		"a reversal":                 {situation{reversedPosition, noRoom, false}, asKnownEntry, []form{asReversal, asAmendedExit, asExit}},
 		"a reversal without room":    {situation{reversedPosition, noRoom, false}, asReversal, exitForms},
 		"a reversal that may fit":    {situation{reversedPosition, uncertain, false}, asReversal, []form{asPostponed, asAmendedExit, asExit}},
+		"a reversal that cannot fit": {situation{reversedPosition, hopeless, false}, asReversal, exitForms},
 		"a reversal under a halt":    {situation{reversedPosition, barred, false}, asKnownEntry, exitForms},
 		"an entry after an exit":     {situation{exitedPosition, noRoom, false}, asKnownEntry, []form{asNewPosition, asAmendedExit, asExit}},
 		"one that may fit": {

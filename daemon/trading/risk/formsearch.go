@@ -130,7 +130,9 @@ func (s *formSearch) tryEntry(ctx context.Context, f form) (Reservation, error) 
 	if s.position != noPosition {
 		s.reviewPosition(ctx, f)
 	}
-	if s.mayFitSoon(limited, f, r.closes) {
+	if why := s.checkNewPosition(ctx); why != nil {
+		s.giveUpEntry(why)
+	} else if s.mayFitSoon(limited, f, r.closes) {
 		s.refusal = uncertain
 	}
 	s.wasHurried = limited.Err() != nil || (s.request.isUrgent && errors.As(err, new(UsedUpError)))
@@ -142,6 +144,8 @@ func (s *formSearch) entryContext(ctx context.Context, f form) (context.Context,
 	isAlone := s.request.Began.IsZero() // in a batch, exits wait with it
 	switch {
 	case f == asLateEntry:
+	case s.refusal == hopeless:
+		return ledger.ExitContext(ctx)
 	case f == asNewPosition, s.position == closedPosition, s.position == reversedPosition && isAlone:
 		return context.WithTimeout(ctx, timing.Undecided-s.cfg.Clock().Sub(s.arrived))
 	case s.request.isUrgent:

@@ -35,8 +35,13 @@ func (s *formSearch) keepsPosition(ctx context.Context) bool {
 // exceedsPosition reports whether there is a position, and the order is larger even if all open entries have been filled unseen.
 func (s *formSearch) exceedsPosition() bool {
 	o := &s.request.Orders[0]
-	held, ordered := s.toClose(&s.request, o, true), s.ledger.Known(s.request.Credential).Ordered(o, trade.OppositeSide(o.Side))
-	return held.Sign() > 0 && held.Add(ordered).Less(o.Qty)
+	return s.toClose(&s.request, o, true).Sign() > 0 && s.mostToClose().Less(o.Qty)
+}
+
+// mostToClose returns the position that the order would close if all open entries had been filled unseen.
+func (s *formSearch) mostToClose() money.Amount {
+	o := &s.request.Orders[0]
+	return s.toClose(&s.request, o, true).Add(s.ledger.Known(s.request.Credential).Ordered(o, trade.OppositeSide(o.Side)))
 }
 
 // fillsAtOnce reports whether the request is one order that cannot rest. Only such an order can count as a reversal: while it rests,
@@ -80,7 +85,7 @@ func (s *formSearch) confirmedQty(ctx context.Context) (none money.Amount) {
 		}
 		isInBook := !s.ledger.Known(of).ToClose(o, none, true).IsZero()
 		isExpected := s.position == reversedPosition && isInBook && s.exceedsPosition()
-		if !isExpected || wait.Sleep(ctx, timing.Brief) != nil {
+		if !isExpected || s.refusal == hopeless || wait.Sleep(ctx, timing.Brief) != nil {
 			return none
 		}
 	}
@@ -92,6 +97,41 @@ func reverses(o *trade.OrderFacts, held trade.Position) bool {
 		return false
 	}
 	return held.Side != o.Side && !held.IsHedged && held.Qty.Less(o.Qty)
+}
+
+// checkNewPosition returns the refusal of an order that could wait for the exchange, but whose new position breaks a limit by itself.
+func (s *formSearch) checkNewPosition(ctx context.Context) error {
+	couldWait := s.position == reversedPosition || s.position == exitedPosition
+	if !couldWait || s.refusal == barred {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timing.Brief) // the attempt has waited for the price
+	defer cancel()
+	r := s.request
+	r.closes = s.mostToClose()
+	a := &admission{Controls: s.Controls, request: r, orders: r.orders(), limits: s.rules.Load().limitsFor(&r)}
+	if _, err := a.checkOrders(ctx, s.cfg.Clock()); err != nil {
+		if s.kindOfRefusal(err) == overLimit {
+			return err
+		}
+		return nil
+	}
+	o := &a.orders[0]
+	opens := o.Notional.Sub(book.Scale(o.Notional, o.closes, o.Qty))
+	for _, b := range positionBounds(a.limits, o.Symbol, o.Kind, o.Side) {
+		if b.Max.Less(opens) {
+			return b.limit.exceededError("%s: at most %s, and the request alone would open %s", b.name, b.Max, opens)
+		}
+	}
+	return nil
+}
+
+// giveUpEntry notes that no answer of the exchange lets the order pass as an entry. The attempt's own refusal says more, if it was certain.
+func (s *formSearch) giveUpEntry(why error) {
+	if s.refusal == uncertain {
+		s.whyNoEntry = why
+	}
+	s.refusal = hopeless
 }
 
 // mayFitSoon reports whether a limit may have refused a new position only because the exchange is slow or late.

@@ -189,6 +189,34 @@ func TestExitDoesNotWaitLikeAReversal(t *testing.T) {
 	}
 }
 
+func TestReversalThatCannotFitClosesWithoutTryingAgain(t *testing.T) {
+	limits := map[string]func(*warderv1.TradingLimit){
+		"position":      func(l *warderv1.TradingLimit) { l.MaxPosition = "700" },
+		"order value":   func(l *warderv1.TradingLimit) { l.MaxOrderValue = "700" },
+		"trading hours": func(l *warderv1.TradingLimit) { l.TradingHours = "mon-fri 03:00-03:01 UTC" },
+	}
+	faults := map[string]stubexchange.Fault{"fail": {Failure: stubexchange.Busy}, "hang": {Delay: time.Minute}}
+	for limit, narrow := range quick(t, limits, "position") {
+		for name, fault := range faults {
+			t.Run(limit+"/positions "+name, func(t *testing.T) {
+				whileLong(t, func(b *ordinaryBot) {
+					b.changeLimit(narrow)
+					b.awaitReading()
+					b.disturbPositions(fault)
+					took := timeOf(func() { b.tryToTurn(engine.Sell, 900) })
+					if took > 1600*time.Millisecond+3*farAway || b.account.Holding(b.instrument) != 0 { // it may need a new connection
+						b.t.Fatalf("after %s, the position is %v", took, b.account.Holding(b.instrument))
+					}
+					b.poll(time.Minute)
+					if text := b.wantMessagesWith(1, "can only close"); strings.Contains(text, "in time") {
+						b.t.Errorf("the alert does not name the limit: %s", text)
+					}
+				})
+			})
+		}
+	}
+}
+
 func TestReversalOnlyClosesWithoutQuorum(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures", "bybit-futures", "okx-futures"), func(t *testing.T, w *twin) {
 		enterWithStop(t, w, 3, false)
