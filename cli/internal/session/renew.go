@@ -295,6 +295,8 @@ func (sess *Session) runShellWithin(ctx context.Context, line string, limit time
 func (sess *Session) RunProgram(ctx context.Context, args []string, limit time.Duration, stdin io.Reader, stdout, stderr io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	deadline, _ := ctx.Deadline() // the caller's can be earlier
+	limit = time.Until(deadline)
 	command := exec.CommandContext(ctx, args[0], args[1:]...) //nolint:gosec // the user's own command
 	command.Stdin, command.Stdout, command.Stderr, command.WaitDelay = stdin, stdout, stderr, time.Second
 	signalAll := process.PrepareSignals(command, true, input.IsTerminal(sess.Stdin) || input.IsTerminal(sess.Stderr))
