@@ -218,6 +218,29 @@ func TestAcceptingAWeakerRootKeyLoosens(t *testing.T) {
 	})
 }
 
+func TestEffectsNameOnlyWhatHappens(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newGuardedFixture(t)
+		runAsAdmin(f, 0, "secret put shop/db --generate a")
+		runAsAdmin(f, 0, "secret rotate shop/db --generate a")
+		want := func(method, body, text string, isNamed bool) {
+			t.Helper()
+			verdict, err := checkChange(t, f.Node.Client, method, body)
+			if err != nil || len(verdict.GetEffects()) == 0 || strings.Contains(verdict.String(), text) != isNamed {
+				t.Errorf("%s, %q: %v, %v", body, text, verdict, err)
+			}
+		}
+		const destroy, version = "CredentialService/DestroyCredentialVersion", `{"namespace":"shop","name":"db","version":`
+		want(destroy, version+"1}", "can no longer read", false)
+		want(destroy, version+"2}", "can no longer read", true)
+
+		const resume, resetPeak = "RiskService/ResumeTrading", `{"scope":{"namespace":"default","credential":"binance"},"resetPeak":true}`
+		want(resume, resetPeak, "ends the halt", true)
+		f.Node.CallJSON(t, resume, `{"scope":{"namespace":"default","credential":"binance"}}`)
+		want(resume, resetPeak, "ends the halt", false)
+	})
+}
+
 func TestDeletingAPermitLoosensOnlyIfItCanFail(t *testing.T) {
 	for condition, loosens := range map[string]bool{
 		`context.vault_path like "a*" && ["a"].contains(resource.name)`: false, `9223372036854775807 + 1 > 0`: true, `Workload::"shop/web".name == "web"`: true,

@@ -19,6 +19,7 @@ import (
 
 var (
 	destroysSecret  = effect.Interrupts("destroys a secret, which running programs can no longer read").Destroy()
+	destroysVersion = effect.Interrupts("destroys an earlier version of a secret; the active one stays")
 	delaysReminders = effect.Loosens("delays or ends the reminders that the secret expires")
 )
 
@@ -53,6 +54,9 @@ func judgeDestruction(history *credential.History, change *access.Change) {
 		return v.State != keystore.Retired || v.IsHeld() || v.Until.After(v.Ends)
 	}
 	e := destroysSecret
+	if history.ActiveVersion() != 0 && version.State != keystore.Active {
+		e = destroysVersion
+	}
 	e.Destroys = history.ActiveVersion() == 0 || wouldStay(version) || slices.ContainsFunc(history.CopiesOf(version.Version), wouldStay)
 	change.AddQuoting("", e)
 }

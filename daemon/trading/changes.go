@@ -122,14 +122,17 @@ func judgeHalt(_ context.Context, _ *kv.Tx, change *access.Change) error {
 
 func judgeResume(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	halts, _ := risk.HaltsIn(tx) // the handler returns the error
+	isHalted := false
 	for _, h := range halts {
 		if h.Scope.IsSame(change.Target.Object.(risk.Scope)) {
+			isHalted = true
 			reason, _, _ := strings.Cut(h.Reason, ";") // Warder adds what has happened since
 			change.Replaces(h.At, h.By, reason)
 		}
 	}
 	request := change.Message.(*warderv1.ResumeTradingRequest)
-	if !request.GetExitsOnly() {
+	onlyResets := request.GetResetPeak() && !isHalted
+	if !request.GetExitsOnly() && !onlyResets {
 		change.Add(effect.Loosens("ends the halt of %s", change.Target.Object.(risk.Scope)).Announce())
 	}
 	if request.GetResetPeak() {
