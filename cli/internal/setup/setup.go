@@ -117,7 +117,7 @@ func (in *installer) checkMachine() error {
 	case !certfile.MayExist("/run/systemd/system"):
 		return failure.New("follow docs/operate/set-up.md, or try warder server --dev", "this machine does not run systemd")
 	}
-	if _, err := in.execute("", "systemctl", "cat", "warder.service"); err != nil {
+	if _, err := in.execute("", "systemctl", "list-unit-files", "warder.service"); err != nil {
 		return failure.New("install the Debian package: see docs/operate/install.md", "the service warder is not installed")
 	}
 	return nil
