@@ -836,6 +836,12 @@ components:
           type: string
           title: previous_quantity
           description: The quantity before the call.
+        warnings:
+          type: array
+          items:
+            type: string
+          title: warnings
+          description: 'What the caller may not expect, in sentences for people: for example, that earlier fills can count a second time.'
       title: AssignCoinsResponse
       additionalProperties: false
     warder.v1.AssignOrdersRequest:

@@ -84,8 +84,13 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 	if err != nil {
 		return nil, fmt.Errorf("quantity: %w", err)
 	}
-	coins, before, err := s.controls.Ledger().Assign(ctx, secrets.AuthorizedCredential(ctx), owner, request.GetSymbol(), quantity)
-	return &warderv1.AssignCoinsResponse{Coins: fromCoins(coins), PreviousQuantity: before.String()}, err
+	done, err := s.controls.Ledger().Assign(ctx, secrets.AuthorizedCredential(ctx), owner, request.GetSymbol(), quantity)
+	response := &warderv1.AssignCoinsResponse{Coins: fromCoins(done.Coins), PreviousQuantity: done.Before.String()}
+	if done.HasUnreadOrders {
+		response.Warnings = []string{"the exchange has not said what the bot's orders for this symbol have filled so far, " +
+			"so these fills can count a second time; when it answers again, assign the coins once more"}
+	}
+	return response, err
 }
 
 func fromSample(s loss.Sample) *warderv1.LossSample {

@@ -2496,8 +2496,10 @@ type AssignCoinsResponse struct {
 	Coins *OwnCoins              `protobuf:"bytes,1,opt,name=coins,proto3" json:"coins,omitempty"`
 	// The quantity before the call.
 	PreviousQuantity string `protobuf:"bytes,2,opt,name=previous_quantity,json=previousQuantity,proto3" json:"previous_quantity,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// What the caller may not expect, in sentences for people: for example, that earlier fills can count a second time.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AssignCoinsResponse) Reset() {
@@ -2542,6 +2544,13 @@ func (x *AssignCoinsResponse) GetPreviousQuantity() string {
 		return x.PreviousQuantity
 	}
 	return ""
+}
+
+func (x *AssignCoinsResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type AssignOrdersRequest struct {
@@ -3067,10 +3076,11 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +
 	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\bidentity\x12!\n" +
 	"\x06symbol\x18\x04 \x01(\tB\t\xbaH\x06r\x04 \x01(@R\x06symbol\x12%\n" +
-	"\bquantity\x18\x05 \x01(\tB\t\xbaH\x06r\x04 \x01( R\bquantity\"m\n" +
+	"\bquantity\x18\x05 \x01(\tB\t\xbaH\x06r\x04 \x01( R\bquantity\"\x89\x01\n" +
 	"\x13AssignCoinsResponse\x12)\n" +
 	"\x05coins\x18\x01 \x01(\v2\x13.warder.v1.OwnCoinsR\x05coins\x12+\n" +
-	"\x11previous_quantity\x18\x02 \x01(\tR\x10previousQuantity\"\xaa\x02\n" +
+	"\x11previous_quantity\x18\x02 \x01(\tR\x10previousQuantity\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xaa\x02\n" +
 	"\x13AssignOrdersRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +

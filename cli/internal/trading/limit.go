@@ -130,6 +130,7 @@ have the coins that these orders sell, unless the account is dedicated. Orders o
 				for _, request := range requests {
 					request.Namespace, request.Name, request.Identity = owner.GetNamespace(), owner.GetName(), owner.GetIdentity()
 					reply, err := c.Risk.AssignCoins(c.Context(), request)
+					c.LogWarnings(reply.GetWarnings())
 					err = c.ShowResponse(reply, err, func(t *output.Table) {
 						t.Row("own coins", ownCoinsRowText(reply.GetCoins())+" (before: "+reply.GetPreviousQuantity()+")")
 					})

@@ -14,7 +14,7 @@ import (
 func (e *exchange) assignThenFill(n *risk.Controls, o *trade.ListedOrder, afterAssigning func()) {
 	e.t.Helper()
 	o.Filled, o.Cost = money.Int(2), money.Int(200)
-	if _, _, err := n.Ledger().Assign(e.t.Context(), binance, bot("one"), "BTCUSDT", o.Filled); err != nil {
+	if _, err := n.Ledger().Assign(e.t.Context(), binance, bot("one"), "BTCUSDT", o.Filled); err != nil {
 		e.t.Fatal(err)
 	}
 	afterAssigning()

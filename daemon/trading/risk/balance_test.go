@@ -113,7 +113,7 @@ func TestCoinsSoldByHandStopCounting(t *testing.T) {
 		e.readFor(n, time.Minute)
 		e.refuse(n, spot("sell", 11), ownCoins)
 		e.trade(n, spot("sell", 10))
-		if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
+		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
 			t.Fatal(err)
 		}
 		e.readFor(n, 20*time.Second)

@@ -76,8 +76,9 @@ func TestDoubtOnCreditCostsAtMostOneTurnover(t *testing.T) {
 		e.refuse(n, onCredit("sell", 1), "has sold 10 more of BTCUSDT")
 		e.wait(48 * time.Hour)
 		e.refuse(n, onCredit("buy", 1), "warder limit assign")
-		if now, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(20)); err != nil || now.Credit != money.Int(20) {
-			t.Fatal(now, err)
+		done, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(20))
+		if err != nil || done.Coins.Credit != money.Int(20) {
+			t.Fatal(done, err)
 		}
 		e.trade(n, onCredit("buy", 10))
 		e.trade(n, onCredit("sell", 210))

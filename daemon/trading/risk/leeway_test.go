@@ -178,7 +178,7 @@ func TestOversellingStopsEntriesUntilAnOperatorClearsIt(t *testing.T) {
 		}
 		e.refuse(e.node(), spot("buy", 1), "has sold 6 more of BTCUSDT than its confirmed coins, so its entries are refused: check the account, and run \""+
 			"warder limit assign trading/binance --identity workload:trading/one BTCUSDT=QUANTITY")
-		if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
+		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
 			t.Fatal(err)
 		}
 		e.trade(n, spot("buy", 1))

@@ -163,7 +163,7 @@ func TestLossOfOwnCoins(t *testing.T) {
 		e.trade(n, spot("sell", 50))
 		e.wait(time.Minute)
 		e.status(n)
-		if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(20)); err != nil {
+		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(20)); err != nil {
 			t.Fatal(err)
 		}
 		if e.wait(time.Minute); e.status(n).Loss != money.Int(100) {

@@ -139,7 +139,7 @@ func TestBotSellsOnlyItsOwnCoins(t *testing.T) {
 		e.trade(n, spot("sell", 90))
 		e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
 
-		if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTC/USDT", money.Int(2)); err != nil {
+		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTC/USDT", money.Int(2)); err != nil {
 			t.Fatal(err)
 		}
 		e.refuse(n, spot("sell", 21), ownCoins)
@@ -234,7 +234,7 @@ func TestPurchaseAfterACrashIsUnconfirmed(t *testing.T) {
 		if coins := e.status(n).Coins; len(coins) != 1 || coins[0].Unconfirmed != money.Int(600) {
 			t.Errorf("got %+v, want an unconfirmed value of 600", coins)
 		}
-		if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(6)); err != nil {
+		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(6)); err != nil {
 			t.Fatal(err)
 		}
 		e.trade(n, spot("sell", 60))

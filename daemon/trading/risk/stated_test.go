@@ -304,7 +304,7 @@ func TestAdoptedOrdersChangeTheBotsCoins(t *testing.T) {
 		e, n := openWithDefaults(t, 320)
 		stop, bid := e.place(spot("sell", 20)), e.place(spot("buy", 30))
 		bid.Filled, bid.Cost = money.Int(1), money.Int(100)
-		_, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(2))
+		_, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(2))
 		if err := errors.Join(err, n.Ledger().AdoptOrders(t.Context(), binance, bot("one"), []trade.ListedOrder{*stop, *bid})); err != nil {
 			t.Fatal(err)
 		}

@@ -79,7 +79,7 @@ func TestWideAmountsWaitForTheirFeature(t *testing.T) {
 				t.Errorf("%+v: got %v", l, err)
 			}
 		}
-		if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", qty); !errors.Is(err, book.ErrWideAmount) {
+		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", qty); !errors.Is(err, book.ErrWideAmount) {
 			t.Errorf("assigning: got %v", err)
 		}
 		e.limit(n, risk.Limit{MaxPosition: money.Int(150)})

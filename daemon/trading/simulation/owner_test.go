@@ -118,7 +118,7 @@ func (w *world) assignCoins(s step) bool {
 	w.reach("owner: assign")
 	gift := min(round(s.Size/w.exchange.price(s.Symbol)), w.truth.ownersCoins(s.Symbol))
 	qty := round(w.truth.holding(s.Bot, s.Symbol).coins + gift)
-	_, _, err := n.controls.Ledger().Assign(w.ctx, theCredential, bots[s.Bot], w.symbols[s.Symbol], amount(qty))
+	_, err := n.controls.Ledger().Assign(w.ctx, theCredential, bots[s.Bot], w.symbols[s.Symbol], amount(qty))
 	if err != nil && w.api.rotations > 0 && time.Since(w.truth.lostWrite) <= 5*time.Second { // a node asks for a key's account at most that often
 		return !w.excuse(failedWrite)
 	}

@@ -21,36 +21,46 @@ import (
 // ErrNoSpotSymbol means that coins cannot be assigned, because the exchange has no price for the symbol in a spot market.
 var ErrNoSpotSymbol = problem.Public(problem.InvalidArgument, "cannot assign the coins")
 
-// Assign sets a bot's own coins of a symbol, and returns them with their quantity before. The change is neither a gain nor a loss.
-func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identity.Principal, name string, qty money.Amount) (now book.Coins, before money.Amount, err error) {
+// Assignment is the result of [Ledger.Assign].
+type Assignment struct {
+	Coins  book.Coins
+	Before money.Amount // their quantity
+	// HasUnreadOrders means that the exchange has not said what the bot's orders have filled so far. These fills can count again.
+	HasUnreadOrders bool
+}
+
+// Assign sets a bot's own coins of a symbol. The change is neither a gain nor a loss.
+func (l *Ledger) Assign(
+	ctx context.Context, of credential.Handle, owner identity.Principal, name string, qty money.Amount,
+) (done Assignment, err error) {
 	r := l.replica(of)
 	if err := r.reload(ctx); err != nil {
-		return now, before, err
+		return done, err
 	}
 	noSymbol := func(err error) error { return fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, name, err.Error()) }
 	if err := r.followKey(ctx); err != nil && qty.Sign() > 0 {
-		return now, before, noSymbol(err)
+		return done, noSymbol(err)
 	}
 	at, price := book.Place{Slot: book.Slot{Owner: owner, Symbol: name}}, zero
 	e, closed := r.open(ctx)
 	if _, isKnown := r.current().CoinsOf(owner, name); !isKnown || qty.Sign() > 0 { // coins can be taken away although the exchange does not answer
 		if closed != nil {
-			return now, before, closed
+			return done, closed
 		}
 		if at, price, err = e.FindSpotSymbol(l.cfg.WithKey(ctx, of), at.Slot); err != nil {
-			return now, before, noSymbol(err)
+			return done, noSymbol(err)
 		}
 	}
 	wait, cancel := ExitContext(ctx)
 	defer cancel()
-	_ = r.followOrdersAt(wait, at) // the operator's quantity includes the fills so far, so they must not count again
+	done.HasUnreadOrders = r.followOrdersAt(wait, at) != nil // the operator's quantity includes the fills so far, so they must not count again
 	isCredit := closed == nil && !e.Profile.Account.FollowsSpot()
 	err = r.update(ctx, func(b *book.Book) (err error) {
-		before, err = b.Assign(at, qty, price, isCredit)
-		now, _ = b.CoinsOf(owner, name)
+		done.Before, err = b.Assign(at, qty, price, isCredit)
+		done.Coins, _ = b.CoinsOf(owner, name)
 		return err
 	})
-	return now, before, err
+	return done, err
 }
 
 // AdoptOrders makes open spot orders a bot's. What they fill from now on changes its coins. Orders that the book knows stay as they are.
