@@ -109,7 +109,9 @@ func newPodFixture(t *testing.T, api *programs.Kubernetes) podFixture {
 		sed -i -E 's|^( *- )--restart|&\n\1--margin=3s\n\1--service-account=/var/run/secrets/kubernetes.io/serviceaccount|' agent-secrets.yaml
 		sed -i -E 's|^( *- )--max-age.*|&\n\1--refresh=3s\n\1--spread=5s|' *.yaml; sed -i 's|replicas: 3|replicas: 1|' web-sidecar.yaml`,
 		self, web, testcluster.TrustDomain))
-	images := map[string]string{"warder": os.Getenv(testcluster.BinaryEnv), "web": filepath.Join(f.dir, web)}
+	// Pods run a copy, as from an image. The file that the linker has just written counts with 30 MiB more of resident memory.
+	f.sh(fmt.Sprintf("mkdir image && cp %q image/warder", os.Getenv(testcluster.BinaryEnv)))
+	images := map[string]string{"warder": filepath.Join(f.dir, "image/warder"), "web": filepath.Join(f.dir, web)}
 	f.kubelet = api.StartKubelet(t, f.namespace, images, podEnv+"="+f.dir)
 	t.Cleanup(func() {
 		if t.Failed() {
