@@ -85,6 +85,14 @@ func (r *Reader) NotePostponed(o *trade.OrderFacts, now time.Time) (since time.T
 	return since
 }
 
+// PostponedSince returns the time of [Reader.NotePostponed], or zero.
+func (r *Reader) PostponedSince(o *trade.OrderFacts) time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	since, _ := r.postponed.Get(position{o.Symbol, o.Side})
+	return since
+}
+
 // ForgetPostponed notes that the exchange has accepted an order in place of the postponed one.
 func (r *Reader) ForgetPostponed(o *trade.OrderFacts) {
 	r.mu.Lock()

@@ -210,8 +210,15 @@ func (s *formSearch) hasExited() bool {
 	}
 	left := s.toClose(&s.request, o, false).Add(known.Ordered(o, trade.OppositeSide(o.Side)))
 	isListed := s.isFresh || known.Reading.Began.After(s.arrived)
-	isStated := known.HasStatedFill(o) && known.IsConfirmed(o)
+	isStated := (known.HasStatedFill(o) || s.isWaitingForRoom()) && known.IsConfirmed(o)
 	return left.IsZero() && (isListed || isStated)
+}
+
+// isWaitingForRoom reports whether the order has been taken for a new position, in this attempt or when the bot was told to try again.
+// A reading can have taken the fills out of the book since.
+func (s *formSearch) isWaitingForRoom() bool {
+	since := s.Reader(s.request.Credential).PostponedSince(&s.request.Orders[0])
+	return s.position == exitedPosition || s.arrived.Sub(since) < timing.Postponement
 }
 
 // isClosedByBook reports whether the book has neither a position that the order could close, nor an open entry for one.
