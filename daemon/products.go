@@ -121,7 +121,8 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		return err
 	}
 	coreParts, err := core.New(trusted, core.Config{
-		Member: m, WarnOfUnreached: trade.Risk.WarnOfUnreached, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
+		Member: m, WarnOfUnreached: trade.Risk.Reports.WarnOfUnreached, Upgrades: upgrades,
+		EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
 		PolicyReviewer: rules.StoredReviewer(identities, exchangeKeys), WrapDestination: m.program.WrapDestination,
 		ProductUses: core.ProductUses{product.Trading: credential.ExchangeKeys, product.Devices: devices.Uses(clock)},
 		Features:    func() []feature.Parts { return m.parts }, Inventory: m.inventory,

@@ -126,7 +126,7 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 // blockedBots returns the summaries of the open alerts about blocked bots, and of those that this node cannot store yet.
 func (w *watcher) blockedBots(ctx context.Context) (summaries []string) {
 	mayRead, bySubject := readableNamespaces(ctx), map[string]string{}
-	halts := w.trading.Risk.Halts()
+	halts := w.trading.Risk.Halts.All()
 	w.mu.Lock()
 	unraised := slices.Collect(maps.Values(w.unraised))
 	w.mu.Unlock()

@@ -252,15 +252,20 @@ func (s botStates) judge(ctx context.Context, who *registry.Identity, of credent
 	} else if !exists && !isAdded {
 		return nil, nil
 	}
-	limits := slices.DeleteFunc(s.trading.Risk.LimitsOf(of), func(l risk.Limit) bool { return l.Identity != who.Principal && l.Identity != identity.Principal{} })
-	facts.Credential, facts.KeyStored, facts.LimitRevision = of.String(), stored.Active().Created, s.trading.Risk.LimitRevision(of, who.Principal)
+	limits := slices.DeleteFunc(s.trading.Risk.Rules.LimitsOf(of), func(l risk.Limit) bool {
+		return l.Identity != who.Principal && l.Identity != identity.Principal{}
+	})
+	facts.Credential, facts.KeyStored, facts.LimitRevision = of.String(), stored.Active().Created, s.trading.Risk.Rules.LimitRevision(of,
+		who.Principal)
 	facts.IsModel, facts.HowToClose = gateway.IsModel(who.Groups), howToClose(ctx, s.credentials, of, facts.Identity)
 	facts.Obstacle.Problem, facts.Obstacle.Remedy = s.obstacle(who, of, facts.HowToClose, isAdded, exists)
-	facts.Halts = haltsOf(slices.DeleteFunc(slices.Clone(s.trading.Risk.Halts()), func(h risk.Halt) bool { return !h.Scope.Includes(of, stored.Profile, who.Principal) }), limits)
-	facts.EquityExcess = s.trading.Risk.EquityExcess(of, who.Principal)
+	facts.Halts = haltsOf(slices.DeleteFunc(slices.Clone(s.trading.Risk.Halts.All()), func(h risk.Halt) bool {
+		return !h.Scope.Includes(of, stored.Profile, who.Principal)
+	}), limits)
+	facts.EquityExcess = s.trading.Risk.Reports.EquityExcess(of, who.Principal)
 	facts.Silence = s.alerts.LastSeen(detect.Finding{Kind: detect.Silence, Identity: facts.Identity})
 	if facts.DeadKey = s.alerts.LastSeen(detect.Finding{Kind: detect.DeadKey, Credential: facts.Credential}); exists && facts.DeadKey.After(facts.KeyStored) {
-		account, _ := s.trading.Risk.Ledger().Status(ctx, of, false) // without a reading, the key stays dead
+		account, _ := s.trading.Risk.Accounts.Ledger().Status(ctx, of, false) // without a reading, the key stays dead
 		facts.AccountRead = account.ReadAt
 	}
 	status := botstate.Judge(facts)

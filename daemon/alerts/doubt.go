@@ -41,7 +41,7 @@ func (w *watcher) newQuestions(ctx context.Context) (findings []detect.Finding) 
 		w.questions, w.ledSince = nil, time.Time{}
 		return nil
 	}
-	w.questions, w.ledSince = w.trading.Risk.Questions(), cmp.Or(w.ledSince, time.Now())
+	w.questions, w.ledSince = w.trading.Risk.Reports.Questions(), cmp.Or(w.ledSince, time.Now())
 	for of, questions := range w.questions {
 		for _, q := range questions {
 			if slices.ContainsFunc(before[of], func(other book.Question) bool { return other.Problem == q.Problem }) {

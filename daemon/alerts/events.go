@@ -33,13 +33,13 @@ type sources struct {
 func (s sources) events(ctx context.Context) (events []notify.Event, err error) {
 	for _, a := range s.alerts.Open() {
 		if age := s.clock().Sub(a.Raised); a.Response != watch.Record && (!a.AwaitsResponse() || age > outcomeWait) {
-			a.Summary = withCurrentAdvice(a.Kind, a.Summary, s.controls.Halts()) // a message can be late
+			a.Summary = withCurrentAdvice(a.Kind, a.Summary, s.controls.Halts.All()) // a message can be late
 			event := alertEvent(&a)
 			event.IsOld = age >= alertNews
 			events = append(events, event)
 		}
 	}
-	for _, h := range s.controls.Halts() {
+	for _, h := range s.controls.Halts.All() {
 		events = append(events, haltEvent(&h))
 	}
 	pending, err := s.approvals.Pending(ctx)

@@ -30,7 +30,7 @@ func newLeader(t *testing.T) *leader {
 	l := &leader{t: t, now: time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)}
 	clock := func() time.Time { return l.now }
 	l.controls = risk.New(risk.Config{DB: db, Node: "one", Clock: clock, Logger: slog.New(slog.DiscardHandler)})
-	l.check(l.controls.Reload(t.Context()))
+	l.check(l.controls.Rules.Reload(t.Context()))
 	alerts := watch.New(db, clock)
 	t.Cleanup(alerts.Close)
 	l.notifier = notify.New(notify.Config{
@@ -59,7 +59,7 @@ func (l *leader) check(err error) {
 
 func (l *leader) halt(h risk.Halt) {
 	l.t.Helper()
-	_, err := l.controls.Halt(l.t.Context(), h)
+	_, err := l.controls.Halts.Halt(l.t.Context(), h)
 	l.check(err)
 }
 
@@ -102,7 +102,7 @@ func TestEachHaltOfAScopeIsNotifiedOnce(t *testing.T) {
 				l.expect(textOfHalt(scope, "the same"))
 				l.now = l.now.Add(pause)
 				l.expect()
-				l.check(l.controls.Resume(t.Context(), scope))
+				l.check(l.controls.Halts.Resume(t.Context(), scope))
 				l.expect()
 			}
 		})

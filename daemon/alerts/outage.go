@@ -49,7 +49,7 @@ func (r *outageReporter) events(now time.Time) (events []notify.Event) {
 	if r.node.Cluster.Err() != nil { // a member outlasts no other failure
 		problem, remedy = "has a full disk", "Free some space."
 	}
-	for of := range r.trading.Risk.TimesWithoutQuorum() {
+	for of := range r.trading.Risk.Rules.TimesWithoutQuorum() {
 		namespaces[of.Namespace] = true
 	}
 	for namespace := range namespaces {
@@ -73,7 +73,7 @@ func (r *outageReporter) events(now time.Time) (events []notify.Event) {
 			Details: map[string]string{"kind": attention.NoQuorum.String(), "node": name},
 		}})
 	}
-	for _, h := range r.trading.Risk.Halts() {
+	for _, h := range r.trading.Risk.Halts.All() {
 		if h.IsLocal {
 			events = append(events, haltEvent(&h))
 		}

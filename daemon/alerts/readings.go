@@ -61,7 +61,7 @@ func (a *followedAccount) note(positions []book.Position) {
 // followReadings finds dead keys, liquidations and outflows before the next review does, and reports missing coins.
 func (w *watcher) followReadings(ctx context.Context) error {
 	w.step(ctx, stepTimeout, &w.followingFails, func(ctx context.Context) error {
-		limits, err := w.trading.Risk.AllLimits(ctx)
+		limits, err := w.trading.Risk.Limits.All(ctx)
 		if err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ func (w *watcher) follow(ctx context.Context, of credential.Handle) *followedAcc
 		profile, err := w.credentials.Profile(ctx, of)
 		a = &followedAccount{needsReview: err == nil && profile.Account.HasUndatedOutflows()}
 	}
-	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
+	status, err := w.trading.Risk.Accounts.Ledger().Status(ctx, of, false)
 	if err != nil { // the ledger reports that itself
 		return a
 	}
@@ -120,14 +120,14 @@ func (w *watcher) isOverdue(status *ledger.Status) bool {
 // openAccount opens an account for one review. Some exchanges allow few requests for the modes.
 func (w *watcher) openAccount(ctx context.Context, of credential.Handle) (account.Client, error) {
 	client, err := w.trading.Orders.Account(ctx, of)
-	return w.trading.Risk.Reader(of).Attach(ctx, client, review.Interval), err
+	return w.trading.Risk.Accounts.Reader(of).Attach(ctx, client, review.Interval), err
 }
 
 // checkReadings returns why an account's loss or its balances are not followed.
 func (w *watcher) checkReadings(ctx context.Context, of credential.Handle, client account.Client) error {
-	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
+	status, err := w.trading.Risk.Accounts.Ledger().Status(ctx, of, false)
 	if err == nil && w.isOverdue(&status) {
-		status, err = w.trading.Risk.Ledger().Status(ctx, of, true)
+		status, err = w.trading.Risk.Accounts.Ledger().Status(ctx, of, true)
 	}
 	if err = cmp.Or(err, status.Unread); err != nil || !status.LacksBalances {
 		return err
@@ -149,13 +149,13 @@ func (w *watcher) holdsPosition(ctx context.Context, bot, name string) bool {
 	known, exists := w.node.Identities.Lookup(who)
 	mayHaveFutures := exists && known.State == registry.Enabled // those of a removed bot's account are its successor's
 	var dust float64
-	for _, l := range w.trading.Risk.LimitsOf(of) {
+	for _, l := range w.trading.Risk.Rules.LimitsOf(of) {
 		if l.Identity == (identity.Principal{}) || l.Identity == who {
 			dust = max(dust, l.MaxPosition.Float64()*dustShare)
 		}
 	}
 	holds := func(refresh bool) bool {
-		status, err := w.trading.Risk.Ledger().Status(ctx, of, refresh)
+		status, err := w.trading.Risk.Accounts.Ledger().Status(ctx, of, refresh)
 		hasCoins := slices.ContainsFunc(status.Coins, func(c book.Coins) bool { return c.Qty.Sign() > 0 && c.Owner == who })
 		isWorthIt := dust == 0 || slices.ContainsFunc(status.OfBots, func(p book.Position) bool { return p.Owner == who && p.Value.Float64() > dust })
 		return err == nil && (hasCoins && isWorthIt || mayHaveFutures && slices.ContainsFunc(status.Positions, func(p book.Position) bool { return p.Kind != trade.Spot }))

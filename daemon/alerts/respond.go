@@ -66,7 +66,7 @@ func (w *watcher) halt(ctx context.Context, a *watch.Alert) (outcome string, err
 		return "", err
 	}
 	// Bots read the reason. It must not tell an intruder what has given it away.
-	switch err := w.trading.Risk.HaltForAlert(ctx, scope, a.ID, "an operator must look at the alert, and then resume"); {
+	switch err := w.trading.Risk.Halts.HaltForAlert(ctx, scope, a.ID, "an operator must look at the alert, and then resume"); {
 	case errors.Is(err, risk.ErrExists):
 		a.Halted = &scope
 		return fmt.Sprintf("Trading was halted already for %s.", scope), nil

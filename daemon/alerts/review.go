@@ -27,7 +27,7 @@ func (w *watcher) reviewAccounts(ctx context.Context) error {
 }
 
 func (w *watcher) accountsWithLimits(ctx context.Context) (accounts []review.Account, err error) {
-	limits, err := w.trading.Risk.AllLimits(ctx)
+	limits, err := w.trading.Risk.Limits.All(ctx)
 	if err != nil {
 		return nil, err
 	}

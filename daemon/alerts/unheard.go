@@ -37,7 +37,7 @@ func unheardWarnings(ctx context.Context, n *feature.Node, w *Observer, controls
 	if isHeard, err := notify.HasReceiver(ctx, n.DB, system); isHeard || err != nil {
 		return nil // as in warnOfNamespace
 	}
-	limits, _ := controls.AllLimits(ctx)  // likewise
+	limits, _ := controls.Limits.All(ctx) // likewise
 	if n.Config.Dev && len(limits) == 0 { // nobody expects messages there
 		return nil
 	}

@@ -63,12 +63,13 @@ func watchParts(n *feature.Node, observer *Observer, credentials *exchangekey.St
 		w.raised.WithLabelValues(string(kind.Kind))
 	}
 	w.reviewer = review.New(review.Config{
-		DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: w.openAccount, Worth: trade.Risk.Worth, Collector: w.collector, CheckReadings: w.checkReadings, Raise: w.raise,
+		DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: w.openAccount, Worth: trade.Risk.Accounts.Worth,
+		Collector: w.collector, CheckReadings: w.checkReadings, Raise: w.raise,
 		SteadyClock: n.SteadyClock,
 	})
 	return feature.Parts{
 		Name:     "watching",
-		Services: []*rpc.Service{newAlertService(observer, w.credentials, n.Identities, trade.Risk.Halts)},
+		Services: []*rpc.Service{newAlertService(observer, w.credentials, n.Identities, trade.Risk.Halts.All)},
 		Loops:    []func(context.Context) error{w.raiseAndRespond, w.analyse},
 		Jobs: []feature.Job{
 			n.CleanUp(time.Hour, w.alerts.DeleteOld),
@@ -160,7 +161,7 @@ func (w *watcher) raiseAndRespond(ctx context.Context) error {
 			w.queue(w.feeds.Step(w.node.Clock())...)
 			w.queue(w.newLeaseMisuses()...)
 			w.queue(w.newQuestions(ctx)...)
-			w.queue(w.blockades.findings(w.node.Clock(), w.nodeName, w.trading.Risk.Halts())...)
+			w.queue(w.blockades.findings(w.node.Clock(), w.nodeName, w.trading.Risk.Halts.All())...)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	if (refresh || request.GetEquityFor() != nil && len(profile.Account.Equity) > 0) && profile.HasNonces() && !s.isLeader() {
 		return nil, notLeaderError(profile.Title)
 	}
-	status, err := s.controls.Ledger().Status(ctx, of, refresh)
+	status, err := s.controls.Accounts.Ledger().Status(ctx, of, refresh)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 		response.Drawdown, response.Result, response.Peak = status.Drawdown.String(), status.Result.String(), status.Peak.String()
 	}
 	if request.GetWithLossHistory() {
-		samples, err := s.controls.WholeLossHistory(ctx, of, &status)
+		samples, err := s.controls.Reports.WholeLossHistory(ctx, of, &status)
 		if err != nil {
 			return nil, err
 		}
@@ -51,16 +51,17 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	response.Positions, response.SpotPositionsOfBots = rpc.ConvertAll(status.Positions, fromPosition), rpc.ConvertAll(status.OfBots, fromPosition)
 	response.Coins, response.Notices = rpc.ConvertAll(status.Coins, fromCoins), status.Notices
 	response.ReviewGaps = bot.ReviewGaps(profile, bot.CountAccounts(ctx, s.controls, s.credentials, profile))
-	if read := s.controls.Ledger().Book(of).Reading; read.Collateral.Unread != "" {
+	if read := s.controls.Accounts.Ledger().Book(of).Reading; read.Collateral.Unread != "" {
 		response.Equity = &warderv1.AccountEquity{Error: read.Collateral.Unread}
 	} else if !read.Collateral.Value.IsZero() {
 		response.Equity = &warderv1.AccountEquity{Value: read.Collateral.Value.String(), ReadAt: rpc.Timestamp(read.Began)}
 	}
 	who, err := rpc.ToOptionalPrincipal(request.GetEquityFor())
 	if who != (identity.Principal{}) {
-		response.Equity = bot.ReadEquity(ctx, profile, s.controls.EnforcedLimits(of, who), func(ctx context.Context) (reader.Source, error) {
-			return s.controls.Reader(of).Open(ctx)
-		})
+		response.Equity = bot.ReadEquity(ctx, profile, s.controls.Rules.EnforcedLimits(of, who),
+			func(ctx context.Context) (reader.Source, error) {
+				return s.controls.Accounts.Reader(of).Open(ctx)
+			})
 	}
 	return response, err
 }
@@ -77,7 +78,7 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 	if err != nil {
 		return nil, fmt.Errorf("quantity: %w", err)
 	}
-	done, err := s.controls.Ledger().Assign(ctx, secrets.AuthorizedCredential(ctx), owner, request.GetSymbol(), quantity)
+	done, err := s.controls.Accounts.Ledger().Assign(ctx, secrets.AuthorizedCredential(ctx), owner, request.GetSymbol(), quantity)
 	response := &warderv1.AssignCoinsResponse{Coins: fromCoins(done.Coins), PreviousQuantity: done.Before.String()}
 	if done.HasUnreadOrders {
 		response.Warnings = []string{"the exchange has not said what the bot's orders for this symbol have filled so far, " +

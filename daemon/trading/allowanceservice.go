@@ -47,20 +47,20 @@ func (t *Trading) newAllowanceService(n *feature.Node) *rpc.Service {
 // GetAllowance answers from the last reading of the account, so that a bot cannot use up the exchange's rate limit with it.
 func (s allowanceService) GetAllowance(ctx context.Context, _ *warderv1.GetAllowanceRequest) (*warderv1.GetAllowanceResponse, error) {
 	of, profile, caller := secrets.AuthorizedCredential(ctx), rpc.AuthorizedObject[*broker.Profile](ctx), rpc.CallerOf(ctx)
-	account, err := s.Risk.Ledger().Status(ctx, of, false)
+	account, err := s.Risk.Accounts.Ledger().Status(ctx, of, false)
 	if err != nil {
 		return nil, err
 	}
 	response := &warderv1.GetAllowanceResponse{Credential: of.String(), May: s.Orders.PermittedClasses(caller, of, profile)}
-	for _, h := range s.Risk.Halts() {
+	for _, h := range s.Risk.Halts.All() {
 		if h.Scope.Includes(of, profile.Name, caller.Principal) {
 			allowed := map[bool]string{false: "only cancellations pass", true: "only exits and cancellations pass"}[h.ReduceOnly]
 			response.Halts = append(response.Halts, fmt.Sprintf("%s: %s", h.Scope, allowed))
 		}
 	}
-	isDedicated, equity := false, s.Risk.Ledger().Book(of).Reading.Collateral.Value
+	isDedicated, equity := false, s.Risk.Accounts.Ledger().Book(of).Reading.Collateral.Value
 	for _, who := range []identity.Principal{{}, caller.Principal} {
-		limit, err := s.Risk.Limit(ctx, of, who)
+		limit, err := s.Risk.Limits.Get(ctx, of, who)
 		if errors.Is(err, risk.ErrNotFound) || limit.Observe {
 			continue
 		} else if err != nil {

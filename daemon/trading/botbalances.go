@@ -76,7 +76,7 @@ func (s botService) checkAdoptedCoins(of gateway.Account, adopter identity.Princ
 	for _, b := range balances {
 		free, _ := money.ParsePlain(b.GetQuantity()) // 0 for a short position
 		if adopter != (identity.Principal{}) {       // only a shared credential has other bots
-			for _, c := range s.controls.Ledger().CoinsOf(of.Credential) {
+			for _, c := range s.controls.Accounts.Ledger().CoinsOf(of.Credential) {
 				if c.Owner != adopter && of.Profile.AssetIn(c.Symbol, []string{b.GetSymbol()}) == b.GetAsset() {
 					free = free.Sub(money.Min(free, c.Qty))
 				}

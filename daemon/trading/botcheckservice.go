@@ -94,8 +94,9 @@ func (s botCheckService) newChecker(ctx context.Context, b *bot.Stored, withShap
 		client.Environment = b.Profile.DefaultEnvironment()
 	}
 	return bot.NewChecker(bot.CheckConfig{
-		Client: s.Risk.Reader(b.Credential).Attach(ctx, client, 0), SendPublic: s.Orders.SendPublic, Limits: b.Limits,
-		Pace: s.Risk.Ledger().Pace(b.Credential, b.Profile), WithShapes: withShapes, Coins: s.Risk.Ledger().CoinsOf(b.Credential),
+		Client: s.Risk.Accounts.Reader(b.Credential).Attach(ctx, client, 0), SendPublic: s.Orders.SendPublic, Limits: b.Limits,
+		Pace: s.Risk.Accounts.Ledger().Pace(b.Credential,
+			b.Profile), WithShapes: withShapes, Coins: s.Risk.Accounts.Ledger().CoinsOf(b.Credential),
 		Site: bot.Site{
 			Credential: b.Credential, Profile: b.Profile, Environment: client.Environment, Fetch: s.Orders.Fetch,
 			FetchWithKey: func(ctx context.Context, url string) ([]byte, time.Time, error) {
@@ -111,7 +112,7 @@ func (s botCheckService) CheckBot(ctx context.Context, request *warderv1.CheckBo
 		return nil, err
 	}
 	mayReadPolicies := rpc.Permits(ctx, policy.PolicyRead, policy.Resource{Type: policy.Namespace, Namespace: b.Credential.Namespace})
-	items := b.CheckRules(s.Risk.Halts(), mayReadPolicies)
+	items := b.CheckRules(s.Risk.Halts.All(), mayReadPolicies)
 	ctx, cancel := context.WithTimeout(ctx, maxChecking)
 	defer cancel()
 	checker, err := s.newChecker(ctx, b, request.GetWithShapes())

@@ -38,7 +38,7 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 		return nil, err
 	}
 	b := &bot.Stored{Identity: who, Credential: of, Profile: profile, Policies: s.policies}
-	response := &warderv1.InspectBotResponse{Nodes: uint32(len(s.controls.Outage().Members(ctx)))}
+	response := &warderv1.InspectBotResponse{Nodes: uint32(len(s.controls.Rules.Outage().Members(ctx)))}
 	for _, class := range slices.Sorted(maps.Keys(exchange.EndpointClasses)) {
 		if c := exchange.EndpointClasses[class]; b.CouldPermitClass(policy.CredentialUse, c) || b.CouldPermitClass(policy.CredentialSign, c) {
 			response.Classes = append(response.Classes, class)
@@ -47,10 +47,10 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 	if response.TakesStakes = profile.TakesStakes(); response.TakesStakes {
 		response.MayUseRealMoney = s.policies.Current().CouldPermitRealMoney(b.PolicyRequest(policy.CredentialUse, of), profile.Name)
 	}
-	response.Bounds, response.OwnersCoins = fromAtRisk(s.controls.AtRisk(of, principal, profile))
+	response.Bounds, response.OwnersCoins = fromAtRisk(s.controls.Reports.AtRisk(of, principal, profile))
 	response.MayReveal = b.CouldPermit(policy.CredentialReveal, of)
 	response.OtherUsers = rpc.ConvertAll(b.OtherUsers(s.identities), rpc.FromPrincipal)
-	for _, h := range s.controls.Halts() {
+	for _, h := range s.controls.Halts.All() {
 		if h.Scope.Includes(of, profile.Name, principal) {
 			response.Halts = append(response.Halts, fromHalt(h))
 		}

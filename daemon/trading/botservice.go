@@ -160,7 +160,7 @@ func (s botService) checkSharedLimit(ctx context.Context, site bot.Site, own ris
 	if own.Identity == (identity.Principal{}) || !rpc.Permits(ctx, policy.LimitRead, own.Credential.Resource()) {
 		return nil
 	}
-	limits, err := s.controls.Limits(ctx, own.Credential.Namespace)
+	limits, err := s.controls.Limits.List(ctx, own.Credential.Namespace)
 	at := slices.IndexFunc(limits, func(l risk.Limit) bool { return l.Credential == own.Credential && l.Identity == identity.Principal{} })
 	if err != nil || at < 0 {
 		return err

@@ -85,9 +85,9 @@ func closeTarget(ctx context.Context, caller access.Caller, message any) (access
 
 // unclosedLosses returns a warning for each credential whose loss limit has not closed all positions yet.
 func (t *Trading) unclosedLosses(ctx context.Context) (warnings []attention.Condition) {
-	for _, h := range t.Risk.Halts() {
+	for _, h := range t.Risk.Halts.All() {
 		of := credential.Handle{Namespace: h.Scope.Namespace, Name: h.Scope.Credential}
-		if t.Risk.IsClosingDue(h) && mayReadLimits(ctx)(of) {
+		if t.Risk.Halts.IsClosingDue(h) && mayReadLimits(ctx)(of) {
 			warnings = append(warnings, attention.New("see what remains with warder close --credential "+of.String()+" --dry-run",
 				"the loss limit of %s has not closed all positions yet", of))
 		}
@@ -106,9 +106,10 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 		return nil, err
 	}
 	response := &warderv1.ClosePositionsResponse{Results: make([]*warderv1.CloseResult, len(found))}
-	isRepeat := slices.ContainsFunc(s.Risk.Halts(), func(h risk.Halt) bool { return h.Scope.IsSame(scope) })
+	isRepeat := slices.ContainsFunc(s.Risk.Halts.All(), func(h risk.Halt) bool { return h.Scope.IsSame(scope) })
 	if !request.GetDryRun() {
-		halt, err := s.Risk.HaltForClosing(ctx, risk.Halt{Scope: scope, Reason: risk.FitReason("closing the positions: " + risk.FitReason(request.GetReason())), By: caller.Principal})
+		halt, err := s.Risk.Halts.HaltForClosing(ctx, risk.Halt{Scope: scope,
+			Reason: risk.FitReason("closing the positions: " + risk.FitReason(request.GetReason())), By: caller.Principal})
 		if err != nil {
 			return nil, err
 		}
@@ -126,9 +127,9 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 			return nil
 		})
 	}
-	unreached := s.Risk.Outage().Unreached(ctx)
+	unreached := s.Risk.Rules.Outage().Unreached(ctx)
 	err = all.Wait()
-	times := s.Risk.TimesWithoutQuorum()
+	times := s.Risk.Rules.TimesWithoutQuorum()
 	for i, c := range found {
 		if times[c.Handle] > 0 {
 			noteUnreached(response.Results[i], unreached)

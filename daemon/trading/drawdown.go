@@ -20,13 +20,13 @@ func (s riskService) resetPeak(ctx context.Context, scope risk.Scope) error {
 	if _, err := profileOf(ctx, s.credentials, of); err != nil {
 		return err
 	}
-	return s.controls.Ledger().ResetPeak(ctx, of)
+	return s.controls.Accounts.Ledger().ResetPeak(ctx, of)
 }
 
 // drawdownWarnings names the credentials of a resumed scope whose entries the drawdown still stops.
 func (s riskService) drawdownWarnings(ctx context.Context, scope risk.Scope) (warnings []string) {
 	scope.Identity = identity.Principal{} // the drawdown stops every identity
-	for _, d := range s.controls.Drawdowns() {
+	for _, d := range s.controls.Reports.Drawdowns() {
 		own := s.selectors.WithBroker(ctx, risk.Scope{Namespace: d.Credential.Namespace, Credential: d.Credential.Name})
 		if !d.Now.Less(d.Max) && scope.Overlaps(own) && rpc.Sees(ctx, d.Credential.Namespace) {
 			warnings = append(warnings, fmt.Sprintf("the drawdown of %s is %s, and still at its limit of %s, so entries stay refused and Warder halts it again; "+
@@ -38,7 +38,7 @@ func (s riskService) drawdownWarnings(ctx context.Context, scope risk.Scope) (wa
 
 // highestDrawdownRatio is a metric. No label may have a credential's name, so it shows the one that is nearest to its limit.
 func (t *Trading) highestDrawdownRatio() (highest float64) {
-	for _, d := range t.Risk.Drawdowns() {
+	for _, d := range t.Risk.Reports.Drawdowns() {
 		highest = max(highest, d.Now.Float64()/d.Max.Float64())
 	}
 	return highest

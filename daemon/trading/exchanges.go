@@ -37,7 +37,7 @@ type Exchanges struct {
 
 // ForgetAccount deletes what the limits know about the account of a deleted credential.
 func (s Exchanges) ForgetAccount(ctx context.Context, h credential.Handle) error {
-	return s.Risk.ForgetAccount(ctx, h)
+	return s.Risk.Accounts.Forget(ctx, h)
 }
 
 // Checkable implements [rotation.Exchanges].

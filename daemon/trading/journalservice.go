@@ -46,7 +46,7 @@ func (s journalService) GetResults(ctx context.Context, _ *warderv1.GetResultsRe
 	if _, err := profileOf(ctx, s.credentials, of); err != nil {
 		return nil, err
 	}
-	results, err := s.controls.Results(ctx, of)
+	results, err := s.controls.Reports.Results(ctx, of)
 	if err != nil {
 		return nil, err
 	}
@@ -74,11 +74,11 @@ func (s journalService) ListFills(ctx context.Context, request *warderv1.ListFil
 	if err != nil {
 		return nil, err
 	}
-	limits, err := s.controls.LimitsOfBots(of, owner)
+	limits, err := s.controls.Rules.LimitsOfBots(of, owner)
 	if err != nil {
 		return nil, err
 	}
-	fills, err := s.controls.Fills(ctx, of, owner)
+	fills, err := s.controls.Reports.Fills(ctx, of, owner)
 	if err != nil {
 		return nil, err
 	}

@@ -89,7 +89,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if err != nil {
 		return nil, err
 	}
-	previous, err := s.controls.Limit(ctx, limit.Credential, limit.Identity)
+	previous, err := s.controls.Limits.Get(ctx, limit.Credential, limit.Identity)
 	if errors.Is(err, risk.ErrNotFound) {
 		err = s.selectors.CheckIdentity(ctx, limit.Identity, limit.Credential.Namespace)
 	}
@@ -108,31 +108,31 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if limit.DeadMan != 0 || !limit.MaxEquity.IsZero() || profile.Account.HasAccountCurrencies() {
 		rpc.Release(ctx) // the broker may be slow
 	}
-	if err := s.controls.CheckNewTimers(ctx, &limit, &previous, profile); err != nil {
+	if err := s.controls.Limits.CheckNewTimers(ctx, &limit, &previous, profile); err != nil {
 		return nil, err
 	}
-	if err := s.controls.CheckEquityIsRead(ctx, &limit, &previous, profile); err != nil {
+	if err := s.controls.Limits.CheckEquityIsRead(ctx, &limit, &previous, profile); err != nil {
 		return nil, err
 	}
 	unchecked, err := s.accounts.CheckLimit(ctx, limit, profile, nil)
 	if err != nil {
 		return nil, err
 	}
-	account, _ := s.controls.Ledger().Status(ctx, limit.Credential, false) // without it, the warnings are less specific
+	account, _ := s.controls.Accounts.Ledger().Status(ctx, limit.Credential, false) // without it, the warnings are less specific
 	if request.GetKeepExits() {
 		if err := s.checkKeepsExits(ctx, new(limit.WithPairs()), &previous, profile); err != nil {
 			return nil, err
 		}
 	}
-	stored, err := s.controls.SetLimit(rpc.Rejudging(ctx), limit, request.ExpectedRevision)
+	stored, err := s.controls.Limits.Set(rpc.Rejudging(ctx), limit, request.ExpectedRevision)
 	if err != nil {
 		return nil, err
 	}
 	rpc.Release(ctx) // the broker may be slow
 	return &warderv1.SetLimitResponse{
-		Limit: s.describeLimit(ctx, stored), NotLimited: bot.NotLimited(&stored, profile, s.controls.LimitsOf(stored.Credential)),
+		Limit: s.describeLimit(ctx, stored), NotLimited: bot.NotLimited(&stored, profile, s.controls.Rules.LimitsOf(stored.Credential)),
 		Warnings: slices.Concat(unchecked, s.selectors.SymbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
-			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential)),
+			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.Rules.LimitsOf(stored.Credential)),
 			bot.IdleSettings(ctx, s.controls, stored.Credential), bot.EquityWarnings(ctx, s.controls, &stored, &previous, profile)),
 	}, nil
 }
@@ -148,7 +148,8 @@ func (s riskService) checkKeepsExits(ctx context.Context, limit, previous *risk.
 	rpc.Release(ctx) // the exchange may be slow
 	ctx, cancel := context.WithTimeout(ctx, sameaccount.MaxIdentifying)
 	defer cancel()
-	account, err := s.controls.Ledger().Status(ctx, limit.Credential, profile.Account.ListsOpenOrders() && (!profile.HasNonces() || s.isLeader()))
+	account, err := s.controls.Accounts.Ledger().Status(ctx, limit.Credential,
+		profile.Account.ListsOpenOrders() && (!profile.HasNonces() || s.isLeader()))
 	if lost := limit.LostExits(previous, account); err == nil && len(lost) > 0 {
 		return fmt.Errorf("%w: %s", errLosesExits, strings.Join(lost, ". Also, "))
 	}
@@ -168,27 +169,27 @@ func (s riskService) describeLimits(ctx context.Context, limits []risk.Limit) []
 }
 
 func (s riskService) ListLimits(ctx context.Context, _ *warderv1.ListLimitsRequest) (*warderv1.ListLimitsResponse, error) {
-	all, err := s.controls.Limits(ctx, rpc.AuthorizedResource(ctx).Namespace)
+	all, err := s.controls.Limits.List(ctx, rpc.AuthorizedResource(ctx).Namespace)
 	return &warderv1.ListLimitsResponse{Limits: s.describeLimits(ctx, all)}, err
 }
 
 func (s riskService) GetLimit(ctx context.Context, _ *warderv1.GetLimitRequest) (*warderv1.GetLimitResponse, error) {
 	of := secrets.AuthorizedCredential(ctx)
-	limit, err := s.controls.Limit(ctx, of, rpc.AuthorizedObject[identity.Principal](ctx))
+	limit, err := s.controls.Limits.Get(ctx, of, rpc.AuthorizedObject[identity.Principal](ctx))
 	if err != nil {
 		return nil, s.selectors.ExplainMissingLimit(ctx, of, err)
 	}
 	response := &warderv1.GetLimitResponse{Limit: s.describeLimit(ctx, limit)}
 	if profile, err := profileOf(ctx, s.credentials, of); err == nil {
-		response.NotLimited = bot.NotLimited(&limit, profile, s.controls.LimitsOf(of))
+		response.NotLimited = bot.NotLimited(&limit, profile, s.controls.Rules.LimitsOf(of))
 	}
 	return response, nil
 }
 
 func (s riskService) DeleteLimit(ctx context.Context, _ *warderv1.DeleteLimitRequest) (*warderv1.DeleteLimitResponse, error) {
 	of := secrets.AuthorizedCredential(ctx)
-	if err := s.controls.DeleteLimit(rpc.Rejudging(ctx), of, rpc.AuthorizedObject[identity.Principal](ctx)); err != nil {
+	if err := s.controls.Limits.Delete(rpc.Rejudging(ctx), of, rpc.AuthorizedObject[identity.Principal](ctx)); err != nil {
 		return nil, s.selectors.ExplainMissingLimit(ctx, of, err)
 	}
-	return &warderv1.DeleteLimitResponse{Remaining: s.describeLimits(ctx, s.controls.LimitsOf(of))}, nil
+	return &warderv1.DeleteLimitResponse{Remaining: s.describeLimits(ctx, s.controls.Rules.LimitsOf(of))}, nil
 }

@@ -39,9 +39,9 @@ func (s botService) planOpenOrders(ctx context.Context, client account.Client, l
 	}
 	known, isShared := &book.Book{}, limit.Identity != identity.Principal{}
 	if isShared {
-		known = s.controls.Ledger().Book(limit.Credential)
+		known = s.controls.Accounts.Ledger().Book(limit.Credential)
 	}
-	isDedicated := limit.Dedicated || isShared && bot.IsDedicated(s.controls.LimitsOf(limit.Credential))
+	isDedicated := limit.Dedicated || (isShared && bot.IsDedicated(s.controls.Rules.LimitsOf(limit.Credential)))
 	seen, err := toSeenOrders(request.GetSeenOrders(), isDedicated)
 	if err != nil {
 		return err
@@ -86,11 +86,13 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 	case profile.HasNonces() && !s.isLeader():
 		return nil, notLeaderError(profile.Title)
 	}
-	if err := s.controls.Reload(ctx); err != nil { // another node may just have stored the limit
+	if err := s.controls.Rules.Reload(ctx); err != nil { // another node may just have stored the limit
 		return nil, err
 	}
 	rpc.Release(ctx) // the exchange may be slow
-	limits := slices.DeleteFunc(s.controls.LimitsOf(of), func(l risk.Limit) bool { return l.Identity != owner && l.Identity != identity.Principal{} })
+	limits := slices.DeleteFunc(s.controls.Rules.LimitsOf(of), func(l risk.Limit) bool {
+		return l.Identity != owner && l.Identity != identity.Principal{}
+	})
 	seen, err := toSeenOrders(request.GetOrders(), bot.IsDedicated(limits))
 	if err != nil {
 		return nil, err
@@ -106,7 +108,7 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 	}
 	response.Warnings = append(response.Warnings, bot.ConfirmAdoption(ctx, s.controls, of, owner, orders)...)
 	response.Orders = fromOpenOrders(slices.DeleteFunc(orders, func(o *bot.OpenOrder) bool { return !o.IsAdopted }))
-	ownCoins := slices.DeleteFunc(s.controls.Ledger().CoinsOf(of), func(c book.Coins) bool { return c.Owner != owner })
+	ownCoins := slices.DeleteFunc(s.controls.Accounts.Ledger().CoinsOf(of), func(c book.Coins) bool { return c.Owner != owner })
 	response.Coins = rpc.ConvertAll(ownCoins, fromCoins)
 	return response, nil
 }

@@ -30,8 +30,8 @@ const TimeIsOver = "the time without quorum is over"
 
 // DescribeOutage says in sentences what this node passes without quorum, for the credentials that isShown selects.
 func (t *Trading) DescribeOutage(now time.Time, isShown func(credential.Handle) bool) (lines []string) {
-	last := t.Risk.Outage().LastContact()
-	for of, limit := range t.Risk.TimesWithoutQuorum() {
+	last := t.Risk.Rules.Outage().LastContact()
+	for of, limit := range t.Risk.Rules.TimesWithoutQuorum() {
 		switch end := last.Add(limit).UTC(); {
 		case !isShown(of):
 		case now.Before(end):
@@ -56,13 +56,13 @@ func (t *Trading) outageWarnings(ctx context.Context, n *feature.Node) []string 
 // keepSpaceAside returns the job that reserves disk space for the bots whose limits grant time without quorum.
 func (t *Trading) keepSpaceAside(n *feature.Node) feature.Job {
 	return feature.Job{Every: time.Second, Run: func(context.Context) error {
-		bots, longest, isKnown := t.Risk.BotsWithoutQuorum()
+		bots, longest, isKnown := t.Risk.Reports.BotsWithoutQuorum()
 		if isKnown {
 			n.Audit.SetReserve(bots, longest)
 		}
 		if bots == 0 || n.Audit.UsesReserve() || n.Cluster.Err() != nil {
 			return nil //nolint:nilerr // a full disk has no space to set aside, and the node reports that elsewhere
 		}
-		return t.Risk.Outage().SetSpaceAside()
+		return t.Risk.Rules.Outage().SetSpaceAside()
 	}}
 }

@@ -157,7 +157,7 @@ func (s profileService) SetCredentialProfile(ctx context.Context, request *warde
 	if err != nil {
 		return nil, err
 	}
-	limitsFit, err := s.limits.LimitsFit(ctx, handle, p)
+	limitsFit, err := s.limits.Limits.FitProfile(ctx, handle, p)
 	if err != nil {
 		return nil, err
 	}

@@ -154,7 +154,8 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 	if unresolved != nil && !hasOnlyServices && scope != (risk.Scope{}) { // nothing may hold back a halt of all trading
 		return nil, unresolved
 	}
-	halted, err := s.controls.Halt(ctx, risk.Halt{Scope: scope, ReduceOnly: request.GetReduceOnly(), Reason: risk.FitReason(request.GetReason()), By: caller.Principal})
+	halted, err := s.controls.Halts.Halt(ctx,
+		risk.Halt{Scope: scope, ReduceOnly: request.GetReduceOnly(), Reason: risk.FitReason(request.GetReason()), By: caller.Principal})
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +173,7 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 	if halted.IsLocal {
 		response.Warnings = append(response.Warnings, "this node has no quorum, so the halt applies only here until the quorum is back; repeat the command on every node that runs")
 	}
-	response.Warnings = append(response.Warnings, s.controls.WarnOfUnreached(ctx)...)
+	response.Warnings = append(response.Warnings, s.controls.Reports.WarnOfUnreached(ctx)...)
 	var withoutExits []string
 	for _, c := range credentials {
 		response.Credentials = append(response.Credentials, c.String())
@@ -199,7 +200,7 @@ func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.Resume
 	}
 	response, resumed := &warderv1.ResumeTradingResponse{PeakReset: request.GetResetPeak()}, s.selectors.WithBroker(ctx, scope)
 	var all, overlapping []string
-	for _, h := range s.controls.Halts() {
+	for _, h := range s.controls.Halts.All() {
 		switch {
 		case h.Scope.IsSame(scope):
 			response.Halt = fromHalt(h)
@@ -213,10 +214,10 @@ func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.Resume
 	var err error
 	if request.GetExitsOnly() {
 		var changed risk.Halt
-		changed, err = s.controls.AllowExits(ctx, scope)
+		changed, err = s.controls.Halts.AllowExits(ctx, scope)
 		response.Halt = fromHalt(changed)
 	} else {
-		err = s.controls.Resume(rpc.Rejudging(ctx), scope)
+		err = s.controls.Halts.Resume(rpc.Rejudging(ctx), scope)
 	}
 	if errors.Is(err, risk.ErrNotFound) && request.GetResetPeak() {
 		response.Halt, err = nil, nil
@@ -265,7 +266,7 @@ func asHaltReader(ctx context.Context, caller access.Caller) (reader access.Call
 
 // visibleHalts returns the trading halts that affect the caller's namespace. Callers in the "system" namespace or on the local socket see all halts.
 func visibleHalts(controls *risk.Controls, caller access.Caller) (visible []*warderv1.Halt) {
-	for _, h := range controls.Halts() {
+	for _, h := range controls.Halts.All() {
 		if canSeeHalt(caller, h) {
 			visible = append(visible, fromHalt(h))
 		}

@@ -149,7 +149,7 @@ func TestHaltAcceptsAnyReason(t *testing.T) {
 		strings.Repeat("停", 400):  strings.Repeat("停", 165) + "...",
 	} {
 		s.checkCalls(t, socket.Evidence{}, []riskCall{{"HaltTrading", `{"reason":"` + reason + `"}`, []string{"matches no credential at present"}}})
-		if halts := s.Risk.Halts(); len(halts) != 1 || halts[0].Reason != want {
+		if halts := s.Risk.Halts.All(); len(halts) != 1 || halts[0].Reason != want {
 			t.Errorf("the reason %q: got %+v, want %q", reason, halts, want)
 		}
 	}
@@ -166,7 +166,7 @@ func TestReduceOnlyHaltNamesCredentialsWithoutExits(t *testing.T) {
 func TestResumeNamesTheHaltsThatStillApply(t *testing.T) {
 	s, _ := newTradingServer(t, "binance", "gate")
 	byLoss := risk.Halt{Scope: risk.Scope{Namespace: identity.MustName("trading"), Credential: identity.MustName("binance")}, ReduceOnly: true, Reason: "loss", ByLossLimit: true}
-	if _, err := s.Risk.Halt(t.Context(), byLoss); err != nil {
+	if _, err := s.Risk.Halts.Halt(t.Context(), byLoss); err != nil {
 		t.Fatal(err)
 	}
 	s.checkCalls(t, socket.Evidence{}, []riskCall{

@@ -47,7 +47,7 @@ func newServer(t testing.TB) *testServer {
 		DB: p.DB, Current: p.CheckNodeHealthy, ClockOffset: func() time.Duration { return 0 }, Node: "one", Clock: time.Now, Logger: p.Logger,
 		Market: market.New(market.Config{Fetch: fetchTickers, Logger: p.Logger}),
 	})}
-	if err := s.Risk.Reload(t.Context()); err != nil {
+	if err := s.Risk.Rules.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	leases := lease.New(lease.Config{

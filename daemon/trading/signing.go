@@ -65,7 +65,7 @@ func (s Exchanges) SigningTarget(ctx context.Context, _ access.Caller, message a
 		if err := s.checkSignatureReuse(caller, found, call); err != nil {
 			return err
 		}
-		return s.Risk.CheckCall(ctx, caller.Principal, credential.Handle{Namespace: wanted.Namespace, Name: wanted.Name}, profile, call)
+		return s.Risk.Admission.CheckCall(ctx, caller.Principal, credential.Handle{Namespace: wanted.Namespace, Name: wanted.Name}, profile, call)
 	}
 	return found, nil
 }

@@ -30,7 +30,7 @@ func (t *Trading) endedSessions(ctx context.Context) (warnings []string) {
 
 // observingLimits returns a warning for each limit that is not enforced, if the caller may read it.
 func (t *Trading) observingLimits(ctx context.Context) (warnings []string) {
-	for _, l := range t.Risk.ObservingLimits() {
+	for _, l := range t.Risk.Rules.ObservingLimits() {
 		if mayReadLimits(ctx)(l.Credential) {
 			warnings = append(warnings, l.NotEnforcedWarning())
 		}
@@ -80,5 +80,5 @@ func (t *Trading) misuseWarnings(ctx context.Context) (warnings []string) {
 // isUnused reports whether the cluster has neither a halt nor a credential that bots can use.
 func (t *Trading) isUnused(ctx context.Context) bool {
 	usable, err := t.credentials.ListWithHosts(ctx)
-	return err == nil && len(usable) == 0 && len(t.Risk.Halts()) == 0
+	return err == nil && len(usable) == 0 && len(t.Risk.Halts.All()) == 0
 }

@@ -112,10 +112,11 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 	})
 	t.accounts = &sameaccount.Finder{Controls: t.Risk, Credentials: credentials, Identify: accountKeys{t}.identify, Permits: rpc.Permits, Release: rpc.Release}
 	t.deadMan = deadman.New(deadman.Config{
-		DB: n.DB, Switches: t.Risk.DeadManSwitches, Profile: credentials.Profile, Connected: t.connectedCredentials, OpenAccount: t.timerClient,
+		DB: n.DB, Switches: t.Risk.Rules.DeadManSwitches, Profile: credentials.Profile,
+		Connected: t.connectedCredentials, OpenAccount: t.timerClient,
 		IsLeader: leads, Clock: n.Clock, Logger: n.Logger,
 	})
-	t.entries = entries.New(entries.Config{DB: n.DB, Approvals: n.Approvals, Worth: t.Risk.Worth, Clock: n.Clock, Logger: n.Logger})
+	t.entries = entries.New(entries.Config{DB: n.DB, Approvals: n.Approvals, Worth: t.Risk.Accounts.Worth, Clock: n.Clock, Logger: n.Logger})
 	t.Orders = gateway.New(gateway.Config{
 		Access: n.Access, Profiles: profiles, Credentials: credentials, Risk: t.Risk, IsLeader: n.Cluster.IsLeader, Explain: rpc.PublicReasonAndMessage,
 		Brokers: connections, Logins: logins, NoteBot: t.deadMan.NoteBot, Observe: watcher.SawRequest, LeadsFor: n.Cluster.LeadsFor, Clock: n.Clock, Logger: n.Logger,
@@ -134,7 +135,7 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 	t.Parts = []feature.Parts{{
 		Name: "trading",
 		Services: []*rpc.Service{
-			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities, t.Risk.WarnOfUnreached),
+			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities, t.Risk.Reports.WarnOfUnreached),
 			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader, t.accounts),
 			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader, watcher, t.accounts),
 			t.newBotCheckService(n, node),
@@ -148,13 +149,15 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 		Authenticators: []access.Authenticator{leased.New(certificates, t.Leases)},
 		Loops:          []func(context.Context) error{withWrongClock(t.Risk.Run), withWrongClock(t.deadMan.Run), prices.Run, connections.KeepAlive, t.sockets.Run, t.fixSessions.Run},
 		Jobs: []feature.Job{
-			n.CleanUp(10*time.Second, t.Risk.DeleteExpiredRepeatCounts), t.keepSpaceAside(n),
+			n.CleanUp(10*time.Second, t.Risk.Quotas.DeleteExpiredRepeatCounts), t.keepSpaceAside(n),
 			n.CleanUp(10*time.Minute, t.entries.DeleteEnded),
 			{Every: sameaccount.Interval, When: n.Current, Run: t.accounts.Compare, Slow: true},
 		},
 		Metrics: []prometheus.Collector{
-			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts())) }),
-			feature.Gauge("warder_trading_limits_not_enforced", "Trading limits that only observe.", func() float64 { return float64(len(t.Risk.ObservingLimits())) }),
+			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts.All())) }),
+			feature.Gauge("warder_trading_limits_not_enforced", "Trading limits that only observe.", func() float64 {
+				return float64(len(t.Risk.Rules.ObservingLimits()))
+			}),
 			feature.Gauge("warder_trading_drawdown_ratio", "The highest drawdown of a credential, as a share of its --max-drawdown; entries stop at 1.", t.highestDrawdownRatio),
 			feature.Gauge("warder_websockets", "Open WebSockets of bots.", func() float64 { return float64(len(t.sockets.Users())) }),
 			feature.Gauge("warder_fix_sessions", "Open FIX sessions of bots.", func() float64 { return float64(len(t.fixSessions.Users())) }),
@@ -162,7 +165,8 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 		},
 		Attention: attention.Sources{attention.From(attention.Status, func(ctx context.Context) []attention.Condition {
 			mayRead := mayReadLimits(ctx)
-			return attention.Notices(t.misuseWarnings(ctx), t.deadMan.Failures(ctx, mayRead), t.endedSessions(ctx), t.Risk.Ledger().Notices(mayRead),
+			return attention.Notices(t.misuseWarnings(ctx), t.deadMan.Failures(ctx, mayRead),
+				t.endedSessions(ctx), t.Risk.Accounts.Ledger().Notices(mayRead),
 				t.accounts.Warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
 		})},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {

@@ -29,7 +29,7 @@ const maxNamedOrders = 5
 func SelectOrders(ctx context.Context, controls *risk.Controls, of credential.Handle, owner identity.Principal,
 	limits []risk.Limit, seen []SeenOrder, words []string,
 ) ([]*OpenOrder, error) {
-	opened, err := controls.Reader(of).Open(ctx)
+	opened, err := controls.Accounts.Reader(of).Open(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,8 @@ func SelectOrders(ctx context.Context, controls *risk.Controls, of credential.Ha
 	if err := awaitOtherNodes(ctx, controls, of, open); err != nil {
 		return nil, err
 	}
-	finder := OrderFinder{Spec: &opened.Profile.Account, LookUp: opened.LookUp, MayBeBots: MayBeBots(limits, controls.Ledger().Book(of), owner)}
+	finder := OrderFinder{Spec: &opened.Profile.Account, LookUp: opened.LookUp,
+		MayBeBots: MayBeBots(limits, controls.Accounts.Ledger().Book(of), owner)}
 	orders, err := finder.Find(ctx, open, seen)
 	if err != nil {
 		return nil, err
@@ -73,16 +74,16 @@ func Patiently[T any](ctx context.Context, attempts int, read func(context.Conte
 // awaitOtherNodes brings this node's book up to date. If a listed order is new, it first lets other nodes publish whose that is.
 func awaitOtherNodes(ctx context.Context, controls *risk.Controls, of credential.Handle, open []trade.ListedOrder) error {
 	isNew := func(o trade.ListedOrder) bool { return time.Since(o.Created) < timing.Publish }
-	if len(controls.Ledger().Book(of).Nodes) > 1 && slices.ContainsFunc(open, isNew) {
+	if len(controls.Accounts.Ledger().Book(of).Nodes) > 1 && slices.ContainsFunc(open, isNew) {
 		_ = wait.Sleep(ctx, timing.Publish) // the next step notices that ctx has ended
 	}
-	_, err := controls.Ledger().Status(ctx, of, false)
+	_, err := controls.Accounts.Ledger().Status(ctx, of, false)
 	return err
 }
 
 // AdoptOrders adds orders to the book, if it has room for them and the bot has the coins that they sell.
 func AdoptOrders(ctx context.Context, controls *risk.Controls, of credential.Handle, owner identity.Principal, orders []*OpenOrder) error {
-	known := controls.Ledger().Book(of)
+	known := controls.Accounts.Ledger().Book(of)
 	orders = slices.DeleteFunc(slices.Clone(orders), func(o *OpenOrder) bool { return known.Knows(o.Symbol, o.ID) })
 	if len(known.Orders)+len(orders) > book.MaxOrders {
 		return fmt.Errorf("%w: Warder follows at most %d orders in an account; cancel some", ErrAdoption, book.MaxOrders)
@@ -95,17 +96,17 @@ func AdoptOrders(ctx context.Context, controls *risk.Controls, of credential.Han
 		coins, _ := known.CoinsOf(owner, name)
 		return fmt.Sprintf("first run: warder limit assign %s --identity %s %s=%s", of, owner, name, coins.Qty.Add(lacking))
 	})
-	if err != nil && !IsDedicated(controls.LimitsOf(of)) {
+	if err != nil && !IsDedicated(controls.Rules.LimitsOf(of)) {
 		return err
 	}
-	err = controls.Ledger().AdoptOrders(ctx, of, owner, slicesx.Map(orders, (*OpenOrder).ForBook))
-	controls.Ledger().NoteChange(of)
+	err = controls.Accounts.Ledger().AdoptOrders(ctx, of, owner, slicesx.Map(orders, (*OpenOrder).ForBook))
+	controls.Accounts.Ledger().NoteChange(of)
 	return err
 }
 
 // ConfirmAdoption unmarks the orders that [AdoptOrders] has not given to the bot. It warns of these, and of those that have changed.
 func ConfirmAdoption(ctx context.Context, controls *risk.Controls, of credential.Handle, owner identity.Principal, orders []*OpenOrder) (warnings []string) {
-	known := controls.Ledger().Book(of)
+	known := controls.Accounts.Ledger().Book(of)
 	for _, o := range orders {
 		if o.IsAdopted = OwnerOf(known, o.Symbol, o.ID) == owner; !o.IsAdopted {
 			warnings = append(warnings, fmt.Sprintf("the order %s is or may be one that a bot has placed through Warder, so it stays as it is", o.ID))
@@ -114,7 +115,7 @@ func ConfirmAdoption(ctx context.Context, controls *risk.Controls, of credential
 	if changed := NameOrders(orders, func(o *OpenOrder) bool { return o.Ended || o.FilledSince.Sign() > 0 }); changed != "" {
 		warnings = append(warnings, "these orders were filled or triggered meanwhile, which changes the bot's coins: "+changed)
 		// If this reading fails, the next one counts the fills. Until then, the orders count in full.
-		_, _ = controls.Ledger().Holdings(ctx, of, func(who identity.Principal, _ string) bool { return who == owner })
+		_, _ = controls.Accounts.Ledger().Holdings(ctx, of, func(who identity.Principal, _ string) bool { return who == owner })
 	}
 	return warnings
 }

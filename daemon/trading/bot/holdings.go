@@ -40,7 +40,7 @@ func ValueOfCoins(ctx context.Context, controls *risk.Controls, of credential.Ha
 ) (value money.Amount) {
 	ctx, stop := context.WithTimeout(ctx, selector.MaxSymbolSearch)
 	defer stop()
-	directory, unvalued := controls.NewDirectory(of), maps.Clone(amounts)
+	directory, unvalued := controls.Accounts.NewDirectory(of), maps.Clone(amounts)
 	for _, name := range slices.Sorted(maps.Keys(site.Profile.Markets)) {
 		m := site.Profile.MarketIn(site.Environment, name)
 		for _, entry := range symbols {
@@ -52,7 +52,7 @@ func ValueOfCoins(ctx context.Context, controls *risk.Controls, of credential.Ha
 			if len(found.Names) == 0 {
 				continue
 			}
-			if price, err := controls.Price(ctx, of, m, found.Names[0]); err == nil {
+			if price, err := controls.Accounts.Price(ctx, of, m, found.Names[0]); err == nil {
 				value = value.Add(unvalued[asset].Mul(price))
 				delete(unvalued, asset)
 			}
@@ -109,7 +109,9 @@ func EquityWarnings(ctx context.Context, controls *risk.Controls, l, previous *r
 	if l.MaxEquity.IsZero() || l.MaxEquity == previous.MaxEquity && !previous.Observe {
 		return nil
 	}
-	open := func(ctx context.Context) (reader.Source, error) { return controls.Reader(l.Credential).Open(ctx) }
+	open := func(ctx context.Context) (reader.Source, error) {
+		return controls.Accounts.Reader(l.Credential).Open(ctx)
+	}
 	held, _ := money.Parse(ReadEquity(ctx, p, risk.Limits{l}, open).GetValue())
 	if warning := l.EquityWarning(held); warning != "" {
 		return []string{warning}

@@ -100,7 +100,7 @@ func CountAccounts(ctx context.Context, controls *risk.Controls, credentials *ex
 	if at.Account.Spacing == 0 {
 		return 1
 	}
-	limits, _ := controls.AllLimits(ctx) // a node that cannot read its records reports that as a problem of its own
+	limits, _ := controls.Limits.All(ctx) // a node that cannot read its records reports that as a problem of its own
 	accounts := map[credential.Handle]bool{}
 	for i := range limits {
 		if profile, err := credentials.Profile(ctx, limits[i].Credential); err == nil && profile.Name == at.Name {
@@ -112,8 +112,8 @@ func CountAccounts(ctx context.Context, controls *risk.Controls, credentials *ex
 
 // IdleSettings warns if an account is not dedicated although a limit says so.
 func IdleSettings(ctx context.Context, controls *risk.Controls, of credential.Handle) []string {
-	shared, err := controls.Limit(ctx, of, identity.Principal{})
-	if err != nil || !shared.Dedicated || IsDedicated(controls.LimitsOf(of)) {
+	shared, err := controls.Limits.Get(ctx, of, identity.Principal{})
+	if err != nil || !shared.Dedicated || IsDedicated(controls.Rules.LimitsOf(of)) {
 		return nil
 	}
 	return []string{"--dedicated-account has no effect while its limit only observes and a bot's own limit is enforced"}

@@ -28,7 +28,7 @@ type Stored struct {
 
 // LoadLimits reads the limits that apply to the bot.
 func (b *Stored) LoadLimits(ctx context.Context, controls *risk.Controls) error {
-	limits, err := controls.Limits(ctx, b.Credential.Namespace)
+	limits, err := controls.Limits.List(ctx, b.Credential.Namespace)
 	b.Limits = slices.DeleteFunc(limits, func(l risk.Limit) bool {
 		return l.Credential != b.Credential || l.Identity != b.Principal && l.Identity != identity.Principal{}
 	})

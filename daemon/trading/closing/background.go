@@ -32,7 +32,7 @@ func (c *Closer) Run(ctx context.Context) error {
 			for _, h := range c.due() {
 				once(h.Scope, func() { c.closeForLoss(ctx, h) })
 			}
-			for _, h := range filter(c.cfg.Controls.Halts(), c.cancelsEntries) {
+			for _, h := range filter(c.cfg.Controls.Halts.All(), c.cancelsEntries) {
 				once([2]any{h.Scope, h.At}, func() { c.cancelForLoss(ctx, h) })
 			}
 		case <-plans:

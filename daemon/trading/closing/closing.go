@@ -179,7 +179,7 @@ func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
 	both.Go(func() { positions = r.closePositions(ctx) })
 	both.Go(func() { coins = r.sellCoins(ctx) })
 	both.Wait()
-	c.cfg.Controls.Ledger().NoteChange(request.Credential)
+	c.cfg.Controls.Accounts.Ledger().NoteChange(request.Credential)
 	result = positions
 	result.Items, result.Problems = append(result.Items, coins.Items...), append(result.Problems, coins.Problems...)
 	result.heldFor = r.account.HeldFor()
@@ -188,7 +188,7 @@ func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
 }
 
 func (r *run) openAccount(ctx context.Context) (err error) {
-	if r.limits, err = r.cfg.Controls.LimitsOfBots(r.Credential, r.Scope.Identity); err == nil {
+	if r.limits, err = r.cfg.Controls.Rules.LimitsOfBots(r.Credential, r.Scope.Identity); err == nil {
 		r.account, err = r.cfg.Open(ctx, r.Credential, r.By)
 	}
 	return err

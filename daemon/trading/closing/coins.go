@@ -49,7 +49,7 @@ type coins struct {
 
 // sellCoins cancels the bots' spot orders and sells their coins, one symbol after the other.
 func (r *run) sellCoins(ctx context.Context) (result Result) {
-	unmerged := r.cfg.Controls.Outage().Unmerged(ctx) // first, so that the holdings have what the other nodes have merged
+	unmerged := r.cfg.Controls.Rules.Outage().Unmerged(ctx) // first, so that the holdings have what the other nodes have merged
 	all, err := r.findCoins(ctx)
 	if err != nil {
 		r.cfg.Logger.ErrorContext(ctx, "cannot read the bots' own coins", "credential", r.Credential, "error", err)
@@ -97,7 +97,7 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 
 // findCoins returns the holdings of the selected bots. In a dedicated account, it adds the other symbols of the limits.
 func (r *run) findCoins(ctx context.Context) (all []*coins, err error) {
-	holdings, err := r.cfg.Controls.Ledger().Holdings(ctx, r.Credential, func(owner identity.Principal, name string) bool {
+	holdings, err := r.cfg.Controls.Accounts.Ledger().Holdings(ctx, r.Credential, func(owner identity.Principal, name string) bool {
 		return r.Scope.HasSymbol(name) && cmp.Or(r.Scope.Identity, owner) == owner
 	})
 	add := func(h book.Holding) {
@@ -143,7 +143,7 @@ func (r *run) findCoins(ctx context.Context) (all []*coins, err error) {
 func (r *run) assign(o account.Open, all []*coins) {
 	same := filter(all, func(c *coins) bool { return symbol.Key(c.Symbol) == symbol.Key(o.Symbol) })
 	at := slices.IndexFunc(same, func(c *coins) bool { return c.holding.Owns(&o.ListedOrder) })
-	isOtherBots := r.cfg.Controls.Ledger().Book(r.Credential).IsBotsOrder(&o.ListedOrder)
+	isOtherBots := r.cfg.Controls.Accounts.Ledger().Book(r.Credential).IsBotsOrder(&o.ListedOrder)
 	if at < 0 && !isOtherBots {
 		at = slices.IndexFunc(same, func(c *coins) bool { return c.takesRest })
 	}
@@ -183,7 +183,7 @@ func (c *coins) refresh(ctx context.Context, attempts int) {
 		if attempt > 0 && !pause(ctx, attempt) {
 			return
 		}
-		holdings, err := c.cfg.Controls.Ledger().Holdings(ctx, c.Credential, func(owner identity.Principal, name string) bool {
+		holdings, err := c.cfg.Controls.Accounts.Ledger().Holdings(ctx, c.Credential, func(owner identity.Principal, name string) bool {
 			return owner == c.Owner && symbol.Key(name) == symbol.Key(c.Symbol)
 		})
 		switch {
@@ -229,7 +229,7 @@ func (c *coins) amount(ctx context.Context) (qty money.Amount) {
 		return money.Min(own, balance)
 	}
 	rest := balance
-	for _, other := range c.cfg.Controls.Ledger().CoinsOf(c.Credential) {
+	for _, other := range c.cfg.Controls.Accounts.Ledger().CoinsOf(c.Credential) {
 		if c.assetOf(other.Symbol) == asset && (other.Owner != c.Owner || symbol.Key(other.Symbol) != symbol.Key(c.Symbol)) {
 			rest = rest.Sub(other.Qty)
 		}

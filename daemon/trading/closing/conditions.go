@@ -14,7 +14,7 @@ const priceWait = 3 * time.Second
 
 // latestPrice asks the exchange for the price of a position's symbol.
 func (r *run) latestPrice(ctx context.Context, h account.Held) (money.Amount, error) {
-	return r.cfg.Controls.Price(market.WithoutCache(ctx), r.Credential, h.Market, h.Symbol)
+	return r.cfg.Controls.Accounts.Price(market.WithoutCache(ctx), r.Credential, h.Market, h.Symbol)
 }
 
 // readPrice sets the price of some conditions. If the exchange does not answer, a price that the node has read for bots will do.
@@ -22,7 +22,7 @@ func (r *run) readPrice(ctx context.Context, h account.Held, m *account.Conditio
 	ctx, cancel := context.WithTimeout(ctx, priceWait)
 	defer cancel()
 	if m.Last, m.NoPrice = r.latestPrice(ctx, h); m.NoPrice != nil {
-		m.Last, m.NoPrice = r.cfg.Controls.Price(ctx, r.Credential, h.Market, h.Symbol)
+		m.Last, m.NoPrice = r.cfg.Controls.Accounts.Price(ctx, r.Credential, h.Market, h.Symbol)
 	}
 }
 

@@ -21,7 +21,8 @@ import (
 
 // cancelsEntries reports whether this node must cancel the open entries under a halt. Closing does that too.
 func (c *Closer) cancelsEntries(h risk.Halt) bool {
-	return h.ByLossLimit && !h.IsFalse() && !c.cfg.Controls.IsClosingDue(h) && c.cfg.IsLeader()
+	isLoss := h.ByLossLimit && !h.IsFalse()
+	return isLoss && !c.cfg.Controls.Halts.IsClosingDue(h) && c.cfg.IsLeader()
 }
 
 // entriesRun cancels the open entries under one halt.
@@ -76,7 +77,7 @@ func (r *entriesRun) cancelEntries(ctx context.Context) error {
 		r.restoreStops(ctx, w)
 	}
 	entries := r.dueEntries(ctx, w, orders)
-	known, spot := r.cfg.Controls.Ledger().Book(r.Credential), account.Filter{Kinds: []trade.MarketKind{trade.Spot}}
+	known, spot := r.cfg.Controls.Accounts.Ledger().Book(r.Credential), account.Filter{Kinds: []trade.MarketKind{trade.Spot}}
 	for _, o := range filter(known.Orders, func(o *book.Order) bool { return o.Kind == trade.Spot && o.Side == book.Buy }) {
 		spot.Symbols = append(spot.Symbols, o.Symbol)
 	}
@@ -93,7 +94,7 @@ func (r *entriesRun) cancelEntries(ctx context.Context) error {
 		entries = r.dueEntries(ctx, w, without(orders, w.cancelled))
 	}
 	for _, stop := range filter(w.cancelled, account.Open.MayBeStop) {
-		last, _ := r.cfg.Controls.Price(ctx, r.Credential, stop.Market, stop.Symbol) // without one, its direction can be unknown
+		last, _ := r.cfg.Controls.Accounts.Price(ctx, r.Credential, stop.Market, stop.Symbol) // without one, its direction can be unknown
 		r.cancelledStops = append(r.cancelledStops, r.classify(ctx, stop, last))
 	}
 	return cmp.Or(err, unread, w.unread)
@@ -140,7 +141,7 @@ func (r *run) awaitsEntry(ctx context.Context, stop account.Open, open []account
 	if len(entries) == 0 || slices.ContainsFunc(entries, func(o account.Open) bool { return !o.MayBeStop() }) {
 		return len(entries) > 0
 	}
-	last, _ := r.cfg.Controls.Price(ctx, r.Credential, stop.Market, stop.Symbol) // without one, the lowest trigger is the nearest
+	last, _ := r.cfg.Controls.Accounts.Price(ctx, r.Credential, stop.Market, stop.Symbol) // without one, the lowest trigger is the nearest
 	distance := func(o account.Open) money.Amount {
 		trigger, _ := money.Parse(o.Trigger)
 		return trigger.Sub(last).Abs()

@@ -58,8 +58,8 @@ func (all fills) replay(side string) (open, opposed, net money.Amount) {
 func (w *positionsRun) findLate(ctx context.Context, exits []account.Open) (mayBeMissing bool) {
 	ctx, cancel := context.WithTimeout(ctx, timing.Cheap)
 	defer cancel()
-	ledger, times := w.cfg.Controls.Ledger(), snapshot.TimesAt(w.account.Profile)
-	isCounted := w.limits.limitPositions() && !w.cfg.Controls.Outage().IsSeparated()
+	ledger, times := w.cfg.Controls.Accounts.Ledger(), snapshot.TimesAt(w.account.Profile)
+	isCounted := w.limits.limitPositions() && !w.cfg.Controls.Rules.Outage().IsSeparated()
 	status, err := ledger.Status(ctx, w.Credential, isCounted)
 	isCounted = isCounted && cmp.Or(err, status.Unread) == nil
 	now, current := w.cfg.Clock(), ledger.Book(w.Credential)
@@ -134,7 +134,7 @@ func (w *positionsRun) showsPositionFor(o account.Open) bool {
 // both leave that position, because the latest ones can be plain exits themselves. If a history cannot be read in time, the fills that
 // are already known decide.
 func (w *positionsRun) exitsOfUnshown(ctx context.Context, orders []account.Open) []account.Open {
-	known := fills(w.cfg.Controls.Ledger().Book(w.Credential).LateEntries(snapshot.TimesAt(w.account.Profile), w.cfg.Clock()))
+	known := fills(w.cfg.Controls.Accounts.Ledger().Book(w.Credential).LateEntries(snapshot.TimesAt(w.account.Profile), w.cfg.Clock()))
 	for i, o := range known {
 		if isUnstated(o) && !slices.ContainsFunc(slices.Concat(orders, w.cancelled), func(open account.Open) bool { return open.ID == o.ID }) {
 			known[i].Filled = o.Qty
@@ -203,7 +203,7 @@ func (c *coins) withholdUnshown() {
 	if c.isDust(lacking) || lacking.Mul(money.Int(100)).Less(c.holding.Qty) { // fees explain that
 		return
 	}
-	for _, o := range c.cfg.Controls.Ledger().Book(c.Credential).Ended.Orders {
+	for _, o := range c.cfg.Controls.Accounts.Ledger().Book(c.Credential).Ended.Orders {
 		isRecent := c.cfg.Clock().Sub(time.Unix(o.At, 0)) < c.account.Profile.Account.LongestLag()
 		if isRecent && book.IsSamePair(o.Symbol, c.Symbol) && c.withheld.IsZero() {
 			c.withheld, c.whyWithheld, c.isLate = lacking, "the exchange's balance does not show them yet", true

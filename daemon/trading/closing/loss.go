@@ -18,7 +18,7 @@ const quietRetry = 30 * time.Second
 
 // due returns the halts whose positions this node must close.
 func (c *Closer) due() []risk.Halt {
-	return filter(c.cfg.Controls.Halts(), func(h risk.Halt) bool { return c.cfg.Controls.IsClosingDue(h) && c.cfg.IsLeader() })
+	return filter(c.cfg.Controls.Halts.All(), func(h risk.Halt) bool { return c.cfg.Controls.Halts.IsClosingDue(h) && c.cfg.IsLeader() })
 }
 
 // closeForLoss repeats its attempts until all is closed, or the halt no longer asks this node for it.
@@ -34,7 +34,7 @@ func (c *Closer) closeForLoss(ctx context.Context, h risk.Halt) {
 		result := c.attempt(ctx, Request{Credential: of, Scope: h.Scope, By: c.cfg.Node, haltedAt: h.At, isRepeated: true, isForLoss: true})
 		if !result.IsComplete() {
 			c.cfg.Logger.Error("the loss limit cannot close all positions", "credential", of, "positions", result.Items, "problems", result.Problems)
-		} else if err := c.cfg.Controls.NoteClosed(ctx, h.Scope, h.At); err == nil {
+		} else if err := c.cfg.Controls.Halts.NoteClosed(ctx, h.Scope, h.At); err == nil {
 			c.cfg.Logger.Warn("the loss limit has closed the positions", "credential", of, "positions", result.Items)
 			return
 		}

@@ -63,7 +63,7 @@ func NoteRestore(tx *kv.Tx) error {
 
 // haltOf returns the halt of exactly this scope, or the zero value.
 func (c *Closer) haltOf(scope risk.Scope) risk.Halt {
-	return cmp.Or(filter(c.cfg.Controls.Halts(), func(h risk.Halt) bool { return h.Scope.IsSame(scope) })...)
+	return cmp.Or(filter(c.cfg.Controls.Halts.All(), func(h risk.Halt) bool { return h.Scope.IsSame(scope) })...)
 }
 
 // isResumed reports whether the run's halt has ended. A position can then be a new one.
@@ -180,7 +180,8 @@ func (c *Closer) takeOver(ctx context.Context, p plan) {
 	next, began, goesOn := p.Until, time.Now(), true
 	for ; ctx.Err() == nil && slices.ContainsFunc(c.abandoned(ctx), isIt); sleep(ctx, time.Second) {
 		h := c.haltOf(p.Scope)
-		isHalted := !h.At.IsZero() && h.At.Equal(p.HaltedAt) && (!p.IsForLoss || c.cfg.Controls.IsClosingDue(h))
+		isSameHalt := !h.At.IsZero() && h.At.Equal(p.HaltedAt)
+		isHalted := isSameHalt && (!p.IsForLoss || c.cfg.Controls.Halts.IsClosingDue(h))
 		if !isHalted || !goesOn || time.Since(began) > longestRetry {
 			alarm.Stop()
 			tell(p.Exits, false)

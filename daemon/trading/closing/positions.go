@@ -73,7 +73,7 @@ func (r *run) closePositions(ctx context.Context) Result {
 	if len(w.kinds) == 0 {
 		return Result{}
 	}
-	w.lastRead = r.cfg.Controls.Ledger().Book(r.Credential).Reading
+	w.lastRead = r.cfg.Controls.Accounts.Ledger().Book(r.Credential).Reading
 	orders, err := w.openOrders(ctx)
 	if w.readPositions(ctx); w.unread != nil && pause(ctx, 0) {
 		w.readPositions(ctx)
@@ -241,7 +241,7 @@ func (w *positionsRun) possibleExits(ctx context.Context, orders []account.Open)
 
 // opposesKnownPosition reports whether the book last had a position or an entry on the other side of an order.
 func (r *run) opposesKnownPosition(o account.Open) bool {
-	return slices.ContainsFunc(r.cfg.Controls.Ledger().Book(r.Credential).Exposures(), func(e book.Exposure) bool {
+	return slices.ContainsFunc(r.cfg.Controls.Accounts.Ledger().Book(r.Credential).Exposures(), func(e book.Exposure) bool {
 		return e.Kind == o.Kind && e.Side != o.Side && e.Value.Sign() > 0 && book.IsSamePair(e.Symbol, o.Symbol)
 	})
 }

@@ -157,7 +157,7 @@ func (c *coins) remainder() *remainder {
 // described it. After an unknown outcome, it searches for the order.
 func (c *coins) place(ctx context.Context, call broker.LeasedCall, follow bool) (s risk.Settlement, err error) {
 	facts, sent := call.Orders()[0], c.cfg.Clock()
-	ticket, err := c.cfg.Controls.ReserveClosingSale(ctx, c.Credential, c.Owner, &facts, c.takesRest)
+	ticket, err := c.cfg.Controls.Accounts.ReserveClosingSale(ctx, c.Credential, c.Owner, &facts, c.takesRest)
 	if errors.As(err, new(*book.NotOwnError)) {
 		return s, errors.New("other orders may sell the same coins")
 	} else if err != nil {

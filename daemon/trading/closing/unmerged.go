@@ -19,13 +19,13 @@ func (c *coins) withhold(ctx context.Context, unmerged []string, unread error) {
 		return
 	}
 	// Otherwise only root can have sold there, and a mere doubt should not keep an operator from getting out.
-	botsCanSell := c.cfg.Controls.Outage().IsSeparated() || c.cfg.Controls.TimesWithoutQuorum()[c.Credential] > 0
+	botsCanSell := c.cfg.Controls.Rules.Outage().IsSeparated() || c.cfg.Controls.Rules.TimesWithoutQuorum()[c.Credential] > 0
 	asset := c.assetOf(c.Symbol)
 	balances, err := c.account.Balances(ctx, []string{asset})
 	var why []string
 	if missing := c.holding.LeastBalance.Sub(money.Max(money.Amount{}, balances[asset])); err == nil && missing.Sign() > 0 {
 		c.withheld, why = missing, append(why, fmt.Sprintf("the balance has fallen by %s", missing))
-		if !c.cfg.Controls.Outage().IsSeparated() {
+		if !c.cfg.Controls.Rules.Outage().IsSeparated() {
 			why[0] += fmt.Sprintf(" (if that was you, run: warder limit assign %s --identity %s %s=%s)", c.Credential, c.Owner, c.Symbol, c.holding.Qty)
 		}
 	}

@@ -59,7 +59,7 @@ func (b *batch) hasRefusal() bool { return b != nil && slices.ContainsFunc(b.par
 // admit asks the trading limits, and sets the call and the reservation for what they admit. It returns an error if that is nothing.
 func (o *order) admit(ctx context.Context, caller access.Caller) (err error) {
 	if o.testsFor != (identity.Principal{}) {
-		return o.cfg.Risk.CheckTestOrder(ctx, o.riskRequest(caller, o.call.Call), o.testsFor)
+		return o.cfg.Risk.Admission.CheckTestOrder(ctx, o.riskRequest(caller, o.call.Call), o.testsFor)
 	}
 	split := o.call.Split(o.symbols(ctx))
 	if split == nil {
@@ -90,7 +90,7 @@ func (o *order) mayExit(ctx context.Context, caller access.Caller, call broker.L
 		return true
 	}
 	request, _ := o.orderFor(call).requestWithFlag(ctx, caller)
-	return o.cfg.Risk.MayBeUnmarkedExit(&request)
+	return o.cfg.Risk.Admission.MayBeUnmarkedExit(&request)
 }
 
 // orderFor returns a copy of the order for some parts of its batch.

@@ -44,7 +44,7 @@ func placingAll(got *[]string) transportFunc {
 }
 
 func (n *testNode) limitTurnover(value int64) {
-	must(n.cfg.Risk.SetLimit(n.t.Context(), risk.Limit{
+	must(n.cfg.Risk.Limits.Set(n.t.Context(), risk.Limit{
 		Credential: n.credential, Symbols: []string{"BTCUSDT"}, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(value)},
 	}, nil))
 }
@@ -127,7 +127,7 @@ func TestHaltTakesTheEntriesOutOfAWaitingBatch(t *testing.T) {
 		done := make(chan Result)
 		go func() { done <- n.send(placingAll(&sent), batch) }()
 		n.waitForQueue(1)
-		must(n.cfg.Risk.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
+		must(n.cfg.Risk.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
 		release()
 		if got := <-done; !slices.Equal(sent, []string{"2"}) || got.RefusedParts == nil || !strings.Contains(got.RefusedParts.Refusals[0].Message, "halted") {
 			t.Errorf("the exchange got %v, and the bot %+v", sent, got)

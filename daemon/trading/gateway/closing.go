@@ -52,7 +52,7 @@ func (p *Path) ClosingAccount(ctx context.Context, of credential.Handle, by Clos
 	client := account.Client{Profile: d.Profile, Send: a.readOrCancel, Clock: p.cfg.Clock, Symbols: p.symbolLookup}
 	client.Environment = p.environmentOf(ctx, of, d, client, true)
 	client.Clock = p.clockAt(hostsIn(d.Profile, client.Environment))
-	a.ClosingClient = p.cfg.Risk.Reader(of).Attach(ctx, client, 0).ForClosing(ctx, p.SendPublic)
+	a.ClosingClient = p.cfg.Risk.Accounts.Reader(of).Attach(ctx, client, 0).ForClosing(ctx, p.SendPublic)
 	return a, nil
 }
 
@@ -72,10 +72,10 @@ func (a *ClosingAccount) readOrCancel(ctx context.Context, call broker.LeasedCal
 	}
 	o, result := a.send(ctx, call)
 	if cancelled := o.settlement.Cancelled; cancelled != nil {
-		a.path.cfg.Risk.Ledger().NoteStates(o.credential, *cancelled)
+		a.path.cfg.Risk.Accounts.Ledger().NoteStates(o.credential, *cancelled)
 	}
 	if stated := o.settlement.Stated; len(stated) > 0 {
-		a.path.cfg.Risk.Ledger().NoteStates(o.credential, stated...)
+		a.path.cfg.Risk.Accounts.Ledger().NoteStates(o.credential, stated...)
 	}
 	return o.ownResponse(result)
 }

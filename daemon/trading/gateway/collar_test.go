@@ -42,7 +42,7 @@ func withCollar(t *testing.T, limit risk.Limit, test func(*testing.T, *collaredN
 			Market: prices, IsLeader: func() bool { return true }, Clock: time.Now, OpenAccount: n.openAccount,
 		})
 		limit.Credential, limit.MaxPriceDeviation = n.credential, money.Int(5)
-		must(n.cfg.Risk.SetLimit(t.Context(), limit, nil))
+		must(n.cfg.Risk.Limits.Set(t.Context(), limit, nil))
 		test(t, n)
 	})
 }

@@ -22,14 +22,14 @@ func TestTurnoverOfACrashedNodeReturns(t *testing.T) {
 				Log: n.access.Audit, Market: statedPrices{}, OpenAccount: n.openAccount, Clock: func() time.Time { return n.now }, Logger: slog.New(slog.DiscardHandler),
 			})
 			for range 2 {
-				if err := errors.Join(n.cfg.Risk.Reload(t.Context()), n.cfg.Risk.ReturnCrashedQuota(t.Context())); err != nil {
+				if err := errors.Join(n.cfg.Risk.Rules.Reload(t.Context()), n.cfg.Risk.Quotas.ReturnCrashed(t.Context())); err != nil {
 					t.Fatal(err)
 				}
 			}
 		}
 		restart()
 		limit := risk.Limit{Credential: n.credential, Symbols: []string{"BTCUSDT"}, CountFills: true, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}}
-		must(n.cfg.Risk.SetLimit(t.Context(), limit, nil))
+		must(n.cfg.Risk.Limits.Set(t.Context(), limit, nil))
 		const fit = 20 // orders of 50
 		for i := range fit + 1 {
 			if i%3 == 0 {

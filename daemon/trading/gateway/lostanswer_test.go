@@ -42,7 +42,7 @@ func TestOnlyALostAnswerLetsASearchBringCoins(t *testing.T) {
 					_ = must(stub.RoundTrip(must(newRequest(t.Context(), &signed.Request)))).Body.Close()
 					return c.result(signed)
 				}), n.binance("POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.002&newClientOrderId=one"))
-				must(n.cfg.Risk.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}))
+				must(n.cfg.Risk.Halts.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}))
 				sale := n.send(answering(http.StatusOK, "{}"), n.binance("POST", "/api/v3/order", "symbol=BTCUSDT&side=SELL&type=MARKET&quantity=0.001"))
 				if (sale.Outcome == protocol.Answered) != c.isLost || !c.isLost && !strings.Contains(sale.Message, "it has 0 of BTCUSDT after fees") {
 					t.Errorf("the sale got the outcome %s: %s", sale.Outcome, sale.Message)

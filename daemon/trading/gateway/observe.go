@@ -35,10 +35,10 @@ type Observed struct {
 	Explanation string // of Refusal as the bot gets it, or of Cut
 	Settlement  risk.Settlement
 	IsInDoubt   bool               // see [risk.Reservation.IsInDoubt]
-	LimitOwner  identity.Principal // after a refusal or a sale in doubt; see [risk.Controls.LimitOwner]
+	LimitOwner  identity.Principal // after a refusal or a sale in doubt; see [risk.Rulebook.LimitOwner]
 
 	Verdict        Verdict
-	LimitRevision  uint64 // after a refusal; see [risk.Controls.LimitRevision]
+	LimitRevision  uint64 // after a refusal; see [risk.Rulebook.LimitRevision]
 	IsCancellation bool
 	IsOwn          bool // the node has made the request for Sender, to close a position
 	IsCanceled     bool // the bot has given it up before it was sent
@@ -116,10 +116,10 @@ func (o *order) observe(result *Result) {
 	if refusal != nil {
 		_, observed.Explanation = o.cfg.Explain(refusal)
 		observed.IsCorrectable = IsModel(o.caller.Groups) && errors.As(result.Err, new(risk.ExcessSaleError))
-		observed.LimitRevision = o.cfg.Risk.LimitRevision(o.credential, o.sender)
+		observed.LimitRevision = o.cfg.Risk.Rules.LimitRevision(o.credential, o.sender)
 	}
 	if refusal != nil || o.isInDoubt {
-		observed.LimitOwner = o.cfg.Risk.LimitOwner(o.credential, o.sender, refusal)
+		observed.LimitOwner = o.cfg.Risk.Rules.LimitOwner(o.credential, o.sender, refusal)
 	}
 	o.cfg.Observe(observed)
 }

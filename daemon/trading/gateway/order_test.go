@@ -161,7 +161,7 @@ func TestUnconfirmedOrderStaysInTheOpenExposure(t *testing.T) {
 		} {
 			n := newTestNode(t, "binance")
 			n.answerHTTP(noOpenOrders)
-			must(n.cfg.Risk.SetLimit(t.Context(), risk.Limit{
+			must(n.cfg.Risk.Limits.Set(t.Context(), risk.Limit{
 				Credential: n.credential, Symbols: []string{"BTCUSDT"}, Rates: map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(50)},
 			}, nil))
 			if got := n.send(c.transport, n.binanceOrder()); got.Err != nil {
@@ -180,7 +180,7 @@ func TestWhileAnOrderWaitsForAReading(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := newTestNode(t, "binance")
 		n.access.Lanes = ratelimit.NewLanes(map[ratelimit.Lane]ratelimit.LaneLimits{ratelimit.Local: {Slots: 1}})
-		must(n.cfg.Risk.SetLimit(t.Context(), risk.Limit{
+		must(n.cfg.Risk.Limits.Set(t.Context(), risk.Limit{
 			Credential: n.credential, Symbols: []string{"BTCUSDT"}, Rates: map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(50)},
 		}, nil))
 		meanwhile := sync.OnceFunc(func() {
@@ -248,8 +248,8 @@ func TestRefusalAfterTheWaitForANonce(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		for name, change := range map[string]func(*testNode) (undo func()){
 			"halt": func(n *testNode) func() {
-				must(n.cfg.Risk.Halt(t.Context(), risk.Halt{Reason: "test"}))
-				return func() { must(0, n.cfg.Risk.Resume(t.Context(), risk.Scope{})) }
+				must(n.cfg.Risk.Halts.Halt(t.Context(), risk.Halt{Reason: "test"}))
+				return func() { must(0, n.cfg.Risk.Halts.Resume(t.Context(), risk.Scope{})) }
 			},
 			"policy": func(n *testNode) func() {
 				n.access.PutPolicy(t, "default", `forbid (principal, action, resource);`)

@@ -55,7 +55,7 @@ func (s *Session) checkKey(current exchangekey.Destination) error {
 		s.noteAccount(current)
 		return nil
 	case exchangekey.KeyInGrace:
-		isSameAccount := s.path.cfg.Risk.Ledger().KeyOf(s.Credential).Account == s.key.account.Load()
+		isSameAccount := s.path.cfg.Risk.Accounts.Ledger().KeyOf(s.Credential).Account == s.key.account.Load()
 		if isSameAccount && !s.key.isRejected.Load() {
 			return nil
 		}
@@ -66,7 +66,7 @@ func (s *Session) checkKey(current exchangekey.Destination) error {
 
 // noteAccount remembers the account of the session's key, which is the active one at this destination.
 func (s *Session) noteAccount(current exchangekey.Destination) {
-	if known := s.path.cfg.Risk.Ledger().KeyOf(s.Credential); known.Revision <= current.Revision { // else it is about a later key
+	if known := s.path.cfg.Risk.Accounts.Ledger().KeyOf(s.Credential); known.Revision <= current.Revision { // else it is about a later key
 		s.key.account.Store(known.Account)
 	}
 }

@@ -21,7 +21,7 @@ import (
 // checkRateLimit returns an error if the broker's rate limit has no room for the request, not even for the exits that it may have.
 func (o *order) checkRateLimit() error {
 	budgets, now := o.cfg.Brokers.budgets, time.Now()
-	o.charge.mayHoldPosition = o.charge.priority == readPriority && o.cfg.Risk.MayHoldPosition(o.credential)
+	o.charge.mayHoldPosition = o.charge.priority == readPriority && o.cfg.Risk.Accounts.MayHoldPosition(o.credential)
 	err := budgets.check(&o.charge, now)
 	if err == nil || o.charge.priority != orderPriority || len(o.call.Orders()) == 0 {
 		return err
@@ -48,7 +48,7 @@ func (o *order) reserveAnyForm(ctx context.Context, caller access.Caller) (risk.
 		return o.reserveInCoins(ctx, caller, err)
 	}
 	named, ok := o.call.WithOrderIDs(func(change *trade.OrderFacts, clientID string) string {
-		return o.cfg.Risk.FindOrder(ctx, o.credential, change, clientID)
+		return o.cfg.Risk.Accounts.FindOrder(ctx, o.credential, change, clientID)
 	}, o.symbols(ctx))
 	if ok && o.permits(caller, named.Call) {
 		o.call = named
@@ -65,7 +65,7 @@ func (o *order) reserveAmendedEntry(ctx context.Context, caller access.Caller, r
 	if !o.call.CanRestate() || !isByRule || errors.As(refusal, new(risk.PassingError)) {
 		return risk.Reservation{}, refusal
 	}
-	result, addsRisk, ok := o.cfg.Risk.Reader(o.credential).AmendedEntry(ctx, &o.call.Orders()[0])
+	result, addsRisk, ok := o.cfg.Risk.Accounts.Reader(o.credential).AmendedEntry(ctx, &o.call.Orders()[0])
 	if !ok {
 		return risk.Reservation{}, refusal
 	}
@@ -78,7 +78,7 @@ func (o *order) reserveAmendedEntry(ctx context.Context, caller access.Caller, r
 	}
 	request := o.riskRequest(caller, restated.Call)
 	o.call, request.Orders = restated, []trade.OrderFacts{result}
-	return o.cfg.Risk.Reserve(ctx, request)
+	return o.cfg.Risk.Admission.Reserve(ctx, request)
 }
 
 // reserveCall asks the trading limits once. If they admit the request only with the broker's flag for exits, the call gets that flag.
@@ -89,7 +89,7 @@ func (o *order) reserveCall(ctx context.Context, caller access.Caller) (risk.Res
 		return risk.Reservation{}, o.noRoom
 	}
 	request.EntryRefusal = o.noRoom
-	reservation, err := o.cfg.Risk.Reserve(ctx, request)
+	reservation, err := o.cfg.Risk.Admission.Reserve(ctx, request)
 	if reservation.NeedsExitFlag() {
 		o.call, o.charge = *flagged, o.cfg.Brokers.budgets.chargeFor(o.credential, flagged.Call)
 	}

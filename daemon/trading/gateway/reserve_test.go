@@ -18,7 +18,7 @@ func TestPoliciesAndTheAuditLogSeeAnAddedFlag(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := newTestNode(t, "binance")
 		n.answerHTTP(func(*http.Request) string { return httpResponse("", `[{"symbol":"BTCUSDT","positionAmt":"1"}]`) })
-		must(n.cfg.Risk.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
+		must(n.cfg.Risk.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
 		sell := func() (outcome protocol.Outcome, sent string) {
 			url := fmt.Sprintf("https://fapi.binance.com/fapi/v1/order?symbol=BTCUSDT&side=SELL&type=MARKET&quantity=1&timestamp=%d", time.Now().UnixMilli())
 			result := n.send(transportFunc(func(signed *broker.Signed) (Response, error) {
@@ -55,7 +55,7 @@ func TestAmendmentOfAnExitIsSentWithTheExchangesID(t *testing.T) {
 			const order = `"symbol":"BTCUSDT","side":"SELL","positionSide":"BOTH","type":"LIMIT","status":"NEW","origQty":"1","executedQty":"0","price":"9","stopPrice":"0","time":1800000000000`
 			return httpResponse("", `[{`+order+`,"orderId":7,"clientOrderId":"exit","reduceOnly":true},{`+order+`,"orderId":8,"clientOrderId":"entry","reduceOnly":false}]`)
 		})
-		must(n.cfg.Risk.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
+		must(n.cfg.Risk.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
 		for clientID, passes := range map[string]bool{"exit": true, "entry": false, "unknown": false} {
 			url := fmt.Sprintf("https://fapi.binance.com/fapi/v1/order?symbol=BTCUSDT&side=SELL&quantity=1&price=8&origClientOrderId=%s&timestamp=%d", clientID, time.Now().UnixMilli())
 			var sent string

@@ -23,7 +23,8 @@ func (o *order) reserveInCoins(ctx context.Context, caller access.Caller, refusa
 	trigger, _ := money.ParsePlain(sale.Trigger)
 	price := cmp.Or(sale.Price, trigger)
 	if price.IsZero() {
-		price = o.cfg.Risk.Ledger().SalePrice(market.WithNewPrice(ctx), ledger.Order{Credential: o.credential, Owner: caller.Principal, Facts: &sale})
+		price = o.cfg.Risk.Accounts.Ledger().SalePrice(market.WithNewPrice(ctx),
+			ledger.Order{Credential: o.credential, Owner: caller.Principal, Facts: &sale})
 	}
 	if price.Sign() <= 0 {
 		return risk.Reservation{}, refusal
@@ -43,7 +44,7 @@ func (o *order) reserveInCoins(ctx context.Context, caller access.Caller, refusa
 		if !ok || qty == tried || !o.permits(caller, inCoins.Call) {
 			break
 		}
-		reservation, err := o.cfg.Risk.Reserve(ctx, o.riskRequest(caller, inCoins.Call))
+		reservation, err := o.cfg.Risk.Admission.Reserve(ctx, o.riskRequest(caller, inCoins.Call))
 		_, left := o.ownCoins(caller, sale.Symbol)
 		if err == nil && tried.IsZero() && isJustBelow(qty.Add(left), qty) { // the account may lack the excess for fees
 			needed = qty.Add(left)
@@ -63,7 +64,7 @@ func isJustBelow(a, b money.Amount) bool { return a.Less(b) && !a.Less(b.Mul(nea
 
 // ownCoins returns the bot's coins and the part that is in no open sale, as far as the node knows without asking.
 func (o *order) ownCoins(caller access.Caller, symbol string) (all, free money.Amount) {
-	coins, _ := o.cfg.Risk.Ledger().Book(o.credential).CoinsOf(caller.Principal, symbol)
+	coins, _ := o.cfg.Risk.Accounts.Ledger().Book(o.credential).CoinsOf(caller.Principal, symbol)
 	all = coins.Qty.Add(coins.Credit)
 	return all, all.Sub(coins.InOpenSales)
 }

@@ -43,7 +43,7 @@ func (n *testNode) limitTo(market trade.MarketKind, l risk.Limit) {
 	if market == trade.Futures {
 		l.Symbols = []string{"BTC/USDT:USDT"}
 	}
-	must(n.cfg.Risk.SetLimit(n.t.Context(), l, nil))
+	must(n.cfg.Risk.Limits.Set(n.t.Context(), l, nil))
 }
 
 // written signs a request such as "POST example.com/path {}".
@@ -106,7 +106,7 @@ func TestABotStopsNoStrategyOutsideItsLimit(t *testing.T) {
 			"bitget": {`POST api.bitget.com/api/v3/trade/grid/close-bot {"botId":"1","category":"SPOT"}`: notItsStrategy},
 		} {
 			n := scopedNode(t, profile)
-			must(n.cfg.Risk.Halt(t.Context(), risk.Halt{Reason: "test"}))
+			must(n.cfg.Risk.Halts.Halt(t.Context(), risk.Halt{Reason: "test"}))
 			for request := range requests {
 				n.expect(request, "")
 			}
@@ -134,7 +134,7 @@ func TestOnlyAnEnforcedLimitGuardsAStrategyAndOnlyFromBots(t *testing.T) {
 		n := scopedNode(t, "okx")
 		call := n.ownCall(n.written(stopFuturesGrid))
 		sign := func() error {
-			return n.cfg.Risk.CheckCall(t.Context(), n.bot.Principal, n.credential, n.profile, call.Call)
+			return n.cfg.Risk.Admission.CheckCall(t.Context(), n.bot.Principal, n.credential, n.profile, call.Call)
 		}
 		n.limitTo(trade.Spot, risk.Limit{Observe: true})
 		n.expect(stopFuturesGrid, "")

@@ -104,7 +104,7 @@ func (s *sequence) namesEntry(cancellation *broker.Call) bool {
 
 // mayClose reports whether an order that is not marked as an exit may be meant as one.
 func (o *order) mayClose(f trade.OrderFacts) bool {
-	return f.Kind == trade.Futures && f.Side != "" && o.cfg.Risk.Holds(o.credential, f.Symbol, trade.OppositeSide(f.Side), false)
+	return f.Kind == trade.Futures && f.Side != "" && o.cfg.Risk.Accounts.Holds(o.credential, f.Symbol, trade.OppositeSide(f.Side), false)
 }
 
 // holdsPosition reports whether the node knows of a position in the request's symbol, or in any if it names none. call can be nil.
@@ -116,6 +116,6 @@ func (o *order) holdsPosition(call *broker.Call) bool {
 	isHeld := func(e book.Exposure) bool {
 		return e.Value.Sign() > 0 && (name == "" || symbol.Key(e.Symbol) == symbol.Key(name))
 	}
-	return slices.ContainsFunc(o.cfg.Risk.Ledger().Book(o.credential).Exposures(), isHeld) ||
-		o.cfg.Risk.Holds(o.credential, name, book.Buy, false) || o.cfg.Risk.Holds(o.credential, name, book.Sell, false)
+	return slices.ContainsFunc(o.cfg.Risk.Accounts.Ledger().Book(o.credential).Exposures(), isHeld) ||
+		o.cfg.Risk.Accounts.Holds(o.credential, name, book.Buy, false) || o.cfg.Risk.Accounts.Holds(o.credential, name, book.Sell, false)
 }

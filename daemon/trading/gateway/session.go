@@ -93,11 +93,11 @@ func (s *Session) checkAccess(ctx context.Context, renewal string) (d exchangeke
 }
 
 // NoteFill notes that the broker has reported a fill on the connection, so that the account is read soon. It is safe for concurrent use.
-func (s *Session) NoteFill() { s.path.cfg.Risk.Ledger().NoteFill(s.Credential) }
+func (s *Session) NoteFill() { s.path.cfg.Risk.Accounts.Ledger().NoteFill(s.Credential) }
 
 // NoteCancelled notes that the broker has reported the cancellation of an order on the connection. It is safe for concurrent use.
 func (s *Session) NoteCancelled(symbol, id string) {
-	s.path.cfg.Risk.Ledger().NoteGone(s.Credential, trade.Cancellation{Symbol: symbol, ID: id})
+	s.path.cfg.Risk.Accounts.Ledger().NoteGone(s.Credential, trade.Cancellation{Symbol: symbol, ID: id})
 }
 
 // NoteLogin notes the broker's answer to the connection's login. It is safe for concurrent use.

@@ -119,7 +119,7 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 		IsLeader: func() bool { return true }, Explain: explain, Clock: time.Now, Logger: logger,
 	})
 	n.answerHTTP(func(*http.Request) string { return httpResponse("", "{}") })
-	if err := n.cfg.Risk.Reload(t.Context()); err != nil {
+	if err := n.cfg.Risk.Rules.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	n.putCredential()
@@ -194,7 +194,8 @@ func (n *testNode) send(transport Transport, request Request) Result {
 
 // allowOneOrder limits the credential to one order.
 func (n *testNode) allowOneOrder() {
-	must(n.cfg.Risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.credential, Rates: map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(1)}}, nil))
+	must(n.cfg.Risk.Limits.Set(n.t.Context(),
+		risk.Limit{Credential: n.credential, Rates: map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(1)}}, nil))
 }
 
 // waitForQueue waits until so many requests wait for a nonce.

@@ -37,22 +37,22 @@ func (o *order) readAnswer(ctx context.Context, response *Response, sent time.Ti
 
 // noteListedStates passes the orders in the answer to a bot's read on to the ledger. A read reserves nothing, so it has no settlement.
 func (o *order) noteListedStates(ctx context.Context, response *Response) {
-	if o.entry == o.own || len(response.Body) == 0 || !o.cfg.Risk.CountsAccount(o.credential) {
+	if o.entry == o.own || len(response.Body) == 0 || !o.cfg.Risk.Rules.CountsAccount(o.credential) {
 		return
 	}
 	e := o.accountEnvironment()
 	if states := o.call.ListedStates(e, o.symbolLookup(ctx, o.profile, e), response.Status, response.Body); len(states) > 0 {
-		o.cfg.Risk.Ledger().NoteStates(o.credential, states...)
+		o.cfg.Risk.Accounts.Ledger().NoteStates(o.credential, states...)
 	}
 }
 
 // NoteStates passes the orders that the exchange has reported on the connection on to the ledger. It calls read only if a limit needs them.
 // It is safe for concurrent use.
 func (s *Session) NoteStates(read func() []trade.ListedOrder) {
-	if !s.path.cfg.Risk.CountsAccount(s.Credential) {
+	if !s.path.cfg.Risk.Rules.CountsAccount(s.Credential) {
 		return
 	}
 	if states := read(); len(states) > 0 {
-		s.path.cfg.Risk.Ledger().NoteStates(s.Credential, states...)
+		s.path.cfg.Risk.Accounts.Ledger().NoteStates(s.Credential, states...)
 	}
 }

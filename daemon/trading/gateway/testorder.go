@@ -42,7 +42,7 @@ func (t *Tester) Place(ctx context.Context, call broker.LeasedCall) (_ risk.Sett
 // ReadOrCancel is a [Sender] for the requests that take the order back. As in closing, neither policies nor halts decide about them.
 func (t *Tester) ReadOrCancel(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
 	if !call.OnlyReads() { // a reading may have counted the order against the bot's limit
-		defer t.account.path.cfg.Risk.Ledger().NoteChange(t.account.target.Credential)
+		defer t.account.path.cfg.Risk.Accounts.Ledger().NoteChange(t.account.target.Credential)
 	}
 	return t.account.readOrCancel(ctx, call)
 }

@@ -11,7 +11,7 @@ import (
 
 // sendUnordered is sendInTurn for a broker that accepts any unused nonce. The request holds the turn only while it gets its nonce.
 func (o *order) sendUnordered(ctx context.Context, by nonceUser, recheck func() error) Result {
-	isLeaderless := by.lease != "" && !o.cfg.IsLeader() && o.cfg.Risk.Outage().IsSeparated()
+	isLeaderless := by.lease != "" && !o.cfg.IsLeader() && o.cfg.Risk.Rules.Outage().IsSeparated()
 	if by.lease != "" {
 		if err := o.excludeOtherLeaders(ctx, isLeaderless); err != nil {
 			return o.refused(err)
@@ -51,7 +51,7 @@ func (o *order) excludeOtherLeaders(ctx context.Context, isLeaderless bool) erro
 	}
 	sendsFor := o.cfg.LeadsFor()
 	if isLeaderless {
-		sendsFor = o.cfg.Clock().Sub(o.cfg.Risk.Outage().LastContact())
+		sendsFor = o.cfg.Clock().Sub(o.cfg.Risk.Rules.Outage().LastContact())
 	}
 	recent := 2 * o.profile.Clock.Window // a clock by which the request is older has not accepted it
 	if sendsFor > recent {

@@ -38,7 +38,7 @@ func TestTurnoverKeepsWhatAnAmendedOrderCanHaveFilled(t *testing.T) {
 			t.Helper()
 			r := request(with(bid(coins, price), func(o *trade.OrderFacts) { o.Amends, o.AmendedID = true, placed.ID }))
 			r.Principal, r.Restates = bot(who), true
-			reserved, err := n.Reserve(t.Context(), r)
+			reserved, err := n.Admission.Reserve(t.Context(), r)
 			if err != nil {
 				t.Fatal(err)
 			}

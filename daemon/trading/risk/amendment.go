@@ -8,7 +8,6 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/timing"
 )
@@ -16,7 +15,7 @@ import (
 // proveAmendment makes an amendment an exit, if it changes a known exit into one. Its facts are then those of the changed order, so the
 // bounds on prices apply as to a new exit.
 func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order) error {
-	exits := a.Reader(a.request.Credential)
+	exits := a.accounts.Reader(a.request.Credential)
 	target, ok := exits.AmendedExit(&o.OrderFacts)
 	if ok && isStopLimit(&target) { // it may have fired, and then its trigger no longer excuses its price
 		exits.RefreshExits(ctx, target.Symbol, []trade.MarketKind{target.Kind}, true)
@@ -50,7 +49,7 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 			return err
 		}
 		sale := ledger.Sale{Order: a.ledgerOrder(&exit, exit.Side), Leeway: a.leeway(), Listed: a.adoptableQty(&target)}
-		if _, err := a.ledger.Sell(ctx, sale); errors.As(err, &o.notOwn) {
+		if _, err := a.accounts.ledger.Sell(ctx, sale); errors.As(err, &o.notOwn) {
 			return nil
 		} else if err != nil {
 			return err
@@ -71,7 +70,7 @@ func (a *admission) adoptableQty(stop *trade.OrderFacts) money.Amount {
 
 // cannotBorrow reports whether a spot sale certainly does not borrow. Some lists of orders do not say that.
 func (a *admission) cannotBorrow(sale *trade.OrderFacts, id string) bool {
-	return sale.Effect == trade.Reduces || a.ledger.Book(a.request.Credential).IsOwnSale(sale.Symbol, id) ||
+	return sale.Effect == trade.Reduces || a.accounts.ledger.Book(a.request.Credential).IsOwnSale(sale.Symbol, id) ||
 		slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.NoBorrowing })
 }
 
@@ -108,48 +107,17 @@ func (a *admission) amended(ctx context.Context, change *trade.OrderFacts, o tra
 // waitingDirection returns where the market must go to reach an order's trigger. A broker may keep that direction for a new trigger, which
 // can then fire at once.
 func (a *admission) waitingDirection(ctx context.Context, o *trade.OrderFacts) trade.TriggerCondition {
-	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), timing.Exit)
+	ctx, cancel := context.WithTimeout(a.accounts.withKey(ctx, a.request.Credential), timing.Exit)
 	defer cancel()
 	trigger, isNumber := money.ParsePlain(o.Trigger)
 	if !isNumber || o.Market == nil {
 		return trade.WhenUnknown
 	}
-	switch last, err := a.cfg.Market.Price(ctx, o.Market, o.Symbol); {
+	switch last, err := a.accounts.market.Price(ctx, o.Market, o.Symbol); {
 	case err != nil:
 		return trade.WhenUnknown
 	case trigger.Less(last):
 		return trade.WhenFalls
 	}
 	return trade.WhenRises
-}
-
-// findAmendedExits asks the broker about the orders that a refused request changes, and reports whether it has learned of an exit.
-func (c *Controls) findAmendedExits(ctx context.Context, r *Request) (hasLearned bool) {
-	for i := range r.Orders {
-		o := &r.Orders[i]
-		if o.AmendedID == "" {
-			continue
-		}
-		if _, isKnown := c.Reader(r.Credential).AmendedExit(o); !isKnown {
-			c.refreshExits(ctx, r.Credential, o, false)
-			if _, hasLearned = c.Reader(r.Credential).AmendedExit(o); !hasLearned {
-				return false
-			}
-		}
-	}
-	return hasLearned
-}
-
-// FindOrder returns the ID of the order that a request names by its client ID, or "". It asks the broker first, because bots reuse those.
-func (c *Controls) FindOrder(ctx context.Context, of credential.Handle, change *trade.OrderFacts, clientID string) string {
-	c.refreshExits(ctx, of, change, c.Reader(of).ExitID(change.Symbol, clientID) != "")
-	return c.Reader(of).OrderID(change.Symbol, clientID)
-}
-
-func (c *Controls) refreshExits(ctx context.Context, of credential.Handle, change *trade.OrderFacts, isKnown bool) {
-	var kinds []trade.MarketKind
-	if change.Kind == trade.Futures {
-		kinds = []trade.MarketKind{trade.Futures}
-	}
-	c.Reader(of).RefreshExits(ctx, change.Symbol, kinds, isKnown)
 }

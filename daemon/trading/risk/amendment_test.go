@@ -39,7 +39,7 @@ func TestAmendmentMustStayAnExit(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, _ := openExchange(t)
 		n := e.node()
-		if _, err := n.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
 			t.Fatal(err)
 		}
 		const halted = "trading is halted"
@@ -95,7 +95,7 @@ func TestSaleOnCreditCanBeAmendedButNotEnlarged(t *testing.T) {
 			o.List = ""
 			r := request(o)
 			r.Profile = coinbase
-			reserved, err := n.Reserve(t.Context(), r)
+			reserved, err := n.Admission.Reserve(t.Context(), r)
 			reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: id}})
 			return err
 		}
@@ -133,7 +133,7 @@ func TestAmendmentGetsTheExitFlagOnlyIfItClosesThePosition(t *testing.T) {
 		e, _ := openExchange(t)
 		n := e.node()
 		e.fill(e.place(futures("buy", 10)))
-		if _, err := n.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
 			t.Fatal(err)
 		}
 		for side, passes := range map[string]bool{"sell": true, "buy": false} {
@@ -143,7 +143,7 @@ func TestAmendmentGetsTheExitFlagOnlyIfItClosesThePosition(t *testing.T) {
 			flagged := r
 			flagged.Orders = []trade.OrderFacts{reducing(change)}
 			r.WithExitFlag = func() (risk.Request, bool) { return flagged, true }
-			if _, err := n.Reserve(t.Context(), r); (err == nil) != passes {
+			if _, err := n.Admission.Reserve(t.Context(), r); (err == nil) != passes {
 				t.Errorf("%s: got %v", side, err)
 			}
 		}
@@ -162,7 +162,7 @@ func TestExitGetsTheFlagIfOnlyAnotherNodeKnowsTheEntry(t *testing.T) {
 		for side, passes := range map[string]bool{"sell": true, "buy": false} {
 			r := request(futures(side, 10))
 			r.WithExitFlag = func() (risk.Request, bool) { return request(reducing(futures(side, 10))), true }
-			if reserved, err := two.Reserve(t.Context(), r); (err == nil) != passes || reserved.NeedsExitFlag() != passes {
+			if reserved, err := two.Admission.Reserve(t.Context(), r); (err == nil) != passes || reserved.NeedsExitFlag() != passes {
 				t.Errorf("%s: got %v", side, err)
 			}
 		}
@@ -178,7 +178,7 @@ func TestClientIDNamesTheOrderThatHasItNow(t *testing.T) {
 		}
 		want := func(symbol, id string) {
 			t.Helper()
-			if got := n.FindOrder(t.Context(), binance, &trade.OrderFacts{Symbol: symbol, Kind: trade.Futures}, "stop"); got != id {
+			if got := n.Accounts.FindOrder(t.Context(), binance, &trade.OrderFacts{Symbol: symbol, Kind: trade.Futures}, "stop"); got != id {
 				t.Errorf("in %q, the client ID names the order %q, want %q", symbol, got, id)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 func (e *exchange) assignThenFill(n *risk.Controls, o *trade.ListedOrder, afterAssigning func()) {
 	e.t.Helper()
 	o.Filled, o.Cost = money.Int(2), money.Int(200)
-	if _, err := n.Ledger().Assign(e.t.Context(), binance, bot("one"), "BTCUSDT", o.Filled); err != nil {
+	if _, err := n.Accounts.Ledger().Assign(e.t.Context(), binance, bot("one"), "BTCUSDT", o.Filled); err != nil {
 		e.t.Fatal(err)
 	}
 	afterAssigning()
@@ -47,7 +47,7 @@ func TestAssignedCoinsIncludeTheEarlierFillsOfAnAdoptedOrder(t *testing.T) {
 		o := e.place(spot("buy", 50))
 		e.assignThenFill(n, o, func() {
 			for range 2 { // a repeated command adds nothing
-				if err := n.Ledger().AdoptOrders(t.Context(), binance, bot("one"), []trade.ListedOrder{*o}); err != nil {
+				if err := n.Accounts.Ledger().AdoptOrders(t.Context(), binance, bot("one"), []trade.ListedOrder{*o}); err != nil {
 					t.Fatal(err)
 				}
 			}

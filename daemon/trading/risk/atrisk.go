@@ -51,42 +51,39 @@ type SaleBounds struct {
 }
 
 // AtRisk returns what a bot's limits guarantee at present.
-func (c *Controls) AtRisk(of credential.Handle, who identity.Principal, p *broker.Profile) (r AtRisk) {
-	limits := c.EnforcedLimits(of, who)
+func (r *Reports) AtRisk(of credential.Handle, who identity.Principal, p *broker.Profile) (risk AtRisk) {
+	limits := r.rules.EnforcedLimits(of, who)
 	for _, l := range limits {
-		r.Currency, r.Collar = cmp.Or(r.Currency, l.CurrencyAt(p)), stricter(r.Collar, l.MaxPriceDeviation)
-		r.Position, r.Turnover = stricter(r.Position, l.MaxPosition), stricter(r.Turnover, l.Rates[ValuePerDay])
-		r.DailyLoss, r.Drawdown = stricter(r.DailyLoss, l.MaxDailyLoss), stricter(r.Drawdown, l.MaxDrawdown)
-		r.Equity = stricter(r.Equity, l.MaxEquity)
+		risk.Currency, risk.Collar = cmp.Or(risk.Currency, l.CurrencyAt(p)), stricter(risk.Collar, l.MaxPriceDeviation)
+		risk.Position, risk.Turnover = stricter(risk.Position, l.MaxPosition), stricter(risk.Turnover, l.Rates[ValuePerDay])
+		risk.DailyLoss, risk.Drawdown = stricter(risk.DailyLoss, l.MaxDailyLoss), stricter(risk.Drawdown, l.MaxDrawdown)
+		risk.Equity = stricter(risk.Equity, l.MaxEquity)
 	}
 	if limits.AllowOnlySpot() && slices.ContainsFunc(limits, (*Limit).limitsLoss) {
-		r.EntriesAfterLoss = r.Position
+		risk.EntriesAfterLoss = risk.Position
 	}
-	r.BadPrices = r.Turnover.Mul(r.Collar.Add(r.Collar)).Div(hundred, money.Up)
-	r.UnboundedMarketEntries = limits.unboundedMarketEntries(p)
+	risk.BadPrices = risk.Turnover.Mul(risk.Collar.Add(risk.Collar)).Div(hundred, money.Up)
+	risk.UnboundedMarketEntries = limits.unboundedMarketEntries(p)
 	if limits.AllowMarket(trade.Spot) {
-		r.SaleBounds = saleBounds(limits, p, r.Turnover, c.ledger.Book(of))
-		shared := c.rules.Load().limits[limitScope{credential: of}]
-		r.IsUnbounded = r.IsUnbounded || shared != nil && shared.Dedicated // also if that limit only observes
+		risk.SaleBounds = saleBounds(limits, p, risk.Turnover, r.accounts.ledger.Book(of))
+		shared := r.rules.last().limits[limitScope{credential: of}]
+		risk.IsUnbounded = risk.IsUnbounded || (shared != nil && shared.Dedicated) // also if that limit only observes
 	}
 	if limits.AllowMarket(trade.Spot) && timeWithoutQuorum(limits) != 0 {
-		isShared := !slices.ContainsFunc(limits, func(l *Limit) bool { return l.Identity == who && !r.Position.IsZero() && l.MaxPosition == r.Position })
-		held := c.ledger.Book(of).Used(book.Bound{Covers: func(slot book.Slot) bool {
+		isShared := !slices.ContainsFunc(limits, func(l *Limit) bool {
+			return l.Identity == who && !risk.Position.IsZero() && l.MaxPosition == risk.Position
+		})
+		held := r.accounts.ledger.Book(of).Used(book.Bound{Covers: func(slot book.Slot) bool {
 			return slot.Kind == trade.Spot && slot.Side == book.Buy && (isShared || slot.Owner == who)
 		}})
-		r.PerSeparatedNode = money.Max(held, money.Max(r.Position, r.Total))
+		risk.PerSeparatedNode = money.Max(held, money.Max(risk.Position, risk.Total))
 	}
-	return r
+	return risk
 }
 
 // AllowOnlySpot reports whether the limits together rule out all other markets.
 func (all Limits) AllowOnlySpot() bool {
 	return !slices.ContainsFunc([]trade.MarketKind{trade.Margin, trade.Futures, trade.Options}, all.AllowMarket)
-}
-
-// EnforcedLimits returns the limits that can refuse a bot's requests. The caller must not change them.
-func (c *Controls) EnforcedLimits(of credential.Handle, who identity.Principal) Limits {
-	return c.rules.Load().limitsFor(&Request{Credential: of, Principal: who, skipsObserving: true})
 }
 
 // stricter returns the smaller of two bounds, where 0 is no bound.
@@ -134,21 +131,4 @@ func saleBounds(limits []*Limit, p *broker.Profile, turnover money.Amount, known
 	b.ArrivingCoins = !b.Total.IsZero() && !b.UsesTurnover && leeway.NeedsCoins
 	b.IsUnbounded = turnover.IsZero() && (b.UsesTurnover || leeway.Fees)
 	return b
-}
-
-// Drawdown is how far a credential's result is below its peak, and the enforced limit for that.
-type Drawdown struct {
-	Credential credential.Handle
-	Now, Max   money.Amount
-}
-
-// Drawdowns returns the drawdowns that limits bound, as this node knows them, sorted by credential.
-func (c *Controls) Drawdowns() (all []Drawdown) {
-	for _, l := range c.rules.Load().limits {
-		if !l.MaxDrawdown.IsZero() && l.IsEnforced() {
-			all = append(all, Drawdown{l.Credential, c.ledger.Book(l.Credential).Total.Drawdown(), l.MaxDrawdown})
-		}
-	}
-	slices.SortFunc(all, func(a, b Drawdown) int { return cmp.Compare(a.Credential.String(), b.Credential.String()) })
-	return all
 }

@@ -32,7 +32,7 @@ func TestSaleBounds(t *testing.T) {
 			for _, l := range c.limits {
 				e.limit(n, l)
 			}
-			b := n.AtRisk(binance, bot("one"), profile(c.profile))
+			b := n.Reports.AtRisk(binance, bot("one"), profile(c.profile))
 			if got := fmt.Sprint(b.IsUnbounded, b.Total, b.PerDay, len(b.RefusingDoubt)); got != c.want {
 				t.Errorf("%s: got %s, want %s", name, got, c.want)
 			}
@@ -64,7 +64,7 @@ func TestAtRisk(t *testing.T) {
 			for _, l := range c.limits {
 				e.limit(node, l)
 			}
-			r := node.AtRisk(binance, bot("one"), profile("binance"))
+			r := node.Reports.AtRisk(binance, bot("one"), profile("binance"))
 			got := fmt.Sprint(r.Position, r.Turnover, r.DailyLoss, r.Drawdown, r.EntriesAfterLoss, r.BadPrices, r.PerSeparatedNode, r.UnboundedMarketEntries)
 			if got != c.want {
 				t.Errorf("%s: got %s, want %s", name, got, c.want)

@@ -102,7 +102,7 @@ func TestCoinsSoldByHandStopCounting(t *testing.T) {
 		e.want(n, 90, 0, "have left the account")
 		e.readFor(n, time.Minute)
 		e.want(n, 10, 40, "warder limit assign trading/binance --identity workload:trading/one BTCUSDT=1")
-		if notices := n.Ledger().Notices(func(credential.Handle) bool { return true }); len(notices) != 1 {
+		if notices := n.Accounts.Ledger().Notices(func(credential.Handle) bool { return true }); len(notices) != 1 {
 			t.Errorf("the node's notices are %q", notices)
 		}
 		e.refuse(n, spot("buy", 1), "8 of the bots' 9 BTC have left the account")
@@ -113,7 +113,7 @@ func TestCoinsSoldByHandStopCounting(t *testing.T) {
 		e.readFor(n, time.Minute)
 		e.refuse(n, spot("sell", 11), ownCoins)
 		e.trade(n, spot("sell", 10))
-		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
+		if _, err := n.Accounts.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
 			t.Fatal(err)
 		}
 		e.readFor(n, 20*time.Second)

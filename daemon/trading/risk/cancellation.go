@@ -43,11 +43,11 @@ func (t traded) mayInclude(cancelled *trade.OrderFacts) bool {
 }
 
 // checkStop refuses to end orders or a strategy outside a limit, if they can only be the owner's.
-func (c *Controls) checkStop(ctx context.Context, r *Request, l *Limit, o trade.OrderFacts) error {
+func (d *Admitter) checkStop(ctx context.Context, r *Request, l *Limit, o trade.OrderFacts) error {
 	if r.Scope == broker.ScopeStrategy {
 		refusal := l.checkStrategy(o, r.Class)
 		if refusal != nil && r.Class == broker.ClassCancel && o.Symbol != "" { // OKX cancels stops as strategies
-			if hasTraded, _ := c.hasTraded(ctx, l.Credential, &o); hasTraded {
+			if hasTraded, _ := d.accounts.hasTraded(ctx, l.Credential, &o); hasTraded {
 				return nil
 			}
 		}
@@ -61,7 +61,7 @@ func (c *Controls) checkStop(ctx context.Context, r *Request, l *Limit, o trade.
 		if hasSymbol && hasMarket {
 			continue
 		}
-		if hasTraded, err := c.hasTraded(ctx, l.Credential, &o); !hasTraded && err == nil {
+		if hasTraded, err := d.accounts.hasTraded(ctx, l.Credential, &o); !hasTraded && err == nil {
 			return l.exceededError("a bot may not cancel orders in %s: that is outside the limit, and no bot has traded there; cancel them at the exchange",
 				strings.TrimSpace(o.Symbol+" "+string(o.Kind)))
 		}
@@ -70,13 +70,13 @@ func (c *Controls) checkStop(ctx context.Context, r *Request, l *Limit, o trade.
 }
 
 // hasTraded reports whether bots may have orders that a cancellation names. With an error, it does not know those of other nodes.
-func (c *Controls) hasTraded(ctx context.Context, of credential.Handle, o *trade.OrderFacts) (bool, error) {
+func (a *Accounts) hasTraded(ctx context.Context, of credential.Handle, o *trade.OrderFacts) (bool, error) {
 	var all []traded
-	err := c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+	err := a.db.View(ctx, func(tx *kv.Tx) error {
 		_, err := kvjson.Find(tx, tradedKey(of), &all)
 		return err
 	})
-	return slices.ContainsFunc(append(all, c.noteCounted(of)...), func(t traded) bool { return t.mayInclude(o) }), err
+	return slices.ContainsFunc(append(all, a.noteCounted(of)...), func(t traded) bool { return t.mayInclude(o) }), err
 }
 
 func addTraded(all []traded, more ...traded) []traded {
@@ -89,52 +89,52 @@ func addTraded(all []traded, more ...traded) []traded {
 }
 
 // noteTraded adds to the symbols that this node knows, and returns them all.
-func (c *Controls) noteTraded(of credential.Handle, more ...traded) []traded {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (a *Accounts) noteTraded(of credential.Handle, more ...traded) []traded {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	for _, t := range more {
-		if t.Symbol != "" && !slices.Contains(c.traded[of], t) {
-			c.traded[of], c.unstored[of] = addTraded(c.traded[of], t), true
+		if t.Symbol != "" && !slices.Contains(a.traded[of], t) {
+			a.traded[of], a.unstored[of] = addTraded(a.traded[of], t), true
 		}
 	}
-	return c.traded[of]
+	return a.traded[of]
 }
 
 // noteCounted is noteTraded for the open orders that the book counts as the bots'. They can be older than the node.
-func (c *Controls) noteCounted(of credential.Handle) []traded {
-	known := c.ledger.Book(of)
+func (a *Accounts) noteCounted(of credential.Handle) []traded {
+	known := a.ledger.Book(of)
 	for _, o := range known.Orders {
-		c.noteTraded(of, traded{o.Symbol, o.Kind})
+		a.noteTraded(of, traded{o.Symbol, o.Kind})
 	}
 	for _, o := range known.Reading.Entries {
-		c.noteTraded(of, traded{o.Symbol, o.Kind})
+		a.noteTraded(of, traded{o.Symbol, o.Kind})
 	}
-	return c.noteTraded(of)
+	return a.noteTraded(of)
 }
 
 // storeTraded tells the cluster of this node's new symbols. No order waits for it. After a failure, the next call tries again.
-func (c *Controls) storeTraded(ctx context.Context) {
+func (a *Accounts) storeTraded(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, timing.Store)
 	defer cancel()
-	for of := range c.rules.Load().needs {
-		c.noteCounted(of)
+	for of := range a.rules.last().needs {
+		a.noteCounted(of)
 	}
-	c.mu.Lock()
-	unstored := maps.Clone(c.unstored)
-	clear(c.unstored)
-	c.mu.Unlock()
+	a.mu.Lock()
+	unstored := maps.Clone(a.unstored)
+	clear(a.unstored)
+	a.mu.Unlock()
 	for of := range unstored {
-		err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		err := a.db.Update(ctx, func(tx *kv.Tx) error {
 			var all []traded
 			if _, err := kvjson.Find(tx, tradedKey(of), &all); err != nil {
 				return err
 			}
-			return kvjson.Put(tx, tradedKey(of), addTraded(all, c.noteTraded(of)...))
+			return kvjson.Put(tx, tradedKey(of), addTraded(all, a.noteTraded(of)...))
 		})
 		if err != nil {
-			c.mu.Lock()
-			c.unstored[of] = true
-			c.mu.Unlock()
+			a.mu.Lock()
+			a.unstored[of] = true
+			a.mu.Unlock()
 		}
 	}
 }

@@ -23,7 +23,7 @@ func sendMany(t testing.TB, n *node, class broker.Class, count int) {
 	r := request(order(money.Int(1)))
 	r.Class = class
 	for i := range count {
-		used, err := n.Reserve(t.Context(), r)
+		used, err := n.Admission.Reserve(t.Context(), r)
 		if err != nil {
 			t.Fatalf("request %d of the class %s: %v", i+1, class, err)
 		}
@@ -33,7 +33,8 @@ func sendMany(t testing.TB, n *node, class broker.Class, count int) {
 
 func limitCancelRatio(t testing.TB, n *node) {
 	t.Helper()
-	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxCancelRatio: money.Int(80)}, nil); err != nil {
+	_, err := n.Limits.Set(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxCancelRatio: money.Int(80)}, nil)
+	if err != nil {
 		t.Fatal(err)
 	}
 }
@@ -45,7 +46,7 @@ func TestCancelRatio(t *testing.T) {
 		sendMany(t, n, broker.ClassCancel, 80) // the ratio does not apply to the first orders
 		sendMany(t, n, broker.ClassTrade, 101)
 		sendMany(t, n, broker.ClassCancel, 1)
-		_, err := n.Reserve(t.Context(), request(order(money.Int(1))))
+		_, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1))))
 		if !errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), "81 cancellations for 101 orders; orders are allowed again at 12:10 UTC") {
 			t.Errorf("an order above the ratio: got %v", err)
 		}
@@ -72,7 +73,8 @@ func TestCancelRatioCountsAllNodes(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		for name, n := range map[string]*node{"one": one, "two": two, "a restarted node": newNamedNode(t, db, "one")} {
-			if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err == nil || !strings.Contains(err.Error(), "81 cancellations for 100 orders") {
+			_, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1))))
+			if err == nil || !strings.Contains(err.Error(), "81 cancellations for 100 orders") {
 				t.Errorf("%s: got %v", name, err)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 func (e *exchange) buyUntilRefused(n *risk.Controls) (spent int) {
 	e.t.Helper()
 	for ; spent < 3000; spent += 10 {
-		reserved, err := n.Reserve(e.t.Context(), request(futures("buy", 1)))
+		reserved, err := n.Admission.Reserve(e.t.Context(), request(futures("buy", 1)))
 		if errors.Is(err, risk.ErrLimit) {
 			break
 		} else if err != nil {
@@ -67,7 +67,7 @@ func TestAChangedLimitAppliesToWhatANodeHasReserved(t *testing.T) {
 				}
 				e.rest(n, futures("buy", 1))
 				if c.deletes {
-					if err := other.DeleteLimit(t.Context(), binance, identity.Principal{}); err != nil {
+					if err := other.Limits.Delete(t.Context(), binance, identity.Principal{}); err != nil {
 						t.Fatal(err)
 					}
 				}

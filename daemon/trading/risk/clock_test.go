@@ -44,7 +44,7 @@ func TestToleratedClockError(t *testing.T) {
 				e.limit(n, c.limit)
 				for offset, want := range map[time.Duration]error{c.tolerated: nil, -c.tolerated: nil, c.tolerated + 1: risk.ErrClock, -c.tolerated - 1: risk.ErrClock} {
 					e.clockSkew = offset
-					if _, err := n.Reserve(t.Context(), request(futures("buy", 1))); !errors.Is(err, want) {
+					if _, err := n.Admission.Reserve(t.Context(), request(futures("buy", 1))); !errors.Is(err, want) {
 						t.Errorf("an entry with a clock error of %s: got %v, want %v", offset, err, want)
 					}
 					e.refuse(n, reducing(futures("sell", 1)), "")

@@ -32,12 +32,12 @@ func (a *admission) checkCollar(ctx context.Context, o *trade.OrderFacts, began 
 		return nil
 	}
 	if o.Effect != trade.Reduces {
-		return narrowest.checkDeviation(a.cfg.Market.Deviation(ctx, *o))
+		return narrowest.checkDeviation(a.accounts.market.Deviation(ctx, *o))
 	}
 	check := func(wait time.Duration) (*market.StaleError, error) {
 		ctx, cancel := context.WithDeadline(ctx, began.Add(wait))
 		defer cancel()
-		deviation, err := a.cfg.Market.Deviation(ctx, *o)
+		deviation, err := a.accounts.market.Deviation(ctx, *o)
 		stale, _ := errors.AsType[*market.StaleError](err)
 		return stale, narrowest.checkDeviation(deviation, err)
 	}

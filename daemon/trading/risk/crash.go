@@ -63,34 +63,35 @@ func (h *heldQuota) isCurrent(now time.Time) bool {
 	return slices.ContainsFunc(h.Windows, func(w heldWindow) bool { return rateWindow{w.Rate, w.Number}.end().After(now) })
 }
 
-// ReturnCrashedQuota gives back the turnover that earlier processes of this node have reserved and not spent. [Controls.Run] calls it.
-func (c *Controls) ReturnCrashedQuota(ctx context.Context) error {
-	current, err := c.currentRules(ctx)
-	if err != nil || c.cfg.Log == nil {
+// ReturnCrashed gives back the turnover that earlier processes of this node have reserved and not spent. [Controls.Run] calls it.
+func (q *Quotas) ReturnCrashed(ctx context.Context) error {
+	current, err := q.rules.current(ctx)
+	if err != nil || q.log == nil {
 		return err
 	}
 	for scope := range current.limits {
 		var u *usage
-		if err := c.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) { u, err = readUsage(tx, scope.key(usagePrefix)); return err }); err != nil {
+		if err := q.db.View(ctx, func(tx *kv.Tx) (err error) { u, err = readUsage(tx, scope.key(usagePrefix)); return err }); err != nil {
 			return err
 		}
 		for process, held := range u.Held {
-			if process != c.process && held.Log == c.cfg.Log.Origin().String() && held.Index <= c.logStart && held.isCurrent(c.cfg.Clock()) {
-				err = errors.Join(err, c.returnHeld(ctx, scope, process, held.Index))
+			isOfEarlierProcess := process != q.process && held.Log == q.log.Origin().String() && held.Index <= q.logStart
+			if isOfEarlierProcess && held.isCurrent(q.clock()) {
+				err = errors.Join(err, q.returnHeld(ctx, scope, process, held.Index))
 			}
 		}
 	}
 	return err
 }
 
-func (c *Controls) returnHeld(ctx context.Context, scope limitScope, process string, from uint64) error {
-	spent, err := c.spentSince(ctx, scope, from)
+func (q *Quotas) returnHeld(ctx context.Context, scope limitScope, process string, from uint64) error {
+	spent, err := q.spentSince(ctx, scope, from)
 	if errors.Is(err, audit.ErrDeleted) { // the reservation stays spent
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("read what the node had spent of the limit of %s: %w", scope, err)
 	}
-	return c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	return q.db.Update(ctx, func(tx *kv.Tx) error {
 		u, err := readUsage(tx, scope.key(usagePrefix))
 		if err != nil || u.Held[process].Log == "" || u.Held[process].Index != from {
 			return err
@@ -106,8 +107,8 @@ func (c *Controls) returnHeld(ctx context.Context, scope limitScope, process str
 }
 
 // spentSince returns the value of the entries that earlier processes have admitted under a limit, from an index of the audit log on.
-func (c *Controls) spentSince(ctx context.Context, scope limitScope, from uint64) (spent money.Amount, err error) {
-	for entry, err := range c.cfg.Log.Range(from, c.logStart) {
+func (q *Quotas) spentSince(ctx context.Context, scope limitScope, from uint64) (spent money.Amount, err error) {
+	for entry, err := range q.log.Range(from, q.logStart) {
 		var r verify.Record
 		if err == nil {
 			err = errors.Join(ctx.Err(), r.UnmarshalBinary(entry.Leaf))
@@ -133,9 +134,9 @@ func (c *Controls) spentSince(ctx context.Context, scope limitScope, from uint64
 }
 
 // awaitCrashedQuota calls ReturnCrashedQuota until it succeeds. It fails while the node is sealed or has no quorum.
-func (c *Controls) awaitCrashedQuota(ctx context.Context) {
+func (q *Quotas) awaitCrashedQuota(ctx context.Context) {
 	backoff := wait.Backoff{First: timing.Tick, Max: timing.Idle}
-	for pause := backoff.First; c.ReturnCrashedQuota(ctx) != nil; pause = backoff.Next(pause) {
+	for pause := backoff.First; q.ReturnCrashed(ctx) != nil; pause = backoff.Next(pause) {
 		if wait.Sleep(ctx, pause) != nil {
 			return
 		}

@@ -75,7 +75,7 @@ func TestDoubtOnCreditCostsAtMostOneTurnover(t *testing.T) {
 		e.refuse(n, onCredit("sell", 1), "has sold 10 more of BTCUSDT")
 		e.wait(48 * time.Hour)
 		e.refuse(n, onCredit("buy", 1), "warder limit assign")
-		done, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(20))
+		done, err := n.Accounts.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(20))
 		if err != nil || done.Coins.Credit != money.Int(20) {
 			t.Fatal(done, err)
 		}

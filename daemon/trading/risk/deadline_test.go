@@ -121,7 +121,7 @@ func TestAllWaitsOfAnExitShareOneDeadline(t *testing.T) {
 				time.Sleep(c.idle)
 				e.delay = time.Hour
 				began := time.Now()
-				if _, err := n.Reserve(t.Context(), r); err != nil || time.Since(began) >= 2*time.Second {
+				if _, err := n.Admission.Reserve(t.Context(), r); err != nil || time.Since(began) >= 2*time.Second {
 					t.Errorf("got %v after %s", err, time.Since(began))
 				}
 				time.Sleep(time.Minute) // until a reading that goes on has ended
@@ -133,7 +133,7 @@ func TestAllWaitsOfAnExitShareOneDeadline(t *testing.T) {
 func TestAnExitWaitsBeyondTheDeadlineForAnAnswerThatItNeeds(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		e, n := openSlowExchange(t, risk.Limit{MaxPosition: money.Int(100)})
-		if _, err := n.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
 			t.Fatal(err)
 		}
 		e.delay = 1800 * time.Millisecond
@@ -147,7 +147,7 @@ func TestAnEntryAfterAClosedPositionWaitsForTheWholeReading(t *testing.T) {
 		e.fill(e.place(reducing(futures("sell", 10)))) // a stop at the exchange
 		time.Sleep(10 * time.Minute)
 		e.delay = time.Second
-		if reserved, err := n.Reserve(t.Context(), unmarkedSale(futures("sell", 5))); err != nil || reserved.NeedsExitFlag() {
+		if reserved, err := n.Admission.Reserve(t.Context(), unmarkedSale(futures("sell", 5))); err != nil || reserved.NeedsExitFlag() {
 			t.Errorf("got %v; the entry has the flag for exits: %t", err, reserved.NeedsExitFlag())
 		}
 	})

@@ -19,9 +19,9 @@ import (
 
 // DeadManSwitches returns the dead-man switches that are in force. A node that may have missed a change returns only those of the credentials
 // that it serves without quorum, or else an error.
-func (c *Controls) DeadManSwitches(ctx context.Context) (map[credential.Handle]deadman.Switch, error) {
-	stale := c.cfg.Current()
-	current, err := c.knownRules(ctx)
+func (b *Rulebook) DeadManSwitches(ctx context.Context) (map[credential.Handle]deadman.Switch, error) {
+	stale := b.checkCurrent()
+	current, err := b.known(ctx)
 	if err != nil {
 		return nil, cmp.Or(stale, err)
 	}
@@ -30,7 +30,7 @@ func (c *Controls) DeadManSwitches(ctx context.Context) (map[credential.Handle]d
 		if l.DeadMan == 0 {
 			continue
 		}
-		isAlone := c.cfg.Outage.IsSeparated() && c.ServesWithoutQuorum(ctx, l.Credential, l.Identity)
+		isAlone := b.outage.IsSeparated() && b.ServesWithoutQuorum(ctx, l.Credential, l.Identity)
 		if stale == nil || isAlone {
 			switches[l.Credential] = deadman.Switch{Timeout: l.DeadMan, Markets: l.Markets, Symbols: l.Symbols, IsWithoutQuorum: isAlone}
 		}
@@ -78,7 +78,7 @@ func (l *Limit) checkDeadMan(p *broker.Profile) error {
 
 // CheckNewTimers asks the broker whether the account can have the timers that l needs and previous did not. Other changes of a limit
 // must work while the broker is down.
-func (c *Controls) CheckNewTimers(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
+func (s *LimitStore) CheckNewTimers(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
 	known := previous.timers(p)
 	added := slices.DeleteFunc(l.timers(p), func(t accountspec.Timer) bool { return slices.Contains(known, t) })
 	if len(added) == 0 {
@@ -86,7 +86,7 @@ func (c *Controls) CheckNewTimers(ctx context.Context, l, previous *Limit, p *br
 	}
 	ctx, cancel := context.WithTimeout(ctx, timing.Read)
 	defer cancel()
-	if err := c.cfg.CheckTimers(ctx, l.Credential, added); err != nil {
+	if err := s.checkTimers(ctx, l.Credential, added); err != nil {
 		return invalid("cannot confirm that the account can have a dead-man switch: %s; check --markets and --symbols, and see docs/reference/exchanges.md", err.Error())
 	}
 	return nil
@@ -125,8 +125,8 @@ func (l *Limit) checkTimerCovers(o *order, p *broker.Profile) error {
 }
 
 // protectTimers refuses a request with a credential that has a dead-man switch. A node that may have missed the switch refuses it too.
-func (c *Controls) protectTimers(ctx context.Context, of credential.Handle, why string) error {
-	current, err := c.currentRules(ctx)
+func (b *Rulebook) protectTimers(ctx context.Context, of credential.Handle, why string) error {
+	current, err := b.current(ctx)
 	if err != nil {
 		return err
 	}
@@ -137,9 +137,9 @@ func (c *Controls) protectTimers(ctx context.Context, of credential.Handle, why 
 }
 
 // checkTimerRequest refuses a bot's request that sets a timer of a dead-man switch.
-func (c *Controls) checkTimerRequest(ctx context.Context, r *Request) error {
+func (b *Rulebook) checkTimerRequest(ctx context.Context, r *Request) error {
 	if !r.SetsTimer {
 		return nil
 	}
-	return c.protectTimers(ctx, r.Credential, "a bot may not set it")
+	return b.protectTimers(ctx, r.Credential, "a bot may not set it")
 }

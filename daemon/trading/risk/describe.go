@@ -2,30 +2,16 @@ package risk
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/durationtext"
 	"warder/internal/limitfield"
 	"warder/internal/remedy"
 )
-
-// LimitsOf returns the limits of a credential without their usage. That of all identities together comes first.
-func (c *Controls) LimitsOf(of credential.Handle) (found []Limit) {
-	for scope, l := range c.rules.Load().limits {
-		if scope.credential == of {
-			found = append(found, *l)
-			found[len(found)-1].traits = nil // the caller may change its copy
-		}
-	}
-	slices.SortFunc(found, func(a, b Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
-	return found
-}
 
 // ChangeWarnings says in sentences what a stored limit no longer bounds, what it does not count yet, and which exits it refuses.
 // previous is the limit that it has replaced, or the zero value.

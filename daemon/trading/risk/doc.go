@@ -7,9 +7,19 @@
 // Every node checks orders with its own copy of the halts and limits. The copy includes every change that the node has applied, and a node
 // that may have missed changes refuses orders.
 //
+// # Parts
+//
+// [Controls] has one part for each job:
+//
+//   - [Rulebook] is the node's copy of the halts and limits.
+//   - [HaltStore] and [LimitStore] change them.
+//   - [Accounts] knows the prices, positions, coins and orders at the exchanges.
+//   - [Quotas] counts orders against the limits over time.
+//   - [Admitter] decides about each request, and [Reports] answers people's questions.
+//
 // # Reserve and settle
 //
-// [Controls.Reserve] first proves the effect of each order. Only an order that can increase a position counts against amounts and rates, so
+// [Admitter.Reserve] first proves the effect of each order. Only an order that can increase a position counts against amounts and rates, so
 // a bot can always close what it has opened. [Reservation.Settle] then says what became of the request. Package ledger keeps what
 // limits on positions and losses need.
 //

@@ -18,7 +18,7 @@ func (e *exchange) answerCancellation(n *risk.Controls, o *trade.ListedOrder, an
 	e.t.Helper()
 	r := request()
 	r.Class, o.Ended = broker.ClassCancel, true
-	reserved, err := n.Reserve(e.t.Context(), r)
+	reserved, err := n.Admission.Reserve(e.t.Context(), r)
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func holdBeside(t *testing.T, bots, owners int64) (*exchange, *risk.Controls) {
 func (e *exchange) sellRepeatedly(n *risk.Controls, sale *trade.OrderFacts, answer func(risk.Reservation)) (passed int) {
 	for ; passed < 20; passed++ {
 		e.wait(time.Second)
-		reserved, err := n.Reserve(e.t.Context(), request(*sale))
+		reserved, err := n.Admission.Reserve(e.t.Context(), request(*sale))
 		if err != nil {
 			break
 		}
@@ -123,7 +123,7 @@ func (e *exchange) reportGone(n *risk.Controls, gone trade.Cancellation) {
 	e.t.Helper()
 	r := request()
 	r.Class = broker.ClassCancel
-	reserved, err := n.Reserve(e.t.Context(), r)
+	reserved, err := n.Admission.Reserve(e.t.Context(), r)
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestCancellationFreesASaleWhoseIDWasJustStored(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			e.log.BeforeNextProposal(cancel) // the next request stores the ID, and ends before it can load the record
-			if _, err := n.Reserve(ctx, request(stop)); !errors.Is(err, context.Canceled) {
+			if _, err := n.Admission.Reserve(ctx, request(stop)); !errors.Is(err, context.Canceled) {
 				t.Fatalf("the request that was given up got %v", err)
 			}
 			e.acceptCancellation(n, placed)
@@ -276,7 +276,7 @@ func TestBoundIncludesCoinsThatHaveRisenAboveTheLimit(t *testing.T) {
 		e, n := holdBeside(t, 100, 0)
 		e.price = 150
 		e.readFor(n, time.Minute)
-		if total := n.AtRisk(binance, bot("one"), profile("binance")).Total; total != money.Int(1500) {
+		if total := n.Reports.AtRisk(binance, bot("one"), profile("binance")).Total; total != money.Int(1500) {
 			t.Errorf("the bound is %s", total)
 		}
 	})

@@ -39,7 +39,7 @@ func TestSpotDrawdownCountsWhatHappensInAnOutage(t *testing.T) {
 			e.price = 90
 			e.readFor(n, time.Minute)
 			for _, step := range []struct{ price, drawdown int64 }{{71, 290}, {95, 50}, {70, 300}} {
-				if halts := n.Halts(); len(halts) > 0 {
+				if halts := n.Halts.All(); len(halts) > 0 {
 					t.Fatalf("below the limit, the halts are %+v", halts)
 				}
 				e.price = step.price
@@ -110,12 +110,12 @@ func TestOnlyAResetOfThePeakEndsADrawdown(t *testing.T) {
 		wider := spotDrawdown
 		wider.MaxDrawdown, wider.Symbols = money.Int(400), []string{"BTCUSDT"}
 		e.limit(n, wider)
-		if err := n.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}); err != nil {
+		if err := n.Halts.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}); err != nil {
 			t.Fatal(err)
 		}
 		e.readFor(n, time.Minute)
 		e.wantDrawdown(n, 300)
-		if err := n.Ledger().ResetPeak(t.Context(), binance); err != nil {
+		if err := n.Accounts.Ledger().ResetPeak(t.Context(), binance); err != nil {
 			t.Fatal(err)
 		}
 		e.price = 69

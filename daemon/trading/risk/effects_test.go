@@ -26,7 +26,7 @@ func TestExitsAlwaysPass(t *testing.T) {
 			e.clockSkew = time.Minute
 		},
 		"a halt": func(e *exchange, n *risk.Controls) {
-			if _, err := n.Halt(e.t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
+			if _, err := n.Halts.Halt(e.t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
 				e.t.Fatal(err)
 			}
 		},
@@ -37,7 +37,7 @@ func TestExitsAlwaysPass(t *testing.T) {
 				n := e.node()
 				e.trade(n, spot("buy", 90)) // without any limit
 				stopEntries(e, n)
-				if _, err := n.Reserve(t.Context(), request(spot("buy", 1))); err == nil {
+				if _, err := n.Admission.Reserve(t.Context(), request(spot("buy", 1))); err == nil {
 					t.Fatal("an entry has passed")
 				}
 				for range 60 {
@@ -46,7 +46,7 @@ func TestExitsAlwaysPass(t *testing.T) {
 					e.rest(n, spot("sell", 90)).Ended = true
 				}
 				e.trade(n, spot("sell", 90))
-				if _, err := n.Reserve(t.Context(), request(spot("sell", 90))); err == nil {
+				if _, err := n.Admission.Reserve(t.Context(), request(spot("sell", 90))); err == nil {
 					t.Error("the bot has sold its coins twice")
 				}
 			})
@@ -121,7 +121,7 @@ func TestLeverageMarketsAndBorrowing(t *testing.T) {
 		for _, borrows := range []bool{false, true} {
 			transfer := request(trade.OrderFacts{Symbol: "USDT", Borrows: borrows})
 			transfer.Class = broker.ClassTransfer
-			if _, err := n.Reserve(t.Context(), transfer); errors.Is(err, risk.ErrLimit) != borrows {
+			if _, err := n.Admission.Reserve(t.Context(), transfer); errors.Is(err, risk.ErrLimit) != borrows {
 				t.Errorf("a transfer that borrows (%t): %v", borrows, err)
 			}
 		}
@@ -132,7 +132,7 @@ func TestFlagThatDependsOnTheAccountsMode(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, _ := openExchange(t)
 		n := e.node()
-		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
 			t.Fatal(err)
 		}
 		in := func(mode string, effect trade.Effect) trade.OrderFacts {
@@ -157,12 +157,12 @@ func TestFlagThatDependsOnTheAccountsMode(t *testing.T) {
 func TestStoppingAStrategyIsNeverRefused(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := openNode(t)
-		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "a test"}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{Reason: "a test"}); err != nil {
 			t.Fatal(err)
 		}
 		r := request()
 		r.Effect, n.currentErr = trade.Stops, errors.New("the node is stale")
-		if _, err := n.Reserve(t.Context(), r); err != nil {
+		if _, err := n.Admission.Reserve(t.Context(), r); err != nil {
 			t.Error(err)
 		}
 	})
@@ -205,11 +205,12 @@ func TestLimitsAndTheFirstRelease(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := openNode(t)
 		limit := risk.Limit{Credential: binance, Symbols: []string{"ETHBTC", "BTCUSDT", "BTCUSDC"}, MaxValue: money.Int(1000)}
-		if _, err := n.SetLimit(t.Context(), limit, nil); err != nil {
+		if _, err := n.Limits.Set(t.Context(), limit, nil); err != nil {
 			t.Fatal(err)
 		}
 		for name, isAllowed := range map[string]bool{"ETHBTC": false, "BTCUSDT": true, "BTCUSDC": true} {
-			if _, err := n.Reserve(t.Context(), request(with(order(money.Int(1)), func(o *trade.OrderFacts) { o.Symbol = name }))); (err == nil) != isAllowed {
+			_, err := n.Admission.Reserve(t.Context(), request(with(order(money.Int(1)), func(o *trade.OrderFacts) { o.Symbol = name })))
+			if (err == nil) != isAllowed {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

@@ -35,15 +35,16 @@ func (l *Limit) needsPriceBound(o *trade.OrderFacts) bool {
 // BoundEntries calls bound for each order that may be sent only with a limit price, with its index and the price at which it counts. After
 // an error, the request must not be sent.
 func (r Reservation) BoundEntries(ctx context.Context, bound func(index int, highest money.Amount) error) error {
-	for i := 0; r.admission != nil && i < len(r.orders); i++ {
-		o := &r.orders[i].OrderFacts
-		at := slices.IndexFunc(r.limits, func(l *Limit) bool { return l.needsPriceBound(o) })
+	for i := 0; r.admission != nil && i < len(r.admission.orders); i++ {
+		o := &r.admission.orders[i].OrderFacts
+		at := slices.IndexFunc(r.admission.limits, func(l *Limit) bool { return l.needsPriceBound(o) })
 		if at < 0 {
 			continue
 		}
 		value, err := o.Notional, error(nil)
 		if value.IsZero() { // no limit has valued the order
-			value, err = r.cfg.Market.Value(r.withKey(ctx, r.request.Credential), *o, r.limits[at].MarketMargin())
+			value, err = r.admission.accounts.market.Value(r.admission.accounts.withKey(ctx, r.admission.request.Credential),
+				*o, r.admission.limits[at].MarketMargin())
 		}
 		if err == nil && o.Qty.IsZero() {
 			err = ErrNoPriceBound
@@ -52,7 +53,7 @@ func (r Reservation) BoundEntries(ctx context.Context, bound func(index int, hig
 			err = bound(i, value.Div(o.Qty, money.Down))
 		}
 		if err != nil {
-			return r.limits[at].exceededError("only a pattern allows %s, so a purchase needs a bound on its price: %w", o.Symbol, err)
+			return r.admission.limits[at].exceededError("only a pattern allows %s, so a purchase needs a bound on its price: %w", o.Symbol, err)
 		}
 		if err := r.Recheck(ctx); err != nil { // bound can wait for the exchange
 			return err

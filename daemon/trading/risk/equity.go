@@ -6,11 +6,9 @@ import (
 	"slices"
 
 	"warder/daemon/core/attention"
-	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 )
@@ -36,10 +34,10 @@ func (a *admission) checkEquity(ctx context.Context, l *Limit, needs *snapshot.N
 		if o.Kind != trade.Spot && (o.Market == nil || !a.request.Profile.Account.HasEquity(o.Market.Name)) {
 			return l.exceededError("the equity is limited, and Warder cannot read it in the market of this request")
 		}
-		if err := a.ledger.AdmitEntries(ctx, l.Credential, &snapshot.Needs{Rules: book.Rules{Scope: needs.Scope}}); err != nil {
+		if err := a.accounts.ledger.AdmitEntries(ctx, l.Credential, &snapshot.Needs{Rules: book.Rules{Scope: needs.Scope}}); err != nil {
 			return l.explainReading(err)
 		}
-		switch held := a.ledger.Book(l.Credential).Reading.Collateral; {
+		switch held := a.accounts.ledger.Book(l.Credential).Reading.Collateral; {
 		case held.Unread != "":
 			return l.explainReading(fmt.Errorf("%w: equity: %s", book.ErrUnread, held.Unread))
 		case held.Value.IsZero(): // the answer may be wrong, and otherwise the exchange would refuse the order
@@ -62,35 +60,4 @@ func (l *Limit) equityExcess(held money.Amount) attention.Condition {
 	return attention.New("move the excess out of it, or raise the limit",
 		"the account holds %s dollars, which is above --max-equity %s, so entries in futures and margin are refused",
 		held.Round(2, money.Up), l.MaxEquity)
-}
-
-// EquityExcess says that the equity of the last reading stops a bot's entries. It returns the zero value if it does not.
-func (c *Controls) EquityExcess(of credential.Handle, who identity.Principal) (excess attention.Condition) {
-	limits := c.EnforcedLimits(of, who)
-	for _, l := range limits {
-		if excess.Problem == "" && !l.MaxEquity.IsZero() && !limits.AllowOnlySpot() {
-			excess = l.equityExcess(c.ledger.Book(of).Reading.Collateral.Value)
-		}
-	}
-	return excess
-}
-
-// Questions returns what the owners of all accounts must decide: the questions of the books, and each equity above 90 % of its limit.
-func (c *Controls) Questions() map[credential.Handle][]book.Question {
-	all := c.ledger.Questions()
-	for _, l := range c.rules.Load().limits {
-		if l.MaxEquity.IsZero() || l.Observe {
-			continue
-		}
-		held, q := c.ledger.Book(l.Credential).Reading.Collateral.Value, book.Question{Topic: book.HighEquity}
-		state := "is near the limit of %s dollars for %s, above which entries in futures and margin stop"
-		if l.MaxEquity.Less(held) {
-			state = "is above the limit of %s dollars for %s, so entries in futures and margin stop, and open positions can lose all of it"
-		}
-		q.Problem, q.Remedy = fmt.Sprintf("the equity "+state, l.MaxEquity, l.limitScope()), "move money out of the account, or raise --max-equity"
-		if l.MaxEquity.Mul(money.Int(90)).Less(held.Mul(hundred)) {
-			all[l.Credential] = append(all[l.Credential], q)
-		}
-	}
-	return all
 }

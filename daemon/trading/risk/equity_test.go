@@ -66,7 +66,8 @@ func TestUnknownEquityStopsEntriesUnlessTheLimitObserves(t *testing.T) {
 			e.refuse(n, futures("buy", 1), text)
 			e.trade(n, reducing(futures("sell", 1)))
 			e.reserve(n, bot("two"), futures("buy", 1), "")
-			if got := n.CheckEquityIsRead(t.Context(), &l, &risk.Limit{}, profile("binance")); errors.Is(got, risk.ErrInvalid) != (err == nil) {
+			if got := n.Limits.CheckEquityIsRead(t.Context(), &l, &risk.Limit{},
+				profile("binance")); errors.Is(got, risk.ErrInvalid) != (err == nil) {
 				t.Errorf("%s: a new limit gets %v", text, got)
 			}
 			l.Observe = true
@@ -98,8 +99,8 @@ func (e *exchange) restart(n *risk.Controls) *risk.Controls {
 func (e *exchange) cancelIn(n *risk.Controls, name string, passes bool) {
 	e.t.Helper()
 	r := ofClass(broker.ClassCancel, trade.OrderFacts{Symbol: name})
-	_, err := n.Reserve(e.t.Context(), r)
-	for _, err := range []error{err, n.CheckSigning(e.t.Context(), r, false)} {
+	_, err := n.Admission.Reserve(e.t.Context(), r)
+	for _, err := range []error{err, n.Admission.CheckSigning(e.t.Context(), r, false)} {
 		if (err == nil) != passes || err != nil && !errors.Is(err, risk.ErrLimit) {
 			e.t.Errorf("a cancellation in %q: got %v", name, err)
 		}
@@ -145,11 +146,11 @@ func TestABotCancelsOutsideItsLimitOnlyWhereBotsHaveTraded(t *testing.T) {
 				e.cancelIn(n, name, false)
 			}
 			e.wait(time.Hour)
-			_, _ = n.Ledger().Status(t.Context(), binance, true)
+			_, _ = n.Accounts.Ledger().Status(t.Context(), binance, true)
 			e.err = errors.New("reads fail")
 			n = e.restart(n)
 		}
-		if err := n.ForgetAccount(t.Context(), binance); err != nil {
+		if err := n.Accounts.Forget(t.Context(), binance); err != nil {
 			t.Fatal(err)
 		}
 		e.cancelIn(n, "XRPUSDT", false)

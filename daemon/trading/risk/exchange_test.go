@@ -84,7 +84,7 @@ func (e *exchange) nodeWith(db *kv.DB) *risk.Controls {
 		},
 		IsLeader: func() bool { return true }, Clock: func() time.Time { return e.now() }, Logger: slog.New(slog.DiscardHandler),
 	})
-	if err := n.Reload(e.t.Context()); err != nil {
+	if err := n.Rules.Reload(e.t.Context()); err != nil {
 		e.t.Fatal(err)
 	}
 	return n
@@ -95,7 +95,7 @@ func (e *exchange) limit(n *risk.Controls, l risk.Limit) {
 	if l.Credential = binance; l.Symbols == nil {
 		l.Symbols = []string{"BTCUSDT", "ETHUSDT"}
 	}
-	if _, err := n.SetLimit(e.t.Context(), l, nil); err != nil {
+	if _, err := n.Limits.Set(e.t.Context(), l, nil); err != nil {
 		e.t.Fatal(err)
 	}
 }
@@ -258,7 +258,7 @@ func (e *exchange) reserve(n *risk.Controls, who identity.Principal, o trade.Ord
 	e.t.Helper()
 	r := request(o)
 	r.Principal, r.Profile = who, profile(cmp.Or(e.profile, "binance"))
-	reserved, err := n.Reserve(e.t.Context(), r)
+	reserved, err := n.Admission.Reserve(e.t.Context(), r)
 	isRefusal := errors.Is(err, risk.ErrLimit) || errors.Is(err, risk.ErrHalted)
 	if (refusal == "") != (err == nil) || err != nil && (!isRefusal || !strings.Contains(err.Error(), refusal)) {
 		e.t.Fatalf("%s %s of %s: got %v, want %q", o.Side, o.Qty, o.Kind, err, refusal)
@@ -287,7 +287,7 @@ func (e *exchange) trade(n *risk.Controls, o trade.OrderFacts) {
 
 func (e *exchange) status(n *risk.Controls) ledger.Status {
 	e.t.Helper()
-	s, err := n.Ledger().Status(e.t.Context(), binance, true)
+	s, err := n.Accounts.Ledger().Status(e.t.Context(), binance, true)
 	if err != nil || s.Unread != nil {
 		e.t.Fatal(err, s.Unread)
 	}

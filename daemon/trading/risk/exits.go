@@ -24,7 +24,7 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 			o.Side = "sell"
 		}
 		switch {
-		case o.ReducesInMode != "" && a.Reader(a.request.Credential).HasMode(ctx, o.ReducesInMode):
+		case o.ReducesInMode != "" && a.accounts.Reader(a.request.Credential).HasMode(ctx, o.ReducesInMode):
 			if o.Effect == trade.Setting { // the request sets the mode that the account has
 				o.ChangesAccountMode = false
 			} else {
@@ -57,11 +57,11 @@ func (a *admission) dropHarmlessSettings(ctx context.Context, o *order) {
 	}
 	if !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.checkLeverage(o) != nil }) {
 		if !o.Leverage.IsZero() {
-			a.Reader(a.request.Credential).ForgetSettings(o.Symbol)
+			a.accounts.Reader(a.request.Credential).ForgetSettings(o.Symbol)
 		}
 		return
 	}
-	a.Reader(a.request.Credential).DropHarmless(ctx, &o.OrderFacts)
+	a.accounts.Reader(a.request.Credential).DropHarmless(ctx, &o.OrderFacts)
 }
 
 // One of these ends the refusal of a sale for more coins than the bot has.
@@ -99,7 +99,7 @@ func (a *admission) checkExitsExist(ctx context.Context, l *Limit) error {
 	if !l.KnowsEffects || !l.canRefuseForLong() {
 		return nil
 	}
-	p, hadMode := a.request.Profile, func(mode string) bool { return a.Reader(a.request.Credential).HadMode(ctx, mode) }
+	p, hadMode := a.request.Profile, func(mode string) bool { return a.accounts.Reader(a.request.Credential).HadMode(ctx, mode) }
 	for i := range a.orders {
 		o := &a.orders[i]
 		kind, hasNone := o.Kind, slices.Contains(p.NoExits, o.Kind)

@@ -77,28 +77,30 @@ func (p *windowQuota) releaseConfirmedOrders(latest openOrdersTotal) {
 }
 
 // refreshOpenOrdersTotal calls fetchOpenOrdersTotal, unless it can reuse a recent result.
-func (c *Controls) refreshOpenOrdersTotal(ctx context.Context, l *Limit) error {
+func (q *Quotas) refreshOpenOrdersTotal(ctx context.Context, l *Limit) error {
 	about := fmt.Sprint("the open exposure of ", l.limitScope(), " in revision ", l.Revision)
-	return c.Reader(l.Credential).Share(ctx, about, c.cfg.Clock().Add(-reader.Pause), func() error { return c.fetchOpenOrdersTotal(ctx, l) })
+	return q.accounts.Reader(l.Credential).Share(ctx, about, q.clock().Add(-reader.Pause), func() error {
+		return q.fetchOpenOrdersTotal(ctx, l)
+	})
 }
 
 // fetchOpenOrdersTotal reads the open orders from the broker and stores their value.
-func (c *Controls) fetchOpenOrdersTotal(ctx context.Context, l *Limit) (err error) {
+func (q *Quotas) fetchOpenOrdersTotal(ctx context.Context, l *Limit) (err error) {
 	ctx, cancel := reader.Lasting(ctx, timing.Prices)
 	defer cancel()
-	next := openOrdersTotal{Began: c.cfg.Clock(), LimitRevision: l.Revision}
-	if next.Value, err = c.valueOpenOrders(ctx, l); err != nil {
+	next := openOrdersTotal{Began: q.clock(), LimitRevision: l.Revision}
+	if next.Value, err = q.valueOpenOrders(ctx, l); err != nil {
 		return l.exceededError("the open exposure is limited, and Warder cannot read the open orders: %s", err)
 	}
-	if err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error { return storeOpenOrdersTotal(tx, l.limitScope(), next, c.cfg.Clock()) }); err != nil {
+	if err := q.db.Update(ctx, func(tx *kv.Tx) error { return storeOpenOrdersTotal(tx, l.limitScope(), next, q.clock()) }); err != nil {
 		return fmt.Errorf("store the open exposure of %s: %w", l.limitScope(), err)
 	}
 	return nil
 }
 
 // valueOpenOrders returns the value of the unfilled parts of the open orders that can increase a position.
-func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum money.Amount, err error) {
-	opened, err := c.Reader(l.Credential).Open(ctx)
+func (q *Quotas) valueOpenOrders(ctx context.Context, l *Limit) (sum money.Amount, err error) {
+	opened, err := q.accounts.Reader(l.Credential).Open(ctx)
 	if err != nil {
 		return money.Amount{}, err
 	}
@@ -108,11 +110,13 @@ func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum money.Amo
 	}
 	for i := range open {
 		order := &open[i]
-		if _, isAllowed := l.find(order.Symbol, order.Kind); !isAllowed || order.Effect == trade.Reduces ||
-			order.Kind == trade.Spot && c.ledger.Book(l.Credential).IsOwnSale(order.Symbol, order.ID) {
+		if _, isAllowed := l.find(order.Symbol, order.Kind); !isAllowed || order.Effect == trade.Reduces {
 			continue
 		}
-		value, err := snapshot.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, l.MarketMargin())
+		if order.Kind == trade.Spot && q.accounts.ledger.Book(l.Credential).IsOwnSale(order.Symbol, order.ID) {
+			continue
+		}
+		value, err := snapshot.UnfilledValue(q.accounts.withKey(ctx, l.Credential), q.accounts.market, order, l.MarketMargin())
 		if err != nil {
 			return money.Amount{}, err
 		}

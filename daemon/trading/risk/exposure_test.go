@@ -52,7 +52,7 @@ func (b *orderBook) check(t testing.TB, n *node, o trade.OrderFacts) (used risk.
 	t.Helper()
 	r := request(o)
 	n.account = b
-	used, err := n.Reserve(t.Context(), r)
+	used, err := n.Admission.Reserve(t.Context(), r)
 	if err != nil && !errors.Is(err, risk.ErrLimit) {
 		t.Fatal(err)
 	}
@@ -111,7 +111,8 @@ func TestOrdersCountWhileTheyAreOpen(t *testing.T) {
 			advance(later, n)
 			book.fill(t, n, later.String()+" later", 0)
 		}
-		if l, err := n.Limit(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil || l.Used[risk.OpenExposure] != money.Int(10) {
+		if l, err := n.Limits.Get(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil ||
+			l.Used[risk.OpenExposure] != money.Int(10) {
 			t.Errorf("the limit shows %v as used (%v), want 10", l.Used, err)
 		}
 		book.open, book.err = nil, errors.New("the broker is down")
@@ -173,7 +174,7 @@ func TestOpenExposureIsNeverExceeded(t *testing.T) {
 		seedtest.Check(t, func(r *rapid.T) {
 			nodes := []*node{newNamedNode(t, db, "0"), newNamedNode(t, db, "1")}
 			limitRates(t, nodes[0], map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(10)})
-			defer nodes[0].DeleteLimit(t.Context(), handle("trading", "binance"), identity.Principal{})
+			defer nodes[0].Limits.Delete(t.Context(), handle("trading", "binance"), identity.Principal{})
 			type lateOrder struct {
 				trade.OrderFacts
 				listedAt time.Time
@@ -238,7 +239,7 @@ func TestFloodOfOrdersCausesOneListing(t *testing.T) {
 		n.account = book
 		for range 200 {
 			sending.Go(func() {
-				if _, err := n.Reserve(t.Context(), r); errors.Is(err, reader.ErrBusy) {
+				if _, err := n.Admission.Reserve(t.Context(), r); errors.Is(err, reader.ErrBusy) {
 					busy.Add(1)
 				}
 			})

@@ -27,20 +27,22 @@ func isTimeout(err error) bool {
 
 // formSearch tries one request in the forms of its situation. It does the waiting, and asks the exchange.
 type formSearch struct {
-	*Controls
 	situation
-	request Request
-	arrived time.Time
+	admitter *Admitter
+	rules    *Rulebook
+	accounts *Accounts
+	request  Request
+	arrived  time.Time
 
 	whyNoEntry  error // the last refusal as an entry
 	isFresh     bool  // the exchange has listed the positions since the request arrived, or just before
-	isNoExit    bool  // see [Controls.onlyOpens]
+	isNoExit    bool  // see [Accounts.onlyOpens]
 	isAllOrNone bool  // the order may close a position, but its attached stops rule out the flag for exits
 }
 
 // reserveEntryOrExit admits a request in the first form that passes. If none does, it returns the refusal as an entry.
-func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
-	s := c.newFormSearch(ctx, r)
+func (d *Admitter) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
+	s := d.newFormSearch(ctx, r)
 	for f := s.formAfter(noForm); f != noForm; f = s.formAfter(f) {
 		if reserved, err := s.try(ctx, f); !errors.Is(err, errNextForm) {
 			return reserved, err
@@ -55,26 +57,27 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	return Reservation{}, s.whyNoEntry
 }
 
-func (c *Controls) newFormSearch(ctx context.Context, r Request) *formSearch {
-	s := &formSearch{Controls: c, request: r, arrived: c.cfg.Clock(), whyNoEntry: r.EntryRefusal}
+func (d *Admitter) newFormSearch(ctx context.Context, r Request) *formSearch {
+	s := &formSearch{admitter: d, rules: d.rules, accounts: d.accounts, request: r, arrived: d.clock(), whyNoEntry: r.EntryRefusal}
 	if r.EntryRefusal != nil {
 		s.refusal = barred
 	}
-	if !c.MayBeUnmarkedExit(&r) {
-		s.isAllOrNone = len(r.Orders) == 1 && len(r.Orders[0].Attached) > 0 && c.isOnClosingSide(&r)
+	if !d.MayBeUnmarkedExit(&r) {
+		s.isAllOrNone = len(r.Orders) == 1 && len(r.Orders[0].Attached) > 0 && d.accounts.isOnClosingSide(&r)
 		if !s.isAllOrNone {
 			return s
 		}
 	}
 	s.request.isUrgent = true
-	if c.lacksReading(r.Credential) && !c.closesPositions(&r, s.refresher(ctx)) { // a true entry may wait for the whole reading
+	// a true entry may wait for the whole reading
+	if d.accounts.lacksReading(r.Credential) && !d.accounts.closesPositions(&r, s.refresher(ctx)) {
 		s.request.isUrgent = false
 		return s
 	}
 	s.position = coveringPosition
 	s.request.isUrgent = slices.ContainsFunc(r.Orders, func(o trade.OrderFacts) bool {
 		// A limit order on the side of the position can wait like any entry.
-		return isAtMarket(&o) || o.Trigger != "" || !c.Reader(r.Credential).Lists(o.Symbol, o.Side)
+		return isAtMarket(&o) || o.Trigger != "" || !d.accounts.Reader(r.Credential).Lists(o.Symbol, o.Side)
 	})
 	return s
 }
@@ -85,7 +88,7 @@ func (s *formSearch) refresher(ctx context.Context) func(name string) bool {
 		r := &s.request
 		ctx, cancel := r.whileValid(ctx, timing.Sending/2)
 		defer cancel()
-		return len(r.Profile.Account.Positions) > 0 && s.Reader(r.Credential).RefreshPositions(ctx, name, r.isUrgent)
+		return len(r.Profile.Account.Positions) > 0 && s.accounts.Reader(r.Credential).RefreshPositions(ctx, name, r.isUrgent)
 	}
 }
 
@@ -95,10 +98,10 @@ func (s *formSearch) try(ctx context.Context, f form) (Reservation, error) {
 	case asPostponed:
 		return Reservation{}, s.postpone()
 	case asAmendedExit:
-		if !s.findAmendedExits(ctx, &s.request) {
+		if !s.accounts.findAmendedExits(ctx, &s.request) {
 			return Reservation{}, errNextForm
 		}
-		return s.reserve(ctx, s.request)
+		return s.admitter.reserve(ctx, s.request)
 	case asExit:
 		return s.tryExit(ctx)
 	default:
@@ -122,7 +125,7 @@ func (s *formSearch) tryEntry(ctx context.Context, f form) (Reservation, error) 
 			return Reservation{}, errNextForm
 		}
 	}
-	reserved, err := s.reserve(limited, r)
+	reserved, err := s.admitter.reserve(limited, r)
 	if err == nil || ctx.Err() != nil {
 		return reserved, err
 	}
@@ -147,7 +150,7 @@ func (s *formSearch) entryContext(ctx context.Context, f form) (context.Context,
 	case s.refusal == hopeless:
 		return ledger.ExitContext(ctx)
 	case f == asNewPosition, s.position == closedPosition, s.position == reversedPosition && isAlone:
-		return context.WithTimeout(ctx, timing.Undecided-s.cfg.Clock().Sub(s.arrived))
+		return context.WithTimeout(ctx, timing.Undecided-s.admitter.clock().Sub(s.arrived))
 	case s.request.isUrgent:
 		return ledger.ExitContext(ctx)
 	}
@@ -156,7 +159,7 @@ func (s *formSearch) entryContext(ctx context.Context, f form) (context.Context,
 
 func (s *formSearch) kindOfRefusal(err error) entryRefusal {
 	switch {
-	case s.cfg.Outage.IsSeparated():
+	case s.rules.outage.IsSeparated():
 		return barred
 	case errors.As(err, new(noRoomError)):
 		return noRoom
@@ -176,10 +179,10 @@ func (s *formSearch) reviewPosition(ctx context.Context, tried form) {
 	if mayAsk && !s.hasExited() && s.needsPositions() {
 		s.isFresh = s.refresher(ctx)(o.Symbol)
 	}
-	_, entered := s.ledger.Known(s.request.Credential).LastEntryAgainst(o, false)
+	_, entered := s.accounts.ledger.Known(s.request.Credential).LastEntryAgainst(o, false)
 	// Late positions can mislead the book about what an entry has closed. So the attempt of a possible exit comes first, with its reading.
 	mayConclude := tried != asKnownEntry || entered.IsZero()
-	switch held := s.toClose(&s.request, o, false); {
+	switch held := s.accounts.toClose(&s.request, o, false); {
 	case mayConclude && s.hasExited():
 		s.position = exitedPosition
 	case s.exceedsPosition() && s.fillsAtOnce(ctx):
@@ -200,15 +203,15 @@ func (s *formSearch) needsPositions() bool {
 // hasExited reports whether the exchange has confirmed that the order has nothing to close: by its positions, or by the fills since.
 // A stop never counts as such an order, because a position would be unprotected while the bot tries again.
 func (s *formSearch) hasExited() bool {
-	o, known := &s.request.Orders[0], s.ledger.Known(s.request.Credential)
+	o, known := &s.request.Orders[0], s.accounts.ledger.Known(s.request.Credential)
 	isAlone := len(s.request.Orders) == 1 && s.request.Began.IsZero()
-	if !isAlone || o.Trigger != "" || !s.followsPosition(&s.request, o) {
+	if !isAlone || o.Trigger != "" || !s.rules.followsPosition(&s.request, o) {
 		return false
 	}
 	if slices.Contains(known.Hedged, book.SizeKey(o.Symbol, o.Kind)) { // an entry on one side closes nothing on the other
 		return false
 	}
-	left := s.toClose(&s.request, o, false).Add(known.Ordered(o, trade.OppositeSide(o.Side)))
+	left := s.accounts.toClose(&s.request, o, false).Add(known.Ordered(o, trade.OppositeSide(o.Side)))
 	isListed := s.isFresh || known.Reading.Began.After(s.arrived)
 	isStated := (known.HasStatedFill(o) || s.isWaitingForRoom()) && known.IsConfirmed(o)
 	return left.IsZero() && (isListed || isStated)
@@ -217,29 +220,29 @@ func (s *formSearch) hasExited() bool {
 // isWaitingForRoom reports whether the order has been taken for a new position, in this attempt or when the bot was told to try again.
 // A reading can have taken the fills out of the book since.
 func (s *formSearch) isWaitingForRoom() bool {
-	since := s.Reader(s.request.Credential).PostponedSince(&s.request.Orders[0])
+	since := s.accounts.Reader(s.request.Credential).PostponedSince(&s.request.Orders[0])
 	return s.position == exitedPosition || s.arrived.Sub(since) < timing.Postponement
 }
 
 // isClosedByBook reports whether the book has neither a position that the order could close, nor an open entry for one.
 func (s *formSearch) isClosedByBook() bool {
-	o, known := &s.request.Orders[0], s.ledger.Known(s.request.Credential)
-	held := known.MayClose(o, money.Amount{}, false, s.Reader(s.request.Credential).LastUnnamedExit(o.Symbol))
+	o, known := &s.request.Orders[0], s.accounts.ledger.Known(s.request.Credential)
+	held := known.MayClose(o, money.Amount{}, false, s.accounts.Reader(s.request.Credential).LastUnnamedExit(o.Symbol))
 	return held.Add(known.Ordered(o, trade.OppositeSide(o.Side))).IsZero()
 }
 
 func (s *formSearch) tryExit(ctx context.Context) (Reservation, error) {
-	exit, mayClose := s.withExitFlag(s.request, s.refresher(ctx))
+	exit, mayClose := s.accounts.withExitFlag(s.request, s.refresher(ctx))
 	if !mayClose {
 		return Reservation{}, errNextForm
 	}
-	if s.isNoExit = s.onlyOpens(ctx, &s.request, s.arrived, s.refresher(ctx)); s.isNoExit {
+	if s.isNoExit = s.accounts.onlyOpens(ctx, &s.request, s.arrived, s.refresher(ctx)); s.isNoExit {
 		return Reservation{}, errNextForm
 	}
-	s.findAmendedExits(ctx, &exit)
-	exit.whyFlagged, exit.tooLarge = s.whyNoEntry, s.findTooLarge(&s.request, s.arrived)
+	s.accounts.findAmendedExits(ctx, &exit)
+	exit.whyFlagged, exit.tooLarge = s.whyNoEntry, s.accounts.findTooLarge(&s.request, s.arrived)
 	exit.isReversal = s.position == reversedPosition
-	reserved, err := s.reserve(ctx, exit)
+	reserved, err := s.admitter.reserve(ctx, exit)
 	if err == nil || errors.As(err, new(PassingError)) {
 		return reserved, err
 	}

@@ -23,7 +23,7 @@ func TestCancellationFreesNoOtherOrderOfItsBatch(t *testing.T) {
 		e, _ := openExchange(t)
 		n := e.node()
 		e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
-		reserved, err := n.Reserve(t.Context(), request(futuresBid(70), futuresBid(10)))
+		reserved, err := n.Admission.Reserve(t.Context(), request(futuresBid(70), futuresBid(10)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +60,7 @@ func TestFewEntriesWaitForAReadingThatIsUnderWay(t *testing.T) {
 			sending.Go(func() {
 				waiting.Add(1)
 				defer waiting.Add(-1)
-				if _, err := n.Reserve(t.Context(), request(futuresBid(20))); err == nil {
+				if _, err := n.Admission.Reserve(t.Context(), request(futuresBid(20))); err == nil {
 					t.Error("an entry has passed beyond the limit")
 				}
 			})

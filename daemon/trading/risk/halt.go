@@ -2,11 +2,9 @@ package risk
 
 import (
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -207,78 +205,6 @@ func (h *Halt) Author() string {
 	return "root on a node" // callers on a node's local socket have no name
 }
 
-// Halt stops trading in a scope on every node. A disconnected node passes at most exits once its data counts as stale. A second halt of the
-// same scope replaces the first; if the second is weaker, the error is [ErrExists]. On a node without quorum, root gets a local halt.
-func (c *Controls) Halt(ctx context.Context, h Halt) (Halt, error) {
-	if err := h.Scope.Check(); err != nil {
-		return Halt{}, err
-	}
-	if h.Reason == "" || len(h.Reason) > MaxReason || strings.ContainsFunc(h.Reason, unicode.IsControl) {
-		return Halt{}, fmt.Errorf("%w: the reason of a halt must be one line of 1 to %d bytes", ErrInvalid, MaxReason)
-	}
-	h.At, h.Reason = c.cfg.Clock().UTC().Truncate(time.Second), FitReason(h.Reason) // Unicode has further line ends
-	err := c.storeHalt(ctx, &h)
-	c.reloadAndLog(context.WithoutCancel(ctx))
-	return h, err
-}
-
-func (c *Controls) replicateHalt(ctx context.Context, h *Halt) error {
-	return c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		all, err := HaltsIn(tx)
-		if err != nil {
-			return err
-		}
-		at := slices.IndexFunc(all, func(other Halt) bool { return other.Scope.IsSame(h.Scope) })
-		switch {
-		case at < 0 && len(all) >= MaxHalts:
-			return fmt.Errorf("%w: there are %d halts; resume some first", ErrTooMany, len(all))
-		case at >= 0 && h.ReduceOnly && !all[at].ReduceOnly:
-			return fmt.Errorf("%w: trading is halted completely for %s; to allow orders that reduce positions, resume it with --exits-only", ErrExists, h.Scope)
-		case at >= 0:
-			h.ByLossLimit, h.ByDrawdown, h.ClosingDue = all[at].ByLossLimit, all[at].ByDrawdown, all[at].ClosingDue
-			was, is := symbol.Parse(all[at].Scope.Symbol), symbol.Parse(h.Scope.Symbol)
-			if was.Rest == "" && was.Quote != "" && was.Base+was.Quote != is.Base+is.Quote {
-				h.Scope.Symbol = all[at].Scope.Symbol // the same letters with other separators would name fewer markets
-			}
-			if err := deleteHalt(tx, all[at]); err != nil { // another spelling has another key
-				return err
-			}
-		}
-		return putHalt(tx, *h)
-	})
-}
-
-// Resume ends the halt of exactly this scope, or returns [ErrNotFound]. Other halts may still apply to the same orders. On a node without
-// quorum, root can end only a local halt.
-func (c *Controls) Resume(ctx context.Context, scope Scope) error {
-	if scope.Symbol != "" && normalizeSymbol(scope.Symbol) == "" { // it would end the halt of all symbols
-		return fmt.Errorf("%w: the symbol %q has no letter or digit", ErrInvalid, scope.Symbol)
-	}
-	if c.isRootAlone(ctx) {
-		_, err := c.resumeLocally(ctx, scope, false)
-		return err
-	}
-	if err := c.mergeLocalHalts(ctx); err != nil { // otherwise a local halt would outlast its end
-		return err
-	}
-	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		all, err := HaltsIn(tx)
-		if err != nil {
-			return err
-		}
-		all = slices.DeleteFunc(all, func(h Halt) bool { return !h.Scope.IsSame(scope) })
-		if len(all) == 0 {
-			return fmt.Errorf("%w: no halt has the scope: %s", ErrNotFound, scope)
-		}
-		for _, h := range all {
-			err = errors.Join(err, deleteHalt(tx, h))
-		}
-		return err
-	})
-	c.reloadAndLog(ctx)
-	return err
-}
-
 func putHalt(tx *kv.Tx, h Halt) error {
 	key, err := h.Scope.key()
 	if err != nil {
@@ -294,9 +220,6 @@ func deleteHalt(tx *kv.Tx, h Halt) error {
 	}
 	return err
 }
-
-// Halts returns all halts, the oldest first.
-func (c *Controls) Halts() []Halt { return c.rules.Load().halts }
 
 // HaltsIn returns the cluster's halts as a transaction sees them, the oldest first.
 func HaltsIn(tx *kv.Tx) ([]Halt, error) {

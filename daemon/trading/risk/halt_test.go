@@ -40,17 +40,17 @@ func TestScopesOfHalts(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {
 				n := openNode(t)
-				if _, err := n.Halt(t.Context(), risk.Halt{Scope: c.scope, Reason: "the test"}); err != nil {
+				if _, err := n.Halts.Halt(t.Context(), risk.Halt{Scope: c.scope, Reason: "the test"}); err != nil {
 					t.Fatal(err)
 				}
-				_, err := n.Reserve(t.Context(), request(order(money.Int(1))))
+				_, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1))))
 				if errors.Is(err, risk.ErrHalted) != c.stops || err != nil && !strings.Contains(err.Error(), "the test") {
 					t.Errorf("an order: %v", err)
 				}
-				if err := n.Resume(t.Context(), c.scope); err != nil {
+				if err := n.Halts.Resume(t.Context(), c.scope); err != nil {
 					t.Fatal(err)
 				}
-				if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
+				if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 					t.Errorf("an order after trading was resumed: %v", err)
 				}
 			})
@@ -63,7 +63,7 @@ func TestHaltedClasses(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := openNode(t)
 		for _, reduceOnly := range []bool{true, false} {
-			if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test", ReduceOnly: reduceOnly}); err != nil {
+			if _, err := n.Halts.Halt(t.Context(), risk.Halt{Reason: "the test", ReduceOnly: reduceOnly}); err != nil {
 				t.Fatal(err)
 			}
 			for class, allowed := range map[broker.Class]bool{
@@ -72,7 +72,7 @@ func TestHaltedClasses(t *testing.T) {
 			} {
 				r := request()
 				r.Class = class
-				if _, err := n.Reserve(t.Context(), r); (err == nil) != allowed {
+				if _, err := n.Admission.Reserve(t.Context(), r); (err == nil) != allowed {
 					t.Errorf("a request of the class %s: %v", class, err)
 				}
 			}
@@ -86,24 +86,24 @@ func TestReduceOnlyHalt(t *testing.T) {
 		n := openNode(t)
 		reducing, opening := order(money.Int(1)), order(money.Int(1))
 		reducing.Effect = trade.Reduces
-		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test", ReduceOnly: true}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{Reason: "the test", ReduceOnly: true}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Reserve(t.Context(), request(reducing, reducing)); err != nil {
+		if _, err := n.Admission.Reserve(t.Context(), request(reducing, reducing)); err != nil {
 			t.Errorf("orders that reduce positions: %v", err)
 		}
 		for _, r := range []risk.Request{request(opening), request(reducing, opening), request()} {
-			if _, err := n.Reserve(t.Context(), r); !errors.Is(err, risk.ErrHalted) {
+			if _, err := n.Admission.Reserve(t.Context(), r); !errors.Is(err, risk.ErrHalted) {
 				t.Errorf("%+v: %v", r.Orders, err)
 			}
 		}
-		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "worse"}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{Reason: "worse"}); err != nil {
 			t.Errorf("a complete halt after one that allows to reduce positions: %v", err)
 		}
-		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "better", ReduceOnly: true}); !errors.Is(err, risk.ErrExists) {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{Reason: "better", ReduceOnly: true}); !errors.Is(err, risk.ErrExists) {
 			t.Errorf("a halt that would weaken a complete one: %v", err)
 		}
-		if _, err := n.Reserve(t.Context(), request(reducing)); !errors.Is(err, risk.ErrHalted) {
+		if _, err := n.Admission.Reserve(t.Context(), request(reducing)); !errors.Is(err, risk.ErrHalted) {
 			t.Errorf("an order that reduces a position, during a complete halt: %v", err)
 		}
 	})
@@ -113,15 +113,15 @@ func TestReduceOnlyHalt(t *testing.T) {
 func TestSymbolHaltStopsUnknownSymbols(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := openNode(t)
-		if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Symbol: "BTCUSDT"}, Reason: "the test"}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Symbol: "BTCUSDT"}, Reason: "the test"}); err != nil {
 			t.Fatal(err)
 		}
 		other := trade.OrderFacts{Symbol: "ETHUSDT"}
-		if _, err := n.Reserve(t.Context(), request(other)); err != nil {
+		if _, err := n.Admission.Reserve(t.Context(), request(other)); err != nil {
 			t.Errorf("another symbol: %v", err)
 		}
 		for _, r := range []risk.Request{request(), request(trade.OrderFacts{}), request(other, order(money.Int(1)))} {
-			if _, err := n.Reserve(t.Context(), r); !errors.Is(err, risk.ErrHalted) {
+			if _, err := n.Admission.Reserve(t.Context(), r); !errors.Is(err, risk.ErrHalted) {
 				t.Errorf("%+v: %v", r.Orders, err)
 			}
 		}
@@ -134,16 +134,16 @@ func TestHaltAppliesOnOtherNodes(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		one, two := newNode(t, db), newNode(t, db)
-		if _, err := one.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
+		if _, err := one.Halts.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := two.Reserve(t.Context(), request(order(money.Int(1)))); !errors.Is(err, risk.ErrHalted) {
+		if _, err := two.Admission.Reserve(t.Context(), request(order(money.Int(1)))); !errors.Is(err, risk.ErrHalted) {
 			t.Errorf("an order at the other node: %v", err)
 		}
-		if err := two.Resume(t.Context(), risk.Scope{}); err != nil {
+		if err := two.Halts.Resume(t.Context(), risk.Scope{}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := one.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
+		if _, err := one.Admission.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 			t.Errorf("an order after the other node has resumed trading: %v", err)
 		}
 	})
@@ -155,13 +155,13 @@ func TestNodeThatCannotDecideRefuses(t *testing.T) {
 		db, log := keystoretest.Open(t)
 		n := newNode(t, db)
 		n.currentErr = errors.New("not up to date")
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); !errors.Is(err, n.currentErr) {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); !errors.Is(err, n.currentErr) {
 			t.Errorf("an order at a node that is not up to date: %v", err)
 		}
 		n.currentErr = nil
 		log.Keys().Clear()
 		db.WakeWatchers()
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err == nil {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); err == nil {
 			t.Error("a sealed node allows an order")
 		}
 	})
@@ -177,11 +177,11 @@ func TestInvalidHalts(t *testing.T) {
 			"no letter or digit": {Reason: "x", Scope: risk.Scope{Symbol: "-/-"}},
 			"no namespace":       {Reason: "x", Scope: risk.Scope{Credential: identity.MustName("binance")}},
 		} {
-			if _, err := n.Halt(t.Context(), h); !errors.Is(err, risk.ErrInvalid) {
+			if _, err := n.Halts.Halt(t.Context(), h); !errors.Is(err, risk.ErrInvalid) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
-		if err := n.Resume(t.Context(), risk.Scope{Broker: "okx"}); !errors.Is(err, risk.ErrNotFound) {
+		if err := n.Halts.Resume(t.Context(), risk.Scope{Broker: "okx"}); !errors.Is(err, risk.ErrNotFound) {
 			t.Errorf("resume without a halt: %v", err)
 		}
 	})
@@ -191,7 +191,7 @@ func TestRequestBeforeTheFirstLoadReadsTheRules(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, _ := openExchange(t)
 		n := risk.New(risk.Config{DB: e.db, Current: func() error { return nil }, Clock: e.now, Logger: slog.New(slog.DiscardHandler)})
-		if err := n.CheckSigning(t.Context(), request(spot("buy", 1)), false); err != nil {
+		if err := n.Admission.CheckSigning(t.Context(), request(spot("buy", 1)), false); err != nil {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -200,10 +200,10 @@ func TestRequestBeforeTheFirstLoadReadsTheRules(t *testing.T) {
 func TestASecondHaltDoesNotNarrowTheFirstByItsSpelling(t *testing.T) {
 	n := openNode(t)
 	for _, name := range []string{"BTCUSDT", "B-TC-USDT", "BTC-USD-T", "BTC/USD:T", "BTCUSD_T"} {
-		if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Symbol: name}, Reason: "test"}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Symbol: name}, Reason: "test"}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Reserve(t.Context(), request(inSymbol("BTC-USDT-SWAP", futures("buy", 1)))); !errors.Is(err, risk.ErrHalted) {
+		if _, err := n.Admission.Reserve(t.Context(), request(inSymbol("BTC-USDT-SWAP", futures("buy", 1)))); !errors.Is(err, risk.ErrHalted) {
 			t.Errorf("after a halt of %s: %v", name, err)
 		}
 	}

@@ -24,16 +24,16 @@ type Results struct {
 }
 
 // Results returns an account's equity and daily results, up to its last reading.
-func (c *Controls) Results(ctx context.Context, of credential.Handle) (results Results, err error) {
-	needs := c.rules.Load().needs[of]
+func (r *Reports) Results(ctx context.Context, of credential.Handle) (results Results, err error) {
+	needs := r.rules.last().needs[of]
 	results.HasLossLimit = needs != nil && needs.CountsLoss()
-	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+	err = r.db.View(ctx, func(tx *kv.Tx) error {
 		b, err := ledger.BookIn(tx, of)
 		if errors.Is(err, kv.ErrNotFound) {
 			b, err = &book.Book{}, nil
 		}
 		if err == nil {
-			results.Days, results.Points, err = journal.Results(tx, of, b.Day.Count(), c.cfg.Clock())
+			results.Days, results.Points, err = journal.Results(tx, of, b.Day.Count(), r.clock())
 		}
 		return err
 	})
@@ -41,25 +41,25 @@ func (c *Controls) Results(ctx context.Context, of credential.Handle) (results R
 }
 
 // Fills is [journal.Fills].
-func (c *Controls) Fills(ctx context.Context, of credential.Handle, owner identity.Principal) (fills []journal.Fill, err error) {
-	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
-		fills, err = journal.Fills(tx, of, owner, c.cfg.Clock())
+func (r *Reports) Fills(ctx context.Context, of credential.Handle, owner identity.Principal) (fills []journal.Fill, err error) {
+	err = r.db.View(ctx, func(tx *kv.Tx) (err error) {
+		fills, err = journal.Fills(tx, of, owner, r.clock())
 		return err
 	})
 	return fills, err
 }
 
 // WholeLossHistory returns [ledger.Status.LossHistory], after the journal's samples from before this node has started.
-func (c *Controls) WholeLossHistory(ctx context.Context, of credential.Handle, s *ledger.Status) (samples []loss.Sample, err error) {
+func (r *Reports) WholeLossHistory(ctx context.Context, of credential.Handle, s *ledger.Status) (samples []loss.Sample, err error) {
 	if len(s.LossHistory) == 0 {
 		return nil, nil
 	}
 	first := s.LossHistory[0].At
-	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+	err = r.db.View(ctx, func(tx *kv.Tx) error {
 		samples = nil
-		for _, r := range journal.CountSoFar(tx, of, loss.Count{At: first, Since: s.LossSince}) {
-			if r.At.Before(first.Truncate(time.Minute)) {
-				samples = append(samples, loss.Sample{At: r.At, Loss: r.Loss})
+		for _, sample := range journal.CountSoFar(tx, of, loss.Count{At: first, Since: s.LossSince}) {
+			if sample.At.Before(first.Truncate(time.Minute)) {
+				samples = append(samples, loss.Sample{At: sample.At, Loss: sample.Loss})
 			}
 		}
 		return nil

@@ -32,7 +32,7 @@ func (e *exchange) gain(n *risk.Controls, dollars int64, wait time.Duration) {
 // results asks a node that has just started.
 func (e *exchange) results() risk.Results {
 	e.t.Helper()
-	results, err := e.node().Results(e.t.Context(), binance)
+	results, err := e.node().Reports.Results(e.t.Context(), binance)
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func (e *exchange) wantDays(want ...string) {
 
 func (e *exchange) wantFills(owner identity.Principal, want ...string) {
 	e.t.Helper()
-	fills, err := e.node().Fills(e.t.Context(), binance, owner)
+	fills, err := e.node().Reports.Fills(e.t.Context(), binance, owner)
 	var got []string
 	for _, f := range fills {
 		got = append(got, fmt.Sprintf("%s %s %s %s at %s", f.Owner.Name, f.Side, f.Qty, f.Kind, f.Price()))
@@ -120,7 +120,7 @@ func TestJournalKeepsTheResultOfEarlierCounts(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, n := openWithJournal(t)
 		e.gain(n, -250, time.Minute)
-		if err := n.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}); err != nil {
+		if err := n.Halts.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}); err != nil {
 			t.Fatal(err)
 		}
 		e.gain(n, -3, time.Minute)
@@ -166,7 +166,7 @@ func TestJournalIsWrittenEveryFiveMinutes(t *testing.T) {
 
 		e.gain(n, -1, time.Minute)
 		restarted := e.node()
-		samples, err := restarted.WholeLossHistory(t.Context(), binance, new(e.status(restarted)))
+		samples, err := restarted.Reports.WholeLossHistory(t.Context(), binance, new(e.status(restarted)))
 		var losses []int64
 		for _, s := range samples {
 			losses = append(losses, s.Loss.Units()/1e8)
@@ -212,7 +212,7 @@ func TestJournalEndsWithItsCredential(t *testing.T) {
 		e.gain(n, 1, 20*time.Hour)
 		before, _, _ := e.journalSize()
 		for name, want := range []int{before, 0} {
-			if err := n.ForgetAccount(t.Context(), handle("trading", []string{"binance-2", "binance"}[name])); err != nil {
+			if err := n.Accounts.Forget(t.Context(), handle("trading", []string{"binance-2", "binance"}[name])); err != nil {
 				t.Fatal(err)
 			}
 			if records, _, _ := e.journalSize(); records != want || before != 3 {

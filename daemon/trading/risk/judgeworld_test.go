@@ -89,10 +89,10 @@ func (w world) check(err error) {
 
 func (w world) set(owner int, to settings) {
 	if to == nil {
-		w.check(w.DeleteLimit(w.t.Context(), binance, limitOwners[owner]))
+		w.check(w.Limits.Delete(w.t.Context(), binance, limitOwners[owner]))
 		return
 	}
-	_, err := w.SetLimit(w.t.Context(), to.limit(w.t, limitOwners[owner]), nil)
+	_, err := w.Limits.Set(w.t.Context(), to.limit(w.t, limitOwners[owner]), nil)
 	w.check(err)
 }
 
@@ -136,10 +136,10 @@ func (s situation) open(t *testing.T) world {
 		}
 	}
 	e.wait(time.Minute)
-	_, _ = w.Ledger().Status(t.Context(), binance, true) // not every exchange can be read
+	_, _ = w.Accounts.Ledger().Status(t.Context(), binance, true) // not every exchange can be read
 	send(request(spot("buy", 10)), "lost")
 	if s.isHalted {
-		_, err := w.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"})
+		_, err := w.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"})
 		w.check(err)
 	}
 	return w
@@ -173,7 +173,7 @@ func (w world) reserve(r risk.Request) (risk.Reservation, error) {
 		}
 		return pass.GiveBack, nil
 	}
-	return w.Reserve(w.t.Context(), r)
+	return w.Admission.Reserve(w.t.Context(), r)
 }
 
 // observe returns what passes. No request is sent, so none uses what another needs. If before is set, it leaves out the exits, and the
@@ -181,14 +181,14 @@ func (w world) reserve(r risk.Request) (risk.Reservation, error) {
 func (w world) observe(before judgetest.Behaviour) judgetest.Behaviour {
 	const anyPrice = math.MaxInt64
 	ctx, passing := w.t.Context(), judgetest.Behaviour{}
-	switches, err := w.DeadManSwitches(ctx)
+	switches, err := w.Rules.DeadManSwitches(ctx)
 	w.check(err)
 	passing["orders rest without a bot"] = cmp.Or(int64(switches[binance].Timeout), math.MaxInt64)
-	if !w.IsClosingDue(risk.Halt{ClosingDue: true, Scope: risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}}) {
+	if !w.Halts.IsClosingDue(risk.Halt{ClosingDue: true, Scope: risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}}) {
 		passing["positions stay at the loss limit"] = 0
 	}
 	for _, w.silent = range []time.Duration{2 * time.Hour, time.Minute} {
-		if w.ServesWithoutQuorum(ctx, binance, bot("one")) {
+		if w.Rules.ServesWithoutQuorum(ctx, binance, bot("one")) {
 			passing[fmt.Sprint("a read after ", w.silent, " without quorum")] = 0
 		}
 	}
@@ -206,7 +206,7 @@ func (w world) observe(before judgetest.Behaviour) judgetest.Behaviour {
 		}
 		reserved.Settle(w.e.now(), risk.Settlement{})
 	}
-	if w.CheckSigning(ctx, probes()[0].request, false) == nil {
+	if w.Admission.CheckSigning(ctx, probes()[0].request, false) == nil {
 		passing["a signature for an order"] = 0
 	}
 	w.silent = 0

@@ -164,7 +164,7 @@ func TestOversellingStopsEntriesUntilAnOperatorClearsIt(t *testing.T) {
 		}
 		e.refuse(e.node(), spot("buy", 1), "has sold 6 more of BTCUSDT than its confirmed coins, so its entries are refused: check the account, and run \""+
 			"warder limit assign trading/binance --identity workload:trading/one BTCUSDT=QUANTITY")
-		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
+		if _, err := n.Accounts.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Amount{}); err != nil {
 			t.Fatal(err)
 		}
 		e.trade(n, spot("buy", 1))
@@ -184,7 +184,7 @@ func TestDoubtCostsAtMostOnePositionLimit(t *testing.T) {
 				tenths := 5 + random.Int64N(40)
 				o := spot([]string{"buy", "sell", "sell"}[random.IntN(3)], tenths)
 				o.Symbol = []string{"BTCUSDT", "ETHUSDT"}[random.IntN(2)]
-				reserved, err := nodes[random.IntN(3)].Reserve(t.Context(), request(o))
+				reserved, err := nodes[random.IntN(3)].Admission.Reserve(t.Context(), request(o))
 				if err != nil {
 					continue
 				}
@@ -218,7 +218,8 @@ func TestEverySaleIsAnExitInADedicatedAccount(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, n := openWithLeeway(t, risk.Limit{Dedicated: true, MaxDailyLoss: money.Int(200)})
 		e.trade(n, spot("buy", 60))
-		if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace}, ReduceOnly: true, Reason: "news"}); err != nil {
+		_, err := n.Halts.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace}, ReduceOnly: true, Reason: "news"})
+		if err != nil {
 			t.Fatal(err)
 		}
 		e.err = errNoReads
@@ -287,7 +288,7 @@ func TestTurnoverNeverRefusesTheSaleOfWhatWasOrdered(t *testing.T) {
 		send := func(side string, tenths int64, result risk.Settlement) error {
 			r := request(with(spot(side, tenths), func(o *trade.OrderFacts) { o.List, o.Market = "", mexc.Market("api.mexc.com", "spot") }))
 			r.Profile = mexc
-			reserved, err := n.Reserve(t.Context(), r)
+			reserved, err := n.Admission.Reserve(t.Context(), r)
 			reserved.Settle(e.now(), result)
 			return err
 		}

@@ -1,7 +1,6 @@
 package risk
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -175,23 +174,3 @@ type limitError struct {
 }
 
 func (e limitError) Unwrap() error { return e.error }
-
-// LimitOwner returns the identity of the limit that has caused a refusal, which may be nil. If none has, it returns who if only that
-// identity's own limit applies. The zero identity stands for the credential's limit.
-func (c *Controls) LimitOwner(of credential.Handle, who identity.Principal, refusal error) identity.Principal {
-	if exceeded, ok := errors.AsType[limitError](refusal); ok {
-		return exceeded.owner
-	}
-	if limits := c.rules.Load().limitsFor(&Request{Credential: of, Principal: who}); len(limits) == 1 {
-		return limits[0].Identity
-	}
-	return identity.Principal{}
-}
-
-// LimitRevision returns a number that changes whenever one of an identity's limits for a credential does.
-func (c *Controls) LimitRevision(of credential.Handle, who identity.Principal) (sum uint64) {
-	for _, l := range c.rules.Load().limitsFor(&Request{Credential: of, Principal: who}) {
-		sum += l.Revision
-	}
-	return sum
-}

@@ -61,14 +61,15 @@ func TestLimitsOfOneOrder(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {
 				n := openNode(t)
 				c.limit.Credential = handle("trading", "binance")
-				if _, err := n.SetLimit(t.Context(), c.limit, nil); err != nil {
+				if _, err := n.Limits.Set(t.Context(), c.limit, nil); err != nil {
 					t.Fatal(err)
 				}
-				_, err := n.Reserve(t.Context(), request(c.order))
+				_, err := n.Admission.Reserve(t.Context(), request(c.order))
 				if (c.refusal == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), c.refusal)) {
 					t.Errorf("got %v, want %q", err, c.refusal)
 				}
-				if _, err := n.Reserve(t.Context(), request(order(money.FromUnits(1)), c.order)); c.refusal != "" && !errors.Is(err, risk.ErrLimit) {
+				_, err = n.Admission.Reserve(t.Context(), request(order(money.FromUnits(1)), c.order))
+				if c.refusal != "" && !errors.Is(err, risk.ErrLimit) {
 					t.Errorf("the second order of a list: %v", err)
 				}
 			})
@@ -86,7 +87,7 @@ func TestLimitOfOneIdentity(t *testing.T) {
 			{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(2), Identity: bot("two")},
 			{Credential: handle("trading", "okx"), Symbols: []string{"BTCUSDT"}, MaxValue: money.FromUnits(1)},
 		} {
-			if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
+			if _, err := n.Limits.Set(t.Context(), l, nil); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -97,7 +98,7 @@ func TestLimitOfOneIdentity(t *testing.T) {
 		}{{"one", money.Int(5), true}, {"one", money.Int(6), false}, {"two", money.Int(2), true}, {"two", money.Int(3), false}} {
 			r := request(order(c.value))
 			r.Principal = bot(c.who)
-			if _, err := n.Reserve(t.Context(), r); (err == nil) != c.ok {
+			if _, err := n.Admission.Reserve(t.Context(), r); (err == nil) != c.ok {
 				t.Errorf("an order of bot %s with the value %s: %v", c.who, c.value, err)
 			}
 		}
@@ -141,13 +142,13 @@ func TestTradingHours(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Hours: allowed}, nil); err != nil {
+			if _, err := n.Limits.Set(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Hours: allowed}, nil); err != nil {
 				t.Fatal(err)
 			}
 			if n.now, err = time.Parse(time.RFC3339, c.at); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); (err == nil) != c.ok {
+			if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); (err == nil) != c.ok {
 				t.Errorf("%s at %s: %v", c.hours, c.at, err)
 			}
 		}
@@ -175,7 +176,7 @@ func TestInvalidLimits(t *testing.T) {
 			"more symbols than a limit can have": {Symbols: make([]string, risk.MaxSymbols+1)},
 		} {
 			l.Credential = handle("trading", "binance")
-			if _, err := n.SetLimit(t.Context(), l, nil); !errors.Is(err, risk.ErrInvalid) {
+			if _, err := n.Limits.Set(t.Context(), l, nil); !errors.Is(err, risk.ErrInvalid) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
@@ -188,27 +189,27 @@ func TestChangesOfLimits(t *testing.T) {
 		n := openNode(t)
 		l := risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(1)}
 		none := uint64(0)
-		stored, err := n.SetLimit(t.Context(), l, &none)
+		stored, err := n.Limits.Set(t.Context(), l, &none)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.SetLimit(t.Context(), l, &none); !errors.Is(err, kv.ErrConflict) {
+		if _, err := n.Limits.Set(t.Context(), l, &none); !errors.Is(err, kv.ErrConflict) {
 			t.Errorf("create a limit that exists: %v", err)
 		}
 		l.MaxValue = money.Int(2)
-		if _, err := n.SetLimit(t.Context(), l, &stored.Revision); err != nil {
+		if _, err := n.Limits.Set(t.Context(), l, &stored.Revision); err != nil {
 			t.Error(err)
 		}
-		if all, err := n.Limits(t.Context(), identity.MustName("trading")); err != nil || len(all) != 1 || all[0].MaxValue != money.Int(2) {
+		if all, err := n.Limits.List(t.Context(), identity.MustName("trading")); err != nil || len(all) != 1 || all[0].MaxValue != money.Int(2) {
 			t.Errorf("got %+v, %v", all, err)
 		}
-		if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); err != nil {
+		if err := n.Limits.Delete(t.Context(), l.Credential, identity.Principal{}); err != nil {
 			t.Error(err)
 		}
-		if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); !errors.Is(err, risk.ErrNotFound) {
+		if err := n.Limits.Delete(t.Context(), l.Credential, identity.Principal{}); !errors.Is(err, risk.ErrNotFound) {
 			t.Errorf("delete a limit twice: %v", err)
 		}
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(9)))); err != nil {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(9)))); err != nil {
 			t.Errorf("an order after the limit was deleted: %v", err)
 		}
 	})
@@ -222,19 +223,20 @@ func TestSigningWithALimit(t *testing.T) {
 		read.Class = broker.ClassRead
 		check := func(r risk.Request, couldTrade bool, want error) {
 			t.Helper()
-			if err := n.CheckSigning(t.Context(), r, couldTrade); !errors.Is(err, want) {
+			if err := n.Admission.CheckSigning(t.Context(), r, couldTrade); !errors.Is(err, want) {
 				t.Errorf("class %s, could trade %v: got %v, want %v", r.Class, couldTrade, err, want)
 			}
 		}
 		check(request(order(money.FromUnits(1))), false, nil)
 		check(read, true, nil)
-		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}}, nil); err != nil {
+		_, err := n.Limits.Set(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}}, nil)
+		if err != nil {
 			t.Fatal(err)
 		}
 		check(request(order(money.FromUnits(1))), false, risk.ErrLimit)
 		check(read, true, risk.ErrLimit)
 		check(read, false, nil)
-		if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
+		if _, err := n.Halts.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
 			t.Fatal(err)
 		}
 		check(request(order(money.FromUnits(1))), false, risk.ErrHalted)

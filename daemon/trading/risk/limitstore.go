@@ -10,21 +10,30 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
-	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
-	"warder/internal/wait"
 	"warder/keystore/kv"
 )
 
-// SetLimit stores a limit, and replaces an existing one with the same credential and identity. If expected is not nil, the stored limit must
+// LimitStore stores limits, and checks new ones against their exchange.
+type LimitStore struct {
+	db          *kv.DB
+	rules       *Rulebook
+	accounts    *Accounts
+	quotas      *Quotas
+	checkTimers func(context.Context, credential.Handle, []accountspec.Timer) error
+}
+
+// Set stores a limit, and replaces an existing one with the same credential and identity. If expected is not nil, the stored limit must
 // have that revision, or must not exist if it is 0; otherwise the error is [kv.ErrConflict]. Call [Limit.FitTo] first.
-func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Limit, error) {
+func (s *LimitStore) Set(ctx context.Context, l Limit, expected *uint64) (Limit, error) {
 	if err := l.validate(); err != nil {
 		return Limit{}, err
 	}
 	l.KnowsEffects = true
-	err := kvwrite.Update(ctx, c.cfg.DB, func(tx *kv.Tx) error {
+	err := kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
 		key := l.limitScope().key(limitPrefix)
 		if expected != nil {
 			tx.ExpectRevision(key, *expected)
@@ -38,11 +47,11 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 		}
 		return putLimit(tx, l)
 	})
-	c.reloadAndLog(ctx)
+	s.rules.reloadAndLog(ctx)
 	if err != nil {
 		return Limit{}, fmt.Errorf("limit of %s: %w", l.limitScope(), err)
 	}
-	stored, err := c.Limit(ctx, l.Credential, l.Identity)
+	stored, err := s.Get(ctx, l.Credential, l.Identity)
 	return stored, kv.WrapPostCommitReadError(err)
 }
 
@@ -55,10 +64,10 @@ func checkLimitCount(tx *kv.Tx, namespace identity.Name) error {
 	return err
 }
 
-// DeleteLimit deletes a limit, or returns [ErrNotFound].
-func (c *Controls) DeleteLimit(ctx context.Context, of credential.Handle, who identity.Principal) error {
+// Delete deletes a limit, or returns [ErrNotFound].
+func (s *LimitStore) Delete(ctx context.Context, of credential.Handle, who identity.Principal) error {
 	o := limitScope{of, who}
-	err := kvwrite.Update(ctx, c.cfg.DB, func(tx *kv.Tx) error {
+	err := kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
 		if _, _, err := tx.Get(o.key(limitPrefix)); err != nil {
 			return err
 		}
@@ -67,35 +76,35 @@ func (c *Controls) DeleteLimit(ctx context.Context, of credential.Handle, who id
 		tx.Delete(o.key(cancelsPrefix))
 		return nil
 	})
-	c.reloadAndLog(ctx)
+	s.rules.reloadAndLog(ctx)
 	if errors.Is(err, kv.ErrNotFound) {
 		return fmt.Errorf("%w: %s has no limit", ErrNotFound, o)
 	}
 	return err
 }
 
-// Limits returns the limits of a namespace, sorted by credential and identity.
-func (c *Controls) Limits(ctx context.Context, namespace identity.Name) ([]Limit, error) {
-	found, err := c.listLimits(ctx, kv.K(limitPrefix, namespace.String()))
+// List returns the limits of a namespace, sorted by credential and identity.
+func (s *LimitStore) List(ctx context.Context, namespace identity.Name) ([]Limit, error) {
+	found, err := s.list(ctx, kv.K(limitPrefix, namespace.String()))
 	for i := 0; i < len(found) && err == nil; i++ {
-		err = c.fillUsage(ctx, &found[i])
+		err = s.quotas.fillUsage(ctx, &found[i])
 	}
 	return found, err
 }
 
-// OldLimits returns the limits of all namespaces that are stored in the format of release 0.1.0, without their usage.
-func (c *Controls) OldLimits(ctx context.Context) ([]Limit, error) {
-	all, err := c.AllLimits(ctx)
+// Old returns the limits of all namespaces that are stored in the format of release 0.1.0, without their usage.
+func (s *LimitStore) Old(ctx context.Context) ([]Limit, error) {
+	all, err := s.All(ctx)
 	return slices.DeleteFunc(all, func(l Limit) bool { return l.KnowsEffects }), err
 }
 
-// AllLimits returns the limits of all namespaces without their usage. Those of one credential follow each other.
-func (c *Controls) AllLimits(ctx context.Context) ([]Limit, error) {
-	return c.listLimits(ctx, kv.K(limitPrefix))
+// All returns the limits of all namespaces without their usage. Those of one credential follow each other.
+func (s *LimitStore) All(ctx context.Context) ([]Limit, error) {
+	return s.list(ctx, kv.K(limitPrefix))
 }
 
-func (c *Controls) listLimits(ctx context.Context, prefix kv.Key) ([]Limit, error) {
-	return kvwrite.View(ctx, c.cfg.DB, func(tx *kv.Tx) ([]Limit, error) { return readLimits(tx, prefix) })
+func (s *LimitStore) list(ctx context.Context, prefix kv.Key) ([]Limit, error) {
+	return kvwrite.View(ctx, s.db, func(tx *kv.Tx) ([]Limit, error) { return readLimits(tx, prefix) })
 }
 
 // LimitsIn returns the limits of a credential as a transaction sees them, without their usage.
@@ -103,10 +112,10 @@ func LimitsIn(tx *kv.Tx, of credential.Handle) ([]Limit, error) {
 	return readLimits(tx, kv.K(limitPrefix, of.Namespace.String(), of.Name.String()))
 }
 
-// Limit returns one limit, or [ErrNotFound].
-func (c *Controls) Limit(ctx context.Context, of credential.Handle, who identity.Principal) (l Limit, err error) {
+// Get returns one limit, or [ErrNotFound].
+func (s *LimitStore) Get(ctx context.Context, of credential.Handle, who identity.Principal) (l Limit, err error) {
 	o := limitScope{of, who}
-	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+	err = s.db.View(ctx, func(tx *kv.Tx) error {
 		text, revision, err := tx.Get(o.key(limitPrefix))
 		if err != nil {
 			return err
@@ -119,30 +128,8 @@ func (c *Controls) Limit(ctx context.Context, of credential.Handle, who identity
 	} else if err != nil {
 		return l, err
 	}
-	err = c.fillUsage(ctx, &l)
+	err = s.quotas.fillUsage(ctx, &l)
 	return l, err
-}
-
-// fillUsage sets Limit.Used and Limit.Sent. It waits for a reservation that is under way, which would otherwise look used.
-func (c *Controls) fillUsage(ctx context.Context, l *Limit) error {
-	shared := c.getOrAddAccount(accountKey{owner: l.limitScope()})
-	if err := wait.Turn(ctx, shared.turn); err != nil {
-		return err
-	}
-	defer func() { <-shared.turn }()
-	return c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		u, err := readUsage(tx, l.limitScope().key(usagePrefix))
-		if err != nil {
-			return err
-		}
-		l.Used = map[Rate]money.Amount{}
-		for rate := range shared.rates(l) {
-			now := rate.windowAt(c.cfg.Clock())
-			l.Used[rate] = money.Max(money.Amount{}, u.used(now).Sub(shared.unspent(now)))
-		}
-		l.Sent, err = c.cancels.total(tx, l.limitScope(), c.cfg.Clock())
-		return err
-	})
 }
 
 // readLimits returns the limits below a key prefix, sorted by credential and identity.
@@ -158,4 +145,10 @@ func (l Limit) WithPairs() Limit {
 		l.pairs = append(l.pairs, symbol.ParseEntry(name))
 	}
 	return l
+}
+
+// FitProfile reports whether a profile describes all that the limits of a credential need.
+func (s *LimitStore) FitProfile(ctx context.Context, of credential.Handle, p *broker.Profile) (bool, error) {
+	limits, err := s.List(ctx, of.Namespace)
+	return !slices.ContainsFunc(limits, func(l Limit) bool { return l.Credential == of && l.FitTo(p) != nil }), err
 }

@@ -42,7 +42,7 @@ func TestLossLimitHaltsUntilAnOperatorResumes(t *testing.T) {
 		e.wait(72 * time.Hour)
 		e.status(n)
 		e.refuse(n, futures("buy", 1), byLossLimit)
-		if err := n.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}); err != nil {
+		if err := n.Halts.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}); err != nil {
 			t.Fatal(err)
 		}
 		e.wait(time.Minute)
@@ -50,7 +50,7 @@ func TestLossLimitHaltsUntilAnOperatorResumes(t *testing.T) {
 		e.equity -= 200e8
 		e.wait(time.Minute)
 		e.refuse(other, futures("buy", 1), byLossLimit)
-		if err := n.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}); err != nil {
+		if err := n.Halts.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}); err != nil {
 			t.Fatal(err)
 		}
 		e.trade(other, futures("buy", 1)) // at once, and on the same day
@@ -88,13 +88,13 @@ func TestHistoryOfTheLoss(t *testing.T) {
 		e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
 		loseEvery30Seconds := func(times int, want ...int64) {
 			t.Helper()
-			if err := other.Reload(t.Context()); err != nil {
+			if err := other.Rules.Reload(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			var got []int64
 			for range times {
 				e.status(n)
-				status, err := other.Ledger().Status(t.Context(), binance, false)
+				status, err := other.Accounts.Ledger().Status(t.Context(), binance, false)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -163,7 +163,7 @@ func TestLossOfOwnCoins(t *testing.T) {
 		e.trade(n, spot("sell", 50))
 		e.wait(time.Minute)
 		e.status(n)
-		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(20)); err != nil {
+		if _, err := n.Accounts.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(20)); err != nil {
 			t.Fatal(err)
 		}
 		if e.wait(time.Minute); e.status(n).Loss != money.Int(100) {
@@ -183,7 +183,9 @@ func TestLossDuringAHalt(t *testing.T) {
 		n := e.node()
 		e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
 		e.status(n)
-		if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}, Reason: "a test"}); err != nil {
+		_, err := n.Halts.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace, Credential: binance.Name},
+			Reason: "a test"})
+		if err != nil {
 			t.Fatal(err)
 		}
 		e.equity -= 500e8
@@ -214,7 +216,7 @@ func TestRunningNode(t *testing.T) {
 		e.mu.Unlock()
 		time.Sleep(70 * time.Second)
 		synctest.Wait()
-		if halts := n.Halts(); len(halts) != 1 || !halts[0].ByLossLimit || !halts[0].ReduceOnly {
+		if halts := n.Halts.All(); len(halts) != 1 || !halts[0].ByLossLimit || !halts[0].ReduceOnly {
 			t.Errorf("the halts are %+v", halts)
 		}
 		stop()

@@ -12,14 +12,14 @@ import (
 
 // CheckEquityIsRead refuses a new limit on losses or on the equity, if the account's currency or mode rules that out. If the broker does
 // not answer, the limit is accepted: each reading checks this too, and entries need a reading.
-func (c *Controls) CheckEquityIsRead(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
+func (s *LimitStore) CheckEquityIsRead(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
 	boundsEquity := !l.MaxEquity.IsZero() && previous.MaxEquity.IsZero()
 	if !boundsEquity && (!l.limitsLoss() || previous.limitsLoss() || !p.Account.HasAccountCurrencies()) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, timing.Read)
 	defer cancel()
-	opened, err := c.Reader(l.Credential).Open(ctx)
+	opened, err := s.accounts.Reader(l.Credential).Open(ctx)
 	if err == nil {
 		_, err = account.Collateral(opened.Equity(ctx, account.Filter{}))
 	}

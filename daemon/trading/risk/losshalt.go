@@ -27,31 +27,32 @@ func credentialHalt(tx *kv.Tx, of credential.Handle) (h Halt, exists bool, err e
 }
 
 // haltForLoss halts a credential as reduce-only. If an operator has halted it already, that halt stays as strict as it is, and names the cause too.
-func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, cause error) error {
+func (s *HaltStore) haltForLoss(tx *kv.Tx, of credential.Handle, cause error) error {
 	h, exists, err := credentialHalt(tx, of)
 	if err != nil {
 		return err
 	}
 	breach, isLoss := errors.AsType[*loss.Error](cause)
 	reason := cause.Error()
+	closes, namesLoss := s.rules.closesOnLoss(of), h.ByLossLimit && !h.IsFalse()
 	switch {
 	case errors.Is(cause, loss.ErrFalseHalt):
 		h.ClosingDue = false
-	case isLoss && !breach.IsConfirmed && c.closesOnLoss(of):
+	case isLoss && !breach.IsConfirmed && closes:
 		reason += fmt.Sprintf(", but the positions do not explain that, so Warder closes them only if it lasts %s", timing.Unexplained)
-	case isLoss && h.ByLossLimit && !c.closesOnLoss(of) && !h.IsFalse(): // the confirmation changes nothing
+	case isLoss && namesLoss && !closes: // the confirmation changes nothing
 		return nil
 	}
 	if exists {
 		room := min(len(h.Reason), max(0, MaxReason-len("; "+reason))) // the latest cause must not be cut off
 		reason = strings.ToValidUTF8(h.Reason[:room], "") + "; " + reason
 	} else {
-		h.ReduceOnly, h.At = true, c.cfg.Clock().UTC().Truncate(time.Second)
+		h.ReduceOnly, h.At = true, s.clock().UTC().Truncate(time.Second)
 	}
 	h.Reason = FitReason(reason)
 	if isLoss {
-		h.ByLossLimit, h.ByDrawdown, h.ClosingDue = true, breach.IsDrawdown, h.ClosingDue || breach.IsConfirmed && c.closesOnLoss(of)
-	} else if node, err := identity.ParseName(c.cfg.Node); err == nil && !exists { // an entry has cost too much, which is no loss yet
+		h.ByLossLimit, h.ByDrawdown, h.ClosingDue = true, breach.IsDrawdown, h.ClosingDue || (breach.IsConfirmed && closes)
+	} else if node, err := identity.ParseName(s.node); err == nil && !exists { // an entry has cost too much, which is no loss yet
 		h.By = identity.Principal{Kind: identity.Node, Namespace: identity.MustName("system"), Name: node}
 	}
 	return putHalt(tx, h)

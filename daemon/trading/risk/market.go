@@ -10,7 +10,6 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
@@ -25,20 +24,6 @@ type Market interface {
 	NewDirectory(fetchWithKey market.FetchFunc) *market.Directory
 }
 
-// withKey returns a context in which the market can read prices with a credential's key.
-func (c *Controls) withKey(ctx context.Context, of credential.Handle) context.Context {
-	return market.WithSignedFetch(ctx, of, func(ctx context.Context, url string) ([]byte, time.Time, error) {
-		return c.cfg.FetchWithKey(ctx, of, url)
-	})
-}
-
-// NewDirectory returns a directory of the symbols at a credential's broker.
-func (c *Controls) NewDirectory(of credential.Handle) *market.Directory {
-	return c.cfg.Market.NewDirectory(func(ctx context.Context, url string) ([]byte, time.Time, error) {
-		return c.cfg.FetchWithKey(ctx, of, url)
-	})
-}
-
 // checkPricesAndValues checks everything about the orders that depends on the market's prices. It returns the entries, which are the orders
 // that can increase a position, and sets their Notional to the value that counts. If two limits have different margins for market orders, the larger
 // one counts for both.
@@ -48,7 +33,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 	if a.request.isUrgent && slices.ContainsFunc(a.orders, func(o order) bool { return o.Effect == trade.Increases }) {
 		wait = timing.BriefPrices
 	}
-	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), wait)
+	ctx, cancel := context.WithTimeout(a.accounts.withKey(ctx, a.request.Credential), wait)
 	defer cancel()
 	for i := range a.orders {
 		o := &a.orders[i]
@@ -76,7 +61,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 
 // value returns an entry's value, unless a limit refuses it.
 func (a *admission) value(ctx context.Context, o *trade.OrderFacts, margin money.Amount) (money.Amount, error) {
-	value, err := a.cfg.Market.Value(ctx, *o, margin)
+	value, err := a.accounts.market.Value(ctx, *o, margin)
 	if errors.Is(err, market.ErrNoMarketPrice) && !o.Notional.IsZero() && len(o.Alternatives) == 0 && a.hasLowestPrice(o) {
 		value, err = o.Notional, nil
 	}

@@ -78,11 +78,12 @@ func TestValueOfMarketOrders(t *testing.T) {
 				n := openNode(t)
 				n.market.last = money.Int(100)
 				c.limit.Credential, c.limit.Symbols = handle("trading", "binance"), []string{"BTCUSDT"}
-				if _, err := n.SetLimit(t.Context(), c.limit, nil); err != nil {
+				if _, err := n.Limits.Set(t.Context(), c.limit, nil); err != nil {
 					t.Fatal(err)
 				}
 				for i := range 4 {
-					if _, err := n.Reserve(t.Context(), request(marketOrder())); (err == nil) != (i < c.allowed) || err != nil && !errors.Is(err, risk.ErrLimit) {
+					_, err := n.Admission.Reserve(t.Context(), request(marketOrder()))
+					if (err == nil) != (i < c.allowed) || err != nil && !errors.Is(err, risk.ErrLimit) {
 						t.Errorf("order %d: %v", i+1, err)
 					}
 				}
@@ -95,12 +96,13 @@ func TestValueOfMarketOrders(t *testing.T) {
 func TestPriceCollar(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := openNode(t)
-		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxPriceDeviation: money.Int(10)}, nil); err != nil {
+		_, err := n.Limits.Set(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxPriceDeviation: money.Int(10)}, nil)
+		if err != nil {
 			t.Fatal(err)
 		}
 		check := func(price money.Amount, refusal string) {
 			t.Helper()
-			_, err := n.Reserve(t.Context(), request(order(money.Int(1)), order(price)))
+			_, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)), order(price)))
 			if (refusal == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), refusal)) {
 				t.Errorf("an order at %s: got %v, want %q", price, err, refusal)
 			}
@@ -117,15 +119,17 @@ func TestHaltWhileWaitingForAPrice(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := openNode(t)
 		n.market.last = money.Int(1)
-		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(100)}, nil); err != nil {
+		_, err := n.Limits.Set(t.Context(), risk.Limit{Credential: handle("trading", "binance"),
+			Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(100)}, nil)
+		if err != nil {
 			t.Fatal(err)
 		}
 		n.market.onAccess = func() {
-			if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
+			if _, err := n.Halts.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
 				t.Error(err)
 			}
 		}
-		if _, err := n.Reserve(t.Context(), request(marketOrder())); !errors.Is(err, risk.ErrHalted) {
+		if _, err := n.Admission.Reserve(t.Context(), request(marketOrder())); !errors.Is(err, risk.ErrHalted) {
 			t.Errorf("got %v", err)
 		}
 	})

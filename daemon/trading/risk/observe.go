@@ -31,22 +31,11 @@ func (r Reservation) Observation() Observation {
 	if r.admission == nil {
 		return Observation{}
 	}
-	return r.observation
+	return r.admission.observation
 }
 
 // IsEnforced reports whether the limit refuses what it forbids.
 func (l *Limit) IsEnforced() bool { return !l.Observe }
-
-// ObservingLimits returns the limits that are not enforced, without their usage.
-func (c *Controls) ObservingLimits() (found []*Limit) {
-	for _, l := range c.rules.Load().limits {
-		if l.Observe {
-			found = append(found, l)
-		}
-	}
-	slices.SortFunc(found, func(a, b *Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
-	return found
-}
 
 // NotEnforcedWarning says that the limit only observes, and names the command that ends that.
 func (l *Limit) NotEnforcedWarning() string {
@@ -55,11 +44,11 @@ func (l *Limit) NotEnforcedWarning() string {
 
 // reserveObserving tries a request under all its limits. If they would refuse or change it, the limits that only observe are left out. So
 // such a limit never refuses what would pass without it.
-func (c *Controls) reserveObserving(ctx context.Context, r Request) (Reservation, error) {
+func (d *Admitter) reserveObserving(ctx context.Context, r Request) (Reservation, error) {
 	brief, cancel := context.WithTimeout(ctx, timing.Observation)
 	defer cancel()
 	var wouldRefuse string
-	reserved, err := c.reserveEntryOrExit(brief, r)
+	reserved, err := d.reserveEntryOrExit(brief, r)
 	switch refusal, isRefusal := errors.AsType[refusalError](err); {
 	case isRefusal:
 		_, wouldRefuse, _ = strings.Cut(refusal.summary, ": ")
@@ -74,28 +63,28 @@ func (c *Controls) reserveObserving(ctx context.Context, r Request) (Reservation
 	}
 	if neededFlag := reserved.NeedsExitFlag(); wouldRefuse != "" {
 		r.skipsObserving = true
-		if reserved, err = c.reserveEntryOrExit(ctx, r); err != nil {
+		if reserved, err = d.reserveEntryOrExit(ctx, r); err != nil {
 			return Reservation{}, err
 		}
 		if neededFlag && reserved.NeedsExitFlag() { // a halt or another limit needs the flag
 			wouldRefuse = ""
 		}
 	}
-	reserved.observation = reserved.measure(brief)
-	reserved.observation.WouldRefuse = wouldRefuse
+	reserved.admission.observation = reserved.admission.measure(brief)
+	reserved.admission.observation.WouldRefuse = wouldRefuse
 	return reserved, nil
 }
 
 // measure returns the amounts from which "warder limit suggest" proposes a limit.
 func (a *admission) measure(ctx context.Context) (seen Observation) {
 	of, side := a.request.Credential, ""
-	limits := a.rules.Load().limitsFor(&Request{Credential: of, Principal: a.request.Principal})
+	limits := a.rules.last().limitsFor(&Request{Credential: of, Principal: a.request.Principal})
 	for i := range a.orders {
 		o := &a.orders[i]
 		if a.request.Class != broker.ClassTrade || o.Effect != trade.Increases || o.Kind == trade.Spot && o.Side == "sell" {
 			continue
 		}
-		if value, err := a.cfg.Market.Value(a.withKey(ctx, of), o.OrderFacts, defaultMarketOrderMargin); err == nil {
+		if value, err := a.accounts.market.Value(a.accounts.withKey(ctx, of), o.OrderFacts, defaultMarketOrderMargin); err == nil {
 			seen.Value, side = seen.Value.Add(value), o.Side
 		}
 		quote := a.request.Profile.QuoteCurrency(o.Symbol)
@@ -103,13 +92,13 @@ func (a *admission) measure(ctx context.Context) (seen Observation) {
 			seen.OtherCurrency = quote
 		}
 	}
-	if seen.OtherCurrency != "" || a.rules.Load().needs[of] == nil { // without needs, nobody reads the account
+	if seen.OtherCurrency != "" || a.rules.last().needs[of] == nil { // without needs, nobody reads the account
 		return seen
 	}
-	known := a.ledger.Book(of)
+	known := a.accounts.ledger.Book(of)
 	exposures, loss := known.Exposures(), known.Day.Loss
 	seen.Loss, seen.Position = money.Max(loss, money.Amount{}), seen.Value
-	shared := a.rules.Load().limits[limitScope{credential: of}]
+	shared := a.rules.last().limits[limitScope{credential: of}]
 	for _, e := range exposures {
 		isOthers := e.Kind == trade.Spot && e.Owner != a.request.Principal && e.Owner != identity.Principal{}
 		if e.Side == side && (!isOthers || shared != nil && shared.Observe) {

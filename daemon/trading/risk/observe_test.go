@@ -59,14 +59,14 @@ func TestObservingLossLimitHaltsNothing(t *testing.T) {
 		e.observe(n, futures("buy", 1), "")
 		e.equity -= 300e8
 		e.wait(2 * time.Minute)
-		if seen := e.observe(n, futures("buy", 1), "the daily loss may be at most 200"); seen.Loss != money.Int(300) || len(n.Halts()) > 0 {
-			t.Errorf("got %+v and the halts %v", seen, n.Halts())
+		if seen := e.observe(n, futures("buy", 1), "the daily loss may be at most 200"); seen.Loss != money.Int(300) || len(n.Halts.All()) > 0 {
+			t.Errorf("got %+v and the halts %v", seen, n.Halts.All())
 		}
 		limit.Observe = false
 		e.limit(n, limit)
 		e.wait(2 * time.Minute)
-		if e.refuse(n, futures("buy", 1), byLossLimit); n.Reload(t.Context()) != nil || len(n.Halts()) != 1 {
-			t.Errorf("the enforced limit has the halts %v", n.Halts())
+		if e.refuse(n, futures("buy", 1), byLossLimit); n.Rules.Reload(t.Context()) != nil || len(n.Halts.All()) != 1 {
+			t.Errorf("the enforced limit has the halts %v", n.Halts.All())
 		}
 	})
 }
@@ -107,7 +107,7 @@ func TestObservingLimitNeedsNoReading(t *testing.T) {
 		e.limit(n, risk.Limit{MaxPosition: money.Int(250), Observe: true})
 		e.err = errors.New("the exchange is down")
 		e.observe(n, futures("buy", 1), "no fresh reading")
-		if err := n.CheckSigning(t.Context(), request(spot("buy", 1)), false); err != nil {
+		if err := n.Admission.CheckSigning(t.Context(), request(spot("buy", 1)), false); err != nil {
 			t.Errorf("signing an order: %v", err)
 		}
 	})
@@ -122,7 +122,7 @@ func TestObservingLimitLoosensNothing(t *testing.T) {
 			e.limit(n, risk.Limit{Identity: bot("one"), MaxPosition: money.Int(1000)})
 			e.limit(n, observing)
 			e.refuse(n, spot("sell", 30), ownCoins)
-			if all, err := n.LimitsOfBots(binance, identity.Principal{}); err != nil || all[0].AreDedicated() {
+			if all, err := n.Rules.LimitsOfBots(binance, identity.Principal{}); err != nil || all[0].AreDedicated() {
 				t.Errorf("closing would sell the owner's coins (%v)", err)
 			}
 		})
@@ -133,7 +133,8 @@ func TestObservingLimitLoosensNothing(t *testing.T) {
 			n := e.node()
 			e.limit(n, observing)
 			e.observe(n, spot("sell", 30), "")
-			if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace}, ReduceOnly: true, Reason: "news"}); err != nil {
+			_, err := n.Halts.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace}, ReduceOnly: true, Reason: "news"})
+			if err != nil {
 				t.Fatal(err)
 			}
 			e.refuse(n, spot("sell", 30), "news")

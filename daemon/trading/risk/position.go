@@ -22,17 +22,6 @@ import (
 	"warder/internal/slicesx"
 )
 
-func (c *Controls) newLedger() *ledger.Ledger {
-	return ledger.New(ledger.Config{
-		DB: c.cfg.DB, Reader: c.Reader, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsResumed: isResumed, IsLeader: c.cfg.IsLeader,
-		Needs: func(of credential.Handle) *snapshot.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
-		Keys: c.cfg.Keys, Outage: c.cfg.Outage, NoteEnded: c.resting.noteEnded,
-	})
-}
-
-// Ledger returns the records of positions, losses and the bots' own coins.
-func (c *Controls) Ledger() *ledger.Ledger { return c.ledger }
-
 // accountNeeds returns what the limits need to know about each credential's account.
 func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*snapshot.Needs {
 	all, needsAllKinds := map[credential.Handle]*snapshot.Needs{}, map[credential.Handle]bool{}
@@ -116,12 +105,12 @@ func (a *admission) followSpotOrders() {
 	for i := range a.orders {
 		switch o := &a.orders[i]; {
 		case o.Kind != trade.Spot && o.Effect == trade.Reduces && len(o.tickets) == 0 && slices.ContainsFunc(a.limits, (*Limit).limitsPositions):
-			o.tickets = append(o.tickets, a.ledger.FollowExit(a.ledgerOrder(o, o.Side)))
+			o.tickets = append(o.tickets, a.accounts.ledger.FollowExit(a.ledgerOrder(o, o.Side)))
 		case o.Kind != trade.Spot || o.Effect == trade.Setting || len(o.tickets) > 0 || o.Amends:
 		case o.canFollow(a.request.Profile) && o.Effect == trade.Increases:
-			o.tickets = append(o.tickets, a.ledger.Follow(a.ledgerOrder(o, o.Side)))
+			o.tickets = append(o.tickets, a.accounts.ledger.Follow(a.ledgerOrder(o, o.Side)))
 		case (o.Side == "sell" || o.Effect == trade.Reduces) && o.Market != nil && a.request.Profile.Account.FollowsMarket(o.Market.Name):
-			o.tickets = append(o.tickets, a.ledger.WriteOff(a.ledgerOrder(o, "sell")))
+			o.tickets = append(o.tickets, a.accounts.ledger.WriteOff(a.ledgerOrder(o, "sell")))
 		}
 	}
 }
@@ -134,14 +123,14 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 	} else if at < 0 {
 		return nil
 	}
-	if offset := a.cfg.ClockOffset().Abs(); offset > timing.NodeOffset {
+	if offset := a.quotas.clockOffset().Abs(); offset > timing.NodeOffset {
 		return fmt.Errorf("%w: it differs by %s from the other nodes' clocks, which is too much for a limit on positions or losses", ErrClock, offset.Round(time.Millisecond))
 	}
 	if needs.ObservesLoss && a.request.skipsObserving { // another limit needs the reading, but not the loss in it
 		enforced := *needs
 		enforced.MaxLoss, enforced.MaxDrawdown, needs = money.Amount{}, money.Amount{}, &enforced
 	}
-	if err := a.ledger.AdmitEntries(ctx, a.request.Credential, needs); err != nil {
+	if err := a.accounts.ledger.AdmitEntries(ctx, a.request.Credential, needs); err != nil {
 		return a.limits[at].explainReading(err)
 	}
 	if err := a.checkOversold(a.limits[at]); err != nil {
@@ -149,7 +138,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 	}
 	for i := range a.orders {
 		if o := &a.orders[i]; o.Effect == trade.Increases && o.Kind == trade.Spot {
-			if why := a.ledger.Book(a.request.Credential).Stopped(o.Symbol); why != "" {
+			if why := a.accounts.ledger.Book(a.request.Credential).Stopped(o.Symbol); why != "" {
 				return a.limits[at].exceededError("%s", why)
 			}
 		}
@@ -178,7 +167,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 			terms.Bounds = func() []book.Bound {
 				return slicesx.Map(bounds(), func(b positionBound) book.Bound { return b.Bound })
 			}
-			ticket, err := a.ledger.Enter(ctx, a.ledgerOrder(o, side), terms)
+			ticket, err := a.accounts.ledger.Enter(ctx, a.ledgerOrder(o, side), terms)
 			if exceeded, ok := errors.AsType[*ledger.ExceededError](err); ok {
 				return a.positionRefusal(o, bounds()[exceeded.Index], exceeded.Used)
 			} else if err != nil {
@@ -192,12 +181,12 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 
 // positionRefusal says why an entry does not fit into a bound, and what the bot can do.
 func (a *admission) positionRefusal(o *order, b positionBound, used money.Amount) error {
-	known, room := a.ledger.Book(a.request.Credential), b.Max.Sub(used)
+	known, room := a.accounts.ledger.Book(a.request.Credential), b.Max.Sub(used)
 	unknown, until := known.Unknown(b.Bound, snapshot.TimesAt(a.request.Profile))
 	advice := a.describeMargin(&o.OrderFacts, room)
 	switch {
 	case unknown.Sign() > 0 && !room.Add(unknown).Less(o.Notional):
-		wait := (max(0, until.Sub(a.cfg.Clock())) + known.Reading.Interval).Round(time.Second)
+		wait := (max(0, until.Sub(a.admitter.clock())) + known.Reading.Interval).Round(time.Second)
 		advice = fmt.Sprintf("; %s is in orders of unknown outcome; unless the exchange lists them, try again in %s", unknown, wait)
 	case !b.Max.Less(o.Notional) || !o.closes.IsZero():
 		advice += "; try again after an order or a position has ended"

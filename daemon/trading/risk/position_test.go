@@ -84,7 +84,7 @@ func TestWithoutAReadingOnlyExitsPass(t *testing.T) {
 		e.trade(n, spot("sell", 10))
 		e.err, e.clockSkew = nil, time.Second
 		e.wait(time.Minute)
-		if _, err := n.Reserve(t.Context(), request(futures("buy", 1))); !errors.Is(err, risk.ErrClock) {
+		if _, err := n.Admission.Reserve(t.Context(), request(futures("buy", 1))); !errors.Is(err, risk.ErrClock) {
 			t.Errorf("with a wrong clock: %v", err)
 		}
 	})
@@ -139,12 +139,12 @@ func TestBotSellsOnlyItsOwnCoins(t *testing.T) {
 		e.trade(n, spot("sell", 90))
 		e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
 
-		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTC/USDT", money.Int(2)); err != nil {
+		if _, err := n.Accounts.Ledger().Assign(t.Context(), binance, bot("one"), "BTC/USDT", money.Int(2)); err != nil {
 			t.Fatal(err)
 		}
 		e.refuse(n, spot("sell", 21), ownCoins)
 		e.trade(n, spot("sell", 10))
-		if err := n.Ledger().Forget(t.Context(), binance); err != nil {
+		if err := n.Accounts.Ledger().Forget(t.Context(), binance); err != nil {
 			t.Fatal(err)
 		}
 		e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
@@ -234,7 +234,7 @@ func TestPurchaseAfterACrashIsUnconfirmed(t *testing.T) {
 		if coins := e.status(n).Coins; len(coins) != 1 || coins[0].Unconfirmed != money.Int(600) {
 			t.Errorf("got %+v, want an unconfirmed value of 600", coins)
 		}
-		if _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(6)); err != nil {
+		if _, err := n.Accounts.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(6)); err != nil {
 			t.Fatal(err)
 		}
 		e.trade(n, spot("sell", 60))
@@ -314,7 +314,7 @@ func TestBatchIDsInAnotherSequence(t *testing.T) {
 		e, _ := openExchange(t)
 		n := e.node()
 		e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
-		reserved, err := n.Reserve(t.Context(), request(spot("buy", 40), spot("buy", 10), spot("buy", 20)))
+		reserved, err := n.Admission.Reserve(t.Context(), request(spot("buy", 40), spot("buy", 10), spot("buy", 20)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -333,7 +333,7 @@ func TestBatchIDsInAnotherSequence(t *testing.T) {
 func TestSaleInABatchIsNotTakenForTheOwners(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, n := haltedWithOneCoin(t)
-		reserved, err := n.Reserve(t.Context(), request(spot("sell", 6), spot("sell", 4)))
+		reserved, err := n.Admission.Reserve(t.Context(), request(spot("sell", 6), spot("sell", 4)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -379,7 +379,7 @@ func TestPositionLimitIsNeverExceeded(t *testing.T) {
 				o := []trade.OrderFacts{spot("buy", 0), spot("sell", 0), futures("buy", 0)}[random.IntN(3)]
 				o.Qty = money.FromUnits((1 + random.Int64N(15)) * 1e7)
 				i := random.IntN(len(nodes))
-				if reserved, err := nodes[i].Reserve(t.Context(), request(o)); err == nil {
+				if reserved, err := nodes[i].Admission.Reserve(t.Context(), request(o)); err == nil {
 					admitted++
 					result := risk.Settlement{IsSent: true}
 					switch random.IntN(10) {

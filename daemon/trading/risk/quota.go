@@ -2,30 +2,110 @@ package risk
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
+	"warder/daemon/core/audit"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
+	"warder/keystore/kv"
 )
+
+// Quotas counts orders against the limits over time. It holds the parts of those limits that this node has reserved.
+type Quotas struct {
+	db          *kv.DB
+	rules       *Rulebook
+	accounts    *Accounts
+	node        string
+	clock       func() time.Time
+	clockOffset func() time.Duration
+	log         *audit.Log // may be nil
+	logStart    uint64     // the size of the audit log when the process began
+	process     string     // random
+
+	cancels *cancelCounter
+	exits   exitCounter
+	resting *restingOrders
+	refills chan *quotaAccount // accounts that will soon need more quota
+
+	mu    sync.Mutex
+	byKey map[accountKey]*quotaAccount // guarded by mu
+}
+
+func newQuotas(cfg *Config, rules *Rulebook, accounts *Accounts, resting *restingOrders) *Quotas {
+	q := &Quotas{
+		db: cfg.DB, rules: rules, accounts: accounts, node: cfg.Node, clock: cfg.Clock, clockOffset: cfg.ClockOffset, log: cfg.Log,
+		process: rand.Text(), resting: resting, refills: make(chan *quotaAccount, 64), byKey: map[accountKey]*quotaAccount{},
+		cancels: &cancelCounter{db: cfg.DB, id: rand.Text(), byOwner: map[limitScope]localCounts{}},
+	}
+	if cfg.Log != nil {
+		q.logStart = cfg.Log.Size()
+	}
+	return q
+}
+
+// runRefills reserves parts of limits before orders need them, and gives back what is unused. When ctx ends, it gives back everything.
+func (q *Quotas) runRefills(ctx context.Context) {
+	var refills sync.WaitGroup
+	defer refills.Wait()
+	refill := func(ctx context.Context, a *quotaAccount) {
+		refills.Go(func() {
+			defer a.isRefilling.Store(false)
+			ctx, cancel := context.WithTimeout(ctx, timing.Store)
+			defer cancel()
+			_ = a.reserve(ctx, orderTotals{}, q.clock()) // the next order that needs more tries again, and gets the error
+		})
+	}
+	giveBack := func(ctx context.Context, all bool) {
+		for _, a := range q.sharedAccounts() {
+			if a.markUnusedAsSurplus(all) {
+				refill(ctx, a)
+			}
+		}
+	}
+	idle := time.Tick(timing.Unused)
+	for {
+		select {
+		case <-ctx.Done():
+			refills.Wait()
+			giveBack(context.WithoutCancel(ctx), true)
+			return
+		case a := <-q.refills:
+			refill(ctx, a)
+		case <-idle:
+			giveBack(ctx, false)
+		}
+	}
+}
+
+// forgetExcept drops the counts of limits that no longer exist.
+func (q *Quotas) forgetExcept(limits map[limitScope]*Limit) {
+	q.cancels.forgetExcept(limits)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	maps.DeleteFunc(q.byKey, func(key accountKey, _ *quotaAccount) bool { return limits[key.owner] == nil })
+}
 
 // spendQuota counts entries against the rates of the limits. It waits for the cluster only if this node has not reserved enough. For the open
 // exposure, it may also wait for the broker's list of open orders. counted is as in [order].
-func (c *Controls) spendQuota(ctx context.Context, limits Limits, entries []trade.OrderFacts, counted money.Amount) ([]*spentQuota, error) {
+func (q *Quotas) spendQuota(ctx context.Context, limits Limits, entries []trade.OrderFacts, counted money.Amount) ([]*spentQuota, error) {
 	for hasListed := false; ; {
-		now := c.cfg.Clock()
-		used, lacking := c.spend(limits, entries, counted, now)
+		now := q.clock()
+		used, lacking := q.spend(limits, entries, counted, now)
 		if lacking == nil {
 			return used, nil
 		}
 		err := lacking.account.reserve(ctx, lacking.sum, now)
 		if errors.As(err, new(staleOpenOrdersError)) && !hasListed {
-			hasListed, err = true, c.refreshOpenOrdersTotal(ctx, lacking.limit)
+			hasListed, err = true, q.refreshOpenOrdersTotal(ctx, lacking.limit)
 		}
-		if errors.As(err, new(usedTurnoverError)) && c.returnUnfilled(ctx, lacking.limit.Credential, true) {
+		if errors.As(err, new(usedTurnoverError)) && q.returnUnfilled(ctx, lacking.limit.Credential, true) {
 			err = nil
 		}
 		if err != nil && !errors.Is(err, errGone) {
@@ -34,7 +114,7 @@ func (c *Controls) spendQuota(ctx context.Context, limits Limits, entries []trad
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		current, err := c.currentRules(ctx)
+		current, err := q.rules.current(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -76,9 +156,9 @@ func refund(used []*spentQuota) func(unfilled money.Amount) {
 }
 
 // checkClock returns an error if this node's clock skew is too large for the limit's time windows.
-func (c *Controls) checkClock(l *Limit) error {
+func (q *Quotas) checkClock(l *Limit) error {
 	for rate := range l.Rates {
-		if offset := c.cfg.ClockOffset().Abs(); offset > rate.maxClockOffset() {
+		if offset := q.clockOffset().Abs(); offset > rate.maxClockOffset() {
 			return fmt.Errorf("%w: it differs by %s from the other nodes' clocks, which is too much for %s", ErrClock, offset.Round(time.Millisecond), rate)
 		}
 	}
@@ -94,8 +174,8 @@ type quotaCharge struct {
 
 // charges totals the orders per quota account. The first charge covers all orders. If the limit sets SameOrderPerMinute, each group of identical orders adds
 // one more charge.
-func (c *Controls) charges(l *Limit, orders []trade.OrderFacts) []quotaCharge {
-	all := []quotaCharge{{limit: l, account: c.getOrAddAccount(accountKey{owner: l.limitScope()})}}
+func (q *Quotas) charges(l *Limit, orders []trade.OrderFacts) []quotaCharge {
+	all := []quotaCharge{{limit: l, account: q.getOrAddAccount(accountKey{owner: l.limitScope()})}}
 	repeats := map[string]int{} // the positions in all
 	for _, order := range orders {
 		all[0].sum.add(order)
@@ -105,7 +185,7 @@ func (c *Controls) charges(l *Limit, orders []trade.OrderFacts) []quotaCharge {
 		same := l.orderFingerprint(order)
 		if _, found := repeats[same]; !found {
 			repeats[same] = len(all)
-			all = append(all, quotaCharge{limit: l, account: c.getOrAddAccount(accountKey{l.limitScope(), same})})
+			all = append(all, quotaCharge{limit: l, account: q.getOrAddAccount(accountKey{l.limitScope(), same})})
 		}
 		all[repeats[same]].sum.add(order)
 	}
@@ -114,27 +194,27 @@ func (c *Controls) charges(l *Limit, orders []trade.OrderFacts) []quotaCharge {
 
 // spend deducts orders from this node's reserved quota. If an account has too little, spend deducts nothing and returns the charge that
 // did not fit.
-func (c *Controls) spend(all Limits, orders []trade.OrderFacts, counted money.Amount, now time.Time) (used []*spentQuota, _ *quotaCharge) {
+func (q *Quotas) spend(all Limits, orders []trade.OrderFacts, counted money.Amount, now time.Time) (used []*spentQuota, _ *quotaCharge) {
 	for _, limit := range all {
 		if len(limit.Rates) == 0 {
 			continue
 		}
-		for _, charge := range c.charges(limit, orders) {
+		for _, charge := range q.charges(limit, orders) {
 			if limit.CountFills {
 				charge.sum.counted = counted
 			}
-			a := charge.account
-			spent, isLow := a.spend(limit, charge.sum, now)
+			account := charge.account
+			spent, isLow := account.spend(limit, charge.sum, now)
 			if spent == nil {
 				release(used)
 				return nil, &charge
 			}
 			used = append(used, spent)
-			if isLow && a.isRefilling.CompareAndSwap(false, true) {
+			if isLow && account.isRefilling.CompareAndSwap(false, true) {
 				select {
-				case c.refills <- a:
+				case q.refills <- account:
 				default:
-					a.isRefilling.Store(false)
+					account.isRefilling.Store(false)
 				}
 			}
 		}
@@ -142,26 +222,26 @@ func (c *Controls) spend(all Limits, orders []trade.OrderFacts, counted money.Am
 	return used, nil
 }
 
-func (c *Controls) getOrAddAccount(key accountKey) *quotaAccount {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	a := c.accounts[key]
+func (q *Quotas) getOrAddAccount(key accountKey) *quotaAccount {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	a := q.byKey[key]
 	if a == nil {
-		a = newQuotaAccount(key, c.cfg.Node, c.cfg.DB)
-		a.process, a.log = c.process, c.cfg.Log
-		c.accounts[key] = a
+		a = newQuotaAccount(key, q.node, q.db)
+		a.process, a.log = q.process, q.log
+		q.byKey[key] = a
 	}
 	return a
 }
 
 // sharedAccounts returns the shared quota account of each limit. It also deletes expired SameOrderPerMinute accounts.
-func (c *Controls) sharedAccounts() []*quotaAccount {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	now := c.cfg.Clock()
-	maps.DeleteFunc(c.accounts, func(_ accountKey, a *quotaAccount) bool { return a.order != "" && a.expiredSinceLastCheck(now) })
+func (q *Quotas) sharedAccounts() []*quotaAccount {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	now := q.clock()
+	maps.DeleteFunc(q.byKey, func(_ accountKey, a *quotaAccount) bool { return a.order != "" && a.expiredSinceLastCheck(now) })
 	var shared []*quotaAccount
-	for _, a := range c.accounts {
+	for _, a := range q.byKey {
 		if a.order == "" {
 			shared = append(shared, a)
 		}

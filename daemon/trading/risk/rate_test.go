@@ -26,7 +26,7 @@ import (
 func limitRates(t testing.TB, n *node, rates map[risk.Rate]money.Amount) {
 	t.Helper()
 	l := risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, Rates: rates}
-	if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
+	if _, err := n.Limits.Set(t.Context(), l, nil); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -35,7 +35,7 @@ func limitRates(t testing.TB, n *node, rates map[risk.Rate]money.Amount) {
 func fill(t testing.TB, n *node) int {
 	t.Helper()
 	for sent := range 100_000 {
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); errors.Is(err, risk.ErrLimit) {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); errors.Is(err, risk.ErrLimit) {
 			return sent
 		} else if err != nil {
 			t.Fatal(err)
@@ -75,14 +75,14 @@ func TestRefusalSaysWhatIsUsed(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := openNode(t)
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(50_000), risk.OrdersPerMinute: money.Int(10)})
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(30_000)), order(money.Int(12_000)))); err != nil {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(30_000)), order(money.Int(12_000)))); err != nil {
 			t.Fatal(err)
 		}
-		_, err := n.Reserve(t.Context(), request(order(money.Int(8_000)), order(money.FromUnits(1))))
+		_, err := n.Admission.Reserve(t.Context(), request(order(money.Int(8_000)), order(money.FromUnits(1))))
 		if !errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), "value per day: at most 50000, of which 42000 is used, and the request needs 8000.00000001") {
 			t.Errorf("got %v", err)
 		}
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(8_000)))); err != nil {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(8_000)))); err != nil {
 			t.Errorf("an order for exactly the rest: %v", err)
 		}
 	})
@@ -93,10 +93,11 @@ func TestHugeOrdersAreRefused(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := openNode(t)
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(90000000000)})
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(50000000000)), order(money.Int(50000000000)))); !errors.Is(err, risk.ErrLimit) {
+		_, err := n.Admission.Reserve(t.Context(), request(order(money.Int(50000000000)), order(money.Int(50000000000))))
+		if !errors.Is(err, risk.ErrLimit) {
 			t.Errorf("got %v", err)
 		}
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(90000000000)))); err != nil {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(90000000000)))); err != nil {
 			t.Errorf("the largest order: %v", err)
 		}
 	})
@@ -107,7 +108,7 @@ func TestRelease(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := openNode(t)
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10), risk.ValuePerDay: money.Int(100)})
-		used, err := n.Reserve(t.Context(), request(order(money.Int(1)), order(money.Int(1))))
+		used, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)), order(money.Int(1))))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -127,13 +128,13 @@ func TestRefusedRequestUsesNothing(t *testing.T) {
 		n := openNode(t)
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10)})
 		l := risk.Limit{Credential: handle("trading", "binance"), Identity: bot("two"), Rates: map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(3)}}
-		if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
+		if _, err := n.Limits.Set(t.Context(), l, nil); err != nil {
 			t.Fatal(err)
 		}
 		for i := range 20 {
 			r := request(order(money.Int(1)))
 			r.Principal = bot("two")
-			if _, err := n.Reserve(t.Context(), r); (err == nil) != (i < 3) {
+			if _, err := n.Admission.Reserve(t.Context(), r); (err == nil) != (i < 3) {
 				t.Fatalf("order %d of the limited bot: %v", i+1, err)
 			}
 		}
@@ -149,7 +150,7 @@ func TestChangedLimit(t *testing.T) {
 		n := openNode(t)
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(1000)})
 		for range 3 {
-			if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
+			if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -165,7 +166,7 @@ func TestChangedLimit(t *testing.T) {
 		if sent := fill(t, n); sent != 15 {
 			t.Errorf("%d orders are allowed after the limit was raised to 20, want 15", sent)
 		}
-		if err := n.DeleteLimit(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil {
+		if err := n.Limits.Delete(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil {
 			t.Fatal(err)
 		}
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(20)})
@@ -185,7 +186,7 @@ func TestUnansweredReservations(t *testing.T) {
 			sent := 0
 			for {
 				log.FailNext(fault, fault, keystoretest.None)
-				if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); errors.Is(err, risk.ErrLimit) {
+				if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); errors.Is(err, risk.ErrLimit) {
 					break
 				} else if err == nil {
 					sent++
@@ -207,7 +208,7 @@ func TestStoppedNodeReturnsItsPart(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error)
 		go func() { ended <- one.Run(ctx) }()
-		if _, err := one.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
+		if _, err := one.Admission.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 			t.Fatal(err)
 		}
 		stop()
@@ -228,7 +229,7 @@ func TestOrdersSeldomWaitForTheCluster(t *testing.T) {
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1_000_000), risk.OrdersPerMinute: money.Int(20_000)})
 		before := log.Proposals()
 		for range 10_000 {
-			if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
+			if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -244,11 +245,11 @@ func TestInexactClock(t *testing.T) {
 		n := openNode(t)
 		n.clockOffset = -2 * time.Second
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10)})
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 			t.Errorf("a limit per minute: %v", err)
 		}
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Int(10)})
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); !errors.Is(err, risk.ErrClock) {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); !errors.Is(err, risk.ErrClock) {
 			t.Errorf("a limit per second: %v", err)
 		}
 	})
@@ -325,7 +326,7 @@ func sendOrders(t *testing.T, n *node, random *rand.Rand, orders, value *atomic.
 	for range 40 {
 		one := order(money.FromUnits(1 + random.Int64N(5e8)))
 		r := request([]trade.OrderFacts{one, one}[:1+random.IntN(2)]...)
-		used, err := n.Reserve(t.Context(), r)
+		used, err := n.Admission.Reserve(t.Context(), r)
 		switch {
 		case err == nil && random.IntN(5) == 0:
 			used.Settle(start, risk.Settlement{})
@@ -346,7 +347,7 @@ func TestSameOrderPerMinute(t *testing.T) {
 		limitRates(t, one, map[risk.Rate]money.Amount{risk.SameOrderPerMinute: money.Int(3)})
 		check := func(n *node, want error, orders ...trade.OrderFacts) {
 			t.Helper()
-			if _, err := n.Reserve(t.Context(), request(orders...)); !errors.Is(err, want) {
+			if _, err := n.Admission.Reserve(t.Context(), request(orders...)); !errors.Is(err, want) {
 				t.Errorf("got %v, want %v", err, want)
 			}
 		}
@@ -362,12 +363,12 @@ func TestSameOrderPerMinute(t *testing.T) {
 
 		before := log.Proposals()
 		one.now = one.now.Add(2 * time.Minute)
-		if err := one.DeleteExpiredRepeatCounts(t.Context(), one.now); err != nil || log.Proposals() != before {
+		if err := one.Quotas.DeleteExpiredRepeatCounts(t.Context(), one.now); err != nil || log.Proposals() != before {
 			t.Errorf("%v; the counts are deleted too early", err)
 		}
 		one.now = one.now.Add(2 * time.Minute)
 		for range 2 {
-			if err := one.DeleteExpiredRepeatCounts(t.Context(), one.now); err != nil || log.Proposals() != before+1 {
+			if err := one.Quotas.DeleteExpiredRepeatCounts(t.Context(), one.now); err != nil || log.Proposals() != before+1 {
 				t.Errorf("%v; the counts are not deleted once", err)
 			}
 		}
@@ -376,7 +377,7 @@ func TestSameOrderPerMinute(t *testing.T) {
 
 		one.now, two.now = one.now.Add(4*time.Minute), one.now.Add(4*time.Minute)
 		log.BeforeNextProposal(func() { check(two, nil, same) }) // while the sweep deletes its count
-		if err := one.DeleteExpiredRepeatCounts(t.Context(), one.now); err != nil {
+		if err := one.Quotas.DeleteExpiredRepeatCounts(t.Context(), one.now); err != nil {
 			t.Error(err)
 		}
 		check(one, risk.ErrLimit, same, same, same)
@@ -389,15 +390,15 @@ func TestReleaseAfterTheLimitWasReplaced(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		n, other := newNode(t, db), newNamedNode(t, db, "two")
 		limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10)})
-		used, err := n.Reserve(t.Context(), request(order(money.Int(1)), order(money.Int(1)), order(money.Int(1))))
+		used, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)), order(money.Int(1)), order(money.Int(1))))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := other.DeleteLimit(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil {
+		if err := other.Limits.Delete(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil {
 			t.Fatal(err)
 		}
 		limitRates(t, other, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10)})
-		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
+		if _, err := n.Admission.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 			t.Fatal(err)
 		}
 		used.Settle(start, risk.Settlement{})
@@ -418,7 +419,7 @@ func TestIdleNodeReturnsItsPart(t *testing.T) {
 		running.Go(func() { _ = one.Run(ctx) }) // returns the context's error
 		before := log.Proposals()
 		for range 20 { // of the first part, which has 25
-			if _, err := one.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
+			if _, err := one.Admission.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -442,7 +443,7 @@ func BenchmarkCheck(b *testing.B) {
 	limitRates(b, n, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(90000000000), risk.OrdersPerSecond: money.FromUnits(9e9 * 1e8)})
 	r := request(order(money.FromUnits(1)))
 	for b.Loop() {
-		if _, err := n.Reserve(b.Context(), r); err != nil {
+		if _, err := n.Admission.Reserve(b.Context(), r); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -22,7 +22,9 @@ func (a *admission) explainRefusal(err error) error {
 	if !errors.Is(err, ErrLimit) && !errors.Is(err, ErrHalted) || errors.As(err, new(PassingError)) {
 		return err
 	}
-	isFullyHalted := slices.ContainsFunc(a.rules.Load().halts, func(h Halt) bool { return !h.ReduceOnly && h.check(&a.request, a.orders) != nil })
+	isFullyHalted := slices.ContainsFunc(a.rules.last().halts, func(h Halt) bool {
+		return !h.ReduceOnly && h.check(&a.request, a.orders) != nil
+	})
 	for i := range a.orders {
 		switch o, p := &a.orders[i], a.request.Profile; {
 		case o.Effect != trade.Increases || isFullyHalted:

@@ -12,7 +12,7 @@ import (
 
 // tryTrade fills an order if the node admits it, and returns the refusal otherwise.
 func (e *exchange) tryTrade(n *risk.Controls, o trade.OrderFacts) error {
-	r, err := n.Reserve(e.t.Context(), request(o))
+	r, err := n.Admission.Reserve(e.t.Context(), request(o))
 	if err == nil {
 		p := e.place(o)
 		e.fill(p)

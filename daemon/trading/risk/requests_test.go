@@ -37,7 +37,8 @@ func parse(t testing.TB, text string) (risk.Request, *broker.Call) {
 func (e *exchange) deny(n *risk.Controls, text, refusal string) {
 	e.t.Helper()
 	r, _ := parse(e.t, text)
-	if _, err := n.Reserve(e.t.Context(), r); !errors.Is(err, risk.ErrLimit) && !errors.Is(err, risk.ErrHalted) || !strings.Contains(err.Error(), refusal) {
+	_, err := n.Admission.Reserve(e.t.Context(), r)
+	if !errors.Is(err, risk.ErrLimit) && !errors.Is(err, risk.ErrHalted) || !strings.Contains(err.Error(), refusal) {
 		e.t.Errorf("%s: got %v, want %q", text, err, refusal)
 	}
 }
@@ -46,7 +47,7 @@ func (e *exchange) deny(n *risk.Controls, text, refusal string) {
 func (e *exchange) send(n *risk.Controls, text, answer string) {
 	e.t.Helper()
 	r, call := parse(e.t, text)
-	reserved, err := n.Reserve(e.t.Context(), r)
+	reserved, err := n.Admission.Reserve(e.t.Context(), r)
 	if err != nil {
 		e.t.Fatalf("%s: %v", text, err)
 	}
@@ -55,7 +56,7 @@ func (e *exchange) send(n *risk.Controls, text, answer string) {
 
 func (e *exchange) haltEntries(n *risk.Controls) {
 	e.t.Helper()
-	if _, err := n.Halt(e.t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
+	if _, err := n.Halts.Halt(e.t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
 		e.t.Fatal(err)
 	}
 }
@@ -111,7 +112,7 @@ func TestLoanIsNotSignedWithoutBorrowing(t *testing.T) {
 		e.limit(n, risk.Limit{NoBorrowing: true})
 		for side, isRefused := range map[string]bool{"borrow": true, "repay": false} {
 			r, _ := parse(t, `okx POST www.okx.com/api/v5/account/spot-manual-borrow-repay {"ccy":"USDT","amt":"5","side":"`+side+`"}`)
-			if err := n.CheckSigning(t.Context(), r, false); errors.Is(err, risk.ErrLimit) != isRefused {
+			if err := n.Admission.CheckSigning(t.Context(), r, false); errors.Is(err, risk.ErrLimit) != isRefused {
 				t.Errorf("%s: got %v", side, err)
 			}
 		}
@@ -147,7 +148,7 @@ func TestOCOSaleOfOwnCoins(t *testing.T) {
 			e.send(n, binanceOCO+"1", bothLegs)
 			legs := []*trade.ListedOrder{e.place(spot("sell", 10)), e.place(spot("sell", 10))}
 			e.refuse(n, spot("sell", 1), "open orders sell 1")
-			if !n.Ledger().Book(binance).IsOwnSale("BTCUSDT", "2") || !n.Ledger().Book(binance).IsOwnSale("BTCUSDT", "3") {
+			if !n.Accounts.Ledger().Book(binance).IsOwnSale("BTCUSDT", "2") || !n.Accounts.Ledger().Book(binance).IsOwnSale("BTCUSDT", "3") {
 				t.Error("an order of the pair counts as open exposure")
 			}
 			legs[filled].Filled, legs[1-filled].Ended = money.FromUnits(4e7), true

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -13,10 +14,22 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/timing"
 )
+
+// Admitter decides whether a request may be sent to its exchange, and counts it.
+type Admitter struct {
+	rules      *Rulebook
+	accounts   *Accounts
+	quotas     *Quotas
+	watcher    Watcher      // may be nil
+	checkClock func() error // may be nil
+	clock      func() time.Time
+	logger     *slog.Logger
+}
 
 // Request describes a request to a broker. The caller must have checked the policies.
 type Request struct {
@@ -47,7 +60,7 @@ type Request struct {
 	hasExitFlag  bool
 	closes       money.Amount      // see [formSearch.confirmedQty]
 	whyFlagged   error             // its refusal as an entry
-	tooLarge     *trade.OrderFacts // see [Controls.findTooLarge]
+	tooLarge     *trade.OrderFacts // see [Accounts.findTooLarge]
 	isReversal   bool              // see [reversedPosition]
 	skipsReading bool              // as in [ledger.Terms]
 	// isUrgent means that the request may be an exit, so it waits only briefly to pass as an entry.
@@ -95,7 +108,11 @@ func (r *Request) orders() []order {
 
 // admission is the state of one request, from its checks until it is settled.
 type admission struct {
-	*Controls
+	admitter *Admitter
+	rules    *Rulebook
+	accounts *Accounts
+	quotas   *Quotas
+
 	request Request
 	orders  []order
 	limits  []*Limit // that apply to the request
@@ -105,18 +122,22 @@ type admission struct {
 	observation Observation
 }
 
+func (d *Admitter) newAdmission(r Request) *admission {
+	return &admission{admitter: d, rules: d.rules, accounts: d.accounts, quotas: d.quotas, request: r}
+}
+
 // Reservation is what a request has used of the limits. The zero value has used nothing.
-type Reservation struct{ *admission }
+type Reservation struct{ admission *admission }
 
 // Join returns one reservation for parts of a batch that trade, in the order in which they are sent. Settle it in their place.
 func Join(parts []Reservation) Reservation {
 	all := *parts[0].admission
 	for _, part := range parts[1:] {
-		all.orders, all.spent = slices.Concat(all.orders, part.orders), slices.Concat(all.spent, part.spent)
+		all.orders, all.spent = slices.Concat(all.orders, part.admission.orders), slices.Concat(all.spent, part.admission.spent)
 		if all.request.tooLarge == nil {
-			all.request.tooLarge, all.request.whyFlagged = part.request.tooLarge, part.request.whyFlagged
+			all.request.tooLarge, all.request.whyFlagged = part.admission.request.tooLarge, part.admission.request.whyFlagged
 		}
-		all.counts.Orders, all.request.hasExitFlag = int64(len(all.orders)), all.request.hasExitFlag || part.request.hasExitFlag
+		all.counts.Orders, all.request.hasExitFlag = int64(len(all.orders)), all.request.hasExitFlag || part.admission.request.hasExitFlag
 	}
 	return Reservation{&all}
 }
@@ -126,8 +147,8 @@ func Join(parts []Reservation) Reservation {
 // part of a batch. The error wraps [ErrHalted] or [ErrLimit], or else the node cannot decide. Without an error, call [Reservation.Settle].
 //
 // Reserve can wait for the cluster, for a price, and for a reading of the account. Most orders wait for none of them.
-func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) {
-	if err := c.checkTimerRequest(ctx, &r); err != nil {
+func (d *Admitter) Reserve(ctx context.Context, r Request) (Reservation, error) {
+	if err := d.rules.checkTimerRequest(ctx, &r); err != nil {
 		return Reservation{}, err
 	}
 	ctx, r.Arrived = ledger.WithExitDeadline(ctx), cmp.Or(r.Arrived, time.Now())
@@ -135,25 +156,26 @@ func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) 
 	case r.Class == broker.ClassRead:
 		return Reservation{}, nil
 	case r.Class == broker.ClassCancel || r.Effect == trade.Stops:
-		return c.reserveStop(ctx, r)
-	case slices.ContainsFunc(c.rules.Load().limitsFor(&r), func(l *Limit) bool { return l.Observe }):
-		return c.reserveObserving(ctx, r)
+		return d.reserveStop(ctx, r)
+	case slices.ContainsFunc(d.rules.last().limitsFor(&r), func(l *Limit) bool { return l.Observe }):
+		return d.reserveObserving(ctx, r)
 	}
-	return c.reserveEntryOrExit(ctx, r)
+	return d.reserveEntryOrExit(ctx, r)
 }
 
-func (c *Controls) reserveStop(ctx context.Context, r Request) (Reservation, error) {
-	a := &admission{Controls: c, request: r, limits: c.rules.Load().limitsFor(&r), counts: Counts{Cancels: int64(max(1, len(r.Orders)))}}
+func (d *Admitter) reserveStop(ctx context.Context, r Request) (Reservation, error) {
+	a := d.newAdmission(r)
+	a.limits, a.counts.Cancels = d.rules.last().limitsFor(&r), int64(max(1, len(r.Orders)))
 	if r.IsOwn || len(a.limits) == 0 {
 		return Reservation{a}, nil
 	}
 	stopped, what := r.Orders, "cancel orders"
 	if r.Scope == broker.ScopeStrategy {
-		stopped, what = c.Reader(r.Credential).Strategies(ctx, r.Orders), "stop a strategy"
+		stopped, what = d.accounts.Reader(r.Credential).Strategies(ctx, r.Orders), "stop a strategy"
 	}
 	for _, o := range stopped {
 		for _, l := range a.limits {
-			if err := c.checkStop(ctx, &r, l, o); err != nil && l.IsEnforced() {
+			if err := d.checkStop(ctx, &r, l, o); err != nil && l.IsEnforced() {
 				return Reservation{}, err
 			} else if err != nil {
 				a.observation.WouldRefuse = "it would " + what + " that the limit does not cover"
@@ -163,9 +185,10 @@ func (c *Controls) reserveStop(ctx context.Context, r Request) (Reservation, err
 	return Reservation{a}, nil
 }
 
-func (c *Controls) reserve(ctx context.Context, r Request) (Reservation, error) {
+func (d *Admitter) reserve(ctx context.Context, r Request) (Reservation, error) {
 	for {
-		a := &admission{Controls: c, request: r, orders: r.orders()}
+		a := d.newAdmission(r)
+		a.orders = r.orders()
 		err := a.admit(ctx)
 		if err == nil {
 			err = a.checkOwnClock()
@@ -180,7 +203,7 @@ func (c *Controls) reserve(ctx context.Context, r Request) (Reservation, error) 
 }
 
 func (a *admission) admit(ctx context.Context) error {
-	current, err := a.rulesFor(ctx, a.request.Credential, a.request.Principal)
+	current, err := a.rules.forSender(ctx, a.request.Credential, a.request.Principal)
 	if err != nil {
 		return err
 	}
@@ -211,8 +234,8 @@ func (a *admission) admit(ctx context.Context) error {
 
 // CheckTestOrder returns an error if a halt of the sender or of a bot stops the bot's test order. No limit counts that order: it must not
 // take a part of what the running bot may use.
-func (c *Controls) CheckTestOrder(ctx context.Context, r Request, bot identity.Principal) error {
-	current, err := c.currentRules(ctx)
+func (d *Admitter) CheckTestOrder(ctx context.Context, r Request, bot identity.Principal) error {
+	current, err := d.rules.current(ctx)
 	if err != nil {
 		return err
 	}
@@ -236,13 +259,13 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 	if len(a.limits) == 0 {
 		return nil
 	}
-	now := a.cfg.Clock()
+	now := a.admitter.clock()
 	entries, err := a.checkOrders(ctx, now)
 	if err != nil {
 		return err
 	}
 	for _, l := range a.limits {
-		if err := a.exits.count(l, len(a.orders)-len(entries), a.request.Principal, now); err != nil {
+		if err := a.quotas.exits.count(l, len(a.orders)-len(entries), a.request.Principal, now); err != nil {
 			return err
 		}
 	}
@@ -284,19 +307,19 @@ func (r *Request) whileValid(ctx context.Context, margin time.Duration) (context
 func (a *admission) countEntries(ctx context.Context, current *rules, entries []trade.OrderFacts, now time.Time) (err error) {
 	needs := current.needs[a.request.Credential]
 	for _, l := range a.limits {
-		if err := cmp.Or(a.checkClock(l), a.cancels.check(ctx, l, now), a.checkExitsExist(ctx, l), a.checkEquity(ctx, l, needs)); err != nil {
+		if err := a.checkAllowsEntries(ctx, l, needs, now); err != nil {
 			return err
 		}
 	}
-	if err := a.ledger.MergeLocalSales(ctx, a.request.Credential); err != nil {
+	if err := a.accounts.ledger.MergeLocalSales(ctx, a.request.Credential); err != nil {
 		return err
 	}
 	if err := a.enterPositions(ctx, needs); err != nil {
 		return err
 	}
 	a.creditPurchases(ctx)
-	a.orders[0].counted = a.resting.overlap(&a.request, &a.orders[0])
-	a.spent, err = a.spendQuota(ctx, a.limits, entries, a.orders[0].counted)
+	a.orders[0].counted = a.quotas.resting.overlap(&a.request, &a.orders[0])
+	a.spent, err = a.quotas.spendQuota(ctx, a.limits, entries, a.orders[0].counted)
 	var giveBack func(bool)
 	if err == nil && a.request.Gate != nil {
 		giveBack, err = a.request.Gate(ctx, &a.request, a.limits, entries)
@@ -307,8 +330,22 @@ func (a *admission) countEntries(ctx context.Context, current *rules, entries []
 	return err
 }
 
+// checkAllowsEntries returns an error if a limit refuses the request's entries whatever their value.
+func (a *admission) checkAllowsEntries(ctx context.Context, l *Limit, needs *snapshot.Needs, now time.Time) error {
+	if err := a.quotas.checkClock(l); err != nil {
+		return err
+	}
+	if err := a.quotas.cancels.check(ctx, l, now); err != nil {
+		return err
+	}
+	if err := a.checkExitsExist(ctx, l); err != nil {
+		return err
+	}
+	return a.checkEquity(ctx, l, needs)
+}
+
 func (a *admission) checkHalts(ctx context.Context) error {
-	current, err := a.rulesFor(ctx, a.request.Credential, a.request.Principal)
+	current, err := a.rules.forSender(ctx, a.request.Credential, a.request.Principal)
 	if err != nil {
 		return err
 	}
@@ -329,24 +366,25 @@ func (r Reservation) Recheck(ctx context.Context) error {
 	if r.admission == nil {
 		return nil
 	}
-	if len(r.orders) == 0 {
-		return r.checkTimerRequest(ctx, &r.request)
+	if len(r.admission.orders) == 0 {
+		return r.admission.rules.checkTimerRequest(ctx, &r.admission.request)
 	}
-	return r.checkHalts(ctx)
+	return r.admission.checkHalts(ctx)
 }
 
 // IsInDoubt reports whether the request sells coins that the bot does not have for certain.
 func (r Reservation) IsInDoubt() bool {
-	return r.admission != nil && slices.ContainsFunc(r.orders, func(o order) bool { return slices.ContainsFunc(o.tickets, (*ledger.Ticket).IsInDoubt) })
+	isInDoubt := func(o order) bool { return slices.ContainsFunc(o.tickets, (*ledger.Ticket).IsInDoubt) }
+	return r.admission != nil && slices.ContainsFunc(r.admission.orders, isInDoubt)
 }
 
 // CheckSigning decides whether the node may return a signed request to the caller. The caller could send a signed order any number of times, uncounted, so
 // orders are not signed while a limit applies. couldTrade means that the signature could be reused for an order.
-func (c *Controls) CheckSigning(ctx context.Context, r Request, couldTrade bool) error {
+func (d *Admitter) CheckSigning(ctx context.Context, r Request, couldTrade bool) error {
 	const useGateway = "send the request through the gateway instead"
 	r.skipsObserving = true
 	if r.SetsTimer || r.Class == broker.ClassToken { // a login for a WebSocket can set the timer too
-		if err := c.protectTimers(ctx, r.Credential, "it signs no request with which the caller could set it"); err != nil {
+		if err := d.rules.protectTimers(ctx, r.Credential, "it signs no request with which the caller could set it"); err != nil {
 			return err
 		}
 	}
@@ -356,10 +394,10 @@ func (c *Controls) CheckSigning(ctx context.Context, r Request, couldTrade bool)
 	if r.Class == broker.ClassRead {
 		return nil
 	} else if r.Class == broker.ClassCancel || r.Effect == trade.Stops {
-		_, err := c.reserveStop(ctx, r)
+		_, err := d.reserveStop(ctx, r)
 		return err
 	}
-	current, err := c.currentRules(ctx)
+	current, err := d.rules.current(ctx)
 	if err == nil {
 		err = current.checkHalts(&r, r.orders())
 	}
@@ -377,9 +415,10 @@ func (c *Controls) CheckSigning(ctx context.Context, r Request, couldTrade bool)
 	return nil
 }
 
-// CheckCall is [Controls.CheckSigning] for a parsed request.
-func (c *Controls) CheckCall(ctx context.Context, by identity.Principal, of credential.Handle, profile *broker.Profile, call *broker.Call) error {
+// CheckCall is [Admitter.CheckSigning] for a parsed request.
+func (d *Admitter) CheckCall(ctx context.Context, by identity.Principal, of credential.Handle,
+	profile *broker.Profile, call *broker.Call) error {
 	r := Request{Principal: by, Credential: of, Profile: profile, Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer()}
-	isUnchecked := call.Scope() == broker.ScopeStrategy && slices.ContainsFunc(c.rules.Load().limitsFor(&r), (*Limit).IsEnforced)
-	return c.CheckSigning(ctx, r, isUnchecked || call.ContainsSecret() || call.UnsignedParts()&(broker.PartMethod|broker.PartPath) != 0)
+	isUnchecked := call.Scope() == broker.ScopeStrategy && slices.ContainsFunc(d.rules.last().limitsFor(&r), (*Limit).IsEnforced)
+	return d.CheckSigning(ctx, r, isUnchecked || call.ContainsSecret() || call.UnsignedParts()&(broker.PartMethod|broker.PartPath) != 0)
 }

@@ -29,19 +29,19 @@ func (s *formSearch) keepsPosition(ctx context.Context) bool {
 	if !s.isAllOrNone || !isByRule {
 		return false
 	}
-	return s.toClose(&s.request, &s.request.Orders[0], true).Sign() > 0 && s.fillsAtOnce(ctx)
+	return s.accounts.toClose(&s.request, &s.request.Orders[0], true).Sign() > 0 && s.fillsAtOnce(ctx)
 }
 
 // exceedsPosition reports whether there is a position, and the order is larger even if all open entries have been filled unseen.
 func (s *formSearch) exceedsPosition() bool {
 	o := &s.request.Orders[0]
-	return s.toClose(&s.request, o, true).Sign() > 0 && s.mostToClose().Less(o.Qty)
+	return s.accounts.toClose(&s.request, o, true).Sign() > 0 && s.mostToClose().Less(o.Qty)
 }
 
 // mostToClose returns the position that the order would close if all open entries had been filled unseen.
 func (s *formSearch) mostToClose() money.Amount {
 	o := &s.request.Orders[0]
-	return s.toClose(&s.request, o, true).Add(s.ledger.Known(s.request.Credential).Ordered(o, trade.OppositeSide(o.Side)))
+	return s.accounts.toClose(&s.request, o, true).Add(s.accounts.ledger.Known(s.request.Credential).Ordered(o, trade.OppositeSide(o.Side)))
 }
 
 // fillsAtOnce reports whether the request is one order that cannot rest. Only such an order can count as a reversal: while it rests,
@@ -57,7 +57,7 @@ func (s *formSearch) fillsAtOnce(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timing.Brief) // the first attempt has waited for the price
 	defer cancel()
-	last, err := s.Price(ctx, s.request.Credential, o.Market, o.Symbol)
+	last, err := s.accounts.Price(ctx, s.request.Credential, o.Market, o.Symbol)
 	beyond := o.Price.Sub(last)
 	if o.Side == book.Sell {
 		beyond = beyond.Neg()
@@ -75,7 +75,7 @@ func (s *formSearch) confirmedQty(ctx context.Context) (none money.Amount) {
 	defer cancel()
 	o, of := &s.request.Orders[0], s.request.Credential
 	for {
-		listed, err := s.Reader(of).ReadPositions(ctx, o.Symbol)
+		listed, err := s.accounts.Reader(of).ReadPositions(ctx, o.Symbol)
 		if err != nil {
 			return none
 		}
@@ -83,7 +83,7 @@ func (s *formSearch) confirmedQty(ctx context.Context) (none money.Amount) {
 		if len(listed) == 1 && reverses(o, listed[0]) {
 			return listed[0].Qty
 		}
-		isInBook := !s.ledger.Known(of).ToClose(o, none, true).IsZero()
+		isInBook := !s.accounts.ledger.Known(of).ToClose(o, none, true).IsZero()
 		isExpected := s.position == reversedPosition && isInBook && s.exceedsPosition()
 		if !isExpected || s.refusal == hopeless || wait.Sleep(ctx, timing.Brief) != nil {
 			return none
@@ -109,8 +109,9 @@ func (s *formSearch) checkNewPosition(ctx context.Context) error {
 	defer cancel()
 	r := s.request
 	r.closes = s.mostToClose()
-	a := &admission{Controls: s.Controls, request: r, orders: r.orders(), limits: s.rules.Load().limitsFor(&r)}
-	if _, err := a.checkOrders(ctx, s.cfg.Clock()); err != nil {
+	a := s.admitter.newAdmission(r)
+	a.orders, a.limits = r.orders(), s.rules.last().limitsFor(&r)
+	if _, err := a.checkOrders(ctx, s.admitter.clock()); err != nil {
 		if s.kindOfRefusal(err) == overLimit {
 			return err
 		}
@@ -142,14 +143,14 @@ func (s *formSearch) mayFitSoon(attempt context.Context, tried form, confirmed m
 	case tried == asReversal && confirmed.IsZero(), attempt.Err() != nil:
 		return true
 	}
-	return s.refusal == noRoom && s.ledger.Known(s.request.Credential).HasUnshownFill()
+	return s.refusal == noRoom && s.accounts.ledger.Known(s.request.Credential).HasUnshownFill()
 }
 
 // postpone tells the bot to try again. Once it has been told so for long enough, the order must at least close the position.
 func (s *formSearch) postpone() error {
-	since := s.Reader(s.request.Credential).NotePostponed(&s.request.Orders[0], s.arrived)
+	since := s.accounts.Reader(s.request.Credential).NotePostponed(&s.request.Orders[0], s.arrived)
 	switch {
-	case s.cfg.Clock().Sub(since).Abs() >= timing.Postponement:
+	case s.admitter.clock().Sub(since).Abs() >= timing.Postponement:
 		s.whyNoEntry = errUnchecked
 		return errNextForm
 	case s.position == exitedPosition:

@@ -25,7 +25,7 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 	var ticket *ledger.Ticket
 	switch {
 	case isCovered && o.canFollow(p):
-		ticket = a.ledger.FollowCoveredSale(a.ledgerOrder(o, o.Side))
+		ticket = a.accounts.ledger.FollowCoveredSale(a.ledgerOrder(o, o.Side))
 	case isCovered && o.onlySells(): // followSpotOrders writes its coins off
 	case o.Qty.IsZero() || !o.canFollow(p) && !a.usesCredit(o):
 		return nil
@@ -44,7 +44,8 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 	}
 	if o.Effect, o.isProvedSale = trade.Reduces, true; ticket != nil {
 		if o.tickets = []*ledger.Ticket{ticket}; ticket.IsInDoubt() {
-			a.cfg.Logger.WarnContext(ctx, "a bot sells coins in doubt", "identity", a.request.Principal, "credential", a.request.Credential, "symbol", o.Symbol)
+			a.admitter.logger.WarnContext(ctx, "a bot sells coins in doubt", "identity", a.request.Principal,
+				"credential", a.request.Credential, "symbol", o.Symbol)
 		}
 	}
 	return nil
@@ -125,15 +126,16 @@ func (a *admission) creditPurchases(ctx context.Context) {
 		if o.Effect != trade.Increases || o.Side != "buy" || o.Kind != trade.Spot || o.Market == nil {
 			continue
 		}
-		givesCredit := a.usesCredit(o) && !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated }) ||
-			a.needsExit(o) && a.ledger.IsFull(a.request.Credential)
+		hasNoRoom := a.needsExit(o) && a.accounts.ledger.IsFull(a.request.Credential)
+		givesCredit := hasNoRoom || (a.usesCredit(o) && !Limits(a.limits).AreDedicated())
 		if !givesCredit && (!a.isPlainAndUnread(o) || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.CountFills })) {
 			continue
 		}
-		if price, err := a.cfg.Market.Price(a.withKey(ctx, a.request.Credential), o.Market, o.Symbol); err == nil {
+		if price, err := a.accounts.market.Price(a.accounts.withKey(ctx, a.request.Credential), o.Market, o.Symbol); err == nil {
 			most := o.Notional.Mul(creditFactor).Div(price, money.Down)
 			if coins := money.Min(most, cmp.Or(o.Qty, most)); !coins.IsZero() {
-				o.tickets = append(o.tickets, a.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side), book.Credit{Coins: coins, Price: price, GivesNothing: !givesCredit}))
+				o.tickets = append(o.tickets, a.accounts.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side),
+					book.Credit{Coins: coins, Price: price, GivesNothing: !givesCredit}))
 			}
 		}
 	}
@@ -146,7 +148,7 @@ func (a *admission) needsExit(o *order) bool {
 
 // checkOversold refuses the entries of a bot that has sold more than its own coins.
 func (a *admission) checkOversold(l *Limit) error {
-	for _, q := range a.ledger.Book(a.request.Credential).Questions(&book.Rules{}) {
+	for _, q := range a.accounts.ledger.Book(a.request.Credential).Questions(&book.Rules{}) {
 		if q.Topic == book.Oversold && q.Owner == a.request.Principal {
 			return l.exceededError("%s", q.Warning())
 		}

@@ -21,7 +21,7 @@ func (e *exchange) cancel(n *risk.Controls, o *trade.ListedOrder) {
 	e.t.Helper()
 	r := request()
 	r.Class = broker.ClassCancel
-	reserved, err := n.Reserve(e.t.Context(), r)
+	reserved, err := n.Admission.Reserve(e.t.Context(), r)
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestFormsOfMarketExitsPassWhereMarketExitsDo(t *testing.T) {
 			e.refuse(n, sale(90), collar)
 			forbidden := request(reducing(sale(90)))
 			forbidden.MayOmitPrices = func() bool { return false }
-			if _, err := n.Reserve(t.Context(), forbidden); !errors.Is(err, risk.ErrLimit) {
+			if _, err := n.Admission.Reserve(t.Context(), forbidden); !errors.Is(err, risk.ErrLimit) {
 				t.Errorf("with a policy that wants a price: %v", err)
 			}
 			e.limit(n, risk.Limit{MaxPriceDeviation: money.Int(5), NoMarketOrders: true})
@@ -142,7 +142,8 @@ func TestSaleThatAwaitsTheExchangeMayBeTriedAgain(t *testing.T) {
 		e.trade(n, spot("buy", 10))
 		expect := func(tenths int64, isPassing bool) {
 			t.Helper()
-			if _, err := n.Reserve(t.Context(), request(spot("sell", tenths))); err == nil || errors.As(err, new(risk.PassingError)) != isPassing {
+			_, err := n.Admission.Reserve(t.Context(), request(spot("sell", tenths)))
+			if err == nil || errors.As(err, new(risk.PassingError)) != isPassing {
 				t.Errorf("got %v, want a refusal that passes by itself: %v", err, isPassing)
 			}
 		}
@@ -153,7 +154,7 @@ func TestSaleThatAwaitsTheExchangeMayBeTriedAgain(t *testing.T) {
 		e.lose(n, spot("sell", 10))
 		expect(10, true)
 		for _, isReduceOnly := range []bool{true, false} {
-			if _, err := n.Halt(t.Context(), risk.Halt{ReduceOnly: isReduceOnly, Reason: "test"}); err != nil {
+			if _, err := n.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: isReduceOnly, Reason: "test"}); err != nil {
 				t.Fatal(err)
 			}
 			expect(10, isReduceOnly)

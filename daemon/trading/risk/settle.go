@@ -17,7 +17,7 @@ type Settlement = ledger.Settlement
 // Settle ends the reservation. Call it exactly once. A request that was certainly not sent gives back what it has used.
 func (r Reservation) Settle(now time.Time, s Settlement) {
 	if r.admission != nil {
-		r.settle(now, s)
+		r.admission.settle(now, s)
 	}
 }
 
@@ -100,12 +100,12 @@ func (a *admission) settleLedger(o outcome) {
 		t.Settle(o.answer)
 	}
 	if o.mayBePlaced() && o.answer.OrderID != "" && o.cancelledID() != "" {
-		a.ledger.NoteGone(a.request.Credential, trade.Cancellation{Symbol: o.Symbol, ID: o.cancelledID()})
+		a.accounts.ledger.NoteGone(a.request.Credential, trade.Cancellation{Symbol: o.Symbol, ID: o.cancelledID()})
 	}
 }
 
 func (a *admission) settleReader(o outcome) {
-	reader := a.Reader(a.request.Credential)
+	reader := a.accounts.Reader(a.request.Credential)
 	if o.mayBePlaced() {
 		reader.NoteSent(&o.OrderFacts, o.answer.OrderID, o.answer.Order)
 	}
@@ -122,14 +122,14 @@ func (a *admission) endsPostponement(o *order) bool {
 	if o.Kind != trade.Futures || o.Trigger != "" {
 		return false
 	}
-	opensFromFlat := o.Effect == trade.Increases && a.listedAgainst(&a.request, &o.OrderFacts).IsZero()
+	opensFromFlat := o.Effect == trade.Increases && a.accounts.listedAgainst(&a.request, &o.OrderFacts).IsZero()
 	return a.request.isReversal || isAtMarket(&o.OrderFacts) || opensFromFlat
 }
 
 // settleTraded notes the symbols in which a halt must look for orders.
 func (a *admission) settleTraded(o outcome) {
 	if o.mayBePlaced() && a.request.Class == broker.ClassTrade && o.Effect != trade.Setting {
-		a.noteTraded(a.request.Credential, traded{o.Symbol, o.Kind})
+		a.accounts.noteTraded(a.request.Credential, traded{o.Symbol, o.Kind})
 	}
 }
 
@@ -137,22 +137,22 @@ func (a *admission) settleResting(now time.Time, s Settlement) {
 	if a.countsFills() {
 		a.followResting(now, s)
 	} else if a.counts.Cancels > 0 {
-		a.resting.noteCancellation(a.request.Credential, s.Cancelled)
+		a.quotas.resting.noteCancellation(a.request.Credential, s.Cancelled)
 	}
 }
 
 // noteOtherOrders tells the ledger what the answer says about orders that have no ticket, such as a cancelled one.
 func (a *admission) noteOtherOrders(s Settlement) {
 	of := a.request.Credential
-	a.ledger.NoteStates(of, s.Stated...)
+	a.accounts.ledger.NoteStates(of, s.Stated...)
 	if s.Cancelled != nil {
-		a.ledger.NoteStates(of, *s.Cancelled)
+		a.accounts.ledger.NoteStates(of, *s.Cancelled)
 	} else if len(s.Gone) > 0 {
-		a.ledger.NoteGone(of, s.Gone...)
+		a.accounts.ledger.NoteGone(of, s.Gone...)
 	}
 	isUncounted := len(a.limits) > 0 && len(a.spent) == 0
 	if a.counts.Cancels > 0 || isUncounted {
-		a.ledger.NoteChange(of)
+		a.accounts.ledger.NoteChange(of)
 	}
 }
 
@@ -160,7 +160,7 @@ func (a *admission) noteOtherOrders(s Settlement) {
 func (a *admission) countSent(now time.Time, s Settlement) {
 	for _, l := range a.limits {
 		if !l.MaxCancelRatio.IsZero() {
-			a.cancels.add(l.limitScope(), a.counts, now)
+			a.quotas.cancels.add(l.limitScope(), a.counts, now)
 		}
 	}
 	if s.OrderID != "" {

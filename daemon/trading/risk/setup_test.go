@@ -46,7 +46,7 @@ func newNamedNode(t testing.TB, db *kv.DB, name string) *node {
 		},
 		IsLeader: func() bool { return true },
 	})
-	if err := n.Reload(t.Context()); err != nil {
+	if err := n.Rules.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	return n

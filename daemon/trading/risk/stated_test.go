@@ -32,7 +32,7 @@ func openWithDefaults(t *testing.T, tenths int64) (*exchange, *risk.Controls) {
 
 // fillAt sends an order that is filled at a price, as its answer states. It returns the refusal.
 func (e *exchange) fillAt(n *risk.Controls, o trade.OrderFacts, price int64) error {
-	reserved, err := n.Reserve(e.t.Context(), request(o))
+	reserved, err := n.Admission.Reserve(e.t.Context(), request(o))
 	if err != nil {
 		return err
 	}
@@ -45,11 +45,11 @@ func (e *exchange) fillAt(n *risk.Controls, o trade.OrderFacts, price int64) err
 func wantQuestion(t *testing.T, n *risk.Controls, topics ...book.Topic) {
 	t.Helper()
 	var got []book.Topic
-	for _, q := range n.Ledger().Questions()[binance] {
+	for _, q := range n.Accounts.Ledger().Questions()[binance] {
 		got = append(got, q.Topic)
 	}
 	if !slices.Equal(got, topics) {
-		t.Fatalf("the questions are %+v, want the topics %v", n.Ledger().Questions(), topics)
+		t.Fatalf("the questions are %+v, want the topics %v", n.Accounts.Ledger().Questions(), topics)
 	}
 }
 
@@ -79,11 +79,11 @@ func TestMarketEntryCountsWithItsRealCost(t *testing.T) {
 			t.Fatal(err)
 		}
 		e.refuse(n, spot("buy", 1), "has cost 4500, although it was admitted with a value of at most 900")
-		if halt := n.Halts()[0]; halt.ByLossLimit || halt.By.Kind != identity.Node {
+		if halt := n.Halts.All()[0]; halt.ByLossLimit || halt.By.Kind != identity.Node {
 			t.Errorf("no loss limit is reached, but the halt is by %s", halt.Author())
 		}
 		e.status(n)
-		if l, err := n.Limit(t.Context(), binance, risk.Limit{}.Identity); err != nil || l.Used[risk.ValuePerDay] != money.Int(4500) {
+		if l, err := n.Limits.Get(t.Context(), binance, risk.Limit{}.Identity); err != nil || l.Used[risk.ValuePerDay] != money.Int(4500) {
 			t.Errorf("the turnover is %s, %v", l.Used[risk.ValuePerDay], err)
 		}
 	})
@@ -98,7 +98,7 @@ func TestRealCostUsesUpATurnoverWithoutOtherLimits(t *testing.T) {
 			if err := e.fillAt(n, entry, 500); err != nil {
 				t.Fatal(err)
 			}
-			n.Ledger().Tick(t.Context())
+			n.Accounts.Ledger().Tick(t.Context())
 			e.refuse(n, spot("buy", 1), usedTurnover)
 		}
 	})
@@ -117,7 +117,7 @@ func TestFillOfARenamedOrderCounts(t *testing.T) {
 			answer := *placed
 			answer.Created, placed.ClientID = time.Time{}, "renamed"
 			if isStated {
-				n.Ledger().NoteStates(binance, answer)
+				n.Accounts.Ledger().NoteStates(binance, answer)
 			} else {
 				e.readFor(n, 200*time.Second)
 			}
@@ -170,7 +170,7 @@ func TestStatedFillsBoundSalesWhileReadsFail(t *testing.T) {
 		passed := e.sellRepeatedly(n, &sale, func(r risk.Reservation) {
 			placed := e.accept(r, sale)
 			placed.Filled, placed.Cost, placed.Ended = amount(t, "9.9"), money.Int(990), true
-			n.Ledger().NoteStates(binance, *placed)
+			n.Accounts.Ledger().NoteStates(binance, *placed)
 			e.reportGone(n, trade.Cancellation{IsAll: true, Sent: e.now()})
 		})
 		if passed != 1 {
@@ -188,8 +188,11 @@ func TestCoinWithoutAPriceHidesNoOtherLoss(t *testing.T) {
 		e.delisted, e.price = "ETH", 60
 		e.wait(time.Minute)
 		e.refuse(n, spot("buy", 1), "the price of ETHUSDT")
-		if err := n.Reload(t.Context()); err != nil || len(n.Halts()) != 1 || !n.IsClosingDue(n.Halts()[0]) || !strings.Contains(n.Halts()[0].Reason, "loss of 360") {
-			t.Errorf("the halts are %+v, %v", n.Halts(), err)
+		if err := n.Rules.Reload(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if halts := n.Halts.All(); len(halts) != 1 || !n.Halts.IsClosingDue(halts[0]) || !strings.Contains(halts[0].Reason, "loss of 360") {
+			t.Errorf("the halts are %+v", halts)
 		}
 	})
 }
@@ -303,8 +306,9 @@ func TestAdoptedOrdersChangeTheBotsCoins(t *testing.T) {
 		e, n := openWithDefaults(t, 320)
 		stop, bid := e.place(spot("sell", 20)), e.place(spot("buy", 30))
 		bid.Filled, bid.Cost = money.Int(1), money.Int(100)
-		_, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(2))
-		if err := errors.Join(err, n.Ledger().AdoptOrders(t.Context(), binance, bot("one"), []trade.ListedOrder{*stop, *bid})); err != nil {
+		_, err := n.Accounts.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(2))
+		err = errors.Join(err, n.Accounts.Ledger().AdoptOrders(t.Context(), binance, bot("one"), []trade.ListedOrder{*stop, *bid}))
+		if err != nil {
 			t.Fatal(err)
 		}
 		e.refuse(n, spot("buy", 61), "of which 400 is held")
@@ -331,7 +335,9 @@ func TestOwnerHearsOfALostBudget(t *testing.T) {
 			}
 		}
 		wantQuestion(t, n, book.LostBudget)
-		if notices := n.Ledger().Notices(func(credential.Handle) bool { return true }); len(notices) != 1 || !strings.Contains(notices[0], "--max-drawdown") {
+		if notices := n.Accounts.Ledger().Notices(func(credential.Handle) bool {
+			return true
+		}); len(notices) != 1 || !strings.Contains(notices[0], "--max-drawdown") {
 			t.Errorf("the notices are %q", notices)
 		}
 	})
@@ -348,7 +354,7 @@ func TestPeakMovesAtMidnightToTheLowestOfSeveralReadings(t *testing.T) {
 				t.Fatalf("at %s, the result is %s and the peak %s; want %+v", e.now(), s.Result, s.Peak, step)
 			}
 		}
-		if err := n.Ledger().ResetPeak(t.Context(), binance); err != nil || !e.status(n).Drawdown.IsZero() {
+		if err := n.Accounts.Ledger().ResetPeak(t.Context(), binance); err != nil || !e.status(n).Drawdown.IsZero() {
 			t.Errorf("after a reset, the drawdown is %s, %v", e.status(n).Drawdown, err)
 		}
 	})

@@ -18,21 +18,21 @@ type refusalError struct {
 
 func (e refusalError) Unwrap() error { return e.error }
 
-// Summarize says in a few words which halt or limits led to a result of [Controls.Reserve]. It returns "" if none did.
+// Summarize says in a few words which halt or limits led to a result of [Admitter.Reserve]. It returns "" if none did.
 func Summarize(used Reservation, err error) string {
 	if refusal, ok := errors.AsType[refusalError](err); ok {
 		return refusal.summary
 	}
 	const flagged = "sent with the exchange's flag for exits"
-	if used.NeedsExitFlag() && !used.countsFills() {
+	if used.NeedsExitFlag() && !used.admission.countsFills() {
 		return strings.TrimSuffix(flagged+", "+used.summarizeLimits(), ", ")
 	}
-	if used.admission == nil || !used.countsFills() {
+	if used.admission == nil || !used.admission.countsFills() {
 		return used.summarizeLimits()
 	}
 	var value money.Amount
-	for i := range used.orders {
-		if o := &used.orders[i]; o.Effect == trade.Increases {
+	for i := range used.admission.orders {
+		if o := &used.admission.orders[i]; o.Effect == trade.Increases {
 			value = value.Add(o.Notional)
 		}
 	}
@@ -43,11 +43,13 @@ func Summarize(used Reservation, err error) string {
 }
 
 func (r Reservation) summarizeLimits() string {
-	if r.admission == nil || len(r.limits) == 0 || r.counts.Orders == 0 {
+	if r.admission == nil || len(r.admission.limits) == 0 || r.admission.counts.Orders == 0 {
 		return ""
 	}
-	names := slicesx.Map(r.limits, func(l *Limit) string { return l.shortName() + map[bool]string{true: " (not enforced)"}[l.Observe] })
-	if r.cfg.Outage.IsSeparated() && !r.NeedsQuorum() {
+	names := slicesx.Map(r.admission.limits, func(l *Limit) string {
+		return l.shortName() + map[bool]string{true: " (not enforced)"}[l.Observe]
+	})
+	if r.admission.rules.outage.IsSeparated() && !r.NeedsQuorum() {
 		return "without quorum, within " + strings.Join(names, " and ")
 	}
 	if r.IsInDoubt() {

@@ -98,12 +98,13 @@ func TestLargerMarginCounts(t *testing.T) {
 			n.market.last = money.Int(100)
 			for _, l := range limits {
 				l.Credential, l.Symbols = binance, []string{"BTCUSDT"}
-				if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
+				if _, err := n.Limits.Set(t.Context(), l, nil); err != nil {
 					t.Fatal(err)
 				}
 			}
 			for i := range 4 {
-				if _, err := n.Reserve(t.Context(), request(marketOrder())); (err == nil) != (i < c.allowed) || err != nil && !errors.Is(err, risk.ErrLimit) {
+				_, err := n.Admission.Reserve(t.Context(), request(marketOrder()))
+				if (err == nil) != (i < c.allowed) || err != nil && !errors.Is(err, risk.ErrLimit) {
 					t.Errorf("order %d: %v", i+1, err)
 				}
 			}
@@ -188,7 +189,7 @@ func TestTwoHalts(t *testing.T) {
 					n := e.node()
 					halts := []risk.Halt{{Scope: complete, Reason: "complete"}, {Scope: partial, Reason: "partial", ReduceOnly: true}}
 					for k := range halts {
-						if _, err := n.Halt(t.Context(), halts[(i+j+k)%2]); err != nil {
+						if _, err := n.Halts.Halt(t.Context(), halts[(i+j+k)%2]); err != nil {
 							t.Fatal(err)
 						}
 						e.wait(time.Minute)
@@ -198,7 +199,7 @@ func TestTwoHalts(t *testing.T) {
 					e.refuse(n, exit, "complete")
 					n = e.node()
 					e.refuse(n, exit, "complete")
-					if err := n.Resume(t.Context(), complete); err != nil {
+					if err := n.Halts.Resume(t.Context(), complete); err != nil {
 						t.Fatal(err)
 					}
 					e.refuse(n, exit, "")

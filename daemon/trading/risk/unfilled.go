@@ -95,17 +95,17 @@ func (a *admission) followResting(now time.Time, s Settlement) {
 	if len(r.orders) == 0 || s.Rejected && !r.isBatch { // the turnover of a rejected order has returned already
 		return
 	}
-	a.resting.mu.Lock()
-	defer a.resting.mu.Unlock()
-	if old := a.resting.amendedBy(&a.request, &r.orders[0]); old != nil {
+	a.quotas.resting.mu.Lock()
+	defer a.quotas.resting.mu.Unlock()
+	if old := a.quotas.resting.amendedBy(&a.request, &r.orders[0]); old != nil {
 		old.orders = slices.DeleteFunc(old.orders, func(o order) bool { return o.turnover().IsZero() })
 		old.orders = append(old.orders[:min(len(old.orders), maxVersions)], r.orders[0])
 		return
 	}
-	of := a.resting.byCredential[a.request.Credential]
+	of := a.quotas.resting.byCredential[a.request.Credential]
 	if of == nil {
 		of = &restingAccount{byID: map[string]*restingRequest{}, read: now}
-		a.resting.byCredential[a.request.Credential] = of
+		a.quotas.resting.byCredential[a.request.Credential] = of
 	}
 	for _, id := range append(slices.Clip(s.BatchIDs), s.OrderID) {
 		if id != "" && len(of.byID) < maxRestingOrders {
@@ -214,14 +214,14 @@ func (s *restingOrders) plan(of credential.Handle, now time.Time, isUsedUp bool)
 
 // returnUnfilled asks the broker which futures entries have ended, and reports whether any turnover has returned. After an error, the
 // orders keep counting.
-func (c *Controls) returnUnfilled(ctx context.Context, of credential.Handle, isUsedUp bool) bool {
-	filter, since, stops := c.resting.plan(of, c.cfg.Clock(), isUsedUp)
+func (q *Quotas) returnUnfilled(ctx context.Context, of credential.Handle, isUsedUp bool) bool {
+	filter, since, stops := q.resting.plan(of, q.clock(), isUsedUp)
 	if len(filter.Symbols) == 0 {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, timing.Prices)
 	defer cancel()
-	opened, err := c.Reader(of).Open(ctx)
+	opened, err := q.accounts.Reader(of).Open(ctx)
 	history, canRead := opened.Source.(reader.FillSource)
 	if err != nil || !canRead {
 		return false
@@ -232,17 +232,17 @@ func (c *Controls) returnUnfilled(ctx context.Context, of credential.Handle, isU
 			listed = append(listed, state)
 		}
 	}
-	return c.resting.noteEnded(of, listed...)
+	return q.resting.noteEnded(of, listed...)
 }
 
 // runRefunds gives unspent turnover back until ctx ends.
-func (c *Controls) runRefunds(ctx context.Context) {
+func (q *Quotas) runRefunds(ctx context.Context) {
 	for wait.Sleep(ctx, timing.Refunds) == nil {
-		c.resting.mu.Lock()
-		all := slices.Collect(maps.Keys(c.resting.byCredential))
-		c.resting.mu.Unlock()
+		q.resting.mu.Lock()
+		all := slices.Collect(maps.Keys(q.resting.byCredential))
+		q.resting.mu.Unlock()
 		for _, of := range all {
-			c.returnUnfilled(ctx, of, false)
+			q.returnUnfilled(ctx, of, false)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/timing"
+	"warder/internal/wait"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -99,9 +100,9 @@ func (u *usage) add(s rateWindow, change money.Amount) {
 const maxSweep = 512
 
 // DeleteExpiredRepeatCounts deletes the expired duplicate-order counters of [SameOrderPerMinute]. One node of the cluster should call it regularly.
-func (c *Controls) DeleteExpiredRepeatCounts(ctx context.Context, now time.Time) error {
+func (q *Quotas) DeleteExpiredRepeatCounts(ctx context.Context, now time.Time) error {
 	var keys []kv.Key
-	err := c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+	err := q.db.View(ctx, func(tx *kv.Tx) error {
 		for item, err := range tx.Scan(kv.K(repeatPrefix)) {
 			if err != nil {
 				return err
@@ -113,7 +114,7 @@ func (c *Controls) DeleteExpiredRepeatCounts(ctx context.Context, now time.Time)
 		return nil
 	})
 	for some := range slices.Chunk(keys, maxSweep) {
-		err = errors.Join(err, c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		err = errors.Join(err, q.db.Update(ctx, func(tx *kv.Tx) error {
 			for _, key := range some {
 				u, err := readUsage(tx, key)
 				if err != nil {
@@ -132,5 +133,27 @@ func (c *Controls) DeleteExpiredRepeatCounts(ctx context.Context, now time.Time)
 func (u *usage) hasExpired(now time.Time) bool {
 	return !slices.ContainsFunc(slices.Collect(maps.Keys(u.Reserved[SameOrderPerMinute])), func(number int64) bool {
 		return now.Sub(rateWindow{SameOrderPerMinute, number}.end()) < timing.Repeats
+	})
+}
+
+// fillUsage sets Limit.Used and Limit.Sent. It waits for a reservation that is under way, which would otherwise look used.
+func (q *Quotas) fillUsage(ctx context.Context, l *Limit) error {
+	shared := q.getOrAddAccount(accountKey{owner: l.limitScope()})
+	if err := wait.Turn(ctx, shared.turn); err != nil {
+		return err
+	}
+	defer func() { <-shared.turn }()
+	return q.db.View(ctx, func(tx *kv.Tx) error {
+		u, err := readUsage(tx, l.limitScope().key(usagePrefix))
+		if err != nil {
+			return err
+		}
+		l.Used = map[Rate]money.Amount{}
+		for rate := range shared.rates(l) {
+			now := rate.windowAt(q.clock())
+			l.Used[rate] = money.Max(money.Amount{}, u.used(now).Sub(shared.unspent(now)))
+		}
+		l.Sent, err = q.cancels.total(tx, l.limitScope(), q.clock())
+		return err
 	})
 }

@@ -2,7 +2,6 @@ package risk
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"reflect"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/secrets/credential"
 	"warder/internal/limitfield"
 )
 
@@ -222,10 +220,4 @@ func kindsWith(p *broker.Profile, isRead func(market string) bool) []trade.Marke
 
 func joinKinds(kinds []trade.MarketKind) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(kinds), "[]"), " ", ", ")
-}
-
-// LimitsFit reports whether a profile describes all that the limits of a credential need.
-func (c *Controls) LimitsFit(ctx context.Context, of credential.Handle, p *broker.Profile) (bool, error) {
-	limits, err := c.Limits(ctx, of.Namespace)
-	return !slices.ContainsFunc(limits, func(l Limit) bool { return l.Credential == of && l.FitTo(p) != nil }), err
 }

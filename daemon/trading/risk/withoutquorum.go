@@ -12,7 +12,6 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/trading/outage"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/timing"
@@ -51,8 +50,8 @@ func (s *rules) timeWithoutQuorum(of credential.Handle, who identity.Principal) 
 }
 
 // TimesWithoutQuorum returns the longest time without quorum of each credential that has one.
-func (c *Controls) TimesWithoutQuorum() map[credential.Handle]time.Duration {
-	current, times := c.rules.Load(), map[credential.Handle]time.Duration{}
+func (b *Rulebook) TimesWithoutQuorum() map[credential.Handle]time.Duration {
+	current, times := b.last(), map[credential.Handle]time.Duration{}
 	for scope := range current.limits {
 		if t := timeWithoutQuorum(current.limitsFor(&Request{Credential: scope.credential, Principal: scope.identity})); t > times[scope.credential] {
 			times[scope.credential] = t
@@ -61,59 +60,23 @@ func (c *Controls) TimesWithoutQuorum() map[credential.Handle]time.Duration {
 	return times
 }
 
-// BotsWithoutQuorum returns how many limits state a time without quorum, and the longest one. isKnown is false while the limits are unreadable.
-func (c *Controls) BotsWithoutQuorum() (count int, longest time.Duration, isKnown bool) {
-	current := c.rules.Load()
-	for _, l := range current.limits {
-		if l.WithoutQuorum != 0 {
-			count, longest = count+1, max(longest, l.WithoutQuorum)
-		}
-	}
-	return count, longest, current.err == nil
-}
-
-// WarnOfUnreached returns a warning for each node that may go on passing exits, because it lacks the changes that this node has. It asks
-// the members, unless the caller names the nodes.
-func (c *Controls) WarnOfUnreached(ctx context.Context, nodes ...string) (warnings []string) {
-	var longest time.Duration
-	for _, t := range c.TimesWithoutQuorum() {
-		longest = max(longest, t)
-	}
-	if longest == 0 || c.cfg.Outage == nil {
-		return nil
-	}
-	text := "node %s may not learn of this"
-	if len(nodes) == 0 {
-		text, nodes = "node %s was not reached", c.cfg.Outage.Unreached(ctx)
-	}
-	deadline := c.cfg.Clock().Add(longest).UTC().Format(time.RFC3339)
-	for _, node := range nodes {
-		warnings = append(warnings, fmt.Sprintf(text+"; if it runs, it can pass the reads, cancellations and exits of bots until %s; "+
-			"to end that, stop it, or run `warder halt --socket` as root there", node, deadline))
-	}
-	return warnings
-}
-
-// Outage returns the node's view of an outage. It may be nil.
-func (c *Controls) Outage() *outage.State { return c.cfg.Outage }
-
 // ServesWithoutQuorum reports whether this node may pass an identity's reads, cancellations and exits now, even if it has no quorum. The zero
 // identity stands for the node itself, and for root.
-func (c *Controls) ServesWithoutQuorum(ctx context.Context, of credential.Handle, who identity.Principal) bool {
-	known, err := c.knownRules(ctx)
-	return err == nil && c.cfg.Outage.Allows(ctx, known.timeWithoutQuorum(of, who))
+func (b *Rulebook) ServesWithoutQuorum(ctx context.Context, of credential.Handle, who identity.Principal) bool {
+	known, err := b.known(ctx)
+	return err == nil && b.outage.Allows(ctx, known.timeWithoutQuorum(of, who))
 }
 
-// rulesFor is like currentRules. But while the node serves the identity without quorum, it returns the last known rules, marked as such.
-func (c *Controls) rulesFor(ctx context.Context, of credential.Handle, who identity.Principal) (*rules, error) {
-	stale := c.cfg.Current()
+// forSender is like current. But while the node serves the identity without quorum, it returns the last known rules, marked as such.
+func (b *Rulebook) forSender(ctx context.Context, of credential.Handle, who identity.Principal) (*rules, error) {
+	stale := b.checkCurrent()
 	if stale == nil {
-		return c.knownRules(ctx)
+		return b.known(ctx)
 	}
-	if !errors.Is(stale, access.ErrStale) || !c.ServesWithoutQuorum(ctx, of, who) {
+	if !errors.Is(stale, access.ErrStale) || !b.ServesWithoutQuorum(ctx, of, who) {
 		return nil, stale
 	}
-	known := *c.rules.Load()
+	known := *b.last()
 	known.stale = stale
 	return &known, known.err
 }
@@ -138,7 +101,11 @@ func (o order) addsRisk() bool {
 
 // NeedsQuorum reports whether the request does more than read, cancel or exit.
 func (r Reservation) NeedsQuorum() bool {
-	return r.admission != nil && len(r.orders) > 0 && (r.request.Class != broker.ClassTrade || slices.ContainsFunc(r.orders, order.addsRisk))
+	a := r.admission
+	if a == nil || len(a.orders) == 0 {
+		return false
+	}
+	return a.request.Class != broker.ClassTrade || slices.ContainsFunc(a.orders, order.addsRisk)
 }
 
 // maxSaleAttempts is how often a node tries to store a sale in the cluster before it has lost contact.
@@ -146,14 +113,14 @@ const maxSaleAttempts = 3
 
 // storeSale stores a spot sale in the cluster. If the limits allow it, a separated node stores the sale on its own disk instead.
 func (a *admission) storeSale(ctx context.Context, sale ledger.Sale) (ticket *ledger.Ticket, err error) {
-	state := a.cfg.Outage
+	state := a.rules.outage
 	if !state.Allows(ctx, timeWithoutQuorum(a.limits)) {
-		return a.ledger.Sell(ctx, sale)
+		return a.accounts.ledger.Sell(ctx, sale)
 	}
 	limited, cancel := state.UntilSeparated(ctx)
 	defer cancel()
 	for attempt := 1; !state.IsSeparated() && limited.Err() == nil; attempt++ {
-		ticket, err = a.ledger.Sell(limited, sale)
+		ticket, err = a.accounts.ledger.Sell(limited, sale)
 		_, isRefused := errors.AsType[*book.NotOwnError](err)
 		if err == nil || limited.Err() == nil && (isRefused || attempt == maxSaleAttempts) {
 			return ticket, err
@@ -163,5 +130,5 @@ func (a *admission) storeSale(ctx context.Context, sale ledger.Sale) (ticket *le
 		return nil, err
 	}
 	sale.IsAlone = true
-	return a.ledger.Sell(ctx, sale)
+	return a.accounts.ledger.Sell(ctx, sale)
 }

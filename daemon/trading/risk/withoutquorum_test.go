@@ -65,13 +65,13 @@ func (m *member) restart() {
 		},
 		Logger: slog.New(slog.DiscardHandler),
 	})
-	_ = m.Reload(e.t.Context()) // a damaged file refuses the orders
+	_ = m.Rules.Reload(e.t.Context()) // a damaged file refuses the orders
 }
 
 // wantStale fails unless the node refuses the order because it has no quorum.
 func (m *member) wantStale(o trade.OrderFacts) {
 	m.e.t.Helper()
-	if _, err := m.Reserve(m.e.t.Context(), request(o)); !errors.Is(err, access.ErrStale) {
+	if _, err := m.Admission.Reserve(m.e.t.Context(), request(o)); !errors.Is(err, access.ErrStale) {
 		m.e.t.Fatalf("%s %s of %s: got %v, want ErrStale", o.Side, o.Qty, o.Kind, err)
 	}
 }
@@ -97,17 +97,17 @@ func TestOnlyExitsPassWithoutQuorum(t *testing.T) {
 		m.wantStale(futures("sell", 1))
 		m.wantStale(with(setting, func(o *trade.OrderFacts) { o.RemovesMargin = true }))
 		m.wantStale(with(setting, func(o *trade.OrderFacts) { o.ChangesAccountMode = true }))
-		if _, err := m.Reserve(t.Context(), request(exit, futures("buy", 1))); !errors.Is(err, access.ErrStale) {
+		if _, err := m.Admission.Reserve(t.Context(), request(exit, futures("buy", 1))); !errors.Is(err, access.ErrStale) {
 			t.Errorf("an entry beside an exit: got %v", err)
 		}
 		for _, class := range []broker.Class{broker.ClassTransfer, broker.ClassWithdraw, broker.ClassToken, broker.ClassKeyManagement} {
 			r := request()
 			r.Class = class
-			if _, err := m.Reserve(t.Context(), r); !errors.Is(err, access.ErrStale) {
+			if _, err := m.Admission.Reserve(t.Context(), r); !errors.Is(err, access.ErrStale) {
 				t.Errorf("%s: got %v", class, err)
 			}
 		}
-		if err := m.CheckSigning(t.Context(), request(exit), false); !errors.Is(err, access.ErrStale) {
+		if err := m.Admission.CheckSigning(t.Context(), request(exit), false); !errors.Is(err, access.ErrStale) {
 			t.Errorf("signing an exit: got %v", err)
 		}
 		for _, m.silent = range []time.Duration{time.Hour, cluster.NeverFresh} {
@@ -136,7 +136,8 @@ func TestTimeWithoutQuorumHasABound(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, _ := openExchange(t)
 		for limit, want := range map[time.Duration]error{time.Hour: nil, 25 * time.Hour: risk.ErrInvalid, -time.Hour: risk.ErrInvalid} {
-			if _, err := e.node().SetLimit(t.Context(), risk.Limit{Credential: binance, Symbols: []string{"BTCUSDT"}, WithoutQuorum: limit}, nil); !errors.Is(err, want) {
+			_, err := e.node().Limits.Set(t.Context(), risk.Limit{Credential: binance, Symbols: []string{"BTCUSDT"}, WithoutQuorum: limit}, nil)
+			if !errors.Is(err, want) {
 				t.Errorf("%s: got %v, want %v", limit, err, want)
 			}
 		}
@@ -242,7 +243,7 @@ func TestHostileBotStaysWithinOnePositionLimitForEachNode(t *testing.T) {
 				tenths := 5 + random.Int64N(40)
 				o := spot([]string{"buy", "sell", "sell", "sell"}[random.IntN(4)], tenths)
 				o.Symbol = []string{"BTCUSDT", "ETHUSDT"}[random.IntN(2)]
-				reserved, err := m.Reserve(t.Context(), request(o))
+				reserved, err := m.Admission.Reserve(t.Context(), request(o))
 				if err != nil {
 					continue
 				}
@@ -269,11 +270,11 @@ func TestRootHaltsANodeWithoutQuorum(t *testing.T) {
 		e, m := openSeparated(t, risk.Limit{WithoutQuorum: time.Hour})
 		exit, halt := reducing(futures("sell", 1)), risk.Halt{Reason: "outage"}
 		m.isRoot = true
-		if stored, err := m.Halt(t.Context(), halt); err != nil || !stored.IsLocal {
+		if stored, err := m.Halts.Halt(t.Context(), halt); err != nil || !stored.IsLocal {
 			t.Fatalf("got %+v, %v", stored, err)
 		}
 		halt.ReduceOnly = true
-		if _, err := m.Halt(t.Context(), halt); !errors.Is(err, risk.ErrExists) {
+		if _, err := m.Halts.Halt(t.Context(), halt); !errors.Is(err, risk.ErrExists) {
 			t.Errorf("a weaker halt: got %v", err)
 		}
 		m.isRoot = false
@@ -281,11 +282,12 @@ func TestRootHaltsANodeWithoutQuorum(t *testing.T) {
 		e.refuse(m.Controls, exit, "outage")
 		e.refuse(e.node(), exit, "")
 		m.silent = 0
-		if err := m.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace}); !errors.Is(err, risk.ErrNotFound) { // like Run, it merges first
+		// like Run, it merges first
+		if err := m.Halts.Resume(t.Context(), risk.Scope{Namespace: binance.Namespace}); !errors.Is(err, risk.ErrNotFound) {
 			t.Fatal(err)
 		}
 		e.refuse(e.node(), exit, "outage")
-		if err := m.Resume(t.Context(), risk.Scope{}); err != nil {
+		if err := m.Halts.Resume(t.Context(), risk.Scope{}); err != nil {
 			t.Fatal(err)
 		}
 		m.restart()
@@ -301,15 +303,15 @@ func TestDamagedFileOfAnOutageRefusesOrders(t *testing.T) {
 				t.Fatal(err)
 			}
 			m.restart()
-			if _, err := m.Reserve(t.Context(), request(spot("sell", 60))); err == nil {
+			if _, err := m.Admission.Reserve(t.Context(), request(spot("sell", 60))); err == nil {
 				t.Errorf("with a damaged %s, a sale passes without quorum", name)
 			}
-			_, err := m.Ledger().Holdings(t.Context(), binance, func(identity.Principal, string) bool { return true })
+			_, err := m.Accounts.Ledger().Holdings(t.Context(), binance, func(identity.Principal, string) bool { return true })
 			if err == nil && name == "unmerged-sales.json" {
 				t.Error("closing would cancel the stops, although it can store no sale")
 			}
 			m.silent = 0
-			if _, err := m.Reserve(t.Context(), request(spot("buy", 1))); err == nil || !strings.Contains(err.Error(), name) {
+			if _, err := m.Admission.Reserve(t.Context(), request(spot("buy", 1))); err == nil || !strings.Contains(err.Error(), name) {
 				t.Errorf("an entry: got %v, want an error that names %s", err, name)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 
 // checkOwnClock lets a node with a wrong clock admit only what a bot needs to get out: exits, harmless settings, and logins for sockets.
 func (a *admission) checkOwnClock() error {
-	if a.cfg.CheckClock == nil || a.request.Class == broker.ClassToken {
+	if a.admitter.checkClock == nil || a.request.Class == broker.ClassToken {
 		return nil
 	}
 	isEntry := func(o order) bool {
@@ -19,5 +19,5 @@ func (a *admission) checkOwnClock() error {
 	if a.request.Class == broker.ClassTrade && !slices.ContainsFunc(a.orders, isEntry) {
 		return nil
 	}
-	return a.cfg.CheckClock()
+	return a.admitter.checkClock()
 }

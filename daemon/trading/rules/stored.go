@@ -76,13 +76,13 @@ func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Call
 	for _, halt := range halts {
 		add(policy.LimitRead, caller.Principal.Namespace, OldRules{}.CheckHalt(halt))
 	}
-	limits, err := controls.OldLimits(ctx)
+	limits, err := controls.Limits.Old(ctx)
 	for _, l := range limits {
 		_, exists := pipeline.Registry.Lookup(l.Identity)
 		profile, _, _ := strings.Cut(credentials[l.Credential.Resource()], "@")
 		add(policy.LimitRead, l.Credential.Namespace, OldRules{}.CheckLimit(toMessage(l), profile, !exists && l.Identity != identity.Principal{}))
 	}
-	all, readErr := controls.AllLimits(ctx)
+	all, readErr := controls.Limits.All(ctx)
 	for i := range all {
 		if l := &all[i]; l.KnowsEffects { // the others must be stored again first
 			flags := l.MissingSettings()

@@ -126,7 +126,7 @@ func (k *limitedKey) takes(other *limitedKey) (coins []string) {
 
 // limitedKeys returns the credentials that have limits. It returns none if no limit is dedicated, unless isAnyDedicated is set.
 func (s *Finder) limitedKeys(ctx context.Context, isAnyDedicated bool) (keys []*limitedKey, limits map[credential.Handle][]risk.Limit, err error) {
-	all, err := s.Controls.AllLimits(ctx)
+	all, err := s.Controls.Limits.All(ctx)
 	if err != nil || !isAnyDedicated && !bot.IsDedicated(all) {
 		return nil, nil, err
 	}

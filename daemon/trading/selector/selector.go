@@ -197,7 +197,7 @@ func (r Resolver) ExplainMissingLimit(ctx context.Context, of credential.Handle,
 		return err
 	}
 	var owners []string
-	for _, limit := range r.Controls.LimitsOf(of) {
+	for _, limit := range r.Controls.Rules.LimitsOf(of) {
 		if limit.Identity == (identity.Principal{}) {
 			owners = append(owners, "all identities together")
 		} else {

@@ -95,7 +95,7 @@ func (r Resolver) allowedSymbols(who identity.Principal, credentials []Credentia
 	isComplete = len(credentials) > 0
 	for _, c := range credentials {
 		isRestricted := false
-		for _, l := range r.Controls.LimitsOf(c.Handle) {
+		for _, l := range r.Controls.Rules.LimitsOf(c.Handle) {
 			appliesToAll := l.Identity == identity.Principal{} || l.Identity == who
 			if appliesToAll || who == (identity.Principal{}) {
 				allowed = append(allowed, slices.DeleteFunc(slices.Clone(l.Symbols), symbol.IsPattern)...)
@@ -124,7 +124,9 @@ func (r Resolver) findAtBrokers(ctx context.Context, scope risk.Scope, credentia
 		finding := &market.Finding{}
 		findings = append(findings, finding)
 		searching.Go(func() {
-			*finding = r.Controls.NewDirectory(c.Handle).Find(ctx, markets, scope.Symbol, func(name string, _ trade.MarketKind) bool { return scope.HasSymbol(name) })
+			*finding = r.Controls.Accounts.NewDirectory(c.Handle).Find(ctx, markets, scope.Symbol, func(name string, _ trade.MarketKind) bool {
+				return scope.HasSymbol(name)
+			})
 			if len(finding.Names) > 0 {
 				stop()
 			}
@@ -150,7 +152,7 @@ func (r Resolver) SymbolWarnings(ctx context.Context, l, previous *risk.Limit, p
 	}
 	ctx, stop := context.WithTimeout(ctx, MaxSymbolSearch)
 	defer stop()
-	directory, markets := r.Controls.NewDirectory(l.Credential), r.marketsOf(ctx, l.Credential, l.Markets)
+	directory, markets := r.Controls.Accounts.NewDirectory(l.Credential), r.marketsOf(ctx, l.Credential, l.Markets)
 	findings := make([]market.Finding, len(added))
 	var searching errgroup.Group
 	searching.SetLimit(maxSearchesAtOnce)

@@ -163,7 +163,7 @@ func (w *world) request(s step, o *order, isHonestExit bool) {
 
 func (w *world) reserve(n *node, o *order) (reserved risk.Reservation, err error) {
 	w.api.mayHang(func() {
-		reserved, err = n.controls.Reserve(w.ctx, risk.Request{
+		reserved, err = n.controls.Admission.Reserve(w.ctx, risk.Request{
 			Principal: bots[o.bot], Credential: theCredential, Profile: w.profile, Class: broker.ClassTrade, Orders: []trade.OrderFacts{o.facts},
 		})
 	})
@@ -259,7 +259,7 @@ func (w *world) sendCancellation(n *node, s step, named trade.Cancellation, orde
 	if s.Answer == "batch" || s.Answer == "first" {
 		s.Answer = ""
 	}
-	reserved := must(n.controls.Reserve(w.ctx, risk.Request{
+	reserved := must(n.controls.Admission.Reserve(w.ctx, risk.Request{
 		Principal: bots[s.Bot], Credential: theCredential, Profile: w.profile, Class: broker.ClassCancel, Effect: trade.Stops,
 	}))
 	named.Sent = time.Now()
@@ -317,7 +317,7 @@ func (w *world) lookUp(s step) {
 			}
 		}
 	}
-	n.controls.Ledger().NoteStates(theCredential, states...)
+	n.controls.Accounts.Ledger().NoteStates(theCredential, states...)
 }
 
 // noteStated notes that an answer has stated an order's fills to a node.

@@ -139,14 +139,14 @@ func (n *node) start() {
 			IsRoot: func(context.Context) bool { return false },
 		}),
 	})
-	check(n.controls.Reload(w.ctx))
+	check(n.controls.Rules.Reload(w.ctx))
 }
 
 // loadRules does what [risk.Controls.Run] does after a change of the halts or limits.
 func (n *node) loadRules() {
 	if n.controls != nil && n.rules.HasUnseen() {
 		n.rules.SetSeen(n.rules.ChangeCount())
-		check(n.controls.Reload(n.world.ctx))
+		check(n.controls.Rules.Reload(n.world.ctx))
 	}
 }
 
@@ -159,11 +159,11 @@ func (n *node) isIdle() bool {
 func (n *node) loadBook() {
 	if n.controls != nil && n.hasOldBook {
 		n.hasOldBook = false
-		must(n.controls.Ledger().Status(n.world.ctx, theCredential, false))
+		must(n.controls.Accounts.Ledger().Status(n.world.ctx, theCredential, false))
 	}
 }
 
-func (n *node) book() *book.Book { return n.controls.Ledger().Book(theCredential) }
+func (n *node) book() *book.Book { return n.controls.Accounts.Ledger().Book(theCredential) }
 
 func (n *node) use() {
 	n.loadBook()
@@ -331,7 +331,7 @@ func (w *world) restore(step) {
 	check(n.db.Update(w.ctx, func(tx *kv.Tx) error { return ledger.NoteRestore(tx, time.Now()) }))
 	n.hasOldBook = true
 	w.truth.noteRestore()
-	w.limit, w.promised = must(n.controls.Limit(w.ctx, theCredential, w.limit.Identity)), w.atRisk(n)
+	w.limit, w.promised = must(n.controls.Limits.Get(w.ctx, theCredential, w.limit.Identity)), w.atRisk(n)
 	for _, text := range w.haltReasons() { // they were checked before the backup
 		w.heard[text] = true
 	}

@@ -310,7 +310,7 @@ func (e *ending) unifiedCoins() {
 	}
 	e.api.spot, e.limit.Markets = e.profile.MarketIn(e.profile.DefaultEnvironment(), "spot"), []trade.MarketKind{trade.Spot, trade.Futures}
 	e.setLimit(e.limit)
-	_, err := e.cluster.leader().controls.Ledger().Assign(e.ctx, theCredential, bots[0], e.symbols[0], amount(4))
+	_, err := e.cluster.leader().controls.Accounts.Ledger().Assign(e.ctx, theCredential, bots[0], e.symbols[0], amount(4))
 	check(err)
 	e.pass(idleInterval)
 	for _, factor := range []float64{0.97, 0.7} {

@@ -72,7 +72,7 @@ func (e *ending) prepare() {
 	e.setLimit(e.limit)
 	time.Sleep(time.Until(time.Now().Truncate(day).Add(2*day + time.Hour)))
 	e.pass(idleInterval)
-	check(e.cluster.leader().controls.Ledger().ResetPeak(e.ctx, theCredential))
+	check(e.cluster.leader().controls.Accounts.Ledger().ResetPeak(e.ctx, theCredential))
 	e.resume(step{})
 	e.pass(idleInterval)
 	e.exchange.setup.Fees = ""
@@ -157,7 +157,7 @@ func (e *ending) movePriceBy(factor float64) {
 func (e *ending) wantLoss() { e.wantLossWithin(cent) }
 
 func (e *ending) wantLossWithin(most float64) {
-	s := must(e.cluster.leader().controls.Ledger().Status(e.ctx, theCredential, false))
+	s := must(e.cluster.leader().controls.Accounts.Ledger().Status(e.ctx, theCredential, false))
 	e.want(math.Abs(s.Loss.Float64()-e.loss) < most && math.Abs(s.Drawdown.Float64()-max(0, e.drawdown)) < most,
 		"the loss is %v and the drawdown %v, but they must be %.2f and %.2f", s.Loss, s.Drawdown, e.loss, e.drawdown)
 }

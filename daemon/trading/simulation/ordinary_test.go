@@ -89,7 +89,7 @@ func (b *ordinaryBot) submit(side string, qty float64, kind string, off float64,
 	if b.isEntry(o) {
 		b.entries++
 	}
-	reserved, err := b.cluster.leader().controls.Reserve(b.ctx, request)
+	reserved, err := b.cluster.leader().controls.Admission.Reserve(b.ctx, request)
 	if err != nil || reserved.NeedsExitFlag() {
 		b.faults = append(b.faults, fmt.Sprintf("%s: %s %v beside %v: %v", time.Now().UTC(), side, qty, b.exchange.balances[0].now(), err))
 		if *withBook {
@@ -131,7 +131,7 @@ func (b *ordinaryBot) pause(choices ...int) {
 			b.exchange.move(0, round(price*(1+0.005*b.random.NormFloat64()+0.1*math.Log(firstPrices[0]/price))))
 		}
 		time.Sleep(time.Second)
-		b.cluster.leader().controls.Ledger().Tick(b.ctx)
+		b.cluster.leader().controls.Accounts.Ledger().Tick(b.ctx)
 	}
 }
 

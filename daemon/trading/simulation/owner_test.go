@@ -118,7 +118,7 @@ func (w *world) assignCoins(s step) bool {
 	w.reach("owner: assign")
 	gift := min(round(s.Size/w.exchange.price(s.Symbol)), w.truth.ownersCoins(s.Symbol))
 	qty := round(w.truth.holding(s.Bot, s.Symbol).coins + gift)
-	_, err := n.controls.Ledger().Assign(w.ctx, theCredential, bots[s.Bot], w.symbols[s.Symbol], amount(qty))
+	_, err := n.controls.Accounts.Ledger().Assign(w.ctx, theCredential, bots[s.Bot], w.symbols[s.Symbol], amount(qty))
 	if err != nil && w.api.rotations > 0 && time.Since(w.truth.lostWrite) <= 5*time.Second { // a node asks for a key's account at most that often
 		return !w.excuse(failedWrite)
 	}
@@ -149,7 +149,7 @@ func (w *world) adopt(s step) {
 			o.bot = s.Bot
 		}
 		listed, _ := o.stateAt(time.Now())
-		check(w.cluster.leader().controls.Ledger().AdoptOrders(w.ctx, theCredential, bots[s.Bot], []trade.ListedOrder{listed}))
+		check(w.cluster.leader().controls.Accounts.Ledger().AdoptOrders(w.ctx, theCredential, bots[s.Bot], []trade.ListedOrder{listed}))
 		o.isAnswered, o.isAdopted, o.estimate = true, true, o.qty*o.limit
 		w.truth.admitted = append(w.truth.admitted, o)
 	}
@@ -166,11 +166,11 @@ func (w *world) close(s step) {
 	if n == nil {
 		return
 	}
-	must(n.controls.HaltForClosing(w.ctx, risk.Halt{Scope: theScope, Reason: "closing"}))
+	must(n.controls.Halts.HaltForClosing(w.ctx, risk.Halt{Scope: theScope, Reason: "closing"}))
 	for _, o := range w.exchange.openOrders(s.Symbol, func(o *order) bool { return o.bot == s.Bot && o.isAnswered }) {
 		w.exchange.cancel(o)
 	}
-	holdings := must(n.controls.Ledger().Holdings(w.ctx, theCredential, func(owner identity.Principal, name string) bool {
+	holdings := must(n.controls.Accounts.Ledger().Holdings(w.ctx, theCredential, func(owner identity.Principal, name string) bool {
 		return owner == bots[s.Bot] && name == w.symbols[s.Symbol]
 	}))
 	if len(holdings) == 0 {
@@ -181,7 +181,7 @@ func (w *world) close(s step) {
 		return
 	}
 	o := w.newOrder(step{Bot: s.Bot, Symbol: s.Symbol}, sell, free.Float64(), false)
-	ticket, err := n.controls.ReserveClosingSale(w.ctx, theCredential, bots[s.Bot], &o.facts, w.limit.Dedicated)
+	ticket, err := n.controls.Accounts.ReserveClosingSale(w.ctx, theCredential, bots[s.Bot], &o.facts, w.limit.Dedicated)
 	w.tracef("  close %v: refusal %v", o.qty, err)
 	if err == nil {
 		w.reach("owner: close")
@@ -227,11 +227,11 @@ func (w *world) resume(s step) {
 		w.reach("owner: resume")
 		if s.Type == "peak" {
 			w.reach("owner: reset the peak")
-			check(n.controls.Ledger().ResetPeak(w.ctx, theCredential))
+			check(n.controls.Accounts.Ledger().ResetPeak(w.ctx, theCredential))
 			w.truth.resetPeak()
 		}
 		w.truth.noteResume()
-		check(n.controls.Resume(w.ctx, theScope))
+		check(n.controls.Halts.Resume(w.ctx, theScope))
 		w.truth.wasSelling = false
 	}
 }
@@ -242,5 +242,5 @@ func (w *world) halts() []risk.Halt {
 		return nil
 	}
 	n.loadRules()
-	return n.controls.Halts()
+	return n.controls.Halts.All()
 }

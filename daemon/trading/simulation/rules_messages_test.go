@@ -77,7 +77,7 @@ func (w *world) observe(n *node) {
 }
 
 func (n *node) notices() []string {
-	return n.controls.Ledger().Notices(func(credential.Handle) bool { return true })
+	return n.controls.Accounts.Ledger().Notices(func(credential.Handle) bool { return true })
 }
 
 func (w *world) haltReasons() (texts []string) {

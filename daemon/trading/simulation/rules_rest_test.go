@@ -57,7 +57,7 @@ func (w *world) checkMissingCoins() {
 }
 
 func (w *world) status() ledger.Status {
-	status := must(w.cluster.leader().controls.Ledger().Status(w.ctx, theCredential, true))
+	status := must(w.cluster.leader().controls.Accounts.Ledger().Status(w.ctx, theCredential, true))
 	w.checkState()
 	w.tracef("  the book has %+v, %+v and a loss of %v", status.Coins, status.Positions, status.Loss)
 	if status.Unread != nil && w.setup.Account != "credit" {

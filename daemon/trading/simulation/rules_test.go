@@ -37,7 +37,7 @@ func (w *world) checkAdmission(n *node, o *order) {
 		return
 	}
 	w.reach("state: an entry")
-	if n.isSeparated() || len(n.controls.Halts()) > 0 {
+	if n.isSeparated() || len(n.controls.Halts.All()) > 0 {
 		w.violate("1 halted", "an entry has passed under a halt or without quorum")
 	}
 	w.checkTurnover(o)

@@ -213,12 +213,12 @@ func (w *world) firstLimit() risk.Limit {
 
 // atRisk returns the numbers that "warder bot show" prints.
 func (w *world) atRisk(n *node) risk.AtRisk {
-	return n.controls.AtRisk(theCredential, bots[0], w.profile)
+	return n.controls.Reports.AtRisk(theCredential, bots[0], w.profile)
 }
 
 func (w *world) setLimit(l risk.Limit) {
 	l.Rates = maps.Clone(l.Rates)
-	w.limit = must(w.cluster.leader().controls.SetLimit(w.ctx, l, nil))
+	w.limit = must(w.cluster.leader().controls.Limits.Set(w.ctx, l, nil))
 	for _, n := range w.cluster.nodes {
 		n.loadRules()
 	}
@@ -289,7 +289,7 @@ func (w *world) tick() {
 			continue
 		}
 		n.loadBook()
-		n.controls.Ledger().Tick(w.ctx)
+		n.controls.Accounts.Ledger().Tick(w.ctx)
 		if !n.isSeparated() && !w.cluster.hadFault {
 			published := slices.Clone(n.unpublished)
 			n.unpublished, n.soldAlone = slices.DeleteFunc(n.unpublished, func(o *order) bool { return !o.awaitsAnswer }), nil

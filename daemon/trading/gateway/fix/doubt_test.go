@@ -105,7 +105,7 @@ func TestAClockThatIsSetBackMakesNoOrderOld(t *testing.T) {
 
 func TestAHaltHoldsForQueuedOrders(t *testing.T) {
 	inMemory(t, func(n *memoryNode, l gatewaytest.Lease) {
-		must(n.Risk.Halt(n.t.Context(), risk.Halt{Reason: "a test"}))
+		must(n.Risk.Halts.Halt(n.t.Context(), risk.Halt{Reason: "a test"}))
 		bot, exchange := n.comeBack(l, 30)
 		bot.send(order("a")+"|34=31|43=Y|122="+inFIX(time.Now()), cancel("b"))
 		bot.expect("35=8|11=a|39=8|58~halt")

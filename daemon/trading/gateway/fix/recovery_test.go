@@ -241,7 +241,7 @@ func TestARefusedChangeStatesTheOrdersStatus(t *testing.T) {
 		exchange.send("35=8|11=a|37=oa|150=F|39=1", "35=8|11=a|37=NONE|150=8|39=8")
 		bot.expect("39=1")
 		bot.expect("39=8") // for another order with the same ID
-		must(n.Risk.Halt(n.t.Context(), risk.Halt{Reason: "a test"}))
+		must(n.Risk.Halts.Halt(n.t.Context(), risk.Halt{Reason: "a test"}))
 		const change = "35=G|11=b|55=BTC-USD|54=1|152=20|40=1|"
 		bot.send(change+"37=oa", change+"41=unknown")
 		bot.expect("35=9|11=b|37=oa|39=1|434=2|58~halt")

@@ -302,7 +302,7 @@ func TestAHaltKeepsTheSessionOpenForCancellations(t *testing.T) {
 		n := newNode(t)
 		bot, exchange := n.logOn(quiet)
 		placeOrder(bot, exchange, "a")
-		must(n.risk.Halt(t.Context(), risk.Halt{Reason: "a test"}))
+		must(n.risk.Halts.Halt(t.Context(), risk.Halt{Reason: "a test"}))
 		bot.send("35=E|66=list|394=3|68=2|73=2|11=b|55=BTC-USD|54=1|152=10|40=1|11=c|55=BTC-USD|54=2|152=10|40=1")
 		bot.expect("35=8|11=b|39=8|58~halt")
 		bot.expect("35=8|11=c|39=8|58~halt")

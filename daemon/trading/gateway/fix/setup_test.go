@@ -122,7 +122,7 @@ func newNodeFor(t testing.TB, setting, version string) *node {
 			return nil, nil, errors.ErrUnsupported
 		},
 	})
-	if err := n.risk.Reload(t.Context()); err != nil {
+	if err := n.risk.Rules.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	n.relay = fix.New(fix.Config{
@@ -341,5 +341,6 @@ func placeOrder(bot, exchange *peer, id string) {
 
 // limitTurnover allows orders of this value in a day.
 func (n *node) limitTurnover(value int64) {
-	must(n.risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.credential, Symbols: []string{"BTC-USD"}, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(value)}}, nil))
+	must(n.risk.Limits.Set(n.t.Context(), risk.Limit{Credential: n.credential, Symbols: []string{"BTC-USD"},
+		Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(value)}}, nil))
 }

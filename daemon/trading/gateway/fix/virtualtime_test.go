@@ -64,7 +64,8 @@ func (n *memoryNode) DialStream(context.Context, string) (net.Conn, error) {
 
 // slowDownOrders sets a limit that needs the price of each order.
 func (n *memoryNode) slowDownOrders() {
-	must(n.Risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.Credential, Symbols: []string{"BTC-USD"}, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}}, nil))
+	must(n.Risk.Limits.Set(n.t.Context(), risk.Limit{Credential: n.Credential, Symbols: []string{"BTC-USD"},
+		Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}}, nil))
 }
 
 func (n *memoryNode) logOn(l gatewaytest.Lease) (bot, exchange *peer) {

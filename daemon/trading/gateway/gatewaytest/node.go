@@ -83,7 +83,7 @@ func New(t *testing.T, profile string, values credential.Values, prices risk.Mar
 			return nil, nil, errors.New("the test has no account")
 		},
 	})
-	check(t, n.Risk.Reload(t.Context()))
+	check(t, n.Risk.Rules.Reload(t.Context()))
 	n.Brokers = gateway.NewConnections(sockets.Network{}, "no port", nil, n.Profiles) // this proxy is no address, so nothing can be dialed
 	n.Path = gateway.New(gateway.Config{
 		Access: n.access.Pipeline, Profiles: n.Profiles, Credentials: credentials, Brokers: n.Brokers, Risk: n.Risk,

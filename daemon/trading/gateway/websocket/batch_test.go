@@ -22,7 +22,7 @@ func TestExitOfABatchPassesAHalt(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		c := n.logIn(n.Issue(time.Hour))
-		if _, err := n.Risk.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
+		if _, err := n.Risk.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
 			t.Fatal(err)
 		}
 		const refused = `{"category":"linear","symbol":"BTCUSDT","orderId":"","orderLinkId":"entry","createAt":""}`

@@ -25,7 +25,7 @@ func (slowPrices) Value(_ context.Context, order trade.OrderFacts, _ money.Amoun
 func logInWithSlowOrders(t *testing.T) connection {
 	n := newNode(t)
 	limit := risk.Limit{Credential: n.Credential, Symbols: []string{"BTCUSDT"}, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}}
-	if _, err := n.Risk.SetLimit(t.Context(), limit, nil); err != nil {
+	if _, err := n.Risk.Limits.Set(t.Context(), limit, nil); err != nil {
 		t.Fatal(err)
 	}
 	return n.logIn(n.Issue(time.Hour))
