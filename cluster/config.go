@@ -89,6 +89,8 @@ type Config struct {
 	HandleQuery func(ctx context.Context, request []byte) ([]byte, error)
 	// Describe returns what the node publishes about itself, see [Node.Descriptions]. It must not block. It may be nil.
 	Describe func() []byte
+	// IsFit reports whether a member with this description can do the leader's work, see [Node.HandOver]. By default, every member can.
+	IsFit func(description []byte) bool
 
 	Timing   Timing
 	Logger   *slog.Logger // default: discard
@@ -169,6 +171,9 @@ func (c Config) prepare() (Config, error) {
 		c.Clock = time.Now
 	}
 	c.TLS.Clock = c.Clock
+	if c.IsFit == nil {
+		c.IsFit = func([]byte) bool { return true }
+	}
 	if c.Describe == nil {
 		c.Describe = func() []byte { return nil }
 	}

@@ -131,7 +131,7 @@ func (n *Node) removeMemberOnLeader(ctx context.Context, id string) error {
 		return fmt.Errorf("remove node %s: %w", id, ErrMajority)
 	}
 	if id == n.id { // the next leader removes this node, when the caller retries
-		return errors.Join(ErrNoLeader, n.stepDownAsLeader())
+		return errors.Join(ErrNoLeader, n.leaveLeadership())
 	}
 	return n.changeConfiguration(func() raft.IndexFuture { return n.raft.RemoveServer(raft.ServerID(id), 0, enqueueTimeout) })
 }
@@ -187,45 +187,6 @@ func (n *Node) callOthers(call func(id string) ([]byte, error)) map[string][]byt
 	}
 	calls.Wait()
 	return responses
-}
-
-// StepDown makes another voter the leader. It can be called on any member.
-func (n *Node) StepDown(ctx context.Context) error {
-	return n.runOnLeader(ctx, opStepDown, nil, n.stepDownAsLeader)
-}
-
-// HandOver transfers this node's leadership to one of the candidates. It returns ErrNoLeader if this node is not the leader, and
-// ErrNoSuccessor if no candidate can lead.
-func (n *Node) HandOver(candidates []string) error {
-	return n.stepDownFor(func(id string) bool { return slices.Contains(candidates, id) })
-}
-
-func (n *Node) stepDownAsLeader() error {
-	return n.stepDownFor(func(string) bool { return true })
-}
-
-func (n *Node) stepDownFor(isWanted func(id string) bool) error {
-	if err := n.checkLeader(); err != nil {
-		return err
-	}
-	if n.countVoters() < 2 {
-		return fmt.Errorf("step down: %w", ErrLastVoter)
-	}
-	if err := n.awaitLogCommitted(); err != nil {
-		return fmt.Errorf("step down: %w", err)
-	}
-	successor, err := n.chooseSuccessor(isWanted)
-	if err != nil {
-		return fmt.Errorf("step down: %w", err)
-	}
-	if !n.beginRaftCall() {
-		return ErrNoLeader
-	}
-	defer n.raftCalls.Done()
-	if err := n.raft.LeadershipTransferToServer(successor.ID, successor.Address).Error(); err != nil {
-		return fmt.Errorf("step down: cannot transfer leadership to another voter: %w", err)
-	}
-	return nil
 }
 
 // checkLeader returns ErrNoLeader if this node is not the leader.

@@ -160,7 +160,7 @@ func (n *Node) handle(ctx context.Context, peer string, request frame) ([]byte, 
 	case opRemove:
 		return nil, n.removeMemberOnLeader(ctx, string(request.body))
 	case opStepDown:
-		return nil, n.stepDownAsLeader()
+		return nil, n.HandOver()
 	case opQuery:
 		return n.handleQuery(ctx, request.body)
 	case opDiverged:

@@ -1,20 +1,13 @@
 package cluster
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
-
-	"github.com/hashicorp/raft"
 
 	"warder/cluster/transport"
 )
 
 // This file restricts members that lack a required proof, see [transport.Prover] and DESIGN.md, "Members without a proof".
-
-// ErrNoSuccessor means that the leader stays, because no other voter could lead.
-var ErrNoSuccessor = errors.New("no other voter can lead: each is down, is catching up, or has not reached its HSM since it started")
 
 // errUnproven wraps ErrNoLeader, because the request had no effect, and can succeed in a moment.
 var errUnproven = fmt.Errorf("%w: %w", ErrNoLeader, transport.ErrUnproven)
@@ -51,26 +44,4 @@ func (n *Node) UnprovenVoters() []string {
 		}
 		return !n.peers.respondsWithoutProof(id)
 	})
-}
-
-// chooseSuccessor returns the voter with the longest log, among the others that can lead and are wanted.
-func (n *Node) chooseSuccessor(isWanted func(id string) bool) (raft.Server, error) {
-	states := n.memberStates(context.Background())
-	var successor raft.Server
-	var longest uint64
-	for _, server := range n.servers() {
-		id := string(server.ID)
-		if id == n.id || !isWanted(id) {
-			continue
-		}
-		state := states[id]
-		canLead := server.Suffrage == raft.Voter && !state.ineligible && !state.unproven
-		if canLead && state.lastIndex > longest {
-			successor, longest = server, state.lastIndex
-		}
-	}
-	if longest == 0 {
-		return successor, ErrNoSuccessor
-	}
-	return successor, nil
 }

@@ -88,7 +88,7 @@ func (n *Node) transferLeadership() {
 		return
 	}
 	term := n.raft.CurrentTerm()
-	if err := n.stepDownAsLeader(); err != nil {
+	if err := n.leaveLeadership(); err != nil {
 		n.logger.Warn("cannot transfer leadership before stopping", "error", err)
 		return
 	}

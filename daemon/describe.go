@@ -15,6 +15,8 @@ func (m *member) describe() []byte {
 	}
 	_, unready := m.checkOwnHealth()
 	description.Ready, description.Applied = unready == nil, m.store.Applied()
+	description.WhyUnfit = m.whyUnfit()
+	description.Fit = description.WhyUnfit == ""
 	if token, err := m.keeper.Token(); err == nil {
 		description.SealType, description.RootKeyBits = core.SealType(token.Info()), token.Info().RootKeyBits()
 	}

@@ -93,6 +93,9 @@ func (m *member) hsmWorks() bool { return m.keeper.HSMError() == nil }
 // warnings returns the conditions that need an operator's attention but do not make the node unready.
 func (m *member) warnings(context.Context) []attention.Condition {
 	found := append(m.renewalWarnings(), m.upgrades.Warnings()...)
+	if stopped := m.stoppedJobs.Load(); stopped != nil && !m.shared.Current() {
+		found = append(found, *stopped)
+	}
 	if free, low, err := m.audit.FreeDiskSpace(); err != nil {
 		found = append(found, attention.Condition{Problem: "cannot determine the free space on the audit log's disk: " + err.Error()})
 	} else if low {

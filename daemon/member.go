@@ -53,6 +53,8 @@ type member struct {
 
 	quorumRecoveryBegun chan struct{} // see BeginQuorumRecovery; capacity 1
 
+	stoppedJobs atomic.Pointer[attention.Condition] // set while no node can run the cluster's jobs, see watchFitness
+
 	opened atomic.Bool // openMember has set all fields above
 	// stopping ends before the member closes its storage. Its cause wraps errStopping and the member's error.
 	stopping context.Context //nolint:containedctx // it only signals the stop
@@ -77,7 +79,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 	prover := peerProver{env.peerKey, identity}
 	raft := cluster.Config{
 		Bootstrap: bootstrap, ContinueAlone: saved.RecoveringQuorum, Observer: m.metrics, HandleQuery: m.answerQuery, Describe: m.describe,
-		TLS: cluster.TLS{Admit: m.authorizePeer, Prover: prover},
+		IsFit: isFit, TLS: cluster.TLS{Admit: m.authorizePeer, Prover: prover},
 	}
 	if err := m.openStorage(raft); err != nil {
 		return nil, errors.Join(err, m.close())
@@ -105,8 +107,10 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 // ownParts returns the parts that keep the node a working member of its cluster.
 func (m *member) ownParts(n *feature.Node, loops ...func(context.Context) error) feature.Parts {
 	return feature.Parts{
-		Name:  "node",
-		Loops: append(loops, m.runStore, m.resumeAfterFullDisk, m.anchorAudit, m.maintainCertificates, m.savePeersLoop, m.runJobs, m.recoverQuorum),
+		Name: "node",
+		Loops: append(loops,
+			m.runStore, m.resumeAfterFullDisk, m.anchorAudit, m.maintainCertificates, m.savePeersLoop, m.runJobs, m.recoverQuorum, m.watchFitness,
+		),
 		Jobs: []feature.Job{
 			{Every: time.Hour, Run: func(context.Context) error { return m.store.RunGC() }},
 			{Every: time.Second, Run: m.keepBallast},

@@ -208,10 +208,15 @@ func TestRollingUpgradeStopsUnderAnOlderHold(t *testing.T) {
 
 	// The node runs no job, so it must not keep the leadership.
 	testcluster.Eventually(t, "the waiting node has led", time.Minute, func() error {
-		if _, err := c.TryRun("operator", "step-down", "--yes"); !strings.Contains(first.FullLog(t), "hands the leadership over") {
-			return errors.Join(err, errors.New(first.LogTail()))
+		if strings.Contains(first.FullLog(t), "hands the leadership over") {
+			return nil
 		}
-		return nil
+		if leader := c.Leader(t); leader != first { // only an election can make it the leader
+			leader.Kill()
+			leader.Start(t)
+			c.WaitReady(t, leader)
+		}
+		return errors.New(first.LogTail())
 	})
 	testcluster.Eventually(t, "another node leads", time.Minute, func() error {
 		if c.Leader(t) == first {

@@ -25,9 +25,6 @@ type Cluster interface {
 	Members(ctx context.Context) ([]cluster.Member, error)
 	// Descriptions returns the encoded [Description] of each member that answers, by ID.
 	Descriptions(ctx context.Context) map[string][]byte
-	IsLeader() bool
-	// HandOver transfers this node's leadership to one of the candidates.
-	HandOver(candidates []string) error
 }
 
 // Config configures a Manager. Every field except CheckInterval and CheckConverted is required.
@@ -167,7 +164,8 @@ func (m *Manager) mustWait(ctx context.Context, feature version.Feature) (bool, 
 	if err != nil || obstacle.Problem == "" {
 		return false, err
 	}
-	return true, m.awaitMigration(nodes, obstacle)
+	m.noteObstacle(obstacle)
+	return true, nil
 }
 
 // findObstacle returns what keeps a feature from switching on, or a zero condition. The nodes come before the hold, because ending the hold

@@ -54,27 +54,15 @@ func (m *Manager) migrationFault(obstacle attention.Condition) attention.Conditi
 	return fault
 }
 
-// awaitMigration keeps the reason of the wait for MigrationFaults, and logs it if it is new. A node that waits runs no job, so it leaves
-// the leadership to a node of an earlier release, which still serves the cluster.
-func (m *Manager) awaitMigration(nodes []Node, obstacle attention.Condition) error {
+// noteObstacle keeps the reason of the wait for MigrationFaults, and logs it if it is new.
+func (m *Manager) noteObstacle(obstacle attention.Condition) {
 	if !m.hasOlderState() {
-		return nil // the node is new, or serves while a later feature waits
+		return // the node is new, or serves while a later feature waits
 	}
 	last := m.obstacle.Swap(&obstacle)
 	if last == nil || last.Problem != obstacle.Problem {
 		m.cfg.Logger.Warn(m.migrationFault(obstacle).Problem, "next", obstacle.Remedy)
 	}
-	var serving []string
-	for _, node := range nodes {
-		if node.Ready && len(node.Features) < len(m.cfg.Build.Features) {
-			serving = append(serving, node.ID)
-		}
-	}
-	if len(serving) == 0 || !m.cfg.Cluster.IsLeader() {
-		return nil
-	}
-	m.cfg.Logger.Info("the node hands the leadership over, because it runs no job before the migration")
-	return m.cfg.Cluster.HandOver(serving)
 }
 
 // RequiresProofs reports whether members must prove their HSM's key to each other. Before the migration, an older cluster does not ask

@@ -25,6 +25,26 @@ type Description struct {
 	Applied     uint64   `json:"applied,omitempty"`       // the last log index that the node has applied
 	// HasSales means that the node has passed sales without quorum, and has not merged them.
 	HasSales bool `json:"has_sales,omitempty"`
+	// Fit means that the node would run the cluster's jobs as the leader. Otherwise WhyUnfit says why not. Release 0.8.0 sets neither.
+	Fit      bool   `json:"fit,omitempty"`
+	WhyUnfit string `json:"why_unfit,omitempty"`
+}
+
+// ParseDescription decodes the result of [Description.Encode], and reports whether it is valid.
+func ParseDescription(text []byte) (Description, bool) {
+	var description Description
+	if len(text) > maxDescription || json.Unmarshal(text, &description) != nil {
+		return Description{}, false
+	}
+	return description, true
+}
+
+// IsFit reports whether the node would run the cluster's jobs as the leader. A node that does not say so must at least be ready.
+func (d Description) IsFit() bool {
+	if d.WhyUnfit != "" {
+		return false
+	}
+	return d.Fit || d.Ready
 }
 
 // Encode returns the bytes that the node sends to other members.
@@ -50,10 +70,7 @@ func (m *Manager) Nodes(ctx context.Context) ([]Node, error) {
 	nodes := make([]Node, len(members))
 	for i, member := range members {
 		nodes[i].Member = member
-		var description Description
-		if text := answers[member.ID]; len(text) <= maxDescription && json.Unmarshal(text, &description) == nil {
-			nodes[i].Description, nodes[i].Answers = description, true
-		}
+		nodes[i].Description, nodes[i].Answers = ParseDescription(answers[member.ID])
 	}
 	return nodes, nil
 }

@@ -36,7 +36,6 @@ type fixture struct {
 	db     *kv.DB
 	log    *keystoretest.FaultyLog
 	build  version.Build // of the first member
-	leader string
 	voter  bool
 	answer []byte // nil if the second member is down
 }
@@ -47,13 +46,6 @@ func (f *fixture) Members(context.Context) ([]cluster.Member, error) {
 
 func (f *fixture) Descriptions(context.Context) map[string][]byte {
 	return map[string][]byte{"first": describe(f.build, true), "second": f.answer}
-}
-
-func (f *fixture) IsLeader() bool { return f.leader == "first" }
-
-func (f *fixture) HandOver(candidates []string) error {
-	f.leader = candidates[0]
-	return nil
 }
 
 func withFixture(t *testing.T, test func(*fixture)) {
@@ -202,31 +194,6 @@ func TestWhatTheMigrationWaitsFor(t *testing.T) {
 				}
 				if state, _ := m.State(f.Context()); c.fault != "" && len(state.Features) > 0 {
 					f.Errorf("the features %v are on without the others", state.Features)
-				}
-			})
-		})
-	}
-}
-
-func TestWaitingLeaderHandsOverToAnEarlierRelease(t *testing.T) {
-	current := version.Current()
-	last := version.Build{Release: "0.8.0", Features: current.Required()}
-	for name, c := range map[string]struct {
-		answer       []byte
-		hold, leader string
-	}{
-		"the other node serves":   {describe(last, true), "0.7.0", "second"},
-		"it is sealed":            {describe(last, false), "0.7.0", "first"},
-		"it waits too":            {describe(current, true), "0.7.0", "first"},
-		"the cluster is migrated": {describe(last, true), "", "first"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			withFixture(t, func(f *fixture) {
-				f.build, f.answer, f.leader = current, c.answer, "first"
-				f.must(f.manager(current).SetHold(f.Context(), c.hold))
-				f.must(f.run(current))
-				if f.leader != c.leader {
-					f.Errorf("node %s leads, want %s", f.leader, c.leader)
 				}
 			})
 		})
