@@ -21,6 +21,7 @@ func TestAPolicyWarnsOfEachKindOfMissingResource(t *testing.T) {
 		}
 		warnings := func(kind policy.ResourceType, id string) string {
 			text := fmt.Sprintf(`forbid (principal == Workload::"shop/servers", action, resource) when { resource == %s::%q };`, kind, id)
+			text += fmt.Sprintf("\n// may be missing: %s::%q", kind, id)
 			stdout, stderr, _ := f.Try("policy put system/servers -", text)
 			return stdout + stderr
 		}

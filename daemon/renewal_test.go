@@ -46,7 +46,9 @@ func TestEveryCallerCanRenewItsCertificate(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
 		const renew = "/warder.v1.IdentityService/RenewCertificate"
-		forbid := &warderv1.PutPolicyRequest{Namespace: "default", Name: "nothing", Text: `forbid (principal, action, resource) unless { principal in Group::"system/admins" };`}
+		const text = `forbid (principal, action, resource) unless { principal in Group::"system/admins" };`
+		n.PutSecret(t, "default", "one")
+		forbid := &warderv1.PutPolicyRequest{Namespace: "default", Name: "nothing", Text: text}
 		if _, err := n.Client.Policies.PutPolicy(t.Context(), forbid); err != nil {
 			t.Fatal(err)
 		}

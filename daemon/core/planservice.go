@@ -223,11 +223,13 @@ func (e stepError) AddDetails(info *warderv1.ErrorInfo) {
 	info.Field = fmt.Sprintf("steps[%d]", e.index)
 }
 
-// describeTo tells a reviewer of policies what the plan's steps store. During the rehearsal, only identities and issuers are known.
+// describeTo tells a reviewer of policies what the plan's steps store.
 func (p *plan) describeTo(reviewer *policy.Reviewer) {
-	reviewer.IsPlan, reviewer.PlannedPeople = true, nil
-	reviewer.Planned = rpc.ConvertAll(p.results, func(r stepResult) policy.Resource { return r.resource })
+	reviewer.IsPlan = true
+	reviewer.Planned, reviewer.PlannedPeople, reviewer.PlannedPolicies = nil, nil, nil
 	for _, request := range p.requests {
+		stored := resourceStoredBy(request)
+		reviewer.Planned = append(reviewer.Planned, stored)
 		switch request := request.(type) {
 		case *warderv1.CreateIdentityRequest:
 			if who, err := rpc.ToPrincipal(request.GetPrincipal()); err == nil { // the step reports an invalid name
@@ -235,6 +237,32 @@ func (p *plan) describeTo(reviewer *policy.Reviewer) {
 			}
 		case *warderv1.AddIssuerRequest:
 			reviewer.PlannedPeople = append(reviewer.PlannedPeople, request.GetSettings().GetPeopleNamespace())
+		case *warderv1.PutPolicyRequest:
+			reviewer.PlannedPolicies = append(reviewer.PlannedPolicies, policyWriteOf(stored, request).Document)
 		}
 	}
+}
+
+// resourceStoredBy returns the resource that a step may create. For other steps, it has only the namespace.
+func resourceStoredBy(request proto.Message) policy.Resource {
+	var kind policy.ResourceType
+	switch typed := request.(type) {
+	case *warderv1.PutPolicyRequest:
+		kind = policy.Policy
+	case *warderv1.AddIssuerRequest:
+		kind = policy.Issuer
+	case *warderv1.PutSignerRequest:
+		kind = policy.Signer
+	case *warderv1.PutDatabaseRoleRequest:
+		kind = policy.DatabaseRole
+	case *warderv1.PutSourceRequest:
+		kind = policy.Credential
+	case *warderv1.PutDeviceProfileRequest:
+		kind, request = policy.DeviceProfile, typed.GetProfile()
+	default:
+		namespace, _ := identity.ParseName(namespaceOf(request)) // planTarget has parsed it
+		return policy.Resource{Namespace: namespace}
+	}
+	resource, _ := rpc.NamedResource(kind, request) // the step reports an invalid name
+	return resource
 }

@@ -127,6 +127,7 @@ func (s policyService) write(ctx context.Context, within *plan, grants ...*acces
 		}
 		reviewer, credentialsErr := newReviewer() // a damaged credential must not keep operators from changing policies
 		reviewer.Planned, reviewer.Stored = []policy.Resource{grant.Resource()}, s.policies.Current()
+		reviewer.IsIncomplete = credentialsErr != nil
 		if within != nil {
 			within.describeTo(reviewer)
 		}

@@ -23,7 +23,6 @@ import (
 type stepResult struct {
 	effects  effect.List
 	replaced []string
-	resource policy.Resource
 	// required is what the plan needs for the step, and because explains a second factor. waived are approvals that only a policy of the
 	// same plan demands. Their approvers may not exist before the plan has run.
 	required, waived policy.Requirements
@@ -95,7 +94,7 @@ func (r *rehearsal) transaction(ctx context.Context, requests []proto.Message, r
 		if result := &results[i]; result.problem != nil && !isCallersFault(result.problem) {
 			return policy.WriteError{Err: result.problem, Index: i}
 		}
-		results[i].effects, results[i].replaced, results[i].resource = change.Effects, change.Replaced, change.Target.Resource
+		results[i].effects, results[i].replaced = change.Effects, change.Replaced
 		results[i].required, results[i].waived = r.splitRequirements(grants[i].Required())
 		results[i].approverNeeds = change.ApproverNeeds
 		if !change.Requires.IsZero() {

@@ -101,6 +101,7 @@ func checkValuesAsPeopleTypeThem(t *testing.T, f *testnode.Fixture) {
 
 func checkTheLimitOfAPolicyIsTheSameInEachEncoding(f *testnode.Fixture) {
 	const statement = "forbid (principal is Device, action, resource);"
+	f.Warder("identity create device:shop/forbidden")
 	longest := statement + strings.Repeat("\n", 64<<10-len(statement))
 	for form, file := range usertexttest.Saved(longest) {
 		f.WriteFile("policy", file)

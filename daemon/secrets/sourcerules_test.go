@@ -78,7 +78,8 @@ func TestSourcesAreShownOnlyWithTheirSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
 		bob := addBob(f.Fixture)
-		f.Pipe(`forbid (principal == Operator::"shop/bob", action, resource == Credential::"shop/hidden");`, "policy put shop/hide -")
+		f.Pipe(`forbid (principal == Operator::"shop/bob", action, resource == Credential::"shop/hidden");
+			// may be missing: Credential::"shop/hidden"`, "policy put shop/hide -")
 		f.Pipe(`permit (principal, action == Action::"system.status", resource);`, "policy put system/status -")
 		for _, name := range []string{"shop/hidden", "mail/hidden"} {
 			f.Warder("secret put " + name + " --generate password")

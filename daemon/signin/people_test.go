@@ -197,7 +197,9 @@ func TestMappingNeedsTheRightsToAddAMember(t *testing.T) {
 
 		f.Warder("identity create operator:system/clerk --group admins --out $DIR/clerk")
 		f.Pipe(`forbid (principal == Operator::"system/clerk", action == Action::"policy.write", resource in Namespace::"bank");
-			forbid (principal == Operator::"system/clerk", action == Action::"identity.set-groups", resource in Namespace::"vault");`,
+			forbid (principal == Operator::"system/clerk", action == Action::"identity.set-groups", resource in Namespace::"vault");
+			// may be missing: Namespace::"bank"
+			// may be missing: Namespace::"vault"`,
 			"policy put system/clerk -")
 		add += " --context $DIR/clerk/context.yaml --map-group cn=devs,dc=example=shop/developers"
 		f.Fails(add+" --map-group x=bank/developers", "RIGHTS_NOT_HELD")

@@ -166,7 +166,8 @@ func TestPolicyWarnings(t *testing.T) {
 		symbol("binance", "BTCUSDT"):       "",
 		symbol("binance", "测试币USDT"):       "",
 
-		at("binanse", "false"): `Credential::"trading/binanse" does not exist (did you mean trading/binance?)`,
+		at("binanse", "false") + `
+		// may be missing: Credential::"trading/binanse"`: `Credential::"trading/binanse" does not exist (did you mean trading/binance?)`,
 		`permit (principal in Group::"trading/robots", action, resource);`:             `no identity is in Group::"trading/robots"`,
 		`permit (principal == Operator::"trading/bot", action, resource);`:             "does not exist",
 		at("binance", `resource == Credential::"other/secre"`):                         "", // a warning would show what another namespace contains

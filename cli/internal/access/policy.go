@@ -53,8 +53,9 @@ A request is denied unless a policy permits it. The command prints the identitie
 "warder policy replay", it first prints a summary of that on stderr.
 
 Comparing an attribute with an impossible value, such as context.side == "SELL", is an error in a forbid, and a warning in a permit. So
-is an unknown workload or operator. A statement that is stored already gets only the warning. The command also warns about
-unknown groups and credentials, misspelled symbols, and very small amounts. It refuses a text that would take a secret from a running
+is an unknown identity or resource, or one in a namespace that the forbid does not reach; the error shows how to say that you mean it.
+A statement that is stored already gets only the warning. The command also warns about
+empty groups, misspelled symbols, and very small amounts. It refuses a text that would take a secret from a running
 program, except by a forbid without "unless".`,
 		Example: `  warder policy put trading/bots - <<'END'
   @id("read")

@@ -45,7 +45,7 @@ func (r statementReviewer) checkTerm(term ast.IsNode) {
 	switch term := term.(type) {
 	case ast.NodeValue:
 		if uid, ok := term.Value.(types.EntityUID); ok {
-			r.checkPrincipal(uid)
+			r.checkExists(uid)
 		}
 	case ast.NodeTypeHas:
 		r.checkAttributeExists(string(term.Value))

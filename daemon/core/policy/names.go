@@ -9,10 +9,11 @@ import (
 	"github.com/cedar-policy/cedar-go/types"
 
 	"warder/daemon/core/identity"
+	"warder/internal/policynote"
 	"warder/keystore/kv"
 )
 
-// This file has the rules for a statement that names an identity which does not exist.
+// This file has the rules for a statement that names an entity which does not exist.
 
 // PeopleNamespace is the type under which a [ResourceLister] lists the namespaces in which issuers create people. No action applies to it.
 const PeopleNamespace ResourceType = "PeopleNamespace"
@@ -23,33 +24,72 @@ func (r *Reviewer) ExpectIdentity(who identity.Principal) {
 	if ids := r.ids[entity.Type]; ids != nil {
 		ids[string(entity.ID)] = true
 	}
+	r.ids["Identity"][string(entity.ID)] = true
+	r.ids["Namespace"][who.Namespace.String()] = true
 }
 
-// checkPrincipal refuses a forbid, or a permit of "warder secret allow", that names an unknown workload or operator.
-// Such a statement does nothing of what its author meant. Other unknown entities get a warning.
-func (r statementReviewer) checkPrincipal(uid types.EntityUID) {
-	message, hint, isMissing := r.describeMissing(uid)
-	if !isMissing {
+// checkExists refuses a statement that does nothing of what its author meant, because an entity is missing. Other missing entities get
+// a warning.
+func (r statementReviewer) checkExists(uid types.EntityUID) {
+	isNeeded := r.needs(uid)
+	if !isNeeded && len(r.found.Warnings) >= maxProblems {
 		return
 	}
-	if !r.needsPrincipal(uid) {
+	message, hint, isMissing := r.describeMissing(uid)
+	switch {
+	case !isMissing:
+	case isNeeded:
+		r.refuseUnlessMeant(uid, message, hint)
+	default:
+		r.warn(string(uid.ID), message, hint)
+	}
+}
+
+// refuseUnlessMeant only warns if the policy says that the entity may be missing.
+func (r statementReviewer) refuseUnlessMeant(uid types.EntityUID, message, hint string) {
+	if policynote.Has(r.text.document, uid.String()) {
 		r.warn(string(uid.ID), message, hint)
 		return
 	}
 	if !slices.ContainsFunc(r.found.Errors, func(p Problem) bool { return p.Message == message }) {
+		if !strings.HasSuffix(hint, "?") {
+			hint += ";"
+		}
+		hint += " to keep it as it is, add the line `" + policynote.MayBeMissing(uid.String()) + "`"
 		r.add(&r.found.Errors, string(uid.ID), message, hint)
 	}
 }
 
-func (r statementReviewer) needsPrincipal(uid types.EntityUID) bool {
-	if uid.Type != "Workload" && uid.Type != "Operator" {
+// needs reports whether an entity must exist before the statement is stored.
+func (r statementReviewer) needs(uid types.EntityUID) bool {
+	switch uid.Type {
+	case "Group", "Device": // a group's forbid must come before its first member, and devices enrol by themselves
+		return false
+	case "Workload", "Operator":
+		if r.mayBeCreated(uid) { // a rebuilt cluster has none of its people yet
+			return r.statement.isOnlyForSecret && !r.IsPlan
+		}
+		return r.statement.policy.Effect() == cedar.Forbid || r.statement.isOnlyForSecret
+	}
+	if r.IsIncomplete || r.mayFollowPlan(uid) {
 		return false
 	}
-	isForbid := r.statement.policy.Effect() == cedar.Forbid
-	if r.mayBeCreated(uid) { // a rebuilt cluster has none of its people yet
-		return r.statement.isOnlyForSecret && !r.IsPlan
+	return slices.Contains(r.statement.neededEntities(), uid)
+}
+
+// mayFollowPlan reports whether a plan comes before the first resource of a kind in a namespace that it fills, as in a rebuild.
+// Files have no secrets and no keys, so those may be stored afterwards.
+func (r *Reviewer) mayFollowPlan(uid types.EntityUID) bool {
+	namespace := namespaceOf(uid)
+	if !slices.ContainsFunc(r.Planned, func(p Resource) bool { return p.Namespace.String() == namespace }) {
+		return false
 	}
-	return isForbid || r.statement.isOnlyForSecret
+	for id := range r.idsOf(uid.Type) {
+		if strings.HasPrefix(id, namespace+"/") {
+			return false
+		}
+	}
+	return r.IsPlan
 }
 
 // isStored reports whether the stored text of a statement's policy has the same statement.
@@ -65,10 +105,10 @@ func (s *Set) isStored(one statement) bool {
 
 // mayBeCreated reports whether an issuer can create an operator at a first sign-in.
 func (r *Reviewer) mayBeCreated(uid types.EntityUID) bool {
-	if uid.Type != "Operator" {
-		return false
-	}
-	namespace, _, _ := strings.Cut(string(uid.ID), "/")
+	return uid.Type == "Operator" && r.createsPeopleIn(namespaceOf(uid))
+}
+
+func (r *Reviewer) createsPeopleIn(namespace string) bool {
 	return r.idsOf(types.EntityType(PeopleNamespace))[namespace] || slices.Contains(r.PlannedPeople, namespace)
 }
 

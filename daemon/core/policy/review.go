@@ -29,8 +29,12 @@ type Inventory struct {
 	Planned []Resource
 	// PlannedPeople are the namespaces in which an issuer of that plan creates people.
 	PlannedPeople []string
-	IsPlan        bool
-	// Stored has the policies that the reviewed ones replace. It can be nil.
+	// PlannedPolicies are those that the plan stores.
+	PlannedPolicies []Document
+	IsPlan          bool
+	// IsIncomplete means that some credentials could not be listed.
+	IsIncomplete bool
+	// Stored has the cluster's present policies. It can be nil.
 	Stored *Set
 	// Trading has the namespaces with a key of an exchange.
 	Trading map[identity.Name]bool
@@ -111,6 +115,7 @@ func (r *Reviewer) Reviews(s *Set) iter.Seq2[Document, Review] {
 	return func(yield func(Document, Review) bool) {
 		byName := func(a, b *compiledDocument) int { return cmp.Compare(a.document.fullName(), b.document.fullName()) }
 		withoutToken := s.permitsWithoutToken(r.Identities)
+		r.Stored = s
 		for _, d := range slices.SortedFunc(maps.Values(s.documents), byName) {
 			if !yield(d.document, r.review(d, nil, withoutToken)) {
 				return
@@ -135,7 +140,11 @@ func (r *Reviewer) review(d *compiledDocument, excused *Set, withoutToken map[ce
 			one.warn("permit", who.String()+" cannot use this permit, because it gets tokens only for the secrets of warder secret allow",
 				"permit token.issue too, or run warder secret allow for each secret")
 		}
-		one.checkPrincipal(scopeEntity(tree.Principal))
+		one.checkForbidReaches()
+		if n == 0 {
+			one.checkNamespaceIsUsed(d.statements)
+		}
+		one.checkExists(scopeEntity(tree.Principal))
 		one.checkExists(scopeEntity(tree.Resource))
 		for term := range terms(tree.Conditions) {
 			one.checkTerm(term)
@@ -168,21 +177,10 @@ func (r statementReviewer) warn(word, message, hint string) {
 	r.add(&r.found.Warnings, word, message, hint)
 }
 
-// checkExists warns of an entity that does not exist.
-func (r statementReviewer) checkExists(uid types.EntityUID) {
-	if len(r.found.Warnings) >= maxProblems {
-		return
-	}
-	if message, hint, isMissing := r.describeMissing(uid); isMissing {
-		r.warn(string(uid.ID), message, hint)
-	}
-}
-
 // describeMissing describes an entity that does not exist. The author of a policy outside System must not learn what other namespaces
 // contain.
 func (r statementReviewer) describeMissing(uid types.EntityUID) (message, hint string, isMissing bool) {
-	id, ids, own := string(uid.ID), r.idsOf(uid.Type), r.statement.document.namespace.String()
-	isVisible := func(id string) bool { return own == System || strings.HasPrefix(id+"/", own+"/") }
+	id, ids, isVisible := string(uid.ID), r.idsOf(uid.Type), r.statement.sees
 	isPlanned := slices.ContainsFunc(r.Planned, func(p Resource) bool { return p.Type == ResourceType(uid.Type) && p.id() == id })
 	if ids == nil || ids[id] || isPlanned {
 		return "", "", false
