@@ -65,6 +65,11 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 		}
 		for h, k := range known {
 			all = append(all, k.leftBehind(tx, h, logins)...)
+			copied, err := k.copiedLogins(tx, h, logins)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, copied...)
 			history, err := credential.ReadHistory(tx, h, s.node.Clock())
 			r, hasSource, sourceErr := source.Find(tx, h)
 			if err := cmp.Or(err, sourceErr); err != nil {
@@ -254,6 +259,32 @@ func (k knowledge) leftBehind(tx *kv.Tx, h credential.Handle, logins []database.
 		}
 	}
 	return all
+}
+
+// copiedLogins returns the working logins of other secrets that the identity may have read in this one.
+func (k knowledge) copiedLogins(tx *kv.Tx, h credential.Handle, logins []database.KnownLogin) (all []review.Exposure, _ error) {
+	copied, err := source.CopiedLogins(tx, h)
+	for _, l := range logins {
+		if l.Ended.IsZero() && l.Copies[h.String()].After(k.oldest) {
+			copied = append(copied, l)
+		}
+	}
+	for _, l := range copied {
+		if l.Enabled.After(k.last) || len(l.Secrets) == 0 {
+			continue
+		}
+		original := credential.Handle{Namespace: l.Database.Namespace, Name: l.Secrets[0]}
+		e := review.Exposure{Holding: review.Holding{
+			Kind: "copied login", Resource: original.Resource(), Part: l.Name, Issued: k.last, Next: l.Remedy(tx),
+		}}
+		_, hasSource, _ := source.Find(tx, original) // in doubt, a person must revoke the login
+		held, _ := source.HeldLogins(tx, original.Namespace, original.Name)
+		if _, isHeld := held[l.Name]; isHeld && hasSource {
+			e.Next, e.IsRotatable = "add --rotate", true
+		}
+		all = append(all, e)
+	}
+	return all, err
 }
 
 // numberAt returns the number of the last version that was stored until a time, and at least 1.

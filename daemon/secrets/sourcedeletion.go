@@ -56,8 +56,11 @@ func (s secretService) restoreSource(tx *kv.Tx, h credential.Handle, version cre
 		return []string{"the fields that its source rotates keep their present values: " + strings.Join(fields, ", ")}, nil
 	}
 	kept, err := source.Returning(tx, h, version)
-	if kept == nil || err != nil {
+	if err != nil {
 		return nil, err
+	}
+	if kept == nil { // the secret may be a copy of one that has rotated since
+		return source.RevokedLogins(tx, h)
 	}
 	err = s.sources.Undelete(tx, h, kept)
 	if errors.Is(err, database.ErrNoRole) {

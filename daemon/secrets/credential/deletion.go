@@ -81,6 +81,9 @@ func (s *Store) deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (unti
 	if err != nil {
 		return until, false, err
 	}
+	if err := s.retireActive(tx, h, now); err != nil {
+		return until, false, err
+	}
 	var source json.RawMessage
 	if how.Source != nil {
 		source = how.Source(tx)

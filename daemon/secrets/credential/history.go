@@ -240,6 +240,9 @@ func (s *Store) addCopy(
 	if err := s.checkSourceFields(tx, h, nil, values); err != nil {
 		return entry, err
 	}
+	if err := s.retireActive(tx, h, now); err != nil {
+		return entry, err
+	}
 	restored, err := encode(values)
 	if err != nil {
 		return entry, err

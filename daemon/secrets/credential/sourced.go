@@ -18,6 +18,8 @@ import (
 type Manager interface {
 	// Fields returns the names of a secret's fields that only the manager may change.
 	Fields(*kv.Tx, Handle) ([]string, error)
+	// Retire is called before a caller replaces or deletes a secret's active version. The secret may have none.
+	Retire(tx *kv.Tx, h Handle, now time.Time) error
 	// Delete deletes the manager's records of a secret, which may have none.
 	Delete(*kv.Tx, Handle) error
 }
@@ -44,6 +46,15 @@ func (s *Store) checkSourceFields(tx *kv.Tx, h Handle, given, next Values) error
 	for _, name := range managed {
 		if _, isGiven := given[name]; isGiven || !bytes.Equal(next[name].Reveal(), active[name].Reveal()) {
 			return fmt.Errorf("%w: %s", errSourceField, strings.Join(managed, ", "))
+		}
+	}
+	return nil
+}
+
+func (s *Store) retireActive(tx *kv.Tx, h Handle, now time.Time) error {
+	for _, manager := range s.managers {
+		if err := manager.Retire(tx, h, now); err != nil {
+			return err
 		}
 	}
 	return nil

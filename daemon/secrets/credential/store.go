@@ -176,6 +176,9 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		if err := s.checkSourceFields(tx, h, values, all); err != nil {
 			return keystore.Entry{}, err
 		}
+		if err := s.retireActive(tx, h, now); err != nil {
+			return keystore.Entry{}, err
+		}
 		if change.KeepsDestination {
 			if err := checkActiveDestination(tx, h, format, all, now); err != nil {
 				return keystore.Entry{}, err

@@ -33,6 +33,8 @@ type KnownLogin struct {
 	SeenAt    engine.History  `json:"seen_at,omitzero"`  // of the server where it was enabled at the last check
 	Ended     time.Time       `json:"ended,omitzero"`    // zero while it may work
 	IsRevoked bool            `json:"revoked,omitempty"` // by Warder
+	// Copies has the other secrets that have had the present password, each with the time at which it was last replaced or deleted there.
+	Copies map[string]time.Time `json:"copies,omitempty"`
 	OwnSettings
 }
 
@@ -43,6 +45,11 @@ func (k KnownLogin) key() kv.Key {
 // MayBeOf reports whether a secret of the database's namespace may have had the login.
 func (k KnownLogin) MayBeOf(secret identity.Name) bool {
 	return slices.Contains(k.Secrets, secret) || len(k.Secrets) == 0 && strings.HasPrefix(k.Name, loginPrefixOf(secret.String()))
+}
+
+// HasPassword reports whether Warder has last given this password to the login.
+func (k KnownLogin) HasPassword(password string) bool {
+	return strings.HasSuffix(k.Mark, digestOf(password))
 }
 
 // Remedy says how to end a login that no secret has.

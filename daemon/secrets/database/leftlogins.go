@@ -8,7 +8,8 @@ import (
 	"warder/daemon/secrets/database/engine"
 )
 
-// RevokeUnlessUsed disables a login that Warder has made, unless a secret has it, or isUsed reports true. It needs no role.
+// RevokeUnlessUsed disables a login that Warder has made, unless one of its secrets has it. It needs no role.
+// If isUsed reports true, the error is [ErrInUse].
 // It succeeds if the login is revoked already, or its database is no longer registered.
 func (s *Store) RevokeUnlessUsed(ctx context.Context, id ID, name string, isUsed func() (bool, error)) error {
 	d, err := s.database(ctx, id)
@@ -32,8 +33,12 @@ func (s *Store) RevokeUnlessUsed(ctx context.Context, id ID, name string, isUsed
 		if _, isHeld, err := s.holder(ctx, k); isHeld || err != nil {
 			return err
 		}
-		if used, err := isUsed(); used || err != nil {
+		used, err := isUsed()
+		if err != nil {
 			return err
+		}
+		if used {
+			return ErrInUse
 		}
 		if err := s.cfg.AuditLogin(ctx, "RevokeLogin", k); err != nil {
 			return err

@@ -39,8 +39,10 @@ func (s *Store) NewPair(secretName string) string {
 
 // mark identifies this cluster and a random password. The server keeps it where the user cannot change it, and replicates it with the
 // login. That tells a login that a failover has lost from one that somebody has locked.
-func (s *Store) mark(password string) string {
-	return fmt.Sprintf("%s%.8x", s.namePrefix, sha256.Sum256([]byte("mark "+password)))
+func (s *Store) mark(password string) string { return s.namePrefix + digestOf(password) }
+
+func digestOf(password string) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte("mark "+password)))
 }
 
 // Destination is what programs need besides a user and its password.
@@ -104,6 +106,7 @@ func (s *Store) EnableLogin(ctx context.Context, l Login, isDue func() error) er
 		}
 		return s.noteLogin(ctx, c.database.ID, l.Name, func(k *KnownLogin) {
 			k.Mark, k.SeenAt, k.Enabled, k.Ended, k.IsRevoked = s.mark(l.Password), c.History(), s.cfg.Clock(), time.Time{}, false
+			k.Copies = nil
 		})
 	})
 }

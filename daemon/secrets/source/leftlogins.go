@@ -84,7 +84,7 @@ func (s *Store) revokeLeft(ctx context.Context, prefix kv.Key) (remaining []stri
 		if !isDone {
 			remaining = append(remaining, left.Login)
 		}
-		if !errors.Is(err, database.ErrUnavailable) { // the database's own check reports that
+		if !errors.Is(err, database.ErrUnavailable) && !errors.Is(err, database.ErrInUse) { // the database's own check reports the first
 			failures = errors.Join(failures, err)
 		}
 	}
@@ -103,6 +103,9 @@ func (s *Store) revokeIfDue(ctx context.Context, left leftLogin) (isDone bool, _
 		return false, err
 	}
 	isCopied := func() (bool, error) { return kvread.View(ctx, s.DB, left.isInAnySecret) }
+	if hasCopy, err := isCopied(); hasCopy || err != nil { // the record stays until the last copy is gone
+		return false, err
+	}
 	if err := s.Databases.RevokeUnlessUsed(ctx, left.Database, left.Login, isCopied); err != nil {
 		return false, err
 	}
