@@ -68,6 +68,7 @@ func sourceParts(n *feature.Node, s sourceService) feature.Parts {
 		Attention: attention.Sources{
 			{For: attention.Status | attention.Diagnosis, Check: warderv1.Check_CHECK_RULES, Most: maxConcerns, Find: s.formerLogins},
 			{For: attention.Status | attention.Diagnosis | attention.Messages, Most: maxConcerns, Find: s.troubles},
+			{For: attention.Status | attention.Diagnosis | attention.Messages, Check: warderv1.Check_CHECK_RULES, Find: s.obstacles},
 			{For: attention.Status | attention.Diagnosis | attention.Messages, Most: maxConcerns, Find: s.stuckLocks},
 			{For: attention.Messages, Find: s.ignoredConsumers},
 			{For: attention.Diagnosis, Check: warderv1.Check_CHECK_RULES, Find: s.unsafeSources},
@@ -108,12 +109,10 @@ func (s sourceService) troubles(ctx context.Context) (troubles []attention.Condi
 	}
 	for _, r := range all {
 		c := attention.Condition{Remedy: r.Remedy(now), Subject: r.Secret.String(), IsUrgent: r.IsUnconfirmed}
-		obstacle := s.store.Obstacle(ctx, r)
 		switch isOnlyWaiting := r.IsWaiting() && r.Error+r.Failure == ""; {
-		case obstacle != nil:
-			c.Kind, c.Title = attention.RotationFailing, fmt.Sprintf("no rotation of %s can start", r.Secret)
-			c.Problem, c.Remedy = fmt.Sprintf("%s (%s)", c.Title, obstacle.Problem), obstacle.Remedy
 		case c.Remedy == "", isOnlyWaiting && hasFailed[r.Secret]: // the failure has its own message
+			continue
+		case s.store.Obstacle(ctx, r) != nil: // so has the obstacle
 			continue
 		case isOnlyWaiting && r.NeededBy() != "":
 			c.Kind, c.Title = attention.RotationLoginInUse, fmt.Sprintf("a program still uses the old login of %s", r.Secret)
@@ -132,6 +131,24 @@ func (s sourceService) troubles(ctx context.Context) (troubles []attention.Condi
 		add(e.Secret, onlyExpired(e))
 	}
 	return troubles, errors.Join(err, failuresErr, expiredErr)
+}
+
+// obstacles names the sources at which no routine rotation can start.
+func (s sourceService) obstacles(ctx context.Context) (found []attention.Condition, _ error) {
+	all, err := s.store.List(ctx)
+	for _, r := range all {
+		obstacle := s.store.Obstacle(ctx, r)
+		if obstacle == nil {
+			continue
+		}
+		title := fmt.Sprintf("no rotation of %s can start", r.Secret)
+		found = append(found, attention.Condition{
+			Problem: fmt.Sprintf("%s (%s)", title, obstacle.Problem), Remedy: obstacle.Remedy, IsUrgent: r.IsUnconfirmed,
+			Kind: attention.RotationFailing, Subject: r.Secret.String(), Title: title,
+			Namespace: r.Secret.Namespace, IsShownTo: readsSecret(r.Secret),
+		})
+	}
+	return found, err
 }
 
 func (s sourceService) stuckLocks(ctx context.Context) (found []attention.Condition, _ error) {

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/connstring"
 	"warder/daemon/secrets/database/engine"
+	"warder/internal/dblogin"
 	"warder/keystore/kv"
 )
 
@@ -39,8 +40,13 @@ func (r *Record) isUrgent() bool { return r.isExposed() || r.Urgency.RevokeAfter
 // isUnused reports whether no rotation has begun at a database's source.
 func (r *Record) isUnused() bool { return r.isDatabase() && r.ID == "" && !r.Active.IsManaged }
 
-// mayHaveObstacle needs no values. After the first rotation, each field has what Warder has written.
-func (r *Record) mayHaveObstacle() bool { return r.isDatabase() && !r.Active.IsManaged }
+// hasOriginalLogin needs no values. After the first rotation, each of the source's fields has what Warder has written.
+func (r *Record) hasOriginalLogin() bool { return r.isDatabase() && !r.Active.IsManaged }
+
+// namesNoFields reports whether nobody has said which fields of a database's source rotate.
+func (r *Record) namesNoFields() bool { return r.isDatabase() && len(r.Settings.Fields) == 0 }
+
+func (r *Record) mayHaveObstacle() bool { return r.hasOriginalLogin() || r.namesNoFields() }
 
 // obstacle returns why the fields allow no routine rotation, or nil. The record must have its values.
 func (r *Record) obstacle(tx *kv.Tx) (*FieldProblem, error) {
@@ -51,12 +57,31 @@ func (r *Record) obstacle(tx *kv.Tx) (*FieldProblem, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, check := range []func(content) *FieldProblem{r.checkStrings, r.checkUser, r.checkUnnamedFields, r.checkReplacesLogin} {
-		if found := check(c); found != nil {
-			return found, nil
+	if r.hasOriginalLogin() {
+		for _, check := range []func(content) *FieldProblem{r.checkStrings, r.checkUser, r.checkUnnamedFields, r.checkReplacesLogin} {
+			if found := check(c); found != nil {
+				return found, nil
+			}
 		}
 	}
-	return nil, nil
+	if !r.namesNoFields() {
+		return nil, nil
+	}
+	role, err := database.RoleIn(tx, r.Secret.Namespace, r.Settings.Role)
+	return r.checkSameLogin(c, role.DBName), err
+}
+
+// checkSameLogin finds a further field with the login that a rotation replaces. The rotation would wait for that field for ever.
+func (r *Record) checkSameLogin(c content, dbname string) *FieldProblem {
+	for _, l := range c.findLogins(database.Destination{Login: dblogin.Login{DBName: dbname}}) {
+		if l.user == r.login(r.Active).Name {
+			return &FieldProblem{
+				fmt.Sprintf("a rotation of %s would leave the present login in the field %s", r.Secret, l.field),
+				fmt.Sprintf("give --field %s to rotate it too, or --field username,password to leave it", strings.Join(l.mappings, ",")),
+			}
+		}
+	}
+	return nil
 }
 
 // checkStrings finds a connection string that a rotation cannot write back.
@@ -196,7 +221,7 @@ func (s *Store) Losses(ctx context.Context, h credential.Handle) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a client's attempt lasts three
 	defer cancel()
 	r, _ := s.Get(ctx, h) // the caller's change reports the error
-	if r == nil || !r.mayHaveObstacle() {
+	if r == nil || !r.hasOriginalLogin() {
 		return nil
 	}
 	present := r.logins(r.Active.Fields)
@@ -213,7 +238,7 @@ func (s *Store) Losses(ctx context.Context, h credential.Handle) error {
 func (s *Store) compareLogins(ctx context.Context, r *Record, next database.Login) (warnings []string, _ error) {
 	found, err := s.Databases.Compare(ctx, r.logins(r.Active.Fields), next)
 	mayLose := r.isUrgent() || r.AcceptsLosses
-	if err != nil && !mayLose && !r.Active.IsManaged {
+	if err != nil && !mayLose { // the step is repeated
 		return nil, err
 	}
 	if len(found.Losses) > 0 && !mayLose {
