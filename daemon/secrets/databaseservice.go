@@ -123,6 +123,9 @@ func (s databaseService) ListDatabases(ctx context.Context, _ *warderv1.ListData
 	roles, failure := s.store.Roles(ctx, rpc.AuthorizedResource(ctx).Namespace)
 	slices.SortFunc(databases, func(a, b database.Database) int { return cmp.Compare(a.Name.String(), b.Name.String()) })
 	slices.SortFunc(roles, func(a, b database.Role) int { return cmp.Compare(a.Name.String(), b.Name.String()) })
+	for _, d := range databases {
+		d.MarkOpenLogins(roles)
+	}
 	describe := fromDatabase
 	if isWorkload(rpc.CallerOf(ctx)) {
 		describe = namesOfDatabase

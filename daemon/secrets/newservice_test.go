@@ -113,10 +113,9 @@ func TestJobBorrowsTheRightToRolesFromItsApprover(t *testing.T) {
 		}
 		r.Warder("export $DIR/config shop --yes --database-roles", "created +shop/database-roles/old.yaml")
 		r.Warder("export $DIR/config shop --yes", "!deleted +shop")
-		r.Fails(applyFolder+r.asJob, "names Workload and the action")
+		r.Warder(applyFolder+r.asJob, "no changes")
 
 		r.permit(2)
-		r.Warder(applyFolder+r.asJob, "no changes")
 		r.write("database-roles/old.yaml", "{database: shop/main, role: app}")
 		r.Warder("apply $DIR/config --dry-run"+r.asJob, "-max_users: 7", "!ttl")
 		r.write("database-roles/new.yaml", "{database: missing, role: app}")

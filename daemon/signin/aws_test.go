@@ -41,8 +41,8 @@ func TestRoleAtAWSSignsInAndRenews(t *testing.T) {
 		add := "issuer add aws $ADMIN --preset aws --identity workload:trading/bot --ttl 2m --keys-file $DIR/keys.json --url " + f.issuer.URL
 		f.warder(0, add+" --require sub=arn:aws:iam::123456789012:role/bot --require /https:~1~1sts.amazonaws.com~1/source_region=eu-west-1")
 		f.warder(2, add+" --require sub=arn:aws:sts::123456789012:assumed-role/bot/i-1", "not its session")
-		f.warder(0, "issuer add any $ADMIN --preset jwt --identity workload:trading/bot --keys-file $DIR/keys.json --require sub=arn:* "+
-			"--url https://a.tokens.sts.global.api.aws.invalid", "use --preset aws")
+		f.warder(2, "issuer add any $ADMIN --preset jwt --identity workload:trading/bot --keys-file $DIR/keys.json --require sub=arn:* "+
+			"--url https://a.tokens.sts.global.api.aws.invalid", "other users of aws could sign in")
 
 		const signIn = " $CA --sign-in trading/aws --proof "
 		f.env["AWS_ACCESS_KEY_ID"] = "other"

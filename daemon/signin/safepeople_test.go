@@ -93,6 +93,13 @@ func TestStoredIssuerWithoutABranchIsNamedAndKept(t *testing.T) {
 		}))
 		f.Warder(add + " --ttl 10m")
 		f.Says("diagnose", "every branch and pull request can sign in at the issuer shop/github", "--replace, and --require ref=")
+
+		f.Warder("export $DIR/files shop")
+		f.Warder("apply $DIR/files --check", "no changes")
+		rebuilt := testnode.NewFixtureWithIssuers(t)
+		rebuilt.Warder("apply "+f.Dir+"/files --yes", `refs/\*`, "done: create issuer shop/github")
+		rebuilt.Warder("apply "+f.Dir+"/files --check", "no changes")
+
 		f.Warder(add + " --require ref=refs/heads/main")
 		f.Says("diagnose", "!every branch")
 	})

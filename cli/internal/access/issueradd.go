@@ -129,9 +129,6 @@ func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err err
 				return err
 			}
 		}
-		if o.settings.GetPreset() != "aws" && strings.Contains(o.settings.GetUrl(), ".tokens.sts.global.api.aws") {
-			c.LogWarnings([]string{"all roles of the account share this issuer: use --preset aws, which demands an exact role"})
-		}
 		request := &warderv1.AddIssuerRequest{Settings: &o.settings, Replace: o.replace}
 		home := cmp.Or(o.settings.GetIdentity().GetNamespace(), c.Settings.Namespace)
 		if o.settings.GetPreset() == "oidc" {

@@ -93,6 +93,9 @@ func (p *plan) note(ch *change, result *warderv1.CheckPlanResponse) {
 	if remedy := cmp.Or(ch.remedyFor(result.GetError().GetReason()), result.GetError().GetHint()); remedy != "" {
 		problem += "; " + remedy
 	}
+	if ch.ref.kind == source && result.GetError().GetReason() == warderv1.Reason_REASON_INVALID_ARGUMENT {
+		problem += "; in " + ch.ref.path() + ", --field A,B is the line fields: [A, B]; to go on without this source, delete that file"
+	}
 	addOnce(&p.Refusals, ch.ref.String()+": "+problem)
 }
 

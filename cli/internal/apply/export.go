@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -41,6 +42,7 @@ func NewExportCmd(sess *session.Session) *cobra.Command {
 		Use:   "export FOLDER [NAMESPACE…]",
 		Short: "Write identities, policies, issuers, signers, limits and device profiles to a folder",
 		Long: `Write the configuration of namespaces as files for "warder apply". They hold no secrets.
+They spell out what the cluster has accepted, such as an issuer for all branches, so that a new cluster accepts it too.
 
 A cluster has no list of its namespaces, so name each one. The default is those that the folder has. For a new folder, it is your
 context's namespace and that of your identity. If neither the cluster nor the folder has a namespace that you name, the command fails and writes nothing.
@@ -53,7 +55,8 @@ so that "warder apply --prune" can tell when their files are deleted. The comman
 			return newCluster(c).export(client.Linearizable(c.Context()), c.Args[0], c.Args[1:], o)
 		}),
 	}
-	cmd.Flags().BoolVar(&o.databaseRoles, "database-roles", false, "also write database roles, in namespaces that have no such file yet")
+	cmd.Flags().BoolVar(&o.databaseRoles, "database-roles", false,
+		"write database roles in namespaces that have no such file yet (default: where a source needs one)")
 	command.AddYesFlag(cmd, &o.yes)
 	return cmd
 }
@@ -100,13 +103,14 @@ func (c *cluster) export(ctx context.Context, dir string, namespaces []string, o
 		addExportedList(texts, dir, namespace, stored)
 	}
 	for _, r := range stored.sorted() {
+		text := render(r, makeExplicit(r, stored[r], stored))
 		switch file := files[r]; {
 		case file == "":
-			result.Created, texts[r.path()] = append(result.Created, r.path()), render(r, stored[r])
-		case c.isCurrent(dir, file, r, stored[r]):
+			result.Created, texts[r.path()] = append(result.Created, r.path()), text
+		case c.isCurrent(dir, file, r, stored):
 			result.Unchanged++
 		default:
-			result.Replaced, texts[file] = append(result.Replaced, file), render(r, stored[r])
+			result.Replaced, texts[file] = append(result.Replaced, file), text
 		}
 	}
 	for _, r := range existing.sorted() {
@@ -146,6 +150,9 @@ func (c *cluster) readNamespace(ctx context.Context, all objects, namespace stri
 	for _, omission := range omissions {
 		c.Notice(omission)
 	}
+	if err == nil && !c.Cmd.Flags().Changed("database-roles") {
+		err = c.addRolesOfSources(ctx, all, namespace)
+	}
 	if err != nil || !all.hasKind(namespace, device) {
 		return err
 	}
@@ -164,10 +171,14 @@ func (c *cluster) readNamespace(ctx context.Context, all objects, namespace stri
 	return nil
 }
 
-// isCurrent reports whether a file says what the cluster has.
-func (c *cluster) isCurrent(dir, file string, r ref, stored *object) bool {
+// isCurrent reports whether a file says what the cluster has, in the explicit form.
+func (c *cluster) isCurrent(dir, file string, r ref, all objects) bool {
+	stored := all[r]
 	o, err := readObject(dir, file, r, c.audience)
 	if err != nil {
+		return false
+	}
+	if !proto.Equal(o.settings, makeExplicit(r, o, all).settings) {
 		return false
 	}
 	resolveProviderOnly(o, nil) // the file must also rebuild the issuer

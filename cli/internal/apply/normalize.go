@@ -18,6 +18,7 @@ import (
 	"warder/internal/issuerpreset"
 	"warder/internal/lazy"
 	"warder/internal/limitfield"
+	"warder/internal/policynote"
 )
 
 // normalize changes settings so that two are equal if they mean the same to a node. It returns an error for what a node would refuse, or
@@ -185,7 +186,8 @@ func matches(file, stored *object) bool {
 		proto.Equal(file.settings, withoutDerived(stored, file).settings)
 }
 
-// withoutDerived returns stored without the settings that the node has found out and that file leaves out. Both can be nil.
+// withoutDerived returns stored without the settings that the node has found out and that file leaves out. If the file has the explicit
+// form, so has the result. Both can be nil.
 func withoutDerived(stored, file *object) *object {
 	if stored == nil || file == nil {
 		return stored
@@ -200,9 +202,18 @@ func withoutDerived(stored, file *object) *object {
 		if own := settingsOf[*warderv1.IssuerSettings](file); own.GetKeys()+own.GetKeysUrl() == "" {
 			s.KeysUrl = ""
 		}
+		if len(settingsOf[*warderv1.IssuerSettings](file).GetConditions()) > len(s.GetConditions()) {
+			admitAnyBranch(s)
+		}
+	case *warderv1.Policy:
+		if policynote.Strip(s.GetText()) == policynote.Strip(file.policyText()) {
+			s.Text = file.policyText()
+		}
 	case *warderv1.SourceSettings:
 		if own := settingsOf[*warderv1.SourceSettings](file); own.GetDatabaseRole() != "" && len(own.GetFields()) == 0 {
 			s.Fields = nil
+		} else if !stored.needsAttention {
+			nameLoginFields(s)
 		}
 	case *warderv1.DatabaseRole:
 		clearRoleDefaults(s, settingsOf[*warderv1.DatabaseRole](file), stored.defaultDBName)

@@ -168,10 +168,11 @@ type object struct {
 	omitsProviderOnly bool // an issuer for people
 
 	// Only from the cluster:
-	version       uint64 // the revision of a policy or a limit, or the epoch of an identity
-	isHalfRemoved bool   // an issuer whose removal was interrupted
-	wasPruned     bool   // a workload that is disabled only because its file was missing
-	defaultDBName string // of a database role
+	version        uint64 // the revision of a policy or a limit, or the epoch of an identity
+	isHalfRemoved  bool   // an issuer whose removal was interrupted
+	wasPruned      bool   // a workload that is disabled only because its file was missing
+	defaultDBName  string // of a database role
+	needsAttention bool   // a source that cannot rotate, or whose rotation has failed
 }
 
 // settingsOf returns an object's settings, or nil if o is nil.

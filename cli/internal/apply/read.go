@@ -104,6 +104,10 @@ func (c *cluster) listForFolder(
 		} else if errors.Is(err, client.ErrProductOff) {
 			return failure.Refusal("to leave it off, delete "+namespace+"/"+k.folder()+"/ from the folder", "%s", failure.Summary(err))
 		}
+		if k == databaseRole {
+			return failure.WithHint(err, client.ErrPermissionDenied,
+				"a job needs database-role.read; or delete "+namespace+"/"+k.folder()+"/, and export with --database-roles=false")
+		}
 		action := map[kind]string{signer: "signer.read", source: "credential.read"}[k]
 		if action == "" || files.hasKind(namespace, k) {
 			return err
@@ -133,7 +137,7 @@ func (c *cluster) listKind(ctx context.Context, all objects, namespace string, k
 	case source:
 		reply, err := session.FetchAllPages(ctx, c.Sources.ListSources, &warderv1.ListSourcesRequest{Namespace: namespace})
 		return each(reply.GetSources(), err, func(s *warderv1.Source) error {
-			return c.add(all, ref{k, namespace, s.GetName(), ""}, &object{settings: s.GetSettings()})
+			return c.add(all, ref{k, namespace, s.GetName(), ""}, &object{settings: s.GetSettings(), needsAttention: s.GetRemedy() != ""})
 		})
 	case limit:
 		reply, err := c.Risk.ListLimits(ctx, &warderv1.ListLimitsRequest{Namespace: namespace})

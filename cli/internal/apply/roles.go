@@ -32,6 +32,22 @@ func (c *cluster) listRoles(ctx context.Context, all objects, namespace string) 
 	})
 }
 
+// addRolesOfSources adds a namespace's database roles if its sources need some.
+func (c *cluster) addRolesOfSources(ctx context.Context, all objects, namespace string) error {
+	needsRole := func(r ref) bool {
+		return r.namespace == namespace && settingsOf[*warderv1.SourceSettings](all[r]).GetDatabaseRole() != ""
+	}
+	if all.hasKind(namespace, databaseRole) || !slices.ContainsFunc(all.sorted(), needsRole) {
+		return nil
+	}
+	err := c.list(ctx, all, namespace, databaseRole)
+	if errors.Is(err, client.ErrPermissionDenied) {
+		c.Noticef("the database roles of %s are left out, because you may not list them; a new cluster needs them for the sources", namespace)
+		return nil
+	}
+	return err
+}
+
 func checkRole(r *warderv1.DatabaseRole) error {
 	if r.GetDatabase() == "" || r.GetRole() == "" {
 		return errors.New("a database role needs database, and role, which names the server's role whose rights its users get")
@@ -58,6 +74,9 @@ func clearRoleDefaults(stored, file *warderv1.DatabaseRole, dbname string) {
 	}
 	if file.GetTls() == "" { // a stored role keeps its mode
 		stored.Tls = ""
+	}
+	if !file.GetAllowLogin() { // only a new role needs it
+		stored.AllowLogin = false
 	}
 	if file.GetDbname() == "" && stored.GetDbname() == dbname {
 		stored.Dbname = ""

@@ -8,6 +8,8 @@ import (
 	"github.com/cedar-policy/cedar-go"
 	publicast "github.com/cedar-policy/cedar-go/ast"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
+
+	"warder/internal/lazy"
 )
 
 // statement is a statement of a policy. The order of a plan depends on which ones it adds and drops. Only nodes evaluate them.
@@ -33,10 +35,16 @@ func statementsOf(o *object) (found statements) {
 		_, demandsApprovals := p.Annotations()["approvals"]
 		tree := *(*ast.Policy)(p.AST())
 		tree.Annotations = slices.DeleteFunc(slices.Clone(tree.Annotations), func(a ast.AnnotationType) bool { return a.Key == "id" })
-		found = append(found, statement{p.Effect(), string((*publicast.Policy)(&tree).MarshalCedar()), demandsApprovals})
+		found = append(found, statement{p.Effect(), spell(&tree), demandsApprovals})
 	}
 	return found
 }
+
+// spell returns a statement's text, without comments.
+func spell(tree *ast.Policy) string { return string((*publicast.Policy)(tree).MarshalCedar()) }
+
+// namedEntity matches an entity in the result of [spell], and captures its type and its ID.
+var namedEntity = lazy.Regexp(`(\w+)::"([a-z0-9./-]+)"`)
 
 func (all statements) without(others statements) statements {
 	return slices.DeleteFunc(slices.Clone(all), func(s statement) bool { return slices.Contains(others, s) })

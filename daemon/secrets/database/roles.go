@@ -71,7 +71,7 @@ func (s *Store) Roles(ctx context.Context, namespace identity.Name) ([]Role, err
 }
 
 // PutRole stores a role, if a user of it can be created and dropped. Zero fields get their defaults. by is the holder of that user.
-// An empty TLS keeps a stored role's. A rehearsal does not connect to the server.
+// An empty TLS keeps a stored role's. A rehearsal creates no user.
 func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Role, warnings []string, err error) {
 	d, err := s.database(ctx, r.database())
 	if err != nil {
@@ -92,11 +92,11 @@ func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Ro
 	if r.TLS, err = s.chooseTLS(ctx, r, stored, d); err != nil {
 		return r, nil, err
 	}
+	if err := s.checkOpenLogins(ctx, d, r, stored); err != nil {
+		return r, nil, err
+	}
 	if kvwrite.Rehearsal(ctx) == nil {
 		err = s.withConn(ctx, &d, ErrSettings, func(conn engine.Conn) error {
-			if err := checkOpenLogins(ctx, conn, r, stored); err != nil {
-				return err
-			}
 			warnings, err = s.tryRole(ctx, conn, d, r, by)
 			return err
 		})

@@ -3,66 +3,29 @@ package issuer
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"warder/daemon/core/problem"
+	"warder/internal/issuerpreset"
 )
 
 // This file keeps the jobs of unreviewed branches and of pull requests from signing in, unless an issuer's conditions ask for them.
 
 var errAnyBranch = problem.Public(problem.InvalidArgument, "the jobs of every branch and pull request could sign in")
 
-// branchMarks has the claims that begin with a repository, each with the texts after which a branch or an environment follows.
-var branchMarks = map[string][]string{
-	"sub":               {":ref:", ":environment:"},
-	"workflow_ref":      {"@"},
-	"job_workflow_ref":  {"@"},
-	"ci_config_ref_uri": {"@"},
-}
-
-// ciPreset returns the preset whose rules for branches apply to the issuer.
-func (i *Issuer) ciPreset() Preset {
-	if presets()[i.Preset].anyBranch != "" {
-		return i.Preset
-	}
-	return presetOfSharedURL(i.URL)
-}
-
 // LacksBranch reports whether the issuer is for CI jobs, and its conditions say nothing about branches or environments.
 func (i *Issuer) LacksBranch() bool {
-	rules := presets()[i.ciPreset()]
-	if rules.anyBranch == "" || i.HasLinks() { // a link names one subject
+	ci, isForJobs := issuerpreset.CIOf(string(i.Preset), i.URL)
+	if !isForJobs || i.HasLinks() { // a link names one subject
 		return false
 	}
-	return !slices.ContainsFunc(i.Conditions, rules.namesBranch)
-}
-
-func (r presetRules) namesBranch(c Condition) bool {
-	claim := strings.TrimPrefix(c.Claim, "/")
-	if slices.Contains(r.branchClaims, claim) {
-		return true
-	}
-	marks, hasMarks := branchMarks[claim]
-	if !hasMarks {
-		return false
-	}
-	for _, value := range c.Values {
-		isMarked := slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(value, mark) })
-		if strings.HasSuffix(value, "*") && !isMarked {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(i.Conditions, func(c Condition) bool { return ci.NamesBranch(c.Claim, c.Values) })
 }
 
 // BranchAdvice names the conditions with which an issuer no longer lacks a branch.
 func (i *Issuer) BranchAdvice() string {
-	main := "ref=refs/heads/main"
-	if i.ciPreset() == GitLab {
-		main = "ref_path=refs/heads/main"
-	}
-	return fmt.Sprintf("--require %s or --require environment=NAME; to admit all jobs, --require '%s'", main,
-		presets()[i.ciPreset()].anyBranch)
+	ci, _ := issuerpreset.CIOf(string(i.Preset), i.URL)
+	const format = "--require %s=refs/heads/main or --require environment=NAME; to admit all jobs, --require '%[1]s=%s'"
+	return fmt.Sprintf(format, ci.RefClaim, issuerpreset.AnyRef)
 }
 
 // checkBranch refuses settings that lack a branch. An issuer that is stored without one can still be changed, so that it can get new keys.
@@ -73,5 +36,7 @@ func (i *Issuer) checkBranch(stored *Issuer) error {
 	if stored != nil && stored.LacksBranch() {
 		return nil
 	}
-	return fmt.Errorf("%w: add a condition, with %s", errAnyBranch, i.BranchAdvice())
+	ci, _ := issuerpreset.CIOf(string(i.Preset), i.URL)
+	return fmt.Errorf("%w: add a condition, with %s; in a file, add {claim: %s, values: [%s]} or a narrower one to conditions",
+		errAnyBranch, i.BranchAdvice(), ci.RefClaim, issuerpreset.AnyRef)
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -35,9 +34,6 @@ type presetRules struct {
 	tenantClaims []string
 	sharedHosts  []string // where the public service runs
 	runClaim     string   // identifies the run of a CI job
-	// branchClaims tell the jobs of a repository apart. anyBranch is the condition that admits them all on purpose.
-	branchClaims []string
-	anyBranch    string
 }
 
 func presets() map[Preset]presetRules {
@@ -45,13 +41,11 @@ func presets() map[Preset]presetRules {
 		Kubernetes: {tenantClaims: []string{"sub", "/kubernetes.io/namespace"}},
 		GitHubActions: {
 			tenantClaims: []string{"repository_id", "repository_owner_id"}, sharedHosts: []string{"token.actions.githubusercontent.com"},
-			runClaim: "run_id", branchClaims: []string{"ref", "environment", "ref_protected"}, anyBranch: "ref=refs/*",
+			runClaim: "run_id",
 		},
-		GitLab: {
-			tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}, runClaim: "job_id",
-			branchClaims: []string{"ref", "ref_path", "environment", "ref_protected", "environment_protected"}, anyBranch: "ref_path=refs/*",
-		},
-		AWS: {tenantClaims: []string{"sub"}}, // all roles of an account share its issuer, and choose their own request_tags
+		GitLab: {tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}, runClaim: "job_id"},
+		// All roles of an account share its issuer, and choose their own request_tags.
+		AWS: {tenantClaims: []string{"sub"}},
 		Google: {
 			tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"},
 		},
@@ -80,9 +74,9 @@ func (p Preset) keyUse() string {
 // presetOfSharedURL returns the preset of a well-known public service, or JWT.
 // The rules of that preset apply even if the operator registers the service with another preset.
 func presetOfSharedURL(issuerURL string) Preset {
-	host := issuerURL // some of Google's tokens have no scheme
-	if parsed, err := url.Parse(issuerURL); err == nil && parsed.Host != "" {
-		host = parsed.Hostname()
+	host := issuerpreset.Host(issuerURL)
+	if strings.Contains(host, ".tokens.sts.global.api.aws") { // each account has a host of its own
+		return AWS
 	}
 	for preset, rules := range presets() {
 		if slices.Contains(rules.sharedHosts, host) {
