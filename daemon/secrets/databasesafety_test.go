@@ -145,3 +145,29 @@ func TestTakingADatabaseUserFromAProgramMustBeAccepted(t *testing.T) {
 		f.Warder("identity groups workload:shop/web aps")
 	})
 }
+
+func TestSingleVariablesOfADatabaseUserBringItsTLSMode(t *testing.T) {
+	testnode.TestFromNow(t, func(t *testing.T) {
+		f, _, _ := newDatabaseFixture(t)
+		for flag, want := range map[string]string{
+			"PGUSER=database/shop/app:PGUSER": `\Averify-full /.*\.pem\n`, "URL=database/shop/app:DATABASE_URL": `\A\n`,
+		} {
+			p := f.start("exec --env "+flag+" -- sh -c", "echo $PGSSLMODE $PGSSLROOTCERT")
+			p.expectEnd(0, "")
+			f.Match(flag, p.stdout.String(), []string{want})
+		}
+	})
+}
+
+func TestPlainExecEndsWithItsDatabaseUser(t *testing.T) {
+	testnode.TestFromNow(t, func(t *testing.T) {
+		f, _, _ := newDatabaseFixture(t)
+		f.Warder(putRole + " --ttl 1m")
+		for _, command := range []string{"database revoke shop/app --yes", "database role delete shop/app --yes"} {
+			p := f.start("exec --env-from database/shop/app -- sh -c", "echo started; exec sleep 600")
+			p.await(&p.stdout, "started")
+			f.Warder(command)
+			p.expectEnd(2, "the program was stopped, because its user of database/shop/app ends")
+		}
+	})
+}

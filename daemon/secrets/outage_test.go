@@ -1,15 +1,19 @@
 package secrets_test
 
 import (
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"warder/internal/testkit/testnode"
+	"warder/internal/testkit/virtualtime"
 )
 
 const twoDays = 48 * time.Hour
 
-// A running process would slow virtual time down, so the agent stands for "exec --restart", which has the same store.
 func TestProgramsOutlastAnOutageOfTwoDays(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newCopyFixture(t)
@@ -20,6 +24,14 @@ func TestProgramsOutlastAnOutageOfTwoDays(t *testing.T) {
 		f.job("", "ann")
 		agent := f.start("agent secrets --file $DIR/user=app:DB_USER" + rarely)
 		defer func() { agent.stop(); agent.expectEnd(0, "") }()
+		outageEnds := make(chan struct{})
+		waitAfterOutage := func(child *exec.Cmd) error { // polling a real process would slow virtual time down
+			<-outageEnds
+			return virtualtime.WaitForProgram(child)
+		}
+		server := f.startWaiting(waitAfterOutage, "exec --env U=app:DB_USER --restart"+rarely+"-- sh -c",
+			`trap 'echo "still $U"' USR1; echo $$; while :; do sleep 0.1; done`)
+		server.await(&server.stdout, `\A\d+\n`)
 		time.Sleep(2 * time.Minute)
 
 		f.stopNode()
@@ -32,7 +44,13 @@ func TestProgramsOutlastAnOutageOfTwoDays(t *testing.T) {
 
 		f.startNode()
 		time.Sleep(11 * time.Minute)
+		close(outageEnds)
+		process, err := strconv.Atoi(strings.TrimSpace(server.stdout.String()))
+		f.Check(err)
+		f.Check(syscall.Kill(process, syscall.SIGUSR1))
+		server.await(&server.stdout, `\A\d+\nstill ann\n\z`)
 		f.Warder("identity revoke workload:shop/web --yes")
+		server.expectEnd(2, "the program was stopped")
 		inGo.expectSoon(t, "shop/app", "")
 		if f.hasFile("user") {
 			t.Error("the file has outlasted the revocation")

@@ -8,12 +8,14 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"warder/cli"
 	"warder/internal/testkit/memnet"
@@ -71,6 +73,11 @@ func (o *outputFile) String() string {
 
 // start runs "warder COMMAND" as the workload. Unlike command, the further arguments are not split.
 func (f programFixture) start(command string, args ...string) *program {
+	return f.startWaiting(virtualtime.WaitForProgram, command, args...)
+}
+
+// startWaiting is [programFixture.start] with another way to wait for the end of the command's child.
+func (f programFixture) startWaiting(wait func(*exec.Cmd) error, command string, args ...string) *program {
 	ctx, stop := context.WithCancel(f.T.Context())
 	p := &program{t: f.T, stop: stop, stdout: newOutputFile(f.T), stderr: newOutputFile(f.T)}
 	variables := map[string]string{"DIR": f.Dir, "WARDER_CONTEXT": filepath.Join(f.Dir, "web", "context.yaml")}
@@ -80,7 +87,7 @@ func (f programFixture) start(command string, args ...string) *program {
 	var running sync.WaitGroup
 	running.Go(func() {
 		code = cli.Run(ctx, cli.Env{
-			WaitForProgram: virtualtime.WaitForProgram, Network: memnet.Of(f.T),
+			WaitForProgram: wait, Network: memnet.Of(f.T),
 			Args: args, Stdout: p.stdout.file, Stderr: p.stderr.file, Getenv: getenv,
 		})
 	})
@@ -358,5 +365,20 @@ func TestFieldThatCollidesStopsNoProgram(t *testing.T) {
 		f.start(command, "true").expectEnd(1, cause)
 		f.Warder("identity revoke workload:shop/web --yes")
 		server.expectEnd(2, "the program was stopped")
+	})
+}
+
+func TestFinishedAgentIsNoRunningProgram(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		for _, flags := range []string{"", " --ephemeral", " --reload true"} {
+			f.permit()
+			f.start("agent secrets --once --file $DIR/user=app:DB_USER"+flags).expectEnd(0, "")
+			for _, pause := range []time.Duration{0, 10 * time.Second} {
+				f.permit()
+				time.Sleep(pause)
+				f.Pipe(`permit (principal is Workload, action == Action::"token.issue", resource);`, "policy put shop/web -")
+			}
+		}
 	})
 }

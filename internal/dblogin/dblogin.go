@@ -24,6 +24,17 @@ func IsOptional(field string) bool {
 		field)
 }
 
+// TLSFieldsFor returns the fields that protect a user's name or password. Other fields have none; a URL has its own parameters.
+func TLSFieldsFor(field string) []string {
+	switch field {
+	case "PGUSER", "PGPASSWORD":
+		return []string{"PGSSLMODE", "PGSSLROOTCERT"}
+	case "MYSQL_USER", "MYSQL_PWD":
+		return []string{"MYSQL_SSL_MODE", "MYSQL_SSL_CA"}
+	}
+	return nil
+}
+
 // mySQLModes are the values of the option --ssl-mode, by those of libpq.
 var mySQLModes = map[string]string{"verify-full": "VERIFY_IDENTITY", "verify-ca": "VERIFY_CA", "require": "REQUIRED", "disable": "DISABLED"}
 

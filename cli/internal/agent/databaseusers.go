@@ -2,9 +2,11 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
+	"warder/api/client"
 	"warder/cli/internal/delivery"
 	"warder/cli/internal/failure"
 	"warder/internal/dblogin"
@@ -66,12 +68,17 @@ func (d *databaseUsers) keep(ctx context.Context) {
 }
 
 // follow schedules the program's end once the store has the next user. Before that, a new start could get no user either.
+// If the cluster refuses the role, it has ended the user too.
 func (d *databaseUsers) follow(ctx context.Context, name string, held *heldUser) {
 	latest, err := d.source.Store.Get(name)
-	if err != nil || held.end != nil {
+	if errors.Is(err, client.ErrSecretTooOld) { // an outage
 		return
 	}
-	if latest.Version == held.version {
+	if err != nil {
+		d.stopProgram(name)
+		return
+	}
+	if held.end != nil || latest.Version == held.version {
 		return
 	}
 	if dblogin.FromFields(latest.Fields).User == held.name {

@@ -62,6 +62,7 @@ never comes back. See docs/guides/rotation.md.
 
 The name database/NAMESPACE/ROLE stands for a new user in a database, with the fields PGUSER, PGPASSWORD, PGHOST, PGPORT, PGDATABASE and
 DATABASE_URL (MySQL: MYSQL_USER, MYSQL_PWD and so on). The command renews the user, and revokes it when the program exits.
+With --env for the user or the password, the program also gets the role's TLS variables, unless they are set.
 When the user reaches its role's --max-ttl, --restart gives the program the next one. Without it, the command stops the program, and fails.
 
 With --mask, the program writes to pipes, and the command replaces the variables' values with *** in each line. That guards against

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"warder/api/client"
 	"warder/cli/internal/delivery"
 	"warder/cli/internal/failure"
 	"warder/internal/dblogin"
@@ -117,6 +118,9 @@ func (e Environment) Variables(values delivery.Values) (variables []string, err 
 			}
 		}
 	}
+	if err := e.addTLSSettings(sources, values); err != nil {
+		return nil, err
+	}
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		value, err := values.Value(sources[name])
 		if err != nil && e.MayLack && !delivery.IsWithdrawn(err) {
@@ -134,6 +138,34 @@ func (e Environment) Variables(values delivery.Values) (variables []string, err 
 		variables = append(variables, name+"="+e.paths[name])
 	}
 	return variables, nil
+}
+
+// addTLSSettings gives a program the TLS mode and the CA of each database user whose name or password it gets with --env.
+// A variable that the program gets in any other way stays.
+func (e Environment) addTLSSettings(sources map[string]delivery.Field, values delivery.Values) error {
+	chosen, added := maps.Clone(sources), map[string]string{}
+	for _, variable := range slices.Sorted(maps.Keys(e.single)) {
+		from := e.single[variable]
+		if !client.IsDatabaseUser(from.Credential) {
+			continue
+		}
+		for _, name := range dblogin.TLSFieldsFor(from.Name) {
+			field := delivery.Field{Credential: from.Credential, Name: name}
+			value, err := values.Value(field)
+			if err != nil { // the role has no such setting
+				continue
+			}
+			if _, isChosen := chosen[name]; isChosen || os.Getenv(name) != "" {
+				continue
+			}
+			if earlier, isAdded := added[name]; isAdded && earlier != value {
+				return failure.New("choose one with --env "+name+"="+from.Credential+":"+name, "%s and %s need different values of %s",
+					sources[name].Credential, from.Credential, name)
+			}
+			sources[name], added[name] = field, value
+		}
+	}
+	return nil
 }
 
 // checkNoneLost returns an error if a program would lose some of its variables.
