@@ -173,3 +173,16 @@ func TestAConflictWithAnotherProgramEndsThePolling(t *testing.T) {
 		say(f, "/help", "/halt")
 	})
 }
+
+func TestReplacingAReceiverResetsNoSettingUnasked(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewNotifiedFixture(t)
+		f.AddReceiver("system/phone", "telegram", "command_users=7")
+		const add = "notify add system/desk --type telegram"
+		f.Warder(add + " --credential phone --events halt --commands")
+		f.Fails(add, "to keep what is stored, add --credential phone --events halt --commands;",
+			"--credential desk --events alert,halt,loss-limit,approval,change --commands=false")
+		f.Warder(add + " --credential phone --events alert,halt,loss-limit,approval,change --commands=false")
+		f.Warder(add + " --credential phone")
+	})
+}

@@ -222,7 +222,7 @@ var withoutCall = map[string]string{
 	"secret rotate": "it accepts the flag of credential rotate, and asks nothing", "secret update": "the same",
 	"credential update": "the same",
 	"device ca install": "it needs a maker's root and enrolled devices: see TestCommandsSayHowManyDevicesDepend",
-	"setup":             "it installs a service, as root", "use the keys of %s in %s": "the question of setup",
+	"setup":             "it installs a service, as root: see TestSetupWithKMS", "use the keys of %s in %s": "the question of setup",
 	"use the TPM, which protects your secrets better than SoftHSM": "an offer of setup, which a script declines",
 }
 

@@ -17,7 +17,7 @@ func TestMessagesAboutSecretsNameTheNextStep(t *testing.T) {
 		f.Says("secret put shop/db --field tls=@$DIR/cut --generate api-key,1st", "warning: field tls .*unreadable")
 		f.Warder("secret get shop/db", "argument tls", "!--field")
 		f.Warder("secret show shop/db --reveal", "--field tls")
-		f.Says("secret export shop/db --type env", "warning: api-key .*shell", "warning: 1st", "!warning: tls is")
+		f.Fails("secret export shop/db --type env", "1st is no name for a variable", "--type docker or json", "!BEGIN")
 		f.Says("secret export shop/db --type json", "!warning")
 
 		f.Says("secret list", "--all-namespaces lists 1 more", "!also lists")

@@ -2,6 +2,9 @@ package alerts
 
 import (
 	"cmp"
+	"errors"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,6 +17,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/slicesx"
 )
 
 func notificationsOf(c *session.Client) warderv1connect.NotificationServiceClient {
@@ -39,6 +43,7 @@ func newNotifyAddCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add NAME", Short: "Add or replace a receiver",
 		Long: `Add or replace a receiver. It gets the events of its namespace; in "system", those of all.
+To replace a receiver, repeat its flags: the command refuses to reset a setting that you leave out.
 Its address and secrets are the fields of a static credential, which you must be allowed to reveal:
 
   webhook    url, secret (at least 24 bytes in Base64)
@@ -74,6 +79,9 @@ program that uses the bot.`,
 			if ofCredential != namespace {
 				return failure.New("name the receiver as "+ofCredential+"/"+name, "the receiver and its credential must be in one namespace")
 			}
+			if err := checkReceiverResets(c, namespace, name); err != nil {
+				return err
+			}
 			reply, err := notificationsOf(c).PutReceiver(c.Context(), &warderv1.PutReceiverRequest{Namespace: namespace, Name: name, Type: kind, Credential: credential, Events: events})
 			problem := reply.GetReceiver().GetFailure()
 			if problem != "" {
@@ -106,6 +114,28 @@ program that uses the bot.`,
 	cmd.Flags().BoolVar(&takesCommands, "commands", false, "take commands from the Telegram users in the field command_users")
 	command.CompleteFlagValues(cmd, "type", types...)
 	return command.Require(cmd, "type")
+}
+
+// checkReceiverResets is [command.CheckResets] for "notify add".
+func checkReceiverResets(c *session.Client, namespace, name string) error {
+	all, err := notificationsOf(c).ListReceivers(client.Linearizable(c.Context()), &warderv1.ListReceiversRequest{Namespace: namespace})
+	if errors.Is(err, client.ErrPermissionDenied) { // storing one needs no right to read
+		return nil
+	}
+	stored := slicesx.First(all.GetReceivers(), func(r *warderv1.Receiver) bool { return r.GetName() == name })
+	if stored == nil {
+		return err
+	}
+	allEvents := []string{"alert", "halt", "loss-limit", "approval", "change"}
+	events := slices.DeleteFunc(slices.Clone(allEvents), func(event string) bool { return !slices.Contains(stored.GetEvents(), event) })
+	if stored.GetType() == "heartbeat" { // it gets none
+		events = allEvents
+	}
+	return command.CheckResets(c.Cmd,
+		command.Setting{Flag: "credential", Stored: stored.GetCredential(), Default: name},
+		command.Setting{Flag: "events", Stored: strings.Join(events, ","), Default: strings.Join(allEvents, ",")},
+		command.Setting{Flag: "commands", Stored: strconv.FormatBool(slices.Contains(stored.GetEvents(), "command")), Default: "false"},
+	)
 }
 
 func newNotifyTestCmd(sess *session.Session) *cobra.Command {

@@ -71,7 +71,8 @@ The command needs credential.reveal for each credential, and writes nothing unle
 					c.Noticef("%s is in quotes; for docker run --env-file, which would keep them, choose --type docker", e.Path[0])
 				}
 				if fileType == secretfile.Env && !shellVariable().MatchString(e.Path[0]) {
-					c.Logf("warning: %s is no name for a variable: a shell that loads the file prints its value in an error; rename the field", e.Path[0])
+					return failure.Refusal("rename the field, or choose --type docker or json",
+						"%s is no name for a variable: a shell that loads the file would print its value in an error", e.Path[0])
 				}
 				if fileType == secretfile.Env && secretfile.IsAmbiguousInEnv(e.Value) {
 					c.Logf("warning: dotenv or python-dotenv would read another value for %s, because of a quote, a backslash or a $; choose --type json for them", e.Path[0])

@@ -187,7 +187,7 @@ func TestAReceiverNeedsTheRightToRevealItsCredential(t *testing.T) {
 		u.run("credential update desk --field url=env:url --context DIR/clerk/context.yaml")
 		u.run("status", "another server, recipient, bot or authority")
 		u.run("credential update desk --field pasword=env:url")
-		u.refuse("notify add desk --type slack", `has no field "pasword"`)
+		u.refuse("notify add desk --type slack --events halt,alert", `has no field "pasword"`)
 		u.run("notify remove desk")
 		u.refuse("notify remove desk", "no such receiver")
 	})

@@ -65,6 +65,8 @@ func TestSetupWithKMS(t *testing.T) {
 	staging := newMachine(t, port)
 	out, _ = staging.TryRun(t, strings.Replace(setup, "warder setup </dev/null", atTerminal, 1)+toJoin+"'", "")
 	wantText(t, out, "takes over the keys", "did not type yes")
+	out, _ = staging.TryRun(t, setup+toJoin, "")
+	wantText(t, out, "takes over the keys", "add --yes to confirm")
 	staging.Run(t, setup+toJoin+" --trust-domain staging.example.org")
 	wantText(t, staging.Run(t, "cat /var/lib/warder/kms-keys.json"), "alias/warder/staging_example_org/node-1/node")
 	out, _ = m.TryRun(t, setup+" --trust-domain staging.example.org", "")
