@@ -40,6 +40,8 @@ type order struct {
 	Why     string    `json:"why"`
 	Outcome string    `json:"outcome"` // the exchange's answer; empty if none is recorded
 	Result  string    `json:"result"`  // see [audit.Result]; empty like Outcome
+
+	joined *audit.Order
 }
 
 type minuteCount struct {
@@ -59,6 +61,7 @@ type activity struct {
 	minutes map[int64]minuteCount // by minutes since 1970
 	orders  []order               // oldest first
 	leases  map[string]time.Time  // the last use, by ID
+	joiner  audit.OrderJoiner
 }
 
 // nodeOrders follows the audit log of one node.
@@ -165,6 +168,7 @@ func (a *activity) forgetBefore(since time.Time) bool {
 	maps.DeleteFunc(a.minutes, func(minute int64, _ minuteCount) bool { return minute < since.Unix()/60 })
 	maps.DeleteFunc(a.leases, func(_ string, used time.Time) bool { return used.Before(since) })
 	a.orders = slices.DeleteFunc(a.orders, func(o order) bool { return o.Time.Before(since) })
+	a.joiner.ForgetBefore(since)
 	return len(a.minutes)+len(a.leases) == 0
 }
 
@@ -192,23 +196,27 @@ func (n *nodeOrders) add(r *warderv1.AuditRecord) {
 }
 
 func (a *activity) add(r *warderv1.AuditRecord) {
-	if strings.HasSuffix(r.GetMethod(), audit.OutcomeMethod) {
-		if at := slices.IndexFunc(a.orders, func(o order) bool { return o.Request == r.GetRequestId() }); at >= 0 {
+	joined := a.joiner.Add(r)
+	if joined == nil {
+		return
+	}
+	if joined.Outcome != nil {
+		if at := slices.IndexFunc(a.orders, func(o order) bool { return o.joined == joined }); at >= 0 {
 			a.addOutcome(&a.orders[at], r)
 		}
 		return
 	}
-	at, isRefused := r.GetTime().AsTime(), r.GetDecision() == warderv1.Decision_DECISION_DENY
+	at, isRefused := r.GetTime().AsTime(), joined.IsRefused()
 	if r.GetTokenId() != "" && r.GetAuthentication() == "lease" {
 		a.leases[r.GetTokenId()] = at
 		if len(a.leases) > maxLeases {
 			delete(a.leases, slices.MinFunc(slices.Collect(maps.Keys(a.leases)), func(x, y string) int { return a.leases[x].Compare(a.leases[y]) }))
 		}
 	}
-	if audit.Attribute(r, "class") == "read" && !isRefused {
+	if joined.IsRead() && !isRefused {
 		return
 	}
-	o, count := order{Time: at, Request: r.GetRequestId(), What: describeOrder(r)}, a.minutes[at.Unix()/60]
+	o, count := order{Time: at, Request: r.GetRequestId(), What: describeOrder(r), joined: joined}, a.minutes[at.Unix()/60]
 	if isRefused {
 		o.Refusal, o.Why = output.Enum(r.GetReason()), whyDenied(r)
 		count.Refused++

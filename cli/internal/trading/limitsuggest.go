@@ -74,7 +74,7 @@ func suggestLimit(c *session.Client, owner *warderv1.GetLimitRequest, since stri
 		return err
 	}
 	history := &orderHistory{
-		waiting: map[string]*warderv1.AuditRecord{}, symbols: map[string]bool{}, markets: map[string]bool{},
+		symbols: map[string]bool{}, markets: map[string]bool{},
 		otherCurrency: map[string]bool{}, turnover: map[string]float64{},
 	}
 	if err := audit.Search(c.Context(), c, query, history.add); err != nil {
@@ -133,7 +133,7 @@ func highestDrawdown(c *session.Client, owner *warderv1.GetLimitRequest, since t
 // orderHistory sums up the orders that an exchange has accepted.
 type orderHistory struct {
 	limitSuggestion
-	waiting                         map[string]*warderv1.AuditRecord // decisions without an outcome so far, by request ID
+	joiner                          audit.OrderJoiner
 	symbols, markets                map[string]bool
 	turnover                        map[string]float64 // by day in UTC
 	value, position, loss, leverage float64            // the highest of each
@@ -143,17 +143,13 @@ type orderHistory struct {
 }
 
 func (h *orderHistory) add(entry *warderv1.TailAuditResponse) error {
-	r := entry.GetRecord()
-	if !strings.HasSuffix(r.GetMethod(), audit.OutcomeMethod) {
-		if r.GetDecision() == warderv1.Decision_DECISION_ALLOW && audit.Attribute(r, "class") == "trade" && !isTestOrder(r) {
-			h.waiting[r.GetRequestId()] = r
-		}
+	o := h.joiner.Add(entry.GetRecord())
+	if o == nil || audit.Attribute(o.Decision, "class") != "trade" || isTestOrder(o.Decision) {
 		return nil
 	}
-	decision := h.waiting[r.GetRequestId()]
-	delete(h.waiting, r.GetRequestId())
-	if decision != nil && audit.Attribute(r, "outcome") == "answered" && audit.Result(r) != "rejected" && parseNumber(audit.Attribute(r, "status")) < 300 {
-		h.count(decision)
+	if audit.Attribute(o.Outcome, "outcome") == "answered" && o.Result() != "rejected" &&
+		parseNumber(audit.Attribute(o.Outcome, "status")) < 300 {
+		h.count(o.Decision)
 	}
 	return nil
 }

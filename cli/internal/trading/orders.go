@@ -128,56 +128,28 @@ an error if no node answers for the time of --timeout, or if you may no longer r
 // maxBrokerTime is the longest time that a node waits for a broker's response, plus a margin.
 const maxBrokerTime = time.Minute
 
-// auditedOrder holds the audit records of one order or other request to a broker.
-type auditedOrder struct {
-	Decision *warderv1.AuditRecord
-	Outcome  *warderv1.AuditRecord // nil if it is not known yet, and for refused requests and reads
-}
-
-// isComplete reports whether there will be no further record about the order.
-func (o auditedOrder) isComplete() bool {
-	return o.Outcome != nil || o.Decision.GetDecision() == warderv1.Decision_DECISION_DENY || audit.Attribute(o.Decision, "class") == "read"
-}
-
-// result returns the word of [audit.Result], or "sent" for a read, whose answer is not recorded.
-func (o auditedOrder) result() string {
-	switch {
-	case o.Decision.GetDecision() == warderv1.Decision_DECISION_DENY:
-		return "refused"
-	case o.Outcome == nil && audit.Attribute(o.Decision, "class") == "read":
-		return "sent"
-	}
-	return audit.Result(o.Outcome)
-}
-
-// orderPrinter combines the two audit records of each order, and prints the order. The outcome record follows the decision record, on the same
-// node.
+// orderPrinter prints each order once it has both of its audit records.
 type orderPrinter struct {
 	sess       *session.Session
 	filter     *orderFilter
 	live       bool           // print each order as soon as it is complete, even if an earlier one is not
-	waiting    []auditedOrder // not printed yet, oldest first
-	closings   []auditedOrder // that nodes have sent to close positions, and that are not in waiting yet; oldest first
+	waiting    []*audit.Order // not printed yet, oldest first
+	closings   []*audit.Order // that nodes have sent to close positions, and that are not in waiting yet; oldest first
+	joiner     audit.OrderJoiner
 	hasPrinted bool
 }
 
-// findClosings collects the orders that nodes have sent to close positions. Their records have another action than those of bots. They
-// have no request ID of their own, so an outcome belongs to the last equal order.
+// findClosings collects the orders that nodes have sent to close positions. Their records have another action than those of bots.
 func (l *orderPrinter) findClosings(c *session.Client, query *warderv1.SearchAuditRequest) error {
 	query = proto.CloneOf(query)
 	query.Action = audit.CloseAction
-	unanswered := map[[4]string][]int{} // indexes in l.closings
 	return audit.Search(c.Context(), c, query, func(entry *warderv1.TailAuditResponse) error {
 		r := entry.GetRecord()
-		step := audit.ClosingStepText(r)
-		if step == "" || !l.filter.matches(r) {
+		if audit.ClosingStepText(r) == "" || !l.filter.matches(r) {
 			return nil
 		}
-		key := [4]string{r.GetNodeId(), output.Resource(r.GetResource()), r.GetBrokerPath(), step}
-		if open := unanswered[key]; audit.Attribute(r, "outcome") == "" {
-			unanswered[key], l.closings = append(open, len(l.closings)), append(l.closings, auditedOrder{Decision: r})
-		} else if last := len(open) - 1; last >= 0 {
-			l.closings[open[last]].Outcome, unanswered[key] = r, open[:last]
+		if o := l.joiner.Add(r); o != nil && o.Outcome == nil {
+			l.closings = append(l.closings, o)
 		}
 		return nil
 	})
@@ -188,14 +160,8 @@ func (l *orderPrinter) add(entry *warderv1.TailAuditResponse) error {
 	for len(l.closings) > 0 && l.closings[0].Decision.GetTime().AsTime().Before(r.GetTime().AsTime()) {
 		l.waiting, l.closings = append(l.waiting, l.closings[0]), l.closings[1:]
 	}
-	if strings.HasSuffix(r.GetMethod(), audit.OutcomeMethod) {
-		for i, o := range l.waiting {
-			if o.Decision.GetRequestId() == r.GetRequestId() {
-				l.waiting[i].Outcome = r
-			}
-		}
-	} else if l.filter.matches(r) {
-		l.waiting = append(l.waiting, auditedOrder{Decision: r})
+	if o := l.joiner.Add(r); o != nil && o.Outcome == nil && l.filter.matches(r) {
+		l.waiting = append(l.waiting, o)
 	}
 	return l.printCompleted(r.GetTime().AsTime().Add(-maxBrokerTime))
 }
@@ -206,7 +172,7 @@ func (l *orderPrinter) printCompleted(decidedBefore time.Time) error {
 	for i := 0; i < len(l.waiting); {
 		o := l.waiting[i]
 		switch {
-		case o.isComplete() || o.Decision.GetTime().AsTime().Before(decidedBefore):
+		case o.IsComplete() || o.Decision.GetTime().AsTime().Before(decidedBefore):
 			if err := l.print(o); err != nil {
 				return err
 			}
@@ -225,9 +191,9 @@ func (l *orderPrinter) printAll() error {
 	return l.printCompleted(time.Now().Add(time.Hour))
 }
 
-func (l *orderPrinter) print(o auditedOrder) error {
+func (l *orderPrinter) print(o *audit.Order) error {
 	if l.sess.JSON() {
-		record := map[string]any{"decision": output.MessageJSON(o.Decision), "result": o.result()}
+		record := map[string]any{"decision": output.MessageJSON(o.Decision), "result": o.Result()}
 		if o.Outcome != nil {
 			record["outcome"] = output.MessageJSON(o.Outcome)
 		}
@@ -294,12 +260,12 @@ func batchText(r *warderv1.AuditRecord) string {
 }
 
 // outcomeText describes an order's outcome: the reason for its refusal, or the broker's answer.
-func outcomeText(o auditedOrder) string {
+func outcomeText(o *audit.Order) string {
 	r := o.Outcome
 	switch {
-	case o.Decision.GetDecision() == warderv1.Decision_DECISION_DENY:
+	case o.IsRefused():
 		return "refused: " + output.Enum(o.Decision.GetReason())
-	case r == nil && audit.Attribute(o.Decision, "class") == "read":
+	case o.IsRead():
 		return "sent"
 	case r == nil:
 		return "unknown: allowed, outcome not recorded"
