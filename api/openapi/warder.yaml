@@ -1268,6 +1268,23 @@ components:
           description: Set if the cluster has logged in by itself.
       title: BeginBrokerLoginResponse
       additionalProperties: false
+    warder.v1.Bot:
+      type: object
+      properties:
+        name:
+          type: string
+          title: name
+          description: The name of its workload.
+        credential:
+          type: string
+          title: credential
+        policy:
+          type: string
+          title: policy
+          description: The policy that lets it trade. Empty if it has none.
+      title: Bot
+      additionalProperties: false
+      description: Bot names the objects of a bot. All are in the namespace of the request.
     warder.v1.BotBounds:
       type: object
       properties:
@@ -5176,7 +5193,7 @@ components:
           description: True if the response shall have loss_history.
         equityFor:
           title: equity_for
-          description: If set, the node reads the equity that this bot can reach in the markets of its limits.
+          description: If set, the node reads the equity that this bot can reach in the markets of its limits, and states its worst_case.
           $ref: '#/components/schemas/warder.v1.Principal'
       title: GetAccountRequest
       additionalProperties: false
@@ -5256,6 +5273,10 @@ components:
           title: equity
           description: 'With equity_for: that bot''s. Otherwise it is from the last reading, and absent unless a limit has max_equity.'
           $ref: '#/components/schemas/warder.v1.AccountEquity'
+        worstCase:
+          title: worst_case
+          description: Set if the request has equity_for.
+          $ref: '#/components/schemas/warder.v1.WorstCase'
       title: GetAccountResponse
       additionalProperties: false
     warder.v1.GetAlertRequest:
@@ -7854,6 +7875,27 @@ components:
           title: bots
       title: ListBotStatusesResponse
       additionalProperties: false
+    warder.v1.ListBotsRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+      title: ListBotsRequest
+      additionalProperties: false
+    warder.v1.ListBotsResponse:
+      type: object
+      properties:
+        bots:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.Bot'
+          title: bots
+          description: Sorted by name.
+      title: ListBotsResponse
+      additionalProperties: false
     warder.v1.ListBrokerLoginsRequest:
       type: object
       properties:
@@ -9519,6 +9561,13 @@ components:
           title: max_equity
           description: |
             string.max_bytes = 32
+        symbolLimits:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.SymbolLimit'
+          title: symbol_limits
+          maxItems: 500
+          description: As in TradingLimit. Only lowest_price is read; see PlanBotResponse.needs_lowest_price.
       title: PlanBotRequest
       additionalProperties: false
     warder.v1.PlanBotResponse:
@@ -9584,6 +9633,12 @@ components:
           type: string
           title: proposed_max_equity
           description: A max_equity that leaves room for profits, if the limit has none and can have one.
+        needsLowestPrice:
+          type: array
+          items:
+            type: string
+          title: needs_lowest_price
+          description: The symbols that the bot could buy, but not sell, until they have a lowest_price.
       title: PlanBotResponse
       additionalProperties: false
     warder.v1.PlanQuorumRecoveryRequest:
@@ -12975,6 +13030,21 @@ components:
           type: boolean
           title: keep_exits
           description: If set, the request fails with ILLEGAL_STATE if the limit would newly refuse the exit of an open position.
+        defaults:
+          type: array
+          items:
+            type: string
+            maxItems: 4
+            enum:
+              - without_quorum
+              - sell_in_doubt
+              - allow_slippage
+              - bound_market_entries
+          title: defaults
+          maxItems: 4
+          description: |-
+            The fields of the limit that get the value which "warder bot add" gives them, if they help this limit's bots: any of
+             without_quorum, sell_in_doubt, allow_slippage and bound_market_entries.
       title: SetLimitRequest
       required:
         - limit
@@ -13937,6 +14007,13 @@ components:
           description: |
             As TradingLimit.max_position, for this symbol alone.
             string.max_bytes = 32
+        lowestPrice:
+          type: string
+          title: lowest_price
+          description: |
+            Stands in for the market's price at an exchange whose prices Warder cannot read. A purchase lets the bot sell its quantity, but at
+             most its value divided by this price. Unlike min_price, it refuses no order.
+            string.max_bytes = 32
       title: SymbolLimit
       additionalProperties: false
       description: SymbolLimit bounds one order for a symbol. Empty numbers are no limit.
@@ -14423,7 +14500,7 @@ components:
         boundMarketEntries:
           type: boolean
           title: bound_market_entries
-          description: True if a market entry in a symbol that only a pattern allows gets a bound on its price.
+          description: True if a market entry gets a bound on its price, unless it can close a position.
         approveAbove:
           type: string
           title: approve_above
@@ -14790,6 +14867,35 @@ components:
           description: The cluster lacks that offer, and would accept it now.
       title: WaitForSecretsResponse
       additionalProperties: false
+    warder.v1.WorstCase:
+      type: object
+      properties:
+        amount:
+          type: string
+          title: amount
+          description: Empty if Warder knows no number, as for the whole of an account that it does not value.
+        currency:
+          type: string
+          title: currency
+        perDay:
+          type: boolean
+          title: per_day
+          description: True if the bot can lose the amount again on each day.
+        summary:
+          type: string
+          title: summary
+          description: 'For people: the amount, and what it consists of.'
+        nextStep:
+          type: string
+          title: next_step
+          description: 'For people: the one step that lowers it most. Empty if there is none.'
+        otherCoins:
+          type: string
+          title: other_coins
+          description: 'For people: the coins that the bot can sell although it has not bought them. They are not part of the amount. Empty for none.'
+      title: WorstCase
+      additionalProperties: false
+      description: WorstCase is the most that a stolen bot can lose under its policies and its enforced limits.
 paths:
   /warder.v1.ACMEService/CreateACMEKey:
     post:
@@ -15780,6 +15886,44 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.InspectBotResponse'
+  /warder.v1.BotService/ListBots:
+    post:
+      tags:
+        - BotService
+      summary: ListBots returns the bots that "warder bot add" has created or has begun to create, without the removed ones.  It needs the action policy.read on the namespace.
+      description: |-
+        ListBots returns the bots that "warder bot add" has created or has begun to create, without the removed ones.
+         It needs the action policy.read on the namespace.
+      operationId: BotService_ListBots
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.ListBotsRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.ListBotsResponse'
   /warder.v1.BotService/PlanBot:
     post:
       tags:

@@ -41,6 +41,7 @@ func rpcs(c *client.Client) map[string]call {
 		"HaltTrading":       forward(c.Risk.HaltTrading),
 		"ListAlerts":        forward(alerts.ListAlerts),
 		"ListApprovals":     forward(c.Approvals.ListApprovals),
+		"ListBots":          forward(c.Bots.ListBots),
 		"ListBotStatuses":   forward(client.Service(c, warderv1connect.NewBotStatusServiceClient).ListBotStatuses),
 		"ListConsumers":     forward(c.Consumers.ListConsumers),
 		"ListCredentials":   forward(c.Credentials.ListCredentials),

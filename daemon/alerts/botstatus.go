@@ -27,10 +27,10 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
-	"warder/internal/lazy"
 )
 
 const (
@@ -40,12 +40,6 @@ const (
 	streamInterval = 20 * time.Second
 	// listedTime is how long a workload counts as a bot after its last request, unless "warder bot add" has created it.
 	listedTime = 7 * 24 * time.Hour
-)
-
-// "warder bot add" puts a bot into botGroup, and names its credential in the policy bot-NAME.
-var (
-	botGroup           = identity.MustName("warder-bots")
-	credentialInPolicy = lazy.Regexp(`resource == Credential::"([^"]+)"`)
 )
 
 // botStates answers every question about the states of bots: the RPC, the node's status and the metric.
@@ -172,9 +166,11 @@ func (s botStates) list(ctx context.Context, selects func(namespace identity.Nam
 	if err != nil {
 		return nil, err
 	}
+	current := s.node.Policies.Current()
 	byNamespace := map[identity.Name][]registry.Identity{}
 	for who := range s.node.Identities.All() {
-		if p := who.Principal; p.Kind == identity.Workload && (slices.Contains(who.Groups, botGroup) || records[p.String()] != nil) {
+		p := who.Principal
+		if _, isAdded := bot.Find(&who, current); isAdded || (p.Kind == identity.Workload && records[p.String()] != nil) {
 			byNamespace[p.Namespace] = append(byNamespace[p.Namespace], who)
 		}
 	}
@@ -194,7 +190,7 @@ func (s botStates) list(ctx context.Context, selects func(namespace identity.Nam
 					facts.PolicyChanged = p.Updated
 				}
 			}
-			for of, isAdded := range credentialsOf(&who, &facts, policies) {
+			for of, isAdded := range credentialsOf(&who, &facts, current) {
 				bot, err := s.judge(ctx, &who, of, isAdded, facts)
 				if err != nil {
 					return nil, err
@@ -217,28 +213,22 @@ func botName(bot *warderv1.BotStatus) string {
 	return bot.GetIdentity().GetNamespace() + "/" + bot.GetIdentity().GetName()
 }
 
-// credentialsOf returns the credentials that a workload trades with. The value is true for the one of "warder bot add". A removed bot has none.
-func credentialsOf(who *registry.Identity, facts *botstate.Facts, policies []policy.Stored) map[credential.Handle]bool {
-	p, found := who.Principal, map[credential.Handle]bool{}
-	own := slices.IndexFunc(policies, func(stored policy.Stored) bool { return stored.ID.String() == "bot-"+p.Name.String() })
-	if who.State != registry.Enabled && len(who.Keys) == 0 && own < 0 {
+// credentialsOf returns the credentials that a workload trades with. The value is true for the one of "warder bot add".
+// A removed bot has none.
+func credentialsOf(who *registry.Identity, facts *botstate.Facts, policies *policy.Set) map[credential.Handle]bool {
+	added, isAdded := bot.Find(who, policies)
+	if !isAdded && who.State != registry.Enabled && len(who.Keys) == 0 {
 		return nil
 	}
+	found := map[credential.Handle]bool{}
 	for name, use := range facts.Record.Uses {
-		if of, err := credential.ParseHandle(name); err == nil && of.Namespace == p.Namespace && facts.Now.Sub(use.LastUse()) < listedTime {
+		of, err := credential.ParseHandle(name)
+		if err == nil && of.Namespace == who.Principal.Namespace && facts.Now.Sub(use.LastUse()) < listedTime {
 			found[of] = false
 		}
 	}
-	if slices.Contains(who.Groups, botGroup) {
-		added := credential.Handle{Namespace: p.Namespace, Name: p.Name}
-		if own >= 0 {
-			if match := credentialInPolicy().FindStringSubmatch(policies[own].Text); match != nil {
-				if of, err := credential.ParseHandle(match[1]); err == nil && of.Namespace == p.Namespace {
-					added = of
-				}
-			}
-		}
-		found[added] = true
+	if isAdded {
+		found[added.Credential] = true
 	}
 	return found
 }

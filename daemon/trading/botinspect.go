@@ -16,6 +16,13 @@ import (
 	"warder/daemon/trading/risk"
 )
 
+func (s botService) ListBots(ctx context.Context, _ *warderv1.ListBotsRequest) (*warderv1.ListBotsResponse, error) {
+	bots := bot.List(s.identities, s.policies.Latest(ctx), rpc.AuthorizedResource(ctx).Namespace)
+	return &warderv1.ListBotsResponse{Bots: rpc.ConvertAll(bots, func(b bot.Added) *warderv1.Bot {
+		return &warderv1.Bot{Name: b.Principal.Name.String(), Credential: b.Credential.Name.String(), Policy: b.Policy.String()}
+	})}, nil
+}
+
 func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBotRequest) (*warderv1.InspectBotResponse, error) {
 	resource, err := rpc.NamedResource(policy.Credential, request)
 	if err != nil {

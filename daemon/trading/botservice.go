@@ -57,6 +57,7 @@ func NewBotService(
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget,
 			Asks: access.Asks{access.MayNeed: {policy.CredentialWrite}, access.Shows: {policy.CredentialRead, policy.LimitRead, "notify.read"}},
 		},
+		"ListBots": {Action: policy.PolicyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"InspectBot": {
 			Action: policy.PolicyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
 			Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.LimitRead}},

@@ -66,7 +66,7 @@ func NewRiskService(
 		},
 		"SetLimit": {
 			Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget,
-			Judge: s.judgeSetLimit, JudgedFields: 51,
+			Judge: s.judgeSetLimit, JudgedFields: 53,
 			Asks: access.Asks{access.MayNeedElsewhere: {tradingClose}, access.Shows: {policy.CredentialRead, policy.LimitRead}},
 		},
 		"ListLimits": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},

@@ -13,6 +13,12 @@ import (
 // Quantity stands for a number of coins that only the account's owner knows. A guess could hand the owner's coins to a bot.
 const Quantity = "QUANTITY"
 
+// BotGroup is the group of the workloads that "warder bot add" creates.
+const BotGroup = "warder-bots"
+
+// BotPolicy returns the name of the policy that "warder bot add" stores for a bot.
+func BotPolicy(bot string) string { return "bot-" + bot }
+
 // ModelGroup is the group of the bots that a language model drives. Their own refusals name no command, because a model may run it.
 const ModelGroup = "warder-models"
 

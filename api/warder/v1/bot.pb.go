@@ -83,6 +83,158 @@ func (KeyCheck) EnumDescriptor() ([]byte, []int) {
 	return file_warder_v1_bot_proto_rawDescGZIP(), []int{0}
 }
 
+type ListBotsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListBotsRequest) Reset() {
+	*x = ListBotsRequest{}
+	mi := &file_warder_v1_bot_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListBotsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListBotsRequest) ProtoMessage() {}
+
+func (x *ListBotsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_bot_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListBotsRequest.ProtoReflect.Descriptor instead.
+func (*ListBotsRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *ListBotsRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+type ListBotsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sorted by name.
+	Bots          []*Bot `protobuf:"bytes,1,rep,name=bots,proto3" json:"bots,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListBotsResponse) Reset() {
+	*x = ListBotsResponse{}
+	mi := &file_warder_v1_bot_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListBotsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListBotsResponse) ProtoMessage() {}
+
+func (x *ListBotsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_bot_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListBotsResponse.ProtoReflect.Descriptor instead.
+func (*ListBotsResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ListBotsResponse) GetBots() []*Bot {
+	if x != nil {
+		return x.Bots
+	}
+	return nil
+}
+
+// Bot names the objects of a bot. All are in the namespace of the request.
+type Bot struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of its workload.
+	Name       string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Credential string `protobuf:"bytes,2,opt,name=credential,proto3" json:"credential,omitempty"`
+	// The policy that lets it trade. Empty if it has none.
+	Policy        string `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Bot) Reset() {
+	*x = Bot{}
+	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Bot) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Bot) ProtoMessage() {}
+
+func (x *Bot) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Bot.ProtoReflect.Descriptor instead.
+func (*Bot) Descriptor() ([]byte, []int) {
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Bot) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Bot) GetCredential() string {
+	if x != nil {
+		return x.Credential
+	}
+	return ""
+}
+
+func (x *Bot) GetPolicy() string {
+	if x != nil {
+		return x.Policy
+	}
+	return ""
+}
+
 type PlanBotRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The credential. It need not exist if there are fields.
@@ -119,13 +271,15 @@ type PlanBotRequest struct {
 	NoRepeats      bool   `protobuf:"varint,17,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
 	NoAccountModes bool   `protobuf:"varint,18,opt,name=no_account_modes,json=noAccountModes,proto3" json:"no_account_modes,omitempty"`
 	MaxEquity      string `protobuf:"bytes,19,opt,name=max_equity,json=maxEquity,proto3" json:"max_equity,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in TradingLimit. Only lowest_price is read; see PlanBotResponse.needs_lowest_price.
+	SymbolLimits  []*SymbolLimit `protobuf:"bytes,20,rep,name=symbol_limits,json=symbolLimits,proto3" json:"symbol_limits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanBotRequest) Reset() {
 	*x = PlanBotRequest{}
-	mi := &file_warder_v1_bot_proto_msgTypes[0]
+	mi := &file_warder_v1_bot_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -137,7 +291,7 @@ func (x *PlanBotRequest) String() string {
 func (*PlanBotRequest) ProtoMessage() {}
 
 func (x *PlanBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[0]
+	mi := &file_warder_v1_bot_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -150,7 +304,7 @@ func (x *PlanBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanBotRequest.ProtoReflect.Descriptor instead.
 func (*PlanBotRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{0}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PlanBotRequest) GetNamespace() string {
@@ -293,6 +447,13 @@ func (x *PlanBotRequest) GetMaxEquity() string {
 	return ""
 }
 
+func (x *PlanBotRequest) GetSymbolLimits() []*SymbolLimit {
+	if x != nil {
+		return x.SymbolLimits
+	}
+	return nil
+}
+
 type AdoptedCoins struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of the bot's spot symbols, in any spelling.
@@ -304,7 +465,7 @@ type AdoptedCoins struct {
 
 func (x *AdoptedCoins) Reset() {
 	*x = AdoptedCoins{}
-	mi := &file_warder_v1_bot_proto_msgTypes[1]
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -316,7 +477,7 @@ func (x *AdoptedCoins) String() string {
 func (*AdoptedCoins) ProtoMessage() {}
 
 func (x *AdoptedCoins) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[1]
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -329,7 +490,7 @@ func (x *AdoptedCoins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptedCoins.ProtoReflect.Descriptor instead.
 func (*AdoptedCoins) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{1}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AdoptedCoins) GetSymbol() string {
@@ -372,13 +533,15 @@ type PlanBotResponse struct {
 	Equity *AccountEquity `protobuf:"bytes,14,opt,name=equity,proto3" json:"equity,omitempty"`
 	// A max_equity that leaves room for profits, if the limit has none and can have one.
 	ProposedMaxEquity string `protobuf:"bytes,15,opt,name=proposed_max_equity,json=proposedMaxEquity,proto3" json:"proposed_max_equity,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The symbols that the bot could buy, but not sell, until they have a lowest_price.
+	NeedsLowestPrice []string `protobuf:"bytes,16,rep,name=needs_lowest_price,json=needsLowestPrice,proto3" json:"needs_lowest_price,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PlanBotResponse) Reset() {
 	*x = PlanBotResponse{}
-	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	mi := &file_warder_v1_bot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -390,7 +553,7 @@ func (x *PlanBotResponse) String() string {
 func (*PlanBotResponse) ProtoMessage() {}
 
 func (x *PlanBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	mi := &file_warder_v1_bot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -403,7 +566,7 @@ func (x *PlanBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanBotResponse.ProtoReflect.Descriptor instead.
 func (*PlanBotResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PlanBotResponse) GetLimit() *TradingLimit {
@@ -497,6 +660,13 @@ func (x *PlanBotResponse) GetProposedMaxEquity() string {
 	return ""
 }
 
+func (x *PlanBotResponse) GetNeedsLowestPrice() []string {
+	if x != nil {
+		return x.NeedsLowestPrice
+	}
+	return nil
+}
+
 type AssetBalance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Asset string                 `protobuf:"bytes,1,opt,name=asset,proto3" json:"asset,omitempty"`
@@ -514,7 +684,7 @@ type AssetBalance struct {
 
 func (x *AssetBalance) Reset() {
 	*x = AssetBalance{}
-	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	mi := &file_warder_v1_bot_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -526,7 +696,7 @@ func (x *AssetBalance) String() string {
 func (*AssetBalance) ProtoMessage() {}
 
 func (x *AssetBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	mi := &file_warder_v1_bot_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -539,7 +709,7 @@ func (x *AssetBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssetBalance.ProtoReflect.Descriptor instead.
 func (*AssetBalance) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AssetBalance) GetAsset() string {
@@ -590,7 +760,7 @@ type InspectBotRequest struct {
 
 func (x *InspectBotRequest) Reset() {
 	*x = InspectBotRequest{}
-	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	mi := &file_warder_v1_bot_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -602,7 +772,7 @@ func (x *InspectBotRequest) String() string {
 func (*InspectBotRequest) ProtoMessage() {}
 
 func (x *InspectBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	mi := &file_warder_v1_bot_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -615,7 +785,7 @@ func (x *InspectBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectBotRequest.ProtoReflect.Descriptor instead.
 func (*InspectBotRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *InspectBotRequest) GetNamespace() string {
@@ -671,7 +841,7 @@ type InspectBotResponse struct {
 
 func (x *InspectBotResponse) Reset() {
 	*x = InspectBotResponse{}
-	mi := &file_warder_v1_bot_proto_msgTypes[5]
+	mi := &file_warder_v1_bot_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -683,7 +853,7 @@ func (x *InspectBotResponse) String() string {
 func (*InspectBotResponse) ProtoMessage() {}
 
 func (x *InspectBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[5]
+	mi := &file_warder_v1_bot_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -696,7 +866,7 @@ func (x *InspectBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectBotResponse.ProtoReflect.Descriptor instead.
 func (*InspectBotResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *InspectBotResponse) GetClasses() []EndpointClass {
@@ -813,7 +983,7 @@ type BotBounds struct {
 
 func (x *BotBounds) Reset() {
 	*x = BotBounds{}
-	mi := &file_warder_v1_bot_proto_msgTypes[6]
+	mi := &file_warder_v1_bot_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +995,7 @@ func (x *BotBounds) String() string {
 func (*BotBounds) ProtoMessage() {}
 
 func (x *BotBounds) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[6]
+	mi := &file_warder_v1_bot_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +1008,7 @@ func (x *BotBounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotBounds.ProtoReflect.Descriptor instead.
 func (*BotBounds) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BotBounds) GetCurrency() string {
@@ -945,7 +1115,7 @@ type OwnersCoinsAtRisk struct {
 
 func (x *OwnersCoinsAtRisk) Reset() {
 	*x = OwnersCoinsAtRisk{}
-	mi := &file_warder_v1_bot_proto_msgTypes[7]
+	mi := &file_warder_v1_bot_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +1127,7 @@ func (x *OwnersCoinsAtRisk) String() string {
 func (*OwnersCoinsAtRisk) ProtoMessage() {}
 
 func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[7]
+	mi := &file_warder_v1_bot_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +1140,7 @@ func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnersCoinsAtRisk.ProtoReflect.Descriptor instead.
 func (*OwnersCoinsAtRisk) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *OwnersCoinsAtRisk) GetUnbounded() bool {
@@ -1040,7 +1210,17 @@ var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xc6\a\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"R\n" +
+	"\x0fListBotsRequest\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"6\n" +
+	"\x10ListBotsResponse\x12\"\n" +
+	"\x04bots\x18\x01 \x03(\v2\x0e.warder.v1.BotR\x04bots\"Q\n" +
+	"\x03Bot\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"credential\x18\x02 \x01(\tR\n" +
+	"credential\x12\x16\n" +
+	"\x06policy\x18\x03 \x01(\tR\x06policy\"\x8e\b\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -1067,10 +1247,11 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"no_repeats\x18\x11 \x01(\bR\tnoRepeats\x12(\n" +
 	"\x10no_account_modes\x18\x12 \x01(\bR\x0enoAccountModes\x12&\n" +
 	"\n" +
-	"max_equity\x18\x13 \x01(\tB\a\xbaH\x04r\x02( R\tmaxEquity\"T\n" +
+	"max_equity\x18\x13 \x01(\tB\a\xbaH\x04r\x02( R\tmaxEquity\x12F\n" +
+	"\rsymbol_limits\x18\x14 \x03(\v2\x16.warder.v1.SymbolLimitB\t\xbaH\x06\x92\x01\x03\x10\xf4\x03R\fsymbolLimits\"T\n" +
 	"\fAdoptedCoins\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12#\n" +
-	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xaa\x04\n" +
+	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xd8\x04\n" +
 	"\x0fPlanBotResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12%\n" +
@@ -1086,7 +1267,8 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"openOrders\x12*\n" +
 	"\x11lists_open_orders\x18\r \x01(\bR\x0flistsOpenOrders\x120\n" +
 	"\x06equity\x18\x0e \x01(\v2\x18.warder.v1.AccountEquityR\x06equity\x12.\n" +
-	"\x13proposed_max_equity\x18\x0f \x01(\tR\x11proposedMaxEquity\"\x96\x01\n" +
+	"\x13proposed_max_equity\x18\x0f \x01(\tR\x11proposedMaxEquity\x12,\n" +
+	"\x12needs_lowest_price\x18\x10 \x03(\tR\x10needsLowestPrice\"\x96\x01\n" +
 	"\fAssetBalance\x12\x14\n" +
 	"\x05asset\x18\x01 \x01(\tR\x05asset\x12\x1a\n" +
 	"\bquantity\x18\x02 \x01(\tR\bquantity\x12\x16\n" +
@@ -1144,12 +1326,13 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x17KEY_CHECK_NOT_SUPPORTED\x10\x01\x12\x1c\n" +
 	"\x18KEY_CHECK_RIGHTS_UNKNOWN\x10\x02\x12\x1a\n" +
 	"\x16KEY_CHECK_MAY_WITHDRAW\x10\x03\x12\x1d\n" +
-	"\x19KEY_CHECK_CANNOT_WITHDRAW\x10\x042\xa3\x01\n" +
+	"\x19KEY_CHECK_CANNOT_WITHDRAW\x10\x042\xed\x01\n" +
 	"\n" +
 	"BotService\x12E\n" +
 	"\aPlanBot\x12\x19.warder.v1.PlanBotRequest\x1a\x1a.warder.v1.PlanBotResponse\"\x03\x90\x02\x02\x12N\n" +
 	"\n" +
-	"InspectBot\x12\x1c.warder.v1.InspectBotRequest\x1a\x1d.warder.v1.InspectBotResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"InspectBot\x12\x1c.warder.v1.InspectBotRequest\x1a\x1d.warder.v1.InspectBotResponse\"\x03\x90\x02\x02\x12H\n" +
+	"\bListBots\x12\x1a.warder.v1.ListBotsRequest\x1a\x1b.warder.v1.ListBotsResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_bot_proto_rawDescOnce sync.Once
@@ -1164,53 +1347,61 @@ func file_warder_v1_bot_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_bot_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_warder_v1_bot_proto_goTypes = []any{
 	(KeyCheck)(0),               // 0: warder.v1.KeyCheck
-	(*PlanBotRequest)(nil),      // 1: warder.v1.PlanBotRequest
-	(*AdoptedCoins)(nil),        // 2: warder.v1.AdoptedCoins
-	(*PlanBotResponse)(nil),     // 3: warder.v1.PlanBotResponse
-	(*AssetBalance)(nil),        // 4: warder.v1.AssetBalance
-	(*InspectBotRequest)(nil),   // 5: warder.v1.InspectBotRequest
-	(*InspectBotResponse)(nil),  // 6: warder.v1.InspectBotResponse
-	(*BotBounds)(nil),           // 7: warder.v1.BotBounds
-	(*OwnersCoinsAtRisk)(nil),   // 8: warder.v1.OwnersCoinsAtRisk
-	(*SecretField)(nil),         // 9: warder.v1.SecretField
-	(*Principal)(nil),           // 10: warder.v1.Principal
-	(*durationpb.Duration)(nil), // 11: google.protobuf.Duration
-	(*SeenOrder)(nil),           // 12: warder.v1.SeenOrder
-	(*TradingLimit)(nil),        // 13: warder.v1.TradingLimit
-	(*OpenSpotOrder)(nil),       // 14: warder.v1.OpenSpotOrder
-	(*AccountEquity)(nil),       // 15: warder.v1.AccountEquity
-	(EndpointClass)(0),          // 16: warder.v1.EndpointClass
-	(*Halt)(nil),                // 17: warder.v1.Halt
+	(*ListBotsRequest)(nil),     // 1: warder.v1.ListBotsRequest
+	(*ListBotsResponse)(nil),    // 2: warder.v1.ListBotsResponse
+	(*Bot)(nil),                 // 3: warder.v1.Bot
+	(*PlanBotRequest)(nil),      // 4: warder.v1.PlanBotRequest
+	(*AdoptedCoins)(nil),        // 5: warder.v1.AdoptedCoins
+	(*PlanBotResponse)(nil),     // 6: warder.v1.PlanBotResponse
+	(*AssetBalance)(nil),        // 7: warder.v1.AssetBalance
+	(*InspectBotRequest)(nil),   // 8: warder.v1.InspectBotRequest
+	(*InspectBotResponse)(nil),  // 9: warder.v1.InspectBotResponse
+	(*BotBounds)(nil),           // 10: warder.v1.BotBounds
+	(*OwnersCoinsAtRisk)(nil),   // 11: warder.v1.OwnersCoinsAtRisk
+	(*SecretField)(nil),         // 12: warder.v1.SecretField
+	(*Principal)(nil),           // 13: warder.v1.Principal
+	(*durationpb.Duration)(nil), // 14: google.protobuf.Duration
+	(*SeenOrder)(nil),           // 15: warder.v1.SeenOrder
+	(*SymbolLimit)(nil),         // 16: warder.v1.SymbolLimit
+	(*TradingLimit)(nil),        // 17: warder.v1.TradingLimit
+	(*OpenSpotOrder)(nil),       // 18: warder.v1.OpenSpotOrder
+	(*AccountEquity)(nil),       // 19: warder.v1.AccountEquity
+	(EndpointClass)(0),          // 20: warder.v1.EndpointClass
+	(*Halt)(nil),                // 21: warder.v1.Halt
 }
 var file_warder_v1_bot_proto_depIdxs = []int32{
-	9,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
-	10, // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
-	11, // 2: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
-	2,  // 3: warder.v1.PlanBotRequest.adopt:type_name -> warder.v1.AdoptedCoins
-	12, // 4: warder.v1.PlanBotRequest.seen_orders:type_name -> warder.v1.SeenOrder
-	13, // 5: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
-	0,  // 6: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
-	4,  // 7: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
-	14, // 8: warder.v1.PlanBotResponse.open_orders:type_name -> warder.v1.OpenSpotOrder
-	15, // 9: warder.v1.PlanBotResponse.equity:type_name -> warder.v1.AccountEquity
-	10, // 10: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
-	16, // 11: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
-	10, // 12: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
-	17, // 13: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
-	8,  // 14: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
-	7,  // 15: warder.v1.InspectBotResponse.bounds:type_name -> warder.v1.BotBounds
-	1,  // 16: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
-	5,  // 17: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
-	3,  // 18: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
-	6,  // 19: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
-	18, // [18:20] is the sub-list for method output_type
-	16, // [16:18] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	3,  // 0: warder.v1.ListBotsResponse.bots:type_name -> warder.v1.Bot
+	12, // 1: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
+	13, // 2: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
+	14, // 3: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
+	5,  // 4: warder.v1.PlanBotRequest.adopt:type_name -> warder.v1.AdoptedCoins
+	15, // 5: warder.v1.PlanBotRequest.seen_orders:type_name -> warder.v1.SeenOrder
+	16, // 6: warder.v1.PlanBotRequest.symbol_limits:type_name -> warder.v1.SymbolLimit
+	17, // 7: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
+	0,  // 8: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
+	7,  // 9: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
+	18, // 10: warder.v1.PlanBotResponse.open_orders:type_name -> warder.v1.OpenSpotOrder
+	19, // 11: warder.v1.PlanBotResponse.equity:type_name -> warder.v1.AccountEquity
+	13, // 12: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
+	20, // 13: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
+	13, // 14: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
+	21, // 15: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
+	11, // 16: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
+	10, // 17: warder.v1.InspectBotResponse.bounds:type_name -> warder.v1.BotBounds
+	4,  // 18: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
+	8,  // 19: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
+	1,  // 20: warder.v1.BotService.ListBots:input_type -> warder.v1.ListBotsRequest
+	6,  // 21: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
+	9,  // 22: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
+	2,  // 23: warder.v1.BotService.ListBots:output_type -> warder.v1.ListBotsResponse
+	21, // [21:24] is the sub-list for method output_type
+	18, // [18:21] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_bot_proto_init() }
@@ -1227,7 +1418,7 @@ func file_warder_v1_bot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_bot_proto_rawDesc), len(file_warder_v1_bot_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   8,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

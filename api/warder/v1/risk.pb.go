@@ -954,7 +954,7 @@ type TradingLimit struct {
 	// The drawdown at which Warder halts the credential as reduce-only; see GetAccountResponse.drawdown. Empty for no limit. Only a limit for
 	// all identities together can have it.
 	MaxDrawdown string `protobuf:"bytes,33,opt,name=max_drawdown,json=maxDrawdown,proto3" json:"max_drawdown,omitempty"`
-	// True if a market entry in a symbol that only a pattern allows gets a bound on its price.
+	// True if a market entry gets a bound on its price, unless it can close a position.
 	BoundMarketEntries bool `protobuf:"varint,34,opt,name=bound_market_entries,json=boundMarketEntries,proto3" json:"bound_market_entries,omitempty"`
 	// The total value of the entries in an hour above which a person must approve each further one. Empty for no approvals.
 	ApproveAbove string `protobuf:"bytes,35,opt,name=approve_above,json=approveAbove,proto3" json:"approve_above,omitempty"`
@@ -1267,7 +1267,10 @@ type SymbolLimit struct {
 	MinPrice string `protobuf:"bytes,3,opt,name=min_price,json=minPrice,proto3" json:"min_price,omitempty"`
 	MaxPrice string `protobuf:"bytes,4,opt,name=max_price,json=maxPrice,proto3" json:"max_price,omitempty"`
 	// As TradingLimit.max_position, for this symbol alone.
-	MaxPosition   string `protobuf:"bytes,5,opt,name=max_position,json=maxPosition,proto3" json:"max_position,omitempty"`
+	MaxPosition string `protobuf:"bytes,5,opt,name=max_position,json=maxPosition,proto3" json:"max_position,omitempty"`
+	// Stands in for the market's price at an exchange whose prices Warder cannot read. A purchase lets the bot sell its quantity, but at
+	// most its value divided by this price. Unlike min_price, it refuses no order.
+	LowestPrice   string `protobuf:"bytes,6,opt,name=lowest_price,json=lowestPrice,proto3" json:"lowest_price,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1333,6 +1336,13 @@ func (x *SymbolLimit) GetMaxPrice() string {
 func (x *SymbolLimit) GetMaxPosition() string {
 	if x != nil {
 		return x.MaxPosition
+	}
+	return ""
+}
+
+func (x *SymbolLimit) GetLowestPrice() string {
+	if x != nil {
+		return x.LowestPrice
 	}
 	return ""
 }
@@ -1405,7 +1415,10 @@ type SetLimitRequest struct {
 	// If set, the request fails with CONFLICT unless the stored limit has this revision. 0 means that it must not exist yet.
 	ExpectedRevision *uint64 `protobuf:"varint,2,opt,name=expected_revision,json=expectedRevision,proto3,oneof" json:"expected_revision,omitempty"`
 	// If set, the request fails with ILLEGAL_STATE if the limit would newly refuse the exit of an open position.
-	KeepExits     bool `protobuf:"varint,3,opt,name=keep_exits,json=keepExits,proto3" json:"keep_exits,omitempty"`
+	KeepExits bool `protobuf:"varint,3,opt,name=keep_exits,json=keepExits,proto3" json:"keep_exits,omitempty"`
+	// The fields of the limit that get the value which "warder bot add" gives them, if they help this limit's bots: any of
+	// without_quorum, sell_in_doubt, allow_slippage and bound_market_entries.
+	Defaults      []string `protobuf:"bytes,4,rep,name=defaults,proto3" json:"defaults,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1459,6 +1472,13 @@ func (x *SetLimitRequest) GetKeepExits() bool {
 		return x.KeepExits
 	}
 	return false
+}
+
+func (x *SetLimitRequest) GetDefaults() []string {
+	if x != nil {
+		return x.Defaults
+	}
+	return nil
 }
 
 type SetLimitResponse struct {
@@ -1842,7 +1862,7 @@ type GetAccountRequest struct {
 	Refresh bool `protobuf:"varint,3,opt,name=refresh,proto3" json:"refresh,omitempty"`
 	// True if the response shall have loss_history.
 	WithLossHistory bool `protobuf:"varint,4,opt,name=with_loss_history,json=withLossHistory,proto3" json:"with_loss_history,omitempty"`
-	// If set, the node reads the equity that this bot can reach in the markets of its limits.
+	// If set, the node reads the equity that this bot can reach in the markets of its limits, and states its worst_case.
 	EquityFor     *Principal `protobuf:"bytes,5,opt,name=equity_for,json=equityFor,proto3" json:"equity_for,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1942,7 +1962,9 @@ type GetAccountResponse struct {
 	// What the reviews of the account do not find within two minutes, in sentences for people.
 	ReviewGaps []string `protobuf:"bytes,60,rep,name=review_gaps,json=reviewGaps,proto3" json:"review_gaps,omitempty"`
 	// With equity_for: that bot's. Otherwise it is from the last reading, and absent unless a limit has max_equity.
-	Equity        *AccountEquity `protobuf:"bytes,17,opt,name=equity,proto3" json:"equity,omitempty"`
+	Equity *AccountEquity `protobuf:"bytes,17,opt,name=equity,proto3" json:"equity,omitempty"`
+	// Set if the request has equity_for.
+	WorstCase     *WorstCase `protobuf:"bytes,18,opt,name=worst_case,json=worstCase,proto3" json:"worst_case,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2082,6 +2104,103 @@ func (x *GetAccountResponse) GetEquity() *AccountEquity {
 	return nil
 }
 
+func (x *GetAccountResponse) GetWorstCase() *WorstCase {
+	if x != nil {
+		return x.WorstCase
+	}
+	return nil
+}
+
+// WorstCase is the most that a stolen bot can lose under its policies and its enforced limits.
+type WorstCase struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty if Warder knows no number, as for the whole of an account that it does not value.
+	Amount   string `protobuf:"bytes,1,opt,name=amount,proto3" json:"amount,omitempty"`
+	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	// True if the bot can lose the amount again on each day.
+	PerDay bool `protobuf:"varint,3,opt,name=per_day,json=perDay,proto3" json:"per_day,omitempty"`
+	// For people: the amount, and what it consists of.
+	Summary string `protobuf:"bytes,4,opt,name=summary,proto3" json:"summary,omitempty"`
+	// For people: the one step that lowers it most. Empty if there is none.
+	NextStep string `protobuf:"bytes,5,opt,name=next_step,json=nextStep,proto3" json:"next_step,omitempty"`
+	// For people: the coins that the bot can sell although it has not bought them. They are not part of the amount. Empty for none.
+	OtherCoins    string `protobuf:"bytes,6,opt,name=other_coins,json=otherCoins,proto3" json:"other_coins,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorstCase) Reset() {
+	*x = WorstCase{}
+	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorstCase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorstCase) ProtoMessage() {}
+
+func (x *WorstCase) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorstCase.ProtoReflect.Descriptor instead.
+func (*WorstCase) Descriptor() ([]byte, []int) {
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *WorstCase) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *WorstCase) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *WorstCase) GetPerDay() bool {
+	if x != nil {
+		return x.PerDay
+	}
+	return false
+}
+
+func (x *WorstCase) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *WorstCase) GetNextStep() string {
+	if x != nil {
+		return x.NextStep
+	}
+	return ""
+}
+
+func (x *WorstCase) GetOtherCoins() string {
+	if x != nil {
+		return x.OtherCoins
+	}
+	return ""
+}
+
 // AccountEquity is what the wallets hold that back a bot's positions, with the results of the open ones.
 type AccountEquity struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2100,7 +2219,7 @@ type AccountEquity struct {
 
 func (x *AccountEquity) Reset() {
 	*x = AccountEquity{}
-	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	mi := &file_warder_v1_risk_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2112,7 +2231,7 @@ func (x *AccountEquity) String() string {
 func (*AccountEquity) ProtoMessage() {}
 
 func (x *AccountEquity) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	mi := &file_warder_v1_risk_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2125,7 +2244,7 @@ func (x *AccountEquity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountEquity.ProtoReflect.Descriptor instead.
 func (*AccountEquity) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AccountEquity) GetValue() string {
@@ -2174,7 +2293,7 @@ type LossSample struct {
 
 func (x *LossSample) Reset() {
 	*x = LossSample{}
-	mi := &file_warder_v1_risk_proto_msgTypes[25]
+	mi := &file_warder_v1_risk_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2305,7 @@ func (x *LossSample) String() string {
 func (*LossSample) ProtoMessage() {}
 
 func (x *LossSample) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[25]
+	mi := &file_warder_v1_risk_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2318,7 @@ func (x *LossSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LossSample.ProtoReflect.Descriptor instead.
 func (*LossSample) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{25}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LossSample) GetReadAt() *timestamppb.Timestamp {
@@ -2235,7 +2354,7 @@ type AccountPosition struct {
 
 func (x *AccountPosition) Reset() {
 	*x = AccountPosition{}
-	mi := &file_warder_v1_risk_proto_msgTypes[26]
+	mi := &file_warder_v1_risk_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2247,7 +2366,7 @@ func (x *AccountPosition) String() string {
 func (*AccountPosition) ProtoMessage() {}
 
 func (x *AccountPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[26]
+	mi := &file_warder_v1_risk_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2260,7 +2379,7 @@ func (x *AccountPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountPosition.ProtoReflect.Descriptor instead.
 func (*AccountPosition) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{26}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AccountPosition) GetSymbol() string {
@@ -2328,7 +2447,7 @@ type OwnCoins struct {
 
 func (x *OwnCoins) Reset() {
 	*x = OwnCoins{}
-	mi := &file_warder_v1_risk_proto_msgTypes[27]
+	mi := &file_warder_v1_risk_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2340,7 +2459,7 @@ func (x *OwnCoins) String() string {
 func (*OwnCoins) ProtoMessage() {}
 
 func (x *OwnCoins) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[27]
+	mi := &file_warder_v1_risk_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2353,7 +2472,7 @@ func (x *OwnCoins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnCoins.ProtoReflect.Descriptor instead.
 func (*OwnCoins) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{27}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OwnCoins) GetIdentity() *Principal {
@@ -2428,7 +2547,7 @@ type AssignCoinsRequest struct {
 
 func (x *AssignCoinsRequest) Reset() {
 	*x = AssignCoinsRequest{}
-	mi := &file_warder_v1_risk_proto_msgTypes[28]
+	mi := &file_warder_v1_risk_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2559,7 @@ func (x *AssignCoinsRequest) String() string {
 func (*AssignCoinsRequest) ProtoMessage() {}
 
 func (x *AssignCoinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[28]
+	mi := &file_warder_v1_risk_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2572,7 @@ func (x *AssignCoinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCoinsRequest.ProtoReflect.Descriptor instead.
 func (*AssignCoinsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{28}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AssignCoinsRequest) GetNamespace() string {
@@ -2504,7 +2623,7 @@ type AssignCoinsResponse struct {
 
 func (x *AssignCoinsResponse) Reset() {
 	*x = AssignCoinsResponse{}
-	mi := &file_warder_v1_risk_proto_msgTypes[29]
+	mi := &file_warder_v1_risk_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2516,7 +2635,7 @@ func (x *AssignCoinsResponse) String() string {
 func (*AssignCoinsResponse) ProtoMessage() {}
 
 func (x *AssignCoinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[29]
+	mi := &file_warder_v1_risk_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2529,7 +2648,7 @@ func (x *AssignCoinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCoinsResponse.ProtoReflect.Descriptor instead.
 func (*AssignCoinsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{29}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AssignCoinsResponse) GetCoins() *OwnCoins {
@@ -2569,7 +2688,7 @@ type AssignOrdersRequest struct {
 
 func (x *AssignOrdersRequest) Reset() {
 	*x = AssignOrdersRequest{}
-	mi := &file_warder_v1_risk_proto_msgTypes[30]
+	mi := &file_warder_v1_risk_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2700,7 @@ func (x *AssignOrdersRequest) String() string {
 func (*AssignOrdersRequest) ProtoMessage() {}
 
 func (x *AssignOrdersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[30]
+	mi := &file_warder_v1_risk_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2713,7 @@ func (x *AssignOrdersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignOrdersRequest.ProtoReflect.Descriptor instead.
 func (*AssignOrdersRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{30}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AssignOrdersRequest) GetNamespace() string {
@@ -2648,7 +2767,7 @@ type SeenOrder struct {
 
 func (x *SeenOrder) Reset() {
 	*x = SeenOrder{}
-	mi := &file_warder_v1_risk_proto_msgTypes[31]
+	mi := &file_warder_v1_risk_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2779,7 @@ func (x *SeenOrder) String() string {
 func (*SeenOrder) ProtoMessage() {}
 
 func (x *SeenOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[31]
+	mi := &file_warder_v1_risk_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +2792,7 @@ func (x *SeenOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenOrder.ProtoReflect.Descriptor instead.
 func (*SeenOrder) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{31}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SeenOrder) GetSymbol() string {
@@ -2727,7 +2846,7 @@ type OpenSpotOrder struct {
 
 func (x *OpenSpotOrder) Reset() {
 	*x = OpenSpotOrder{}
-	mi := &file_warder_v1_risk_proto_msgTypes[32]
+	mi := &file_warder_v1_risk_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2858,7 @@ func (x *OpenSpotOrder) String() string {
 func (*OpenSpotOrder) ProtoMessage() {}
 
 func (x *OpenSpotOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[32]
+	mi := &file_warder_v1_risk_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2871,7 @@ func (x *OpenSpotOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSpotOrder.ProtoReflect.Descriptor instead.
 func (*OpenSpotOrder) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{32}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *OpenSpotOrder) GetOrder() *SeenOrder {
@@ -2825,7 +2944,7 @@ type AssignOrdersResponse struct {
 
 func (x *AssignOrdersResponse) Reset() {
 	*x = AssignOrdersResponse{}
-	mi := &file_warder_v1_risk_proto_msgTypes[33]
+	mi := &file_warder_v1_risk_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +2956,7 @@ func (x *AssignOrdersResponse) String() string {
 func (*AssignOrdersResponse) ProtoMessage() {}
 
 func (x *AssignOrdersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[33]
+	mi := &file_warder_v1_risk_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +2969,7 @@ func (x *AssignOrdersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignOrdersResponse.ProtoReflect.Descriptor instead.
 func (*AssignOrdersResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{33}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AssignOrdersResponse) GetOrders() []*OpenSpotOrder {
@@ -2978,23 +3097,25 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"no_repeats\x18$ \x01(\bR\tnoRepeats\x12(\n" +
 	"\x10no_account_modes\x18% \x01(\bR\x0enoAccountModes\x12&\n" +
 	"\n" +
-	"max_equity\x18& \x01(\tB\a\xbaH\x04r\x02( R\tmaxEquity\"\xd2\x01\n" +
+	"max_equity\x18& \x01(\tB\a\xbaH\x04r\x02( R\tmaxEquity\"\xfe\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +
 	"\tmin_price\x18\x03 \x01(\tB\a\xbaH\x04r\x02( R\bminPrice\x12$\n" +
 	"\tmax_price\x18\x04 \x01(\tB\a\xbaH\x04r\x02( R\bmaxPrice\x12*\n" +
-	"\fmax_position\x18\x05 \x01(\tB\a\xbaH\x04r\x02( R\vmaxPosition\"\x85\x01\n" +
+	"\fmax_position\x18\x05 \x01(\tB\a\xbaH\x04r\x02( R\vmaxPosition\x12*\n" +
+	"\flowest_price\x18\x06 \x01(\tB\a\xbaH\x04r\x02( R\vlowestPrice\"\x85\x01\n" +
 	"\vTradingRate\x12:\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.warder.v1.TradingRateKindB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\x04kind\x12\x1d\n" +
 	"\x05limit\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\x05limit\x12\x1b\n" +
-	"\x04used\x18\x03 \x01(\tB\a\xbaH\x04r\x02( R\x04used\"\xaf\x01\n" +
+	"\x04used\x18\x03 \x01(\tB\a\xbaH\x04r\x02( R\x04used\"\x9e\x02\n" +
 	"\x0fSetLimitRequest\x125\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitB\x06\xbaH\x03\xc8\x01\x01R\x05limit\x120\n" +
 	"\x11expected_revision\x18\x02 \x01(\x04H\x00R\x10expectedRevision\x88\x01\x01\x12\x1d\n" +
 	"\n" +
-	"keep_exits\x18\x03 \x01(\bR\tkeepExitsB\x14\n" +
+	"keep_exits\x18\x03 \x01(\bR\tkeepExits\x12m\n" +
+	"\bdefaults\x18\x04 \x03(\tBQ\xbaHN\x92\x01K\x10\x04\"GrER\x0ewithout_quorumR\rsell_in_doubtR\x0eallow_slippageR\x14bound_market_entriesR\bdefaultsB\x14\n" +
 	"\x12_expected_revision\"~\n" +
 	"\x10SetLimitResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12\x1a\n" +
@@ -3025,7 +3146,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\arefresh\x18\x03 \x01(\bR\arefresh\x12*\n" +
 	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\x123\n" +
 	"\n" +
-	"equity_for\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\tequityFor\"\x9c\x05\n" +
+	"equity_for\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\tequityFor\"\xd1\x05\n" +
 	"\x12GetAccountResponse\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x128\n" +
 	"\x18reading_interval_seconds\x18\x02 \x01(\x03R\x16readingIntervalSeconds\x12#\n" +
@@ -3044,7 +3165,17 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\anotices\x18\x10 \x03(\tR\anotices\x12\x1f\n" +
 	"\vreview_gaps\x18< \x03(\tR\n" +
 	"reviewGaps\x120\n" +
-	"\x06equity\x18\x11 \x01(\v2\x18.warder.v1.AccountEquityR\x06equity\"\xbd\x01\n" +
+	"\x06equity\x18\x11 \x01(\v2\x18.warder.v1.AccountEquityR\x06equity\x123\n" +
+	"\n" +
+	"worst_case\x18\x12 \x01(\v2\x14.warder.v1.WorstCaseR\tworstCase\"\xb0\x01\n" +
+	"\tWorstCase\x12\x16\n" +
+	"\x06amount\x18\x01 \x01(\tR\x06amount\x12\x1a\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x17\n" +
+	"\aper_day\x18\x03 \x01(\bR\x06perDay\x12\x18\n" +
+	"\asummary\x18\x04 \x01(\tR\asummary\x12\x1b\n" +
+	"\tnext_step\x18\x05 \x01(\tR\bnextStep\x12\x1f\n" +
+	"\vother_coins\x18\x06 \x01(\tR\n" +
+	"otherCoins\"\xbd\x01\n" +
 	"\rAccountEquity\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x123\n" +
 	"\aread_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x12#\n" +
@@ -3150,7 +3281,7 @@ func file_warder_v1_risk_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_risk_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_warder_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_warder_v1_risk_proto_goTypes = []any{
 	(OpenOrdersOutcome)(0),           // 0: warder.v1.OpenOrdersOutcome
 	(TradingRateKind)(0),             // 1: warder.v1.TradingRateKind
@@ -3178,25 +3309,26 @@ var file_warder_v1_risk_proto_goTypes = []any{
 	(*DeleteLimitResponse)(nil),      // 23: warder.v1.DeleteLimitResponse
 	(*GetAccountRequest)(nil),        // 24: warder.v1.GetAccountRequest
 	(*GetAccountResponse)(nil),       // 25: warder.v1.GetAccountResponse
-	(*AccountEquity)(nil),            // 26: warder.v1.AccountEquity
-	(*LossSample)(nil),               // 27: warder.v1.LossSample
-	(*AccountPosition)(nil),          // 28: warder.v1.AccountPosition
-	(*OwnCoins)(nil),                 // 29: warder.v1.OwnCoins
-	(*AssignCoinsRequest)(nil),       // 30: warder.v1.AssignCoinsRequest
-	(*AssignCoinsResponse)(nil),      // 31: warder.v1.AssignCoinsResponse
-	(*AssignOrdersRequest)(nil),      // 32: warder.v1.AssignOrdersRequest
-	(*SeenOrder)(nil),                // 33: warder.v1.SeenOrder
-	(*OpenSpotOrder)(nil),            // 34: warder.v1.OpenSpotOrder
-	(*AssignOrdersResponse)(nil),     // 35: warder.v1.AssignOrdersResponse
-	(*Principal)(nil),                // 36: warder.v1.Principal
-	(*timestamppb.Timestamp)(nil),    // 37: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),      // 38: google.protobuf.Duration
+	(*WorstCase)(nil),                // 26: warder.v1.WorstCase
+	(*AccountEquity)(nil),            // 27: warder.v1.AccountEquity
+	(*LossSample)(nil),               // 28: warder.v1.LossSample
+	(*AccountPosition)(nil),          // 29: warder.v1.AccountPosition
+	(*OwnCoins)(nil),                 // 30: warder.v1.OwnCoins
+	(*AssignCoinsRequest)(nil),       // 31: warder.v1.AssignCoinsRequest
+	(*AssignCoinsResponse)(nil),      // 32: warder.v1.AssignCoinsResponse
+	(*AssignOrdersRequest)(nil),      // 33: warder.v1.AssignOrdersRequest
+	(*SeenOrder)(nil),                // 34: warder.v1.SeenOrder
+	(*OpenSpotOrder)(nil),            // 35: warder.v1.OpenSpotOrder
+	(*AssignOrdersResponse)(nil),     // 36: warder.v1.AssignOrdersResponse
+	(*Principal)(nil),                // 37: warder.v1.Principal
+	(*timestamppb.Timestamp)(nil),    // 38: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 39: google.protobuf.Duration
 }
 var file_warder_v1_risk_proto_depIdxs = []int32{
-	36, // 0: warder.v1.HaltScope.identity:type_name -> warder.v1.Principal
+	37, // 0: warder.v1.HaltScope.identity:type_name -> warder.v1.Principal
 	2,  // 1: warder.v1.Halt.scope:type_name -> warder.v1.HaltScope
-	36, // 2: warder.v1.Halt.halted_by:type_name -> warder.v1.Principal
-	37, // 3: warder.v1.Halt.halted_at:type_name -> google.protobuf.Timestamp
+	37, // 2: warder.v1.Halt.halted_by:type_name -> warder.v1.Principal
+	38, // 3: warder.v1.Halt.halted_at:type_name -> google.protobuf.Timestamp
 	2,  // 4: warder.v1.HaltTradingRequest.scope:type_name -> warder.v1.HaltScope
 	3,  // 5: warder.v1.HaltTradingResponse.halt:type_name -> warder.v1.Halt
 	2,  // 6: warder.v1.CancelOpenOrdersRequest.scope:type_name -> warder.v1.HaltScope
@@ -3206,65 +3338,66 @@ var file_warder_v1_risk_proto_depIdxs = []int32{
 	3,  // 10: warder.v1.ResumeTradingResponse.halt:type_name -> warder.v1.Halt
 	3,  // 11: warder.v1.ResumeTradingResponse.remaining:type_name -> warder.v1.Halt
 	3,  // 12: warder.v1.ListHaltsResponse.halts:type_name -> warder.v1.Halt
-	36, // 13: warder.v1.TradingLimit.identity:type_name -> warder.v1.Principal
+	37, // 13: warder.v1.TradingLimit.identity:type_name -> warder.v1.Principal
 	14, // 14: warder.v1.TradingLimit.symbol_limits:type_name -> warder.v1.SymbolLimit
 	15, // 15: warder.v1.TradingLimit.rates:type_name -> warder.v1.TradingRate
-	38, // 16: warder.v1.TradingLimit.dead_man:type_name -> google.protobuf.Duration
-	38, // 17: warder.v1.TradingLimit.without_quorum:type_name -> google.protobuf.Duration
+	39, // 16: warder.v1.TradingLimit.dead_man:type_name -> google.protobuf.Duration
+	39, // 17: warder.v1.TradingLimit.without_quorum:type_name -> google.protobuf.Duration
 	1,  // 18: warder.v1.TradingRate.kind:type_name -> warder.v1.TradingRateKind
 	13, // 19: warder.v1.SetLimitRequest.limit:type_name -> warder.v1.TradingLimit
 	13, // 20: warder.v1.SetLimitResponse.limit:type_name -> warder.v1.TradingLimit
 	13, // 21: warder.v1.ListLimitsResponse.limits:type_name -> warder.v1.TradingLimit
-	36, // 22: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
+	37, // 22: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
 	13, // 23: warder.v1.GetLimitResponse.limit:type_name -> warder.v1.TradingLimit
-	36, // 24: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
+	37, // 24: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
 	13, // 25: warder.v1.DeleteLimitResponse.remaining:type_name -> warder.v1.TradingLimit
-	36, // 26: warder.v1.GetAccountRequest.equity_for:type_name -> warder.v1.Principal
-	37, // 27: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
-	28, // 28: warder.v1.GetAccountResponse.positions:type_name -> warder.v1.AccountPosition
-	29, // 29: warder.v1.GetAccountResponse.coins:type_name -> warder.v1.OwnCoins
-	37, // 30: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
-	28, // 31: warder.v1.GetAccountResponse.spot_positions_of_bots:type_name -> warder.v1.AccountPosition
-	27, // 32: warder.v1.GetAccountResponse.loss_history:type_name -> warder.v1.LossSample
-	26, // 33: warder.v1.GetAccountResponse.equity:type_name -> warder.v1.AccountEquity
-	37, // 34: warder.v1.AccountEquity.read_at:type_name -> google.protobuf.Timestamp
-	37, // 35: warder.v1.LossSample.read_at:type_name -> google.protobuf.Timestamp
-	36, // 36: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
-	36, // 37: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
-	36, // 38: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
-	29, // 39: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
-	36, // 40: warder.v1.AssignOrdersRequest.identity:type_name -> warder.v1.Principal
-	33, // 41: warder.v1.AssignOrdersRequest.orders:type_name -> warder.v1.SeenOrder
-	33, // 42: warder.v1.OpenSpotOrder.order:type_name -> warder.v1.SeenOrder
-	34, // 43: warder.v1.AssignOrdersResponse.orders:type_name -> warder.v1.OpenSpotOrder
-	29, // 44: warder.v1.AssignOrdersResponse.coins:type_name -> warder.v1.OwnCoins
-	4,  // 45: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
-	6,  // 46: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
-	9,  // 47: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
-	11, // 48: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
-	16, // 49: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
-	18, // 50: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
-	20, // 51: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
-	22, // 52: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
-	24, // 53: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
-	30, // 54: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
-	32, // 55: warder.v1.RiskService.AssignOrders:input_type -> warder.v1.AssignOrdersRequest
-	5,  // 56: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
-	7,  // 57: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
-	10, // 58: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
-	12, // 59: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
-	17, // 60: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
-	19, // 61: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
-	21, // 62: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
-	23, // 63: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
-	25, // 64: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
-	31, // 65: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
-	35, // 66: warder.v1.RiskService.AssignOrders:output_type -> warder.v1.AssignOrdersResponse
-	56, // [56:67] is the sub-list for method output_type
-	45, // [45:56] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	37, // 26: warder.v1.GetAccountRequest.equity_for:type_name -> warder.v1.Principal
+	38, // 27: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
+	29, // 28: warder.v1.GetAccountResponse.positions:type_name -> warder.v1.AccountPosition
+	30, // 29: warder.v1.GetAccountResponse.coins:type_name -> warder.v1.OwnCoins
+	38, // 30: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
+	29, // 31: warder.v1.GetAccountResponse.spot_positions_of_bots:type_name -> warder.v1.AccountPosition
+	28, // 32: warder.v1.GetAccountResponse.loss_history:type_name -> warder.v1.LossSample
+	27, // 33: warder.v1.GetAccountResponse.equity:type_name -> warder.v1.AccountEquity
+	26, // 34: warder.v1.GetAccountResponse.worst_case:type_name -> warder.v1.WorstCase
+	38, // 35: warder.v1.AccountEquity.read_at:type_name -> google.protobuf.Timestamp
+	38, // 36: warder.v1.LossSample.read_at:type_name -> google.protobuf.Timestamp
+	37, // 37: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
+	37, // 38: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
+	37, // 39: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
+	30, // 40: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
+	37, // 41: warder.v1.AssignOrdersRequest.identity:type_name -> warder.v1.Principal
+	34, // 42: warder.v1.AssignOrdersRequest.orders:type_name -> warder.v1.SeenOrder
+	34, // 43: warder.v1.OpenSpotOrder.order:type_name -> warder.v1.SeenOrder
+	35, // 44: warder.v1.AssignOrdersResponse.orders:type_name -> warder.v1.OpenSpotOrder
+	30, // 45: warder.v1.AssignOrdersResponse.coins:type_name -> warder.v1.OwnCoins
+	4,  // 46: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
+	6,  // 47: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
+	9,  // 48: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
+	11, // 49: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
+	16, // 50: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
+	18, // 51: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
+	20, // 52: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
+	22, // 53: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
+	24, // 54: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
+	31, // 55: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
+	33, // 56: warder.v1.RiskService.AssignOrders:input_type -> warder.v1.AssignOrdersRequest
+	5,  // 57: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
+	7,  // 58: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
+	10, // 59: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
+	12, // 60: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
+	17, // 61: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
+	19, // 62: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
+	21, // 63: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
+	23, // 64: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
+	25, // 65: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
+	32, // 66: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
+	36, // 67: warder.v1.RiskService.AssignOrders:output_type -> warder.v1.AssignOrdersResponse
+	57, // [57:68] is the sub-list for method output_type
+	46, // [46:57] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_risk_proto_init() }
@@ -3280,7 +3413,7 @@ func file_warder_v1_risk_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_risk_proto_rawDesc), len(file_warder_v1_risk_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

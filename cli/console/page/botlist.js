@@ -26,21 +26,21 @@ export async function findBots() {
     const pages = await readPages("ListCredentials", { namespace }, seldom).catch(ignoreDenial);
     const credentials = (pages ?? []).flatMap((page) => page.credentials).filter(({ profile }) => profile !== "static");
     if (!credentials.length) return [];
-    const [limited, identityPages, listed] = await Promise.all([
+    const [limited, identityPages, added, listed] = await Promise.all([
       read("ListLimits", { namespace }).catch(ignoreDenial),
       readPages("ListIdentities", { namespace, kind: "PRINCIPAL_KIND_WORKLOAD" }, seldom).catch(ignoreDenial),
-      read("ListBotStatuses", { namespace }).catch(() => undefined), // Halt must work without it
+      read("ListBots", { namespace }, seldom).catch(() => undefined),
+      read("ListBotStatuses", { namespace }).catch(() => undefined), // Halt must work without these two
     ]);
     const identities = (identityPages ?? []).flatMap((page) => page.identities);
     const disabled = new Set(identities.filter(({ state }) => state === "IDENTITY_STATE_DISABLED").map(({ principal }) => principalText(principal)));
-    const added = identities.filter(({ groups }) => groups.includes("warder-bots")).map(({ principal }) => principal);
     return credentials.flatMap((credential) => {
       const limits = limited?.limits.filter(({ name }) => name === credential.name) ?? [];
       const statuses = listed?.bots.filter((bot) => bot.credential === fullName(credential)) ?? [];
       const users = new Set([
         ...statuses.map(({ identity }) => principalText(identity)),
         ...limits.map(({ identity }) => principalText(identity)),
-        ...added.filter(({ name }) => name === credential.name).map(principalText),
+        ...(added?.bots ?? []).filter((bot) => bot.credential === credential.name).map(({ name }) => `workload:${namespace}/${name}`),
         ...(orders?.bots ?? []).filter((bot) => bot.credential === fullName(credential)).map((bot) => bot.identity),
       ]);
       if (users.size > 1) users.delete("");

@@ -133,6 +133,7 @@ export interface Results {
   HaltTrading: { halt: Halt; warnings: string[] };
   ListAlerts: Paged & { alerts: Alert[] };
   ListApprovals: Paged & { approvals: Approval[] };
+  ListBots: { bots: { name: string; credential: string }[] };
   ListBotStatuses: { bots: BotStatus[] };
   ListConsumers: Consumers;
   ListCredentials: Paged & { credentials: Credential[]; otherNamespaces: string[] };

@@ -27,9 +27,6 @@ const (
 	remove  = "delete"
 )
 
-// botGroup is the group of the workloads that "warder bot add" creates. Each has the policy bot-NAME.
-const botGroup = "warder-bots"
-
 // change is what a plan does to one object.
 type change struct {
 	Action   string `json:"action"`
@@ -327,23 +324,5 @@ func (c *cluster) reasonToKeep(p *plan, r ref) string {
 	case r.kind != workload && r.kind != policy && r.kind != limit:
 		return ""
 	}
-	for _, bot := range p.bots(r.namespace) {
-		own := ref{kind: policy, namespace: bot.namespace, name: "bot-" + bot.name}
-		if r == bot || r == own || r.kind == limit && (r.identity == "" || identityRef(r.principal()) == bot) &&
-			strings.Contains(p.stored[own].policyText(), fmt.Sprintf("Credential::%q", r.fullName())) {
-			return "it belongs to a bot; use warder bot remove " + bot.fullName()
-		}
-	}
-	return ""
-}
-
-// bots returns the enabled workloads of a namespace that "warder bot add" has created.
-func (p *plan) bots(namespace string) (bots []ref) {
-	for r, o := range p.stored {
-		if r.kind == workload && r.namespace == namespace && !o.isDisabled() && slices.Contains(o.groups(), botGroup) {
-			bots = append(bots, r)
-		}
-	}
-	slices.SortFunc(bots, func(a, b ref) int { return cmp.Compare(a.name, b.name) })
-	return bots
+	return c.reasonToKeepForBot(p, r)
 }

@@ -27,15 +27,16 @@ type cluster struct {
 	deviceCAs warderv1connect.DeviceCAServiceClient
 	plans     warderv1connect.PlanServiceClient
 
-	user     ref               // the zero value if the caller is unknown
-	signIn   *sessioncert.Info // nil for an ordinary certificate
-	audience string            // the default for issuers
-	exported map[ref]uint64    // see [readExportedLists]
+	user     ref                // the zero value if the caller is unknown
+	signIn   *sessioncert.Info  // nil for an ordinary certificate
+	audience string             // the default for issuers
+	exported map[ref]uint64     // see [readExportedLists]
+	bots     map[string]botList // by namespace; see [cluster.botsIn]
 }
 
 func newCluster(c *session.Client) *cluster {
 	cl := &cluster{
-		Client: c, audience: "https://" + c.Settings.TrustDomain,
+		Client: c, audience: "https://" + c.Settings.TrustDomain, bots: map[string]botList{},
 		deviceCAs: client.Service(c.Client, warderv1connect.NewDeviceCAServiceClient), plans: client.Service(c.Client, warderv1connect.NewPlanServiceClient),
 	}
 	certificate, err := c.OwnCertificate(c.Settings)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,19 +14,14 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 	"warder/internal/lazy"
+	"warder/internal/remedy"
+	"warder/internal/slicesx"
 )
 
-// A bot has no record of its own. It is the workload NAME in the group botGroup, with the policy bot-NAME, which names its credential.
-const (
-	botGroup        = "warder-bots"
-	botPolicyPrefix = "bot-"
-	maxBotName      = 63 - len(botPolicyPrefix)
-)
+// maxBotName leaves room for the prefix in the name of the bot's policy.
+var maxBotName = 63 - len(remedy.BotPolicy(""))
 
-var (
-	botNamePattern = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
-	botPolicy      = lazy.Regexp(`principal == Workload::"([^"]+)",\s*action == Action::"credential.use",\s*resource == Credential::"([^"]+)"`)
-)
+var botNamePattern = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 func newBotCmd(sess *session.Session) *cobra.Command {
 	return command.Parent("bot", "Add a trading bot with safe limits in one step, and see what it can lose",
@@ -59,7 +53,7 @@ func parseBotName(text, namespace string) (tradingBot, error) {
 
 func (b tradingBot) String() string { return output.FullName(b.namespace, b.name) }
 
-func (b tradingBot) policy() string { return botPolicyPrefix + b.name }
+func (b tradingBot) policy() string { return remedy.BotPolicy(b.name) }
 
 func (b tradingBot) fullCredential() string { return output.FullName(b.namespace, b.credential) }
 
@@ -80,17 +74,6 @@ permit (
     resource == Credential::"%[2]s"
 ) when { ["read", "trade", "cancel"].contains(context.class) }%[3]s;
 `, b, b.fullCredential(), exception)
-}
-
-// withCredentialOf returns the bot with the credential that a policy names. It reports false if the policy is not this bot's.
-func (b tradingBot) withCredentialOf(policy *warderv1.Policy) (tradingBot, bool) {
-	match := botPolicy().FindStringSubmatch(policy.GetText())
-	if match == nil || match[1] != b.String() {
-		return b, false
-	}
-	var ok bool
-	b.credential, ok = strings.CutPrefix(match[2], b.namespace+"/")
-	return b, ok
 }
 
 // botObjects are the stored objects of a bot. Those that do not exist are nil.
@@ -143,46 +126,38 @@ func findBot(ctx context.Context, c *session.Client, text string) (tradingBot, b
 	if err != nil {
 		return b, botObjects{}, err
 	}
-	policy, err := b.readPolicy(ctx, c)
+	listed, err := b.lookUp(ctx, c)
 	if err != nil {
 		return b, botObjects{}, err
 	}
-	b, hasPolicy := b.withCredentialOf(policy)
-	if !hasPolicy {
-		b.credential = b.name
+	if listed == nil {
+		return b, botObjects{}, failure.Refusal("see the bots with: warder bot list --namespace "+b.namespace, "there is no bot %s", b)
 	}
+	return readBot(ctx, c, b.namespace, listed)
+}
+
+// lookUp returns the node's description of the bot, or nil if there is no such bot.
+func (b tradingBot) lookUp(ctx context.Context, c *session.Client) (*warderv1.Bot, error) {
+	reply, err := c.Bots.ListBots(ctx, &warderv1.ListBotsRequest{Namespace: b.namespace})
+	return slicesx.First(reply.GetBots(), func(listed *warderv1.Bot) bool { return listed.GetName() == b.name }), err
+}
+
+// readBot returns a bot that the node has listed, and its objects.
+func readBot(ctx context.Context, c *session.Client, namespace string, listed *warderv1.Bot) (tradingBot, botObjects, error) {
+	b := tradingBot{namespace: namespace, name: listed.GetName(), credential: listed.GetCredential()}
 	o, err := b.readObjects(ctx, c)
-	if !hasPolicy {
+	if listed.GetPolicy() == "" { // a policy with its name is for something else
 		o.policy = nil
-	}
-	if err == nil && (!isBotIdentity(o.identity) || !hasPolicy && o.isDisabled()) && (!hasPolicy || o.identity == nil) {
-		err = failure.Refusal("see the bots with: warder bot list --namespace "+b.namespace, "there is no bot %s", b)
 	}
 	return b, o, err
 }
 
-// botNames returns the names of the bots in a namespace. It includes those whose "bot add" has stopped half way.
-func botNames(ctx context.Context, c *session.Client, namespace string) (names []string, err error) {
-	reply, err := session.FetchAllPages(ctx, c.Identities.ListIdentities, &warderv1.ListIdentitiesRequest{Namespace: namespace, Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD})
-	if err != nil {
-		return nil, err
-	}
-	for _, identity := range reply.GetIdentities() {
-		b, err := parseBotName(identity.GetPrincipal().GetName(), namespace)
-		if err != nil {
-			continue // the name is too long for a bot
-		}
-		policy, err := b.readPolicy(ctx, c)
-		if err != nil {
-			return nil, err
-		}
-		if _, hasPolicy := b.withCredentialOf(policy); hasPolicy || isBotIdentity(identity) && identity.GetState() == warderv1.IdentityState_IDENTITY_STATE_ACTIVE {
-			names = append(names, b.name)
-		}
-	}
-	return names, nil
+// botNames returns the names of the bots in a namespace.
+func botNames(ctx context.Context, c *session.Client, namespace string) ([]string, error) {
+	reply, err := c.Bots.ListBots(ctx, &warderv1.ListBotsRequest{Namespace: namespace})
+	return slicesx.Map(reply.GetBots(), (*warderv1.Bot).GetName), err
 }
 
 func isBotIdentity(identity *warderv1.Identity) bool {
-	return slices.Contains(identity.GetGroups(), botGroup)
+	return slices.Contains(identity.GetGroups(), remedy.BotGroup)
 }

@@ -54,7 +54,7 @@ func (r *botAdder) keyRequest() *warderv1.PutCredentialRequest {
 
 // identityRequest returns the request that creates the identity or corrects its groups, or nil if there is nothing to do.
 func (r *botAdder) identityRequest() proto.Message {
-	groups := []string{botGroup}
+	groups := []string{remedy.BotGroup}
 	if stored := r.stored.identity; stored != nil { // it may be that of a removed bot
 		if slices.Contains(stored.GetGroups(), remedy.ModelGroup) == r.options.mcp {
 			return nil

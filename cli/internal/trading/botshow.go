@@ -148,17 +148,17 @@ func otherNamespaces(ctx context.Context, c *session.Client) []string {
 }
 
 func summarizeBots(ctx context.Context, c *session.Client, namespace string) ([]botSummary, error) {
-	names, err := botNames(ctx, c, namespace)
+	reply, err := c.Bots.ListBots(ctx, &warderv1.ListBotsRequest{Namespace: namespace})
 	if err != nil {
 		return nil, err
 	}
 	bots := []botSummary{}
-	if len(names) == 0 {
+	if len(reply.GetBots()) == 0 {
 		return bots, nil
 	}
 	statuses := readBotStatuses(ctx, c, namespace)
-	for _, name := range names {
-		b, o, err := findBot(ctx, c, output.FullName(namespace, name))
+	for _, listed := range reply.GetBots() {
+		b, o, err := readBot(ctx, c, namespace, listed)
 		if err != nil {
 			return nil, err
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
@@ -166,20 +167,17 @@ func (o *closeOptions) scope(c *session.Client) (*warderv1.HaltScope, error) {
 	return scope, nil
 }
 
-// findCredential returns the credential that the bot's policy names. For a removed bot, and for callers who may not read policies, it
-// returns the bot's name, which "bot add" gives the credential.
+// findCredential returns the bot's credential. If the node does not list the bot, or will not say, it returns the bot's name, which
+// "bot add" gives the credential. A node of an earlier release cannot say.
 func (b tradingBot) findCredential(c *session.Client) (string, error) {
 	if c.Cmd.Flags().Changed("socket") {
 		return b.name, nil
 	}
-	policy, err := b.readPolicy(c.Context(), c)
-	if err != nil && !errors.Is(err, client.ReasonError(warderv1.Reason_REASON_PERMISSION_DENIED)) {
-		return "", err
+	listed, err := b.lookUp(c.Context(), c)
+	if errors.Is(err, client.ErrPermissionDenied) || connect.CodeOf(err) == connect.CodeUnimplemented {
+		return b.name, nil
 	}
-	if found, ok := b.withCredentialOf(policy); ok {
-		return found.credential, nil
-	}
-	return b.name, nil
+	return cmp.Or(listed.GetCredential(), b.name), err
 }
 
 func showClosing(c *session.Client, reply *warderv1.ClosePositionsResponse) error {

@@ -39,6 +39,8 @@ const (
 	BotServicePlanBotProcedure = "/warder.v1.BotService/PlanBot"
 	// BotServiceInspectBotProcedure is the fully-qualified name of the BotService's InspectBot RPC.
 	BotServiceInspectBotProcedure = "/warder.v1.BotService/InspectBot"
+	// BotServiceListBotsProcedure is the fully-qualified name of the BotService's ListBots RPC.
+	BotServiceListBotsProcedure = "/warder.v1.BotService/ListBots"
 )
 
 // BotServiceClient is a client for the warder.v1.BotService service.
@@ -50,6 +52,9 @@ type BotServiceClient interface {
 	// InspectBot returns what the policies could permit an identity to do with a credential, and who else could trade on the account.
 	// It needs the action policy.read on the namespace.
 	InspectBot(context.Context, *v1.InspectBotRequest) (*v1.InspectBotResponse, error)
+	// ListBots returns the bots that "warder bot add" has created or has begun to create, without the removed ones.
+	// It needs the action policy.read on the namespace.
+	ListBots(context.Context, *v1.ListBotsRequest) (*v1.ListBotsResponse, error)
 }
 
 // NewBotServiceClient constructs a client for the warder.v1.BotService service. By default, it uses
@@ -77,6 +82,13 @@ func NewBotServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...
 			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
+		listBots: connect.NewClient[v1.ListBotsRequest, v1.ListBotsResponse](
+			httpClient,
+			baseURL+BotServiceListBotsProcedure,
+			connect.WithSchema(botServiceMethods.ByName("ListBots")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -84,6 +96,7 @@ func NewBotServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...
 type botServiceClient struct {
 	planBot    *connect.Client[v1.PlanBotRequest, v1.PlanBotResponse]
 	inspectBot *connect.Client[v1.InspectBotRequest, v1.InspectBotResponse]
+	listBots   *connect.Client[v1.ListBotsRequest, v1.ListBotsResponse]
 }
 
 // PlanBot calls warder.v1.BotService.PlanBot.
@@ -104,6 +117,15 @@ func (c *botServiceClient) InspectBot(ctx context.Context, req *v1.InspectBotReq
 	return nil, err
 }
 
+// ListBots calls warder.v1.BotService.ListBots.
+func (c *botServiceClient) ListBots(ctx context.Context, req *v1.ListBotsRequest) (*v1.ListBotsResponse, error) {
+	response, err := c.listBots.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // BotServiceHandler is an implementation of the warder.v1.BotService service.
 type BotServiceHandler interface {
 	// PlanBot checks an API key and symbols at the broker, and returns a limit with safe defaults for a budget.
@@ -113,6 +135,9 @@ type BotServiceHandler interface {
 	// InspectBot returns what the policies could permit an identity to do with a credential, and who else could trade on the account.
 	// It needs the action policy.read on the namespace.
 	InspectBot(context.Context, *v1.InspectBotRequest) (*v1.InspectBotResponse, error)
+	// ListBots returns the bots that "warder bot add" has created or has begun to create, without the removed ones.
+	// It needs the action policy.read on the namespace.
+	ListBots(context.Context, *v1.ListBotsRequest) (*v1.ListBotsResponse, error)
 }
 
 // NewBotServiceHandler builds an HTTP handler from the service implementation. It returns the path
@@ -136,12 +161,21 @@ func NewBotServiceHandler(svc BotServiceHandler, opts ...connect.HandlerOption) 
 		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
+	botServiceListBotsHandler := connect.NewUnaryHandlerSimple(
+		BotServiceListBotsProcedure,
+		svc.ListBots,
+		connect.WithSchema(botServiceMethods.ByName("ListBots")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/warder.v1.BotService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case BotServicePlanBotProcedure:
 			botServicePlanBotHandler.ServeHTTP(w, r)
 		case BotServiceInspectBotProcedure:
 			botServiceInspectBotHandler.ServeHTTP(w, r)
+		case BotServiceListBotsProcedure:
+			botServiceListBotsHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -157,4 +191,8 @@ func (UnimplementedBotServiceHandler) PlanBot(context.Context, *v1.PlanBotReques
 
 func (UnimplementedBotServiceHandler) InspectBot(context.Context, *v1.InspectBotRequest) (*v1.InspectBotResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BotService.InspectBot is not implemented"))
+}
+
+func (UnimplementedBotServiceHandler) ListBots(context.Context, *v1.ListBotsRequest) (*v1.ListBotsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BotService.ListBots is not implemented"))
 }
