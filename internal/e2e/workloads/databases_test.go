@@ -246,7 +246,7 @@ func prepareDatabaseRoles(t *testing.T, vault *programs.Vault, cluster *testclus
 	pg.SQL(t, "postgres", "CREATE ROLE lasting LOGIN IN ROLE app")
 	vault.Call(t, "POST", "database/config/main", `{"allowed_roles": "app,lasting"}`)
 	vault.Call(t, "POST", "database/static-roles/lasting", `{"db_name": "main", "username": "lasting", "rotation_period": "1h"}`)
-	cluster.Run(t, "secret", "put", "shop/lasting", "--generate", "password")
+	cluster.Run(t, "secret", "put", "shop/lasting", "--generate", "password", "--field", "username=@"+writeVaultFile(t, "username", "lasting"))
 	cluster.Run(t, "rotation", "source", "shop/lasting", "--database", "app")
 	cluster.Run(t, "rotation", "start", "shop/lasting", "--revoke-after", "1s")
 	return strings.Fields(`--vault-database database/creds/app=shop/app --vault-database database/static-creds/lasting=shop/lasting
