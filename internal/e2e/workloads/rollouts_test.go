@@ -165,7 +165,7 @@ func TestRolloutAfterAReplicaIsKilled(t *testing.T) {
 	suspended.Signal(syscall.SIGSTOP)
 	start("replacement", "")
 	f.store("update", "two")
-	testcluster.Sleep(t, 15*time.Second)
+	testcluster.Sleep(t, 75*time.Second) // the replacement can fail in its first minute
 	f.expectNoAllClear("2 of 3")
 	os.Remove(f.path("policy")) // the process in the background ends
 	suspended.Kill()
