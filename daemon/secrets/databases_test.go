@@ -207,6 +207,7 @@ func TestPutResetsNoSettingOfADatabaseByOmission(t *testing.T) {
 func TestPlainExecEndsItsProgramWithItsDatabaseUser(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, _ := newDatabaseFixture(t)
+		time.Sleep(2 * time.Minute) // PostgreSQL ends the user by real time, which a slow machine lets get ahead
 		f.Warder("database role put shop/brief --database main --rights-of app --ttl 10s --max-ttl 12s")
 		p := f.start("exec --env-from database/shop/brief -- sh -c", `echo started; exec sleep 60`)
 		p.await(&p.stdout, "started")
